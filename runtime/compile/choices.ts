@@ -1,9 +1,11 @@
 /** Which transitions an event (or none) can take in one configuration, innermost first, laid out for a quick look. */
+
 import type { AnyStateNode, EventObject } from 'xstate'
 import { delivery } from '../contract.ts'
 import type { Plan } from './configurations.ts'
 import { isAtomic, properAncestors, type Transition } from './nodes.ts'
 import type { Context, Guard, Operations } from './operations.ts'
+import { noted, noteGuard } from './trail.ts'
 
 export interface Candidate {
   readonly guard: Guard | undefined
@@ -41,14 +43,18 @@ const choiceOf = (parts: Partial<Choice>): Choice => ({
 })
 const nothing = (): Picked => ({ transitions: NONE, next: new Map(), plan: undefined })
 
-export function choicesOf(
-  root: AnyStateNode,
-  nodes: readonly AnyStateNode[],
-  operations: Operations,
-): ReadonlyMap<string, Choice> {
-  const active = new Set(nodes)
-  const types = new Set(nodes.flatMap((node) => [...node.transitions.keys()]))
-  return new Map([...types].map((type) => [type, within(root, type, active, operations)]))
+/** By the type of an event; undefined for one that no active state names. */
+export type Choices = Pick<ReadonlyMap<string, Choice>, 'get'>
+
+/** Of the dozens of events that a configuration knows few ever come: each is looked into when it does. */
+export function choicesOf(root: AnyStateNode, nodes: readonly AnyStateNode[], operations: Operations): Choices {
+  const known = new Map<string, Choice>()
+  const get = (type: string): Choice | undefined => {
+    if (!known.has(type) && nodes.some(({ transitions }) => transitions.has(type)))
+      known.set(type, within(root, type, new Set(nodes), operations))
+    return known.get(type)
+  }
+  return { get }
 }
 
 function within(node: AnyStateNode, type: string, active: ReadonlySet<AnyStateNode>, operations: Operations): Choice {
@@ -93,8 +99,12 @@ export function passing(candidates: readonly Candidate[], context: Context, even
   }
   return undefined
 }
-const holds = ({ on, run }: Guard, context: Context, event: EventObject): boolean =>
-  (on === undefined || on === event.type) && run(context, event, delivery)
+function holds(guard: Guard, context: Context, event: EventObject): boolean {
+  if (guard.on !== undefined && guard.on !== event.type) return false
+  const held = Boolean(guard.run(context, event, delivery))
+  if (noted.marks !== undefined) noteGuard(noted.marks, guard, held)
+  return held
+}
 
 /** All that are taken together. */
 export function picked(choice: Choice, context: Context, event: EventObject): Picked {

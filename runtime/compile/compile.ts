@@ -3,15 +3,17 @@
  * run and entered is flattened per configuration, so that a step is a few loops over arrays. The same states,
  * contexts and effects as ../step.ts, the reference, or an error at once: test/kit/equivalence.ts holds them together.
  */
+
 import type { AnyStateMachine, EventObject, StateValue } from 'xstate'
-import { appended } from '../appended.ts'
-import { checkEvent, listed } from '../asked.ts'
+import { checkEvent, gathered, NO_EFFECTS } from '../asked.ts'
 import { delivery, type Effect, type Effects } from '../contract.ts'
 import { MOST_TURNS } from '../step.ts'
 import { type Configuration, Configurations, type Plan } from './configurations.ts'
+import { Habit, OFTEN } from './habit.ts'
 import { Births, type Merge, mergeFor } from './merge.ts'
 import type { Context, Operation } from './operations.ts'
 import { placeOf } from './refuse.ts'
+import { type Mark, noted } from './trail.ts'
 
 export interface CompiledSnapshot {
   readonly value: StateValue
@@ -40,39 +42,67 @@ const compiled = new WeakMap<AnyStateMachine, Compiled>()
 export function compile(machine: AnyStateMachine): Compiled {
   let known = compiled.get(machine)
   if (known === undefined) {
-    known = new Steps(machine)
+    known = new Steps(machine, OFTEN)
     compiled.set(machine, known)
   }
   return known
 }
 
-const NOTHING: readonly Effect[] = Object.freeze([])
 const NO_EVENTS: readonly EventObject[] = []
 
-class Steps implements Compiled {
+export class Steps implements Compiled {
   readonly machine: AnyStateMachine
   private readonly configurations: Configurations
   private readonly context: unknown
   private readonly births = new Births()
+  private readonly atBirth = new Habit()
+  private readonly often: number
 
-  constructor(machine: AnyStateMachine) {
+  /** @param often after how many steps of one kind they become a habit */
+  constructor(machine: AnyStateMachine, often: number) {
+    this.often = often
     this.machine = machine
     this.configurations = new Configurations(machine)
     this.context = (machine.config as { context?: unknown }).context ?? {}
   }
 
   start(input: unknown): CompiledStep {
-    const { birth } = this.configurations
+    const { to } = this.configurations.birth
     const context = (typeof this.context === 'function' ? this.context({ input }) : this.context) as Context
-    merge = this.births.mergeFor(context)
-    return this.settled(birth.to, birth, context, { type: 'xstate.init', input } as EventObject)
+    const unborn = snapshotOf(to, context, 'active', this.births.mergeFor(context))
+    const event = { type: 'xstate.init', input }
+    return this.atBirth.shortcut?.(unborn, event) ?? this.learning(this.atBirth, unborn, event)
   }
 
   step(snapshot: CompiledSnapshot, event: EventObject): CompiledStep {
-    const { configuration, context, status } = snapshot
-    if (status === 'done') return { snapshot, effects: NOTHING }
-    const plan = this.configurations.onEvent(configuration, context, event)
-    if (plan === undefined && configuration.always === undefined) return { snapshot, effects: NOTHING }
+    if (snapshot.status === 'done') return { snapshot, effects: NO_EFFECTS }
+    const { habits } = snapshot.configuration
+    let habit = habits.get(event.type)
+    if (habit === undefined) {
+      habit = new Habit()
+      habits.set(event.type, habit)
+    }
+    return habit.shortcut?.(snapshot, event) ?? this.learning(habit, snapshot, event)
+  }
+
+  private learning(habit: Habit, snapshot: CompiledSnapshot, event: EventObject): CompiledStep {
+    const marks: Mark[] | undefined = habit.counts(this.often) ? [] : undefined
+    noted.marks = marks
+    const taken = this.theLongWay(snapshot, event, habit === this.atBirth)
+    noted.marks = undefined
+    if (marks === undefined) return taken
+    const { configuration, status, merge: fitting } = taken.snapshot
+    marks.push(taken.snapshot === snapshot ? { is: 'ignored' } : { is: 'end', configuration, status })
+    // Its context has grown by a field, which no shortcut follows.
+    if (fitting !== snapshot.merge) habit.giveUp()
+    else habit.learn(marks, this.often)
+    return taken
+  }
+
+  private theLongWay(snapshot: CompiledSnapshot, event: EventObject, isBirth: boolean): CompiledStep {
+    const { configuration, context } = snapshot
+    const plan = isBirth ? this.configurations.birth : this.configurations.onEvent(configuration, context, event)
+    if (plan === undefined && configuration.always === undefined) return { snapshot, effects: NO_EFFECTS }
     merge = snapshot.merge
     return this.settled(configuration, plan, context, event)
   }
@@ -85,8 +115,7 @@ class Steps implements Compiled {
     let queue = NO_EVENTS
     let looking = true
     let plan = first
-    effects = NOTHING
-    owned = false
+    asked = []
     let context = before
     for (let turns = 0; ; turns++) {
       if (plan !== undefined) {
@@ -105,6 +134,7 @@ class Steps implements Compiled {
       if (told === undefined) return stepped(configuration, context, 'active')
       queue = queue.slice(1)
       event = told
+      noted.marks?.push({ is: 'event', event })
       looking = true
       plan = configurations.onEvent(configuration, context, event)
     }
@@ -119,19 +149,24 @@ class Steps implements Compiled {
   }
 }
 
-function stepped(configuration: Configuration, context: Context, status: 'active' | 'done'): CompiledStep {
-  return { snapshot: { value: configuration.value, context, status, configuration, merge }, effects }
+type Status = CompiledSnapshot['status']
+const stepped = (configuration: Configuration, context: Context, status: Status): CompiledStep => ({
+  snapshot: snapshotOf(configuration, context, status, merge),
+  effects: gathered(asked),
+})
+function snapshotOf(configuration: Configuration, context: Context, status: Status, merge: Merge): CompiledSnapshot {
+  return { value: configuration.value, context, status, configuration, merge }
 }
 
-/** Of the step under way: steps are never re-entered. A list that an action gave is passed on until another follows. */
-let effects: readonly Effect[] = NOTHING
-let owned = false
+/** Of the step under way: steps are never re-entered. */
+let asked: Effects[] = []
 let merge: Merge
 
 function perform(operations: readonly Operation[], before: Context, event: EventObject): Context {
   let context = before
   for (let i = 0; i < operations.length; i++) {
     const operation = operations[i] as Operation
+    noted.marks?.push({ is: 'operation', operation })
     switch (operation.does) {
       case 'update':
         checkEvent(operation.on, event)
@@ -139,48 +174,32 @@ function perform(operations: readonly Operation[], before: Context, event: Event
         break
       case 'ask':
         checkEvent(operation.on, event)
-        addAll(operation.run(context, event, delivery))
+        asked.push(operation.run(context, event, delivery))
         break
       case 'decide': {
         checkEvent(operation.on, event)
-        const [change, asked] = operation.run(context, event, delivery)
+        const [change, effects] = operation.run(context, event, delivery)
         context = merged(context, change)
-        addAll(asked)
+        asked.push(effects)
         break
       }
       case 'wake': {
         const { key, ms, event: timer } = operation
         const afterMs = typeof ms === 'number' ? ms : ms(context, event, delivery)
-        add({ do: 'wake', key, afterMs, event: timer })
+        asked.push({ do: 'wake', key, afterMs, event: timer })
         break
       }
       case 'cancel':
-        add(operation.effect)
+        asked.push(operation.effect)
     }
   }
   return context
 }
 
 function merged(context: Context, change: Context): Context {
-  if (change === context) return context
   const copy = merge(context, change)
   if (copy !== undefined) return copy
   const grown = { ...context, ...change }
   merge = mergeFor(grown)
   return grown
-}
-
-function addAll(asked: Effects): void {
-  const more = listed(asked)
-  if (more.length === 0) return
-  if (effects.length === 0) effects = more
-  else for (let i = 0; i < more.length; i++) add(more[i] as Effect)
-}
-
-function add(effect: Effect): void {
-  if (owned) (effects as Effect[]).push(effect)
-  else {
-    effects = appended(effects, effect)
-    owned = true
-  }
 }

@@ -2,8 +2,10 @@
  * The configurations of a chart (which states are active, and what its history states remember) and what follows in
  * them: found when first met, kept for ever. Their number is bounded by the chart alone.
  */
+
 import type { AnyStateMachine, AnyStateNode, EventObject, StateValue } from 'xstate'
-import { alwaysOf, type Choice, choicesOf, passing, picked } from './choices.ts'
+import { alwaysOf, type Choice, type Choices, choicesOf, passing, picked } from './choices.ts'
+import type { Habit } from './habit.ts'
 import { firstMicrostep, type Microstep, microstep, type Place } from './microstep.ts'
 import { childrenOf, type Transition, valueOf } from './nodes.ts'
 import { type Context, type Operation, type Operations, operationsOf } from './operations.ts'
@@ -13,8 +15,10 @@ export interface Configuration extends Place {
   /** The same text for the same place, from run to run, as long as the chart is the same. */
   readonly key: string
   readonly value: StateValue
-  readonly on: ReadonlyMap<string, Choice>
+  readonly on: Choices
   readonly always: Choice | undefined
+  /** By the types of the events that have come. */
+  readonly habits: Map<string, Habit>
 }
 
 /** A microstep with everything looked up. */
@@ -89,6 +93,7 @@ export class Configurations {
       value: valueOf(root, new Set(place.nodes)),
       on: choicesOf(root, place.nodes, this.operations),
       always: alwaysOf(place.nodes, this.operations),
+      habits: new Map(),
     }
     this.known.set(key, configuration)
     return configuration

@@ -49,6 +49,7 @@ function written(fields: readonly string[]): Merge {
     return `case ${name}: merged[${name}] = change[${name}]; break`
   })
   const body = `
+    if (change === context) return context
     let merged
     for (const field in change) {
       merged ??= { ${copy.join(', ')} }
