@@ -5,21 +5,9 @@
  * Any loop over a tree must be pure; a sum over it that is asked for again and again is a `Fold`.
  */
 import { type Difference, differences } from './tree/differences.ts'
+import { fingerAt } from './tree/finger.ts'
 import { Fold, fold, foldBetween } from './tree/fold.ts'
-import {
-  between,
-  EMPTY,
-  each,
-  get,
-  getByHeads,
-  isBehind,
-  type Node,
-  range,
-  remove,
-  replacing,
-  set,
-  shrunk,
-} from './tree/nodes.ts'
+import { adding, between, EMPTY, each, type Node, range, removing, replacing, shrunk } from './tree/nodes.ts'
 
 export { Fold } from './tree/fold.ts'
 export { numberKey } from './tree/number-key.ts'
@@ -31,15 +19,11 @@ const ONES = new Fold<unknown, number>(
 )
 
 /** From so many keys on a processor's caches do not hold them. */
-const LARGE = 2 ** 13
+const LARGE = 2 ** 9
 
 export class Tree<V> {
   private readonly root: Node<V>
   readonly size: number
-
-  private get isLarge(): boolean {
-    return this.size >= LARGE
-  }
 
   private constructor(root: Node<V>, size: number) {
     this.root = root
@@ -48,14 +32,14 @@ export class Tree<V> {
 
   private static readonly empty: Tree<never> = new Tree<never>(EMPTY, 0)
 
-  static of<V>(entries: Iterable<readonly [string, V]> = []): Tree<V> {
+  static of<V>(entries?: Iterable<readonly [string, V]>): Tree<V> {
     let tree: Tree<V> = Tree.empty
-    for (const [key, value] of entries) tree = tree.set(key, value)
+    if (entries !== undefined) for (const [key, value] of entries) tree = tree.set(key, value)
     return tree
   }
 
   get(key: string): V | undefined {
-    return this.isLarge ? getByHeads(this.root, key) : get(this.root, key)
+    return this.size === 0 ? undefined : (fingerAt(this.root, key).value as V | undefined)
   }
 
   has(key: string): boolean {
@@ -63,17 +47,18 @@ export class Tree<V> {
   }
 
   set(key: string, value: V): Tree<V> {
-    const isAtEnd = isBehind(this.root, key)
-    const same = this.isLarge && !isAtEnd ? replacing(this.root, key, value) : undefined
-    if (same !== undefined) return new Tree(same, this.size)
-    const growth = { isLarge: this.isLarge, isAtEnd, by: 0, beside: undefined }
-    return new Tree(set(this.root, key, value, growth), this.size + growth.by)
+    const { root, size } = this
+    const { places, isThere } = fingerAt(root, key)
+    const isLarge = size >= LARGE
+    if (isThere) return new Tree(replacing(root, places, value, isLarge), size)
+    return new Tree(adding(root, { key, value, places, isLarge, beside: undefined }), size + 1)
   }
 
   delete(key: string): Tree<V> {
-    const root = remove(this.root, key)
-    if (root === this.root) return this
-    return root === undefined ? Tree.of<V>() : new Tree(shrunk(root), this.size - 1)
+    const { places, isThere } = fingerAt(this.root, key)
+    if (!isThere) return this
+    const root = removing(this.root, places)
+    return root === undefined ? Tree.empty : new Tree(shrunk(root), this.size - 1)
   }
 
   /** The value under the key is replaced by what `change` makes of it; `undefined` deletes the key. */
@@ -96,7 +81,7 @@ export class Tree<V> {
   between(from: string, to: string): Tree<V> {
     const root = between(this.root, from, to)
     if (root === this.root) return this
-    return root === undefined ? Tree.of<V>() : new Tree(shrunk(root), fold(root, ONES))
+    return root === undefined ? Tree.empty : new Tree(shrunk(root), fold(root, ONES))
   }
 
   /** A summary of the whole, remembered for every node: after a change only the copied path is summed again. */

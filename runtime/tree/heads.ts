@@ -1,13 +1,13 @@
 /**
  * Where a key is in a sorted list, found by reading one of the keys. Neighbours begin alike; the head of a key is the
- * three characters in which they begin to differ, as one number. Numbers lie side by side, keys anywhere: in a map of a
+ * four characters in which they begin to differ, as one number. Numbers lie side by side, keys anywhere: in a map of a
  * million, to read a key is to wait for memory, and a search by halves would read five of a list of thirty-two.
  */
 export interface Headed {
   readonly keys: readonly string[]
   /** So many characters all keys begin with. */
   readonly skip: number
-  /** None, where nobody asked for them: they cost what they are worth only among many thousands of keys. */
+  /** None, where nobody asked for them: they cost what they are worth only among hundreds of keys. */
   readonly heads: readonly number[]
 }
 const NONE: readonly number[] = []
@@ -16,12 +16,18 @@ export const headless = (keys: readonly string[]): Headed => ({ keys, skip: 0, h
 
 /** @param near what `keys` were, but for the one at a place, which is new */
 export function headed(keys: readonly string[], near?: Headed, at = 0): Headed {
-  const skip = alike(keys)
+  const isInside = near !== undefined && near.heads.length > 0 && at > 0 && at < keys.length - 1
+  const skip = isInside ? near.skip : alike(keys)
   const heads =
     near?.skip === skip && near.heads.length === keys.length - 1
       ? near.heads.toSpliced(at, 0, headOf(keys[at] as string, skip))
-      : keys.map((key) => headOf(key, skip))
+      : headsOf(keys, skip)
   return { keys, skip, heads }
+}
+function headsOf(keys: readonly string[], skip: number): readonly number[] {
+  const heads: number[] = []
+  for (const key of keys) heads.push(headOf(key, skip))
+  return heads.slice()
 }
 
 /** The place of the last key not above `key`, or the first; anywhere, when `key` does not begin as all others do. */
@@ -35,9 +41,21 @@ export function likelyPlace({ keys, skip, heads }: Headed, key: string): number 
     if ((heads[middle] as number) <= head) low = middle + 1
     else high = middle
   }
-  let place = Math.max(0, low - 1)
-  while (place > 0 && heads[place] === head && (keys[place] as string) > key) place--
-  return place
+  let first = low
+  while (first > 0 && heads[first - 1] === head) first--
+  return Math.max(0, placeAmong(keys, key, first, low))
+}
+
+/** Of the last key not above `key`, from one place to before another; the place before them when all are above. */
+export function placeAmong(keys: readonly string[], key: string, from: number, to: number): number {
+  let low = from
+  let high = to
+  while (low < high) {
+    const middle = (low + high) >> 1
+    if (key < (keys[middle] as string)) high = middle
+    else low = middle + 1
+  }
+  return low - 1
 }
 
 /** The first index whose key is not below `key`. */
@@ -52,10 +70,7 @@ export function lowerBound(keys: readonly string[], key: string): number {
   return low
 }
 /** The last child whose least key is not above `key`, or the first. */
-export function childFor(keys: readonly string[], key: string): number {
-  const i = lowerBound(keys, key)
-  return keys[i] === key ? i : Math.max(0, i - 1)
-}
+export const childFor = (keys: readonly string[], key: string): number => placeAmong(keys, key, 1, keys.length)
 
 /** Sorted keys all begin as the first and the last of them do. */
 function alike(keys: readonly string[]): number {
@@ -66,10 +81,16 @@ function alike(keys: readonly string[]): number {
   return i
 }
 
-/** The half keeps it from being whole: an engine then stores all heads of a list in the same way. */
+/**
+ * Seven bits of each: a small whole number, which an engine keeps as it is. Behind its end a key has the least of characters,
+ * from the first that is no ASCII on the greatest: whoever shares a head with another is looked at whole.
+ */
 function headOf(key: string, skip: number): number {
-  const [a, b, c] = [unitAt(key, skip), unitAt(key, skip + 1), unitAt(key, skip + 2)]
-  return a * 2 ** 32 + b * 2 ** 16 + c + 0.5
+  let head = 0
+  let unit = 0
+  for (let at = skip; at < skip + 4; at++) {
+    if (unit < 127) unit = at < key.length ? Math.min(key.charCodeAt(at), 127) : 0
+    head = (head << 7) | unit
+  }
+  return head
 }
-/** Where a key has ended it is as if there were the least of characters: whoever shares a head with another is looked at whole. */
-const unitAt = (key: string, at: number): number => (at < key.length ? key.charCodeAt(at) : 0)

@@ -1,5 +1,6 @@
 /** The nodes of a B+tree whose old versions stay valid: who changes one copies it, and with it the path that leads there. */
-import { childFor, type Headed, headed, headless, likelyPlace, lowerBound } from './heads.ts'
+import type { Finger } from './finger.ts'
+import { childFor, type Headed, headed, headless, lowerBound } from './heads.ts'
 
 const FANOUT = 32
 
@@ -16,70 +17,44 @@ export type Node<V> = Leaf<V> | Branch<V>
 
 export const EMPTY: Leaf<never> = { leaf: true, ...headless([]), values: [] }
 
-/** How a tree grows. */
+/** The way to a key, as a finger has it. */
+type Places = Finger['places']
+
+/** How a tree grows by a key. */
 export interface Growth<V> {
+  readonly key: string
+  readonly value: V
+  readonly places: Places
   /** Whether it is so large that its nodes want heads. */
   readonly isLarge: boolean
-  /** Whether the new key is behind all others: nobody has to look for its place. */
-  readonly isAtEnd: boolean
-  /** By how many keys it has grown. */
-  by: number
   /** What found no room in the node that was just made: its next neighbour. */
   beside: Node<V> | undefined
 }
 
-export function get<V>(root: Node<V>, key: string): V | undefined {
-  let node = root
-  while (!node.leaf) node = node.nodes[childFor(node.keys, key)] as Node<V>
-  const i = lowerBound(node.keys, key)
-  return node.keys[i] === key ? node.values[i] : undefined
+/** The tree with another value under a key that is there. */
+export function replacing<V>(node: Node<V>, places: Places, value: V, isLarge: boolean, depth = 0): Node<V> {
+  const i = places[depth] as number
+  if (node.leaf) return leafOf(kept(node, isLarge), replaced(node.values, i, value))
+  const child = replacing(node.nodes[i] as Node<V>, places, value, isLarge, depth + 1)
+  return branchOf(kept(node, isLarge), replaced(node.nodes, i, child))
 }
-/** The same in a large tree: a key that lies where it is likely to be is found there; otherwise all is compared. */
-export function getByHeads<V>(root: Node<V>, key: string): V | undefined {
-  let node = root
-  while (!node.leaf) node = node.nodes[likelyPlace(node, key)] as Node<V>
-  const i = likelyPlace(node, key)
-  if (node.keys[i] === key) return node.values[i]
-  return isBehind(root, key) ? undefined : get(root, key)
-}
+const kept = (node: Headed, isLarge: boolean): Headed => (isLarge && node.heads.length === 0 ? headed(node.keys) : node)
 
-/** A large tree with another value under a key that lies where it is likely to be; otherwise undefined. */
-export function replacing<V>(node: Node<V>, key: string, value: V): Node<V> | undefined {
-  const i = likelyPlace(node, key)
-  if (node.leaf) return node.keys[i] === key ? leafOf(kept(node), replaced(node.values, i, value)) : undefined
-  const child = replacing(node.nodes[i] as Node<V>, key, value)
-  return child && branchOf(kept(node), replaced(node.nodes, i, child))
-}
-const kept = (node: Headed): Headed => (node.heads.length === 0 ? headed(node.keys) : node)
-
-/** Whether a key is behind all others: what counts as it comes always is. */
-export function isBehind<V>(root: Node<V>, key: string): boolean {
-  let node = root
-  while (!node.leaf) node = node.nodes[node.nodes.length - 1] as Node<V>
-  return node.keys.length === 0 || (node.keys[node.keys.length - 1] as string) < key
-}
-
-/** The tree with a value under a key. */
-export function set<V>(root: Node<V>, key: string, value: V, growth: Growth<V>): Node<V> {
-  const made = setIn(root, key, value, growth)
+/** The tree with a key that was not there. */
+export function adding<V>(root: Node<V>, growth: Growth<V>): Node<V> {
+  const made = addedTo(root, growth, 0)
   const { beside } = growth
   return beside === undefined ? made : branchOf(headless([leastKey(made), leastKey(beside)]), [made, beside])
 }
 
-/** The tree without a key: the same when it is not there, undefined when nothing is left. */
-export function remove<V>(node: Node<V>, key: string): Node<V> | undefined {
-  if (node.leaf) {
-    const i = lowerBound(node.keys, key)
-    if (node.keys[i] !== key) return node
-    if (node.keys.length === 1) return undefined
-    return leafOf(headless(without(node.keys, i)), without(node.values, i))
-  }
-  const i = childFor(node.keys, key)
-  const child = remove(node.nodes[i] as Node<V>, key)
-  if (child === node.nodes[i]) return node
-  if (child !== undefined) return branchOf(node, replaced(node.nodes, i, child))
-  if (node.nodes.length === 1) return undefined
-  return branchOf(headless(without(node.keys, i)), without(node.nodes, i))
+/** The tree without a key that is there: undefined when nothing is left. */
+export function removing<V>(node: Node<V>, places: Places, depth = 0): Node<V> | undefined {
+  const i = places[depth] as number
+  const child = node.leaf ? undefined : removing(node.nodes[i] as Node<V>, places, depth + 1)
+  if (!node.leaf && child !== undefined) return branchOf(node, replaced(node.nodes, i, child))
+  if (node.keys.length === 1) return undefined
+  const keys = headless(without(node.keys, i))
+  return node.leaf ? leafOf(keys, without(node.values, i)) : branchOf(keys, without(node.nodes, i))
 }
 /** A root with one child is that child. */
 export function shrunk<V>(root: Node<V>): Node<V> {
@@ -153,26 +128,24 @@ const branchOf = <V>({ keys, skip, heads }: Headed, nodes: readonly Node<V>[]): 
   nodes,
 })
 
-function setIn<V>(node: Node<V>, key: string, value: V, growth: Growth<V>): Node<V> {
-  return node.leaf ? setInLeaf(node, key, value, growth) : setInBranch(node, key, value, growth)
+function addedTo<V>(node: Node<V>, growth: Growth<V>, depth: number): Node<V> {
+  return node.leaf ? addedToLeaf(node, growth, depth) : addedToBranch(node, growth, depth)
 }
-function setInLeaf<V>(node: Leaf<V>, key: string, value: V, growth: Growth<V>): Node<V> {
-  const i = growth.isAtEnd ? node.keys.length : lowerBound(node.keys, key)
-  if (node.keys[i] === key) return leafOf(node, replaced(node.values, i, value))
-  growth.by = 1
-  const keys = inserted(node.keys, i, key)
-  const values = inserted(node.values, i, value)
+function addedToLeaf<V>(node: Leaf<V>, growth: Growth<V>, depth: number): Node<V> {
+  const i = growth.places[depth] as number
+  const keys = inserted(node.keys, i, growth.key)
+  const values = inserted(node.values, i, growth.value)
   if (keys.length <= FANOUT) return leafOf(withOne(keys, growth, node, i), values)
   const half = parting(keys, i)
   growth.beside = leafOf(headedFor(growth, keys.slice(half)), values.slice(half))
   return leafOf(headedFor(growth, keys.slice(0, half)), values.slice(0, half))
 }
 
-function setInBranch<V>(node: Branch<V>, key: string, value: V, growth: Growth<V>): Node<V> {
-  const i = growth.isAtEnd ? node.keys.length - 1 : childFor(node.keys, key)
-  const child = setIn(node.nodes[i] as Node<V>, key, value, growth)
+function addedToBranch<V>(node: Branch<V>, growth: Growth<V>, depth: number): Node<V> {
+  const i = growth.places[depth] as number
+  const child = addedTo(node.nodes[i] as Node<V>, growth, depth + 1)
   const least = leastKey(child)
-  const before = least === node.keys[i] ? node : headless(replaced(node.keys, i, least))
+  const before = least === node.keys[i] ? kept(node, growth.isLarge) : headless(replaced(node.keys, i, least))
   const nodes = replaced(node.nodes, i, child)
   return growth.beside === undefined ? branchOf(before, nodes) : widened(before, nodes, i + 1, growth)
 }

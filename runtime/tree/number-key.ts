@@ -8,12 +8,13 @@
  */
 export function numberKey(n: number): string {
   if (!(n >= 0 && n < 1e12)) throw new Error(`${n} is no number from 0 to 999999999999: it has no key`)
+  if (n < 1e6) return padded(n, 12)
   const high = Math.floor(n / 1e6)
-  return sixDigits(high) + sixDigits(n - high * 1e6)
+  return padded(high, 6) + padded(n - high * 1e6, 6)
 }
 
-function sixDigits(n: number): string {
-  const digits = String(n)
-  return `${ZEROS[digits.length]}${digits}`
+function padded(n: number, width: number): string {
+  const digits = `${n}`
+  return (ZEROS[width - digits.length] as string) + digits
 }
-const ZEROS = Array.from({ length: 7 }, (_, digits) => '0'.repeat(6 - digits))
+const ZEROS = Array.from({ length: 12 }, (_, length) => '0'.repeat(length))
