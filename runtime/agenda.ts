@@ -62,6 +62,11 @@ export class Agenda<T extends Due> {
     return item
   }
 
+  /** Takes back what was added a moment ago to wait long, as a time-out is. @returns false when it is too late for that */
+  withdraw(item: T): boolean {
+    return this.later.withdraw(item)
+  }
+
   /** Takes one item out of turn: for those who choose another order. Costs as much as the agenda is long. */
   remove(item: T): void {
     const place = this.soon.indexOf(item, this.head)

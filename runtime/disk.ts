@@ -41,7 +41,8 @@ export const written = (disk: Disk, key: string, value: unknown): Disk => ({
 export function syncedUpTo(disk: Disk, upTo: number): Disk {
   const reached = upTo - (disk.count - disk.unsynced.length)
   if (reached <= 0) return disk
-  if (reached >= disk.unsynced.length) return { ...disk, synced: disk.written, unsynced: [] }
+  if (reached >= disk.unsynced.length)
+    return { written: disk.written, synced: disk.written, unsynced: [], count: disk.count }
   return {
     ...disk,
     synced: disk.unsynced.slice(0, reached).reduce(put, disk.synced),

@@ -22,7 +22,7 @@ export const DEFAULT_LATENCIES: Latencies = {
 }
 
 export interface Network {
-  /** When the last message now under way on `from>to` (processes) arrives: none may overtake it. */
+  /** When the last message on `from>to` (processes) arrives, or arrived lately: none may overtake it. */
   readonly links: Map<string, number>
   /** Mail that met a cut, by `from>to` hosts. */
   readonly held: Map<string, readonly Item[]>
@@ -48,7 +48,7 @@ export function wayBetween(process: Address, toProcess: Address): Way {
   if (known !== undefined) return known
   if (count++ >= MOST_WAYS) [ways, count] = [new Map(), 0]
   const from = ways.get(process) ?? new Map<Address, Way>()
-  const way = { link: `${process}>${toProcess}`, fromHost: hostOf(process), toHost: hostOf(toProcess) }
+  const way = { link: [process, toProcess].join('>'), fromHost: hostOf(process), toHost: hostOf(toProcess) }
   ways.set(process, from.set(toProcess, way))
   return way
 }
@@ -84,9 +84,19 @@ export function arrival(
   const due = micros(now + latency.baseMs + more + (mix(draw, 1) / 2 ** 32) * latency.jitterMs)
   const last = network.links.get(link)
   const arrives = last === undefined || last < due ? due : last
+  if (last === undefined) forgetQuiet(network.links, now)
   network.links.set(link, arrives)
   return arrives
 }
+
+/** A table that is emptied and filled with every message is made anew all the time: it is cleared when it has doubled. */
+function forgetQuiet(links: Network['links'], now: number): void {
+  const { size } = links
+  if (size < FEW_LINKS || (size & (size - 1)) !== 0) return
+  const quiet = [...links].filter(([, last]) => last <= now)
+  if (quiet.length >= size / 2) for (const [link] of quiet) links.delete(link)
+}
+const FEW_LINKS = 512
 
 /** Instants are whole microseconds, so that sums of them are the same in any order. */
 export const micros = (ms: number): number => Math.round(ms * 1_000) / 1_000

@@ -6,7 +6,7 @@ import type { Address } from './contract.ts'
 import { byTime, type Driver } from './drivers/by-time.ts'
 import type { Recorded, World } from './world.ts'
 
-export const RECORDING_VERSION = 1
+export const RECORDING_VERSION = 2
 
 export interface Recording<Setting = unknown> {
   readonly version: number

@@ -2,7 +2,7 @@
  * The world: every actor's snapshot, what is on its way between them, and what time it is.
  *
  * One `step()` delivers one thing to one actor: the chart takes one step, and what it asked for is carried out.
- * Everything that a world refers to is immutable or a shallow table of such, so `fork()` copies tables.
+ * Everything that a world refers to is immutable, or copied before a fork's share is written to, so `fork()` copies tables.
  */
 import type { EventObject } from 'xstate'
 import { type Address, draw } from './contract.ts'
@@ -193,10 +193,10 @@ export class World {
     this.tables.steps++
     const actor = this.tables.actors.get(pending.address)
     if (actor === undefined || actor.life.born !== pending.born) return true
-    const { timers, lines, waiting } = actor
+    const { timers, lines } = actor
     const event = { type: 'chosen', key: pending.key, option }
     const item = { ...OWN, due: this.now, to: pending.address, from: pending.address, event, cause: pending.cause }
-    this.stepping.deliver({ actor, timers, lines, waiting, event, item, call: 0, line: '' })
+    this.stepping.deliver({ actor, timers, lines, event, item, call: 0, line: '' })
     return true
   }
 }

@@ -4,7 +4,7 @@ export interface Due {
   readonly seq: number
 }
 
-const comesFirst = (due: number, seq: number, otherDue: number, otherSeq: number): boolean =>
+export const comesFirst = (due: number, seq: number, otherDue: number, otherSeq: number): boolean =>
   due < otherDue || (due === otherDue && seq < otherSeq)
 
 export class Heap<T extends Due> {

@@ -1,62 +1,96 @@
 /**
  * What is due later, in two heaps. Most of what is under way is due in a moment, most of what waits waits long: heartbeats,
- * time-outs, resyncs. Kept apart, what comes and goes all the time has a small heap to itself.
+ * time-outs, resyncs. Kept apart, what comes and goes all the time has a small heap to itself. And most time-outs are
+ * taken back within a moment: what waits long is put into its heap only when it might be next, or many have gathered.
  */
-import { type Due, Heap } from './heap.ts'
+import { comesFirst, type Due, Heap } from './heap.ts'
 
 /** In ms: what is due later than that waits long. */
 const A_MOMENT = 100
+const MOST_UNSORTED = 512
 
 export class Later<T extends Due> {
   private readonly near: Heap<T>
   private readonly far: Heap<T>
+  private readonly unsorted: T[]
+  /** Nothing unsorted is due before. */
+  private unsortedDue: number
 
-  constructor(near = new Heap<T>(), far = new Heap<T>()) {
+  constructor(near = new Heap<T>(), far = new Heap<T>(), unsorted: T[] = [], unsortedDue = Number.POSITIVE_INFINITY) {
     this.near = near
     this.far = far
+    this.unsorted = unsorted
+    this.unsortedDue = unsortedDue
   }
 
   get size(): number {
-    return this.near.items.length + this.far.items.length
+    return this.near.items.length + this.far.items.length + this.unsorted.length
   }
 
   get items(): readonly T[] {
-    return [...this.near.items, ...this.far.items]
+    return [...this.near.items, ...this.far.items, ...this.unsorted]
   }
 
+  /** Looking sorts nothing in: what can be taken back must not depend on who has looked, or a replay would differ. */
   get first(): T | undefined {
-    return this.heapOfFirst().items[0]
+    let first = this.heapOfFirst().items[0]
+    if (first !== undefined && first.due < this.unsortedDue) return first
+    for (const item of this.unsorted) if (first === undefined || isBefore(item, first.due, first.seq)) first = item
+    return first
   }
 
   fork(): Later<T> {
-    return new Later(this.near.fork(), this.far.fork())
+    return new Later(this.near.fork(), this.far.fork(), this.unsorted.slice(), this.unsortedDue)
   }
 
   keep(alive: (item: T) => boolean): Later<T> {
-    return new Later(this.near.keep(alive), this.far.keep(alive))
+    return new Later(this.near.keep(alive), this.far.keep(alive), this.unsorted.filter(alive), this.unsortedDue)
   }
 
   /** @param now so that it is known what waits long */
   add(item: T, now: number): void {
-    const heap = item.due - now < A_MOMENT ? this.near : this.far
-    heap.add(item)
+    if (item.due - now < A_MOMENT) return this.near.add(item)
+    if (this.unsorted.length >= MOST_UNSORTED) this.sortIn()
+    this.unsorted.push(item)
+    if (item.due < this.unsortedDue) this.unsortedDue = item.due
+  }
+
+  /** @returns whether it was still unsorted, and is gone */
+  withdraw(item: T): boolean {
+    const { unsorted } = this
+    let place = unsorted.length - 1
+    while (place >= 0 && unsorted[place] !== item) place--
+    if (place < 0) return false
+    const last = unsorted.pop() as T
+    if (last !== item) unsorted[place] = last
+    return true
   }
 
   take(): T | undefined {
+    if (!this.near.isAhead(this.unsortedDue, 0)) this.sortIn()
     return this.heapOfFirst().take()
   }
 
   remove(item: T): void {
+    if (this.withdraw(item)) return
     const heap = this.near.items.includes(item) ? this.near : this.far
     heap.remove(item)
   }
 
   /** Whether anything comes before what is due then. */
   isAhead(due: number, seq: number): boolean {
+    if (this.unsortedDue <= due && this.unsorted.some((item) => isBefore(item, due, seq))) return true
     return this.near.isAhead(due, seq) || this.far.isAhead(due, seq)
   }
 
   private heapOfFirst(): Heap<T> {
     return this.far.isAheadOf(this.near) ? this.far : this.near
   }
+
+  private sortIn(): void {
+    while (this.unsorted.length > 0) this.far.add(this.unsorted.pop() as T)
+    this.unsortedDue = Number.POSITIVE_INFINITY
+  }
 }
+
+const isBefore = (item: Due, due: number, seq: number): boolean => comesFirst(item.due, item.seq, due, seq)

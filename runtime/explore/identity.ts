@@ -30,7 +30,7 @@ function actorsOf(tables: Tables, timing: Timing): readonly unknown[] {
     const busyMs = timing === 'any' ? busyUntil > now : Math.max(0, busyUntil - now)
     const { value, context, status } = snapshot
     const told = waiting.map(travelling(tables))
-    const set = timers.map(({ key }) => key).sort()
+    const set = timers.map(({ text }) => text).sort()
     return [address, life.logic.id, value, status, remembered(snapshot), context, set, lines.all, busyMs, told]
   })
 }

@@ -5,17 +5,16 @@ import { syncedUpTo } from '../disk.ts'
 import { hostsOf, isLost } from '../network.ts'
 import { afterCheck, isGivenUp } from './faults.ts'
 import { closedOutside, count, lose, loseOutside } from './lines.ts'
-import { tell, timed, without } from './mail.ts'
+import { placeOf, tell, timed, without } from './mail.ts'
 import type { OpenLines } from './open-lines.ts'
 import { connectMsOf, giveUpLater, HANDSHAKE_MS, isDialling, lossOf } from './silence.ts'
-import type { Actor, Host, Item, Line, Tables, Timer } from './tables.ts'
+import { type Actor, type Host, type Item, type Line, owned, type Tables, type Timer } from './tables.ts'
 
 /** An item that reaches its actor: the actor as it is before the step, and what it is to be told. */
 export interface Arrived {
   readonly actor: Actor
   readonly timers: readonly Timer[]
   readonly lines: OpenLines
-  readonly waiting: readonly Item[]
   readonly event: EventObject
   readonly item: Item
   readonly call: number
@@ -29,7 +28,7 @@ export function arrived(tables: Tables, item: Item): Arrived | undefined {
   if (item.kind === 'synced') safe(tables, item)
   const actor = tables.actors.get(item.to)
   if (actor === undefined) return nobody(tables, item)
-  if (item.kind === 'timer' && !actor.timers.some(({ seq }) => seq === item.seq)) return voided(tables)
+  if (item.kind === 'timer' && placeOf(actor.timers, item.seq) < 0) return voided(tables)
   if (item.born !== 0 && item.born !== actor.life.born) return lost(tables, item)
   if (tables.paused.size > 0 && putOff(tables, actor, item)) return undefined
   if (tables.holding.size > 0 && heldBack(tables, item)) return undefined
@@ -41,7 +40,6 @@ export function arrived(tables: Tables, item: Item): Arrived | undefined {
 /** Comes off its link; false when a cut holds it, or when it is lost with its connection. */
 function crossed(tables: Tables, item: Item): boolean {
   const { network } = tables
-  if (network.links.get(item.link) === item.due) network.links.delete(item.link)
   if (isLost(network, item)) return false
   return network.cuts.size === 0 || !holds(tables, item)
 }
@@ -152,7 +150,7 @@ function heldBack(tables: Tables, item: Item): boolean {
 /** The actor is at work: the item waits for its turn. One `idle` item is on the agenda while anything waits. */
 function queued(tables: Tables, actor: Actor, item: Item): undefined {
   if (actor.waiting.length === 0) goOnLater(tables, item.to, actor.busyUntil)
-  tables.actors.set(item.to, { ...actor, waiting: [...actor.waiting, item] })
+  owned(tables, item.to, actor).waiting = [...actor.waiting, item]
   return undefined
 }
 
@@ -171,19 +169,18 @@ function afterWork(tables: Tables, actor: Actor): Arrived | undefined {
     return undefined
   }
   if (rest.length > 0) goOnLater(tables, item.to, tables.now)
-  const freed = { ...actor, waiting: rest }
-  tables.actors.set(item.to, freed)
-  if (item.kind === 'timer' && !freed.timers.some(({ seq }) => seq === item.seq)) return voided(tables)
+  const freed = owned(tables, item.to, actor)
+  freed.waiting = rest
+  if (item.kind === 'timer' && placeOf(freed.timers, item.seq) < 0) return voided(tables)
   return onItsLine(tables, freed, item)
 }
 
 /** An answer or a pushed event reaches only the line that is still open for it. */
 function onItsLine(tables: Tables, actor: Actor, item: Item): Arrived | undefined {
-  const { waiting } = actor
   let { timers, lines } = actor
   let call = 0
   let line = ''
-  if (item.kind === 'timer') timers = without(timers, item.text)
+  if (item.kind === 'timer') timers = without(timers, placeOf(timers, item.seq))
   else if (item.kind === 'mail') call = item.number
   else if (item.kind !== 'synced') {
     const open = lines.numbered(item.number)
@@ -191,7 +188,7 @@ function onItsLine(tables: Tables, actor: Actor, item: Item): Arrived | undefine
     line = open.line
     if (item.kind === 'answer') lines = closed(tables, lines, open)
   }
-  return { actor, timers, lines, waiting, event: item.event, item, call, line }
+  return { actor, timers, lines, event: item.event, item, call, line }
 }
 
 function closed(tables: Tables, lines: OpenLines, open: Line): OpenLines {

@@ -6,16 +6,7 @@ import type { Stepped } from '../logic.ts'
 import { count, lostEvent } from './lines.ts'
 import { post, processOf } from './mail.ts'
 import { OpenLines } from './open-lines.ts'
-import {
-  type Actor,
-  type Life,
-  type Line,
-  NO_CHILDREN,
-  NO_ITEMS,
-  NO_TIMERS,
-  type Notice,
-  type Tables,
-} from './tables.ts'
+import { type Actor, type Life, type Line, NO_ITEMS, NO_TIMERS, type Notice, owned, type Tables } from './tables.ts'
 
 export interface Birth {
   readonly address: Address
@@ -81,12 +72,13 @@ export function clockOf(tables: Tables, host: string): number {
   return tables.skewed ? time + (tables.hosts.get(host)?.skewMs ?? 0) : time
 }
 
-export const actorOf = (life: Life, snapshot: Actor['snapshot']): Actor => ({
+export const actorOf = ({ owner }: Tables, life: Life, snapshot: Actor['snapshot']): Actor => ({
   life,
+  owner,
   snapshot,
   timers: NO_TIMERS,
   lines: OpenLines.none,
-  children: NO_CHILDREN,
+  children: undefined,
   busyUntil: 0,
   waiting: NO_ITEMS,
 })
@@ -105,47 +97,39 @@ export function subtree(tables: Tables, address: Address): Address[] {
   const actor = tables.actors.get(address)
   if (actor === undefined) return []
   const all = [address]
-  actor.children.each((_, child) => all.push(...subtree(tables, child)))
+  if (actor.children !== undefined) for (const child of [...actor.children].sort()) all.push(...subtree(tables, child))
   return all
 }
 
 /** Takes actors out of the world. @returns what those who are left have to be told. */
 export function buried(tables: Tables, addresses: readonly Address[], reason: PeerLost['reason']): Notice[] {
   const notices: Notice[] = []
-  for (const address of addresses) notices.push(...removed(tables, address))
+  for (const address of addresses) remove(tables, address, notices)
   const called = addresses.filter((address) => tables.inbound.has(address))
   if (called.length > 0) notices.push(...orphaned(tables, new Set(called)))
-  for (const address of addresses) notices.push(...mourned(tables, address, reason))
+  for (const address of addresses) if (tables.monitors.has(address)) notices.push(...mourned(tables, address, reason))
   return notices
 }
 
 /** The actor itself goes; the servers of its streams are to be told. */
-function removed(tables: Tables, address: Address): Notice[] {
+function remove(tables: Tables, address: Address, notices: Notice[]): void {
   const actor = tables.actors.get(address)
-  if (actor === undefined) return []
+  if (actor === undefined) return
   tables.actors.delete(address)
   if (tables.paused.size > 0) tables.paused.delete(address)
   tables.voids += actor.timers.length
   forgetAtParent(tables, address, actor)
-  const notices: Notice[] = []
   for (const { kind, number, to } of actor.lines.all) {
     count(tables, to, -1)
     if (kind === 'call' || !tables.streams.delete(number)) continue
     notices.push({ from: address, to, event: { type: 'stream.closed', stream: number } as EventObject, number: 0 })
   }
-  return notices
 }
 
 function forgetAtParent(tables: Tables, address: Address, { life }: Actor): void {
   const parent = life.parent === undefined ? undefined : tables.actors.get(life.parent)
-  if (parent === undefined || !parent.children.has(address)) return
-  tables.actors.set(life.parent as Address, withChildren(parent, parent.children.delete(address)))
+  if (parent !== undefined) owned(tables, life.parent as Address, parent).children?.delete(address)
 }
-
-const withChildren = (
-  { life, snapshot, timers, lines, busyUntil, waiting }: Actor,
-  children: Actor['children'],
-): Actor => ({ life, snapshot, timers, lines, children, busyUntil, waiting })
 
 /** The lines of others that led to roles that nobody plays any more. */
 function orphaned(tables: Tables, roles: ReadonlySet<Address>): Notice[] {
@@ -172,8 +156,7 @@ function orphaned(tables: Tables, roles: ReadonlySet<Address>): Notice[] {
 }
 
 function mourned(tables: Tables, address: Address, reason: PeerLost['reason']): Notice[] {
-  const watchers = tables.monitors.get(address)
-  if (watchers === undefined) return []
+  const watchers = tables.monitors.get(address) ?? []
   tables.monitors.delete(address)
   const event: PeerLost = { type: 'peer.lost', address, reason }
   const living = watchers.filter((watcher) => tables.actors.get(watcher.address)?.life.born === watcher.born)

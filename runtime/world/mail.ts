@@ -58,16 +58,17 @@ export function setTimer(tables: Tables, address: Address, actor: Actor, timer: 
   const { key, afterMs, event } = timer
   if (Number.isNaN(afterMs)) throw new Error(`the timer "${key}" is set to no number of milliseconds`)
   cancelTimer(tables, actor, key)
-  const seq = tables.seq++
-  actor.timers = appended(actor.timers, { key, seq })
-  tables.agenda.add(timed(tables, 'timer', address, { seq, key, afterMs, event }))
+  const item = timed(tables, 'timer', address, { seq: tables.seq++, key, afterMs, event }, actor)
+  actor.timers = appended(actor.timers, item)
+  tables.agenda.add(item)
 }
 
 export function cancelTimer(tables: Tables, actor: Actor, key: string): void {
-  const timers = without(actor.timers, key)
-  if (timers === actor.timers) return
-  actor.timers = timers
-  tables.voids++
+  let place = actor.timers.length - 1
+  while (place >= 0 && (actor.timers[place] as Timer).text !== key) place--
+  if (place < 0) return
+  if (!tables.agenda.withdraw(actor.timers[place] as Timer)) tables.voids++
+  actor.timers = without(actor.timers, place)
 }
 
 interface Timed {
@@ -84,9 +85,10 @@ export function timed(
   kind: Item['kind'],
   to: Address,
   { seq, key, afterMs, event, upTo }: Timed,
+  actor = tables.actors.get(to),
 ): Item {
   const due = micros(tables.now + Math.max(0, afterMs))
-  const born = tables.actors.get(to)?.life.born ?? 0
+  const born = actor?.life.born ?? 0
   return {
     due,
     seq,
@@ -103,17 +105,24 @@ export function timed(
   }
 }
 
-export function without(timers: readonly Timer[], key: string): readonly Timer[] {
-  const i = timers.findIndex((timer) => timer.key === key)
-  if (i < 0) return timers
-  return timers.length === 1 ? NO_TIMERS : timers.toSpliced(i, 1)
+/** Where the timer of that number stands among those of an actor; -1 when it is void. */
+export function placeOf(timers: readonly Timer[], seq: number): number {
+  let place = timers.length - 1
+  while (place >= 0 && (timers[place] as Timer).seq !== seq) place--
+  return place
 }
+
+export const without = (timers: readonly Timer[], place: number): readonly Timer[] =>
+  timers.length === 1 ? NO_TIMERS : timers.toSpliced(place, 1)
 
 /** Timers that were cancelled or whose actor is gone are thrown out once they are the larger part. */
 export function swept(tables: Tables): void {
   if (tables.voids < 1_000 || tables.voids < tables.agenda.size / 2) return
+  sweep(tables)
+}
+function sweep(tables: Tables): void {
   const alive = ({ kind, to, seq }: Item): boolean =>
-    kind !== 'timer' || (tables.actors.get(to)?.timers.some((timer) => timer.seq === seq) ?? false)
+    kind !== 'timer' || placeOf(tables.actors.get(to)?.timers ?? NO_TIMERS, seq) >= 0
   tables.agenda = tables.agenda.keep(alive)
   tables.voids = 0
 }

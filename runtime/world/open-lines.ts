@@ -46,7 +46,16 @@ export class OpenLines {
   /** @param line one of them */
   without({ line: name, number }: Line): OpenLines {
     const { few, many } = this
-    if (many === undefined) return few.length === 1 ? OpenLines.none : new OpenLines(few.filter(isNot(number)), many)
+    if (many === undefined)
+      return few.length === 1
+        ? OpenLines.none
+        : new OpenLines(
+            few.toSpliced(
+              few.findIndex((each) => each.number === number),
+              1,
+            ),
+            many,
+          )
     const byNumber = many.byNumber.delete(numberKey(number))
     if (byNumber.size <= FEW / 2) return new OpenLines(byNumber.values(), undefined)
     return new OpenLines([], { byName: many.byName.delete(name), byNumber })
@@ -57,7 +66,3 @@ const added = ({ byName, byNumber }: Found, line: Line): Found => ({
   byName: byName.set(line.line, line),
   byNumber: byNumber.set(numberKey(line.number), line),
 })
-const isNot =
-  (number: number) =>
-  (line: Line): boolean =>
-    line.number !== number

@@ -63,7 +63,7 @@ function spawned(tables: Tables, from: Address, actor: Actor, effect: Spawn, bea
   if (hostOf(address) !== actor.life.host)
     throw new Error(`${from} may not spawn ${address}: it lives on another host; ask somebody there to do it`)
   isFree(tables, address)
-  if (!process) actor.children = actor.children.set(address, true)
+  if (!process) actor.children = (actor.children ?? new Set<Address>()).add(address)
   bear({ address, machine, input, process, parent: from })
 }
 

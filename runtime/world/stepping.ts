@@ -11,7 +11,7 @@ import type { Arrived } from './deliver.ts'
 import { actorOf, type Birth, clockOf, end, lifeOf, started } from './life.ts'
 import { swept } from './mail.ts'
 import { carryOut } from './settle.ts'
-import type { Item, Life, Tables } from './tables.ts'
+import { type Actor, type Item, type Life, owned, type Tables } from './tables.ts'
 
 /** Thrown in strict mode when a machine crashes: says when, where, on what, and how to see it again. */
 export class MachineCrashed extends Error {}
@@ -53,10 +53,11 @@ export class Stepping {
     }
     const { snapshot, effects } = stepped
     if (this.sinks.length > 0) this.tell(item, actor, snapshot, effects)
-    const { timers, lines, waiting } = reached
-    const { children, busyUntil } = actor
-    tables.actors.set(item.to, { life, snapshot, timers, lines, children, busyUntil, waiting })
-    this.settle(item.to, life, snapshot, effects)
+    const own = owned(tables, item.to, actor)
+    own.snapshot = snapshot
+    own.timers = reached.timers
+    own.lines = reached.lines
+    this.settle(item.to, own, effects)
   }
 
   bear(birth: Birth): void {
@@ -75,25 +76,31 @@ export class Stepping {
     }
     const { snapshot, effects } = stepped
     if (this.sinks.length > 0) this.tell(bornItem(birth, tables.now, cause), unborn(life), snapshot, effects)
-    tables.actors.set(birth.address, actorOf(life, snapshot))
-    this.settle(birth.address, life, snapshot, effects)
+    const actor = actorOf(tables, life, snapshot)
+    tables.actors.set(birth.address, actor)
+    this.settle(birth.address, actor, effects)
     tables.cause = cause
   }
 
-  private settle(address: Address, life: Life, snapshot: Snapshot, effects: readonly Effect[]): void {
+  private settle(address: Address, own: Actor, effects: readonly Effect[]): void {
+    const { tables } = this
+    const { life, snapshot } = own
     try {
-      let actor = this.tables.actors.get(address)
-      for (let i = 0; i < effects.length && actor !== undefined; i++) {
+      let actor = own
+      for (let i = 0; i < effects.length; i++) {
         const effect = effects[i] as Effect
-        carryOut(this.tables, address, actor, effect, this.bearing)
-        // A birth and an end may end children, or the actor itself: then its record is another one, or none.
-        if (effect.do === 'spawn' || effect.do === 'stop') actor = this.tables.actors.get(address)
+        carryOut(tables, address, actor, effect, this.bearing)
+        if (i === effects.length - 1 || (effect.do !== 'spawn' && effect.do !== 'stop')) continue
+        // A birth and an end may end the actor itself, and who observes them may fork the world.
+        const left = tables.actors.get(address)
+        if (left === undefined) break
+        actor = owned(tables, address, left)
       }
     } catch (error) {
       return this.impossible(address, life, snapshot, error)
     }
-    if (snapshot.status === 'done') end(this.tables, address, 'ended')
-    swept(this.tables)
+    if (snapshot.status === 'done') end(tables, address, 'ended')
+    swept(tables)
   }
 
   private readonly bearing = (birth: Birth): void => this.bear(birth)

@@ -9,7 +9,6 @@ import type { Disk } from '../disk.ts'
 import type { Logic, Snapshot } from '../logic.ts'
 import type { Latencies } from '../network.ts'
 import { forkedNetwork, type Network, newNetwork } from '../network.ts'
-import { Tree } from '../tree.ts'
 import type { OpenLines } from './open-lines.ts'
 
 /** What never changes in the life of an actor. */
@@ -26,22 +25,23 @@ export interface Life {
   readonly dice: number
 }
 
-/** Written only while its step is being settled; from then on forks share it. */
+/** Written in place by the world that owns it; forks share it until one of them has to write: see `owned`. */
 export interface Actor {
   readonly life: Life
-  readonly snapshot: Snapshot
+  readonly owner: Owner
+  snapshot: Snapshot
   timers: readonly Timer[]
   lines: OpenLines
   /** What it spawned inside its process, and what therefore ends with it. */
-  children: Tree<true>
+  children: Set<Address> | undefined
   /** Until when it is at work, and what waits for it meanwhile, in order. */
   busyUntil: number
   waiting: readonly Item[]
 }
-export interface Timer {
-  readonly key: string
-  readonly seq: number
-}
+/** Stands for one world from one fork to the next. */
+type Owner = object
+/** The item that will end it; `text` is its key. */
+export type Timer = Item
 /** An open call or stream, at the side that opened it. */
 export interface Line {
   readonly line: string
@@ -173,6 +173,7 @@ export interface Tables {
   cause: number
   readonly options: Options
   readonly logics: ReadonlyMap<string, Logic>
+  owner: Owner
   readonly actors: Map<Address, Actor>
   /** How often each role of a host was played; a role that was never played is absent. */
   readonly incarnations: Map<Address, number>
@@ -197,7 +198,6 @@ export interface Tables {
 }
 
 export const NO_TIMERS: readonly Timer[] = []
-export const NO_CHILDREN: Tree<true> = Tree.of()
 export const NO_ITEMS: readonly Item[] = []
 
 export const newTables = (logics: ReadonlyMap<string, Logic>, options: Options): Tables => ({
@@ -212,6 +212,7 @@ export const newTables = (logics: ReadonlyMap<string, Logic>, options: Options):
   cause: 0,
   options,
   logics,
+  owner: {},
   actors: new Map(),
   incarnations: new Map(),
   hosts: new Map(),
@@ -229,9 +230,23 @@ export const newTables = (logics: ReadonlyMap<string, Logic>, options: Options):
   network: newNetwork(),
 })
 
+/** The record of an actor, to be written: a copy of its own, if a fork shares it. */
+export function owned({ actors, owner }: Tables, address: Address, actor: Actor): Actor {
+  if (actor.owner === owner) return actor
+  const { life, snapshot, timers, lines, children, busyUntil, waiting } = actor
+  const copy = { life, owner, snapshot, timers, lines, children: children && new Set(children), busyUntil, waiting }
+  actors.set(address, copy)
+  return copy
+}
+
 /** A copy that goes its own way. The outside stays with the original: a fork has no gateways. */
-export const forked = (tables: Tables): Tables => ({
+export function forked(tables: Tables): Tables {
+  tables.owner = {}
+  return copied(tables)
+}
+const copied = (tables: Tables): Tables => ({
   ...tables,
+  owner: {},
   actors: new Map(tables.actors),
   incarnations: new Map(tables.incarnations),
   hosts: new Map(tables.hosts),

@@ -29,7 +29,7 @@ test('for people it is a few lines, the last of which is to be pasted', async ()
   expect(broke).toMatch(/^broke {2}a coast gets its lighthouses: seed 4, after 0 seeds that held$/)
   expect(sentence).toMatch(/^ {2}always: /)
   expect(needed).toMatch(/^ {2}1 of \d+ faults are needed, and 2 of the story's 26 doings:$/)
-  expect(fault).toMatch(/^ +17\.681s {2}crash kube-apiserver\/cp-1$/)
+  expect(fault).toMatch(/^ +17\.687s {2}crash kube-apiserver\/cp-1$/)
   expect(token).toMatch(/^ {2}orrery replay orrery1\./)
 })
 

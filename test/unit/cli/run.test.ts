@@ -148,7 +148,7 @@ test.each([
 test.each([
   ['nonsense', /no token: it begins with "orrery1\."/],
   ['orrery1.abc', /the token is not whole/],
-  ['{"version":99}', /the recording is of version 99; this orrery reads version 1/],
+  ['{"version":99}', /the recording is of version 99; this orrery reads version 2/],
 ])('%s is no recording', async (text, sentence) => {
   expect(await ran(replayCommand(), text)).toMatchObject({ code: 2, err: expect.stringMatching(sentence) })
 })

@@ -91,5 +91,12 @@ test('in a world, too, mail on one connection keeps its order under jitter, and 
     return other.wait(1_000).heard('z/c')[0]
   })
   expect(new Set(firsts)).toEqual(new Set(['tick', 'tock']))
-  expect(play.world.inside.network.links.size).toBe(0)
+})
+
+test('connections that have become quiet are forgotten, and none on which something is under way', () => {
+  const network = newNetwork()
+  network.links.set('slow', 1e9)
+  for (let i = 0; i < 5_000; i++) arrival(network, LATENCIES, between('a', `host-${i}`), 7, i * 100)
+  expect(network.links.size).toBeLessThanOrEqual(512)
+  expect(network.links.get('slow')).toBe(1e9)
 })

@@ -40,3 +40,17 @@ test('what is thrown out or taken out of turn is gone, wherever it waited', () =
     }),
   )
 })
+
+test('what is withdrawn never comes, but in a fork; and who has looked makes no difference to what can be', () => {
+  fc.assert(
+    fc.property(items, (list) => {
+      const later = laterOf(list)
+      const fork = later.fork()
+      expect([later.first, later.isAhead(500, 0)]).toEqual([inOrder(list)[0], list.length > 0])
+      const gone = list.filter((item) => item.seq % 2 === 0 && later.withdraw(item))
+      expect(gone).toEqual(list.filter(({ due, seq }) => seq % 2 === 0 && due >= 100))
+      expect(drained(later)).toEqual(inOrder(list.filter((item) => !gone.includes(item))))
+      expect(drained(fork)).toEqual(inOrder(list))
+    }),
+  )
+})

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import { cancel, send, spawn, wake } from '../../../../runtime/contract.ts'
-import { processOf, without } from '../../../../runtime/world/mail.ts'
+import { cancel, send, spawn, stop, wake } from '../../../../runtime/contract.ts'
+import { processOf } from '../../../../runtime/world/mail.ts'
 import { Stage } from '../../../kit/worlds/puppets.ts'
 
 const TICK = { type: 'tick' }
@@ -74,7 +74,7 @@ describe('a timer', () => {
 
 test('timers that are void are swept once they are the larger part, and nothing else is', () => {
   const play = stage().tell('two/a', wake('kept', 5_000, TOCK))
-  for (let i = 0; i < 1_500; i++) play.tell('one/a', wake('x', 1_000, TICK))
+  for (let i = 0; i < 1_500; i++) play.tell('one/a', wake('x', 2_000, TICK), wake('y', 99, TOCK), cancel('y'))
   expect(play.world.inside.agenda.size).toBeLessThan(600)
   play.wait(10_000)
   expect([play.heard('one/a'), play.heard('two/a')]).toEqual([['tick'], ['tock']])
@@ -85,8 +85,17 @@ test('a role that nobody plays stands for its own process', () => {
   expect([processOf(inside, 'part/a'), processOf(inside, 'nobody/b')]).toEqual(['one/a', 'nobody/b'])
 })
 
-test('a list of timers without a key that is not in it is the same list', () => {
-  const timers = [{ key: 'x', seq: 1 }]
-  expect(without(timers, 'y')).toBe(timers)
-  expect(without(timers, 'x')).toEqual([])
+test('a time-out that is cancelled within a moment leaves nothing on the agenda', () => {
+  const play = stage().tell('one/a', wake('x', 5_000, TICK), cancel('x'))
+  expect([play.world.inside.agenda.size, play.world.inside.voids]).toEqual([0, 0])
+})
+
+test('what one of two forks cancels or stops goes on in the other', () => {
+  const play = stage().tell('one/a', wake('x', 5_000, TICK))
+  const fork = play.world.fork()
+  play.tell('one/a', cancel('x'), stop('part/a')).wait(10_000)
+  fork.run(10_000)
+  expect(play.heard('one/a')).toEqual([])
+  expect(JSON.stringify(fork.snapshot('one/a')?.context)).toContain('tick')
+  expect(fork.inside.actors.get('one/a')?.children).toEqual(new Set(['part/a']))
 })
