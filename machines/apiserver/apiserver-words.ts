@@ -154,9 +154,10 @@ export const apiserverWords = setup({
       const [next, moved] = advanced(cache, events, Math.max(revision, cache.revision), at, served(ownKinds).prefixes)
       const [waiting, answers] = reached(context.waiting, next)
       const [bookmarksDue, timers] = bookmarksAsked(context.bookmarksDue, watchers, Object.keys(moved))
+      const pushes = told(watchers, moved, next.revision)
       return [
         { cache: next, waiting, bookmarksDue, tried: 0 },
-        [...told(watchers, moved, next.revision), ...answers, ...timers],
+        answers.length + timers.length === 0 ? pushes : [...pushes, ...answers, ...timers],
       ]
     }),
     'answer when it is': update('cache.awaited', ({ waiting }, { revision }, { from, call: number }) => ({

@@ -2,6 +2,7 @@
  * Who may do what: what the roles say that are bound to them. Components of the cluster may do all that they ask for, since
  * they ask for nothing else than the real ones; who comes from outside under the name of one is held to its roles.
  */
+import { oncePer } from '../lib/once-per.ts'
 import { nameOf } from '../lib/schema.ts'
 import { parseFieldSelector } from '../lib/selector.ts'
 import type { ApiRequest, Status, User } from '../protocol/api.ts'
@@ -26,11 +27,13 @@ const SERVICE_ACCOUNTS_OF_COMPONENTS = 'system:serviceaccount:kube-system:'
 export const isAuthenticated = ({ name }: User): boolean => name !== ''
 
 /** Whether no role must be looked at. */
-export const mayAll = ({ name, groups }: User): boolean =>
-  groups.includes(SUPERUSERS) ||
-  COMPONENTS.includes(name) ||
-  name.startsWith(SERVICE_ACCOUNTS_OF_COMPONENTS) ||
-  groups.some((group) => COMPONENT_GROUPS.includes(group))
+export const mayAll = oncePer(
+  ({ name, groups }: User): boolean =>
+    groups.includes(SUPERUSERS) ||
+    COMPONENTS.includes(name) ||
+    name.startsWith(SERVICE_ACCOUNTS_OF_COMPONENTS) ||
+    groups.some((group) => COMPONENT_GROUPS.includes(group)),
+)
 
 export const may = (cache: WatchCache, request: ApiRequest): boolean =>
   mayAll(request.user) || judged(cache, request.user, askedBy(request)).allowed

@@ -27,7 +27,7 @@ const unchanged = (key: string, revision: number) => ({ key, target: 'mod', resu
 export const storing = (key: string, revision: number, value: unknown, lease: number | undefined): TxnRequest => ({
   type: 'etcd.Txn',
   compare: [unchanged(key, revision)],
-  success: [{ type: 'etcd.Put', key, value, ...(lease === undefined ? {} : { lease }) }],
+  success: [lease === undefined ? { type: 'etcd.Put', key, value } : { type: 'etcd.Put', key, value, lease }],
   failure: [read(key)],
 })
 export const removing = (key: string, revision: number): TxnRequest => ({

@@ -1,4 +1,5 @@
 /** Where each resource lies in etcd: `/registry/<prefix>/<namespace>/<name>`, kube-apiserver's own layout. */
+import { oncePer } from '../lib/once-per.ts'
 import type { ResourceFacts } from '../lib/schema.ts'
 import { keyFor, type ResourceName } from '../protocol/objects.ts'
 
@@ -20,7 +21,8 @@ export const prefixOf = ({ name, plural, group, custom }: ResourceFacts): string
   SPECIAL[name] ?? (custom === true ? `${group}/${plural}` : plural)
 
 /** The etcd key of an object; `path` is its key in caches: `namespace/name`, or `name`. */
-export const etcdKey = (facts: ResourceFacts, path: string): string => [REGISTRY + prefixOf(facts), path].join('/')
+export const etcdKey = (facts: ResourceFacts, path: string): string => [folderOf(facts), path].join('')
+const folderOf = oncePer((facts: ResourceFacts): string => [REGISTRY, prefixOf(facts), '/'].join(''))
 
 /** Which resource each prefix holds. Of two views of one store (events) the first in the order of discovery. */
 export type Prefixes = Readonly<Record<string, ResourceName>>

@@ -48,7 +48,7 @@ interface Asked {
   readonly call: number
 }
 
-const addressOf = ({ self, call }: Asked): Address => `request/${hostOf(self)}/${call}`
+const addressOf = ({ self, call }: Asked): Address => ['request', hostOf(self), call].join('/')
 /** The members of etcd, first the one that the server speaks to. */
 const membersOf = ({ etcd, member }: Server): readonly Address[] =>
   member === 0 ? etcd : [...etcd.slice(member), ...etcd.slice(0, member)]
@@ -137,13 +137,14 @@ export function writer(
     ordinal,
     lease: lease?.id,
   }
+  const actor = spawn(addressOf(asked), 'api-request', input)
   return [
     {
       named: prefix === undefined ? named : named.set(prefix, ordinal + 1),
-      eventLease: lease === undefined ? eventLease : { ...lease, left: lease.left - 1 },
+      eventLease: lease === undefined ? eventLease : { id: lease.id, until: lease.until, left: lease.left - 1 },
       evaluators: isAlone ? evaluators.set(namespace, true) : evaluators,
     },
-    [...(isAlone ? [evaluator(asked.self, namespace)] : []), spawn(addressOf(asked), 'api-request', input)],
+    isAlone ? [evaluator(asked.self, namespace), actor] : [actor],
   ]
 }
 
@@ -171,7 +172,7 @@ function generatedPrefix({ verb, resource, namespace, body }: ApiRequest): strin
   const { metadata } = (body ?? {}) as Body
   return metadata?.generateName === undefined || (metadata.name ?? '') !== ''
     ? undefined
-    : `${resource} ${namespace ?? ''} ${metadata.generateName}`
+    : [resource, namespace ?? '', metadata.generateName].join(' ')
 }
 interface Body {
   readonly metadata?: { readonly name?: string; readonly generateName?: string }

@@ -29,15 +29,10 @@ export interface Served {
 }
 
 /** Remembered per list of own kinds: the same list gives the same facts. */
-export function served(ownKinds: OwnKinds): Served {
-  const last = known.get(ownKinds)
-  if (last !== undefined) return last
+export const served = oncePer((ownKinds: OwnKinds): Served => {
   const profile = extended(builtIn, ownKinds)
-  const made = { profile, prefixes: prefixesOf(profile.resources) }
-  known.set(ownKinds, made)
-  return made
-}
-const known = new WeakMap<OwnKinds, Served>()
+  return { profile, prefixes: prefixesOf(profile.resources) }
+})
 
 export const factsOf = (ownKinds: OwnKinds, resource: ResourceName): ResourceFacts | undefined =>
   resourceOf(served(ownKinds).profile, resource)

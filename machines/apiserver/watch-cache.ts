@@ -39,6 +39,8 @@ export interface WatchCache {
   readonly resources: Tree<ResourceCache>
   /** The revision of the list it was filled with: what was before is not known to resources without a cache yet. */
   readonly filledAt: number
+  /** Until then no history has anything to let go. */
+  readonly youngUntil: number
 }
 
 /** How long the history of changes reaches back at least: 60 s between bookmarks and 15 s. */
@@ -46,7 +48,13 @@ const HISTORY_MS = 75_000
 /** And how many changes it holds at least. */
 const HISTORY_LENGTH = 100
 
-export const NO_CACHE: WatchCache = { view: 'cache@0', revision: 0, resources: Tree.of<ResourceCache>(), filledAt: 0 }
+export const NO_CACHE: WatchCache = {
+  view: 'cache@0',
+  revision: 0,
+  resources: Tree.of<ResourceCache>(),
+  filledAt: 0,
+  youngUntil: 0,
+}
 
 /** The cache of one resource; an empty one when nothing of it was ever seen. */
 export const cacheOf = (cache: WatchCache, resource: ResourceName): ResourceCache =>
@@ -75,7 +83,7 @@ export function filled(kvs: readonly KeyValue[], revision: number, prefixes: Pre
     const before = resources.get(resource) ?? empty(revision)
     resources = resources.set(resource, { ...before, ...placed(before, path, undefined, object) })
   }
-  return { view: `cache@${revision}`, revision, resources, filledAt: revision }
+  return { view: `cache@${revision}`, revision, resources, filledAt: revision, youngUntil: 0 }
 }
 
 /** The cache after some revisions of etcd, and what they changed, by resource in order. */
@@ -86,7 +94,7 @@ export function advanced(
   at: number,
   prefixes: Prefixes,
 ): readonly [WatchCache, Readonly<Record<ResourceName, readonly Moved[]>>] {
-  let resources = allAged(cache.resources, at)
+  let { resources, youngUntil } = at > cache.youngUntil ? allAged(cache.resources, at) : cache
   const moved: Record<ResourceName, Moved[]> = {}
   for (const event of events) {
     const place = placeOf(event.kv.key, prefixes)
@@ -95,22 +103,29 @@ export function advanced(
     const before = resources.get(resource) ?? empty(cache.filledAt)
     const move = movedBy(event, path, before.objects.get(path))
     if (move === undefined) continue
-    resources = resources.set(resource, after(before, move, at))
+    const now = after(before, move, at)
+    resources = resources.set(resource, now)
+    youngUntil = Math.min(youngUntil, youngUntilOf(now))
     const list = moved[resource]
     if (list === undefined) moved[resource] = [move]
     else list.push(move)
   }
-  return [{ view: `cache@${revision}`, revision, resources, filledAt: cache.filledAt }, moved]
+  return [{ view: `cache@${revision}`, revision, resources, filledAt: cache.filledAt, youngUntil }, moved]
 }
 
-function allAged(resources: Tree<ResourceCache>, at: number): Tree<ResourceCache> {
+function allAged(resources: Tree<ResourceCache>, at: number): Pick<WatchCache, 'resources' | 'youngUntil'> {
   let kept = resources
+  let youngUntil = NEVER
   resources.each((each, resource) => {
     const left = aged(each, at)
     if (left !== each) kept = kept.set(resource, left)
+    youngUntil = Math.min(youngUntil, youngUntilOf(left))
   })
-  return kept
+  return { resources: kept, youngUntil }
 }
+const youngUntilOf = ({ recent, before, recentSince }: ResourceCache): number =>
+  recent.size + before.size < HISTORY_LENGTH ? NEVER : recentSince + HISTORY_MS
+const NEVER = Number.MAX_SAFE_INTEGER
 
 const goneOr = ({ change }: Moved): ApiObject | undefined => (change.type === 'DELETED' ? undefined : change.object)
 
@@ -180,10 +195,10 @@ export function nodeOf(object: ApiObject | undefined): string | undefined {
 
 /** What is older than the window is let go, also of a resource that has come to rest; its last changes stay. */
 function aged(cache: ResourceCache, at: number): ResourceCache {
-  const { recent, before, recentSince } = cache
-  if (at - recentSince <= HISTORY_MS || recent.size + before.size < HISTORY_LENGTH) return cache
+  if (at <= youngUntilOf(cache)) return cache
+  const { objects, byNode, changedAt, recent, before } = cache
   const kept = recent.size >= HISTORY_LENGTH ? recent : newest(before, recent)
-  return { ...cache, recent: QUIET, before: kept, recentSince: at, completeFrom: oldest(kept) - 1 }
+  return { objects, byNode, changedAt, recent: QUIET, before: kept, recentSince: at, completeFrom: oldest(kept) - 1 }
 }
 
 /** The last changes of two generations, as one. */

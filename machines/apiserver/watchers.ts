@@ -19,11 +19,11 @@ export interface Watcher {
 }
 export interface Watchers {
   /** Of each resource under `<scope> <stream>`. */
-  readonly of: Readonly<Record<ResourceName, Tree<Watcher>>>
-  /** `<resource> <scope> <stream>` of each stream. */
-  readonly places: Tree<string>
+  readonly of: Tree<Tree<Watcher>>
+  /** Where each stream lies in there. */
+  readonly places: Tree<{ readonly resource: ResourceName; readonly place: string }>
 }
-export const NOBODY: Watchers = { of: {}, places: Tree.of() }
+export const NOBODY: Watchers = { of: Tree.of(), places: Tree.of() }
 
 const EVERYTHING = '*'
 
@@ -35,21 +35,20 @@ function scopeOf({ namespace, name, node }: Selection): string {
 }
 
 export function joined(watchers: Watchers, resource: ResourceName, watcher: Watcher): Watchers {
-  const place = `${scopeOf(watcher.selection)} ${numberKey(watcher.stream)}`
-  const tree = (watchers.of[resource] ?? Tree.of()).set(place, watcher)
+  const place = [scopeOf(watcher.selection), numberKey(watcher.stream)].join(' ')
+  const tree = (watchers.of.get(resource) ?? Tree.of()).set(place, watcher)
   return {
-    of: { ...watchers.of, [resource]: tree },
-    places: watchers.places.set(String(watcher.stream), `${resource} ${place}`),
+    of: watchers.of.set(resource, tree),
+    places: watchers.places.set(String(watcher.stream), { resource, place }),
   }
 }
 
 export function without(watchers: Watchers, stream: number): Watchers {
-  const place = watchers.places.get(String(stream))
-  if (place === undefined) return watchers
-  const space = place.indexOf(' ')
-  const resource = place.slice(0, space)
-  const tree = watchers.of[resource]?.delete(place.slice(space + 1)) ?? Tree.of<Watcher>()
-  return { of: { ...watchers.of, [resource]: tree }, places: watchers.places.delete(String(stream)) }
+  const known = watchers.places.get(String(stream))
+  if (known === undefined) return watchers
+  const { resource, place } = known
+  const tree = watchers.of.get(resource)?.delete(place) ?? Tree.of<Watcher>()
+  return { of: watchers.of.set(resource, tree), places: watchers.places.delete(String(stream)) }
 }
 
 /** One `watch.events` to each watcher concerned, with all that changed for it. */
@@ -61,7 +60,7 @@ export function told(
   const effects: Effect[] = []
   const resourceVersion = String(revision)
   for (const resource in moved) {
-    const tree = watchers.of[resource]
+    const tree = watchers.of.get(resource)
     if (tree === undefined || tree.size === 0) continue
     const moves = moved[resource] as readonly Moved[]
     let all: WatchEvents | undefined
@@ -149,7 +148,7 @@ const leaving = (was: ApiObject, revision: number): ApiObject => versioned(unver
 export function bookmarked(watchers: Watchers, resource: ResourceName, revision: number): readonly Effect[] {
   const bookmark = eventsOf([], String(revision))
   const effects: Effect[] = []
-  watchers.of[resource]?.each(({ stream, selection, bookmarks, after }) => {
+  watchers.of.get(resource)?.each(({ stream, selection, bookmarks, after }) => {
     if (bookmarks && !isEverything(selection) && after < revision) effects.push(push(stream, bookmark))
   })
   return effects
@@ -158,7 +157,7 @@ export function bookmarked(watchers: Watchers, resource: ResourceName, revision:
 /** Whether anybody would be told of a bookmark. */
 export function wantsBookmarks(watchers: Watchers, resource: ResourceName): boolean {
   let wanted = false
-  watchers.of[resource]?.range('', undefined, ({ bookmarks, selection }) => {
+  watchers.of.get(resource)?.range('', undefined, ({ bookmarks, selection }) => {
     wanted = bookmarks && !isEverything(selection)
     return !wanted
   })

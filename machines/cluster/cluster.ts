@@ -40,6 +40,7 @@ export class Cluster {
   private appointments: readonly number[] = []
   private readonly interesting = { count: 0, revision: 0 }
   private readonly members: readonly Address[]
+  private readonly apiservers: readonly Address[]
   private beginning = 0
   private lookedAt = 0
   private lookedAtRevision = 0
@@ -56,11 +57,12 @@ export class Cluster {
     )
     this.faults = new Faults(world)
     this.members = membersOf(options)
+    this.apiservers = apiserversOf(options)
   }
 
   /** What the API serves: the kinds of its version, those it was given, and those of definitions. */
   get profile(): Profile {
-    return served(newestKinds(this.world, apiserversOf(this.options)) ?? this.options.resources).profile
+    return served(newestKinds(this.world, this.apiservers) ?? this.options.resources).profile
   }
 
   /** Virtual time in ms since the power came on. */
@@ -252,7 +254,7 @@ export class Cluster {
   }
   /** A real etcd is seen through the API servers alone. */
   private get cache() {
-    return hasOutsideEtcd(this.options) ? newestCache(this.world, apiserversOf(this.options)) : undefined
+    return hasOutsideEtcd(this.options) ? newestCache(this.world, this.apiservers) : undefined
   }
 
   private facts(resource: string): ResourceFacts {

@@ -1,4 +1,5 @@
 /** Clients' writes: into the log, out of it into the store, and the answer (etcdserver's v3_server.go and apply.go). */
+import { appended } from '../../runtime/appended.ts'
 import { answer, type Delivery, draw, type Effect, wake } from '../../runtime/contract.ts'
 import { numberKey } from '../../runtime/tree.ts'
 import type { EtcdFailed, EtcdRequest, KeyEvent } from '../protocol/etcd.ts'
@@ -53,7 +54,7 @@ function proposed(context: Context, request: WriteRequest, asker: Asker, { dice 
   const change: Change = {
     nextNumber: number + 1,
     waiting: waiting.set(numberKey(number), asker),
-    proposals: [...proposals, proposal],
+    proposals: appended(proposals, proposal),
   }
   return [change, waiting.size === 0 ? [lookForOverdue(REQUEST_TIMEOUT_MS)] : []] as const
 }
@@ -153,11 +154,12 @@ export function applyCommitted(context: Context, _: unknown, { at }: Delivery): 
   }
   for (const [watcher, events] of told) effects.push(...heard(watcher, events, replica.store.revision))
   if (lessor !== context.lessor) effects.push(...nextLook(lessor, context, at))
+  const { log, snapshot } = trimmed(context, last, replica)
+  const change: Change = { applied: last, replica, waiting, lessor, size, log, snapshot }
+  if (replica.membership === context.replica.membership) return [change, effects]
   const [config, timers] = reconfigured(context, replica)
-  const change: Change = { applied: last, replica, waiting, lessor, size, ...config }
-  const more = 'voters' in config && leads(context) ? counted({ ...context, ...change }) : {}
-  const { log, snapshot } = context
-  return [{ ...change, ...more, ...trimmed({ log, snapshot, applied: last, replica }) }, [...effects, ...timers]]
+  const more = leads(context) ? counted({ ...context, ...change, ...config }) : {}
+  return [{ ...change, ...config, ...more }, [...effects, ...timers]]
 }
 
 /** Only a member with a quota counts. */
@@ -170,10 +172,11 @@ function sizeAfter({ input }: Context, size: Size, { changes, replica }: Outcome
 const isOurs = ({ self, life }: Context, data: Proposal): boolean => data.origin === self && data.life === life
 
 function answered(waiting: Context['waiting'], { number }: Proposal, { answer: reply }: Outcome, effects: Effect[]) {
-  const asker: Asker | undefined = waiting.get(numberKey(number))
+  const key = numberKey(number)
+  const asker = waiting.get(key)
   if (asker === undefined) return waiting
   effects.push(answer(asker.from, asker.call, asker.failure ?? reply))
-  return waiting.delete(numberKey(number))
+  return waiting.delete(key)
 }
 
 function gather(told: Map<Watcher, KeyEvent[]>, watchers: Watchers, { changes, replica }: Outcome): void {
@@ -220,14 +223,10 @@ export function nextLook(lessor: Lessor, { electedAt }: Context, at: number): re
  * A snapshot now and then, and only so many entries kept behind it (EtcdServer.triggerSnapshot). Also after a compaction:
  * a snapshot shares the store by reference, and an old one would keep all that was compacted away.
  */
-function trimmed({
-  log,
-  snapshot,
-  applied: index,
-  replica,
-}: Pick<Context, 'log' | 'snapshot' | 'applied' | 'replica'>): Change {
+function trimmed({ log, snapshot }: Context, index: number, replica: Replica): Pick<Context, 'log' | 'snapshot'> {
   const { compactRevision } = (snapshot.state as Replica).store
-  if (index - snapshot.index < SNAPSHOT_COUNT && compactRevision === replica.store.compactRevision) return {}
+  if (index - snapshot.index < SNAPSHOT_COUNT && compactRevision === replica.store.compactRevision)
+    return { log, snapshot }
   const term = entryAt(log, index)?.term ?? snapshot.term
   return {
     snapshot: { index, term, state: replica },

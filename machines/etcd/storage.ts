@@ -4,7 +4,6 @@
  * disk is only one of the quorum; everyone else speaks afterwards.
  */
 import { type Effect, sync, write } from '../../runtime/contract.ts'
-import { joined } from '../lib/joined.ts'
 import type { HardState } from '../protocol/raft.ts'
 import { ANSWERED_BEFORE_SYNC } from './bug.ts'
 import { type Change, type Context, diskKey, leads, type Mail } from './context.ts'
@@ -24,17 +23,18 @@ export function mustSave({ log, stable, onDisk, term, vote, snapshot }: Context)
 export function save(context: Context): readonly [Change, readonly Effect[]] {
   const { log, term, vote, snapshot, outbox } = context
   const held = leads(context) ? [] : outbox
-  const [change, spoken] = leads(context) ? speak(context) : [{ outbox: [] }, []]
   const onDisk = { term, vote, snapshot: snapshot.index, first: firstSegment(context), last: segmentOf(log.last.index) }
   const writing = { last: log.last.index, held }
-  return [{ onDisk, writing, ...change, ...early(context) }, [...spoken, ...writes(context), sync('raft')]]
+  const effects = writes(context)
+  const commit = leads(context) && heldSafe(context) > context.stable ? log.last.index : context.commit
+  if (!leads(context) || !mustSpeak(context)) return [{ onDisk, writing, commit, outbox: [] }, effects]
+  const [change, spoken] = speak(context)
+  return [{ onDisk, writing, commit, ...change }, [...spoken, ...effects]]
 }
 
 /** Up to where the log counts as safe: what the disk has. */
 export const heldSafe = ({ bug, peers, log, stable }: Context): number =>
   bug === ANSWERED_BEFORE_SYNC && peers.length === 0 ? log.last.index : stable
-const early = (context: Context): Change =>
-  leads(context) && heldSafe(context) > context.stable ? { commit: context.log.last.index } : {}
 
 /** The part of the log that was compacted away is no longer on the disk, once this is written. */
 const firstSegment = ({ log }: Context): number => segmentOf(log.compacted.index + 1)
@@ -50,6 +50,7 @@ function writes(context: Context): readonly Effect[] {
   for (let i = segmentOf(stable + 1); i <= segmentOf(log.last.index) && log.last.index > stable; i++)
     effects.push(write(diskKey(i), log.segments.get(segmentKey(i))))
   if (context.term !== onDisk.term || context.vote !== onDisk.vote) effects.push(writeHardState(context))
+  effects.push(sync('raft'))
   return effects
 }
 
@@ -60,11 +61,14 @@ export const writeHardState = ({ term, vote, commit }: Context): Effect =>
 export function count(context: Context): readonly [Change, readonly Effect[]] {
   const { last, held } = context.writing ?? { last: context.stable, held: [] }
   const stable = Math.max(context.stable, last)
-  const written = { writing: undefined, stable }
-  return [leads(context) ? joined(written, counted(context, stable)) : written, sends(context, held)]
+  const change = leads(context) ? counted(context, stable) : {}
+  return [{ writing: undefined, stable, ...change }, sends(context, held)]
 }
 
-export const mustSpeak = ({ outbox, owed }: Context): boolean => outbox.length > 0 || Object.keys(owed).length > 0
+export function mustSpeak({ outbox, owed }: Context): boolean {
+  for (const _ in owed) return true
+  return outbox.length > 0
+}
 
 export function speak(context: Context): readonly [Change, readonly Effect[]] {
   const { change, mails } = appendsDue(context)

@@ -5,7 +5,8 @@ import type { EtcdWatched, KeyEvent, WatchProgressRequest, WatchRequest } from '
 import { COMPACTED_DELETION, PROGRESS_AHEAD } from './bug.ts'
 import type { Change, Context } from './context.ts'
 import { fragments } from './mvcc/fragments.ts'
-import { isAlive, type Store } from './mvcc/store.ts'
+import type { Store } from './mvcc/store.ts'
+import { isAlive } from './mvcc/versions.ts'
 import { behind, eventFor, inStep, isEmpty, isIn, opened, type Watcher, watcherOf, without } from './mvcc/watch.ts'
 
 /** How many watchers are told of the past at one look, and of how many revisions each. */

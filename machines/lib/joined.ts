@@ -10,3 +10,6 @@ export const joined = <A extends object, B extends object>(object: A, fields: B 
   ...fields,
 })
 const NOTHING = Object.freeze({})
+
+/** A copy that nobody else has seen yet. */
+export type Open<T> = { -readonly [K in keyof T]: T[K] }

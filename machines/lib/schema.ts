@@ -4,6 +4,7 @@
  * itself, so they may be cyclic. A profile is shared by all machines and is never part of a context: machines look it up.
  */
 
+import { oncePer } from './once-per.ts'
 import type { Column } from './table/columns.ts'
 
 /** A rule of `x-kubernetes-validations`: an expression that holds for every value. */
@@ -171,15 +172,8 @@ interface Index {
   readonly byPath: ReadonlyMap<string, ResourceFacts>
   readonly byTyped: ReadonlyMap<string, ResourceFacts>
 }
-const indexes = new WeakMap<Profile, Index>()
 
-function indexOf(profile: Profile): Index {
-  const known = indexes.get(profile)
-  if (known !== undefined) return known
-  const made = indexed(profile.resources)
-  indexes.set(profile, made)
-  return made
-}
+const indexOf = oncePer(({ resources }: Profile): Index => indexed(resources))
 
 function indexed(resources: readonly ResourceFacts[]): Index {
   const byName = new Map<string, ResourceFacts>()

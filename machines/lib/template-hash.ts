@@ -95,12 +95,20 @@ function structPrinter(struct: (typeof structs)[string]): Printer {
     const { of, absent } = typed(type)
     return { json: jsonName(tag), absent: `${name}:${absent}`, of: (value: unknown) => `${name}:${of(value)}` }
   })
+  // What is there takes its place in the text of a struct with nothing in it.
+  const nothing = fields.map(({ absent }) => absent).join(' ')
+  const starts = [0]
+  for (const { absent } of fields) starts.push((starts.at(-1) as number) + absent.length + 1)
   const textOf = (value: Json): string => {
-    const texts = fields.map(({ json, absent, of }) => {
+    let text = '{'
+    let from = 0
+    for (const [place, { json, of }] of fields.entries()) {
       const held = json === undefined ? value : value[json]
-      return held === undefined ? absent : of(held)
-    })
-    return `{${texts.join(' ')}}`
+      if (held === undefined) continue
+      text += nothing.slice(from, starts[place]) + of(held)
+      from = (starts[place + 1] as number) - 1
+    }
+    return `${text}${nothing.slice(from)}}`
   }
   return printer((value) => textOf((value ?? {}) as Json))
 }

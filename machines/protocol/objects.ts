@@ -113,8 +113,13 @@ export type ResourceName = string
  * piece of memory: of texts that are added or cut out an engine keeps where they came from, and goes there at each look.
  */
 export const keyOf = ({ metadata }: ApiObject): string => keyFor(metadata.namespace, metadata.name)
-export const keyFor = (namespace: string | undefined, name: string): string =>
-  namespace === undefined || namespace === '' ? name : [namespace, name].join('/')
+export function keyFor(namespace: string | undefined, name: string): string {
+  if (namespace === undefined || namespace === '') return name
+  if (name !== last.name || namespace !== last.namespace) last = { namespace, name, key: [namespace, name].join('/') }
+  return last.key
+}
+/** Who deals with an object asks for its key again and again. */
+let last = { namespace: '', name: '', key: '' }
 
 /** Names another object, as Events and owners do. */
 export interface ObjectReference {

@@ -9,7 +9,7 @@ import type { Plugin } from './framework.ts'
 import type { KnownNode } from './node-info.ts'
 import { NOWHERE, type NodeList, nodeListOf, placesIn } from './node-list.ts'
 import type { PodInfo } from './pod-info.ts'
-import { question } from './question.ts'
+import { questionOf } from './question.ts'
 import { Recently } from './recently.ts'
 
 /** What may be remembered. */
@@ -89,5 +89,11 @@ export const rememberedBy = <P extends object, A extends Answer>(): ((owner: P) 
   oncePer(() => new Remembered<A>())
 
 /** All that these plugins read of the pod, as one text. */
-export const signature = (pod: PodInfo, plugins: readonly Plugin[]): string =>
-  plugins.map(({ name, sign }) => `${name} ${question(...(sign?.(pod) ?? []))}`).join('')
+export function signature(pod: PodInfo, plugins: readonly Plugin[]): string {
+  const parts: unknown[] = []
+  for (const { name, sign } of plugins) {
+    parts.push(name)
+    for (const part of sign?.(pod) ?? []) parts.push(part)
+  }
+  return questionOf(parts)
+}

@@ -2,14 +2,15 @@
  * The cluster as the scheduler counts it: nodes with the pods bound to them and those assumed to be, while their
  * binding is on its way (backend/cache). Every change costs one path of a tree; every version is a snapshot.
  */
+
 import { Fold, Tree } from '../../runtime/tree.ts'
 import type { Labels } from '../lib/selector.ts'
-import type { ApiObject, Namespace, Node, Pod, Service } from '../protocol/objects.ts'
+import { type ApiObject, keyOf, type Namespace, type Node, type Pod, type Service } from '../protocol/objects.ts'
 import { type HeldTerms, heldAfter, NO_TERMS } from './held-terms.ts'
 import { emptyNodeInfo, isKnown, type NodeInfo, withNode, withoutNode, withoutPod, withPod } from './node-info.ts'
 import { NO_ORDER, type NodeOrder, ordered, unordered } from './node-order.ts'
 import { NO_NOMINATIONS, type Nominations, notNominated } from './nominations.ts'
-import { countsTheSame, type PodInfo, podInfoOf } from './pod-info.ts'
+import { countsTheSame, type PodInfo, podInfoAfter, podInfoOf } from './pod-info.ts'
 import { type PodsByLabel, withLabelled, withoutLabelled } from './pods-by-label.ts'
 import type { PodDisruptionBudget } from './policy.ts'
 import { claimsUsed, NO_STORAGE, type Storage } from './storage.ts'
@@ -90,8 +91,9 @@ export const forget = (cache: Cache, key: string): Cache =>
 
 /** AddPod and UpdatePod: seen bound, whether it was assumed (maybe elsewhere) or not. */
 export function podSeen(cache: Cache, pod: Pod): Cache {
-  const [info, node] = [podInfoOf(pod), pod.spec.nodeName as string]
-  const before = cache.placed.get(info.key)
+  const node = pod.spec.nodeName as string
+  const before = cache.placed.get(keyOf(pod))
+  const info = before === undefined ? podInfoOf(pod) : podInfoAfter(before.info, pod)
   return before?.node === node && countsTheSame(before.info, info)
     ? refreshed(cache, info, node)
     : placed(displaced(cache, info.key), info, node, false)
@@ -191,6 +193,7 @@ function sitesAfter(cache: Cache, name: string, now: Node | undefined): Partial<
   return { sites, ...indexAfter({ ...without, sites }, name, pods, 1) }
 }
 const isSameSite = (a: Node, b: Node): boolean =>
+  (a.metadata.labels === b.metadata.labels && a.spec?.taints === b.spec?.taints) ||
   JSON.stringify([a.metadata.labels, a.spec?.taints]) === JSON.stringify([b.metadata.labels, b.spec?.taints])
 
 /** So many pods more (`by` 1) or less (-1) on a node; those of unknown nodes are nowhere. */

@@ -55,7 +55,7 @@ export const podInfoOf: (pod: Pod) => PodInfo = oncePer((pod) => {
     requests: requestsOf(pod),
     nonZero: nonZeroRequestsOf(pod),
     hostPorts: hostPortsOf(pod),
-    claimNames: (pod.spec.volumes ?? []).flatMap(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName ?? []),
+    claimNames: claimNamesOf(pod),
     requiredAffinity: required(podAffinity, namespace),
     requiredAntiAffinity: required(podAntiAffinity, namespace),
     preferredAffinity: preferred(podAffinity, namespace),
@@ -63,12 +63,24 @@ export const podInfoOf: (pod: Pod) => PodInfo = oncePer((pod) => {
   }
 })
 
+/** Of a later version of a pod. Mostly it was bound, or its status changed: then nothing is worked out again. */
+export const podInfoAfter = (before: PodInfo, pod: Pod): PodInfo =>
+  asksTheSame(before.pod, pod) ? { ...before, pod } : podInfoOf(pod)
+
+function asksTheSame({ metadata, spec }: Pod, now: Pod): boolean {
+  if (metadata.labels !== now.metadata.labels || metadata.deletionTimestamp !== now.metadata.deletionTimestamp)
+    return false
+  return spec === now.spec || READ.every((field) => spec[field] === now.spec[field])
+}
+/** All of a spec that a PodInfo is made of. */
+const READ = ['containers', 'initContainers', 'overhead', 'priority', 'volumes', 'affinity'] as const
+
 /** What is summed and indexed of both is the same. Only for plain pods: ports, claims and terms are kept with the pod. */
 export const countsTheSame = (a: PodInfo, b: PodInfo): boolean =>
   isPlain(a) &&
   isPlain(b) &&
   a.pod.metadata.deletionTimestamp === b.pod.metadata.deletionTimestamp &&
-  sameJson(a.labels, b.labels) &&
+  (a.labels === b.labels || sameJson(a.labels, b.labels)) &&
   (a.requests === b.requests || sameJson(a.requests, b.requests)) &&
   (a.nonZero === b.nonZero || sameJson(a.nonZero, b.nonZero))
 
@@ -84,12 +96,12 @@ const isPlain = (info: PodInfo): boolean =>
 type Rules = core.PodAffinity | core.PodAntiAffinity | undefined
 
 const required = (rules: Rules, namespace: string): readonly AffinityTerm[] =>
-  (rules?.requiredDuringSchedulingIgnoredDuringExecution ?? []).map((term) => termOf(term, namespace))
+  rules?.requiredDuringSchedulingIgnoredDuringExecution?.map((term) => termOf(term, namespace)) ?? NONE
 const preferred = (rules: Rules, namespace: string): readonly WeightedTerm[] =>
-  (rules?.preferredDuringSchedulingIgnoredDuringExecution ?? []).map(({ podAffinityTerm, weight }) => ({
+  rules?.preferredDuringSchedulingIgnoredDuringExecution?.map(({ podAffinityTerm, weight }) => ({
     ...termOf(podAffinityTerm, namespace),
     weight,
-  }))
+  })) ?? NONE
 
 /** A term that names no namespaces and selects none is about the pod's own. */
 function termOf(term: core.PodAffinityTerm, namespace: string): AffinityTerm {
@@ -116,14 +128,20 @@ function selectsNamespace(selector: LabelSelector | undefined, labels: Labels | 
   return isEmpty(selector) || (labels !== undefined && labelsMatch(selector, labels))
 }
 
-const NO_PORTS: readonly HostPort[] = []
+const NONE: readonly never[] = []
 
 /** Ports of the node that the pod takes: util.GetHostPorts. Those of init containers, sidecars too, are ignored. */
 function hostPortsOf({ spec }: Pod): readonly HostPort[] {
-  const ports = spec.containers.flatMap(({ ports = [] }) =>
-    ports.flatMap(({ hostPort = 0, hostIP, protocol }) =>
-      hostPort > 0 ? [{ ip: hostIP || '0.0.0.0', protocol: protocol || 'TCP', port: hostPort }] : [],
-    ),
-  )
-  return ports.length === 0 ? NO_PORTS : ports
+  const taken: HostPort[] = []
+  for (const { ports = [] } of spec.containers)
+    for (const { hostPort = 0, hostIP, protocol } of ports)
+      if (hostPort > 0) taken.push({ ip: hostIP || '0.0.0.0', protocol: protocol || 'TCP', port: hostPort })
+  return taken.length === 0 ? NONE : taken
+}
+
+function claimNamesOf({ spec }: Pod): readonly string[] {
+  const names: string[] = []
+  for (const { persistentVolumeClaim: claim } of spec.volumes ?? NONE)
+    if (claim?.claimName !== undefined) names.push(claim.claimName)
+  return names.length === 0 ? NONE : names
 }

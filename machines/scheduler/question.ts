@@ -9,11 +9,22 @@ const kinds = new Recently<number>(2_048)
 let last = 0
 
 /** @param parts equal if their JSON is: what is undefined counts as null */
-export function question(...parts: readonly unknown[]): string {
-  let text = ''
-  for (const part of parts) text += `${nameOf(part)},`
+export const question = (...parts: readonly unknown[]): string => questionOf(parts)
+
+/** An attempt asks what the one before it asked, of the very same objects: it gets the very same texts. */
+export function questionOf(parts: readonly unknown[]): string {
+  for (const asked of lately) if (areTheSame(asked.parts, parts)) return asked.text
+  const text = parts.map((part) => `${nameOf(part)},`).join('')
+  lately[turn] = { parts, text }
+  turn = (turn + 1) % MOST
   return text
 }
+const lately: { readonly parts: readonly unknown[]; readonly text: string }[] = []
+const MOST = 16
+let turn = 0
+
+const areTheSame = (some: readonly unknown[], others: readonly unknown[]): boolean =>
+  some.length === others.length && some.every((part, i) => part === others[i])
 
 function nameOf(part: unknown): string {
   if (part === undefined || part === null) return ''

@@ -98,9 +98,8 @@ const requested = ({ resources }: core.Container): Quantities | undefined => res
  * started earlier. The pod needs the most that is ever needed at once, and its overhead.
  */
 function together({ spec }: Pod, of: (container: core.Container) => Resources): Resources {
-  const [only, ...others] = spec.containers
-  if (only !== undefined && others.length === 0 && spec.initContainers === undefined && spec.overhead === undefined)
-    return of(only)
+  const only = spec.containers.length === 1 ? spec.containers[0] : undefined
+  if (only !== undefined && spec.initContainers === undefined && spec.overhead === undefined) return of(only)
   let running = NOTHING
   for (const container of spec.containers) running = sum(running, of(container))
   let sidecars = NOTHING

@@ -41,9 +41,11 @@ export function scored(
   const trial = { pod, snapshot, feasible, profile }
   const { scorers, error } = noted(trial, frameworkOf(profile).score)
   const totals = sums(scorers.filter(isFixed), trial)
+  let ofAll = 0
   for (const scorer of scorers)
-    if (scorer.alike) addToAll(totals, scorer.weight * scoreOfAny(scorer, trial))
+    if (scorer.alike) ofAll += scorer.weight * scoreOfAny(scorer, trial)
     else if (!isFixed(scorer)) add(totals, pluginScores(scorer, trial))
+  addToAll(totals, ofAll)
   const byPlugin = () => Object.fromEntries(scorers.map((one) => [one.plugin.name, pluginScores(one, trial)]))
   return new Outcome(totals, error, byPlugin)
 }

@@ -107,16 +107,18 @@ const counts = new Remembered<OfNode<number>>()
 /** scoreForCount, of all constraints. */
 export function scoresOf(nodes: readonly KnownNode[], { counted, ignored }: Scoring): readonly number[] {
   const sums = scores(nodes.length)
-  for (const one of counted) addScores(sums, one)
-  for (let i = 0; i < sums.length; i++) sums[i] = Math.round(sums[i] as number)
+  for (let i = 0; i < sums.length; i++) sums[i] = scoreAt(counted, i)
   return withoutIgnored(sums, ignored)
 }
 
-function addScores(sums: number[], { maxSkew, pods, weight }: Counted): void {
-  for (let i = 0; i < sums.length; i++) {
+function scoreAt(counted: readonly Counted[], i: number): number {
+  let sum = 0
+  for (let j = 0; j < counted.length; j++) {
+    const { maxSkew, pods, weight } = counted[j] as Counted
     const count = pods[i] as OfNode<number>
-    if (count !== null) sums[i] = (sums[i] as number) + (count * weight + (maxSkew - 1))
+    if (count !== null) sum += count * weight + (maxSkew - 1)
   }
+  return Math.round(sum)
 }
 
 /** The fewer the better: the node with the least gets 100. */

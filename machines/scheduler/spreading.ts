@@ -112,8 +112,8 @@ function selectingTogether(
       matchLabels = matchLabels === NO_LABELS ? spec.selector : { ...matchLabels, ...spec.selector }
   })
   const owner = firstWhere(pod.metadata.ownerReferences, ({ controller }) => controller === true)
-  const kind = owner === undefined ? undefined : OWNERS[`${owner.apiVersion}/${owner.kind}`]
-  const its = kind === undefined ? undefined : owners.get(`${kind}/${namespace}/${owner?.name}`)
+  const kind = owner && OWNERS[owner.apiVersion]?.[owner.kind]
+  const its = kind === undefined ? undefined : owners.get([kind, namespace, owner?.name].join('/'))
   const selector = (its as { spec?: { selector?: object } } | undefined)?.spec?.selector
   return { defaults, labels: matchLabels, kind, selector }
 }
@@ -128,10 +128,9 @@ function defaultSelector({ labels, kind, selector = {} }: Selecting): LabelSelec
   if (kind === 'replicationcontrollers') return { matchLabels: { ...labels, ...selector } }
   return both({ matchLabels: labels }, selector as LabelSelector)
 }
-const OWNERS: Readonly<Record<string, string>> = {
-  'apps/v1/ReplicaSet': 'replicasets.apps',
-  'apps/v1/StatefulSet': 'statefulsets.apps',
-  'v1/ReplicationController': 'replicationcontrollers',
+const OWNERS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+  'apps/v1': { ReplicaSet: 'replicasets.apps', StatefulSet: 'statefulsets.apps' },
+  v1: { ReplicationController: 'replicationcontrollers' },
 }
 
 /** What both select. A label that they want with two values is selected by neither. */

@@ -6,7 +6,7 @@
 import { etcdWorld, membersOf } from '../../machines/cluster/etcd-alone/world.ts'
 import { applied, emptyReplica, type Replica } from '../../machines/etcd/apply.ts'
 import { withFounder } from '../../machines/etcd/membership/members.ts'
-import type { History } from '../../machines/etcd/mvcc/store.ts'
+import type { History } from '../../machines/etcd/mvcc/versions.ts'
 import { draw } from '../../runtime/contract.ts'
 import { EMPTY_DISK } from '../../runtime/disk.ts'
 import { Tree } from '../../runtime/tree.ts'

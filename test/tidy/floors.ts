@@ -3,8 +3,9 @@ import type { Import, Source } from './sources.ts'
 
 const CONTRACT = 'runtime/contract.ts'
 const TREE = 'runtime/tree.ts'
+const APPENDED = 'runtime/appended.ts'
 /** What machines are written with, besides XState. */
-const WORDS = new Set([CONTRACT, TREE, 'runtime/changing.ts'])
+const WORDS = new Set([CONTRACT, TREE, APPENDED, 'runtime/changing.ts'])
 /** What the lowest floors may use of the contract: pure arithmetic. */
 const PURE = new Set(['draw', 'mix', 'textHash', 'hostOf'])
 
@@ -50,6 +51,7 @@ const inProtocol = (from: string, isType: boolean): boolean =>
 const inLib = (from: string, isType: boolean, names: readonly string[]): boolean =>
   /^machines\/(lib|protocol|profiles\/[^/]+)\//.test(from) ||
   from === TREE ||
+  from === APPENDED ||
   (from === CONTRACT && (isType || names.every((name) => PURE.has(name))))
 
 function inComponent(path: string, from: string): boolean {

@@ -34,8 +34,8 @@ export const priority: Plugin = (attempt, object) => {
     const why = `the string value of PreemptionPolicy (${policy}) ${OWN_VALUE} ${preemptionPolicy} ${FROM_CLASS}`
     return refused(attempt, pod, why)
   }
-  const named = name === '' ? {} : { priorityClassName: name }
-  const more = { ...named, priority: value, preemptionPolicy }
+  const numbered = { priority: value, preemptionPolicy }
+  const more = name === '' ? numbered : { priorityClassName: name, ...numbered }
   return joined(pod, { spec: joined(pod.spec, more) }) as Pod
 }
 const differs = (given: number, computed: number): string =>

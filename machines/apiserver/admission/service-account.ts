@@ -1,5 +1,6 @@
 /** Every pod runs as a ServiceAccount and can prove it: plugin/pkg/admission/serviceaccount. */
 
+import { appended } from '../../../runtime/appended.ts'
 import { draw } from '../../../runtime/contract.ts'
 import { firstWhere } from '../../lib/first-where.ts'
 import { joined } from '../../lib/joined.ts'
@@ -19,7 +20,7 @@ export const serviceAccount: Plugin = (attempt, object) => {
   if (pod.spec === undefined) return object
   if (pod.metadata.annotations?.['kubernetes.io/config.mirror'] !== undefined) return object
   const name = pod.spec.serviceAccountName || 'default'
-  const key = `${attempt.request.namespace}/${name}`
+  const key = [attempt.request.namespace, name].join('/')
   const account = attempt.found.serviceAccount ?? cacheOf(attempt.cache, 'serviceaccounts').objects.get(key)
   if (account === undefined && attempt.found.serviceAccount === undefined)
     return { does: 'lookUp', what: 'serviceAccount', resource: 'serviceaccounts', key }
@@ -55,7 +56,7 @@ function tokenFor(attempt: Attempt, pod: Pod, account: ServiceAccount): Partial<
   return {
     containers,
     ...(initContainers.length === 0 ? {} : { initContainers }),
-    volumes: present === undefined ? [...volumes, volume(name)] : volumes,
+    volumes: present === undefined ? (appended(volumes, volume(name)) as core.Volume[]) : volumes,
   }
 }
 const VOLUME_PREFIX = 'kube-api-access-'
@@ -71,7 +72,9 @@ function mountedInto(containers: readonly core.Container[], name: string): reado
     const mounts = container.volumeMounts ?? []
     if (firstWhere(mounts, ({ mountPath }) => mountPath === MOUNT_PATH) !== undefined) return container
     mounted = true
-    return joined(container, { volumeMounts: [...mounts, { name, readOnly: true, mountPath: MOUNT_PATH }] })
+    return joined(container, {
+      volumeMounts: appended(mounts, { name, readOnly: true, mountPath: MOUNT_PATH }) as core.VolumeMount[],
+    })
   })
   return [all, mounted]
 }

@@ -1,6 +1,6 @@
 /** One try of a request at an object: what is known, what is proposed, and what came of it. All plain data. */
 import { settle } from '../../lib/schema/settled.ts'
-import type { Profile, ResourceFacts } from '../../lib/schema.ts'
+import type { Profile, ResourceFacts, Schema } from '../../lib/schema.ts'
 import type { ApiRequest, Status } from '../../protocol/api.ts'
 import type { ApiObject, ResourceName } from '../../protocol/objects.ts'
 import type { WatchCache } from '../watch-cache.ts'
@@ -69,12 +69,14 @@ export interface Remove extends Warned {
 }
 export type Outcome = Refusal | Keep | Store | Remove
 
-/** What is stored and answered. The spec of what also has a status is met again, as it is. @param value decoded, defaulted, frozen */
+/** What is stored and answered. The spec in a template is met again in what is made of it. @param value decoded, defaulted, frozen */
 export function store({ schema, custom }: ResourceFacts, value: ApiObject): Store {
-  const { spec, status } = schema.properties ?? {}
-  if (custom !== true && spec !== undefined && status !== undefined) settle(spec, (value as { spec?: unknown }).spec)
+  const spec = (value as { spec?: { template?: { spec?: unknown } } }).spec?.template?.spec
+  if (custom !== true && spec !== undefined) settle(['spec', 'template', 'spec'].reduce(propertyOf, schema), spec)
   return { does: 'store', value, next: 'answer' }
 }
+
+const propertyOf = ({ properties }: Schema, name: string): Schema => properties?.[name] ?? {}
 
 export const refuse = (status: Status): Refusal => ({ does: 'refuse', status })
 export const draft = (object: ApiObject): Draft => ({ does: 'draft', object })

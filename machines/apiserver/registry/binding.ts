@@ -71,5 +71,5 @@ function scheduled(conditions: readonly core.PodCondition[], at: number): core.P
   } as unknown as core.PodCondition
   return conditions.some(({ type }) => type === 'PodScheduled')
     ? conditions.map((condition) => (condition.type === 'PodScheduled' ? now : condition))
-    : [...conditions, now]
+    : conditions.toSpliced(conditions.length, 0, now)
 }

@@ -1,8 +1,8 @@
 /** Creation: rest.BeforeCreate and the PrepareForCreate of each strategy. */
 
 import { draw } from '../../../runtime/contract.ts'
-import { joined } from '../../lib/joined.ts'
-import { nameSuffix, uidOf } from '../../lib/names.ts'
+import { joined, type Open } from '../../lib/joined.ts'
+import { generatedName, uidOf } from '../../lib/names.ts'
 import { rfc3339 } from '../../lib/time.ts'
 import { type ApiObject, keyFor } from '../../protocol/objects.ts'
 import { frozen } from '../frozen.ts'
@@ -34,15 +34,17 @@ function withIdentity(attempt: Attempt, object: ApiObject): ApiObject {
   const { deletionTimestamp: _, deletionGracePeriodSeconds: __, ...given } = object.metadata
   const name = given.name ?? generated(attempt, given.generateName ?? '')
   const uid = uidOf(dice, facts.name, keyFor(given.namespace, name), at)
-  const own = { name, uid, creationTimestamp: rfc3339(at) }
-  return joined(object, {
-    metadata: joined(given, strategyOf(facts).hasGeneration ? { ...own, generation: 1 } : own),
-  })
+  const metadata: Open<ApiObject['metadata']> = given
+  metadata.name = name
+  metadata.uid = uid
+  metadata.creationTimestamp = rfc3339(at)
+  if (strategyOf(facts).hasGeneration) metadata.generation = 1
+  return joined(object, { metadata })
 }
 
 /** The prefix, cut to 58 letters, and five letters: names.SimpleNameGenerator. No name at all is found by validation. */
 function generated({ dice, facts, request, ordinal, attempt }: Attempt, prefix: string): string {
   if (prefix === '') return ''
   const suffix = draw(dice, 'name', facts.name, request.namespace ?? '', prefix, ordinal, attempt)
-  return `${prefix.slice(0, 58)}${nameSuffix(suffix)}`
+  return generatedName(prefix, suffix)
 }

@@ -12,7 +12,7 @@ import { type Attempt, type Draft, draft, type Refusal, refuse } from './attempt
 import { refusedKind, refusedOwnKind } from './kinds.ts'
 
 /** In the version that the client speaks; what comes of it is as it is kept. */
-export function decoded(attempt: Pick<Attempt, 'request' | 'facts' | 'profile'>): Draft | Refusal {
+export function decoded(attempt: Pick<Attempt, 'request' | 'facts' | 'profile'>, was?: ApiObject): Draft | Refusal {
   const { request, facts: kept, profile } = attempt
   const facts = askedFacts(profile, kept, request)
   const { body } = request
@@ -21,14 +21,14 @@ export function decoded(attempt: Pick<Attempt, 'request' | 'facts' | 'profile'>)
   const refused = facts.custom === true ? refusedOwnKind : refusedKind
   const why = isIt ? undefined : refused(body, facts, profile)
   if (why !== undefined) return refuse(badRequest(why))
-  const { value, error } = decodedBody(facts.schema, body, facts.custom)
+  const { value, error } = decodedBody(facts.schema, body, facts.custom, facts === kept ? was : undefined)
   if (error !== undefined) return refuse(unreadable(facts, error))
   const object = value as Partial<ApiObject>
   const metadata = object.metadata ?? ({} as ApiObject['metadata'])
   const elsewhere = misplaced(metadata, request, facts)
   if (elsewhere !== undefined) return refuse(badRequest(elsewhere))
   const sent = whole(object, placed(metadata, request, facts), facts)
-  return draft(defaulted(kept, inStoredVersion(facts, kept, sent)))
+  return draft(defaulted(kept, inStoredVersion(facts, kept, sent), was))
 }
 
 /** What says all this of itself already is taken as it is. */

@@ -69,6 +69,7 @@ const missingIn = (given: Typed): string | undefined =>
 
 /** transformDecodeError: `Pod in version "v1" cannot be handled as a ConfigMap: …` */
 export function refusedKind(given: unknown, wanted: Kind, profile: Profile): string | undefined {
+  if (says(given as Typed | undefined, wanted)) return undefined
   const unknown = untyped(given)
   if (unknown !== undefined) return unrecognized(wanted.kind, unknown, JSON.stringify(given))
   const typed = given as Typed
@@ -79,6 +80,9 @@ export function refusedKind(given: unknown, wanted: Kind, profile: Profile): str
   const version = versionIn(typed.apiVersion || apiVersionOf(wanted))
   return `${typed.kind || wanted.kind} in version ${JSON.stringify(version)} cannot be handled as a ${wanted.kind}: ${why}`
 }
+
+const says = (given: Typed | undefined, wanted: Kind): boolean =>
+  given?.kind === wanted.kind && given.apiVersion === apiVersionOf(wanted)
 
 /** Of the same kind as it is kept, in another version than the path: the handlers' AcceptsGroupVersion. */
 function isOtherVersion({ apiVersion = '', kind = '' }: Typed, wanted: Kind, profile: Profile): boolean {

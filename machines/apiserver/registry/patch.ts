@@ -49,23 +49,23 @@ function inNamespaceOf({ metadata: { namespace } }: ApiObject, object: ApiObject
 function read(attempt: Attempt, type: PatchType, document: unknown, was: ApiObject): Draft | Refusal {
   const { request, facts: kept, profile } = attempt
   const facts = askedFacts(profile, kept, request)
-  const { value, error, unknown } = decoded(facts.schema, document, facts.custom)
+  const { value, error, unknown } = decoded(facts.schema, document, facts.custom, facts === kept ? was : undefined)
   if (type === 'strategic') {
     if (error !== undefined)
       return refuse(badPatch(goText(request.body), restoreError(facts.schema, document) ?? error))
     const { apiVersion, kind } = facts
     const object = value as ApiObject
     const isIt = object.kind === kind && object.apiVersion === apiVersion
-    return draft(asKept(facts, kept, isIt ? object : { ...object, apiVersion, kind }))
+    return draft(asKept(facts, kept, isIt ? object : { ...object, apiVersion, kind }, was))
   }
   const strict = request.options?.fieldValidation === 'Strict' && unknown.length > 0 ? strictError(unknown) : undefined
   const why = untyped(document) ?? misfit(document as Partial<ApiObject>, facts, profile) ?? error ?? strict
   return why === undefined
-    ? draft(asKept(facts, kept, value as ApiObject))
+    ? draft(asKept(facts, kept, value as ApiObject, was))
     : refuse(badPatch(patchedText(facts.schema, document, was), why))
 }
-const asKept = (asked: ResourceFacts, kept: ResourceFacts, object: ApiObject): ApiObject =>
-  defaulted(kept, inStoredVersion(asked, kept, object))
+const asKept = (asked: ResourceFacts, kept: ResourceFacts, object: ApiObject, was: ApiObject): ApiObject =>
+  defaulted(kept, inStoredVersion(asked, kept, object), asked === kept ? was : undefined)
 const strictError = (unknown: readonly string[]): string =>
   `strict decoding error: ${unknown.map((field) => `unknown field ${JSON.stringify(field)}`).join(', ')}`
 

@@ -1,5 +1,5 @@
 /** Replacement of an object or of its status: Store.Update, rest.BeforeUpdate, PrepareForUpdate of each strategy. */
-import { joined } from '../../lib/joined.ts'
+import { joined, type Open } from '../../lib/joined.ts'
 import type { ResourceFacts } from '../../lib/schema.ts'
 import type { ApiObject } from '../../protocol/objects.ts'
 import { etcdKey } from '../etcd-keys.ts'
@@ -14,7 +14,7 @@ import { strategyOf } from './strategy.ts'
 import { invalid, refusedAsInvalidUpdate } from './validation.ts'
 
 export function updateProposed(attempt: Attempt, current: ApiObject): Draft | Refusal {
-  const proposed = decoded(attempt)
+  const proposed = decoded(attempt, current)
   if (proposed.does === 'refuse') return proposed
   return refusedAsOutdated(attempt, proposed.object, current) ?? proposed
 }
@@ -89,7 +89,6 @@ function keptMetadata(next: ApiObject, current: ApiObject, generation: number | 
   if (generation !== undefined) kept.generation = generation
   return kept
 }
-type Open<T> = { -readonly [K in keyof T]: T[K] }
 
 /** Rises when a main update changes what is wanted: the spec, and what each strategy counts to it. */
 export function generationOf(next: ApiObject, current: ApiObject, facts: ResourceFacts): number | undefined {

@@ -2,7 +2,7 @@
  * What of the objects in a cluster tells one end from another: all but who wrote when and under which number. Names
  * that were generated, uids and instants differ from run to run; who belongs to whom does not.
  */
-import { isAlive, latestOf } from '../../etcd/mvcc/store.ts'
+import { isAlive, latestOf } from '../../etcd/mvcc/versions.ts'
 import type { ApiObject } from '../../protocol/objects.ts'
 import type { Cluster } from '../cluster.ts'
 import { membersOf } from '../layout.ts'

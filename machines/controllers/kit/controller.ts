@@ -115,13 +115,18 @@ const guardsOf = ({ caches, maxRetries }: Controller) => ({
 })
 
 /** How a view takes in a cache: of all that it needs, unknown ones are undefined. */
-const viewing = ({ caches }: Controller) =>
-  changing<View>(Object.fromEntries(caches.map(({ resource }) => [resource, undefined])))
+function viewing({ caches }: Controller) {
+  const changed = changing<View>(Object.fromEntries(caches.map(({ resource }) => [resource, undefined])))
+  return (view: View, { resource, cache }: CacheChanged): View => {
+    // A literal with a computed name is made by the engine's runtime, each time anew.
+    const change: Record<ResourceName, CacheChanged['cache']> = {}
+    change[resource] = cache
+    return changed(view, change)
+  }
+}
 
 const actionsOf = (controller: Controller, seen = viewing(controller)) => ({
-  'take in the cache': update('cache.changed', ({ view }, { resource, cache }) => ({
-    view: seen(view, { [resource]: cache }),
-  })),
+  'take in the cache': update('cache.changed', ({ view }, event) => ({ view: seen(view, event) })),
   'queue everything': decide((context, _, { at }) => everything(controller, context, at)),
   'queue what the change concerns': decide('cache.changed', (context, { resource, deltas }, { at }) =>
     concerned(controller, context, resource, deltas, at),

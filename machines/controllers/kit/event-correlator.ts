@@ -77,8 +77,9 @@ export function correlated(
 
 /** What the API now holds under a key, after a write (`UpdateState`). */
 export const settled = (correlator: Correlator, key: string, counted: Counted): Correlator => ({
-  ...correlator,
+  similar: correlator.similar,
   counted: remember(correlator.counted, key, counted),
+  allowance: correlator.allowance,
 })
 
 /** EventAggregate: the tenth different message about the same thing in ten minutes, and all after it, become one. */
@@ -101,7 +102,7 @@ function combined(
 const aboutText = ({ about }: EventHappened): string =>
   about.uid ?? `${about.kind}|${about.namespace ?? ''}|${about.name}|${about.apiVersion}`
 /** getSpamKey: too many warnings do not silence what is normal. */
-const spamKey = (happened: EventHappened): string => `${aboutText(happened)}|${happened.kind}`
+const spamKey = (happened: EventHappened): string => [aboutText(happened), happened.kind].join('|')
 /** Joined, each key is one piece of memory: trees compare it again and again. */
 const similarityKey = (happened: EventHappened): string =>
   [aboutText(happened), happened.kind, happened.reason].join('|')

@@ -3,8 +3,8 @@
  * say, are a series on the first one (k8s.io/client-go/tools/events/event_broadcaster.go).
  */
 import type { EventHappened } from '../../protocol/cache.ts'
-import type { Correlated, Correlator, Counted } from './event-correlator.ts'
-import { recall, remember } from './recent.ts'
+import { type Correlated, type Correlator, type Counted, settled } from './event-correlator.ts'
+import { recall } from './recent.ts'
 
 /** finishTime: after as long a silence the same is something new. */
 export const SERIES_ENDS_MS = 360_000
@@ -23,7 +23,7 @@ export function inSeries(
   const known = recall(correlator.counted, key)
   const goesOn = known !== undefined && at - (known.lastAt ?? known.firstAt) <= SERIES_ENDS_MS
   const now = goesOn ? again(known, at) : { name: name(), count: 1, firstAt: at, lastAt: at, toldAt: at }
-  const next = { ...correlator, counted: remember(correlator.counted, key, now) }
+  const next = settled(correlator, key, now)
   return [next, now.toldAt === at ? { happened, key, repeated: goesOn, at, ...now } : undefined]
 }
 

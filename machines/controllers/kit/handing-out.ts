@@ -69,20 +69,23 @@ export function later(queue: WorkQueue, key: string, afterMs: number, at: number
 
 /** Gives the keys that wait to workers that are free. A worker is a place: the work is done by the object's actor. */
 export function dispatched({ object, workers }: Controller, context: Context, self: Address): Decision {
+  let { queue } = context
+  if (queue.inWork >= workers || queue.inWork === queue.standing.size) return NOTHING
   const { apiserver, user, recorder, reflectors, view } = context
-  let { queue, alive } = context
+  let { alive } = context
   const effects: Effect[] = []
   while (queue.inWork < workers) {
     const next = begun(queue)
     if (next === undefined) break
     const key = next[0]
+    const address = [self, key].join('/')
     queue = next[1]
     if (!alive.has(key)) {
       alive = alive.set(key, true)
       const input: ObjectInput = { key, supervisor: self, apiserver, user, recorder, reflectors }
-      effects.push(spawn(`${self}/${key}`, object, input))
+      effects.push(spawn(address, object, input))
     }
-    effects.push(send(`${self}/${key}`, { type: 'sync.requested', view }))
+    effects.push(send(address, { type: 'sync.requested', view }))
   }
   return effects.length === 0 ? NOTHING : [{ queue, alive }, effects]
 }

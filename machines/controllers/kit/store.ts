@@ -22,9 +22,7 @@ export const emptyCache = (resource: ResourceName, indexes: readonly IndexName[]
 /** The changes of a watch, in order. A change of several revisions may touch one key more than once. */
 export function changed(cache: Cache, changes: readonly Change[], resourceVersion: string): Moved {
   const { objects, deltas } = doneBefore(cache.objects, changes) ?? done(cache.objects, changes)
-  let { by } = cache
-  for (const { key, was, now } of deltas) by = indexed(by, key, was, now)
-  return { cache: moved(cache, objects, by, resourceVersion), deltas }
+  return { cache: moved(cache, objects, indexed(cache.by, deltas), resourceVersion), deltas }
 }
 
 /** What changes make of objects. */
@@ -37,6 +35,7 @@ interface Done {
 /** The reflectors of several processes hold the same objects and hear the same: what one of them did lately, all did. */
 const lately: Done[] = []
 const MOST = 8
+let turn = 0
 
 const doneBefore = (objects: Tree<ApiObject>, changes: readonly Change[]): Done | undefined =>
   lately.find(({ before, changes: others }) => before === objects && areTheSame(others, changes))
@@ -54,24 +53,22 @@ function done(before: Tree<ApiObject>, changes: readonly Change[]): Done {
     deltas.push({ key, was, now })
   }
   const one = { before, changes, objects, deltas }
-  if (lately.push(one) > MOST) lately.shift()
+  lately[turn] = one
+  turn = (turn + 1) % MOST
   return one
 }
 
 /** A new listing in place of all that was known: the deltas are the difference, deletions nobody saw among them. */
 export function replaced(cache: Cache, { objects, resourceVersion }: Listing): Moved {
-  let { by } = cache
   const deltas: Delta[] = []
   const seen = (key: string, was: ApiObject | undefined, now: ApiObject | undefined): void => {
-    if (sameVersion(was, now)) return
-    by = indexed(by, key, was, now)
-    deltas.push({ key, was, now })
+    if (!sameVersion(was, now)) deltas.push({ key, was, now })
   }
   cache.objects.each((was, key) => {
     if (!objects.has(key)) seen(key, was, undefined)
   })
   objects.each((now, key) => seen(key, cache.objects.get(key), now))
-  return { cache: moved(cache, objects, by, resourceVersion), deltas }
+  return { cache: moved(cache, objects, indexed(cache.by, deltas), resourceVersion), deltas }
 }
 
 /** An object that was deleted and made again under its name is a deletion and a creation at once. */
@@ -80,24 +77,31 @@ const sameVersion = (was: ApiObject | undefined, now: ApiObject | undefined): bo
   (was !== undefined && now !== undefined && was.metadata.resourceVersion === now.metadata.resourceVersion)
 
 const moved = ({ view }: Cache, objects: Tree<ApiObject>, by: Indexes, resourceVersion: string): Cache => ({
-  view: `${view.slice(0, view.indexOf('@'))}@${resourceVersion}`,
+  view: view.slice(0, view.indexOf('@') + 1) + resourceVersion,
   resourceVersion,
   objects,
   by,
 })
 
-function indexed(by: Indexes, key: string, was: ApiObject | undefined, now: ApiObject | undefined): Indexes {
-  const next: Partial<Record<IndexName, Tree<Tree<ApiObject>>>> = {}
-  for (const name of Object.keys(by) as IndexName[]) {
-    const under = was === undefined ? undefined : UNDER[name](was)
-    const nowUnder = now === undefined ? undefined : UNDER[name](now)
-    let index = by[name] as Tree<Tree<ApiObject>>
-    if (under !== undefined && under !== nowUnder) index = index.update(under, (group) => without(group, key))
-    if (nowUnder !== undefined && now !== undefined)
-      index = index.update(nowUnder, (group) => (group ?? Tree.of<ApiObject>()).set(key, now))
-    next[name] = index
-  }
+type Index = Tree<Tree<ApiObject>>
+
+function indexed(by: Indexes, deltas: readonly Delta[]): Indexes {
+  const next: Partial<Record<IndexName, Index>> = {}
+  let name: IndexName
+  for (name in by) next[name] = indexAfter(by[name] as Index, UNDER[name], deltas)
   return next
+}
+
+function indexAfter(before: Index, under: (typeof UNDER)[IndexName], deltas: readonly Delta[]): Index {
+  let index = before
+  for (const { key, was, now } of deltas) {
+    const left = was && under(was)
+    const entered = now && under(now)
+    if (left !== undefined && left !== entered) index = index.update(left, (group) => without(group, key))
+    if (entered !== undefined && now !== undefined)
+      index = index.set(entered, (index.get(entered) ?? Tree.of<ApiObject>()).set(key, now))
+  }
+  return index
 }
 
 const without = (group: Tree<ApiObject> | undefined, key: string): Tree<ApiObject> | undefined => {

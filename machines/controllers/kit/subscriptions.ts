@@ -10,12 +10,12 @@ type Only = NonNullable<Subscriber['only']>
 /** The changes for those who want no others; the very list when it is all of them. */
 export function wantedBy(only: Only | undefined, deltas: readonly Delta[]): readonly Delta[] {
   if (only === undefined) return deltas
+  if (only === 'filling') return deltas.length === 0 ? deltas : []
   const wanted = deltas.filter(typeof only === 'object' ? ofKind(only.controlledBy) : WANTED[only])
   return wanted.length === deltas.length ? deltas : wanted
 }
 
-const WANTED: Readonly<Record<Extract<Only, string>, (delta: Delta) => boolean>> = {
-  filling: () => false,
+const WANTED: Readonly<Record<Exclude<Only, object | 'filling'>, (delta: Delta) => boolean>> = {
   deletions: ({ now }) => now === undefined,
   endings: ({ was, now }) => now === undefined || (isOver(now) && (was === undefined || !isOver(was))),
   ownership: ({ was, now }) => concernsOwnership(was, now),

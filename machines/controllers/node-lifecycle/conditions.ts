@@ -1,5 +1,7 @@
 /** A node's conditions, and what the monitor makes of them (tryUpdateNodeHealth). */
+
 import { conditionOf } from '../../lib/conditions.ts'
+import { oncePer } from '../../lib/once-per.ts'
 import { rfc3339 } from '../../lib/time.ts'
 import type { core, Node } from '../../protocol/objects.ts'
 
@@ -9,14 +11,8 @@ export type Readiness = 'True' | 'False' | 'Unknown'
 export const readinessOf = (node: Node): Readiness | undefined => readyOf(node)?.status as Readiness | undefined
 
 /** Its Ready condition. Every pass asks for that of every node, and most nodes are as they were. */
-export function readyOf(node: Node): core.NodeCondition | undefined {
-  const before = known.get(node)
-  if (before !== undefined) return before.ready
-  const ready = conditionOf(node.status, 'Ready')
-  known.set(node, { ready })
-  return ready
-}
-const known = new WeakMap<Node, { readonly ready: core.NodeCondition | undefined }>()
+export const readyOf = (node: Node): core.NodeCondition | undefined => found(node).ready
+const found = oncePer((node: Node) => ({ ready: conditionOf(node.status, 'Ready') }))
 
 const TYPES = ['Ready', 'MemoryPressure', 'DiskPressure', 'PIDPressure']
 

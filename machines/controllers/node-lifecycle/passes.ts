@@ -1,8 +1,10 @@
 /** One pass of the monitor over all nodes (node_lifecycle_controller.go monitorNodeHealth), and what lies between two. */
+
 import { type Address, type Delivery, draw, type Effect, send, spawn, stop, wake } from '../../../runtime/contract.ts'
 import { Tree } from '../../../runtime/tree.ts'
+import { oncePer } from '../../lib/once-per.ts'
 import type { Cache, ControllerInput, Delta } from '../../protocol/cache.ts'
-import type { Lease, Node, Pod } from '../../protocol/objects.ts'
+import { keyFor, type Lease, type Node, type Pod } from '../../protocol/objects.ts'
 import { isReady } from '../kit/pods.ts'
 import { readinessOf } from './conditions.ts'
 import { type Heartbeat, heard, isOverdue } from './heartbeats.ts'
@@ -29,7 +31,7 @@ export interface ZoneDue {
 }
 type Decision = readonly [change: Partial<Monitored>, effects: readonly Effect[]]
 
-const NODE_LEASES = 'kube-node-lease'
+const leaseKeyOf = oncePer(({ metadata }: Node): string => keyFor('kube-node-lease', metadata.name))
 
 /** By whom, when, and with what luck the nodes are looked at. */
 type Pass = Pick<Delivery, 'self' | 'at' | 'dice'>
@@ -43,7 +45,7 @@ export function passed(context: Monitored, leases: Cache<Lease>, { self, at, dic
   const counts = new Map<string, Count>()
   context.nodes.each((node, name) => {
     const known = heartbeats.get(name)
-    const heartbeat = heard(known, node, leases.objects.get(`${NODE_LEASES}/${name}`), at)
+    const heartbeat = heard(known, node, leases.objects.get(leaseKeyOf(node)), at)
     if (heartbeat !== known) heartbeats = heartbeats.set(name, heartbeat)
     if (known === undefined) tell(name, { type: 'node.registered' })
     const key = zoneOf(node)

@@ -1,5 +1,7 @@
 /** Zones, how much of each is lost, and the queue of its nodes that are to be tainted NoExecute. */
+
 import { Tree } from '../../../runtime/tree.ts'
+import { oncePer } from '../../lib/once-per.ts'
 import { regionAndZone } from '../../lib/region-and-zone.ts'
 import type { Node } from '../../protocol/objects.ts'
 import { filled, fullBucket, reserved, type TokenBucket } from '../kit/token-bucket.ts'
@@ -22,10 +24,10 @@ const UNHEALTHY = 0.55
 const LARGE = 50
 
 /** GetZoneKey */
-export function zoneOf({ metadata }: Node): string {
+export const zoneOf = oncePer(({ metadata }: Node): string => {
   const [region, zone] = regionAndZone(metadata.labels ?? {})
   return region === '' && zone === '' ? '' : `${region}: :${zone}`
-}
+})
 
 export const newZone = (at: number): Zone => ({
   state: 'initial',

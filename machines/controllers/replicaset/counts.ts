@@ -1,5 +1,7 @@
 /** How many pods a ReplicaSet has, and in which state. */
+
 import { Tree } from '../../../runtime/tree.ts'
+import { oncePer } from '../../lib/once-per.ts'
 import { type Labels, selectorMatches } from '../../lib/selector.ts'
 import type { Pod, ReplicaSet } from '../../protocol/objects.ts'
 import { isActive, isAvailable, isReady } from '../kit/pods.ts'
@@ -35,16 +37,17 @@ const NO_LABELS: Labels = {}
  * Per set of labels, which is a frozen object of the template, the last pods and their sum: the next sum differs by the
  * pods that changed since, and most never do.
  */
-const known = new WeakMap<Labels, { readonly pods: Tree<Pod>; readonly sum: Sum }>()
+const lastOf = oncePer((_: Labels) => ({ pods: Tree.of<Pod>(), sum: NONE }))
 
 function summed(pods: Tree<Pod>, labels: Labels): Sum {
-  const before = known.get(labels) ?? { pods: Tree.of<Pod>(), sum: NONE }
+  const before = lastOf(labels)
   let { sum } = before
   pods.differences(before.pods, (_, now, then) => {
     if (then !== undefined) sum = plus(sum, sumOf(then, labels), -1)
     if (now !== undefined) sum = plus(sum, sumOf(now, labels), 1)
   })
-  known.set(labels, { pods, sum })
+  before.pods = pods
+  before.sum = sum
   return sum
 }
 

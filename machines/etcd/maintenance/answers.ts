@@ -12,7 +12,7 @@ import type {
 import type { Change, Context } from '../context.ts'
 import * as failures from '../failures.ts'
 import { numberOf } from '../membership/identity.ts'
-import { eachVersion, type History } from '../mvcc/store.ts'
+import { eachVersion, type History } from '../mvcc/versions.ts'
 import { hashAt } from './hash.ts'
 import { defragmented, measured } from './size.ts'
 

@@ -4,7 +4,8 @@
  */
 import { mix, textHash } from '../../../runtime/contract.ts'
 import type { KeyValue } from '../../protocol/etcd.ts'
-import { eachVersion, type Store } from '../mvcc/store.ts'
+import type { Store } from '../mvcc/store.ts'
+import { eachVersion } from '../mvcc/versions.ts'
 
 /** Every version that was made up to the revision and is still kept. */
 export function hashAt({ keys, compactRevision }: Store, revision: number): number {

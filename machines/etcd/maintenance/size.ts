@@ -1,6 +1,7 @@
 /** How much room the store takes. Only text counts: what the API server stores has no size here. */
 import type { KeyValue } from '../../protocol/etcd.ts'
-import { type Change, eachVersion, type Store } from '../mvcc/store.ts'
+import type { Change, Store } from '../mvcc/store.ts'
+import { eachVersion } from '../mvcc/versions.ts'
 import { lengthOf } from './alarms.ts'
 
 /** `--quota-backend-bytes`; the default cannot be reached here, and nothing is counted for it. */

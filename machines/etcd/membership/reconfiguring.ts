@@ -102,7 +102,6 @@ export const nameToPublish = ({ id }: Context) => ({ type: 'etcd.Publish' as con
 
 /** What follows for raft from another membership: whose votes count, to whom the leader sends. */
 export function reconfigured(context: Context, replica: Replica): readonly [Change, readonly Effect[]] {
-  if (replica.membership === context.replica.membership) return [{}, []]
   const config = configured(replica, context.id)
   if (!leads(context)) return [config, []]
   const { log, progress } = context

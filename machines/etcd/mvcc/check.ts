@@ -38,8 +38,11 @@ function firstFault(operations: readonly Operation[], allowed: number): EtcdFail
 }
 
 function duplicates({ success, failure }: TxnRequest): EtcdFailed | undefined {
-  return touched(success) === undefined || touched(failure) === undefined ? failures.duplicateKey : undefined
+  return hasDuplicates(success) || hasDuplicates(failure) ? failures.duplicateKey : undefined
 }
+/** It takes two. */
+const hasDuplicates = (branch: readonly Operation[]): boolean =>
+  (branch.length > 1 || branch[0]?.type === 'etcd.Txn') && touched(branch) === undefined
 
 interface Touched {
   readonly puts: ReadonlySet<string>

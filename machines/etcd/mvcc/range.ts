@@ -1,7 +1,8 @@
 /** Answers to a range request (etcdserver's applier, Range): filter, sort, cut off, in that order. */
 import { Fold, type Tree } from '../../../runtime/tree.ts'
 import type { KeyValue, RangeReply, RangeRequest } from '../../protocol/etcd.ts'
-import { boundsOf, type History, isAlive, latestOf, visit } from './store.ts'
+import { boundsOf, visit } from './store.ts'
+import { type History, isAlive, latestOf } from './versions.ts'
 
 /** The keys of a range as they were at a revision. `count` is of the whole range, whatever is filtered or cut off. */
 export function ranged(keys: Tree<History>, request: RangeRequest, revision: number): RangeReply {

@@ -2,17 +2,8 @@
 import type { Tree } from '../../../runtime/tree.ts'
 import type { KeyRange, KeyValue } from '../../protocol/etcd.ts'
 import { attached, detached, type Leases } from '../lease/leases.ts'
-import {
-  boundsOf,
-  type Change,
-  type History,
-  isAlive,
-  latestOf,
-  type Store,
-  versionAt,
-  visit,
-  withVersion,
-} from './store.ts'
+import { boundsOf, type Change, type Store, visit } from './store.ts'
+import { type History, isAlive, latestOf, versionAt, withVersion } from './versions.ts'
 
 /** A transaction under way: the only thing here that changes in place; it never leaves the step that began it. */
 export interface Transaction {
@@ -32,7 +23,8 @@ export function committed({ base, keys, changes }: Transaction): Store {
     revision,
     compactRevision: base.compactRevision,
     keys,
-    changes: base.changes.with({ revision, changes }),
+    // A list that has grown has room to spare, and this one is kept.
+    changes: base.changes.with({ revision, changes: changes.slice() }),
   }
 }
 
@@ -53,7 +45,11 @@ export function put(transaction: Transaction, key: string, value: unknown, lease
   const modRevision = transaction.base.revision + 1
   const { createRevision, version } = before ?? { createRevision: modRevision, version: 0 }
   const kv = { key, value, createRevision, modRevision, version: version + 1 }
-  record(transaction, history, lease === 0 ? kv : { lease, ...kv })
+  record(
+    transaction,
+    history,
+    lease === 0 ? kv : { lease, key, value, createRevision, modRevision, version: version + 1 },
+  )
   if (before?.lease !== undefined) transaction.leases = detached(transaction.leases, before.lease, key)
   if (lease !== 0) transaction.leases = attached(transaction.leases, lease, key)
 }

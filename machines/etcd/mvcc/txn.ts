@@ -1,4 +1,5 @@
 /** Transactions (etcdserver's applier, Txn): all comparisons first, on the store as it was; then the branches they chose. */
+import { appended } from '../../../runtime/appended.ts'
 import type {
   Compare,
   DeleteRangeReply,
@@ -17,8 +18,9 @@ import type {
 import * as failures from '../failures.ts'
 import { type Leases, leaseOf } from '../lease/leases.ts'
 import { ranged } from './range.ts'
-import { boundsOf, type History, isAlive, latestOf, type Store, unreadable, versionAt, visit } from './store.ts'
+import { boundsOf, type Store, unreadable, visit } from './store.ts'
 import { current, deleteRange, put, revisionOf, type Transaction } from './transaction.ts'
+import { type History, isAlive, latestOf, versionAt } from './versions.ts'
 
 /** What a transaction will do: which of its branches, and of those inside. */
 export interface Path {
@@ -124,11 +126,12 @@ function doneDelete(transaction: Transaction, request: DeleteRangeRequest): Dele
 }
 
 function doneTxn(transaction: Transaction, request: TxnRequest, path: Path): TxnReply | EtcdFailed {
-  const replies: OperationReply[] = []
-  for (const [i, operation] of branchOf(request, path).entries()) {
-    const reply = done(transaction, operation, path.inner[i])
+  const branch = branchOf(request, path)
+  let replies: readonly OperationReply[] = []
+  for (let i = 0; i < branch.length; i++) {
+    const reply = done(transaction, branch[i] as Operation, path.inner[i])
     if (failures.isFailure(reply)) return reply
-    replies.push(reply)
+    replies = appended(replies, reply)
   }
   return { succeeded: path.succeeded, replies }
 }

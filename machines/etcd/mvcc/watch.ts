@@ -4,7 +4,8 @@
  */
 import { numberKey, Tree } from '../../../runtime/tree.ts'
 import { type KeyEvent, prefixEnd, type WatchRequest } from '../../protocol/etcd.ts'
-import { type Bounds, boundsOf, type Change, isAlive } from './store.ts'
+import { type Bounds, boundsOf, type Change } from './store.ts'
+import { isAlive } from './versions.ts'
 
 export interface Watcher {
   /** The number of its stream. */
@@ -94,7 +95,7 @@ function indexed(watchers: Watchers, { key, bounds }: Watcher, relisted: Reliste
 
 /** Those in step whose range holds the key. */
 export function concerned(watchers: Watchers, key: string): readonly Watcher[] {
-  const found: Watcher[] = [...(watchers.byKey.get(key) ?? [])]
+  const found = watchers.byKey.get(key)?.slice() ?? []
   if (watchers.byFolder.size > 0) {
     for (let slash = key.indexOf('/'); slash >= 0; slash = key.indexOf('/', slash + 1))
       found.push(...(watchers.byFolder.get(key.slice(0, slash + 1)) ?? []))

@@ -70,7 +70,9 @@ export function appended(log: Log, entries: readonly Entry[]): Log {
     const segment = segmentOf((entries[i] as Entry).index)
     const room = (segment + 1) * SEGMENT - (entries[i] as Entry).index
     const part = entries.slice(i, i + room)
-    segments = segments.update(segmentKey(segment), (before) => (before === undefined ? part : [...before, ...part]))
+    segments = segments.update(segmentKey(segment), (before) =>
+      before === undefined ? part : before.toSpliced(before.length, 0, ...part),
+    )
     i += room
   }
   return { segments, compacted: log.compacted, last: { index: end.index, term: end.term } }

@@ -5,8 +5,13 @@ export const majority = (voters: number): number => Math.floor(voters / 2) + 1
 
 /** The highest index that a majority of logs has reached, one entry of `matches` per voter (quorum.CommittedIndex). */
 export function committedIndex(matches: readonly number[]): number {
-  const descending = matches.toSorted((a, b) => b - a)
-  return descending[majority(matches.length) - 1] ?? 0
+  let highest = 0
+  for (const index of matches)
+    if (index > highest && reaching(matches, index) >= majority(matches.length)) highest = index
+  return highest
+}
+function reaching(matches: readonly number[], index: number): number {
+  return matches.reduce((count, match) => (match >= index ? count + 1 : count), 0)
 }
 
 /** `lost`: so many are against it that no majority can come about any more (quorum.VoteResult). */

@@ -77,21 +77,24 @@ function grown(
   })
   return { log: appended(log, entries), owed: allOf(peers), pendingChange }
 }
-const allOf = (peers: readonly MemberId[]): Record<MemberId, boolean> =>
-  Object.fromEntries(peers.map((peer) => [peer, true]))
+function allOf(peers: readonly MemberId[]): Record<MemberId, boolean> {
+  const all: Record<MemberId, boolean> = {}
+  for (const peer of peers) all[peer] = true
+  return all
+}
 
 /**
  * A quorum reached further: what is of this term is committed, and with it all before (raft.maybeCommit).
- * @param stable what the own disk has
+ * @param stable what the own disk has @param all what the others have
  */
-export function counted(context: Context, stable = context.stable): Change {
+export function counted(context: Context, stable = context.stable, all = context.progress): Change {
   const { peers, voters, id, commit, log, term } = context
-  const index = committedIndex(voters.map((voter) => (voter === id ? stable : (context.progress[voter]?.match ?? 0))))
+  const index = committedIndex(voters.map((voter) => (voter === id ? stable : (all[voter]?.match ?? 0))))
   if (index <= commit || termAt(log, index) !== term) return {}
   const committed = { commit: index, owed: allOf(peers) }
   return context.postponed.length === 0
     ? committed
-    : { ...committed, ...readsOfTermBegun({ ...context, commit: index }) }
+    : { ...committed, ...readsOfTermBegun({ ...context, progress: all, commit: index }) }
 }
 
 export const isRefusal = (_: Context, { reject }: MsgAppResp): boolean => reject
@@ -115,7 +118,7 @@ export function countAcknowledgement(context: Context, message: MsgAppResp, told
   if (further === undefined) return updated(context, from, known, undefined)
   const owes = progress.paused(known) ? true : further.next <= context.log.last.index ? false : undefined
   const change = updated(context, from, further, owes)
-  return { ...change, ...counted({ ...context, ...change }) }
+  return Object.assign(change, counted(context, context.stable, change.progress))
 }
 
 /** A heartbeat was answered and there is nothing to say: nearly always. */

@@ -3,7 +3,9 @@
  * directives say what cannot be said by values: `$patch`, `$retainKeys`, `$setElementOrder/…`,
  * `$deleteFromPrimitiveList/…`. What the patch does not touch is shared with the document.
  */
+
 import { goText } from '../go-text.ts'
+import { joined } from '../joined.ts'
 import { oncePer } from '../once-per.ts'
 import type { Schema } from '../schema.ts'
 import {
@@ -59,13 +61,13 @@ export const mergeKeyOf = (schema: Schema | undefined): string => schema?.['x-ku
 
 export function mergeMap(original: Json | undefined, written: Json, schema: Schema, options: MergeOptions): Json {
   if (DIRECTIVE in written) return directed(written)
-  const result: Open = { ...original }
+  const result: Open = joined(original ?? {})
   const patch = hasDirectives(written) ? carriedOut(written, result, schema, options) : written
-  for (const key of Object.keys(patch)) mergeField(result, key, patch[key], schema, options)
+  for (const key in patch) mergeField(result, key, patch[key], schema, options)
   return result
 }
 function hasDirectives(patch: Json): boolean {
-  for (const key in patch) if (key.startsWith('$')) return true
+  for (const key in patch) if (key[0] === '$') return true
   return false
 }
 
@@ -160,7 +162,7 @@ function checkOrder(given: List, order: List, mergeKey: string): void {
 }
 
 function mergeField(result: Open, written: string, value: unknown, schema: Schema, options: MergeOptions): void {
-  const isDeletion = written.startsWith(DELETE_FROM)
+  const isDeletion = written[0] === '$' && written.startsWith(DELETE_FROM)
   if (isDeletion && options.asPatch) {
     result[written] = value
     return

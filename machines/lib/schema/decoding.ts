@@ -3,10 +3,12 @@
  * a wrong type is an error, nulls (and undefined, which JSON cannot say) are as good as absent, zeros are written or left
  * out as the type says, quantities and instants take their canonical form. Unchanged parts are shared with the body.
  */
+
 import { illegalAt } from '../base64.ts'
 import { canonicalQuantity } from '../quantity.ts'
 import type { Schema } from '../schema.ts'
 import { parseTime, rfc3339, rfc3339Micro } from '../time.ts'
+import { type Form, formOf, partOf } from './form.ts'
 import { isSettled } from './settled.ts'
 import { kindOfJson, unmarshalError } from './unmarshal-error.ts'
 
@@ -29,36 +31,47 @@ interface Walk {
   error: string | undefined
 }
 
-/** A body as an object of that schema. An own kind (`custom`) keeps its nulls and zeros: it is never a Go type. */
-export function decoded(schema: Schema, body: unknown, custom = false): Decoded {
+/**
+ * A body as an object of that schema. An own kind (`custom`) keeps its nulls and zeros: it is never a Go type.
+ * @param was what is stored: parts that the body shares with it were read when they came
+ */
+export function decoded(schema: Schema, body: unknown, custom = false, was?: unknown): Decoded {
   const walk: Walk = { unknown: [], custom, trail: [], struct: '', error: undefined }
-  const value = valueOf(walk, schema, body)
-  return { value, unknown: walk.unknown, ...(walk.error === undefined ? {} : { error: walk.error }) }
+  const value = valueOf(walk, formOf(schema), body, custom ? undefined : was)
+  const { unknown, error } = walk
+  return error === undefined ? { value, unknown } : { value, unknown, error }
 }
 
-function valueOf(walk: Walk, schema: Schema, value: unknown): unknown {
-  if (value === null) return null
-  if (typeof value === 'string' && schema.type === 'string' && schema.format === undefined) return value
-  if (walk.custom && schema.definition !== undefined) return goTyped(walk, schema, value)
-  if (schema.format === 'quantity') return quantity(walk, schema, value)
-  if (schema['x-kubernetes-int-or-string'] === true) return intOrString(walk, schema, value)
-  if (schema.properties !== undefined) return struct(walk, schema, schema.properties, value)
-  if (schema.items !== undefined) return list(walk, schema, schema.items, value)
-  if (schema.additionalProperties !== undefined) return map(walk, schema, schema.additionalProperties, value)
-  return scalar(walk, schema, value)
+function valueOf(walk: Walk, form: Form, value: unknown, was?: unknown): unknown {
+  if (value === null || (typeof value === 'string' && form.is === 'text')) return value
+  if (walk.custom && form.definition !== undefined) return goTyped(walk, form, value)
+  switch (form.is) {
+    case 'struct':
+      return struct(walk, form, value, was)
+    case 'list':
+      return list(walk, form, form.held, value)
+    case 'map':
+      return map(walk, form, form.held, value)
+    case 'quantity':
+      return quantity(walk, form, value)
+    case 'intOrString':
+      return intOrString(walk, form, value)
+    default:
+      return scalar(walk, form, value)
+  }
 }
 
 /** The metadata of an own kind is a Go type as everywhere. */
-function goTyped(walk: Walk, schema: Schema, value: unknown): unknown {
+function goTyped(walk: Walk, form: Form, value: unknown): unknown {
   const inner: Walk = { ...walk, custom: false }
-  const made = valueOf(inner, schema, value)
+  const made = valueOf(inner, form, value)
   walk.error ??= inner.error
   return made
 }
 
 /** Of an own kind the schema is asked later, and says more. */
-const wrong = (walk: Walk, schema: Schema, value: unknown): unknown => {
-  if (!walk.custom) walk.error ??= unmarshalError(schema, value, { path: pathOf(walk), struct: walk.struct })
+const wrong = (walk: Walk, form: Form, value: unknown): unknown => {
+  if (!walk.custom) walk.error ??= unmarshalError(form.schema, value, { path: pathOf(walk), struct: walk.struct })
   return value
 }
 const pathOf = ({ trail }: Walk): string =>
@@ -69,29 +82,27 @@ const pathOf = ({ trail }: Walk): string =>
 /** In place of a value: there is none. */
 const ABSENT = Symbol('absent')
 
-function struct(walk: Walk, schema: Schema, properties: NonNullable<Schema['properties']>, value: unknown): unknown {
-  if (kindOfJson(value) !== 'object') return wrong(walk, schema, value)
+function struct(walk: Walk, form: Form, value: unknown, was: unknown): unknown {
+  if (kindOfJson(value) !== 'object') return wrong(walk, form, value)
   const object = value as Record<string, unknown>
-  if (!walk.custom && isSettled(properties, object)) return object
+  if (!walk.custom && isSettled(form.properties, object)) return object
   const outer = walk.struct
-  walk.struct = schema.definition ?? outer
-  const made = fields(walk, schema, properties, object)
+  walk.struct = form.definition ?? outer
+  const made = fields(walk, form, object, was)
   walk.struct = outer
   return made
 }
 
 function fields(
   walk: Walk,
-  schema: Schema,
-  properties: NonNullable<Schema['properties']>,
+  form: Form,
   object: Readonly<Record<string, unknown>>,
+  was: unknown,
 ): Readonly<Record<string, unknown>> {
   let made: Record<string, unknown> | undefined
   for (const key in object) {
     const given = object[key]
-    walk.trail.push(key)
-    const next = given === undefined ? ABSENT : field(walk, schema, properties[key], given)
-    walk.trail.pop()
+    const next = given === undefined ? ABSENT : field(walk, form, key, given, partOf(was, key))
     if (made === undefined && next !== given) made = upTo(key, object)
     if (made !== undefined && next !== ABSENT) made[key] = next
   }
@@ -108,24 +119,33 @@ function upTo(last: string, object: Readonly<Record<string, unknown>>): Record<s
   return first
 }
 
-function field(walk: Walk, schema: Schema, property: Schema | undefined, given: unknown): unknown {
-  if (property === undefined) return unknownField(walk, schema, given)
-  const next = stored(property, valueOf(walk, property, given))
+function field(walk: Walk, form: Form, key: string, given: unknown, was: unknown): unknown {
+  if (given === was) return given
+  const property = form.field(key)
+  if (property?.is === 'text' && typeof given === 'string' && given !== '') return given
+  walk.trail.push(key)
+  const next = property === undefined ? unknownField(walk, form, given) : knownField(walk, property, given, was)
+  walk.trail.pop()
+  return next
+}
+
+function knownField(walk: Walk, property: Form, given: unknown, was: unknown): unknown {
+  const next = stored(property, valueOf(walk, property, given, was))
   if (walk.custom) return next
   if (next === null && property.default !== null) return ABSENT
-  return property.omitZero === true && isZero(next) ? ABSENT : next
+  return property.omitZero && isZero(next) ? ABSENT : next
 }
 
 /** A list that is always written is null when empty: so it comes back from the store, which keeps no empty lists. */
-const stored = (property: Schema, value: unknown): unknown =>
+const stored = (property: Form, value: unknown): unknown =>
   property.default === null && Array.isArray(value) && value.length === 0 ? null : value
 
-function unknownField(walk: Walk, schema: Schema, given: unknown): unknown {
-  if (schema['x-kubernetes-preserve-unknown-fields'] === true) return given
-  if (schema.additionalProperties !== undefined) {
+function unknownField(walk: Walk, form: Form, given: unknown): unknown {
+  if (form.schema['x-kubernetes-preserve-unknown-fields'] === true) return given
+  if (form.schema.additionalProperties !== undefined) {
     const outer = walk.struct
     walk.struct = ''
-    const next = valueOf(walk, schema.additionalProperties, given)
+    const next = valueOf(walk, form.held, given)
     walk.struct = outer
     return next
   }
@@ -139,8 +159,8 @@ export const isZero = (value: unknown): boolean => {
   return typeof value === 'object' && Object.keys(value as object).length === 0
 }
 
-function list(walk: Walk, schema: Schema, items: Schema, value: unknown): unknown {
-  if (!Array.isArray(value)) return wrong(walk, schema, value)
+function list(walk: Walk, form: Form, items: Form, value: unknown): unknown {
+  if (!Array.isArray(value)) return wrong(walk, form, value)
   let made: unknown[] | undefined
   for (let i = 0; i < value.length; i++) {
     const item = value[i]
@@ -154,14 +174,14 @@ function list(walk: Walk, schema: Schema, items: Schema, value: unknown): unknow
 }
 
 /** A null in a list of Go values is the zero of its type. */
-const zeroItem = (items: Schema): unknown => {
+const zeroItem = (items: Form): unknown => {
   if (items.default !== undefined) return items.default
   if (items.format === 'quantity') return '0'
   return { object: {}, array: null, string: '', integer: 0, number: 0, boolean: false }[items.type ?? 'object'] ?? null
 }
 
-function map(walk: Walk, schema: Schema, values: Schema, value: unknown): unknown {
-  if (kindOfJson(value) !== 'object') return wrong(walk, schema, value)
+function map(walk: Walk, form: Form, values: Form, value: unknown): unknown {
+  if (kindOfJson(value) !== 'object') return wrong(walk, form, value)
   const object = value as Record<string, unknown>
   let made: Record<string, unknown> | undefined
   for (const key in object) {
@@ -174,7 +194,7 @@ function map(walk: Walk, schema: Schema, values: Schema, value: unknown): unknow
 }
 
 /** Go tells the map of a wrong value, not its key; a struct in a map is named by its key. */
-function entry(walk: Walk, values: Schema, key: string, item: unknown): unknown {
+function entry(walk: Walk, values: Form, key: string, item: unknown): unknown {
   if (item === undefined) return ABSENT
   if (item === null && !walk.custom) return zeroItem(values)
   if (values.properties === undefined) return valueOf(walk, values, item)
@@ -184,45 +204,43 @@ function entry(walk: Walk, values: Schema, key: string, item: unknown): unknown 
   return next
 }
 
-function quantity(walk: Walk, schema: Schema, value: unknown): unknown {
-  if (typeof value !== 'string' && typeof value !== 'number') return wrong(walk, schema, value)
+function quantity(walk: Walk, form: Form, value: unknown): unknown {
+  if (typeof value !== 'string' && typeof value !== 'number') return wrong(walk, form, value)
   const text = canonicalQuantity(typeof value === 'string' ? value.trim() : value)
-  return text ?? wrong(walk, schema, value)
+  return text ?? wrong(walk, form, value)
 }
 
-function intOrString(walk: Walk, schema: Schema, value: unknown): unknown {
+function intOrString(walk: Walk, form: Form, value: unknown): unknown {
   if (typeof value === 'string') return value
-  return typeof value === 'number' && Number.isInteger(value) && fits(value, 2 ** 31)
-    ? value
-    : wrong(walk, schema, value)
+  return typeof value === 'number' && Number.isInteger(value) && fits(value, 2 ** 31) ? value : wrong(walk, form, value)
 }
 
-function scalar(walk: Walk, schema: Schema, value: unknown): unknown {
-  switch (schema.type) {
+function scalar(walk: Walk, form: Form, value: unknown): unknown {
+  switch (form.type) {
     case 'string':
-      if (typeof value !== 'string') return wrong(walk, schema, value)
-      return text(walk, schema, value)
+      if (typeof value !== 'string') return wrong(walk, form, value)
+      return text(walk, form, value)
     case 'integer':
-      return whole(schema, value) ? value : wrong(walk, schema, value)
+      return whole(form, value) ? value : wrong(walk, form, value)
     case 'number':
-      return typeof value === 'number' ? value : wrong(walk, schema, value)
+      return typeof value === 'number' ? value : wrong(walk, form, value)
     case 'boolean':
-      return typeof value === 'boolean' ? value : wrong(walk, schema, value)
+      return typeof value === 'boolean' ? value : wrong(walk, form, value)
     default:
       return value
   }
 }
 
-const whole = (schema: Schema, value: unknown): boolean =>
-  typeof value === 'number' && Number.isInteger(value) && fits(value, schema.format === 'int32' ? 2 ** 31 : 2 ** 63)
+const whole = (form: Form, value: unknown): boolean =>
+  typeof value === 'number' && Number.isInteger(value) && fits(value, form.format === 'int32' ? 2 ** 31 : 2 ** 63)
 const fits = (value: number, size: number): boolean => value >= -size && value < size
 
 /** Bytes must be base64. Instants are written in UTC, without fractions unless the type has micros. */
-function text(walk: Walk, schema: Schema, value: string): unknown {
-  if (schema.format === 'byte') return illegalAt(value) === undefined ? value : wrong(walk, schema, value)
-  if (walk.custom || (schema.format !== 'date-time' && schema.format !== 'micro-time')) return value
+function text(walk: Walk, form: Form, value: string): unknown {
+  if (form.format === 'byte') return illegalAt(value) === undefined ? value : wrong(walk, form, value)
+  if (walk.custom || (form.format !== 'date-time' && form.format !== 'micro-time')) return value
   const at = parseTime(value)
-  if (Number.isNaN(at)) return wrong(walk, schema, value)
-  if (schema.format === 'date-time') return value.length === 20 && value.endsWith('Z') ? value : rfc3339(at)
-  return /\.\d{6}Z$/.test(value) ? value : rfc3339Micro(at)
+  if (Number.isNaN(at)) return wrong(walk, form, value)
+  if (form.format === 'date-time') return value.length === 20 && value[19] === 'Z' ? value : rfc3339(at)
+  return value.length === 27 && value[26] === 'Z' ? value : rfc3339Micro(at)
 }

@@ -3,37 +3,46 @@
  * wherever it stands, a parent before its children, as the generated SetObjectDefaults do. At last every field that Go
  * always writes is there. Unchanged parts are shared.
  */
+
 import { joined } from '../joined.ts'
 import { oncePer } from '../once-per.ts'
 import { canonicalQuantity, formatQuantity, milli, parseQuantity } from '../quantity.ts'
 import type { ResourceFacts, Schema } from '../schema.ts'
 import { isZero } from './decoding.ts'
+import { type Form, formOf, partOf } from './form.ts'
 import { codeDefaults } from './go-defaults.ts'
 import { isSettled } from './settled.ts'
 
 type Json = Readonly<Record<string, unknown>>
 
-/** The object with all its defaults. It must have been decoded. */
-export function defaulted<T>({ schema, custom }: Pick<ResourceFacts, 'schema' | 'custom'>, object: T): T {
-  return (custom === true ? structural(schema, object) : builtIn(schema, object)) as T
+/** The object with all its defaults. It must have been decoded. @param was what is stored: its parts have theirs */
+export function defaulted<T>(
+  { schema, custom }: Pick<ResourceFacts, 'schema' | 'custom'>,
+  object: T,
+  was?: unknown,
+): T {
+  return (custom === true ? structural(schema, object) : builtIn(planOf(schema), object, was)) as T
 }
 
-function builtIn(schema: Schema, value: unknown): unknown {
-  if (value === null || typeof value !== 'object') return value
-  if (Array.isArray(value)) return schema.items === undefined ? value : each(schema.items, value, builtIn)
-  if (schema.properties !== undefined) return struct(schema, schema.properties, value as Json)
-  if (schema.additionalProperties !== undefined) return map(schema.additionalProperties, value as Json)
-  return value
+function builtIn(plan: Plan, value: unknown, was?: unknown): unknown {
+  if (value === null || typeof value !== 'object' || value === was) return value
+  const { form } = plan
+  if (form.is === 'struct') return Array.isArray(value) ? value : struct(plan, value as Json, was)
+  if (form.is !== (Array.isArray(value) ? 'list' : 'map')) return value
+  plan.held ??= planOf(form.held.schema)
+  if (Array.isArray(value)) return each(plan.held, value, builtIn)
+  return map(plan.held, value as Json, form.held.is === 'quantity' ? upToMilli : builtIn)
 }
 
-function struct(schema: Schema, properties: NonNullable<Schema['properties']>, written: Json): Json {
-  if (isSettled(properties, written)) return written
-  const { code, fields } = planOf(schema)
-  const object = code === undefined ? written : code(written)
+function struct(plan: Plan, written: Json, was: unknown): Json {
+  if (isSettled(plan.form.properties, written)) return written
+  const object = plan.code === undefined ? written : plan.code(written)
+  plan.fields ??= fieldsOf(plan.form)
   let changed: Record<string, unknown> | undefined
-  for (const { key, property } of fields) {
+  for (const { key, inner } of plan.fields) {
     const value = object[key]
-    const next = builtIn(property, absent(property, value) ? property.default : value)
+    const given = absent(inner.form, value) ? inner.form.default : value
+    const next = typeof given === 'object' ? builtIn(inner, given, partOf(was, key)) : given
     if (next === value) continue
     changed ??= joined(object)
     changed[key] = next
@@ -41,13 +50,27 @@ function struct(schema: Schema, properties: NonNullable<Schema['properties']>, w
   return changed ?? object
 }
 
-/** What a struct is given in code, and its fields that can have a default, or something inside that can. */
-const planOf = oncePer(({ definition, properties = {} }: Schema) => ({
-  code: definition === undefined ? undefined : codeDefaults(definition),
-  fields: Object.entries(properties)
+/** What a type is given in code; and, once they were needed, the plans of its parts. */
+interface Plan {
+  readonly form: Form
+  readonly code: ReturnType<typeof codeDefaults>
+  fields: readonly { readonly key: string; readonly inner: Plan }[] | undefined
+  held: Plan | undefined
+}
+const planOf = oncePer(
+  (schema: Schema): Plan => ({
+    form: formOf(schema),
+    code: schema.definition === undefined ? undefined : codeDefaults(schema.definition),
+    fields: undefined,
+    held: undefined,
+  }),
+)
+
+/** Those that can have a default, or something inside that can. */
+const fieldsOf = ({ properties = {} }: Form) =>
+  Object.entries(properties)
     .filter(([, property]) => hasDefaults(property, new Set()))
-    .map(([key, property]) => ({ key, property })),
-}))
+    .map(([key, property]) => ({ key, inner: planOf(property) }))
 
 /** Schemas may be cyclic: what is being looked at has defaults only if something else in it has. */
 function hasDefaults(schema: Schema, above: Set<Schema>): boolean {
@@ -61,10 +84,10 @@ function hasDefaults(schema: Schema, above: Set<Schema>): boolean {
 }
 
 /** Missing, or the zero of what is no pointer. */
-const absent = (property: Schema, value: unknown): boolean =>
-  property.default !== undefined && (value === undefined || (property.omitZero === true && isZero(value)))
+const absent = (property: Form, value: unknown): boolean =>
+  property.default !== undefined && (value === undefined || (property.omitZero && isZero(value)))
 
-function each(items: Schema, list: readonly unknown[], step: (schema: Schema, value: unknown) => unknown): unknown {
+function each<S>(items: S, list: readonly unknown[], step: (items: S, value: unknown) => unknown): unknown {
   let changed: unknown[] | undefined
   for (let i = 0; i < list.length; i++) {
     const next = step(items, list[i])
@@ -75,7 +98,7 @@ function each(items: Schema, list: readonly unknown[], step: (schema: Schema, va
   return changed ?? list
 }
 
-function map(values: Schema, written: Json, step = values.format === 'quantity' ? upToMilli : builtIn): Json {
+function map<S>(values: S, written: Json, step: (values: S, value: unknown) => unknown): Json {
   let changed: Record<string, unknown> | undefined
   for (const key in written) {
     const next = step(values, written[key])
@@ -87,7 +110,7 @@ function map(values: Schema, written: Json, step = values.format === 'quantity' 
 }
 
 /** SetDefaults_ResourceList: amounts of resources are rounded up to thousandths. */
-function upToMilli(_schema: Schema, written: unknown): unknown {
+function upToMilli(_: Plan, written: unknown): unknown {
   const text = canonicalQuantity(written as string)
   if (text === undefined || !/[nu]$|e-/.test(text)) return written
   const quantity = parseQuantity(text)

@@ -1,7 +1,6 @@
 /**
- * What needs no second look: what an API server has written is read as its type, has all its defaults, and is frozen. Most
- * of an object stays from write to write, and a pod's spec is its template's: whoever meets such a part again, in
- * whatever object, takes it as it is.
+ * What needs no second look: what an API server has written is read as its type, has all its defaults, and is frozen. A
+ * pod's spec is its template's: whoever meets such a part again, in whatever object, takes it as it is.
  */
 import type { Schema } from '../schema.ts'
 
@@ -10,7 +9,8 @@ type Properties = NonNullable<Schema['properties']>
 /** By what they were written as: the properties are one object for a type, wherever it stands. */
 const writtenAs = new WeakMap<object, Properties>()
 
-export const isSettled = (properties: Properties, value: object): boolean => writtenAs.get(value) === properties
+export const isSettled = (properties: Properties | undefined, value: object): boolean =>
+  properties !== undefined && writtenAs.get(value) === properties
 
 /** Notes what was made of a value by adding defaults, if that value needed no second look. @returns whether it did not */
 export function settledAs(value: object, made: object): boolean {

@@ -22,6 +22,7 @@ export function checkMetadata(
   { namespaced, name, standardFinalizers }: MetadataRules,
   was?: ObjectMeta,
 ): void {
+  if (metadata === was) return
   const { generateName } = metadata
   if (generateName) complain(found, 'metadata.generateName', generateName, name(masked(generateName)))
   if (!metadata.name) found.push(required('metadata.name', 'name or generateName is required'))
@@ -102,7 +103,9 @@ export function checkNamespaceFinalizers(found: Found, finalizers: readonly stri
 
 /** ValidateObjectMetaUpdate */
 export function checkMetadataUpdate(found: Found, next: ApiObject, was: ApiObject, standardFinalizers: boolean): void {
-  const [now, before] = [next.metadata, was.metadata]
+  const now = next.metadata
+  const before = was.metadata
+  if (now === before && now.resourceVersion) return
   if (before.deletionTimestamp !== undefined) checkNoNewFinalizers(found, now, before)
   if (!now.resourceVersion) {
     found.push(invalid('metadata.resourceVersion', now.resourceVersion ?? '', 'must be specified for an update'))

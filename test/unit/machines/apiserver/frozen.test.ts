@@ -31,3 +31,11 @@ test.each([
 ])('%j and %j are the same: %s', (a, b, expected) => {
   expect(same(a, b)).toBe(expected)
 })
+
+test('readers of a stored value share one object, whatever other clusters write meanwhile', () => {
+  const stored = unversioned(versioned(value, 6))
+  const read = versioned(stored, 7)
+  for (let revision = 0; revision < 5_000; revision++) versioned(frozen({ ...value }), revision)
+  expect(versioned(stored, 7)).toBe(read)
+  expect([stored, unversioned(read)]).toStrictEqual([value, value])
+})

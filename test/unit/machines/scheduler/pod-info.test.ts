@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import { podInfoOf, termMatches } from '../../../../machines/scheduler/pod-info.ts'
+import type { Pod } from '../../../../machines/protocol/objects.ts'
+import { podInfoAfter, podInfoOf, termMatches } from '../../../../machines/scheduler/pod-info.ts'
 import { pod } from './cluster.ts'
 
 const term = (more: object = {}) => ({ topologyKey: 'zone', labelSelector: { matchLabels: { app: 'web' } }, ...more })
@@ -44,4 +45,24 @@ describe('what scheduling needs of a pod', () => {
     const spec = { containers: [{ name: 'c', ports }], initContainers: [{ name: 'i', restartPolicy: 'Always', ports }] }
     expect(podInfoOf(pod('a', { spec } as object)).hostPorts).toEqual([{ ip: '0.0.0.0', protocol: 'TCP', port: 8080 }])
   })
+})
+
+test('of a later version of a pod the same is known as if it were new, whatever has changed', () => {
+  const containers = [{ name: 'web', resources: { requests: { cpu: '2' } } }]
+  const first = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'web' }, spec: { containers: [{ name: 'web' }] } }
+  const specs = [
+    { nodeName: 'node-1' },
+    { containers },
+    { initContainers: containers },
+    { overhead: { cpu: '1' } },
+    { priority: 7 },
+    { volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }] },
+    { affinity: { podAffinity: { requiredDuringSchedulingIgnoredDuringExecution: [{ topologyKey: 'zone' }] } } },
+  ].map((change) => ({ ...first, spec: { ...first.spec, ...change } }))
+  const described = [{ labels: { app: 'web' } }, { deletionTimestamp: '2026-01-01T00:00:00Z' }].map((change) => ({
+    ...first,
+    metadata: { ...first.metadata, ...change },
+  }))
+  for (const later of [...specs, ...described])
+    expect(podInfoAfter(podInfoOf(first as Pod), later as Pod)).toEqual(podInfoOf(later as Pod))
 })

@@ -1,0 +1,63 @@
+/**
+ * A schema as those read it who walk every object that is written. Schemas have whichever fields they need, in hundreds of
+ * layouts, and an engine looks each up by its name; forms are all alike. Their parts are made when first met.
+ */
+import { oncePer } from '../once-per.ts'
+import type { Schema } from '../schema.ts'
+
+export const formOf: (schema: Schema) => Form = oncePer((schema) => new Form(schema))
+
+export class Form {
+  readonly schema: Schema
+  readonly is: 'text' | 'quantity' | 'intOrString' | 'struct' | 'list' | 'map' | 'scalar'
+  readonly type: Schema['type']
+  readonly format: Schema['format']
+  readonly definition: Schema['definition']
+  readonly properties: Schema['properties']
+  readonly default: unknown
+  readonly omitZero: boolean
+  private fields: Map<string, Form> | undefined = undefined
+  private inner: Form | undefined = undefined
+
+  constructor(schema: Schema) {
+    this.schema = schema
+    this.is = sortOf(schema)
+    this.type = schema.type
+    this.format = schema.format
+    this.definition = schema.definition
+    this.properties = schema.properties
+    this.default = schema.default
+    this.omitZero = schema.omitZero === true
+  }
+
+  /** Of a struct; undefined when it has no such field. */
+  field(name: string): Form | undefined {
+    return this.fields?.get(name) ?? this.met(name)
+  }
+
+  /** Of what a list or a map holds. */
+  get held(): Form {
+    this.inner ??= formOf(this.schema.items ?? this.schema.additionalProperties ?? {})
+    return this.inner
+  }
+
+  private met(name: string): Form | undefined {
+    if (this.properties === undefined || !Object.hasOwn(this.properties, name)) return undefined
+    const form = formOf(this.properties[name] as Schema)
+    this.fields = (this.fields ?? new Map<string, Form>()).set(name, form)
+    return form
+  }
+}
+
+function sortOf(schema: Schema): Form['is'] {
+  if (schema.format === 'quantity') return 'quantity'
+  if (schema['x-kubernetes-int-or-string'] === true) return 'intOrString'
+  if (schema.properties !== undefined) return 'struct'
+  if (schema.items !== undefined) return 'list'
+  if (schema.additionalProperties !== undefined) return 'map'
+  return schema.type === 'string' && schema.format === undefined ? 'text' : 'scalar'
+}
+
+/** What an object had under a name, if it was one. */
+export const partOf = (was: unknown, name: string): unknown =>
+  (was as Record<string, unknown> | undefined | null)?.[name]
