@@ -1,9 +1,10 @@
 #!/usr/bin/env node
 /** The command: the built one when there is one (an installed package, a clone after `npm ci`), else from source. */
-import { existsSync } from 'node:fs'
 import * as modules from 'node:module'
 import { fileURLToPath } from 'node:url'
 import { quick } from './quick.js'
+
+const { existsSync } = process.getBuiltinModule('node:fs')
 
 /** What a live cluster is spoken to with is one file: see bundle.js. */
 const LIVE = new Set(['serve', 'time', 'fault'])

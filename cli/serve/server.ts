@@ -24,7 +24,8 @@ export interface Answering {
 
 export function httpServer({ authority, server }: Certificates, answering: Answering): Http2SecureServer {
   const { serving } = answering
-  const options = { allowHTTP1: true, requestCert: true, rejectUnauthorized: false }
+  // As Go's servers: else an answer waits 40 ms for the client to acknowledge the end of the handshake.
+  const options = { noDelay: true, allowHTTP1: true, requestCert: true, rejectUnauthorized: false }
   const listening = createSecureServer({ ...options, key: server.key, cert: server.certificate, ca: authority })
   listening.on('request', (request, response) => {
     handle(request, response, answering).catch((error) => {

@@ -1,4 +1,5 @@
 /** Conversations with what runs in pods: commands, whoever attaches to a container, forwarded ports. */
+
 import type { CommandOptions } from '../../machines/apiserver/command-place.ts'
 import { forwarded, logText, type Passed, responseOf, stillWrites } from '../../machines/apiserver/http.ts'
 import type { ApiAnswered, ApiRequest, Executed } from '../../machines/protocol/api.ts'
@@ -6,6 +7,7 @@ import type { Gateway } from './gateway.ts'
 import type { Live } from './live.ts'
 import { write } from './server.ts'
 import { FOLLOWED_EVERY_MS, OPENED_AFTER_MS, type Serving } from './serving.ts'
+import { attached, shownOn, withInput } from './typing.ts'
 import { plainResponse, portsForwarded, shakenHands, spokenWith, type Upgrade } from './upgrade.ts'
 
 export class Streams {
@@ -23,7 +25,6 @@ export class Streams {
   async exec(passed: Passed, upgrade: Upgrade): Promise<void> {
     const options = passed.request.body as CommandOptions
     if (!options.stdin) return this.unheard(passed, upgrade)
-    const { withInput } = await import('./typing.ts')
     return withInput(await spokenWith(upgrade), options, (body) => this.run({ ...passed.request, body }))
   }
 
@@ -50,7 +51,6 @@ export class Streams {
   /** What the first process of a container writes from now on; its shell at a terminal is told what is typed. */
   async attach({ request }: Passed, upgrade: Upgrade): Promise<void> {
     const options = request.body as CommandOptions
-    const { attached, shownOn } = await import('./typing.ts')
     const client = await spokenWith(upgrade)
     if (options.stdin && options.tty) attached(client, options, (body) => this.run({ ...request, body }))
     const log = { ...request, subresource: 'log' as const, body: { container: options.container } }
