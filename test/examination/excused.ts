@@ -27,6 +27,14 @@ export const EXCUSED: readonly Excuse[] = [
     because:
       'After a restart, or when the answer to its own write was lost, the monitor finds the node Unknown already, and never marks its pods (monitorNodeHealth).',
   },
+  {
+    controller: 'job',
+    words: 'its API server crashes',
+    how: 'there is Pod default/j-',
+    // kubernetes/kubernetes#130103; its mending, #130333, is not in the source of v1.32.5.
+    because:
+      'While its cache of Jobs lags behind its own writes, pods that have lost their finalizer count nowhere (syncJob), and it makes new ones for a Job that is complete.',
+  },
 ]
 
 const NEVER = 'it never came to its end'
