@@ -2,6 +2,7 @@
  * Questions as texts: all that an answer depends on, so that who asks the same again is told what was found before.
  * Objects are frozen, so each is looked at once; equal ones are known by one number, which keeps the texts short.
  */
+import { areTheSame, Lately } from '../lib/lately.ts'
 import { Recently } from './recently.ts'
 
 const numbers = new WeakMap<object, number>()
@@ -13,18 +14,10 @@ export const question = (...parts: readonly unknown[]): string => questionOf(par
 
 /** An attempt asks what the one before it asked, of the very same objects: it gets the very same texts. */
 export function questionOf(parts: readonly unknown[]): string {
-  for (const asked of lately) if (areTheSame(asked.parts, parts)) return asked.text
-  const text = parts.map((part) => `${nameOf(part)},`).join('')
-  lately[turn] = { parts, text }
-  turn = (turn + 1) % MOST
-  return text
+  const known = lately.find((asked) => areTheSame(asked.parts, parts))
+  return (known ?? lately.keep({ parts, text: parts.map((part) => `${nameOf(part)},`).join('') })).text
 }
-const lately: { readonly parts: readonly unknown[]; readonly text: string }[] = []
-const MOST = 16
-let turn = 0
-
-const areTheSame = (some: readonly unknown[], others: readonly unknown[]): boolean =>
-  some.length === others.length && some.every((part, i) => part === others[i])
+const lately = new Lately<{ readonly parts: readonly unknown[]; readonly text: string }>(16)
 
 function nameOf(part: unknown): string {
   if (part === undefined || part === null) return ''

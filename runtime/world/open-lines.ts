@@ -46,16 +46,10 @@ export class OpenLines {
   /** @param line one of them */
   without({ line: name, number }: Line): OpenLines {
     const { few, many } = this
-    if (many === undefined)
-      return few.length === 1
-        ? OpenLines.none
-        : new OpenLines(
-            few.toSpliced(
-              few.findIndex((each) => each.number === number),
-              1,
-            ),
-            many,
-          )
+    if (many === undefined) {
+      const place = few.findIndex((each) => each.number === number)
+      return few.length === 1 ? OpenLines.none : new OpenLines(few.toSpliced(place, 1), many)
+    }
     const byNumber = many.byNumber.delete(numberKey(number))
     if (byNumber.size <= FEW / 2) return new OpenLines(byNumber.values(), undefined)
     return new OpenLines([], { byName: many.byName.delete(name), byNumber })

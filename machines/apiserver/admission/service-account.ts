@@ -56,7 +56,7 @@ function tokenFor(attempt: Attempt, pod: Pod, account: ServiceAccount): Partial<
   return {
     containers,
     ...(initContainers.length === 0 ? {} : { initContainers }),
-    volumes: present === undefined ? (appended(volumes, volume(name)) as core.Volume[]) : volumes,
+    volumes: present === undefined ? appended(volumes, volume(name)) : volumes,
   }
 }
 const VOLUME_PREFIX = 'kube-api-access-'
@@ -73,7 +73,7 @@ function mountedInto(containers: readonly core.Container[], name: string): reado
     if (firstWhere(mounts, ({ mountPath }) => mountPath === MOUNT_PATH) !== undefined) return container
     mounted = true
     return joined(container, {
-      volumeMounts: appended(mounts, { name, readOnly: true, mountPath: MOUNT_PATH }) as core.VolumeMount[],
+      volumeMounts: appended(mounts, { name, readOnly: true, mountPath: MOUNT_PATH }),
     })
   })
   return [all, mounted]

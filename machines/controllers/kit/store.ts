@@ -1,5 +1,7 @@
 /** What a reflector holds: the objects of one resource by key, and its indexes (client-go's thread-safe store). */
+
 import { Tree } from '../../../runtime/tree.ts'
+import { areTheSame, Lately } from '../../lib/lately.ts'
 import { purposeOf } from '../../lib/volumes/binding.ts'
 import type { Change, Listing } from '../../protocol/api.ts'
 import { type Cache, type Delta, type IndexName, orphansOf } from '../../protocol/cache.ts'
@@ -33,14 +35,10 @@ interface Done {
   readonly deltas: readonly Delta[]
 }
 /** The reflectors of several processes hold the same objects and hear the same: what one of them did lately, all did. */
-const lately: Done[] = []
-const MOST = 8
-let turn = 0
+const lately = new Lately<Done>(8)
 
 const doneBefore = (objects: Tree<ApiObject>, changes: readonly Change[]): Done | undefined =>
   lately.find(({ before, changes: others }) => before === objects && areTheSame(others, changes))
-const areTheSame = (some: readonly Change[], others: readonly Change[]): boolean =>
-  some === others || (some.length === others.length && some.every((change, i) => change === others[i]))
 
 function done(before: Tree<ApiObject>, changes: readonly Change[]): Done {
   let objects = before
@@ -52,10 +50,7 @@ function done(before: Tree<ApiObject>, changes: readonly Change[]): Done {
     objects = now === undefined ? objects.delete(key) : objects.set(key, now)
     deltas.push({ key, was, now })
   }
-  const one = { before, changes, objects, deltas }
-  lately[turn] = one
-  turn = (turn + 1) % MOST
-  return one
+  return lately.keep({ before, changes, objects, deltas })
 }
 
 /** A new listing in place of all that was known: the deltas are the difference, deletions nobody saw among them. */
