@@ -11,7 +11,7 @@ const LAYERS = Object.entries({
   api: '^machines/api/',
   client: '^machines/(client|manifests)/',
   components: COMPONENT,
-  cluster: '^machines/(cluster/|inspection/|catalogue.ts|machines.ts)',
+  cluster: '^machines/(cluster/|faults/|inspection/|catalogue.ts|machines.ts)',
   testing: '^machines/testing/',
   'entry-points': '^machines/(index|diagrams).ts',
   cli: '^cli/',
@@ -36,12 +36,14 @@ const MACHINE_PACKAGES = [
   '@noble/hashes',
   '@scure/base',
   'asn1js',
+  'fastest-levenshtein',
   'ipaddr.js',
   'kubernetes-types',
   'rxjs',
   '@xstate/graph',
   'lru-cache',
   're2js',
+  'valibot',
   'yaml',
 ]
 

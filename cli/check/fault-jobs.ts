@@ -1,6 +1,6 @@
 /** The jobs of a systematic fault search. Each returns the assumptions of its own runs. */
 import type { SimulatorAssumption } from '#api/assumptions/assumption'
-import { mergeSimulatorAssumptions } from '#cluster/assumptions'
+import { mergeSimulatorAssumptions } from '#cluster/queries/assumptions'
 import { FaultSearch } from '#testing/convergence/search/explore-faults'
 import type { ExploreFaultsOptions, FaultJob, FaultJobResult } from '#testing/convergence/search/types'
 import { withConfig } from '../input/config.ts'

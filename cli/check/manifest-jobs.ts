@@ -1,6 +1,6 @@
 /** The jobs of a manifest check. */
-import type { CheckSettings } from '#cluster/check-settings'
-import type { ClusterOptions } from '#cluster/options'
+import type { CheckSettings } from '#cluster/options/check-settings'
+import type { ClusterOptions } from '#cluster/options/options'
 import { attachManifestSource } from '#manifests/source-position'
 import { ManifestCheck } from '#testing/manifest-check/check-manifests'
 import type { ExperimentJob, ExperimentResult, VerificationJob } from '#testing/manifest-check/types'

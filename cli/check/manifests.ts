@@ -2,8 +2,8 @@
 
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
-import { formatSimulatorAssumptions } from '#cluster/assumptions'
-import { type CheckSettings, type ExperimentName, validateCheckSettings } from '#cluster/check-settings'
+import { type CheckSettings, type ExperimentName, validateCheckSettings } from '#cluster/options/check-settings'
+import { formatSimulatorAssumptions } from '#cluster/queries/assumptions'
 import { buildManifestReport, formatExperimentJob, planVerifications } from '#testing/manifest-check/report'
 import type { Finding, ManifestCheckReport } from '#testing/manifest-check/types'
 import { EXIT_CODES } from '../errors.ts'

@@ -1,6 +1,6 @@
 /** The jobs of a scenario check with random faults. */
 import type { Cluster } from '#cluster/cluster'
-import type { ClusterOptions } from '#cluster/options'
+import type { ClusterOptions } from '#cluster/options/options'
 import { type FaultProfile, type InjectedFault, injectRandomFaults } from '#testing/scenario/fault-injection'
 import type { RunScenarioOptions } from '#testing/scenario/scenario'
 import { type ScenarioResultWithFaults, shrinkScenarioFailure } from '#testing/scenario/shrink'

@@ -1,6 +1,6 @@
 /** Runs scenarios under many seeds with random faults, then shrinks and records the first failure. */
 import type { SimulatorAssumption } from '#api/assumptions/assumption'
-import { mergeSimulatorAssumptions } from '#cluster/assumptions'
+import { mergeSimulatorAssumptions } from '#cluster/queries/assumptions'
 import type { InjectableEtcdBug } from '#control-plane/etcd/injectable-bugs'
 import { FAULT_KINDS, type FaultKind, type FaultProfile } from '#testing/scenario/fault-injection'
 import type { ShrunkFailure } from '#testing/scenario/shrink'

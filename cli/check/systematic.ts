@@ -1,6 +1,6 @@
 /** `orrery check --systematic`: injects faults at every API write of the chosen controllers. */
 
-import { mergeSimulatorAssumptions } from '#cluster/assumptions'
+import { mergeSimulatorAssumptions } from '#cluster/queries/assumptions'
 import { describeSystematicFault } from '#testing/convergence/search/faults'
 import { formatFailureCause, formatFaultCoverage } from '#testing/convergence/search/report'
 import { groupFailures } from '#testing/convergence/search/shrink'

@@ -2,7 +2,7 @@
 
 import { existsSync } from 'node:fs'
 import { type CommandUnknownOpts, Option } from '@commander-js/extra-typings'
-import { EXPERIMENT_NAMES } from '#cluster/check-settings'
+import { EXPERIMENT_NAMES } from '#cluster/options/check-settings'
 import { INJECTABLE_ETCD_BUGS } from '#control-plane/etcd/injectable-bugs'
 import { SYSTEMATIC_FAULT_KINDS } from '#testing/convergence/search/types'
 import { FAULT_KINDS } from '#testing/scenario/fault-injection'

@@ -2,7 +2,7 @@
 
 import { writeFileSync } from 'node:fs'
 import { createCluster } from '#cluster/create'
-import type { ClusterOptions } from '#cluster/options'
+import type { ClusterOptions } from '#cluster/options/options'
 import { InvalidInputError, reportError } from '../errors.ts'
 import { applyManifestInput, warnAboutMissingObjects } from '../input/apply-manifests.ts'
 import { withConfig } from '../input/config.ts'

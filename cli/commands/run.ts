@@ -1,12 +1,12 @@
 /** `orrery run`: runs manifests or scenarios on a new cluster, in virtual time. */
 
 import type { SimulatorAssumption } from '#api/assumptions/assumption'
-import { mergeSimulatorAssumptions } from '#cluster/assumptions'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import { describeMissingObjects } from '#cluster/install'
-import type { LogEntry } from '#cluster/logs'
-import type { WorkloadStatus } from '#cluster/readiness'
+import { mergeSimulatorAssumptions } from '#cluster/queries/assumptions'
+import type { LogEntry } from '#cluster/queries/logs'
+import type { WorkloadStatus } from '#cluster/queries/readiness'
 import { ClusterTimeline } from '#inspection/timeline'
 import { LOG_STORE_ADDRESS } from '#protocol/logging'
 import type { ApiObject } from '#protocol/objects'

@@ -3,8 +3,12 @@
 import { type ApiProfile, findResourceByAlias, type ResourceInfo } from '#api/schema/schema'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
-import { type PodSchedulingAttempt, parsePodReference, SchedulingAttemptRecorder } from '#cluster/explain-scheduling'
-import type { ClusterOptions } from '#cluster/options'
+import type { ClusterOptions } from '#cluster/options/options'
+import {
+  type PodSchedulingAttempt,
+  parsePodReference,
+  SchedulingAttemptRecorder,
+} from '#cluster/queries/explain-scheduling'
 import type { ApiRequest } from '#protocol/api'
 import type { ApiObject } from '#protocol/objects'
 import type { ActorSystem } from '#runtime/actor-system'

@@ -2,7 +2,7 @@
 
 import { statSync } from 'node:fs'
 import { createCluster } from '#cluster/create'
-import type { ClusterOptions } from '#cluster/options'
+import type { ClusterOptions } from '#cluster/options/options'
 import type { TraceChunk } from '#inspection/trace'
 import { InvalidInputError } from '../errors.ts'
 import { getConfiguredProfile, withConfig } from '../input/config.ts'

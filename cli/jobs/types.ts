@@ -1,5 +1,5 @@
 /** The data exchanged between `orrery check` and the threads or machines that run its jobs. It never contains code. */
-import type { OrreryConfig } from '#cluster/config'
+import type { OrreryConfig } from '#cluster/options/config'
 import type { ErrorDetails } from '../errors.ts'
 
 /** What the jobs of one check share. A worker prepares it once, for example by deploying the manifests. */

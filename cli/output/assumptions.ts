@@ -1,8 +1,12 @@
 /** How commands report assumptions and enforce `--strict`. */
 import { Option } from '@commander-js/extra-typings'
 import { getSimulatorAssumptionKey, type SimulatorAssumption } from '#api/assumptions/assumption'
-import { formatSimulationGapOccurrence, formatSimulatorAssumptions, isUnmodelledBehaviour } from '#cluster/assumptions'
 import type { Cluster } from '#cluster/cluster'
+import {
+  formatSimulationGapOccurrence,
+  formatSimulatorAssumptions,
+  isUnmodelledBehaviour,
+} from '#cluster/queries/assumptions'
 import { EXIT_CODES } from '../errors.ts'
 import { colorize, printLine } from './terminal.ts'
 

@@ -1,5 +1,5 @@
 import { test } from 'vitest'
-import type { ClusterOptions } from '#cluster/options'
+import type { ClusterOptions } from '#cluster/options/options'
 import { type Duration, toMilliseconds } from '#cluster/time'
 import { UsageError } from '#cluster/usage-error'
 import { FAULT_KINDS, type FaultKind } from '#testing/scenario/fault-injection'

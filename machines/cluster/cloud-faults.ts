@@ -15,9 +15,9 @@ import {
   requireWorker,
   requireZone,
   sendCloudCommand,
-} from './node-membership.ts'
-import { getNodePlacement } from './node-placement.ts'
-import { listControlPlaneHosts } from './topology.ts'
+} from './topology/node-membership.ts'
+import { getNodePlacement } from './topology/node-placement.ts'
+import { listControlPlaneHosts } from './topology/topology.ts'
 import { UsageError } from './usage-error.ts'
 
 /** Each method throws a `UsageError` if its node or zone is unknown. All but the zone faults need the `cloud` option. */

@@ -21,29 +21,24 @@ import { trace$ } from '#runtime/inspect/trace'
 import { createRecording, type Recording } from '#runtime/record'
 import { rewindToTime } from '#runtime/rewind'
 import type { TraceRecord } from '#runtime/trace'
-import { type ActorFilter, getActor, listActors, type SpawnOptions, spawnActor } from './actors.ts'
+import { evaluateClusterPredicate } from './condition.ts'
+import { FaultInjector } from './faults.ts'
+import { type ApplyOptions, type InstallSteps, planInstall } from './install.ts'
+import { Kubectl, KubectlError } from './kubectl.ts'
+import { listZones } from './options/cloud-options.ts'
+import type { ClusterOptions } from './options/options.ts'
+import { type ContainerOptions, type ExecResult, execInPod, type LogOptions, readPodLog } from './pod-commands.ts'
+import { type ActorFilter, getActor, listActors, type SpawnOptions, spawnActor } from './queries/actors.ts'
 import {
   isModelledWithOptions,
   isUnmodelledBehaviour,
   listSimulatorAssumptions,
   UnmodelledFeatureError,
-} from './assumptions.ts'
-import { listZones } from './cloud-options.ts'
-import { type CloudView, readCloud } from './cloud-view.ts'
-import { evaluateClusterPredicate } from './condition.ts'
-import { explainPodScheduling } from './explain-scheduling.ts'
-import { FaultInjector } from './faults.ts'
-import { type ApplyOptions, type InstallSteps, planInstall } from './install.ts'
-import { Kubectl, KubectlError } from './kubectl.ts'
-import { type LogEntry, type LogQuery, queryLogs } from './logs.ts'
-import {
-  type AddNodeOptions,
-  addWorker,
-  type RemoveNodeOptions,
-  removeWorker,
-  resizeNodePool,
-} from './node-membership.ts'
-import { formatNodeProxyRules } from './node-network.ts'
+} from './queries/assumptions.ts'
+import { type CloudView, readCloud } from './queries/cloud-view.ts'
+import { explainPodScheduling } from './queries/explain-scheduling.ts'
+import { type LogEntry, type LogQuery, queryLogs } from './queries/logs.ts'
+import { formatNodeProxyRules } from './queries/node-network.ts'
 import {
   findLatestEtcdStore,
   findLatestWatchCache,
@@ -51,19 +46,11 @@ import {
   getStoredObject,
   listCachedObjects,
   listStoredObjects,
-} from './objects.ts'
-import type { ClusterOptions } from './options.ts'
-import { type ContainerOptions, type ExecResult, execInPod, type LogOptions, readPodLog } from './pod-commands.ts'
-import { readApplication, readLocatedManifests } from './read-manifests.ts'
-import { awaitReadiness, diagnoseWorkloads, type ReadinessOptions } from './readiness.ts'
-import type { Manifests, ResourceTypes, UntypedManifest } from './resource-types.ts'
-import { StaticPodManifests } from './static-pods.ts'
-import { type Duration, toMilliseconds } from './time.ts'
-import { getControlPlaneEndpoint, listApiServers, listEtcdMembers, usesExternalEtcd } from './topology.ts'
-import { type RequestOptions, sendRequest, startTraffic, type Traffic, type TrafficOptions } from './traffic.ts'
-import { UsageError } from './usage-error.ts'
-import { isReady } from './views.ts'
-import { listWatchEvents, type WatchEvent } from './watch.ts'
+} from './queries/objects.ts'
+import { awaitReadiness, diagnoseWorkloads, type ReadinessOptions } from './queries/readiness.ts'
+import type { Manifests, ResourceTypes, UntypedManifest } from './queries/resource-types.ts'
+import { isReady } from './queries/views.ts'
+import { listWatchEvents, type WatchEvent } from './queries/watch.ts'
 import {
   type CronJobView,
   createCronJobView,
@@ -76,7 +63,20 @@ import {
   type NodeView,
   type PodView,
   type ReplicatedView,
-} from './workload-views.ts'
+} from './queries/workload-views.ts'
+import { readApplication, readLocatedManifests } from './read-manifests.ts'
+import { type Duration, toMilliseconds } from './time.ts'
+import {
+  type AddNodeOptions,
+  addWorker,
+  type RemoveNodeOptions,
+  removeWorker,
+  resizeNodePool,
+} from './topology/node-membership.ts'
+import { StaticPodManifests } from './topology/static-pods.ts'
+import { getControlPlaneEndpoint, listApiServers, listEtcdMembers, usesExternalEtcd } from './topology/topology.ts'
+import { type RequestOptions, sendRequest, startTraffic, type Traffic, type TrafficOptions } from './traffic.ts'
+import { UsageError } from './usage-error.ts'
 
 /** Thrown when a wait reaches its limit. The message gives the seed, the virtual time and the unready workloads. */
 export class WaitTimeoutError extends Error {

@@ -16,14 +16,24 @@ import { replayRecording } from '#runtime/record'
 import type { TraceSink } from '#runtime/trace'
 import { createMachineLogic } from '#runtime/xstate/logic'
 import { Cluster } from './cluster.ts'
-import { listClusterControllers } from './controllers.ts'
-import { getNodesFromClusterDump, toEtcdRestoreEntries } from './dump.ts'
-import { type PodSchedulingAttempt, parsePodReference, SchedulingAttemptRecorder } from './explain-scheduling.ts'
-import { type ClusterOptions, InvalidOptionsError, resolveClusterOptions } from './options.ts'
-import { createProcessInputFactories } from './processes.ts'
-import { restoreEtcdEntries } from './restore.ts'
-import { listEtcdMembers, listFakeNodeNames, listWorkerHosts, planClusterHosts, usesExternalEtcd } from './topology.ts'
-import { isReady } from './views.ts'
+import { type ClusterOptions, InvalidOptionsError, resolveClusterOptions } from './options/options.ts'
+import {
+  type PodSchedulingAttempt,
+  parsePodReference,
+  SchedulingAttemptRecorder,
+} from './queries/explain-scheduling.ts'
+import { isReady } from './queries/views.ts'
+import { listClusterControllers } from './topology/controllers.ts'
+import { getNodesFromClusterDump, toEtcdRestoreEntries } from './topology/dump.ts'
+import { createProcessInputFactories } from './topology/processes.ts'
+import { restoreEtcdEntries } from './topology/restore.ts'
+import {
+  listEtcdMembers,
+  listFakeNodeNames,
+  listWorkerHosts,
+  planClusterHosts,
+  usesExternalEtcd,
+} from './topology/topology.ts'
 
 /** How long a cluster may take from power-on until all its nodes are ready. */
 const READY_TIMEOUT_MS = 300_000

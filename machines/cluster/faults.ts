@@ -11,9 +11,9 @@ import {
 import type { ActorSystem } from '#runtime/actor-system'
 import { type Address, getAddressHost } from '#runtime/contract'
 import { CloudFaultInjector } from './cloud-faults.ts'
-import type { ClusterOptions } from './options.ts'
+import type { ClusterOptions } from './options/options.ts'
 import { type Duration, toMilliseconds } from './time.ts'
-import { LOAD_BALANCER_ADDRESS } from './topology.ts'
+import { LOAD_BALANCER_ADDRESS } from './topology/topology.ts'
 import { UsageError } from './usage-error.ts'
 
 const withHost = (process: Address, host: string): Address => `${process.split('/')[0]}/${host}`

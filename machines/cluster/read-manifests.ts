@@ -7,7 +7,7 @@ import { formatManifestProblem, type LocatedManifest } from '#manifests/problems
 import { getAttachedSource, getManifestId } from '#manifests/source-position'
 import type { ApiObject } from '#protocol/objects'
 import type { ApplyOptions } from './install.ts'
-import type { Manifests } from './resource-types.ts'
+import type { Manifests } from './queries/resource-types.ts'
 
 /** Thrown when manifests cannot be parsed or do not match their schema. No object has been applied. */
 export class InvalidManifestError extends Error {}

@@ -9,6 +9,14 @@ export type Duration =
   | number
   | Parts<Amount<'d'>, Parts<Amount<'h'>, Parts<Amount<'m'>, Parts<Amount<'s'>, Amount<'ms'>>>>>
 
+const DURATION_PART = /(\d+(?:\.\d+)?)(ms|s|m|h|d)/g
+const MS_PER_UNIT: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 }
+
+export const isDuration = (value: unknown): value is Duration =>
+  typeof value === 'number'
+    ? !Number.isNaN(value)
+    : typeof value === 'string' && value !== '' && value.replace(DURATION_PART, '') === ''
+
 /**
  * Converts a duration to milliseconds.
  *
@@ -16,10 +24,11 @@ export type Duration =
  * @throws {UsageError} When the duration is malformed.
  */
 export function toMilliseconds(duration: number | string): number {
-  if (typeof duration === 'number' && !Number.isNaN(duration)) return duration
-  const parts = [...String(duration).matchAll(/(\d+(?:\.\d+)?)(ms|s|m|h|d)/g)]
-  if (duration === '' || parts.map(([part]) => part).join('') !== duration)
+  if (!isDuration(duration))
     throw new UsageError(`"${duration}" is not a valid duration; use for example 90s, 2m, 1m30s or 500ms`)
-  return parts.reduce((sum, [, count, unit]) => sum + Number(count) * (MS_PER_UNIT[unit as string] as number), 0)
+  if (typeof duration === 'number') return duration
+  return [...duration.matchAll(DURATION_PART)].reduce(
+    (sum, [, count, unit]) => sum + Number(count) * (MS_PER_UNIT[unit as string] as number),
+    0,
+  )
 }
-const MS_PER_UNIT: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 }

@@ -12,8 +12,8 @@ import type { ApiObject, Node, Pod, Service } from '#protocol/objects'
 import { OUTSIDE_CLIENT_HOST, ROUTER_ADDRESS } from '#protocol/packet'
 import type { ActorSystem } from '#runtime/actor-system'
 import { getAddressHost } from '#runtime/contract'
+import { isReady } from './queries/views.ts'
 import { UsageError } from './usage-error.ts'
-import { isReady } from './views.ts'
 
 /** The part of a `Cluster` that traffic needs. */
 export interface TrafficCluster {

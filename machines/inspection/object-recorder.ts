@@ -2,8 +2,8 @@
 
 import type { ResourceInfo } from '#api/schema/schema'
 import type { Cluster } from '#cluster/cluster'
-import { findLatestEtcdStore } from '#cluster/objects'
-import { listEtcdMembers } from '#cluster/topology'
+import { findLatestEtcdStore } from '#cluster/queries/objects'
+import { listEtcdMembers } from '#cluster/topology/topology'
 import { getLatestKeyVersion, isLiveKeyVersion } from '#control-plane/etcd/mvcc/versions'
 import { ETCD_REGISTRY_PREFIX, getStoragePrefix } from '#control-plane/kube-apiserver/storage/etcd-keys'
 import { withResourceVersion } from '#control-plane/kube-apiserver/storage/versioner'

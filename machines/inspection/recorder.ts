@@ -2,9 +2,9 @@
 
 import type { EventObject } from 'xstate'
 import { deepEqual } from '#base/collections/equality'
-import { formatSimulationGapOccurrence } from '#cluster/assumptions'
 import type { Cluster } from '#cluster/cluster'
-import { usesExternalEtcd } from '#cluster/topology'
+import { formatSimulationGapOccurrence } from '#cluster/queries/assumptions'
+import { usesExternalEtcd } from '#cluster/topology/topology'
 import type { WatchEvents } from '#protocol/api'
 import { CLOUD_HOST } from '#protocol/cloud'
 import type { TxnRequest } from '#protocol/etcd'

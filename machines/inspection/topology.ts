@@ -1,6 +1,6 @@
-import { DEFAULT_NODE_POOL } from '#cluster/cloud-options'
-import { readCloud } from '#cluster/cloud-view'
-import { type ClusterHosts, listWorkers } from '#cluster/node-membership'
+import { DEFAULT_NODE_POOL } from '#cluster/options/cloud-options'
+import { readCloud } from '#cluster/queries/cloud-view'
+import { type ClusterHosts, listWorkers } from '#cluster/topology/node-membership'
 import type { TopologySnapshot } from './trace.ts'
 
 /** Reads the hosts, load balancers and active faults of a cluster. */

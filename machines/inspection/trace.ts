@@ -1,7 +1,7 @@
 /** A recorded run as plain data, and the queries that the inspector and the diagrams make on it. */
 
 import type { ResourceInfo } from '#api/schema/schema'
-import type { CloudLoadBalancerView } from '#cluster/cloud-view'
+import type { CloudLoadBalancerView } from '#cluster/queries/cloud-view'
 import type { Statechart } from '#runtime/diagrams/statechart/model'
 
 /** One incarnation of an actor. Actors and steps are identified by their index in the trace; -1 means none. */

@@ -4,7 +4,7 @@
  * @module kube-orrery/testing
  */
 
-export type { CheckSettings, ExperimentName, ManifestProperty, Suppression } from '#cluster/check-settings'
+export type { CheckSettings, ExperimentName, ManifestProperty, Suppression } from '#cluster/options/check-settings'
 export { EtcdHistoryRecorder } from '#control-plane/etcd/history/recorder'
 export { INJECTABLE_ETCD_BUGS, type InjectableEtcdBug } from '#control-plane/etcd/injectable-bugs'
 export {

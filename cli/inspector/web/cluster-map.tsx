@@ -1,5 +1,5 @@
 import { getLoadBalancerAddress } from '#cloud/provider/messages'
-import type { CloudLoadBalancerView } from '#cluster/cloud-view'
+import type { CloudLoadBalancerView } from '#cluster/queries/cloud-view'
 import { type HostSummary, summarizeHosts } from '#inspection/hosts'
 import { usePaging } from './paged.tsx'
 import { type PanelProps, showActor, showObject } from './state.ts'

@@ -1,7 +1,7 @@
 /** The types of `defineController`, named as in sigs.k8s.io/controller-runtime. */
 import type { CustomResourceOptions } from '#api/schema/custom-resource'
 import type { ApiObject } from '#protocol/objects'
-import type { Manifest, ResourceTypes } from '../resource-types.ts'
+import type { Manifest, ResourceTypes } from '../queries/resource-types.ts'
 import type { Duration } from '../time.ts'
 
 /** An object of a custom resource, such as `CustomObject<{ replicas: number }, { ready: boolean }>`. */

@@ -5,8 +5,8 @@
 
 import { getOwnProperty } from '#base/collections/own-property'
 import type { Cluster } from '#cluster/cluster'
-import { findLatestEtcdStore } from '#cluster/objects'
-import { listEtcdMembers } from '#cluster/topology'
+import { findLatestEtcdStore } from '#cluster/queries/objects'
+import { listEtcdMembers } from '#cluster/topology/topology'
 import { getLatestKeyVersion, isLiveKeyVersion } from '#control-plane/etcd/mvcc/versions'
 import type { ApiObject } from '#protocol/objects'
 

@@ -5,7 +5,7 @@
 
 import { findResourceByKind } from '#api/schema/schema'
 import { toControllerUser } from '#client/controller/service-account'
-import { findLatestEtcdStore, getStoredObject, listStoredObjects } from '#cluster/objects'
+import { findLatestEtcdStore, getStoredObject, listStoredObjects } from '#cluster/queries/objects'
 import {
   getRequestedResourceOrThrow,
   isEtcdWriteStep,

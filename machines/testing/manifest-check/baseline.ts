@@ -1,10 +1,10 @@
 /** The deployed application, from which every experiment forks. */
 
-import type { CheckSettings } from '#cluster/check-settings'
 import type { Cluster } from '#cluster/cluster'
-import { awaitReadiness, listWorkloads } from '#cluster/readiness'
+import type { CheckSettings } from '#cluster/options/check-settings'
+import { awaitReadiness, listWorkloads } from '#cluster/queries/readiness'
+import { getContainerStatuses, type Workload } from '#cluster/queries/workloads'
 import { toMilliseconds } from '#cluster/time'
-import { getContainerStatuses, type Workload } from '#cluster/workloads'
 import { listInstalledManifests } from '#manifests/hooks'
 import type { LocatedManifest } from '#manifests/problems'
 import type { ApiObject } from '#protocol/objects'

@@ -1,8 +1,8 @@
 /** Checks that declared budgets, spread constraints and autoscaler minimums hold while the cluster is at rest. */
 import { matchesLabelSelector, matchesLabelSet, matchesNodeSelectorTerms } from '#api/selectors/selector'
-import { listWorkloads } from '#cluster/readiness'
-import { getObjectCondition } from '#cluster/views'
-import type { Workload } from '#cluster/workloads'
+import { listWorkloads } from '#cluster/queries/readiness'
+import { getObjectCondition } from '#cluster/queries/views'
+import type { Workload } from '#cluster/queries/workloads'
 import type { ExperimentRun } from './experiment-run.ts'
 import { omitReplicas } from './fixes.ts'
 import { getDesiredReplicas, getId, getPodSpec, isServing, listBudgets } from './objects.ts'

@@ -1,7 +1,7 @@
 /** Finds the Services and the mounted configuration that a workload's pod spec refers to. */
 import { decodeBase64 } from '#base/encoding/base64'
 import type { Cluster } from '#cluster/cluster'
-import type { Workload } from '#cluster/workloads'
+import type { Workload } from '#cluster/queries/workloads'
 import type { ConfigMap, core, Service } from '#protocol/objects'
 import { getPodSpec } from './objects.ts'
 

@@ -1,6 +1,6 @@
 /** Derives the cause of an unready workload, and a fix, from the statuses and Events that Kubernetes produced. */
 import type { Cluster } from '#cluster/cluster'
-import { findPodProblem, getContainerStatuses, type Workload } from '#cluster/workloads'
+import { findPodProblem, getContainerStatuses, type Workload } from '#cluster/queries/workloads'
 import type { Pod } from '#protocol/objects'
 import { addStartupProbe, replaceBeforeCreating, useRecreate } from './fixes.ts'
 import type { SuggestedPatch, Violation } from './types.ts'

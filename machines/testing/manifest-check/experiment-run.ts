@@ -1,9 +1,10 @@
 /** The state of one experiment: its fork, its monitor and what it has found. */
-import type { ManifestProperty } from '#cluster/check-settings'
+
 import type { Cluster } from '#cluster/cluster'
-import { listWorkloads } from '#cluster/readiness'
-import { isReady } from '#cluster/views'
-import type { Workload } from '#cluster/workloads'
+import type { ManifestProperty } from '#cluster/options/check-settings'
+import { listWorkloads } from '#cluster/queries/readiness'
+import { isReady } from '#cluster/queries/views'
+import type { Workload } from '#cluster/queries/workloads'
 import type { Baseline } from './baseline.ts'
 import { diagnoseUnready, NODE_SHORTAGE_CAUSES } from './diagnose.ts'
 import { Monitor } from './monitor.ts'

@@ -1,5 +1,5 @@
 /** Candidate patches for workloads. Each function returns none where its patch does not apply. */
-import type { Workload } from '#cluster/workloads'
+import type { Workload } from '#cluster/queries/workloads'
 import type { core } from '#protocol/objects'
 import { getDesiredReplicas, getPodSpec, hasRollouts } from './objects.ts'
 import type { SuggestedPatch } from './types.ts'

@@ -1,7 +1,7 @@
 /** Reports a failed Helm hook as a violation. */
 import type { Cluster } from '#cluster/cluster'
 import { HookFailedError, type InstallSteps } from '#cluster/install'
-import { listWorkloads } from '#cluster/readiness'
+import { listWorkloads } from '#cluster/queries/readiness'
 import { diagnoseUnready } from './diagnose.ts'
 import type { Violation } from './types.ts'
 

@@ -1,8 +1,8 @@
 /** Sends requests during an experiment, and records what happens to each workload's pods. */
 import type { Cluster } from '#cluster/cluster'
+import { getObjectCondition } from '#cluster/queries/views'
+import { getContainerStatuses, getController, type Workload } from '#cluster/queries/workloads'
 import type { Traffic } from '#cluster/traffic'
-import { getObjectCondition } from '#cluster/views'
-import { getContainerStatuses, getController, type Workload } from '#cluster/workloads'
 import type { Pod } from '#protocol/objects'
 import type { Baseline } from './baseline.ts'
 import type { Probe } from './connectivity.ts'

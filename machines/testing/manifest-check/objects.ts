@@ -3,8 +3,8 @@ import { formatObjectId } from '#api/assumptions/assumption'
 import { findResourceByKind } from '#api/schema/schema'
 import { matchesLabelSelector, matchesLabelSet } from '#api/selectors/selector'
 import type { Cluster } from '#cluster/cluster'
-import { isReady } from '#cluster/views'
-import { countReplicas, type Workload } from '#cluster/workloads'
+import { isReady } from '#cluster/queries/views'
+import { countReplicas, type Workload } from '#cluster/queries/workloads'
 import type { ApiObject, core, Deployment, Pod, PodDisruptionBudget, Service } from '#protocol/objects'
 
 export const getId = ({ kind, metadata }: ApiObject): string => formatObjectId(kind, metadata)

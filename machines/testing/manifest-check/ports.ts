@@ -1,6 +1,6 @@
 /** Finds probes and Services that work only because an unknown program is assumed to listen on every port. */
 import type { Cluster } from '#cluster/cluster'
-import type { Workload } from '#cluster/workloads'
+import type { Workload } from '#cluster/queries/workloads'
 import type { Service } from '#protocol/objects'
 import { listConfiguration } from './dependencies.ts'
 import { getId, getPodSpec, listContainers, selectsPod } from './objects.ts'

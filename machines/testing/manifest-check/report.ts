@@ -1,6 +1,12 @@
 /** Merges the results of independent jobs. The report depends only on the results, not on where they were computed. */
-import { mergeSimulatorAssumptions } from '#cluster/assumptions'
-import { type CheckSettings, EXPERIMENT_NAMES, type ExperimentName, type Suppression } from '#cluster/check-settings'
+
+import {
+  type CheckSettings,
+  EXPERIMENT_NAMES,
+  type ExperimentName,
+  type Suppression,
+} from '#cluster/options/check-settings'
+import { mergeSimulatorAssumptions } from '#cluster/queries/assumptions'
 import type {
   CheckStatus,
   ExperimentJob,

@@ -1,7 +1,7 @@
 /** The options, jobs and results of `checkManifests`. Jobs and results are JSON data. */
 import type { SimulatorAssumption } from '#api/assumptions/assumption'
-import type { ExperimentName, ManifestProperty } from '#cluster/check-settings'
-import type { ClusterOptions } from '#cluster/options'
+import type { ExperimentName, ManifestProperty } from '#cluster/options/check-settings'
+import type { ClusterOptions } from '#cluster/options/options'
 import type { Recording } from '#runtime/record'
 
 /** A strategic merge patch for an input object, identified as `Kind/namespace/name`. */

@@ -1,8 +1,8 @@
 /** Injects faults at times derived from the seed, as `orrery check` does during a scenario. */
 
 import type { Cluster } from '#cluster/cluster'
-import { listWorkers } from '#cluster/node-membership'
-import { listControlPlaneHosts } from '#cluster/topology'
+import { listWorkers } from '#cluster/topology/node-membership'
+import { listControlPlaneHosts } from '#cluster/topology/topology'
 import { UsageError } from '#cluster/usage-error'
 import { type Address, deriveRandom } from '#runtime/contract'
 

@@ -3,18 +3,18 @@
  * once (`runScenario`, `orrery run`) or with many seeds and random faults (`orrery check`).
  */
 
-import { UnmodelledFeatureError } from '#cluster/assumptions'
 import { type Cluster, WaitTimeoutError } from '#cluster/cluster'
 import { assertSynchronousResult } from '#cluster/condition'
 import { createCluster } from '#cluster/create'
 import type { FaultInjector } from '#cluster/faults'
 import { type Kubectl, KubectlError, type KubectlResult } from '#cluster/kubectl'
-import type { ClusterOptions } from '#cluster/options'
+import type { ClusterOptions } from '#cluster/options/options'
+import { UnmodelledFeatureError } from '#cluster/queries/assumptions'
+import { awaitReadiness, diagnoseWorkloads } from '#cluster/queries/readiness'
+import type { Manifests, UntypedManifest } from '#cluster/queries/resource-types'
 import { InvalidManifestError } from '#cluster/read-manifests'
-import { awaitReadiness, diagnoseWorkloads } from '#cluster/readiness'
-import type { Manifests, UntypedManifest } from '#cluster/resource-types'
 import type { Duration } from '#cluster/time'
-import { listEtcdMembers } from '#cluster/topology'
+import { listEtcdMembers } from '#cluster/topology/topology'
 import { UsageError } from '#cluster/usage-error'
 import { EtcdHistoryRecorder } from '#control-plane/etcd/history/recorder'
 import { builtInMachines } from '#machines/catalogue'

@@ -1,5 +1,5 @@
 /** Reconstructs component flags and unrelated pods of the recorded cluster from the notes of a trace. */
-import type { ClusterOptions } from '#cluster/options'
+import type { ClusterOptions } from '#cluster/options/options'
 import type { ApiObject } from '#protocol/objects'
 import { POD_METRICS_RESOURCE } from './pod-metrics.ts'
 import type { ControllerTrace } from './trace.ts'

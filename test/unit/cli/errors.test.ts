@@ -1,6 +1,6 @@
 import { expect, test, vi } from 'vitest'
 import { InvalidInputError, normalizeInputError, printError } from '#cli/errors'
-import { InvalidOptionsError } from '#cluster/options'
+import { InvalidOptionsError } from '#cluster/options/options'
 import { InvalidManifestError } from '#cluster/read-manifests'
 
 test('converts library errors caused by user input to InvalidInputError', () => {

@@ -1,6 +1,6 @@
 /** Turns each kind of systematic fault into the timed steps of a convergence fault scenario. */
 import type { Cluster } from '#cluster/cluster'
-import { listApiServers, listControlPlaneHosts } from '#cluster/topology'
+import { listApiServers, listControlPlaneHosts } from '#cluster/topology/topology'
 import type { WatchFailed } from '#protocol/api'
 import { type Address, type CallLostEvent, getAddressHost } from '#runtime/contract'
 import { crashProcess, type FaultStep, holdReflector, toFaultSteps } from '../fault-scenarios.ts'

@@ -1,7 +1,7 @@
 /** Observes the API writes of a run, which are the injection points, and the informers that feed each writer. */
 import { toControllerUser } from '#client/controller/service-account'
 import type { Cluster } from '#cluster/cluster'
-import { listClusterControllers } from '#cluster/controllers'
+import { listClusterControllers } from '#cluster/topology/controllers'
 import type { ApiRequest, WatchEvents } from '#protocol/api'
 import type { ReflectorInput } from '#protocol/cache'
 import type { ApiObject } from '#protocol/objects'

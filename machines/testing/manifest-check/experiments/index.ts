@@ -1,6 +1,7 @@
 /** Plans and runs experiments. */
-import type { ExperimentName } from '#cluster/check-settings'
+
 import { KubectlError } from '#cluster/kubectl'
+import type { ExperimentName } from '#cluster/options/check-settings'
 import type { Baseline } from '../baseline.ts'
 import { listMountedFiles } from '../dependencies.ts'
 import { ExperimentRun } from '../experiment-run.ts'

@@ -1,7 +1,7 @@
 /** Experiments on nodes and the control plane. */
 import type { Cluster } from '#cluster/cluster'
-import { listApiServers } from '#cluster/topology'
-import type { Workload } from '#cluster/workloads'
+import type { Workload } from '#cluster/queries/workloads'
+import { listApiServers } from '#cluster/topology/topology'
 import { checkDeclarations } from '../declarations.ts'
 import type { ExperimentRun } from '../experiment-run.ts'
 import { addReplica } from '../fixes.ts'

@@ -2,8 +2,8 @@
 
 import { planHooks, planInstall } from '#cluster/install'
 import { KubectlError } from '#cluster/kubectl'
-import { listWorkloads } from '#cluster/readiness'
-import { getObjectCondition } from '#cluster/views'
+import { listWorkloads } from '#cluster/queries/readiness'
+import { getObjectCondition } from '#cluster/queries/views'
 import type { ApiObject, Deployment, Namespace } from '#protocol/objects'
 import { checkDeclarations } from '../declarations.ts'
 import { listMountedFiles, readValue } from '../dependencies.ts'

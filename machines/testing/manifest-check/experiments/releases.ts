@@ -1,5 +1,5 @@
 /** Experiments that change one workload. */
-import type { Workload } from '#cluster/workloads'
+import type { Workload } from '#cluster/queries/workloads'
 import type { StatefulSet } from '#protocol/objects'
 import { checkDeclarations } from '../declarations.ts'
 import type { ExperimentRun } from '../experiment-run.ts'

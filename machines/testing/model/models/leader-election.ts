@@ -2,7 +2,7 @@
 import { createMachine } from 'xstate'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
-import type { ClusterOptions } from '#cluster/options'
+import type { ClusterOptions } from '#cluster/options/options'
 import type { Lease } from '#protocol/objects'
 import { expectWithin } from '../target.ts'
 import type { ModelTest } from '../test-plan.ts'

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { ClusterOptions } from '#cluster/options'
+import type { ClusterOptions } from '#cluster/options/options'
 import { diffClusterStates } from '#testing/convergence/normalized-state'
 import { createSearchSubject } from '#testing/convergence/search/subject'
 import { scenario } from '#testing/scenario/scenario'

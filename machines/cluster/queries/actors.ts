@@ -1,0 +1,85 @@
+/** Finds and starts actors on behalf of `Cluster`. */
+import type { AnyStateMachine, InputFrom } from 'xstate'
+import { ActorHandle, findActorHandle } from '#runtime/actor-handle'
+import type { ActorSystem } from '#runtime/actor-system'
+import { toActorReferences } from '#runtime/xstate/actor-reference'
+import { registerMachine } from '#runtime/xstate/logic'
+import { UsageError } from '../usage-error.ts'
+
+/** Selects running actors. All given fields must match. */
+export interface ActorFilter<M extends AnyStateMachine = AnyStateMachine> {
+  /** A host name, such as `node-1` or `cp-1`. */
+  readonly host?: string
+  /** A machine or its id. A machine gives the handles its types. */
+  readonly machine?: M | string
+}
+/** Where and how `Cluster.spawn` starts a machine. */
+export interface SpawnOptions<M extends AnyStateMachine> {
+  /** Default `workstation`. The actor ends when its host loses power, and is not restarted. */
+  readonly host?: string
+  /** The address is `<id>/<host>`. Default: the machine's id, numbered if that address is in use. */
+  readonly id?: string
+  /** JSON data, which may contain handles of other actors. */
+  readonly input?: InputFrom<M>
+}
+
+export function listActors<M extends AnyStateMachine>(
+  system: ActorSystem,
+  { host, machine }: ActorFilter<M>,
+): ActorHandle<M>[] {
+  if (host !== undefined) requireHost(system, host)
+  if (typeof machine === 'string' && !system.internals.logics.has(machine))
+    throw new UsageError(`there is no machine "${machine}"; "orrery machines" lists the built-in ones`)
+  return [...system.internals.actors]
+    .filter(([, { incarnation }]) => host === undefined || incarnation.host === host)
+    .filter(
+      ([
+        ,
+        {
+          incarnation: { logic },
+        },
+      ]) => machine === undefined || logic.id === machine || logic.machine === machine,
+    )
+    .map(([address]) => getActor<M>(system, address))
+}
+
+export function getActor<M extends AnyStateMachine>(system: ActorSystem, address: string): ActorHandle<M> {
+  const handle = findActorHandle(system, address)
+  if (handle === undefined) throw new UsageError(`no actor is running at "${address}"; cluster.actors() lists them`)
+  return handle as unknown as ActorHandle<M>
+}
+
+export function spawnActor<M extends AnyStateMachine>(
+  system: ActorSystem,
+  machine: M,
+  { host = 'workstation', id, input }: SpawnOptions<M>,
+): ActorHandle<M> {
+  requireHost(system, host)
+  if (!system.isUp(host)) throw new UsageError(`spawn: ${host} is powered off`)
+  if (id?.includes('/')) throw new UsageError(`spawn: the id "${id}" must not contain a slash`)
+  const machineId = registerMachine(system.internals, machine)
+  let address = `${id ?? machineId}/${host}`
+  if (id === undefined)
+    for (let number = 2; system.snapshot(address) !== undefined; number++) address = `${machineId}-${number}/${host}`
+  system.operate({ op: 'spawn', address, machine: machineId, input: toActorReferences(input) })
+  return new ActorHandle(system, machine, () => address)
+}
+
+/** Returns a handle to the actor that reconciles an object in the controller manager that became leader last. */
+export function followObjectActor<M extends AnyStateMachine>(
+  system: ActorSystem,
+  machineId: string,
+  key: string,
+): ActorHandle<M> {
+  const { actors, logics } = system.internals
+  const controllers = system.hosts
+    .filter((host) => /^cp-\d+$/.test(host))
+    .map((host) => `${machineId}-controller/${host}`)
+  const getStart = (address: string) => actors.get(address)?.incarnation.startSeq ?? 0
+  const locate = () => `${controllers.reduce((a, b) => (getStart(b) > getStart(a) ? b : a))}/${key}`
+  return new ActorHandle(system, logics.get(machineId)?.machine as M, locate)
+}
+
+function requireHost({ hosts }: ActorSystem, host: string): void {
+  if (!hosts.includes(host)) throw new UsageError(`there is no host "${host}"; the hosts are ${hosts.join(', ')}`)
+}

@@ -1,0 +1,73 @@
+/** Reads, merges and formats the assumptions of a cluster. */
+
+import {
+  getSimulatorAssumptionKey,
+  type SimulationGapOccurrence,
+  type SimulatorAssumption,
+} from '#api/assumptions/assumption'
+import { SIMULATION_GAPS, type SimulationGapId } from '#api/assumptions/features'
+import type { ActorSystem } from '#runtime/actor-system'
+import { MAX_DIAGNOSTIC_NOTES_PER_TOPIC } from '#runtime/contract'
+import { getCloudProvider } from '../options/cloud-options.ts'
+import type { ClusterOptions } from '../options/options.ts'
+import { UsageError } from '../usage-error.ts'
+
+/** Thrown with the option `unmodelled: 'error'` when the cluster has met a feature that is not modelled. */
+export class UnmodelledFeatureError extends UsageError {
+  override readonly name = 'UnmodelledFeatureError'
+  /** The assumptions of category `unmodelled`. */
+  readonly assumptions: readonly SimulatorAssumption[]
+
+  constructor(assumptions: readonly SimulatorAssumption[]) {
+    super(
+      ['The result depends on features that are not modelled:', ...formatSimulatorAssumptions(assumptions)].join('\n'),
+    )
+    this.assumptions = assumptions
+  }
+}
+
+/** Lists the recorded assumptions in the order of the feature registry, then by object and field. */
+export const listSimulatorAssumptions = ({ notes }: Pick<ActorSystem, 'notes'>): readonly SimulatorAssumption[] =>
+  Object.entries(SIMULATION_GAPS).flatMap(([id, feature]) =>
+    (notes.get(id)?.values() ?? []).map((use) => ({ ...(use as SimulationGapOccurrence), ...feature })),
+  )
+
+/** The API server records these features without knowing that an option installs the component for them. */
+export const isModelledWithOptions = (feature: SimulationGapId, { ingress, cloud, cni }: ClusterOptions): boolean =>
+  (feature === 'ingress' && ingress) ||
+  (feature === 'load-balancer' && getCloudProvider({ cloud })?.ensureLoadBalancer !== undefined) ||
+  // Without a cloud, `load-balancer` covers these two. A user's provider reads its own annotations.
+  (feature === 'load-balancer-controller' && cloud === undefined) ||
+  (feature === 'load-balancer-annotation' && typeof cloud !== 'string') ||
+  (feature === 'network-policy' && cni === 'calico')
+
+/** Combines the assumptions of several runs, keeping each once. */
+export const mergeSimulatorAssumptions = (
+  ...lists: readonly (readonly SimulatorAssumption[])[]
+): readonly SimulatorAssumption[] => [
+  ...new Map(lists.flat().map((assumption) => [getSimulatorAssumptionKey(assumption), assumption])).values(),
+]
+
+export const isUnmodelledBehaviour = ({ category }: SimulatorAssumption): boolean => category === 'unmodelled'
+
+export const formatSimulationGapOccurrence = ({ object, field, detail }: SimulationGapOccurrence): string =>
+  `${object} ${field}${detail === undefined ? '' : ` (${detail})`}`
+
+const EXAMPLES_PER_FEATURE = 3
+
+/** Indented lines of a summary with one group per feature. */
+export function formatSimulatorAssumptions(assumptions: readonly SimulatorAssumption[]): readonly string[] {
+  return Object.entries(SIMULATION_GAPS).flatMap(([id, { category, assumed, override }]) => {
+    const uses = assumptions.filter(({ feature }) => feature === id)
+    if (uses.length === 0) return []
+    const hidden = uses.length - EXAMPLES_PER_FEATURE
+    return [
+      `  ${category}: ${assumed}`,
+      ...uses.slice(0, EXAMPLES_PER_FEATURE).map((use) => `    ${formatSimulationGapOccurrence(use)}`),
+      ...(hidden > 0
+        ? [`    and ${uses.length >= MAX_DIAGNOSTIC_NOTES_PER_TOPIC ? 'at least ' : ''}${hidden} more`]
+        : []),
+      `    Override: ${override}`,
+    ]
+  })
+}

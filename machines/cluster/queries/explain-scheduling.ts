@@ -1,0 +1,131 @@
+/**
+ * Explains scheduling decisions. Nothing is stored for this during a run: the current decision is computed from the
+ * scheduler's state, and earlier attempts are recovered by replay.
+ */
+
+import type { BindingCycleInput } from '#control-plane/kube-scheduler/binding/types'
+import { buildSchedulerCache } from '#control-plane/kube-scheduler/cache/dump'
+import {
+  explainScheduling,
+  type SchedulingDecisionInput,
+  type SchedulingExplanation,
+} from '#control-plane/kube-scheduler/explain'
+import {
+  getInFlightPod,
+  SCHEDULER_WATCHED_RESOURCES,
+  type SchedulerContext,
+} from '#control-plane/kube-scheduler/scheduling-cycle'
+import type { ApiObject, Pod } from '#protocol/objects'
+import type { ActorSystem } from '#runtime/actor-system'
+import type { Address } from '#runtime/contract'
+import { formatStateValue } from '#runtime/inspect/state'
+import type { TraceRecord } from '#runtime/trace'
+import type { ClusterOptions } from '../options/options.ts'
+import { resolveSchedulerConfiguration } from '../options/scheduler-options.ts'
+import { listControlPlaneHosts } from '../topology/topology.ts'
+
+/** One attempt of the scheduler to place a pod. */
+export interface PodSchedulingAttempt {
+  /** Virtual time in milliseconds since power-on. */
+  readonly at: number
+  readonly scheduler: Address
+  /** The filter and score results of every scheduler plugin. */
+  readonly explanation: SchedulingExplanation
+  /** The selected node, or undefined if the pod was unschedulable. */
+  readonly node: string | undefined
+}
+
+/** The part of `Cluster` that an explanation reads. */
+interface ClusterView {
+  readonly options: ClusterOptions
+  readonly system: ActorSystem
+  get(resource: string): readonly ApiObject[]
+  pod(name: string, namespace: string): { readonly object: Pod | undefined }
+}
+
+/** Implements `Cluster.explain`. */
+export function explainPodScheduling(cluster: ClusterView, subject: string): SchedulingExplanation {
+  const { namespace, name } = parsePodReference(subject)
+  const { object } = cluster.pod(name, namespace)
+  if (object === undefined) throw new Error(`${subject}: there is no pod "${name}" in the namespace "${namespace}"`)
+  return explainScheduling(getSchedulerState(cluster), object)
+}
+
+/**
+ * Parses `pod/name` or `namespace/pod/name`.
+ *
+ * @throws {Error} For any other form or resource.
+ */
+export function parsePodReference(subject: string): { readonly namespace: string; readonly name: string } {
+  const match = /^(?:([^/]+)\/)?(?:pods?|po)\/([^/]+)$/.exec(subject)
+  if (match === null)
+    throw new Error(`${subject}: only pods are scheduled; write for example pod/web-1 or shop/pod/web-1`)
+  return { namespace: match[1] ?? 'default', name: match[2] as string }
+}
+
+/** Returns the leading scheduler's state or, without a leader, the state that a new scheduler would build. */
+function getSchedulerState(cluster: ClusterView): SchedulingDecisionInput {
+  for (const host of listControlPlaneHosts(cluster.options)) {
+    const context = getSchedulerContext(cluster.system, `scheduler/${host}`)
+    if (
+      context !== undefined &&
+      SCHEDULER_WATCHED_RESOURCES.every((resource) => context.syncedResources.includes(resource))
+    )
+      return context
+  }
+  const objects = SCHEDULER_WATCHED_RESOURCES.flatMap((resource) =>
+    cluster.get(resource).map((object) => ({ resource, object })),
+  )
+  return {
+    cache: buildSchedulerCache(objects),
+    profiles: resolveSchedulerConfiguration(cluster.options).profiles,
+    nextNode: 0,
+  }
+}
+
+const getSchedulerContext = (system: ActorSystem, address: Address): SchedulerContext | undefined =>
+  system.snapshot(address)?.context as SchedulerContext | undefined
+
+/** Observes the schedulers of an actor system and records the inputs of each scheduling attempt for selected pods. */
+export class SchedulingAttemptRecorder {
+  private readonly system: ActorSystem
+  private readonly shouldRecord: (key: string) => boolean
+  private readonly recorded: RecordedAttempt[] = []
+
+  /** @param shouldRecord Selects pods by `namespace/name`. */
+  constructor(system: ActorSystem, shouldRecord: (key: string) => boolean) {
+    this.system = system
+    this.shouldRecord = shouldRecord
+    system.observe((record) => this.handleTraceRecord(record))
+  }
+
+  /** The recorded scheduling attempts, oldest first. */
+  get attempts(): readonly PodSchedulingAttempt[] {
+    return this.recorded.map(({ at, scheduler, schedulerState, pod, node }) => {
+      return { at, scheduler, explanation: explainScheduling(schedulerState, pod), node }
+    })
+  }
+
+  private handleTraceRecord({ machine, to, at, before, after, effects }: TraceRecord): void {
+    if (machine !== 'scheduler' || before === undefined || after === undefined) return
+    if (!isAttemptState(formatStateValue(before)) || isAttemptState(formatStateValue(after))) return
+    // Trace records are emitted before the step is committed, so this snapshot is the input of the decision.
+    const schedulerState = getSchedulerContext(this.system, to)
+    const pod = schedulerState && getInFlightPod(schedulerState.queue, schedulerState.attempt)
+    if (schedulerState === undefined || pod === undefined || !this.shouldRecord(pod.key)) return
+    this.recorded.push({ at, scheduler: to, schedulerState, pod: pod.pod, node: findSelectedNode(effects) })
+  }
+}
+/** Returns the node passed to the binding cycle that these effects spawn, if any. */
+function findSelectedNode(effects: TraceRecord['effects']): string | undefined {
+  const cycle = effects.find((effect) => effect.do === 'spawn' && effect.machine === 'binding-cycle')
+  return (cycle as { readonly input?: Pick<BindingCycleInput, 'node'> } | undefined)?.input?.node
+}
+interface RecordedAttempt {
+  readonly at: number
+  readonly scheduler: Address
+  readonly schedulerState: SchedulingDecisionInput
+  readonly pod: Pod
+  readonly node: string | undefined
+}
+const isAttemptState = (state: string): boolean => state.includes('scheduling.attempting')

@@ -1,0 +1,68 @@
+/** Queries the log store. */
+import type { LogStoreContext } from '#addons/logging/log-store'
+import { matchesWildcard } from '#node/workload/wildcard'
+import { LOG_STORE_ADDRESS, type LogRecord, type LogSource } from '#protocol/logging'
+import type { ActorSystem } from '#runtime/actor-system'
+import { getAddressHost } from '#runtime/contract'
+import { type Duration, toMilliseconds } from '../time.ts'
+import { UsageError } from '../usage-error.ts'
+
+/** Selects log lines. All given fields must match. Names may contain `*` and `?`. */
+export interface LogQuery {
+  /** Default: all namespaces. */
+  readonly namespace?: string
+  readonly pod?: string
+  readonly container?: string
+  readonly node?: string
+  /** Text that the line must contain. */
+  readonly contains?: string
+  /** The maximum age in virtual time: milliseconds or a Go duration. */
+  readonly since?: Duration
+  /** Keeps only this many of the newest matches. */
+  readonly tail?: number
+}
+/** One line that a container wrote. */
+export interface LogEntry extends LogSource {
+  /** The node's clock, in milliseconds since the epoch. */
+  readonly at: number
+  readonly stream: 'stdout' | 'stderr'
+  /** Without the newline. */
+  readonly text: string
+}
+
+const NAME_FIELDS = ['namespace', 'pod', 'container', 'node'] as const
+const QUERY_FIELDS: readonly string[] = [...NAME_FIELDS, 'contains', 'since', 'tail']
+
+export function queryLogs(system: ActorSystem, query: LogQuery): readonly LogEntry[] {
+  const unknown = Object.keys(query).find((field) => !QUERY_FIELDS.includes(field))
+  if (unknown !== undefined)
+    throw new UsageError(`logs: unknown field "${unknown}"; choose from ${QUERY_FIELDS.join(', ')}`)
+  const host = getAddressHost(LOG_STORE_ADDRESS)
+  if (!system.hosts.includes(host))
+    throw new UsageError('logs: the cluster has no log store; set the option `logging` or pass --logging')
+  const store = system.snapshot(LOG_STORE_ADDRESS)?.context as LogStoreContext | undefined
+  if (store === undefined) throw new UsageError(`logs: ${LOG_STORE_ADDRESS} is not running`)
+  const { contains = '', since, tail = Infinity } = query
+  const earliest = since === undefined ? 0 : system.clock(host) - toMilliseconds(since)
+  const records = store.records
+    .values()
+    .filter((record) => NAME_FIELDS.every((field) => matchesWildcard(query[field] ?? '*', record[field])))
+  const entries = toLines(records).filter(({ at, text }) => at >= earliest && text.includes(contains))
+  return entries.slice(Math.max(0, entries.length - tail))
+}
+
+/** A record is one write, which can hold several lines or a part of one. */
+function toLines(records: readonly LogRecord[]): readonly LogEntry[] {
+  const entries: LogEntry[] = []
+  const unfinished = new Map<string, number>()
+  for (const record of records) {
+    const key = `${record.containerId} ${record.stream}`
+    for (const part of record.text.split(/(?<=\n)/)) {
+      const index = unfinished.get(key) ?? entries.length
+      entries[index] = { ...(entries[index] ?? record), text: (entries[index]?.text ?? '') + part.replace(/\n$/, '') }
+      if (part.endsWith('\n')) unfinished.delete(key)
+      else unfinished.set(key, index)
+    }
+  }
+  return entries
+}

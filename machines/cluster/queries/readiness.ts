@@ -1,0 +1,244 @@
+/** The one definition of "ready": a workload has no problem (`workloads.ts`) throughout a stability window. */
+
+import { isSystemWorkload } from '#addons/kubeadm/manifests'
+import { parseTime } from '#base/time/time'
+import { type ApiObject, type Event, objectKey, type Pod, toNamespacedKey } from '#protocol/objects'
+import { type Duration, toMilliseconds } from '../time.ts'
+import { getObjectCondition, hasTrueCondition } from './views.ts'
+import { findUncheckedWorkloads, listRemovedWorkloads, type WorkloadSource } from './workload-coverage.ts'
+import {
+  assessWorkloadReadiness,
+  findPodProblem,
+  getContainerStatuses,
+  WORKLOAD_RESOURCES,
+  type Workload,
+} from './workloads.ts'
+
+/** The part of `Cluster` that readiness needs. */
+interface ObservedCluster extends WorkloadSource {
+  readonly now: number
+  readonly revision: number
+  readonly changeCount: number
+  readonly options: { readonly epochMs: number }
+  run(durationMs: number): void
+}
+
+/** Durations are in virtual time: milliseconds or a Go duration. */
+export interface ReadinessOptions {
+  /** The limit for becoming ready. The stability window may end later. Default `'5m'`. */
+  readonly within?: Duration | undefined
+  /**
+   * How long a workload must stay ready without a container restart. By default one minute, extended up to ten
+   * to outlast a failing liveness probe and the previous run of a restarted container.
+   */
+  readonly stableFor?: Duration | undefined
+}
+export interface WorkloadStatus {
+  /** `Kind/namespace/name`. */
+  readonly object: string
+  readonly ready: boolean
+  /** Why the workload is not ready; empty when it is. */
+  readonly reason: string
+}
+export interface ClusterReadiness {
+  readonly workloads: readonly WorkloadStatus[]
+  /** One line per obstacle; empty when everything that was waited for is ready. */
+  readonly problems: readonly string[]
+  /** Why a workload was not exercised, by `Kind/namespace/name`. */
+  readonly unchecked: ReadonlyMap<string, string>
+}
+interface ReadinessQuery extends ReadinessOptions {
+  /** Waits for this `Kind/namespace/name` alone. */
+  readonly only?: string
+  /** Lists further obstacles, which must be gone when the wait ends. */
+  readonly findBlockers?: () => readonly string[]
+}
+interface Observation {
+  readonly workload: Workload
+  /** Changes when a pod is replaced, restarts or flaps, even between two polls. */
+  readonly signature: string
+  /** When the current stability window began and when it ends; infinite while the workload is unready. */
+  readonly sinceMs: number
+  readonly stableAtMs: number
+  readonly lastUnready: Workload | undefined
+}
+
+const POLL_MS = 1_000
+const MIN_WINDOW_MS = 60_000
+/** After ten minutes the kubelet, too, stops treating a container as crash-looping. */
+const MAX_WINDOW_MS = 600_000
+/** The time that a change may take to show in a status. */
+const STATUS_LAG_MS = 10_000
+const MAX_DIAGNOSED_WORKLOADS = 10
+const MAX_OTHER_WARNINGS = 5
+const KINDS_WITH_READINESS = /^(Node|Pod|Job|Deployment|ReplicationController|(Replica|Stateful|Daemon)Set)$/
+
+/** Advances virtual time until every workload is stably ready or has missed the limit. */
+export function awaitReadiness(cluster: ObservedCluster, query: ReadinessQuery = {}): ClusterReadiness {
+  const { only, findBlockers = () => [] } = query
+  const deadlineMs = cluster.now + toMilliseconds(query.within ?? '5m')
+  const windowMs = query.stableFor === undefined ? undefined : toMilliseconds(query.stableFor)
+  // Controllers get one window to create workloads that do not exist yet.
+  const earliestMs = cluster.now + (windowMs ?? MIN_WINDOW_MS)
+  let observations: readonly Observation[] = []
+  for (let observedVersion = ''; ; cluster.run(POLL_MS)) {
+    const { now } = cluster
+    const version = `${cluster.changeCount}/${cluster.revision > 0}/${Math.floor(now / STATUS_LAG_MS)}`
+    if (version !== observedVersion) {
+      const previous = new Map(observations.map((each) => [each.workload.id, each]))
+      observations = listWorkloads(cluster, only).map((each) => observe(each, previous.get(each.id), now, windowMs))
+      observedVersion = version
+    }
+    const isStable = ({ sinceMs, stableAtMs }: Observation): boolean => stableAtMs <= now && sinceMs <= deadlineMs
+    const unstable = observations.filter((each) => !isStable(each) && !isHealthyNewJob(each))
+    if (unstable.length === 0 ? now < earliestMs : now < deadlineMs) continue
+    if (unstable.some(({ sinceMs }) => sinceMs <= deadlineMs)) continue
+    // A Job that a CronJob has just created gets one more window to reveal a failure.
+    if (now < earliestMs + (windowMs ?? MIN_WINDOW_MS) && observations.some(isRunningNewJob)) continue
+    const blockers = [
+      ...(cluster.revision === 0 ? ['No etcd member can be read'] : []),
+      ...(only !== undefined && observations.length === 0 ? [`${only} does not exist`] : []),
+      ...findBlockers(),
+    ]
+    if (blockers.length > 0 && now < deadlineMs) continue
+    const warnings = listWarnings(cluster)
+    const reasons = new Map(unstable.map((each) => [each.workload, explainUnstable(each, warnings)]))
+    return {
+      workloads: observations.map(({ workload }) => toStatus(workload, reasons.get(workload))),
+      problems: [...[...reasons].flatMap(([workload, lines]) => addName(workload, lines)), ...blockers],
+      unchecked: findUncheckedWorkloads(cluster, listWorkloads(cluster)),
+    }
+  }
+}
+
+/** A CronJob keeps creating Jobs after the limit; those have not missed it. */
+const isHealthyNewJob = ({ workload, lastUnready }: Observation): boolean =>
+  workload.object.kind === 'Job' && lastUnready === undefined
+
+const isRunningNewJob = (each: Observation): boolean =>
+  isHealthyNewJob(each) && !hasTrueCondition(each.workload.object, 'Complete')
+
+/** Describes the workloads that are unready at this instant, with their pods, and the latest Warning Events. */
+export function diagnoseWorkloads(cluster: ObservedCluster): readonly string[] {
+  const unready = listWorkloads(cluster).filter(({ problem }) => problem !== undefined)
+  const warnings = listWarnings(cluster)
+  const lines = unready.slice(0, MAX_DIAGNOSED_WORKLOADS).flatMap((each) => addName(each, explain(each, warnings)))
+  const omitted = unready.length - MAX_DIAGNOSED_WORKLOADS
+  if (omitted > 0) lines.push(`${omitted} more workloads are not ready`)
+  return [...lines, ...listOtherWarnings(warnings, lines)]
+}
+
+/** The latest Warning Event of each object without a readiness of its own, such as a custom resource or a claim. */
+function listOtherWarnings(warnings: readonly Event[], shown: readonly string[]): readonly string[] {
+  const others = warnings.filter(
+    ({ reason, involvedObject: { kind = '' } }) => reason === 'ReconcileError' || !KINDS_WITH_READINESS.test(kind),
+  )
+  const latest = new Map(others.map((warning) => [warning.involvedObject.uid, warning]))
+  return others
+    .filter((warning) => latest.get(warning.involvedObject.uid) === warning)
+    .map(formatWarning)
+    .filter((line) => !shown.includes(line))
+    .slice(-MAX_OTHER_WARNINGS)
+}
+
+const formatWarning = ({ reason, message, involvedObject: { kind, namespace, name = '' } }: Event): string =>
+  `Warning ${reason} on ${kind} ${toNamespacedKey(namespace, name)}: ${message}`
+
+export function listWorkloads(cluster: ObservedCluster, only?: string): readonly Workload[] {
+  const stored = WORKLOAD_RESOURCES.flatMap((resource) => cluster.get(resource))
+  const objects = [...stored, ...listRemovedWorkloads(cluster, stored)]
+  const workloads = assessWorkloadReadiness(objects, cluster.options.epochMs + cluster.now)
+  return workloads.filter(({ id, object, topLevel }) =>
+    only === undefined ? topLevel && !isSystemWorkload(object) : id === only,
+  )
+}
+
+function observe(workload: Workload, previous: Observation | undefined, nowMs: number, windowMs?: number): Observation {
+  if (workload.problem !== undefined) {
+    // A pod that exits successfully is briefly unready before its phase becomes Succeeded.
+    if (previous !== undefined && isCompleting(workload.object)) return previous
+    return { workload, signature: 'unready', sinceMs: Infinity, stableAtMs: Infinity, lastUnready: workload }
+  }
+  const running =
+    workload.object.kind === 'Job'
+      ? []
+      : workload.pods.filter((pod) => pod.status?.phase === 'Running' && pod.metadata.deletionTimestamp === undefined)
+  const signature = running.map(computeSignature).join()
+  if (
+    previous !== undefined &&
+    previous.signature !== 'unready' &&
+    (previous.signature === signature || running.length === 0)
+  )
+    return { ...previous, workload }
+  const neededMs = windowMs ?? running.reduce((longest, pod) => Math.max(longest, computeWindowMs(pod)), 0)
+  return { workload, signature, sinceMs: nowMs, stableAtMs: nowMs + neededMs, lastUnready: previous?.lastUnready }
+}
+
+function isCompleting(object: ApiObject): boolean {
+  const { kind, spec, status } = object as Pod
+  if (kind !== 'Pod' || spec.restartPolicy === 'Always' || status?.phase !== 'Running') return false
+  return status.containerStatuses?.every(({ state }) => state?.terminated?.exitCode === 0) === true
+}
+
+const computeSignature = (pod: Pod): string =>
+  JSON.stringify([
+    pod.metadata.uid,
+    getObjectCondition(pod, 'Ready'),
+    getContainerStatuses(pod).map((c) => c.restartCount),
+  ])
+
+function computeWindowMs(pod: Pod): number {
+  const { containers, initContainers = [], terminationGracePeriodSeconds = 30 } = pod.spec
+  const livenessKillsMs = [...initContainers, ...containers].map(({ livenessProbe }) => {
+    if (livenessProbe === undefined) return 0
+    const { initialDelaySeconds = 0, periodSeconds = 10, failureThreshold = 3 } = livenessProbe
+    return (initialDelaySeconds + periodSeconds * failureThreshold + terminationGracePeriodSeconds) * 1_000
+  })
+  const previousRunsMs = getContainerStatuses(pod).map(({ lastState }) => {
+    const { startedAt, finishedAt, reason } = lastState?.terminated ?? {}
+    // The reason is Unknown after a node reboot, which says nothing about the container.
+    return startedAt && finishedAt && reason !== 'Unknown' ? parseTime(finishedAt) - parseTime(startedAt) : 0
+  })
+  const longestMs = Math.max(...livenessKillsMs, ...previousRunsMs) + STATUS_LAG_MS
+  return Math.min(MAX_WINDOW_MS, Math.max(MIN_WINDOW_MS, longestMs))
+}
+
+/** Lists the Warning Events, oldest first. */
+const listWarnings = (cluster: ObservedCluster): readonly Event[] =>
+  cluster
+    .get<Event>('events')
+    .filter(({ type }) => type === 'Warning')
+    .sort((a, b) => Number(a.metadata.resourceVersion) - Number(b.metadata.resourceVersion))
+
+function explainUnstable({ workload, lastUnready }: Observation, warnings: readonly Event[]): readonly string[] {
+  if (workload.problem !== undefined) return explain(workload, warnings)
+  const restarts = workload.pods.flatMap(getContainerStatuses).reduce((sum, each) => sum + each.restartCount, 0)
+  if (restarts === 0 && lastUnready !== undefined) return explain(lastUnready, warnings)
+  return explain({ ...workload, problem: `did not stay ready (${restarts} container restarts)` }, warnings)
+}
+
+/** The problem, one unready pod as an example, and the latest Warning Event. */
+function explain({ object, problem = '', pods, members }: Workload, warnings: readonly Event[]): readonly string[] {
+  const lines = [problem]
+  const pod = pods.find((each) => each !== object && findPodProblem(each) !== undefined)
+  if (pod !== undefined) lines.push(`Pod ${objectKey(pod)} is ${findPodProblem(pod)}`)
+  const uids = new Set(members.map(({ metadata }) => metadata.uid))
+  const warning = warnings.findLast(({ involvedObject }) => uids.has(involvedObject.uid))
+  if (warning === undefined) return lines
+  lines.push(formatWarning(warning))
+  return /(?:secret|configmap) "[^"]+" not found/.test(warning.message ?? '') ? [...lines, MISSING_OBJECT_HINT] : lines
+}
+
+const MISSING_OBJECT_HINT =
+  'Simulated programs create no API objects: supply the object, or list it under `creates` in a container profile'
+
+const addName = ({ object }: Workload, [problem, ...details]: readonly string[]): readonly string[] => [
+  `${object.kind} ${objectKey(object)}: ${problem}`,
+  ...details,
+]
+
+const toStatus = ({ id }: Workload, reasons: readonly string[] = []): WorkloadStatus => ({
+  object: id,
+  ready: reasons.length === 0,
+  reason: reasons.join('; '),
+})

@@ -1,0 +1,114 @@
+/** Adds logging, system pods and static pods to the planned hosts of a cluster. */
+import type { AddonInstallerInput } from '#addons/kubeadm/addon-installer'
+import {
+  buildAddonObjects,
+  buildControlPlanePod,
+  CONTROL_PLANE_ROLE,
+  SYSTEM_COMPONENTS,
+  SYSTEM_IMAGES,
+} from '#addons/kubeadm/manifests'
+import type { LogStoreInput } from '#addons/logging/log-store'
+import type { LogAgentInput } from '#addons/logging/tail'
+import type { RouterInput } from '#addons/router/router'
+import { getOwnProperty } from '#base/collections/own-property'
+import { buildCreateRequest, toObjectRequestTarget } from '#client/requests'
+import type { ContainerdInput } from '#node/container-runtime/containerd/context'
+import type { HostInput, HostUnitInput } from '#protocol/host'
+import type { KubeletInput } from '#protocol/kubelet'
+import { LOG_STORE_ADDRESS } from '#protocol/logging'
+import type { Pod } from '#protocol/objects'
+import { getAddressHost } from '#runtime/contract'
+import { type ClusterOptions, InvalidOptionsError } from '../options/options.ts'
+import { listDumpedStaticPods, parseStaticPod, toStaticPod } from './static-pods.ts'
+
+interface Host {
+  readonly name: string
+  readonly input: HostInput
+}
+type Units = readonly HostUnitInput[]
+interface Processes {
+  coredns(host: string): unknown
+  kubeProxy(host: string): unknown
+}
+
+const LOG_STORE: LogStoreInput = { maxRecords: 100_000 }
+const KUBEADM_USER = { name: 'kubernetes-super-admin', groups: ['system:masters', 'system:authenticated'] }
+const CONTROL_PLANE_CAPACITY = { cpu: '4', memory: '8Gi', pods: '110', 'ephemeral-storage': '100Gi' }
+
+const createUnit = (machine: string, host: string, input: unknown): HostUnitInput => ({
+  address: `${machine}/${host}`,
+  machine,
+  input,
+  restart: { firstMs: 1_000, baseMs: 1_000, maxMs: 1_000, resetMs: 0 },
+})
+const getRole = ({ address }: HostUnitInput): string => address.slice(0, address.indexOf('/'))
+const hasRole = (units: Units, role: string): boolean => units.some((unit) => getRole(unit) === role)
+const changeInput = <T>(units: Units, role: string, change: (input: T) => Partial<T>): Units =>
+  units.map((unit) =>
+    getRole(unit) === role ? { ...unit, input: { ...(unit.input as T), ...change(unit.input as T) } } : unit,
+  )
+const addStaticPods = (units: Units, pods: readonly Pod[]): Units =>
+  pods.length === 0
+    ? units
+    : changeInput<KubeletInput>(units, 'kubelet', ({ staticPods = [] }) => ({ staticPods: [...staticPods, ...pods] }))
+
+/** @throws {InvalidOptionsError} When `staticPods` names an unknown node. */
+export function withAddons(hosts: readonly Host[], options: ClusterOptions, processes: Processes): Host[] {
+  const nodes = new Set(hosts.filter(({ input }) => hasRole(input.units, 'kubelet')).map(({ name }) => name))
+  const unknown = Object.keys(options.staticPods).find((name) => !nodes.has(name))
+  if (unknown !== undefined)
+    throw new InvalidOptionsError(`staticPods: there is no node "${unknown}"; choose from ${[...nodes].join(', ')}`)
+  const planned = hosts.map(({ name, input }) => {
+    if (nodes.has(name))
+      return { name, input: { ...input, units: withNodeAddons(input.units, name, options, processes) } }
+    return { name, input: options.systemPods ? { ...input, units: withoutStandaloneDns(input.units) } : input }
+  })
+  if (!options.logging) return planned
+  const name = getAddressHost(LOG_STORE_ADDRESS)
+  return [...planned, { name, input: { bootMs: options.bootMs, units: [createUnit('log-store', name, LOG_STORE)] } }]
+}
+
+const withoutStandaloneDns = (units: Units): Units =>
+  changeInput<RouterInput>(
+    units.filter((unit) => getRole(unit) !== 'coredns'),
+    'router',
+    ({ staticRoutes }) => ({ staticRoutes: staticRoutes.filter(({ via }) => !via.startsWith('coredns/')) }),
+  )
+
+function withNodeAddons(base: Units, node: string, options: ClusterOptions, processes: Processes): Units {
+  const agent: LogAgentInput = { node, runtime: `${options.runtime}/${node}` }
+  const units = options.logging ? [...base, createUnit('log-agent', node, agent)] : base
+  return addStaticPods(options.systemPods ? withSystemPods(units, node, options, processes) : units, [
+    ...listDumpedStaticPods(options.objects).filter(({ spec }) => spec.nodeName === node),
+    ...(getOwnProperty(options.staticPods, node) ?? []).map((manifest) => parseStaticPod(manifest, node)),
+  ])
+}
+
+function withSystemPods(base: Units, node: string, { runtime }: ClusterOptions, processes: Processes): Units {
+  const proxy = processes.kubeProxy(node) as { readonly settings?: object }
+  const units = [
+    // The kernel's network stack must exist before the first container, which starts before kube-proxy.
+    createUnit('netfilter', node, { ...proxy, ...proxy.settings }),
+    ...changeInput<ContainerdInput>(base, runtime, ({ images }) => ({ images: [...SYSTEM_IMAGES, ...images] })),
+    createUnit('coredns', node, processes.coredns(node)),
+  ].map((unit) => (SYSTEM_COMPONENTS.some(({ role }) => role === getRole(unit)) ? { ...unit, runsInPod: true } : unit))
+  return hasRole(units, 'kube-apiserver') ? toControlPlaneNode(units, node) : units
+}
+
+function toControlPlaneNode(base: Units, node: string): Units {
+  const components = SYSTEM_COMPONENTS.filter(({ role }) => hasRole(base, role))
+  const units = changeInput<KubeletInput>(base, 'kubelet', ({ labels, taints }) => ({
+    capacity: CONTROL_PLANE_CAPACITY,
+    labels: { ...labels, [CONTROL_PLANE_ROLE]: '', 'node.kubernetes.io/exclude-from-external-load-balancers': '' },
+    taints: [...taints, { key: CONTROL_PLANE_ROLE, effect: 'NoSchedule' }],
+    staticPods: components
+      .filter(({ kind }) => kind === 'Pod')
+      .map((each) => toStaticPod(buildControlPlanePod(each), node)),
+  }))
+  if (node !== 'cp-1') return units
+  const requests = components
+    .flatMap(buildAddonObjects)
+    .map(([resource, object]) => buildCreateRequest(KUBEADM_USER, toObjectRequestTarget(resource, object), object))
+  const installer: AddonInstallerInput = { apiserver: `kube-apiserver/${node}`, requests }
+  return [...units, createUnit('addon-installer', node, installer)]
+}

@@ -1,0 +1,38 @@
+/** The inputs of the processes that a cluster with a cloud adds. */
+
+import type { ControllerRegistration } from '#client/controller/registration'
+import { toControllerUser } from '#client/controller/service-account'
+import type { LeaderElectedProcessInput } from '#client/leader-election/leader-elected-process'
+import type { CloudApiInput } from '#cloud/provider/cloud-api'
+import { buildControllerManagerInput } from '#control-plane/kube-controller-manager/process'
+import type { CloudProvider } from '#protocol/cloud'
+import type { Address } from '#runtime/contract'
+import type { ClusterOptions } from '../options/options.ts'
+import { getCloudInstance } from './node-placement.ts'
+
+const PROCESS = { name: 'cloud-controller-manager', user: toControllerUser('cloud-controller-manager') }
+
+export const buildCloudControllerManagerInput = (
+  host: string,
+  controllers: readonly ControllerRegistration[],
+  { controllerRate }: ClusterOptions,
+): LeaderElectedProcessInput =>
+  buildControllerManagerInput(
+    host,
+    `kube-apiserver/${host}`,
+    controllers.map(({ descriptor }) => descriptor),
+    { rate: controllerRate, process: PROCESS },
+  )
+
+export const buildCloudApiInput = (
+  { name, spot, throttlingError = 'rate limit exceeded' }: CloudProvider,
+  hosts: readonly string[],
+  apiserver: Address,
+  options: ClusterOptions,
+): CloudApiInput => ({
+  provider: name,
+  spot,
+  throttlingError,
+  apiserver,
+  initialInstances: hosts.map((host) => getCloudInstance(options, host)),
+})

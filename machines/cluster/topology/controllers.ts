@@ -1,0 +1,62 @@
+/** The controllers that a cluster runs: the built-in ones, configured for its custom resources, and the user's. */
+
+import { IPAM_BLOCK_RESOURCE } from '#addons/calico/blocks'
+import { csiRegistrations } from '#addons/csi/index'
+import { localPathProvisionerRegistrations } from '#addons/local-path-provisioner/index'
+import type { CustomResourceOptions } from '#api/schema/custom-resource'
+import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
+import type { ControllerRegistration } from '#client/controller/registration'
+import { toDiscoveredResources } from '#client/discovery'
+import {
+  createGarbageCollectorRegistration,
+  garbageCollectorRegistration,
+} from '#control-plane/kube-controller-manager/controllers/garbage-collector/index'
+import {
+  createHpaRegistration,
+  hpaRegistration,
+} from '#control-plane/kube-controller-manager/controllers/horizontal-pod-autoscaler/index'
+import { builtInControllers } from '#control-plane/kube-controller-manager/controllers/index'
+import {
+  createNamespaceRegistration,
+  namespaceRegistration,
+} from '#control-plane/kube-controller-manager/controllers/namespace/index'
+import type { ClusterOptions } from '../options/options.ts'
+
+const withCalicoResources = memoizeByIdentity((resources: readonly CustomResourceOptions[]) => [
+  ...resources,
+  IPAM_BLOCK_RESOURCE,
+])
+
+/** The custom resources that are stored in etcd without a CRD. */
+export const listStoredCustomResources = ({
+  resources,
+  cni,
+}: Pick<ClusterOptions, 'resources' | 'cni'>): readonly CustomResourceOptions[] =>
+  cni === 'calico' ? withCalicoResources(resources) : resources
+
+export const listClusterControllers = ({
+  controllers,
+  cni,
+  csi,
+  localVolumes,
+  resources,
+}: ClusterOptions): readonly ControllerRegistration[] => [
+  ...getBuiltInControllers(listStoredCustomResources({ resources, cni })),
+  ...(csi ? csiRegistrations : []),
+  ...(localVolumes ? localPathProvisionerRegistrations : []),
+  ...controllers,
+]
+
+/** Memoized per resource list, because recompiling these machines would take longer than creating the cluster. */
+const getBuiltInControllers = memoizeByIdentity(
+  (resources: readonly CustomResourceOptions[]): readonly ControllerRegistration[] => {
+    if (resources.length === 0) return builtInControllers
+    const kinds = toDiscoveredResources(resources)
+    const replacements = new Map([
+      [garbageCollectorRegistration, createGarbageCollectorRegistration(kinds)],
+      [hpaRegistration, createHpaRegistration(kinds)],
+      [namespaceRegistration, createNamespaceRegistration(kinds)],
+    ])
+    return builtInControllers.map((controller) => replacements.get(controller) ?? controller)
+  },
+)

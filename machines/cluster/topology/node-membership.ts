@@ -1,0 +1,144 @@
+/** Adds and removes workers during a run. The membership is kept in the actor system, so it forks and replays. */
+
+import type { CloudCommand } from '#cloud/provider/messages'
+import { CLOUD_API_ADDRESS } from '#protocol/cloud'
+import type { HostInput } from '#protocol/host'
+import type { ActorSystem } from '#runtime/actor-system'
+import type { Kubectl } from '../kubectl.ts'
+import { listZones, type NodePool } from '../options/cloud-options.ts'
+import { MAX_NODE_POOL_SIZE } from '../options/cloud-validation.ts'
+import type { ClusterOptions } from '../options/options.ts'
+import type { Duration } from '../time.ts'
+import { UsageError } from '../usage-error.ts'
+import { getNodesFromClusterDump } from './dump.ts'
+import { getCloudInstance, getNodePlacement, listNodePools, type NodePlacement } from './node-placement.ts'
+import { createProcessInputFactories } from './processes.ts'
+import { type HostBootPlan, listWorkerHosts, planClusterHosts } from './topology.ts'
+
+export interface ClusterHosts {
+  readonly system: ActorSystem
+  readonly options: ClusterOptions
+}
+type ClusterWithKubectl = ClusterHosts & { readonly kubectl: Kubectl }
+interface WorkerHost extends NodePlacement {
+  readonly name: string
+}
+/** The options do not describe a worker that joined later, so its host carries its placement. */
+interface JoinedHostInput extends HostInput {
+  readonly placement: NodePlacement
+}
+
+export interface AddNodeOptions {
+  /** Default: the first pool that the cluster was created with. */
+  readonly pool?: string | undefined
+  /** Default: the working zone in which the pool has the fewest nodes. */
+  readonly zone?: string | undefined
+}
+export interface RemoveNodeOptions {
+  /** Whether the pods are evicted first. Default true. */
+  readonly drain?: boolean
+  /** The limit of the drain, as a Go duration. Default `'15m'`. */
+  readonly timeout?: Duration
+}
+
+/** Returns the current workers, oldest first, including those without power. */
+export function listWorkers({ system, options }: ClusterHosts): WorkerHost[] {
+  const initial = new Set(listWorkerHosts(options))
+  return system.hosts.flatMap((name) => {
+    const input = system.internals.hosts.get(name)?.boot?.input as Partial<JoinedHostInput> | undefined
+    const placement = initial.has(name) ? getNodePlacement(options, name) : input?.placement
+    return placement === undefined ? [] : [{ name, ...placement }]
+  })
+}
+
+function requireNamed<T extends { readonly name: string }>(kind: string, name: string, items: readonly T[]): T {
+  const found = items.find((item) => item.name === name)
+  if (found !== undefined) return found
+  const names = items
+    .slice(0, 20)
+    .map((item) => item.name)
+    .join(', ')
+  throw new UsageError(
+    `there is no ${kind} "${name}"; ${names ? `choose from ${names}` : `the cluster has no ${kind}s`}`,
+  )
+}
+export const requireWorker = (cluster: ClusterHosts, name: string): WorkerHost =>
+  requireNamed('worker', name, listWorkers(cluster))
+export const requireZone = ({ options }: ClusterHosts, zone: string): string =>
+  requireNamed(
+    'zone',
+    zone,
+    listZones(options).map((name) => ({ name })),
+  ).name
+
+/** Does nothing in a cluster without a cloud. */
+export function sendCloudCommand({ system, options }: ClusterHosts, command: CloudCommand): void {
+  if (options.cloud !== undefined) system.send(CLOUD_API_ADDRESS, command)
+}
+
+function chooseZone(cluster: ClusterHosts, pool: NodePool): string | undefined {
+  const workers = listWorkers(cluster)
+  const getCost = (zone: string): number => {
+    const inZone = workers.filter((worker) => worker.zone === zone)
+    const booted = inZone.filter(({ name }) => cluster.system.internals.hosts.get(name)?.boots !== 0)
+    const isDown = booted.length > 0 && !booted.some(({ name }) => cluster.system.isUp(name))
+    return inZone.filter((worker) => worker.pool.name === pool.name).length + (isDown ? workers.length : 0)
+  }
+  return [...(pool.zones ?? listZones(cluster.options))].sort((a, b) => getCost(a) - getCost(b))[0]
+}
+
+export function addWorker(cluster: ClusterHosts, request: AddNodeOptions): string {
+  const { system, options } = cluster
+  if (getNodesFromClusterDump(options.objects).size > 0)
+    throw new UsageError('nodes cannot join a cluster that was restored from a dump')
+  const pools = listNodePools(options)
+  const firstPool = options.nodes > 0 ? pools[0] : (pools[1] ?? pools[0])
+  const pool = requireNamed('node pool', request.pool ?? firstPool.name, pools)
+  const zone = request.zone === undefined ? chooseZone(cluster, pool) : requireZone(cluster, request.zone)
+  // Removed hosts count, so names and addresses are never reused.
+  const nodes = [...system.internals.hosts.keys()].filter((host) => host.startsWith('node-')).length
+  const name = `node-${nodes + 1}`
+  // The new host is planned as the last worker of a larger cluster, so it gets the same processes as any other.
+  const grown = { ...options, nodes, nodePools: [{ ...pool, size: 1, ...(zone && { zones: [zone] }) }] }
+  const plan = planClusterHosts(grown, createProcessInputFactories(grown)).find((host) => host.name === name)
+  const input: JoinedHostInput = { ...(plan as HostBootPlan).input, placement: { pool, zone } }
+  system.operate({ op: 'addHost', host: name, boot: { address: `host/${name}`, machine: 'host', input } })
+  if (options.cloud === undefined) system.operate({ op: 'powerOn', host: name })
+  else
+    sendCloudCommand(cluster, {
+      type: 'cloud.createInstance',
+      instance: { ...getCloudInstance(grown, name), state: 'pending' },
+    })
+  return name
+}
+
+/** Removes a worker's host and instance, without telling Kubernetes. */
+export function destroyWorker(cluster: ClusterHosts, name: string): void {
+  cluster.system.operate({ op: 'removeHost', host: name })
+  sendCloudCommand(cluster, { type: 'cloud.controlInstance', name, command: 'instance.delete' })
+}
+
+export function removeWorker(
+  cluster: ClusterWithKubectl,
+  name: string,
+  { drain = true, timeout = '15m' }: RemoveNodeOptions,
+): void {
+  requireWorker(cluster, name)
+  const { kubectl } = cluster
+  const isRegistered = () =>
+    !kubectl.attempt({ command: 'get', resource: 'nodes', name }).lines.some((line) => line.includes('(NotFound)'))
+  // Pods on a host without power never finish terminating.
+  if (drain && cluster.system.isUp(name) && isRegistered()) kubectl.drain(name, { timeout })
+  destroyWorker(cluster, name)
+  if (isRegistered()) kubectl.delete(`node/${name}`, { wait: false })
+}
+
+export function resizeNodePool(cluster: ClusterWithKubectl, pool: string, size: number): readonly string[] {
+  requireNamed('node pool', pool, listNodePools(cluster.options))
+  if (!Number.isInteger(size) || size < 0 || size > MAX_NODE_POOL_SIZE)
+    throw new UsageError(`the size of a node pool must be a whole number from 0 to ${MAX_NODE_POOL_SIZE}, not ${size}`)
+  const members = listWorkers(cluster).flatMap((worker) => (worker.pool.name === pool ? [worker.name] : []))
+  for (const name of members.splice(size).reverse()) removeWorker(cluster, name, {})
+  while (members.length < size) members.push(addWorker(cluster, { pool }))
+  return members
+}

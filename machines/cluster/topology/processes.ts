@@ -1,0 +1,158 @@
+/** Builds the input that each process's machine starts with. */
+
+import { createIngressControllerImage } from '#addons/ingress/manifests'
+import type { KwokctlScaleInput } from '#addons/kwok/scale'
+import type { DefaultStorageClassInput } from '#addons/local-path-provisioner/default-class'
+import { createMetricsApiResources } from '#addons/metrics-server/kinds'
+import type { CustomResourceOptions } from '#api/schema/custom-resource'
+import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
+import { getOwnProperty } from '#base/collections/own-property'
+import { spawnCrdControllers } from '#control-plane/apiextensions/index'
+import { buildControllerManagerInput } from '#control-plane/kube-controller-manager/process'
+import {
+  createSchedulerActorSpecs,
+  getSchedulerRecorderAddress,
+  SCHEDULER_USER,
+} from '#control-plane/kube-scheduler/process'
+import type { UserInfo } from '#protocol/api'
+import type { KubeletInput } from '#protocol/kubelet'
+import type { KwokInput } from '#protocol/kwok'
+import type { MetricsServerInput } from '#protocol/metrics'
+import type { Address } from '#runtime/contract'
+import type { ClusterOptions } from '../options/options.ts'
+import { resolveSchedulerConfiguration } from '../options/scheduler-options.ts'
+import { getHostIp } from './addresses.ts'
+import { listClusterControllers, listStoredCustomResources } from './controllers.ts'
+import { getNodesFromClusterDump } from './dump.ts'
+import { withNodePlacement } from './node-placement.ts'
+import { getCloudStorageObjects, getCsiControllerFlags } from './storage.ts'
+import {
+  FAKE_NODE_PREFIX,
+  getControlPlaneEndpoint,
+  METRICS_SERVER_ADDRESS,
+  type ProcessInputFactories,
+} from './topology.ts'
+
+export const createProcessInputFactories = (options: ClusterOptions): ProcessInputFactories => ({
+  etcd: (host: string, members: readonly Address[]) => ({
+    name: host,
+    members,
+    ...(options.bug === undefined ? {} : { bug: options.bug }),
+  }),
+  apiserver: (host: string, members: readonly Address[]) => createApiserverInput(host, members, options),
+  scheduler: (host: string) => {
+    const apiserver = `kube-apiserver/${host}`
+    const { always, leading } = createSchedulerActorSpecs(
+      host,
+      apiserver,
+      resolveSchedulerConfiguration(options),
+      options.permitPlugins.map(({ id }) => id),
+    )
+    return {
+      lease: 'kube-scheduler',
+      apiserver,
+      user: SCHEDULER_USER,
+      recorder: getSchedulerRecorderAddress(host),
+      always,
+      leading,
+    }
+  },
+  controllerManager: (host: string) => {
+    const members = listClusterControllers(options).map(({ descriptor }) => descriptor)
+    const flags = {
+      ...getCsiControllerFlags(options),
+      'pod-garbage-collector': { terminatedThreshold: options.terminatedPodThreshold },
+    }
+    return buildControllerManagerInput(host, `kube-apiserver/${host}`, members, { rate: options.controllerRate, flags })
+  },
+  loadBalancer: (backends: readonly Address[]) => ({ backends }),
+  kubelet: (host: string) => withNodePlacement(createKubeletInput(host, options), options),
+  containerd: (host: string) => ({
+    node: host,
+    nodeIP: getHostIp(host, options.objects),
+    images: options.ingress
+      ? [createIngressControllerImage(getControlPlaneEndpoint(options)), ...options.images]
+      : options.images,
+  }),
+  cni: (host: string) => ({
+    ...(options.cni === 'calico' ? { clusterCIDR: '10.244.0.0/16' } : {}),
+    node: host,
+    apiserver: getControlPlaneEndpoint(options),
+    runtime: `${options.runtime}/${host}`,
+  }),
+  coredns: (host: string) => ({ host, apiserver: getControlPlaneEndpoint(options), domain: 'cluster.local' }),
+  metricsServer: (host: string): MetricsServerInput => ({
+    apiserver: `kube-apiserver/${host}`,
+    images: options.images,
+  }),
+  defaultClass: (host: string): DefaultStorageClassInput => ({
+    apiserver: `kube-apiserver/${host}`,
+    user: ADMIN_USER,
+    objects: getCloudStorageObjects(options),
+  }),
+  kubeProxy: (host: string) => ({
+    node: host,
+    nodeIP: getHostIp(host, options.objects),
+    apiserver: getControlPlaneEndpoint(options),
+    mode: options.proxyMode,
+    settings: { ...options.proxySettings, ipvsScheduler: options.ipvsScheduler },
+    clusterCIDR: '10.244.0.0/16',
+    serviceCIDR: '10.96.0.0/16',
+  }),
+  // These values are the flags of kwok's upstream Deployment. All fake nodes share the kwok host's IP address.
+  kwok: (host: string): KwokInput => ({
+    host,
+    apiserver: getControlPlaneEndpoint(options),
+    nodeIP: getHostIp(host),
+    nodeName: '',
+    nodePort: 10_247,
+    cidr: '10.0.0.1/24',
+  }),
+  kwokctlScale: (): KwokctlScaleInput => ({
+    apiserver: getControlPlaneEndpoint(options),
+    user: ADMIN_USER,
+    name: FAKE_NODE_PREFIX,
+    replicas: options.fakeNodes,
+    capacity: options.fakeCapacity,
+  }),
+})
+
+const createApiserverInput = (host: string, members: readonly Address[], options: ClusterOptions) => ({
+  etcd: members,
+  customResources: options.metricsServer
+    ? withMetricsResources(listStoredCustomResources(options))
+    : listStoredCustomResources(options),
+  ip: getHostIp(host),
+  flags: {
+    disabledAdmissionPlugins: options.disabledAdmissionPlugins,
+    serviceCidr: options.serviceCidr,
+    waitsForNewCrds: !options.apiOnly,
+  },
+  extensions: spawnCrdControllers(`kube-apiserver/${host}`),
+})
+
+/** Memoized so that all API servers get the same list and share the values cached for it. */
+const withMetricsResources = memoizeByIdentity((resources: readonly CustomResourceOptions[]) => [
+  ...resources,
+  ...createMetricsApiResources(METRICS_SERVER_ADDRESS),
+])
+
+const ADMIN_USER: UserInfo = { name: 'kubernetes-admin', groups: ['system:masters', 'system:authenticated'] }
+
+function createKubeletInput(host: string, options: ClusterOptions): KubeletInput {
+  const { capacity, allocatable } = (getNodesFromClusterDump(options.objects).get(host)?.node.status ?? {}) as Partial<
+    Record<string, Resources>
+  >
+  return {
+    node: host,
+    apiserver: getControlPlaneEndpoint(options),
+    runtime: `${options.runtime}/${host}`,
+    hostIP: getHostIp(host, options.objects),
+    capacity: capacity ?? allocatable ?? options.capacity,
+    ...(allocatable === undefined ? {} : { allocatable }),
+    cgroups: options.cgroups,
+    labels: getOwnProperty(options.labels, host) ?? {},
+    taints: [],
+  }
+}
+type Resources = KubeletInput['capacity']

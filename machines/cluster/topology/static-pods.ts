@@ -1,0 +1,115 @@
+/** Turns manifests into static pods, and edits the manifest directories of running nodes. */
+import { applyDefaults } from '#api/defaults/defaults'
+import { findResourceByName, type ResourceInfo } from '#api/schema/schema'
+import { formatInvalidObjectMessage, validateObjectCreate } from '#api/validation/validation'
+import v132 from '#api/versions/v1.32/index'
+import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
+import { md5 } from '#base/encoding/md5'
+import { computePodQosClass } from '#control-plane/kube-apiserver/registry/resources/quality-of-service'
+import { readManifests } from '#manifests/manifests'
+import { formatManifestProblem } from '#manifests/problems'
+import type { KubeletContext } from '#node/kubelet/kubelet'
+import { type ApiObject, objectKey, type Pod } from '#protocol/objects'
+import { getMirroredUid, POD_SOURCE_ANNOTATION, type StaticPodManifestChanged } from '#protocol/static-pods'
+import type { ActorSystem } from '#runtime/actor-system'
+import { UsageError } from '../usage-error.ts'
+import { flattenManifestLists } from './dump.ts'
+
+const getPodResource = () => findResourceByName(v132, 'pods') as ResourceInfo
+
+/** Names and defaults a manifest as the kubelet does (`applyDefaults` in pkg/kubelet/config/common.go). */
+export function toStaticPod(manifest: Pod, node: string): Pod {
+  const { metadata, spec } = manifest
+  const uid = md5(JSON.stringify([node, metadata, spec]))
+  const annotations = { ...metadata.annotations, 'kubernetes.io/config.hash': uid, [POD_SOURCE_ANNOTATION]: 'file' }
+  const tolerations = [...(spec?.tolerations ?? []), { operator: 'Exists', effect: 'NoExecute' }]
+  return withDefaults({
+    ...manifest,
+    metadata: { namespace: 'default', ...metadata, name: `${metadata.name}-${node}`, uid, annotations },
+    spec: { ...spec, containers: spec?.containers ?? [], nodeName: node, tolerations },
+  })
+}
+
+function withDefaults(manifest: Pod): Pod {
+  const pod = applyDefaults(getPodResource(), manifest) as Pod
+  return { ...pod, status: { phase: 'Pending', qosClass: computePodQosClass(pod) } }
+}
+
+/** @throws {UsageError} When the manifest is not exactly one valid Pod. */
+export function parseStaticPod(manifest: string | Pod, node: string): Pod {
+  const where = `static pod on ${node}`
+  const { objects, problems } = readManifests(
+    typeof manifest === 'string' ? manifest : JSON.stringify(manifest),
+    where,
+    v132,
+  )
+  if (problems.length > 0) throw new UsageError(problems.map(formatManifestProblem).join('\n'))
+  const object = objects[0]?.object as Pod | undefined
+  if (objects.length !== 1 || object?.kind !== 'Pod' || !object.metadata.name)
+    throw new UsageError(`${where}: the manifest must be exactly one Pod with a name`)
+  const pod = toStaticPod(object, node)
+  const causes = validateObjectCreate(getPodResource(), pod)
+  if (causes.length > 0)
+    throw new UsageError(`${where}: ${formatInvalidObjectMessage('Pod', '', pod.metadata.name, causes)}`)
+  return pod
+}
+
+/** Recovers the static pods behind the mirror pods of a cluster dump, which the kubelet would otherwise delete. */
+export const listDumpedStaticPods = memoizeByIdentity((objects: readonly ApiObject[]): readonly Pod[] =>
+  flattenManifestLists(objects).flatMap((object) => {
+    const uid = getMirroredUid(object)
+    if (object.kind !== 'Pod' || uid === undefined) return []
+    const { name, namespace = 'default', labels = {} } = object.metadata
+    const annotations = { ...object.metadata.annotations, [POD_SOURCE_ANNOTATION]: 'file' }
+    return [withDefaults({ ...(object as Pod), metadata: { name, namespace, labels, annotations, uid } })]
+  }),
+)
+
+/**
+ * The directory /etc/kubernetes/manifests of each node. Changes take effect as virtual time advances, and survive reboots.
+ *
+ * @example
+ * cluster.staticPods.write('node-1', podYaml) // a Pod named `web` appears as `web-node-1`
+ * cluster.staticPods.remove('node-1', 'web')
+ */
+export class StaticPodManifests {
+  private readonly system: ActorSystem
+
+  constructor(system: ActorSystem) {
+    this.system = system
+  }
+
+  /**
+   * Adds a manifest, or replaces the one with the same namespace and name.
+   *
+   * @throws {UsageError} When the manifest is not one valid Pod, or the node's kubelet is not running.
+   */
+  write(node: string, manifest: string | Pod): void {
+    this.getKubelet(node)
+    const pod = parseStaticPod(manifest, node)
+    this.notify(node, { type: 'manifest.changed', key: objectKey(pod), pod })
+  }
+
+  /**
+   * @param name The name in the manifest, without the node's name.
+   * @throws {UsageError} When the kubelet is not running or has not read such a manifest.
+   */
+  remove(node: string, name: string, namespace = 'default'): void {
+    const key = `${namespace}/${name}-${node}`
+    const { staticPods } = this.getKubelet(node)
+    if (!staticPods.has(key))
+      throw new UsageError(`${node} has no static pod ${key}; it has: ${staticPods.keys().join(', ') || 'none'}`)
+    this.notify(node, { type: 'manifest.changed', key })
+  }
+
+  private notify(node: string, event: StaticPodManifestChanged): void {
+    this.system.send(`kubelet/${node}`, event)
+  }
+
+  private getKubelet(node: string): KubeletContext {
+    const snapshot = this.system.snapshot(`kubelet/${node}`)
+    if (snapshot === undefined)
+      throw new UsageError(`staticPods: no kubelet is running on "${node}"; check the name, or start the kubelet first`)
+    return snapshot.context as KubeletContext
+  }
+}

@@ -1,0 +1,264 @@
+/**
+ * The hosts of a cluster and their processes, as kubeadm lays them out. A control plane host runs etcd, an API server,
+ * and a scheduler and controller manager that use the local API server. Other clients use the control plane endpoint.
+ */
+
+import { buildIngressInstallRequests } from '#addons/ingress/manifests'
+import type { RouterInput } from '#addons/router/router'
+import { listSupportedCloudControllers } from '#cloud/cloud-controller-manager/index'
+import { CLOUD_API_ADDRESS, CLOUD_HOST } from '#protocol/cloud'
+import type { HostInput, HostUnitInput, UnitRestartPolicy } from '#protocol/host'
+import { CLUSTER_DNS_IP, ROUTER_ADDRESS } from '#protocol/packet'
+import { STORAGE_ADDRESS } from '#protocol/storage'
+import { type Address, getAddressHost } from '#runtime/contract'
+import { getCloudProvider } from '../options/cloud-options.ts'
+import type { ClusterOptions } from '../options/options.ts'
+import { withAddons } from './addon-topology.ts'
+import { buildCloudApiInput, buildCloudControllerManagerInput } from './cloud-topology.ts'
+import { getNodesFromClusterDump } from './dump.ts'
+import { getCloudStorageObjects } from './storage.ts'
+
+/** A host and the processes that it starts at boot. */
+export interface HostBootPlan {
+  readonly name: string
+  readonly input: HostInput
+}
+
+/** The name prefix of nodes simulated by kwok. */
+export const FAKE_NODE_PREFIX = 'kwok-node'
+export const METRICS_SERVER_ADDRESS: Address = 'metrics-server/cp-1'
+export const LOAD_BALANCER_ADDRESS: Address = 'load-balancer/lb'
+
+/** A static pod is restarted almost immediately the first time, then with the kubelet's crash-loop backoff. */
+export const STATIC_POD_RESTART_POLICY: UnitRestartPolicy = {
+  firstMs: 1_000,
+  baseMs: 10_000,
+  maxMs: 300_000,
+  resetMs: 600_000,
+}
+/** systemd units of kubeadm and containerd: `Restart=always`, `RestartSec=10` and `5`. */
+const KUBELET_RESTART_POLICY: UnitRestartPolicy = { firstMs: 10_000, baseMs: 10_000, maxMs: 10_000, resetMs: 0 }
+const CONTAINERD_RESTART_POLICY: UnitRestartPolicy = { firstMs: 5_000, baseMs: 5_000, maxMs: 5_000, resetMs: 0 }
+
+const generateNames = (prefix: string, count: number): string[] =>
+  Array.from({ length: count }, (_, i) => `${prefix}-${i + 1}`)
+export const listControlPlaneHosts = ({ controlPlanes }: ClusterOptions): string[] => generateNames('cp', controlPlanes)
+/** Returns the node names of the cluster dump, if there is one; otherwise `node-1`, `node-2` and so on. */
+export function listWorkerHosts({
+  nodes,
+  nodePools,
+  objects,
+}: Pick<ClusterOptions, 'nodes' | 'nodePools' | 'objects'>): readonly string[] {
+  const dumpedNodes = getNodesFromClusterDump(objects)
+  return dumpedNodes.size > 0
+    ? [...dumpedNodes.keys()]
+    : generateNames(
+        'node',
+        nodePools.reduce((sum, { size }) => sum + size, nodes),
+      )
+}
+/** The names that `kwokctl scale node kwok-node --serial-length 1` gives. */
+export const listFakeNodeNames = ({ fakeNodes }: ClusterOptions): string[] =>
+  Array.from({ length: fakeNodes }, (_, i) => `${FAKE_NODE_PREFIX}-${i}`)
+/** Returns the etcd member addresses. Members of an external etcd are on placeholder hosts: `etcd-1` and so on. */
+export const listEtcdMembers = ({ etcd }: ClusterOptions): Address[] =>
+  typeof etcd === 'number' ? generateNames('etcd/cp', etcd) : generateNames('etcd/etcd', etcd.length)
+export const usesExternalEtcd = ({ etcd }: ClusterOptions): boolean => typeof etcd !== 'number'
+
+/** Builds the machine input of each kind of process. Implemented in `processes.ts`. */
+export interface ProcessInputFactories {
+  etcd(host: string, members: readonly Address[]): unknown
+  apiserver(host: string, members: readonly Address[]): unknown
+  scheduler(host: string): unknown
+  controllerManager(host: string): unknown
+  loadBalancer(backends: readonly Address[]): unknown
+  kubelet(host: string): unknown
+  containerd(host: string): unknown
+  cni(host: string): unknown
+  kubeProxy(host: string): unknown
+  coredns(host: string): unknown
+  metricsServer(host: string): unknown
+  defaultClass(host: string): unknown
+  kwok(host: string): unknown
+  kwokctlScale(): unknown
+}
+
+/** Returns all hosts of a cluster in boot order. */
+export function planClusterHosts(options: ClusterOptions, processes: ProcessInputFactories): HostBootPlan[] {
+  const { bootMs } = options
+  const plan = (name: string, units: readonly HostUnitInput[]): HostBootPlan => ({ name, input: { bootMs, units } })
+  const servers = listApiServers(options)
+  const balancer = createHostServiceUnit(
+    LOAD_BALANCER_ADDRESS,
+    'load-balancer',
+    processes.loadBalancer(servers),
+    CONTAINERD_RESTART_POLICY,
+  )
+  const hosts = [
+    ...(usesExternalEtcd(options) ? listEtcdMembers(options).map((member) => plan(getAddressHost(member), [])) : []),
+    ...listControlPlaneHosts(options).map((host) => plan(host, createControlPlaneUnits(host, options, processes))),
+    ...(servers.length === 1 ? [] : [plan('lb', [balancer])]),
+    ...listWorkerHosts(options).map((host) => plan(host, createWorkerUnits(host, options, processes))),
+    ...(options.fakeNodes === 0 ? [] : [plan('kwok', createKwokUnits('kwok', processes))]),
+    plan('network', [
+      ...createNetworkUnits(processes),
+      createHostServiceUnit(STORAGE_ADDRESS, 'storage-system', {}, STATIC_POD_RESTART_POLICY),
+    ]),
+    ...planCloudHost(options),
+    plan('workstation', options.ingress ? [createIngressInstallerUnit(options)] : []),
+  ]
+  return withAddons(options.apiOnly ? hosts.map(keepApiUnits) : hosts, options, processes)
+}
+
+const API_MACHINES: ReadonlySet<string> = new Set(['etcd', 'kube-apiserver', 'load-balancer'])
+const keepApiUnits = ({ name, input }: HostBootPlan): HostBootPlan => ({
+  name,
+  input: { ...input, units: input.units.filter(({ machine }) => API_MACHINES.has(machine)) },
+})
+
+export const listApiServers = (options: ClusterOptions): Address[] =>
+  listControlPlaneHosts(options).map((host) => `kube-apiserver/${host}`)
+
+/** Returns the address at which nodes and users reach the API: the only API server, or else the load balancer. */
+export function getControlPlaneEndpoint(options: ClusterOptions): Address {
+  const [only, ...others] = listApiServers(options)
+  return only === undefined || others.length > 0 ? LOAD_BALANCER_ADDRESS : only
+}
+
+function createControlPlaneUnits(
+  host: string,
+  options: ClusterOptions,
+  processes: ProcessInputFactories,
+): HostUnitInput[] {
+  const members = listEtcdMembers(options)
+  const local = members.filter((member) => member === `etcd/${host}`)
+  const others = members.filter((member) => member !== `etcd/${host}`)
+  return [
+    ...(options.systemPods ? createWorkerUnits(host, options, processes) : []),
+    ...local.map((member) =>
+      createHostServiceUnit(member, 'etcd', processes.etcd(host, members), STATIC_POD_RESTART_POLICY),
+    ),
+    createHostServiceUnit(
+      `kube-apiserver/${host}`,
+      'kube-apiserver',
+      processes.apiserver(host, [...local, ...others]),
+      STATIC_POD_RESTART_POLICY,
+    ),
+    createHostServiceUnit(
+      `kube-scheduler/${host}`,
+      'leading-process',
+      processes.scheduler(host),
+      STATIC_POD_RESTART_POLICY,
+    ),
+    ...(options.metricsServer && METRICS_SERVER_ADDRESS === `metrics-server/${host}`
+      ? [
+          createHostServiceUnit(
+            METRICS_SERVER_ADDRESS,
+            'metrics-server',
+            processes.metricsServer(host),
+            STATIC_POD_RESTART_POLICY,
+          ),
+        ]
+      : []),
+    ...(host === 'cp-1' && needsDefaultStorageClass(options)
+      ? [
+          createHostServiceUnit(
+            `default-storage-class/${host}`,
+            'default-storage-class',
+            processes.defaultClass(host),
+            STATIC_POD_RESTART_POLICY,
+          ),
+        ]
+      : []),
+    ...createCloudControllerManagerUnits(host, options),
+    createHostServiceUnit(
+      `kube-controller-manager/${host}`,
+      'leading-process',
+      processes.controllerManager(host),
+      STATIC_POD_RESTART_POLICY,
+    ),
+  ]
+}
+
+/** A cluster restored from a dump uses the dump's StorageClasses. */
+const needsDefaultStorageClass = (options: ClusterOptions): boolean =>
+  (options.localVolumes || getCloudStorageObjects(options) !== undefined) &&
+  getNodesFromClusterDump(options.objects).size === 0
+
+const CNI_DAEMONS = { flannel: 'flanneld', calico: 'calico-node' }
+
+const createWorkerUnits = (
+  host: string,
+  options: ClusterOptions,
+  processes: ProcessInputFactories,
+): HostUnitInput[] => [
+  createHostServiceUnit(
+    `${options.runtime}/${host}`,
+    'containerd',
+    processes.containerd(host),
+    CONTAINERD_RESTART_POLICY,
+  ),
+  createHostServiceUnit(`kubelet/${host}`, 'kubelet', processes.kubelet(host), KUBELET_RESTART_POLICY),
+  createHostServiceUnit(
+    `${CNI_DAEMONS[options.cni]}/${host}`,
+    CNI_DAEMONS[options.cni],
+    processes.cni(host),
+    STATIC_POD_RESTART_POLICY,
+  ),
+  createHostServiceUnit(`kube-proxy/${host}`, 'kube-proxy', processes.kubeProxy(host), STATIC_POD_RESTART_POLICY),
+]
+
+/** CoreDNS runs beside the router so that, like a replicated Deployment, it survives the loss of any one node. */
+function createNetworkUnits(processes: ProcessInputFactories): HostUnitInput[] {
+  const coredns = 'coredns/network'
+  const router: RouterInput = {
+    internalCIDRs: ['10.244.0.0/16', '10.96.0.0/16'],
+    staticRoutes: [{ cidr: `${CLUSTER_DNS_IP}/32`, via: coredns }],
+  }
+  return [
+    createHostServiceUnit(ROUTER_ADDRESS, 'router', router, STATIC_POD_RESTART_POLICY),
+    createHostServiceUnit(coredns, 'coredns', processes.coredns('network'), STATIC_POD_RESTART_POLICY),
+  ]
+}
+
+export function planCloudHost(options: ClusterOptions): HostBootPlan[] {
+  const provider = getCloudProvider(options)
+  if (provider === undefined) return []
+  const instances = [...listControlPlaneHosts(options), ...listWorkerHosts(options)]
+  const input = buildCloudApiInput(provider, instances, getControlPlaneEndpoint(options), options)
+  const units = [createHostServiceUnit(CLOUD_API_ADDRESS, 'cloud-api', input, STATIC_POD_RESTART_POLICY)]
+  return [{ name: CLOUD_HOST, input: { bootMs: options.bootMs, units } }]
+}
+
+function createCloudControllerManagerUnits(host: string, options: ClusterOptions): HostUnitInput[] {
+  const provider = getCloudProvider(options)
+  if (provider === undefined) return []
+  const input = buildCloudControllerManagerInput(host, listSupportedCloudControllers(provider), options)
+  return [
+    createHostServiceUnit(`cloud-controller-manager/${host}`, 'leading-process', input, STATIC_POD_RESTART_POLICY),
+  ]
+}
+
+function createIngressInstallerUnit(options: ClusterOptions): HostUnitInput {
+  const requests = buildIngressInstallRequests(options.cloud === undefined ? 'NodePort' : 'LoadBalancer')
+  const input = { apiserver: getControlPlaneEndpoint(options), requests }
+  return createHostServiceUnit('ingress-installer/workstation', 'addon-installer', input, STATIC_POD_RESTART_POLICY)
+}
+
+/** The kwok host runs kwokctl, which creates the fake nodes, and kwok, which simulates them. */
+const createKwokUnits = (host: string, processes: ProcessInputFactories): HostUnitInput[] => [
+  createHostServiceUnit(`kwok/${host}`, 'kwok', processes.kwok(host), STATIC_POD_RESTART_POLICY),
+  createHostServiceUnit(`kwokctl/${host}`, 'kwokctl-scale', processes.kwokctlScale(), STATIC_POD_RESTART_POLICY),
+]
+
+export const createHostServiceUnit = (
+  address: Address,
+  machine: string,
+  input: unknown,
+  restart: UnitRestartPolicy,
+): HostUnitInput => ({
+  address,
+  machine,
+  input,
+  restart,
+})

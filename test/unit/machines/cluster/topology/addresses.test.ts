@@ -1,0 +1,21 @@
+import { expect, test } from 'vitest'
+import { resolveClusterOptions } from '#cluster/options/options'
+import { getHostIp } from '#cluster/topology/addresses'
+import { createProcessInputFactories } from '#cluster/topology/processes'
+import { listWorkerHosts, planClusterHosts } from '#cluster/topology/topology'
+
+test('control plane hosts and workers get addresses from separate subnets', () => {
+  expect(getHostIp('cp-1')).toBe('192.168.0.10')
+  expect(getHostIp('node-1')).toBe('192.168.1.1')
+  expect(getHostIp('node-250')).toBe('192.168.2.0')
+  expect(getHostIp('kwok')).toBe('192.168.0.5')
+})
+
+test('host addresses are unique', () => {
+  const options = resolveClusterOptions({ nodes: 600, controlPlanes: 5 })
+  const hosts = planClusterHosts(options, createProcessInputFactories(options)).filter(({ name }) =>
+    /^(cp|node)-/.test(name),
+  )
+  const addresses = hosts.map(({ name }) => getHostIp(name))
+  expect(new Set(addresses).size).toBe(listWorkerHosts(options).length + 5)
+})
