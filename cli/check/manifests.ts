@@ -2,7 +2,7 @@
 
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
-import { type CheckSettings, type ExperimentName, validateCheckSettings } from '#cluster/options/check-settings'
+import { type CheckSettings, type ExperimentName, resolveCheckSettings } from '#cluster/options/check-settings'
 import { formatSimulatorAssumptions } from '#cluster/queries/assumptions'
 import { buildManifestReport, formatExperimentJob, planVerifications } from '#testing/manifest-check/report'
 import type { Finding, ManifestCheckReport } from '#testing/manifest-check/types'
@@ -59,7 +59,7 @@ function resolveSettings({
     ...(timeout !== undefined && { timeout }),
     ...(verify === false && { verify }),
   }
-  validateCheckSettings(settings)
+  resolveCheckSettings(settings)
   return settings
 }
 

@@ -6,7 +6,7 @@ import { withCustomResources } from '#api/schema/custom-resource'
 import type { ApiProfile } from '#api/schema/schema'
 import v132 from '#api/versions/v1.32/index'
 import type { Cluster } from '#cluster/cluster'
-import { validateCheckSettings } from '#cluster/options/check-settings'
+import { resolveCheckSettings } from '#cluster/options/check-settings'
 import type { OrreryConfig } from '#cluster/options/config'
 import { type ClusterOptions, resolveClusterOptions } from '#cluster/options/options'
 import { getErrorMessage, InvalidInputError } from '../errors.ts'
@@ -36,7 +36,7 @@ async function readConfig(file: string): Promise<OrreryConfig> {
     if (typeof config !== 'object' || config === null || Array.isArray(config))
       throw new Error('expected an object of options, such as "nodes: 3" or export default defineConfig({ nodes: 3 })')
     const { check = {}, ...options } = config as OrreryConfig
-    validateCheckSettings(check)
+    resolveCheckSettings(check)
     resolveClusterOptions(options)
     return config
   } catch (error) {

@@ -1,7 +1,8 @@
 /** The settings of a manifest check: the `check` section of the config file. */
 
-import { type Duration, toMilliseconds } from '../time.ts'
-import { InvalidOptionsError } from './invalid-options-error.ts'
+import * as v from 'valibot'
+import { booleanSchema, closedObject, listOf, oneOf, stringOf, stringSchema, wholeNumber } from '#base/schema'
+import { durationSchema, parseOptions } from './parse.ts'
 
 export const EXPERIMENT_NAMES = [
   'deploy',
@@ -34,69 +35,52 @@ const PROPERTIES = [
 ] as const
 export type ManifestProperty = (typeof PROPERTIES)[number]
 
+const suppressionSchema = v.pipe(
+  closedObject({
+    /** `Kind/namespace/name`. `*` matches any text. */
+    object: v.exactOptional(stringOf('a pattern such as "Deployment/shop/*"')),
+    /** The experiment that found it. */
+    experiment: v.exactOptional(oneOf(EXPERIMENT_NAMES)),
+    /** The violated property. */
+    property: v.exactOptional(oneOf(PROPERTIES)),
+    /** The finding's `cause`, such as `single-replica`. */
+    cause: v.exactOptional(stringOf('a cause such as "single-replica"')),
+    /** For the reader of the config file. */
+    reason: v.exactOptional(stringSchema),
+  }),
+  v.check(
+    ({ reason, ...selectors }) => Object.keys(selectors).length > 0,
+    'a suppression needs an object, experiment, property or cause',
+  ),
+)
+
 /** Hides the findings that match all given fields. */
-export interface Suppression {
-  /** `Kind/namespace/name`. `*` matches any text. */
-  readonly object?: string
-  readonly experiment?: ExperimentName
-  readonly property?: ManifestProperty
-  readonly cause?: string
-  /** For the reader of the config file. */
-  readonly reason?: string
-}
+export interface Suppression extends Readonly<v.InferInput<typeof suppressionSchema>> {}
 
-export interface CheckSettings {
-  /** Default: all. `deploy` always runs. */
-  readonly experiments?: readonly ExperimentName[]
+/** To add a setting, add an entry. Its doc comment is also its description in the API reference and the JSON Schema. */
+export const checkSettingsSchema = closedObject({
+  /** The experiments to run. Default: all. `deploy` always runs. */
+  experiments: v.optional(listOf(oneOf(EXPERIMENT_NAMES))),
   /** The lowest severity that fails the check. Default `'error'`. */
-  readonly failOn?: 'error' | 'warning' | 'never'
-  readonly suppress?: readonly Suppression[]
+  failOn: v.optional(oneOf(['error', 'warning', 'never']), 'error'),
+  /** The findings to hide. Default: none. */
+  suppress: v.optional(listOf<Suppression, Suppression>(suppressionSchema), []),
   /** How long an operation may make no progress, in virtual time. Default `'5m'`. */
-  readonly timeout?: Duration
+  timeout: v.optional(durationSchema, '5m'),
   /** The failed requests allowed per Service in one voluntary disruption. Default 0. */
-  readonly maxFailedRequests?: number
+  maxFailedRequests: v.optional(wholeNumber(0), 0),
   /** The longest outage allowed after an involuntary disruption. By default outages are only measured. */
-  readonly maxOutage?: Duration
+  maxOutage: v.optional(durationSchema),
   /** Whether to re-run experiments with the suggested patches. Default true. */
-  readonly verify?: boolean
-}
+  verify: v.optional(booleanSchema, true),
+})
 
-function requireKnown(noun: string, values: readonly unknown[], known: readonly unknown[]): void {
-  const unknown = values.find((value) => value !== undefined && !known.includes(value))
-  if (unknown !== undefined)
-    throw new InvalidOptionsError(`check: unknown ${noun} "${unknown}"; choose from ${known.join(', ')}`)
-}
+/** The thresholds and suppressions of a manifest check. */
+export interface CheckSettings extends Readonly<v.InferInput<typeof checkSettingsSchema>> {}
+
+/** Check settings with their defaults filled in. */
+export interface ResolvedCheckSettings extends Readonly<v.InferOutput<typeof checkSettingsSchema>> {}
 
 /** @throws {InvalidOptionsError} When a setting is unknown or invalid. */
-export function validateCheckSettings(settings: CheckSettings): void {
-  const { experiments = [], suppress = [], maxFailedRequests = 0 } = settings
-  requireKnown('setting', Object.keys(settings), [
-    'experiments',
-    'failOn',
-    'suppress',
-    'timeout',
-    'maxFailedRequests',
-    'maxOutage',
-    'verify',
-  ])
-  if (![experiments, suppress].every(Array.isArray))
-    throw new InvalidOptionsError('check: experiments and suppress must be lists')
-  requireKnown('experiment', [...experiments, ...suppress.map(({ experiment }) => experiment)], EXPERIMENT_NAMES)
-  requireKnown('severity', [settings.failOn], ['error', 'warning', 'never'])
-  requireKnown('suppression field', suppress.flatMap(Object.keys), [
-    'object',
-    'experiment',
-    'property',
-    'cause',
-    'reason',
-  ])
-  requireKnown(
-    'property',
-    suppress.map(({ property }) => property),
-    PROPERTIES,
-  )
-  if (suppress.some(({ reason, ...selectors }) => Object.keys(selectors).length === 0))
-    throw new InvalidOptionsError('check: a suppression needs an object, experiment, property or cause')
-  if (!(maxFailedRequests >= 0)) throw new InvalidOptionsError('check: maxFailedRequests must be a number from 0 up')
-  for (const duration of [settings.timeout, settings.maxOutage]) toMilliseconds(duration ?? 0)
-}
+export const resolveCheckSettings = (settings: unknown): ResolvedCheckSettings =>
+  parseOptions(checkSettingsSchema, settings)

@@ -1,32 +1,31 @@
 /** Validates user input against a Valibot schema. All options, settings and faults are parsed here. */
 import * as v from 'valibot'
-import { findNearestName } from '#base/collections/nearest'
+import { expecting } from '#base/schema'
 import { type Duration, isDuration } from '../time.ts'
 import { InvalidOptionsError } from './invalid-options-error.ts'
 
-/** Milliseconds or a Go duration, and not negative. */
-export const durationSchema = v.custom<Duration>(
-  (value) => isDuration(value) && !(typeof value === 'number' && value < 0),
-  ({ received }) => `expected a duration such as 90s, 2m or 500ms, but got ${received}`,
-)
+export { closedObject } from '#base/schema'
 
-/** An object without unknown keys. The error for such a key names the nearest valid one. */
-export const closedObject = <const E extends v.ObjectEntries>(entries: E) =>
-  v.strictObject(entries, ({ expected, received, input }) => {
-    if (expected === 'Object') return `expected an object, but got ${received}`
-    if (expected !== 'never') return 'is required'
-    const names = Object.keys(entries)
-    return `unknown field; did you mean "${findNearestName(String(input), names)}"? Choose from ${names.join(', ')}`
-  })
+/** Milliseconds or a Go duration, and not negative. */
+export const durationSchema: v.GenericSchema<Duration> = v.pipe(
+  v.custom<Duration>(
+    (value) => isDuration(value) && !(typeof value === 'number' && value < 0),
+    expecting('a duration such as 90s, 2m or 500ms'),
+  ),
+  v.metadata({ type: ['string', 'number'], pattern: '^(\\d+(\\.\\d+)?(ms|s|m|h|d))+$', minimum: 0 }),
+)
 
 const describeIssue = ({ expected, received }: v.BaseIssue<unknown>): string =>
   expected === null ? `${received} is not valid` : `expected ${expected}, but got ${received}`
 
-const formatPath = ({ path }: v.BaseIssue<unknown>): string =>
-  (path ?? [])
-    .map(({ key }) => (typeof key === 'number' ? `[${key}]` : `.${String(key)}`))
-    .join('')
-    .replace(/^\./, '')
+/** If the value has the shape of one alternative of a union, the problem inside that alternative is reported. */
+function toError(issue: v.BaseIssue<unknown>, parent: readonly v.IssuePathItem[], source: string): InvalidOptionsError {
+  const path = [...parent, ...(issue.path ?? [])]
+  const inner = issue.issues?.find((alternative) => alternative.path !== undefined)
+  if (inner !== undefined) return toError(inner, path, source)
+  const keys = path.map(({ key }) => (typeof key === 'number' ? key : String(key)))
+  return InvalidOptionsError.at(keys, issue.message, source)
+}
 
 /**
  * Returns `input` with its defaults filled in.
@@ -37,6 +36,5 @@ const formatPath = ({ path }: v.BaseIssue<unknown>): string =>
 export function parseOptions<S extends v.GenericSchema>(schema: S, input: unknown, source = ''): v.InferOutput<S> {
   const result = v.safeParse(schema, input, { abortEarly: true, message: describeIssue })
   if (result.success) return result.output
-  const [issue] = result.issues
-  throw new InvalidOptionsError([source, formatPath(issue), issue.message].filter(Boolean).join(': '))
+  throw toError(result.issues[0], [], source)
 }

@@ -6,7 +6,7 @@ import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import { type ApplyOptions, planInstall } from '#cluster/install'
 import { KubectlError } from '#cluster/kubectl'
-import { type CheckSettings, validateCheckSettings } from '#cluster/options/check-settings'
+import { type CheckSettings, resolveCheckSettings } from '#cluster/options/check-settings'
 import type { Manifests } from '#cluster/queries/resource-types'
 import { readApplication } from '#cluster/read-manifests'
 import { UsageError } from '#cluster/usage-error'
@@ -51,7 +51,7 @@ export class ManifestCheck {
     manifests: Manifests,
     { cluster, file, namespace, assumeMissing, ...settings }: CheckManifestsOptions = {},
   ) {
-    validateCheckSettings(settings)
+    resolveCheckSettings(settings)
     if (cluster?.fakeNodes || (cluster?.nodes === 0 && !cluster.nodePools?.length))
       throw new UsageError('a manifest check needs nodes with kubelets, and no fake nodes')
     const parser = createCluster({ ...cluster, ready: false })

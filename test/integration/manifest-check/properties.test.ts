@@ -196,7 +196,9 @@ test('thresholds, suppressions and failOn decide the verdict', () => {
   expect(check({}).ok).toBe(false)
   expect(check({ suppress })).toMatchObject({ ok: true, suppressed: [{ cause: 'single-replica' }] })
   expect(check({ suppress, maxOutage: '1s' }).findings).toMatchObject([{ cause: 'long-outage' }])
-  expect(() => check({ experiments: ['drian'] })).toThrow(/unknown experiment "drian"; choose from deploy/)
+  expect(() => check({ experiments: ['drian'] })).toThrow(
+    /experiments\[0\]: unknown value "drian"; did you mean "drain"/,
+  )
 })
 
 test('a liveness probe that depends on another Service restarts a bystander', () => {

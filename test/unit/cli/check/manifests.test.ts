@@ -96,7 +96,7 @@ test('flags override the settings in the config file', async () => {
 })
 
 test.each([
-  ['unknown experiment "drian"', ['--experiment=rollout,drian']],
+  ['experiments[1]: unknown value "drian"', ['--experiment=rollout,drian']],
   ['refusing to overwrite an input', ['--junit', recreate]],
   ['--fail-on applies only to manifests', ['docs/examples/custom-controller/scenario.ts', '--fail-on=never']],
   ['must be a Redis URL', ['--queue=localhost']],
