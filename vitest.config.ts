@@ -41,6 +41,7 @@ export default defineConfig({
     hookTimeout: 120_000,
     maxWorkers: 2,
     setupFiles: ['test/support/setup.ts'],
+    globalSetup: ['test/support/installed-package.ts'],
     projects: [
       { extends: true, test: { name: 'isolated', include: ISOLATED, ...nativeModules } },
       { extends: true, test: { name: 'mocking', include: MOCKING } },

@@ -1,0 +1,115 @@
+/**
+ * Installs the output of `npm pack` without a registry or the npm cache. A project gets only the dependencies that it
+ * and the package declare, from the repository's locked `node_modules`, so an undeclared dependency cannot be imported.
+ */
+import { spawnSync } from 'node:child_process'
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { dirname, join, relative } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { fileURLToPath } from 'node:url'
+
+export interface InstalledPackage {
+  /** A project made by `orrery init`, with its dependencies. It is removed when the test run ends. */
+  readonly project: string
+  /** The package's folder in the project's `node_modules`. */
+  readonly packageRoot: string
+  /** The installed `orrery` executable. */
+  readonly executable: string
+}
+
+interface PackageManifest {
+  readonly bin?: Record<string, string>
+  readonly dependencies?: Record<string, string>
+  readonly devDependencies?: Record<string, string>
+  readonly peerDependencies?: Record<string, string>
+  readonly peerDependenciesMeta?: Record<string, { optional?: boolean }>
+}
+
+const ROOT = fileURLToPath(new URL('../..', import.meta.url))
+const PACKAGE_NAME = 'kube-orrery'
+const EXCLUDED_SOURCES = new Set(['node_modules', '.git', 'dist', 'test'])
+const FOLDER_VARIABLE = 'ORRERY_TEST_PACKAGE_DIR'
+
+/** Vitest's global setup: provides the folder in which the test files of one run share the tarball. */
+export function setup(): (() => void) | undefined {
+  if (process.env[FOLDER_VARIABLE] !== undefined) return undefined
+  const folder = mkdtempSync(join(tmpdir(), 'orrery-package-'))
+  process.env[FOLDER_VARIABLE] = folder
+  return () => rmSync(folder, { recursive: true, force: true })
+}
+
+/** Returns a new project with the package installed. The first call of a test run builds and packs, which is slow. */
+export async function installPackage(): Promise<InstalledPackage> {
+  const folder = process.env[FOLDER_VARIABLE]
+  if (folder === undefined) throw new Error('installPackage needs the global setup of vitest.config.ts')
+  const project = mkdtempSync(join(folder, 'project-'))
+  cpSync(await packOnce(folder), project, { recursive: true })
+  const { [PACKAGE_NAME]: tarball = '', ...projectDependencies } = readManifest(project).devDependencies ?? {}
+  const packageRoot = join(project, 'node_modules', PACKAGE_NAME)
+  mkdirSync(packageRoot, { recursive: true })
+  runCommand('tar', ['-xzf', tarball.replace('file:', ''), '--strip-components=1', '-C', packageRoot], project)
+  const { dependencies, peerDependencies = {}, peerDependenciesMeta = {} } = readManifest(packageRoot)
+  const requiredPeers = Object.keys(peerDependencies).filter((name) => !peerDependenciesMeta[name]?.optional)
+  const names = new Set([...Object.keys({ ...dependencies, ...projectDependencies }), ...requiredPeers])
+  for (const name of names) link(join(ROOT, 'node_modules', name), join(project, 'node_modules', name))
+  for (const name of [...names, PACKAGE_NAME]) linkExecutables(project, name)
+  return { project, packageRoot, executable: join(project, 'node_modules/.bin/orrery') }
+}
+
+/** Returns the folder of a starter project that has the tarball. Test files run in parallel, and only one builds. */
+async function packOnce(folder: string): Promise<string> {
+  const starter = join(folder, 'starter')
+  const outcome = join(folder, 'outcome.json')
+  // `mkdirSync` returns undefined for a folder that exists.
+  if (mkdirSync(starter, { recursive: true }) !== undefined) {
+    let error: string | undefined
+    try {
+      buildAndPack(join(folder, 'sources'), starter)
+    } catch (thrown) {
+      error = String(thrown)
+    }
+    writeFileSync(outcome, JSON.stringify({ error }))
+  }
+  while (!existsSync(outcome) || readFileSync(outcome).length === 0) await sleep(200)
+  const { error } = JSON.parse(readFileSync(outcome, 'utf8')) as { error?: string }
+  if (error !== undefined) throw new Error(error)
+  return starter
+}
+
+/** Builds a copy of the sources, because other tests may be using the repository's `dist`. */
+function buildAndPack(sources: string, starter: string): void {
+  cpSync(ROOT, sources, { recursive: true, filter: (path) => !EXCLUDED_SOURCES.has(relative(ROOT, path)) })
+  link(join(ROOT, 'node_modules'), join(sources, 'node_modules'))
+  runCommand('npm', ['run', 'build'], sources)
+  runCommand(process.execPath, ['cli/orrery.js', 'init', starter], sources)
+}
+
+const readManifest = (folder: string): PackageManifest => JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'))
+
+function link(target: string, path: string): void {
+  mkdirSync(dirname(path), { recursive: true })
+  symlinkSync(target, path)
+}
+
+function linkExecutables(project: string, name: string): void {
+  const folder = join(project, 'node_modules', name)
+  const { bin } = readManifest(folder)
+  if (typeof bin !== 'object') return
+  for (const [command, file] of Object.entries(bin))
+    link(join(folder, file), join(project, 'node_modules/.bin', command))
+}
+
+/**
+ * Runs a command with npm offline, and returns its standard output.
+ *
+ * @throws {Error} When the command fails; includes the end of its output.
+ */
+export function runCommand(command: string, args: readonly string[], cwd: string): string {
+  const env = { ...process.env, NODE_OPTIONS: '', npm_config_offline: 'true', npm_config_update_notifier: 'false' }
+  const { status, stdout, stderr } = spawnSync(command, args, { cwd, env, encoding: 'utf8', maxBuffer: 2 ** 28 })
+  if (status === 0) return stdout
+  throw new Error(
+    `${command} ${args.join(' ')} ended with ${status}:\n${stdout?.slice(-4_000)}\n${stderr?.slice(-4_000)}`,
+  )
+}
