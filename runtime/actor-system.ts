@@ -5,7 +5,8 @@
  * copied on write, so `fork()` only makes shallow copies.
  */
 import type { EventObject } from 'xstate'
-import { resolveDeliverableActorEvent } from './actor-system/deliver.ts'
+import { crossNetwork, resolveDeliverableActorEvent } from './actor-system/deliver.ts'
+import type { FaultScheduler } from './actor-system/fault-scheduler.ts'
 import { getHostState, powerOnHost } from './actor-system/faults.ts'
 import { assertAddressUnused, getHostTime } from './actor-system/lifecycle.ts'
 import { applyExternalOperation, type ExternalOperation } from './actor-system/operations.ts'
@@ -67,6 +68,9 @@ export class ActorSystem {
   private operations: RecordedExternalOperation[] | undefined
   /** Resolves `choose` effects. The default derives the option from the seed. */
   chooser: ExplorationChoiceStrategy = chooseBySeed
+  /** Handles `fault` operations and queue items. Forks share it. */
+  faultScheduler: FaultScheduler<ActorSystem> | undefined
+  private isInFaultScheduler = false
 
   /**
    * @param logics The machines that can be spawned, by ID.
@@ -84,6 +88,7 @@ export class ActorSystem {
     this.stepper = new ActorStepper(this.state)
     this.operations = source === undefined ? [] : source.operations?.slice()
     if (source !== undefined) this.chooser = source.chooser
+    this.faultScheduler = source?.faultScheduler
   }
 
   /** Returns an independent copy of the system. Observers are not copied. */
@@ -172,7 +177,7 @@ export class ActorSystem {
     return this.stepper.observe(sink)
   }
 
-  /** Calls `listener` after each external operation, such as a fault. Returns a function that unsubscribes it. */
+  /** Calls `listener` after each operation, including those of scheduled faults. Returns a function that unsubscribes it. */
   observeOperations(listener: (operation: ExternalOperation) => void): () => void {
     this.operationListeners.add(listener)
     return () => void this.operationListeners.delete(listener)
@@ -219,9 +224,11 @@ export class ActorSystem {
     this.state.cause = 0
     const { boot, number } = applyExternalOperation(this.state, operation)
     if (boot !== undefined) assertAddressUnused(this.state, boot.address)
-    this.operations?.push({ after, steps, at, operation })
+    if (!this.isInFaultScheduler) this.operations?.push({ after, steps, at, operation })
     for (const listener of this.operationListeners) listener(operation)
     if (boot !== undefined) this.spawn(boot.address, boot.machine, boot.input)
+    if (operation.op === 'fault') this.callFaultScheduler((scheduler) => scheduler.handle(this, operation.event))
+    if (boot !== undefined && !this.isInFaultScheduler) this.notifyActorStart()
     return number ?? 0
   }
 
@@ -257,9 +264,41 @@ export class ActorSystem {
     if (item.due > this.state.now) this.state.now = item.due
     this.state.steps++
     this.state.cause = item.cause
+    if (item.kind === 'fault') {
+      this.callFaultScheduler((scheduler) => scheduler.handle(this, item.event))
+      return false
+    }
+    if (item.link !== '' && !this.arrives(item)) return false
     const resolved = resolveDeliverableActorEvent(this.state, item)
-    if (resolved !== undefined) this.stepper.deliver(resolved)
-    return resolved !== undefined
+    if (resolved === undefined) return false
+    const { started } = this.state
+    this.stepper.deliver(resolved)
+    if (this.state.started !== started) this.notifyActorStart()
+    return true
+  }
+
+  /** Returns whether a message between processes passes the network and the faults that intercept messages. */
+  private arrives(item: EventQueueItem): boolean {
+    if (!crossNetwork(this.state, item)) return false
+    if (!this.state.interceptsMessages) return true
+    const isDelivered = this.callFaultScheduler((scheduler) => scheduler.intercept(this, item))
+    this.state.cause = item.cause
+    return isDelivered
+  }
+
+  private notifyActorStart(): void {
+    if (this.state.faultSchedule !== undefined) this.callFaultScheduler((scheduler) => scheduler.onActorStart(this))
+  }
+
+  private callFaultScheduler<T>(call: (scheduler: FaultScheduler<ActorSystem>) => T): T {
+    if (this.faultScheduler === undefined) throw new Error('this actor system has no fault scheduler')
+    const wasInFaultScheduler = this.isInFaultScheduler
+    this.isInFaultScheduler = true
+    try {
+      return call(this.faultScheduler)
+    } finally {
+      this.isInFaultScheduler = wasInFaultScheduler
+    }
   }
 
   /** Processes every event due up to the absolute virtual time `untilMs`, then advances the clock to that time. */

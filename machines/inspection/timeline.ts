@@ -21,23 +21,19 @@ export class ClusterTimeline {
   readonly stop: () => void
   private readonly cluster: Cluster
   private readonly onEntry: (entry: TimelineEntry) => void
-  private processedOperations: number
 
   constructor(cluster: Cluster, onEntry: (entry: TimelineEntry) => void = () => undefined) {
     this.cluster = cluster
     this.onEntry = onEntry
-    this.processedOperations = cluster.system.recordedOperations.length
     const unobserve = cluster.system.observe((record) => this.handleRecord(record))
-    const stopPolling = cluster.addObserver(() => this.addNewFaults())
+    const unobserveOperations = cluster.system.observeOperations((operation) => this.handleOperation(operation))
     this.stop = () => {
-      this.addNewFaults()
       unobserve()
-      stopPolling()
+      unobserveOperations()
     }
   }
 
   private handleRecord(record: TraceRecord): void {
-    this.addNewFaults()
     if (record.event.type !== ACTOR_START_EVENT) return
     const { machine, input } = record.event as EventObject & { machine: string; input: unknown }
     if (machine.startsWith('kubectl-')) this.addEntry(record.at, describeCommand(input))
@@ -63,14 +59,9 @@ export class ClusterTimeline {
     })
   }
 
-  private addNewFaults(): void {
-    const { recordedOperations } = this.cluster.system
-    if (recordedOperations.length === this.processedOperations) return
-    for (const { at, operation } of recordedOperations.slice(this.processedOperations)) {
-      const text = describeFaultOperation(operation)
-      if (text !== undefined) this.addEntry(at, { source: 'fault', text, kind: 'fault' })
-    }
-    this.processedOperations = recordedOperations.length
+  private handleOperation(operation: ExternalOperation): void {
+    const text = describeFaultOperation(operation)
+    if (text !== undefined) this.addEntry(this.cluster.now, { source: 'fault', text, kind: 'fault' })
   }
 
   private addEntry(at: number, fields: Omit<TimelineEntry, 'at'>): void {

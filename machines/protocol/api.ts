@@ -50,6 +50,8 @@ export interface ApiRequest {
   readonly body?: unknown
   readonly patchType?: PatchType
   readonly options?: RequestOptions
+  /** The User-Agent header. It is set, if only to `''`, exactly for clients outside the simulation. */
+  readonly userAgent?: string
   /** Requests API warnings in the response. In-cluster clients ignore warnings, so they are opt-in. */
   readonly wantsWarnings?: true
   /** Set by the API server on a request to itself, from the handler that calls the request's webhooks. */

@@ -19,7 +19,8 @@ export function openChannel(
     connectMs === undefined ? { channel, number, to, kind } : { channel, number, to, kind, connectMs }
   actor.channels = actor.channels.with(open)
   adjustInboundChannelCount(state, to, 1)
-  if (kind === 'stream') state.streams.set(number, { client: from, channel, server: to, openSeq: number })
+  if (kind === 'stream')
+    state.streams.set(number, { client: from, channel, server: to, openSeq: number, request: event })
 }
 
 export function applyCloseChannel(
@@ -117,7 +118,8 @@ export function openExternalChannel(
   enqueueMessage(state, from, { kind: 'message', from, to, event, number })
   state.externalChannels.set(number, { channel: '', number, to, kind, from })
   adjustInboundChannelCount(state, to, 1)
-  if (kind === 'stream') state.streams.set(number, { client: from, channel: '', server: to, openSeq: number })
+  if (kind === 'stream')
+    state.streams.set(number, { client: from, channel: '', server: to, openSeq: number, request: event })
   return number
 }
 

@@ -18,12 +18,11 @@ import type { DeliverableActorEvent } from './resolved-delivery.ts'
 import { createLocalQueueItem, findTimerIndex, removeTimerAt, sendRuntimeEvent } from './scheduling.ts'
 import { type ActorRecord, type ActorSystemState, getWritableActor, type HostState } from './state.ts'
 
-/** Resolves a due item to a delivery. Returns undefined if it is stale, lost, deferred or handled by the runtime. */
+/** Resolves an arrived item to a delivery. Returns undefined if it is stale, lost, deferred or handled by the runtime. */
 export function resolveDeliverableActorEvent(
   state: ActorSystemState,
   item: EventQueueItem,
 ): DeliverableActorEvent | undefined {
-  if (item.link !== '' && !crossNetwork(state, item)) return undefined
   if (item.kind === 'check') return handleConnectionTimeout(state, item)
   if (item.kind === 'synced') completeDiskSync(state, item)
   const actor = state.actors.get(item.to)
@@ -39,7 +38,7 @@ export function resolveDeliverableActorEvent(
 }
 
 /** Returns false if the item is held by a partition or was lost in a connection reset. */
-function crossNetwork(state: ActorSystemState, item: EventQueueItem): boolean {
+export function crossNetwork(state: ActorSystemState, item: EventQueueItem): boolean {
   const { network } = state
   if (isLostToConnectionReset(network, item)) return false
   return network.partitions.size === 0 || !holdAtPartition(state, item)

@@ -157,8 +157,8 @@ export function partitionHosts(state: ActorSystemState, from: string, to: string
 export const hasPartitionTimedOut = ({ network: { partitions, resets } }: ActorSystemState, pair: string): boolean =>
   (resets.get(pair) ?? 0) > (partitions.get(pair) ?? 0)
 
-export function healPartition(state: ActorSystemState, from: string, to: string): void {
-  for (const pair of [`${from}>${to}`, `${to}>${from}`]) {
+export function healPartition(state: ActorSystemState, from: string, to: string, oneWay = false): void {
+  for (const pair of oneWay ? [`${from}>${to}`] : [`${from}>${to}`, `${to}>${from}`]) {
     const earliest = hasPartitionTimedOut(state, pair) ? state.now - DIAL_TIMEOUT_MS : 0
     for (const item of state.network.held.get(pair) ?? [])
       if (item.due >= earliest) state.eventQueue.add({ ...item, due: state.now })

@@ -62,7 +62,8 @@ export type ExternalOperation =
   | { readonly op: 'removeHost'; readonly host: string }
   /** Blocks traffic between two hosts until `heal`, in both directions unless `oneWay`. */
   | { readonly op: 'partition'; readonly from: string; readonly to: string; readonly oneWay?: boolean }
-  | { readonly op: 'heal' | 'reset'; readonly from: string; readonly to: string }
+  | { readonly op: 'heal'; readonly from: string; readonly to: string; readonly oneWay?: boolean }
+  | { readonly op: 'reset'; readonly from: string; readonly to: string }
   /** Sets extra one-way latency between two hosts. A value of 0 removes it. */
   | { readonly op: 'delay'; readonly from: string; readonly to: string; readonly ms: number }
   /** Sets the offset of a host's wall clock. Timers are not affected. */
@@ -72,6 +73,8 @@ export type ExternalOperation =
   /** Fills or frees the disks of a host. A sync on a full disk crashes the process. */
   | { readonly op: 'fillDisk' | 'freeDisk'; readonly host: string }
   | { readonly op: 'loseDisk'; readonly process: Address }
+  /** A command for the system's `FaultScheduler`. */
+  | { readonly op: 'fault'; readonly event: EventObject }
 
 /** The result of an operation: a process that the caller must start, or the ID of an opened call or stream. */
 export interface ExternalOperationResult {
@@ -111,6 +114,8 @@ export function applyExternalOperation(state: ActorSystemState, operation: Exter
       return {}
     case 'powerOn':
       return { boot: powerOnHost(state, requireHost(state, operation.host)) }
+    case 'fault':
+      return {}
     default:
       applyFault(state, operation)
       return {}
@@ -119,7 +124,19 @@ export function applyExternalOperation(state: ActorSystemState, operation: Exter
 
 type FaultOperation = Exclude<
   ExternalOperation,
-  { op: 'call' | 'stream' | 'bindExternal' | 'spawn' | 'closeChannel' | 'send' | 'respond' | 'push' | 'powerOn' }
+  {
+    op:
+      | 'call'
+      | 'stream'
+      | 'bindExternal'
+      | 'spawn'
+      | 'closeChannel'
+      | 'send'
+      | 'respond'
+      | 'push'
+      | 'powerOn'
+      | 'fault'
+  }
 >
 
 function applyFault(state: ActorSystemState, operation: FaultOperation): void {
@@ -152,7 +169,12 @@ function applyFault(state: ActorSystemState, operation: FaultOperation): void {
         operation.oneWay === true,
       )
     case 'heal':
-      return healPartition(state, requireHost(state, operation.from), requireHost(state, operation.to))
+      return healPartition(
+        state,
+        requireHost(state, operation.from),
+        requireHost(state, operation.to),
+        operation.oneWay,
+      )
     case 'reset':
       return resetConnections(state, requireHost(state, operation.from), requireHost(state, operation.to))
     case 'delay':

@@ -6,7 +6,7 @@ import type { Address } from '../contract.ts'
 export interface EventQueueItem {
   readonly due: number
   readonly seq: number
-  readonly kind: 'message' | 'timer' | 'respond' | 'push' | 'synced' | 'idle' | 'check'
+  readonly kind: 'message' | 'timer' | 'respond' | 'push' | 'synced' | 'idle' | 'check' | 'fault'
   readonly to: Address
   readonly from: Address
   readonly event: EventObject

@@ -56,6 +56,8 @@ export interface OpenStream {
   readonly server: Address
   /** The sequence number at which the stream was opened. */
   readonly openSeq: number
+  /** The event with which the client opened the stream. */
+  readonly request: EventObject
 }
 
 /** A call or stream opened by a client outside the simulation. */
@@ -173,6 +175,10 @@ export interface ActorSystemState {
   readonly externalChannels: Map<number, ExternalChannel>
   /** Whether any host's clock was ever skewed. If not, reading the time skips the host lookup. */
   skewed: boolean
+  /** The immutable data of the `FaultScheduler`. Undefined until the first fault. */
+  faultSchedule: unknown
+  /** Whether the `FaultScheduler` sees each message between processes. */
+  interceptsMessages: boolean
   pendingChoices: readonly PendingNondeterministicChoice[]
   /** The values of `note` effects, by topic and key. */
   notes: SortedMap<SortedMap<object>>
@@ -211,6 +217,8 @@ export const createSystemState = (
   externalHandlers: new Map(),
   externalChannels: new Map(),
   skewed: false,
+  faultSchedule: undefined,
+  interceptsMessages: false,
   pendingChoices: [],
   notes: SortedMap.of(),
   eventQueue: new EventQueue(),

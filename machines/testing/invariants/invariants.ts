@@ -62,7 +62,6 @@ export class InvariantMonitor {
   private readonly leaderships = new Map<string, LeadershipTimes>()
   private readonly electionRevisions = new Map<string, number>()
   private readonly selections = new Map<string, SelectionPredicate>()
-  private operationsSeen: number
   /** The first violation. Checking stops once it is set. */
   violation: ClusterInvariantViolation | undefined
 
@@ -77,7 +76,9 @@ export class InvariantMonitor {
     this.members = members
     this.history = new EtcdCommitHistory(profile, findLatestEtcdStore(system, members)?.revision ?? 0)
     this.objects = new ObjectInvariants(system, members)
-    this.operationsSeen = system.recordedOperations.length
+    system.observeOperations((operation) => {
+      if (operation.op === 'resume') this.recordResume(operation.process)
+    })
     for (const invariant of [...STEP_INVARIANTS, ...extraInvariants]) {
       const { machine } = invariant
       this.invariantsByMachine.set(machine, [...(this.invariantsByMachine.get(machine) ?? []), invariant])
@@ -226,7 +227,6 @@ export class InvariantMonitor {
 
   private checkLeaderLease(machine: string, step: ActorTransitionToCheck): void {
     if (LEASE_EXEMPT_MACHINES.has(machine)) return
-    this.recordResumes()
     const process = this.system.internals.actors.get(step.self)?.incarnation.process
     const leadership = process === undefined ? undefined : this.leaderships.get(process)
     if (leadership !== undefined)
@@ -237,15 +237,9 @@ export class InvariantMonitor {
       )
   }
 
-  /** Records which paused leaders have been resumed since the previous call. */
-  private recordResumes(): void {
-    const { recordedOperations } = this.system
-    for (; this.operationsSeen < recordedOperations.length; this.operationsSeen++) {
-      const { operation, at } = recordedOperations[this.operationsSeen] as (typeof recordedOperations)[number]
-      if (operation.op !== 'resume') continue
-      const leadership = this.leaderships.get(operation.process)
-      if (leadership !== undefined) this.leaderships.set(operation.process, { ...leadership, thawedAt: at })
-    }
+  private recordResume(process: string): void {
+    const leadership = this.leaderships.get(process)
+    if (leadership !== undefined) this.leaderships.set(process, { ...leadership, thawedAt: this.system.now })
   }
 }
 

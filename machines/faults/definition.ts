@@ -1,0 +1,172 @@
+/** What an entry of the fault table consists of. */
+import * as v from 'valibot'
+import type { EventObject } from 'xstate'
+import { closedObject, durationSchema } from '#cluster/options/parse'
+import type { ClusterHosts } from '#cluster/topology/node-membership'
+import type { ApiRequest, ApiVerb } from '#protocol/api'
+import type { ExternalOperation } from '#runtime/actor-system'
+import type { Address, Effect } from '#runtime/contract'
+
+/** `'script'` is the user. `'generated'` is a strategy, such as random search. */
+export type FaultOwner = 'script' | 'generated'
+
+export interface FaultContext extends ClusterHosts {
+  readonly owner: FaultOwner
+  /** How often the fault has taken effect. */
+  readonly injected: number
+  /** Returns whether an active fault has an effect on the target. */
+  isHeld(target: string): boolean
+}
+
+/** An effect of another active fault on the same target. */
+export interface RemainingEffect {
+  readonly value: FaultEffect['value']
+  apply(): void
+}
+
+/** What a fault does to one target. Forks share effects, so the functions must not capture a cluster. */
+export interface FaultEffect {
+  /** Such as `power node-1`. Effects on the same target compose, whatever their kinds. */
+  readonly target: string
+  readonly value?: string | number
+  apply(context: FaultContext): void
+  /** @param remaining The other effects on the target, oldest first. */
+  revert?(context: FaultContext, remaining: readonly RemainingEffect[]): void
+  /** The actor that forgets the effect when it restarts, and how to restore the effect then. */
+  readonly keptBy?: { readonly address: Address; restore(context: FaultContext): void }
+}
+
+/** A call or stream, as its server sees it. */
+export interface Exchange<Request> {
+  readonly request: Request
+  readonly client: Address
+  readonly number: number
+  readonly faultId: number
+  /** The `value` of the fault's first effect. */
+  readonly value: FaultEffect['value']
+  /** Performs effects as the server, such as a response. */
+  perform(effects: readonly Effect[]): void
+  /** Delivers a request to the server, without further faults. */
+  forward(request: Request): void
+  /** Withholds the current message for `ms`, and at most until the fault is ended. */
+  withhold(ms?: number): void
+  /** Calls `onResponse` for each response. */
+  followResponses(): void
+  /** Takes back the count of this exchange, and ends the fault. */
+  abandon(): void
+}
+
+/** How a fault acts on requests. Each handler returns whether the message is delivered. */
+export interface Interceptor<F, Request = ApiRequest> {
+  /** The type of the requests. */
+  readonly type: 'api.request' | 'cloud.request'
+  matches(fault: F, request: Request): boolean
+  onRequest(fault: F, exchange: Exchange<Request>): boolean
+  onResponse?(fault: F, exchange: Exchange<Request>, response: EventObject): boolean
+  /** Calls `onRequest` for the streams that are open at the start, and applies in addition to other faults. */
+  readonly includesOpenStreams?: true
+}
+
+/** The choices of one random fault. The same label yields the same choice. */
+export interface RandomChoices {
+  pick<T>(label: string, options: readonly T[]): T
+  /** A control plane host or a worker. */
+  readonly host: string
+  /** Any other host. */
+  readonly peer: string
+  readonly workers: readonly string[]
+  readonly cluster: ClusterHosts
+  /** Returns a Node's capacity in bytes, or 0 if it is unknown. */
+  getCapacity(node: string, resource: 'memory' | 'ephemeral-storage'): number
+}
+
+type Input<E extends v.ObjectEntries> = v.InferInput<v.ObjectSchema<E, undefined>>
+
+export interface FaultDefinition<F, Request = ApiRequest> {
+  /** One line for help texts and the guide. */
+  readonly summary: string
+  /** The fields that the command line takes as arguments, in order. */
+  readonly positional: readonly string[]
+  /** The fault happens at once, and has nothing to revert. */
+  readonly isInstant?: true
+  /** The cluster may not recover, so random search uses the kind only if it is named. */
+  readonly isDestructive?: true
+  describe(fault: F): string
+  /** Returns why the kind cannot act in this cluster. */
+  findObstacle?(cluster: ClusterHosts): string | undefined
+  /** @throws {UsageError} When the fault names something that the cluster does not have. */
+  check?(fault: F, cluster: ClusterHosts): void
+  /** Returns what the fault does if it starts now. Without effects and an interceptor, it does not fire. */
+  plan?(fault: F, context: FaultContext): readonly FaultEffect[]
+  readonly interceptor?: Interceptor<F, Request>
+  /** Returns why the kind has no random target that the cluster survives. */
+  findRandomObstacle?(cluster: ClusterHosts): string | undefined
+  /** Returns undefined if these choices lead to no target. */
+  pickRandom(random: RandomChoices): F | undefined
+}
+
+/** Returns an entry of the fault table. `fields` are the schemas of everything but `kind`, `start` and `duration`. */
+export const defineFault = <const E extends v.ObjectEntries, Request = ApiRequest>(
+  fields: E,
+  definition: NoInfer<Omit<FaultDefinition<Input<E>, Request>, 'interceptor'>> & {
+    readonly interceptor?: Interceptor<NoInfer<Input<E>>, Request>
+  },
+) => ({ fields, ...definition })
+
+export const operate =
+  (operation: ExternalOperation) =>
+  ({ system }: ClusterHosts): void =>
+    void system.operate(operation)
+
+type Action = (context: FaultContext) => void
+
+/** Returns a `revert` for a state, which lasts until the target's last fault ends. */
+export const afterLastFault =
+  (recover: Action): NonNullable<FaultEffect['revert']> =>
+  (context, remaining) => {
+    if (remaining.length === 0) recover(context)
+  }
+
+/** Returns a `revert` for a value: that of the latest remaining fault returns, or else the normal one. */
+export const toPreviousValue =
+  (reset: Action): NonNullable<FaultEffect['revert']> =>
+  (context, remaining) => {
+    const latest = remaining.at(-1)
+    if (latest === undefined) reset(context)
+    else latest.apply()
+  }
+
+export const nameSchema = v.pipe(v.string(), v.nonEmpty('must not be empty'))
+export const finiteDurationSchema = v.pipe(
+  durationSchema,
+  v.check((duration) => duration !== Number.POSITIVE_INFINITY, 'must be finite'),
+)
+export function wholeNumberSchema(min: number, max = 1e9) {
+  const message = ({ received }: v.BaseIssue<unknown>) =>
+    `must be a whole number from ${min} to ${max}, not ${received}`
+  return v.pipe(v.number(message), v.integer(message), v.minValue(min, message), v.maxValue(max, message))
+}
+
+const VERBS: readonly ApiVerb[] = ['get', 'list', 'watch', 'create', 'update', 'patch', 'delete', 'deletecollection']
+
+export const WATCH_FILTER_FIELDS = {
+  /** A served resource, as kubectl names it: `pods`, `deploy` or `widgets.example.com`. */
+  resource: v.optional(nameSchema),
+  namespace: v.optional(v.string()),
+  /** The authenticated or impersonated user name. */
+  user: v.optional(nameSchema),
+  /** Text that the User-Agent header of an external client contains. */
+  userAgent: v.optional(v.string()),
+  /** `'external'` is a client of `orrery serve`. `'components'` is every simulated client but the administrator. */
+  clients: v.optional(v.picklist(['external', 'components'])),
+}
+export const REQUEST_FILTER_FIELDS = {
+  verb: v.optional(v.picklist(VERBS)),
+  ...WATCH_FILTER_FIELDS,
+  /** For example `status`. `''` matches only the resource itself. */
+  subresource: v.optional(v.string()),
+  name: v.optional(nameSchema),
+}
+export const requestFilterSchema = closedObject(REQUEST_FILTER_FIELDS)
+/** Selects API requests. A request must match every field that is set. */
+export type RequestFilter = v.InferInput<typeof requestFilterSchema>

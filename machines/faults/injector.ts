@@ -1,0 +1,381 @@
+/** The fault injection API, `cluster.faults`. Every fault is recorded, so runs with faults can be replayed. */
+import { parseQuantityValue } from '#api/meta/quantity'
+import type { CloudApiFailure } from '#cloud/provider/messages'
+import type { ClusterOptions } from '#cluster/options/options'
+import { type Duration, toMilliseconds } from '#cluster/time'
+import type { ClusterHosts } from '#cluster/topology/node-membership'
+import { LOAD_BALANCER_ADDRESS } from '#cluster/topology/topology'
+import { UsageError } from '#cluster/usage-error'
+import type { AssignClients } from '#control-plane/apiserver-load-balancer/load-balancer'
+import { CLOUD_API_ADDRESS } from '#protocol/cloud'
+import type { ActorSystem } from '#runtime/actor-system'
+import { type Address, getAddressHost } from '#runtime/contract'
+import { toOffsetMs } from './kinds/hosts.ts'
+import { checkFault, type Fault, type FaultKind, getTrigger, parseFault } from './kinds.ts'
+import {
+  type FaultCommand,
+  type FaultHandle,
+  type FaultOwner,
+  getStartMs,
+  listScheduledFaults,
+  type ScheduledFault,
+} from './schedule.ts'
+import { createFaultScheduler } from './scheduler.ts'
+import { isRunning, requireProcess, resolveResourceAlias } from './targets.ts'
+
+const withHost = (process: Address, host: string): Address => `${process.split('/')[0]}/${host}`
+
+/**
+ * Injects faults into a cluster. Processes are identified by address (`kubelet/node-2`) and hosts by name (`node-2`).
+ * Durations are milliseconds or Go durations. See docs/guides/faults.md.
+ *
+ * The named methods are shorthands for `inject`, and throw the same errors. Those that repair, such as `heal`, end only
+ * the script's faults: a target recovers when its last fault ends.
+ *
+ * @example
+ * cluster.faults.partition('node-2', '*')
+ * cluster.run('6m')
+ * cluster.faults.heal('node-2', '*')
+ */
+export class FaultInjector {
+  private readonly system: ActorSystem
+  private readonly cluster: ClusterHosts
+
+  constructor(system: ActorSystem, options: ClusterOptions) {
+    this.system = system
+    this.cluster = { system, options }
+    system.faultScheduler ??= createFaultScheduler(options)
+  }
+
+  /**
+   * Starts or schedules a fault, without advancing virtual time.
+   *
+   * @param options.owner Default `'script'`. A `'generated'` fault may name a target that is gone; it then does nothing.
+   * @throws {UsageError} When a field is invalid, `start` is in the past, or the cluster has no such target.
+   * @example
+   * const fault = faults.inject({ kind: 'fail-request', verb: 'create', resource: 'pods', code: 500, times: 1 })
+   * cluster.runUntil(() => fault.injected === 1)
+   */
+  inject(fault: Fault, { owner = 'script' }: { readonly owner?: FaultOwner } = {}): FaultHandle {
+    const parsed = resolveResourceAlias(this.cluster, parseFault(fault))
+    const { now } = this.system
+    const startMs = getStartMs(parsed, now) ?? now
+    if (startMs < now)
+      throw new UsageError(
+        `${parsed.kind}: start is ${startMs} ms after power-on, but it is already ${now} ms; for a delay, write start: { after: '10s' }`,
+      )
+    if (owner === 'script') checkFault(parsed, this.cluster)
+    const trigger = getTrigger(parsed)
+    const start = trigger && { ...trigger, request: resolveResourceAlias(this.cluster, trigger.request) }
+    const index = listScheduledFaults(this.system).length
+    this.send({ type: 'inject', fault: start === undefined ? parsed : { ...parsed, start }, owner })
+    return this.createHandle(listScheduledFaults(this.system)[index] as ScheduledFault)
+  }
+
+  /** Returns all faults since power-on in the order of injection, including pending and ended ones. */
+  list(): readonly FaultHandle[] {
+    return listScheduledFaults(this.system).map((entry) => this.createHandle(entry))
+  }
+
+  /** Kills a process immediately, unless it is down already. The host's init system restarts it. */
+  crash(process: Address): void {
+    this.inject({ kind: 'crash', process })
+  }
+  /**
+   * Stops a process and keeps it down until `start` is called.
+   *
+   * @throws {UsageError} When the process is unknown.
+   */
+  stop(process: Address): void {
+    this.inject({ kind: 'stop', process })
+  }
+  /** Starts a process that was stopped with `stop`. */
+  start(process: Address): void {
+    this.repair({ kind: 'stop', process })
+  }
+  /** Suspends a process, like SIGSTOP. It handles no events until `resume` is called. */
+  pause(process: Address): void {
+    this.inject({ kind: 'pause', process })
+  }
+  /** Resumes a paused process, like SIGCONT. */
+  resume(process: Address): void {
+    this.repair({ kind: 'pause', process })
+  }
+  /**
+   * Buffers all watch events for an actor until `releaseWatches` is called, which makes its cache stale.
+   *
+   * @param address For example `reflector/cp-1/kube-scheduler/pods` or `kube-apiserver/cp-2`.
+   * @throws {UsageError} When no actor is running at the address.
+   */
+  holdWatches(address: Address): void {
+    this.inject({ kind: 'stale-cache', address })
+  }
+  /**
+   * Delivers the watch events buffered by `holdWatches`, in order.
+   *
+   * @throws {UsageError} When the address is not held and no actor is running at it.
+   */
+  releaseWatches(address: Address): void {
+    const fault = { kind: 'stale-cache', address } as const
+    if (!this.system.internals.heldStreams.has(address)) checkFault(fault, this.cluster)
+    this.send({ type: 'repair', fault, kinds: [fault.kind] })
+  }
+  /**
+   * Freezes an API server's watch cache at its current revision until `releaseWatches` is called for it. The load
+   * balancer's clients move to another server, so the rest of the cluster carries on.
+   *
+   * @throws {UsageError} When `apiserver` is not a running API server, or the cluster has one control plane.
+   * @example
+   * faults.freezeApiServer('kube-apiserver/cp-3')
+   * kubectl.drain('node-1')
+   * faults.restartAgainst('kubelet/node-1', 'kube-apiserver/cp-3')
+   */
+  freezeApiServer(apiserver: Address): void {
+    this.requireBalancedApiServer('freezeApiServer', apiserver)
+    this.holdWatches(apiserver)
+    const current = this.listReplicas(apiserver).find((server) => !this.system.internals.heldStreams.has(server))
+    if (current !== undefined) this.assignClients(this.system.hosts, current)
+  }
+  /**
+   * Restarts a process so that it fills its caches from the given API server. If that server is frozen, the process
+   * sees a state older than the one that it has already acted on (kubernetes/kubernetes#59848).
+   *
+   * A leader-elected process uses the API server on its own host, so the replica there restarts and the other replicas
+   * are stopped.
+   *
+   * @returns The stopped replicas. Pass them to `start` to end the fault.
+   * @throws {UsageError} When the process is unknown, `apiserver` is not a running API server, or the cluster has one
+   *   control plane.
+   */
+  restartAgainst(process: Address, apiserver: Address): readonly Address[] {
+    this.requireBalancedApiServer('restartAgainst', apiserver)
+    requireProcess(this.cluster, process)
+    const replicas = this.listReplicas(process).filter(
+      (replica) => this.system.internals.actors.get(replica)?.incarnation.logic.id === 'leading-process',
+    )
+    const restarted = replicas.length === 0 ? process : withHost(process, getAddressHost(apiserver))
+    const stopped = replicas.filter((replica) => replica !== restarted)
+    for (const replica of stopped) this.stop(replica)
+    this.crash(restarted)
+    this.assignClients([getAddressHost(restarted)], apiserver)
+    return stopped
+  }
+  /** Powers a host off. Its processes end, and unsynced disk writes can be lost. */
+  powerOff(host: string): void {
+    this.inject({ kind: 'power', host })
+  }
+  /**
+   * Starts a graceful shutdown. The node becomes NotReady, its kubelet terminates regular pods and then critical ones,
+   * and the host powers off. `powerOn` boots it again.
+   *
+   * @param options.gracePeriod The kubelet's `shutdownGracePeriod`. Default `'30s'`.
+   * @param options.criticalPodsGracePeriod The part of it that is reserved for critical pods. Default: a third.
+   * @throws {UsageError} When the host is unknown or powered off, or the periods are invalid.
+   */
+  shutdown(host: string, options: { gracePeriod?: Duration; criticalPodsGracePeriod?: Duration } = {}): void {
+    this.requirePower(host)
+    this.inject({ kind: 'shutdown', host, ...options })
+  }
+  /**
+   * Sets how much memory processes outside pods use, until `powerOn` reboots the node. Pods are evicted below 100Mi of free memory.
+   *
+   * @param quantity For example `'7Gi'`. `'0'` releases the memory.
+   * @throws {UsageError} When the quantity is invalid or the node is not running.
+   */
+  consumeMemory(node: string, quantity: string): void {
+    this.consume({ kind: 'consume-memory', host: node, quantity })
+  }
+  /** Like `consumeMemory`, for the node's disk. Pods are evicted below 15% of free space. */
+  consumeDisk(node: string, quantity: string): void {
+    this.consume({ kind: 'consume-disk', host: node, quantity })
+  }
+  /** Ends `powerOff` and `shutdown`. The host stays off if it was removed, or if another fault keeps it off. */
+  powerOn(host: string): void {
+    const isRemoved = this.system.internals.hosts.get(host)?.removed === true
+    if (isRemoved) return
+    if (!this.system.isUp(host))
+      for (const handle of this.listScripted('consume-memory', 'consume-disk'))
+        if ('host' in handle.fault && handle.fault.host === host) handle.end()
+    this.repair({ kind: 'power', host }, ['power', 'shutdown'])
+  }
+  /**
+   * Blocks network traffic between two hosts until `heal` is called.
+   *
+   * @param to A host name, or `*` for all other hosts.
+   * @param options.oneWay Blocks only the traffic that `from` sends. Default false.
+   */
+  partition(from: string, to: string, { oneWay = false }: { oneWay?: boolean } = {}): void {
+    this.inject({ kind: 'partition', from, to, oneWay })
+  }
+  /** Removes a network partition. `to` may be `*` for all other hosts. */
+  heal(from: string, to: string): void {
+    this.repair({ kind: 'partition', from, to })
+  }
+  /** Resets the open connections between two hosts. New connections are not affected. */
+  reset(from: string, to: string): void {
+    this.inject({ kind: 'reset', from, to })
+  }
+  /** Sets the extra network latency from one host to another. Pass 0 to remove it. */
+  delay(from: string, to: string, latency: Duration): void {
+    this.setValue({ kind: 'delay', from, to, latency }, toMilliseconds(latency))
+  }
+  /** Offsets a host's wall clock. Pass 0 to remove the offset. */
+  skew(host: string, offset: Duration): void {
+    this.setValue({ kind: 'skew', host, offset }, toOffsetMs(offset))
+  }
+  /** Sets how long each disk sync (fsync) on a host takes. */
+  slowDisk(host: string, syncDuration: Duration): void {
+    this.inject({ kind: 'slow-disk', host, latency: syncDuration })
+  }
+  /** Reverts `slowDisk`: disk syncs take `diskMs` again. */
+  restoreDiskSpeed(host: string): void {
+    this.repair({ kind: 'slow-disk', host, latency: 0 })
+  }
+  /** Fills a host's disk, so that a process crashes on its next disk sync. */
+  fillDisk(host: string): void {
+    this.inject({ kind: 'fill-disk', host })
+  }
+  /** Reverts `fillDisk`. */
+  freeDisk(host: string): void {
+    this.repair({ kind: 'fill-disk', host })
+  }
+  /** Erases a process's persisted data. The process notices at its next start. */
+  loseDisk(process: Address): void {
+    this.inject({ kind: 'lose-disk', process })
+  }
+  /**
+   * Powers off all hosts of a zone until `restoreZone` is called. A cloud still reports their instances as running, and
+   * fails calls for the zone's disks. A cluster's only control plane host is spared, like a managed control plane.
+   *
+   * @param zone One of `cluster.zones`.
+   */
+  zoneOutage(zone: string): void {
+    this.inject({ kind: 'zone-outage', zone })
+  }
+  /** Ends a zone outage. Stopped instances stay off. */
+  restoreZone(zone: string): void {
+    this.repair({ kind: 'zone-outage', zone })
+  }
+  /** Stops a worker's instance abruptly. Unlike with `powerOff`, the cloud reports it as shut down. */
+  stopInstance(node: string): void {
+    this.injectIntoCloud({ kind: 'stop-instance', node })
+  }
+  /** Starts a stopped instance. Its host boots 30 s later. */
+  startInstance(node: string): void {
+    this.repair({ kind: 'stop-instance', node })
+  }
+  /** Deletes a worker's instance without warning. Its Node is deleted once it is no longer Ready. */
+  deleteInstance(node: string): void {
+    this.injectIntoCloud({ kind: 'delete-instance', node })
+  }
+  /** Reclaims a worker's instance as a spot instance, after the provider's notice period. */
+  interruptSpot(node: string): void {
+    this.injectIntoCloud({ kind: 'interrupt-spot', node })
+  }
+  /**
+   * Makes calls to the cloud API fail, by default all of them until `restoreCloudApi` is called.
+   *
+   * @example
+   * cluster.faults.failCloudApi({ call: 'EnsureLoadBalancer', error: 'quota exceeded', times: 3 })
+   */
+  failCloudApi(failure: Partial<CloudApiFailure> = {}): void {
+    this.injectIntoCloud({ kind: 'fail-cloud-api', ...failure })
+  }
+  /** Rejects calls above a rate with the provider's throttling error. A rate of 0, the default, rejects all calls. */
+  throttleCloudApi(perSecond = 0): void {
+    this.injectIntoCloud({ kind: 'throttle-cloud-api', perSecond })
+  }
+  /** Reverts `failCloudApi` and `throttleCloudApi`. */
+  restoreCloudApi(): void {
+    this.repair({ kind: 'throttle-cloud-api' }, ['fail-cloud-api', 'throttle-cloud-api'])
+  }
+
+  private send(event: FaultCommand): void {
+    this.system.operate({ op: 'fault', event })
+  }
+
+  private repair(fault: Fault, kinds: readonly FaultKind[] = [fault.kind]): void {
+    checkFault(parseFault(fault), this.cluster)
+    this.send({ type: 'repair', fault, kinds })
+  }
+
+  private setValue(fault: Fault, value: number): void {
+    if (value === 0) this.repair(fault)
+    else this.inject(fault)
+  }
+
+  private consume(fault: Fault<'consume-memory' | 'consume-disk'>): void {
+    checkFault(parseFault(fault), this.cluster)
+    this.requirePower(fault.host)
+    this.setValue(fault, parseQuantityValue(fault.quantity))
+  }
+
+  private injectIntoCloud(fault: Fault): void {
+    checkFault(parseFault(fault), this.cluster)
+    if (!isRunning(this.cluster, CLOUD_API_ADDRESS))
+      throw new UsageError('the cloud API is not running; advance virtual time until it has started')
+    this.inject(fault)
+  }
+
+  /** A script cannot know that a generated fault has powered the host off, so that is no error. */
+  private requirePower(host: string): void {
+    const isGenerated = listScheduledFaults(this.system).some(({ owner }) => owner === 'generated')
+    if (!this.system.isUp(host) && !isGenerated) throw new UsageError(`the host "${host}" is powered off`)
+  }
+
+  private listScripted(...kinds: readonly FaultKind[]): readonly FaultHandle[] {
+    return this.list().filter(
+      ({ owner, status, fault }) => owner === 'script' && status === 'active' && kinds.includes(fault.kind),
+    )
+  }
+
+  /** After a snapshot is restored, the fault may be gone and its ID may belong to another. It then counts as ended. */
+  private createHandle(initial: ScheduledFault): FaultHandle {
+    const { id, fault, owner, startsAtMs } = initial
+    const find = (): ScheduledFault | undefined => {
+      const entry = listScheduledFaults(this.system)[id - 1]
+      return entry?.fault === fault ? entry : undefined
+    }
+    return {
+      id,
+      fault,
+      owner,
+      startsAtMs,
+      get status() {
+        return find()?.status ?? 'ended'
+      },
+      get injected() {
+        return find()?.injected ?? 0
+      },
+      get startedAtMs() {
+        return find()?.startedAtMs
+      },
+      get endsAtMs() {
+        return find()?.endsAtMs
+      },
+      end: () => {
+        if (find() !== undefined) this.send({ type: 'end', id })
+      },
+    }
+  }
+
+  /** Lists the running processes of the same program on all hosts. */
+  private listReplicas(process: Address): readonly Address[] {
+    return this.system.hosts
+      .map((host) => withHost(process, host))
+      .filter((replica) => this.system.snapshot(replica) !== undefined)
+  }
+
+  private assignClients(hosts: readonly string[], backend: Address): void {
+    const event: AssignClients = { type: 'clients.assign', hosts, backend }
+    this.system.send(LOAD_BALANCER_ADDRESS, event)
+  }
+
+  private requireBalancedApiServer(method: string, apiserver: Address): void {
+    if (!this.system.hosts.includes(getAddressHost(LOAD_BALANCER_ADDRESS)))
+      throw new UsageError(`${method} needs several API servers; create the cluster with controlPlanes: 3`)
+    const running = this.listReplicas('kube-apiserver/cp-1')
+    if (!running.includes(apiserver))
+      throw new UsageError(`${method}: "${apiserver}" is not a running API server; choose from ${running.join(', ')}`)
+  }
+}

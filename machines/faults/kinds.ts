@@ -1,0 +1,106 @@
+/** The table of fault kinds. To add a kind, add an entry to the file of its family in `kinds/`. */
+import * as v from 'valibot'
+import { findNearestName } from '#base/collections/nearest'
+import { closedObject, parseOptions } from '#cluster/options/parse'
+import { type Duration, toMilliseconds } from '#cluster/time'
+import type { ClusterHosts } from '#cluster/topology/node-membership'
+import { UsageError } from '#cluster/usage-error'
+import {
+  type FaultDefinition,
+  finiteDurationSchema,
+  type RequestFilter,
+  requestFilterSchema,
+  wholeNumberSchema,
+} from './definition.ts'
+import { CLOUD_FAULTS } from './kinds/cloud.ts'
+import { HOST_FAULTS } from './kinds/hosts.ts'
+import { NETWORK_FAULTS } from './kinds/network.ts'
+import { PROCESS_FAULTS } from './kinds/processes.ts'
+import { REQUEST_FAULTS } from './kinds/requests.ts'
+import { checkRequestFilter, describeRequests } from './targets.ts'
+
+const FAULT_TABLE = { ...PROCESS_FAULTS, ...HOST_FAULTS, ...NETWORK_FAULTS, ...REQUEST_FAULTS, ...CLOUD_FAULTS }
+
+/** The name of a kind of fault. See docs/guides/faults.md. */
+export type FaultKind = keyof typeof FAULT_TABLE
+/** Every kind of fault. */
+export const FAULT_KINDS = Object.keys(FAULT_TABLE) as readonly FaultKind[]
+
+/** Starts a fault when a request reaches an API server, before the server handles it. */
+export interface RequestTrigger {
+  readonly request: RequestFilter
+  /** Which matching request, counted from the injection. Default 1. */
+  readonly nth?: number | undefined
+}
+export interface FaultTiming {
+  /** A virtual time since power-on, a delay after the injection, or a trigger. Default: now. */
+  readonly start?: Duration | { readonly after: Duration } | RequestTrigger | undefined
+  /** Default: until the fault is ended. Instantaneous kinds, such as `crash`, ignore it. */
+  readonly duration?: Duration | undefined
+}
+type FaultFields<K extends FaultKind> = Parameters<(typeof FAULT_TABLE)[K]['describe']>[0]
+
+/**
+ * A fault, as JSON data.
+ *
+ * @example
+ * const fault: Fault = { kind: 'partition', from: 'node-1', to: 'cp-1', start: { after: '10s' }, duration: '1m' }
+ */
+export type Fault<K extends FaultKind = FaultKind> = {
+  [Kind in K]: { readonly kind: Kind } & Readonly<FaultFields<Kind>> & FaultTiming
+}[K]
+
+type AnyFaultDefinition = FaultDefinition<object, never> & { readonly fields: v.ObjectEntries }
+export const getFaultDefinition = (kind: FaultKind): AnyFaultDefinition => FAULT_TABLE[kind] as AnyFaultDefinition
+
+const startSchema = v.lazy((start) => {
+  if (typeof start !== 'object' || start === null) return finiteDurationSchema
+  return 'after' in start
+    ? closedObject({ after: finiteDurationSchema })
+    : closedObject({ request: requestFilterSchema, nth: v.optional(wholeNumberSchema(1)) })
+})
+
+/** @throws {UsageError} When the kind is unknown. */
+export function parseFaultKind(name: unknown): FaultKind {
+  const kind = FAULT_KINDS.find((known) => known === name)
+  if (kind !== undefined) return kind
+  const nearest = findNearestName(String(name), FAULT_KINDS)
+  throw new UsageError(`unknown fault kind "${name}"; did you mean "${nearest}"? Choose from ${FAULT_KINDS.join(', ')}`)
+}
+
+/** @throws {UsageError} When the kind or a field is unknown, or a field is missing or invalid. */
+export function parseFault(input: unknown): Fault {
+  const kind = parseFaultKind((input as Partial<Fault> | null | undefined)?.kind)
+  const schema = closedObject({
+    kind: v.string(),
+    ...getFaultDefinition(kind).fields,
+    start: v.optional(startSchema),
+    duration: v.optional(finiteDurationSchema),
+  })
+  return parseOptions(schema, input, kind) as Fault
+}
+
+export const getTrigger = ({ start }: FaultTiming): RequestTrigger | undefined =>
+  typeof start === 'object' && 'request' in start ? start : undefined
+
+/** @throws {UsageError} When the fault cannot act in the cluster, or names something that the cluster does not have. */
+export function checkFault(fault: Fault, cluster: ClusterHosts): void {
+  const definition = getFaultDefinition(fault.kind)
+  const obstacle = definition.findObstacle?.(cluster)
+  if (obstacle !== undefined) throw new UsageError(obstacle)
+  definition.check?.(fault, cluster)
+  checkRequestFilter(getTrigger(fault)?.request ?? {}, cluster)
+}
+
+/** Describes a fault with its duration and trigger but not its start time, such as `power off node-1 for 5000 ms`. */
+export function describeFault(fault: Fault): string {
+  const definition = getFaultDefinition(fault.kind)
+  const parts = [definition.describe(fault)]
+  if ('times' in fault && fault.times !== undefined) parts.push(fault.times === 1 ? 'once' : `${fault.times} times`)
+  if ('skip' in fault && fault.skip) parts.push(`after skipping ${fault.skip}`)
+  if (fault.duration !== undefined && !definition.isInstant)
+    parts.push(`for ${Math.round(toMilliseconds(fault.duration))} ms`)
+  const trigger = getTrigger(fault)
+  if (trigger !== undefined) parts.push(`at request ${trigger.nth ?? 1} of: ${describeRequests(trigger.request)}`)
+  return parts.join(' ')
+}

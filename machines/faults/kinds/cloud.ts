@@ -1,0 +1,210 @@
+/** Faults of zones, instances and the cloud API. */
+import * as v from 'valibot'
+import { type CloudCommand, getInstanceAddress, type InstanceCommand } from '#cloud/provider/messages'
+import { listZones } from '#cluster/options/cloud-options'
+import {
+  addWorker,
+  type ClusterHosts,
+  destroyWorker,
+  listWorkers,
+  requireWorker,
+  sendCloudCommand,
+} from '#cluster/topology/node-membership'
+import { getNodePlacement } from '#cluster/topology/node-placement'
+import { listControlPlaneHosts } from '#cluster/topology/topology'
+import { CLOUD_API_ADDRESS, CLOUD_CALLS, type CloudCall, type CloudRequest } from '#protocol/cloud'
+import {
+  afterLastFault,
+  defineFault,
+  type FaultContext,
+  type FaultEffect,
+  nameSchema,
+  type RandomChoices,
+  wholeNumberSchema,
+} from '../definition.ts'
+import { isRunning, listWorkerNames, requireName } from '../targets.ts'
+import { planPowerLoss } from './hosts.ts'
+import { findWorkerObstacle } from './processes.ts'
+
+const send =
+  (command: CloudCommand) =>
+  (cluster: ClusterHosts): void =>
+    sendCloudCommand(cluster, command)
+const controlInstance = (name: string, command: InstanceCommand['type']) =>
+  send({ type: 'cloud.controlInstance', name, command })
+
+const findCloudObstacle = ({ options }: ClusterHosts): string | undefined =>
+  options.cloud === undefined
+    ? 'this fault needs a cloud; set the cloud option (--cloud) to aws, gcp or azure'
+    : undefined
+
+/** A command for a cloud API that is not running would be lost. */
+const ifCloudIsUp = (cluster: ClusterHosts, effect: FaultEffect): readonly FaultEffect[] =>
+  isRunning(cluster, CLOUD_API_ADDRESS) ? [effect] : []
+
+/** A cluster's only control plane host is spared, like a managed control plane. */
+function listZoneHosts(cluster: ClusterHosts, zone: string): readonly string[] {
+  const { options } = cluster
+  const controlPlanes = options.controlPlanes === 1 ? [] : listControlPlaneHosts(options)
+  return [
+    ...controlPlanes.filter((host) => getNodePlacement(options, host).zone === zone),
+    ...listWorkers(cluster).flatMap((worker) => (worker.zone === zone ? [worker.name] : [])),
+  ]
+}
+
+/** An interrupted instance has already been replaced. */
+function launchReplacement(cluster: ClusterHosts, node: string): void {
+  const { pool, zone } = requireWorker(cluster, node)
+  const isInterrupted = cluster.system.snapshot(getInstanceAddress(node))?.value === 'interrupted'
+  if (pool.autoReplace && !isInterrupted) addWorker(cluster, { pool: pool.name, zone })
+}
+
+const NODE = { node: nameSchema }
+const INSTANCE_FAULT = {
+  positional: ['node'],
+  findObstacle: findCloudObstacle,
+  check: ({ node }: { readonly node: string }, cluster: ClusterHosts) =>
+    requireName('worker', node, listWorkerNames(cluster)),
+}
+/** The first worker is spared, so that one always remains. */
+const INSTANCE_LOSS = {
+  ...INSTANCE_FAULT,
+  isInstant: true,
+  isDestructive: true,
+  findRandomObstacle: (cluster: ClusterHosts) =>
+    listWorkers(cluster).length < 2 ? 'the cluster must have at least two workers, so that one remains' : undefined,
+  pickRandom: ({ pick, workers }: RandomChoices) => ({ node: pick('worker', workers.slice(1)) }),
+} as const
+
+/** The cloud API can only drop all its faults, so the remaining ones are sent again. */
+const planCloudApiFault = (apply: (context: FaultContext) => void): FaultEffect => ({
+  target: 'cloud API',
+  apply,
+  revert(cluster, remaining) {
+    sendCloudCommand(cluster, { type: 'cloud.restoreApi' })
+    for (const effect of remaining) effect.apply()
+  },
+})
+
+export const CLOUD_FAULTS = {
+  'zone-outage': defineFault(
+    { zone: nameSchema },
+    {
+      summary:
+        "Powers off the hosts of a zone, except a cluster's only control plane, and fails the zone's cloud calls.",
+      positional: ['zone'],
+      describe: ({ zone }) => `outage of zone ${zone}`,
+      check: ({ zone }, { options }) => requireName('zone', zone, listZones(options)),
+      plan: ({ zone }, cluster) => [
+        ...listZoneHosts(cluster, zone).map(planPowerLoss),
+        {
+          target: `zone ${zone}`,
+          apply: send({ type: 'cloud.failZone', zone }),
+          revert: afterLastFault(send({ type: 'cloud.restoreZone', zone })),
+        },
+      ],
+      findRandomObstacle: ({ options }) =>
+        listZones(options).length < 2 ? 'the cluster must have at least two zones; set the zones option' : undefined,
+      pickRandom: ({ cluster, pick }) => ({ zone: pick('zone', listZones(cluster.options)) }),
+    },
+  ),
+
+  'stop-instance': defineFault(NODE, {
+    ...INSTANCE_FAULT,
+    summary: "Stops a worker's instance, which the cloud reports. The host boots 30 s after the fault ends.",
+    describe: ({ node }) => `stop the instance of ${node}`,
+    plan: ({ node }, cluster) =>
+      ifCloudIsUp(cluster, {
+        target: `instance ${node}`,
+        apply: controlInstance(node, 'instance.stop'),
+        revert: afterLastFault(controlInstance(node, 'instance.start')),
+      }),
+    findRandomObstacle: findWorkerObstacle,
+    pickRandom: ({ pick, workers }) => ({ node: pick('worker', workers) }),
+  }),
+
+  'delete-instance': defineFault(NODE, {
+    ...INSTANCE_LOSS,
+    summary: "Deletes a worker's instance without warning.",
+    describe: ({ node }) => `delete the instance of ${node}`,
+    plan: ({ node }, cluster) =>
+      ifCloudIsUp(cluster, {
+        target: `instance ${node}`,
+        apply(context) {
+          launchReplacement(context, node)
+          destroyWorker(context, node)
+        },
+      }),
+  }),
+
+  'interrupt-spot': defineFault(NODE, {
+    ...INSTANCE_LOSS,
+    summary: "Reclaims a worker's instance as a spot instance, after the provider's notice period.",
+    describe: ({ node }) => `interrupt the spot instance of ${node}`,
+    plan: ({ node }, cluster) =>
+      ifCloudIsUp(cluster, {
+        target: `instance ${node}`,
+        apply(context) {
+          controlInstance(node, 'instance.interrupt')(context)
+          launchReplacement(context, node)
+        },
+      }),
+  }),
+
+  'fail-cloud-api': defineFault(
+    {
+      call: v.optional(
+        v.picklist(
+          CLOUD_CALLS as readonly CloudCall[],
+          ({ received }) => `there is no cloud call ${received}; choose from ${CLOUD_CALLS.join(', ')}`,
+        ),
+      ),
+      /** A node name, a Service's `namespace/name`, a CIDR or a disk. */
+      target: v.optional(nameSchema),
+      error: v.optional(nameSchema),
+      retryAfterMs: v.optional(wholeNumberSchema(1)),
+      times: v.optional(wholeNumberSchema(1)),
+    },
+    {
+      summary: 'Makes calls to the cloud API fail.',
+      positional: ['call'],
+      describe: ({ call = 'all cloud API', target }) => `fail ${call} calls${target ? ` for ${target}` : ''}`,
+      findObstacle: findCloudObstacle,
+      plan: ({ call, target, retryAfterMs, times, error = 'service unavailable' }, cluster) =>
+        ifCloudIsUp(
+          cluster,
+          planCloudApiFault((context) => {
+            const failure = {
+              error,
+              ...(call && { call }),
+              ...(target && { target }),
+              ...(retryAfterMs && { retryAfterMs }),
+              ...(times && { times: times - context.injected }),
+            }
+            sendCloudCommand(context, { type: 'cloud.failApi', failure })
+          }),
+        ),
+      // The cloud API fails the calls itself, so the interceptor only counts them.
+      interceptor: {
+        type: 'cloud.request',
+        matches: ({ call, target }, request: CloudRequest) =>
+          (call ?? request.call) === request.call && (target ?? request.target) === request.target,
+        onRequest: () => true,
+      },
+      pickRandom: () => ({}),
+    },
+  ),
+
+  'throttle-cloud-api': defineFault(
+    { perSecond: v.optional(v.pipe(v.number(), v.finite(), v.minValue(0))) },
+    {
+      summary: 'Rejects calls to the cloud API above a rate. The default of 0 rejects all.',
+      positional: ['perSecond'],
+      describe: ({ perSecond = 0 }) => `throttle the cloud API to ${perSecond} calls per second`,
+      findObstacle: findCloudObstacle,
+      plan: ({ perSecond = 0 }, cluster) =>
+        ifCloudIsUp(cluster, planCloudApiFault(send({ type: 'cloud.throttleApi', perSecond }))),
+      pickRandom: ({ pick }) => ({ perSecond: pick('rate', [0, 0.1, 1]) }),
+    },
+  ),
+}

@@ -1,0 +1,213 @@
+/** Faults of a host's power, clock, disk and memory. */
+import * as v from 'valibot'
+import { parseQuantity, parseQuantityValue } from '#api/meta/quantity'
+import { getInstanceAddress } from '#cloud/provider/messages'
+import { type Duration, isDuration, toMilliseconds } from '#cluster/time'
+import type { ClusterHosts } from '#cluster/topology/node-membership'
+import { UsageError } from '#cluster/usage-error'
+import {
+  DEFAULT_SHUTDOWN_GRACE_PERIODS,
+  type HostUsageChanged,
+  type MemoryAndDiskUsage,
+  type NodeShutdownRequest,
+} from '#protocol/node-pressure'
+import {
+  afterLastFault,
+  defineFault,
+  type FaultEffect,
+  finiteDurationSchema,
+  nameSchema,
+  operate,
+  type RandomChoices,
+  toPreviousValue,
+} from '../definition.ts'
+import { listUnitProcesses, requireHost, requireName } from '../targets.ts'
+import { findWorkerObstacle } from './processes.ts'
+
+const HOST = { host: nameSchema }
+const checkHost = ({ host }: { readonly host: string }, cluster: ClusterHosts): void => requireHost(cluster, host)
+
+/** The cloud boots the host of an instance that is stopped or pending. */
+function powerOn({ system }: ClusterHosts, host: string): void {
+  const instanceState = system.snapshot(getInstanceAddress(host))?.value
+  if (instanceState !== 'stopped' && instanceState !== 'pending') system.operate({ op: 'powerOn', host })
+}
+
+export const planPowerLoss = (host: string): FaultEffect => ({
+  target: `power ${host}`,
+  apply: operate({ op: 'powerOff', host }),
+  revert: afterLastFault((cluster) => powerOn(cluster, host)),
+  keptBy: { address: `host/${host}`, restore: operate({ op: 'powerOff', host }) },
+})
+
+interface GracePeriods {
+  readonly gracePeriod?: Duration | undefined
+  readonly criticalPodsGracePeriod?: Duration | undefined
+}
+function getGracePeriods({ gracePeriod, criticalPodsGracePeriod }: GracePeriods) {
+  const totalMs = toMilliseconds(gracePeriod ?? DEFAULT_SHUTDOWN_GRACE_PERIODS.totalMs)
+  return { totalMs, criticalPodsMs: toMilliseconds(criticalPodsGracePeriod ?? Math.floor(totalMs / 3)) }
+}
+
+type Offset = Duration | `-${Exclude<Duration, number>}`
+const offsetSchema = v.custom<Offset>(
+  (value) => (typeof value === 'string' ? isDuration(value.replace(/^-/, '')) : Number.isFinite(value)),
+  ({ received }) => `expected a duration such as 90s or -2m, but got ${received}`,
+)
+export const toOffsetMs = (offset: Offset): number =>
+  typeof offset === 'string' && offset.startsWith('-') ? -toMilliseconds(offset.slice(1)) : toMilliseconds(offset)
+
+const quantitySchema = v.pipe(
+  v.string(),
+  v.check(
+    (quantity) => parseQuantity(quantity) !== undefined && parseQuantityValue(quantity) >= 0,
+    ({ received }) => `${received} is not a valid size; use for example 7Gi`,
+  ),
+)
+
+function definePressure(
+  resource: 'memory' | 'disk',
+  field: keyof MemoryAndDiskUsage,
+  summary: string,
+  getRandomBytes: (random: RandomChoices, node: string) => number,
+) {
+  const setUsage =
+    (host: string, bytes: number) =>
+    ({ system }: ClusterHosts): void => {
+      const event: HostUsageChanged = { type: 'usage.hostChanged', usage: { [field]: bytes } }
+      system.send(`host/${host}`, event)
+    }
+  return defineFault(
+    { ...HOST, quantity: quantitySchema },
+    {
+      summary,
+      positional: ['host', 'quantity'],
+      describe: ({ host, quantity }) => `consume ${quantity} of ${resource} on ${host}`,
+      check({ host }, cluster) {
+        const nodes = cluster.system.hosts.filter((name) =>
+          listUnitProcesses(cluster, name).includes(`kubelet/${name}`),
+        )
+        requireName('node with a kubelet', host, nodes)
+      },
+      plan({ host, quantity }) {
+        const apply = setUsage(host, parseQuantityValue(quantity))
+        const keptBy = { address: `host/${host}`, restore: apply }
+        return [{ target: `${resource} ${host}`, apply, revert: toPreviousValue(setUsage(host, 0)), keptBy }]
+      },
+      findRandomObstacle: findWorkerObstacle,
+      pickRandom(random) {
+        const host = random.pick('worker', random.workers)
+        const mebibytes = Math.floor(getRandomBytes(random, host) / 2 ** 20)
+        return mebibytes > 0 ? { host, quantity: `${mebibytes}Mi` } : undefined
+      },
+    },
+  )
+}
+
+export const HOST_FAULTS = {
+  power: defineFault(HOST, {
+    summary: 'Powers a host off. Its processes end, and unsynced disk writes can be lost.',
+    positional: ['host'],
+    describe: ({ host }) => `power off ${host}`,
+    check: checkHost,
+    plan: ({ host }) => [planPowerLoss(host)],
+    pickRandom: ({ host }) => ({ host }),
+  }),
+
+  shutdown: defineFault(
+    {
+      ...HOST,
+      gracePeriod: v.optional(finiteDurationSchema),
+      criticalPodsGracePeriod: v.optional(finiteDurationSchema),
+    },
+    {
+      summary: 'Shuts a host down gracefully: its kubelet terminates the pods first.',
+      positional: ['host', 'gracePeriod'],
+      describe: ({ host }) => `shut down ${host}`,
+      check(fault, cluster) {
+        checkHost(fault, cluster)
+        const { totalMs, criticalPodsMs } = getGracePeriods(fault)
+        if (totalMs === 0 || criticalPodsMs > totalMs)
+          throw new UsageError('shutdown: gracePeriod must be positive, and criticalPodsGracePeriod must not exceed it')
+      },
+      plan(fault) {
+        const { host } = fault
+        const event: NodeShutdownRequest = { type: 'node.shutdown', periods: getGracePeriods(fault) }
+        const revert: FaultEffect['revert'] = (context, remaining) => {
+          // A shutdown that is still in progress would otherwise leave the host off for good.
+          if (remaining.length > 0) return
+          if (context.system.isUp(host)) context.system.operate({ op: 'powerOff', host })
+          powerOn(context, host)
+        }
+        return [{ ...planPowerLoss(host), apply: ({ system }) => system.send(`host/${host}`, event), revert }]
+      },
+      findRandomObstacle: findWorkerObstacle,
+      pickRandom: ({ pick, workers }) => ({ host: pick('worker', workers) }),
+    },
+  ),
+
+  skew: defineFault(
+    { ...HOST, offset: offsetSchema },
+    {
+      summary: "Offsets a host's wall clock, forwards or backwards. Timers are not affected.",
+      positional: ['host', 'offset'],
+      describe: ({ host, offset }) => `skew the clock of ${host} by ${toOffsetMs(offset)} ms`,
+      check: checkHost,
+      plan: ({ host, offset }) => [
+        {
+          target: `clock ${host}`,
+          apply: operate({ op: 'skew', host, ms: toOffsetMs(offset) }),
+          revert: toPreviousValue(operate({ op: 'skew', host, ms: 0 })),
+        },
+      ],
+      pickRandom: ({ host, pick }) => ({ host, offset: pick('offset', [-30_000, -2_000, 2_000, 30_000]) }),
+    },
+  ),
+
+  'slow-disk': defineFault(
+    { ...HOST, latency: finiteDurationSchema },
+    {
+      summary: 'Sets how long each disk sync (fsync) on a host takes.',
+      positional: ['host', 'latency'],
+      describe: ({ host, latency }) => `slow the disk of ${host} to ${toMilliseconds(latency)} ms per sync`,
+      check: checkHost,
+      plan: ({ host, latency }, { system }) => [
+        {
+          target: `disk speed ${host}`,
+          apply: operate({ op: 'slowDisk', host, ms: toMilliseconds(latency) }),
+          revert: toPreviousValue(operate({ op: 'slowDisk', host, ms: system.internals.options.diskMs })),
+        },
+      ],
+      pickRandom: ({ host, pick }) => ({ host, latency: pick('latency', [50, 300, 1_000]) }),
+    },
+  ),
+
+  'fill-disk': defineFault(HOST, {
+    summary: "Fills a host's disk, so that a process crashes on its next disk sync.",
+    positional: ['host'],
+    describe: ({ host }) => `fill the disk of ${host}`,
+    check: checkHost,
+    plan: ({ host }) => [
+      {
+        target: `disk space ${host}`,
+        apply: operate({ op: 'fillDisk', host }),
+        revert: afterLastFault(operate({ op: 'freeDisk', host })),
+      },
+    ],
+    pickRandom: ({ host }) => ({ host }),
+  }),
+
+  'consume-memory': definePressure(
+    'memory',
+    'memoryBytes',
+    'Uses memory outside pods. Pods are evicted below 100Mi of free memory.',
+    ({ getCapacity }, node) => getCapacity(node, 'memory') - 50 * 2 ** 20,
+  ),
+
+  'consume-disk': definePressure(
+    'disk',
+    'diskBytes',
+    'Uses disk space outside pods. Pods are evicted below 15% of free space.',
+    ({ getCapacity }, node) => getCapacity(node, 'ephemeral-storage') * 0.92,
+  ),
+}

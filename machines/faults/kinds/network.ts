@@ -1,0 +1,92 @@
+/** Faults of the network between hosts. */
+import * as v from 'valibot'
+import { toMilliseconds } from '#cluster/time'
+import type { ClusterHosts } from '#cluster/topology/node-membership'
+import { UsageError } from '#cluster/usage-error'
+import {
+  defineFault,
+  type FaultEffect,
+  finiteDurationSchema,
+  nameSchema,
+  operate,
+  toPreviousValue,
+} from '../definition.ts'
+import { requireHost } from '../targets.ts'
+
+const PAIR = {
+  from: nameSchema,
+  /** A host, or `*` for all other hosts, which is the default. */
+  to: v.optional(nameSchema),
+}
+interface HostPair {
+  readonly from: string
+  readonly to?: string | undefined
+}
+
+function checkPair({ from, to = '*' }: HostPair, cluster: ClusterHosts): void {
+  requireHost(cluster, from)
+  if (to !== '*') requireHost(cluster, to)
+  if (to === from) throw new UsageError(`a network fault needs two different hosts, but both are "${from}"`)
+}
+const listPeers = ({ from, to = '*' }: HostPair, { system }: ClusterHosts): readonly string[] =>
+  to === '*' ? system.hosts.filter((host) => host !== from) : [to]
+const describePeer = (to = '*'): string => (to === '*' ? 'all other hosts' : to)
+
+/** The value is the host whose traffic is blocked, or `*` for both. */
+const planPartition = (from: string, to: string, oneWay: boolean): FaultEffect => ({
+  target: `partition ${[from, to].sort().join(' ')}`,
+  value: oneWay ? from : '*',
+  apply: operate({ op: 'partition', from, to, oneWay }),
+  revert({ system }, remaining) {
+    const isBlocked = (sender: string): boolean => remaining.some(({ value }) => value === '*' || value === sender)
+    if (remaining.length === 0) system.operate({ op: 'heal', from, to })
+    else if (!isBlocked(from)) system.operate({ op: 'heal', from, to, oneWay: true })
+    else if (!isBlocked(to)) system.operate({ op: 'heal', from: to, to: from, oneWay: true })
+  },
+})
+
+export const NETWORK_FAULTS = {
+  partition: defineFault(
+    { ...PAIR, oneWay: v.optional(v.boolean()) },
+    {
+      summary: 'Blocks the traffic between two hosts, or with `oneWay` only what `from` sends.',
+      positional: ['from', 'to'],
+      describe: ({ from, to, oneWay }) => `partition ${from} from ${describePeer(to)}${oneWay ? ' (one way)' : ''}`,
+      check: checkPair,
+      plan: (fault, cluster) =>
+        listPeers(fault, cluster).map((to) => planPartition(fault.from, to, fault.oneWay === true)),
+      pickRandom: ({ host, peer }) => ({ from: host, to: peer }),
+    },
+  ),
+
+  reset: defineFault(PAIR, {
+    summary: 'Resets the open connections between two hosts.',
+    positional: ['from', 'to'],
+    isInstant: true,
+    describe: ({ from, to }) => `reset ${from} and ${describePeer(to)}`,
+    check: checkPair,
+    plan: (fault, cluster) =>
+      listPeers(fault, cluster).map((to) => ({
+        target: `connections ${fault.from} ${to}`,
+        apply: operate({ op: 'reset', from: fault.from, to }),
+      })),
+    pickRandom: ({ host, peer }) => ({ from: host, to: peer }),
+  }),
+
+  delay: defineFault(
+    { ...PAIR, latency: finiteDurationSchema },
+    {
+      summary: 'Adds latency to the traffic from one host to another.',
+      positional: ['from', 'to', 'latency'],
+      describe: ({ from, to, latency }) => `delay ${from} to ${describePeer(to)} by ${toMilliseconds(latency)} ms`,
+      check: checkPair,
+      plan: ({ latency, ...pair }, cluster) =>
+        listPeers(pair, cluster).map((to) => ({
+          target: `latency ${pair.from} ${to}`,
+          apply: operate({ op: 'delay', from: pair.from, to, ms: toMilliseconds(latency) }),
+          revert: toPreviousValue(operate({ op: 'delay', from: pair.from, to, ms: 0 })),
+        })),
+      pickRandom: ({ host, peer }) => ({ from: host, to: peer, latency: 300 }),
+    },
+  ),
+}

@@ -1,0 +1,134 @@
+/** Faults of single processes. */
+import type { ClusterHosts } from '#cluster/topology/node-membership'
+import { UsageError } from '#cluster/usage-error'
+import { type Address, getAddressHost } from '#runtime/contract'
+import {
+  afterLastFault,
+  defineFault,
+  type FaultContext,
+  type FaultEffect,
+  nameSchema,
+  operate,
+  type RandomChoices,
+} from '../definition.ts'
+import { getRole, isRunning, listAllUnitProcesses, listWorkerNames, requireName, requireProcess } from '../targets.ts'
+
+const PROCESS = { process: nameSchema }
+interface ProcessFault {
+  readonly process: Address
+}
+
+const RANDOM_TARGET_PATTERN = /^(etcd|kube-[a-z-]+|kubelet|containerd|cri-o|docker)\/[^/]+$/
+
+const isRunningProcess = ({ system }: ClusterHosts, address: Address): boolean =>
+  system.internals.actors.get(address)?.incarnation.process === address
+
+/** Picks one of the running Kubernetes, etcd and container runtime processes of the chosen host. */
+function pickProcess({ cluster, host, pick }: RandomChoices): ProcessFault | undefined {
+  const processes = cluster.system.addresses.filter(
+    (address) =>
+      getAddressHost(address) === host && RANDOM_TARGET_PATTERN.test(address) && isRunningProcess(cluster, address),
+  )
+  return processes.length === 0 ? undefined : { process: pick('process', processes) }
+}
+
+const checkProcess = ({ process }: ProcessFault, cluster: ClusterHosts): void => requireProcess(cluster, process)
+const checkUnit = ({ process }: ProcessFault, cluster: ClusterHosts): void =>
+  requireName('process', process, listAllUnitProcesses(cluster))
+
+const getUnitAddress = (process: Address): Address => `unit/${getAddressHost(process)}/${getRole(process)}`
+const sendToUnit =
+  (process: Address, type: 'unit.stop' | 'unit.start') =>
+  ({ system }: ClusterHosts): void =>
+    system.send(getUnitAddress(process), { type })
+
+/** A generated fault must not end the pause of another fault by killing its process. */
+function canInterrupt(context: FaultContext, process: Address): boolean {
+  const isProtected = context.owner === 'generated' && context.isHeld(`pause ${process}`)
+  return isRunning(context, process) && !context.isHeld(`stop ${process}`) && !isProtected
+}
+
+export const findWorkerObstacle = (cluster: ClusterHosts): string | undefined =>
+  listWorkerNames(cluster).length === 0 ? 'the cluster has no worker with a host' : undefined
+
+export const PROCESS_FAULTS = {
+  crash: defineFault(PROCESS, {
+    summary: 'Kills a process. The init system or the kubelet restarts it.',
+    positional: ['process'],
+    isInstant: true,
+    describe: ({ process }) => `crash ${process}`,
+    check: checkProcess,
+    plan: ({ process }, context) =>
+      canInterrupt(context, process) ? [{ target: `crash ${process}`, apply: operate({ op: 'crash', process }) }] : [],
+    pickRandom: pickProcess,
+  }),
+
+  restart: defineFault(PROCESS, {
+    summary: 'Stops a process and starts it again at once.',
+    positional: ['process'],
+    isInstant: true,
+    describe: ({ process }) => `restart ${process}`,
+    check: checkUnit,
+    plan: ({ process }, context) =>
+      canInterrupt(context, process)
+        ? (['unit.stop', 'unit.start'] as const).map((type) => ({
+            target: `restart ${process}`,
+            apply: sendToUnit(process, type),
+          }))
+        : [],
+    pickRandom: pickProcess,
+  }),
+
+  stop: defineFault(PROCESS, {
+    summary: 'Keeps a process down, even across a reboot.',
+    positional: ['process'],
+    describe: ({ process }) => `stop ${process}`,
+    check: checkUnit,
+    plan: ({ process }) => [
+      {
+        target: `stop ${process}`,
+        apply: sendToUnit(process, 'unit.stop'),
+        revert: afterLastFault(sendToUnit(process, 'unit.start')),
+        keptBy: {
+          address: getUnitAddress(process),
+          restore(context) {
+            sendToUnit(process, 'unit.stop')(context)
+            // The new unit has already started the process, which must not run until the message arrives.
+            if (isRunning(context, process)) context.system.operate({ op: 'stop', process })
+          },
+        },
+      },
+    ],
+    pickRandom: pickProcess,
+  }),
+
+  pause: defineFault(PROCESS, {
+    summary: 'Suspends a process, like SIGSTOP. If it is killed, its successor runs.',
+    positional: ['process'],
+    describe: ({ process }) => `pause ${process}`,
+    check({ process }, cluster) {
+      requireProcess(cluster, process)
+      const root = cluster.system.internals.actors.get(process)?.incarnation.process ?? process
+      if (root !== process) throw new UsageError(`${process} is not a process; pause its process, ${root}`)
+    },
+    plan({ process }, context) {
+      const isPausable = isRunningProcess(context, process) && !context.isHeld(`stop ${process}`)
+      if (!isPausable && !context.isHeld(`pause ${process}`)) return []
+      const apply: FaultEffect['apply'] = isPausable ? operate({ op: 'pause', process }) : () => undefined
+      return [{ target: `pause ${process}`, apply, revert: afterLastFault(operate({ op: 'resume', process })) }]
+    },
+    pickRandom: pickProcess,
+  }),
+
+  'lose-disk': defineFault(PROCESS, {
+    summary: "Erases a process's persisted data. The process notices at its next start.",
+    positional: ['process'],
+    isInstant: true,
+    isDestructive: true,
+    describe: ({ process }) => `erase the disk of ${process}`,
+    check: checkProcess,
+    plan: ({ process }) => [{ target: `data ${process}`, apply: operate({ op: 'loseDisk', process }) }],
+    findRandomObstacle: findWorkerObstacle,
+    pickRandom: ({ pick, workers }) => ({ process: `kubelet/${pick('worker', workers)}` }),
+  }),
+}

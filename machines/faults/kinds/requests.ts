@@ -1,0 +1,251 @@
+/** Faults of API requests and watches. They act where a request reaches an API server, for every client. */
+import * as v from 'valibot'
+import type { EventObject } from 'xstate'
+import { findLatestEtcdStore, findLatestWatchCache } from '#cluster/queries/objects'
+import { toMilliseconds } from '#cluster/time'
+import type { ClusterHosts } from '#cluster/topology/node-membership'
+import { listApiServers, listEtcdMembers } from '#cluster/topology/topology'
+import { rejectRequest } from '#control-plane/kube-apiserver/handlers/dispatch'
+import { newFailureStatus } from '#control-plane/kube-apiserver/statuses'
+import type { ApiRequest, ApiResponse } from '#protocol/api'
+import { reset } from '#runtime/contract'
+import {
+  afterLastFault,
+  defineFault,
+  type Exchange,
+  finiteDurationSchema,
+  nameSchema,
+  operate,
+  type RandomChoices,
+  REQUEST_FILTER_FIELDS,
+  type RequestFilter,
+  WATCH_FILTER_FIELDS,
+  wholeNumberSchema,
+} from '../definition.ts'
+import { checkRequestFilter, describeRequests, matchesRequest, requireActor } from '../targets.ts'
+
+const COUNT_FIELDS = {
+  /** How many matching requests pass first. Default 0. */
+  skip: v.optional(wholeNumberSchema(0)),
+  /** How many requests are affected before the fault ends. Default: no limit. */
+  times: v.optional(wholeNumberSchema(1)),
+}
+const PER_REQUEST = { ...REQUEST_FILTER_FIELDS, ...COUNT_FIELDS }
+const codeSchema = v.optional(wholeNumberSchema(400, 599))
+
+const FILTERED = { positional: [], check: checkRequestFilter }
+const ANY_REQUEST = { type: 'api.request', matches: matchesRequest } as const
+const WATCHES = {
+  type: 'api.request',
+  matches: (filter: RequestFilter, request: ApiRequest) => request.verb === 'watch' && matchesRequest(filter, request),
+  includesOpenStreams: true,
+} as const
+
+/** Clients classify an error by its reason (`errors.IsConflict`). */
+const REASONS: Readonly<Record<number, string>> = {
+  400: 'BadRequest',
+  401: 'Unauthorized',
+  403: 'Forbidden',
+  404: 'NotFound',
+  405: 'MethodNotAllowed',
+  409: 'Conflict',
+  410: 'Expired',
+  413: 'RequestEntityTooLarge',
+  422: 'Invalid',
+  429: 'TooManyRequests',
+  500: 'InternalError',
+  503: 'ServiceUnavailable',
+  504: 'Timeout',
+}
+
+function reject(
+  { request, client, number, faultId, perform }: Exchange<ApiRequest>,
+  kind: string,
+  code: number,
+): false {
+  const reason = code === 409 && request.verb === 'create' ? 'AlreadyExists' : (REASONS[code] ?? '')
+  const details = code === 429 ? { retryAfterSeconds: 1 } : undefined
+  const status = newFailureStatus(code, reason, `injected by orrery fault ${faultId} (${kind})`, details)
+  perform(rejectRequest(request, client, number, status))
+  return false
+}
+
+function resetConnection({ client, number, perform }: Exchange<ApiRequest>): false {
+  perform([reset(client, number)])
+  return false
+}
+
+function withhold(exchange: Exchange<ApiRequest>, delay?: number | string): false {
+  exchange.withhold(delay === undefined ? undefined : toMilliseconds(delay))
+  return false
+}
+
+function followResponses(exchange: Exchange<ApiRequest>): true {
+  exchange.followResponses()
+  return true
+}
+
+/** Opening a watch changes nothing, so its client cannot tell a faulty request from a faulty response. */
+const isWatch = ({ request }: Exchange<ApiRequest>): boolean => request.verb === 'watch'
+
+const isListOfLatest = ({ verb, options }: ApiRequest): boolean =>
+  verb === 'list' && !options?.continue && options?.resourceVersionMatch !== 'Exact'
+
+function findRevision({ system, options }: ClusterHosts): number | undefined {
+  const store = findLatestEtcdStore(system, listEtcdMembers(options))
+  return store?.revision ?? findLatestWatchCache(system, listApiServers(options))?.revision
+}
+
+/** Random faults spare the script's own commands, which would otherwise fail the test. */
+const pickRequests = ({ pick }: RandomChoices) =>
+  ({
+    clients: 'components',
+    verb: pick('verb', ['create', 'update', 'patch'] as const),
+    times: pick('times', [1, 3, 10]),
+  }) as const
+const pickWatches = ({ pick }: RandomChoices) =>
+  ({ clients: 'components', resource: pick('resource', ['pods', 'nodes', 'services', 'replicasets.apps']) }) as const
+const pickDelay = (random: RandomChoices) => ({
+  ...pickRequests(random),
+  delay: random.pick('delay', [500, 2_000, 8_000]),
+})
+
+export const REQUEST_FAULTS = {
+  'fail-request': defineFault(
+    { ...PER_REQUEST, code: codeSchema },
+    {
+      ...FILTERED,
+      summary: 'Responds with the HTTP status `code`, by default 500, without executing the request.',
+      describe: (fault) => `fail ${describeRequests(fault)} with ${fault.code ?? 500}`,
+      interceptor: { ...ANY_REQUEST, onRequest: ({ code = 500 }, exchange) => reject(exchange, 'fail-request', code) },
+      pickRandom: (random) => ({ ...pickRequests(random), code: random.pick('code', [429, 500, 503]) }),
+    },
+  ),
+
+  'delay-request': defineFault(
+    { ...PER_REQUEST, delay: finiteDurationSchema },
+    {
+      ...FILTERED,
+      summary: 'Executes the request after `delay`, even if the client has given up.',
+      describe: (fault) => `delay ${describeRequests(fault)} by ${toMilliseconds(fault.delay)} ms`,
+      interceptor: { ...ANY_REQUEST, onRequest: ({ delay }, exchange) => withhold(exchange, delay) },
+      pickRandom: pickDelay,
+    },
+  ),
+
+  'delay-response': defineFault(
+    { ...PER_REQUEST, delay: finiteDurationSchema },
+    {
+      ...FILTERED,
+      summary: 'Executes the request, and responds after `delay`.',
+      describe: (fault) => `delay the response to ${describeRequests(fault)} by ${toMilliseconds(fault.delay)} ms`,
+      interceptor: {
+        ...ANY_REQUEST,
+        onRequest: ({ delay }, exchange) => (isWatch(exchange) ? withhold(exchange, delay) : followResponses(exchange)),
+        onResponse: ({ delay }, exchange) => withhold(exchange, delay),
+      },
+      pickRandom: pickDelay,
+    },
+  ),
+
+  'lose-response': defineFault(PER_REQUEST, {
+    ...FILTERED,
+    summary: 'Executes the request, and then resets the connection.',
+    describe: (fault) => `lose the response to ${describeRequests(fault)}`,
+    interceptor: {
+      ...ANY_REQUEST,
+      onRequest: (_, exchange) => (isWatch(exchange) ? resetConnection(exchange) : followResponses(exchange)),
+      onResponse: (_, exchange) => resetConnection(exchange),
+    },
+    pickRandom: pickRequests,
+  }),
+
+  'hold-watch': defineFault(WATCH_FILTER_FIELDS, {
+    ...FILTERED,
+    summary: 'Buffers the events of open and future watches.',
+    describe: (fault) => `hold ${describeRequests({ ...fault, verb: 'watch' })}`,
+    interceptor: {
+      ...WATCHES,
+      onRequest: (_, exchange) => followResponses(exchange),
+      onResponse: (_, exchange, response) => response.type === 'watch.failed' || withhold(exchange),
+    },
+    pickRandom: pickWatches,
+  }),
+
+  'break-watch': defineFault(
+    { ...WATCH_FILTER_FIELDS, code: codeSchema },
+    {
+      ...FILTERED,
+      summary: 'Resets the open watches, or ends them with the error `code`. 410 forces a relist.',
+      isInstant: true,
+      describe: (fault) =>
+        `break ${describeRequests({ ...fault, verb: 'watch' })}${fault.code ? ` with ${fault.code}` : ''}`,
+      interceptor: {
+        ...WATCHES,
+        onRequest: ({ code }, exchange) =>
+          code === undefined ? resetConnection(exchange) : reject(exchange, 'break-watch', code),
+      },
+      pickRandom: (random) => ({ ...pickWatches(random), ...random.pick('code', [{}, { code: 410 }]) }),
+    },
+  ),
+
+  'stale-list': defineFault(
+    { ...WATCH_FILTER_FIELDS, ...COUNT_FIELDS },
+    {
+      ...FILTERED,
+      summary: 'Serves lists as of the start of the fault, until etcd compacts that revision.',
+      describe: (fault) => `serve a stale ${describeRequests({ ...fault, verb: 'list' })}`,
+      plan(_, cluster) {
+        const revision = findRevision(cluster)
+        return revision === undefined ? [] : [{ target: 'lists', value: revision, apply: () => undefined }]
+      },
+      interceptor: {
+        type: 'api.request',
+        matches: (filter, request: ApiRequest) => isListOfLatest(request) && matchesRequest(filter, request),
+        onRequest(_, exchange) {
+          const { request, value: revision } = exchange
+          const options = {
+            ...request.options,
+            resourceVersion: String(revision),
+            resourceVersionMatch: 'Exact',
+          } as const
+          exchange.followResponses()
+          exchange.forward({ ...request, options })
+          return false
+        },
+        onResponse(_, exchange, response: EventObject) {
+          if ((response as ApiResponse).code !== 410) return true
+          exchange.abandon()
+          exchange.forward(exchange.request)
+          return false
+        },
+      },
+      pickRandom: () => ({ clients: 'components' as const }),
+    },
+  ),
+
+  'stale-cache': defineFault(
+    { address: nameSchema },
+    {
+      summary:
+        'Buffers all watch events for one actor, such as a reflector or an API server, so that its cache is stale.',
+      positional: ['address'],
+      describe: ({ address }) => `hold the watch events for ${address}`,
+      check: ({ address }, cluster) => requireActor(cluster, address),
+      plan: ({ address }) => [
+        {
+          target: `watches ${address}`,
+          apply: operate({ op: 'hold', to: address }),
+          revert: afterLastFault(operate({ op: 'release', to: address })),
+        },
+      ],
+      pickRandom({ cluster, pick }) {
+        const { actors } = cluster.system.internals
+        const reflectors = [...actors.keys()].filter(
+          (address) => actors.get(address)?.incarnation.logic.id === 'reflector',
+        )
+        return reflectors.length === 0 ? undefined : { address: pick('reflector', reflectors) }
+      },
+    },
+  ),
+}

@@ -1,0 +1,98 @@
+/** Generates schedules of random faults from a cluster's seed. */
+import { parseQuantityValue } from '#api/meta/quantity'
+import type { Cluster } from '#cluster/cluster'
+import type { ClusterHosts } from '#cluster/topology/node-membership'
+import { listControlPlaneHosts } from '#cluster/topology/topology'
+import { UsageError } from '#cluster/usage-error'
+import { deriveRandom } from '#runtime/contract'
+import type { RandomChoices } from './definition.ts'
+import { FAULT_KINDS, type Fault, type FaultKind, getFaultDefinition, parseFaultKind } from './kinds.ts'
+import { listWorkerNames } from './targets.ts'
+
+/** Which random faults to inject, how often and for how long. */
+export interface FaultProfile {
+  readonly kinds: readonly FaultKind[]
+  /** The mean interval between the starts of faults. */
+  readonly everyMs: number
+  /** The virtual time since power-on by which every fault has ended. */
+  readonly untilMs: number
+}
+
+/** The kinds of random faults that are used unless others are named. */
+export const DEFAULT_RANDOM_FAULT_KINDS: readonly FaultKind[] = [
+  'crash',
+  'power',
+  'partition',
+  'pause',
+  'reset',
+  'delay',
+]
+
+const MIN_DURATION_MS = 2_000
+const MAX_DURATION_MS = 60_000
+
+function findObstacle(kind: FaultKind, cluster: ClusterHosts): string | undefined {
+  const definition = getFaultDefinition(kind)
+  return definition.findObstacle?.(cluster) ?? definition.findRandomObstacle?.(cluster)
+}
+
+/** Lists the kinds that `--faults all` selects: those that apply to the cluster and are not destructive. */
+export const listApplicableFaultKinds = (cluster: ClusterHosts): readonly FaultKind[] =>
+  FAULT_KINDS.filter((kind) => !getFaultDefinition(kind).isDestructive && findObstacle(kind, cluster) === undefined)
+
+/**
+ * Returns random faults between now and `untilMs`, in order, without changing the cluster. Each has a numeric `start`
+ * and `duration`, which is 0 for an instantaneous fault. At most one is active at a time, so that a quorum survives.
+ *
+ * @throws {UsageError} When a kind is unknown or does not apply to the cluster, or a time is not positive and finite.
+ * @example
+ * const profile = { kinds: DEFAULT_RANDOM_FAULT_KINDS, everyMs: 20_000, untilMs: 120_000 }
+ * for (const fault of generateRandomFaults(cluster, profile)) cluster.faults.inject(fault, { owner: 'generated' })
+ */
+export function generateRandomFaults(cluster: Cluster, profile: FaultProfile): readonly Fault[] {
+  checkProfile(cluster, profile)
+  const { kinds, everyMs, untilMs } = profile
+  if (kinds.length === 0) return []
+  const seed = deriveRandom(cluster.system.seed, 'weather')
+  const getFraction = (label: string): number => deriveRandom(seed, label) / 2 ** 32
+  const faults: Fault[] = []
+  let start = Math.ceil(Math.max(cluster.now, everyMs * (0.5 + getFraction('first'))))
+  for (let count = 0; start < untilMs; count++) {
+    const faultSeed = deriveRandom(seed, count)
+    const random = createRandomChoices(cluster, faultSeed)
+    const kind = random.pick('kind', kinds)
+    const definition = getFaultDefinition(kind)
+    const fields = definition.pickRandom(random)
+    const lastsMs = MIN_DURATION_MS + (deriveRandom(faultSeed, 'lasts') % (MAX_DURATION_MS - MIN_DURATION_MS))
+    const duration = definition.isInstant || fields === undefined ? 0 : Math.min(lastsMs, untilMs - start)
+    if (fields !== undefined) faults.push({ kind, ...fields, start, duration } as Fault)
+    start += Math.ceil(Math.max(1, duration, everyMs * 2 * getFraction(`pause ${count + 1}`)))
+  }
+  return faults
+}
+
+function checkProfile(cluster: Cluster, { kinds, everyMs, untilMs }: FaultProfile): void {
+  for (const kind of kinds) {
+    const obstacle = findObstacle(parseFaultKind(kind), cluster)
+    if (obstacle !== undefined) throw new UsageError(`random ${kind} faults do not apply to this cluster: ${obstacle}`)
+  }
+  if (![everyMs, untilMs].every((ms) => ms > 0 && Number.isFinite(ms)))
+    throw new UsageError(
+      'the fault interval (--every, everyMs) and end (--until, untilMs) must be greater than zero and finite',
+    )
+}
+
+function createRandomChoices(cluster: Cluster, seed: number): RandomChoices {
+  const pick = <T>(label: string, options: readonly T[]): T => options[deriveRandom(seed, label) % options.length] as T
+  const workers = listWorkerNames(cluster)
+  const host = pick('host', [...listControlPlaneHosts(cluster.options), ...workers])
+  const peer = pick(
+    'other',
+    cluster.system.hosts.filter((other) => other !== host),
+  )
+  const getCapacity: RandomChoices['getCapacity'] = (node, resource) =>
+    parseQuantityValue(
+      cluster.get('nodes').find(({ metadata }) => metadata.name === node)?.status?.capacity?.[resource] ?? '0',
+    )
+  return { pick, host, peer, workers, cluster, getCapacity }
+}

@@ -1,0 +1,240 @@
+/** The schedule of faults. It is part of the actor system's state, so it forks, rewinds and replays with the system. */
+import type { EventObject } from 'xstate'
+import { toMilliseconds } from '#cluster/time'
+import type { ClusterHosts } from '#cluster/topology/node-membership'
+import { UsageError } from '#cluster/usage-error'
+import type { ActorSystem, EventQueueItem } from '#runtime/actor-system'
+import { createLocalQueueItem } from '#runtime/actor-system/scheduling'
+import type { Address } from '#runtime/contract'
+import type { FaultContext, FaultEffect, FaultOwner } from './definition.ts'
+import { checkFault, type Fault, type FaultKind, getFaultDefinition, getTrigger } from './kinds.ts'
+
+export type { FaultOwner } from './definition.ts'
+
+export interface FaultState {
+  /** Counts from 1 in the order of injection. */
+  readonly id: number
+  readonly fault: Fault
+  readonly owner: FaultOwner
+  readonly status: 'pending' | 'active' | 'ended'
+  /** How often the fault took effect: for request faults, on how many requests or watches. 0 means never. */
+  readonly injected: number
+  /** The planned start in virtual time since power-on. Undefined for a trigger. */
+  readonly startsAtMs: number | undefined
+  readonly startedAtMs: number | undefined
+  /** The planned end. Undefined without a duration, and until a trigger has fired. */
+  readonly endsAtMs: number | undefined
+}
+
+/** An injected fault. Its fields follow the cluster that returned it; a fork lists its own handles. */
+export interface FaultHandle extends FaultState {
+  /** Reverts the fault, or cancels it if it is pending. Whatever it delays is released. */
+  end(): void
+}
+
+interface ActiveEffect {
+  readonly effect: FaultEffect
+  /** The incarnation of the actor that keeps the effect. */
+  readonly keeperSeq: number | undefined
+}
+/** A call or stream that a fault acts on. */
+export interface OpenExchange {
+  readonly number: number
+  readonly client: Address
+  readonly server: Address
+  readonly request: EventObject
+}
+export interface ScheduledFault extends FaultState {
+  /** Orders the faults by their start. */
+  readonly rank: number
+  /** The number of requests that matched the trigger, and after the start, the filter. */
+  readonly matched: number
+  readonly effects: readonly ActiveEffect[]
+  readonly followed: readonly OpenExchange[]
+  readonly withheld: readonly { readonly item: EventQueueItem; readonly untilMs: number }[]
+}
+
+export type FaultCommand =
+  | { readonly type: 'inject'; readonly fault: Fault; readonly owner: FaultOwner }
+  | { readonly type: 'start' | 'end' | 'release'; readonly id: number }
+  /** Frees the targets of `fault` from the script's faults of the given kinds. */
+  | { readonly type: 'repair'; readonly fault: Fault; readonly kinds: readonly FaultKind[] }
+
+const TIMER_ORDER = ['start', 'release', 'end'] as const
+/** Timers precede other events of the same time, and take no sequence number, so a pending fault changes no latency. */
+const FIRST_TIMER_SEQ = -(2 ** 29)
+
+export const listScheduledFaults = (system: ActorSystem): readonly ScheduledFault[] =>
+  (system.internals.faultSchedule as readonly ScheduledFault[] | undefined) ?? []
+
+/** Returns the planned start of a fault that is injected now, or undefined if it has a trigger. */
+export function getStartMs({ start }: Fault, nowMs: number): number | undefined {
+  if (start === undefined) return nowMs
+  if (typeof start !== 'object') return toMilliseconds(start)
+  return 'after' in start ? nowMs + toMilliseconds(start.after) : undefined
+}
+
+function getEndMs({ kind, duration }: Fault, startMs: number | undefined): number | undefined {
+  if (getFaultDefinition(kind).isInstant) return startMs
+  return startMs === undefined || duration === undefined ? undefined : startMs + toMilliseconds(duration)
+}
+
+function needsMessages({ status, fault, followed }: ScheduledFault): boolean {
+  if (status === 'pending') return getTrigger(fault) !== undefined
+  return followed.length > 0 || (status === 'active' && getFaultDefinition(fault.kind).interceptor !== undefined)
+}
+
+/** Reads and changes the schedule of one cluster. It has no state of its own. */
+export class FaultSchedule {
+  readonly cluster: ClusterHosts
+
+  constructor(cluster: ClusterHosts) {
+    this.cluster = cluster
+  }
+
+  get all(): readonly ScheduledFault[] {
+    return listScheduledFaults(this.cluster.system)
+  }
+
+  /** The active faults, in the order of their start. */
+  get active(): readonly ScheduledFault[] {
+    return this.all.filter(({ status }) => status === 'active').sort((a, b) => a.rank - b.rank)
+  }
+
+  get(id: number): ScheduledFault {
+    return this.all[id - 1] as ScheduledFault
+  }
+
+  update(id: number, change: Partial<ScheduledFault>): void {
+    this.save(this.all.with(id - 1, { ...this.get(id), ...change }))
+  }
+
+  /** Adds a pending fault and returns its ID. */
+  add(fault: Fault, owner: FaultOwner): number {
+    const id = this.all.length + 1
+    const startsAtMs = getStartMs(fault, this.cluster.system.now)
+    const times = { startsAtMs, startedAtMs: undefined, endsAtMs: getEndMs(fault, startsAtMs) }
+    const progress = { injected: 0, rank: 0, matched: 0, effects: [], followed: [], withheld: [] }
+    this.save([...this.all, { id, fault, owner, status: 'pending', ...times, ...progress }])
+    return id
+  }
+
+  setTimer(type: (typeof TIMER_ORDER)[number], id: number, atMs: number): void {
+    const { internals } = this.cluster.system
+    const seq = FIRST_TIMER_SEQ + id * TIMER_ORDER.length + TIMER_ORDER.indexOf(type)
+    const event: FaultCommand = { type, id }
+    internals.eventQueue.add({
+      ...createLocalQueueItem(internals, 'fault', '', { seq, key: '', afterMs: 0, event }),
+      due: atMs,
+    })
+  }
+
+  /** Applies a pending fault. If its target is gone, the fault ends without having fired. */
+  activate(id: number): void {
+    const { fault } = this.get(id)
+    const { now } = this.cluster.system
+    const definition = getFaultDefinition(fault.kind)
+    if (!this.canAct(fault)) return this.update(id, { status: 'ended' })
+    const planned = definition.plan?.(fault, this.getContext(id)) ?? []
+    if (definition.plan !== undefined && planned.length === 0) return this.update(id, { status: 'ended' })
+    const endsAtMs = getEndMs(fault, now)
+    this.update(id, {
+      status: 'active',
+      startedAtMs: now,
+      endsAtMs,
+      rank: (this.active.at(-1)?.rank ?? 0) + 1,
+      matched: 0,
+      injected: definition.interceptor === undefined ? 1 : 0,
+      effects: planned.map((effect) => this.toActiveEffect(effect)),
+    })
+    for (const effect of planned) effect.apply(this.getContext(id))
+    if (endsAtMs !== undefined && !definition.isInstant) this.setTimer('end', id, endsAtMs)
+  }
+
+  /** Ends a fault and reverts its effects. */
+  deactivate(id: number): void {
+    const { effects } = this.get(id)
+    this.update(id, { status: 'ended', effects: [] })
+    for (const { effect } of effects) this.revert(effect, this.getContext(id))
+  }
+
+  /** A fault that loses all its targets ends. A target without a fault recovers too, whatever disabled it. */
+  repair(fault: Fault, kinds: readonly FaultKind[]): void {
+    const context = this.createContext('script', 0)
+    for (const planned of getFaultDefinition(fault.kind).plan?.(fault, context) ?? []) {
+      let reverted = planned
+      for (const { id, owner, effects, ...entry } of this.active) {
+        const freed = effects.find(({ effect }) => effect.target === planned.target)
+        if (freed === undefined || owner !== 'script' || !kinds.includes(entry.fault.kind)) continue
+        const rest = effects.filter((other) => other !== freed)
+        this.update(id, { effects: rest, status: rest.length === 0 ? 'ended' : 'active' })
+        if (entry.fault.kind !== fault.kind) reverted = freed.effect
+      }
+      this.revert(reverted, context)
+    }
+  }
+
+  /** Restores the effects that were lost because the actor that keeps them restarted. */
+  restoreEffects(): void {
+    const hasLostEffect = ({ effects }: ScheduledFault) => effects.some((active) => this.isLost(active))
+    if (!this.all.some(hasLostEffect)) return
+    for (const { id, effects } of this.active) {
+      const lost = effects.filter((active) => this.isLost(active))
+      this.update(id, { effects: effects.map(({ effect }) => this.toActiveEffect(effect)) })
+      for (const { effect } of lost) effect.keptBy?.restore(this.getContext(id))
+    }
+  }
+
+  private isLost({ effect, keeperSeq }: ActiveEffect): boolean {
+    const currentSeq = this.getKeeperSeq(effect)
+    return currentSeq !== undefined && currentSeq !== keeperSeq
+  }
+
+  private getKeeperSeq({ keptBy }: FaultEffect): number | undefined {
+    return keptBy && this.cluster.system.internals.actors.get(keptBy.address)?.incarnation.startSeq
+  }
+
+  private toActiveEffect(effect: FaultEffect): ActiveEffect {
+    return { effect, keeperSeq: this.getKeeperSeq(effect) }
+  }
+
+  private revert(effect: FaultEffect, context: FaultContext): void {
+    const remaining = this.listEffects(effect.target).map(({ id, other }) => ({
+      value: other.value,
+      apply: () => other.apply(this.getContext(id)),
+    }))
+    effect.revert?.(context, remaining)
+  }
+
+  private listEffects(target: string) {
+    return this.active.flatMap(({ id, effects }) =>
+      effects.flatMap(({ effect }) => (effect.target === target ? [{ id, other: effect }] : [])),
+    )
+  }
+
+  private canAct(fault: Fault): boolean {
+    try {
+      checkFault(fault, this.cluster)
+      return true
+    } catch (error) {
+      if (error instanceof UsageError) return false
+      throw error
+    }
+  }
+
+  private getContext(id: number): FaultContext {
+    const { owner, injected } = this.get(id)
+    return this.createContext(owner, injected)
+  }
+
+  private createContext(owner: FaultOwner, injected: number): FaultContext {
+    const { system, options } = this.cluster
+    return { system, options, owner, injected, isHeld: (target) => this.listEffects(target).length > 0 }
+  }
+
+  private save(faults: readonly ScheduledFault[]): void {
+    const { internals } = this.cluster.system
+    internals.faultSchedule = faults
+    internals.interceptsMessages = faults.some(needsMessages)
+  }
+}

@@ -1,0 +1,191 @@
+/** Starts and ends faults on time, and passes requests and responses to the faults that intercept them. */
+import type { EventObject } from 'xstate'
+import type { ClusterOptions } from '#cluster/options/options'
+import type { ApiRequest } from '#protocol/api'
+import type { ActorSystem, EventQueueItem } from '#runtime/actor-system'
+import { applyEffect } from '#runtime/actor-system/apply-effects'
+import type { FaultScheduler } from '#runtime/actor-system/fault-scheduler'
+import { createLocalQueueItem, getProcessAddress } from '#runtime/actor-system/scheduling'
+import type { Address } from '#runtime/contract'
+import type { Exchange, Interceptor } from './definition.ts'
+import { type Fault, getFaultDefinition, getTrigger } from './kinds.ts'
+import { type FaultCommand, FaultSchedule, type OpenExchange, type ScheduledFault } from './schedule.ts'
+import { matchesRequest } from './targets.ts'
+
+/** The machine that serves each type of request. A load balancer in front of it only forwards them. */
+const SERVER_MACHINES: Readonly<Record<string, string>> = {
+  'api.request': 'kube-apiserver',
+  'cloud.request': 'cloud-api',
+}
+
+export function createFaultScheduler(options: ClusterOptions): FaultScheduler<ActorSystem> {
+  return {
+    handle(system, event) {
+      const schedule = new FaultSchedule({ system, options })
+      execute(schedule, event as FaultCommand)
+      schedule.restoreEffects()
+    },
+    onActorStart: (system) => new FaultSchedule({ system, options }).restoreEffects(),
+    intercept(system, item) {
+      if (item.number === 0) return true
+      const schedule = new FaultSchedule({ system, options })
+      return item.kind === 'message' ? interceptRequest(schedule, item) : interceptResponse(schedule, item)
+    },
+  }
+}
+
+function execute(schedule: FaultSchedule, command: FaultCommand): void {
+  const { now } = schedule.cluster.system
+  switch (command.type) {
+    case 'inject': {
+      const { id, startsAtMs } = schedule.get(schedule.add(command.fault, command.owner))
+      if (startsAtMs === undefined) return
+      return startsAtMs > now ? schedule.setTimer('start', id, startsAtMs) : start(schedule, id)
+    }
+    case 'start':
+      return start(schedule, command.id)
+    case 'release':
+      return release(schedule, command.id, now)
+    case 'end':
+      schedule.deactivate(command.id)
+      schedule.update(command.id, { followed: [] })
+      return release(schedule, command.id, Number.POSITIVE_INFINITY)
+    case 'repair':
+      return schedule.repair(command.fault, command.kinds)
+  }
+}
+
+const getInterceptor = ({ kind }: Fault) =>
+  getFaultDefinition(kind).interceptor as Interceptor<Fault, EventObject> | undefined
+
+function start(schedule: FaultSchedule, id: number): void {
+  if (schedule.get(id).status !== 'pending') return
+  schedule.activate(id)
+  const { fault, status } = schedule.get(id)
+  if (status !== 'active') return
+  const { system } = schedule.cluster
+  if (getInterceptor(fault)?.includesOpenStreams)
+    for (const [number, { client, server, request }] of Array.from(system.internals.streams)) {
+      const isLoopback = getProcessAddress(system.internals, client) === server
+      if (!isLoopback && isServer(system, server, request)) offer(schedule, id, { number, client, server, request })
+    }
+  if (getFaultDefinition(fault.kind).isInstant) schedule.deactivate(id)
+}
+
+function isServer(system: ActorSystem, address: Address, request: EventObject): boolean {
+  const machine = SERVER_MACHINES[request.type]
+  return machine !== undefined && system.internals.actors.get(address)?.incarnation.logic.id === machine
+}
+
+/** Of several faults that match a request, the oldest applies, in addition to all that follow streams. */
+function interceptRequest(schedule: FaultSchedule, item: EventQueueItem): boolean {
+  const { system } = schedule.cluster
+  const { number, from: client, to: server, event: request } = item
+  if (!isServer(system, server, request)) return true
+  if (request.type === 'api.request') fireTriggers(schedule, request as ApiRequest)
+  // A triggered fault may have ended the server.
+  if (!isServer(system, server, request)) return true
+  const exchange = { number, client, server, request }
+  const followsStreams = ({ fault }: ScheduledFault): boolean => getInterceptor(fault)?.includesOpenStreams === true
+  const { active } = schedule
+  for (const { id } of active.filter(followsStreams)) offer(schedule, id, exchange, item)
+  for (const { id } of active.filter((entry) => !followsStreams(entry))) {
+    const isDelivered = offer(schedule, id, exchange, item)
+    if (isDelivered !== undefined) return isDelivered
+  }
+  return true
+}
+
+function fireTriggers(schedule: FaultSchedule, request: ApiRequest): void {
+  for (const { id, fault, status, matched } of schedule.all) {
+    const trigger = status === 'pending' ? getTrigger(fault) : undefined
+    if (trigger === undefined || !matchesRequest(trigger.request, request)) continue
+    schedule.update(id, { matched: matched + 1 })
+    if (matched + 1 === (trigger.nth ?? 1)) start(schedule, id)
+  }
+}
+
+/** Returns whether the request is delivered, or undefined if the fault does not apply to it. */
+function offer(schedule: FaultSchedule, id: number, open: OpenExchange, item?: EventQueueItem): boolean | undefined {
+  const { fault, matched, injected, followed } = schedule.get(id)
+  const interceptor = getInterceptor(fault)
+  if (interceptor?.type !== open.request.type || !interceptor.matches(fault, open.request)) return undefined
+  // A stream that was on its way at the start of the fault has been seen already.
+  if (followed.some(({ number }) => number === open.number)) return undefined
+  const { skip = 0, times } = fault as { readonly skip?: number; readonly times?: number }
+  const isSkipped = matched < skip
+  schedule.update(id, { matched: matched + 1, injected: isSkipped ? injected : injected + 1 })
+  if (isSkipped) return undefined
+  const isDelivered = interceptor.onRequest(fault, createExchange(schedule, id, open, item))
+  if (injected + 1 === times) schedule.deactivate(id)
+  return isDelivered
+}
+
+/** @param skippedId A fault that has just released the response. */
+function interceptResponse(schedule: FaultSchedule, item: EventQueueItem, skippedId = 0): boolean {
+  for (const { id, fault, followed } of schedule.all) {
+    const open = followed.find(({ number, client }) => number === item.number && client === item.to)
+    if (open === undefined || id === skippedId) continue
+    const isLast = item.kind === 'respond' || item.event.type === 'watch.failed'
+    if (isLast) schedule.update(id, { followed: followed.filter((other) => other !== open) })
+    if (getInterceptor(fault)?.onResponse?.(fault, createExchange(schedule, id, open, item), item.event) === false)
+      return false
+  }
+  return true
+}
+
+/** Delivers the messages that a fault withholds until `untilMs` or earlier, in order. */
+function release(schedule: FaultSchedule, id: number, untilMs: number): void {
+  const { internals } = schedule.cluster.system
+  const { withheld } = schedule.get(id)
+  schedule.update(id, { withheld: withheld.filter((message) => message.untilMs > untilMs) })
+  for (const { item } of withheld.filter((message) => message.untilMs <= untilMs)) {
+    // The server has already been told that such a watch is closed, so it would keep it open for good.
+    const isAbandonedWatch = (item.event as ApiRequest).verb === 'watch' && !internals.streams.has(item.number)
+    const isDelivered = item.kind === 'message' ? !isAbandonedWatch : interceptResponse(schedule, item, id)
+    if (isDelivered) deliver(schedule.cluster.system, item)
+  }
+}
+
+/** Queues a message that has already crossed the network. Without a link, it is not intercepted again. */
+function deliver({ internals }: ActorSystem, item: EventQueueItem): void {
+  internals.eventQueue.add({ ...item, seq: internals.seq++, due: internals.now, link: '' })
+}
+
+function createExchange(
+  schedule: FaultSchedule,
+  id: number,
+  open: OpenExchange,
+  item: EventQueueItem | undefined,
+): Exchange<EventObject> {
+  const { system } = schedule.cluster
+  const { internals } = system
+  const { number, client, server, request } = open
+  return {
+    request,
+    client,
+    number,
+    faultId: id,
+    value: schedule.get(id).effects[0]?.effect.value,
+    perform(effects) {
+      const actor = internals.actors.get(server)
+      if (actor !== undefined)
+        for (const effect of effects) applyEffect(internals, server, actor, effect, () => undefined)
+    },
+    forward(event) {
+      const message = createLocalQueueItem(internals, 'message', server, { seq: 0, key: '', afterMs: 0, event })
+      deliver(system, { ...message, from: client, number })
+    },
+    withhold(ms = Number.POSITIVE_INFINITY) {
+      if (item === undefined) return
+      const untilMs = system.now + ms
+      schedule.update(id, { withheld: [...schedule.get(id).withheld, { item, untilMs }] })
+      if (Number.isFinite(untilMs)) schedule.setTimer('release', id, untilMs)
+    },
+    followResponses: () => schedule.update(id, { followed: [...schedule.get(id).followed, open] }),
+    abandon() {
+      schedule.update(id, { injected: schedule.get(id).injected - 1 })
+      schedule.deactivate(id)
+    },
+  }
+}

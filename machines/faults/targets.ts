@@ -1,0 +1,127 @@
+/** Checks the names in a fault, and matches requests. */
+import { findResourceByAlias, findResourceByName, type ResourceInfo } from '#api/schema/schema'
+import { findNearestName } from '#base/collections/nearest'
+import { findServedCustomResources } from '#cluster/queries/objects'
+import { type ClusterHosts, listWorkers } from '#cluster/topology/node-membership'
+import { listApiServers } from '#cluster/topology/topology'
+import { UsageError } from '#cluster/usage-error'
+import { getServedResources } from '#control-plane/kube-apiserver/served-resources'
+import type { ApiRequest } from '#protocol/api'
+import type { HostInput } from '#protocol/host'
+import { type Address, getAddressHost } from '#runtime/contract'
+import type { RequestFilter } from './definition.ts'
+
+const MAX_LISTED_NAMES = 12
+
+export function createUnknownNameError(what: string, name: string, names: readonly string[]): UsageError {
+  const choices = names.length > MAX_LISTED_NAMES ? '' : ` Choose from ${names.join(', ')}`
+  const hint = names.length === 0 ? 'the cluster has none' : `did you mean "${findNearestName(name, names)}"?${choices}`
+  return new UsageError(`there is no ${what} "${name}"; ${hint}`)
+}
+
+export function requireName(what: string, name: string, names: readonly string[]): void {
+  if (!names.includes(name)) throw createUnknownNameError(what, name, names)
+}
+
+export const requireHost = ({ system }: ClusterHosts, host: string): void => requireName('host', host, system.hosts)
+
+export const listWorkerNames = (cluster: ClusterHosts): readonly string[] =>
+  listWorkers(cluster).map(({ name }) => name)
+
+/** Lists the processes that a host's init system supervises, whether or not they are running. */
+export function listUnitProcesses({ system }: ClusterHosts, host: string): readonly Address[] {
+  const input = system.internals.hosts.get(host)?.boot?.input as Partial<HostInput> | undefined
+  return input?.units?.map(({ address }) => address) ?? []
+}
+
+export const listAllUnitProcesses = (cluster: ClusterHosts): readonly Address[] =>
+  cluster.system.hosts.flatMap((host) => listUnitProcesses(cluster, host))
+
+export const isRunning = ({ system }: ClusterHosts, address: Address): boolean => system.snapshot(address) !== undefined
+
+/** Accepts a running actor, and a process that is supervised or has run before. */
+export function requireProcess(cluster: ClusterHosts, process: Address): void {
+  if (isRunning(cluster, process) || cluster.system.internals.incarnations.has(process)) return
+  requireName('process', process, listAllUnitProcesses(cluster))
+}
+
+/** The actors of a process that is down are unknown, so any address that may belong to one is accepted. */
+export function requireActor(cluster: ClusterHosts, address: Address): void {
+  if (isRunning(cluster, address)) return
+  const segments = address.split('/')
+  const mayBeDown = listUnitProcesses(cluster, getAddressHost(address)).some(
+    (process) => !isRunning(cluster, process) && segments.includes(getRole(process)),
+  )
+  if (!mayBeDown) throw createUnknownNameError('actor', address, cluster.system.addresses)
+}
+
+export const getRole = (process: Address): string => process.slice(0, process.indexOf('/'))
+
+function findResource({ system, options }: ClusterHosts, name: string) {
+  const { profile } = getServedResources(
+    findServedCustomResources(system, listApiServers(options)) ?? options.resources,
+  )
+  return { profile, info: findResourceByName(profile, name) ?? findResourceByAlias(profile, name) }
+}
+
+/** Replaces an alias such as `deploy` by the resource's full name, which requests carry. */
+export function resolveResourceAlias<F extends object>(cluster: ClusterHosts, filter: F): F {
+  if (!('resource' in filter) || typeof filter.resource !== 'string') return filter
+  return { ...filter, resource: findResource(cluster, filter.resource).info?.name ?? filter.resource }
+}
+
+/**
+ * A filter that can never match would let a test pass without being tested.
+ *
+ * @throws {UsageError} When the resource is not served, or has no such subresource or no namespaces.
+ */
+export function checkRequestFilter(filter: RequestFilter, cluster: ClusterHosts): void {
+  const { resource } = filter
+  if (resource === undefined) return
+  if (resource.includes('/'))
+    throw new UsageError(`resource "${resource}" contains a slash; give the subresource or name separately`)
+  const { profile, info } = findResource(cluster, resource)
+  if (info !== undefined) return checkResourceScope(filter, info)
+  const nearest = findNearestName(
+    resource,
+    Object.values(profile.resources).map(({ name }) => name),
+  )
+  throw new UsageError(`unknown resource "${resource}"; did you mean "${nearest}"? A CRD must be installed first`)
+}
+
+function checkResourceScope({ namespace, subresource }: RequestFilter, info: ResourceInfo): void {
+  if (namespace && !info.namespaced) throw new UsageError(`${info.name} are not namespaced; omit the namespace`)
+  // Each version of a custom resource has its own subresources.
+  const known = info.custom ? ['status', 'scale'] : info.subresources
+  if (subresource && !known.includes(subresource))
+    throw new UsageError(`${info.name} have no subresource "${subresource}"; they have ${known.join(', ') || 'none'}`)
+}
+
+function getClientGroup({ userAgent, user }: ApiRequest): string {
+  if (userAgent !== undefined) return 'external'
+  return user.name === 'kubernetes-admin' ? 'administrator' : 'components'
+}
+
+export function matchesRequest(filter: RequestFilter, request: ApiRequest): boolean {
+  const matches = (expected: string | undefined, actual = ''): boolean => expected === undefined || expected === actual
+  const body = request.body as { readonly metadata?: { readonly name?: string } } | null | undefined
+  return (
+    matches(filter.verb, request.verb) &&
+    matches(filter.resource, request.resource) &&
+    matches(filter.subresource, request.subresource) &&
+    matches(filter.namespace, request.namespace) &&
+    matches(filter.name, request.name ?? body?.metadata?.name) &&
+    matches(filter.user, request.user.name) &&
+    matches(filter.clients, getClientGroup(request)) &&
+    (filter.userAgent === undefined || request.userAgent?.includes(filter.userAgent) === true)
+  )
+}
+
+/** Describes the matching requests, such as `create pods/binding in shop by system:kube-scheduler`. */
+export function describeRequests(filter: RequestFilter): string {
+  const { verb, resource, subresource, name, namespace } = filter
+  const subject = [verb, [resource, subresource].filter(Boolean).join('/'), name].filter(Boolean).join(' ')
+  const group = filter.clients === 'external' ? 'external clients' : filter.clients
+  const client = [filter.user, filter.userAgent, group].filter(Boolean).join(', ')
+  return [subject || 'any request', namespace && `in ${namespace}`, client && `by ${client}`].filter(Boolean).join(' ')
+}
