@@ -1,8 +1,14 @@
 import { expect, test } from 'vitest'
 import { createCluster } from '#cluster/create'
+import type { ExternalOperation } from '#runtime/actor-system'
 
 const base = createCluster({ nodes: 1, controlPlanes: 1 })
-const operations = (cluster: typeof base) => cluster.recording.operations.map(({ operation }) => operation)
+
+function observeOperations({ system }: typeof base) {
+  const operations: ExternalOperation[] = []
+  system.observeOperations((operation) => void (operation.op !== 'fault' && operations.push(operation)))
+  return operations
+}
 
 test('the host restarts a crashed process', () => {
   const cluster = base.fork()
@@ -43,10 +49,11 @@ test('a paused API server writes again after it is resumed', () => {
 
 test('partitioning a host from * partitions it from every other host', () => {
   const cluster = base.fork()
+  const operations = observeOperations(cluster)
   cluster.faults.partition('node-1', '*', { oneWay: true })
   cluster.faults.heal('node-1', '*')
   cluster.faults.partition('node-1', 'cp-1')
-  expect(operations(cluster)).toEqual([
+  expect(operations).toEqual([
     ...['cp-1', 'network', 'workstation'].map((to) => ({ op: 'partition', from: 'node-1', to, oneWay: true })),
     ...['cp-1', 'network', 'workstation'].map((to) => ({ op: 'heal', from: 'node-1', to })),
     { op: 'partition', from: 'node-1', to: 'cp-1', oneWay: false },
@@ -54,15 +61,16 @@ test('partitioning a host from * partitions it from every other host', () => {
   cluster.runUntil((c) => !c.node('node-1').ready, { within: '2m' })
 })
 
-test('delay, skew, disk and reset faults are recorded with durations in milliseconds', () => {
+test('delay, skew, disk and reset faults are applied with durations in milliseconds', () => {
   const cluster = base.fork()
+  const operations = observeOperations(cluster)
   cluster.faults.delay('node-1', 'cp-1', '1s')
   cluster.faults.skew('node-1', '2m')
   cluster.faults.slowDisk('cp-1', '20ms')
   cluster.faults.restoreDiskSpeed('cp-1')
   cluster.faults.loseDisk('etcd/cp-1')
   cluster.faults.reset('node-1', 'cp-1')
-  expect(operations(cluster)).toEqual([
+  expect(operations).toEqual([
     { op: 'delay', from: 'node-1', to: 'cp-1', ms: 1_000 },
     { op: 'skew', host: 'node-1', ms: 120_000 },
     { op: 'slowDisk', host: 'cp-1', ms: 20 },
@@ -80,7 +88,7 @@ test('a fault on an unknown process or host throws', () => {
 test.each(['holdWatches', 'releaseWatches'] as const)('%s rejects a misspelled address', (method) => {
   const { faults } = base.fork()
   expect(() => faults[method]('reflector/cp-1/kube-scheduler/pod')).toThrow(
-    `${method}: no actor is running at "reflector/cp-1/kube-scheduler/pod"`,
+    'there is no actor "reflector/cp-1/kube-scheduler/pod"; did you mean "reflector/cp-1/kube-scheduler/pods"?',
   )
 })
 
