@@ -1,6 +1,6 @@
 /** The result of a manifest check as text. */
 import { stringify } from 'yaml'
-import type { Finding, ManifestCheckReport, Measurement } from '#testing/manifest-check/types'
+import type { Finding, ManifestCheckReport, Measurement } from '#testing/check/types'
 import { colorize, pluralize } from '../output/terminal.ts'
 
 const STATUS_CELLS = {

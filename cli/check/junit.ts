@@ -1,7 +1,7 @@
 /** The result of a manifest check as JUnit XML: a suite per experiment, and a test case per workload. */
 import type { CheckSettings, ExperimentName } from '#cluster/options/check-settings'
 import { escapeXml } from '#runtime/diagrams/text'
-import type { ManifestCheckReport } from '#testing/manifest-check/types'
+import type { ManifestCheckReport } from '#testing/check/types'
 import { formatFindingDetails, formatSubject } from './format.ts'
 
 interface TestCase {

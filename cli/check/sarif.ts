@@ -1,7 +1,7 @@
 /** The result of a manifest check as SARIF 2.1.0, which code review tools show beside the manifest's lines. */
 import { relative, sep } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import type { Finding, ManifestCheckReport } from '#testing/manifest-check/types'
+import type { Finding, ManifestCheckReport } from '#testing/check/types'
 import { formatFindingDetails } from './format.ts'
 
 function toUri(file: string): string {

@@ -1,7 +1,7 @@
 /** The data exchanged between the inspector's page and its server or worker. */
 
 import type { TraceChunk } from '#inspection/trace'
-import type { Finding, ManifestCheckReport, TimeSeries } from '#testing/manifest-check/types'
+import type { Finding, ManifestCheckReport, TimeSeries } from '#testing/check/types'
 
 export interface InspectorPageConfig {
   readonly source: 'report' | 'live' | 'playground'

@@ -7,6 +7,8 @@
 export type { CheckSettings, ExperimentName, ManifestProperty, Suppression } from '#cluster/options/check-settings'
 export { EtcdHistoryRecorder } from '#control-plane/etcd/history/recorder'
 export { INJECTABLE_ETCD_BUGS, type InjectableEtcdBug } from '#control-plane/etcd/injectable-bugs'
+export { type CheckManifestsOptions, checkManifests, ManifestCheck } from './check/check-manifests.ts'
+export type * from './check/types.ts'
 export {
   type ConvergenceFailure,
   type ConvergenceOptions,
@@ -32,8 +34,6 @@ export {
   runEtcdSchedule,
   type ScheduledOperation,
 } from './etcd/run-schedule.ts'
-export { type CheckManifestsOptions, checkManifests, ManifestCheck } from './manifest-check/check-manifests.ts'
-export type * from './manifest-check/types.ts'
 export type { ModelCoverage, ModelCoverageCount } from './model/coverage.ts'
 export {
   createMachineModel,

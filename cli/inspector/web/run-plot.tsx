@@ -1,5 +1,5 @@
 /** Plots each workload's ready replicas and each Service's failed requests on a common time axis. */
-import type { TimeSeries } from '#testing/manifest-check/types'
+import type { TimeSeries } from '#testing/check/types'
 
 const [WIDTH, LEFT, RIGHT, ROW_HEIGHT, PLOT_HEIGHT] = [660, 34, 644, 104, 56]
 const TICK_SECONDS = [1, 2, 5, 10, 20, 30, 60, 120, 300, 600, 1_800]

@@ -4,7 +4,7 @@ import { describeMissingObjects, HookFailedError } from '#cluster/install'
 import { readLocatedManifests } from '#cluster/read-manifests'
 import { LAST_APPLIED_ANNOTATION } from '#machines/kubectl/apply-patch'
 import { BACKEND, rule, SERVICE_CONFIG } from '#test/integration/webhooks/fixtures'
-import { checkManifests } from '#testing/manifest-check/check-manifests'
+import { checkManifests } from '#testing/check/check-manifests'
 
 const empty = createCluster({ nodes: 1 })
 const pod = (metadata: string, container = '', spec = '') => `---
