@@ -1,10 +1,11 @@
 /** Flags that several commands share, and their parsers. */
 
 import { existsSync } from 'node:fs'
-import { Command, InvalidArgumentError } from '@commander-js/extra-typings'
+import { Command, InvalidArgumentError, type OptionValues } from '@commander-js/extra-typings'
 import v132 from '#api/versions/v1.32/index'
-import type { NodePool } from '#cluster/options/cloud-options'
-import type { ClusterOptions } from '#cluster/options/options'
+import type { NodePool } from '#cluster/options/node-options'
+import { parseOptions } from '#cluster/options/parse'
+import { type ClusterOptions, clusterOptionsSchema } from '#cluster/options/schema'
 import { toMilliseconds } from '#cluster/time'
 import { getNodesFromClusterDump } from '#cluster/topology/dump'
 import type { ApiObject } from '#protocol/objects'
@@ -39,6 +40,8 @@ function parseNodePoolFlag(text: string, previous: readonly NodePool[] = []): re
   return [...previous, { name, size: Number(size) }]
 }
 
+const parseListFlag = (text: string): readonly string[] => text.split(',').filter(Boolean)
+
 function readFileFlag(file: string): string {
   if (!existsSync(file)) throw new InvalidArgumentError('No such file.')
   return readTextFile(file)
@@ -51,10 +54,9 @@ function readClusterDumpFlag(file: string): readonly ApiObject[] {
   return objects
 }
 
-export const createCommandWithClusterFlags = (name: string) =>
-  new Command(name)
-    .option('--config <file>', 'a file with any cluster option (default: orrery.config.ts or .yaml, if present)')
-    .hook('preAction', (command) => activateConfig(command.opts().config ?? findDefaultConfigFile()))
+/** Each flag sets the cluster option of the same name, unless `RENAMED_FLAGS` gives another. */
+const addClusterFlags = <Flags extends OptionValues>(command: Command<[], Flags>) =>
+  command
     .option('--nodes <n>', 'number of worker nodes', parseWholeNumberFlag)
     .option('--cloud <provider>', 'run on a simulated cloud: aws, gcp or azure')
     .option('--zones <n>', 'number of zones to spread the nodes over', parseWholeNumberFlag)
@@ -73,11 +75,33 @@ export const createCommandWithClusterFlags = (name: string) =>
     .option('--proxy-mode <mode>', 'kube-proxy mode: iptables (default), ipvs or nftables')
     .option('--ipvs-scheduler <name>', 'rr (round robin, default), lc (least connection) or sh (source hashing)')
     .option('--api-only', 'run only etcd and kube-apiserver, without simulated latency, like envtest')
-    .option('--disable-admission-plugins <names>', 'comma-separated (default with --api-only: ServiceAccount)')
+    .option(
+      '--disable-admission-plugins <names>',
+      'comma-separated (default with --api-only: ServiceAccount)',
+      parseListFlag,
+    )
     .option('--service-cidr <range>', 'with --api-only, the range of cluster IPs (default 10.96.0.0/16)')
     .option('--seed <n>', 'seed for all random choices', parseWholeNumberFlag)
     .option('--scheduler-config <file>', 'a KubeSchedulerConfiguration', readFileFlag)
     .option('--from <dump>', 'start from a cluster dump (kubectl get nodes,pods,… -A -o yaml)', readClusterDumpFlag)
+
+const RENAMED_FLAGS: Readonly<Record<string, keyof ClusterOptions>> = {
+  nodePool: 'nodePools',
+  disableAdmissionPlugins: 'disabledAdmissionPlugins',
+  schedulerConfig: 'schedulerConfiguration',
+  from: 'objects',
+}
+
+export const createCommandWithClusterFlags = (name: string) =>
+  addClusterFlags(
+    new Command(name)
+      .option('--config <file>', 'a file with any cluster option (default: orrery.config.ts or .yaml, if present)')
+      .option('--no-config', 'do not search for a config file, or run one')
+      .hook('preAction', (command) => {
+        const { config = findDefaultConfigFile() } = command.opts()
+        return activateConfig(config === false ? undefined : config)
+      }),
+  )
 
 const appendFlagValue = (value: string, previous: readonly string[] = []): readonly string[] => [...previous, value]
 
@@ -90,30 +114,9 @@ export const createCommandWithInputFlags = (name: string) =>
     .option('--release <name>', "the Helm release name (default: the chart's folder name)")
     .option('--assume-missing', 'create placeholders for the Secrets, ConfigMaps and Namespaces that the input lacks')
 
-interface ClusterFlags {
-  readonly nodes?: number | undefined
-  readonly cloud?: string | undefined
-  readonly nodePool?: readonly NodePool[] | undefined
-  readonly zones?: number | undefined
-  readonly fakeNodes?: number | undefined
-  readonly csi?: boolean | undefined
-  readonly metricsServer?: boolean | undefined
-  readonly ingress?: boolean | undefined
-  readonly controlPlanes?: number | undefined
-  readonly etcd?: number | undefined
-  readonly runtime?: string | undefined
-  readonly systemPods?: boolean | undefined
-  readonly logging?: boolean | undefined
-  readonly cni?: string | undefined
-  readonly proxyMode?: string | undefined
-  readonly ipvsScheduler?: string | undefined
-  readonly apiOnly?: boolean | undefined
-  readonly disableAdmissionPlugins?: string | undefined
-  readonly serviceCidr?: string | undefined
-  readonly seed?: number | undefined
-  readonly schedulerConfig?: string | undefined
-  readonly from?: readonly ApiObject[] | undefined
-}
+const clusterFlagsCommand = addClusterFlags(new Command())
+type ClusterFlagValues = ReturnType<typeof clusterFlagsCommand.opts>
+type ClusterFlags = { readonly [Name in keyof ClusterFlagValues]?: ClusterFlagValues[Name] | undefined }
 
 /** A flag that names a configured pool changes only its size. */
 const mergeNodePools = (configured: readonly NodePool[], flagged: readonly NodePool[]): readonly NodePool[] => [
@@ -121,28 +124,22 @@ const mergeNodePools = (configured: readonly NodePool[], flagged: readonly NodeP
   ...flagged.filter((pool) => !configured.some(({ name }) => name === pool.name)),
 ]
 
-/** Converts flags to cluster options. Flags that are set override `base`. */
+/**
+ * Converts flags to cluster options. Flags that are set override `base`.
+ *
+ * @throws {InvalidOptionsError} When a value is invalid; names the flag.
+ */
 export function toClusterOptions(flags: ClusterFlags, base: Partial<ClusterOptions> = {}): Partial<ClusterOptions> {
-  const { nodes, fakeNodes, metricsServer, controlPlanes, etcd, seed } = flags
-  const { schedulerConfig: schedulerConfiguration, from: objects } = flags
-  const options = { nodes, fakeNodes, metricsServer, controlPlanes, etcd, seed, schedulerConfiguration, objects }
-  const overrides = Object.entries({
-    ...options,
-    cloud: flags.cloud,
-    // A negatable flag is true by default, which must not override the base.
-    csi: flags.csi === false ? false : undefined,
-    zones: flags.zones,
-    ingress: flags.ingress,
-    nodePools: flags.nodePool && mergeNodePools(base.nodePools ?? activeConfig.values.nodePools ?? [], flags.nodePool),
-    runtime: flags.runtime,
-    systemPods: flags.systemPods,
-    logging: flags.logging,
-    cni: flags.cni,
-    apiOnly: flags.apiOnly,
-    disabledAdmissionPlugins: flags.disableAdmissionPlugins?.split(',').filter(Boolean),
-    serviceCidr: flags.serviceCidr,
-    proxyMode: flags.proxyMode,
-    ipvsScheduler: flags.ipvsScheduler,
-  }).filter(([, value]) => value !== undefined)
-  return { ...base, ...Object.fromEntries(overrides) }
+  const overrides: Partial<ClusterOptions> = {}
+  for (const flag of clusterFlagsCommand.options) {
+    const name = flag.attributeName()
+    const value: unknown = Reflect.get(flags, name)
+    // A flag such as --no-csi has a default, which must not override the base.
+    if (value === undefined || value === clusterFlagsCommand.getOptionValue(name)) continue
+    const option = RENAMED_FLAGS[name] ?? (name as keyof ClusterOptions)
+    Reflect.set(overrides, option, parseOptions(clusterOptionsSchema.entries[option], value, flag.long))
+  }
+  const configuredPools = base.nodePools ?? activeConfig.values.nodePools ?? []
+  const pools = overrides.nodePools && { nodePools: mergeNodePools(configuredPools, overrides.nodePools) }
+  return { ...base, ...overrides, ...pools }
 }

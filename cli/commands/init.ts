@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import { Command } from '@commander-js/extra-typings'
 import { getErrorMessage, InvalidInputError } from '../errors.ts'
+import { findDefaultConfigFile } from '../input/config.ts'
 import { printLine } from '../output/terminal.ts'
 import { PACKAGE_ROOT } from '../package-root.ts'
 
@@ -39,6 +40,9 @@ export const initCommand = () =>
       const files = {
         'tsconfig.json': formatJson({ compilerOptions: COMPILER_OPTIONS }),
         '.gitignore': 'node_modules\norrery-results\n',
+        ...(findDefaultConfigFile(folder) === undefined && {
+          'orrery.config.yaml': readStarterFile('orrery.config.yaml'),
+        }),
         'k8s/web.yaml': readStarterFile('k8s/web.yaml'),
         'web.test.ts': readStarterFile('web.test.ts'),
       }

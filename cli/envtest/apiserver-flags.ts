@@ -10,7 +10,7 @@ import type { ServingCertificates } from '../serve/certificates.ts'
 export interface TranslatedApiserverFlags {
   readonly port: number
   readonly tls: ServingCertificates
-  readonly disableAdmissionPlugins: string
+  readonly disableAdmissionPlugins: readonly string[]
   readonly serviceCidr?: string
   /** One message for each setting that the simulation does not follow. */
   readonly warnings: readonly string[]
@@ -104,7 +104,7 @@ export function translateApiserverFlags(
         key: readPem('tls-private-key-file', 'apiserver.key'),
       },
     },
-    disableAdmissionPlugins: list('disable-admission-plugins').join(','),
+    disableAdmissionPlugins: list('disable-admission-plugins'),
     ...(apiOnly && serviceCidr !== undefined && { serviceCidr }),
     warnings,
   }

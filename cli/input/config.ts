@@ -1,14 +1,15 @@
 /** The config file, which gives the CLI every cluster option of the library. */
 
 import { existsSync } from 'node:fs'
-import { parse } from 'yaml'
+import { join } from 'node:path'
+import { isMap, isNode, isSeq, LineCounter, parse, parseDocument } from 'yaml'
 import { withCustomResources } from '#api/schema/custom-resource'
 import type { ApiProfile } from '#api/schema/schema'
 import v132 from '#api/versions/v1.32/index'
 import type { Cluster } from '#cluster/cluster'
-import { resolveCheckSettings } from '#cluster/options/check-settings'
-import type { OrreryConfig } from '#cluster/options/config'
-import { type ClusterOptions, resolveClusterOptions } from '#cluster/options/options'
+import { type ParsedConfig, parseConfig } from '#cluster/options/config'
+import type { OptionPath } from '#cluster/options/invalid-options-error'
+import { type ClusterOptions, InvalidOptionsError, resolveClusterOptions } from '#cluster/options/options'
 import { getErrorMessage, InvalidInputError } from '../errors.ts'
 import { importModule } from './load.ts'
 import { isManifestFile, readTextFile } from './manifests.ts'
@@ -18,9 +19,10 @@ const DEFAULT_FILES = ['ts', 'mts', 'js', 'mjs', 'yaml', 'yml', 'json'].map((ext
 const CODE_PLACEHOLDER = '<code from the config file>'
 
 /** The config file of the running command. */
-export const activeConfig: { file: string | undefined; values: OrreryConfig } = { file: undefined, values: {} }
+export const activeConfig: { file: string | undefined; values: ParsedConfig } = { file: undefined, values: {} }
 
-export const findDefaultConfigFile = (): string | undefined => DEFAULT_FILES.find((file) => existsSync(file))
+export const findDefaultConfigFile = (folder = '.'): string | undefined =>
+  DEFAULT_FILES.map((name) => join(folder, name)).find((file) => existsSync(file))
 
 /** @throws {InvalidInputError} When the file is unreadable or has an invalid option. */
 export async function activateConfig(file: string | undefined): Promise<void> {
@@ -28,20 +30,31 @@ export async function activateConfig(file: string | undefined): Promise<void> {
   activeConfig.file = file
 }
 
-async function readConfig(file: string): Promise<OrreryConfig> {
+async function readConfig(file: string): Promise<ParsedConfig> {
   const text = readTextFile(file)
-  const exported = isManifestFile(file) ? undefined : ((await importModule(file)) as { default?: unknown })
+  const module = isManifestFile(file) ? undefined : ((await importModule(file)) as { default?: unknown })
+  if (module !== undefined && module.default === undefined)
+    throw new InvalidInputError(`${file}: has no default export; use export default defineConfig({ nodes: 3 })`)
   try {
-    const config: unknown = exported === undefined ? (parse(text) ?? {}) : exported.default
-    if (typeof config !== 'object' || config === null || Array.isArray(config))
-      throw new Error('expected an object of options, such as "nodes: 3" or export default defineConfig({ nodes: 3 })')
-    const { check = {}, ...options } = config as OrreryConfig
-    resolveCheckSettings(check)
-    resolveClusterOptions(options)
-    return config
+    return parseConfig(module?.default ?? parse(text) ?? {})
   } catch (error) {
-    throw new InvalidInputError(`${file}: ${getErrorMessage(error)}`)
+    const hasLine = module === undefined && error instanceof InvalidOptionsError
+    throw new InvalidInputError(`${file}${hasLine ? `:${findLine(text, error.path)}` : ''}: ${getErrorMessage(error)}`)
   }
+}
+
+/** Returns the line of the last key or list item of `path` that the YAML text contains. */
+function findLine(text: string, path: OptionPath): number {
+  const lineCounter = new LineCounter()
+  let node: unknown = parseDocument(text, { lineCounter }).contents
+  let offset = 0
+  for (const key of path) {
+    const pair = isMap(node) ? node.items.find((item) => String(item.key) === key) : undefined
+    node = isSeq(node) ? node.items[Number(key)] : pair?.value
+    const start = pair?.key ?? node
+    if (isNode(start)) offset = start.range?.[0] ?? offset
+  }
+  return lineCounter.linePos(offset).line
 }
 
 /** Adds the config file's cluster options as defaults. */
@@ -67,7 +80,7 @@ export const needsConfigCode = (options: object): boolean => Object.values(optio
 /** @throws {InvalidInputError} When the active config file lacks an option that the recording omits. */
 export function restoreConfigCode(options: Partial<ClusterOptions>): Partial<ClusterOptions> {
   const restore = (name: string): unknown => {
-    if (name in activeConfig.values) return activeConfig.values[name as keyof OrreryConfig]
+    if (name in activeConfig.values) return activeConfig.values[name as keyof ParsedConfig]
     throw new InvalidInputError(
       `this recording needs "${name}" from a config file. If you trust that file, pass it with --config.`,
     )

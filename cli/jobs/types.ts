@@ -1,5 +1,5 @@
 /** The data exchanged between `orrery check` and the threads or machines that run its jobs. It never contains code. */
-import type { OrreryConfig } from '#cluster/options/config'
+import type { ParsedConfig } from '#cluster/options/config'
 import type { ErrorDetails } from '../errors.ts'
 
 /** What the jobs of one check share. A worker prepares it once, for example by deploying the manifests. */
@@ -7,7 +7,7 @@ export interface JobContext {
   readonly id: string
   readonly kind: 'manifests' | 'seeds' | 'faults'
   /** The config file's path if it contains code, otherwise its values. */
-  readonly config: string | OrreryConfig
+  readonly config: string | ParsedConfig
   /** The scenario that the worker loads from its own disk. */
   readonly scenario?: { readonly file: string; readonly name: string } | undefined
   readonly setup: unknown

@@ -16,7 +16,12 @@ import { replayRecording } from '#runtime/record'
 import type { TraceSink } from '#runtime/trace'
 import { createMachineLogic } from '#runtime/xstate/logic'
 import { Cluster } from './cluster.ts'
-import { type ClusterOptions, InvalidOptionsError, resolveClusterOptions } from './options/options.ts'
+import {
+  type ClusterOptions,
+  type ClusterOptionsInput,
+  InvalidOptionsError,
+  resolveClusterOptions,
+} from './options/options.ts'
 import {
   type PodSchedulingAttempt,
   parsePodReference,
@@ -54,7 +59,7 @@ const READY_TIMEOUT_PER_NODE_MS = 100
  * cluster.waitForReady()
  */
 export function createCluster(
-  { inspect, ...options }: Partial<ClusterOptions> & { readonly inspect?: InspectionObserver } = {},
+  { inspect, ...options }: ClusterOptionsInput & { readonly inspect?: InspectionObserver } = {},
   sink?: TraceSink,
   beforeBoot?: (system: ActorSystem) => void,
 ): Cluster {
@@ -167,6 +172,12 @@ export function buildMachineRegistry(options: ClusterOptions): ReadonlyMap<strin
     throw new InvalidOptionsError(
       `controllers: there is already a controller named "${duplicate}"; give yours another name`,
     )
+  for (const [i, { actor }] of options.images.entries())
+    if (actor !== undefined && !allMachines.some(({ id }) => id === actor.machine))
+      throw InvalidOptionsError.at(
+        ['images', i, 'actor', 'machine'],
+        `there is no machine "${actor.machine}"; add it to the machines option`,
+      )
   return new Map(
     allMachines.map((machine) => [
       machine.id,

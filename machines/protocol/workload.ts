@@ -3,11 +3,158 @@
  * survive a runtime restart, so the runtime can recover their state with `container.inspect`.
  */
 
+import * as v from 'valibot'
+import {
+  amountOf,
+  booleanSchema,
+  closedObject,
+  expecting,
+  listOf,
+  mapOf,
+  millisecondsSchema,
+  oneOf,
+  openObject,
+  stringOf,
+  stringSchema,
+  wholeNumber,
+} from '#base/schema'
 import type { Address } from '#runtime/contract'
 import type { SortedMap } from '#runtime/sorted-map'
 import type { ContainerConfig, ContainerResources, Mount } from './cri.ts'
 import type { ApiObject } from './objects.ts'
 import type { SocketBound } from './packet.ts'
+
+const exitCodeSchema = wholeNumber(0, 255)
+const httpStatusSchema = wholeNumber(100, 599)
+
+const exitSchema = closedObject({
+  /** The time from the container's start to its exit. */
+  afterMs: millisecondsSchema,
+  /** The exit code. */
+  code: exitCodeSchema,
+  /** Reports the exit as an OOM kill. Default false. */
+  oomKilled: v.exactOptional(booleanSchema),
+})
+
+const shutdownSchema = closedObject({
+  /** The time from SIGTERM to the exit. */
+  afterMs: millisecondsSchema,
+  /** The exit code. */
+  code: exitCodeSchema,
+})
+
+const logEntrySchema = closedObject({
+  /** The time since the container started. */
+  afterMs: millisecondsSchema,
+  /** The raw output; complete lines end in a newline. */
+  text: stringSchema,
+  /** Default `'stdout'`. */
+  stream: v.exactOptional(oneOf(['stdout', 'stderr'])),
+})
+
+const servedPortSchema = closedObject({
+  /** The port number. */
+  port: wholeNumber(1, 65_535),
+  /** The HTTP status of the paths that `paths` does not list. Default 200. */
+  status: v.exactOptional(httpStatusSchema),
+  /** HTTP statuses by path, such as `{ '/healthz': 503 }`. */
+  paths: v.exactOptional(
+    mapOf(
+      httpStatusSchema,
+      stringOf('a path such as "/healthz"', (path) => path.startsWith('/')),
+    ),
+  ),
+})
+export interface ContainerServedPort extends Readonly<v.InferOutput<typeof servedPortSchema>> {}
+
+const healthChangeSchema = closedObject({
+  /** The time since the container started. */
+  afterMs: millisecondsSchema,
+  /** `failing` returns HTTP 500, exit code 1 or NOT_SERVING; `unresponsive` accepts connections but never responds. */
+  is: oneOf(['healthy', 'failing', 'unresponsive', 'connection-refused']),
+})
+/** How a container responds. */
+export type ContainerHealth = v.InferOutput<typeof healthChangeSchema>['is']
+
+const createdObjectSchema = openObject<ApiObject & Readonly<Record<string, unknown>>>({
+  apiVersion: stringOf('an API version such as "v1"'),
+  kind: stringOf('a kind such as "Secret"'),
+  metadata: openObject({ name: stringOf('a name'), namespace: v.optional(stringSchema) }),
+})
+
+const programActorSchema = closedObject({
+  /** The id of a machine in the `machines` option. */
+  machine: stringOf('the id of a machine'),
+  /** The machine's input. It also gets `network`, a `PodNetwork`. */
+  input: v.exactOptional(openObject<object>()),
+})
+
+const pullOutcomeSchema = oneOf([
+  'available',
+  'missing',
+  'private',
+  'denied',
+  'broken',
+  'refused',
+  'unknown host',
+  'flaky',
+])
+/** The registry's response to a pull. See `ImageBehaviour.pull`. */
+export type ImagePullOutcome = v.InferOutput<typeof pullOutcomeSchema>
+
+/** A container profile. It has no defaults, because an omitted field comes from the next profile that matches. */
+export const imageBehaviourSchema = closedObject({
+  /**
+   * A glob (`*`, `?`) matched against both the image name in the pod spec and the fully qualified name
+   * (`docker.io/library/…`), with and without the tag.
+   */
+  image: stringOf('a pattern such as "shop/api:*"'),
+  /** A glob matched against the command and its arguments, joined by spaces. */
+  command: v.exactOptional(stringSchema),
+  /** The image size. Unless `pullMs` is set, the pull time follows from the size and the bandwidth. */
+  sizeBytes: v.exactOptional(amountOf('bytes')),
+  /** How long a pull takes. */
+  pullMs: v.exactOptional(millisecondsSchema),
+  /**
+   * The registry's response to a pull: `missing` is 404, `private` 401, `denied` 403 and `broken` 500; `refused` and
+   * `unknown host` are connection and DNS errors; `flaky` returns 404 twice and then succeeds. Default `'available'`.
+   */
+  pull: v.exactOptional(pullOutcomeSchema),
+  /** The image is already on the node and needs no pull. */
+  preloaded: v.exactOptional(booleanSchema),
+  /** The user in the image configuration, as a UID or a name. Checked by `runAsNonRoot`. */
+  user: v.exactOptional(v.union([wholeNumber(0), stringSchema], expecting('a UID or a name'))),
+  /** The script to run when the pod specifies no command. */
+  entrypoint: v.exactOptional(listOf(stringSchema)),
+  /** Marks a base image that contains only common shell tools; any other command fails to start. */
+  toolsOnly: v.exactOptional(booleanSchema),
+  /** Extra time until the container is Running. Default 0. */
+  startMs: v.exactOptional(millisecondsSchema),
+  /** The start-up time, during which connections are refused and exec probes fail. Default 50. */
+  readyAfterMs: v.exactOptional(millisecondsSchema),
+  /** Default: code 0 after 2 s in a Job, init container or run-once pod, and otherwise `'never'`. */
+  exits: v.exactOptional(v.union([v.literal('never'), exitSchema], expecting('{ afterMs, code } or "never"'))),
+  /** What the program writes to its log. */
+  logs: v.exactOptional(listOf(logEntrySchema)),
+  /** The only ports that the container listens on. */
+  serves: v.exactOptional(listOf(servedPortSchema)),
+  /** The reaction to SIGTERM. The program serves until it exits. Default: code 0 after 10 ms. */
+  onTerm: v.exactOptional(v.union([v.literal('ignored'), shutdownSchema], expecting('{ afterMs, code } or "ignored"'))),
+  /** Health changes by time since the container started. The last entry whose time has passed applies. */
+  health: v.exactOptional(listOf(healthChangeSchema)),
+  /** Memory usage while the container runs. Above the container's limit, it is OOM-killed. */
+  memoryBytes: v.exactOptional(amountOf('bytes')),
+  /** What the container writes to its root file system. It counts as ephemeral storage. */
+  diskBytes: v.exactOptional(amountOf('bytes')),
+  /** CPU usage while the container runs, in millicores. */
+  cpuMillis: v.exactOptional(amountOf('millicores')),
+  /** How long one HTTP request takes, except for the kubelet's probes. Default 1. */
+  requestMs: v.exactOptional(millisecondsSchema),
+  /** Objects that the program creates when it starts, unless they exist. The default namespace is the pod's. */
+  creates: v.exactOptional(listOf(createdObjectSchema)),
+  /** A registered machine that runs as the container's program. */
+  actor: v.exactOptional(programActorSchema),
+})
 
 /**
  * The simulated behaviour of a container image. Only `image` is required. An omitted field comes from the next matching
@@ -21,77 +168,10 @@ import type { SocketBound } from './packet.ts'
  * { image: 'shop/typo:*', pull: 'missing' }
  * ```
  */
-export interface ImageBehaviour {
-  /**
-   * A glob (`*`, `?`) matched against both the image name in the pod spec and the fully qualified name
-   * (`docker.io/library/…`), with and without the tag.
-   */
-  readonly image: string
-  /** A glob matched against the command and its arguments, joined by spaces. */
-  readonly command?: string
-  /** The image size. Unless `pullMs` is set, the pull time follows from the size and the bandwidth. */
-  readonly sizeBytes?: number
-  readonly pullMs?: number
-  readonly pull?: ImagePullOutcome
-  /** The image is already on the node and needs no pull. */
-  readonly preloaded?: boolean
-  /** The user in the image configuration, as a UID or a name. Checked by `runAsNonRoot`. */
-  readonly user?: number | string
-  /** The script to run when the pod specifies no command. */
-  readonly entrypoint?: readonly string[]
-  /** Marks a base image that contains only common shell tools; any other command fails to start. */
-  readonly toolsOnly?: boolean
-  /** Extra time until the container is Running. Default 0. */
-  readonly startMs?: number
-  /** The start-up time, during which connections are refused and exec probes fail. Default 50. */
-  readonly readyAfterMs?: number
-  /** Default: code 0 after 2 s in a Job, init container or run-once pod, and otherwise `'never'`. */
-  readonly exits?: 'never' | { readonly afterMs: number; readonly code: number; readonly oomKilled?: boolean }
-  readonly logs?: readonly { readonly afterMs: number; readonly text: string; readonly stream?: 'stdout' | 'stderr' }[]
-  /** The only ports that the container listens on. Unlisted paths return `status`, or 200. */
-  readonly serves?: readonly ContainerServedPort[]
-  /** The reaction to SIGTERM. The program serves until it exits. Default: code 0 after 10 ms. */
-  readonly onTerm?: 'ignored' | { readonly afterMs: number; readonly code: number }
-  /** Health changes by time since the container started. The last entry whose time has passed applies. */
-  readonly health?: readonly { readonly afterMs: number; readonly is: ContainerHealth }[]
-  /** Memory usage while the container runs. Above the container's limit, it is OOM-killed. */
-  readonly memoryBytes?: number
-  /** What the container writes to its root file system. It counts as ephemeral storage. */
-  readonly diskBytes?: number
-  readonly cpuMillis?: number
-  /** How long one HTTP request takes, except for the kubelet's probes. */
-  readonly requestMs?: number
-  /** Objects that the program creates when it starts, unless they exist. The default namespace is the pod's. */
-  readonly creates?: readonly (ApiObject & Readonly<Record<string, unknown>>)[]
-  /** A registered machine that runs as the container's program. Its input also gets `network`, a `PodNetwork`. */
-  readonly actor?: { readonly machine: string; readonly input: object }
-}
+export interface ImageBehaviour extends Readonly<v.InferOutput<typeof imageBehaviourSchema>> {}
+
 /** How long an unknown program runs where the pod spec implies that it exits. */
 export const ASSUMED_RUN_MS = 2_000
-
-export interface ContainerServedPort {
-  readonly port: number
-  readonly status?: number
-  readonly paths?: Readonly<Record<string, number>>
-}
-/**
- * How a container responds. `failing` returns HTTP 500, exit code 1 or NOT_SERVING; `unresponsive` accepts connections
- * but never responds.
- */
-export type ContainerHealth = 'healthy' | 'failing' | 'unresponsive' | 'connection-refused'
-/**
- * The registry's response to a pull: `missing` is 404, `private` 401, `denied` 403 and `broken` 500; `refused` and
- * `unknown host` are connection and DNS errors; `flaky` returns 404 twice and then succeeds.
- */
-export type ImagePullOutcome =
-  | 'available'
-  | 'missing'
-  | 'private'
-  | 'denied'
-  | 'broken'
-  | 'refused'
-  | 'unknown host'
-  | 'flaky'
 
 /** The network namespace that the containers of a pod share. */
 export interface PodNetwork {

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { renderCliReference } from '#cli/tools/generate/cli-reference'
+import { CONFIG_SCHEMA_PATH, renderConfigSchema } from '#cli/tools/generate/config-schema'
 import { builtInMachines } from '#machines/catalogue'
 import * as entryPoint from '#machines/machines'
 
@@ -16,4 +17,12 @@ test('every machine is a named export of kube-orrery/machines, and is listed by 
 
 test('the CLI reference is up to date', async () => {
   expect(readFileSync('docs/reference/cli.md', 'utf8'), 'run npm run docs').toBe(await renderCliReference())
+})
+
+test('the JSON Schema of the config file is up to date, and describes every option', () => {
+  const text = renderConfigSchema()
+  expect(readFileSync(CONFIG_SCHEMA_PATH, 'utf8'), 'run npm run docs').toBe(text)
+  const { properties } = JSON.parse(text)
+  for (const section of [properties, properties.check.properties, properties.images.items.properties])
+    expect(Object.keys(section).filter((name) => section[name].description === undefined)).toEqual([])
 })

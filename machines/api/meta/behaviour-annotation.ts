@@ -1,6 +1,13 @@
 /** The `orrery.dev/behaviour` annotation. `docs/guides/containers.md` describes its keys. */
+import * as v from 'valibot'
 import { parseDuration } from '#base/time/duration'
-import { ASSUMED_RUN_MS, type ContainerHealth, type ContainerServedPort, type ImageBehaviour } from '#protocol/workload'
+import {
+  ASSUMED_RUN_MS,
+  type ContainerHealth,
+  type ContainerServedPort,
+  type ImageBehaviour,
+  imageBehaviourSchema,
+} from '#protocol/workload'
 import { parseMilliValue, parseQuantity, parseQuantityValue } from './quantity.ts'
 
 /** `orrery.dev/behaviour.<container>` takes precedence over `orrery.dev/behaviour`. */
@@ -52,18 +59,26 @@ const splitEntries = (annotation: string): (readonly [key: string, value: string
       return [key, value]
     })
 
+/** An entry must have the format of its key, and stand for a valid container profile. */
+function findEntryError([key, value]: readonly [string, string]): string | undefined {
+  const [example, isValid] = FORMATS.get(key) ?? []
+  if (isValid === undefined) return `unknown key "${key}"`
+  if (!isValid(value)) return `${key}: "${value}" is not valid; use for example ${example}`
+  const { issues } = v.safeParse(imageBehaviourSchema, { image: '*', ...toProfile(new Map([[key, value]])) })
+  return issues && `${key}: ${issues[0].message}`
+}
+
 /** Describes the entries that `parseBehaviourAnnotation` ignores. */
 export const listBehaviourAnnotationErrors = (annotation: string): readonly string[] =>
-  splitEntries(annotation).flatMap(([key, value]) => {
-    const [example, isValid] = FORMATS.get(key) ?? []
-    if (isValid === undefined) return [`unknown key "${key}"`]
-    return isValid(value) ? [] : [`${key}: "${value}" is not valid; use for example ${example}`]
-  })
+  splitEntries(annotation).flatMap((entry) => findEntryError(entry) ?? [])
 
 /** Parses an `orrery.dev/behaviour` annotation, ignoring invalid entries. */
-export function parseBehaviourAnnotation(annotation: string): Partial<ImageBehaviour> {
-  if (annotation === '') return {}
-  const values = new Map(splitEntries(annotation).filter(([key, value]) => FORMATS.get(key)?.[1](value)))
+export const parseBehaviourAnnotation = (annotation: string): Partial<ImageBehaviour> =>
+  annotation === ''
+    ? {}
+    : toProfile(new Map(splitEntries(annotation).filter((entry) => findEntryError(entry) === undefined)))
+
+function toProfile(values: ReadonlyMap<string, string>): Partial<ImageBehaviour> {
   const ms = (key: string): number | undefined =>
     values.has(key) ? parseDuration(values.get(key) as string) : undefined
   return {

@@ -1,38 +1,9 @@
-/** The options that place a cluster in a cloud, in zones and in node pools. */
-import { type CloudProviderName, cloudProviders } from '#cloud/provider/providers'
+/** Derives the cloud provider and the zones from the cluster options. */
+import { cloudProviders } from '#cloud/provider/providers'
 import type { CloudProvider } from '#protocol/cloud'
-import type { core } from '#protocol/objects'
+import type { ClusterOptions } from './schema.ts'
 
-/** A group of identical worker nodes. */
-export interface NodePool {
-  readonly name: string
-  /** The initial number of nodes. */
-  readonly size: number
-  readonly labels?: Readonly<Record<string, string>>
-  readonly taints?: readonly core.Taint[]
-  /** Overrides entries of the cluster's `capacity`, such as `{ cpu: '16', 'nvidia.com/gpu': '1' }`. */
-  readonly capacity?: Readonly<Record<string, string>>
-  /** The zones that the nodes are spread over. Default: all zones of the cluster. */
-  readonly zones?: readonly string[]
-  /** The value of the instance type label. It does not determine the capacity. Default: the provider's. */
-  readonly instanceType?: string
-  /** Gives the nodes the provider's spot labels and taints. Requires a cloud. Default false. */
-  readonly spot?: boolean
-  /** Starts a new node when an instance is deleted or interrupted. Requires a cloud. Default false. */
-  readonly autoReplace?: boolean
-}
-
-export interface CloudOptions {
-  /** Runs the nodes on a simulated cloud, with a cloud-controller-manager. Default: none. */
-  readonly cloud: CloudProviderName | CloudProvider | undefined
-  /**
-   * The number of zones that the nodes are spread over. Without a cloud they are named `zone-a` and so on. Default: 1
-   * with a cloud; otherwise 0, and nodes have no zone label.
-   */
-  readonly zones: number
-  /** Further workers, numbered after those of `nodes`. With node pools, `nodes` defaults to 0. */
-  readonly nodePools: readonly NodePool[]
-}
+type CloudOptions = Pick<ClusterOptions, 'cloud' | 'zones'>
 
 /** The pool of the workers that the `nodes` option creates. */
 export const DEFAULT_NODE_POOL = 'default'

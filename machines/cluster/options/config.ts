@@ -1,16 +1,44 @@
-import type { CheckSettings } from './check-settings.ts'
-import type { ClusterOptions } from './options.ts'
+import * as v from 'valibot'
+import { closedObject, stringSchema } from '#base/schema'
+import { type CheckSettings, checkSettingsSchema } from './check-settings.ts'
+import { type ClusterOptions, resolveClusterOptions } from './options.ts'
+import { parseOptions } from './parse.ts'
+import { clusterOptionsSchema } from './schema.ts'
+
+const checkSectionSchema: v.GenericSchema<CheckSettings> = checkSettingsSchema
+
+export const configSchema = closedObject({
+  ...clusterOptionsSchema.entries,
+  /** Thresholds and suppressions for `orrery check` on manifests. */
+  check: v.exactOptional(checkSectionSchema),
+  /** In a JSON file, the path of the JSON Schema, for editors. */
+  $schema: v.exactOptional(stringSchema),
+})
 
 /** The contents of `orrery.config.ts` or `orrery.config.yaml`. A scenario's options and CLI flags take precedence. */
-export type OrreryConfig = Partial<ClusterOptions> & {
-  /** Thresholds and suppressions for `orrery check` on manifests. */
-  readonly check?: CheckSettings
+export type OrreryConfig = Readonly<v.InferInput<typeof configSchema>>
+
+/** The options that a config file sets. */
+export type ParsedConfig = Partial<ClusterOptions> & { readonly check?: CheckSettings }
+
+/**
+ * Validates a config. Omitted options stay omitted, because their defaults depend on the command and its flags.
+ *
+ * @throws {InvalidOptionsError} When an option is unknown or invalid.
+ */
+export function parseConfig(input: unknown): ParsedConfig {
+  const { check, $schema, ...options } = parseOptions(configSchema, input)
+  const config = input as OrreryConfig
+  const isGiven = (name: string, value: unknown) => Reflect.get(config, name) !== undefined || value === 'unlimited'
+  const given = Object.fromEntries(Object.entries(options).filter(([name, value]) => isGiven(name, value)))
+  resolveClusterOptions(given)
+  return { ...given, ...(config.check && { check: config.check }) }
 }
 
 /**
  * Types the default export of `orrery.config.ts`.
  *
  * @example
- * export default defineConfig({ nodes: 5, capacity: { cpu: '8', memory: '32Gi', pods: '110' } })
+ * export default defineConfig({ nodes: 5, capacity: { cpu: '8', memory: '32Gi' } })
  */
 export const defineConfig = (config: OrreryConfig): OrreryConfig => config

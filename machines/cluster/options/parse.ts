@@ -6,10 +6,10 @@ import { InvalidOptionsError } from './invalid-options-error.ts'
 
 export { closedObject } from '#base/schema'
 
-/** Milliseconds or a Go duration, and not negative. */
+/** Milliseconds or a Go duration, finite and not negative. */
 export const durationSchema: v.GenericSchema<Duration> = v.pipe(
   v.custom<Duration>(
-    (value) => isDuration(value) && !(typeof value === 'number' && value < 0),
+    (value) => isDuration(value) && (typeof value === 'string' || (Number.isFinite(value) && value >= 0)),
     expecting('a duration such as 90s, 2m or 500ms'),
   ),
   v.metadata({ type: ['string', 'number'], pattern: '^(\\d+(\\.\\d+)?(ms|s|m|h|d))+$', minimum: 0 }),

@@ -52,12 +52,14 @@ const addStaticPods = (units: Units, pods: readonly Pod[]): Units =>
     ? units
     : changeInput<KubeletInput>(units, 'kubelet', ({ staticPods = [] }) => ({ staticPods: [...staticPods, ...pods] }))
 
-/** @throws {InvalidOptionsError} When `staticPods` names an unknown node. */
+/** @throws {InvalidOptionsError} When `staticPods` or `labels` names an unknown node. */
 export function withAddons(hosts: readonly Host[], options: ClusterOptions, processes: Processes): Host[] {
   const nodes = new Set(hosts.filter(({ input }) => hasRole(input.units, 'kubelet')).map(({ name }) => name))
-  const unknown = Object.keys(options.staticPods).find((name) => !nodes.has(name))
-  if (unknown !== undefined)
-    throw new InvalidOptionsError(`staticPods: there is no node "${unknown}"; choose from ${[...nodes].join(', ')}`)
+  for (const option of ['staticPods', 'labels'] as const) {
+    const unknown = Object.keys(options[option]).find((name) => !nodes.has(name))
+    if (unknown !== undefined)
+      throw InvalidOptionsError.at([option], `there is no node "${unknown}"; choose from ${[...nodes].join(', ')}`)
+  }
   const planned = hosts.map(({ name, input }) => {
     if (nodes.has(name))
       return { name, input: { ...input, units: withNodeAddons(input.units, name, options, processes) } }

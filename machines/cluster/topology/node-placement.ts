@@ -1,7 +1,8 @@
 /** Assigns workers to node pools and zones. */
 import { type CloudInstance, UNINITIALIZED_TAINT } from '#protocol/cloud'
 import type { KubeletInput } from '#protocol/kubelet'
-import { DEFAULT_NODE_POOL, getCloudProvider, listZones, type NodePool } from '../options/cloud-options.ts'
+import { DEFAULT_NODE_POOL, getCloudProvider, listZones } from '../options/cloud-options.ts'
+import type { NodePool } from '../options/node-options.ts'
 import type { ClusterOptions } from '../options/options.ts'
 import { getHostIp } from './addresses.ts'
 

@@ -28,8 +28,8 @@ const KUBE_CONTROLLER_MANAGER = { name: 'kube-controller-manager', user: CONTROL
 export const CONTROLLER_CLIENT_RATE_LIMIT: RateLimit = { perSecond: 20, burst: 30 }
 
 export interface ControllerManagerOptions {
-  /** The rate limit of each controller's client. `undefined` disables it. */
-  readonly rate: RateLimit | undefined
+  /** The rate limit of each controller's client. */
+  readonly rate: RateLimit | 'unlimited'
   /** Runs the controllers in another program, such as cloud-controller-manager. Its name is also that of its Lease. */
   readonly process?: { readonly name: string; readonly user: UserInfo }
   /** Additional input for individual controllers, by controller name. */
@@ -97,7 +97,7 @@ function describeControllerActors(
     usesProcessCredentials,
   } = controller
   const user = usesProcessCredentials === true ? manager.user : toControllerUser(account)
-  const client = rate === undefined ? apiserver : `api-client/${host}/${name}-controller`
+  const client = rate === 'unlimited' ? apiserver : `api-client/${host}/${name}-controller`
   const input: InformerInput = {
     apiserver: client,
     user,
@@ -108,7 +108,7 @@ function describeControllerActors(
   }
   return [
     describeRecorder(host, apiserver, component, user),
-    ...(rate === undefined ? [] : [{ address: client, machine: 'api-client', input: { ...rate, apiserver } }]),
+    ...(rate === 'unlimited' ? [] : [{ address: client, machine: 'api-client', input: { ...rate, apiserver } }]),
     { address: `${name}-controller/${host}`, machine: `${name}-controller`, input },
   ]
 }

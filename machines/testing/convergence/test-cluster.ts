@@ -89,7 +89,7 @@ export function startControllerManager(
   const members = [convergenceTest.controller, ...(convergenceTest.dependencies ?? [])].map(
     ({ descriptor }: ControllerRegistration) => descriptor,
   )
-  const input = buildControllerManagerInput('manager', PRIMARY_APISERVER, members, { rate: undefined })
+  const input = buildControllerManagerInput('manager', PRIMARY_APISERVER, members, { rate: 'unlimited' })
   bootHost(system, 'manager', [
     createHostServiceUnit(
       CONTROLLER_MANAGER_ADDRESS,

@@ -19,11 +19,11 @@ const hasTaint = (cluster: Cluster, node: string, suffix: string) =>
 const inject = (cluster: Cluster, fault: string, ...args: string[]) => injectNamedFault(cluster, { fault, args })
 
 test.each([
-  [{ cloud: 'ibm' }, 'choose from aws, gcp, azure'],
-  [{ cloud: { name: 'x' } }, 'a provider needs'],
+  [{ cloud: 'ibm' }, 'expected aws, gcp, azure or a CloudProvider'],
+  [{ cloud: { name: 'x' } }, 'cloud.zones: is required'],
   [{ cloud: 'aws', zones: 4 }, 'from 1 to 3'],
   [{ zones: 1, nodePools: [{ name: 'a', size: 1, zones: ['x'] }] }, '(zone-a)'],
-  [{ nodePools: [{ name: 'a', count: 1 }] }, 'choose from name, size'],
+  [{ nodePools: [{ name: 'a', count: 1 }] }, 'Choose from name, size'],
   [{ nodePools: [{ name: 'a', size: 1, taints: [{ key: 'k', effect: 'Never' }] }] }, 'NoSchedule'],
   [{ nodePools: [{ name: 'a', size: 1, capacity: { cpu: 'many' } }] }, 'nodePools[0].capacity'],
 ])('rejects %j', (options, message) => {
@@ -47,7 +47,7 @@ test('without a cloud, nodes join a working zone, leave, and replay', () => {
   expect([fork.addNode(), cluster.addNode()]).toEqual(['node-3', 'node-4'])
   cluster.removeNode('node-4')
   expect(() => cluster.faults.stopInstance('node-1')).toThrow('needs a cloud')
-  expect(() => cluster.faults.zoneOutage('x')).toThrow('choose from zone-a, zone-b')
+  expect(() => cluster.faults.zoneOutage('x')).toThrow('Choose from zone-a, zone-b')
 })
 
 test.each([

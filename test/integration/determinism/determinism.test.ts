@@ -1,7 +1,7 @@
 /** Checks that the same inputs produce a byte-identical log, however the simulation is run. */
 import { beforeAll, expect, test } from 'vitest'
 import { decodeReplayToken, encodeReplayToken } from '#cli/input/token'
-import { type Cluster, type ClusterOptions, createCluster } from '#machines/index'
+import { type Cluster, type ClusterOptionsInput, createCluster } from '#machines/index'
 import { formatTraceRecord } from '#runtime/inspect/log'
 import { replayRecording } from '#runtime/record'
 import { createLogHasher, hashShopScenarioLog, SHOP_MANIFESTS, simulatorLibrary } from './digest.ts'
@@ -45,7 +45,7 @@ test('running a fork does not affect the log of the original', () => {
   let cluster: Cluster | undefined
   const capturingLibrary = {
     ...simulatorLibrary,
-    createCluster: (options: Partial<ClusterOptions> = {}) => {
+    createCluster: (options: ClusterOptionsInput = {}) => {
       cluster = createCluster(options)
       return cluster
     },

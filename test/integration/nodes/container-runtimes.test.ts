@@ -105,5 +105,5 @@ describe.each(RUNTIMES)('$runtime', ({ runtime, ...expected }) => {
 })
 
 test('an unknown runtime is rejected with the valid values', () => {
-  expect(() => createCluster({ runtime: 'rkt' as never })).toThrow('choose from containerd, cri-o, docker')
+  expect(() => createCluster({ runtime: 'rkt' as never })).toThrow('Choose from containerd, cri-o, docker')
 })

@@ -15,5 +15,5 @@ test('the boot ID changes with a reboot, but not with a kubelet restart', () => 
 })
 
 test('an unknown cgroup version is rejected', () => {
-  expect(() => createCluster({ cgroups: 3 as never })).toThrow('cgroups: 3 is not valid; use 1 or 2')
+  expect(() => createCluster({ cgroups: 3 as never })).toThrow('cgroups: expected one of 1, 2, but got 3')
 })

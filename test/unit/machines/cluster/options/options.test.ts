@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { createCluster } from '#cluster/create'
 import { InvalidOptionsError, resolveClusterOptions } from '#cluster/options/options'
 
 test('applies defaults and derives the etcd size from the control plane count', () => {
@@ -8,36 +9,81 @@ test('applies defaults and derives the etcd size from the control plane count', 
   expect(resolveClusterOptions({ controlPlanes: 5, etcd: 3 }).etcd).toBe(3)
 })
 
-test.each([
-  [{ nodes: -1 }, 'nodes: -1 is not a whole number from 0 up'],
-  [{ nodes: 1.5 }, 'nodes: 1.5 is not a whole number from 0 up'],
-  [{ controlPlanes: 0 }, 'controlPlanes: 0 is not a whole number from 1 up'],
-  [
-    { controllerRate: 5_000 as never },
-    'controllerRate: 5000 is not a valid rate limit; use for example { perSecond: 20, burst: 30 }, or undefined for no limit',
-  ],
-  [
-    { schedulerRate: { perSecond: 0, burst: 1 } },
-    'schedulerRate: {"perSecond":0,"burst":1} is not a valid rate limit; use for example { perSecond: 20, burst: 30 }, or undefined for no limit',
-  ],
-  [{ controlPlanes: 3, etcd: 2 }, 'etcd: 2 members are not supported; use 1, 3 or 5'],
-  [{ controlPlanes: 1, etcd: 3 }, 'etcd: 3 members need as many control planes; there are 1'],
-  [{ etcd: [] }, 'etcd: "" is not a valid etcd client URL; use for example http://127.0.0.1:2379'],
-  [{ etcd: ['etcd:2379'] }, 'etcd: "etcd:2379" is not a valid etcd client URL; use for example http://127.0.0.1:2379'],
-  [
-    { etcd: ['http://a:2379'], objects: [{ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'a' } }] },
-    'objects: cannot be used with an external etcd; apply the objects once the cluster is ready',
-  ],
-  [
-    { etcd: ['http://a:2379'], bug: 'progress-ahead' as const },
-    'bug: requires the simulated etcd and cannot be used with an external etcd',
-  ],
-])('rejects %o with an explanation', (options, message) => {
-  expect(() => resolveClusterOptions(options)).toThrow(new InvalidOptionsError(message))
+test('an explicit undefined selects the default', () => {
+  expect(resolveClusterOptions({ nodes: undefined, capacity: undefined })).toEqual(resolveClusterOptions({}))
+  expect(resolveClusterOptions({ apiOnly: true, nodes: undefined })).toMatchObject({ nodes: 0, bootMs: 0 })
 })
 
-test('rejects an unknown option and lists the valid ones', () => {
-  expect(() => resolveClusterOptions({ node: 3 } as never)).toThrow(/^unknown option "node"; choose from .*\bnodes, /)
+test('partial capacities and latencies are merged with the defaults', () => {
+  const options = resolveClusterOptions({
+    capacity: { cpu: 8, 'nvidia.com/gpu': '1' },
+    fakeCapacity: { pods: '5' },
+    latencies: { lan: { baseMs: 5 } },
+  })
+  const capacity = { cpu: '8', memory: '8Gi', pods: '110', 'ephemeral-storage': '100Gi', 'nvidia.com/gpu': '1' }
+  expect(options.capacity).toEqual(capacity)
+  expect(options.fakeCapacity).toEqual({ cpu: '32', memory: '256Gi', pods: '5' })
+  expect(options.latencies).toEqual({ loopback: { baseMs: 0.05, jitterMs: 0.02 }, lan: { baseMs: 5, jitterMs: 0.2 } })
+})
+
+test.each([
+  {},
+  { apiOnly: true },
+  { controllerRate: undefined, schedulerRate: undefined },
+  { cloud: 'aws', nodePools: [{ name: 'a', size: 1, labels: { prototype: 'yes' } }] },
+] as const)('a recording of %j resolves to the same options', (given) => {
+  const options = resolveClusterOptions(given)
+  expect(options).toMatchObject(JSON.parse(JSON.stringify(given)))
+  expect(resolveClusterOptions(JSON.parse(JSON.stringify(options)))).toEqual(options)
+})
+
+const POD = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'a' } }
+const DUMP = [{ ...POD, kind: 'Node' }]
+const pool = (fields: object) => ({ nodePools: [{ name: 'a', size: 1, ...fields }] })
+const profile = (fields: object) => ({ images: [{ image: '*', ...fields }] })
+
+test.each([
+  [{ node: 3 }, 'node: unknown field; did you mean "nodes"? Choose from nodes, '],
+  [{ nodes: 1.5 }, 'nodes: expected a whole number from 0 to 10000, but got 1.5'],
+  [{ controlPlanes: 0 }, 'controlPlanes: expected a whole number from 1 to 100, but got 0'],
+  [{ cni: 'kalico' }, 'cni: unknown value "kalico"; did you mean "calico"? Choose from flannel, calico'],
+  [{ controllerRate: 5_000 }, 'controllerRate: expected a rate limit such as { perSecond: 20, burst: 30 }, or "unl'],
+  [{ schedulerRate: { perSecond: 0, burst: 1 } }, 'schedulerRate.perSecond: expected a number of requests above 0'],
+  [{ capacity: { memory: '8GB' } }, 'capacity.memory: expected a quantity such as 8, 500m or 32Gi, but got "8GB"'],
+  [{ capacity: { cpus: '8' } }, 'capacity.cpus: expected cpu, memory, pods,'],
+  [{ capacity: { pods: '1.5' } }, 'capacity: expected whole numbers of pods'],
+  [{ labels: { 'node-1': { 'a b': 'c' } } }, 'labels.node-1.a b: Invalid value: "a b"'],
+  [{ latencies: { pairs: { 'node-1': {} } } }, 'latencies.pairs.node-1: expected two hosts'],
+  [{ apiOnly: true, serviceCidr: '10.0.0.0/30' }, 'serviceCidr: expected an IPv4 range from /12 to /29'],
+  [{ proxySettings: { nodePortAddresses: ['10.0.0.0/33'] } }, 'proxySettings.nodePortAddresses[0]: expected an IPv4'],
+  [{ objects: [{ kind: 'List', items: [null] }] }, 'objects[0].items[0]: expected an object, but got null'],
+  [{ machines: [{ id: 'a' }] }, 'machines[0].getInitialSnapshot: is required'],
+  [{ webhooks: { admission: { a: true } } }, 'webhooks.admission.a: expected a function, but got true'],
+  [{ staticPods: { 'node-1': [POD] } }, 'staticPods.node-1[0]: static pod on node-1'],
+  [profile({ exits: { afterMs: 1, code: 256 } }), 'images[0].exits.code: expected a whole number from 0 to 255'],
+  [profile({ serves: [{ port: 0 }] }), 'images[0].serves[0].port: expected a whole number from 1 to 65535'],
+  [profile({ serves: [{ prot: 80 }] }), 'images[0].serves[0].port: is required, and "prot" is not a field'],
+  [{ controlPlanes: 3, etcd: 2 }, 'etcd: expected 1, 3 or 5 members, or a list of client URLs, but got 2'],
+  [{ etcd: [] }, 'etcd: expected at least one client URL, but got an empty list'],
+  [{ etcd: ['etcd:2379'] }, 'etcd[0]: expected a client URL such as http://127.0.0.1:2379, but got "etcd:2379"'],
+  [{ controlPlanes: 1, etcd: 3 }, 'etcd: 3 members need as many control planes; there are 1'],
+  [{ etcd: ['http://a:2379'], objects: [POD] }, 'objects: cannot be used with an external etcd'],
+  [{ etcd: ['http://a:2379'], bug: 'progress-ahead' }, 'bug: requires the simulated etcd'],
+  [{ apiOnly: true, ingress: true }, 'ingress: an API-only cluster has no nodes or controllers'],
+  [{ serviceCidr: '10.0.0.0/24' }, 'serviceCidr: can be changed only with apiOnly'],
+  [{ ipvsScheduler: 'lc' }, 'ipvsScheduler: has no effect in iptables mode'],
+  [{ objects: DUMP, zones: 2 }, 'zones: cannot be used with a cluster dump'],
+  [{ objects: DUMP, systemPods: true }, 'systemPods: cannot be used with a cluster dump'],
+  [{ cloud: 'aws', zones: 0 }, 'zones: expected a whole number from 1 to 3, but got 0'],
+  [{ cloud: 'aws', fakeNodes: 1 }, 'fakeNodes: cannot be used with a cloud'],
+  [pool({ name: 'default' }), 'nodePools[0].name: "default" is taken'],
+  [pool({ spot: true }), 'nodePools[0].spot: requires the cloud option'],
+  [{ nodes: 1, labels: { 'node-2': {} } }, 'labels: there is no node "node-2"; choose from node-1'],
+  [profile({ actor: { machine: 'app' } }), 'images[0].actor.machine: there is no machine "app"'],
+])('rejects %j with an explanation', (options, message) => {
+  const create = () => createCluster(options as never)
+  expect(create).toThrow(InvalidOptionsError)
+  expect(create).toThrow(message)
 })
 
 test('an external etcd forces the ready option to false', () => {

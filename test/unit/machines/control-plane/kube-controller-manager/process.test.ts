@@ -49,7 +49,7 @@ describe('the actors of a controller manager', () => {
       reflectors: 'reflector/cp-1/kube-controller-manager',
     })
     expect(findActor('api-client/cp-1/gadget-controller')?.input).toMatchObject({ perSecond: 20, burst: 30 })
-    const unlimited = describeControllerManagerActors('cp-1', 'kube-apiserver/cp-1', descriptors, { rate: undefined })
+    const unlimited = describeControllerManagerActors('cp-1', 'kube-apiserver/cp-1', descriptors, { rate: 'unlimited' })
     expect(unlimited.find(({ address }) => address === 'gadget-controller/cp-1')?.input).toMatchObject({
       apiserver: 'kube-apiserver/cp-1',
     })

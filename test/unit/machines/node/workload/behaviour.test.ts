@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { parseBehaviourAnnotation } from '#api/meta/behaviour-annotation'
+import { listBehaviourAnnotationErrors, parseBehaviourAnnotation } from '#api/meta/behaviour-annotation'
 import { getContainerHealth, getServedHttpStatus, resolveImageBehaviour } from '#node/workload/behaviour'
 
 describe('resolveImageBehaviour', () => {
@@ -96,4 +96,14 @@ test('a port that is not served has no status', () => {
     getServedHttpStatus(behaviour, 81, '/'),
   ]).toEqual([201, 404, undefined])
   expect(getServedHttpStatus(resolveImageBehaviour([], 'a'), 9, '/')).toBe(200)
+})
+
+test.each([
+  ['exitCode: 256', 'exitCode: expected a whole number from 0 to 255, but got 256'],
+  ['serves: 80 70000', 'serves: expected a whole number from 1 to 65535, but got 70000'],
+  ['serves: 80/healthz=5', 'serves: expected a whole number from 100 to 599, but got 5'],
+  ['memory: -1Ki', 'memory: expected a number of bytes from 0 up, but got -1024'],
+])('the annotation entry "%s" is reported and ignored, as no profile could hold it', (entry, error) => {
+  expect(listBehaviourAnnotationErrors(`readyAfter: 1s; ${entry}`)).toEqual([error])
+  expect(resolveImageBehaviour([], 'a', '', entry)).toEqual(resolveImageBehaviour([], 'a'))
 })

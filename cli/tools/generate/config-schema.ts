@@ -1,0 +1,60 @@
+/** Renders the JSON Schema of `orrery.config.yaml`. Its descriptions are the doc comments of the schemas' entries. */
+import { readFileSync } from 'node:fs'
+import { type JsonSchema, toJsonSchema } from '@valibot/to-json-schema'
+import ts from 'typescript'
+import { configSchema } from '#cluster/options/config'
+import { codeOptionEntries } from '#cluster/options/schema'
+
+export const CONFIG_SCHEMA_PATH = 'docs/reference/orrery.config.schema.json'
+
+const SOURCES = [
+  'machines/cluster/options/config.ts',
+  'machines/cluster/options/schema.ts',
+  'machines/cluster/options/node-options.ts',
+  'machines/cluster/options/check-settings.ts',
+  'machines/node/kube-proxy/config.ts',
+  'machines/protocol/workload.ts',
+]
+
+/** The doc comments of one object schema, by key. */
+type Descriptions = ReadonlyMap<string, string>
+
+/** Reads the descriptions of each `closedObject` call in a file. */
+function readDescriptions(file: string): Descriptions[] {
+  const found: Descriptions[] = []
+  const visit = (node: ts.Node): void => {
+    const [entries] = ts.isCallExpression(node) && node.expression.getText() === 'closedObject' ? node.arguments : []
+    if (entries !== undefined && ts.isObjectLiteralExpression(entries)) {
+      const properties = entries.properties.filter(ts.isPropertyAssignment)
+      found.push(new Map(properties.map((property) => [property.name.getText(), readDocComment(property)])))
+    }
+    node.forEachChild(visit)
+  }
+  visit(ts.createSourceFile(file, readFileSync(file, 'utf8'), ts.ScriptTarget.Latest, true))
+  return found
+}
+
+function readDocComment(node: ts.Node): string {
+  const comment = ts.getJSDocCommentsAndTags(node).find(ts.isJSDoc)?.comment
+  return (ts.getTextOfJSDocComment(comment) ?? '').replaceAll(/(?<!\n)\n(?!\n)/g, ' ')
+}
+
+/** An object takes its descriptions from the calls whose keys it has. The call with the most keys wins. */
+function describe({ properties = {} }: JsonSchema, sources: readonly Descriptions[]): void {
+  const matching = sources.filter((source) => [...source.keys()].every((key) => key in properties))
+  for (const source of matching.sort((a, b) => a.size - b.size))
+    for (const [key, description] of source)
+      if (description !== '') Object.assign(properties[key] ?? {}, { description })
+}
+
+export function renderConfigSchema(): string {
+  const sources = SOURCES.flatMap(readDescriptions)
+  const { $schema, ...schema } = toJsonSchema(configSchema, {
+    typeMode: 'input',
+    // Predicates have no equivalent, so the JSON Schema accepts some values that the CLI rejects.
+    errorMode: 'ignore',
+    overrideSchema: ({ jsonSchema }) => void describe(jsonSchema, sources),
+  })
+  for (const name of Object.keys(codeOptionEntries)) delete schema.properties?.[name]
+  return `${JSON.stringify({ $schema, title: 'kube-orrery configuration', ...schema }, undefined, 2)}\n`
+}

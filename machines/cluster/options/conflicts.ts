@@ -1,0 +1,105 @@
+/** The rules that involve several cluster options, or the API's validation. The schema has already checked the shapes. */
+
+import { DEFAULT_APISERVER_FLAGS } from '#control-plane/kube-apiserver/flags'
+import { getNodesFromClusterDump } from '../topology/dump.ts'
+import { parseStaticPod } from '../topology/static-pods.ts'
+import { UsageError } from '../usage-error.ts'
+import { DEFAULT_NODE_POOL, listAvailableZones, listZones } from './cloud-options.ts'
+import type { OptionPath } from './invalid-options-error.ts'
+import type { ClusterOptions } from './schema.ts'
+
+type Conflicts = Iterable<readonly [path: OptionPath, problem: string]>
+
+/** The options that add nodes or controllers. */
+const FULL_CLUSTER_OPTIONS = [
+  'nodes',
+  'nodePools',
+  'fakeNodes',
+  'cloud',
+  'controllers',
+  'systemPods',
+  'logging',
+  'metricsServer',
+  'ingress',
+] as const
+
+const isSet = (value: unknown): boolean => [value].flat().some(Boolean)
+
+export function* findConflicts(options: ClusterOptions): Conflicts {
+  const { apiOnly, serviceCidr, ipvsScheduler, proxyMode } = options
+  yield* findDumpConflicts(options)
+  yield* findCloudConflicts(options)
+  yield* findNodePoolConflicts(options)
+  yield* findEtcdConflicts(options)
+  yield* findInvalidStaticPods(options)
+  for (const name of FULL_CLUSTER_OPTIONS)
+    if (apiOnly && isSet(options[name]))
+      yield [[name], 'an API-only cluster has no nodes or controllers; remove this option or apiOnly']
+  if (!apiOnly && serviceCidr !== DEFAULT_APISERVER_FLAGS.serviceCidr)
+    yield [['serviceCidr'], 'can be changed only with apiOnly']
+  if (ipvsScheduler !== 'rr' && proxyMode !== 'ipvs')
+    yield [['ipvsScheduler'], `has no effect in ${proxyMode} mode; set proxyMode to "ipvs"`]
+}
+
+function* findDumpConflicts(options: ClusterOptions): Conflicts {
+  const nodes = [...getNodesFromClusterDump(options.objects).keys()]
+  if (nodes.length === 0) return
+  for (const name of nodes)
+    if (/^(cp-\d+|lb|network|workstation)$/.test(name))
+      yield [['objects'], `the node "${name}" has a reserved host name`]
+  if (options.systemPods) yield [['systemPods'], 'cannot be used with a cluster dump, which has its own system pods']
+  for (const name of ['cloud', 'zones', 'nodePools'] as const)
+    if (isSet(options[name])) yield [[name], 'cannot be used with a cluster dump, whose Nodes have their own labels']
+}
+
+function* findCloudConflicts(options: ClusterOptions): Conflicts {
+  const { cloud, zones, fakeNodes } = options
+  const min = cloud === undefined ? 0 : 1
+  const max = listAvailableZones(options).length
+  if (zones < min || zones > max) yield [['zones'], `expected a whole number from ${min} to ${max}, but got ${zones}`]
+  if (cloud !== undefined && fakeNodes > 0)
+    yield [['fakeNodes'], 'cannot be used with a cloud, because they have no instances']
+}
+
+function* findNodePoolConflicts(options: ClusterOptions): Conflicts {
+  const names = new Set([DEFAULT_NODE_POOL])
+  const zones = listZones(options)
+  for (const [i, pool] of options.nodePools.entries()) {
+    if (names.has(pool.name))
+      yield [
+        ['nodePools', i, 'name'],
+        `"${pool.name}" is taken; names are unique, and "default" is the pool of the nodes option`,
+      ]
+    names.add(pool.name)
+    for (const field of ['spot', 'autoReplace'] as const)
+      if (pool[field] && options.cloud === undefined) yield [['nodePools', i, field], 'requires the cloud option']
+    for (const [j, zone] of (pool.zones ?? []).entries())
+      if (!zones.includes(zone))
+        yield [
+          ['nodePools', i, 'zones', j],
+          `"${zone}" is not one of the cluster's zones (${zones.join(', ') || 'none; set the zones option'})`,
+        ]
+  }
+}
+
+function* findEtcdConflicts({ etcd, controlPlanes, objects, bug }: ClusterOptions): Conflicts {
+  if (typeof etcd === 'number') {
+    if (etcd > controlPlanes)
+      yield [['etcd'], `${etcd} members need as many control planes; there are ${controlPlanes}`]
+    return
+  }
+  if (objects.length > 0)
+    yield [['objects'], 'cannot be used with an external etcd; apply the objects once the cluster is ready']
+  if (bug !== undefined) yield [['bug'], 'requires the simulated etcd and cannot be used with an external etcd']
+}
+
+function* findInvalidStaticPods({ staticPods }: ClusterOptions): Conflicts {
+  for (const [node, manifests] of Object.entries(staticPods))
+    for (const [i, manifest] of manifests.entries())
+      try {
+        parseStaticPod(manifest, node)
+      } catch (error) {
+        if (!(error instanceof UsageError)) throw error
+        yield [['staticPods', node, i], error.message]
+      }
+}

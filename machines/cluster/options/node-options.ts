@@ -1,0 +1,97 @@
+/** The schemas of what a node registers: labels, taints and capacity, alone and in node pools. */
+import * as v from 'valibot'
+import { parseMilliValue, parseQuantity } from '#api/meta/quantity'
+import { validateLabels } from '#api/validation/common/labels'
+import { validateNode } from '#api/validation/core/nodes'
+import type { ErrorList } from '#api/validation/field-errors'
+import {
+  booleanSchema,
+  closedObject,
+  expecting,
+  listOf,
+  mapOf,
+  oneOf,
+  stringOf,
+  stringSchema,
+  wholeNumber,
+} from '#base/schema'
+import type { Node } from '#protocol/objects'
+
+export const MAX_NODE_POOL_SIZE = 10_000
+
+/** Rejects a value that the API server would reject, with the API server's message. */
+const acceptedByApi = <T>(validate: (errors: ErrorList, value: T) => void) =>
+  v.rawCheck<T>(({ dataset, addIssue }) => {
+    const errors: ErrorList = []
+    if (dataset.typed) validate(errors, dataset.value)
+    for (const { message } of errors) addIssue({ message })
+  })
+
+const labelKeySchema = v.pipe(
+  stringSchema,
+  acceptedByApi((errors, key) => validateLabels(errors, '', { [key]: '' })),
+)
+const labelValueSchema = v.pipe(
+  stringSchema,
+  acceptedByApi((errors, value) => validateLabels(errors, '', { value })),
+)
+export const labelsSchema = mapOf(labelValueSchema, labelKeySchema)
+
+const notQuantity = expecting('a quantity such as 8, 500m or 32Gi')
+/** YAML reads `cpu: 8` as a number. */
+const quantitySchema = v.pipe(
+  v.union([v.string(), v.number()], notQuantity),
+  v.transform((amount) => String(amount)),
+  v.check((amount) => parseQuantity(amount) !== undefined && !amount.startsWith('-'), notQuantity),
+)
+const resourceNameSchema = stringOf(
+  'cpu, memory, pods, ephemeral-storage, hugepages-SIZE or a name such as nvidia.com/gpu',
+  (name) => /^(cpu|memory|pods|ephemeral-storage|(hugepages|attachable-volumes)-.+|[^/]+\/[^/]+)$/.test(name),
+)
+const isCounted = (resource: string): boolean => resource === 'pods' || resource.includes('/')
+export const capacitySchema = v.pipe(
+  mapOf(quantitySchema, resourceNameSchema),
+  v.check(
+    (capacity) =>
+      Object.entries(capacity).every(([name, amount]) => !isCounted(name) || parseMilliValue(amount) % 1_000 === 0),
+    'expected whole numbers of pods and of extended resources such as nvidia.com/gpu',
+  ),
+)
+
+const taintSchema = closedObject({
+  /** The key that a toleration must match. */
+  key: labelKeySchema,
+  /** Default: none. */
+  value: v.exactOptional(labelValueSchema),
+  /** What happens to pods that do not tolerate the taint. */
+  effect: oneOf<string>(['NoSchedule', 'PreferNoSchedule', 'NoExecute']),
+})
+
+export const nodePoolSchema = closedObject({
+  /** The value of the node pool label. `default` is the pool of the `nodes` option. */
+  name: v.pipe(labelValueSchema, v.nonEmpty(expecting('a name such as "gpu"'))),
+  /** The initial number of nodes. */
+  size: wholeNumber(0, MAX_NODE_POOL_SIZE),
+  /** Extra labels of each node. */
+  labels: v.exactOptional(labelsSchema),
+  /** The taints that each node registers with. */
+  taints: v.exactOptional(
+    v.pipe(
+      listOf(taintSchema),
+      acceptedByApi((errors, taints) => validateNode(errors, { spec: { taints }, status: {} } as Node)),
+    ),
+  ),
+  /** Overrides entries of the cluster's `capacity`, such as `{ cpu: '16', 'nvidia.com/gpu': '1' }`. */
+  capacity: v.exactOptional(capacitySchema),
+  /** The zones that the nodes are spread over. Default: all zones of the cluster. */
+  zones: v.exactOptional(v.pipe(listOf(stringSchema), v.minLength(1, expecting('at least one zone')))),
+  /** The value of the instance type label. It does not determine the capacity. Default: the provider's. */
+  instanceType: v.exactOptional(labelValueSchema),
+  /** Gives the nodes the provider's spot labels and taints. Requires a cloud. Default false. */
+  spot: v.exactOptional(booleanSchema),
+  /** Starts a new node when an instance is deleted or interrupted. Requires a cloud. Default false. */
+  autoReplace: v.exactOptional(booleanSchema),
+})
+
+/** A group of identical worker nodes. */
+export interface NodePool extends Readonly<v.InferOutput<typeof nodePoolSchema>> {}

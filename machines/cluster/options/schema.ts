@@ -1,0 +1,289 @@
+/**
+ * The schema of the cluster options. To add an option, add an entry: its type, default and validation follow, and its
+ * doc comment becomes its description in editors, the API reference and the JSON Schema.
+ */
+
+import * as v from 'valibot'
+import type { AnyStateMachine } from 'xstate'
+import { parseCidr } from '#base/net/ipv4'
+import {
+  amountOf,
+  booleanSchema,
+  closedObject,
+  expecting,
+  functionSchema,
+  listOf,
+  mapOf,
+  millisecondsSchema,
+  oneOf,
+  openObject,
+  stringOf,
+  stringSchema,
+  wholeNumber,
+} from '#base/schema'
+import type { ControllerRegistration } from '#client/controller/registration'
+import { type CloudProviderName, cloudProviders } from '#cloud/provider/providers'
+import { INJECTABLE_ETCD_BUGS } from '#control-plane/etcd/injectable-bugs'
+import { OPTIONAL_ADMISSION_PLUGINS } from '#control-plane/kube-apiserver/admission/index'
+import { DEFAULT_APISERVER_FLAGS } from '#control-plane/kube-apiserver/flags'
+import { CONTROLLER_CLIENT_RATE_LIMIT } from '#control-plane/kube-controller-manager/process'
+import { IPVS_SCHEDULERS, KUBE_PROXY_MODES, kubeProxySettingsSchema } from '#node/kube-proxy/config'
+import type { CloudProvider } from '#protocol/cloud'
+import { CONTAINER_RUNTIME_NAMES } from '#protocol/container-runtimes'
+import type { Pod } from '#protocol/objects'
+import type { WebhookFunctions } from '#protocol/webhook'
+import { type ImageBehaviour, imageBehaviourSchema } from '#protocol/workload'
+import { DEFAULT_LATENCIES, type Latency } from '#runtime/network'
+import { apiObjectSchema, customResourceSchema } from './api-options.ts'
+import { capacitySchema, labelsSchema, type NodePool, nodePoolSchema } from './node-options.ts'
+
+const LAST_RFC_3339_TIME_MS = 253_402_300_799_000
+
+const capacityWithDefaults = (defaults: Readonly<Record<string, string>>) =>
+  v.optional(
+    v.pipe(
+      capacitySchema,
+      v.transform((capacity): typeof defaults => ({ ...defaults, ...capacity })),
+    ),
+    defaults,
+  )
+
+const latencyWithDefaults = ({ baseMs, jitterMs }: Latency) =>
+  closedObject({
+    /** The least time that a message takes. */
+    baseMs: v.optional(millisecondsSchema, baseMs),
+    /** The most that is added at random. */
+    jitterMs: v.optional(millisecondsSchema, jitterMs),
+  })
+
+const hostPairSchema = stringOf('two hosts such as "node-1>cp-1"', (pair) => /^[^>\s]+>[^>\s]+$/.test(pair))
+
+const latenciesSchema = closedObject({
+  /** Within a host. Default: 0.05 ms, plus up to 0.02 ms. */
+  loopback: v.optional(latencyWithDefaults(DEFAULT_LATENCIES.loopback), {}),
+  /** Between hosts. Default: 0.4 ms, plus up to 0.2 ms. */
+  lan: v.optional(latencyWithDefaults(DEFAULT_LATENCIES.lan), {}),
+  /** Overrides `lan` for specific host pairs, keyed by `from>to`. */
+  pairs: v.exactOptional(mapOf(latencyWithDefaults(DEFAULT_LATENCIES.lan), hostPairSchema)),
+  /** Multiplies the time for which a receiver is busy with a message. Default 1. */
+  processingFactor: v.exactOptional(amountOf('times')),
+})
+
+const notRate = expecting('a number of requests above 0')
+const rateLimitSchema = closedObject({
+  /** The sustained number of requests per second. */
+  perSecond: v.pipe(v.number(notRate), v.gtValue(0, notRate), v.maxValue(Number.MAX_SAFE_INTEGER, notRate)),
+  /** How many requests may be sent at once. */
+  burst: wholeNumber(1),
+})
+
+/** An explicit undefined becomes `'unlimited'`, which survives in the JSON of a recording. */
+const rateLimitOr = <const T extends string = never>(...words: T[]) =>
+  v.optional(
+    v.union(
+      [v.picklist(['unlimited', ...words]), rateLimitSchema],
+      expecting(`a rate limit such as { perSecond: 20, burst: 30 }, or "${['unlimited', ...words].join('" or "')}"`),
+    ),
+    'unlimited',
+  )
+
+const etcdUrlSchema = stringOf('a client URL such as http://127.0.0.1:2379', (url) =>
+  /^http:\/\/[^/?#@\s]+\/?$/.test(url),
+)
+const etcdSchema = v.union(
+  [oneOf<number>([1, 3, 5]), v.pipe(listOf(etcdUrlSchema), v.minLength(1, expecting('at least one client URL')))],
+  expecting('1, 3 or 5 members, or a list of client URLs'),
+)
+
+const serviceCidrSchema = stringOf('an IPv4 range from /12 to /29, such as 10.0.0.0/24', (cidr) => {
+  const bits = parseCidr(cidr)?.bits ?? 0
+  return bits >= 12 && bits <= 29
+})
+
+const PROVIDER_NAMES = Object.keys(cloudProviders) as CloudProviderName[]
+const cloudProviderSchema = openObject<CloudProvider>({
+  name: stringOf('a name'),
+  zones: v.pipe(listOf(stringOf('a zone')), v.minLength(1, expecting('at least one zone'))),
+  instanceMetadata: functionSchema(),
+})
+const cloudSchema = v.union(
+  [oneOf(PROVIDER_NAMES), cloudProviderSchema],
+  expecting(`${PROVIDER_NAMES.join(', ')} or a CloudProvider`),
+)
+
+const yamlOrObject = <T extends object>(kind: string) =>
+  v.union([stringSchema, openObject<T>()], expecting(`a ${kind}, as YAML or an object`))
+
+const machineSchema = openObject<AnyStateMachine>({ id: stringSchema, getInitialSnapshot: functionSchema() })
+
+const controllerSchema = openObject<ControllerRegistration>({
+  descriptor: openObject({ name: stringOf('a name') }),
+  machines: listOf(machineSchema),
+  resources: v.optional(listOf(customResourceSchema)),
+})
+
+type WebhookFunction<Kind extends keyof WebhookFunctions> = NonNullable<WebhookFunctions[Kind]>[string]
+const webhooksSchema: v.GenericSchema<WebhookFunctions> = closedObject({
+  admission: v.exactOptional(mapOf(functionSchema<WebhookFunction<'admission'>>())),
+  conversion: v.exactOptional(mapOf(functionSchema<WebhookFunction<'conversion'>>())),
+})
+
+/** The options that consist of code, which a YAML or JSON file cannot hold. */
+export const codeOptionEntries = {
+  /** Additional machines that can be spawned by id. A machine with the id of a built-in one replaces it. */
+  machines: v.optional(listOf(machineSchema), []),
+  /** Custom controllers, which the controller manager runs alongside the built-in ones. */
+  controllers: v.optional(listOf(controllerSchema), []),
+  /** Functions that answer for admission webhooks, by webhook name, and for conversion webhooks, by CRD name. */
+  webhooks: v.optional(webhooksSchema),
+  /**
+   * Custom scheduler Permit plugins: machines that respond to `permit.request`. Enable them by id in a profile of
+   * `schedulerConfiguration`.
+   */
+  permitPlugins: v.optional(listOf(machineSchema), []),
+}
+
+/** Defaults that depend on other options are in `options.ts`, and rules that involve several in `conflicts.ts`. */
+export const clusterOptionsSchema = closedObject({
+  /** The number of worker nodes, named `node-1` and so on. Default 3, or 0 with `nodePools` or `apiOnly`. */
+  nodes: v.optional(wholeNumber(0, 10_000), 3),
+  /** Runs the nodes on a simulated cloud, with a cloud-controller-manager. Default: none. */
+  cloud: v.optional(cloudSchema),
+  /**
+   * The number of zones that the nodes are spread over. Without a cloud they are named `zone-a` and so on. Default: 1
+   * with a cloud; otherwise 0, and nodes have no zone label.
+   */
+  zones: v.optional(wholeNumber(0), 0),
+  /** Further workers, numbered after those of `nodes`. Default: none. */
+  nodePools: v.optional(listOf<v.InferInput<typeof nodePoolSchema>, NodePool>(nodePoolSchema), []),
+  /** The number of kwok nodes, named `kwok-node-0` and so on. Their pods become Running without containers. Default 0. */
+  fakeNodes: v.optional(wholeNumber(0, 100_000), 0),
+  /** The number of hosts with an API server, scheduler and controller manager, named `cp-1` and so on. Default 1. */
+  controlPlanes: v.optional(wholeNumber(1, 100), 1),
+  /**
+   * The number of etcd members: 1, 3 or 5. Default: the largest of these that fits on the control plane hosts.
+   *
+   * Alternatively, the client URLs of an external etcd. The cluster is then returned at power-on, and the caller must
+   * forward its etcd requests and responses.
+   */
+  etcd: v.optional(etcdSchema, 1),
+  /** Determines every random choice: the same seed and operations give the same run. Default 42. */
+  seed: v.optional(wholeNumber(0), 42),
+  /** A known bug to inject into every etcd member, to verify that the checks detect it. Default: none. */
+  bug: v.optional(oneOf(INJECTABLE_ETCD_BUGS)),
+  /**
+   * The capacity of each worker node, such as `{ cpu: '8' }`. An omitted resource keeps its default: 4 CPUs, 8Gi of
+   * memory, 110 pods and 100Gi of ephemeral storage.
+   */
+  capacity: capacityWithDefaults({ cpu: '4', memory: '8Gi', pods: '110', 'ephemeral-storage': '100Gi' }),
+  /** The capacity of each kwok node. An omitted resource keeps its default: 32 CPUs, 256Gi of memory and 110 pods. */
+  fakeCapacity: capacityWithDefaults({ cpu: '32', memory: '256Gi', pods: '110' }),
+  /** Extra node labels, by worker name. Default: none. */
+  labels: v.optional(mapOf(labelsSchema), {}),
+  /** The cgroup version of the worker nodes. Default 2. */
+  cgroups: v.optional(oneOf([1, 2]), 2),
+  /** The container runtime of every node. Its process is named after it, as in `cri-o/node-1`. Default `'containerd'`. */
+  runtime: v.optional(oneOf(CONTAINER_RUNTIME_NAMES), 'containerd'),
+  /** Describes how containers behave, by image. Other images use a built-in profile or behave as their pod spec implies. */
+  images: v.optional(listOf<ImageBehaviour, ImageBehaviour>(imageBehaviourSchema), []),
+
+  /** The pod network. Only Calico enforces NetworkPolicies. Default `'flannel'`. */
+  cni: v.optional(oneOf(['flannel', 'calico']), 'flannel'),
+  /** How kube-proxy implements Services. Default `'iptables'`. */
+  proxyMode: v.optional(oneOf(KUBE_PROXY_MODES), 'iptables'),
+  /** With `proxyMode: 'ipvs'`: round robin (`'rr'`, the default), least connection (`'lc'`) or source hashing (`'sh'`). */
+  ipvsScheduler: v.optional(oneOf(IPVS_SCHEDULERS), 'rr'),
+  /** Further fields of the KubeProxyConfiguration. Default: none. */
+  proxySettings: v.optional(kubeProxySettingsSchema, {}),
+
+  /**
+   * Runs the cluster's components as pods in `kube-system`, as kubeadm does, and registers the control plane hosts as
+   * Nodes. Cannot be used with a cluster dump. Default false; true for `orrery serve`.
+   */
+  systemPods: v.optional(booleanSchema, false),
+  /** Runs a logging agent on each node, and the store that `cluster.searchLogs` queries. Default: the value of `systemPods`. */
+  logging: v.optional(booleanSchema, false),
+  /** The Pod manifests, as YAML or objects, in each node's /etc/kubernetes/manifests, by node name. Default: none. */
+  staticPods: v.optional(mapOf(listOf(yamlOrObject<Pod>('Pod'))), {}),
+  /** Runs metrics-server on `cp-1`, which `kubectl top` and HorizontalPodAutoscalers need. Default false. */
+  metricsServer: v.optional(booleanSchema, false),
+  /** Installs an ingress controller for the default class `nginx`, in the namespace `ingress-nginx`. Default false. */
+  ingress: v.optional(booleanSchema, false),
+  /**
+   * Adds the local-path provisioner and the default StorageClass `standard`, as in a kind cluster. A cluster restored
+   * from a dump has only the dump's StorageClasses. Default true.
+   */
+  localVolumes: v.optional(booleanSchema, true),
+  /**
+   * Simulates the cloud's CSI driver and any other driver that a StorageClass or volume names. Turn it off to test your
+   * own provisioner or attacher. Default true.
+   */
+  csi: v.optional(booleanSchema, true),
+
+  /**
+   * Runs only etcd and kube-apiserver, like envtest: no controllers, scheduler or nodes. Requests take no virtual time
+   * unless `latencies` or `diskMs` is set. Default false.
+   */
+  apiOnly: v.optional(booleanSchema, false),
+  /** kube-apiserver's `--disable-admission-plugins`. Default: none, or `['ServiceAccount']` with `apiOnly`. */
+  disabledAdmissionPlugins: v.optional(
+    listOf(oneOf(OPTIONAL_ADMISSION_PLUGINS)),
+    DEFAULT_APISERVER_FLAGS.disabledAdmissionPlugins,
+  ),
+  /** The IPv4 range of cluster IPs. It can be changed only with `apiOnly`. Default `'10.96.0.0/16'`. */
+  serviceCidr: v.optional(serviceCidrSchema, DEFAULT_APISERVER_FLAGS.serviceCidr),
+  /** Custom resources that the API serves from the start, without a CRD. */
+  resources: v.optional(listOf(customResourceSchema), []),
+  /**
+   * The `--kube-api-qps` and `--kube-api-burst` of each controller's client. `'unlimited'` or an explicit undefined
+   * removes the limit. Default `{ perSecond: 20, burst: 30 }`.
+   */
+  controllerRate: v.exactOptional(rateLimitOr(), CONTROLLER_CLIENT_RATE_LIMIT),
+  /** The `--terminated-pod-gc-threshold`: how many terminated pods are kept. Default 12,500. */
+  terminatedPodThreshold: v.optional(wholeNumber(0), 12_500),
+  /** A KubeSchedulerConfiguration, as YAML or an object. Default: kube-scheduler's default configuration. */
+  schedulerConfiguration: v.optional(yamlOrObject<object>('KubeSchedulerConfiguration')),
+  /**
+   * Overrides the client rate limit of `schedulerConfiguration`. `'unlimited'` or an explicit undefined removes the
+   * limit. Default `'as configured'`.
+   */
+  schedulerRate: v.exactOptional(rateLimitOr('as configured'), 'as configured'),
+
+  /** The simulated one-way latencies of messages between actors. An omitted field keeps its default. */
+  latencies: v.optional(latenciesSchema, {}),
+  /** How long a disk sync (fsync) takes. Default 1. */
+  diskMs: v.optional(millisecondsSchema, 1),
+  /** The wall-clock time at power-on, in milliseconds since the epoch. Default 2026-01-01T00:00:00Z. */
+  epochMs: v.optional(amountOf('milliseconds', LAST_RFC_3339_TIME_MS), 1_767_225_600_000),
+  /** The time from a host's power-on to the start of its first process. Default 2,000. */
+  bootMs: v.optional(millisecondsSchema, 2_000),
+  /**
+   * Fails immediately when a machine throws, with seed, step and address. Default true. If false, an API request that
+   * throws gets a 500 Status, and any other actor crashes its simulated process; see `system.onInternalError`.
+   */
+  strict: v.optional(booleanSchema, true),
+  /**
+   * What happens when the cluster meets a feature that is not modelled. `'report'` (default) lists it in
+   * `cluster.assumptions`. With `'error'`, `apply`, `run` and `runUntil` also throw an `UnmodelledFeatureError`.
+   */
+  unmodelled: v.optional(oneOf(['report', 'error']), 'report'),
+  /**
+   * Runs machines with XState's interpreter instead of compiling them. The trace is the same, but the run is slower.
+   * Default false.
+   */
+  interpreted: v.optional(booleanSchema, false),
+  /** Whether `createCluster` waits until all nodes are Ready. If false, it returns at power-on. Default true. */
+  ready: v.optional(booleanSchema, true),
+  /**
+   * Initial objects, applied once the cluster is ready. If they include Nodes, they are treated as a cluster dump
+   * (`kubectl get nodes,pods,… -A -o yaml`): they are restored into etcd at boot, and those Nodes become the workers.
+   */
+  objects: v.optional(listOf(apiObjectSchema), []),
+  ...codeOptionEntries,
+})
+
+/** The configuration of a simulated cluster, with the defaults filled in. `createCluster` accepts any subset. */
+export interface ClusterOptions extends Readonly<v.InferOutput<typeof clusterOptionsSchema>> {}
+
+/** Any subset of `ClusterOptions`, including a subset of the fields of `capacity` and `latencies`. */
+export type ClusterOptionsInput = Readonly<v.InferInput<typeof clusterOptionsSchema>>
