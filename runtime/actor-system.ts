@@ -19,7 +19,7 @@ import {
   type PendingNondeterministicChoice,
 } from './actor-system/state.ts'
 import { ActorStepper, EVENT_QUEUE_ITEM_DEFAULTS, type MachineCrashedError } from './actor-system/stepper.ts'
-import { type Address, deriveRandom } from './contract.ts'
+import { type Address, deriveRandom, getAddressHost } from './contract.ts'
 import type { ActorSnapshot, MachineLogic } from './logic.ts'
 import { DEFAULT_LATENCIES } from './network.ts'
 import type { TraceSink } from './trace.ts'
@@ -159,8 +159,18 @@ export class ActorSystem {
   snapshot(address: Address): ActorSnapshot | undefined {
     return this.state.actors.get(address)?.snapshot
   }
-  /** Returns whether a host is powered on. */
+  /** Returns the snapshot with which the process at a `role/host` address last terminated, if it ever has. */
+  finalSnapshot(address: Address): ActorSnapshot | undefined {
+    return this.state.finalSnapshots.get(address)
+  }
+  /**
+   * Returns whether a host is powered on.
+   *
+   * @throws {Error} When the host was never added and runs no actor.
+   */
   isUp(host: string): boolean {
+    if (!this.state.hosts.has(host) && !this.addresses.some((address) => getAddressHost(address) === host))
+      throw new Error(`there is no host "${host}"; the hosts are ${this.hosts.join(', ')}`)
     return getHostState(this.state, host).up
   }
   /** Returns a host's wall-clock time, including skew, in ms since the Unix epoch. */

@@ -2,7 +2,8 @@ import { type MatcherState, onTestFailed } from 'vitest'
 import type { StateValue } from 'xstate'
 import { Cluster, WaitTimeoutError } from '#cluster/cluster'
 import { evaluateClusterPredicate } from '#cluster/condition'
-import { diagnoseWorkloads, type ReadinessOptions } from '#cluster/queries/readiness'
+import { diagnoseWorkloads } from '#cluster/queries/readiness'
+import type { WaitOptions } from '#cluster/waiting'
 import { getObjectCondition } from '#cluster/queries/views'
 import type { Duration } from '#cluster/time'
 import { UsageError } from '#cluster/usage-error'
@@ -19,7 +20,7 @@ import { formatFailure, saveRecordingForReplay } from '../output/verdict.ts'
 /** The matchers that `kube-orrery/vitest` adds to `expect`. The first three advance virtual time. */
 export interface ClusterMatchers {
   /** Every workload of the cluster becomes ready and stays ready, as for `Cluster.waitForReady`. */
-  toBecomeReady(options?: ReadinessOptions): void
+  toBecomeReady(options?: WaitOptions): void
   /** The condition becomes true for the cluster. `within` defaults to `'5m'`. */
   toEventuallySatisfy(condition: ClusterPredicate, options?: { within?: Duration }): void
   /** The condition is true for the cluster now and stays true. `for` defaults to `'1m'`. */

@@ -4,8 +4,7 @@ import { Observable } from 'rxjs/internal/Observable'
 import type { AnyStateMachine, StateValue } from 'xstate'
 import { WORKLOAD_LOAD_ANNOTATION } from '#addons/metrics-server/load'
 import type { SimulatorAssumption } from '#api/assumptions/assumption'
-import { type ApiProfile, findResourceByAlias, findResourceByName, type ResourceInfo } from '#api/schema/schema'
-import { getServedResources } from '#control-plane/kube-apiserver/served-resources'
+import type { ApiProfile, ResourceInfo } from '#api/schema/schema'
 import type { daemonSetMachine } from '#control-plane/kube-controller-manager/controllers/daemonset/daemon-set'
 import type { deploymentMachine } from '#control-plane/kube-controller-manager/controllers/deployment/deployment'
 import type { statefulSetMachine } from '#control-plane/kube-controller-manager/controllers/statefulset/stateful-set'
@@ -39,15 +38,8 @@ import { type CloudView, readCloud } from './queries/cloud-view.ts'
 import { explainPodScheduling } from './queries/explain-scheduling.ts'
 import { type LogEntry, type LogQuery, queryLogs } from './queries/logs.ts'
 import { formatNodeProxyRules } from './queries/node-network.ts'
-import {
-  findLatestEtcdStore,
-  findLatestWatchCache,
-  findServedCustomResources,
-  getStoredObject,
-  listCachedObjects,
-  listStoredObjects,
-} from './queries/objects.ts'
-import { awaitReadiness, diagnoseWorkloads, type ReadinessOptions } from './queries/readiness.ts'
+import { ObjectReader } from './queries/object-reader.ts'
+import { awaitReadiness, diagnoseWorkloads } from './queries/readiness.ts'
 import type { Manifests, ResourceTypes, UntypedManifest } from './queries/resource-types.ts'
 import { isReady } from './queries/views.ts'
 import { listWatchEvents, type WatchEvent } from './queries/watch.ts'
@@ -74,28 +66,38 @@ import {
   resizeNodePool,
 } from './topology/node-membership.ts'
 import { StaticPodManifests } from './topology/static-pods.ts'
-import { getControlPlaneEndpoint, listApiServers, listEtcdMembers, usesExternalEtcd } from './topology/topology.ts'
+import { getControlPlaneEndpoint, usesExternalEtcd } from './topology/topology.ts'
 import { type RequestOptions, sendRequest, startTraffic, type Traffic, type TrafficOptions } from './traffic.ts'
 import { UsageError } from './usage-error.ts'
+import { ClusterClock } from './clock.ts'
+import { resolveWait, type WaitOptions } from './waiting.ts'
 
 /** Thrown when a wait reaches its limit. The message gives the seed, the virtual time and the unready workloads. */
 export class WaitTimeoutError extends Error {
+  override name = 'WaitTimeoutError'
   /** What was waited for. */
   readonly summary: string
   /** Unready workloads, their pods and their latest Warning Events, one per line. */
   readonly details: readonly string[]
+  /** The object that was waited for, as `Kind/namespace/name`, if known. */
+  readonly object: string | undefined
 
-  constructor(summary: string, cluster: Cluster, details = diagnoseWorkloads(cluster)) {
+  constructor(summary: string, cluster: Cluster, details = diagnoseWorkloads(cluster), object?: string) {
     const heading = `${summary} (seed ${cluster.system.seed}, at ${(cluster.now / 1_000).toFixed(1)}s)`
     super([heading, ...details].join('\n  '))
     this.summary = summary
     this.details = details
+    this.object = object
   }
 }
 
-/** The interval between observations while there are no API writes. Actors can change state without writing. */
-const OBSERVATION_INTERVAL_MS = 50
-const HEARTBEAT_KEY_PATTERN = /^\/registry\/(leases|events|masterleases)\//
+/** Learns which names a test uses, so that a misspelled one cannot pass. */
+export interface QueryListener {
+  /** `name` is undefined for a list, and `namespace` for all namespaces. */
+  onQuery(resource: ResourceInfo, namespace?: string, name?: string, outcome?: 'found' | 'missing' | 'exempt'): void
+  onActorQuery(address: Address, isRunning: boolean): void
+  onFork(fork: Cluster): void
+}
 
 /**
  * A simulated Kubernetes cluster, created by `createCluster`. All methods are synchronous: virtual time advances only
@@ -110,38 +112,28 @@ export class Cluster {
   readonly kubectl: Kubectl
   /** Injects process, host, network and disk faults. */
   readonly faults: FaultInjector
-  /** The number of calls to `runUntil` and `waitForReady`. */
-  waitCount = 0
-  private observers: readonly (() => void)[] = []
-  /** Virtual times at which observers run even if no event is due, in ascending order. */
-  private scheduledObservations: readonly number[] = []
-  private readonly changeCounter = { count: 0, revision: 0 }
-  private readonly etcdMembers: readonly Address[]
-  private readonly apiservers: readonly Address[]
+  /** @internal */
+  readonly reader: ObjectReader
+  /** @internal */
+  readonly clock: ClusterClock
+  /** @internal */
+  queryListener: QueryListener | undefined
   private recordingStart = 0
   /** A fork from the start of the recording, from which `rewind` replays. */
   private origin: ActorSystem | undefined
-  private lastObservedAt = 0
-  private lastObservedRevision = 0
 
   constructor(system: ActorSystem, options: ClusterOptions, commands = 0) {
     this.system = system
     this.options = options
-    this.kubectl = new Kubectl(
-      system,
-      getControlPlaneEndpoint(options),
-      () => this.profile,
-      () => this.step(),
-      commands,
-    )
+    this.reader = new ObjectReader(system, options)
+    this.clock = new ClusterClock(system, () => this.revision)
+    this.kubectl = new Kubectl(system, getControlPlaneEndpoint(options), () => this.profile, this.clock, commands)
     this.faults = new FaultInjector(system, options)
-    this.etcdMembers = listEtcdMembers(options)
-    this.apiservers = listApiServers(options)
   }
 
   /** The resources that the API currently serves: built-in ones, those of the `resources` option, and those of CRDs. */
   get profile(): ApiProfile {
-    return getServedResources(findServedCustomResources(this.system, this.apiservers) ?? this.options.resources).profile
+    return this.reader.profile
   }
 
   /** Virtual time in milliseconds since power-on. */
@@ -193,6 +185,7 @@ export class Cluster {
     const copy = new Cluster(system, this.options, this.kubectl.commandCount)
     copy.origin = this.origin
     copy.recordingStart = this.recordingStart
+    this.queryListener?.onFork(copy)
     return copy
   }
 
@@ -214,11 +207,7 @@ export class Cluster {
    * @internal
    */
   runSteps(steps: InstallSteps): void {
-    for (const { until, withinMs } of steps) {
-      const deadlineMs = this.now + withinMs
-      while (!until() && this.nextStepAt <= deadlineMs) this.step()
-      if (!until()) this.system.sleep(deadlineMs)
-    }
+    for (const { until, withinMs } of steps) this.clock.advance(until, { withinMs, every: 'step' })
   }
 
   /**
@@ -268,7 +257,7 @@ export class Cluster {
    * cluster.request('http://web', { from: 'deployment/frontend' }).failure
    */
   request(url: string, options: RequestOptions = {}): RequestResult {
-    return sendRequest(this, url, options, () => this.step())
+    return sendRequest(this, url, options, this.clock)
   }
 
   /**
@@ -277,43 +266,35 @@ export class Cluster {
    * @param duration Milliseconds or a Go duration such as `'10m'`.
    */
   run(duration: Duration): void {
-    const until = this.now + toMilliseconds(duration)
-    if (this.observers.length === 0) this.system.run(until)
-    else this.stepUntil(until, () => false)
+    this.clock.run(toMilliseconds(duration))
     this.rejectUnmodelled()
   }
 
   /**
-   * Calls `observer` after every API write, and otherwise about every 50 ms of virtual time, while the cluster runs.
+   * Calls `observer` after every API write, fault or command, and otherwise about every 50 ms of virtual time.
    *
    * @returns A function that removes the observer.
    */
   addObserver(observer: () => void): () => void {
-    this.observers = [...this.observers, observer]
-    return () => {
-      this.observers = this.observers.filter((other) => other !== observer)
-    }
-  }
-
-  /** Makes all observers run at the virtual time `at`, in milliseconds, even if no event is due then. */
-  scheduleObservation(at: number): void {
-    this.scheduledObservations = [...this.scheduledObservations, at].sort((a, b) => a - b)
+    return this.clock.addObserver(observer)
   }
 
   /**
-   * Advances virtual time until `condition` returns true. It is evaluated after every API write and about every 50 ms.
+   * Advances virtual time until `condition` returns true, however briefly. It is evaluated at once, after every API
+   * write and about every 50 ms. For a lasting state, use a scenario's `eventually`.
    *
-   * @param options.within Limit in virtual time: milliseconds or a Go duration. Default `'5m'`.
+   * @param options.within Limit in virtual time: milliseconds or a Go duration. Default `'10m'`.
    * @throws {WaitTimeoutError} When the limit is reached; lists unready workloads and their latest Warning Events.
    * @throws {UsageError} When the condition is async or returns neither a boolean nor undefined.
    * @example
    * cluster.runUntil((c) => c.deployment('web').available, { within: '2m' })
    */
-  runUntil(condition: (cluster: Cluster) => boolean | undefined, { within = '5m' }: { within?: Duration } = {}): void {
-    this.waitCount++
-    const deadlineMs = this.now + toMilliseconds(within)
+  runUntil(condition: (cluster: Cluster) => boolean | undefined, options?: Pick<WaitOptions, 'within'>): void {
+    const { within, withinMs, stableForMs } = resolveWait('runUntil', options)
+    if (stableForMs) throw new UsageError('runUntil has no stability window; use eventually or waitForReady')
+    this.clock.checkedWaits++
     const isMet = (): boolean => evaluateClusterPredicate<Cluster>(condition, this, 'runUntil') === true
-    const met = isMet() || this.stepUntil(deadlineMs, isMet)
+    const met = this.clock.advance(isMet, { withinMs })
     this.rejectUnmodelled()
     if (!met) throw new WaitTimeoutError(`not within ${within}: ${String(condition).slice(0, 200)}`, this)
   }
@@ -328,70 +309,29 @@ export class Cluster {
    * cluster.apply(manifests)
    * cluster.waitForReady({ within: '2m' })
    */
-  waitForReady({ within = '5m', stableFor }: ReadinessOptions = {}): void {
-    this.waitCount++
-    const { workloads, problems } = awaitReadiness(this, { within, stableFor })
-    if (problems.length > 0) throw new WaitTimeoutError(`workloads not ready within ${within}`, this, problems)
+  waitForReady(options?: WaitOptions): void {
+    const { within, stableForMs } = resolveWait('waitForReady', options)
+    this.clock.checkedWaits++
+    const { workloads, problems } = awaitReadiness(this, { within, stableFor: stableForMs })
+    this.rejectUnmodelled()
+    const unready = workloads.find(({ ready }) => !ready)?.object
+    if (problems.length > 0) throw new WaitTimeoutError(`workloads not ready within ${within}`, this, problems, unready)
     if (workloads.length === 0 && this.get('cronjobs').length === 0)
       throw new UsageError('waitForReady: the cluster has no workloads. Apply manifests first.')
   }
 
-  /** Steps until the deadline or until `isDone` is true at an observation. Returns the last result of `isDone`. */
-  private stepUntil(deadlineMs: number, isDone: () => boolean): boolean {
-    while (this.nextStepAt <= deadlineMs) {
-      if (this.step() && isDone()) return true
-    }
-    this.system.sleep(deadlineMs)
-    return isDone()
-  }
-
-  /** Delivers one event or advances to a scheduled observation. Returns whether the observers were called. */
-  private step(): boolean {
-    const nextObservationAt = this.scheduledObservations[0]
-    if (nextObservationAt !== undefined && nextObservationAt < (this.system.due ?? Number.POSITIVE_INFINITY)) {
-      this.scheduledObservations = this.scheduledObservations.slice(1)
-      this.system.sleep(nextObservationAt)
-      return this.notifyObservers()
-    }
-    this.system.step()
-    const { revision } = this
-    if (revision === this.lastObservedRevision && this.now - this.lastObservedAt < OBSERVATION_INTERVAL_MS) return false
-    this.lastObservedRevision = revision
-    return this.notifyObservers()
-  }
-
-  private notifyObservers(): true {
-    this.lastObservedAt = this.now
-    for (const observer of this.observers) observer()
-    return true
-  }
-
-  /** The virtual time of the next event or scheduled observation. */
-  private get nextStepAt(): number {
-    const { due = Number.POSITIVE_INFINITY } = this.system
-    const nextObservationAt = this.scheduledObservations[0]
-    return nextObservationAt === undefined || due < nextObservationAt ? due : nextObservationAt
-  }
-
-  /** The highest revision that a running etcd member has applied; 0 when no member can be read. */
+  /** The last revision that etcd has committed, even if it is down now; 0 before it starts. */
   get revision(): number {
-    return this.store?.revision ?? this.cache?.revision ?? 0
+    return this.reader.revision
   }
 
   /** The number of API writes so far, excluding Leases and Events. With an external etcd, all writes count. */
   get changeCount(): number {
-    const store = this.store
-    if (store === undefined) return usesExternalEtcd(this.options) ? this.revision : this.changeCounter.count
-    store.changes.range(this.changeCounter.revision + 1, ({ changes }) => {
-      if (!changes.every(({ kv }) => HEARTBEAT_KEY_PATTERN.test(kv.key))) this.changeCounter.count++
-      return true
-    })
-    this.changeCounter.revision = store.revision
-    return this.changeCounter.count
+    return this.reader.changeCount
   }
 
   /**
-   * Lists objects directly from storage, without advancing virtual time.
+   * Lists objects as last committed, even while the control plane is down. Virtual time does not advance.
    *
    * @param resource Any name that kubectl accepts, such as `pods`, `deploy` or `deployments.apps`.
    * @param namespace Default: all namespaces.
@@ -400,17 +340,13 @@ export class Cluster {
   get<R extends keyof ResourceTypes>(resource: R, namespace?: string): ResourceTypes[R][]
   get<T extends ApiObject = ApiObject>(resource: string, namespace?: string): T[]
   get<T extends ApiObject>(resource: string, namespace?: string): T[] {
-    const resourceInfo = this.resolveResource(resource)
-    const { store } = this
-    return (
-      store === undefined
-        ? listCachedObjects(this.cache, resourceInfo, namespace)
-        : listStoredObjects(store, resourceInfo, namespace)
-    ).values() as T[]
+    const resourceInfo = this.reader.resolve(resource)
+    this.queryListener?.onQuery(resourceInfo, namespace)
+    return this.reader.list(resourceInfo, namespace) as T[]
   }
 
   /**
-   * Returns one object, or undefined if it does not exist.
+   * Returns one object, or undefined if it does not exist. A test is inconclusive if the object never exists.
    *
    * @throws {UsageError} When the API does not serve the resource.
    * @example
@@ -419,14 +355,22 @@ export class Cluster {
   object<R extends keyof ResourceTypes>(resource: R, name: string, namespace?: string): ResourceTypes[R] | undefined
   object<T extends ApiObject = ApiObject>(resource: string, name: string, namespace?: string): T | undefined
   object<T extends ApiObject>(resource: string, name: string, namespace = 'default'): T | undefined {
-    const resourceInfo = this.resolveResource(resource)
-    const path = resourceInfo.namespaced ? `${namespace}/${name}` : name
-    const { store } = this
-    return (
-      store === undefined
-        ? listCachedObjects(this.cache, resourceInfo).get(path)
-        : getStoredObject(store, resourceInfo, path)
-    ) as T | undefined
+    const resourceInfo = this.reader.resolve(resource)
+    const object = this.reader.find(resourceInfo, name, namespace)
+    this.queryListener?.onQuery(resourceInfo, namespace, name, object === undefined ? 'missing' : 'found')
+    return object as T | undefined
+  }
+
+  /**
+   * Returns whether an object exists. Use it to assert absence: it is the only query whose name need never match.
+   *
+   * @param resource Any name that kubectl accepts, such as `secret`, or a kind such as `Secret`.
+   * @throws {UsageError} When the API does not serve the resource.
+   */
+  exists(resource: string, name: string, namespace = 'default'): boolean {
+    const resourceInfo = this.reader.resolve(resource)
+    this.queryListener?.onQuery(resourceInfo, namespace, name, 'exempt')
+    return this.reader.find(resourceInfo, name, namespace) !== undefined
   }
 
   /** Returns a Deployment with its replica counts and rollout status. A missing one is reported as unavailable. */
@@ -470,11 +414,14 @@ export class Cluster {
    */
   events(object?: string, namespace?: string): readonly Event[] {
     const [resource, name] = object?.split('/') ?? []
-    const kind = resource === undefined ? undefined : this.resolveResource(resource).kind
-    return this.get('events', namespace)
-      .filter(
-        ({ involvedObject: target }) => target.kind === (kind ?? target.kind) && target.name === (name ?? target.name),
-      )
+    const resourceInfo = resource === undefined ? undefined : this.reader.resolve(resource)
+    const events = this.get('events', namespace).filter(
+      ({ involvedObject: target }) =>
+        target.kind === (resourceInfo?.kind ?? target.kind) && target.name === (name ?? target.name),
+    )
+    if (resourceInfo !== undefined)
+      this.queryListener?.onQuery(resourceInfo, namespace, name, events.length === 0 ? 'missing' : 'found')
+    return events
       .sort((a, b) => Number(a.metadata.resourceVersion) - Number(b.metadata.resourceVersion))
   }
 
@@ -501,7 +448,7 @@ export class Cluster {
 
   private selectPod(reference: string, namespace = 'default'): Pod {
     const [name = '', resource = 'pods'] = reference.split('/').reverse()
-    const kind = this.resolveResource(resource).kind.toLowerCase()
+    const kind = this.reader.resolve(resource).kind.toLowerCase()
     const pods =
       kind === 'pod' ? [this.pod(name, namespace).object] : createWorkloadView(this, kind, name, namespace).pods
     const pod = pods.find((each) => isReady(each) && !each?.metadata.deletionTimestamp) ?? pods[0]
@@ -557,13 +504,13 @@ export class Cluster {
   watch$<R extends keyof ResourceTypes>(resource: R, namespace?: string): Observable<WatchEvent<ResourceTypes[R]>>
   watch$<T extends ApiObject = ApiObject>(resource: string, namespace?: string): Observable<WatchEvent<T>>
   watch$(resource: string, namespace?: string): Observable<WatchEvent> {
-    const resourceInfo = this.resolveResource(resource)
+    const resourceInfo = this.reader.resolve(resource)
     if (usesExternalEtcd(this.options)) throw new UsageError('watch$ needs the simulated etcd')
     return new Observable((subscriber) => {
       let { revision } = this
       for (const object of this.get(resource, namespace)) subscriber.next({ type: 'ADDED', object })
       return this.addObserver(() => {
-        const { store } = this
+        const { store } = this.reader
         if (store === undefined || store.revision <= revision) return
         const events = listWatchEvents(store, revision, resourceInfo, namespace)
         revision = store.revision
@@ -640,6 +587,7 @@ export class Cluster {
   /** Returns an actor's state as a dotted path (`parent.child`), or undefined when no actor has this address. */
   state(address: Address): string | undefined {
     const value = this.system.snapshot(address)?.value as StateValue | undefined
+    this.queryListener?.onActorQuery(address, value !== undefined)
     return value === undefined ? undefined : formatStateValue(value)
   }
 
@@ -654,20 +602,5 @@ export class Cluster {
     this.recordingStart = this.system.recordedOperations.length
     this.origin = this.system.fork()
     return this
-  }
-
-  private get store() {
-    return findLatestEtcdStore(this.system, this.etcdMembers)
-  }
-  /** The most up-to-date API server watch cache, which is the only way to read the contents of an external etcd. */
-  private get cache() {
-    return usesExternalEtcd(this.options) ? findLatestWatchCache(this.system, this.apiservers) : undefined
-  }
-
-  private resolveResource(resource: string): ResourceInfo {
-    const resourceInfo = findResourceByName(this.profile, resource) ?? findResourceByAlias(this.profile, resource)
-    if (resourceInfo === undefined)
-      throw new UsageError(`unknown resource type "${resource}"; use for example pods or deployments.apps`)
-    return resourceInfo
   }
 }

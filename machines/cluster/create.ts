@@ -104,8 +104,7 @@ export const areSystemPodsReady = (cluster: Cluster): boolean =>
 
 /** A system pod that cannot start, for example on a node that is too small, is left for the user to inspect. */
 function waitForSystemPods(cluster: Cluster): void {
-  const deadlineMs = cluster.now + READY_TIMEOUT_MS
-  while (!areSystemPodsReady(cluster) && cluster.now < deadlineMs) cluster.run(500)
+  cluster.clock.advance(() => areSystemPodsReady(cluster), { withinMs: READY_TIMEOUT_MS, every: 500 })
   // kube-proxy needs up to its minimum sync period to program the DNS endpoints.
   cluster.run(1_000)
 }
@@ -113,7 +112,7 @@ function waitForSystemPods(cluster: Cluster): void {
 /** Waits until the API server responds. This defines readiness for a cluster without nodes. */
 export function waitForApiServer(cluster: Cluster): void {
   const command = { command: 'get', resource: 'namespaces', name: 'default' } as const
-  while (cluster.now < READY_TIMEOUT_MS && cluster.kubectl.attempt(command).code !== 0) cluster.run(500)
+  cluster.clock.advance(() => cluster.kubectl.attempt(command).code === 0, { withinMs: READY_TIMEOUT_MS, every: 500 })
 }
 
 function bootCluster(options: ClusterOptions, sink?: TraceSink, beforeBoot?: (system: ActorSystem) => void): Cluster {

@@ -53,7 +53,7 @@ interface InstallTarget {
   readonly now: number
   readonly profile: ApiProfile
   readonly kubectl: Kubectl
-  object(resource: string, name: string, namespace?: string): ApiObject | undefined
+  readonly reader: ObjectReader
 }
 /** Each step asks for virtual time to advance until a condition holds or a limit has passed. */
 export type InstallSteps<T = void> = Generator<{ readonly until: () => boolean; readonly withinMs: number }, T>
@@ -66,7 +66,7 @@ const [WEBHOOK_TIMEOUT_MS, WEBHOOK_RETRY_MS] = [120_000, 5_000]
 const APPLIED_PATTERN = /^\S+\/.* (created|configured|unchanged|serverside-applied)$/
 
 const findLive = (cluster: InstallTarget, { resource, object: { metadata } }: ManifestObject) =>
-  findResourceByName(cluster.profile, resource) && cluster.object(resource, metadata.name, metadata.namespace)
+  findResourceByName(cluster.profile, resource) && cluster.reader.find(resource, metadata.name, metadata.namespace)
 const isPlaceholder = ({ object }: ManifestObject) =>
   object.metadata.annotations?.[PLACEHOLDER_ANNOTATION] !== undefined
 
@@ -115,7 +115,7 @@ function* awaitUsable(cluster: InstallTarget, manifests: readonly ManifestObject
     const withinMs = deadlineMs - cluster.now
     // Admission rejects Pods until their ServiceAccount exists.
     if (manifest.resource === 'namespaces')
-      yield { until: () => cluster.object('serviceaccounts', 'default', name) !== undefined, withinMs }
+      yield { until: () => cluster.reader.find('serviceaccounts', 'default', name) !== undefined, withinMs }
     if (manifest.resource === CRD_RESOURCE)
       yield {
         until: () =>

@@ -7,6 +7,7 @@ import type { ApiRequest, ApiResponse } from '#protocol/api'
 import type { KubectlCommand, KubectlFinished, KubectlInput, KubectlTarget, ManifestObject } from '#protocol/kubectl'
 import type { ActorSystem } from '#runtime/actor-system'
 import type { Address, CallLostEvent } from '#runtime/contract'
+import type { ClusterClock } from './clock.ts'
 import { type Duration, toMilliseconds } from './time.ts'
 import { UsageError } from './usage-error.ts'
 
@@ -39,19 +40,18 @@ export class Kubectl {
   private readonly apiserver: Address
   private readonly profile: () => ApiProfile
   private readonly results = new Map<number, KubectlResult>()
-  private readonly step: () => void
+  private readonly clock: ClusterClock
   private count: number
 
   /**
    * @param apiserver The control plane endpoint.
    * @param profile Returns the resources that the API currently serves.
-   * @param step Advances the simulation by one event.
    */
-  constructor(system: ActorSystem, apiserver: Address, profile: () => ApiProfile, step: () => void, count = 0) {
+  constructor(system: ActorSystem, apiserver: Address, profile: () => ApiProfile, clock: ClusterClock, count = 0) {
     this.system = system
     this.apiserver = apiserver
     this.profile = profile
-    this.step = step
+    this.clock = clock
     this.count = count
     system.bindExternal(SHELL_ADDRESS, ({ from, event }) => {
       const { code, lines } = event as KubectlFinished
@@ -110,6 +110,7 @@ export class Kubectl {
     { namespace = 'default', timeout }: NamespaceOption & { timeout?: Duration } = {},
   ): KubectlResult {
     const timeoutMs = timeout === undefined ? {} : { timeoutMs: toMilliseconds(timeout) }
+    this.clock.checkedWaits++
     return this.run({ command: 'rollout status', ...this.parseObjectReference(object, namespace), ...timeoutMs })
   }
   /** Runs `kubectl rollout undo`, by default to the previous revision. */
@@ -163,8 +164,7 @@ export class Kubectl {
     system.bindExternal(CLIENT_ADDRESS, ({ number, event }) => replies.set(number, event as ApiResponse))
     const event = { type: 'api.request', user: ADMIN_USER, ...JSON.parse(JSON.stringify(request)) }
     const id = system.operate({ op: 'call', from: CLIENT_ADDRESS, to: this.apiserver, event })
-    const deadlineMs = system.now + REQUEST_LIMIT_MS
-    while (!replies.has(id) && (system.due ?? deadlineMs) < deadlineMs) this.step()
+    this.clock.advance(() => replies.has(id), { withinMs: REQUEST_LIMIT_MS, every: 'step' })
     const reply = replies.get(id)
     if (reply?.type === 'api.response' && reply.code < 300) return reply
     const line =
@@ -185,6 +185,7 @@ export class Kubectl {
   }
   /** Runs `kubectl drain`: cordons the node and evicts its pods. `timeout` is a Go duration. */
   drain(node: string, { timeout }: { timeout?: Duration } = {}): KubectlResult {
+    this.clock.checkedWaits++
     return this.run({
       command: 'drain',
       node,
@@ -210,13 +211,10 @@ export class Kubectl {
    */
   attempt(command: KubectlCommand): KubectlResult {
     const commandId = this.start(command)
-    for (;;) {
-      const result = this.results.get(commandId)
-      if (result !== undefined) return result
-      if (this.system.due === undefined)
-        throw new Error(`kubectl ${command.command} cannot finish: the event queue is empty`)
-      this.step()
-    }
+    this.clock.advance(() => this.results.has(commandId), { every: 'step' })
+    const result = this.results.get(commandId)
+    if (result === undefined) throw new Error(`kubectl ${command.command} cannot finish: the event queue is empty`)
+    return result
   }
 
   /** Starts a command without waiting for it. Returns an id for `getResult`. */

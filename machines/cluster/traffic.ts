@@ -1,4 +1,5 @@
 /** `cluster.traffic` and `cluster.request`. */
+import type { ClusterClock } from './clock.ts'
 import { parseUrl } from '#base/net/url'
 import type { TrafficOutage } from '#node/workload/network/outages'
 import type { TrafficContext, TrafficInput } from '#node/workload/network/traffic'
@@ -134,16 +135,15 @@ export function startTraffic(cluster: TrafficCluster, url: string, options: Traf
   return new Traffic(cluster, address)
 }
 
-/** @param step Delivers one event. */
 export function sendRequest(
   cluster: TrafficCluster,
   url: string,
   options: RequestOptions,
-  step: () => void,
+  clock: ClusterClock,
 ): RequestResult {
   rejectUnknownOptions(options, REQUEST_OPTIONS)
   const traffic = startTraffic(cluster, url, { ...options, requests: 1 })
-  while (traffic.last === undefined) step()
+  clock.advance(() => traffic.last !== undefined, { every: 'step' })
   const result = traffic.last
   cluster.system.send(traffic.address, { type: 'traffic.delete' })
   return result

@@ -143,6 +143,7 @@ function removeActor(state: ActorSystemState, address: Address, notices: Disconn
   const actor = state.actors.get(address)
   if (actor === undefined) return
   state.actors.delete(address)
+  if (state.incarnations.has(address)) state.finalSnapshots.set(address, actor.snapshot)
   if (state.paused.size > 0) state.paused.delete(address)
   state.staleTimers += actor.timers.length
   detachFromParent(state, address, actor)

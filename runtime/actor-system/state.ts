@@ -160,6 +160,8 @@ export interface ActorSystemState {
   readonly actors: Map<Address, ActorRecord>
   /** How many times each `role/host` address has been started. */
   readonly incarnations: Map<Address, number>
+  /** The snapshot with which each such address last terminated. */
+  readonly finalSnapshots: Map<Address, ActorSnapshot>
   readonly hosts: Map<string, HostState>
   readonly streams: Map<number, OpenStream>
   /** The number of open channels to each address, so that termination can skip the search when there are none. */
@@ -207,6 +209,7 @@ export const createSystemState = (
   owner: {},
   actors: new Map(),
   incarnations: new Map(),
+  finalSnapshots: new Map(),
   hosts: new Map(),
   streams: new Map(),
   inbound: new Map(),
@@ -257,6 +260,7 @@ const copyState = (state: ActorSystemState): ActorSystemState => ({
   owner: {},
   actors: new Map(state.actors),
   incarnations: new Map(state.incarnations),
+  finalSnapshots: new Map(state.finalSnapshots),
   hosts: new Map(state.hosts),
   streams: new Map(state.streams),
   inbound: new Map(state.inbound),

@@ -1,8 +1,10 @@
 /** Reads a cluster's objects directly from the most up-to-date etcd member, without API requests. */
 
 import type { ResourceInfo } from '#api/schema/schema'
+import type { EtcdMemberContext } from '#control-plane/etcd/context'
 import type { MvccStore } from '#control-plane/etcd/mvcc/store'
-import { getLatestKeyVersion, isLiveKeyVersion } from '#control-plane/etcd/mvcc/versions'
+import { getKeyAtRevision } from '#control-plane/etcd/mvcc/versions'
+import { getLogTerm } from '#control-plane/etcd/raft/log'
 import type { CustomResourceList } from '#control-plane/kube-apiserver/served-resources'
 import { ETCD_REGISTRY_PREFIX, getStoragePrefix, toEtcdKey } from '#control-plane/kube-apiserver/storage/etcd-keys'
 import { withResourceVersion } from '#control-plane/kube-apiserver/storage/versioner'
@@ -23,6 +25,21 @@ export function findLatestEtcdStore(system: ActorSystem, members: readonly strin
   return newest
 }
 
+/** Like `findLatestEtcdStore`, but a member that is down or still catching up counts with the store that it last had. */
+export function findCommittedEtcdStore(system: ActorSystem, members: readonly string[]): MvccStore | undefined {
+  let newest = findLatestEtcdStore(system, members)
+  for (const member of members) {
+    const store = (system.finalSnapshot(member)?.context as EtcdMemberContext | undefined)?.replica.store
+    if (store === undefined || store.revision <= (newest?.revision ?? 0)) continue
+    if (!hasCaughtUp(system.snapshot(member)?.context as EtcdMemberContext | undefined)) newest = store
+  }
+  return newest
+}
+
+/** A member that has caught up and has fewer revisions than before has lost its data. */
+const hasCaughtUp = (member: EtcdMemberContext | undefined): boolean =>
+  member !== undefined && member.lead !== '' && getLogTerm(member.log, member.applied) === member.term
+
 /**
  * Returns the most up-to-date API server watch cache, or undefined until one has synced. Used with an external etcd.
  */
@@ -34,14 +51,15 @@ export function findLatestWatchCache(system: ActorSystem, apiservers: readonly s
   return caches.sort((a, b) => b.revision - a.revision)[0]
 }
 
-/** Returns the custom resources served by the most up-to-date API server, or undefined if none is running. */
+/** Returns the custom resources of the most up-to-date API server, running or not, or undefined if none has started. */
 export function findServedCustomResources(
   system: ActorSystem,
   apiservers: readonly string[],
 ): CustomResourceList | undefined {
   let newest: Pick<ApiServerState, 'cache' | 'customResources'> | undefined
   for (const address of apiservers) {
-    const context = system.snapshot(address)?.context as ApiServerState | undefined
+    const running = system.snapshot(address)?.context as ApiServerState | undefined
+    const context = running?.cache.revision ? running : (system.finalSnapshot(address)?.context as typeof running)
     if (context !== undefined && context.cache.revision >= (newest?.cache.revision ?? 0)) newest = context
   }
   return newest?.customResources
@@ -75,12 +93,11 @@ export function getStoredObject(
   store: MvccStore | undefined,
   resourceInfo: ResourceInfo,
   path: string,
+  revision = Infinity,
 ): ApiObject | undefined {
   const history = store?.keys.get(toEtcdKey(resourceInfo, path))
-  const latest = history && getLatestKeyVersion(history)
-  return latest === undefined || !isLiveKeyVersion(latest)
-    ? undefined
-    : withResourceVersion(latest.value as ApiObject, latest.modRevision)
+  const version = history && getKeyAtRevision(history, revision)
+  return version && withResourceVersion(version.value as ApiObject, version.modRevision)
 }
 
 /** Lists a resource's objects in an etcd store, optionally in one namespace, sorted by `namespace/name`. */
@@ -88,14 +105,15 @@ export function listStoredObjects(
   store: MvccStore | undefined,
   resourceInfo: ResourceInfo,
   namespace?: string,
+  revision = Infinity,
 ): SortedMap<ApiObject> {
   const prefix = `${ETCD_REGISTRY_PREFIX}${getStoragePrefix(resourceInfo)}/`
   const from = namespace === undefined ? prefix : `${prefix}${namespace}/`
   let objects = SortedMap.of<ApiObject>()
   store?.keys.range(from, undefined, (history, key) => {
     if (!key.startsWith(from)) return false
-    const latest = getLatestKeyVersion(history)
-    if (isLiveKeyVersion(latest))
+    const latest = getKeyAtRevision(history, revision)
+    if (latest !== undefined)
       objects = objects.set(
         key.slice(prefix.length),
         withResourceVersion(latest.value as ApiObject, latest.modRevision),

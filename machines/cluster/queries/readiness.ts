@@ -3,7 +3,9 @@
 import { isSystemWorkload } from '#addons/kubeadm/manifests'
 import { parseTime } from '#base/time/time'
 import { type ApiObject, type Event, objectKey, type Pod, toNamespacedKey } from '#protocol/objects'
-import { type Duration, toMilliseconds } from '../time.ts'
+import type { ClusterClock } from '../clock.ts'
+import { MAX_WINDOW_MS, MIN_WINDOW_MS, resolveWait, STATUS_LAG_MS, StatusFreshness, type WaitOptions } from '../waiting.ts'
+import type { ObjectReader } from './object-reader.ts'
 import { getObjectCondition, hasTrueCondition } from './views.ts'
 import { findUncheckedWorkloads, listRemovedWorkloads, type WorkloadSource } from './workload-coverage.ts'
 import {
@@ -17,22 +19,11 @@ import {
 /** The part of `Cluster` that readiness needs. */
 interface ObservedCluster extends WorkloadSource {
   readonly now: number
-  readonly revision: number
-  readonly changeCount: number
+  readonly reader: ObjectReader
+  readonly clock: ClusterClock
   readonly options: { readonly epochMs: number }
-  run(durationMs: number): void
 }
 
-/** Durations are in virtual time: milliseconds or a Go duration. */
-export interface ReadinessOptions {
-  /** The limit for becoming ready. The stability window may end later. Default `'5m'`. */
-  readonly within?: Duration | undefined
-  /**
-   * How long a workload must stay ready without a container restart. By default one minute, extended up to ten
-   * to outlast a failing liveness probe and the previous run of a restarted container.
-   */
-  readonly stableFor?: Duration | undefined
-}
 export interface WorkloadStatus {
   /** `Kind/namespace/name`. */
   readonly object: string
@@ -47,7 +38,7 @@ export interface ClusterReadiness {
   /** Why a workload was not exercised, by `Kind/namespace/name`. */
   readonly unchecked: ReadonlyMap<string, string>
 }
-interface ReadinessQuery extends ReadinessOptions {
+interface ReadinessQuery extends WaitOptions {
   /** Waits for this `Kind/namespace/name` alone. */
   readonly only?: string
   /** Lists further obstacles, which must be gone when the wait ends. */
@@ -64,52 +55,74 @@ interface Observation {
 }
 
 const POLL_MS = 1_000
-const MIN_WINDOW_MS = 60_000
-/** After ten minutes the kubelet, too, stops treating a container as crash-looping. */
-const MAX_WINDOW_MS = 600_000
-/** The time that a change may take to show in a status. */
-const STATUS_LAG_MS = 10_000
 const MAX_DIAGNOSED_WORKLOADS = 10
 const MAX_OTHER_WARNINGS = 5
 const KINDS_WITH_READINESS = /^(Node|Pod|Job|Deployment|ReplicationController|(Replica|Stateful|Daemon)Set)$/
 
 /** Advances virtual time until every workload is stably ready or has missed the limit. */
 export function awaitReadiness(cluster: ObservedCluster, query: ReadinessQuery = {}): ClusterReadiness {
-  const { only, findBlockers = () => [] } = query
-  const deadlineMs = cluster.now + toMilliseconds(query.within ?? '5m')
-  const windowMs = query.stableFor === undefined ? undefined : toMilliseconds(query.stableFor)
+  const { only, findBlockers = () => [], within, stableFor } = query
+  const { withinMs, stableForMs: windowMs } = resolveWait('', { within, stableFor })
+  const deadlineMs = cluster.now + withinMs
   // Controllers get one window to create workloads that do not exist yet.
   const earliestMs = cluster.now + (windowMs ?? MIN_WINDOW_MS)
+  const freshness = new StatusFreshness(cluster.reader, cluster.now)
   let observations: readonly Observation[] = []
-  for (let observedVersion = ''; ; cluster.run(POLL_MS)) {
-    const { now } = cluster
-    const version = `${cluster.changeCount}/${cluster.revision > 0}/${Math.floor(now / STATUS_LAG_MS)}`
+  let observedVersion = ''
+  let unstable: readonly Observation[] = []
+  let blockers: readonly string[] = []
+
+  const observeWorkloads = (now: number): void => {
+    const version = `${cluster.reader.changeCount}/${Math.floor(now / STATUS_LAG_MS)}`
     if (version !== observedVersion) {
       const previous = new Map(observations.map((each) => [each.workload.id, each]))
       observations = listWorkloads(cluster, only).map((each) => observe(each, previous.get(each.id), now, windowMs))
       observedVersion = version
     }
     const isStable = ({ sinceMs, stableAtMs }: Observation): boolean => stableAtMs <= now && sinceMs <= deadlineMs
-    const unstable = observations.filter((each) => !isStable(each) && !isHealthyNewJob(each))
-    if (unstable.length === 0 ? now < earliestMs : now < deadlineMs) continue
-    if (unstable.some(({ sinceMs }) => sinceMs <= deadlineMs)) continue
+    unstable = observations.filter((each) => !isStable(each) && !isHealthyNewJob(each))
+  }
+  const mayStillChange = (now: number): boolean => {
+    const isInWindow = unstable.some(({ sinceMs }) => sinceMs <= deadlineMs)
     // A Job that a CronJob has just created gets one more window to reveal a failure.
-    if (now < earliestMs + (windowMs ?? MIN_WINDOW_MS) && observations.some(isRunningNewJob)) continue
-    const blockers = [
-      ...(cluster.revision === 0 ? ['No etcd member can be read'] : []),
+    const awaitsNewJob = now < earliestMs + (windowMs ?? MIN_WINDOW_MS) && observations.some(isRunningNewJob)
+    const awaitsNodeLoss =
+      windowMs === undefined && now < Math.min(freshness.nodeLossPendingUntilMs, earliestMs + MAX_WINDOW_MS)
+    if (unstable.length > 0) return now < deadlineMs || isInWindow || awaitsNewJob
+    return now < earliestMs || awaitsNewJob || awaitsNodeLoss
+  }
+  const isDecided = (): boolean => {
+    const { now } = cluster
+    freshness.update(now)
+    observeWorkloads(now)
+    if (mayStillChange(now)) return false
+    const staleness = freshness.isStale || (windowMs === undefined && unstable.length === 0) ? freshness.problem : ''
+    blockers = [
+      ...(staleness ? [`Readiness is unknown: ${staleness}`] : []),
       ...(only !== undefined && observations.length === 0 ? [`${only} does not exist`] : []),
       ...findBlockers(),
     ]
-    if (blockers.length > 0 && now < deadlineMs) continue
-    const warnings = listWarnings(cluster)
-    const reasons = new Map(unstable.map((each) => [each.workload, explainUnstable(each, warnings)]))
-    return {
-      workloads: observations.map(({ workload }) => toStatus(workload, reasons.get(workload))),
-      problems: [...[...reasons].flatMap(([workload, lines]) => addName(workload, lines)), ...blockers],
-      unchecked: findUncheckedWorkloads(cluster, listWorkloads(cluster)),
-    }
+    return blockers.length === 0 || now >= deadlineMs
+  }
+  cluster.clock.advance(isDecided, { every: POLL_MS })
+
+  const warnings = listWarnings(cluster)
+  const reasons = new Map(unstable.map((each) => [each.workload, explainUnstable(each, warnings)]))
+  return {
+    workloads: observations.map(({ workload }) => toStatus(workload, reasons.get(workload))),
+    problems: [...[...reasons].flatMap(([workload, lines]) => addName(workload, lines)), ...blockers],
+    unchecked: findUncheckedWorkloads(cluster, listWorkloads(cluster)),
   }
 }
+
+/** The default stability window of a condition: that of the running pod which may take longest to fail. */
+export const computeDefaultWindowMs = ({ reader }: ObservedCluster): number =>
+  (reader.list('pods') as Pod[])
+    .filter((pod) => isRunning(pod) && !isSystemWorkload(pod))
+    .reduce((longest, pod) => Math.max(longest, computeWindowMs(pod)), MIN_WINDOW_MS)
+
+const isRunning = ({ status, metadata }: Pod): boolean =>
+  status?.phase === 'Running' && metadata.deletionTimestamp === undefined
 
 /** A CronJob keeps creating Jobs after the limit; those have not missed it. */
 const isHealthyNewJob = ({ workload, lastUnready }: Observation): boolean =>
@@ -159,10 +172,7 @@ function observe(workload: Workload, previous: Observation | undefined, nowMs: n
     if (previous !== undefined && isCompleting(workload.object)) return previous
     return { workload, signature: 'unready', sinceMs: Infinity, stableAtMs: Infinity, lastUnready: workload }
   }
-  const running =
-    workload.object.kind === 'Job'
-      ? []
-      : workload.pods.filter((pod) => pod.status?.phase === 'Running' && pod.metadata.deletionTimestamp === undefined)
+  const running = workload.object.kind === 'Job' ? [] : workload.pods.filter(isRunning)
   const signature = running.map(computeSignature).join()
   if (
     previous !== undefined &&

@@ -116,7 +116,7 @@ export class ConvergenceRun {
     cluster.addObserver(() => {
       if (cluster.now < nextPollMs) return
       nextPollMs = cluster.now + POLL_INTERVAL_MS
-      cluster.scheduleObservation(nextPollMs)
+      cluster.clock.scheduleObservation(nextPollMs)
       this.poll()
     })
     return this

@@ -70,7 +70,7 @@ export function injectFaults(cluster: Cluster, faults: readonly InjectedFault[])
   let nextIndex = 0
   const activeFaults = new Set<InjectedFault>()
   // Keeps the timing exact even if the write that triggered the original observation no longer happens.
-  for (const { at } of faults) cluster.scheduleObservation(at)
+  for (const { at } of faults) cluster.clock.scheduleObservation(at)
   cluster.addObserver(() => {
     for (const fault of activeFaults) {
       if (cluster.now < (fault.until ?? 0)) continue

@@ -167,14 +167,14 @@ export function runScenario({ options, body }: Scenario, runOptions: RunScenario
   before?.(cluster)
   const steps = new StepRunner(cluster, stepPlan)
   let verdict: Verdict = { failures: [], failureKind: undefined, error: undefined, diagnosis: [] }
-  const earlierWaits = cluster.waitCount
+  const earlierWaits = cluster.clock.checkedWaits
   let waits = 0
   try {
     const result: unknown = body(createScenarioContext(cluster, steps, checks))
     assertSynchronousResult(result, 'a scenario')
     if (result === false)
       throw new UsageError('the scenario returned false, which is not a check. Use always, eventually or an assertion.')
-    waits = cluster.waitCount - earlierWaits
+    waits = cluster.clock.checkedWaits - earlierWaits
     checks.awaitGoals()
     runOptions.after?.(cluster)
     if (settles) awaitSettled(cluster, runOptions.stableForMs)

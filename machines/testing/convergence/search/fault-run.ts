@@ -86,7 +86,7 @@ export class FaultRun {
     for (const { afterMs, inject } of createFaultSteps(fault, write)) {
       const atMs = this.cluster.now + afterMs
       this.steps.push({ atMs, inject })
-      this.cluster.scheduleObservation(atMs)
+      this.cluster.clock.scheduleObservation(atMs)
       this.endMs = Math.max(this.endMs, atMs + RECOVERY_MS)
     }
     this.steps.sort((a, b) => a.atMs - b.atMs)

@@ -1,0 +1,125 @@
+/** Advances a cluster's virtual time. Every wait, in the cluster and in the test engine, is a call of `advance`. */
+import type { ActorSystem } from '#runtime/actor-system'
+
+/** The interval between observations while there are no API writes. Actors can change state without writing. */
+const OBSERVATION_INTERVAL_MS = 50
+
+export interface AdvanceOptions {
+  /** The limit in virtual time. Default: none. */
+  readonly withinMs?: number
+  /**
+   * When the condition is evaluated: after each `step`, at each `observation` (the default), or at an interval in
+   * milliseconds, for a condition that is expensive.
+   */
+  readonly every?: 'step' | 'observation' | number
+}
+
+export class ClusterClock {
+  /** The number of waits that would have failed on a timeout, and so count as checks. */
+  checkedWaits = 0
+  private readonly system: ActorSystem
+  private readonly readRevision: () => number
+  private observers: readonly (() => void)[] = []
+  private readonly errorListeners = new Set<(error: unknown) => void>()
+  /** Virtual times at which observers run even if no event is due, in ascending order. */
+  private scheduledObservations: readonly number[] = []
+  private lastObservedAt = 0
+  private lastObservedRevision = 0
+  private hasUnobservedOperation = false
+
+  constructor(system: ActorSystem, readRevision: () => number) {
+    this.system = system
+    this.readRevision = readRevision
+    system.observeOperations(() => {
+      this.hasUnobservedOperation = true
+    })
+  }
+
+  /** See `Cluster.addObserver`. */
+  addObserver(observer: () => void): () => void {
+    this.observers = [...this.observers, observer]
+    return () => {
+      this.observers = this.observers.filter((other) => other !== observer)
+    }
+  }
+
+  /** Reports each exception of an actor or observer before it is thrown, so that a `catch` cannot hide it. */
+  onError(listener: (error: unknown) => void): () => void {
+    this.errorListeners.add(listener)
+    return () => void this.errorListeners.delete(listener)
+  }
+
+  /** Makes all observers run at the virtual time `at`, in milliseconds, even if no event is due then. */
+  scheduleObservation(at: number): void {
+    this.scheduledObservations = [...this.scheduledObservations, at].sort((a, b) => a - b)
+  }
+
+  run(durationMs: number): void {
+    if (this.observers.length === 0) this.reportErrors(() => this.system.run(this.system.now + durationMs))
+    else this.advance(() => false, { withinMs: durationMs })
+  }
+
+  /**
+   * Advances virtual time until `isDone` returns true, which is evaluated first and last too.
+   *
+   * @returns False if the limit was reached or no event is left.
+   */
+  advance(isDone: () => boolean, { withinMs = Infinity, every = 'observation' }: AdvanceOptions = {}): boolean {
+    const { system } = this
+    const deadlineMs = system.now + withinMs
+    if (isDone()) return true
+    if (typeof every === 'number') {
+      while (system.now < deadlineMs) {
+        this.run(Math.min(every, deadlineMs - system.now))
+        if (isDone()) return true
+      }
+      return false
+    }
+    for (let dueMs = this.nextStepAt; dueMs <= deadlineMs && dueMs < Infinity; dueMs = this.nextStepAt) {
+      const wasObserved = this.reportErrors(this.step)
+      if ((wasObserved || every === 'step') && isDone()) return true
+    }
+    if (deadlineMs < Infinity) system.sleep(deadlineMs)
+    this.reportErrors(() => this.notifyObservers())
+    return isDone()
+  }
+
+  /** Delivers one event or advances to a scheduled observation. Returns whether the observers were called. */
+  private readonly step = (): boolean => {
+    const { system } = this
+    const nextObservationAt = this.scheduledObservations[0]
+    if (nextObservationAt !== undefined && nextObservationAt < (system.due ?? Infinity)) {
+      this.scheduledObservations = this.scheduledObservations.slice(1)
+      system.sleep(nextObservationAt)
+      return this.notifyObservers()
+    }
+    system.step()
+    const isDue =
+      this.hasUnobservedOperation ||
+      system.now - this.lastObservedAt >= OBSERVATION_INTERVAL_MS ||
+      this.readRevision() !== this.lastObservedRevision
+    return isDue && this.notifyObservers()
+  }
+
+  private notifyObservers(): true {
+    this.lastObservedAt = this.system.now
+    this.lastObservedRevision = this.readRevision()
+    this.hasUnobservedOperation = false
+    for (const observer of this.observers) observer()
+    return true
+  }
+
+  private reportErrors<T>(action: () => T): T {
+    try {
+      return action()
+    } catch (error) {
+      for (const listener of this.errorListeners) listener(error)
+      throw error
+    }
+  }
+
+  /** The virtual time of the next event or scheduled observation. */
+  private get nextStepAt(): number {
+    return Math.min(this.system.due ?? Infinity, this.scheduledObservations[0] ?? Infinity)
+  }
+}

@@ -1,0 +1,128 @@
+/** Reads the last committed state of a cluster's objects, without API requests. */
+import { type ApiProfile, findResourceByAlias, findResourceByName, type ResourceInfo } from '#api/schema/schema'
+import type { MvccStore } from '#control-plane/etcd/mvcc/store'
+import { getServedResources } from '#control-plane/kube-apiserver/served-resources'
+import type { WatchCache } from '#control-plane/kube-apiserver/watch-cache/watch-cache'
+import type { ApiObject } from '#protocol/objects'
+import type { ActorSystem } from '#runtime/actor-system'
+import type { Address } from '#runtime/contract'
+import type { ClusterOptions } from '../options/options.ts'
+import { listApiServers, listEtcdMembers, usesExternalEtcd } from '../topology/topology.ts'
+import { UsageError } from '../usage-error.ts'
+import {
+  findCommittedEtcdStore,
+  findLatestWatchCache,
+  findServedCustomResources,
+  getStoredObject,
+  listCachedObjects,
+  listStoredObjects,
+} from './objects.ts'
+
+/** Thrown by a query when the objects are in an external etcd that no API server can read. */
+export class StorageUnavailableError extends Error {
+  override name = 'StorageUnavailableError'
+}
+
+const HEARTBEAT_KEY_PATTERN = /^\/registry\/(leases|events|masterleases)\//
+
+export class ObjectReader {
+  private readonly system: ActorSystem
+  private readonly options: ClusterOptions
+  private readonly etcdMembers: readonly Address[]
+  private readonly apiservers: readonly Address[]
+  private readonly changeCounter = { count: 0, revision: 0 }
+  private pinnedRevision: number | undefined
+
+  constructor(system: ActorSystem, options: ClusterOptions) {
+    this.system = system
+    this.options = options
+    this.etcdMembers = listEtcdMembers(options)
+    this.apiservers = listApiServers(options)
+  }
+
+  get profile(): ApiProfile {
+    return getServedResources(findServedCustomResources(this.system, this.apiservers) ?? this.options.resources).profile
+  }
+
+  /** Undefined before etcd first starts, and with an external etcd. */
+  get store(): MvccStore | undefined {
+    return findCommittedEtcdStore(this.system, this.etcdMembers)
+  }
+
+  get revision(): number {
+    return this.store?.revision ?? this.cache?.revision ?? 0
+  }
+
+  /** Whether an API server and its storage are running. They may still be unable to write. */
+  get isServing(): boolean {
+    const isRunning = (address: Address): boolean => this.system.snapshot(address) !== undefined
+    return this.apiservers.some(isRunning) && (this.etcdMembers.some(isRunning) || this.cache !== undefined)
+  }
+
+  get changeCount(): number {
+    const { store, changeCounter } = this
+    if (store === undefined) return this.revision
+    store.changes.range(changeCounter.revision + 1, ({ changes }) => {
+      if (!changes.every(({ kv }) => HEARTBEAT_KEY_PATTERN.test(kv.key))) changeCounter.count++
+      return true
+    })
+    changeCounter.revision = store.revision
+    return changeCounter.count
+  }
+
+  /** @throws {UsageError} When the API does not serve the resource. */
+  resolve(resource: string | ResourceInfo): ResourceInfo {
+    if (typeof resource === 'object') return resource
+    const { profile } = this
+    const resourceInfo = findResourceByName(profile, resource) ?? findResourceByAlias(profile, resource)
+    if (resourceInfo === undefined)
+      throw new UsageError(`unknown resource type "${resource}"; use for example pods or deployments.apps`)
+    return resourceInfo
+  }
+
+  /** @param namespace Ignored for a cluster-scoped resource, as by kubectl. Default: all namespaces. */
+  list(resource: string | ResourceInfo, namespace?: string): ApiObject[] {
+    const resourceInfo = this.resolve(resource)
+    const scope = resourceInfo.namespaced ? namespace : undefined
+    const objects = usesExternalEtcd(this.options)
+      ? listCachedObjects(this.requireCache(), resourceInfo, scope)
+      : listStoredObjects(this.store, resourceInfo, scope, this.pinnedRevision)
+    return objects.values() as ApiObject[]
+  }
+
+  find(resource: string | ResourceInfo, name: string, namespace = 'default'): ApiObject | undefined {
+    const resourceInfo = this.resolve(resource)
+    const path = resourceInfo.namespaced ? `${namespace}/${name}` : name
+    return usesExternalEtcd(this.options)
+      ? listCachedObjects(this.requireCache(), resourceInfo).get(path)
+      : getStoredObject(this.store, resourceInfo, path, this.pinnedRevision)
+  }
+
+  /**
+   * Calls `read` once for each revision after `revision`, with the objects as they were then, and at least once. etcd
+   * applies a batch of writes in one step, and a watch sees each of them.
+   */
+  readEachRevisionAfter(revision: number, read: () => void): void {
+    const { store } = this
+    try {
+      for (let next = Math.max(revision, store?.compactRevision ?? 0) + 1; next < (store?.revision ?? 0); next++) {
+        this.pinnedRevision = next
+        read()
+      }
+    } finally {
+      this.pinnedRevision = undefined
+    }
+    read()
+  }
+
+  /** The most up-to-date API server watch cache, which is the only way to read the contents of an external etcd. */
+  private get cache(): WatchCache | undefined {
+    return usesExternalEtcd(this.options) ? findLatestWatchCache(this.system, this.apiservers) : undefined
+  }
+
+  private requireCache(): WatchCache {
+    const { cache } = this
+    if (cache !== undefined) return cache
+    throw new StorageUnavailableError('the objects cannot be read: no API server has reached the external etcd')
+  }
+}

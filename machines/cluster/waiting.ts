@@ -1,0 +1,114 @@
+/** The options and defaults that every wait shares, and the check that a status is current. See docs/guides/verdicts.md. */
+import * as v from 'valibot'
+import type { ApiObject } from '#protocol/objects'
+import { closedObject, durationSchema, parseOptions } from './options/parse.ts'
+import type { ObjectReader } from './queries/object-reader.ts'
+import { isReady } from './queries/views.ts'
+import { type Duration, toMilliseconds } from './time.ts'
+
+/** Durations are in virtual time: milliseconds or a Go duration. */
+export interface WaitOptions {
+  /** The limit for becoming true. The stability window may end later. Default `'10m'`. */
+  readonly within?: Duration | undefined
+  /**
+   * The stability window: how long the condition must stay true. 0 disables it. By default it is one minute, extended up
+   * to ten to outlast a failing liveness probe, the previous run of a restarted container and the detection of a lost
+   * node.
+   */
+  readonly stableFor?: Duration | undefined
+}
+
+/** Outlasts the eviction of a lost node's pods, which takes six minutes. */
+export const DEFAULT_WITHIN = '10m'
+export const MIN_WINDOW_MS = 60_000
+/** After ten minutes the kubelet, too, stops treating a container as crash-looping. */
+export const MAX_WINDOW_MS = 600_000
+/** The time that a change may take to show in a status. */
+export const STATUS_LAG_MS = 10_000
+
+const finiteDuration = v.pipe(
+  durationSchema,
+  v.check((duration) => duration !== Infinity, 'must be finite'),
+)
+export const waitEntries = { within: v.optional(finiteDuration), stableFor: v.optional(finiteDuration) }
+const waitSchema = closedObject(waitEntries)
+
+export interface ResolvedWait {
+  readonly within: Duration
+  readonly withinMs: number
+  /** Undefined for the default window. */
+  readonly stableForMs: number | undefined
+}
+
+/**
+ * @param source The function that received the options, for error messages.
+ * @throws {InvalidOptionsError} When an option is unknown or is not a duration.
+ */
+export function resolveWait(source: string, options: WaitOptions = {}, defaults: WaitOptions = {}): ResolvedWait {
+  const parsed = parseOptions(waitSchema, options, source)
+  const within = parsed.within ?? defaults.within ?? DEFAULT_WITHIN
+  const stableFor = parsed.stableFor ?? defaults.stableFor
+  return {
+    within,
+    withinMs: toMilliseconds(within),
+    stableForMs: stableFor === undefined ? undefined : toMilliseconds(stableFor),
+  }
+}
+
+/** A working control plane renews a lease at least every ten seconds. */
+const MAX_WRITE_GAP_MS = 15_000
+/** A write that was in flight when a wait began says nothing about the control plane since. */
+const IN_FLIGHT_MS = 1_000
+/** Three missed heartbeats. */
+const SILENT_NODE_MS = 30_000
+const NODE_CHECK_INTERVAL_MS = 5_000
+
+/** Finds out, during a wait, whether the stored status still follows the cluster. Call `update` as time passes. */
+export class StatusFreshness {
+  /** Whether the control plane cannot write at present. */
+  isStale = false
+  /** The last time at which it could not. */
+  staleAtMs = -Infinity
+  /** The time of the last write that began during the wait. */
+  confirmedAtMs = -Infinity
+  /** A node that has stopped sending heartbeats but is still Ready. */
+  silentNode: string | undefined
+  /** Until then, the loss of a node may not have reached the status of its workloads. */
+  nodeLossPendingUntilMs = -Infinity
+  private readonly reader: ObjectReader
+  private readonly startMs: number
+  private revision: number
+  private readonly samples: { readonly atMs: number; readonly revision: number }[] = []
+
+  constructor(reader: ObjectReader, startMs: number) {
+    this.reader = reader
+    this.startMs = startMs
+    this.revision = reader.revision
+  }
+
+  update(nowMs: number): void {
+    const { revision, isServing } = this.reader
+    if (revision !== this.revision && nowMs > this.startMs + IN_FLIGHT_MS) this.confirmedAtMs = nowMs
+    this.revision = revision
+    this.isStale = !isServing || nowMs - Math.max(this.startMs, this.confirmedAtMs) > MAX_WRITE_GAP_MS
+    if (this.isStale) this.staleAtMs = nowMs
+    if (nowMs - (this.samples.at(-1)?.atMs ?? -Infinity) >= NODE_CHECK_INTERVAL_MS) this.checkNodes(nowMs)
+  }
+
+  private checkNodes(nowMs: number): void {
+    this.samples.push({ atMs: nowMs, revision: this.revision })
+    const earlier = this.samples.findLast(({ atMs }) => atMs <= nowMs - SILENT_NODE_MS)
+    if (earlier === undefined) return
+    const { reader } = this
+    const isSilent = ({ metadata }: ApiObject): boolean =>
+      Number(metadata.resourceVersion) <= earlier.revision && isReady(reader.find('nodes', metadata.name))
+    this.silentNode = reader.list('leases', 'kube-node-lease').find(isSilent)?.metadata.name
+    if (this.silentNode !== undefined) this.nodeLossPendingUntilMs = nowMs + NODE_CHECK_INTERVAL_MS + STATUS_LAG_MS
+  }
+
+  /** Why the status cannot be trusted at present, if so. */
+  get problem(): string | undefined {
+    if (this.isStale) return 'the control plane cannot write, so the status is stale'
+    return this.silentNode && `Node ${this.silentNode} sends no heartbeats but is still Ready, so the status is stale`
+  }
+}

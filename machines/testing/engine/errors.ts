@@ -1,0 +1,74 @@
+/** Turns the exception that ended a run into a diagnostic. */
+import { type Cluster, WaitTimeoutError } from '#cluster/cluster'
+import { KubectlError } from '#cluster/kubectl'
+import { StorageUnavailableError } from '#cluster/queries/object-reader'
+import { diagnoseWorkloads } from '#cluster/queries/readiness'
+import { InvalidManifestError } from '#cluster/read-manifests'
+import { UsageError } from '#cluster/usage-error'
+import { builtInMachines } from '#machines/catalogue'
+import { MachineCrashedError } from '#runtime/actor-system'
+import { UnsupportedActorError } from '#runtime/xstate/validate'
+import type { DiagnosticInput } from './verdict.ts'
+
+/** Ends a run with a given diagnostic. */
+export class RunEndedError extends Error {
+  override name = 'RunEndedError'
+  readonly outcome: 'failed' | 'inconclusive'
+  readonly diagnostic: DiagnosticInput
+
+  constructor(outcome: RunEndedError['outcome'], diagnostic: DiagnosticInput) {
+    super(diagnostic.message)
+    this.outcome = outcome
+    this.diagnostic = diagnostic
+  }
+}
+
+const AUTHORING_ERRORS = [UsageError, UnsupportedActorError, InvalidManifestError, ReferenceError, SyntaxError]
+
+/** Whether the test itself is wrong, whatever the cluster does. Such an error is thrown instead of judged. */
+export const isAuthoringError = (error: unknown): boolean =>
+  AUTHORING_ERRORS.some((type) => error instanceof type) || (error instanceof Error && 'syscall' in error)
+
+export function classifyError(error: unknown, cluster: Cluster): Pick<RunEndedError, 'outcome' | 'diagnostic'> {
+  if (error instanceof StorageUnavailableError)
+    return { outcome: 'inconclusive', diagnostic: { kind: 'coverage', property: 'storage', message: error.message } }
+  if (error instanceof RunEndedError && error.outcome === 'inconclusive') return error
+  const diagnostic = error instanceof RunEndedError ? error.diagnostic : describeError(error, cluster)
+  return { outcome: 'failed', diagnostic: { ...diagnostic, details: diagnostic.details ?? diagnoseWorkloads(cluster) } }
+}
+
+function describeError(error: unknown, cluster: Cluster): DiagnosticInput {
+  if (error instanceof WaitTimeoutError) {
+    const { summary, details, object = null } = error
+    return { kind: 'wait', property: summary, message: summary, details, object }
+  }
+  if (error instanceof KubectlError)
+    return { kind: 'command', property: `kubectl${formatLocation(error)}`, message: error.message }
+  if (error instanceof MachineCrashedError) {
+    const kind = isBuiltInMachine(error.machine, cluster) ? 'internal' : 'invariant'
+    return { kind, property: `${error.machine} does not crash`, message: error.message }
+  }
+  return describeAssertion(error)
+}
+
+/** Describes an exception from the test's own code. Its location tells two assertions apart. */
+export function describeAssertion(error: unknown): DiagnosticInput {
+  const message = (error instanceof Error && error.message) || String(error)
+  return { kind: 'assertion', property: `assertion${formatLocation(error)}`, message }
+}
+
+/** The file and line of the innermost stack frame outside libraries. Transpilers do not keep columns. */
+function formatLocation(error: unknown): string {
+  const frames = error instanceof Error ? (error.stack ?? '').replace(error.message, '').split('\n') : []
+  const location = frames
+    .filter((frame) => !/node_modules|\bnode:/.test(frame))
+    .map((frame) => /([^/\\]+:\d+):\d+\)?$/.exec(frame)?.[1])
+    .find((each) => each !== undefined)
+  return location === undefined ? '' : ` at ${location}`
+}
+
+function isBuiltInMachine(id: string | undefined, { options }: Cluster): boolean {
+  const { machines, permitPlugins, controllers } = options
+  const userMachines = [...machines, ...permitPlugins, ...controllers.flatMap((controller) => controller.machines)]
+  return builtInMachines.some((machine) => machine.id === id) && !userMachines.some((machine) => machine.id === id)
+}

@@ -1,0 +1,209 @@
+/** Finds the names that a test uses and that match nothing. A misspelled name satisfies many conditions. */
+import { formatObjectId } from '#api/assumptions/assumption'
+import { parseImageName } from '#api/meta/image-name'
+import type { ResourceInfo } from '#api/schema/schema'
+import { findNearestName } from '#base/collections/nearest'
+import type { Cluster, QueryListener } from '#cluster/cluster'
+import type { MvccStore } from '#control-plane/etcd/mvcc/store'
+import { forEachKeyVersion, isLiveKeyVersion } from '#control-plane/etcd/mvcc/versions'
+import { toEtcdKey } from '#control-plane/kube-apiserver/storage/etcd-keys'
+import { describeFault } from '#faults/kinds'
+import { matchesImageBehaviour } from '#node/workload/behaviour'
+import { getPrefixRangeEnd } from '#protocol/etcd'
+import type { ApiObject, Pod } from '#protocol/objects'
+import type { Address } from '#runtime/contract'
+import type { DiagnosticInput } from './verdict.ts'
+
+/** A name, and the reason if it matched nothing. */
+export interface NameUse {
+  readonly id: string
+  readonly problem: DiagnosticInput | undefined
+  readonly outcome: 'inconclusive' | 'warning'
+}
+
+interface NamedObject {
+  readonly resource: ResourceInfo
+  /** Undefined for any namespace, and for a cluster-scoped object. */
+  readonly namespace: string | undefined
+  readonly name: string
+}
+
+/** What a condition has read. */
+export interface Reads {
+  readsObjects: boolean
+  /** The object that it named last, which is the deciding one of a conjunction. */
+  object: string | null
+}
+
+const WEBHOOK_CONFIGURATIONS = ['mutatingwebhookconfigurations', 'validatingwebhookconfigurations']
+
+export class NameTracker implements QueryListener {
+  /** The tested cluster and its forks. */
+  readonly clusters: Cluster[] = []
+  /** Receives the queries of the condition that is being evaluated. */
+  reads: Reads | undefined
+  /** The objects that no query has found yet, and `undefined` for the others. */
+  private readonly objects = new Map<string, NamedObject | undefined>()
+  private readonly addresses = new Map<Address, boolean>()
+  /** The store before each compaction. With the present stores, they hold every version of every object. */
+  private readonly earlierStores: MvccStore[] = []
+  private readonly cleanups: (() => void)[] = []
+
+  constructor(cluster: Cluster) {
+    this.onFork(cluster)
+  }
+
+  onFork(cluster: Cluster): void {
+    const { queryListener: previous } = cluster
+    let { store } = cluster.reader
+    const stopObserving = cluster.addObserver(() => {
+      const current = cluster.reader.store
+      if (store !== undefined && current?.compactRevision !== store.compactRevision) this.earlierStores.push(store)
+      store = current
+    })
+    cluster.queryListener = this
+    this.clusters.push(cluster)
+    this.cleanups.push(stopObserving, () => {
+      cluster.queryListener = previous
+    })
+  }
+
+  onQuery(resource: ResourceInfo, namespace?: string, name?: string, outcome?: 'found' | 'missing' | 'exempt'): void {
+    const scope = resource.namespaced ? namespace : undefined
+    if (this.reads !== undefined) this.reads.readsObjects = true
+    if (name === undefined) {
+      if (scope !== undefined) this.useObject({ resource: this.resolve('namespaces'), namespace: undefined, name: scope })
+      return
+    }
+    const named = { resource, namespace: scope, name }
+    if (this.reads !== undefined) this.reads.object = formatId(named)
+    if (outcome === 'found') this.objects.set(formatId(named), undefined)
+    if (outcome === 'missing') this.useObject(named)
+  }
+
+  onActorQuery(address: Address, isRunning: boolean): void {
+    this.addresses.set(address, isRunning || this.addresses.get(address) === true)
+  }
+
+  /** Stops tracking, and returns every name that was used. */
+  finish(): NameUse[] {
+    for (const cleanup of this.cleanups.splice(0)) cleanup()
+    return [
+      ...[...this.objects].map(([id, missing]) => this.checkObject(id, missing)),
+      ...[...this.addresses].map(([address, wasRunning]) => this.checkAddress(address, wasRunning)),
+      ...this.checkFaults(),
+      ...this.checkWebhooks(),
+      ...this.checkImageProfiles(),
+    ]
+  }
+
+  private useObject(named: NamedObject): void {
+    if (!this.objects.has(formatId(named))) this.objects.set(formatId(named), named)
+  }
+
+  private checkObject(id: string, missing: NamedObject | undefined): NameUse {
+    if (missing === undefined) return toUse(id)
+    const { resource, namespace } = missing
+    const ids = this.listVersions(resource).map(({ metadata }) =>
+      formatId({ resource, name: metadata.name, namespace: namespace && metadata.namespace }),
+    )
+    if (ids.includes(id)) return toUse(id)
+    const advice = 'To assert that an object is absent, use cluster.exists.'
+    return toUse(id, `${id} never existed, so nothing was checked. ${suggest(id, ids)} ${advice}`, id)
+  }
+
+  private checkAddress(address: Address, wasRunning: boolean): NameUse {
+    const id = `actor ${address}`
+    if (wasRunning || this.clusters.some(({ system }) => system.finalSnapshot(address))) return toUse(id)
+    return toUse(id, `no actor ran at ${address}. ${suggest(address, this.cluster.system.addresses)}`)
+  }
+
+  private checkFaults(): NameUse[] {
+    return this.clusters
+      .flatMap(({ faults }) => faults.list())
+      .filter(({ owner }) => owner === 'script')
+      .map(({ fault, injected }) => {
+        const description = describeFault(fault)
+        const problem = `the fault "${description}" never fired, so it was not tested. Check its names and its start.`
+        return toUse(`fault ${description}`, injected > 0 ? undefined : problem)
+      })
+  }
+
+  private checkWebhooks(): NameUse[] {
+    const { admission = {}, conversion = {} } = this.cluster.options.webhooks ?? {}
+    const check = (noun: string, keys: readonly string[], listNames: () => readonly string[]): NameUse[] => {
+      const names = keys.length === 0 ? [] : listNames()
+      return keys.map((key) => {
+        const problem = `no ${noun} is named ${key}, so its function was never called. ${suggest(key, names)}`
+        return toUse(`${noun} ${key}`, names.includes(key) ? undefined : problem)
+      })
+    }
+    const listWebhooks = (): string[] =>
+      WEBHOOK_CONFIGURATIONS.flatMap((resource) => this.listVersions(this.resolve(resource)))
+        .flatMap((object) => (object as { readonly webhooks?: readonly { readonly name: string }[] }).webhooks ?? [])
+        .map(({ name }) => name)
+    const listConverted = (): string[] =>
+      this.listVersions(this.resolve('customresourcedefinitions'))
+        .filter((crd) => (crd as { spec?: { conversion?: { strategy?: string } } }).spec?.conversion?.strategy === 'Webhook')
+        .map(({ metadata }) => metadata.name)
+    return [
+      ...check('webhook', Object.keys(admission), listWebhooks),
+      ...check('CRD with a conversion webhook', Object.keys(conversion), listConverted),
+    ]
+  }
+
+  private checkImageProfiles(): NameUse[] {
+    const { images: profiles } = this.cluster.options
+    if (profiles.length === 0) return []
+    const containers = (this.listVersions(this.resolve('pods')) as Pod[])
+      .flatMap(({ spec }) => [...(spec.initContainers ?? []), ...spec.containers, ...(spec.ephemeralContainers ?? [])])
+      .map(({ image = '', command = [], args = [] }) => ({ image, command: [...command, ...args].join(' ') }))
+    const images = containers.map(({ image }) => image)
+    return profiles.map((profile) => {
+      const id = `profile ${[profile.image, profile.command].filter(Boolean).join(' ')}`
+      const isUsed = containers.some(({ image, command }) =>
+        matchesImageBehaviour(profile, parseImageName(image).full, command),
+      )
+      const problem = isUsed ? undefined : `the ${id} matched no container. ${suggest(profile.image, images)}`
+      return { ...toUse(id, problem), outcome: 'warning' }
+    })
+  }
+
+  /** Lists every stored version of the objects of a resource. With an external etcd, only the present ones are known. */
+  private listVersions(resource: ResourceInfo): ApiObject[] {
+    const prefix = toEtcdKey(resource, '')
+    const stores = [...this.earlierStores, ...this.clusters.flatMap(({ reader }) => reader.store ?? [])]
+    if (stores.length === 0) return this.cluster.revision === 0 ? [] : this.cluster.reader.list(resource)
+    const versions = new Set<ApiObject>()
+    for (const { keys } of stores)
+      keys.range(prefix, getPrefixRangeEnd(prefix), (history) => {
+        forEachKeyVersion(history, (version) => {
+          if (isLiveKeyVersion(version)) versions.add(version.value as ApiObject)
+        })
+        return true
+      })
+    return [...versions]
+  }
+
+  private get cluster(): Cluster {
+    return this.clusters[0] as Cluster
+  }
+
+  private resolve(resource: string): ResourceInfo {
+    return this.cluster.reader.resolve(resource)
+  }
+}
+
+const formatId = ({ resource, namespace, name }: NamedObject): string =>
+  formatObjectId(resource.kind, namespace === undefined ? { name } : { name, namespace })
+
+const toUse = (id: string, message?: string, object: string | null = null): NameUse => ({
+  id,
+  problem: message === undefined ? undefined : { kind: 'name', property: id, object, message },
+  outcome: 'inconclusive',
+})
+
+function suggest(name: string, candidates: readonly string[]): string {
+  const nearest = findNearestName(name, new Set(candidates))
+  return nearest === undefined ? 'There was none at all.' : `Did you mean ${nearest}?`
+}

@@ -1,0 +1,134 @@
+/** The conditions of a run: `always` and `sometimes` as time passes, and the decision on an `eventually`. */
+import type { Cluster } from '#cluster/cluster'
+import { evaluateClusterPredicate } from '#cluster/condition'
+import { computeDefaultWindowMs } from '#cluster/queries/readiness'
+import { MAX_WINDOW_MS, MIN_WINDOW_MS, type ResolvedWait, type StatusFreshness } from '#cluster/waiting'
+import { RunEndedError } from './errors.ts'
+import type { NameTracker, Reads } from './names.ts'
+import type { DiagnosticInput } from './verdict.ts'
+
+/** A synchronous predicate. Only `true` is true; `undefined` means that its subject does not exist. */
+export type ClusterPredicate = (cluster: Cluster) => boolean | undefined
+
+export class Condition implements Reads {
+  readsObjects = false
+  object: string | null = null
+  wasTrue = false
+  readonly kind: 'always' | 'eventually' | 'sometimes'
+  readonly name: string
+  private readonly predicate: ClusterPredicate
+  private revision = Infinity
+
+  constructor(kind: Condition['kind'], name: string, predicate: ClusterPredicate) {
+    this.kind = kind
+    this.name = name
+    this.predicate = predicate
+  }
+
+  /** Evaluates the predicate on each state since the previous call, oldest first. */
+  evaluate(cluster: Cluster, names: NameTracker, onResult: (result: boolean | undefined) => void): void {
+    const evaluateOnce = (): void => {
+      const { reads: outer } = names
+      names.reads = this
+      try {
+        const result = evaluateClusterPredicate(this.predicate, cluster, `${this.kind}: ${this.name}`)
+        onResult(result)
+        this.wasTrue ||= result === true
+      } finally {
+        names.reads = outer
+      }
+    }
+    const { revision } = this
+    this.revision = cluster.revision
+    cluster.reader.readEachRevisionAfter(this.readsObjects ? revision : Infinity, evaluateOnce)
+  }
+
+  describe(remark: string): DiagnosticInput {
+    const { kind, name, object } = this
+    return { kind, property: name, object, message: `${kind}: ${name} (${remark})` }
+  }
+}
+
+/** @throws {RunEndedError} When `result` violates an `always` condition. */
+export function requireInvariant(condition: Condition, result: boolean | undefined, nowMs: number): void {
+  if (result === true || (result === undefined && !condition.wasTrue)) return
+  const cause = result === undefined ? ': the condition became undefined' : ''
+  throw new RunEndedError('failed', condition.describe(`violated at ${nowMs} ms${cause}`))
+}
+
+/** The stability window that began when a condition last became true. */
+export class StabilityWindow {
+  readonly sinceMs: number
+  private readonly stableForMs: number | undefined
+  private defaultMs: number | undefined
+
+  /** @param stableForMs Undefined for the default window. */
+  constructor(sinceMs: number, stableForMs: number | undefined) {
+    this.sinceMs = sinceMs
+    this.stableForMs = stableForMs
+  }
+
+  /** The default window ends after ten minutes even if the loss of a node is still undetected. */
+  hasEnded(cluster: Cluster, { nodeLossPendingUntilMs }: StatusFreshness): boolean {
+    const elapsedMs = cluster.now - this.sinceMs
+    if (this.stableForMs !== undefined) return elapsedMs >= this.stableForMs
+    if (elapsedMs < MIN_WINDOW_MS) return false
+    this.defaultMs ??= computeDefaultWindowMs(cluster)
+    return elapsedMs >= MAX_WINDOW_MS || (elapsedMs >= this.defaultMs && cluster.now >= nodeLossPendingUntilMs)
+  }
+}
+
+/** An `eventually` condition that is being waited for. */
+export class Goal {
+  readonly condition: Condition
+  readonly wait: ResolvedWait
+  private readonly explain: (() => readonly string[]) | undefined
+  private window: StabilityWindow | undefined
+
+  constructor(condition: Condition, wait: ResolvedWait, explain?: () => readonly string[]) {
+    this.condition = condition
+    this.wait = wait
+    this.explain = explain
+  }
+
+  restart(): void {
+    this.window = undefined
+  }
+
+  /**
+   * Returns whether the condition has held for its window.
+   *
+   * @param startMs When the limit began to count.
+   * @throws {RunEndedError} When the limit has passed.
+   */
+  update(cluster: Cluster, names: NameTracker, freshness: StatusFreshness, startMs: number): boolean {
+    const { condition, wait } = this
+    const { now } = cluster
+    const deadlineMs = startMs + wait.withinMs
+    condition.evaluate(cluster, names, (result) => {
+      if (result !== true) this.restart()
+      else if (now <= deadlineMs) this.window ??= new StabilityWindow(now, wait.stableForMs)
+    })
+    const isStale = condition.readsObjects && freshness.isStale
+    if (isStale) this.restart()
+    if (this.window === undefined) {
+      if (now < deadlineMs) return false
+      throw isStale ? this.createStaleError(freshness) : this.createTimeoutError()
+    }
+    if (!this.window.hasEnded(cluster, freshness)) return false
+    if (!condition.readsObjects || wait.stableForMs === 0) return true
+    if (wait.stableForMs === undefined && freshness.silentNode !== undefined) throw this.createStaleError(freshness)
+    // A short window may end before the next write shows that the control plane works.
+    return freshness.confirmedAtMs > -Infinity
+  }
+
+  private createStaleError({ problem = '' }: StatusFreshness): RunEndedError {
+    return new RunEndedError('inconclusive', this.condition.describe(problem))
+  }
+
+  private createTimeoutError(): RunEndedError {
+    const { condition, wait, explain } = this
+    const remark = `not within ${wait.within}${condition.wasTrue ? ': it was true, but did not stay true' : ''}`
+    return new RunEndedError('failed', { ...condition.describe(remark), ...(explain && { details: explain() }) })
+  }
+}

@@ -1,0 +1,321 @@
+/**
+ * The runner behind scenarios, models, fault searches, convergence tests, manifest experiments and replays. A run is a
+ * script, a schedule of generated faults and some properties, followed by a closing phase. See docs/guides/verdicts.md.
+ */
+import { type Cluster, WaitTimeoutError } from '#cluster/cluster'
+import { mergeSimulatorAssumptions } from '#cluster/queries/assumptions'
+import { awaitReadiness } from '#cluster/queries/readiness'
+import { listEtcdMembers } from '#cluster/topology/topology'
+import { UsageError } from '#cluster/usage-error'
+import { resolveWait, StatusFreshness, type WaitOptions } from '#cluster/waiting'
+import { EtcdHistoryRecorder } from '#control-plane/etcd/history/recorder'
+import type { Fault } from '#faults/kinds'
+import type { FaultHandle } from '#faults/schedule'
+import { findConsistencyViolations } from '../etcd/consistency.ts'
+import { formatInvariantViolation, InvariantMonitor } from '../invariants/invariants.ts'
+import { findConvergenceBlockers } from '../invariants/settled.ts'
+import { classifyError, isAuthoringError, RunEndedError } from './errors.ts'
+import { NameTracker } from './names.ts'
+import { type ClusterPredicate, Condition, Goal, requireInvariant, StabilityWindow } from './properties.ts'
+import { createDiagnostic, type Diagnostic, type DiagnosticInput, type Requirement, type RunResult } from './verdict.ts'
+
+/** `within` and `stableFor` are the defaults for the run's `eventually` conditions, `always` conditions and `settles`. */
+export interface RunOptions extends WaitOptions {
+  /** Generated faults. Those that start at a time do not start after the script has ended. */
+  readonly faults?: readonly Fault[] | undefined
+  /** Checks the components' invariants after each step. Default true. */
+  readonly invariants?: boolean | undefined
+  /** Also checks that every etcd key is linearizable and every watch is complete and ordered. Default false. */
+  readonly linearizable?: boolean | undefined
+  /** Requires ready workloads and nodes, finished deletions and current endpoints at the end. Default false. */
+  readonly settles?: boolean | undefined
+  /** Requires the names in queries, scripted faults and webhook keys to match. Default true. */
+  readonly names?: boolean | undefined
+}
+
+/** A run that has ended. Only `result` is JSON data. */
+export interface FinishedRun {
+  readonly result: RunResult
+  /** The cluster as the run left it. Its `recording` replays the run. */
+  readonly cluster: Cluster
+  /** The exception that ended the run, if any. */
+  readonly error: unknown
+}
+
+/**
+ * Runs a script and the closing phase, up to the first failure. Pass the results of a test's runs to `judge`.
+ *
+ * @throws {UsageError} When the test is invalid. Other mistakes, such as a ReferenceError, are thrown as they are.
+ */
+export function runTest(cluster: Cluster, script: (run: TestRun) => void, options: RunOptions = {}): FinishedRun {
+  const run = new TestRun(cluster, options)
+  run.execute(() => script(run))
+  return run.finish()
+}
+
+/** One run. Use `runTest`, unless the script is asynchronous or is given step by step. */
+export class TestRun {
+  readonly cluster: Cluster
+  private readonly options: RunOptions
+  private readonly names: NameTracker
+  private readonly generatedFaults: readonly FaultHandle[]
+  private readonly history: EtcdHistoryRecorder | undefined
+  private readonly earlierWaits: number
+  private readonly conditions: Condition[] = []
+  private readonly goals = new Set<Goal>()
+  private readonly monitors: (() => void)[] = []
+  private readonly cleanups: (() => void)[] = []
+  private readonly checks = new Set<string>()
+  private readonly requirements: Requirement[] = []
+  private readonly diagnostics = { failed: [] as Diagnostic[], inconclusive: [] as Diagnostic[], warning: [] as Diagnostic[] }
+  /** The time up to which the closing phase has run. Later activity calls for another one. */
+  private closedAtMs: number | undefined
+  private ending: { readonly error: unknown } | undefined
+  private isFinished = false
+
+  constructor(cluster: Cluster, options: RunOptions = {}) {
+    const { faults = [], invariants = true, linearizable = false, within, stableFor } = options
+    resolveWait('', { within, stableFor })
+    this.cluster = cluster
+    this.options = options
+    this.earlierWaits = cluster.clock.checkedWaits
+    this.generatedFaults = faults.map((fault) => cluster.faults.inject(fault, { owner: 'generated' }))
+    this.names = new NameTracker(cluster)
+    this.cleanups.push(cluster.clock.onError((error) => this.end(error)))
+    this.history = linearizable ? new EtcdHistoryRecorder() : undefined
+    if (this.history !== undefined) this.cleanups.push(cluster.system.observe(this.history.sink))
+    if (invariants) this.monitorInvariants()
+  }
+
+  /** Whether a failure, or a reason why the run cannot be judged, has ended it. */
+  get hasEnded(): boolean {
+    return this.ending !== undefined
+  }
+
+  /** Runs a part of the script, unless the run has ended. An exception ends the run. */
+  execute(step: () => void): void {
+    if (this.hasEnded) return
+    try {
+      step()
+    } catch (error) {
+      this.end(error)
+    }
+  }
+
+  /** Ends the run because of an exception. Only the first one counts. */
+  end(error: unknown): void {
+    if (this.hasEnded) return
+    this.ending = { error }
+    if (isAuthoringError(error)) return
+    const { outcome, diagnostic } = classifyError(error, this.cluster)
+    this.report(outcome, diagnostic)
+  }
+
+  /** Adds a diagnostic without ending the run. */
+  report(outcome: 'failed' | 'inconclusive' | 'warning', diagnostic: DiagnosticInput): void {
+    this.diagnostics[outcome].push(this.locate(diagnostic))
+  }
+
+  /** Records a check that is neither a condition nor a wait, such as `assertions`. */
+  countCheck(name: string): void {
+    this.checks.add(name)
+  }
+
+  /**
+   * Records whether something happened that must happen in at least one run of the test.
+   *
+   * @param problem Undefined if it happened.
+   */
+  require(id: string, problem?: DiagnosticInput, outcome: 'failed' | 'inconclusive' | 'warning' = 'inconclusive'): void {
+    this.requirements.push(problem === undefined ? { id } : { id, unmet: { outcome, diagnostic: this.locate(problem) } })
+  }
+
+  /** Calls `verify` now and at each observation of the cluster. It ends the run by throwing. */
+  monitor(verify: () => void): void {
+    this.monitors.push(verify)
+    this.cleanups.push(this.cluster.addObserver(verify))
+    try {
+      verify()
+    } catch (error) {
+      // A `catch` in the script must not hide the failure.
+      this.end(error)
+      throw error
+    }
+  }
+
+  always(name: string, predicate: ClusterPredicate): void {
+    const { cluster, names } = this
+    const condition = this.register('always', name, predicate)
+    this.closedAtMs = undefined
+    this.monitor(() => condition.evaluate(cluster, names, (result) => requireInvariant(condition, result, cluster.now)))
+  }
+
+  sometimes(name: string, predicate: ClusterPredicate): void {
+    const condition = this.register('sometimes', name, predicate)
+    this.monitor(() => {
+      if (!condition.wasTrue) condition.evaluate(this.cluster, this.names, () => undefined)
+    })
+  }
+
+  /** @param explain Gives the details of a failure. Default: the unready workloads. */
+  eventually(name: string, predicate: ClusterPredicate, options?: WaitOptions, explain?: () => readonly string[]): void {
+    const wait = resolveWait(`eventually: ${name}`, options, this.options)
+    this.goals.add(new Goal(this.register('eventually', name, predicate), wait, explain))
+  }
+
+  /**
+   * Waits for the pending `eventually` conditions now, all at once, so that one does not extend the limit of another.
+   * Their limits count from the end of the last timed fault.
+   *
+   * @param isAlsoDone Prolongs the wait. It receives the time from which the limits count.
+   */
+  awaitGoals(isAlsoDone: (freshness: StatusFreshness, startMs: number) => boolean = () => true): void {
+    const { cluster, goals, names } = this
+    const faults = cluster.faults.list().filter(({ status }) => status !== 'ended')
+    const freshness = new StatusFreshness(cluster.reader, cluster.now)
+    let startMs: number | undefined
+    const isDone = (): boolean => {
+      freshness.update(cluster.now)
+      if (faults.some(isTimedAndUnfinished)) {
+        startMs = undefined
+        return false
+      }
+      if (startMs === undefined) {
+        startMs = cluster.now
+        for (const goal of goals) {
+          goal.restart()
+          cluster.clock.scheduleObservation(startMs + goal.wait.withinMs)
+        }
+      }
+      for (const goal of goals) if (goal.update(cluster, names, freshness, startMs)) goals.delete(goal)
+      return goals.size === 0 && isAlsoDone(freshness, startMs)
+    }
+    this.verify()
+    if (!cluster.clock.advance(isDone))
+      throw new RunEndedError('inconclusive', {
+        kind: 'coverage',
+        property: 'closing phase',
+        message: 'time stopped before the conditions were decided, because nothing runs any more',
+      })
+  }
+
+  /**
+   * Runs the closing phase: no generated fault starts at a time any more, timed faults end, each `eventually` is
+   * decided, and the `always` conditions hold for at least one stability window. `finish` calls it too.
+   */
+  close(): void {
+    const { cluster } = this
+    for (const fault of this.generatedFaults) if (fault.status === 'pending' && fault.startsAtMs !== undefined) fault.end()
+    const invariants = this.closedAtMs === cluster.now ? [] : this.conditions.filter(({ kind }) => kind === 'always')
+    const { stableForMs } = resolveWait('', {}, this.options)
+    let window: StabilityWindow | undefined
+    this.awaitGoals((freshness, startMs) => {
+      if (invariants.length === 0) return true
+      if (window?.sinceMs !== startMs) window = new StabilityWindow(startMs, stableForMs)
+      if (!window.hasEnded(cluster, freshness)) return false
+      for (const condition of invariants)
+        if (condition.readsObjects && freshness.problem) this.report('warning', condition.describe(freshness.problem))
+      return true
+    })
+    this.closedAtMs = cluster.now
+  }
+
+  /**
+   * Runs the closing phase unless the run has ended, and stops observing the cluster.
+   *
+   * @throws See `runTest`.
+   */
+  finish(): FinishedRun {
+    const { cluster, options, history } = this
+    this.execute(() => {
+      this.close()
+      if (options.settles) this.awaitSettled()
+      this.verify()
+    })
+    this.isFinished = true
+    for (const cleanup of this.cleanups.splice(0)) cleanup()
+    const nameUses = this.names.finish()
+    const error = this.ending?.error
+    if (isAuthoringError(error)) throw error
+    if (options.names !== false) for (const { id, problem, outcome } of nameUses) this.require(id, problem, outcome)
+    this.requireConditionsToBeTrue()
+    if (cluster.clock.checkedWaits > this.earlierWaits) this.countCheck('waits')
+    if (history !== undefined) this.checkConsistency(history)
+    return { result: this.toResult(), cluster, error }
+  }
+
+  private toResult(): RunResult {
+    return {
+      seed: this.cluster.system.seed,
+      failures: this.diagnostics.failed,
+      inconclusive: this.diagnostics.inconclusive,
+      warnings: this.diagnostics.warning,
+      requirements: this.requirements,
+      conditions: this.conditions.length,
+      checks: [...this.checks],
+      faults: this.generatedFaults.filter(({ injected }) => injected > 0).map(({ fault }) => fault),
+      assumptions: mergeSimulatorAssumptions(...this.names.clusters.map(({ assumptions }) => assumptions)),
+    }
+  }
+
+  private register(kind: Condition['kind'], name: string, predicate: ClusterPredicate): Condition {
+    if (typeof name !== 'string' || typeof predicate !== 'function')
+      throw new UsageError(`${kind} takes a name and a function: ${kind}('web is ready', (c) => c.pod('web').ready)`)
+    if (this.isFinished)
+      throw new UsageError(`${kind}: ${name}: registered after the scenario ended. Remove timers and callbacks.`)
+    const condition = new Condition(kind, name, predicate)
+    this.conditions.push(condition)
+    return condition
+  }
+
+  private verify(): void {
+    for (const monitor of this.monitors) monitor()
+  }
+
+  private locate(diagnostic: DiagnosticInput): Diagnostic {
+    return createDiagnostic({ atMs: this.cluster.now, seed: this.cluster.system.seed, ...diagnostic })
+  }
+
+  private requireConditionsToBeTrue(): void {
+    for (const condition of this.conditions) {
+      const { kind, name, wasTrue } = condition
+      if (kind === 'eventually') continue
+      const remark = kind === 'always' ? 'never true, so nothing was checked; look for a missing return' : 'never true'
+      const outcome = kind === 'always' ? 'inconclusive' : 'failed'
+      this.require(`${kind}: ${name}`, wasTrue ? undefined : condition.describe(remark), outcome)
+    }
+  }
+
+  private monitorInvariants(): void {
+    const { system, profile, options } = this.cluster
+    const monitor = new InvariantMonitor(system, profile, listEtcdMembers(options))
+    this.cleanups.push(system.observe(monitor.sink))
+    this.monitor(() => {
+      const { violation } = monitor
+      if (violation === undefined) return
+      const message = formatInvariantViolation(violation)
+      throw new RunEndedError('failed', { kind: 'invariant', property: violation.description, message })
+    })
+  }
+
+  private checkConsistency(history: EtcdHistoryRecorder): void {
+    this.countCheck('linearizable')
+    for (const message of findConsistencyViolations(history))
+      this.report('failed', { kind: 'invariant', property: 'etcd is consistent', message })
+  }
+
+  private awaitSettled(): void {
+    const { cluster } = this
+    const { within, stableForMs } = resolveWait('', {}, this.options)
+    const findBlockers = (): readonly string[] => findConvergenceBlockers(cluster)
+    const { problems, workloads } = awaitReadiness(cluster, { within, stableFor: stableForMs, findBlockers })
+    this.countCheck('settles')
+    const unready = workloads.find(({ ready }) => !ready)?.object
+    if (problems.length > 0)
+      throw new WaitTimeoutError(`the cluster did not settle within ${within}`, cluster, problems, unready)
+  }
+}
+
+/** A fault that waits for a request, or lasts until it is ended, does not hold up the conditions. */
+const isTimedAndUnfinished = ({ status, startsAtMs, endsAtMs }: FaultHandle): boolean =>
+  (status === 'pending' && startsAtMs !== undefined) || (status === 'active' && endsAtMs !== undefined)

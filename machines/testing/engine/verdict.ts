@@ -1,0 +1,194 @@
+/** The results of runs, and the one function that turns them into a verdict. All of it is JSON data. */
+import type { SimulatorAssumption } from '#api/assumptions/assumption'
+import { mergeSimulatorAssumptions } from '#cluster/queries/assumptions'
+import type { Fault } from '#faults/kinds'
+
+/** `inconclusive` means that nothing failed, but something that the test names was not checked. */
+export type VerdictStatus = 'passed' | 'failed' | 'inconclusive'
+
+/**
+ * What a diagnostic is about.
+ *
+ * - `always`, `eventually`, `sometimes`: a condition of the test.
+ * - `assertion`: an exception from the test's own code.
+ * - `wait`, `command`: a `runUntil` or `waitForReady` that timed out, or a failed kubectl command.
+ * - `invariant`: a guarantee of a component or a property of manifests, or a crash of the user's machine.
+ * - `name`: a name that matched nothing.
+ * - `coverage`: a part of the test that did not run.
+ * - `internal`: a bug in the simulator.
+ */
+export type DiagnosticKind =
+  | 'always'
+  | 'eventually'
+  | 'sometimes'
+  | 'assertion'
+  | 'wait'
+  | 'command'
+  | 'invariant'
+  | 'name'
+  | 'coverage'
+  | 'internal'
+
+/** A failure, a reason for an inconclusive verdict, or a warning. */
+export interface Diagnostic {
+  readonly kind: DiagnosticKind
+  /** Identifies the property across runs, such as the name of a condition. It contains no times or counts. */
+  readonly property: string
+  /** The object concerned, as `Kind/namespace/name` or `Kind/name`, or null if there is none. */
+  readonly object: string | null
+  /** Virtual time since power-on. */
+  readonly atMs: number
+  /** The seed of the run. */
+  readonly seed: number
+  readonly message: string
+  /** Further lines, such as the unready workloads. */
+  readonly details: readonly string[]
+}
+
+/** Something that must happen in at least one run of a test, such as a name that matches. */
+export interface Requirement {
+  /** Identifies it across runs. */
+  readonly id: string
+  /** Absent if it happened in this run. */
+  readonly unmet?: { readonly outcome: 'failed' | 'inconclusive' | 'warning'; readonly diagnostic: Diagnostic }
+}
+
+/** What one run has found. */
+export interface RunResult {
+  readonly seed: number
+  readonly failures: readonly Diagnostic[]
+  /** The reasons why this run cannot be judged, whatever the other runs show. */
+  readonly inconclusive: readonly Diagnostic[]
+  readonly warnings: readonly Diagnostic[]
+  readonly requirements: readonly Requirement[]
+  /** The number of `always`, `eventually` and `sometimes` conditions. */
+  readonly conditions: number
+  /** The other sorts of check, such as `waits` and `assertions`. */
+  readonly checks: readonly string[]
+  /** The generated faults that fired. With the seed, they repeat the run. */
+  readonly faults: readonly Fault[]
+  readonly assumptions: readonly SimulatorAssumption[]
+}
+
+/** What a verdict rests on. Each sort of test adds fields of its own. */
+export interface Coverage {
+  readonly runs: number
+  /** The largest number of conditions in one run. */
+  readonly conditions: number
+  /** The other sorts of check, such as `waits` and `assertions`. */
+  readonly checks: readonly string[]
+  /** The number of generated faults that fired, over all runs. */
+  readonly faults: number
+}
+
+/** The outcome of a scenario, model, fault search, manifest check or replay. See docs/guides/verdicts.md. */
+export interface Verdict<C extends Coverage = Coverage> {
+  readonly status: VerdictStatus
+  /** Whether `status` is `passed`. */
+  readonly ok: boolean
+  readonly failures: readonly Diagnostic[]
+  /** What could not be checked, and why. A failure outranks these. */
+  readonly inconclusive: readonly Diagnostic[]
+  /** Remarks that do not affect the status. */
+  readonly warnings: readonly Diagnostic[]
+  readonly coverage: C
+  /** What the simulator guessed or did not model, over all runs. */
+  readonly assumptions: readonly SimulatorAssumption[]
+}
+
+export type DiagnosticInput = Pick<Diagnostic, 'kind' | 'property' | 'message'> & Partial<Diagnostic>
+
+export const createDiagnostic = (input: DiagnosticInput): Diagnostic => ({
+  object: null,
+  atMs: 0,
+  seed: 0,
+  details: [],
+  ...input,
+})
+
+/** Creates the result of a run that had no simulated cluster. */
+export const createRunResult = (fields: Partial<RunResult>): RunResult => ({
+  seed: 0,
+  failures: [],
+  inconclusive: [],
+  warnings: [],
+  requirements: [],
+  conditions: 0,
+  checks: [],
+  faults: [],
+  assumptions: [],
+  ...fields,
+})
+
+/** Equal for diagnostics about the same property and object. */
+export const getDiagnosticKey = ({ kind, property, object }: Diagnostic): string =>
+  JSON.stringify([kind, property, object])
+
+/** What is known about a test as a whole rather than about one of its runs. */
+export type TestDiagnostics = Partial<Pick<Verdict, 'failures' | 'inconclusive' | 'warnings'>>
+
+/**
+ * Judges the runs of one test. A test without runs, or whose runs checked nothing, is inconclusive.
+ *
+ * @param options.isSample The runs are not the whole test, so a `sometimes` that was never true is only a warning.
+ */
+export function judge(
+  results: readonly RunResult[],
+  { isSample = false, ...test }: TestDiagnostics & { readonly isSample?: boolean } = {},
+): Verdict {
+  const collect = (list: keyof TestDiagnostics): Diagnostic[] => [
+    ...results.flatMap((result) => result[list]),
+    ...(test[list] ?? []),
+  ]
+  const coverage = measureCoverage(results)
+  const lists = { failed: collect('failures'), inconclusive: collect('inconclusive'), warning: collect('warnings') }
+  const wasCutShort = lists.failed.length + lists.inconclusive.length > 0
+  for (const { outcome, diagnostic } of listUnmetRequirements(results)) {
+    // A misspelled name may explain a failure. Anything else may have been missed only because of it.
+    if (wasCutShort && diagnostic.kind !== 'name') continue
+    lists[isSample && outcome === 'failed' ? 'warning' : outcome].push(diagnostic)
+  }
+  if (!wasCutShort && coverage.conditions + coverage.checks.length === 0) lists.inconclusive.push(NOTHING_CHECKED)
+  const status = lists.failed.length > 0 ? 'failed' : lists.inconclusive.length > 0 ? 'inconclusive' : 'passed'
+  return {
+    status,
+    ok: status === 'passed',
+    failures: lists.failed,
+    inconclusive: removeDuplicates(lists.inconclusive),
+    warnings: removeDuplicates(lists.warning),
+    coverage,
+    assumptions: mergeSimulatorAssumptions(results.flatMap(({ assumptions }) => assumptions)),
+  }
+}
+
+const NOTHING_CHECKED = createDiagnostic({
+  kind: 'coverage',
+  property: 'checks',
+  message: 'the test checks nothing. Add always, eventually, a wait or an assertion.',
+})
+
+const measureCoverage = (results: readonly RunResult[]): Coverage => ({
+  runs: results.length,
+  conditions: results.reduce((most, { conditions }) => Math.max(most, conditions), 0),
+  checks: [...new Set(results.flatMap(({ checks }) => checks))],
+  faults: results.reduce((sum, { faults }) => sum + faults.length, 0),
+})
+
+function listUnmetRequirements(results: readonly RunResult[]): NonNullable<Requirement['unmet']>[] {
+  const byId = new Map<string, Requirement['unmet']>()
+  for (const { id, unmet } of results.flatMap(({ requirements }) => requirements))
+    if (unmet === undefined || !byId.has(id)) byId.set(id, unmet)
+  return [...byId.values()].filter((unmet) => unmet !== undefined)
+}
+
+function removeDuplicates(diagnostics: readonly Diagnostic[]): Diagnostic[] {
+  const byKey = new Map<string, Diagnostic>()
+  for (const each of diagnostics) if (!byKey.has(getDiagnosticKey(each))) byKey.set(getDiagnosticKey(each), each)
+  return [...byKey.values()]
+}
+
+/** Describes why a verdict is not a pass, for an assertion's message. Warnings are included. */
+export const formatDiagnostics = ({ failures, inconclusive, warnings }: Verdict): string =>
+  Object.entries({ FAIL: failures, INCONCLUSIVE: inconclusive, WARN: warnings })
+    .flatMap(([label, list]) => list.map(({ message, details }) => [`${label}  ${message}`, ...details].join('\n  ')))
+    .join('\n')
