@@ -1,0 +1,79 @@
+/** What the body of a scenario receives: the methods of its cluster, and the conditions. */
+import { Cluster } from '#cluster/cluster'
+import { assertSynchronousResult } from '#cluster/condition'
+import { KubectlError } from '#cluster/kubectl'
+import { resolveWait, type WaitOptions } from '#cluster/waiting'
+import type { ClusterPredicate } from '../engine/properties.ts'
+import type { TestRun } from '../engine/run.ts'
+
+type ClusterMethodName = { [K in keyof Cluster]: Cluster[K] extends (...args: never) => unknown ? K : never }[keyof Cluster]
+
+/**
+ * The API passed to a scenario's body. It has every method of `Cluster`; values that change, such as `now`, are read
+ * from `cluster`. `apply`, `load`, `exec` and `logs` retry like `withRetry`.
+ */
+export interface ScenarioContext extends Pick<Cluster, ClusterMethodName | 'kubectl' | 'faults'> {
+  readonly cluster: Cluster
+  /** Runs a kubectl command, retrying every five seconds for up to ten minutes while the API is unavailable. */
+  withRetry<T>(command: () => T): T
+  /**
+   * Requires `condition` to hold from now on, and for at least one stability window after the body. It is evaluated at
+   * once, after every API write and about every 50 ms. It may return undefined until it first returns true; if it never
+   * does, the test is inconclusive.
+   */
+  always(name: string, condition: ClusterPredicate): void
+  /**
+   * Requires `condition` to become true at most `within` after the body has returned and its timed faults have ended,
+   * and then to stay true for `stableFor`. Turning false restarts the stability window.
+   */
+  eventually(name: string, condition: ClusterPredicate, options?: WaitOptions): void
+  /** Requires `condition` to be true in at least one run, which shows that the scenario reaches the case it tests. */
+  sometimes(name: string, condition: ClusterPredicate): void
+}
+
+const RETRIED_METHODS: readonly string[] = ['apply', 'load', 'exec', 'logs'] satisfies ClusterMethodName[]
+
+export function createScenarioContext(run: TestRun): ScenarioContext {
+  const { cluster } = run
+  const methods = Object.entries(Object.getOwnPropertyDescriptors(Cluster.prototype))
+    .filter(([name, { value }]) => typeof value === 'function' && name !== 'constructor')
+    .map(([name, { value }]) => {
+      const call = (value as (...args: unknown[]) => unknown).bind(cluster)
+      const retry = (...args: unknown[]): unknown => retryWhileUnavailable(cluster, () => call(...args))
+      return [name, RETRIED_METHODS.includes(name) ? retry : call]
+    })
+  return {
+    ...(Object.fromEntries(methods) as Pick<Cluster, ClusterMethodName>),
+    cluster,
+    kubectl: cluster.kubectl,
+    faults: cluster.faults,
+    withRetry: (command) => retryWhileUnavailable(cluster, command),
+    always: (name, condition) => run.always(name, condition),
+    eventually: (name, condition, options) => run.eventually(name, condition, options),
+    sometimes: (name, condition) => run.sometimes(name, condition),
+  }
+}
+
+const RETRY_INTERVAL_MS = 5_000
+/** Matches kubectl errors that indicate an unavailable API rather than an invalid request. */
+const TRANSIENT_ERROR_PATTERN =
+  /connect|unavailable|timed? ?out|deadline|no leader|leader changed|too many requests|EOF|reset by peer/i
+
+function retryWhileUnavailable<T>(cluster: Cluster, command: () => T): T {
+  let outcome: { readonly result: T } | { readonly error: unknown } = { error: undefined }
+  const succeeds = (): boolean => {
+    try {
+      outcome = { result: command() }
+      return true
+    } catch (error) {
+      if (!(error instanceof KubectlError) || !TRANSIENT_ERROR_PATTERN.test(error.message)) throw error
+      outcome = { error }
+      return false
+    }
+  }
+  cluster.clock.advance(succeeds, { withinMs: resolveWait('withRetry').withinMs, every: RETRY_INTERVAL_MS })
+  if ('error' in outcome) throw outcome.error
+  const { result } = outcome as { readonly result: T }
+  assertSynchronousResult(result, 'the command of withRetry')
+  return result
+}

@@ -1,0 +1,125 @@
+/** A search runs one scenario many times. Its strategy chooses the seeds and faults; everything else is shared. */
+import type { ClusterOptions } from '#cluster/options/options'
+import type { Fault } from '#faults/kinds'
+import type { Recording } from '#runtime/record'
+import type { FinishedRun } from '../engine/run.ts'
+import { isSameFailure, shrinkFaults } from '../engine/shrink.ts'
+import { type Coverage, type Diagnostic, judge, type RunResult, type TestDiagnostics, type Verdict } from '../engine/verdict.ts'
+
+/** One run of a search, as JSON data. It depends on no other job, so any thread or machine can run it. */
+export interface SearchJob {
+  readonly seed: number
+  /** Absent if the strategy derives the faults from the seed. */
+  readonly faults?: readonly Fault[]
+}
+
+/** JSON data. `found` is what the strategy needs to plan further jobs and to measure coverage. */
+export interface SearchJobResult<F = unknown> {
+  readonly job: SearchJob
+  readonly result: RunResult
+  readonly found?: F
+}
+
+/** Instances with the same arguments are interchangeable, so each worker creates its own. */
+export interface SearchStrategy<C extends Coverage = Coverage, F = unknown> {
+  /** Whether the jobs after a failed one are skipped. */
+  readonly stopsAtFailure: boolean
+  /** Returns the jobs that follow those whose results are given, which may be in any order. None ends the search. */
+  planJobs(results: readonly SearchJobResult<F>[]): readonly SearchJob[]
+  run(job: SearchJob): FinishedRun & Pick<SearchJobResult<F>, 'found'>
+  /** Groups the failed runs that probably have one cause. The first of each group is shrunk and reported. */
+  groupFailures(failed: readonly SearchJobResult<F>[]): readonly (readonly SearchJobResult<F>[])[]
+  /** Returns the strategy's own fields of the coverage, and what it has to say about the search as a whole. */
+  summarize(results: readonly SearchJobResult<F>[]): TestDiagnostics & { readonly coverage: Omit<C, keyof Coverage> }
+}
+
+/** A shrunk failure. `runScenario(scenario, { seed, faults })` repeats one that a condition or assertion has found. */
+export interface Counterexample extends Diagnostic {
+  /** The generated faults that the failure needs. Empty if it happens without any. */
+  readonly faults: readonly Fault[]
+  /** The number of generated faults that fired before shrinking. */
+  readonly originalFaultCount: number
+  /** The number of runs that failed in this way. */
+  readonly runs: number
+  /** The operations of the shrunk run. */
+  readonly recording: Recording<ClusterOptions>
+}
+
+export interface SearchVerdict<C extends Coverage = Coverage> extends Verdict<C> {
+  readonly failures: readonly Counterexample[]
+}
+
+/** Runs all jobs of a search on this thread. */
+export function runSearch<C extends Coverage, F>(
+  strategy: SearchStrategy<C, F>,
+  onProgress: (text: string) => void = () => undefined,
+): SearchVerdict<C> {
+  const results: SearchJobResult<F>[] = []
+  for (let jobs = strategy.planJobs(results); jobs.length > 0; jobs = strategy.planJobs(results))
+    for (const job of jobs) {
+      onProgress(`run ${results.length + 1}, seed ${job.seed}`)
+      const jobResult = runSearchJob(strategy, job)
+      results.push(jobResult)
+      if (strategy.stopsAtFailure && hasFailed(jobResult)) return concludeSearch(strategy, results, onProgress)
+    }
+  return concludeSearch(strategy, results, onProgress)
+}
+
+export function runSearchJob<F>(strategy: SearchStrategy<Coverage, F>, job: SearchJob): SearchJobResult<F> {
+  const { result, found } = strategy.run(job)
+  return { job, result, ...(found !== undefined && { found }) }
+}
+
+export const hasFailed = ({ result }: SearchJobResult): boolean => result.failures.length > 0
+
+/** Shrinks the failures and judges the search. */
+export function concludeSearch<C extends Coverage, F>(
+  strategy: SearchStrategy<C, F>,
+  results: readonly SearchJobResult<F>[],
+  onProgress: (text: string) => void = () => undefined,
+): SearchVerdict<C> {
+  const { coverage, ...diagnostics } = strategy.summarize(results)
+  const verdict = judge(
+    results.map(({ result }) => result),
+    diagnostics,
+  )
+  const groups = strategy.groupFailures(results.filter(hasFailed))
+  const failures =
+    groups.length > 0
+      ? groups.map((group) => shrinkFailure(strategy, group, onProgress))
+      : verdict.failures.map((failure) => toCounterexample(failure, strategy.run({ seed: failure.seed, faults: [] })))
+  return { ...verdict, failures, coverage: { ...verdict.coverage, ...coverage } as C }
+}
+
+const toCounterexample = (failure: Diagnostic, { result, cluster }: FinishedRun): Counterexample => ({
+  ...failure,
+  faults: result.faults,
+  originalFaultCount: result.faults.length,
+  runs: 1,
+  recording: cluster.recording,
+})
+
+function shrinkFailure<F>(
+  strategy: SearchStrategy<Coverage, F>,
+  group: readonly SearchJobResult<F>[],
+  onProgress: (text: string) => void,
+): Counterexample {
+  const { job, result } = group[0] as SearchJobResult<F>
+  let runCount = 0
+  const rerun = (faults: readonly Fault[]): FinishedRun => {
+    onProgress(`seed ${job.seed} failed; shrinking, run ${++runCount}`)
+    return strategy.run({ seed: job.seed, faults })
+  }
+  const repeated = rerun(result.faults)
+  const original = { originalFaultCount: result.faults.length, runs: group.length }
+  if (!isSameFailure(repeated.result, result)) {
+    const failure = result.failures[0] as Diagnostic
+    const details = [...failure.details, UNREPEATABLE]
+    return { ...toCounterexample({ ...failure, details }, repeated), ...original }
+  }
+  const smallest = shrinkFaults(repeated, rerun)
+  return { ...toCounterexample(smallest.result.failures[0] as Diagnostic, smallest), ...original }
+}
+
+const UNREPEATABLE =
+  'The same run did not fail like this again. A scenario must not use the real clock, Math.random or state from other runs.'

@@ -1,0 +1,88 @@
+/** The strategy that runs a scenario with consecutive seeds, each with its own random faults. */
+import * as v from 'valibot'
+import type { Cluster } from '#cluster/cluster'
+import { closedObject, durationSchema, parseOptions } from '#cluster/options/parse'
+import { type Duration, toMilliseconds } from '#cluster/time'
+import { type WaitOptions, waitEntries } from '#cluster/waiting'
+import { FAULT_KINDS, type Fault, type FaultKind } from '#faults/kinds'
+import { DEFAULT_RANDOM_FAULT_KINDS, generateRandomFaults, listRandomFaultKinds } from '#faults/random'
+import type { RunOptions } from '../engine/run.ts'
+import { createDiagnostic } from '../engine/verdict.ts'
+import { runScenario, type Scenario } from '../scenario/scenario.ts'
+import { runSearch, type SearchStrategy, type SearchVerdict } from './search.ts'
+
+/** The options correspond to the flags of `orrery check`. */
+export interface CheckScenarioOptions extends WaitOptions, Pick<RunOptions, 'settles' | 'linearizable'> {
+  /** The number of runs. Default 20. */
+  readonly seeds?: number | undefined
+  /** The first seed. Default: the scenario's, or 1. */
+  readonly seed?: number | undefined
+  /**
+   * The kinds of random fault: `all` is every kind that the cluster can survive. Default: those of the scenario's fault
+   * profile, otherwise `crash`, `power`, `partition`, `pause`, `reset` and `delay`.
+   */
+  readonly faults?: 'all' | 'none' | readonly FaultKind[] | undefined
+  /** The mean interval between faults. Default `'30s'`. */
+  readonly every?: Duration | undefined
+  /** The virtual time since power-on after which no fault starts. Default `'5m'`. */
+  readonly until?: Duration | undefined
+}
+
+const MAX_SEEDS = 10_000_000
+
+export const checkScenarioEntries = {
+  ...waitEntries,
+  settles: v.optional(v.boolean()),
+  linearizable: v.optional(v.boolean()),
+  seeds: v.optional(v.pipe(v.number(), v.integer(), v.minValue(1), v.maxValue(MAX_SEEDS))),
+  seed: v.optional(v.pipe(v.number(), v.integer())),
+  faults: v.optional(v.lazy((input) => (Array.isArray(input) ? v.array(v.picklist(FAULT_KINDS)) : v.picklist(['all', 'none'])))),
+  every: v.optional(durationSchema),
+  until: v.optional(durationSchema),
+}
+
+/**
+ * Runs a scenario with many seeds and random faults, as `orrery check` does, and shrinks the first failure. Faults start
+ * only while the body runs, so the body must let time pass.
+ *
+ * @throws {UsageError} When an option or the scenario is invalid.
+ * @example
+ * const verdict = checkScenario(myScenario, { seeds: 10, faults: ['crash', 'power'], every: '10s' })
+ * assert(verdict.ok, formatDiagnostics(verdict))
+ */
+export const checkScenario = (scenario: Scenario, options: CheckScenarioOptions = {}): SearchVerdict =>
+  runSearch(createSeedStrategy(scenario, options))
+
+export function createSeedStrategy(scenario: Scenario, options: CheckScenarioOptions): SearchStrategy {
+  const { faultProfile: profile = {} } = scenario
+  const parsed = parseOptions(closedObject(checkScenarioEntries), options)
+  const { seeds = 20, seed: firstSeed = scenario.options.seed ?? 1, faults, every, until, ...runOptions } = parsed
+  const selection = faults ?? profile.kinds ?? DEFAULT_RANDOM_FAULT_KINDS
+  const hasFaults = selection !== 'none' && selection.length > 0
+  const generateFaults = (cluster: Cluster): readonly Fault[] =>
+    hasFaults
+      ? generateRandomFaults(cluster, {
+          kinds: selection === 'all' ? listRandomFaultKinds(cluster) : selection,
+          everyMs: toMilliseconds(every ?? profile.everyMs ?? '30s'),
+          untilMs: toMilliseconds(until ?? profile.untilMs ?? '5m'),
+        })
+      : []
+  const areFaultsRequested = [faults, every, until, scenario.faultProfile].some((each) => each !== undefined)
+  return {
+    stopsAtFailure: true,
+    planJobs: (results) => (results.length > 0 ? [] : Array.from({ length: seeds }, (_, i) => ({ seed: firstSeed + i }))),
+    run: (job) => runScenario(scenario, { ...runOptions, seed: job.seed, faults: job.faults ?? generateFaults }),
+    groupFailures: (failed) => failed.slice(0, 1).map((first) => [first]),
+    summarize(results) {
+      const isUntested = hasFaults && results.every(({ result }) => result.faults.length + result.failures.length === 0)
+      return { coverage: {}, [areFaultsRequested ? 'inconclusive' : 'warnings']: isUntested ? [NO_FAULT_FIRED] : [] }
+    },
+  }
+}
+
+const NO_FAULT_FIRED = createDiagnostic({
+  kind: 'coverage',
+  property: 'random faults',
+  message:
+    "no random fault fired: they start only while the body runs. Let time pass in it with run('2m'), shorten the interval (every, --every), or search systematically.",
+})
