@@ -21,6 +21,7 @@ import { trace$ } from '#runtime/inspect/trace'
 import { createRecording, type Recording } from '#runtime/record'
 import { rewindToTime } from '#runtime/rewind'
 import type { TraceRecord } from '#runtime/trace'
+import { ClusterClock } from './clock.ts'
 import { evaluateClusterPredicate } from './condition.ts'
 import { type ApplyOptions, type InstallSteps, planInstall } from './install.ts'
 import { Kubectl, KubectlError } from './kubectl.ts'
@@ -69,7 +70,6 @@ import { StaticPodManifests } from './topology/static-pods.ts'
 import { getControlPlaneEndpoint, usesExternalEtcd } from './topology/topology.ts'
 import { type RequestOptions, sendRequest, startTraffic, type Traffic, type TrafficOptions } from './traffic.ts'
 import { UsageError } from './usage-error.ts'
-import { ClusterClock } from './clock.ts'
 import { resolveWait, type WaitOptions } from './waiting.ts'
 
 /** Thrown when a wait reaches its limit. The message gives the seed, the virtual time and the unready workloads. */
@@ -421,8 +421,7 @@ export class Cluster {
     )
     if (resourceInfo !== undefined)
       this.queryListener?.onQuery(resourceInfo, namespace, name, events.length === 0 ? 'missing' : 'found')
-    return events
-      .sort((a, b) => Number(a.metadata.resourceVersion) - Number(b.metadata.resourceVersion))
+    return events.sort((a, b) => Number(a.metadata.resourceVersion) - Number(b.metadata.resourceVersion))
   }
 
   /**

@@ -13,6 +13,7 @@ import { formatObjectProblem, formatRejection, getManifestId } from '#manifests/
 import type { KubectlCommand, ManifestObject } from '#protocol/kubectl'
 import type { ApiObject, Pod } from '#protocol/objects'
 import { type Kubectl, KubectlError, type KubectlResult } from './kubectl.ts'
+import type { ObjectReader } from './queries/object-reader.ts'
 import { getObjectCondition, hasTrueCondition } from './queries/views.ts'
 
 export interface ApplyOptions {

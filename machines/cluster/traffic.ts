@@ -1,10 +1,11 @@
 /** `cluster.traffic` and `cluster.request`. */
-import type { ClusterClock } from './clock.ts'
+
 import { parseUrl } from '#base/net/url'
 import type { TrafficOutage } from '#node/workload/network/outages'
 import type { TrafficContext, TrafficInput } from '#node/workload/network/traffic'
 import type { RequestResult } from '#node/workload/network/types'
 import { type Address, deriveRandom } from '#runtime/contract'
+import type { ClusterClock } from './clock.ts'
 import { type Duration, toMilliseconds } from './time.ts'
 import { resolveTrafficSource, type TrafficCluster } from './traffic-source.ts'
 import { UsageError } from './usage-error.ts'
@@ -144,7 +145,7 @@ export function sendRequest(
   rejectUnknownOptions(options, REQUEST_OPTIONS)
   const traffic = startTraffic(cluster, url, { ...options, requests: 1 })
   clock.advance(() => traffic.last !== undefined, { every: 'step' })
-  const result = traffic.last
+  const result = traffic.last as RequestResult
   cluster.system.send(traffic.address, { type: 'traffic.delete' })
   return result
 }

@@ -4,7 +4,14 @@ import { isSystemWorkload } from '#addons/kubeadm/manifests'
 import { parseTime } from '#base/time/time'
 import { type ApiObject, type Event, objectKey, type Pod, toNamespacedKey } from '#protocol/objects'
 import type { ClusterClock } from '../clock.ts'
-import { MAX_WINDOW_MS, MIN_WINDOW_MS, resolveWait, STATUS_LAG_MS, StatusFreshness, type WaitOptions } from '../waiting.ts'
+import {
+  MAX_WINDOW_MS,
+  MIN_WINDOW_MS,
+  resolveWait,
+  STATUS_LAG_MS,
+  StatusFreshness,
+  type WaitOptions,
+} from '../waiting.ts'
 import type { ObjectReader } from './object-reader.ts'
 import { getObjectCondition, hasTrueCondition } from './views.ts'
 import { findUncheckedWorkloads, listRemovedWorkloads, type WorkloadSource } from './workload-coverage.ts'

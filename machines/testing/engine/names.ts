@@ -72,7 +72,8 @@ export class NameTracker implements QueryListener {
     const scope = resource.namespaced ? namespace : undefined
     if (this.reads !== undefined) this.reads.readsObjects = true
     if (name === undefined) {
-      if (scope !== undefined) this.useObject({ resource: this.resolve('namespaces'), namespace: undefined, name: scope })
+      if (scope !== undefined)
+        this.useObject({ resource: this.resolve('namespaces'), namespace: undefined, name: scope })
       return
     }
     const named = { resource, namespace: scope, name }
@@ -144,7 +145,9 @@ export class NameTracker implements QueryListener {
         .map(({ name }) => name)
     const listConverted = (): string[] =>
       this.listVersions(this.resolve('customresourcedefinitions'))
-        .filter((crd) => (crd as { spec?: { conversion?: { strategy?: string } } }).spec?.conversion?.strategy === 'Webhook')
+        .filter(
+          (crd) => (crd as { spec?: { conversion?: { strategy?: string } } }).spec?.conversion?.strategy === 'Webhook',
+        )
         .map(({ metadata }) => metadata.name)
     return [
       ...check('webhook', Object.keys(admission), listWebhooks),

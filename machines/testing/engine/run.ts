@@ -21,8 +21,6 @@ import { createDiagnostic, type Diagnostic, type DiagnosticInput, type Requireme
 
 /** `within` and `stableFor` are the defaults for the run's `eventually` conditions, `always` conditions and `settles`. */
 export interface RunOptions extends WaitOptions {
-  /** Generated faults. Those that start at a time do not start after the script has ended. */
-  readonly faults?: readonly Fault[] | undefined
   /** Checks the components' invariants after each step. Default true. */
   readonly invariants?: boolean | undefined
   /** Also checks that every etcd key is linearizable and every watch is complete and ordered. Default false. */
@@ -58,7 +56,7 @@ export class TestRun {
   readonly cluster: Cluster
   private readonly options: RunOptions
   private readonly names: NameTracker
-  private readonly generatedFaults: readonly FaultHandle[]
+  private readonly generatedFaults: FaultHandle[] = []
   private readonly history: EtcdHistoryRecorder | undefined
   private readonly earlierWaits: number
   private readonly conditions: Condition[] = []
@@ -67,19 +65,22 @@ export class TestRun {
   private readonly cleanups: (() => void)[] = []
   private readonly checks = new Set<string>()
   private readonly requirements: Requirement[] = []
-  private readonly diagnostics = { failed: [] as Diagnostic[], inconclusive: [] as Diagnostic[], warning: [] as Diagnostic[] }
+  private readonly diagnostics = {
+    failed: [] as Diagnostic[],
+    inconclusive: [] as Diagnostic[],
+    warning: [] as Diagnostic[],
+  }
   /** The time up to which the closing phase has run. Later activity calls for another one. */
   private closedAtMs: number | undefined
   private ending: { readonly error: unknown } | undefined
   private isFinished = false
 
   constructor(cluster: Cluster, options: RunOptions = {}) {
-    const { faults = [], invariants = true, linearizable = false, within, stableFor } = options
+    const { invariants = true, linearizable = false, within, stableFor } = options
     resolveWait('', { within, stableFor })
     this.cluster = cluster
     this.options = options
     this.earlierWaits = cluster.clock.checkedWaits
-    this.generatedFaults = faults.map((fault) => cluster.faults.inject(fault, { owner: 'generated' }))
     this.names = new NameTracker(cluster)
     this.cleanups.push(cluster.clock.onError((error) => this.end(error)))
     this.history = linearizable ? new EtcdHistoryRecorder() : undefined
@@ -111,6 +112,11 @@ export class TestRun {
     this.report(outcome, diagnostic)
   }
 
+  /** Injects faults that a strategy has generated. Those that start at a time do not start in the closing phase. */
+  inject(faults: readonly Fault[]): void {
+    for (const fault of faults) this.generatedFaults.push(this.cluster.faults.inject(fault, { owner: 'generated' }))
+  }
+
   /** Adds a diagnostic without ending the run. */
   report(outcome: 'failed' | 'inconclusive' | 'warning', diagnostic: DiagnosticInput): void {
     this.diagnostics[outcome].push(this.locate(diagnostic))
@@ -126,8 +132,14 @@ export class TestRun {
    *
    * @param problem Undefined if it happened.
    */
-  require(id: string, problem?: DiagnosticInput, outcome: 'failed' | 'inconclusive' | 'warning' = 'inconclusive'): void {
-    this.requirements.push(problem === undefined ? { id } : { id, unmet: { outcome, diagnostic: this.locate(problem) } })
+  require(
+    id: string,
+    problem?: DiagnosticInput,
+    outcome: 'failed' | 'inconclusive' | 'warning' = 'inconclusive',
+  ): void {
+    this.requirements.push(
+      problem === undefined ? { id } : { id, unmet: { outcome, diagnostic: this.locate(problem) } },
+    )
   }
 
   /** Calls `verify` now and at each observation of the cluster. It ends the run by throwing. */
@@ -158,7 +170,12 @@ export class TestRun {
   }
 
   /** @param explain Gives the details of a failure. Default: the unready workloads. */
-  eventually(name: string, predicate: ClusterPredicate, options?: WaitOptions, explain?: () => readonly string[]): void {
+  eventually(
+    name: string,
+    predicate: ClusterPredicate,
+    options?: WaitOptions,
+    explain?: () => readonly string[],
+  ): void {
     const wait = resolveWait(`eventually: ${name}`, options, this.options)
     this.goals.add(new Goal(this.register('eventually', name, predicate), wait, explain))
   }
@@ -205,7 +222,8 @@ export class TestRun {
    */
   close(): void {
     const { cluster } = this
-    for (const fault of this.generatedFaults) if (fault.status === 'pending' && fault.startsAtMs !== undefined) fault.end()
+    for (const fault of this.generatedFaults)
+      if (fault.status === 'pending' && fault.startsAtMs !== undefined) fault.end()
     const invariants = this.closedAtMs === cluster.now ? [] : this.conditions.filter(({ kind }) => kind === 'always')
     const { stableForMs } = resolveWait('', {}, this.options)
     let window: StabilityWindow | undefined

@@ -24,7 +24,8 @@ export function shrinkList<T>(
   }
   for (let size = items.length; size > 0; ) {
     const { length } = items
-    for (let start = Math.floor((length - 1) / size) * size; start >= 0; start -= size) accept(items.toSpliced(start, size))
+    for (let start = Math.floor((length - 1) / size) * size; start >= 0; start -= size)
+      accept(items.toSpliced(start, size))
     const mayShrinkFurther = items.length < length && items.length > 0
     size = size > 1 ? Math.min(items.length, Math.ceil(size / 2)) : Number(mayShrinkFurther)
   }
@@ -44,7 +45,10 @@ export const isSameFailure = ({ failures: [a] }: RunResult, { failures: [b] }: R
  *
  * @param rerun Repeats the run, with the same seed and script, under other faults.
  */
-export function shrinkFaults<R extends Pick<FinishedRun, 'result'>>(failed: R, rerun: (faults: readonly Fault[]) => R): R {
+export function shrinkFaults<R extends Pick<FinishedRun, 'result'>>(
+  failed: R,
+  rerun: (faults: readonly Fault[]) => R,
+): R {
   let smallest = failed
   const stillFails = (faults: readonly Fault[]): boolean => {
     try {

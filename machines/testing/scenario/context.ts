@@ -6,7 +6,9 @@ import { resolveWait, type WaitOptions } from '#cluster/waiting'
 import type { ClusterPredicate } from '../engine/properties.ts'
 import type { TestRun } from '../engine/run.ts'
 
-type ClusterMethodName = { [K in keyof Cluster]: Cluster[K] extends (...args: never) => unknown ? K : never }[keyof Cluster]
+type ClusterMethodName = {
+  [K in keyof Cluster]: Cluster[K] extends (...args: never) => unknown ? K : never
+}[keyof Cluster]
 
 /**
  * The API passed to a scenario's body. It has every method of `Cluster`; values that change, such as `now`, are read

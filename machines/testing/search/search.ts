@@ -4,7 +4,14 @@ import type { Fault } from '#faults/kinds'
 import type { Recording } from '#runtime/record'
 import type { FinishedRun } from '../engine/run.ts'
 import { isSameFailure, shrinkFaults } from '../engine/shrink.ts'
-import { type Coverage, type Diagnostic, judge, type RunResult, type TestDiagnostics, type Verdict } from '../engine/verdict.ts'
+import {
+  type Coverage,
+  type Diagnostic,
+  judge,
+  type RunResult,
+  type TestDiagnostics,
+  type Verdict,
+} from '../engine/verdict.ts'
 
 /** One run of a search, as JSON data. It depends on no other job, so any thread or machine can run it. */
 export interface SearchJob {

@@ -36,7 +36,9 @@ export const checkScenarioEntries = {
   linearizable: v.optional(v.boolean()),
   seeds: v.optional(v.pipe(v.number(), v.integer(), v.minValue(1), v.maxValue(MAX_SEEDS))),
   seed: v.optional(v.pipe(v.number(), v.integer())),
-  faults: v.optional(v.lazy((input) => (Array.isArray(input) ? v.array(v.picklist(FAULT_KINDS)) : v.picklist(['all', 'none'])))),
+  faults: v.optional(
+    v.lazy((input) => (Array.isArray(input) ? v.array(v.picklist(FAULT_KINDS)) : v.picklist(['all', 'none']))),
+  ),
   every: v.optional(durationSchema),
   until: v.optional(durationSchema),
 }
@@ -70,7 +72,8 @@ export function createSeedStrategy(scenario: Scenario, options: CheckScenarioOpt
   const areFaultsRequested = [faults, every, until, scenario.faultProfile].some((each) => each !== undefined)
   return {
     stopsAtFailure: true,
-    planJobs: (results) => (results.length > 0 ? [] : Array.from({ length: seeds }, (_, i) => ({ seed: firstSeed + i }))),
+    planJobs: (results) =>
+      results.length > 0 ? [] : Array.from({ length: seeds }, (_, i) => ({ seed: firstSeed + i })),
     run: (job) => runScenario(scenario, { ...runOptions, seed: job.seed, faults: job.faults ?? generateFaults }),
     groupFailures: (failed) => failed.slice(0, 1).map((first) => [first]),
     summarize(results) {
