@@ -14,10 +14,13 @@ import { saveResultFile } from './output/results.ts'
 export const EXIT_CODES = { success: 0, checkFailed: 1, invalidInput: 2, internal: 3, interrupted: 130 } as const
 
 /** Invalid user input (exit code 2). The message gives the location of the problem and how to fix it. */
-export class InvalidInputError extends Error {}
+export class InvalidInputError extends UsageError {
+  override name = 'InvalidInputError'
+}
 
 /** Converts errors caused by user input to `InvalidInputError`. Returns other errors unchanged. */
 export function normalizeInputError(error: unknown): unknown {
+  if (error instanceof InvalidInputError) return error
   if (error instanceof ManifestRejectedError) return new InvalidInputError(error.problems.join('\n'))
   if (
     error instanceof InvalidManifestError ||

@@ -1,40 +1,80 @@
 /** Implements `--until` and `--for`, the conditions that `orrery run` waits for after applying manifests. */
 
-import type { SimulatorAssumption } from '#api/assumptions/assumption'
 import { findResourceByAlias } from '#api/schema/schema'
 import { type Cluster, WaitTimeoutError } from '#cluster/cluster'
-import { HookFailedError } from '#cluster/install'
-import { awaitReadiness, type ClusterReadiness } from '#cluster/queries/readiness'
+import { describeMissingObjects, HookFailedError } from '#cluster/install'
+import { awaitReadiness, type ClusterReadiness, type WorkloadStatus } from '#cluster/queries/readiness'
 import { hasTrueCondition } from '#cluster/queries/views'
 import { WORKLOAD_RESOURCES } from '#cluster/queries/workloads'
+import { toMilliseconds } from '#cluster/time'
+import { DEFAULT_WITHIN } from '#cluster/waiting'
+import { type FinishedRun, runTest, type TestRun } from '#testing/engine/run'
+import { judge, type Verdict } from '#testing/engine/verdict'
 import { InvalidInputError } from './errors.ts'
 import { applyManifestInput } from './input/apply-manifests.ts'
+import { recordCluster } from './input/config.ts'
 import type { ManifestInput } from './input/manifests.ts'
-import { formatVirtualTime } from './output/terminal.ts'
+import { type ReadinessWaitFlags, type RunRecording, toRecordedFailure } from './input/recording-setup.ts'
+import { formatVirtualTime, pluralize } from './output/terminal.ts'
 
-/** Durations are in milliseconds. */
-export interface ReadinessWaitFlags {
-  readonly until?: string
-  readonly namespace?: string | undefined
-  readonly for?: number
-  readonly stableFor?: number
-}
-
-export interface ReadinessVerdict extends ClusterReadiness {
-  /** Includes assumptions made during the stability window. */
-  readonly assumptions: readonly SimulatorAssumption[]
-}
-
-const DEFAULT_LIMIT_MS = 600_000
 /** A cluster is quiet when nothing but heartbeats was written for this long. */
 const QUIET_MS = 30_000
 
-/** Installs the input and waits according to the flags. A failed hook ends the run with a failing verdict. */
-export function installAndAwaitVerdict(
-  cluster: Cluster,
-  input: ManifestInput,
-  flags: ReadinessWaitFlags,
-): ReadinessVerdict {
+/** The run of `orrery run` on manifests. */
+export interface ReadinessRun extends FinishedRun {
+  readonly verdict: Verdict
+  readonly workloads: readonly WorkloadStatus[]
+  /** False if there was no workload or condition to wait for, so that only the API server has judged the input. */
+  readonly checked: boolean
+  /** What was waited for, and how many workloads are ready. */
+  readonly summary: string
+}
+
+/** Installs the input and waits according to the flags. */
+export function runReadinessTest(cluster: Cluster, input: ManifestInput, flags: ReadinessWaitFlags): ReadinessRun {
+  let readiness: ClusterReadiness = { workloads: [], problems: [], unchecked: new Map() }
+  const property = flags.until ?? 'ready'
+  const script = (run: TestRun): void => {
+    readiness = installAndAwaitVerdict(cluster, input, flags)
+    const { workloads, problems, unchecked } = readiness
+    const [message, ...details] = problems
+    const object = workloads.find(({ ready }) => !ready)?.object ?? null
+    run.countCheck('waits')
+    if (message !== undefined) run.report('failed', { kind: 'wait', property, object, message, details })
+    for (const [id, reason] of unchecked)
+      run.report('warning', { kind: 'coverage', property, object: id, message: `${id} was not checked: ${reason}` })
+    for (const missing of describeMissingObjects(cluster, input.manifests))
+      run.report('warning', { kind: 'name', property: missing, message: missing })
+  }
+  const finished = runTest(cluster, script, { invariants: false })
+  const { workloads, unchecked } = readiness
+  const ready = `${workloads.filter((workload) => workload.ready).length} of ${pluralize(workloads.length, 'workload')} ready`
+  return {
+    ...finished,
+    verdict: judge([finished.result]),
+    workloads,
+    checked: flags.until?.includes('/') === true || workloads.some(({ object }) => !unchecked.has(object)),
+    summary: flags.until === undefined ? ready : `until ${flags.until}: ${ready}`,
+  }
+}
+
+export function recordReadinessRun(
+  { cluster, verdict, summary }: ReadinessRun,
+  { manifests, assumeMissing = false }: ManifestInput,
+  { until, namespace, for: withinMs, stableFor }: ReadinessWaitFlags,
+): RunRecording {
+  const recording = recordCluster(cluster)
+  const flags = { until, namespace, for: withinMs, stableFor }
+  const [failure] = verdict.failures
+  return {
+    ...recording,
+    test: { kind: 'readiness', options: recording.setting, input: { manifests, assumeMissing }, flags },
+    ...(failure && { failure: toRecordedFailure(summary, failure) }),
+  }
+}
+
+/** A failed hook ends the run with a failing verdict. */
+function installAndAwaitVerdict(cluster: Cluster, input: ManifestInput, flags: ReadinessWaitFlags): ClusterReadiness {
   try {
     applyManifestInput(cluster, input)
   } catch (error) {
@@ -50,10 +90,10 @@ export function installAndAwaitVerdict(
  *
  * @throws {InvalidInputError} When `--until` is malformed.
  */
-export function runUntilReadinessVerdict(cluster: Cluster, flags: ReadinessWaitFlags): ReadinessVerdict {
-  const { until, stableFor, for: within = DEFAULT_LIMIT_MS } = flags
+export function runUntilReadinessVerdict(cluster: Cluster, flags: ReadinessWaitFlags): ClusterReadiness {
+  const { until, stableFor, for: within = toMilliseconds(DEFAULT_WITHIN) } = flags
   if (until === 'ready' || (until === undefined && flags.for === undefined))
-    return { ...awaitReadiness(cluster, { within, stableFor }), assumptions: cluster.assumptions }
+    return awaitReadiness(cluster, { within, stableFor })
   if (until === undefined) {
     cluster.run(within)
     return evaluateCurrentReadiness(cluster, flags)
@@ -66,9 +106,8 @@ export function runUntilReadinessVerdict(cluster: Cluster, flags: ReadinessWaitF
 }
 
 /** The stability window runs in a fork, so the cluster stays at the time that the user requested. */
-export function evaluateCurrentReadiness(cluster: Cluster, { stableFor }: ReadinessWaitFlags): ReadinessVerdict {
-  const fork = cluster.fork()
-  return { ...awaitReadiness(fork, { within: 0, stableFor }), assumptions: fork.assumptions }
+export function evaluateCurrentReadiness(cluster: Cluster, { stableFor }: ReadinessWaitFlags): ClusterReadiness {
+  return awaitReadiness(cluster.fork(), { within: 0, stableFor })
 }
 
 /** The diagnosis of a timeout, or undefined on success. */

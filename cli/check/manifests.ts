@@ -15,7 +15,6 @@ import { replayRecordingToTrace } from '../inspector/report.ts'
 import { type JobRunner, type RunnerFlags, withJobRunner } from '../jobs/runner.ts'
 import { toClusterOptions } from '../options.ts'
 import {
-  applyStrictModeExitCode,
   findStrictModeErrors,
   printSimulatorAssumptions,
   type StrictModeFlag,
@@ -144,7 +143,7 @@ export async function checkManifestInput(
   } = await withJobRunner(flags, (runner) => runExperiments(runner, setup, flags.report !== undefined))
   const { ok, complete, assumptions } = merged
   const exitCode = complete
-    ? applyStrictModeExitCode(ok ? EXIT_CODES.success : EXIT_CODES.checkFailed, assumptions, flags)
+    ? findStrictModeErrors(assumptions, flags).length > 0 ? EXIT_CODES.invalidInput : ok ? EXIT_CODES.success : EXIT_CODES.checkFailed
     : EXIT_CODES.interrupted
   const addReplay = (finding: Finding): Finding => ({
     ...finding,
@@ -161,7 +160,7 @@ export async function checkManifestInput(
   if (flags.json) printLine(JSON.stringify({ ...report, errors }, undefined, 2))
   else {
     printLine(formatManifestReport(report, flags.verbose))
-    printSimulatorAssumptions(assumptions, flags)
+    printSimulatorAssumptions(assumptions)
     printLine(`${formatVerdict(exitCode)}  ${paths.join(' ')} (${formatCounts(report)})`)
   }
   if (flags.junit !== undefined) writeOutput(flags.junit, formatJunit(report, settings, errors))

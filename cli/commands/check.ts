@@ -4,17 +4,15 @@ import { existsSync } from 'node:fs'
 import { type CommandUnknownOpts, Option } from '@commander-js/extra-typings'
 import { EXPERIMENT_NAMES } from '#cluster/options/check-settings'
 import { INJECTABLE_ETCD_BUGS } from '#control-plane/etcd/injectable-bugs'
-import { SYSTEMATIC_FAULT_KINDS } from '#testing/convergence/search/types'
-import { FAULT_KINDS } from '#testing/scenario/fault-injection'
+import { FAULT_KINDS, type FaultKind } from '#faults/kinds'
 import { checkManifestInput } from '../check/manifests.ts'
-import { checkWithSeeds } from '../check/seeds.ts'
-import { checkSystematically } from '../check/systematic.ts'
+import { checkScenarios } from '../check/scenarios.ts'
 import { InvalidInputError } from '../errors.ts'
 import { getConfiguredProfile } from '../input/config.ts'
 import { loadInputFiles } from '../input/load.ts'
 import { createReportOption } from '../inspector/report.ts'
-import { createQueueOption, createWorkersOption } from '../jobs/options.ts'
-import { createCommandWithInputFlags, parseDurationFlag, parseWholeNumberFlag } from '../options.ts'
+import { createQueueOption, createWorkersOption, resolveThreadCount } from '../jobs/options.ts'
+import { createCommandWithInputFlags, parseDurationFlag, parseWholeNumberFlag, toClusterOptions } from '../options.ts'
 import { createStrictModeOption } from '../output/assumptions.ts'
 import { assertSafeOutputs } from '../output/overwrite.ts'
 
@@ -71,9 +69,10 @@ export const checkCommand = () =>
     .optionsGroup(GROUPS.scenarios)
     .option('--seeds <n>', 'number of seeds to run; with --systematic, one unless given', parseWholeNumberFlag, 20)
     .addOption(
-      new Option('--faults <kinds...>', 'kinds of fault to inject (default: from the scenario, otherwise all)').choices(
-        ['none', 'all', ...new Set([...FAULT_KINDS, ...SYSTEMATIC_FAULT_KINDS])],
-      ),
+      new Option(
+        '--faults <kinds...>',
+        'kinds of fault to inject (default: from the scenario, otherwise crash, power, partition, pause, reset and delay)',
+      ).choices(['none', 'all', ...FAULT_KINDS]),
     )
     .option(
       '--every <duration>',
@@ -94,9 +93,10 @@ export const checkCommand = () =>
     .option('--settles', 'at the end, every workload must become ready and stay ready')
     .option(
       '--stable-for <duration>',
-      'the stability window of --settles (default: 1m, longer for slow failures)',
+      'the stability window of conditions and --settles (default: 1m, longer for slow failures)',
       parseDurationFlag,
     )
+    .option('--within <duration>', 'the limit of eventually and --settles (default: 10m)', parseDurationFlag)
     .addOption(
       new Option('--systematic', 'inject faults at every API write, singly and then in pairs').conflicts([
         'every',
@@ -126,15 +126,29 @@ export const checkCommand = () =>
         return checkManifestInput(paths, input, flags)
       }
       rejectFlags(command, GROUPS.manifests, 'applies only to manifests without a scenario')
-      if (flags.systematic === true)
-        return checkSystematically(scenarios, {
-          ...flags,
-          seeds: command.getOptionValueSource('seeds') === 'cli' ? flags.seeds : 1,
-        })
-      const kind = flags.faults?.find((name) => !['none', 'all', ...FAULT_KINDS].includes(name))
-      if (kind !== undefined) throw new InvalidInputError(`--faults ${kind} needs --systematic`)
-      return checkWithSeeds(scenarios, flags)
+      const overrides = { ...toClusterOptions({ ...flags, seed: undefined }), ...(flags.bug && { bug: flags.bug }) }
+      const { seeds, seed, every, until, linearizable, settles, stableFor, within } = flags
+      if (seeds < 1) throw new InvalidInputError('--seeds must be at least 1; otherwise nothing is checked')
+      const options = {
+        seeds,
+        seed,
+        faults: parseFaultsFlag(flags.faults),
+        every,
+        until,
+        linearizable,
+        settles,
+        stableFor,
+        within,
+      }
+      const workers = Math.min(resolveThreadCount(flags.workers), seeds)
+      return checkScenarios(scenarios, overrides, { kind: 'seeds', options }, { ...flags, workers })
     })
+
+function parseFaultsFlag(kinds: readonly string[] | undefined): 'all' | 'none' | readonly FaultKind[] | undefined {
+  if (kinds?.includes('none') && kinds.length > 1)
+    throw new InvalidInputError('--faults none cannot be combined with other kinds')
+  return (['none', 'all'] as const).find((word) => kinds?.includes(word)) ?? (kinds as readonly FaultKind[] | undefined)
+}
 
 function rejectFlags(command: CommandUnknownOpts, group: string, reason: string): void {
   for (const option of command.options)

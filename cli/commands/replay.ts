@@ -1,76 +1,101 @@
 /** `orrery replay`: replays a recorded run deterministically. */
 
 import { Command } from '@commander-js/extra-typings'
+import type { Cluster } from '#cluster/cluster'
 import { ClusterTimeline } from '#inspection/timeline'
-import { EXIT_CODES } from '../errors.ts'
+import { createDiagnostic, createRunResult, judge, type Verdict } from '#testing/engine/verdict'
 import { activateConfig } from '../input/config.ts'
+import { repeatRecordedTest } from '../input/recorded-test.ts'
 import { readRecording, replayRecording } from '../input/recording.ts'
-import { createClusterForReplay } from '../input/recording-setup.ts'
+import { createClusterForReplay, type RunRecording } from '../input/recording-setup.ts'
 import { createReportOption, writeRequestedReport } from '../inspector/report.ts'
 import { parseWholeNumberFlag } from '../options.ts'
-import {
-  applyStrictModeExitCode,
-  createStrictModeOption,
-  findStrictModeErrors,
-  printSimulatorAssumptions,
-} from '../output/assumptions.ts'
+import { applyStrictMode, createStrictModeOption, printSimulatorAssumptions } from '../output/assumptions.ts'
 import { openTraceLog } from '../output/log.ts'
 import { assertSafeOutputs } from '../output/overwrite.ts'
 import { formatResourceTables } from '../output/tables.ts'
 import { colorize, formatVirtualTime, printLine } from '../output/terminal.ts'
 import { formatTimelineEntry } from '../output/timeline.ts'
-import { getExitCode, printFailure } from '../output/verdict.ts'
+import { formatChecks, formatFailure, formatRemarks, formatVerdict, getExitCode } from '../output/verdict.ts'
 
 export const replayCommand = () =>
   new Command('replay')
-    .description('repeat a recorded run exactly and report its recorded verdict')
+    .description('repeat a recorded run, and judge it again with the present code')
     .argument('<recording>', 'a replay token, or a file that contains a token or a recording')
-    .argument('[scenario]', 'the scenario file, if the run used machines or controllers from it')
+    .argument(
+      '[scenario]',
+      'the scenario or test file that made the recording; without it, its conditions are not evaluated',
+    )
     .option('--config <file>', 'the config file, if the run used machines or controllers from it')
     .hook('preAction', (command) => activateConfig(command.opts().config))
-    .option('--until <n>', 'stop after this number of event deliveries', parseWholeNumberFlag)
+    .option('--until <n>', 'stop after this number of event deliveries, without a verdict', parseWholeNumberFlag)
     .option('--log <file>', 'write every delivered event to a file, as JSON Lines')
     .addOption(createStrictModeOption())
     .addOption(createReportOption())
     .option('--json', 'print the result as JSON')
     .action(async (token, scenario, { until, log: file, json, strict, report }) => {
       assertSafeOutputs({ log: file, report }, [token])
-      const recording = readRecording(token)
+      const original = readRecording(token)
+      const test = until === undefined || until >= original.end.count ? original.test : undefined
+      const repeated = test && (await repeatRecordedTest(original, test, scenario))
+      const recording = repeated?.recording ?? original
       const cluster = await createClusterForReplay(recording.setting, scenario)
       const log = file === undefined ? undefined : openTraceLog(file)
       if (log !== undefined) cluster.system.observe(log.sink)
       const timeline = new ClusterTimeline(cluster, (entry) =>
         json === true ? undefined : printLine(formatTimelineEntry(entry)),
       )
-      replayRecording(cluster.system, recording, until)
+      replayRecording(cluster.system, recording, repeated ? undefined : until)
       timeline.stop()
       log?.close()
       const { count } = cluster.system.counts
-      const complete = until === undefined || until >= recording.end.count
-      const { assumptions } = cluster
-      const exitCode = applyStrictModeExitCode(complete ? getExitCode(recording) : EXIT_CODES.success, assumptions, {
+      const verdict = applyStrictMode(repeated?.verdict ?? judgeOperations(cluster, original, test !== undefined), {
         strict,
       })
-      process.exitCode = exitCode
-      const failures = [...(recording.failure?.messages ?? []), ...findStrictModeErrors(assumptions, { strict })]
-      const verdict = complete ? { ok: exitCode === EXIT_CODES.success, failures } : {}
-      if (json === true)
-        printLine(
-          JSON.stringify(
-            { ...verdict, assumptions, seed: recording.seed, virtualMs: cluster.now, deliveries: count },
-            undefined,
-            2,
-          ),
-        )
-      else {
+      const hasVerdict = test !== undefined || !verdict.ok
+      const name = recording.failure?.name ?? original.failure?.name ?? 'replay'
+      process.exitCode = getExitCode(verdict)
+      if (json === true) {
+        const summary = { ...(hasVerdict ? verdict : { assumptions: verdict.assumptions }), seed: recording.seed }
+        printLine(JSON.stringify({ ...summary, virtualMs: cluster.now, deliveries: count }, undefined, 2))
+      } else {
         printLine(formatResourceTables(cluster, ['deployments', 'pods', 'nodes']))
         printLine(colorize('dim', `${formatVirtualTime(cluster.now)} of virtual time, ${count} steps`))
-        printSimulatorAssumptions(assumptions, { strict })
-        if (complete) printFailure(recording)
-        else
-          printLine(
-            `Stopped before the end of the recording (delivery ${recording.end.count}), so there is no verdict.`,
-          )
+        printSimulatorAssumptions(verdict.assumptions)
+        const lines = hasVerdict ? formatReplayVerdict(name, verdict) : [formatMissingVerdict(cluster, recording)]
+        for (const line of lines) printLine(line)
       }
-      await writeRequestedReport({ report, json }, recording.failure?.name ?? 'replay', recording, scenario)
+      await writeRequestedReport({ report, json }, name, recording, scenario)
     })
+
+/** Judges a replay that repeated only the operations. It cannot confirm a test, nor repeat a recorded failure. */
+function judgeOperations(cluster: Cluster, { test, failure, seed, end }: RunRecording, isTest: boolean): Verdict {
+  const isComplete = cluster.system.counts.count >= end.count
+  const advice =
+    test !== undefined && 'file' in test
+      ? `they are code. If you trust ${JSON.stringify(test.file)}, add its path to the command.`
+      : 'the recording does not contain them. Run the test again.'
+  const reason = createDiagnostic({
+    kind: 'coverage',
+    property: 'replay',
+    seed,
+    atMs: cluster.now,
+    message: `the conditions were not evaluated: ${advice}`,
+    details: failure === undefined ? [] : [`The recorded run of "${failure.name}" ended with:`, ...failure.messages],
+  })
+  const inconclusive = isTest || (isComplete && failure !== undefined) ? [reason] : []
+  return judge([createRunResult({ seed, inconclusive, checks: ['operations'], assumptions: cluster.assumptions })])
+}
+
+const formatReplayVerdict = (name: string, verdict: Verdict): readonly string[] => [
+  ...formatRemarks(verdict),
+  ...verdict.failures.flatMap((failure) => formatFailure(name, failure)),
+  ...(verdict.status === 'failed'
+    ? []
+    : [`${formatVerdict(getExitCode(verdict))}  ${name} (${formatChecks(verdict.coverage)})`]),
+]
+
+const formatMissingVerdict = ({ system }: Cluster, { end }: RunRecording): string =>
+  system.counts.count < end.count
+    ? `Stopped before the end of the recording (delivery ${end.count}), so there is no verdict.`
+    : `${colorize('yellow', 'DONE')}  the recording has no test, so nothing was checked`

@@ -1,29 +1,25 @@
 /** `orrery run`: runs manifests or scenarios on a new cluster, in virtual time. */
 
-import type { SimulatorAssumption } from '#api/assumptions/assumption'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
-import { describeMissingObjects } from '#cluster/install'
-import { mergeSimulatorAssumptions } from '#cluster/queries/assumptions'
 import type { LogEntry } from '#cluster/queries/logs'
 import type { WorkloadStatus } from '#cluster/queries/readiness'
 import { ClusterTimeline } from '#inspection/timeline'
 import { LOG_STORE_ADDRESS } from '#protocol/logging'
-import type { ApiObject } from '#protocol/objects'
 import { MachineCrashedError } from '#runtime/actor-system'
-import { EXIT_CODES, InvalidInputError, trackRunForCrashReport } from '../errors.ts'
+import { judge, type RunResult, type Verdict } from '#testing/engine/verdict'
+import { InvalidInputError, trackRunForCrashReport } from '../errors.ts'
 import { getConfiguredProfile, recordCluster, withConfig } from '../input/config.ts'
 import { type LoadedInputFiles, type LoadedScenario, loadInputFiles } from '../input/load.ts'
 import { readRecording } from '../input/recording.ts'
-import { isScenarioReference, type RunRecording, runLoadedScenario } from '../input/recording-setup.ts'
-import { listInlineChecks } from '../input/scenario-body.ts'
+import type { ReadinessWaitFlags, RunRecording } from '../input/recording-setup.ts'
+import { createScenarioSetup, ScenarioRunner } from '../input/run-scenario.ts'
 import { encodeReplayToken } from '../input/token.ts'
 import { createReportOption, writeRequestedReport } from '../inspector/report.ts'
 import { createCommandWithInputFlags, parseDurationFlag, toClusterOptions } from '../options.ts'
 import {
-  applyStrictModeExitCode,
+  applyStrictMode,
   createStrictModeOption,
-  findStrictModeErrors,
   printSimulatorAssumptions,
   type StrictModeFlag,
 } from '../output/assumptions.ts'
@@ -31,10 +27,18 @@ import { formatLogEntry } from '../output/container-logs.ts'
 import { openTraceLog } from '../output/log.ts'
 import { assertSafeOutputs } from '../output/overwrite.ts'
 import { formatResourceTables } from '../output/tables.ts'
-import { colorize, formatVirtualTime, ProgressLine, pluralize, printLine } from '../output/terminal.ts'
+import { colorize, formatVirtualTime, ProgressLine, printLine } from '../output/terminal.ts'
 import { formatTimelineEntry } from '../output/timeline.ts'
-import { getExitCode, printFailure, saveRecordingForReplay } from '../output/verdict.ts'
-import { evaluateCurrentReadiness, installAndAwaitVerdict, type ReadinessWaitFlags } from '../until.ts'
+import {
+  combineExitCodes,
+  formatChecks,
+  formatFailure,
+  formatRemarks,
+  formatReplayCommands,
+  formatVerdict,
+  getExitCode,
+} from '../output/verdict.ts'
+import { evaluateCurrentReadiness, recordReadinessRun, runReadinessTest } from '../until.ts'
 
 export const runCommand = () =>
   createCommandWithInputFlags('run')
@@ -51,7 +55,7 @@ export const runCommand = () =>
     .option('--until <condition>', 'ready (all workloads; the default), quiet, or [namespace/]kind/name[=Condition]')
     .option(
       '--stable-for <duration>',
-      'how long a workload must stay ready (default: 1m, longer for slow failures)',
+      'how long a workload must stay ready, or a condition true (default: 1m, longer for slow failures)',
       parseDurationFlag,
     )
     .option('--log <file>', 'write every delivered event to a file, as JSON Lines')
@@ -69,49 +73,32 @@ export const runCommand = () =>
       process.exitCode = outcome.exitCode
       if (flags.report === undefined) return
       const recording = readRecording(outcome.token)
-      const { setting } = recording
+      const { test } = recording
       // This process made the recording, so its scenario file is one that the user named.
-      await writeRequestedReport(
-        flags,
-        paths.join(' '),
-        recording,
-        isScenarioReference(setting) ? setting.scenario.file : undefined,
-      )
+      await writeRequestedReport(flags, paths.join(' '), recording, test?.kind === 'scenario' ? test.file : undefined)
     })
 
-interface RunFlags extends ReadinessWaitFlags, StrictModeFlag {
-  readonly nodes?: number
-  readonly fakeNodes?: number
-  readonly metricsServer?: true
-  readonly controlPlanes?: number
-  readonly etcd?: number
-  readonly seed?: number
-  readonly schedulerConfig?: string
-  readonly from?: readonly ApiObject[]
-  readonly log?: string
-  readonly quiet?: true
-  readonly json?: true
-}
-interface RunReport {
-  /** The contents of the log store, if the cluster has one. */
-  readonly logs?: readonly LogEntry[]
-  readonly ok: boolean
+type RunFlags = ReadinessWaitFlags &
+  StrictModeFlag &
+  Parameters<typeof toClusterOptions>[0] & { readonly log?: string; readonly quiet?: true; readonly json?: true }
+
+/** The JSON output. */
+interface RunReport extends Verdict {
   readonly exitCode: number
   /** False when the run had no workload or condition to check. */
   readonly checked: boolean
-  readonly warnings: readonly string[]
   readonly workloads: readonly WorkloadStatus[]
-  readonly assumptions: readonly SimulatorAssumption[]
-  readonly failures: readonly string[]
   readonly virtualMs: number
   readonly deliveries: number
+  /** The contents of the log store, if the cluster has one. */
+  readonly logs?: readonly LogEntry[]
   readonly token: string
 }
-interface RunResult extends Pick<RunReport, 'checked' | 'warnings'> {
-  readonly assumptions: readonly SimulatorAssumption[]
+interface JudgedRun extends Pick<RunReport, 'checked' | 'workloads'> {
+  readonly cluster: Cluster
+  readonly verdict: Verdict
   readonly recording: RunRecording
-  readonly workloads: readonly WorkloadStatus[]
-  /** What was checked, for the PASS line. */
+  /** What was checked, for the last line. */
   readonly summary: string
 }
 
@@ -119,48 +106,53 @@ function runManifests(input: LoadedInputFiles, flags: RunFlags): RunReport {
   const cluster = createCluster(withConfig(toClusterOptions(flags)))
   trackRunForCrashReport(() => recordCluster(cluster))
   const observer = observeRun(cluster, flags)
-  const { workloads, problems, assumptions, unchecked } = installAndAwaitVerdict(cluster, input, flags)
+  const run = runReadinessTest(cluster, input, flags)
   observer.stop()
-  const ready = `${workloads.filter((workload) => workload.ready).length} of ${pluralize(workloads.length, 'workload')} ready`
-  const summary = flags.until === undefined ? ready : `until ${flags.until}: ${ready}`
-  const failure = { name: summary, messages: problems, internal: false }
-  const recording = { ...recordCluster(cluster), ...(problems.length === 0 ? {} : { failure }) }
-  const awaitsObject = flags.until?.includes('/') === true
-  const checked = awaitsObject || workloads.some(({ object }) => !unchecked.has(object))
-  const warnings = [...unchecked].map(([object, reason]) => `${object} was not checked: ${reason}`)
-  warnings.push(...describeMissingObjects(cluster, input.manifests))
-  return reportRun(cluster, { recording, workloads, summary, assumptions, checked, warnings }, flags)
+  return reportRun({ ...run, recording: recordReadinessRun(run, input, flags) }, flags)
 }
 
+/** The report is that of the worst scenario, with the diagnostics and coverage of all. */
 function runScenarios({ scenarios }: LoadedInputFiles, flags: RunFlags): RunReport {
   if (flags.until !== undefined)
     throw new InvalidInputError('--until applies to manifests; in a scenario, use eventually or cluster.waitForReady')
-  const outcomes = scenarios.map((scenario) => runAndReportScenario(scenario, flags))
-  const worst = outcomes.reduce((a, b) => (a.exitCode > b.exitCode ? a : b))
-  const assumptions = mergeSimulatorAssumptions(...outcomes.map((outcome) => outcome.assumptions))
-  const checked = outcomes.every((outcome) => outcome.checked)
-  return { ...worst, checked, assumptions, failures: outcomes.flatMap(({ failures }) => failures) }
+  const runs = scenarios.map((scenario) => runAndReportScenario(scenario, flags))
+  const reports = runs.map(({ report }) => report)
+  const exitCode = combineExitCodes(reports.map((report) => report.exitCode))
+  const { coverage, assumptions } = judge(runs.map(({ result }) => result))
+  return {
+    ...(reports.find((report) => report.exitCode === exitCode) as RunReport),
+    failures: reports.flatMap(({ failures }) => failures),
+    inconclusive: reports.flatMap(({ inconclusive }) => inconclusive),
+    warnings: reports.flatMap(({ warnings }) => warnings),
+    checked: reports.every(({ checked }) => checked),
+    coverage,
+    assumptions,
+  }
 }
 
-function runAndReportScenario(scenario: LoadedScenario, flags: RunFlags): RunReport {
+function runAndReportScenario(scenario: LoadedScenario, flags: RunFlags): { result: RunResult; report: RunReport } {
   let observer: RunObserver | undefined
   if (flags.json !== true) printLine(colorize('bold', scenario.name))
-  const observe = (startedCluster: Cluster): void => void (observer = observeRun(startedCluster, flags))
-  const result = runLoadedScenario(scenario, toClusterOptions(flags), {
-    observe,
-    runAfterMs: flags.for,
-  })
+  const strategy = { kind: 'once', runAfterMs: flags.for, stableFor: flags.stableFor } as const
+  const runner = new ScenarioRunner(
+    scenario,
+    createScenarioSetup(scenario, toClusterOptions(flags), strategy),
+    (run) => {
+      observer = observeRun(run.cluster, flags)
+    },
+  )
+  const { result, cluster } = runner.run()
   observer?.stop()
-  const { cluster, recording, conditions, seen } = result
-  const checks = conditions > 0 ? [pluralize(conditions, 'condition')] : listInlineChecks(scenario.body, result)
-  const unseen = Object.keys(seen)
-    .filter((name) => !seen[name])
-    .map((name) => `  sometimes: ${name} (not true in this run; orrery check enforces it)`)
-  const summary = [`${scenario.name} (${checks.join(', ')})`, ...unseen].join('\n')
-  const workloads = flags.json === true ? listFinalWorkloads(cluster, flags) : []
-  const { assumptions } = cluster
-  const checked = checks.length > 0 || recording.failure !== undefined
-  return reportRun(cluster, { recording, workloads, summary, assumptions, checked, warnings: [] }, flags)
+  const verdict = judge([result], { isSample: true })
+  const run = {
+    cluster,
+    verdict,
+    recording: runner.record(cluster.recording, undefined, verdict.failures[0] ?? verdict.inconclusive[0]),
+    workloads: flags.json === true ? listFinalWorkloads(cluster, flags) : [],
+    summary: `${scenario.name} (${formatChecks(verdict.coverage)})`,
+    checked: verdict.status !== 'inconclusive',
+  }
+  return { result, report: reportRun(run, flags) }
 }
 
 /** Workloads do not decide a scenario's verdict, so a machine that crashes after its end must not either. */
@@ -199,14 +191,10 @@ function observeRun(cluster: Cluster, flags: RunFlags): RunObserver {
   }
 }
 
-function reportRun(
-  cluster: Cluster,
-  { recording, workloads, summary, assumptions, checked, warnings }: RunResult,
-  flags: RunFlags,
-): RunReport {
+function reportRun({ cluster, recording, workloads, summary, checked, ...run }: JudgedRun, flags: RunFlags): RunReport {
   const { count } = cluster.system.counts
-  const exitCode = applyStrictModeExitCode(getExitCode(recording), assumptions, flags)
-  const ok = exitCode === EXIT_CODES.success
+  const verdict = applyStrictMode(run.verdict, flags)
+  const exitCode = getExitCode(verdict)
   const logs = cluster.state(LOG_STORE_ADDRESS) === undefined ? undefined : cluster.searchLogs()
   if (flags.json !== true) {
     if (flags.quiet !== true) for (const entry of logs ?? []) printLine(formatLogEntry(entry))
@@ -214,27 +202,28 @@ function reportRun(
       formatResourceTables(cluster, ['deployments', 'statefulsets', 'daemonsets', 'jobs', 'pods', 'services', 'nodes']),
     )
     printLine(colorize('dim', `${formatVirtualTime(cluster.now)} of virtual time, ${count} steps`))
-    printSimulatorAssumptions(assumptions, flags)
-    for (const warning of warnings) printLine(`${colorize('yellow', 'WARN')}  ${warning}`)
-    printFailure(recording)
-    if (ok)
-      printLine(
-        checked ? `${colorize('green', 'PASS')}  ${summary}` : `${colorize('yellow', 'DONE')}  nothing was checked`,
-      )
-    if (recording.failure !== undefined) printLine(`  Replay:  ${saveRecordingForReplay(recording)}`)
+    printSimulatorAssumptions(verdict.assumptions)
+    const conclusion =
+      verdict.ok && !checked
+        ? `${colorize('yellow', 'DONE')}  nothing was checked`
+        : `${formatVerdict(exitCode)}  ${summary}`
+    const lines = [
+      ...formatRemarks(verdict),
+      ...verdict.failures.flatMap((failure) => formatFailure(recording.failure?.name ?? summary, failure)),
+      ...(verdict.status === 'failed' ? [] : [conclusion]),
+      ...(recording.failure === undefined ? [] : formatReplayCommands(recording)),
+    ]
+    for (const line of lines) printLine(line)
   }
-  const failures = [...(recording.failure?.messages ?? []), ...findStrictModeErrors(assumptions, flags)]
+  const token = encodeReplayToken(recording)
   return {
-    ok,
+    ...verdict,
     exitCode,
     checked,
-    warnings,
     workloads,
-    assumptions,
-    failures,
     virtualMs: cluster.now,
     deliveries: count,
     ...(logs && { logs }),
-    token: encodeReplayToken(recording),
+    token,
   }
 }

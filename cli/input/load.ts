@@ -7,6 +7,7 @@ import type { ApiProfile } from '#api/schema/schema'
 import type { Scenario } from '#testing/scenario/scenario'
 import { getErrorMessage, InvalidInputError } from '../errors.ts'
 import { PACKAGE_ROOT } from '../package-root.ts'
+import { interceptExit } from './intercept-exit.ts'
 import { expandInputPath, type InputFlags, isManifestPath, loadManifestPaths, type ManifestInput } from './manifests.ts'
 import { createVitestStubs } from './test-file.ts'
 
@@ -97,7 +98,10 @@ export async function importModule(file: string, stubs: Record<string, unknown> 
     interopDefault: false,
   })
   try {
-    return await jiti.import(resolve(file))
+    return await interceptExit(
+      () => jiti.import(resolve(file)),
+      () => new Error('it calls process.exit while it is loaded, so nothing was checked'),
+    )
   } catch (error) {
     throw new InvalidInputError(`${file}: ${getErrorMessage(error).split('\nRequire stack:')[0]}`)
   }

@@ -3,22 +3,22 @@
  * a recording that needs them names its scenario, and the user supplies the file. The recorded path is only a hint.
  */
 
-import { relative, resolve } from 'node:path'
-import { pathToFileURL } from 'node:url'
 import { isDeepStrictEqual } from 'node:util'
 import type { Cluster } from '#cluster/cluster'
 import { buildMachineRegistry, createCluster } from '#cluster/create'
 import type { ClusterOptions } from '#cluster/options/options'
-import { type ActorSystem, MachineCrashedError } from '#runtime/actor-system'
+import type { ActorSystem } from '#runtime/actor-system'
 import type { Recording } from '#runtime/record'
 import type { TraceSink } from '#runtime/trace'
-import { type RunScenarioOptions, runScenario, type Scenario, type ScenarioResult } from '#testing/scenario/scenario'
-import { getErrorMessage, InvalidInputError, normalizeInputError, trackRunForCrashReport } from '../errors.ts'
+import type { Diagnostic } from '#testing/engine/verdict'
+import { runScenario, type Scenario } from '#testing/scenario/scenario'
+import type { SearchJob } from '#testing/search/search'
+import type { CheckScenarioOptions } from '#testing/search/seeds'
+import { getErrorMessage, InvalidInputError } from '../errors.ts'
 import { applyManifestInput } from './apply-manifests.ts'
-import { omitConfigCode, restoreConfigCode, withConfig } from './config.ts'
+import { restoreConfigCode } from './config.ts'
 import { type LoadedScenario, loadScenarios } from './load.ts'
 import type { ManifestInput } from './manifests.ts'
-import { requireSynchronous } from './scenario-body.ts'
 
 export interface ScenarioReference {
   /** The scenario's name and its file, relative to the working directory. */
@@ -29,66 +29,75 @@ export interface ScenarioReference {
 }
 export type RecordedClusterSetup = Partial<ClusterOptions> | ScenarioReference
 
-/** A recording with the verdict of its run. */
+/** Everything besides its file that determines the runs of a scenario. It is JSON data. */
+export interface ScenarioSetup {
+  /** The options of the config file, without code. The scenario's own take precedence. */
+  readonly defaults: Partial<ClusterOptions>
+  /** The options of the command line, which take precedence over the scenario's. */
+  readonly overrides: Partial<ClusterOptions>
+  readonly initialManifests: ManifestInput | undefined
+  readonly strategy:
+    | { readonly kind: 'once'; readonly runAfterMs?: number | undefined; readonly stableFor?: number | undefined }
+    | { readonly kind: 'seeds'; readonly options: CheckScenarioOptions }
+}
+
+/** What `orrery run` waits for after applying manifests. Durations are in milliseconds. */
+export interface ReadinessWaitFlags {
+  readonly until?: string | undefined
+  readonly namespace?: string | undefined
+  readonly for?: number | undefined
+  readonly stableFor?: number | undefined
+}
+
+/** The test that made a recording, as JSON data. `orrery replay` runs it again; `file` is only a hint. */
+export type RecordedTest =
+  | {
+      readonly kind: 'scenario'
+      readonly file: string
+      readonly name: string
+      readonly setup: ScenarioSetup
+      readonly job: SearchJob
+    }
+  | {
+      readonly kind: 'readiness'
+      readonly options: Partial<ClusterOptions>
+      readonly input: ManifestInput
+      readonly flags: ReadinessWaitFlags
+    }
+
 export interface RunRecording extends Recording<RecordedClusterSetup> {
+  /** Absent if the run checked nothing, as under `orrery serve`. */
+  readonly test?: RecordedTest
+  /** Why the run did not pass. The inspector marks it; a replay does not trust it. */
   readonly failure?: { readonly name: string; readonly messages: readonly string[]; readonly internal: boolean }
 }
+
+export const toRecordedFailure = (name: string, { kind, property, message, details }: Diagnostic) => ({
+  name,
+  messages: [message, ...(kind === 'assertion' ? [`Failed ${property}`] : []), ...details],
+  internal: kind === 'internal',
+})
 
 export const isScenarioReference = (setting: RecordedClusterSetup): setting is ScenarioReference =>
   'scenario' in setting
 
-/**
- * Runs a scenario loaded from a file and returns its result with a JSON-serializable recording.
- *
- * @param overrides Cluster options from the command line, which take precedence over the scenario's.
- * @throws {InvalidInputError} When the scenario's own code is faulty; includes the file and line.
- */
-export function runLoadedScenario(
-  scenario: LoadedScenario,
-  overrides: Partial<ClusterOptions>,
-  runOptions: RunScenarioOptions & { readonly observe?: (cluster: Cluster) => void } = {},
-): ScenarioResult & { readonly recording: RunRecording } {
-  const { file, name, initialManifests } = scenario
-  const options = withConfig({ ...scenario.options, ...overrides })
-  let started = false
-  const record = (cluster: Cluster) => ({ ...cluster.recording, setting: toSetup(scenario, overrides, cluster) })
-  const before = (cluster: Cluster): void => {
-    trackRunForCrashReport(() => record(cluster))
-    runOptions.observe?.(cluster)
-    if (initialManifests !== undefined) applyManifestInput(cluster, initialManifests)
-    runOptions.before?.(cluster)
-    started = true
-  }
-  try {
-    const result = runScenario(
-      { ...scenario, options, body: requireSynchronous(scenario.body) },
-      { ...runOptions, before },
-    )
-    const { failures, failureKind, diagnosis, error, cluster } = result
-    const location = failureKind === 'assertion' ? [`Thrown at ${locateError(error, file)}`] : []
-    const failure = { name, messages: [...failures, ...location, ...diagnosis], internal: failureKind === 'internal' }
-    return { ...result, recording: { ...record(cluster), ...(failureKind === undefined ? {} : { failure }) } }
-  } catch (error) {
-    if (error instanceof InvalidInputError || error instanceof MachineCrashedError) throw error
-    const context =
-      started || normalizeInputError(error) instanceof InvalidInputError ? '' : 'invalid scenario options: '
-    throw new InvalidInputError(`${locateError(error, file)}: ${context}${getErrorMessage(error)}`)
-  }
-}
-
-function toSetup(scenario: LoadedScenario, overrides: Partial<ClusterOptions>, cluster: Cluster): RecordedClusterSetup {
-  const { file, name, initialManifests } = scenario
-  const defaults = Object.entries(omitConfigCode(withConfig({}))).filter(([option]) => !(option in scenario.options))
-  const options = { ...Object.fromEntries(defaults), ...overrides, seed: cluster.system.seed }
-  const reference = { scenario: { file: relative(process.cwd(), resolve(file)), name }, options }
-  if (hasSpawnedMachines(cluster)) return { ...reference, spawnsMachines: initialManifests ?? { manifests: [] } }
-  return isPlainData(scenario.options) ? { ...scenario.options, ...options } : reference
+/** Returns the setting of a scenario's recording. It refers to the scenario only if the cluster needs code from it. */
+export function toScenarioSetting(
+  scenario: ScenarioReference['scenario'],
+  scenarioOptions: Partial<ClusterOptions>,
+  { defaults, overrides, initialManifests }: ScenarioSetup,
+  recording: Recording<ClusterOptions>,
+): RecordedClusterSetup {
+  const usedDefaults = Object.entries(defaults).filter(([option]) => !(option in scenarioOptions))
+  const options = { ...Object.fromEntries(usedDefaults), ...overrides, seed: recording.seed }
+  if (hasSpawnedMachines(recording)) return { scenario, options, spawnsMachines: initialManifests ?? { manifests: [] } }
+  return isPlainData(scenarioOptions) ? { ...scenarioOptions, ...options } : { scenario, options }
 }
 
 /** Whether the cluster was given machines by `spawn`, which its options do not contain. */
-export function hasSpawnedMachines({ options, system }: Cluster): boolean {
-  const registry = buildMachineRegistry(options)
-  return system.recordedOperations.some(({ operation }) => operation.op === 'spawn' && !registry.has(operation.machine))
+export function hasSpawnedMachines({ setting, operations }: Recording<ClusterOptions>): boolean {
+  const registry = buildMachineRegistry(setting)
+  return operations.some(({ operation }) => operation.op === 'spawn' && !registry.has(operation.machine))
 }
 
 function isPlainData(value: unknown): boolean {
@@ -116,16 +125,13 @@ export async function createClusterForReplay(
 ): Promise<Cluster> {
   try {
     if (!isScenarioReference(setting)) return createCluster(restoreConfigCode(setting), sink, beforePowerOn)
-    const scenario = typeof file === 'object' ? file : await findScenario(setting, file)
+    const scenario = typeof file === 'object' ? file : await findScenario(setting.scenario, file)
     const options = { ...scenario.options, ...restoreConfigCode(setting.options) }
     const cluster = createCluster(options, sink, beforePowerOn)
     const manifests = setting.spawnsMachines
     if (manifests !== undefined) {
-      const before = (target: Cluster) => applyManifestInput(target, manifests)
-      cluster.system.internals.logics = runScenario(
-        { ...scenario, options },
-        { before },
-      ).cluster.system.internals.logics
+      const setup = (target: Cluster) => applyManifestInput(target, manifests)
+      cluster.system.internals.logics = runScenario({ ...scenario, options, setup }).cluster.system.internals.logics
     }
     return cluster
   } catch (error) {
@@ -135,7 +141,11 @@ export async function createClusterForReplay(
   }
 }
 
-async function findScenario({ scenario }: ScenarioReference, file: string | undefined): Promise<Scenario> {
+/** @throws {InvalidInputError} When `file` is missing or lacks the scenario. */
+export async function findScenario(
+  scenario: ScenarioReference['scenario'],
+  file: string | undefined,
+): Promise<LoadedScenario> {
   if (file === undefined)
     throw new InvalidInputError(
       `this recording needs code from a scenario file (recorded as ${JSON.stringify(scenario.file)}). If you trust that file, add its path to the command.`,
@@ -147,14 +157,4 @@ async function findScenario({ scenario }: ScenarioReference, file: string | unde
       `${file}: has no scenario "${scenario.name}"; it has ${scenarios.map(({ name }) => name).join(', ')}`,
     )
   return match
-}
-
-/** Returns `file:line` of the innermost stack frame in the file, or just the file. Transpiling does not keep columns. */
-function locateError(error: unknown, file: string): string {
-  const frames = error instanceof Error ? (error.stack ?? '').split('\n') : []
-  const frame = frames.find(
-    (candidate) => candidate.includes(resolve(file)) || candidate.includes(pathToFileURL(file).href),
-  )
-  const line = /:(\d+):\d+\)?$/.exec(frame ?? '')?.[1]
-  return line === undefined ? file : `${file}:${line}`
 }

@@ -1,8 +1,8 @@
-/** Detects scenario bodies whose checks are missing or would run after the verdict. */
+/** Detects scenario bodies whose checks would run after the verdict. */
 import { createHook } from 'node:async_hooks'
 import { assertSynchronousResult } from '#cluster/condition'
 import { UsageError } from '#cluster/usage-error'
-import type { ScenarioBody, ScenarioResult } from '#testing/scenario/scenario'
+import type { ScenarioBody } from '#testing/scenario/scenario'
 
 /** `TickObject` is absent because `console.log` creates one. */
 const DEFERRED_RESOURCES: ReadonlySet<string> = new Set([
@@ -35,14 +35,3 @@ export const requireSynchronous =
       hook.disable()
     }
   }
-
-const COMMENTS_AND_STRINGS = /\/\/.*|\/\*[\s\S]*?\*\/|(['"`])(?:\\[\s\S]|(?!\1)[^\\])*\1/g
-
-/** Names the checks other than conditions. A passing assertion leaves no trace, so the body's source is searched. */
-export function listInlineChecks(body: ScenarioBody, { waits }: ScenarioResult): readonly string[] {
-  const code = String(body).replace(COMMENTS_AND_STRINGS, '')
-  return [
-    ...(waits > 0 || /\b(rolloutStatus|drain)\b/.test(code) ? ['waits'] : []),
-    ...(/assert|\b(expect|throw)\b/i.test(code) ? ['assertions'] : []),
-  ]
-}

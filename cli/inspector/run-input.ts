@@ -9,8 +9,8 @@ import { getConfiguredProfile, withConfig } from '../input/config.ts'
 import { loadInputFiles } from '../input/load.ts'
 import { type InputFlags, readTextFile } from '../input/manifests.ts'
 import { readRecording } from '../input/recording.ts'
-import { runLoadedScenario } from '../input/recording-setup.ts'
-import { installAndAwaitVerdict } from '../until.ts'
+import { createScenarioSetup, ScenarioRunner } from '../input/run-scenario.ts'
+import { runReadinessTest } from '../until.ts'
 import { replayRecordingToTrace } from './report.ts'
 
 export const isModulePath = (path: string): boolean => /\.[cm]?[jt]s$/.test(path)
@@ -44,9 +44,11 @@ export async function runInputAndRecordTrace(
   } = await loadInputFiles(paths, getConfiguredProfile(), flags)
   if (scenario !== undefined) {
     if (others.length > 0) process.stderr.write(`Using the first of ${others.length + 1} scenarios: ${scenario.name}\n`)
-    return replayRecordingToTrace(runLoadedScenario(scenario, options).recording, scenario.file)
+    const runner = new ScenarioRunner(scenario, createScenarioSetup(scenario, options, { kind: 'once' }))
+    const { result, cluster } = runner.run()
+    return replayRecordingToTrace(runner.record(cluster.recording, undefined, result.failures[0]), scenario.file)
   }
   const cluster = createCluster(withConfig(options))
-  installAndAwaitVerdict(cluster, input, {})
+  runReadinessTest(cluster, input, {})
   return replayRecordingToTrace(cluster.recording)
 }

@@ -1,13 +1,12 @@
 /** Runs jobs on the current thread. Every executor ends here, which is why their results are identical. */
 import { LRUCache } from 'lru-cache'
-import { createFaultJobs } from '../check/fault-jobs.ts'
 import { createManifestJobs } from '../check/manifest-jobs.ts'
-import { createSeedJobs } from '../check/seed-jobs.ts'
+import { createSearchJobs } from '../check/search-jobs.ts'
 import { describeError, InvalidInputError } from '../errors.ts'
 import { loadScenarios } from '../input/load.ts'
 import type { Job, JobContext, JobExecutor, JobOutcome, ReportProgress } from './types.ts'
 
-const FACTORIES = { manifests: createManifestJobs, seeds: createSeedJobs, faults: createFaultJobs }
+const FACTORIES = { manifests: createManifestJobs, search: createSearchJobs }
 
 export type JobSetup<Kind extends JobContext['kind']> = Parameters<(typeof FACTORIES)[Kind]>[0]
 export type JobHandlers<Kind extends JobContext['kind']> = ReturnType<(typeof FACTORIES)[Kind]>

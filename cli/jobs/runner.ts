@@ -33,7 +33,7 @@ export interface JobBatch<Handlers> {
   ): Promise<(Output<Handlers[Name]> | undefined)[]>
 }
 
-const DEFAULT_TIMEOUTS_MS = { manifests: 600_000, seeds: 120_000, faults: 120_000 }
+const DEFAULT_TIMEOUTS_MS = { manifests: 600_000, search: 120_000 }
 const SIGNALS = ['SIGINT', 'SIGTERM'] as const
 
 export class JobRunner {

@@ -5,7 +5,7 @@ import type { ErrorDetails } from '../errors.ts'
 /** What the jobs of one check share. A worker prepares it once, for example by deploying the manifests. */
 export interface JobContext {
   readonly id: string
-  readonly kind: 'manifests' | 'seeds' | 'faults'
+  readonly kind: 'manifests' | 'search'
   /** The config file's path if it contains code, otherwise its values. */
   readonly config: string | ParsedConfig
   /** The scenario that the worker loads from its own disk. */

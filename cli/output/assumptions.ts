@@ -7,6 +7,7 @@ import {
   formatSimulatorAssumptions,
   isUnmodelledBehaviour,
 } from '#cluster/queries/assumptions'
+import { createDiagnostic, type Verdict } from '#testing/engine/verdict'
 import { EXIT_CODES } from '../errors.ts'
 import { colorize, printLine } from './terminal.ts'
 
@@ -26,21 +27,22 @@ export function findStrictModeErrors(
   return strict === true && features.size > 0 ? [`--strict: unmodelled features: ${[...features].join(', ')}`] : []
 }
 
-/** An unmodelled feature outranks a failed check, which it may have caused, but not an internal error. */
-export const applyStrictModeExitCode = (
-  exitCode: number,
-  assumptions: readonly SimulatorAssumption[],
-  flags: StrictModeFlag,
-): number =>
-  findStrictModeErrors(assumptions, flags).length > 0 ? Math.max(exitCode, EXIT_CODES.invalidInput) : exitCode
+/** Makes a verdict inconclusive if `--strict` rejects its assumptions. That outranks a failure, which they may have caused. */
+export function applyStrictMode<V extends Verdict>(verdict: V, flags: StrictModeFlag): V {
+  const [message] = findStrictModeErrors(verdict.assumptions, flags)
+  if (message === undefined) return verdict
+  const reason = createDiagnostic({ kind: 'coverage', property: '--strict', message })
+  return { ...verdict, status: 'inconclusive', ok: false, inconclusive: [...verdict.inconclusive, reason] }
+}
 
-/** Prints the grouped summary, followed by the error of `--strict`, if any. */
-export function printSimulatorAssumptions(assumptions: readonly SimulatorAssumption[], flags: StrictModeFlag): void {
-  if (assumptions.length === 0) return
-  printLine(
-    [colorize('yellow', `Assumptions (${assumptions.length})`), ...formatSimulatorAssumptions(assumptions)].join('\n'),
-  )
-  for (const message of findStrictModeErrors(assumptions, flags)) printLine(`${colorize('red', 'ERROR')} ${message}`)
+/** The grouped summary, or no lines if nothing was assumed. */
+export const formatAssumptionSummary = (assumptions: readonly SimulatorAssumption[]): readonly string[] =>
+  assumptions.length === 0
+    ? []
+    : [colorize('yellow', `Assumptions (${assumptions.length})`), ...formatSimulatorAssumptions(assumptions)]
+
+export function printSimulatorAssumptions(assumptions: readonly SimulatorAssumption[]): void {
+  for (const line of formatAssumptionSummary(assumptions)) printLine(line)
 }
 
 const POLL_INTERVAL_MS = 100

@@ -1,44 +1,84 @@
-/** The failure report that `run`, `check` and `replay` share. */
+/** How every command and the vitest integration show a verdict, and the exit code that it leads to. */
 
+import { describeFault, type Fault } from '#faults/kinds'
+import type { Coverage, Diagnostic, Verdict } from '#testing/engine/verdict'
+import type { Counterexample } from '#testing/search/search'
 import { EXIT_CODES, INTERNAL_ERROR_ADVICE } from '../errors.ts'
 import { activeConfig, needsConfigCode } from '../input/config.ts'
-import { isScenarioReference, type RunRecording } from '../input/recording-setup.ts'
+import { isScenarioReference, type RunRecording, toRecordedFailure } from '../input/recording-setup.ts'
 import { encodeReplayToken } from '../input/token.ts'
 import { saveResultFile } from './results.ts'
-import { colorize, formatVirtualTime, printLine } from './terminal.ts'
+import { colorize, formatVirtualTime, pluralize } from './terminal.ts'
 
-export const getExitCode = ({ failure }: RunRecording): number =>
-  failure === undefined ? EXIT_CODES.success : failure.internal ? EXIT_CODES.internal : EXIT_CODES.checkFailed
+export function getExitCode({ status, failures }: Verdict): number {
+  if (failures.some(({ kind }) => kind === 'internal')) return EXIT_CODES.internal
+  return { passed: EXIT_CODES.success, failed: EXIT_CODES.checkFailed, inconclusive: EXIT_CODES.invalidInput }[status]
+}
+
+const EXIT_CODES_BY_RANK = [
+  EXIT_CODES.interrupted,
+  EXIT_CODES.internal,
+  EXIT_CODES.checkFailed,
+  EXIT_CODES.invalidInput,
+]
+
+/** The exit code of several tests. A failure outranks an inconclusive verdict. */
+export const combineExitCodes = (exitCodes: readonly number[]): number =>
+  EXIT_CODES_BY_RANK.find((code) => exitCodes.includes(code)) ?? EXIT_CODES.success
 
 export function formatVerdict(exitCode: number): string {
   if (exitCode === EXIT_CODES.interrupted) return colorize('yellow', 'INCOMPLETE')
+  if (exitCode === EXIT_CODES.invalidInput) return colorize('yellow', 'INCONCLUSIVE')
   return exitCode === EXIT_CODES.success ? colorize('green', 'PASS') : colorize('red', 'FAIL')
 }
 
-/** Prints what failed, when and why. Prints nothing for a run that passed. */
-export function printFailure(recording: RunRecording): void {
-  for (const line of formatFailure(recording)) printLine(line)
-}
+/** Names what was checked, such as `2 conditions, waits`. */
+export const formatChecks = ({ conditions, checks }: Coverage): string =>
+  [...(conditions > 0 ? [pluralize(conditions, 'condition')] : []), ...checks].join(', ') || 'no checks'
 
-export function formatFailure({ failure, seed, end }: RunRecording): string[] {
-  if (failure === undefined) return []
+const indent = (text: string): string => text.trimEnd().replace(/^(?=.)/gm, '  ')
+
+/** What failed, when and why, followed by the faults that a shrunk failure needs. */
+export function formatFailure(name: string, failure: Diagnostic & Partial<Counterexample>): string[] {
+  const { seed, atMs, kind, faults = [], originalFaultCount = 0, runs = 1 } = failure
+  const origin = runs > 1 ? `Found in ${runs} runs; reduced` : 'Reduced'
   return [
-    `${colorize('red', 'FAIL')}  ${failure.name} (seed ${seed}, at ${formatVirtualTime(end.at)})`,
-    ...failure.messages.map((message) => message.trimEnd().replace(/^(?=.)/gm, '  ')),
-    ...(failure.internal ? [`  ${INTERNAL_ERROR_ADVICE}`] : []),
+    `${colorize('red', 'FAIL')}  ${name} (seed ${seed}, at ${formatVirtualTime(atMs)})`,
+    ...toRecordedFailure(name, failure).messages.map(indent),
+    ...(kind === 'internal' ? [indent(INTERNAL_ERROR_ADVICE)] : []),
+    ...(originalFaultCount > 0 ? [`  ${origin} to ${faults.length} of ${pluralize(originalFaultCount, 'fault')}`] : []),
+    ...faults.map(formatFault),
   ]
 }
 
+const formatFault = (fault: Fault): string =>
+  `  ${(typeof fault.start === 'number' ? formatVirtualTime(fault.start) : '').padStart(10)}  ${describeFault(fault)}`
+
+/** The warnings, and the reasons why something was not checked. */
+export function formatRemarks({ warnings, inconclusive }: Pick<Verdict, 'warnings' | 'inconclusive'>): string[] {
+  const format = (label: string) => (diagnostic: Diagnostic) => [
+    `${colorize('yellow', label)}  ${diagnostic.message}`,
+    ...diagnostic.details.map(indent),
+  ]
+  return [...warnings.flatMap(format('WARN')), ...inconclusive.flatMap(format('NOT CHECKED'))]
+}
+
+/** Saves the recording, and returns the lines with the commands that replay and inspect it. */
+export function formatReplayCommands(recording: RunRecording): [replay: string, inspect: string] {
+  const replayArguments = saveRecording(recording)
+  return [`  Replay:  orrery replay ${replayArguments}`, `  Inspect: orrery inspect ${replayArguments}`]
+}
+
 /** Saves the recording and returns the shell command that replays it, with a token if it cannot be saved. */
-export function saveRecordingForReplay(recording: RunRecording): string {
-  const { failure, setting } = recording
+export const saveRecordingForReplay = (recording: RunRecording): string => `orrery replay ${saveRecording(recording)}`
+
+function saveRecording(recording: RunRecording): string {
+  const { failure, setting, test } = recording
   const source = saveResultFile(failure?.name ?? 'run', recording) ?? encodeReplayToken(recording)
-  const config = needsConfigCode(isScenarioReference(setting) ? setting.options : setting)
-    ? ['--config', activeConfig.file ?? '']
-    : []
-  return ['orrery', 'replay', source, ...(isScenarioReference(setting) ? [setting.scenario.file] : []), ...config]
-    .map(quoteForShell)
-    .join(' ')
+  const file = test !== undefined && 'file' in test ? [test.file] : []
+  const needsConfig = needsConfigCode(isScenarioReference(setting) ? setting.options : setting)
+  const config = needsConfig ? ['--config', activeConfig.file ?? ''] : []
+  return [source, ...file, ...config].map(quoteForShell).join(' ')
 }
 
 const quoteForShell = (argument: string): string =>

@@ -1,30 +1,32 @@
 import { type MatcherState, onTestFailed } from 'vitest'
 import type { StateValue } from 'xstate'
 import { Cluster, WaitTimeoutError } from '#cluster/cluster'
-import { evaluateClusterPredicate } from '#cluster/condition'
-import { diagnoseWorkloads } from '#cluster/queries/readiness'
-import type { WaitOptions } from '#cluster/waiting'
+import { closedObject, parseOptions } from '#cluster/options/parse'
 import { getObjectCondition } from '#cluster/queries/views'
-import type { Duration } from '#cluster/time'
 import { UsageError } from '#cluster/usage-error'
+import { resolveWait, type WaitOptions, waitEntries } from '#cluster/waiting'
 import type { ApiObject } from '#protocol/objects'
 import { ActorHandle } from '#runtime/actor-handle'
-import type { ClusterPredicate } from '#testing/scenario/checks'
-import { detectMissingObject } from '#testing/scenario/missing-objects'
+import type { ClusterPredicate } from '#testing/engine/properties'
+import { runTest, type TestRun } from '#testing/engine/run'
+import { createDiagnostic, type Diagnostic, judge } from '#testing/engine/verdict'
 import { containsCode } from '../input/config.ts'
-import { hasSpawnedMachines } from '../input/recording-setup.ts'
+import { hasSpawnedMachines, toRecordedFailure } from '../input/recording-setup.ts'
 import { traceCluster, writeTraceReport } from '../inspector/report.ts'
 import { getResultPath } from '../output/results.ts'
-import { formatFailure, saveRecordingForReplay } from '../output/verdict.ts'
+import { formatFailure, formatRemarks, saveRecordingForReplay } from '../output/verdict.ts'
 
-/** The matchers that `kube-orrery/vitest` adds to `expect`. The first three advance virtual time. */
+/**
+ * The matchers that `kube-orrery/vitest` adds to `expect`. The first three advance virtual time. An inconclusive
+ * result, as for a misspelled name, fails the test with or without `.not`.
+ */
 export interface ClusterMatchers {
   /** Every workload of the cluster becomes ready and stays ready, as for `Cluster.waitForReady`. */
   toBecomeReady(options?: WaitOptions): void
-  /** The condition becomes true for the cluster. `within` defaults to `'5m'`. */
-  toEventuallySatisfy(condition: ClusterPredicate, options?: { within?: Duration }): void
-  /** The condition is true for the cluster now and stays true. `for` defaults to `'1m'`. */
-  toAlwaysSatisfy(condition: ClusterPredicate, options?: { for?: Duration }): void
+  /** The condition becomes true and stays true, as for a scenario's `eventually`. */
+  toEventuallySatisfy(condition: ClusterPredicate, options?: WaitOptions): void
+  /** The condition holds from now on for one stability window, as for a scenario's `always`. */
+  toAlwaysSatisfy(condition: ClusterPredicate, options?: Pick<WaitOptions, 'stableFor'>): void
   /** The cluster has an Event with this reason, optionally about one object such as `pod/web-0`. */
   toHaveEvent(reason: string, object?: string): void
   /** The object or view has this status condition. `status` defaults to `'True'`. */
@@ -45,66 +47,49 @@ export function withoutFailureReports<T>(run: () => T): T {
   }
 }
 
-function reportFailure(
-  cluster: Cluster,
-  name: string | undefined,
-  expectation: string,
-  details: readonly string[],
-): string {
-  if (isInScenario) return expectation
-  const failure = { name: name ?? 'expectation', messages: [expectation, ...details], internal: false }
-  const recording = { ...cluster.recording, failure }
-  const lines = formatFailure(recording)
-  if (!containsCode(cluster.options) && !hasSpawnedMachines(cluster))
-    lines.push(`  Replay:  ${saveRecordingForReplay(recording)}`)
+function reportFailure(cluster: Cluster, name: string | undefined, diagnostic: Diagnostic): string {
+  if (isInScenario) return diagnostic.message
+  const failure = toRecordedFailure(name ?? 'expectation', diagnostic)
+  const lines = formatFailure(failure.name, diagnostic)
+  if (!containsCode(cluster.options) && !hasSpawnedMachines(cluster.recording))
+    lines.push(`  Replay:  ${saveRecordingForReplay({ ...cluster.recording, failure })}`)
   if (name === undefined) return lines.join('\n')
   const [report, failed] = [getResultPath(name, failure, 'html'), cluster.fork()]
   onTestFailed(() => writeTraceReport(report, name, traceCluster(failed, failure)), 600_000)
   return [...lines, `  Inspect: ${report}`].join('\n')
 }
 
-/** @param check Returns whether the expectation holds. A timeout counts as false. */
+/** The failures that mean "no". Any other, such as an exception in the condition, must not satisfy `.not`. */
+const MISMATCHES: readonly Diagnostic['kind'][] = ['always', 'eventually', 'wait']
+
 function matchCluster(
   state: MatcherState,
   received: unknown,
   expectation: string,
-  check: (cluster: Cluster) => boolean | void,
+  script: (run: TestRun) => void,
+  options: WaitOptions = {},
 ) {
   if (!(received instanceof Cluster)) throw new UsageError('this matcher needs a cluster: expect(cluster)')
-  let pass = false
-  let details: readonly string[] | undefined
-  try {
-    pass = check(received) !== false
-  } catch (error) {
-    if (!(error instanceof WaitTimeoutError)) throw error
-    details = error.details
-  }
-  const text = `expected the cluster ${pass ? 'not ' : ''}to ${expectation}`
-  return {
-    pass,
-    message: () => reportFailure(received, state.currentTestName, text, details ?? diagnoseWorkloads(received)),
-  }
-}
-
-function staysTrue(cluster: Cluster, condition: ClusterPredicate, within: Duration): boolean {
-  const missingObjects = new Set<string | undefined>()
-  const isViolated = (): boolean => {
-    const { result, missing } = detectMissingObject(cluster, (observed) =>
-      evaluateClusterPredicate(condition, observed, 'toAlwaysSatisfy'),
-    )
-    missingObjects.add(missing)
-    return result !== true
-  }
-  try {
-    cluster.runUntil(isViolated, { within })
-    return false
-  } catch (error) {
-    if (!(error instanceof WaitTimeoutError)) throw error
-    if (missingObjects.has(undefined)) return true
-    throw new UsageError(
-      `toAlwaysSatisfy: ${[...missingObjects][0]} never existed, so nothing was checked. Correct the name or namespace.`,
-    )
-  }
+  const { result, error } = runTest(received, script, { ...options, invariants: false })
+  const { failures, inconclusive: reasons } = judge([result])
+  const [failure] = failures
+  if (failure !== undefined && !MISMATCHES.includes(failure.kind)) throw error
+  // The test may yet use a fault or a webhook that has not matched so far.
+  const inconclusive = reasons.filter(({ kind, object }) => kind !== 'name' || object !== null)
+  const remarks = formatRemarks({ inconclusive, warnings: [] })
+  if (inconclusive.length > 0 && (failure === undefined || state.isNot)) throw new UsageError(remarks.join('\n'))
+  const pass = failure === undefined
+  const message = `expected the cluster ${pass ? 'not ' : ''}to ${expectation}`
+  const details = [...remarks, ...(failure?.details ?? [])]
+  const diagnostic = createDiagnostic({
+    kind: 'wait',
+    property: expectation,
+    seed: result.seed,
+    atMs: received.now,
+    message,
+    details,
+  })
+  return { pass, message: () => reportFailure(received, state.currentTestName, diagnostic) }
 }
 
 type Implementations = {
@@ -117,22 +102,31 @@ type Implementations = {
 
 export const matchers: Implementations = {
   toBecomeReady(received, options) {
-    return matchCluster(this, received, 'become ready', (cluster) => cluster.waitForReady(options))
+    return matchCluster(this, received, 'become ready', ({ cluster }) => cluster.waitForReady(options))
   },
-  toEventuallySatisfy(received, condition, { within = '5m' } = {}) {
-    return matchCluster(this, received, `satisfy ${condition} within ${within}`, (cluster) =>
-      cluster.runUntil(condition, { within }),
-    )
+  toEventuallySatisfy(received, condition, options) {
+    const { within } = resolveWait('toEventuallySatisfy', options)
+    const script = (run: TestRun): void => run.eventually(String(condition), condition, options)
+    return matchCluster(this, received, `satisfy ${condition} within ${within}`, script)
   },
-  toAlwaysSatisfy(received, condition, { for: duration = '1m' } = {}) {
-    return matchCluster(this, received, `satisfy ${condition} for ${duration}`, (cluster) =>
-      staysTrue(cluster, condition, duration),
+  toAlwaysSatisfy(received, condition, options = {}) {
+    const wait = parseOptions(closedObject({ stableFor: waitEntries.stableFor }), options, 'toAlwaysSatisfy')
+    const script = (run: TestRun): void => run.always(String(condition), condition)
+    return matchCluster(
+      this,
+      received,
+      `satisfy ${condition} for ${wait.stableFor ?? 'a stability window'}`,
+      script,
+      wait,
     )
   },
   toHaveEvent(received, reason, object) {
-    return matchCluster(this, received, `have an Event ${reason} for ${object ?? 'any object'}`, (cluster) =>
-      cluster.events(object).some((event) => event.reason === reason),
-    )
+    const expectation = `have an Event ${reason} for ${object ?? 'any object'}`
+    return matchCluster(this, received, expectation, (run) => {
+      run.countCheck('events')
+      if (!run.cluster.events(object).some((event) => event.reason === reason))
+        throw new WaitTimeoutError(expectation, run.cluster)
+    })
   },
   toHaveCondition(received, type, status = 'True') {
     const object = ((received as { object?: unknown } | undefined)?.object ?? received) as ApiObject | undefined

@@ -11,7 +11,7 @@ import { findMissingObjects, PLACEHOLDER_ANNOTATION } from '#manifests/placehold
 import type { LocatedManifest } from '#manifests/problems'
 import { formatObjectProblem, formatRejection, getManifestId } from '#manifests/source-position'
 import type { KubectlCommand, ManifestObject } from '#protocol/kubectl'
-import type { ApiObject, Pod } from '#protocol/objects'
+import type { Pod } from '#protocol/objects'
 import { type Kubectl, KubectlError, type KubectlResult } from './kubectl.ts'
 import type { ObjectReader } from './queries/object-reader.ts'
 import { getObjectCondition, hasTrueCondition } from './queries/views.ts'

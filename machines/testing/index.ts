@@ -7,6 +7,8 @@
 export type { CheckSettings, ExperimentName, ManifestProperty, Suppression } from '#cluster/options/check-settings'
 export { EtcdHistoryRecorder } from '#control-plane/etcd/history/recorder'
 export { INJECTABLE_ETCD_BUGS, type InjectableEtcdBug } from '#control-plane/etcd/injectable-bugs'
+export { FAULT_KINDS } from '#faults/kinds'
+export { type FaultProfile, generateRandomFaults } from '#faults/random'
 export { type CheckManifestsOptions, checkManifests, ManifestCheck } from './check/check-manifests.ts'
 export type * from './check/types.ts'
 export {
@@ -20,6 +22,15 @@ export { exploreFaults, FaultSearch } from './convergence/search/explore-faults.
 export { formatFaultReport } from './convergence/search/report.ts'
 export * from './convergence/search/types.ts'
 export type { ConvergenceTest, ConvergenceTestUserAction, Reactor } from './convergence/types.ts'
+export type { ClusterPredicate } from './engine/properties.ts'
+export {
+  type Coverage,
+  type Diagnostic,
+  type DiagnosticKind,
+  formatDiagnostics,
+  type Verdict,
+  type VerdictStatus,
+} from './engine/verdict.ts'
 export { findConsistencyViolations } from './etcd/consistency.ts'
 export { createEtcdCluster, type EtcdClusterOptions } from './etcd/etcd-cluster.ts'
 export {
@@ -51,16 +62,6 @@ export type { ModelEvent } from './model/step.ts'
 export { createSimulatedTarget, type ModelTarget } from './model/target.ts'
 export { ModelPathError, type ModelTestReport, type RegisterTest, runModel, testModel } from './model/test-model.ts'
 export type { ModelTest } from './model/test-plan.ts'
-export {
-  FAULT_KINDS,
-  type FaultKind,
-  type FaultProfile,
-  type InjectedFault,
-  injectFaults,
-  injectRandomFaults,
-} from './scenario/fault-injection.ts'
-export {
-  type RunScenarioOptions,
-  runScenario,
-  type ScenarioResult,
-} from './scenario/scenario.ts'
+export { type RunScenarioOptions, runScenario, type ScenarioResult } from './scenario/scenario.ts'
+export type { Counterexample, SearchVerdict } from './search/search.ts'
+export { type CheckScenarioOptions, checkScenario } from './search/seeds.ts'

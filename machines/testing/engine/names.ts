@@ -7,7 +7,7 @@ import type { Cluster, QueryListener } from '#cluster/cluster'
 import type { MvccStore } from '#control-plane/etcd/mvcc/store'
 import { forEachKeyVersion, isLiveKeyVersion } from '#control-plane/etcd/mvcc/versions'
 import { toEtcdKey } from '#control-plane/kube-apiserver/storage/etcd-keys'
-import { describeFault } from '#faults/kinds'
+import { describeFault, getFaultDefinition, getTrigger } from '#faults/kinds'
 import { matchesImageBehaviour } from '#node/workload/behaviour'
 import { getPrefixRangeEnd } from '#protocol/etcd'
 import type { ApiObject, Pod } from '#protocol/objects'
@@ -49,7 +49,11 @@ export class NameTracker implements QueryListener {
   private readonly earlierStores: MvccStore[] = []
   private readonly cleanups: (() => void)[] = []
 
+  /** The tracker of a surrounding test, such as the scenario around a matcher. It judges the names of queries. */
+  private readonly outer: QueryListener | undefined
+
   constructor(cluster: Cluster) {
+    this.outer = cluster.queryListener
     this.onFork(cluster)
   }
 
@@ -71,24 +75,28 @@ export class NameTracker implements QueryListener {
   onQuery(resource: ResourceInfo, namespace?: string, name?: string, outcome?: 'found' | 'missing' | 'exempt'): void {
     const scope = resource.namespaced ? namespace : undefined
     if (this.reads !== undefined) this.reads.readsObjects = true
+    if (this.reads !== undefined && name !== undefined)
+      this.reads.object = formatId({ resource, namespace: scope, name })
+    if (this.outer !== undefined) return this.outer.onQuery(resource, namespace, name, outcome)
     if (name === undefined) {
       if (scope !== undefined)
         this.useObject({ resource: this.resolve('namespaces'), namespace: undefined, name: scope })
       return
     }
     const named = { resource, namespace: scope, name }
-    if (this.reads !== undefined) this.reads.object = formatId(named)
     if (outcome === 'found') this.objects.set(formatId(named), undefined)
     if (outcome === 'missing') this.useObject(named)
   }
 
   onActorQuery(address: Address, isRunning: boolean): void {
+    if (this.outer !== undefined) return this.outer.onActorQuery(address, isRunning)
     this.addresses.set(address, isRunning || this.addresses.get(address) === true)
   }
 
   /** Stops tracking, and returns every name that was used. */
-  finish(): NameUse[] {
+  finish(includesQueries: boolean): NameUse[] {
     for (const cleanup of this.cleanups.splice(0)) cleanup()
+    if (!includesQueries) for (const names of [this.objects, this.addresses]) names.clear()
     return [
       ...[...this.objects].map(([id, missing]) => this.checkObject(id, missing)),
       ...[...this.addresses].map(([address, wasRunning]) => this.checkAddress(address, wasRunning)),
@@ -123,10 +131,14 @@ export class NameTracker implements QueryListener {
     return this.clusters
       .flatMap(({ faults }) => faults.list())
       .filter(({ owner }) => owner === 'script')
-      .map(({ fault, injected }) => {
+      .map(({ fault, injected }): NameUse => {
         const description = describeFault(fault)
         const problem = `the fault "${description}" never fired, so it was not tested. Check its names and its start.`
-        return toUse(`fault ${description}`, injected > 0 ? undefined : problem)
+        // Other names are validated on injection. Such a fault does nothing if, for example, its process is down already.
+        const awaitsRequests =
+          getTrigger(fault) !== undefined || getFaultDefinition(fault.kind).interceptor !== undefined
+        const use = toUse(`fault ${description}`, injected > 0 ? undefined : problem)
+        return { ...use, outcome: awaitsRequests ? 'inconclusive' : 'warning' }
       })
   }
 

@@ -27,7 +27,7 @@ export interface RunOptions extends WaitOptions {
   readonly linearizable?: boolean | undefined
   /** Requires ready workloads and nodes, finished deletions and current endpoints at the end. Default false. */
   readonly settles?: boolean | undefined
-  /** Requires the names in queries, scripted faults and webhook keys to match. Default true. */
+  /** Requires the names in queries to match. Those of scripted faults and webhook keys always must. Default true. */
   readonly names?: boolean | undefined
 }
 
@@ -225,6 +225,9 @@ export class TestRun {
     for (const fault of this.generatedFaults)
       if (fault.status === 'pending' && fault.startsAtMs !== undefined) fault.end()
     const invariants = this.closedAtMs === cluster.now ? [] : this.conditions.filter(({ kind }) => kind === 'always')
+    const hasGoals = this.goals.size > 0 || (this.options.settles ?? false)
+    // With nothing to decide, the run does not wait for its faults to end.
+    if (invariants.length === 0 && !hasGoals) return
     const { stableForMs } = resolveWait('', {}, this.options)
     let window: StabilityWindow | undefined
     this.awaitGoals((freshness, startMs) => {
@@ -252,10 +255,10 @@ export class TestRun {
     })
     this.isFinished = true
     for (const cleanup of this.cleanups.splice(0)) cleanup()
-    const nameUses = this.names.finish()
+    const nameUses = this.names.finish(options.names !== false)
     const error = this.ending?.error
     if (isAuthoringError(error)) throw error
-    if (options.names !== false) for (const { id, problem, outcome } of nameUses) this.require(id, problem, outcome)
+    for (const { id, problem, outcome } of nameUses) this.require(id, problem, outcome)
     this.requireConditionsToBeTrue()
     if (cluster.clock.checkedWaits > this.earlierWaits) this.countCheck('waits')
     if (history !== undefined) this.checkConsistency(history)
@@ -335,5 +338,6 @@ export class TestRun {
 }
 
 /** A fault that waits for a request, or lasts until it is ended, does not hold up the conditions. */
-const isTimedAndUnfinished = ({ status, startsAtMs, endsAtMs }: FaultHandle): boolean =>
-  (status === 'pending' && startsAtMs !== undefined) || (status === 'active' && endsAtMs !== undefined)
+const isTimedAndUnfinished = ({ status, owner, startsAtMs, endsAtMs }: FaultHandle): boolean =>
+  (status === 'pending' && owner === 'script' && startsAtMs !== undefined) ||
+  (status === 'active' && endsAtMs !== undefined)

@@ -8,7 +8,7 @@ import { createCluster } from '#cluster/create'
 import type { KubectlResult } from '#cluster/kubectl'
 import type { ClusterOptions } from '#cluster/options/options'
 import { UsageError } from '#cluster/usage-error'
-import type { Fault } from '#faults/kinds'
+import { type Fault, getTrigger } from '#faults/kinds'
 import type { FaultProfile } from '#faults/random'
 import { type FinishedRun, type RunOptions, runTest, type TestRun } from '../engine/run.ts'
 import { judge, type Verdict } from '../engine/verdict.ts'
@@ -99,7 +99,7 @@ function playScenario({ body, setup }: Scenario, run: TestRun, options: RunScena
   after?.(run)
 }
 
-const startsAtRequest = ({ start }: Fault): boolean => typeof start === 'object' && !('after' in start)
+const startsAtRequest = (fault: Fault): boolean => getTrigger(fault) !== undefined
 
 const COMMENTS_AND_STRINGS = /\/\/.*|\/\*[\s\S]*?\*\/|(['"`])(?:\\[\s\S]|(?!\1)[^\\])*\1/g
 

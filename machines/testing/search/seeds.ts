@@ -5,7 +5,7 @@ import { closedObject, durationSchema, parseOptions } from '#cluster/options/par
 import { type Duration, toMilliseconds } from '#cluster/time'
 import { type WaitOptions, waitEntries } from '#cluster/waiting'
 import { FAULT_KINDS, type Fault, type FaultKind } from '#faults/kinds'
-import { DEFAULT_RANDOM_FAULT_KINDS, generateRandomFaults, listRandomFaultKinds } from '#faults/random'
+import { DEFAULT_RANDOM_FAULT_KINDS, generateRandomFaults, listApplicableFaultKinds } from '#faults/random'
 import type { RunOptions } from '../engine/run.ts'
 import { createDiagnostic } from '../engine/verdict.ts'
 import { runScenario, type Scenario } from '../scenario/scenario.ts'
@@ -64,7 +64,7 @@ export function createSeedStrategy(scenario: Scenario, options: CheckScenarioOpt
   const generateFaults = (cluster: Cluster): readonly Fault[] =>
     hasFaults
       ? generateRandomFaults(cluster, {
-          kinds: selection === 'all' ? listRandomFaultKinds(cluster) : selection,
+          kinds: selection === 'all' ? listApplicableFaultKinds(cluster) : selection,
           everyMs: toMilliseconds(every ?? profile.everyMs ?? '30s'),
           untilMs: toMilliseconds(until ?? profile.untilMs ?? '5m'),
         })

@@ -1,0 +1,19 @@
+/** Keeps user code from ending the process, which would choose the exit code in place of a verdict. */
+
+/** Makes `process.exit` throw the error from `createError` until `action` returns, or until its promise settles. */
+export function interceptExit<T>(action: () => T, createError: () => Error): T {
+  const { exit } = process
+  const restore = (): void => {
+    process.exit = exit
+  }
+  process.exit = () => {
+    throw createError()
+  }
+  let result: T | undefined
+  try {
+    result = action()
+    return result instanceof Promise ? (result.finally(restore) as T) : result
+  } finally {
+    if (!(result instanceof Promise)) restore()
+  }
+}

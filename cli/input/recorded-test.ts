@@ -1,0 +1,71 @@
+/** Runs the test of a recording again, so that a replay judges the present code instead of repeating an old verdict. */
+import { isDeepStrictEqual } from 'node:util'
+import { createCluster } from '#cluster/create'
+import type { Recording } from '#runtime/record'
+import { createDiagnostic, judge, type Verdict } from '#testing/engine/verdict'
+import { formatVirtualTime, pluralize } from '../output/terminal.ts'
+import { recordReadinessRun, runReadinessTest } from '../until.ts'
+import { restoreConfigCode } from './config.ts'
+import { findScenario, type RecordedTest, type RunRecording } from './recording-setup.ts'
+import { ScenarioRunner } from './run-scenario.ts'
+
+/** The verdict on a new run of a recorded test, and the recording of that run. */
+export interface RepeatedTest {
+  readonly verdict: Verdict
+  readonly recording: RunRecording
+}
+
+/**
+ * @param file The scenario or test file named on the command line. A recording never loads code by itself.
+ * @returns Undefined if the test is code and `file` is missing.
+ */
+export async function repeatRecordedTest(
+  original: RunRecording,
+  test: RecordedTest,
+  file: string | undefined,
+): Promise<RepeatedTest | undefined> {
+  const repeated = await runAgain(original, test, file)
+  if (repeated === undefined) return undefined
+  const { verdict } = repeated
+  const divergence = describeDivergence(original, repeated.recording)
+  if (divergence === undefined) return repeated
+  const warning = createDiagnostic({ kind: 'coverage', property: 'replay', seed: original.seed, ...divergence })
+  return { ...repeated, verdict: { ...verdict, warnings: [warning, ...verdict.warnings] } }
+}
+
+async function runAgain(
+  original: RunRecording,
+  test: RecordedTest,
+  file: string | undefined,
+): Promise<RepeatedTest | undefined> {
+  switch (test.kind) {
+    case 'readiness': {
+      const run = runReadinessTest(createCluster(restoreConfigCode(test.options)), test.input, test.flags)
+      return { verdict: run.verdict, recording: recordReadinessRun(run, test.input, test.flags) }
+    }
+    case 'scenario': {
+      if (file === undefined) return undefined
+      const runner = new ScenarioRunner(await findScenario(test, file), test.setup)
+      const { result, cluster } = runner.run(test.job)
+      const missed = (test.job.faults?.length ?? 0) - result.faults.length
+      const message = `${pluralize(missed, 'recorded fault')} did not fire, so the failure was not tried again. Run orrery check.`
+      const inconclusive =
+        missed > 0 ? [createDiagnostic({ kind: 'coverage', property: 'faults', seed: original.seed, message })] : []
+      const verdict = judge([result], { isSample: true, inconclusive })
+      return { verdict, recording: runner.record(cluster.recording, test.job, verdict.failures[0]) }
+    }
+  }
+}
+
+/** Finds the first operation, or else the end, at which two runs differ. */
+function describeDivergence(original: Recording, repeated: Recording): { atMs: number; message: string } | undefined {
+  const [before, after] = [original, JSON.parse(JSON.stringify(repeated)) as Recording]
+  const index = before.operations.findIndex((operation, i) => !isDeepStrictEqual(operation, after.operations[i]))
+  const position = index < 0 ? before.operations.length : index
+  const [recorded, actual] = [before.operations[position], after.operations[position]]
+  if (recorded === undefined && actual === undefined && isDeepStrictEqual(before.end, after.end)) return undefined
+  const atMs = Math.min(recorded?.at ?? before.end.at, actual?.at ?? after.end.at)
+  const place = recorded === undefined && actual === undefined ? 'its end' : `its operation ${position + 1}`
+  const message = `the run diverged from the recording by ${formatVirtualTime(atMs)}, at ${place}. The verdict is that of the new run.`
+  return { atMs, message }
+}

@@ -1,0 +1,118 @@
+/** Prepares a loaded scenario for the engine, and adds the rules that only Node.js can enforce. */
+import { relative, resolve } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import type { ClusterOptions } from '#cluster/options/options'
+import { MachineCrashedError } from '#runtime/actor-system'
+import { RunEndedError } from '#testing/engine/errors'
+import type { FinishedRun, TestRun } from '#testing/engine/run'
+import type { Diagnostic } from '#testing/engine/verdict'
+import { runScenario, type Scenario } from '#testing/scenario/scenario'
+import type { SearchJob, SearchStrategy } from '#testing/search/search'
+import { createSeedStrategy } from '#testing/search/seeds'
+import { getErrorMessage, InvalidInputError, JobError, trackRunForCrashReport } from '../errors.ts'
+import { applyManifestInput } from './apply-manifests.ts'
+import { omitConfigCode, restoreConfigCode, withConfig } from './config.ts'
+import { interceptExit } from './intercept-exit.ts'
+import type { LoadedScenario } from './load.ts'
+import { type RunRecording, type ScenarioSetup, toRecordedFailure, toScenarioSetting } from './recording-setup.ts'
+import { requireSynchronous } from './scenario-body.ts'
+
+export const createScenarioSetup = (
+  { initialManifests }: LoadedScenario,
+  overrides: Partial<ClusterOptions>,
+  strategy: ScenarioSetup['strategy'],
+): ScenarioSetup => ({ defaults: omitConfigCode(withConfig({})), overrides, initialManifests, strategy })
+
+/** A scenario from a file, with its setup. */
+export class ScenarioRunner {
+  private readonly loaded: LoadedScenario
+  private readonly setup: ScenarioSetup
+  private readonly scenario: Scenario
+  private search: SearchStrategy | undefined
+
+  /** @param onRun Called at the start of each run, to add observers. */
+  constructor(loaded: LoadedScenario, setup: ScenarioSetup, onRun?: (run: TestRun) => void) {
+    const { defaults, overrides, initialManifests } = setup
+    const { body, guard = (_, script) => script() } = loaded
+    this.loaded = loaded
+    this.setup = setup
+    this.scenario = {
+      ...loaded,
+      options: { ...restoreConfigCode(defaults), ...loaded.options, ...overrides },
+      // The engine looks for assertions in the source of the body.
+      body: Object.assign(requireSynchronous(body), { toString: () => String(body) }),
+      setup: (cluster) => initialManifests && applyManifestInput(cluster, initialManifests),
+      guard: (run, script) => {
+        trackRunForCrashReport(() => this.record(run.cluster.recording))
+        onRun?.(run)
+        interceptExit(
+          () => guard(run, script),
+          () => endByExit(run),
+        )
+      },
+    }
+  }
+
+  /** @throws {InvalidInputError} When an option or the scenario's own code is faulty; includes the file and line. */
+  withStrategy<T>(use: (strategy: SearchStrategy) => T): T {
+    const { strategy } = this.setup
+    if (strategy.kind === 'once') throw new Error('a single run has no search strategy')
+    return this.locateErrors(() => {
+      this.search ??= createSeedStrategy(this.scenario, strategy.options)
+      return use(this.search)
+    })
+  }
+
+  /**
+   * Runs one job of the search, or the scenario once.
+   *
+   * @throws {InvalidInputError} As `withStrategy`.
+   */
+  run(job?: SearchJob): FinishedRun {
+    const { strategy } = this.setup
+    if (strategy.kind !== 'once') return this.withStrategy((search) => search.run(job as SearchJob))
+    const { runAfterMs, stableFor } = strategy
+    const after = ({ cluster }: TestRun): void => cluster.run(runAfterMs ?? 0)
+    return this.locateErrors(() => runScenario(this.scenario, { seed: job?.seed, stableFor, after }))
+  }
+
+  /** Returns a recording from which `orrery replay` can run the job again. */
+  record(recording: FinishedRun['cluster']['recording'], job?: SearchJob, diagnostic?: Diagnostic): RunRecording {
+    const { loaded, setup } = this
+    const reference = { file: relative(process.cwd(), resolve(loaded.file)), name: loaded.name }
+    return {
+      ...recording,
+      setting: toScenarioSetting(reference, loaded.options, setup, recording),
+      test: { kind: 'scenario', ...reference, setup, job: job ?? { seed: recording.seed } },
+      ...(diagnostic && { failure: toRecordedFailure(loaded.name, diagnostic) }),
+    }
+  }
+
+  private locateErrors<T>(action: () => T): T {
+    try {
+      return action()
+    } catch (error) {
+      if ([InvalidInputError, MachineCrashedError, JobError].some((type) => error instanceof type)) throw error
+      throw new InvalidInputError(`${locateError(error, this.loaded.file)}: ${getErrorMessage(error)}`, {
+        cause: error,
+      })
+    }
+  }
+}
+
+function endByExit(run: TestRun): Error {
+  const message = 'the scenario called process.exit before it was judged. Return from the body instead.'
+  const error = new RunEndedError('inconclusive', { kind: 'coverage', property: 'process.exit', message })
+  run.end(error)
+  return error
+}
+
+/** Returns `file:line` of the innermost stack frame in the file, or just the file. Transpiling does not keep columns. */
+function locateError(error: unknown, file: string): string {
+  const frames = error instanceof Error ? (error.stack ?? '').split('\n') : []
+  const frame = frames.find(
+    (candidate) => candidate.includes(resolve(file)) || candidate.includes(pathToFileURL(file).href),
+  )
+  const line = /:(\d+):\d+\)?$/.exec(frame ?? '')?.[1]
+  return line === undefined ? file : `${file}:${line}`
+}

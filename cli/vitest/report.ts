@@ -1,0 +1,39 @@
+/** Turns a verdict into the outcome of a vitest case. */
+import { stripVTControlCharacters } from 'node:util'
+import type { FinishedRun } from '#testing/engine/run'
+import type { Diagnostic, Verdict } from '#testing/engine/verdict'
+import type { RunRecording } from '../input/recording-setup.ts'
+import { traceCluster, writeTraceReport } from '../inspector/report.ts'
+import { formatAssumptionSummary } from '../output/assumptions.ts'
+import { getResultPath } from '../output/results.ts'
+import { formatFailure, formatRemarks, formatReplayCommands } from '../output/verdict.ts'
+
+/**
+ * Prints the assumptions and warnings, and throws unless the test has passed.
+ *
+ * @param reproduce Returns the run of the first failure.
+ * @throws {Error} With the report. After a failed assertion it is that assertion's error, so vitest shows its diff.
+ */
+export async function assertVerdict<F extends Diagnostic>(
+  name: string,
+  verdict: Omit<Verdict, 'failures'> & { readonly failures: readonly F[] },
+  reproduce: (failure: F) => Pick<FinishedRun, 'cluster' | 'error'> & { readonly recording: RunRecording },
+): Promise<void> {
+  const notes = [...formatAssumptionSummary(verdict.assumptions), ...formatRemarks({ ...verdict, inconclusive: [] })]
+  if (notes.length > 0) console.warn(notes.join('\n'))
+  if (verdict.ok) return
+  const reasons = formatRemarks({ ...verdict, warnings: [] })
+  const [failure] = verdict.failures
+  if (failure === undefined) throw new Error([`INCONCLUSIVE  ${name}`, ...reasons].join('\n'))
+  const { cluster, error, recording } = reproduce(failure)
+  const report = getResultPath(name, recording, 'html')
+  await writeTraceReport(report, name, traceCluster(cluster, recording.failure))
+  const [replay] = formatReplayCommands(recording)
+  const message = [...formatFailure(name, failure), ...reasons, replay, `  Inspect: ${report}`].join('\n')
+  throw failure.kind === 'assertion' && error instanceof Error ? withMessage(error, message) : new Error(message)
+}
+
+function withMessage(error: Error, message: string): Error {
+  const stack = error.stack?.replace(error.message, () => stripVTControlCharacters(message))
+  return Object.assign(error, { message, stack })
+}
