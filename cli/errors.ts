@@ -10,6 +10,7 @@ import { UsageError } from '#cluster/usage-error'
 import { MachineCrashedError } from '#runtime/actor-system'
 import { DiagramOptionsError } from '#runtime/diagrams/errors'
 import { saveResultFile } from './output/results.ts'
+import { printErrorLine } from './output/terminal.ts'
 
 export const EXIT_CODES = { success: 0, checkFailed: 1, invalidInput: 2, internal: 3, interrupted: 130 } as const
 
@@ -43,7 +44,7 @@ export function printError(error: unknown): void {
     : error instanceof Error
       ? (error.stack ?? error.message)
       : String(error)
-  process.stderr.write(`${text}\n`)
+  printErrorLine(text)
 }
 
 export const getErrorMessage = (error: unknown): string => (error instanceof Error ? error.message : String(error))
@@ -96,13 +97,13 @@ export function describeError(thrown: unknown): ErrorDetails {
 export function reportError(thrown: unknown): number {
   const { message, exitCode, stack, recording = '{}' } = describeError(thrown)
   if (exitCode !== EXIT_CODES.internal) {
-    process.stderr.write(`${message}\n`)
+    printErrorLine(message)
     return exitCode
   }
   const failure = { name: 'internal error', messages: [message], internal: true }
   const args = process.argv.slice(2).map((argument) => argument.replace(/(?<=:\/\/).*@/, '***@'))
   const file = saveResultFile(failure.name, { ...JSON.parse(recording), failure, args, stack })
   const attachment = file === undefined ? stack : `Recording: ${file}`
-  process.stderr.write(`orrery: internal error: ${message}\n  ${INTERNAL_ERROR_ADVICE}\n  ${attachment}\n`)
+  printErrorLine(`orrery: internal error: ${message}\n  ${INTERNAL_ERROR_ADVICE}\n  ${attachment}`)
   return exitCode
 }

@@ -1,7 +1,5 @@
 /** `orrery check MANIFESTS`: runs the experiments and writes the reports. */
 
-import { mkdirSync, writeFileSync } from 'node:fs'
-import { dirname } from 'node:path'
 import { type CheckSettings, type ExperimentName, resolveCheckSettings } from '#cluster/options/check-settings'
 import { formatSimulatorAssumptions } from '#cluster/queries/assumptions'
 import { buildManifestReport, formatExperimentJob, planVerifications } from '#testing/check/report'
@@ -19,7 +17,8 @@ import {
   printSimulatorAssumptions,
   type StrictModeFlag,
 } from '../output/assumptions.ts'
-import { printLine } from '../output/terminal.ts'
+import { writeOutputFile } from '../output/files.ts'
+import { printJson, printLine } from '../output/terminal.ts'
 import { formatVerdict, saveRecordingForReplay } from '../output/verdict.ts'
 import { formatCounts, formatFindingDetails, formatManifestReport, formatSubject } from './format.ts'
 import { formatJunit } from './junit.ts'
@@ -123,11 +122,6 @@ async function renderPage(
   })
 }
 
-function writeOutput(file: string, text: string): void {
-  mkdirSync(dirname(file), { recursive: true })
-  writeFileSync(file, text)
-}
-
 /** Checks the manifests loaded from `paths`, prints the result and sets the exit code. */
 export async function checkManifestInput(
   paths: readonly string[],
@@ -157,17 +151,17 @@ export async function checkManifestInput(
   }
   const errors = [...(complete ? [] : ['the check was interrupted']), ...findStrictModeErrors(assumptions, flags)]
   process.exitCode = exitCode
-  if (flags.json) printLine(JSON.stringify({ ...report, errors }, undefined, 2))
+  if (flags.json) printJson({ ...report, errors })
   else {
     printLine(formatManifestReport(report, flags.verbose))
     printSimulatorAssumptions(assumptions)
     printLine(`${formatVerdict(exitCode)}  ${paths.join(' ')} (${formatCounts(report)})`)
   }
-  if (flags.junit !== undefined) writeOutput(flags.junit, formatJunit(report, settings, errors))
-  if (flags.sarif !== undefined) writeOutput(flags.sarif, formatSarif(report, paths[0] ?? '.', errors))
+  if (flags.junit !== undefined) writeOutputFile(flags.junit, formatJunit(report, settings, errors), 'xml')
+  if (flags.sarif !== undefined) writeOutputFile(flags.sarif, formatSarif(report, paths[0] ?? '.', errors), 'json')
   const [first] = report.findings
   if (flags.report === undefined || !complete || (first ?? deployToken) === undefined) return
   const recording = first ? getRecording(first, results) : (decodeReplayToken(deployToken ?? '') as RunRecording)
-  writeOutput(flags.report, await renderPage(paths.join(' '), report, results, recording))
+  writeOutputFile(flags.report, await renderPage(paths.join(' '), report, results, recording), 'html')
   if (!flags.json) printLine(`  Inspect: ${flags.report}`)
 }

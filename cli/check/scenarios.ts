@@ -11,7 +11,7 @@ import { createScenarioSetup } from '../input/run-scenario.ts'
 import { writeRequestedReport } from '../inspector/report.ts'
 import { type JobRunner, type RunnerFlags, withJobRunner } from '../jobs/runner.ts'
 import { applyStrictMode, printSimulatorAssumptions, type StrictModeFlag } from '../output/assumptions.ts'
-import { pluralize, printLine } from '../output/terminal.ts'
+import { pluralize, printLine, printJson } from '../output/terminal.ts'
 import {
   combineExitCodes,
   formatChecks,
@@ -52,7 +52,7 @@ export async function checkScenarios(
       if (flags.json !== true) printOutcome(outcome)
     }
   })
-  if (flags.json === true) printLine(JSON.stringify(outcomes, undefined, 2))
+  if (flags.json === true) printJson(outcomes)
   const exitCodes = outcomes.map(toExitCode)
   const exitCode = combineExitCodes(exitCodes)
   process.exitCode = exitCode

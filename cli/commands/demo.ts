@@ -1,6 +1,5 @@
 /** `npm start`: deploys the example shop and rolls out a new version while a node loses power. */
 
-import { writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { Command } from '@commander-js/extra-typings'
 import type { Cluster } from '#cluster/cluster'
@@ -12,6 +11,7 @@ import { loadManifestPaths } from '../input/manifests.ts'
 import { renderReportPage } from '../inspector/page.ts'
 import { openInBrowser } from '../inspector/report.ts'
 import { parseWholeNumberFlag } from '../options.ts'
+import { writeOutputFile } from '../output/files.ts'
 import { assertSafeOutputs } from '../output/overwrite.ts'
 import { formatResourceTables } from '../output/tables.ts'
 import { colorize, formatVirtualTime, ProgressLine, pluralize, printLine as print } from '../output/terminal.ts'
@@ -47,7 +47,7 @@ export const demoCommand = () =>
       })
       timeline?.stop()
       print(`\n${formatResourceTables(cluster, ['nodes', 'deployments', 'pods'], 'shop')}`)
-      writeFileSync(report, await renderReportPage('A rollout during a node failure', recorder.takeChunk()))
+      writeOutputFile(report, await renderReportPage('A rollout during a node failure', recorder.takeChunk()), 'html')
       print(`Inspect: ${report} (${recorder.stepCount} steps, ${pluralize(cluster.assumptions.length, 'assumption')})`)
       if (open) await openInBrowser(resolve(report))
     })

@@ -1,7 +1,6 @@
 /** `orrery draw`: statecharts of machines, and sequence and architecture diagrams of runs. */
 
-import { mkdirSync, writeFileSync } from 'node:fs'
-import { dirname, extname, join } from 'node:path'
+import { extname, join } from 'node:path'
 import { Option } from '@commander-js/extra-typings'
 import type { AnyStateMachine } from 'xstate'
 import { createCluster } from '#cluster/create'
@@ -17,8 +16,11 @@ import { loadMachine } from '../input/machine.ts'
 import { loadManifestPaths } from '../input/manifests.ts'
 import { runInputAndRecordTrace } from '../inspector/run-input.ts'
 import { createCommandWithClusterFlags, parseDurationFlag, parseWholeNumberFlag, toClusterOptions } from '../options.ts'
+import { writeOutputFile } from '../output/files.ts'
+import { type OutputFormat } from '../output/filter.ts'
 import { assertSafeOutputs } from '../output/overwrite.ts'
 import { renderStatechartHtml, renderStatechartReference } from '../output/statechart-pages.ts'
+import { printDocument } from '../output/terminal.ts'
 import { PACKAGE_ROOT } from '../package-root.ts'
 
 const FORMATS = [...STATECHART_FORMATS, 'html'] as const
@@ -109,13 +111,13 @@ export const drawCommand = () =>
       flags.sequence || flags.architecture
         ? await drawRun(inputs, format, flags)
         : await drawMachine(await findMachine(inputs), format, flags)
-    if (flags.out === undefined) process.stdout.write(diagram)
-    else writeOutput(flags.out, diagram)
+    if (flags.out === undefined) printDocument(diagram, getSyntax(format))
+    else writeOutputFile(flags.out, diagram, getSyntax(format))
   })
 
-function writeOutput(file: string, content: string): void {
-  mkdirSync(dirname(file), { recursive: true })
-  writeFileSync(file, content)
+function getSyntax(format: Format): OutputFormat | 'html' {
+  if (format === 'svg') return 'xml'
+  return format === 'json' || format === 'html' ? format : 'text'
 }
 
 const loadTrace = async (inputs: readonly string[], flags: DrawFlags) =>
@@ -135,10 +137,15 @@ async function drawAllMachines(flags: DrawFlags): Promise<void> {
   if (out === undefined) throw new InvalidInputError('--all needs --out FOLDER')
   for (const { id } of machines) assertSafeOutputs({ out: join(out, id + EXTENSIONS[format]) })
   if (flags.pages)
-    for (const [name, content] of await renderStatechartReference()) writeOutput(join(out, name), content)
+    for (const [name, content] of await renderStatechartReference())
+      writeOutputFile(join(out, name), content, name.endsWith('.svg') ? 'xml' : 'text')
   else
     for (const machine of machines)
-      writeOutput(join(out, machine.id + EXTENSIONS[format]), await drawMachine(machine, format, flags))
+      writeOutputFile(
+        join(out, machine.id + EXTENSIONS[format]),
+        await drawMachine(machine, format, flags),
+        getSyntax(format),
+      )
 }
 
 async function drawRun(inputs: readonly string[], format: Format, flags: DrawFlags): Promise<string> {

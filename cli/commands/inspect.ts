@@ -1,6 +1,5 @@
 /** `orrery inspect`: opens the inspector on a live cluster, a scenario or a recording. */
 
-import { writeFileSync } from 'node:fs'
 import { createCluster } from '#cluster/create'
 import type { ClusterOptions } from '#cluster/options/options'
 import { InvalidInputError, reportError } from '../errors.ts'
@@ -13,6 +12,7 @@ import { openInBrowser } from '../inspector/report.ts'
 import { isModulePath, isRecordingArgument, runInputAndRecordTrace } from '../inspector/run-input.ts'
 import { type InspectorServer, startInspectorServer } from '../inspector/server.ts'
 import { createCommandWithInputFlags, parseWholeNumberFlag, toClusterOptions } from '../options.ts'
+import { writeOutputFile } from '../output/files.ts'
 import { assertSafeOutputs } from '../output/overwrite.ts'
 import { printLine } from '../output/terminal.ts'
 import { LiveClock } from '../serve/live-clock.ts'
@@ -30,7 +30,7 @@ export const inspectCommand = () =>
         if (paths.length + Object.keys(options).length > 0)
           throw new InvalidInputError('--playground takes no paths or cluster options; apply manifests in the page')
         assertSafeOutputs({ playground: flags.playground })
-        writeFileSync(flags.playground, await renderPlaygroundPage())
+        writeOutputFile(flags.playground, await renderPlaygroundPage(), 'html')
         return printLine(`Playground: ${flags.playground}`)
       }
       if (flags.port > 65_535) throw new InvalidInputError('--port must be at most 65535')

@@ -3,7 +3,7 @@ import { Command } from '@commander-js/extra-typings'
 import type { LogEntry } from '#cluster/queries/logs'
 import { parseDurationFlag, parseWholeNumberFlag } from '../options.ts'
 import { formatLogEntry } from '../output/container-logs.ts'
-import { printLine } from '../output/terminal.ts'
+import { printJson, printLine } from '../output/terminal.ts'
 import { postToControlApi, resolveKubeconfigPath } from '../serve/control-client.ts'
 
 export const logsCommand = () =>
@@ -23,5 +23,8 @@ export const logsCommand = () =>
         pod,
         ...query,
       })
-      for (const entry of entries) printLine(json ? JSON.stringify(entry) : formatLogEntry(entry))
+      for (const entry of entries) {
+        if (json) printJson(entry, 0)
+        else printLine(formatLogEntry(entry))
+      }
     })

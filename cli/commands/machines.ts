@@ -2,14 +2,14 @@
 import { Command } from '@commander-js/extra-typings'
 import { type MachineCatalogEntry, machineCatalog } from '#machines/catalogue'
 import { listStateNodes, listTransitions } from '#runtime/coverage'
-import { colorize, printLine } from '../output/terminal.ts'
+import { colorize, printJson, printLine } from '../output/terminal.ts'
 
 export const machinesCommand = () =>
   new Command('machines')
     .description('list all state machines')
     .option('--json', 'print the list as JSON')
     .action(({ json }) => {
-      if (json === true) printLine(JSON.stringify(machineCatalog.map(summarizeMachine), undefined, 2))
+      if (json === true) printJson(machineCatalog.map(summarizeMachine))
       else
         for (const entry of machineCatalog)
           printLine(formatMachineSummary(summarizeMachine(entry), entry.machine.root.description))

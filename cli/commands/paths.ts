@@ -9,7 +9,7 @@ import { formatModelEvent } from '#testing/model/test-plan'
 import { getErrorMessage, InvalidInputError } from '../errors.ts'
 import { loadMachine } from '../input/machine.ts'
 import { parseWholeNumberFlag } from '../options.ts'
-import { colorize, printLine } from '../output/terminal.ts'
+import { colorize, printJson, printLine } from '../output/terminal.ts'
 
 type Options = MachineModelOptions<AnyStateMachine>
 
@@ -50,7 +50,7 @@ function printPaths(machine: AnyStateMachine, options: Options, json: boolean): 
         ? []
         : { state, events: path.steps.slice(1).map(({ event }) => formatModelEvent(event)) }
     })
-  if (json) return printLine(JSON.stringify({ machine: machine.id, complete, coverage, paths, errors }, undefined, 2))
+  if (json) return printJson({ machine: machine.id, complete, coverage, paths, errors })
   for (const { state, events } of paths) printLine(`${colorize('bold', state)}\n  ${formatEvents(events)}`)
   printLine(
     `\n${machine.id}: ${formatModelCoverage(coverage)} (${complete ? 'complete for the sample events' : 'bounded search'})`,
@@ -75,7 +75,7 @@ function printAllCoverage(options: Options, json: boolean): void {
     machine: machine.id,
     coverage: createMachineModel(machine, options).coverage,
   }))
-  if (json) return printLine(JSON.stringify(machines, undefined, 2))
+  if (json) return printJson(machines)
   let [reached, total] = [0, 0]
   for (const { machine, coverage } of machines) {
     printLine(`${colorize('bold', machine)}: ${formatModelCoverage(coverage)}`)

@@ -14,7 +14,7 @@ import { applyStrictMode, createStrictModeOption, printSimulatorAssumptions } fr
 import { openTraceLog } from '../output/log.ts'
 import { assertSafeOutputs } from '../output/overwrite.ts'
 import { formatResourceTables } from '../output/tables.ts'
-import { colorize, formatVirtualTime, printLine } from '../output/terminal.ts'
+import { colorize, formatVirtualTime, printLine, printJson } from '../output/terminal.ts'
 import { formatTimelineEntry } from '../output/timeline.ts'
 import { formatChecks, formatFailure, formatRemarks, formatVerdict, getExitCode } from '../output/verdict.ts'
 
@@ -57,7 +57,7 @@ export const replayCommand = () =>
       process.exitCode = getExitCode(verdict)
       if (json === true) {
         const summary = { ...(hasVerdict ? verdict : { assumptions: verdict.assumptions }), seed: recording.seed }
-        printLine(JSON.stringify({ ...summary, virtualMs: cluster.now, deliveries: count }, undefined, 2))
+        printJson({ ...summary, virtualMs: cluster.now, deliveries: count })
       } else {
         printLine(formatResourceTables(cluster, ['deployments', 'pods', 'nodes']))
         printLine(colorize('dim', `${formatVirtualTime(cluster.now)} of virtual time, ${count} steps`))

@@ -5,6 +5,7 @@ import { applyManifestInput } from '../input/apply-manifests.ts'
 import { getConfiguredProfile, withConfig } from '../input/config.ts'
 import { loadInputFiles } from '../input/load.ts'
 import { createCommandWithClusterFlags, toClusterOptions } from '../options.ts'
+import { printDocument, printErrorLine } from '../output/terminal.ts'
 import { postToControlApi, resolveKubeconfigPath } from '../serve/control-client.ts'
 import { runUntilReadinessVerdict } from '../until.ts'
 
@@ -28,7 +29,7 @@ export const rulesCommand = () =>
           '/orrery/rules',
           { node },
         )
-        process.stdout.write(rules)
+        printDocument(rules, 'text')
         return
       }
       if (kubeconfig !== undefined)
@@ -38,8 +39,8 @@ export const rulesCommand = () =>
         throw new InvalidInputError('rules takes manifests; in a scenario, use cluster.proxyRules(node)')
       const cluster = createCluster(withConfig(toClusterOptions(flags)))
       applyManifestInput(cluster, { manifests })
-      for (const problem of runUntilReadinessVerdict(cluster, {}).problems) process.stderr.write(`WARN  ${problem}\n`)
+      for (const problem of runUntilReadinessVerdict(cluster, {}).problems) printErrorLine(`WARN  ${problem}`)
       // The last endpoints reach the rules after the EndpointSlice controller's delay and kube-proxy's sync period.
       cluster.run('5s')
-      process.stdout.write(cluster.proxyRules(node))
+      printDocument(cluster.proxyRules(node), 'text')
     })

@@ -15,7 +15,7 @@ import type { ApiObject, Pod } from '#protocol/objects'
 import { getErrorMessage, InvalidInputError } from '../errors.ts'
 import { loadManifestPaths, readTextFile } from '../input/manifests.ts'
 import { formatSchedulingExplanation } from '../output/scheduling-explanation.ts'
-import { printLine } from '../output/terminal.ts'
+import { printJson, printLine } from '../output/terminal.ts'
 
 export const scheduleCommand = () =>
   new Command('schedule')
@@ -28,15 +28,9 @@ export const scheduleCommand = () =>
     .action((flags) => {
       const profiles = flags.config === undefined ? [DEFAULT_SCHEDULER_PROFILE] : loadSchedulerProfiles(flags.config)
       const explanations = explainSchedulingFromFiles(flags.cluster, flags.pod, profiles)
-      if (flags.json === true) printLine(JSON.stringify(explanations, undefined, 2))
+      if (flags.json === true) printJson(explanations)
       else if (flags.annotations === true)
-        printLine(
-          JSON.stringify(
-            explanations.map((explanation) => toSchedulerSimulatorAnnotations(explanation, explanation.best[0])),
-            undefined,
-            2,
-          ),
-        )
+        printJson(explanations.map((explanation) => toSchedulerSimulatorAnnotations(explanation, explanation.best[0])))
       else for (const explanation of explanations) printLine(formatSchedulingExplanation(explanation).join('\n'))
       if (explanations.some(({ message, gated }) => message !== undefined || gated !== undefined)) process.exitCode = 1
     }) as never

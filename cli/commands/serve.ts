@@ -18,7 +18,7 @@ import { renderLivePage } from '../inspector/page.ts'
 import { startInspectorServer } from '../inspector/server.ts'
 import { createCommandWithInputFlags, parseDurationFlag, parseWholeNumberFlag, toClusterOptions } from '../options.ts'
 import { createStrictModeOption, logSimulatorAssumptions, type StrictModeFlag } from '../output/assumptions.ts'
-import { colorize, printLine } from '../output/terminal.ts'
+import { colorize, printErrorLine, printLine } from '../output/terminal.ts'
 import { toLiveClusterOptions } from '../serve/cluster-options.ts'
 import { DEFAULT_KUBECONFIG } from '../serve/control-client.ts'
 import { DataDirectory } from '../serve/data-directory/data-directory.ts'
@@ -206,5 +206,5 @@ function exitWithError(error: unknown): void {
 }
 
 function logInternalError(error: unknown): void {
-  process.stderr.write(`internal error (a bug in kube-orrery; the server keeps running): ${inspect(error)}\n`)
+  printErrorLine(`internal error (a bug in kube-orrery; the server keeps running): ${inspect(error)}`)
 }

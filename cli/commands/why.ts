@@ -24,7 +24,7 @@ import { readRecording, replayRecording } from '../input/recording.ts'
 import { createClusterForReplay } from '../input/recording-setup.ts'
 import { createCommandWithClusterFlags, parseDurationFlag, toClusterOptions } from '../options.ts'
 import { formatSchedulingExplanation } from '../output/scheduling-explanation.ts'
-import { colorize, formatVirtualTime, printLine } from '../output/terminal.ts'
+import { colorize, formatVirtualTime, printJson, printLine } from '../output/terminal.ts'
 
 export const whyCommand = () =>
   createCommandWithClusterFlags('why')
@@ -44,8 +44,7 @@ export const whyCommand = () =>
           : await traceReplay(flags.replay, paths, recorder)
       const chain = recorder.trace.causalChain(findLastChange(cluster, recorder.trace, subject))
       const attempts = recorder.attempts?.attempts
-      if (flags.json === true)
-        printLine(JSON.stringify(attempts === undefined ? chain : { chain, attempts }, undefined, 2))
+      if (flags.json === true) printJson(attempts === undefined ? chain : { chain, attempts })
       else {
         for (const record of chain) printLine(formatTraceRecord(record))
         if (attempts !== undefined) printSchedulingAttempts(cluster, subject, attempts)

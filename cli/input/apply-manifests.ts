@@ -2,6 +2,7 @@
 import type { Cluster } from '#cluster/cluster'
 import { describeMissingObjects, planInstall } from '#cluster/install'
 import { normalizeInputError } from '../errors.ts'
+import { printErrorLine } from '../output/terminal.ts'
 import type { ManifestInput } from './manifests.ts'
 
 /**
@@ -17,5 +18,5 @@ export function applyManifestInput(cluster: Cluster, input: ManifestInput): void
 }
 
 export function warnAboutMissingObjects(cluster: Cluster, { manifests }: ManifestInput): void {
-  for (const line of describeMissingObjects(cluster, manifests)) process.stderr.write(`WARN  ${line}\n`)
+  for (const line of describeMissingObjects(cluster, manifests)) printErrorLine(`WARN  ${line}`)
 }

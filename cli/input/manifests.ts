@@ -6,6 +6,8 @@ import type { ApiProfile } from '#api/schema/schema'
 import { type ManifestText, readManifestTexts } from '#manifests/manifests'
 import { formatManifestProblem, type LocatedManifest } from '#manifests/problems'
 import { getErrorMessage, InvalidInputError } from '../errors.ts'
+import { learnManifest, learnUntrustedText } from '../output/filter.ts'
+import { printErrorLine } from '../output/terminal.ts'
 import { type HelmOptions, isChart, renderChart } from './helm.ts'
 import { findKustomization, KUSTOMIZATION_FILES, omitKustomizeBases, renderKustomization } from './kustomize.ts'
 
@@ -42,6 +44,8 @@ export function loadManifestPaths(
     throw new InvalidInputError('--values, --set and --release need a Helm chart: a folder with Chart.yaml, or a .tgz')
   const texts = inputs.flatMap((path) => readInput(path, profile, flags))
   const { manifests, problems } = readManifestTexts(texts, profile, namespace)
+  learnUntrustedText([inputs, problems])
+  for (const { object } of manifests) learnManifest(object)
   if (problems.length > 0) throw new InvalidInputError(problems.map(formatManifestProblem).join('\n'))
   if (inputs.length > 0 && manifests.length === 0)
     throw new InvalidInputError(
@@ -99,7 +103,7 @@ function listInputs(folder: string, visited: Set<string>): string[] {
       if (existsSync(path) && statSync(path).isDirectory()) return isRendered(path) ? path : listInputs(path, visited)
       if (!isManifestFile(path)) return []
       if (MANIFEST_CONTENT.test(readTextFile(path))) return path
-      process.stderr.write(`Skipping ${path}: not a Kubernetes manifest\n`)
+      printErrorLine(`Skipping ${path}: not a Kubernetes manifest`)
       return []
     })
     .sort()

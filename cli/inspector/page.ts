@@ -6,6 +6,7 @@ import { pathToFileURL } from 'node:url'
 import { gzipSync } from 'node:zlib'
 import type { TraceChunk } from '#inspection/trace'
 import { escapeXml } from '#runtime/diagrams/text'
+import { filterJson, filterText } from '../output/filter.ts'
 import { PACKAGE_ROOT } from '../package-root.ts'
 import type { CheckSummary, InspectorPageConfig } from './protocol.ts'
 
@@ -38,9 +39,9 @@ async function renderPage(config: InspectorPageConfig, payload = ''): Promise<st
 <meta http-equiv="Content-Security-Policy" content="${policy.join('; ')}">
 <meta name="viewport" content="width=device-width">
 <link rel="icon" href="data:,">
-<title>${escapeXml(config.title)} · kube-orrery</title>
+<title>${escapeXml(filterText(config.title))} · kube-orrery</title>
 <style>${await loadAsset('style.css')}</style>
-<div id="app" data-config="${escapeXml(JSON.stringify(config))}"><p class="empty">Loading… If this message stays, the file is incomplete or JavaScript is disabled.</p></div>
+<div id="app" data-config="${escapeXml(filterJson(config))}"><p class="empty">Loading… If this message stays, the file is incomplete or JavaScript is disabled.</p></div>
 <script id="payload" type="application/gzip">${gzipSync(payload).toString('base64')}</script>
 <script>${script}</script>
 </html>
@@ -50,9 +51,13 @@ async function renderPage(config: InspectorPageConfig, payload = ''): Promise<st
 /** The first line of the payload is the index. Each further line holds a step's details and is parsed on demand. */
 export const renderReportPage = (
   title: string,
-  { details, ...index }: TraceChunk,
+  { details, markers, ...rest }: TraceChunk,
   check?: CheckSummary,
-): Promise<string> => renderPage({ source: 'report', title, check }, `${JSON.stringify(index)}\n${details.join('\n')}`)
+): Promise<string> => {
+  // The recorder has redacted the trace, but a failure message can quote a Secret from before the trace begins.
+  const index = { ...rest, markers: markers.map((marker) => ({ ...marker, text: filterText(marker.text) })) }
+  return renderPage({ source: 'report', title, check }, `${JSON.stringify(index)}\n${details.join('\n')}`)
+}
 
 export const renderLivePage = (title: string): Promise<string> => renderPage({ source: 'live', title })
 

@@ -1,7 +1,5 @@
 /** Turns recordings into inspector reports. */
 
-import { mkdirSync, writeFileSync } from 'node:fs'
-import { dirname } from 'node:path'
 import { Option } from '@commander-js/extra-typings'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
@@ -11,7 +9,8 @@ import type { TraceChunk } from '#inspection/trace'
 import type { Scenario } from '#testing/scenario/scenario'
 import { replayRecording } from '../input/recording.ts'
 import { createClusterForReplay, type RunRecording } from '../input/recording-setup.ts'
-import { ProgressLine, printLine } from '../output/terminal.ts'
+import { writeOutputFile } from '../output/files.ts'
+import { ProgressLine, printErrorLine, printLine } from '../output/terminal.ts'
 import { renderReportPage } from './page.ts'
 
 /**
@@ -34,8 +33,7 @@ export function traceCluster({ options, recording, system }: Cluster, failure?: 
 }
 
 export async function writeTraceReport(file: string, title: string, trace: TraceChunk): Promise<void> {
-  mkdirSync(dirname(file), { recursive: true })
-  writeFileSync(file, await renderReportPage(title, trace))
+  writeOutputFile(file, await renderReportPage(title, trace), 'html')
 }
 
 function traceReplay(cluster: Cluster, recording: RunRecording): TraceChunk {
@@ -48,7 +46,7 @@ function traceReplay(cluster: Cluster, recording: RunRecording): TraceChunk {
     if (recorder !== undefined || !isNearEnd()) return
     const note = `The run has ${end.count} steps. Only the last ${MAX_TRACE_STEPS} are traced.`
     progress.done()
-    process.stderr.write(`${note}\n`)
+    printErrorLine(note)
     recorder = new TraceRecorder(cluster)
     recorder.mark('note', note)
   })

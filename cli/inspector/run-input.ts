@@ -12,6 +12,7 @@ import { readRecording } from '../input/recording.ts'
 import { createScenarioSetup, ScenarioRunner } from '../input/run-scenario.ts'
 import { runReadinessTest } from '../until.ts'
 import { replayRecordingToTrace } from './report.ts'
+import { printErrorLine } from '../output/terminal.ts'
 
 export const isModulePath = (path: string): boolean => /\.[cm]?[jt]s$/.test(path)
 
@@ -43,7 +44,7 @@ export async function runInputAndRecordTrace(
     ...input
   } = await loadInputFiles(paths, getConfiguredProfile(), flags)
   if (scenario !== undefined) {
-    if (others.length > 0) process.stderr.write(`Using the first of ${others.length + 1} scenarios: ${scenario.name}\n`)
+    if (others.length > 0) printErrorLine(`Using the first of ${others.length + 1} scenarios: ${scenario.name}`)
     const runner = new ScenarioRunner(scenario, createScenarioSetup(scenario, options, { kind: 'once' }))
     const { result, cluster } = runner.run()
     return replayRecordingToTrace(runner.record(cluster.recording, undefined, result.failures[0]), scenario.file)

@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { deserialize, serialize } from 'node:v8'
 import type { Queue, QueueEvents } from 'bullmq'
 import { getErrorMessage, InvalidInputError } from '../errors.ts'
+import { printErrorLine } from '../output/terminal.ts'
 import { confineToCheckout, digestCode, getBuildVersion } from './checkout.ts'
 import {
   connectToRedis,
@@ -51,7 +52,7 @@ class QueueClient implements JobExecutor {
     this.events.on('failed', ({ jobId, failedReason }) => this.pending.get(jobId)?.fail(failedReason))
     this.events.on('stalled', ({ jobId }) => {
       const job = this.pending.get(jobId)
-      if (job !== undefined) process.stderr.write(`${job.label}: its worker stopped responding; retrying\n`)
+      if (job !== undefined) printErrorLine(`${job.label}: its worker stopped responding; retrying`)
     })
     // `checkHealth` reports connection errors that last.
     this.queue.on('error', () => {})
@@ -124,7 +125,7 @@ class QueueClient implements JobExecutor {
         this.withoutRedisMs = 0
         this.withoutWorkerMs = hasWorker ? 0 : this.withoutWorkerMs + HEARTBEAT_MS
         const advice = `Start one with: orrery worker --queue ${address}`
-        if (this.withoutWorkerMs === HEARTBEAT_MS) process.stderr.write(`Waiting for a worker. ${advice}\n`)
+        if (this.withoutWorkerMs === HEARTBEAT_MS) printErrorLine(`Waiting for a worker. ${advice}`)
         if (this.withoutWorkerMs >= WORKER_TIMEOUT_MS) failAll(`no worker for ${WORKER_TIMEOUT_MS / 1_000}s. ${advice}`)
         if (contextId !== undefined && !hasData)
           failAll(`Redis at ${address} lost the data of this check. Run it again.`)

@@ -3,7 +3,7 @@ import { hostname } from 'node:os'
 import { deserialize, serialize } from 'node:v8'
 import { LRUCache } from 'lru-cache'
 import { describeError, getErrorMessage, InvalidInputError } from '../errors.ts'
-import { pluralize, printLine } from '../output/terminal.ts'
+import { pluralize, printErrorLine, printLine } from '../output/terminal.ts'
 import { confineToCheckout, digestCode, getBuildVersion } from './checkout.ts'
 import {
   connectToRedis,
@@ -110,7 +110,7 @@ export async function startQueueWorker(url: string, threads: number, lockDuratio
   )
   let lastMessage = ''
   const logError = ({ message }: Error): void => {
-    if (message !== lastMessage) process.stderr.write(`${message}\n`)
+    if (message !== lastMessage) printErrorLine(message)
     lastMessage = message
   }
   worker.on('error', logError).on('failed', (_, error) => logError(error))

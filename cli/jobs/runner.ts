@@ -2,6 +2,7 @@
 import { randomUUID } from 'node:crypto'
 import { InvalidInputError, JobError } from '../errors.ts'
 import { activeConfig, containsCode } from '../input/config.ts'
+import { mergeFilterState } from '../output/filter.ts'
 import { formatProgressBar, ProgressLine } from '../output/terminal.ts'
 import { type JobHandlers, JobHost, type JobSetup } from './host.ts'
 import { resolveThreadCount } from './options.ts'
@@ -106,6 +107,7 @@ export class JobRunner {
       )
       try {
         const outcome = await this.executor.execute(context, job, controller.signal, (text) => progress.show(text))
+        if (outcome.filterState !== undefined) mergeFilterState(outcome.filterState)
         if ('error' in outcome) throw new JobError(outcome.error)
         results[index] = outcome.value as Result
         if (isLast?.(outcome.value as Result)) stopAfter(index)

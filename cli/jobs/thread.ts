@@ -3,6 +3,7 @@ import { deserialize } from 'node:v8'
 import type { MessagePort } from 'node:worker_threads'
 import { describeError } from '../errors.ts'
 import { activateConfig, activeConfig } from '../input/config.ts'
+import { exportFilterState } from '../output/filter.ts'
 import { JobHost } from './host.ts'
 import type { Job, JobContext, JobOutcome } from './types.ts'
 
@@ -43,5 +44,5 @@ export default async function runTask(task: ThreadTask): Promise<JobOutcome> {
   // A scenario's console output is lost if the thread ends before the main thread has read it.
   for (const stream of [process.stdout, process.stderr])
     if (stream.writableLength > 0) await new Promise((resolve) => stream.write('', resolve))
-  return outcome
+  return { ...outcome, filterState: exportFilterState() }
 }

@@ -1,6 +1,7 @@
 /** The data exchanged between `orrery check` and the threads or machines that run its jobs. It never contains code. */
 import type { ParsedConfig } from '#cluster/options/config'
 import type { ErrorDetails } from '../errors.ts'
+import type { OutputFilterState } from '../output/filter.ts'
 
 /** What the jobs of one check share. A worker prepares it once, for example by deploying the manifests. */
 export interface JobContext {
@@ -23,7 +24,10 @@ export interface Job {
   readonly timeoutMs: number
 }
 
-export type JobOutcome = { readonly value: unknown } | { readonly error: ErrorDetails }
+export type JobOutcome = ({ readonly value: unknown } | { readonly error: ErrorDetails }) & {
+  /** Set by a worker thread, whose runs may have created Secrets that the printing thread has never seen. */
+  readonly filterState?: OutputFilterState
+}
 
 /** Called by a job before each of its runs. */
 export type ReportProgress = (text: string) => void

@@ -9,7 +9,7 @@ import {
 } from '#cluster/queries/assumptions'
 import { createDiagnostic, type Verdict } from '#testing/engine/verdict'
 import { EXIT_CODES } from '../errors.ts'
-import { colorize, printLine } from './terminal.ts'
+import { colorize, printErrorLine, printLine } from './terminal.ts'
 
 export interface StrictModeFlag {
   readonly strict?: boolean | undefined
@@ -60,12 +60,12 @@ export function logSimulatorAssumptions(cluster: Cluster, flags: StrictModeFlag)
     const added = cluster.assumptions.filter((assumption) => !logged.has(getSimulatorAssumptionKey(assumption)))
     for (const assumption of added) {
       logged.add(getSimulatorAssumptionKey(assumption))
-      process.stderr.write(
-        `assumption (${assumption.category}): ${formatSimulationGapOccurrence(assumption)}: ${assumption.assumed} ${assumption.override}\n`,
+      printErrorLine(
+        `assumption (${assumption.category}): ${formatSimulationGapOccurrence(assumption)}: ${assumption.assumed} ${assumption.override}`,
       )
     }
     const [error] = findStrictModeErrors(added, flags)
-    if (error !== undefined) process.stderr.write(`${error}\n`, () => process.exit(EXIT_CODES.invalidInput))
+    if (error !== undefined) printErrorLine(error, () => process.exit(EXIT_CODES.invalidInput))
   }
   poll()
   setInterval(poll, POLL_INTERVAL_MS).unref()

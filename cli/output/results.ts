@@ -1,7 +1,9 @@
 /** Saves the result files of failed commands. */
 import { createHash } from 'node:crypto'
-import { mkdirSync, writeFileSync } from 'node:fs'
+import { mkdirSync } from 'node:fs'
 import { dirname, join } from 'node:path'
+import { writePrivateFile } from './files.ts'
+import { addPublicName, filterText } from './filter.ts'
 
 /**
  * Writes JSON into `ORRERY_RESULTS_DIR` (default `orrery-results`). The file name includes a hash, so one result never
@@ -13,7 +15,7 @@ export function saveResultFile(name: string, content: object): string | undefine
   try {
     const file = getResultPath(name, content, 'json')
     mkdirSync(dirname(file), { recursive: true })
-    writeFileSync(file, JSON.stringify(content), { mode: 0o600 })
+    writePrivateFile(file, JSON.stringify(content))
     return file
   } catch {
     return undefined
@@ -22,10 +24,15 @@ export function saveResultFile(name: string, content: object): string | undefine
 
 export function getResultPath(name: string, content: object, extension: string): string {
   const slugParts =
-    name
+    filterText(name)
       .toLowerCase()
       .slice(0, 50)
       .match(/[a-z0-9]+/g) ?? []
   const hash = createHash('sha256').update(JSON.stringify(content)).digest('hex').slice(0, 8)
-  return join(process.env['ORRERY_RESULTS_DIR'] ?? 'orrery-results', `${[...slugParts, hash].join('-')}.${extension}`)
+  const file = join(
+    process.env['ORRERY_RESULTS_DIR'] ?? 'orrery-results',
+    `${[...slugParts, hash].join('-')}.${extension}`,
+  )
+  addPublicName(file)
+  return file
 }

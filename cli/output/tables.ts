@@ -5,6 +5,7 @@ import { alignTableColumns } from '#api/printers/format-table'
 import { buildTableRow } from '#api/printers/rows'
 import { findResourceByAlias } from '#api/schema/schema'
 import type { Cluster } from '#cluster/cluster'
+import { toSingleLine } from './filter.ts'
 import { colorize } from './terminal.ts'
 
 /** Formats one table with a heading for each resource that has objects, by default across all namespaces. */
@@ -27,7 +28,7 @@ function formatResourceTable(cluster: Cluster, resource: string, namespace?: str
   const columns = getTableColumns(resourceInfo)
   const visibleColumns = columns.flatMap(({ priority }, i) => (priority === 0 ? [i] : []))
   const rows = objects.map((object) =>
-    visibleColumns.map((i) => String(buildTableRow(resourceInfo, object, now).cells[i] ?? '')),
+    visibleColumns.map((i) => toSingleLine(String(buildTableRow(resourceInfo, object, now).cells[i] ?? ''))),
   )
   const headers = visibleColumns.map((i) => (columns[i]?.name ?? '').toUpperCase())
   if (!resourceInfo.namespaced || namespace !== undefined) return alignTableColumns([headers, ...rows]).trimEnd()

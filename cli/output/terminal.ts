@@ -1,17 +1,40 @@
-/** Terminal output helpers: colours, a progress line and time formatting. */
+/** The only module that writes to stdout and stderr, always through the output filter. */
 import { styleText } from 'node:util'
+import { filterDocument, filterJson, filterText, type OutputFormat, TRUSTED_ESCAPE, toSingleLine } from './filter.ts'
 
 const supportsColor = (stream: { isTTY?: boolean }): boolean =>
   stream.isTTY === true && process.env['NO_COLOR'] === undefined
+
+/** Stands for the text while it is styled, so that its own escape characters do not become trusted. */
+const MARK = '%'
 
 type Style = Parameters<typeof styleText>[0]
 
 /** Styles the text if stdout is a TTY and `NO_COLOR` is not set. */
 export const colorize = (style: Style, text: string): string =>
-  supportsColor(process.stdout) ? styleText(style, text) : text
+  supportsColor(process.stdout)
+    ? styleText(style, MARK)
+        .replaceAll('\u001b', TRUSTED_ESCAPE)
+        .replace(MARK, () => text)
+    : text
 
 export const printLine = (text: string): void => {
-  process.stdout.write(`${text}\n`)
+  process.stdout.write(`${filterText(text)}\n`)
+}
+
+/** @param onWritten Called once the line has left the process. */
+export const printErrorLine = (text: string, onWritten?: () => void): void => {
+  process.stderr.write(`${filterText(text)}\n`, onWritten)
+}
+
+/** @param indent 0 prints one line. */
+export const printJson = (value: unknown, indent = 2): void => {
+  process.stdout.write(`${filterJson(value, indent)}\n`)
+}
+
+/** Prints a document as it is, apart from the filter. `html` is not filtered; see `writeOutputFile`. */
+export const printDocument = (content: string, format: OutputFormat | 'html'): void => {
+  process.stdout.write(format === 'html' ? content : filterDocument(content, format))
 }
 
 /** A status line on stderr that is overwritten in place. It is shown only on a TTY. */
@@ -23,7 +46,7 @@ export class ProgressLine {
     const now = performance.now()
     if (!supportsColor(this.out) || now - this.shownAt < 60) return
     this.shownAt = now
-    this.out.write(`\r\u001b[2K${text.slice(0, (this.out.columns ?? 80) - 1)}`)
+    this.out.write(`\r\u001b[2K${filterText(toSingleLine(text)).slice(0, (this.out.columns ?? 80) - 1)}`)
   }
 
   done(): void {

@@ -3,8 +3,8 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { type Document, isMap, isSeq, parseDocument } from 'yaml'
 import { InvalidInputError } from '../errors.ts'
+import { updateOwnerOnlyFile } from '../output/private-file.ts'
 import type { ClusterCertificates, PemCertificateAndKey } from './certificates.ts'
-import { updateOwnerOnlyFile } from './private-file.ts'
 
 export interface KubeconfigCredentials {
   readonly server: string

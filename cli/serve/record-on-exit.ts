@@ -3,7 +3,7 @@ import type { Cluster } from '#cluster/cluster'
 import { getErrorMessage, InvalidInputError } from '../errors.ts'
 import { recordCluster } from '../input/config.ts'
 import { assertSafeOutputs } from '../output/overwrite.ts'
-import { updateOwnerOnlyFile } from './private-file.ts'
+import { updateOwnerOnlyFile } from '../output/private-file.ts'
 
 /** @throws {InvalidInputError} When the file cannot be written, or is one of the `inputs`. */
 export function recordOnExit(cluster: Cluster, file: string, inputs: readonly string[]): void {

@@ -1,5 +1,6 @@
-/** Keeps Secret values and tokens out of traces, which end up in reports that people share. */
+/** Keeps Secret values and tokens out of traces and other output, which people share. */
 import { base64 } from '@scure/base'
+import { encodeBase64 } from '#base/encoding/base64'
 import type { ApiObject } from '#protocol/objects'
 
 export const REDACTED = '<redacted>'
@@ -10,6 +11,8 @@ const OBJECT_REFERENCE = /^<[A-Z]\w* [\w./:-]+( @\d+)?>$/
 const JSON_WEB_TOKEN = /(?<![\w-])eyJ[\w-]+\.[\w-]+\.[\w-]*/g
 /** Shorter values occur in too much unrelated text to be searched for. */
 const MIN_SEARCHED_LENGTH = 4
+/** A value such as `test` is not searched for inside longer words, such as `latest`. */
+const SHORT_WORD = /^[a-z]{1,7}$/
 /** The keys of a ServiceAccount token Secret that hold public information. */
 const PUBLIC_KEYS = new Set(['namespace', 'ca.crt'])
 /** A Secret often holds a user name such as `postgres`, which must not erase the names or states of objects. */
@@ -29,16 +32,50 @@ const IDENTIFYING_FIELDS = new Set([
 
 export class SecretRedactor {
   private readonly values = new Set<string>()
+  private readonly publicNames = new Set<string>()
+
+  /** The values, and the public names that contain one. */
+  get state(): { readonly secrets: readonly string[]; readonly names: readonly string[] } {
+    const secrets = [...this.values]
+    return { secrets, names: this.listNamesContaining(secrets) }
+  }
+
+  addValue(value: string): void {
+    if (value.length >= MIN_SEARCHED_LENGTH) this.values.add(value)
+  }
+
+  /** Exempts a name from {@link redactText}. Redacting a StatefulSet `postgres` would only reveal the value. */
+  addPublicName(name: string): void {
+    this.publicNames.add(name)
+  }
+
+  /** Remembers the values of a Secret, in the encodings in which they may be printed. Ignores other objects. */
+  learnSecret(object: ApiObject): void {
+    if (object.kind !== 'Secret') return
+    const { data, stringData } = object as SecretValues
+    for (const [key, encoded] of Object.entries(data ?? {}))
+      if (!PUBLIC_KEYS.has(key)) this.learnValue(decodeText(String(encoded)), String(encoded))
+    for (const [key, text] of Object.entries(stringData ?? {}))
+      if (!PUBLIC_KEYS.has(key)) this.learnValue(String(text), encodeBase64(String(text)))
+  }
+
+  private learnValue(text: string, encoded: string): void {
+    if (this.values.has(encoded)) return
+    this.addValue(encoded)
+    for (const line of text.split('\n').map((each) => each.trim())) {
+      if (line.length < MIN_SEARCHED_LENGTH) continue
+      const quoted = escapeJson(line)
+      // `echo $VALUE | base64` encodes a line break too.
+      const encodings = [encodeBase64(line), encodeBase64(`${line}\n`), encodeUrl(line)]
+      for (const form of [line, quoted, escapeJson(quoted), ...encodings]) this.addValue(form)
+    }
+  }
 
   /** Returns a Secret without its values, and remembers them for {@link redactText}. Other objects pass through. */
   redactObject(object: ApiObject): object {
     if (object.kind !== 'Secret') return object
-    const entries = Object.entries((object as { data?: Record<string, string> }).data ?? {})
-    for (const [key, encoded] of entries) {
-      if (PUBLIC_KEYS.has(key)) continue
-      for (const value of [encoded, ...decodeLines(encoded)])
-        if (value.length >= MIN_SEARCHED_LENGTH) this.values.add(value)
-    }
+    this.learnSecret(object)
+    const entries = Object.entries((object as SecretValues).data ?? {})
     const annotations = Object.entries(object.metadata.annotations ?? {}).map(([key, value]) => [
       key,
       PUBLIC_ANNOTATION.test(key) ? value : REDACTED,
@@ -51,11 +88,24 @@ export class SecretRedactor {
   }
 
   redactText(text: string): string {
-    const matches = [...this.values].filter((value) => text.includes(value)).sort((a, b) => b.length - a.length)
-    return matches.reduce(
-      (result, value) => result.replaceAll(value, REDACTED),
-      text.replaceAll(JSON_WEB_TOKEN, REDACTED),
-    )
+    const withoutTokens = text.replaceAll(JSON_WEB_TOKEN, REDACTED)
+    const matches = [...this.values].filter((value) => text.includes(value))
+    if (matches.length === 0) return withoutTokens
+    const names = this.listNamesContaining(matches).filter((name) => text.includes(name))
+    const isSecret = new Uint8Array(withoutTokens.length)
+    for (const value of matches) markOccurrences(withoutTokens, value, isSecret, 1)
+    // Longer values, such as a URL with the name of a Service in it, must stay hidden as a whole.
+    for (const name of [...names, REDACTED]) markOccurrences(withoutTokens, name, isSecret, 0)
+    for (const value of matches)
+      if (![...names, REDACTED].some((name) => name.includes(value))) markOccurrences(withoutTokens, value, isSecret, 1)
+    return withoutTokens.replaceAll(/./gs, (character, i: number) => {
+      if (isSecret[i] === 0) return character
+      return isSecret[i - 1] === 1 ? '' : REDACTED
+    })
+  }
+
+  private listNamesContaining(values: readonly string[]): string[] {
+    return [...this.publicNames].filter((name) => values.some((value) => name.includes(value)))
   }
 
   /** Serializes a value as JSON, with its strings redacted. */
@@ -71,14 +121,26 @@ export class SecretRedactor {
   }
 }
 
-function decodeLines(encoded: string): string[] {
+type SecretValues = Partial<Record<'data' | 'stringData', Readonly<Record<string, unknown>>>>
+
+/** `encodeURIComponent` rejects lone surrogates. */
+const encodeUrl = (text: string): string => encodeURIComponent(text.replaceAll(/\p{Cs}/gu, ''))
+const escapeJson = (text: string): string => JSON.stringify(text).slice(1, -1)
+
+/** Sets `marks` wherever `part` occurs. Marking, unlike replacing, also covers values that overlap. */
+function markOccurrences(text: string, part: string, marks: Uint8Array, mark: 0 | 1): void {
+  const isShortWord = SHORT_WORD.test(part)
+  for (let i = text.indexOf(part); i >= 0; i = text.indexOf(part, i + 1)) {
+    const neighbours = `${text[i - 1] ?? ''}${text[i + part.length] ?? ''}`
+    if (!isShortWord || !/[a-z]/i.test(neighbours)) marks.fill(mark, i, i + part.length)
+  }
+}
+
+function decodeText(encoded: string): string {
   try {
-    return new TextDecoder()
-      .decode(base64.decode(encoded.replaceAll(/\s/g, '')))
-      .split('\n')
-      .map((line) => line.trim())
+    return new TextDecoder().decode(base64.decode(encoded.replaceAll(/\s/g, '')))
   } catch {
     // A value that is not valid base64 is searched for as it is.
-    return []
+    return ''
   }
 }

@@ -1,5 +1,6 @@
 /** Puts objects straight into etcd before anything else runs, as `etcdutl snapshot restore` would have. */
 import type { EventObject } from 'xstate'
+import { notifyStorageWriteListeners } from '#control-plane/kube-apiserver/storage/write-listeners'
 import type { PutRequest, TxnRequest } from '#protocol/etcd'
 import type { ActorSystem } from '#runtime/actor-system'
 import type { EtcdRestoreEntry } from './dump.ts'
@@ -18,6 +19,7 @@ const [RETRY_INTERVAL_MS, REQUEST_TIMEOUT_MS, RESTORE_TIMEOUT_MS] = [50, 10_000,
  */
 export function restoreEtcdEntries(system: ActorSystem, objects: readonly EtcdRestoreEntry[]): void {
   const responses: EventObject[] = []
+  for (const { value } of objects) notifyStorageWriteListeners(value)
   system.bindExternal(ETCDCTL_ADDRESS, ({ event }) => responses.push(event))
   for (let i = 0; i < objects.length; i += MAX_PUTS_PER_TXN) {
     const puts = objects.slice(i, i + MAX_PUTS_PER_TXN).map((entry) => ({ type: 'etcd.Put', ...entry }) as const)

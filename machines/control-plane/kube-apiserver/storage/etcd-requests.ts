@@ -14,6 +14,7 @@ import type {
 import type { ApiObject } from '#protocol/objects'
 import { newInternalError } from '../statuses.ts'
 import { withResourceVersion } from './versioner.ts'
+import { notifyStorageWriteListeners } from './write-listeners.ts'
 
 /** The whole key space. Watching every key keeps the cache's revision current even after writes to unrelated keys. */
 export const ALL_ETCD_KEYS: KeyRange = { key: '\0', rangeEnd: '\0' }
@@ -28,17 +29,21 @@ const compareModRevision = (key: string, revision: number) =>
  * Puts the value if the key's mod revision equals `revision` (0 if it must not exist); otherwise reads the current
  * value.
  */
-export const buildOptimisticPut = (
+export function buildOptimisticPut(
   key: string,
   revision: number,
   value: unknown,
   lease: number | undefined,
-): TxnRequest => ({
-  type: 'etcd.Txn',
-  compare: [compareModRevision(key, revision)],
-  success: [lease === undefined ? { type: 'etcd.Put', key, value } : { type: 'etcd.Put', key, value, lease }],
-  failure: [buildEtcdGet(key)],
-})
+): TxnRequest {
+  notifyStorageWriteListeners(value)
+  return {
+    type: 'etcd.Txn',
+    compare: [compareModRevision(key, revision)],
+    success: [lease === undefined ? { type: 'etcd.Put', key, value } : { type: 'etcd.Put', key, value, lease }],
+    failure: [buildEtcdGet(key)],
+  }
+}
+
 export const buildOptimisticDelete = (key: string, revision: number): TxnRequest => ({
   type: 'etcd.Txn',
   compare: [compareModRevision(key, revision)],

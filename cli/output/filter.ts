@@ -1,0 +1,146 @@
+/**
+ * The one filter for all output. It removes Secret values, and escapes what a terminal or a CI runner would act on.
+ * See docs/SECURITY.md.
+ */
+import { randomUUID } from 'node:crypto'
+import { addStorageWriteListener } from '#control-plane/kube-apiserver/storage/write-listeners'
+import { SecretRedactor } from '#inspection/redact'
+import type { ApiObject, Event } from '#protocol/objects'
+import { escapeXml } from '#runtime/diagrams/text'
+
+export type OutputFormat = 'text' | 'json' | 'xml'
+
+/** What the filter of one thread has learned, as data for the filter of another. */
+export interface OutputFilterState {
+  readonly secrets: readonly string[]
+  readonly names: readonly string[]
+  readonly multilineTexts: readonly string[]
+}
+
+/** Stands for the escape character in the CLI's own colours. An input cannot guess it. */
+export const TRUSTED_ESCAPE = `<${randomUUID()}>`
+
+/** Control characters other than tab and line feed, line and paragraph separators, and bidirectional controls. */
+const UNSAFE_CHARACTER = /(?![\t\n])[\p{Cc}\p{Zl}\p{Zp}\p{Bidi_Control}]/gu
+/** Commands for GitHub Actions (`::error::`, `##[error]`), Azure Pipelines and TeamCity. */
+const CI_COMMAND_START = /(?<=^[^\S\n]*):(?=:)|(?<=#)#(?=(?:vso|teamcity)?\[)/gm
+/** A Secret often holds a word such as `error`, which must not erase the enumerations that programs read. */
+const ENUMERATION_FIELD =
+  /^(status|severity|level|kind|type|cause|category|ruleId|id|source|experiment|version|\$schema)$/
+const REPLAY_TOKEN = /^orrery1\.[\w-]+$/
+const XML_TEXT = /(?<==")[^"<>]*(?=")|(?<=>)[^<]+/g
+const XML_ENTITIES: Readonly<Record<string, string>> = { '&amp;': '&', '&lt;': '<', '&gt;': '>', '&quot;': '"' }
+
+let redactor = new SecretRedactor()
+/** Untrusted texts with line breaks. They are printed on one line, so that they cannot forge a line of the CLI's. */
+const multilineTexts = new Set<string>()
+
+addStorageWriteListener((value) => learnObject(value as ApiObject))
+
+function learnObject(object: ApiObject): void {
+  if (object.kind === 'Event') return learnUntrustedText((object as Event).message ?? '')
+  redactor.learnSecret(object)
+  const { name, namespace, generateName } = object.metadata ?? {}
+  // Generated names start with their owner's name, and the system's own names include words such as `admin`.
+  const isChosenByUser = namespace === undefined ? object.kind === 'Namespace' : namespace !== 'kube-system'
+  if (isChosenByUser && generateName === undefined && name !== undefined) redactor.addPublicName(name)
+}
+
+/** Learns an object of the input, which the API server may never store. */
+export function learnManifest(object: ApiObject): void {
+  learnObject(object)
+  learnUntrustedText(object)
+}
+
+/** Learns a string, or all keys and strings in a value. */
+export function learnUntrustedText(value: unknown): void {
+  const pending = [value]
+  const visited = new Set<object>()
+  while (pending.length > 0) {
+    const item = pending.pop()
+    if (typeof item === 'string' && item.trimEnd().includes('\n')) multilineTexts.add(item.trimEnd())
+    if (typeof item !== 'object' || item === null || visited.has(item)) continue
+    visited.add(item)
+    for (const entry of Object.entries(item)) pending.push(...entry)
+  }
+}
+
+/** Keeps a name, such as that of a result file, intact even if it happens to contain a Secret value. */
+export const addPublicName = (name: string): void => redactor.addPublicName(name)
+
+export const exportFilterState = (): OutputFilterState => ({ ...redactor.state, multilineTexts: [...multilineTexts] })
+
+export function mergeFilterState({ secrets, names, multilineTexts: texts }: OutputFilterState): void {
+  for (const secret of secrets) redactor.addValue(secret)
+  for (const name of names) redactor.addPublicName(name)
+  for (const text of texts) multilineTexts.add(text)
+}
+
+/** Forgets everything, for a process that runs unrelated inputs in turn. */
+export function resetFilter(): void {
+  redactor = new SecretRedactor()
+  multilineTexts.clear()
+}
+
+/** Filters text for people. Only the CLI's own line breaks and colours remain. */
+export function filterText(text: string): string {
+  const joined = joinUntrustedLines(redactor.redactText(text))
+  return escapeCharacters(joined).replaceAll(CI_COMMAND_START, escapeCharacter).replaceAll(TRUSTED_ESCAPE, '\u001b')
+}
+
+/** Filters the message and stack of an error that a test runner will print. */
+export function filterError<T>(error: T): T {
+  if (!(error instanceof Error)) return error
+  const { stack } = error
+  error.message = filterText(error.message)
+  if (stack !== undefined) error.stack = filterText(stack)
+  filterError(error.cause)
+  return error
+}
+
+/** Serializes a value with its strings filtered. A replay token stays intact, and so holds the applied Secrets. */
+export function filterJson(value: unknown, indent?: number): string {
+  const filterField = (key: string, item: unknown): unknown => {
+    if (typeof item !== 'string') return item
+    const isKept = key === 'token' ? REPLAY_TOKEN.test(item) : ENUMERATION_FIELD.test(key) && /^[\w.:/-]+$/.test(item)
+    return isKept ? item : filterString(item)
+  }
+  // What remains is in keys, or is harmless once parsed, so JSON's own escapes suffice.
+  return JSON.stringify(value, filterField, indent)
+    .replaceAll(UNSAFE_CHARACTER, escapeCharacter)
+    .replaceAll(CI_COMMAND_START, escapeCharacter)
+}
+
+/** Filters a document without breaking its syntax. */
+export function filterDocument(content: string, format: OutputFormat): string {
+  if (format === 'json') return `${filterJson(JSON.parse(content), 2)}\n`
+  if (format === 'text') return filterText(content)
+  return content.replaceAll(XML_TEXT, (escaped) => {
+    const text = escaped.replaceAll(/&\w+;/g, (entity) => XML_ENTITIES[entity] ?? entity)
+    const filtered = filterString(text)
+    return filtered === text ? escaped : escapeXml(filtered)
+  })
+}
+
+/** Puts untrusted text on one line. Secrets are removed first, because escaping would disguise them. */
+export const toSingleLine = (text: string): string => redactor.redactText(text).trimEnd().replaceAll('\n', '\\n')
+
+const filterString = (text: string): string => escapeCharacters(redactor.redactText(text))
+
+const escapeCharacters = (text: string): string => text.replaceAll(UNSAFE_CHARACTER, escapeCharacter)
+
+const escapeCharacter = (character: string): string => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`
+
+/** Finds the texts even after a formatter has indented their lines. */
+function joinUntrustedLines(output: string): string {
+  let result = output
+  for (const text of multilineTexts) {
+    if (!result.includes('\n')) break
+    if (text.length > output.length) continue
+    const lines = redactor.redactText(text).split('\n')
+    if (!lines.every((line) => result.includes(line))) continue
+    const pattern = new RegExp(lines.map((line) => line.replaceAll(/[$()*+.?[\\\]^{|}]/g, '\\$&')).join('\\n *'), 'g')
+    result = result.replaceAll(pattern, () => lines.join('\\n'))
+  }
+  return result
+}
