@@ -112,6 +112,8 @@ export const createCommandWithInputFlags = (name: string) =>
     .option('-f, --values <file>', 'a values file for Helm charts; repeatable', appendFlagValue)
     .option('--set <key=value>', 'a value for Helm charts; repeatable', appendFlagValue)
     .option('--release <name>', "the Helm release name (default: the chart's folder name)")
+    .option('--enable-helm', 'let kustomizations inflate Helm charts; only for input that you trust')
+    .option('--allow-remote', 'let kustomizations and charts fetch URLs and Git repositories')
     .option('--assume-missing', 'create placeholders for the Secrets, ConfigMaps and Namespaces that the input lacks')
 
 const clusterFlagsCommand = addClusterFlags(new Command())

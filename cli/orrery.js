@@ -1,9 +1,12 @@
 #!/usr/bin/env node
 /** The `orrery` executable. Runs the build in `dist/` if there is one, otherwise the TypeScript source. */
 import { existsSync } from 'node:fs'
-import { isMainThread, Worker } from 'node:worker_threads'
+import { isMainThread, parentPort, Worker } from 'node:worker_threads'
 
 const builtEntry = new URL('../dist/cli/main.js', import.meta.url)
+const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP']
+/** Under npx, one Ctrl-C arrives twice. A signal after this long is a new one, and ends the process at once. */
+const REPEATED_SIGNAL_MS = 1_000
 
 /**
  * Runs this file again in a worker thread. Only a worker's stack can be made large enough for objects nested 10,000
@@ -11,12 +14,29 @@ const builtEntry = new URL('../dist/cli/main.js', import.meta.url)
  */
 function runInWorker() {
   const options = { argv: process.argv.slice(2), resourceLimits: { stackSizeMb: 64 } }
-  new Worker(new URL(import.meta.url), options).on('exit', (code) => {
+  const worker = new Worker(new URL(import.meta.url), options)
+  worker.on('exit', (code) => {
     process.exitCode = code
   })
-  for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => process.exit(0))
+  const handledSignals = new Set()
+  worker.on('message', (signal) => handledSignals.add(signal))
+  let firstSignalAt
+  const onSignal = (signal) => {
+    if (!handledSignals.has(signal)) process.exit(0)
+    firstSignalAt ??= performance.now()
+    if (performance.now() - firstSignalAt > REPEATED_SIGNAL_MS) process.exit(130)
+    worker.postMessage(signal, [])
+  }
+  for (const signal of SIGNALS) process.on(signal, onSignal)
 }
 
+/** A worker gets no signals. It asks the main thread for those that it has a listener for, as `--record` does. */
+function receiveSignals() {
+  process.on('newListener', (name) => SIGNALS.includes(name) && parentPort.postMessage(name, []))
+  parentPort.on('message', (signal) => process.emit(signal)).unref()
+}
+
+if (!isMainThread) receiveSignals()
 if (process.argv[2] === 'serve' && isMainThread) {
   runInWorker()
 } else if (existsSync(builtEntry)) {

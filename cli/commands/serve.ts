@@ -65,7 +65,10 @@ export const serveCommand = () =>
         .conflicts(['etcd', 'from']),
     )
     .option('--apply <paths...>', 'manifests (files, folders, kustomizations, Helm charts, - for stdin) to apply first')
-    .option('--allow-webhook-host <hosts...>', 'hosts whose webhook URLs may be called, besides loopback addresses')
+    .option(
+      '--allow-webhook-host <hosts...>',
+      'hosts whose webhooks and scheduler extenders may be called, besides loopback addresses',
+    )
     .addOption(
       new Option('--record <file>', 'on exit, save the run for orrery replay').conflicts(['etcdServers', 'dataDir']),
     )

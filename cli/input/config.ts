@@ -11,6 +11,8 @@ import { type ParsedConfig, parseConfig } from '#cluster/options/config'
 import type { OptionPath } from '#cluster/options/invalid-options-error'
 import { type ClusterOptions, InvalidOptionsError, resolveClusterOptions } from '#cluster/options/options'
 import { getErrorMessage, InvalidInputError } from '../errors.ts'
+import { learnUntrustedText } from '../output/filter.ts'
+import { findUnsafeReason, reportSkipped } from './confine.ts'
 import { importModule } from './load.ts'
 import { isManifestFile, readTextFile } from './manifests.ts'
 
@@ -21,8 +23,14 @@ const CODE_PLACEHOLDER = '<code from the config file>'
 /** The config file of the running command. */
 export const activeConfig: { file: string | undefined; values: ParsedConfig } = { file: undefined, values: {} }
 
-export const findDefaultConfigFile = (folder = '.'): string | undefined =>
-  DEFAULT_FILES.map((name) => join(folder, name)).find((file) => existsSync(file))
+export function findDefaultConfigFile(folder = '.'): string | undefined {
+  const files = DEFAULT_FILES.map((name) => join(folder, name)).filter((file) => existsSync(file))
+  return files.find((file) => {
+    const reason = findUnsafeReason(file, folder)
+    if (reason !== undefined) reportSkipped(file, `${reason}; to use it, pass --config`)
+    return reason === undefined
+  })
+}
 
 /** @throws {InvalidInputError} When the file is unreadable or has an invalid option. */
 export async function activateConfig(file: string | undefined): Promise<void> {
@@ -36,7 +44,9 @@ async function readConfig(file: string): Promise<ParsedConfig> {
   if (module !== undefined && module.default === undefined)
     throw new InvalidInputError(`${file}: has no default export; use export default defineConfig({ nodes: 3 })`)
   try {
-    return parseConfig(module?.default ?? parse(text) ?? {})
+    const config: unknown = module?.default ?? parse(text) ?? {}
+    if (module === undefined) learnUntrustedText(config)
+    return parseConfig(config)
   } catch (error) {
     const hasLine = module === undefined && error instanceof InvalidOptionsError
     throw new InvalidInputError(`${file}${hasLine ? `:${findLine(text, error.path)}` : ''}: ${getErrorMessage(error)}`)

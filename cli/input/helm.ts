@@ -1,12 +1,15 @@
 /** Renders Helm charts, and traces each object to its template. */
-import { existsSync, readFileSync, statSync } from 'node:fs'
-import { basename, join, resolve } from 'node:path'
+import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { basename, join, relative, resolve } from 'node:path'
 import type { ApiProfile } from '#api/schema/schema'
 import type { ManifestText } from '#manifests/manifests'
 import { InvalidInputError } from '../errors.ts'
-import { runTool } from './run-tool.ts'
+import { hasExternalSchemaReference } from './chart-schemas.ts'
+import { isInside, listFolder, reportSkipped } from './confine.ts'
+import { type InputPermissions, runTool } from './run-tool.ts'
 
-export interface HelmOptions {
+export interface HelmOptions extends InputPermissions {
   /** The namespace of objects that name none, and of a Helm release. It is created if necessary. Default `'default'`. */
   readonly namespace?: string | undefined
   /** Helm values files; later ones take precedence. */
@@ -28,33 +31,75 @@ const getReleaseName = (chart: string): string =>
       .match(/[a-z\d]+/g) ?? ['release']
   ).join('-')
 
-export function renderChart(chart: string, profile: ApiProfile, options: HelmOptions): readonly ManifestText[] {
+/** @param root The folder that the user named, which the chart's links must not leave. */
+export function renderChart(
+  chart: string,
+  root: string,
+  profile: ApiProfile,
+  options: HelmOptions,
+): readonly ManifestText[] {
+  const { files, unsafe } = listFolder(chart, root)
+  const schema = options.allowRemote ? undefined : files.find(hasExternalSchemaReference)
+  if (schema !== undefined)
+    reportSkipped(
+      schema,
+      'values are not validated, because a schema refers to another document; to fetch it, pass --allow-remote',
+    )
+  const flags = schema === undefined ? [] : ['--skip-schema-validation']
+  if (unsafe.length === 0) return splitOutput(chart, runHelmTemplate(chart, flags, chart, profile, options))
+  // Helm follows every link, so it gets a copy without the unsafe ones.
+  for (const { path, reason } of unsafe) reportSkipped(path, reason)
+  const copy = mkdtempSync(join(tmpdir(), 'orrery-chart-'))
+  try {
+    for (const file of files) cpSync(file, join(copy, relative(chart, file)), { dereference: true })
+    return splitOutput(chart, runHelmTemplate(chart, flags, copy, profile, options))
+  } finally {
+    rmSync(copy, { recursive: true })
+  }
+}
+
+function runHelmTemplate(
+  chart: string,
+  flags: readonly string[],
+  location: string,
+  profile: ApiProfile,
+  options: HelmOptions,
+): string {
   const { namespace = 'default', values = [], set = [], release = getReleaseName(chart) } = options
   const apiVersions = new Set(
     profile.resources.flatMap(({ apiVersion, kind }) => [apiVersion, `${apiVersion}/${kind}`]),
   )
-  const output = runTool(chart, 'helm', [
-    'template',
-    '--include-crds',
-    '--skip-tests',
-    '--kube-version=1.32.3',
-    `--api-versions=${[...apiVersions].join()}`,
-    `--namespace=${namespace}`,
-    ...values.map((file) => `--values=${file}`),
-    ...set.map((value) => `--set=${value}`),
-    '--',
-    release,
-    resolve(chart),
-  ])
-  if (output === undefined)
-    throw new InvalidInputError(
-      `${chart}: this is a Helm chart, but helm is not on the PATH. Install it (https://helm.sh), or pass the rendered manifests.`,
-    )
+  const output = runTool(
+    chart,
+    'helm',
+    [
+      'template',
+      '--include-crds',
+      '--skip-tests',
+      '--kube-version=1.32.3',
+      `--api-versions=${[...apiVersions].join()}`,
+      `--namespace=${namespace}`,
+      ...values.map((file) => `--values=${file}`),
+      ...set.map((value) => `--set=${value}`),
+      ...flags,
+      '--',
+      release,
+      resolve(location),
+    ],
+    options,
+  )
+  if (output !== undefined) return output
+  throw new InvalidInputError(
+    `${chart}: this is a Helm chart, but helm is not on the PATH. Install it (https://helm.sh), or pass the rendered manifests.`,
+  )
+}
+
+function splitOutput(chart: string, output: string): readonly ManifestText[] {
   let file = chart
   return output.split(/^---[ \t\r]*$/m).map((text) => {
     // Only the first document of a file in `crds/` has this comment.
     const template = /^# Source: [^/\n]+\/(.+)$/m.exec(text)?.[1]
-    if (template !== undefined) file = join(chart, template)
+    if (template !== undefined && isInside(chart, join(chart, template))) file = join(chart, template)
     return { text, file, rendered: { renderedBy: 'helm', line: findTemplateLine(file, text) } }
   })
 }

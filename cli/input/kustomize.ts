@@ -1,32 +1,30 @@
 /** Builds kustomizations, and traces each object to the file that defines it. */
-import { existsSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdtempSync, readFileSync, realpathSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, relative, resolve } from 'node:path'
-import { isSeq, parseDocument } from 'yaml'
+import { parseDocument } from 'yaml'
 import type { ManifestText } from '#manifests/manifests'
 import { InvalidInputError } from '../errors.ts'
-import { runTool } from './run-tool.ts'
+import { findKustomization, KustomizationAudit, listBases } from './kustomize-audit.ts'
+import { type InputPermissions, runTool } from './run-tool.ts'
 
-export const KUSTOMIZATION_FILES = ['kustomization.yaml', 'kustomization.yml', 'Kustomization']
 /** The annotation in kustomize's output, whose formatting is fixed. */
 const ORIGIN_PATTERN = /^ {4}config\.kubernetes\.io\/origin: \|\n((?: {6}.*\n)+)/m
 
-export const findKustomization = (folder: string): string | undefined =>
-  KUSTOMIZATION_FILES.map((name) => join(folder, name)).find((file) => existsSync(file))
+const readRegularFile = (file: string): string =>
+  existsSync(file) && statSync(file).isFile() ? readFileSync(file, 'utf8') : ''
 
-/** Adds the absolute paths that a kustomization includes, directly or not. */
+/** Adds the real paths that a kustomization includes, directly or not. */
 function collectIncluded(folder: string, included = new Set<string>()): ReadonlySet<string> {
-  const file = findKustomization(folder)
-  const document = file === undefined ? undefined : parseDocument(readFileSync(file, 'utf8'))
-  const lists = ['resources', 'bases', 'components'].map((field) => document?.get(field)).filter(isSeq)
-  for (const path of lists.flatMap(({ items }) => items.map((item) => resolve(folder, String(item)))))
+  const paths = listBases(folder).filter((path) => existsSync(path))
+  for (const path of paths.map((each) => realpathSync(each)))
     if (!included.has(path)) collectIncluded(path, included.add(path))
   return included
 }
 
 function isComponent(folder: string): boolean {
   const file = findKustomization(folder)
-  return file !== undefined && /^kind: *["']?Component/m.test(readFileSync(file, 'utf8'))
+  return file !== undefined && /^kind: *["']?Component/m.test(readRegularFile(file))
 }
 
 /**
@@ -38,8 +36,8 @@ export function omitKustomizeBases(folder: string, paths: readonly string[]): st
   const users = new Map<string, string[]>()
   for (const path of paths)
     for (const base of collectIncluded(path))
-      if (base !== resolve(path)) users.set(base, [...(users.get(base) ?? []), path])
-  const isRoot = (path: string) => !users.has(resolve(path)) && !isComponent(path)
+      if (base !== realpathSync(path)) users.set(base, [...(users.get(base) ?? []), path])
+  const isRoot = (path: string) => !users.has(realpathSync(path)) && !isComponent(path)
   for (const [base, overlays] of users)
     if (!isComponent(base) && overlays.filter(isRoot).length > 1)
       throw new InvalidInputError(
@@ -48,16 +46,24 @@ export function omitKustomizeBases(folder: string, paths: readonly string[]): st
   return paths.filter(isRoot)
 }
 
-function build(input: string, folder: string): string {
-  const args = ['--enable-helm', folder]
-  const output = runTool(input, 'kustomize', ['build', ...args]) ?? runTool(input, 'kubectl', ['kustomize', ...args])
+function build(input: string, folder: string, permissions: InputPermissions): string {
+  const args = permissions.enableHelm ? ['--enable-helm', folder] : [folder]
+  const output =
+    runTool(input, 'kustomize', ['build', ...args], permissions) ??
+    runTool(input, 'kubectl', ['kustomize', ...args], permissions)
   if (output !== undefined) return output
   throw new InvalidInputError(
     `${input}: this is a kustomization, but neither kustomize nor kubectl is on the PATH. Install one, or pass the rendered manifests.`,
   )
 }
 
-export function renderKustomization(folder: string): readonly ManifestText[] {
+/** @param root The folder that the user named. */
+export function renderKustomization(
+  folder: string,
+  root: string,
+  permissions: InputPermissions,
+): readonly ManifestText[] {
+  new KustomizationAudit(root, permissions, (path) => build(folder, path, permissions)).checkFolder(folder)
   const kustomization = findKustomization(folder) ?? folder
   // Only a kustomization can ask for origins, so a temporary one includes the user's.
   const wrapper = realpathSync(mkdtempSync(join(tmpdir(), 'orrery-kustomize-')))
@@ -67,10 +73,10 @@ export function renderKustomization(folder: string): readonly ManifestText[] {
     const sortOptions = parseDocument(readFileSync(kustomization, 'utf8')).get('sortOptions')
     const content = { resources: [relative(wrapper, target)], buildMetadata: ['originAnnotations'], sortOptions }
     writeFileSync(join(wrapper, 'kustomization.yaml'), JSON.stringify(content))
-    output = build(folder, wrapper)
+    output = build(folder, wrapper, permissions)
   } catch {
     // This gives an error without the wrapper in it, and supports versions that have no `buildMetadata`.
-    output = build(folder, target)
+    output = build(folder, target, permissions)
   } finally {
     rmSync(wrapper, { recursive: true })
   }
@@ -93,7 +99,7 @@ const readIdentity = (text: string) => ({
 function findDefinitionLine(file: string, output: string): number {
   const rendered = readIdentity(output)
   let [best, start] = [{ line: 1, length: -1 }, 1]
-  for (const document of existsSync(file) ? readFileSync(file, 'utf8').split(/^---/m) : []) {
+  for (const document of readRegularFile(file).split(/^---/m)) {
     const { kind, name } = readIdentity(document)
     const lines = document.split('\n')
     if (kind === rendered.kind && rendered.name.includes(name) && name.length > best.length)

@@ -8,7 +8,13 @@ import type { Scenario } from '#testing/scenario/scenario'
 import { getErrorMessage, InvalidInputError } from '../errors.ts'
 import { PACKAGE_ROOT } from '../package-root.ts'
 import { interceptExit } from './intercept-exit.ts'
-import { expandInputPath, type InputFlags, isManifestPath, loadManifestPaths, type ManifestInput } from './manifests.ts'
+import {
+  expandInputPaths,
+  type InputFlags,
+  isManifestPath,
+  loadExpandedPaths,
+  type ManifestInput,
+} from './manifests.ts'
 import { createVitestStubs } from './test-file.ts'
 
 const SCENARIO_EXTENSIONS = new Set(['.ts', '.js', '.mts', '.mjs', '.cts', '.cjs'])
@@ -29,12 +35,12 @@ export async function loadInputFiles(
   profile: ApiProfile,
   flags: InputFlags = {},
 ): Promise<LoadedInputFiles> {
-  const files = paths.flatMap(expandInputPath)
-  const scenarioFiles = files.filter((file) => !isManifestPath(file))
+  const roots = expandInputPaths(paths)
+  const scenarioFiles = [...roots.keys()].filter((file) => !isManifestPath(file))
   for (const file of scenarioFiles)
     if (!SCENARIO_EXTENSIONS.has(extname(file)))
       throw new InvalidInputError(`${file}: neither a manifest (.yaml, .yml, .json) nor a scenario (.ts, .js)`)
-  const manifestFiles = files.filter(isManifestPath)
+  const manifestRoots = new Map([...roots].filter(([file]) => isManifestPath(file)))
   const scenarios: LoadedScenario[] = []
   for (const file of scenarioFiles) scenarios.push(...(await loadScenarios(file)))
   const resources = new Set(
@@ -42,7 +48,7 @@ export async function loadInputFiles(
       [options, ...(options.controllers ?? [])].flatMap((each) => each.resources ?? []),
     ),
   )
-  const initialManifests = loadManifestPaths(manifestFiles, withCustomResources(profile, [...resources]), flags)
+  const initialManifests = loadExpandedPaths(manifestRoots, withCustomResources(profile, [...resources]), flags)
   return { ...initialManifests, scenarios: scenarios.map((scenario) => ({ ...scenario, initialManifests })) }
 }
 

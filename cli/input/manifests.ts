@@ -7,9 +7,10 @@ import { type ManifestText, readManifestTexts } from '#manifests/manifests'
 import { formatManifestProblem, type LocatedManifest } from '#manifests/problems'
 import { getErrorMessage, InvalidInputError } from '../errors.ts'
 import { learnManifest, learnUntrustedText } from '../output/filter.ts'
-import { printErrorLine } from '../output/terminal.ts'
+import { findUnsafeReason, reportSkipped } from './confine.ts'
 import { type HelmOptions, isChart, renderChart } from './helm.ts'
-import { findKustomization, KUSTOMIZATION_FILES, omitKustomizeBases, renderKustomization } from './kustomize.ts'
+import { omitKustomizeBases, renderKustomization } from './kustomize.ts'
+import { findKustomization, KUSTOMIZATION_FILES } from './kustomize-audit.ts'
 
 export interface InputFlags extends HelmOptions {
   readonly assumeMissing?: boolean | undefined
@@ -36,13 +37,32 @@ export function loadManifestPaths(
   profile: ApiProfile,
   flags: InputFlags = {},
 ): ManifestInput {
+  return loadExpandedPaths(expandInputPaths(paths), profile, flags)
+}
+
+/** Maps the inputs at the named paths to the path under which each was found. */
+export const expandInputPaths = (paths: readonly string[]): ReadonlyMap<string, string> =>
+  new Map(
+    paths.flatMap((path) => {
+      const root = namesItsFolder(path) ? dirname(path) : path
+      return expandInputPath(path).map((input) => [input, root] as const)
+    }),
+  )
+
+const namesItsFolder = (path: string): boolean => [...KUSTOMIZATION_FILES, 'Chart.yaml'].includes(basename(path))
+
+export function loadExpandedPaths(
+  roots: ReadonlyMap<string, string>,
+  profile: ApiProfile,
+  flags: InputFlags,
+): ManifestInput {
   const { namespace, values, set, release, assumeMissing } = flags
-  const inputs = [...new Set(paths.flatMap(expandInputPath))]
+  const inputs = [...roots.keys()]
   if (namespace !== undefined && !/^[a-z\d]([a-z\d-]{0,61}[a-z\d])?$/.test(namespace))
     throw new InvalidInputError(`invalid namespace "${namespace}": use at most 63 lowercase letters, digits and "-"`)
   if ((values?.length || set?.length || release) && !inputs.some(isChart))
     throw new InvalidInputError('--values, --set and --release need a Helm chart: a folder with Chart.yaml, or a .tgz')
-  const texts = inputs.flatMap((path) => readInput(path, profile, flags))
+  const texts = [...roots].flatMap(([path, root]) => readInput(path, root, profile, flags))
   const { manifests, problems } = readManifestTexts(texts, profile, namespace)
   learnUntrustedText([inputs, problems])
   for (const { object } of manifests) learnManifest(object)
@@ -54,12 +74,12 @@ export function loadManifestPaths(
   return { manifests, assumeMissing }
 }
 
-function readInput(path: string, profile: ApiProfile, flags: InputFlags): readonly ManifestText[] {
+function readInput(path: string, root: string, profile: ApiProfile, flags: InputFlags): readonly ManifestText[] {
   if (!isManifestPath(path))
     throw new InvalidInputError(`${path}: not a manifest (.yaml, .yml, .json) or a folder of manifests`)
   if (isStandardInput(path)) return [{ file: '<stdin>', text: readStandardInput() }]
-  if (findKustomization(path) !== undefined && !isChart(path)) return renderKustomization(path)
-  return isChart(path) ? renderChart(path, profile, flags) : [{ file: path, text: readTextFile(path) }]
+  if (findKustomization(path) !== undefined && !isChart(path)) return renderKustomization(path, root, flags)
+  return isChart(path) ? renderChart(path, root, profile, flags) : [{ file: path, text: readTextFile(path) }]
 }
 
 function readStandardInput(): string {
@@ -83,9 +103,9 @@ function readStandardInput(): string {
 export function expandInputPath(path: string): string[] {
   if (isStandardInput(path)) return ['-']
   if (!existsSync(path)) throw new InvalidInputError(`${path}: no such file or folder`)
-  if ([...KUSTOMIZATION_FILES, 'Chart.yaml'].includes(basename(path))) return [dirname(path)]
+  if (namesItsFolder(path)) return [dirname(path)]
   if (!statSync(path).isDirectory() || isRendered(path)) return [path]
-  const inputs = omitKustomizeBases(path, listInputs(path, new Set()))
+  const inputs = omitKustomizeBases(path, listInputs(path, path, new Set()))
   if (inputs.length === 0) throw new InvalidInputError(`${path}: no manifests in this folder (*.yaml, *.yml, *.json)`)
   return inputs
 }
@@ -93,17 +113,19 @@ export function expandInputPath(path: string): string[] {
 const SKIPPED_NAME = /^(\..*|node_modules|orrery-results|orrery\.config\..*)$/
 const MANIFEST_CONTENT = /\bapiVersion["']?\s*:|^(kind|metadata):/m
 
-function listInputs(folder: string, visited: Set<string>): string[] {
+function listInputs(folder: string, root: string, visited: Set<string>): string[] {
   if (visited.has(realpathSync(folder))) return []
   visited.add(realpathSync(folder))
   return readdirSync(folder)
     .filter((name) => !SKIPPED_NAME.test(name))
     .flatMap((name) => {
       const path = join(folder, name)
-      if (existsSync(path) && statSync(path).isDirectory()) return isRendered(path) ? path : listInputs(path, visited)
-      if (!isManifestFile(path)) return []
-      if (MANIFEST_CONTENT.test(readTextFile(path))) return path
-      printErrorLine(`Skipping ${path}: not a Kubernetes manifest`)
+      const isFolder = existsSync(path) && statSync(path).isDirectory()
+      if (!isFolder && !isManifestFile(path)) return []
+      const reason = findUnsafeReason(path, root)
+      if (reason === undefined && isFolder) return isRendered(path) ? path : listInputs(path, root, visited)
+      if (reason === undefined && MANIFEST_CONTENT.test(readTextFile(path))) return path
+      reportSkipped(path, reason ?? 'not a Kubernetes manifest')
       return []
     })
     .sort()
@@ -113,6 +135,9 @@ function listInputs(folder: string, visited: Set<string>): string[] {
 export function readTextFile(file: string): string {
   if (!existsSync(file)) throw new InvalidInputError(`${file}: no such file`)
   if (statSync(file).isDirectory()) throw new InvalidInputError(`${file}: is a folder; expected a file`)
+  // A link to a device such as /dev/zero would be read without end.
+  if (!file.startsWith('/dev/') && !statSync(file).isFile() && !statSync(file).isFIFO())
+    throw new InvalidInputError(`${file}: is not a regular file`)
   try {
     return readFileSync(file, 'utf8')
   } catch (error) {

@@ -2,15 +2,39 @@
 import { spawnSync } from 'node:child_process'
 import { InvalidInputError } from '../errors.ts'
 
+/** What an input may do besides being read. Only the caller can grant these; no file can. See docs/SECURITY.md. */
+export interface InputPermissions {
+  /** Lets kustomizations inflate Helm charts. Default false. */
+  readonly enableHelm?: boolean | undefined
+  /** Lets kustomizations and charts fetch URLs and Git repositories. Default false. */
+  readonly allowRemote?: boolean | undefined
+}
+
+/** A second line of defence: Git may use no transport, and HTTP goes to a proxy that cannot exist. */
+const OFFLINE_ENVIRONMENT = {
+  GIT_ALLOW_PROTOCOL: 'none',
+  HTTP_PROXY: 'http://127.0.0.1:0',
+  HTTPS_PROXY: 'http://127.0.0.1:0',
+  NO_PROXY: '',
+  no_proxy: '',
+}
+
 /**
  * Returns a program's output, or undefined if it is not on the PATH.
  *
  * @throws {InvalidInputError} When it fails; names `input` and includes the program's message.
  */
-export function runTool(input: string, program: string, args: readonly string[]): string | undefined {
-  const { error, status, stdout, stderr } = spawnSync(program, args, { encoding: 'utf8', maxBuffer: Infinity })
+export function runTool(
+  input: string,
+  program: string,
+  args: readonly string[],
+  { allowRemote }: InputPermissions,
+): string | undefined {
+  const env = { ...process.env, ...(allowRemote ? {} : OFFLINE_ENVIRONMENT) }
+  const { error, status, stdout, stderr } = spawnSync(program, args, { env, encoding: 'utf8', maxBuffer: Infinity })
   if (error !== undefined && 'code' in error && error.code === 'ENOENT') return undefined
-  if (status !== 0)
-    throw new InvalidInputError(`${input}: ${program} ${args[0]} failed:\n${error?.message ?? stderr.trim()}`)
-  return stdout
+  if (status === 0) return stdout
+  // A template chooses the text of its own failure, so every line is marked as a quotation.
+  const message = (error?.message ?? stderr.trim()).replaceAll(/^/gm, '  | ')
+  throw new InvalidInputError(`${input}: ${program} ${args[0]} failed:\n${message}`)
 }

@@ -7,6 +7,7 @@ const OUTPUT_EXTENSION = /\.(html?|svg|mmd|dot|puml|log|jsonl|ndjson|txt|out|sar
 /** The start of a log, a page, an SVG diagram, a JUnit or SARIF report, or a diagram in JSON. */
 const OUTPUT_START =
   /^(\{"n":\d|<!doctype html|<svg|<\?xml[^>]*>\s*<testsuite|\{\s*"\$schema": "[^"]*sarif|\{\s*"lanes":|\{\s*"id":.*"(initial|states|on)":)/is
+const RECORDING_START = /^\{"version":\d+,"seed":/
 const MANIFEST_CONTENT = /^[\s{]{0,8}"?apiVersion"?:/m
 const HEAD_BYTES = 4_096
 
@@ -24,7 +25,7 @@ export function assertSafeOutputs(
   const uses = new Map(inputs.filter((input) => existsSync(input)).map((input) => [identifyFile(input), 'an input']))
   for (const [flag, file] of Object.entries(outputs)) {
     if (file === undefined) continue
-    const conflict = uses.get(identifyFile(file)) ?? describeProtectedFile(file)
+    const conflict = uses.get(identifyFile(file)) ?? describeProtectedFile(file, flag)
     if (conflict !== undefined)
       throw new InvalidInputError(`--${flag} ${file}: refusing to overwrite ${conflict}; choose another path`)
     uses.set(identifyFile(file), `the output of --${flag}`)
@@ -37,10 +38,11 @@ function identifyFile(file: string): string {
   return `${dev}:${ino}`
 }
 
-function describeProtectedFile(file: string): string | undefined {
+function describeProtectedFile(file: string, flag: string): string | undefined {
   if (!existsSync(file) || !statSync(file).isFile()) return undefined
   const head = readHead(file)
   if (head === '' || OUTPUT_START.test(head)) return undefined
+  if (RECORDING_START.test(head)) return flag === 'record' ? undefined : 'a recording'
   if (MANIFEST_CONTENT.test(head)) return 'a manifest'
   return OUTPUT_EXTENSION.test(realpathSync(file)) ? undefined : 'a file that is not a log, report or diagram'
 }

@@ -1,6 +1,6 @@
 /** Saves the result files of failed commands. */
 import { createHash } from 'node:crypto'
-import { mkdirSync } from 'node:fs'
+import { mkdirSync, rmSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { writePrivateFile } from './files.ts'
 import { addPublicName, filterText } from './filter.ts'
@@ -15,6 +15,8 @@ export function saveResultFile(name: string, content: object): string | undefine
   try {
     const file = getResultPath(name, content, 'json')
     mkdirSync(dirname(file), { recursive: true })
+    // The name is predictable, so a checkout could have put a link there.
+    rmSync(file, { force: true })
     writePrivateFile(file, JSON.stringify(content))
     return file
   } catch {

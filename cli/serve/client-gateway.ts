@@ -17,6 +17,8 @@ export class ExternalClientGateway {
   readonly tokens = new ServiceAccountTokenSigner()
   /** Makes the cluster's state durable. It is called before a client receives anything. */
   commit: () => void = () => undefined
+  /** Called when a client gets a response while other calls or streams, such as watches, are open. */
+  onWatchableResponse: () => void = () => undefined
   private readonly system: ActorSystem
   private readonly apiserver: Address
   private readonly handlers = new Map<number, EventHandler>()
@@ -35,6 +37,7 @@ export class ExternalClientGateway {
       const onEvent = this.handlers.get(number)
       this.pendingSince.delete(number)
       if (kind === 'respond') this.handlers.delete(number)
+      if (kind === 'respond' && this.handlers.size > 0) this.onWatchableResponse()
       this.onActivity()
       onEvent?.(event)
     })

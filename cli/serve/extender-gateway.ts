@@ -8,16 +8,22 @@ import { resolveSchedulerConfiguration } from '#cluster/options/scheduler-option
 import type { SchedulerExtender } from '#control-plane/kube-scheduler/extenders/extender'
 import { type ExtenderRequest, type ExtenderResponse, toExtenderAddress } from '#protocol/extender'
 import type { ActorSystem } from '#runtime/actor-system'
+import { findRefusalReason } from './allowed-hosts.ts'
 
 type OutboundMessage = Parameters<Parameters<ActorSystem['bindExternal']>[1]>[0]
 
 export class SchedulerExtenderGateway {
   private readonly system: ActorSystem
   private readonly onResponse: () => void
+  private readonly allowedHosts: readonly string[]
   private inFlight = 0
 
-  /** @param onResponse Called after an extender call completes or fails. */
-  constructor({ system, options }: Cluster, onResponse: () => void) {
+  /**
+   * @param onResponse Called after an extender call completes or fails.
+   * @param allowedHosts Host names and IP addresses that may be called, in addition to loopback addresses.
+   */
+  constructor({ system, options }: Cluster, onResponse: () => void, allowedHosts: readonly string[] = []) {
+    this.allowedHosts = allowedHosts
     this.system = system
     this.onResponse = onResponse
     for (const extender of resolveSchedulerConfiguration(options).extenders)
@@ -36,18 +42,31 @@ export class SchedulerExtenderGateway {
     // Only extender requests are forwarded; other messages to this address are ignored.
     if (event.type !== 'extender.request') return
     this.inFlight++
-    const response = await postToExtender(event as ExtenderRequest, httpTimeoutMs)
+    const response = await postToExtender(event as ExtenderRequest, httpTimeoutMs, this.allowedHosts)
     this.inFlight--
     this.system.operate({ op: 'respond', to: from, number, event: response, from: to })
     this.onResponse()
   }
 }
 
-async function postToExtender({ url, body }: ExtenderRequest, timeoutMs: number): Promise<ExtenderResponse> {
+async function postToExtender(
+  { url, body }: ExtenderRequest,
+  timeoutMs: number,
+  allowedHosts: readonly string[],
+): Promise<ExtenderResponse> {
+  const reason = findRefusalReason(url, allowedHosts)
+  if (reason !== undefined) return { type: 'extender.response', code: 0, body: null, error: reason }
   try {
     const headers = { 'content-type': 'application/json' }
     const signal = AbortSignal.timeout(timeoutMs)
-    const response = await fetch(url, { method: 'POST', headers, body: JSON.stringify(body), signal })
+    // A redirect could lead to a host that is not allowed.
+    const response = await fetch(url, {
+      method: 'POST',
+      headers,
+      body: JSON.stringify(body),
+      signal,
+      redirect: 'manual',
+    })
     const text = await response.text()
     return { type: 'extender.response', code: response.status, body: text === '' ? null : JSON.parse(text) }
   } catch (error) {

@@ -57,6 +57,8 @@ export class LiveClock {
   private lagMs = 0
   /** The real time for which clients have been idle, or undefined before the first client activity. */
   private silentMs: number | undefined
+  /** The virtual time up to which a paused clock still runs. */
+  private runsUntilMs = 0
   private isClosed = false
   private timer: NodeJS.Timeout | undefined
   private immediate: NodeJS.Immediate | undefined
@@ -103,6 +105,12 @@ export class LiveClock {
   /** Moves the pending timers along with a jump of virtual time. */
   shiftTimers(virtualMs: number): void {
     for (const timer of [...this.virtualTimers, ...this.targets]) timer.at += virtualMs
+    this.runsUntilMs += virtualMs
+  }
+
+  /** Lets a paused clock run a little longer, so that the watch events of an acknowledged write reach the clients. */
+  keepRunningFor(virtualMs: number): void {
+    this.runsUntilMs = this.system.now + virtualMs
   }
 
   /** Records that an external client sent or received data, which resets the idle time. */
@@ -222,9 +230,10 @@ export class LiveClock {
       { nowMs: system.now, dueMs, elapsedMs, inboundCalls, outboundCalls: 0, idleMs: silentMs },
       this.quietMs,
     )
+    if (pace === 'paused' && inboundCalls === 0) return Math.max(limit, Math.min(this.runsUntilMs, nextMs))
     // At its maximum lead, lockstep still serves requests, as a paused clock does.
     if (pace !== 'lockstep' || this.countInboundCalls(limit - PAUSED_REQUEST_BUDGET_MS) > 0) return limit
-    return Math.min(limit, Math.max(system.now, realTimeMs + this.maxLeadMs))
+    return Math.min(limit, Math.max(system.now, this.runsUntilMs, realTimeMs + this.maxLeadMs))
   }
 
   /** Counts the pending client requests that justify advancing virtual time to `ms`. */

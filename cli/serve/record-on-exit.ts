@@ -15,5 +15,5 @@ export function recordOnExit(cluster: Cluster, file: string, inputs: readonly st
     throw new InvalidInputError(`${file}: cannot be written (${getErrorMessage(error)}); choose another file`)
   }
   process.once('exit', save)
-  for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => process.exit())
+  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => process.exit())
 }

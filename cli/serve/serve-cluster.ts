@@ -38,7 +38,7 @@ export interface ClusterServerOptions {
   /** The port to listen on, or 0 for any free port. */
   readonly port: number
   readonly kubeconfig: string
-  /** Hosts whose webhook URLs may be called, in addition to loopback addresses. */
+  /** Hosts whose webhook and scheduler extender URLs may be called, in addition to loopback addresses. */
   readonly allowedWebhookHosts?: readonly string[] | undefined
   /** Existing certificates. The clients then have their own credentials, so no kubeconfig is written. */
   readonly tls?: ServingCertificates
@@ -78,8 +78,9 @@ export async function serveCluster(cluster: Cluster, options: ClusterServerOptio
     getControlPlaneEndpoint(cluster.options),
     live.notifyActivity,
   )
+  gateway.onWatchableResponse = () => live.keepRunningFor(estimateWatchDelayMs(cluster.options))
   const webhooks: WebhookGateway = new WebhookGateway(cluster.system, live, options.allowedWebhookHosts)
-  const extenders = new SchedulerExtenderGateway(cluster, live.notifyActivity)
+  const extenders = new SchedulerExtenderGateway(cluster, live.notifyActivity, options.allowedWebhookHosts)
   if (store !== undefined) store.onActivity = live.scheduleTick
   const handlers = new ApiHttpHandlers(cluster, gateway, live, options.logError)
   cluster.system.onInternalError(options.logError)
@@ -119,6 +120,15 @@ export async function serveCluster(cluster: Cluster, options: ClusterServerOptio
   }
   live.start(measureStartupLagMs(cluster))
   return { port, live, requestFaults, snapshots, close }
+}
+
+/** More messages than lie between a commit and a watch of any API server, through any etcd member. */
+const MAX_WATCH_HOPS = 16
+
+/** Returns an upper bound of the virtual time from a response until the watch events of all earlier writes arrive. */
+function estimateWatchDelayMs({ latencies, diskMs }: Cluster['options']): number {
+  const hopMs = Math.max(...Object.values(latencies).map(({ baseMs, jitterMs }) => baseMs + jitterMs))
+  return MAX_WATCH_HOPS * hopMs + 2 * diskMs
 }
 
 /** A clock that is further behind than this was set to another time on purpose. */

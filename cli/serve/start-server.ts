@@ -34,7 +34,7 @@ export interface StartServerOptions extends Partial<ClusterOptions> {
   readonly wallClock?: boolean
   /** A directory that keeps the cluster and its credentials across restarts. */
   readonly dataDir?: string
-  /** Hosts whose webhook URLs may be called, in addition to loopback addresses. */
+  /** Hosts whose webhook and scheduler extender URLs may be called, in addition to loopback addresses. */
   readonly allowedWebhookHosts?: readonly string[]
 }
 

@@ -1,9 +1,9 @@
 /** Forwards the API server's webhook calls to real HTTPS servers. Responses enter the actor system as recorded operations. */
 
 import { Agent } from 'node:https'
-import { isIPv4 } from 'node:net'
 import { WEBHOOK_GATEWAY_ADDRESS, type WebhookHttpRequest, type WebhookHttpResponse } from '#protocol/webhook'
 import type { ActorSystem } from '#runtime/actor-system'
+import { findRefusalReason } from './allowed-hosts.ts'
 import type { LiveClock } from './live-clock.ts'
 import { postToWebhook } from './webhook-client.ts'
 
@@ -26,7 +26,7 @@ export class WebhookGateway {
   constructor(system: ActorSystem, live: LiveClock, allowedHosts: readonly string[] = []) {
     this.system = system
     this.live = live
-    this.allowedHosts = allowedHosts.map((host) => host.toLowerCase())
+    this.allowedHosts = allowedHosts
     system.operate({ op: 'bindExternal', address: WEBHOOK_GATEWAY_ADDRESS })
     system.bindExternal(WEBHOOK_GATEWAY_ADDRESS, (item) => void this.forwardCall(item))
   }
@@ -61,15 +61,8 @@ export class WebhookGateway {
   }
 
   private async post(request: WebhookHttpRequest): Promise<WebhookHttpResponse> {
-    const { url } = request
-    if (!URL.canParse(url)) return { type: 'webhook.response', error: `Post "${url}": invalid URL` }
-    const host = new URL(url).hostname.replace(/^\[|\]$/g, '')
-    if (isLoopbackHost(host) || this.allowedHosts.includes(host))
-      return { type: 'webhook.response', ...(await postToWebhook(request, this.agent)) }
-    const error = `Post "${url}": kube-orrery calls only loopback addresses; to allow this host, pass --allow-webhook-host ${host}`
-    return { type: 'webhook.response', error }
+    const reason = findRefusalReason(request.url, this.allowedHosts)
+    if (reason !== undefined) return { type: 'webhook.response', error: `Post "${request.url}": ${reason}` }
+    return { type: 'webhook.response', ...(await postToWebhook(request, this.agent)) }
   }
 }
-
-const isLoopbackHost = (host: string): boolean =>
-  host === 'localhost' || host === '::1' || (isIPv4(host) && host.startsWith('127.'))

@@ -85,7 +85,10 @@ export function createCluster(
  */
 export function createNodesReadyCondition(cluster: Cluster, nodes: readonly string[]): () => boolean {
   let readyCount = 0
+  const dumpedNodes = getNodesFromClusterDump(cluster.options.objects)
   const isUsable = (name: string): boolean => {
+    // A restored Node is Ready before any component runs. Its Lease is not restored, so that shows a live kubelet.
+    if (dumpedNodes.has(name) && cluster.object('leases', name, 'kube-node-lease') === undefined) return false
     const { ready, object } = cluster.node(name)
     return ready && (cluster.options.cloud === undefined || object?.spec?.providerID !== undefined)
   }

@@ -1,6 +1,7 @@
 /** Builds a readable timeline of a run from Kubernetes Events, kubectl commands and injected faults. */
 
 import type { EventObject } from 'xstate'
+import { convertEventToCore } from '#api/conversion/events'
 import { formatCloudCommand } from '#cloud/provider/messages'
 import type { Cluster } from '#cluster/cluster'
 import type { ApiRequest } from '#protocol/api'
@@ -42,16 +43,16 @@ export class ClusterTimeline {
 
   private handleApiRequest({ verb, resource, namespace, name, body }: ApiRequest, at: number): void {
     if (resource !== 'events') return
-    if (verb === 'create') this.addEvent(body as Event, at)
+    if (verb === 'create') this.addEvent(toCoreEvent(body), at)
     const repeatedEvent = verb === 'patch' ? this.cluster.object<Event>('events', name ?? '', namespace) : undefined
     if (repeatedEvent !== undefined) this.addEvent(repeatedEvent, at)
   }
 
   private addEvent(event: Event, at: number): void {
-    const { involvedObject: involved, reason, message, type } = event
+    const { involvedObject: involved, reason = '', message = '', type } = event
     const namespacePrefix =
       involved.namespace === undefined || involved.namespace === '' ? '' : `${involved.namespace}/`
-    const text = `${involved.kind} ${namespacePrefix}${involved.name}: ${reason}: ${message}`
+    const text = `${involved.kind ?? ''} ${namespacePrefix}${involved.name ?? ''}: ${reason}: ${message}`
     this.addEntry(at, {
       source: formatEventSource(event),
       text,
@@ -69,6 +70,12 @@ export class ClusterTimeline {
     this.entries.push(entry)
     this.onEntry(entry)
   }
+}
+
+/** A request's body has not been validated yet, and may be an events.k8s.io Event. */
+function toCoreEvent(body: unknown): Event {
+  const event = convertEventToCore((body ?? {}) as ApiObject) as Event
+  return { ...event, involvedObject: event.involvedObject ?? {} }
 }
 
 function describeCommand(input: unknown): Omit<TimelineEntry, 'at'> {

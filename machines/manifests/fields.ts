@@ -84,7 +84,13 @@ function checkScalar(context: ManifestParseContext, node: Node, value: unknown, 
   if (type === undefined || (acceptsStringOrNumber && (typeof value === 'string' || typeof value === 'number'))) return
   const actual = typeof value
   if (type === 'integer' ? Number.isInteger(value) : type === actual) return
-  reportWrongType(context, node, schema, path, `the ${actual} ${JSON.stringify(value)}`)
+  reportWrongType(
+    context,
+    node,
+    schema,
+    path,
+    context.hidesValues ? `a ${actual}` : `the ${actual} ${JSON.stringify(value)}`,
+  )
 }
 
 function reportWrongType(

@@ -172,7 +172,7 @@ function readObject(context: ManifestParseContext, node: Node, path: string, toJ
   const kind = getYamlString(node, 'kind')
   if (kind?.endsWith('List') === true && isCollection(node.get('items', true)))
     return readListItems(context, node, path, toJs)
-  const own: ManifestParseContext = { ...context, problems: [] }
+  const own: ManifestParseContext = { ...context, problems: [], hidesValues: kind === 'Secret' }
   const resourceInfo = resolveResourceInfo(own, node, path, kind)
   const object = withDefaultNamespace(toJs(node) as ApiObject, resourceInfo, context.namespace)
   if (resourceInfo !== undefined) {

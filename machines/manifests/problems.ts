@@ -49,6 +49,8 @@ export interface ManifestParseContext {
   readonly profile: ApiProfile
   readonly text: string
   readonly namespace: string
+  /** Set inside a Secret, whose values must not appear in problems. */
+  readonly hidesValues?: boolean
   readonly manifests: LocatedManifest[]
   readonly problems: ManifestProblem[]
 }

@@ -58,7 +58,10 @@ test('the server log and the report list each assumption once', async () => {
     cluster.apply(POLICY.replace('deny', name))
     vi.advanceTimersByTime(1_000)
   }
-  expect(write.mock.calls).toEqual([[expect.stringContaining(OBJECT)], [expect.stringContaining('/other')]])
+  expect(write.mock.calls.map((call) => call.slice(0, 1))).toEqual([
+    [expect.stringContaining(OBJECT)],
+    [expect.stringContaining('/other')],
+  ])
   expect(
     recordTrace(cluster, () => cluster.run('1s')).markers.filter(({ text }) => text.includes(OBJECT)),
   ).toHaveLength(1)

@@ -1,0 +1,183 @@
+/**
+ * Checks a kustomization, and all that it includes, before kustomize sees it. kustomize has no switch that stops it
+ * from fetching URLs or from following a link to a folder. See docs/SECURITY.md.
+ */
+import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs'
+import { dirname, join, relative, resolve } from 'node:path'
+import { parseAllDocuments } from 'yaml'
+import { getErrorMessage, InvalidInputError } from '../errors.ts'
+import { learnUntrustedText } from '../output/filter.ts'
+import { hasExternalSchemaReference } from './chart-schemas.ts'
+import { findUnsafeReason, isInside, listFolder } from './confine.ts'
+import type { InputPermissions } from './run-tool.ts'
+
+export const KUSTOMIZATION_FILES = ['kustomization.yaml', 'kustomization.yml', 'Kustomization']
+
+export const findKustomization = (folder: string): string | undefined =>
+  KUSTOMIZATION_FILES.map((name) => join(folder, name)).find((file) => existsSync(file))
+
+/** Field names are in lower case, because kustomize ignores their case. */
+const BASE_FIELDS = ['resources', 'bases', 'components']
+const PLUGIN_FIELDS = ['generators', 'transformers', 'validators']
+const FILE_FIELDS = ['path', 'paths', 'files', 'env', 'envs', 'crds', 'configurations', 'patchesstrategicmerge']
+const HELM_FILE_FIELDS = ['valuesfile', 'additionalvaluesfiles']
+const LOCATION_FIELDS = new Set([
+  ...BASE_FIELDS,
+  ...PLUGIN_FIELDS,
+  ...FILE_FIELDS,
+  ...HELM_FILE_FIELDS,
+  'targetfilepath',
+])
+/** The user chooses the keys below these fields. */
+const FREE_FORM_FIELDS = new Set(['annotations', 'commonannotations', 'labels', 'commonlabels', 'valuesinline'])
+/** kustomize passes these to Helm as positional arguments. */
+const HELM_ARGUMENT_FIELDS = new Set(['name', 'chartname', 'releasename'])
+const HELM_REPOSITORY_FIELDS = new Set(['repo', 'chartrepourl'])
+const URL_PATTERN = /^(https?:|[a-z][\w+.-]*:\/\/)/i
+const GIT_PATTERN = /^(git::|gh:|[\w.-]+@|github\.com[/:])/i
+
+interface Field {
+  /** The lower-case names from the document's root down to the value. */
+  readonly keys: readonly string[]
+  readonly key: string
+  readonly value: string
+}
+
+function listFields(value: unknown, keys: readonly string[] = []): Field[] {
+  if (typeof value === 'string') return [{ keys, key: keys.at(-1) ?? '', value }]
+  if (typeof value !== 'object' || value === null) return []
+  if (Array.isArray(value)) return value.flatMap((item) => listFields(item, keys))
+  // Go's case folding also equates characters such as the long s with ASCII letters.
+  const entries = Object.entries(value).map(([key, item]) => [key.toUpperCase().toLowerCase(), item] as const)
+  // Parsers disagree on whether a merge overrides a field, so both values count.
+  return entries
+    .filter(([key]) => !FREE_FORM_FIELDS.has(key))
+    .flatMap(([key, item]) => listFields(item, key === '<<' ? keys : [...keys, key]))
+}
+
+/** @throws {InvalidInputError} When the text is not YAML, because kustomize might still make sense of it. */
+function parseFields(text: string, file: string): Field[] {
+  try {
+    return parseAllDocuments(text, { merge: false, prettyErrors: false, uniqueKeys: isRepeatedMerge }).flatMap(
+      (document) => {
+        if (document.errors[0] !== undefined) throw document.errors[0]
+        return listFields(document.toJS({ reviver: decodeBinary }))
+      },
+    )
+  } catch (error) {
+    throw new InvalidInputError(`${file}: ${getErrorMessage(error)}`)
+  }
+}
+
+/** Of other repeated keys the last one wins, here as in kustomize. */
+const isRepeatedMerge = (a: unknown, b: unknown): boolean => String(a) === '<<' && String(b) === '<<'
+
+/** kustomize reads a `!!binary` scalar as a string. */
+const decodeBinary = (_key: unknown, value: unknown): unknown =>
+  value instanceof Uint8Array ? new TextDecoder().decode(value) : value
+
+/** Returns the paths of a kustomization's resources, bases and components. */
+export function listBases(folder: string): string[] {
+  const file = findKustomization(folder)
+  if (file === undefined || findUnsafeReason(file, folder) !== undefined || !statSync(file).isFile()) return []
+  return parseFields(readFileSync(file, 'utf8'), file)
+    .filter(({ keys, key }) => keys.length === 1 && BASE_FIELDS.includes(key))
+    .map(({ value }) => resolve(folder, value))
+}
+
+export class KustomizationAudit {
+  private readonly root: string
+  private readonly permissions: InputPermissions
+  private readonly build: (folder: string) => string
+  private readonly visited = new Set<string>()
+
+  /**
+   * @param root The folder that the user named.
+   * @param build Builds a kustomization that has passed the audit.
+   */
+  constructor(root: string, permissions: InputPermissions, build: (folder: string) => string) {
+    this.root = realpathSync(root)
+    this.permissions = permissions
+    this.build = build
+  }
+
+  /** @throws {InvalidInputError} When the kustomization needs a permission, or uses a link that leaves the input. */
+  checkFolder(path: string): void {
+    const folder = realpathSync(path)
+    const found = findKustomization(folder)
+    if (found === undefined || this.visited.has(folder)) return
+    this.visited.add(folder)
+    const file = relative('.', found)
+    const reason = findUnsafeReason(found, folder)
+    if (reason !== undefined) throw new InvalidInputError(`${file}: is ${reason}`)
+    const fields = parseFields(readFileSync(found, 'utf8'), file)
+    const helmFields = fields.filter(({ keys }) => keys[0]?.startsWith('helm'))
+    if (helmFields.length > 0) this.checkHelm(helmFields, folder, file)
+    this.checkLocations(fields, folder, file)
+  }
+
+  private checkLocations(fields: readonly Field[], folder: string, file: string): void {
+    learnUntrustedText(fields.map(({ value }) => value))
+    for (const { key, value } of fields.filter((field) => LOCATION_FIELDS.has(field.key))) {
+      // A generator's file may have a key: `key=path`.
+      const location = key === 'files' ? value.replace(/^[^=]*=/, '') : value
+      const path = resolve(folder, location)
+      const isFile = existsSync(path) && statSync(path).isFile()
+      const mayBeRepository = BASE_FIELDS.includes(key) || PLUGIN_FIELDS.includes(key)
+      if (URL_PATTERN.test(location) || (mayBeRepository && !isFile && GIT_PATTERN.test(location)))
+        this.requireRemote(file, location)
+      else if (existsSync(path)) this.checkLocalPath(path, key, folder, file)
+      else if (PLUGIN_FIELDS.includes(key)) this.checkPlugins(value, folder, file)
+    }
+  }
+
+  private checkLocalPath(path: string, key: string, folder: string, file: string): void {
+    const reason = findUnsafeReason(path, this.getBoundary(path))
+    if (reason !== undefined) throw new InvalidInputError(`${file}: ${relative(folder, path)} is ${reason}`)
+    const isFolder = statSync(path).isDirectory()
+    if (isFolder) this.checkFolder(path)
+    // A kustomization can compute the configuration of plugins, so its output is what counts.
+    if (PLUGIN_FIELDS.includes(key))
+      this.checkPlugins(isFolder ? this.build(path) : readFileSync(path, 'utf8'), folder, file)
+  }
+
+  private checkPlugins(text: string, folder: string, file: string): void {
+    const fields = parseFields(text, file)
+    if (fields.some(({ key, value }) => key === 'kind' && value === 'HelmChartInflationGenerator'))
+      this.checkHelm(fields, folder, file)
+    const fileFields = fields.filter(({ key }) => !PLUGIN_FIELDS.includes(key))
+    this.checkLocations(fileFields, folder, file)
+  }
+
+  private checkHelm(fields: readonly Field[], folder: string, file: string): void {
+    if (!this.permissions.enableHelm)
+      throw new InvalidInputError(
+        `${file}: inflates a Helm chart, which runs helm with arguments from this file. If you trust it, pass --enable-helm.`,
+      )
+    for (const { key, value } of fields) {
+      if (HELM_ARGUMENT_FIELDS.has(key) && value.startsWith('-'))
+        throw new InvalidInputError(`${file}: "${value}" is not a name; Helm would take it for a flag`)
+      if (HELM_REPOSITORY_FIELDS.has(key)) this.requireRemote(file, value)
+    }
+    const homes = fields.filter(({ key }) => key === 'charthome').map(({ value }) => value)
+    for (const home of ['charts', ...homes].map((name) => resolve(folder, name)).filter((path) => existsSync(path))) {
+      const { files, unsafe } = listFolder(home, this.getBoundary(home))
+      for (const { path, reason } of unsafe)
+        throw new InvalidInputError(`${file}: ${relative(folder, path)} is ${reason}`)
+      for (const schema of files.filter(hasExternalSchemaReference))
+        this.requireRemote(file, `a schema that ${relative(folder, schema)} refers to`)
+    }
+  }
+
+  private requireRemote(file: string, location: string): void {
+    if (this.permissions.allowRemote) return
+    throw new InvalidInputError(`${file}: would fetch ${location}. If you trust this file, pass --allow-remote.`)
+  }
+
+  /** An overlay names its base openly, as `../base`. That widens the input to the folder that contains both. */
+  private getBoundary(path: string): string {
+    let boundary = this.root
+    while (!isInside(boundary, path) && dirname(boundary) !== boundary) boundary = dirname(boundary)
+    return boundary
+  }
+}

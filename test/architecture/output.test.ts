@@ -1,0 +1,43 @@
+/** Everything that the CLI prints or writes passes the output filter, or is private. See docs/SECURITY.md. */
+import { expect, test } from 'vitest'
+import { listFiles, readText } from './files.ts'
+
+const SOURCES = listFiles('cli').filter((file) => /\.[jt]s$/.test(file) && !/^cli\/(tools|inspector\/web)\//.test(file))
+
+const findUsers = (pattern: RegExp): string[] =>
+  SOURCES.filter((file) => pattern.test(readText(file).replaceAll(/\/\*\*.*?\*\//gs, ''))).sort()
+
+test('only the terminal module writes to stdout and stderr', () => {
+  expect(
+    findUsers(/\bstd(out|err)\.write\b|process\.std(out|err)\b(?!\.(on|isTTY|columns)\b)|\bconsole\.\w+\(/),
+  ).toEqual([
+    // It only waits for the streams to drain.
+    'cli/jobs/thread.ts',
+    'cli/output/terminal.ts',
+    // The script of a child process, whose output is parsed.
+    'cli/serve/data-directory/record-store.ts',
+  ])
+})
+
+test('JSON is printed with printJson, because the filter for text could break its syntax', () => {
+  expect(findUsers(/printLine\(\s*JSON\.stringify/)).toEqual([])
+})
+
+test('only the modules for filtered and private files write output files', () => {
+  expect(
+    findUsers(/\b(writeFile|appendFile|write|copyFile|cp)Sync\b|\b(writeFile|appendFile|createWriteStream)\(/),
+  ).toEqual([
+    // Fixed templates.
+    'cli/commands/init.ts',
+    'cli/envtest/assets.ts',
+    // Temporary input for Helm and kustomize, in folders of mode 0700.
+    'cli/input/helm.ts',
+    'cli/input/kustomize.ts',
+    'cli/output/files.ts',
+    // It writes to a descriptor from `openPrivateFile`.
+    'cli/output/log.ts',
+    'cli/output/private-file.ts',
+    // The database has mode 0600.
+    'cli/serve/data-directory/record-store.ts',
+  ])
+})

@@ -1,0 +1,127 @@
+/** Tests, through the installed executable, what depends on its launcher, its threads or its working directory. */
+import { spawn, spawnSync } from 'node:child_process'
+import { once } from 'node:events'
+import { chmodSync, mkdtempSync, readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { join } from 'node:path'
+import { expect, onTestFinished, test } from 'vitest'
+import { readKubeconfig } from '#cli/serve/kubeconfig'
+import { installPackage } from '#test/support/installed-package'
+import { createClient } from '../serve/client.ts'
+
+const { project, executable } = await installPackage()
+const env = { ...process.env, NODE_OPTIONS: '' }
+const POD = 'apiVersion: v1\nkind: Pod\nmetadata: { name: web }\nspec: { containers: [{ name: web, image: nginx }] }'
+
+function createFolder(files: Record<string, string> = {}): string {
+  const folder = mkdtempSync(join(project, 'case-'))
+  for (const [name, content] of Object.entries(files)) writeFileSync(join(folder, name), content)
+  return folder
+}
+
+const orrery = (cwd: string, ...args: string[]) => spawnSync(executable, args, { cwd, env, encoding: 'utf8' })
+
+async function serve(cwd: string, ...flags: string[]) {
+  const args = ['serve', '--port=0', '--nodes=1', '--no-system-pods', '--kubeconfig=kubeconfig', ...flags]
+  const child = spawn(executable, args, { cwd, env, stdio: ['ignore', 'pipe', 'inherit'] })
+  onTestFinished(() => void child.kill('SIGKILL'))
+  const closed = once(child, 'close')
+  await Promise.race([once(child.stdout, 'data'), closed])
+  expect(child.exitCode).toBe(null)
+  const { server: url, authority: ca, client } = readKubeconfig(join(cwd, 'kubeconfig'))
+  return { child, closed, client: createClient({ url, tls: { ca, cert: client.certificate, key: client.key } }) }
+}
+
+test('serve --record saves the run on each signal, replaces its own file, and can be replayed', async () => {
+  const folder = createFolder({ 'run.json': '' })
+  const file = join(folder, 'run.json')
+  for (const signal of ['SIGINT', 'SIGTERM'] as const) {
+    chmodSync(file, 0o644)
+    const { child, closed, client } = await serve(folder, '--speed=paused', '--record=run.json')
+    const event = {
+      metadata: { name: 'done' },
+      eventTime: '2026-01-01T00:00:00.000000Z',
+      reportingController: 'example.test/worker',
+      reportingInstance: 'worker-1',
+      action: 'Reconcile',
+      reason: 'Done',
+      type: 'Normal',
+      note: `before ${signal}`,
+      regarding: { kind: 'ConfigMap', namespace: 'default', name: 'settings' },
+    }
+    expect((await client.send('POST', '/apis/events.k8s.io/v1/namespaces/default/events', event)).code).toBe(201)
+    await client.send('POST', '/api/v1/namespaces/default/events', { metadata: { name: 'about-nothing' } })
+    child.kill(signal)
+    expect(await closed).toEqual([0, null])
+    expect(readFileSync(file, 'utf8').includes(event.note)).toBe(true)
+    expect(statSync(file).mode & 0o777).toBe(0o600)
+  }
+  const { stdout, stderr } = orrery(folder, 'replay', 'run.json')
+  expect(stderr).toBe('')
+  expect(stdout).toContain('ConfigMap default/settings: Done: before SIGTERM')
+})
+
+test.each(['--control-planes=1', '--control-planes=3'])(
+  'serve --speed paused %s delivers each acknowledged write to a watch, without a further request',
+  async (flag) => {
+    const { client } = await serve(createFolder(), '--speed=paused', flag)
+    const events = await client.watch()
+    for (let i = 0; i < 20; i++) {
+      await client.create(`c${i}`)
+      await expect.poll(() => events, { timeout: 20_000, interval: 5 }).toContain(`ADDED c${i}`)
+    }
+  },
+)
+
+test('serve calls an extender from a discovered config file only if a flag allows its host', async () => {
+  const requests: unknown[] = []
+  const extender = createServer((request, response) => response.writeHead(404).end(void requests.push(request.url)))
+  await once(extender.listen(0, '127.0.0.1'), 'listening')
+  onTestFinished(() => void extender.close())
+  const schedulerConfiguration = {
+    apiVersion: 'kubescheduler.config.k8s.io/v1',
+    kind: 'KubeSchedulerConfiguration',
+    extenders: [{ urlPrefix: `http://0.0.0.0:${(extender.address() as AddressInfo).port}`, filterVerb: 'filter' }],
+  }
+  const folder = createFolder({ 'orrery.config.yaml': JSON.stringify({ schedulerConfiguration }), 'pod.yaml': POD })
+  const { client } = await serve(folder, '--nodes=2', '--apply=pod.yaml')
+  const readPod = async () => JSON.stringify(await client.send('GET', '/api/v1/namespaces/default/pods/web'))
+  await expect.poll(readPod, { timeout: 60_000 }).toContain('pass --allow-webhook-host 0.0.0.0')
+  expect(requests).toEqual([])
+  await serve(folder, '--nodes=2', '--apply=pod.yaml', '--allow-webhook-host=0.0.0.0')
+  await expect.poll(() => requests, { timeout: 60_000 }).toContain('/filter')
+})
+
+test('run --from starts from a dump of a healthy cluster, and ignores a config file that is a link to elsewhere', () => {
+  const status = {
+    allocatable: { cpu: '4', memory: '8Gi', pods: '110' },
+    conditions: [{ type: 'Ready', status: 'True' }],
+  }
+  const dump = JSON.stringify({ apiVersion: 'v1', kind: 'Node', metadata: { name: 'n1' }, status })
+  const folder = createFolder({ 'dump.yaml': dump, 'pod.yaml': POD })
+  symlinkSync('/dev/zero', join(folder, 'orrery.config.yaml'))
+  const result = orrery(folder, 'run', '--from=dump.yaml', 'pod.yaml')
+  expect(result.stderr).toMatch(/^Skipping orrery.config.yaml: a link that leaves.*\n$/)
+  expect(result.stdout).toMatch(/web +1\/1 +Running/)
+  expect(result.status).toBe(0)
+})
+
+test('a Secret that a scenario creates on a worker thread is redacted', () => {
+  const scenario = `import { scenario } from 'kube-orrery/testing'
+import assert from 'node:assert'
+export default scenario('leak', { nodes: 1 }, ({ apply }) => {
+  const password = 'canary-' + 'value'
+  apply({ apiVersion: 'v1', kind: 'Secret', metadata: { name: 'db' }, stringData: { password } })
+  assert.fail('login with ' + password)
+})`
+  const { stdout, stderr } = orrery(
+    createFolder({ 'leak.ts': scenario }),
+    'check',
+    'leak.ts',
+    '--seeds=2',
+    '--workers=2',
+  )
+  expect(stdout + stderr).toContain('login with <redacted>')
+  expect(stdout + stderr).not.toContain('canary-value')
+})

@@ -1,0 +1,130 @@
+import { chmodSync, readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { gunzipSync } from 'node:zlib'
+import { beforeEach, expect, test } from 'vitest'
+import { checkCommand } from '#cli/commands/check'
+import { runCommand } from '#cli/commands/run'
+import { filterDocument, filterError, filterJson, filterText, learnManifest, resetFilter } from '#cli/output/filter'
+import { getResultPath, saveResultFile } from '#cli/output/results'
+import { createCluster } from '#cluster/create'
+import type { ApiObject } from '#protocol/objects'
+import { createTempDirectory, runCliCommand } from '../helpers.ts'
+
+const directory = createTempDirectory()
+const toSecret = (stringData: object) => ({ apiVersion: 'v1', kind: 'Secret', metadata: { name: 'db' }, stringData })
+const learnSecret = (...values: string[]) => learnManifest(toSecret({ ...values }) as ApiObject)
+const getMode = (file: string): number => statSync(file).mode & 0o777
+
+function writeManifests(name: string, ...objects: object[]): string {
+  const file = join(directory, name)
+  writeFileSync(file, objects.map((object) => JSON.stringify(object)).join('\n---\n'))
+  return file
+}
+
+const toPod = (container: object) => ({
+  apiVersion: 'v1',
+  kind: 'Pod',
+  metadata: { name: 'app' },
+  spec: { containers: [{ name: 'c', image: 'busybox', ...container }] },
+})
+
+beforeEach(resetFilter)
+
+test.each([
+  ['plain', 'p&"ss\\w0rd'],
+  ['base64', btoa('p&"ss\\w0rd')],
+  ['base64 of a line', btoa('p&"ss\\w0rd\n')],
+  ['JSON', 'p&\\"ss\\\\w0rd'],
+  ['URL', 'p%26%22ss%5Cw0rd'],
+])('removes a Secret value in %s form', (_form, text) => {
+  expect(filterText(`got ${text}.`)).toBe(`got ${text}.`)
+  learnSecret('p&"ss\\w0rd')
+  expect(filterText(`got ${text}.`)).toBe('got <redacted>.')
+})
+
+test('removes overlapping values and each line of a value, and can be applied twice', () => {
+  learnSecret('abc-123', '123-xyz', 'first line\nsecond line', 'dact')
+  expect(filterText(filterText('abc-123-xyz, second line'))).toBe('<redacted>, <redacted>')
+})
+
+test('keeps the names of objects and longer words, but not a value that contains a name', () => {
+  learnSecret('postgres', 'test', 'postgres://me:pw@db')
+  learnManifest({ apiVersion: 'v1', kind: 'Service', metadata: { name: 'postgres', namespace: 'default' } })
+  expect(filterText('postgres-0 app:latest test postgres://me:pw@db')).toBe(
+    'postgres-0 app:latest <redacted> <redacted>',
+  )
+})
+
+test('learns a Secret that a fork creates and deletes', () => {
+  const fork = createCluster({ apiOnly: true }).fork()
+  fork.apply(JSON.stringify(toSecret({ key: 'made-in-the-run' })))
+  fork.kubectl.delete('secret/db')
+  expect(filterError(new Error('got made-in-the-run')).stack).toContain('got <redacted>')
+})
+
+test('keeps JSON and XML well-formed, whatever the values are', () => {
+  learnSecret('true', '1234', 'error', 'name', 'a<b&"c"')
+  const value = { ok: true, ms: 1234, level: 'error', token: 'orrery1.1234', text: 'error 1234 \u202e' }
+  expect(JSON.parse(filterJson(value))).toEqual({ ...value, text: '<redacted> <redacted> \\u202e' })
+  expect(filterDocument('<error name="a&lt;b&amp;&quot;c&quot;">true</error>', 'xml')).toBe(
+    '<error name="&lt;redacted&gt;">&lt;redacted&gt;</error>',
+  )
+})
+
+test.each([
+  ['a\u001b[2Jb\r\u009b\u0007', 'a\\u001b[2Jb\\u000d\\u009b\\u0007'],
+  ['a\u202eb\u2066\u2028', 'a\\u202eb\\u2066\\u2028'],
+  ['a\n  ::error::b', 'a\n  \\u003a:error::b'],
+  ['a ##[error]b ##vso[task.complete]', 'a #\\u0023[error]b #\\u0023vso[task.complete]'],
+  ['fd00::1\tgrüß\n## b', 'fd00::1\tgrüß\n## b'],
+])('escapes %j as %j', (text, expected) => {
+  expect(filterText(text)).toBe(expected)
+})
+
+test('no output of a check has a Secret value that a probe prints', async () => {
+  const probe = { exec: { command: ['sh', '-c', 'echo "login with $PASSWORD failed"; exit 1'] } }
+  const pod = toPod({ command: ['sleep', '9999'], envFrom: [{ secretRef: { name: 'db' } }], readinessProbe: probe })
+  const input = writeManifests('leak.yaml', toSecret({ PASSWORD: 'canary<&>value' }), pod)
+  const flags = ['report', 'sarif', 'junit']
+  const outputs = flags.flatMap((flag) => [`--${flag}`, join(directory, flag)])
+  const { out } = await runCliCommand(checkCommand(), input, '--nodes=1', '--experiment=deploy', '--json', ...outputs)
+  const files = flags.map((flag) => readFileSync(join(directory, flag), 'utf8'))
+  const payload = /type="application\/gzip">([^<]+)/.exec(files[0] ?? '')?.[1] ?? ''
+  for (const text of [out, ...files, gunzipSync(Buffer.from(payload, 'base64')).toString()]) {
+    expect(/login with (<|&lt;)redacted/.test(text)).toBe(true)
+    expect(text.includes('canary')).toBe(false)
+  }
+})
+
+test('an invalid Secret is reported without its value', async () => {
+  const { err } = await runCliCommand(runCommand(), writeManifests('pin.yaml', toSecret({ PIN: 739_184 })))
+  expect(err).toContain('must be a string, not a number')
+})
+
+test.each([
+  ['run', runCommand, []],
+  ['check', checkCommand, ['--experiment=deploy']],
+])('a manifest cannot forge a line or clear the screen in %s', async (_name, command, flags) => {
+  const input = writeManifests('forge.yaml', toPod({ image: 'x\u001b[2J\n::error::forged\nPASS  app.yaml\u001b[8m' }))
+  const { out, code } = await runCliCommand(command(), input, '--nodes=1', ...flags)
+  expect(code).toBe(1)
+  expect(out).toContain('x\\u001b[2J\\n::error::forged\\nPASS')
+  expect(out).not.toMatch(/\u001b|^\s*(::|PASS)/m)
+})
+
+test('--log has mode 0600, also when it replaces a file', async () => {
+  const log = join(directory, 'run.jsonl')
+  writeFileSync(log, '')
+  chmodSync(log, 0o644)
+  const input = writeManifests('secret.yaml', toSecret({ PASSWORD: 'canary-value' }))
+  await runCliCommand(runCommand(), input, '--nodes=1', '--log', log)
+  expect(getMode(log)).toBe(0o600)
+})
+
+test('a recording has mode 0600, and replaces a link instead of writing through it', () => {
+  const victim = writeManifests('victim')
+  saveResultFile('other', {})
+  symlinkSync(victim, getResultPath('run', {}, 'json'))
+  expect(getMode(saveResultFile('run', {}) ?? '')).toBe(0o600)
+  expect(readFileSync(victim, 'utf8')).toBe('')
+})
