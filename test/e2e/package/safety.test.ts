@@ -107,9 +107,36 @@ test('run --from starts from a dump of a healthy cluster, and ignores a config f
   expect(result.status).toBe(0)
 })
 
+test('vitest prints no Secret value for a failed scenario or matcher', () => {
+  const source = `import { createCluster } from 'kube-orrery'
+import { scenarioTest } from 'kube-orrery/vitest'
+import { expect, test } from 'vitest'
+const password = 'canary-' + 'value'
+const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'db' }, stringData: { password } }
+scenarioTest('scenario', { apiOnly: true }, ({ apply }) => {
+  apply(secret)
+  expect('login with ' + password).toBe('login with canary')
+})
+test('matcher', () => {
+  const cluster = createCluster({ apiOnly: true })
+  cluster.apply(secret)
+  expect(cluster).toHaveEvent('about ' + password)
+})`
+  const cwd = createFolder({ 'leak.test.ts': source })
+  const { stdout, stderr } = spawnSync(join(project, 'node_modules/.bin/vitest'), ['run'], {
+    cwd,
+    env,
+    encoding: 'utf8',
+  })
+  const output = stripVTControlCharacters(stdout + stderr)
+  expect(output).toMatch(/login with <redacted>.*about <redacted>/s)
+  expect(output).not.toContain('canary-value')
+})
+
 test('a Secret that a scenario creates on a worker thread is redacted', () => {
   const scenario = `import { scenario } from 'kube-orrery/testing'
 import assert from 'node:assert'
+import { stripVTControlCharacters } from 'node:util'
 export default scenario('leak', { nodes: 1 }, ({ apply }) => {
   const password = 'canary-' + 'value'
   apply({ apiVersion: 'v1', kind: 'Secret', metadata: { name: 'db' }, stringData: { password } })
