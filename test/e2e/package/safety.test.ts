@@ -5,6 +5,7 @@ import { chmodSync, mkdtempSync, readFileSync, statSync, symlinkSync, writeFileS
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
+import { stripVTControlCharacters } from 'node:util'
 import { expect, onTestFinished, test } from 'vitest'
 import { readKubeconfig } from '#cli/serve/kubeconfig'
 import { installPackage } from '#test/support/installed-package'
@@ -134,9 +135,8 @@ test('matcher', () => {
 })
 
 test('a Secret that a scenario creates on a worker thread is redacted', () => {
-  const scenario = `import { scenario } from 'kube-orrery/testing'
+  const scenario = `import { scenario } from 'kube-orrery'
 import assert from 'node:assert'
-import { stripVTControlCharacters } from 'node:util'
 export default scenario('leak', { nodes: 1 }, ({ apply }) => {
   const password = 'canary-' + 'value'
   apply({ apiVersion: 'v1', kind: 'Secret', metadata: { name: 'db' }, stringData: { password } })
