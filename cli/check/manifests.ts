@@ -12,11 +12,7 @@ import { renderReportPage } from '../inspector/page.ts'
 import { replayRecordingToTrace } from '../inspector/report.ts'
 import { type JobRunner, type RunnerFlags, withJobRunner } from '../jobs/runner.ts'
 import { toClusterOptions } from '../options.ts'
-import {
-  findStrictModeErrors,
-  printSimulatorAssumptions,
-  type StrictModeFlag,
-} from '../output/assumptions.ts'
+import { findStrictModeErrors, printSimulatorAssumptions, type StrictModeFlag } from '../output/assumptions.ts'
 import { writeOutputFile } from '../output/files.ts'
 import { printJson, printLine } from '../output/terminal.ts'
 import { formatVerdict, saveRecordingForReplay } from '../output/verdict.ts'
@@ -137,7 +133,11 @@ export async function checkManifestInput(
   } = await withJobRunner(flags, (runner) => runExperiments(runner, setup, flags.report !== undefined))
   const { ok, complete, assumptions } = merged
   const exitCode = complete
-    ? findStrictModeErrors(assumptions, flags).length > 0 ? EXIT_CODES.invalidInput : ok ? EXIT_CODES.success : EXIT_CODES.checkFailed
+    ? findStrictModeErrors(assumptions, flags).length > 0
+      ? EXIT_CODES.invalidInput
+      : ok
+        ? EXIT_CODES.success
+        : EXIT_CODES.checkFailed
     : EXIT_CODES.interrupted
   const addReplay = (finding: Finding): Finding => ({
     ...finding,

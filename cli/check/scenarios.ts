@@ -11,7 +11,7 @@ import { createScenarioSetup } from '../input/run-scenario.ts'
 import { writeRequestedReport } from '../inspector/report.ts'
 import { type JobRunner, type RunnerFlags, withJobRunner } from '../jobs/runner.ts'
 import { applyStrictMode, printSimulatorAssumptions, type StrictModeFlag } from '../output/assumptions.ts'
-import { pluralize, printLine, printJson } from '../output/terminal.ts'
+import { pluralize, printJson, printLine } from '../output/terminal.ts'
 import {
   combineExitCodes,
   formatChecks,

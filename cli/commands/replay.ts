@@ -14,7 +14,7 @@ import { applyStrictMode, createStrictModeOption, printSimulatorAssumptions } fr
 import { openTraceLog } from '../output/log.ts'
 import { assertSafeOutputs } from '../output/overwrite.ts'
 import { formatResourceTables } from '../output/tables.ts'
-import { colorize, formatVirtualTime, printLine, printJson } from '../output/terminal.ts'
+import { colorize, formatVirtualTime, printJson, printLine } from '../output/terminal.ts'
 import { formatTimelineEntry } from '../output/timeline.ts'
 import { formatChecks, formatFailure, formatRemarks, formatVerdict, getExitCode } from '../output/verdict.ts'
 

@@ -27,7 +27,7 @@ import { formatLogEntry } from '../output/container-logs.ts'
 import { openTraceLog } from '../output/log.ts'
 import { assertSafeOutputs } from '../output/overwrite.ts'
 import { formatResourceTables } from '../output/tables.ts'
-import { colorize, formatVirtualTime, ProgressLine, printLine, printJson } from '../output/terminal.ts'
+import { colorize, formatVirtualTime, ProgressLine, printJson, printLine } from '../output/terminal.ts'
 import { formatTimelineEntry } from '../output/timeline.ts'
 import {
   combineExitCodes,
@@ -58,7 +58,10 @@ export const runCommand = () =>
       'how long a workload must stay ready, or a condition true (default: 1m, longer for slow failures)',
       parseDurationFlag,
     )
-    .option('--log <file>', 'write every delivered event to a file, as JSON Lines; it holds Secrets, so its mode is 0600')
+    .option(
+      '--log <file>',
+      'write every delivered event to a file, as JSON Lines; it holds Secrets, so its mode is 0600',
+    )
     .option('--quiet', 'do not print the timeline')
     .addOption(createStrictModeOption())
     .addOption(createReportOption())

@@ -10,9 +10,9 @@ import { loadInputFiles } from '../input/load.ts'
 import { type InputFlags, readTextFile } from '../input/manifests.ts'
 import { readRecording } from '../input/recording.ts'
 import { createScenarioSetup, ScenarioRunner } from '../input/run-scenario.ts'
+import { printErrorLine } from '../output/terminal.ts'
 import { runReadinessTest } from '../until.ts'
 import { replayRecordingToTrace } from './report.ts'
-import { printErrorLine } from '../output/terminal.ts'
 
 export const isModulePath = (path: string): boolean => /\.[cm]?[jt]s$/.test(path)
 

@@ -5,7 +5,7 @@
 import { randomUUID } from 'node:crypto'
 import { addStorageWriteListener } from '#control-plane/kube-apiserver/storage/write-listeners'
 import { SecretRedactor } from '#inspection/redact'
-import type { ApiObject, Event } from '#protocol/objects'
+import type { ApiObject, Event, Pod } from '#protocol/objects'
 import { escapeXml } from '#runtime/diagrams/text'
 
 export type OutputFormat = 'text' | 'json' | 'xml'
@@ -38,12 +38,22 @@ const multilineTexts = new Set<string>()
 addStorageWriteListener((value) => learnObject(value as ApiObject))
 
 function learnObject(object: ApiObject): void {
-  if (object.kind === 'Event') return learnUntrustedText((object as Event).message ?? '')
+  if (object.kind === 'Event') return learnString((object as Event).message)
+  if (object.kind === 'Pod') learnContainerMessages(object as Pod)
   redactor.learnSecret(object)
   const { name, namespace, generateName } = object.metadata ?? {}
   // Generated names start with their owner's name, and the system's own names include words such as `admin`.
   const isChosenByUser = namespace === undefined ? object.kind === 'Namespace' : namespace !== 'kube-system'
   if (isChosenByUser && generateName === undefined && name !== undefined) redactor.addPublicName(name)
+}
+
+function learnContainerMessages({ status }: Pod): void {
+  for (const statuses of [status?.initContainerStatuses, status?.containerStatuses])
+    for (const { state } of statuses ?? []) learnString(state?.waiting?.message ?? state?.terminated?.message)
+}
+
+function learnString(text: unknown): void {
+  if (typeof text === 'string' && text.trimEnd().includes('\n')) multilineTexts.add(text.trimEnd())
 }
 
 /** Learns an object of the input, which the API server may never store. */
@@ -58,7 +68,7 @@ export function learnUntrustedText(value: unknown): void {
   const visited = new Set<object>()
   while (pending.length > 0) {
     const item = pending.pop()
-    if (typeof item === 'string' && item.trimEnd().includes('\n')) multilineTexts.add(item.trimEnd())
+    if (typeof item === 'string') learnString(item)
     if (typeof item !== 'object' || item === null || visited.has(item)) continue
     visited.add(item)
     for (const entry of Object.entries(item)) pending.push(...entry)
@@ -134,7 +144,8 @@ const escapeCharacter = (character: string): string => `\\u${character.charCodeA
 /** Finds the texts even after a formatter has indented their lines. */
 function joinUntrustedLines(output: string): string {
   let result = output
-  for (const text of multilineTexts) {
+  // A message can quote a string both whole and in part, so the longest text comes first.
+  for (const text of [...multilineTexts].sort((a, b) => b.length - a.length)) {
     if (!result.includes('\n')) break
     if (text.length > output.length) continue
     const lines = redactor.redactText(text).split('\n')

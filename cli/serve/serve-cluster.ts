@@ -127,7 +127,8 @@ const MAX_WATCH_HOPS = 16
 
 /** Returns an upper bound of the virtual time from a response until the watch events of all earlier writes arrive. */
 function estimateWatchDelayMs({ latencies, diskMs }: Cluster['options']): number {
-  const hopMs = Math.max(...Object.values(latencies).map(({ baseMs, jitterMs }) => baseMs + jitterMs))
+  const links = [latencies.loopback, latencies.lan, ...Object.values(latencies.pairs ?? {})]
+  const hopMs = Math.max(...links.map(({ baseMs, jitterMs }) => baseMs + jitterMs))
   return MAX_WATCH_HOPS * hopMs + 2 * diskMs
 }
 
