@@ -39,7 +39,7 @@ addStorageWriteListener((value) => learnObject(value as ApiObject))
 
 function learnObject(object: ApiObject): void {
   if (object.kind === 'Event') return learnString((object as Event).message)
-  if (object.kind === 'Pod') learnContainerMessages(object as Pod)
+  if (object.kind === 'Pod' && object.apiVersion === 'v1') learnContainerMessages(object as Pod)
   redactor.learnSecret(object)
   const { name, namespace, generateName } = object.metadata ?? {}
   // Generated names start with their owner's name, and the system's own names include words such as `admin`.

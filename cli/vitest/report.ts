@@ -1,12 +1,15 @@
 /** Turns a verdict into the outcome of a vitest case. */
 import { stripVTControlCharacters } from 'node:util'
+import { onTestFailed } from 'vitest'
 import type { FinishedRun } from '#testing/engine/run'
 import type { Diagnostic, Verdict } from '#testing/engine/verdict'
 import type { RunRecording } from '../input/recording-setup.ts'
 import { traceCluster, writeTraceReport } from '../inspector/report.ts'
 import { formatAssumptionSummary } from '../output/assumptions.ts'
+import { filterText } from '../output/filter.ts'
 import { getResultPath } from '../output/results.ts'
 import { formatFailure, formatRemarks, formatReplayCommands } from '../output/verdict.ts'
+import { filterTestErrors } from './filter.ts'
 
 /**
  * Prints the assumptions and warnings, and throws unless the test has passed.
@@ -20,8 +23,9 @@ export async function assertVerdict<F extends Diagnostic>(
   reproduce: (failure: F) => Pick<FinishedRun, 'cluster' | 'error'> & { readonly recording: RunRecording },
 ): Promise<void> {
   const notes = [...formatAssumptionSummary(verdict.assumptions), ...formatRemarks({ ...verdict, inconclusive: [] })]
-  if (notes.length > 0) console.warn(notes.join('\n'))
+  if (notes.length > 0) console.warn(filterText(notes.join('\n')))
   if (verdict.ok) return
+  onTestFailed(filterTestErrors)
   const reasons = formatRemarks({ ...verdict, warnings: [] })
   const [failure] = verdict.failures
   if (failure === undefined) throw new Error([`INCONCLUSIVE  ${name}`, ...reasons].join('\n'))

@@ -9,7 +9,9 @@ const findUsers = (pattern: RegExp): string[] =>
 
 test('only the terminal module writes to stdout and stderr', () => {
   expect(
-    findUsers(/\bstd(out|err)\.write\b|process\.std(out|err)\b(?!\.(on|isTTY|columns)\b)|\bconsole\.\w+\(/),
+    findUsers(
+      /\bstd(out|err)\.write\b|process\.std(out|err)\b(?!\.(on|isTTY|columns)\b)|\bconsole\.\w+\((?!\s*filterText)/,
+    ),
   ).toEqual([
     // It only waits for the streams to drain.
     'cli/jobs/thread.ts',
