@@ -3,9 +3,12 @@ import { readFileSync } from 'node:fs'
 import { type JsonSchema, toJsonSchema } from '@valibot/to-json-schema'
 import ts from 'typescript'
 import { configSchema } from '#cluster/options/config'
-import { codeOptionEntries } from '#cluster/options/schema'
+import type { ClusterOptions } from '#cluster/options/schema'
 
 export const CONFIG_SCHEMA_PATH = 'docs/reference/orrery.config.schema.json'
+
+/** A YAML or JSON file cannot hold code. */
+const CODE_OPTIONS: readonly (keyof ClusterOptions)[] = ['machines', 'controllers', 'webhooks', 'permitPlugins']
 
 const SOURCES = [
   'machines/cluster/options/config.ts',
@@ -55,6 +58,6 @@ export function renderConfigSchema(): string {
     errorMode: 'ignore',
     overrideSchema: ({ jsonSchema }) => void describe(jsonSchema, sources),
   })
-  for (const name of Object.keys(codeOptionEntries)) delete schema.properties?.[name]
+  for (const name of CODE_OPTIONS) delete schema.properties?.[name]
   return `${JSON.stringify({ $schema, title: 'kube-orrery configuration', ...schema }, undefined, 2)}\n`
 }

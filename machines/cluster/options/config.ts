@@ -1,22 +1,23 @@
 import * as v from 'valibot'
 import { closedObject, stringSchema } from '#base/schema'
 import { type CheckSettings, checkSettingsSchema } from './check-settings.ts'
-import { type ClusterOptions, resolveClusterOptions } from './options.ts'
+import { type ClusterOptions, type ClusterOptionsInput, resolveClusterOptions } from './options.ts'
 import { parseOptions } from './parse.ts'
 import { clusterOptionsSchema } from './schema.ts'
 
 const checkSectionSchema: v.GenericSchema<CheckSettings> = checkSettingsSchema
 
-export const configSchema = closedObject({
-  ...clusterOptionsSchema.entries,
+const fileSchema = closedObject({
   /** Thresholds and suppressions for `orrery check` on manifests. */
   check: v.exactOptional(checkSectionSchema),
   /** In a JSON file, the path of the JSON Schema, for editors. */
   $schema: v.exactOptional(stringSchema),
 })
 
+export const configSchema = closedObject({ ...clusterOptionsSchema.entries, ...fileSchema.entries })
+
 /** The contents of `orrery.config.ts` or `orrery.config.yaml`. A scenario's options and CLI flags take precedence. */
-export type OrreryConfig = Readonly<v.InferInput<typeof configSchema>>
+export type OrreryConfig = ClusterOptionsInput & Readonly<v.InferInput<typeof fileSchema>>
 
 /** The options that a config file sets. */
 export type ParsedConfig = Partial<ClusterOptions> & { readonly check?: CheckSettings }
@@ -29,6 +30,7 @@ export type ParsedConfig = Partial<ClusterOptions> & { readonly check?: CheckSet
 export function parseConfig(input: unknown): ParsedConfig {
   const { check, $schema, ...options } = parseOptions(configSchema, input)
   const config = input as OrreryConfig
+  // An explicit undefined counts as omitted, except for a rate limit, which it removes.
   const isGiven = (name: string, value: unknown) => Reflect.get(config, name) !== undefined || value === 'unlimited'
   const given = Object.fromEntries(Object.entries(options).filter(([name, value]) => isGiven(name, value)))
   resolveClusterOptions(given)

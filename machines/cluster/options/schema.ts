@@ -128,21 +128,6 @@ const webhooksSchema: v.GenericSchema<WebhookFunctions> = closedObject({
   conversion: v.exactOptional(mapOf(functionSchema<WebhookFunction<'conversion'>>())),
 })
 
-/** The options that consist of code, which a YAML or JSON file cannot hold. */
-export const codeOptionEntries = {
-  /** Additional machines that can be spawned by id. A machine with the id of a built-in one replaces it. */
-  machines: v.optional(listOf(machineSchema), []),
-  /** Custom controllers, which the controller manager runs alongside the built-in ones. */
-  controllers: v.optional(listOf(controllerSchema), []),
-  /** Functions that answer for admission webhooks, by webhook name, and for conversion webhooks, by CRD name. */
-  webhooks: v.optional(webhooksSchema),
-  /**
-   * Custom scheduler Permit plugins: machines that respond to `permit.request`. Enable them by id in a profile of
-   * `schedulerConfiguration`.
-   */
-  permitPlugins: v.optional(listOf(machineSchema), []),
-}
-
 /** Defaults that depend on other options are in `options.ts`, and rules that involve several in `conflicts.ts`. */
 export const clusterOptionsSchema = closedObject({
   /** The number of worker nodes, named `node-1` and so on. Default 3, or 0 with `nodePools` or `apiOnly`. */
@@ -279,7 +264,18 @@ export const clusterOptionsSchema = closedObject({
    * (`kubectl get nodes,pods,… -A -o yaml`): they are restored into etcd at boot, and those Nodes become the workers.
    */
   objects: v.optional(listOf(apiObjectSchema), []),
-  ...codeOptionEntries,
+
+  /** Additional machines that can be spawned by id. A machine with the id of a built-in one replaces it. */
+  machines: v.optional(listOf(machineSchema), []),
+  /** Custom controllers, which the controller manager runs alongside the built-in ones. */
+  controllers: v.optional(listOf(controllerSchema), []),
+  /** Functions that answer for admission webhooks, by webhook name, and for conversion webhooks, by CRD name. */
+  webhooks: v.optional(webhooksSchema),
+  /**
+   * Custom scheduler Permit plugins: machines that respond to `permit.request`. Enable them by id in a profile of
+   * `schedulerConfiguration`.
+   */
+  permitPlugins: v.optional(listOf(machineSchema), []),
 })
 
 /** The configuration of a simulated cluster, with the defaults filled in. `createCluster` accepts any subset. */
