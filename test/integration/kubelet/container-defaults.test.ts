@@ -138,9 +138,9 @@ test("a profile takes precedence over a script's ports and shutdown", () => {
 })
 
 test.each([
-  [{ image: 'a', readyAfterMs: '5s' }, 'images[0].readyAfterMs: "5s" is not valid'],
-  [{ image: 'a', ports: [80] }, 'unknown field "ports"'],
-  [{}, 'each with a pattern'],
+  [{ image: 'a', readyAfterMs: '5s' }, 'images[0].readyAfterMs: expected'],
+  [{ image: 'a', ports: [80] }, 'images[0].ports: unknown field'],
+  [{}, 'images[0].image: is required'],
 ])('rejects the profile %j', (profile, message) => {
   expect(() => createCluster({ images: [profile as never] })).toThrow(message)
 })

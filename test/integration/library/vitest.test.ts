@@ -88,7 +88,7 @@ export default defineConfig({ nodes: 1, controllers: [defineController({ for: { 
     err: expect.stringContaining('--config'),
   })
   expect((await runCliCommand(runCommand(), ...args, write('bad.yaml', 'nodez: 1'))).err).toMatch(
-    /bad.yaml: unknown option "nodez"/,
+    /bad.yaml:1: nodez: unknown field/,
   )
 })
 
