@@ -70,6 +70,7 @@ export interface ErrorDetails {
 
 /** An error that a job of `orrery check` threw. */
 export class JobError extends Error {
+  override name = 'JobError'
   readonly details: ErrorDetails
 
   constructor(details: ErrorDetails) {

@@ -23,6 +23,7 @@ interface DiskWrite {
  * Thrown by a sync on a full disk. It crashes the process, but counts as an injected fault rather than a machine bug.
  */
 export class DiskFullError extends Error {
+  override name = 'DiskFullError'
   constructor() {
     super('no space left on device')
   }

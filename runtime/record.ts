@@ -34,7 +34,9 @@ export const createRecording = <S>(system: ActorSystem, setting: S): Recording<S
 })
 
 /** Thrown when a replay departs from its recording because the configuration, machines or runtime differ. */
-export class ReplayDivergedError extends Error {}
+export class ReplayDivergedError extends Error {
+  override name = 'ReplayDivergedError'
+}
 
 /**
  * Replays a recording on a new actor system that has the same configuration.

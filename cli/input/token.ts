@@ -6,7 +6,9 @@ const TOKEN_PREFIX = 'orrery1.'
 const MAX_RECORDING_BYTES = 2 ** 28
 
 /** Thrown for a malformed or truncated replay token. */
-export class InvalidReplayTokenError extends Error {}
+export class InvalidReplayTokenError extends Error {
+  override name = 'InvalidReplayTokenError'
+}
 
 export const encodeReplayToken = (recording: Recording): string =>
   TOKEN_PREFIX + deflateRawSync(JSON.stringify(recording), { level: 9 }).toString('base64url')

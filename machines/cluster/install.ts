@@ -27,6 +27,7 @@ export interface ApplyOptions {
 
 /** Thrown when objects could not be applied. Other objects of the input may have been. */
 export class ManifestRejectedError extends KubectlError {
+  override name = 'ManifestRejectedError'
   /** A line per problem that names the object, with its file and line where they are known. */
   readonly problems: readonly string[]
   constructor(result: KubectlResult, problems: readonly string[]) {
@@ -38,6 +39,7 @@ export class ManifestRejectedError extends KubectlError {
 
 /** Thrown when a Helm hook fails or takes over five minutes. The hook is kept, and nothing after it is applied. */
 export class HookFailedError extends KubectlError {
+  override name = 'HookFailedError'
   /** The hook, as `Kind/namespace/name`. */
   readonly object: string
   readonly reason: string

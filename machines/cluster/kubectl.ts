@@ -18,6 +18,7 @@ export interface KubectlResult {
 }
 /** Thrown when a kubectl command exits with a non-zero code. Use `Kubectl.attempt` when a failure is expected. */
 export class KubectlError extends Error {
+  override name = 'KubectlError'
   readonly result: KubectlResult
   constructor(command: { readonly command: string }, result: KubectlResult) {
     super(`kubectl ${command.command} ended with ${result.code}: ${result.lines.join('\n')}`)

@@ -10,7 +10,9 @@ import type { ApplyOptions } from './install.ts'
 import type { Manifests } from './queries/resource-types.ts'
 
 /** Thrown when manifests cannot be parsed or do not match their schema. No object has been applied. */
-export class InvalidManifestError extends Error {}
+export class InvalidManifestError extends Error {
+  override name = 'InvalidManifestError'
+}
 
 export function readLocatedManifests(
   input: Manifests,

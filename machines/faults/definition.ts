@@ -111,7 +111,7 @@ export const defineFault = <const E extends v.ObjectEntries, Request = ApiReques
   definition: NoInfer<Omit<FaultDefinition<Input<E>, Request>, 'interceptor'>> & {
     readonly interceptor?: Interceptor<NoInfer<Input<E>>, Request>
   },
-) => ({ fields, ...definition })
+): typeof definition & { readonly fields: E } => ({ fields, ...definition })
 
 export const operate =
   (operation: ExternalOperation) =>

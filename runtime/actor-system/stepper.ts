@@ -21,6 +21,7 @@ import { withEventDeliveryMetadata } from './with-delivery.ts'
 
 /** Thrown in strict mode when a machine throws. The message gives the actor, time, delivery number, seed and event. */
 export class MachineCrashedError extends Error {
+  override name = 'MachineCrashedError'
   /** The id of the machine that threw. */
   readonly machine: string | undefined
 

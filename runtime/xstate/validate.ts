@@ -4,7 +4,9 @@ import { listAllStateNodes } from '../compile/nodes.ts'
 import { formatStateLocation } from '../compile/unsupported.ts'
 
 /** Thrown for a promise, callback, observable or transition actor, and for an actor that is not provided. */
-export class UnsupportedActorError extends Error {}
+export class UnsupportedActorError extends Error {
+  override name = 'UnsupportedActorError'
+}
 
 /** @throws {UnsupportedActorError} Unless the logic, and everything that it declares or invokes, is a state machine. */
 export function assertMachineTree(

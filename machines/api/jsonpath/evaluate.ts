@@ -5,7 +5,9 @@ type Values = readonly unknown[]
 
 /** Repeated `..` and unions select exponentially many values. client-go has no limit. */
 const MAX_VISITED_VALUES = 100_000
-export class JsonPathLimitError extends JsonPathError {}
+export class JsonPathLimitError extends JsonPathError {
+  override name = 'JsonPathLimitError'
+}
 interface Budget {
   remaining: number
 }

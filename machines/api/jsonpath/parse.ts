@@ -22,7 +22,9 @@ export interface JsonPathFilter {
 }
 
 /** The path is malformed, or does not fit the value that it is applied to. */
-export class JsonPathError extends Error {}
+export class JsonPathError extends Error {
+  override name = 'JsonPathError'
+}
 
 /** Tried in order at the start of the remaining input. Each parser receives the first capture group. */
 const TOKENS: readonly (readonly [pattern: RegExp, parse: (text: string) => JsonPath])[] = [

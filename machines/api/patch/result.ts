@@ -26,6 +26,7 @@ export const createInvalidPatchFailure = (
 
 /** Aborts a patch. `catchPatchError` converts it to a PatchResult. */
 export class PatchError extends Error {
+  override name = 'PatchError'
   readonly failure: PatchFailure
   constructor(failure: PatchFailure) {
     super(failure.message)

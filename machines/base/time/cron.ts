@@ -32,7 +32,9 @@ const DESCRIPTORS: Readonly<Record<string, string>> = {
   '@hourly': '0 * * * *',
 }
 
-class CronSyntaxError extends Error {}
+class CronSyntaxError extends Error {
+  override name = 'CronSyntaxError'
+}
 
 function fail(message: string): never {
   throw new CronSyntaxError(message)

@@ -101,6 +101,7 @@ export interface ControllerOptions<T extends ApiObject> {
 
 /** A failed API request. */
 export class ApiError extends Error {
+  override name = 'ApiError'
   /** The HTTP status code, or 0 if no response arrived. The request may then have succeeded. */
   readonly code: number
   /** The Status reason, such as `NotFound`, `AlreadyExists` or `Conflict`. */

@@ -2,7 +2,9 @@
 import { MAX_NESTING_DEPTH } from '#api/meta/request-limits'
 
 /** Aborts the scan at the first syntax error. It is always caught inside this module. */
-class JsonScanError extends Error {}
+class JsonScanError extends Error {
+  override name = 'JsonScanError'
+}
 
 /** Go's error for a text that nests too deeply, if it does. Call it before anything that recurses over the text. */
 export function findJsonDepthError(text: string): string | undefined {

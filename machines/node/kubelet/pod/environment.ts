@@ -166,7 +166,9 @@ export const expandEnvReferences = (
     return value
   })
 
-export class ExpansionLimitError extends Error {}
+export class ExpansionLimitError extends Error {
+  override name = 'ExpansionLimitError'
+}
 
 /** References can double a value with each variable. Linux cannot start a process beyond `ARG_MAX`, usually 2 MiB. */
 export const createExpansionBudget = () => ({ remaining: 2 * 1_024 * 1_024 })

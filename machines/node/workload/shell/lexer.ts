@@ -12,7 +12,9 @@ export type ShellToken =
   | { readonly is: 'end' }
 
 /** Thrown for a script that is malformed or uses syntax that the simulated shell does not support. */
-export class ShellSyntaxError extends Error {}
+export class ShellSyntaxError extends Error {
+  override name = 'ShellSyntaxError'
+}
 
 const OPERATORS = ['&>>', '&>', '((', '<<', '&&', '||', ';;', '>>', '>&', '<&', ';', '&', '|', '<', '>', '(', ')', '\n']
 const DESCRIPTOR_PREFIX = /^[012][<>]/

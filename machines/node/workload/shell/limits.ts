@@ -3,6 +3,7 @@ import type { SimulationGapId } from '#api/assumptions/features'
 
 /** The outcome of the script cannot be determined, so the whole script continues as an unknown program. */
 export class UnsupportedScriptError extends Error {
+  override name = 'UnsupportedScriptError'
   readonly feature: SimulationGapId
 
   constructor(detail: string, feature: SimulationGapId = 'shell-syntax') {

@@ -29,7 +29,9 @@ export function createVariableLookup(process: ShellProcess): (name: string) => s
 }
 
 /** A script read an unset variable under `set -u`. */
-export class UnsetVariableError extends Error {}
+export class UnsetVariableError extends Error {
+  override name = 'UnsetVariableError'
+}
 
 /** Variables that a real shell would have set. */
 const UNMODELLED_VARIABLE = /^(?:RANDOM|SECONDS|LINENO|E?UID|IFS|OLDPWD|SHLVL)$|^BASH/

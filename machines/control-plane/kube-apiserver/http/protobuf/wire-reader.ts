@@ -11,7 +11,9 @@ export interface ProtobufWireField {
 }
 
 /** Thrown when bytes are not a valid protobuf message. */
-export class ProtobufError extends Error {}
+export class ProtobufError extends Error {
+  override name = 'ProtobufError'
+}
 
 const EMPTY = new Uint8Array()
 
