@@ -41,9 +41,9 @@ it('allocates every address of serviceCidr, then rejects Services', () => {
 
 it.each([
   [{ apiOnly: true, nodes: 1 }, 'nodes: an API-only cluster has no nodes'],
-  [{ disabledAdmissionPlugins: ['Typo'] }, 'list any of NamespaceLifecycle'],
+  [{ disabledAdmissionPlugins: ['Typo'] }, 'Choose from NamespaceLifecycle'],
   [{ serviceCidr: '10.0.0.0/24' }, 'only with apiOnly'],
-  [{ apiOnly: true, serviceCidr: 'fd00::/108' }, 'use an IPv4 range'],
+  [{ apiOnly: true, serviceCidr: 'fd00::/108' }, 'expected an IPv4 range'],
 ])('rejects %j', (options, message) => {
   expect(() => createCluster(options)).toThrow(message)
 })

@@ -94,13 +94,13 @@ test('trafficDistribution keeps requests in the zone of the client', () => {
 })
 
 test.each([
-  [{ cni: 'weave' }, 'choose from flannel, calico'],
-  [{ proxyMode: 'userspace' }, 'choose from iptables, ipvs, nftables'],
-  [{ proxyMode: 'ipvs', ipvsScheduler: 'wrr' }, 'choose from rr, lc, sh'],
+  [{ cni: 'weave' }, 'Choose from flannel, calico'],
+  [{ proxyMode: 'userspace' }, 'Choose from iptables, ipvs, nftables'],
+  [{ proxyMode: 'ipvs', ipvsScheduler: 'wrr' }, 'Choose from rr, lc, sh'],
   [{ ipvsScheduler: 'lc' }, 'set proxyMode to "ipvs"'],
-  [{ proxySettings: { masquerade: true } }, 'choose from masqueradeAll'],
+  [{ proxySettings: { masquerade: true } }, 'Choose from masqueradeAll'],
   [{ proxySettings: { masqueradeBit: 32 } }, 'from 0 to 31'],
-  [{ proxySettings: { nodePortAddresses: ['primary'] } }, 'IPv4 CIDRs'],
+  [{ proxySettings: { nodePortAddresses: ['primary'] } }, 'an IPv4 CIDR'],
 ])('rejects the options %j', (options, message) => {
   expect(() => createCluster(options as never)).toThrow(message)
 })
