@@ -6,7 +6,6 @@ import {
   booleanSchema,
   closedObject,
   listOf,
-  mapOf,
   millisecondsSchema,
   oneOf,
   openObject,
@@ -14,6 +13,7 @@ import {
   stringSchema,
   wholeNumber,
 } from '#base/schema'
+import { parseTime } from '#base/time/time'
 import type { ApiObject } from '#protocol/objects'
 
 const kindSchema = stringOf('a kind such as "Widget"')
@@ -21,11 +21,16 @@ const kindSchema = stringOf('a kind such as "Widget"')
 const singleObjectSchema = openObject<ApiObject>({
   apiVersion: stringOf('an API version such as "apps/v1"'),
   kind: kindSchema,
-  metadata: openObject({
-    name: v.optional(stringSchema),
-    namespace: v.optional(stringSchema),
-    labels: v.nullish(mapOf(stringSchema)),
-  }),
+  metadata: v.pipe(
+    openObject<ApiObject['metadata']>({
+      name: v.optional(stringSchema),
+      namespace: v.optional(stringSchema),
+      creationTimestamp: v.nullish(
+        stringOf('a time such as "2026-01-01T00:00:00Z"', (time) => !Number.isNaN(parseTime(time))),
+      ),
+    }),
+    v.check(({ name, generateName }) => Boolean(name ?? generateName), 'needs a name'),
+  ),
 })
 const listKindSchema = v.object({ kind: v.pipe(v.string(), v.endsWith('List')) })
 

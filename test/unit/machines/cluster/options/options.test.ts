@@ -57,6 +57,8 @@ test.each([
   [{ apiOnly: true, serviceCidr: '10.0.0.0/30' }, 'serviceCidr: expected an IPv4 range from /12 to /29'],
   [{ proxySettings: { nodePortAddresses: ['10.0.0.0/33'] } }, 'proxySettings.nodePortAddresses[0]: expected an IPv4'],
   [{ objects: [{ kind: 'List', items: [null] }] }, 'objects[0].items[0]: expected an object, but got null'],
+  [{ objects: [{ ...POD, metadata: {} }] }, 'objects[0].metadata: needs a name'],
+  [{ objects: [{ ...POD, metadata: { name: 'a', creationTimestamp: 'now' } }] }, 'creationTimestamp: expected a time'],
   [{ machines: [{ id: 'a' }] }, 'machines[0].getInitialSnapshot: is required'],
   [{ webhooks: { admission: { a: true } } }, 'webhooks.admission.a: expected a function, but got true'],
   [{ staticPods: { 'node-1': [POD] } }, 'staticPods.node-1[0]: static pod on node-1'],
