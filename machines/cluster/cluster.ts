@@ -24,7 +24,7 @@ import type { TraceRecord } from '#runtime/trace'
 import { ClusterClock } from './clock.ts'
 import { evaluateClusterPredicate } from './condition.ts'
 import { type ApplyOptions, type InstallSteps, planInstall } from './install.ts'
-import { Kubectl, KubectlError } from './kubectl.ts'
+import { Kubectl, KubectlError, toFailedResult } from './kubectl.ts'
 import { listZones } from './options/cloud-options.ts'
 import type { ClusterOptions } from './options/options.ts'
 import { type ContainerOptions, type ExecResult, execInPod, type LogOptions, readPodLog } from './pod-commands.ts'
@@ -454,7 +454,7 @@ export class Cluster {
     if (pod !== undefined) return pod
     throw new KubectlError(
       { command: 'get' },
-      { code: 1, lines: [`no pod found for "${reference}" in namespace ${namespace}`] },
+      toFailedResult({ reason: 'CommandFailed', message: `no pod found for "${reference}" in namespace ${namespace}` }),
     )
   }
 

@@ -5,14 +5,14 @@
 import { CRD_RESOURCE } from '#api/crd/crd'
 import { type ApiProfile, findResourceByName } from '#api/schema/schema'
 import { exceedsAnnotationLimit, LAST_APPLIED_ANNOTATION } from '#machines/kubectl/apply-patch'
-import { KUBECTL_TIMEOUT_MESSAGE } from '#machines/kubectl/output'
+import { REQUEST_TIMEOUT_FAILURE } from '#machines/kubectl/output'
 import { type HookEvent, hasDeletePolicy, isHook, listHooks, runsToCompletion } from '#manifests/hooks'
 import { findMissingObjects, PLACEHOLDER_ANNOTATION } from '#manifests/placeholders'
 import type { LocatedManifest } from '#manifests/problems'
 import { formatObjectProblem, formatRejection, getManifestId } from '#manifests/source-position'
-import type { KubectlCommand, ManifestObject } from '#protocol/kubectl'
+import type { KubectlCommand, KubectlFailure, ManifestObject } from '#protocol/kubectl'
 import type { Pod } from '#protocol/objects'
-import { type Kubectl, KubectlError, type KubectlResult } from './kubectl.ts'
+import { type Kubectl, KubectlError, type KubectlResult, toFailedResult } from './kubectl.ts'
 import type { ObjectReader } from './queries/object-reader.ts'
 import { getObjectCondition, hasTrueCondition } from './queries/views.ts'
 
@@ -30,10 +30,16 @@ export class ManifestRejectedError extends KubectlError {
   override name = 'ManifestRejectedError'
   /** A line per problem that names the object, with its file and line where they are known. */
   readonly problems: readonly string[]
-  constructor(result: KubectlResult, problems: readonly string[]) {
+  /** The error of each object that was not applied. `object` is `Kind/namespace/name`. */
+  readonly rejections: readonly (KubectlFailure & { readonly object: string })[]
+
+  /** @param manifests The objects of the command that gave `result`. */
+  constructor(result: KubectlResult, manifests: readonly LocatedManifest[]) {
     super({ command: 'apply' }, result)
-    this.problems = problems
-    this.message += problems.map((problem) => `\n  ${problem}`).join('')
+    const rejections = listRejections(result, manifests)
+    this.rejections = rejections.map(({ manifest, failure }) => ({ ...failure, object: getManifestId(manifest) }))
+    this.problems = rejections.flatMap(({ manifest, failure }) => formatRejection(manifest, failure))
+    this.message += this.problems.map((problem) => `\n  ${problem}`).join('')
   }
 }
 
@@ -42,14 +48,26 @@ export class HookFailedError extends KubectlError {
   override name = 'HookFailedError'
   /** The hook, as `Kind/namespace/name`. */
   readonly object: string
-  readonly reason: string
-  constructor(hook: LocatedManifest, reason: string) {
-    super({ command: 'apply' }, { code: 1, lines: [reason] })
+  /** The event for which the hook ran, such as `pre-install`. */
+  readonly event: HookEvent
+  /** The message without the hook's name and position. */
+  readonly summary: string
+
+  /** @param failure Its reason is `HookFailed`, `HookTimeout`, or that of the failure to delete the hook. */
+  constructor(hook: LocatedManifest, event: HookEvent, failure: KubectlFailure) {
+    super({ command: 'apply' }, toFailedResult(failure))
     this.object = getManifestId(hook)
-    this.reason = reason
-    this.message = formatObjectProblem(hook, reason)
+    this.event = event
+    this.summary = failure.message
+    this.message = formatObjectProblem(hook, failure.message)
   }
 }
+
+const listRejections = ({ failures = [] }: KubectlResult, manifests: readonly LocatedManifest[]) =>
+  failures.flatMap((failure) => {
+    const manifest = manifests[failure.objectIndex ?? 0]
+    return manifest === undefined ? [] : { manifest, failure }
+  })
 
 /** The part of `Cluster` that an installation needs. */
 interface InstallTarget {
@@ -66,7 +84,10 @@ const PREREQUISITE_TIMEOUT_MS = 10_000
 /** The default of Helm's `--timeout`. */
 const HOOK_TIMEOUT_MS = 300_000
 const [WEBHOOK_TIMEOUT_MS, WEBHOOK_RETRY_MS] = [120_000, 5_000]
-const APPLIED_PATTERN = /^\S+\/.* (created|configured|unchanged|serverside-applied)$/
+const WEBHOOK_CONFIGURATIONS = [
+  'mutatingwebhookconfigurations.admissionregistration.k8s.io',
+  'validatingwebhookconfigurations.admissionregistration.k8s.io',
+]
 
 const findLive = (cluster: InstallTarget, { resource, object: { metadata } }: ManifestObject) =>
   findResourceByName(cluster.profile, resource) && cluster.reader.find(resource, metadata.name, metadata.namespace)
@@ -136,7 +157,7 @@ function* runCommand(
 ): InstallSteps<KubectlResult> {
   const id = kubectl.start(command)
   yield { until: () => kubectl.getResult(id) !== undefined, withinMs }
-  return kubectl.getResult(id) ?? { code: 1, lines: [KUBECTL_TIMEOUT_MESSAGE] }
+  return kubectl.getResult(id) ?? toFailedResult(REQUEST_TIMEOUT_FAILURE)
 }
 
 /** Retries the objects that fail only because a webhook of the same input has not started yet. */
@@ -154,21 +175,12 @@ function* applyObjects(
     }))
     const result = yield* runCommand(cluster, { command: 'apply', objects })
     if (result.code === 0) return
-    // kubectl prints one entry per object, in order.
-    const entries = result.lines.filter((line) => !line.startsWith('Warning:'))
-    const rejections = pending.flatMap((manifest, i) => {
-      const error = entries[i]
-      return error === undefined || APPLIED_PATTERN.test(error) ? [] : { manifest, error }
-    })
+    const rejections = listRejections(result, pending)
     const canRetry =
       cluster.now < deadlineMs &&
-      input.some(({ object }) => object.kind.endsWith('WebhookConfiguration')) &&
-      rejections.every(({ error }) => /failed calling webhook|conversion webhook/.test(error))
-    if (!canRetry)
-      throw new ManifestRejectedError(
-        result,
-        rejections.flatMap(({ manifest, error }) => formatRejection(manifest, error)),
-      )
+      input.some(({ resource }) => WEBHOOK_CONFIGURATIONS.includes(resource)) &&
+      rejections.every(({ failure }) => failure.status?.unavailableBackend === 'webhook')
+    if (!canRetry) throw new ManifestRejectedError(result, pending)
     pending = rejections.map(({ manifest }) => manifest)
   }
 }
@@ -184,12 +196,12 @@ export function* planHooks(
     return { ...hook, object: { ...hook.object, metadata: { ...hook.object.metadata, name } } }
   })
   for (const hook of hooks) {
-    if (hasDeletePolicy(hook, 'before-hook-creation')) yield* deleteHook(cluster, hook)
+    if (hasDeletePolicy(hook, 'before-hook-creation')) yield* deleteHook(cluster, hook, event)
     yield* applyObjects(cluster, [hook], manifests)
     yield* awaitUsable(cluster, [hook])
     if (runsToCompletion(hook)) yield* awaitHook(cluster, hook, event)
   }
-  for (const hook of hooks) if (hasDeletePolicy(hook, 'hook-succeeded')) yield* deleteHook(cluster, hook)
+  for (const hook of hooks) if (hasDeletePolicy(hook, 'hook-succeeded')) yield* deleteHook(cluster, hook, event)
 }
 
 function* awaitHook(cluster: InstallTarget, hook: LocatedManifest, event: HookEvent): InstallSteps {
@@ -201,14 +213,21 @@ function* awaitHook(cluster: InstallTarget, hook: LocatedManifest, event: HookEv
   const hasSucceeded = () => hasEnded('Complete', 'Succeeded')
   yield { until: () => hasSucceeded() || hasFailed(), withinMs: HOOK_TIMEOUT_MS }
   if (hasSucceeded()) return
-  const reason = getObjectCondition(findLive(cluster, hook), 'Failed')?.reason ?? 'a container failed'
-  throw new HookFailedError(hook, `the ${event} hook ${hasFailed() ? `failed: ${reason}` : 'did not finish within 5m'}`)
+  const explanation = getObjectCondition(findLive(cluster, hook), 'Failed')?.reason ?? 'a container failed'
+  const failure = hasFailed()
+    ? { reason: 'HookFailed', message: `the ${event} hook failed: ${explanation}` }
+    : { reason: 'HookTimeout', message: `the ${event} hook did not finish within 5m` }
+  throw new HookFailedError(hook, event, failure)
 }
 
-function* deleteHook(cluster: InstallTarget, hook: LocatedManifest): InstallSteps {
+function* deleteHook(cluster: InstallTarget, hook: LocatedManifest, event: HookEvent): InstallSteps {
   if (findLive(cluster, hook) === undefined) return
   const { name, namespace } = hook.object.metadata
   const target = { resource: hook.resource, name, ...(namespace && { namespace }) }
-  yield* runCommand(cluster, { command: 'delete', ...target, wait: true }, HOOK_TIMEOUT_MS)
-  if (findLive(cluster, hook) !== undefined) throw new HookFailedError(hook, 'the hook could not be deleted')
+  const { failures } = yield* runCommand(cluster, { command: 'delete', ...target, wait: true }, HOOK_TIMEOUT_MS)
+  if (findLive(cluster, hook) === undefined) return
+  // A hook that is still terminating is held by a finalizer or its node, which a retry does not change.
+  const isTerminating = findLive(cluster, hook)?.metadata.deletionTimestamp !== undefined
+  const failure = (isTerminating ? undefined : failures?.[0]) ?? { reason: 'HookTimeout' }
+  throw new HookFailedError(hook, event, { ...failure, message: 'the hook could not be deleted' })
 }

@@ -1,28 +1,70 @@
 /** The kubectl API, `cluster.kubectl`. Each command runs as an actor on the `workstation` host. */
 
 import { type ApiProfile, findResourceByAlias } from '#api/schema/schema'
+import { isUnavailable } from '#client/errors'
 import { getKubectlMachineId } from '#machines/kubectl/commands'
-import { formatKubectlApiError, formatKubectlConnectionError, KUBECTL_TIMEOUT_MESSAGE } from '#machines/kubectl/output'
-import type { ApiRequest, ApiResponse } from '#protocol/api'
-import type { KubectlCommand, KubectlFinished, KubectlInput, KubectlTarget, ManifestObject } from '#protocol/kubectl'
+import { REQUEST_TIMEOUT_FAILURE, toApiFailure, toConnectionFailure } from '#machines/kubectl/output'
+import type { ApiRequest, ApiResponse, Status } from '#protocol/api'
+import type {
+  KubectlCommand,
+  KubectlFailure,
+  KubectlFinished,
+  KubectlInput,
+  KubectlTarget,
+  ManifestObject,
+} from '#protocol/kubectl'
 import type { ActorSystem } from '#runtime/actor-system'
 import type { Address, CallLostEvent } from '#runtime/contract'
 import type { ClusterClock } from './clock.ts'
 import { type Duration, toMilliseconds } from './time.ts'
 import { UsageError } from './usage-error.ts'
 
-/** The exit code and output lines of a kubectl command. */
+/** The exit code and output of a kubectl command. The other fields are absent on success. */
 export interface KubectlResult {
   readonly code: number
   readonly lines: readonly string[]
+  /** Every error, in order. `apply` and `create` continue after a rejected object, so they can have several. */
+  readonly failures?: readonly KubectlFailure[]
+  /** The reason of the first error that a retry cannot resolve, or else of the first error. */
+  readonly reason?: KubectlFailure['reason']
+  /** The API Status of that error, if the server responded. */
+  readonly status?: Status
 }
-/** Thrown when a kubectl command exits with a non-zero code. Use `Kubectl.attempt` when a failure is expected. */
+
+const selectMainFailure = (failures: readonly KubectlFailure[] = []): KubectlFailure | undefined =>
+  failures.find((failure) => !isUnavailable(failure)) ?? failures[0]
+
+function toResult({ code, lines, failures }: Omit<KubectlFinished, 'type'>): KubectlResult {
+  if (code === 0) return { code, lines }
+  const all = failures ?? [{ reason: 'CommandFailed', message: lines.at(-1) ?? '' }]
+  const { reason = 'CommandFailed', status } = selectMainFailure(all) ?? {}
+  return { code, lines, failures: all, reason, ...(status && { status }) }
+}
+
+/** The result of a command that ended with one error. */
+export const toFailedResult = (failure: KubectlFailure): KubectlResult =>
+  toResult({ code: 1, lines: [failure.message], failures: [failure] })
+
+/**
+ * Thrown when a kubectl command exits with a non-zero code. Use `Kubectl.attempt` when a failure is expected.
+ * Classify it with `isNotFound`, `isConflict`, `isUnavailable` and the like, not by its message.
+ */
 export class KubectlError extends Error {
   override name = 'KubectlError'
   readonly result: KubectlResult
+  /** The reason of `status`, such as `NotFound`, or why there is none, such as `ConnectionRefused`. */
+  readonly reason: KubectlFailure['reason']
+  /** The API server's Status, with `code`, `reason` and `details.causes`, if it responded with an error. */
+  readonly status: Status | undefined
+  /** The entry of `result.failures` that `reason` and `status` come from. */
+  declare readonly cause: KubectlFailure | undefined
+
   constructor(command: { readonly command: string }, result: KubectlResult) {
-    super(`kubectl ${command.command} ended with ${result.code}: ${result.lines.join('\n')}`)
+    const message = `kubectl ${command.command} ended with ${result.code}: ${result.lines.join('\n')}`
+    super(message, { cause: selectMainFailure(result.failures) })
     this.result = result
+    this.reason = result.reason ?? 'CommandFailed'
+    this.status = result.status
   }
 }
 
@@ -55,8 +97,7 @@ export class Kubectl {
     this.clock = clock
     this.count = count
     system.bindExternal(SHELL_ADDRESS, ({ from, event }) => {
-      const { code, lines } = event as KubectlFinished
-      this.results.set(Number(from.slice(from.lastIndexOf('/') + 1)), { code, lines })
+      this.results.set(Number(from.slice(from.lastIndexOf('/') + 1)), toResult(event as KubectlFinished))
     })
   }
 
@@ -168,13 +209,13 @@ export class Kubectl {
     this.clock.advance(() => replies.has(id), { withinMs: REQUEST_LIMIT_MS, every: 'step' })
     const reply = replies.get(id)
     if (reply?.type === 'api.response' && reply.code < 300) return reply
-    const line =
+    const failure =
       reply === undefined
-        ? KUBECTL_TIMEOUT_MESSAGE
+        ? REQUEST_TIMEOUT_FAILURE
         : reply.type === 'call.lost'
-          ? formatKubectlConnectionError(reply)
-          : formatKubectlApiError(reply)
-    throw new KubectlError({ command: request.subresource ?? request.verb }, { code: 1, lines: [line] })
+          ? toConnectionFailure(reply)
+          : toApiFailure(reply)
+    throw new KubectlError({ command: request.subresource ?? request.verb }, toFailedResult(failure))
   }
   /** Marks a node as unschedulable. */
   cordon(node: string): KubectlResult {

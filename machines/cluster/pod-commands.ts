@@ -1,6 +1,6 @@
 /** `kubectl exec` and `kubectl logs` for scenarios. */
 import type { Pod } from '#protocol/objects'
-import { type Kubectl, KubectlError } from './kubectl.ts'
+import { type Kubectl, KubectlError, toFailedResult } from './kubectl.ts'
 
 /** Selects a container. */
 export interface ContainerOptions {
@@ -34,7 +34,10 @@ export function execInPod(
   const { execResult } = kubectl.request({ ...toTarget(pod), verb: 'get', subresource: 'exec', body })
   const { stdout = '', stderr = '', failure } = execResult ?? {}
   if (failure !== undefined && failure.reason !== 'NonZeroExitCode')
-    throw new KubectlError({ command: 'exec' }, { code: 1, lines: [failure.message] })
+    throw new KubectlError(
+      { command: 'exec' },
+      toFailedResult({ reason: failure.reason, status: failure, message: failure.message }),
+    )
   return { exitCode: Number(failure?.details?.causes?.[0]?.message ?? 0), stdout, stderr }
 }
 

@@ -16,12 +16,13 @@ import { type CallLostEvent, call, createActionHelpers, initialContext } from '#
 import { computeApplyPatch, withLastAppliedAnnotation } from './apply-patch.ts'
 import { formatKubectlObjectName, toManifestRequestTarget } from './naming.ts'
 import {
+  appendFailure,
   appendOutputLine,
   exitKubectl,
-  formatKubectlApiError,
-  formatKubectlConnectionError,
-  KUBECTL_TIMEOUT_MESSAGE,
   type KubectlContext,
+  REQUEST_TIMEOUT_FAILURE,
+  toApiFailure,
+  toConnectionFailure,
 } from './output.ts'
 
 interface KubectlApplyContext extends KubectlContext {
@@ -29,7 +30,6 @@ interface KubectlApplyContext extends KubectlContext {
   /** Number of objects processed so far. */
   readonly done: number
   readonly live: ApiObject | undefined
-  readonly failed: boolean
 }
 type Events = ApiResponse | CallLostEvent
 const { update, effect, when } = createActionHelpers<KubectlApplyContext, Events>()
@@ -39,7 +39,9 @@ export const kubectlApplyMachine = setup({
   delays: { 'request timeout': REQUEST_TIMEOUT_MS },
   guards: {
     'all objects processed': when(({ objects, done }) => done === objects.length),
-    'all objects processed, some rejected': when(({ objects, done, failed }) => failed && done === objects.length),
+    'all objects processed, some rejected': when(
+      ({ objects, done, failures }) => failures !== undefined && done === objects.length,
+    ),
     'object uses server-side apply': when((context) => requireCurrentManifest(context).serverSide === true),
     'request succeeded': when('api.response', (_, reply) => isSuccessResponse(reply)),
     'object not found': when('api.response', (_, reply) => getErrorReason(reply) === 'NotFound'),
@@ -80,14 +82,15 @@ export const kubectlApplyMachine = setup({
     ),
     'print unchanged': update((context) => printOutcomeAndAdvance(context, 'unchanged')),
     'print API error': update('api.response', (context, reply) => ({
-      ...appendOutputLine(context, formatKubectlApiError(reply)),
+      ...appendFailure(context, { ...toApiFailure(reply), objectIndex: context.done }),
       done: context.done + 1,
-      failed: true,
     })),
     'print connection error': update('call.lost', (context, lost) =>
-      appendOutputLine(context, formatKubectlConnectionError(lost)),
+      appendFailure(context, { ...toConnectionFailure(lost), objectIndex: context.done }),
     ),
-    'print request timeout': update((context) => appendOutputLine(context, KUBECTL_TIMEOUT_MESSAGE)),
+    'print request timeout': update((context) =>
+      appendFailure(context, { ...REQUEST_TIMEOUT_FAILURE, objectIndex: context.done }),
+    ),
     'exit with code 0': effect((context) => exitKubectl(context, 0)),
     'exit with code 1': effect((context) => exitKubectl(context, 1)),
   },
@@ -100,7 +103,6 @@ export const kubectlApplyMachine = setup({
     lines: [],
     done: 0,
     live: undefined,
-    failed: false,
   })),
   initial: 'selectingObject',
   states: {

@@ -15,12 +15,13 @@ import type { KubectlInput } from '#protocol/kubectl'
 import type { ApiObject, ReplicaSet } from '#protocol/objects'
 import { type CallLostEvent, call, createActionHelpers, initialContext } from '#runtime/contract'
 import {
+  appendFailure,
   appendOutputLine,
   exitKubectl,
-  formatKubectlApiError,
-  formatKubectlConnectionError,
-  KUBECTL_TIMEOUT_MESSAGE,
   type KubectlContext,
+  REQUEST_TIMEOUT_FAILURE,
+  toApiFailure,
+  toConnectionFailure,
 } from './output.ts'
 import {
   getKubectlCommandTarget,
@@ -70,13 +71,9 @@ export const kubectlModifyObjectMachine = setup({
     'print command result': update((context) =>
       context.change?.line ? appendOutputLine(context, context.change.line) : {},
     ),
-    'print API error': update('api.response', (context, reply) =>
-      appendOutputLine(context, formatKubectlApiError(reply)),
-    ),
-    'print connection error': update('call.lost', (context, lost) =>
-      appendOutputLine(context, formatKubectlConnectionError(lost)),
-    ),
-    'print request timeout': update((context) => appendOutputLine(context, KUBECTL_TIMEOUT_MESSAGE)),
+    'print API error': update('api.response', (context, reply) => appendFailure(context, toApiFailure(reply))),
+    'print connection error': update('call.lost', (context, lost) => appendFailure(context, toConnectionFailure(lost))),
+    'print request timeout': update((context) => appendFailure(context, REQUEST_TIMEOUT_FAILURE)),
     'exit with code 0': effect((context) => exitKubectl(context, 0)),
     'exit with code 1': effect((context) => exitKubectl(context, 1)),
   },

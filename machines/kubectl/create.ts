@@ -9,19 +9,19 @@ import type { KubectlInput, ManifestObject } from '#protocol/kubectl'
 import { type CallLostEvent, call, createActionHelpers, initialContext } from '#runtime/contract'
 import { formatKubectlObjectName, toManifestRequestTarget } from './naming.ts'
 import {
+  appendFailure,
   appendOutputLine,
   exitKubectl,
-  formatKubectlApiError,
-  formatKubectlConnectionError,
-  KUBECTL_TIMEOUT_MESSAGE,
   type KubectlContext,
+  REQUEST_TIMEOUT_FAILURE,
+  toApiFailure,
+  toConnectionFailure,
 } from './output.ts'
 
 interface KubectlCreateContext extends KubectlContext {
   readonly objects: readonly ManifestObject[]
   /** Number of objects processed so far. */
   readonly done: number
-  readonly failed: boolean
 }
 type Events = ApiResponse | CallLostEvent
 const { update, effect, when } = createActionHelpers<KubectlCreateContext, Events>()
@@ -31,7 +31,7 @@ export const kubectlCreateMachine = setup({
   delays: { 'request timeout': REQUEST_TIMEOUT_MS },
   guards: {
     'objects remain to create': when(({ objects, done }) => done < objects.length),
-    'an object was rejected': when(({ failed }) => failed),
+    'an object was rejected': when(({ failures }) => failures !== undefined),
     'request succeeded': when('api.response', (_, reply) => isSuccessResponse(reply)),
   },
   actions: {
@@ -47,13 +47,15 @@ export const kubectlCreateMachine = setup({
       return printAndAdvance(context, `${formatKubectlObjectName(resource, object.metadata.name)} created`)
     }),
     'print API error': update('api.response', (context, reply) => ({
-      ...printAndAdvance(context, formatKubectlApiError(reply)),
-      failed: true,
+      ...appendFailure(context, { ...toApiFailure(reply), objectIndex: context.done }),
+      done: context.done + 1,
     })),
     'print connection error': update('call.lost', (context, lost) =>
-      appendOutputLine(context, formatKubectlConnectionError(lost)),
+      appendFailure(context, { ...toConnectionFailure(lost), objectIndex: context.done }),
     ),
-    'print request timeout': update((context) => appendOutputLine(context, KUBECTL_TIMEOUT_MESSAGE)),
+    'print request timeout': update((context) =>
+      appendFailure(context, { ...REQUEST_TIMEOUT_FAILURE, objectIndex: context.done }),
+    ),
     'exit with code 0': effect((context) => exitKubectl(context, 0)),
     'exit with code 1': effect((context) => exitKubectl(context, 1)),
   },
@@ -65,7 +67,6 @@ export const kubectlCreateMachine = setup({
     objects: input.command.command === 'create' ? input.command.objects : [],
     lines: [],
     done: 0,
-    failed: false,
   })),
   initial: 'selectingObject',
   states: {

@@ -15,12 +15,13 @@ import type { Pod } from '#protocol/objects'
 import { type CallLostEvent, call, closeChannel, createActionHelpers, initialContext } from '#runtime/contract'
 import { buildEviction, filterRemainingPods, getNamespacedPodName, selectPodsToEvict } from './eviction.ts'
 import {
+  appendFailure,
   appendOutputLine,
   exitKubectl,
-  formatKubectlApiError,
-  formatKubectlConnectionError,
-  KUBECTL_TIMEOUT_MESSAGE,
   type KubectlContext,
+  REQUEST_TIMEOUT_FAILURE,
+  toApiFailure,
+  toConnectionFailure,
 } from './output.ts'
 
 interface KubectlDrainContext extends KubectlContext {
@@ -128,15 +129,14 @@ export const kubectlDrainMachine = setup({
       return { remainingPods, lines: [...context.lines, ...evictedLines] }
     }),
     'cancel request': effect(() => closeChannel()),
-    'print API error': update('api.response', (context, reply) =>
-      appendOutputLine(context, formatKubectlApiError(reply)),
-    ),
-    'print connection error': update('call.lost', (context, lost) =>
-      appendOutputLine(context, formatKubectlConnectionError(lost)),
-    ),
-    'print request timeout': update((context) => appendOutputLine(context, KUBECTL_TIMEOUT_MESSAGE)),
+    'print API error': update('api.response', (context, reply) => appendFailure(context, toApiFailure(reply))),
+    'print connection error': update('call.lost', (context, lost) => appendFailure(context, toConnectionFailure(lost))),
+    'print request timeout': update((context) => appendFailure(context, REQUEST_TIMEOUT_FAILURE)),
     'print command timeout': update((context) =>
-      appendOutputLine(context, `error: unable to drain node "${context.node}": global timeout reached`),
+      appendFailure(context, {
+        reason: 'WaitTimeout',
+        message: `error: unable to drain node "${context.node}": global timeout reached`,
+      }),
     ),
     'print node drained': update((context) => appendOutputLine(context, `node/${context.node} drained`)),
     'exit with code 0': effect((context) => exitKubectl(context, 0)),

@@ -5,12 +5,12 @@ import type { ApiRequest, ApiResponse } from '#protocol/api'
 import type { KubectlInput } from '#protocol/kubectl'
 import { type CallLostEvent, call, createActionHelpers, initialContext } from '#runtime/contract'
 import {
-  appendOutputLine,
+  appendFailure,
   exitKubectl,
-  formatKubectlApiError,
-  formatKubectlConnectionError,
-  KUBECTL_TIMEOUT_MESSAGE,
   type KubectlContext,
+  REQUEST_TIMEOUT_FAILURE,
+  toApiFailure,
+  toConnectionFailure,
 } from './output.ts'
 import { formatKubectlTable } from './printing.ts'
 
@@ -26,13 +26,9 @@ export const kubectlGetMachine = setup({
     'print table': update('api.response', (context, reply, { at }) => ({
       lines: [...context.lines, ...formatKubectlTable(context.command, reply, at)],
     })),
-    'print API error': update('api.response', (context, reply) =>
-      appendOutputLine(context, formatKubectlApiError(reply)),
-    ),
-    'print connection error': update('call.lost', (context, lost) =>
-      appendOutputLine(context, formatKubectlConnectionError(lost)),
-    ),
-    'print request timeout': update((context) => appendOutputLine(context, KUBECTL_TIMEOUT_MESSAGE)),
+    'print API error': update('api.response', (context, reply) => appendFailure(context, toApiFailure(reply))),
+    'print connection error': update('call.lost', (context, lost) => appendFailure(context, toConnectionFailure(lost))),
+    'print request timeout': update((context) => appendFailure(context, REQUEST_TIMEOUT_FAILURE)),
     'exit with code 0': effect((context) => exitKubectl(context, 0)),
     'exit with code 1': effect((context) => exitKubectl(context, 1)),
   },

@@ -21,12 +21,13 @@ import {
 } from '#runtime/contract'
 import { formatQuotedObjectName } from './naming.ts'
 import {
+  appendFailure,
   appendOutputLine,
   exitKubectl,
-  formatKubectlApiError,
-  formatKubectlConnectionError,
-  KUBECTL_TIMEOUT_MESSAGE,
   type KubectlContext,
+  REQUEST_TIMEOUT_FAILURE,
+  toApiFailure,
+  toConnectionFailure,
 } from './output.ts'
 import { evaluateKubectlWait, type KubectlWaitStatus } from './wait-condition.ts'
 
@@ -88,15 +89,11 @@ export const kubectlWaitMachine = setup({
       const hasNewLine = waitStatus.line !== '' && waitStatus.line !== context.waitStatus.line
       return hasNewLine ? { waitStatus, ...appendOutputLine(context, waitStatus.line) } : { waitStatus }
     }),
-    'print API error': update('api.response', (context, reply) =>
-      appendOutputLine(context, formatKubectlApiError(reply)),
-    ),
-    'print connection error': update('call.lost', (context, lost) =>
-      appendOutputLine(context, formatKubectlConnectionError(lost)),
-    ),
-    'print request timeout': update((context) => appendOutputLine(context, KUBECTL_TIMEOUT_MESSAGE)),
+    'print API error': update('api.response', (context, reply) => appendFailure(context, toApiFailure(reply))),
+    'print connection error': update('call.lost', (context, lost) => appendFailure(context, toConnectionFailure(lost))),
+    'print request timeout': update((context) => appendFailure(context, REQUEST_TIMEOUT_FAILURE)),
     'print command timeout': update((context) =>
-      appendOutputLine(context, 'error: timed out waiting for the condition'),
+      appendFailure(context, { reason: 'WaitTimeout', message: 'error: timed out waiting for the condition' }),
     ),
     'exit with code 0': effect((context) => exitKubectl(context, 0)),
     'exit with code 1': effect((context) => exitKubectl(context, 1)),

@@ -1,6 +1,8 @@
 /** Maps objects, and field paths in API errors, back to positions in the user's files. */
+
 import { isCollection, isNode, LineCounter, parseDocument } from 'yaml'
 import { formatObjectId } from '#api/assumptions/assumption'
+import type { KubectlFailure } from '#protocol/kubectl'
 import type { ApiObject } from '#protocol/objects'
 import { formatManifestProblem, getYamlNodeOffset, type LocatedManifest, type ManifestSource } from './problems.ts'
 
@@ -48,13 +50,12 @@ export function formatObjectProblem(manifest: LocatedManifest, message: string, 
     : formatManifestProblem({ ...source, ...findFieldPosition(source, path), object, path, message })
 }
 
-const FIELD_ERROR_PATTERN = /^(?:\* |The \w+ "[^"]*" is invalid: )(\S+): (.+)$/gm
-
 /** Converts kubectl's error for one object into a line per invalid field. */
-export function formatRejection(manifest: LocatedManifest, error: string): readonly string[] {
-  const fields = [...error.matchAll(FIELD_ERROR_PATTERN)]
-  if (fields.length === error.trim().split('\n').length - (fields.length > 1 ? 1 : 0))
-    return fields.map(([, path, message = '']) => formatObjectProblem(manifest, message, path))
-  const hint = /namespaces "[^"]+" not found$/.test(error) ? '; add the Namespace, or pass --assume-missing' : ''
-  return [formatObjectProblem(manifest, error + hint)]
+export function formatRejection(manifest: LocatedManifest, { status, message }: KubectlFailure): readonly string[] {
+  const { causes = [], kind } = status?.details ?? {}
+  if (status?.reason === 'Invalid' && causes.length > 0)
+    return [...new Set(causes.map((cause) => formatObjectProblem(manifest, cause.message, cause.field)))]
+  const lacksNamespace = status?.reason === 'NotFound' && kind === 'namespaces'
+  const hint = lacksNamespace ? '; add the Namespace, or pass --assume-missing' : ''
+  return [formatObjectProblem(manifest, message + hint)]
 }

@@ -114,6 +114,11 @@ export interface Status {
   readonly details?: StatusDetails
   /** Set when a continue token has expired: a token for the rest of the list at the latest revision. */
   readonly metadata?: { readonly continue: string }
+  /**
+   * The dependency that did not serve the API server. Upstream says this only in `message`, so the field is not sent
+   * over HTTP. Every failure of a conversion webhook counts.
+   */
+  readonly unavailableBackend?: 'etcd' | 'kubelet' | 'webhook'
 }
 export interface StatusDetails {
   readonly name?: string

@@ -1,6 +1,6 @@
 /** The commands of the simulated kubectl, and their results. */
 import type { Address } from '#runtime/contract'
-import type { UserInfo } from './api.ts'
+import type { Status, UserInfo } from './api.ts'
 import type { ApiObject, ResourceName } from './objects.ts'
 
 /** The object that a kubectl command acts on, such as `deployments.apps web` in a namespace. */
@@ -52,4 +52,25 @@ export interface KubectlFinished {
   readonly type: 'kubectl.finished'
   readonly code: number
   readonly lines: readonly string[]
+  /** Absent on success. */
+  readonly failures?: readonly KubectlFailure[]
+}
+
+/** Why a request got no response. After a reset or a timeout, it may have been executed. */
+export type TransportFailureReason = 'ConnectionRefused' | 'ConnectionReset' | 'RequestTimeout'
+
+/** One error of a kubectl command. */
+export interface KubectlFailure {
+  /**
+   * The reason of `status`, such as `NotFound`. Without a Status: `ConnectionRefused`, `ConnectionReset`,
+   * `RequestTimeout`, `WaitTimeout` when the command's own timeout expired, or `CommandFailed` when kubectl itself
+   * gave up, as it does for a rollout past its progress deadline.
+   */
+  readonly reason: TransportFailureReason | 'WaitTimeout' | 'CommandFailed' | (string & {})
+  /** The API server's response, if there was one. */
+  readonly status?: Status
+  /** The text that kubectl printed. */
+  readonly message: string
+  /** For `apply` and `create`: the position of the object in the command. */
+  readonly objectIndex?: number
 }

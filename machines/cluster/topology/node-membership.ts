@@ -1,5 +1,6 @@
 /** Adds and removes workers during a run. The membership is kept in the actor system, so it forks and replays. */
 
+import { isNotFound } from '#client/errors'
 import type { CloudCommand } from '#cloud/provider/messages'
 import { CLOUD_API_ADDRESS } from '#protocol/cloud'
 import type { HostInput } from '#protocol/host'
@@ -125,8 +126,7 @@ export function removeWorker(
 ): void {
   requireWorker(cluster, name)
   const { kubectl } = cluster
-  const isRegistered = () =>
-    !kubectl.attempt({ command: 'get', resource: 'nodes', name }).lines.some((line) => line.includes('(NotFound)'))
+  const isRegistered = () => !isNotFound(kubectl.attempt({ command: 'get', resource: 'nodes', name }))
   // Pods on a host without power never finish terminating.
   if (drain && cluster.system.isUp(name) && isRegistered()) kubectl.drain(name, { timeout })
   destroyWorker(cluster, name)

@@ -98,6 +98,11 @@ export const newBadRequest = (message: string): Status => newFailureStatus(400, 
 export const newUnauthorized = (): Status => newFailureStatus(401, 'Unauthorized', 'Unauthorized')
 /** Wraps a non-API error, such as one from etcd or a strategy, in a 500 Status with no reason. */
 export const newInternalError = (message: string): Status => newFailureStatus(500, '', message)
+/** Marks a failure as caused by a dependency of the API server rather than by the request. */
+export const withUnavailableBackend = (
+  unavailableBackend: NonNullable<Status['unavailableBackend']>,
+  status: Status,
+): Status => ({ ...status, unavailableBackend })
 
 /** A mutating request exceeded the handler's 34 s limit (endpoints/handlers/finisher). */
 export const newWriteTimeoutError = (): Status =>

@@ -11,11 +11,12 @@ export function runInstallSteps(cluster: Cluster, steps: InstallSteps): readonly
     return []
   } catch (error) {
     if (!(error instanceof HookFailedError)) throw error
-    const { object, reason: message } = error
+    const { object, summary: message } = error
     const [diagnosis] = listWorkloads(cluster, object).map((workload) => diagnoseUnready(cluster, workload))
-    const fix = message.includes('pre-install')
-      ? 'A pre-install hook runs before the other objects exist. Make what it needs a hook with a lower weight, or run it post-install.'
-      : (diagnosis?.fix ?? 'Make the hook finish.')
+    const fix =
+      error.event === 'pre-install'
+        ? 'A pre-install hook runs before the other objects exist. Make what it needs a hook with a lower weight, or run it post-install.'
+        : (diagnosis?.fix ?? 'Make the hook finish.')
     const { evidence = [], assumption } = diagnosis ?? {}
     return [
       { property: 'completes', severity: 'error', object, cause: 'hook-failed', message, evidence, fix, assumption },

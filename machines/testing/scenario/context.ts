@@ -1,4 +1,5 @@
 /** What the body of a scenario receives: the methods of its cluster, and the conditions. */
+import { isUnavailable } from '#client/errors'
 import { Cluster } from '#cluster/cluster'
 import { assertSynchronousResult } from '#cluster/condition'
 import { KubectlError } from '#cluster/kubectl'
@@ -57,9 +58,6 @@ export function createScenarioContext(run: TestRun): ScenarioContext {
 }
 
 const RETRY_INTERVAL_MS = 5_000
-/** Matches kubectl errors that indicate an unavailable API rather than an invalid request. */
-const TRANSIENT_ERROR_PATTERN =
-  /connect|unavailable|timed? ?out|deadline|no leader|leader changed|too many requests|EOF|reset by peer/i
 
 function retryWhileUnavailable<T>(cluster: Cluster, command: () => T): T {
   let outcome: { readonly result: T } | { readonly error: unknown } = { error: undefined }
@@ -68,7 +66,7 @@ function retryWhileUnavailable<T>(cluster: Cluster, command: () => T): T {
       outcome = { result: command() }
       return true
     } catch (error) {
-      if (!(error instanceof KubectlError) || !TRANSIENT_ERROR_PATTERN.test(error.message)) throw error
+      if (!(error instanceof KubectlError) || !isUnavailable(error)) throw error
       outcome = { error }
       return false
     }

@@ -3,10 +3,10 @@
  * (apimachinery/pkg/util/remotecommand).
  */
 import { setup } from 'xstate'
-import type { ApiResponse, PodExecResult } from '#protocol/api'
+import type { ApiResponse, PodExecResult, Status } from '#protocol/api'
 import type { CriErrorResponse, CriResponse, ExecInput, ExecResult, ExecSync } from '#protocol/cri'
 import { type Address, type CallLostEvent, call, createActionHelpers, initialContext, respond } from '#runtime/contract'
-import { newFailureStatus } from '../statuses.ts'
+import { newFailureStatus, withUnavailableBackend } from '../statuses.ts'
 import type { PodExecOptions } from './exec-location.ts'
 import type { ContainerLocation } from './log-location.ts'
 
@@ -29,11 +29,8 @@ function buildCriRequest({ location: { containerId }, options }: ExecHandlerInpu
 
 const respondWithResult = ({ client, call: callId }: ExecHandlerInput, executed: PodExecResult) =>
   respond(client, callId, { type: 'api.response', code: 200, execResult: executed } satisfies ApiResponse)
-const toErrorResult = (reason: string): PodExecResult => ({
-  stdout: '',
-  stderr: '',
-  failure: newFailureStatus(500, 'InternalError', `Internal error occurred: ${reason}`),
-})
+const newExecError = (reason: string) => newFailureStatus(500, 'InternalError', `Internal error occurred: ${reason}`)
+const toErrorResult = (failure: Status): PodExecResult => ({ stdout: '', stderr: '', failure })
 
 export const podExecHandlerMachine = setup({
   types: { context: {} as ExecHandlerInput, events: {} as Events, input: {} as ExecHandlerInput },
@@ -46,15 +43,13 @@ export const podExecHandlerMachine = setup({
     'respond with exec error': effect('cri.failed', (context, { error }) =>
       respondWithResult(
         context,
-        toErrorResult(`Internal error occurred: error executing command in container: ${error}`),
+        toErrorResult(newExecError(`Internal error occurred: error executing command in container: ${error}`)),
       ),
     ),
-    'respond with node connection error': effect('call.lost', (context, { reason }) =>
-      respondWithResult(
-        context,
-        toErrorResult(formatDialError(context, reason === 'refused' ? 'connect: connection refused' : 'EOF')),
-      ),
-    ),
+    'respond with node connection error': effect('call.lost', (context, { reason }) => {
+      const message = formatDialError(context, reason === 'refused' ? 'connect: connection refused' : 'EOF')
+      return respondWithResult(context, toErrorResult(withUnavailableBackend('kubelet', newExecError(message))))
+    }),
   },
 }).createMachine({
   id: 'api-command-runner',

@@ -6,7 +6,7 @@ import type { ApiRequest, Status } from '#protocol/api'
 import { getRuntimeAddress } from '#protocol/container-runtimes'
 import type { core, Node, Pod } from '#protocol/objects'
 import { newInvalidStatus, type StatusCauses } from '../registry/validation.ts'
-import { newBadRequest, newInternalError, newNotFound } from '../statuses.ts'
+import { newBadRequest, newInternalError, newNotFound, withUnavailableBackend } from '../statuses.ts'
 
 /** The fields of core/v1 PodLogOptions that select the log or need validation. */
 interface PodLogOptions {
@@ -137,7 +137,6 @@ export function newKubeletDialError(
   reason: string,
 ): Status {
   const { nodeIP, container } = location
-  return newInternalError(
-    `Get "https://${nodeIP}:10250/containerLogs/${namespace}/${name}/${container}": dial tcp ${nodeIP}:10250: ${reason}`,
-  )
+  const url = `https://${nodeIP}:10250/containerLogs/${namespace}/${name}/${container}`
+  return withUnavailableBackend('kubelet', newInternalError(`Get "${url}": dial tcp ${nodeIP}:10250: ${reason}`))
 }

@@ -17,7 +17,14 @@ import {
   newPdbStillProcessingError,
   updateEvictionResourceVersionPrecondition,
 } from '../registry/subresources/eviction.ts'
-import { newInternalError, newNotFound, newUnauthorized, newWriteTimeoutError, toErrorResponse } from '../statuses.ts'
+import {
+  newInternalError,
+  newNotFound,
+  newUnauthorized,
+  newWriteTimeoutError,
+  toErrorResponse,
+  withUnavailableBackend,
+} from '../statuses.ts'
 import {
   buildEtcdGet,
   buildOptimisticDelete,
@@ -161,7 +168,7 @@ export const writeRequestActions = {
     respondWithError(context, newPdbStillProcessingError(context.budgetDecision?.bypassedBudget ?? '')),
   ),
   'respond with quota timeout': effect((context) =>
-    respondWithError(context, newInternalError('resource quota evaluation timed out')),
+    respondWithError(context, withUnavailableBackend('etcd', newInternalError('resource quota evaluation timed out'))),
   ),
   'respond with unchanged object': effect((context) =>
     respondToClient(

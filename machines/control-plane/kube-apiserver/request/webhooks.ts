@@ -10,7 +10,7 @@ import {
   rejectWrite,
 } from '../registry/attempt.ts'
 import { getManagedFields, isApplyRequest } from '../registry/field-managers.ts'
-import { newInternalError } from '../statuses.ts'
+import { newInternalError, withUnavailableBackend } from '../statuses.ts'
 import { withoutResourceVersion, withResourceVersion } from '../storage/versioner.ts'
 import { type ConversionWebhook, convertObject } from '../webhooks/conversion.ts'
 import { dispatchMutatingWebhooks, dispatchWebhooksConcurrently } from '../webhooks/dispatch.ts'
@@ -93,7 +93,9 @@ function reportUnconvertedOwnership({ converter, request, current }: WriteReques
     : []
 }
 
-const failConversion = (message: string) => ({ step: rejectWrite(newInternalError(message)) })
+const failConversion = (message: string) => ({
+  step: rejectWrite(withUnavailableBackend('webhook', newInternalError(message))),
+})
 
 const advance = (start: (context: WriteRequestContext, attempt: RegistryWriteAttempt) => RequestExchange) =>
   updateWithEffects((context, _, delivery) =>

@@ -12,7 +12,7 @@ import type {
   TxnRequest,
 } from '#protocol/etcd'
 import type { ApiObject } from '#protocol/objects'
-import { newInternalError } from '../statuses.ts'
+import { newInternalError, withUnavailableBackend } from '../statuses.ts'
 import { withResourceVersion } from './versioner.ts'
 import { notifyStorageWriteListeners } from './write-listeners.ts'
 
@@ -65,10 +65,14 @@ const GRPC_OUT_OF_RANGE = 11
 /** Whether the requested revision has been compacted. */
 export const isCompactedError = ({ code, error }: EtcdErrorResponse): boolean =>
   code === GRPC_OUT_OF_RANGE && error.includes('compacted')
-export const toEtcdErrorStatus = ({ error }: EtcdErrorResponse): Status => newInternalError(error)
+/** gRPC's Unknown, which etcd uses during a leader transfer, DeadlineExceeded and Unavailable. */
+const GRPC_UNAVAILABLE_CODES = [2, 4, 14]
+const newEtcdUnavailable = (message: string): Status => withUnavailableBackend('etcd', newInternalError(message))
+export const toEtcdErrorStatus = ({ code, error }: EtcdErrorResponse): Status =>
+  GRPC_UNAVAILABLE_CODES.includes(code) ? newEtcdUnavailable(error) : newInternalError(error)
 /** Returns the gRPC client's error for a refused or reset connection, as a 500 Status. */
 export const toEtcdConnectionStatus = (reason: 'refused' | 'reset'): Status =>
-  newInternalError(
+  newEtcdUnavailable(
     reason === 'refused'
       ? 'rpc error: code = Unavailable desc = connection error: desc = "transport: Error while dialing: dial tcp 127.0.0.1:2379: connect: connection refused"'
       : 'rpc error: code = Unavailable desc = error reading from server: EOF',

@@ -5,7 +5,7 @@ import { parseExactJson } from '#base/encoding/int64'
 import type { Status } from '#protocol/api'
 import { type AdmissionResponse, INVALID_CA_BUNDLE_ERROR } from '#protocol/webhook'
 import { findJsonSyntaxError } from '../http/json-error.ts'
-import { newFailureStatus } from '../statuses.ts'
+import { newFailureStatus, withUnavailableBackend } from '../statuses.ts'
 import type { AdmissionPhase } from './matching.ts'
 import {
   buildReviewSchema,
@@ -47,10 +47,12 @@ export function readAdmissionVerdict(
   sent: WebhookReview,
   result: WebhookResult,
 ): AdmissionVerdict {
-  const fail = (reason: string, warnings: readonly string[] = []): AdmissionVerdict =>
-    webhook.failurePolicy === 'Ignore'
-      ? { warnings }
-      : { warnings, rejection: newWebhookInternalError(`failed calling webhook "${webhook.name}": ${reason}`) }
+  const fail = (reason: string, warnings: readonly string[] = []): AdmissionVerdict => {
+    if (webhook.failurePolicy === 'Ignore') return { warnings }
+    const status = newWebhookInternalError(`failed calling webhook "${webhook.name}": ${reason}`)
+    const isUnreachable = result.error !== undefined && !result.isFunctionError
+    return { warnings, rejection: isUnreachable ? withUnavailableBackend('webhook', status) : status }
+  }
   const review = decodeReview<EncodedResponse>(REVIEW_SCHEMA, result)
   if (review === INVALID_CA_BUNDLE_ERROR) return fail(`could not get REST client: ${review}`)
   if (typeof review === 'string') return fail(`failed to call webhook: ${review}`)

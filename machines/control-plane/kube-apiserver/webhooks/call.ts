@@ -21,8 +21,18 @@ export interface WebhookCallInput extends WebhookCall {
 type Events = WebhookHttpResponse | PodLookupResponse | CallLostEvent
 const { effect, when, delay } = createActionHelpers<WebhookCallInput, Events>()
 
-const report = ({ caller, index, review }: WebhookCallInput, { body, error }: Pick<WebhookResult, 'body' | 'error'>) =>
-  send(caller, { type: 'webhook.result', index, uid: review.request.uid, body, error } satisfies WebhookResult)
+const report = (
+  { caller, index, review }: WebhookCallInput,
+  { body, error, isFunctionError }: Pick<WebhookResult, 'body' | 'error' | 'isFunctionError'>,
+) =>
+  send(caller, {
+    type: 'webhook.result',
+    index,
+    uid: review.request.uid,
+    body,
+    error,
+    ...(isFunctionError && { isFunctionError }),
+  } satisfies WebhookResult)
 const reportPostError = (context: WebhookCallInput, reason: string | undefined) =>
   report(context, { error: `Post "${context.target.url}": ${reason}` })
 

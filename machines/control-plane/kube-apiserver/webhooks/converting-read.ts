@@ -18,7 +18,7 @@ import { rejectRequest } from '../handlers/dispatch.ts'
 import type { CacheRevisionReached, CacheRevisionRequest } from '../messages.ts'
 import { toScale } from '../registry/subresources/scale.ts'
 import { getServedResources } from '../served-resources.ts'
-import { newInternalError, newServiceUnavailable, toErrorResponse } from '../statuses.ts'
+import { newInternalError, newServiceUnavailable, toErrorResponse, withUnavailableBackend } from '../statuses.ts'
 import { type ConversionWebhook, convertObjects, findConversionWebhook, getConversionTarget } from './conversion.ts'
 import { advanceWebhookExchange, NO_WEBHOOK_CALLS, storeWebhookResult, type WebhookProgress } from './exchange.ts'
 import type { WebhookExchange, WebhookHandlerInput, WebhookResult } from './types.ts'
@@ -63,7 +63,7 @@ function* convertFirstMessage({ queue, cache, customResources, request }: Contex
   const { apiVersion, scale } = getConversionTarget(webhook, profile, request)
   const converted = yield* convertObjects(webhook, profile, objects, apiVersion)
   if (typeof converted === 'string') {
-    const status = newInternalError(converted)
+    const status = withUnavailableBackend('webhook', newInternalError(converted))
     return { queue: [request.verb === 'watch' ? { type: 'watch.failed', status } : toErrorResponse(status)] }
   }
   const results = request.subresource === 'scale' ? converted.map((object) => toScale(object, scale)) : converted

@@ -11,13 +11,16 @@ export const hasWebhookFunction = ({ admission, conversion }: WebhookFunctions, 
 export function answerReview(
   functions: WebhookFunctions,
   { webhook, review }: WebhookCall,
-): Pick<WebhookResult, 'body' | 'error'> {
+): Pick<WebhookResult, 'body' | 'error' | 'isFunctionError'> {
   const { apiVersion, kind, request } = review
   try {
     const response = copyJson(computeResponse(functions, { webhook, review: copyJson(review) }))
     return { body: { apiVersion, kind, response: { ...response, uid: request.uid } } }
   } catch (error) {
-    return { error: `the webhook function failed: ${error instanceof Error ? error.message : String(error)}` }
+    return {
+      error: `the webhook function failed: ${error instanceof Error ? error.message : String(error)}`,
+      isFunctionError: true,
+    }
   }
 }
 

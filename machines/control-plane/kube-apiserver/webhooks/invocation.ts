@@ -6,7 +6,7 @@ import type { ApiObject } from '#protocol/objects'
 import type { AdmissionRequest } from '#protocol/webhook'
 import { type AdmissionAttributes, createAdmissionRequest } from '../admission/policies/attributes.ts'
 import type { RegistryWriteAttempt } from '../registry/attempt.ts'
-import { newForbidden } from '../statuses.ts'
+import { newForbidden, withUnavailableBackend } from '../statuses.ts'
 import { newWebhookInternalError } from './admission-response.ts'
 import { convertObject, findConversionWebhook } from './conversion.ts'
 import { evaluateWebhookConditions, findMatchingVersion } from './matching.ts'
@@ -29,9 +29,9 @@ export function* prepareInvocation(
   const version = findMatchingVersion(webhook, attributes, requested)
   if (version === undefined) return undefined
   const oldObject = yield* convertForWebhook(attempt, attributes.oldObject, version)
-  if (typeof oldObject === 'string') return newWebhookInternalError(oldObject)
+  if (typeof oldObject === 'string') return withUnavailableBackend('webhook', newWebhookInternalError(oldObject))
   const object = yield* convertForWebhook(attempt, attributes.object, version)
-  if (typeof object === 'string') return newWebhookInternalError(object)
+  if (typeof object === 'string') return withUnavailableBackend('webhook', newWebhookInternalError(object))
   const toKind = (info: ResourceInfo) =>
     kind.kind === info.kind ? { ...kind, group: info.group, version: info.version } : kind
   const request: AdmissionRequest = {

@@ -81,6 +81,8 @@ export interface WebhookResult {
   /** The untrusted response body. */
   readonly body?: unknown
   readonly error?: string | undefined
+  /** Set when `error` is an exception of the user's function rather than a failure to reach the webhook. */
+  readonly isFunctionError?: true
 }
 
 /** The input of a handler that calls webhooks around a request that the API server serves as usual. */

@@ -52,8 +52,9 @@ test('a failed command throws with its output, while attempt returns the exit co
   expect(() => kubectl.scale('deploy/api', 3)).toThrow(KubectlError)
   expect(() => kubectl.scale('deploy/api', 3)).toThrow(/ended with 1: .*"api" not found/)
   const command = { command: 'delete', resource: 'pods', namespace: 'default', name: 'none', wait: true } as const
-  expect(kubectl.attempt(command)).toEqual({
+  expect(kubectl.attempt(command)).toMatchObject({
     code: 1,
+    reason: 'NotFound',
     lines: ['Error from server (NotFound): pods "none" not found'],
   })
 })

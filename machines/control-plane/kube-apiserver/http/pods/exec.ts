@@ -35,7 +35,7 @@ export function encodeExecOutput(
     [STDERR, stderr],
   ]
   const status = hasJsonStatus
-    ? JSON.stringify({ metadata: {}, status: 'Success', ...failure })
+    ? JSON.stringify({ metadata: {}, status: 'Success', ...failure, unavailableBackend: undefined })
     : (failure?.message ?? '')
   const statusMessages = waitingShellPid === undefined ? [[ERROR, status] as const] : []
   return [...outputs, ...statusMessages]
