@@ -46,7 +46,7 @@ export function runReadinessTest(cluster: Cluster, input: ManifestInput, flags: 
     for (const missing of describeMissingObjects(cluster, input.manifests))
       run.report('warning', { kind: 'name', property: missing, message: missing })
   }
-  const finished = runTest(cluster, script, { invariants: false })
+  const finished = runTest(cluster, script, { invariants: false, isBuiltIn: true })
   const { workloads, unchecked } = readiness
   const ready = `${workloads.filter((workload) => workload.ready).length} of ${pluralize(workloads.length, 'workload')} ready`
   return {

@@ -29,6 +29,12 @@ const AUTHORING_ERRORS = [UsageError, UnsupportedActorError, InvalidManifestErro
 export const isAuthoringError = (error: unknown): boolean =>
   AUTHORING_ERRORS.some((type) => error instanceof type) || (error instanceof Error && 'syscall' in error)
 
+/** Whether an exception reports something that happened in the cluster. */
+export const isClusterError = (error: unknown): boolean =>
+  [RunEndedError, WaitTimeoutError, KubectlError, MachineCrashedError, StorageUnavailableError].some(
+    (type) => error instanceof type,
+  )
+
 export function classifyError(error: unknown, cluster: Cluster): Pick<RunEndedError, 'outcome' | 'diagnostic'> {
   if (error instanceof StorageUnavailableError)
     return { outcome: 'inconclusive', diagnostic: { kind: 'coverage', property: 'storage', message: error.message } }

@@ -14,7 +14,7 @@ import type { FaultHandle } from '#faults/schedule'
 import { findConsistencyViolations } from '../etcd/consistency.ts'
 import { formatInvariantViolation, InvariantMonitor } from '../invariants/invariants.ts'
 import { findConvergenceBlockers } from '../invariants/settled.ts'
-import { classifyError, isAuthoringError, RunEndedError } from './errors.ts'
+import { classifyError, isAuthoringError, isClusterError, RunEndedError } from './errors.ts'
 import { NameTracker } from './names.ts'
 import { type ClusterPredicate, Condition, Goal, requireInvariant, StabilityWindow } from './properties.ts'
 import { createDiagnostic, type Diagnostic, type DiagnosticInput, type Requirement, type RunResult } from './verdict.ts'
@@ -29,6 +29,8 @@ export interface RunOptions extends WaitOptions {
   readonly settles?: boolean | undefined
   /** Requires the names in queries to match. Those of scripted faults and webhook keys always must. Default true. */
   readonly names?: boolean | undefined
+  /** The script is the tool's own, so an unexpected exception in it is a bug, and is thrown. Default false. */
+  readonly isBuiltIn?: boolean | undefined
 }
 
 /** A run that has ended. Only `result` is JSON data. */
@@ -107,7 +109,7 @@ export class TestRun {
   end(error: unknown): void {
     if (this.hasEnded) return
     this.ending = { error }
-    if (isAuthoringError(error)) return
+    if (!this.isJudged(error)) return
     const { outcome, diagnostic } = classifyError(error, this.cluster)
     this.report(outcome, diagnostic)
   }
@@ -257,7 +259,7 @@ export class TestRun {
     for (const cleanup of this.cleanups.splice(0)) cleanup()
     const nameUses = this.names.finish(options.names !== false)
     const error = this.ending?.error
-    if (isAuthoringError(error)) throw error
+    if (this.hasEnded && !this.isJudged(error)) throw error
     for (const { id, problem, outcome } of nameUses) this.require(id, problem, outcome)
     this.requireConditionsToBeTrue()
     if (cluster.clock.checkedWaits > this.earlierWaits) this.countCheck('waits')
@@ -287,6 +289,10 @@ export class TestRun {
     const condition = new Condition(kind, name, predicate)
     this.conditions.push(condition)
     return condition
+  }
+
+  private isJudged(error: unknown): boolean {
+    return !isAuthoringError(error) && (this.options.isBuiltIn !== true || isClusterError(error))
   }
 
   private verify(): void {

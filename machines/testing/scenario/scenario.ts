@@ -49,7 +49,7 @@ export const scenario = (
   { faultProfile }: Pick<Scenario, 'faultProfile'> = {},
 ): Scenario => ({ name, options, body, ...(faultProfile === undefined ? {} : { faultProfile }) })
 
-export interface RunScenarioOptions extends RunOptions {
+export interface RunScenarioOptions extends Omit<RunOptions, 'isBuiltIn'> {
   /** Overrides the seed in the scenario's cluster options. */
   readonly seed?: number | undefined
   /** A cluster to use instead of booting one, such as a fork of one with the scenario's options and seed. */

@@ -1,19 +1,17 @@
 /** Runs each scenario in docs/examples/scenarios once without faults, and under a few seeds with random faults. */
 import { describe, expect, test } from 'vitest'
+import { formatDiagnostics } from '#testing/engine/verdict'
 import { runScenario } from '#testing/scenario/scenario'
-import { EXAMPLE_SCENARIOS, formatInjectedFaults, QUICK_SEED_COUNT, runWithRandomFaults } from './fixtures.ts'
+import { checkScenario } from '#testing/search/seeds'
+import { EXAMPLE_SCENARIOS, QUICK_SEED_COUNT, SOAK_OPTIONS } from './fixtures.ts'
 
 describe.each(Object.entries(EXAMPLE_SCENARIOS))('%s', (_, scenario) => {
   test('passes without faults and reaches all of its sometimes conditions', () => {
-    const { failures, seen } = runScenario(scenario, { settles: true })
-    expect(failures).toEqual([])
-    expect(Object.values(seen)).not.toContain(false)
+    expect(formatDiagnostics(runScenario(scenario, { settles: true }))).toBe('')
   })
 
   test('passes with random faults and violates no invariant', () => {
-    for (let seed = 1; seed <= QUICK_SEED_COUNT; seed++) {
-      const { failures, injectedFaults } = runWithRandomFaults(scenario, seed)
-      expect(failures, `seed ${seed}\n${formatInjectedFaults(injectedFaults)}`).toEqual([])
-    }
+    const verdict = checkScenario(scenario, { ...SOAK_OPTIONS, seeds: QUICK_SEED_COUNT })
+    expect(verdict.status, formatDiagnostics(verdict)).toBe('passed')
   })
 })

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { loadScenarios } from '#cli/input/load'
-import { createClusterForReplay, runLoadedScenario } from '#cli/input/recording-setup'
+import { createClusterForReplay } from '#cli/input/recording-setup'
+import { createScenarioSetup, ScenarioRunner } from '#cli/input/run-scenario'
 import { replayRecording } from '#runtime/record'
 
 const SCENARIO_FILE = 'docs/examples/scenarios/rollback.ts'
@@ -9,9 +10,12 @@ test('creates a cluster from recorded options', async () => {
   expect((await createClusterForReplay({ nodes: 1, seed: 3 })).system.seed).toBe(3)
 })
 
-test('options that are plain data are recorded, so the replay needs no scenario file', async () => {
+test('options that are plain data are recorded, so the operations replay without the scenario file', async () => {
   const [scenario] = await loadScenarios(SCENARIO_FILE)
-  const { recording, cluster } = runLoadedScenario(scenario as NonNullable<typeof scenario>, { nodes: 3 }, { seed: 8 })
+  const loaded = scenario as NonNullable<typeof scenario>
+  const runner = new ScenarioRunner(loaded, createScenarioSetup(loaded, { nodes: 3 }, { kind: 'once' }))
+  const { cluster } = runner.run({ seed: 8 })
+  const recording = runner.record(cluster.recording)
   expect(recording.setting).toEqual({ ...scenario?.options, nodes: 3, seed: 8 })
   const replayed = await createClusterForReplay(JSON.parse(JSON.stringify(recording.setting)))
   replayRecording(replayed.system, recording)

@@ -10,7 +10,7 @@ const outside = join(directory, 'scenario.ts')
 writeFileSync(outside, "import './helper.js'")
 const toContext = (file: string): JobContext => ({
   id: '',
-  kind: 'seeds',
+  kind: 'search',
   config: {},
   setup: {},
   scenario: { file, name: '' },

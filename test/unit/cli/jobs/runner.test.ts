@@ -14,7 +14,7 @@ function startSeeds() {
       signal.addEventListener('abort', reject)
     })
   const runner = new JobRunner({ concurrency: 4, execute, close: async () => {} }, {})
-  const results = runner.open('seeds', {} as never).runAll('run', [1, 2, 3, 4], String, ({ failed }) => failed)
+  const results = runner.open('search', {} as never).runAll('run', [1, 2, 3, 4], String, ({ failed }) => failed)
   return { runner, results, finish: (seed: number, outcome: JobOutcome) => setImmediate(pending.get(seed)?.(outcome)) }
 }
 

@@ -99,12 +99,35 @@ test('run names the workloads that it did not check', async () => {
 
 test('a scenario passes only if it checks something', async () => {
   const idle = writeScenario('idle', 's.run(1) /* assert later */')
-  expect(await check(idle)).toMatchObject({ code: 2, out: '', err: expect.stringContaining('checks nothing') })
-  expect((await runCliCommand(runCommand(), idle)).out).toContain('DONE  nothing was checked')
-  expect((await check(idle, '--linearizable')).out).toMatch(/PASS .*--linearizable/)
+  for (const result of [await check(idle), await runCliCommand(runCommand(), idle)])
+    expect(result).toMatchObject({ code: 2, out: expect.stringMatching(/checks nothing.*\nINCONCLUSIVE/) })
+  expect((await check(idle, '--linearizable')).out).toMatch(/PASS .*linearizable/)
   expect((await check(writeScenario('inline', 's.runUntil(() => true); ok(1)'))).out).toMatch(
-    /PASS .*waits, assertions/,
+    /PASS .*assertions, waits/,
   )
+})
+
+test.each([
+  ['body', 'process.exit(0)'],
+  ['caught', 'try { process.exit(0) } catch {} ok(1)'],
+  ['condition', "s.eventually('x', () => process.exit(0))"],
+])('a scenario that exits the process is inconclusive: %s', async (name, body) => {
+  expect(await check(writeScenario(name, body))).toMatchObject({
+    code: 2,
+    out: expect.stringContaining('process.exit'),
+  })
+})
+
+test('a scenario file that exits while it is loaded is invalid', async () => {
+  expect(await check(write('exit.ts', 'process.exit(0)'))).toMatchObject({
+    code: 2,
+    err: expect.stringContaining('exit'),
+  })
+})
+
+test('a failure outranks an inconclusive verdict of another scenario', async () => {
+  const files = [writeScenario('unchecked', ''), writeScenario('wrong', 'ok(false)')]
+  expect([(await check(...files)).code, (await runCliCommand(runCommand(), ...files)).code]).toEqual([1, 1])
 })
 
 test.each([

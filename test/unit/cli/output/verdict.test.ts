@@ -78,7 +78,12 @@ test('manifests passed with a scenario are applied', async () => {
 })
 
 test.each([
-  ['assertion', "s.run('1s'); assert.equal(1, 2, 'wrong count')", 1, /wrong count\n {2}Thrown at \S+assertion\.ts:3/],
+  [
+    'assertion',
+    "s.run('1s'); assert.equal(1, 2, 'wrong count')",
+    1,
+    /wrong count\n {2}Failed assertion at assertion\.ts:3/,
+  ],
   ['always', "s.always('early', (c) => c.now < 10_000); s.run('9s')", 1, /always: early/],
   ['internal', "s.cluster.system.send('etcd/cp-1', { type: 'etcd.Txn' }); s.run('1s')", 3, /bug in kube-orrery/],
 ])('a failure (%s) has a seed, and its replay reports it again', async (name, body, code, message) => {
@@ -89,15 +94,41 @@ test.each([
   }
 })
 
+test('a replay judges the present code', async () => {
+  const writeOwner = (owner: string) =>
+    writeScenario(
+      'owner',
+      `s.apply({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'c' }, data: { owner: '${owner}' } })
+       s.always('owner is a', (c) => c.object('cm', 'c').data.owner === 'a')`,
+    )
+  const record = async (owner: string) => JSON.parse((await orrery('run', writeOwner(owner), '--json')).out).token
+  const [passed, failed] = [await record('a'), await record('b')]
+  expect(await orrery('replay', passed, writeOwner('b'))).toMatchObject({ code: 1 })
+  expect(await orrery('replay', failed, writeOwner('a'))).toMatchObject({
+    code: 0,
+    out: expect.stringMatching(/diverged from the recording by [\d.]+s, at its operation 1.*\nPASS/),
+  })
+  expect((await orrery('replay', passed, writeOwner('a'))).out).not.toContain('diverged')
+  for (const token of [passed, failed])
+    expect(await orrery('replay', token)).toMatchObject({ code: 2, out: expect.stringContaining('not evaluated') })
+})
+
+test('a replay of manifests waits for them again', async () => {
+  const first = await orrery('run', crashLoop, '--nodes=1', '--for=15s')
+  const replayed = await replayPrinted(first.out)
+  expect(replayed).toMatchObject({ code: 1, out: expect.stringContaining('Deployment default/web') })
+  expect(replayed.out).not.toContain('diverged')
+})
+
 test('an unexpected exception exits with 3 and leaves a recording', async () => {
-  const spy = vi.spyOn(Cluster.prototype, 'run').mockImplementation(() => {
+  const spy = vi.spyOn(Cluster.prototype, 'fork').mockImplementation(() => {
     throw new TypeError('a bug')
   })
-  const { code, err } = await orrery('run', web, '--nodes=1').finally(() => spy.mockRestore())
+  const { code, err } = await orrery('run', web, '--nodes=1', '--for=1s').finally(() => spy.mockRestore())
   expect(code).toBe(3)
   const file = /Recording: (.+)/.exec(err)?.[1] ?? ''
   expect(readFileSync(file, 'utf8')).toContain('TypeError: a bug')
-  expect(await orrery('replay', file)).toMatchObject({ code: 3, out: expect.stringContaining('apply Deployment/web') })
+  expect(await orrery('replay', file)).toMatchObject({ code: 2, out: expect.stringContaining('apply Deployment/web') })
 })
 
 test('a recording loads a file only when the command line names it', async () => {
@@ -128,7 +159,7 @@ test.each<[string, Parameters<typeof orrery>]>([
   ['is a folder', ['run', web, '--scheduler-config', directory]],
   ['--until applies to manifests', ['run', idle, '--until=quiet']],
   ['syntax.ts', ['run', writeScenario('syntax', '(((')]],
-  ['invalid scenario options', ['run', writeScenario('options', '', '{ machines: 1 }')]],
+  ['machines', ['run', writeScenario('options', '', '{ machines: 1 }')]],
   ['scenario takes a name', ['run', writeScenario('arguments', '', '() => {}')]],
   ['--seeds must be at least 1', ['check', idle, '--seeds=0']],
   ['greater than zero', ['check', idle, '--until=0s']],

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { createCluster } from '#cluster/create'
+import { DEFAULT_RANDOM_FAULT_KINDS, generateRandomFaults } from '#faults/random'
 import { findKubeletViolations, POD_WORKER_INVARIANTS } from '#node/kubelet/invariants'
 import type { KubeletContext } from '#node/kubelet/kubelet'
 import { createPodWorkerContext } from '#node/kubelet/pod/worker'
@@ -7,7 +8,6 @@ import { EMPTY_POD_MANAGER_STATE, handlePodDeltas } from '#node/kubelet/pod-mana
 import type { InformerCacheChanged } from '#protocol/cache'
 import type { ApiObject, Node, Pod } from '#protocol/objects'
 import { watchStepInvariants } from '#test/support/step-invariants'
-import { FAULT_KINDS, injectRandomFaults } from '#testing/scenario/fault-injection'
 import { createPod, createPodWorkerInput, KUBELET_DEPENDENCIES } from './fixtures.ts'
 
 const createNode = (allocatable: Readonly<Record<string, string>>): Node => ({
@@ -165,8 +165,11 @@ test.each([1, 2, 3])('kubelet invariants hold after every step under fault injec
   cluster.apply(createBoundPods(12))
   cluster.run('15s')
   expect(cluster.get('pods').map((item) => (item as Pod).status?.phase)).toContain('Failed')
-  const injectedFaults = injectRandomFaults(cluster, { kinds: FAULT_KINDS, everyMs: 15_000, untilMs: 240_000 })
+  const profile = { kinds: DEFAULT_RANDOM_FAULT_KINDS, everyMs: 15_000, untilMs: 240_000 }
+  const faults = generateRandomFaults(cluster, profile).map((fault) =>
+    cluster.faults.inject(fault, { owner: 'generated' }),
+  )
   cluster.run('3m')
   expect(getViolations()).toEqual([])
-  expect(injectedFaults.length).toBeGreaterThan(3)
+  expect(faults.filter(({ injected }) => injected > 0).length).toBeGreaterThan(3)
 })

@@ -8,7 +8,9 @@ import { runScenario, type ScenarioBody, scenario } from '#testing/scenario/scen
 
 const base = createCluster({ nodes: 2 })
 const findFailure = (body: ScenarioBody) =>
-  runScenario(scenario('', {}, body), { cluster: base.fork() }).failures.join()
+  runScenario(scenario('', {}, body), { cluster: base.fork() })
+    .failures.map(({ message }) => message)
+    .join()
 
 const CONTAINERS = 'containers: [{name: web, image: nginx}]'
 const STATEFUL_SET = `{apiVersion: apps/v1, kind: StatefulSet, metadata: {name: web}, spec: {serviceName: web,

@@ -3,63 +3,90 @@ import { setup } from 'xstate'
 import { createCluster } from '#cluster/create'
 import { createActionHelpers } from '#runtime/contract'
 import { replayRecording } from '#runtime/record'
-import { runScenario, type ScenarioContext, scenario } from '#testing/scenario/scenario'
+import type { ScenarioContext } from '#testing/scenario/context'
+import { runScenario, type ScenarioBody, scenario } from '#testing/scenario/scenario'
+import { configMap, getSeconds, runBody } from '../engine/fixtures.ts'
 
-const OPTIONS = { nodes: 1 }
-const runBody = (body: (context: ScenarioContext) => void) => runScenario(scenario('test', OPTIONS, body))
-const { effect } = createActionHelpers<object, { readonly type: 'go' }>()
-const configMap = (name: string) => ({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name } })
-
-test('a passing scenario has no failures and records its sometimes conditions', () => {
-  const { failures, seen, cluster } = runBody(({ apply, always, eventually, sometimes, run }) => {
-    always('there is a node', (c) => c.get('nodes').length === 1)
-    sometimes('there is a map', (c) => c.object('cm', 'a') !== undefined)
-    sometimes('there are two nodes', (c) => c.get('nodes').length === 2)
-    eventually('there is a map in the end', (c) => c.object('cm', 'a') !== undefined)
-    apply(configMap('a'))
-    run('1s')
-  })
-  expect(failures).toEqual([])
-  expect(seen).toEqual({ 'there is a map': true, 'there are two nodes': false })
-  expect(cluster.object('cm', 'a')).toBeDefined()
-})
-
-test('a violated always condition ends the scenario immediately', () => {
-  let reachedEnd = false
-  const { failures, failureKind, cluster } = runBody(({ apply, always, run }) => {
-    always('there is no second map', (c) => c.object('cm', 'b') === undefined)
-    apply([configMap('a'), configMap('b'), configMap('c')])
-    run('1m')
-    reachedEnd = true
-  })
-  expect(failures).toEqual([expect.stringMatching(/^always: there is no second map \(violated at [\d.]+ ms\)$/)])
-  expect(failureKind).toBe('always')
-  expect(reachedEnd).toBe(false)
-  expect(cluster.object('cm', 'c')).toBeUndefined()
-})
-
-test('eventually waits after the body returns and fails at its limit', () => {
-  const late = ({ kubectl, eventually }: ScenarioContext): void => {
-    kubectl.start({
-      command: 'apply',
-      objects: [
-        { resource: 'configmaps', object: { ...configMap('a'), metadata: { name: 'a', namespace: 'default' } } },
-      ],
-    })
-    eventually('it comes', (c) => c.object('cm', 'a', 'default') !== undefined, { within: '10s' })
+test('async bodies and conditions are rejected by the types and at run time', () => {
+  // @ts-expect-error The body is async.
+  expect(() => runBody(async () => {})).toThrow('cannot be async')
+  for (const kind of ['always', 'eventually', 'sometimes'] as const) {
+    // @ts-expect-error The condition is async.
+    expect(() => runBody((s) => s[kind]('x', async () => true))).toThrow('cannot be async')
   }
-  expect(runBody(late).failures).toEqual([])
-  const never = runBody(({ eventually }) =>
-    eventually('it comes', (c) => c.object('cm', 'a') !== undefined, { within: '10s' }),
-  )
-  expect(never.failures).toEqual([expect.stringMatching(/^eventually: it comes \(not within 10s\)$/)])
+  // @ts-expect-error The condition is async.
+  expect(() => runBody((s) => s.runUntil(async () => true))).toThrow('cannot be async')
 })
 
-test('a wait timeout, a kubectl error and a throwing machine are reported as failures', () => {
-  const timedOut = runBody(({ runUntil }) => runUntil((c) => c.pod('a').ready, { within: '1s' }))
-  expect(timedOut).toMatchObject({ failureKind: 'expectation', failures: [expect.stringMatching(/^not within 1s/)] })
-  const rejected = runBody(({ kubectl }) => kubectl.scale('deploy/web', 2))
-  expect(rejected).toMatchObject({ failureKind: 'expectation', failures: [expect.stringMatching(/not found/)] })
+test.each<[string, (context: ScenarioContext) => unknown]>([
+  [
+    'or a generator',
+    function* () {
+      yield 1
+    },
+  ],
+  ['returned false', () => false],
+  ['must return a boolean, got number', (s) => s.always('x', () => 0 as never)],
+  ['takes a name and a function', (s) => s.always('x', false as never)],
+  ['takes a name and a function', (s) => s.always(1 as never, () => true)],
+  ['expected an object', (s) => s.eventually('x', () => true, '1s' as never)],
+  ['did you mean "within"', (s) => s.eventually('x', () => true, { withn: '1s' } as never)],
+  ['within: expected a duration', (s) => s.waitForReady({ within: 'soon' as never })],
+  ['within: must be finite', (s) => s.runUntil(() => true, { within: Infinity })],
+  ['runUntil has no stability window', (s) => s.runUntil(() => true, { stableFor: '1s' } as never)],
+  ['is not a valid duration', (s) => s.run(Number.NaN)],
+  ['no objects passed to apply', (s) => s.apply('# nothing')],
+  ['there is no process', (s) => s.faults.stop('kube-sheduler/cp-1')],
+  ['missing is not defined', () => new Function('missing()')()],
+])('misuse is an error: %s', (message, body) => {
+  expect(() => runBody(body as ScenarioBody)).toThrow(message)
+})
+
+test('a condition cannot be registered after the end, and ends with the run', () => {
+  let context: ScenarioContext | undefined
+  const { cluster } = runBody((s) => {
+    context = s
+    s.always('x', (c) => getSeconds(c) < 70)
+  })
+  expect(() => context?.eventually('x', () => false)).toThrow('after the scenario ended')
+  expect(() => cluster.run('20s')).not.toThrow()
+})
+
+test.each<[string, ScenarioBody, string[]]>([
+  ['nothing', (s) => s.run('1s' /* assert later */), []],
+  ['a wait', (s) => s.runUntil(() => true), ['waits']],
+  ['a rollout', (s) => s.kubectl.rolloutStatus('deploy/web'), ['waits']],
+  ['an assertion', (s) => expect(s.cluster.now).toBeGreaterThan(0), ['assertions']],
+])('a scenario that checks %s says so', (_, body, checks) => {
+  expect(runBody(body)).toMatchObject({ status: checks.length > 0 ? 'passed' : 'inconclusive', coverage: { checks } })
+})
+
+test('the context has the methods of the cluster, with all their arguments', () => {
+  const { status } = runBody(({ apply, exists, addNode }) => {
+    apply(configMap('a'), { namespace: 'shop' })
+    expect([exists('cm', 'a', 'shop'), addNode()]).toEqual([true, 'node-2'])
+  })
+  expect(status).toBe('passed')
+})
+
+test('a timeout, a kubectl error and an assertion are failures of their own kinds', () => {
+  expect(runBody((s) => s.runUntil(() => false, { within: '1s' })).failures).toMatchObject([
+    { kind: 'wait', message: 'not within 1s: () => false' },
+  ])
+  expect(runBody((s) => s.kubectl.scale('deploy/none', 2)).failures).toMatchObject([
+    { kind: 'command', message: expect.stringContaining('not found') },
+  ])
+  const first = runBody(() => expect(1).toBe(2))
+  const second = runBody(() => expect(1).toBe(2))
+  expect(first).toMatchObject({
+    failures: [{ kind: 'assertion', property: expect.stringMatching(/^assertion at scenario\.test\.ts:\d+$/) }],
+    error: { actual: 1, expected: 2 },
+  })
+  expect(second.failures[0]?.property).not.toBe(first.failures[0]?.property)
+})
+
+test('the crash of a machine fails the run, even inside try', () => {
+  const { effect } = createActionHelpers<object, { readonly type: 'go' }>()
   const thrower = setup({
     types: { context: {} as object, events: {} as { readonly type: 'go' } },
     actions: {
@@ -68,80 +95,57 @@ test('a wait timeout, a kubectl error and a throwing machine are reported as fai
       }),
     },
   }).createMachine({ id: 'thrower', initial: 'waiting', states: { waiting: { on: { go: { actions: 'throw' } } } } })
-  const throws = runScenario(
-    scenario('a machine throws', { ...OPTIONS, machines: [thrower] }, ({ cluster, run }) => {
+  const { failures } = runScenario(
+    scenario('a machine throws', { nodes: 0, machines: [thrower] }, ({ cluster, run }) => {
       cluster.system.operate({ op: 'spawn', address: 'thrower/workstation', machine: 'thrower', input: undefined })
       cluster.system.send('thrower/workstation', { type: 'go' })
-      run('1s')
+      expect(() => run('1s')).toThrow()
     }),
   )
-  expect(throws.failures).toEqual([expect.stringMatching(/thrower.*crashed on go.*never again/)])
-  expect(throws.failureKind).toBe('invariant')
+  expect(failures).toMatchObject([{ kind: 'invariant', message: expect.stringMatching(/crashed on go.*never again/) }])
+  const internal = runBody(({ cluster, run }) => {
+    cluster.system.send('etcd/cp-1', { type: 'etcd.Txn' })
+    run('1s')
+  })
+  expect(internal.failures).toMatchObject([{ kind: 'internal' }])
 })
 
-test('mistakes in the scenario itself are rethrown', () => {
-  expect(() =>
-    runBody(() => {
-      throw new TypeError('a typing mistake')
-    }),
-  ).toThrow(TypeError)
-  expect(() => runBody(({ eventually }) => eventually('never', () => true, { within: 'soon' as never }))).toThrow(
-    /is not a valid duration/,
-  )
-})
-
-test('apply and withRetry retry only while the API is unavailable', () => {
+test('apply and withRetry retry only while the API is unavailable, for ten minutes', () => {
   const { failures, cluster } = runBody(({ faults, apply, withRetry, kubectl }) => {
-    faults.stop('kube-apiserver/cp-1')
-    faults.start('kube-apiserver/cp-1')
+    faults.crash('kube-apiserver/cp-1')
     apply(configMap('a'))
     faults.crash('kube-apiserver/cp-1')
-    withRetry(() => kubectl.delete('cm/a'))
+    expect(withRetry(() => kubectl.delete('cm/a')).code).toBe(0)
   })
   expect(failures).toEqual([])
-  expect(cluster.object('cm', 'a')).toBeUndefined()
+  expect(cluster.exists('cm', 'a')).toBe(false)
   const notFound = runBody(({ withRetry, kubectl }) => withRetry(() => kubectl.delete('cm/none')))
-  expect(notFound.failures).toHaveLength(1)
-  expect(notFound.cluster.now, 'a NotFound error must not be retried').toBeLessThan(60_000)
+  expect([notFound.status, Math.round(getSeconds(notFound.cluster))]).toEqual(['failed', 0])
+  const down = runBody(({ faults, apply }) => {
+    faults.stop('kube-apiserver/cp-1')
+    apply(configMap('a'))
+  })
+  expect([down.failures[0]?.kind, Math.round(getSeconds(down.cluster) / 60)]).toEqual(['command', 10])
 })
 
 test('the recording of a run replays it', () => {
-  const { recording, cluster } = runScenario(
-    scenario('with a crash', OPTIONS, ({ apply, faults, run }) => {
+  const { cluster } = runScenario(
+    scenario('with a crash', { nodes: 1 }, ({ apply, faults, run }) => {
       apply(configMap('a'))
       faults.crash('kubelet/node-1')
       run('20s')
     }),
     { seed: 9 },
   )
+  const { recording } = cluster
   const rerun = createCluster(recording.setting)
   replayRecording(rerun.system, recording)
   expect(recording.seed).toBe(9)
   expect([rerun.now, rerun.system.counts]).toEqual([cluster.now, cluster.system.counts])
 })
 
-test('a step plan skips steps and keeps the start times of the others', () => {
-  const threeConfigMaps = scenario('three maps', OPTIONS, ({ apply, run }) => {
-    for (const name of ['a', 'b', 'c']) {
-      apply(configMap(name))
-      run('1s')
-    }
-  })
-  const first = runScenario(threeConfigMaps)
-  expect(first.stepStartTimes).toHaveLength(6)
-  expect([...first.waitSteps]).toEqual([1, 3, 5])
-  const rerun = runScenario(threeConfigMaps, {
-    stepPlan: { skipped: new Set([0, 1, 3]), startTimes: first.stepStartTimes.slice(0, 5) },
-  })
-  expect(['a', 'b', 'c'].map((name) => rerun.cluster.object('cm', name) !== undefined)).toEqual([false, true, true])
-  expect(rerun.stepStartTimes[2]).toBe(first.stepStartTimes[2])
-  expect(rerun.cluster.now).toBeGreaterThanOrEqual(first.stepStartTimes[4] as number)
-  expect(rerun.cluster.now, 'steps beyond the plan must be skipped').toBeLessThan(first.cluster.now)
-})
-
 test('an invariant violation fails the scenario unless invariants are disabled', () => {
-  const corrupted = scenario('corrupted etcd state', OPTIONS, ({ cluster, run, apply }) => {
-    apply(configMap('a'))
+  const corrupt: ScenarioBody = ({ cluster, run }) => {
     const member = cluster.system.internals.actors.get('etcd/cp-1') as { snapshot: { context: object } }
     const { snapshot } = member
     cluster.system.internals.actors.set('etcd/cp-1', {
@@ -149,22 +153,24 @@ test('an invariant violation fails the scenario unless invariants are disabled',
       snapshot: { ...snapshot, context: { ...snapshot.context, applied: 9_999_999 } },
     } as never)
     run('30s')
-  })
-  const raft = /^always: raft keeps its five safety properties/
-  expect(runScenario(corrupted)).toMatchObject({ failureKind: 'invariant', failures: [expect.stringMatching(raft)] })
-  expect(() => runScenario(corrupted, { invariants: false })).not.toThrow()
+  }
+  expect(runBody(corrupt).failures).toMatchObject([
+    { kind: 'invariant', property: 'raft keeps its five safety properties' },
+  ])
+  expect(runBody(corrupt, { invariants: false }).failures).toEqual([])
 })
 
 test('the settles option fails a run whose cluster does not converge', () => {
-  const unschedulable = scenario('an unschedulable pod', OPTIONS, ({ apply }) => {
-    apply({
-      ...configMap('p'),
-      kind: 'Pod',
-      spec: { nodeSelector: { no: 'where' }, containers: [{ name: 'c', image: 'i' }] },
-    } as never)
-  })
-  expect(runScenario(unschedulable).failures).toEqual([])
-  const result = runScenario(unschedulable, { settles: true })
-  expect(result.failures).toEqual(['the cluster did not settle within 20m'])
-  expect(result.diagnosis[0]).toMatch(/^Pod default\/p: Pending: 0\/1 nodes are available/)
+  const pod =
+    '{apiVersion: v1, kind: Pod, metadata: {name: p}, spec: {nodeSelector: {a: b}, containers: [{name: c, image: i}]}}'
+  expect(runBody(() => {}, { settles: true })).toMatchObject({ status: 'passed', coverage: { checks: ['settles'] } })
+  const [failure] = runBody((s) => s.apply(pod), { settles: true, within: '1m' }).failures
+  expect(failure).toMatchObject({ message: 'the cluster did not settle within 1m', object: 'Pod/default/p' })
+  expect(failure?.details[0]).toMatch(/^Pod default\/p: Pending: 0\/1 nodes are available/)
+})
+
+test('the assumptions of forks count', () => {
+  const ingress =
+    '{apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: {name: a}, spec: {defaultBackend: {service: {name: a, port: {number: 80}}}}}'
+  expect(runBody((s) => s.fork().apply(ingress)).assumptions).toMatchObject([{ feature: 'ingress' }])
 })

@@ -1,0 +1,21 @@
+import { createCluster } from '#cluster/create'
+import { type RunScenarioOptions, runScenario, type ScenarioBody, scenario } from '#testing/scenario/scenario'
+
+export const configMap = (name: string, data: Record<string, string> = {}) =>
+  ({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data }) as const
+
+export const webDeployment = (container = '') => `{apiVersion: apps/v1, kind: Deployment, metadata: {name: web},
+  spec: {replicas: 1, selector: {matchLabels: {app: web}},
+    template: {metadata: {labels: {app: web}}, spec: {containers: [{name: web, image: nginx, ${container}}]}}}}`
+
+/** One node that runs the Deployment `web`. */
+export const deployed = createCluster({ nodes: 1 })
+deployed.apply(webDeployment())
+deployed.runUntil((c) => c.deployment('web').available)
+export const START_MS = deployed.now
+
+export const runBody = (body: ScenarioBody, options: RunScenarioOptions = {}) =>
+  runScenario(scenario('test', {}, body), { cluster: deployed.fork(), ...options })
+
+/** Virtual seconds since the start of the body. */
+export const getSeconds = ({ now }: { readonly now: number }): number => (now - START_MS) / 1_000

@@ -1,0 +1,321 @@
+import { describe, expect, test } from 'vitest'
+import type { Cluster } from '#cluster/cluster'
+import type { WaitOptions } from '#cluster/waiting'
+import { configMap, deployed, getSeconds, runBody, START_MS, webDeployment } from './fixtures.ts'
+
+const isAvailable = (cluster: Cluster): boolean => cluster.deployment('web').available
+/** Registers an `eventually` that is true in the given intervals, in seconds. */
+const runEventually = (intervals: readonly (readonly [number, number])[], options?: WaitOptions) =>
+  runBody((s) =>
+    s.eventually('x', (c) => intervals.some(([from, to]) => getSeconds(c) >= from && getSeconds(c) < to), options),
+  )
+
+describe('always', () => {
+  test.each([
+    [false, true, 'failed'],
+    [true, false, 'failed'],
+    [true, undefined, 'failed'],
+    [undefined, false, 'failed'],
+    [undefined, undefined, 'inconclusive'],
+    [undefined, true, 'passed'],
+    [true, true, 'passed'],
+  ])('that is %s and then %s has %s', (first, last, status) => {
+    let value = first
+    const body: Parameters<typeof runBody>[0] = (s) => {
+      s.always('x', () => value)
+      value = last
+    }
+    expect(runBody(body, { stableFor: 0 }).status).toBe(status)
+  })
+
+  test('names the property, the object, the time and the seed, and ends the script at once', () => {
+    const { failures, cluster } = runBody((s) => {
+      s.always('no b', (c) => c.node('node-1').ready && !c.exists('cm', 'b'))
+      s.apply([configMap('a'), configMap('b'), configMap('c')])
+    })
+    const message = `always: no b (violated at ${cluster.now} ms)`
+    expect(failures).toEqual([
+      {
+        kind: 'always',
+        property: 'no b',
+        object: 'ConfigMap/default/b',
+        atMs: cluster.now,
+        seed: cluster.system.seed,
+        message,
+        details: [],
+      },
+    ])
+    expect(cluster.exists('cm', 'c')).toBe(false)
+  })
+
+  test('says so when the condition became undefined', () => {
+    const { failures } = runBody((s) => s.always('x', (c) => c.now === START_MS || undefined))
+    expect(failures[0]?.message).toContain('became undefined')
+  })
+
+  test.each([
+    [59, undefined, 'failed'],
+    [62, undefined, 'passed'],
+    [9, '10s', 'failed'],
+    [11, '10s', 'passed'],
+  ] as const)('that turns false %i s after the script, with the window %s, has %s', (seconds, stableFor, status) => {
+    expect(runBody((s) => s.always('x', (c) => getSeconds(c) < seconds), { stableFor }).status).toBe(status)
+  })
+
+  test('holds for a window after the last timed fault', () => {
+    const { cluster } = runBody(
+      (s) => {
+        s.faults.inject({ kind: 'pause', process: 'kubelet/node-1', start: { after: '3s' }, duration: '4s' })
+        s.always('x', () => true)
+      },
+      { stableFor: '5s' },
+    )
+    expect(Math.round(getSeconds(cluster))).toBe(12)
+  })
+
+  test('sees a fault that lasts a millisecond', () => {
+    const { status } = runBody((s) => {
+      s.always('x', (c) => c.system.isUp('node-1'))
+      s.faults.inject({ kind: 'power', host: 'node-1', start: { after: '1s' }, duration: 1 })
+    })
+    expect(status).toBe('failed')
+  })
+
+  test('sees each write of a batch that etcd applies in one step', () => {
+    const counts = new Set<number>()
+    runBody(
+      (s) => {
+        s.faults.slowDisk('cp-1', '200ms')
+        s.always('x', (c) => counts.add(c.get('configmaps', 'default').length).size > 0)
+        for (const name of 'abcdef') s.kubectl.start({ command: 'create', objects: s.read(configMap(name)) })
+        s.run('3s')
+      },
+      { stableFor: 0 },
+    )
+    expect([...counts]).toEqual([1, 2, 3, 4, 5, 6, 7])
+  })
+
+  test.each(['registration', 'wait'])('cannot be hidden by a catch around the %s', (place) => {
+    let value = place === 'wait'
+    const { failures } = runBody((s) => {
+      try {
+        s.always('x', () => value)
+        value = false
+        s.run('5s')
+      } catch {
+        value = true
+      }
+    })
+    expect(failures).toMatchObject([{ kind: 'always' }])
+  })
+
+  test('is evaluated while etcd is down', () => {
+    const { failures } = runBody((s) => {
+      s.apply(
+        '{apiVersion: v1, kind: Service, metadata: {name: web}, spec: {selector: {app: web}, ports: [{port: 80}]}}',
+      )
+      s.run('5s')
+      const requests = s.traffic('http://web', { perSecond: 1 })
+      s.always('no request fails', () => requests.failed === 0)
+      s.faults.powerOff('cp-1')
+      s.faults.powerOff('node-1')
+    })
+    expect(failures).toMatchObject([{ property: 'no request fails', object: null }])
+  })
+
+  test('sees the last committed objects while etcd is down and restarts, and warns that they are stale', () => {
+    const body =
+      (isRestored: boolean): Parameters<typeof runBody>[0] =>
+      (s) => {
+        s.apply(configMap('a'))
+        s.always('a exists', (c) => c.exists('cm', 'a'))
+        s.always('reads no object', () => true)
+        s.faults.powerOff('cp-1')
+        s.run('5s')
+        if (isRestored) s.faults.powerOn('cp-1')
+      }
+    expect(runBody(body(false))).toMatchObject({
+      status: 'passed',
+      warnings: [{ property: 'a exists', message: expect.stringContaining('cannot write') }],
+    })
+    expect(runBody(body(true))).toMatchObject({ status: 'passed', warnings: [] })
+  })
+})
+
+describe('eventually', () => {
+  test.each<[string, Parameters<typeof runEventually>[0], WaitOptions, string]>([
+    ['becomes true before the limit', [[4.9, 99]], { within: '5s', stableFor: '3s' }, 'passed'],
+    ['becomes true at the limit', [[5, 99]], { within: '5s', stableFor: 0 }, 'passed'],
+    ['becomes true after the limit', [[5.01, 99]], { within: '5s', stableFor: 0 }, 'failed'],
+    ['is true at once, without a limit', [[0, 99]], { within: 0, stableFor: '1s' }, 'passed'],
+    ['does not last', [[1, 3.9]], { within: '5s', stableFor: '3s' }, 'failed'],
+    ['lasts', [[1, 4.5]], { within: '5s', stableFor: '3s' }, 'passed'],
+    ['is brief, without a window', [[1, 1.5]], { within: '5s', stableFor: 0 }, 'passed'],
+    [
+      'lasts the second time',
+      [
+        [0, 2],
+        [4, 8],
+      ],
+      { within: '5s', stableFor: '3s' },
+      'passed',
+    ],
+    [
+      'lasts only in total',
+      [
+        [0, 2],
+        [4, 6],
+      ],
+      { within: '5s', stableFor: '3s' },
+      'failed',
+    ],
+    [
+      'returns only after the limit',
+      [
+        [4, 6],
+        [7, 99],
+      ],
+      { within: '5s', stableFor: '3s' },
+      'failed',
+    ],
+    ['lasts less than the default window', [[0, 59]], { within: '1s' }, 'failed'],
+    ['lasts for the default window', [[0, 62]], { within: '1s' }, 'passed'],
+  ])('that %s', (_, intervals, options, status) => {
+    expect(runEventually(intervals, options).status).toBe(status)
+  })
+
+  test('fails at its limit, which is ten minutes by default', () => {
+    expect(runEventually([]).failures).toMatchObject([
+      { kind: 'eventually', atMs: START_MS + 600_000, message: 'eventually: x (not within 10m)' },
+    ])
+    expect(runEventually([[0, 1]], { within: '2s' }).failures[0]?.message).toContain('did not stay true')
+  })
+
+  test('takes undefined as false', () => {
+    expect(runBody((s) => s.eventually('x', () => undefined, { within: '1s' })).status).toBe('failed')
+  })
+
+  test('takes its defaults from the run', () => {
+    const never = runBody((s) => s.eventually('x', () => false), { within: '2s' })
+    expect(getSeconds(never.cluster)).toBeCloseTo(2)
+    const own = runBody((s) => s.eventually('x', () => true, { stableFor: '3s' }), { stableFor: '9s' })
+    expect(Math.round(getSeconds(own.cluster))).toBe(3)
+  })
+
+  test('does not extend the limit of another', () => {
+    const { failures } = runBody((s) => {
+      s.eventually('slow', (c) => getSeconds(c) > 8)
+      s.eventually('fast', (c) => getSeconds(c) > 4, { within: '3s' })
+    })
+    expect(failures).toMatchObject([{ property: 'fast' }])
+  })
+
+  test('counts from the end of the last timed fault, even if a request starts it later', () => {
+    const trigger = { request: { verb: 'update', resource: 'leases', namespace: 'kube-node-lease' } } as const
+    const delay = { kind: 'delay', from: 'workstation', to: 'node-1', latency: 1, duration: '30s' } as const
+    const timed = runBody((s) => {
+      s.faults.inject({ ...delay, start: { after: '10s' } })
+      s.eventually('x', () => false, { within: '5s' })
+    })
+    expect(getSeconds(timed.cluster)).toBeCloseTo(45, 0)
+    const triggered = runBody((s) => {
+      s.faults.inject({ ...delay, start: trigger })
+      s.eventually('x', () => true, { stableFor: '20s' })
+    })
+    expect(triggered.cluster.now - (triggered.cluster.faults.list()[0]?.endsAtMs ?? 0)).toBeGreaterThanOrEqual(20_000)
+  })
+
+  test('notices the loss of every node', () => {
+    const { failures } = runBody((s) => {
+      s.faults.powerOff('node-1')
+      s.eventually('web recovers', isAvailable, { within: '2m' })
+    })
+    expect(failures).toMatchObject([{ property: 'web recovers', object: 'Deployment/default/web' }])
+    expect(failures[0]?.details[0]).toContain('Deployment default/web')
+  })
+
+  test('notices it even if a restart of the controller manager delays the detection', () => {
+    const { status, failures } = runBody((s) => {
+      s.faults.powerOff('node-1')
+      s.faults.stop('kube-controller-manager/cp-1')
+      s.run('1s')
+      s.faults.start('kube-controller-manager/cp-1')
+      s.eventually('web recovers', isAvailable, { within: '1s' })
+    })
+    expect(status).toBe('failed')
+    expect(getSeconds({ now: failures[0]?.atMs ?? 0 })).toBeGreaterThan(62)
+  })
+
+  test('is inconclusive if no controller notices it', () => {
+    const { inconclusive, status } = runBody((s) => {
+      s.faults.stop('kube-controller-manager/cp-1')
+      s.faults.powerOff('node-1')
+      s.eventually('web recovers', isAvailable)
+    })
+    expect(status).toBe('inconclusive')
+    expect(inconclusive[0]?.message).toContain('Node node-1 sends no heartbeats')
+  })
+
+  test('outlasts a failing liveness probe', () => {
+    const { status } = runBody((s) => {
+      s.apply(
+        webDeployment('livenessProbe: {exec: {command: ["false"]}, initialDelaySeconds: 70}').replace('web}', 'slow}'),
+      )
+      s.runUntil((c) => c.deployment('slow').available)
+      const isUntouched = (c: Cluster) =>
+        c.deployment('slow').pods[0]?.status?.containerStatuses?.[0]?.restartCount === 0
+      s.eventually('x', isUntouched, { within: '1s' })
+    })
+    expect(status).toBe('failed')
+  })
+
+  type Outage = (faults: Cluster['faults']) => void
+  describe.each<[string, Outage]>([
+    ['is powered off', (faults) => faults.powerOff('cp-1')],
+    ['has a paused etcd', (faults) => faults.pause('etcd/cp-1')],
+    ['has no API server', (faults) => faults.stop('kube-apiserver/cp-1')],
+  ])('when the control plane %s', (_, startOutage) => {
+    const runInOutage = (condition: (cluster: Cluster) => boolean, stableFor?: WaitOptions['stableFor']) =>
+      runBody((s) => {
+        startOutage(s.faults)
+        s.eventually('x', condition, { within: '20s', stableFor })
+      })
+
+    test.each([undefined, '2s'] as const)('is inconclusive on objects with the window %s', (stableFor) => {
+      expect(runInOutage(isAvailable, stableFor)).toMatchObject({
+        status: 'inconclusive',
+        inconclusive: [
+          {
+            kind: 'eventually',
+            message: 'eventually: x (the control plane cannot write, so the status is stale)',
+            details: [],
+          },
+        ],
+      })
+    })
+    test('is not failed by a stale status', () => {
+      expect(runInOutage((c) => !isAvailable(c)).status).toBe('inconclusive')
+    })
+    test('is decided if it reads no object', () => {
+      expect([runInOutage(() => true, '20s').status, runInOutage(() => false).status]).toEqual(['passed', 'failed'])
+    })
+  })
+
+  test('without a window needs no write', () => {
+    expect(runBody((s) => s.eventually('x', isAvailable, { stableFor: 0 })).cluster.now).toBe(deployed.now)
+  })
+})
+
+test('sometimes warns in a single run if it was never true', () => {
+  const { status, warnings, coverage } = runBody((s) => {
+    s.sometimes('brief', (c) => c.exists('cm', 'a'))
+    s.sometimes('never', () => undefined)
+    s.apply(configMap('a'))
+    s.kubectl.delete('cm/a')
+  })
+  expect({ status, warnings, coverage }).toMatchObject({
+    status: 'passed',
+    warnings: [{ message: 'sometimes: never (never true)' }],
+    coverage: { conditions: 2 },
+  })
+})

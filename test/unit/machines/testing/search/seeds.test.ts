@@ -1,0 +1,76 @@
+import { expect, test } from 'vitest'
+import { runScenario, type ScenarioBody, scenario } from '#testing/scenario/scenario'
+import { type CheckScenarioOptions, checkScenario } from '#testing/search/seeds'
+
+const check = (body: ScenarioBody, options: CheckScenarioOptions, nodes = 0) =>
+  checkScenario(scenario('test', { nodes }, body), { stableFor: 0, ...options })
+
+test('seeds are consecutive, and the first failure ends the search', () => {
+  const seeds = new Set<number>()
+  const body: ScenarioBody = ({ cluster }) => {
+    seeds.add(cluster.system.seed)
+    expect(cluster.system.seed).not.toBe(6)
+  }
+  expect(check(body, { seed: 5, seeds: 9, faults: 'none' })).toMatchObject({
+    failures: [{ seed: 6, runs: 1, recording: { seed: 6 } }],
+    coverage: { runs: 2 },
+  })
+  expect([...seeds]).toEqual([5, 6])
+})
+
+test('a name or a sometimes needs to match in one run only', () => {
+  const body: ScenarioBody = (s) => {
+    if (s.cluster.system.seed === 2) s.apply({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a' } })
+    s.sometimes('a exists', (c) => c.object('cm', 'a') !== undefined)
+  }
+  expect(check(body, { seeds: 2, faults: 'none' }).status).toBe('passed')
+  expect(check(body, { seeds: 1, faults: 'none' })).toMatchObject({ failures: [{ kind: 'sometimes', faults: [] }] })
+})
+
+test('no random fault starts in the closing phase', () => {
+  const body: ScenarioBody = (s) => s.eventually('x', () => true, { stableFor: '1m' })
+  expect(check(body, { seeds: 1 })).toMatchObject({ status: 'passed', warnings: [{ property: 'random faults' }] })
+  expect(check(body, { seeds: 1, faults: ['reset'] })).toMatchObject({
+    status: 'inconclusive',
+    coverage: { faults: 0 },
+  })
+  expect(check(body, { seeds: 1, faults: [] })).toMatchObject({ status: 'passed', warnings: [] })
+})
+
+test('a random fault does not end a scripted one', () => {
+  const body: ScenarioBody = (s) => {
+    s.faults.powerOff('node-1')
+    s.always('node-1 is off', (c) => !c.system.isUp('node-1'))
+    s.run('2m')
+  }
+  const { status, coverage } = check(body, { seeds: 2, faults: ['power'], every: '5s' }, 1)
+  expect(status).toBe('passed')
+  expect(coverage.faults).toBeGreaterThan(4)
+})
+
+test('shrinking keeps the script, and the faults that the failure needs', () => {
+  const definition = scenario('premise', { nodes: 1 }, (s) => {
+    s.faults.powerOff('node-1')
+    s.run('90s')
+    s.always('node-1 is NotReady', (c) => !c.node('node-1').ready)
+  })
+  const [failure] = checkScenario(definition, { faults: ['power'], every: '10s' }).failures
+  expect(failure?.faults.length).toBeLessThan(failure?.originalFaultCount ?? 0)
+  expect(failure?.faults).toContainEqual(expect.objectContaining({ kind: 'power', host: 'cp-1' }))
+  const repeated = runScenario(definition, { seed: failure?.seed, faults: failure?.faults })
+  expect(repeated.failures).toMatchObject([{ property: 'node-1 is NotReady', atMs: failure?.atMs }])
+  expect(repeated.cluster.system.isUp('node-1')).toBe(false)
+})
+
+test('a failure that does not recur is reported as it was found', () => {
+  let runs = 0
+  const { failures } = check(() => expect(runs++).toBeGreaterThan(0), { seeds: 1, faults: 'none' })
+  expect(failures[0]?.details.at(-1)).toContain('did not fail like this again')
+})
+
+test.each([{ seeds: 0 }, { seed: 1.5 }, { fault: 'all' }, { faults: ['crahs'] }, { every: 'often' }])(
+  'the options %o are rejected',
+  (options) => {
+    expect(() => check(() => {}, options as CheckScenarioOptions)).toThrow(Object.keys(options)[0])
+  },
+)
