@@ -26,11 +26,7 @@ export const MAX_WINDOW_MS = 600_000
 /** The time that a change may take to show in a status. */
 export const STATUS_LAG_MS = 10_000
 
-const finiteDuration = v.pipe(
-  durationSchema,
-  v.check((duration) => duration !== Infinity, 'must be finite'),
-)
-export const waitEntries = { within: v.optional(finiteDuration), stableFor: v.optional(finiteDuration) }
+export const waitEntries = { within: v.optional(durationSchema), stableFor: v.optional(durationSchema) }
 const waitSchema = closedObject(waitEntries)
 
 export interface ResolvedWait {

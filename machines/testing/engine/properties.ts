@@ -59,22 +59,26 @@ export function requireInvariant(condition: Condition, result: boolean | undefin
 /** The stability window that began when a condition last became true. */
 export class StabilityWindow {
   readonly sinceMs: number
+  private readonly cluster: Cluster
   private readonly stableForMs: number | undefined
   private defaultMs: number | undefined
 
   /** @param stableForMs Undefined for the default window. */
-  constructor(sinceMs: number, stableForMs: number | undefined) {
-    this.sinceMs = sinceMs
+  constructor(cluster: Cluster, stableForMs: number | undefined) {
+    this.sinceMs = cluster.now
+    this.cluster = cluster
     this.stableForMs = stableForMs
+    cluster.clock.scheduleObservation(this.sinceMs + (stableForMs ?? MIN_WINDOW_MS))
   }
 
   /** The default window ends after ten minutes even if the loss of a node is still undetected. */
-  hasEnded(cluster: Cluster, { nodeLossPendingUntilMs }: StatusFreshness): boolean {
-    const elapsedMs = cluster.now - this.sinceMs
-    if (this.stableForMs !== undefined) return elapsedMs >= this.stableForMs
-    if (elapsedMs < MIN_WINDOW_MS) return false
+  hasEnded({ nodeLossPendingUntilMs }: StatusFreshness): boolean {
+    const { cluster, sinceMs, stableForMs } = this
+    const hasLasted = (durationMs: number): boolean => cluster.now >= sinceMs + durationMs
+    if (stableForMs !== undefined) return hasLasted(stableForMs)
+    if (!hasLasted(MIN_WINDOW_MS)) return false
     this.defaultMs ??= computeDefaultWindowMs(cluster)
-    return elapsedMs >= MAX_WINDOW_MS || (elapsedMs >= this.defaultMs && cluster.now >= nodeLossPendingUntilMs)
+    return hasLasted(MAX_WINDOW_MS) || (hasLasted(this.defaultMs) && cluster.now >= nodeLossPendingUntilMs)
   }
 }
 
@@ -107,7 +111,7 @@ export class Goal {
     const deadlineMs = startMs + wait.withinMs
     condition.evaluate(cluster, names, (result) => {
       if (result !== true) this.restart()
-      else if (now <= deadlineMs) this.window ??= new StabilityWindow(now, wait.stableForMs)
+      else if (now <= deadlineMs) this.window ??= new StabilityWindow(cluster, wait.stableForMs)
     })
     const isStale = condition.readsObjects && freshness.isStale
     if (isStale) this.restart()
@@ -115,7 +119,7 @@ export class Goal {
       if (now < deadlineMs) return false
       throw isStale ? this.createStaleError(freshness) : this.createTimeoutError()
     }
-    if (!this.window.hasEnded(cluster, freshness)) return false
+    if (!this.window.hasEnded(freshness)) return false
     if (!condition.readsObjects || wait.stableForMs === 0) return true
     if (wait.stableForMs === undefined && freshness.silentNode !== undefined) throw this.createStaleError(freshness)
     // A short window may end before the next write shows that the control plane works.

@@ -207,7 +207,7 @@ export class TestRun {
         }
       }
       for (const goal of goals) if (goal.update(cluster, names, freshness, startMs)) goals.delete(goal)
-      return goals.size === 0 && isAlsoDone(freshness, startMs)
+      return isAlsoDone(freshness, startMs) && goals.size === 0
     }
     this.verify()
     if (!cluster.clock.advance(isDone))
@@ -231,15 +231,17 @@ export class TestRun {
     // With nothing to decide, the run does not wait for its faults to end.
     if (invariants.length === 0 && !hasGoals) return
     const { stableForMs } = resolveWait('', {}, this.options)
+    let staleness: string | undefined
     let window: StabilityWindow | undefined
     this.awaitGoals((freshness, startMs) => {
       if (invariants.length === 0) return true
-      if (window?.sinceMs !== startMs) window = new StabilityWindow(startMs, stableForMs)
-      if (!window.hasEnded(cluster, freshness)) return false
-      for (const condition of invariants)
-        if (condition.readsObjects && freshness.problem) this.report('warning', condition.describe(freshness.problem))
+      if (window?.sinceMs !== startMs) window = new StabilityWindow(cluster, stableForMs)
+      if (!window.hasEnded(freshness)) return false
+      staleness = freshness.problem
       return true
     })
+    for (const condition of invariants)
+      if (condition.readsObjects && staleness) this.report('warning', condition.describe(staleness))
     this.closedAtMs = cluster.now
   }
 

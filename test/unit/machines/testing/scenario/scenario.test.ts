@@ -32,7 +32,7 @@ test.each<[string, (context: ScenarioContext) => unknown]>([
   ['expected an object', (s) => s.eventually('x', () => true, '1s' as never)],
   ['did you mean "within"', (s) => s.eventually('x', () => true, { withn: '1s' } as never)],
   ['within: expected a duration', (s) => s.waitForReady({ within: 'soon' as never })],
-  ['within: must be finite', (s) => s.runUntil(() => true, { within: Infinity })],
+  ['but got Infinity', (s) => s.runUntil(() => true, { within: Infinity })],
   ['runUntil has no stability window', (s) => s.runUntil(() => true, { stableFor: '1s' } as never)],
   ['is not a valid duration', (s) => s.run(Number.NaN)],
   ['no objects passed to apply', (s) => s.apply('# nothing')],
