@@ -14,8 +14,6 @@ import { traceCluster, writeTraceReport } from './inspector/report.ts'
 
 export { InvalidInputError } from './errors.ts'
 export { createKubeconfigTarget } from './kubeconfig-target.ts'
-export type { RequestFaults } from './serve/request-faults/interceptor.ts'
-export type { RequestFault, RequestFaultStatus } from './serve/request-faults/rules.ts'
 export type { SnapshotInfo, Snapshots } from './serve/snapshots.ts'
 export {
   type RunningServer,

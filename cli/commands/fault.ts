@@ -1,71 +1,64 @@
-/** `orrery fault`: injects and repairs faults in the cluster of a running `orrery serve`. */
+/** `orrery fault`: injects, lists and ends faults in the cluster of a running `orrery serve`. */
 
 import { Command } from '@commander-js/extra-typings'
+import { type FaultCommandHelp, listDescribedFields, listFaultKindHelp, listShorthandHelp } from '#faults/commands'
+import { getFaultDefinition } from '#faults/kinds'
+import type { FaultState } from '#faults/schedule'
 import { InvalidInputError } from '../errors.ts'
-import { parseWholeNumberFlag } from '../options.ts'
 import { printLine } from '../output/terminal.ts'
-import { CLOUD_FAULT_COMMANDS } from '../serve/cloud-faults.ts'
-import type { VirtualTimeStatus } from '../serve/control-api.ts'
+import type { FaultCommandResult } from '../serve/control-api.ts'
 import { postToControlApi, resolveKubeconfigPath } from '../serve/control-client.ts'
-import { REQUEST_FAULTS, type RequestFaultStatus } from '../serve/request-faults/rules.ts'
 
-const formatHelpRow = (name: string, text: string): string => `  ${name.padEnd(21)}${text}`
-const FAULT_HELP = [
-  '\nRequest faults, for external clients:',
-  ...Object.entries(REQUEST_FAULTS).map(([name, { help }]) => formatHelpRow(name, help)),
-  formatHelpRow('list', 'show the request faults and how often each was injected'),
-  formatHelpRow('clear [id]', 'remove one request fault, or all'),
-  '\nZone, cloud and node faults:',
-  ...Object.entries(CLOUD_FAULT_COMMANDS).map(([name, { usage }]) => formatHelpRow(name, `takes ${usage}`)),
+const LIST_COMMANDS: readonly FaultCommandHelp[] = [
+  { name: 'list', usage: '', summary: 'Shows all faults, and how often each took effect.' },
+  { name: 'clear', usage: '[id]', summary: 'Ends one fault, or all.' },
 ]
+const formatHelp = (title: string, commands: readonly FaultCommandHelp[]): string =>
+  [`\n${title}:`, ...commands.map(({ name, usage, summary }) => `  ${`${name} ${usage}`.padEnd(34)}${summary}`)].join(
+    '\n',
+  )
 
-export const faultCommand = () =>
-  new Command('fault')
-    .description('inject or repair a request, process, network, disk, power or cloud fault in a served cluster')
-    .argument(
-      '<fault>',
-      'crash, restart, stop, start, partition, heal, slow-disk, restore-disk, consume-memory, consume-disk, shutdown, power, or one listed below',
+export function faultCommand() {
+  const command = new Command('fault')
+    .description('inject, list or end request, process, network, disk, power and cloud faults in a served cluster')
+    .argument('<fault>', 'a fault or a command, as listed below')
+    .argument('[targets...]', 'its arguments, and any field as name=value; for example: node-1 cp-1 oneWay=true')
+    .addHelpText('after', () =>
+      [
+        formatHelp('Faults', listFaultKindHelp()),
+        formatHelp('Commands', [...LIST_COMMANDS, ...listShorthandHelp()]),
+      ].join('\n'),
     )
-    .argument('[targets...]', 'for example: kubelet/node-1; node-1 [node-2]; cp-1 300ms; off node-1')
-    .addHelpText('after', FAULT_HELP.join('\n'))
     .option('--kubeconfig <file>', 'kubeconfig of the cluster (default: $KUBECONFIG, otherwise orrery.kubeconfig)')
-    .optionsGroup('Options of request faults:')
-    .option('--verb <verb>', 'match an API verb, such as create')
-    .option('--resource <name>', 'match a resource, such as pods')
-    .option('--subresource <name>', 'match a subresource, such as status')
-    .option('--namespace <name>', 'match a namespace')
-    .option('--name <name>', 'match an object name')
-    .option('--user <name>', 'match a user name')
-    .option('--user-agent <text>', 'match a part of the User-Agent header')
-    .option('--skip <n>', 'let this many matching requests pass first', parseWholeNumberFlag)
-    .option('--times <n>', 'affect this many requests (default: all)', parseWholeNumberFlag)
-    .option('--code <n>', 'the HTTP status of the error', parseWholeNumberFlag)
-    .option('--delay <duration>', 'the delay, in virtual time')
-    .action(async (fault, targets, { kubeconfig, ...fields }) =>
-      printLine(await sendFault(resolveKubeconfigPath(kubeconfig), fault, targets, fields)),
-    ) as never
+    .optionsGroup('Fields of faults:')
+  for (const [field, description] of listDescribedFields())
+    command.option(`--${field.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)} <value>`, description)
+  return command.action(async (fault, targets, { kubeconfig, ...fields }) => {
+    const args = [...targets, ...Object.entries(fields).map((entry) => entry.join('='))]
+    printLine(await sendFault(resolveKubeconfigPath(kubeconfig), fault, args))
+  }) as never
+}
 
-async function sendFault(kubeconfig: string, fault: string, args: string[], fields: object): Promise<string> {
+async function sendFault(kubeconfig: string, fault: string, args: readonly string[]): Promise<string> {
   const post = <T>(path: string, body: object) => postToControlApi<T>(kubeconfig, `/orrery/${path}`, body)
-  if (Object.hasOwn(REQUEST_FAULTS, fault) || Object.keys(fields).length > 0) {
-    if (args.length > 0)
-      throw new InvalidInputError(
-        'request faults take only options, such as --resource pods, and other faults only arguments',
-      )
-    return formatRequestFault(await post('request-faults/add', { fault, ...fields }))
-  }
+  if (fault === 'list' && args.length > 0) throw new InvalidInputError('list takes no arguments')
   if (fault === 'list' || fault === 'clear') {
     if (!/^\d*$/.test(args.join(' ')))
       throw new InvalidInputError(`"${args.join(' ')}" is not an ID from: orrery fault list`)
     const [id] = args.map(Number)
-    const { faults } = await post<{ faults: RequestFaultStatus[] }>(`request-faults/${fault}`, { id })
-    return faults.map(formatRequestFault).join('\n') || 'no request faults'
+    const { faults } = await post<{ faults: FaultState[] }>(fault === 'list' ? 'faults/list' : 'faults/end', { id })
+    const shown = fault === 'list' ? faults : faults.filter(({ status }) => status !== 'ended')
+    return shown.map(formatFault).join('\n') || 'no faults'
   }
-  const { now } = await post<VirtualTimeStatus>('fault', { fault, args })
-  return `${now}  ${[fault, ...args].join(' ')}`
+  const { now, injected } = await post<FaultCommandResult>('fault', { fault, args })
+  // Whether such a fault has taken effect is known only later, so the user needs its ID.
+  const isAwaited = injected && (injected.status === 'pending' || getFaultDefinition(injected.fault.kind).interceptor)
+  return isAwaited ? formatFault(injected) : `${now}  ${[fault, ...args].join(' ')}`
 }
 
-function formatRequestFault({ id, fault, injected, active, ...fields }: RequestFaultStatus): string {
-  const rule = [fault, ...Object.entries(fields).map((entry) => entry.join('='))].join(' ')
-  return `${id}  ${rule}  injected ${injected}, ${active ? 'active' : 'finished'}`
+function formatFault({ id, fault: { kind, ...fields }, injected, status }: FaultState): string {
+  const words = Object.entries(fields).map(
+    ([name, value]) => `${name}=${typeof value === 'object' ? JSON.stringify(value) : value}`,
+  )
+  return `${id}  ${[kind, ...words].join(' ')}  injected ${injected}, ${status}`
 }

@@ -29,6 +29,7 @@ export class LiveInspector {
     return {
       chunks: this.chunks.slice(Math.max(0, cursor - this.droppedChunks)),
       cursor: this.droppedChunks + this.chunks.length,
+      faults: this.session.faultMenu,
       speed: typeof pace === 'object' ? pace.times : pace === 'real' ? 1 : pace === 'paused' ? 0 : undefined,
     }
   }

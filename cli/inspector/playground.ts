@@ -39,6 +39,6 @@ export class Playground {
   private takeUpdate(): TraceUpdate {
     const chunk = this.current.session.takeChunk()
     const statecharts = chunk.firstStep === 0 ? machines.map(describeStatechart) : []
-    return { chunks: [{ ...chunk, statecharts }], speed: this.speed }
+    return { chunks: [{ ...chunk, statecharts }], speed: this.speed, faults: this.current.session.faultMenu }
   }
 }

@@ -1,5 +1,6 @@
 /** The data exchanged between the inspector's page and its server or worker. */
 
+import type { FaultMenu } from '#inspection/live-session'
 import type { TraceChunk } from '#inspection/trace'
 import type { Finding, ManifestCheckReport, TimeSeries } from '#testing/check/types'
 
@@ -55,6 +56,7 @@ export interface TraceUpdate {
   readonly chunks: readonly TraceChunk[]
   /** The ratio of virtual to real time; absent if it is not a fixed ratio. */
   readonly speed?: number | undefined
+  readonly faults?: FaultMenu | undefined
   /** Where the next request to the server continues. */
   readonly cursor?: number
   /** What a walkthrough wants to show. */

@@ -19,11 +19,11 @@ import {
   toHttpResponse,
 } from '#control-plane/kube-apiserver/http'
 import { createUnhealthyResponse } from '#control-plane/kube-apiserver/http/health'
+import { toErrorResponse } from '#control-plane/kube-apiserver/statuses'
 import { EMPTY_WATCH_CACHE, type WatchCache } from '#control-plane/kube-apiserver/watch-cache/watch-cache'
-import type { ApiHealthResponse, ApiRequest, ApiResponse, WatchEvents, WatchFailed } from '#protocol/api'
+import type { ApiHealthResponse, ApiRequest, ApiResponse, Status, WatchEvents, WatchFailed } from '#protocol/api'
 import type { ExternalClientGateway } from './client-gateway.ts'
 import type { LiveClock } from './live-clock.ts'
-import { RequestInterceptor } from './request-faults/interceptor.ts'
 import {
   abortHttpResponse,
   createResponseStreamWriter,
@@ -49,7 +49,10 @@ export const LOG_POLL_INTERVAL_MS = 100
 
 export class ApiHttpHandlers {
   readonly logError: (error: unknown) => void
-  readonly requestFaults: RequestInterceptor
+  /** Returns the error for a request that must not reach the cluster. */
+  validate: (request: ApiRequest) => Status | undefined = () => undefined
+  /** For each open watch, a function that ends it with an error. */
+  private readonly watches = new Set<(status: Status) => void>()
   private readonly cluster: Cluster
   private readonly gateway: ExternalClientGateway
   private readonly live: LiveClock
@@ -60,7 +63,6 @@ export class ApiHttpHandlers {
     this.gateway = gateway
     this.live = live
     this.logError = logError
-    this.requestFaults = new RequestInterceptor(cluster, live)
     this.refreshCache()
   }
 
@@ -83,32 +85,33 @@ export class ApiHttpHandlers {
     response: Http2ServerResponse,
     onResponse: (apiResponse: ApiResponse) => void,
   ): void {
-    let unsubscribe: (() => void) | undefined
-    const cancel = this.requestFaults.open(
-      { request, userAgent: getUserAgent(response) },
-      this.callWithTimeout,
-      (event) => {
-        unsubscribe?.()
-        if (event.type === 'api.response') this.guard(response, () => onResponse(event as ApiResponse))
-        else abortHttpResponse(response)
-      },
-    )
-    response.once('close', cancel)
-    unsubscribe = () => response.off('close', cancel)
-  }
-
-  private readonly callWithTimeout = (request: ApiRequest, onEvent: (event: EventObject) => void): (() => void) => {
+    const rejection = this.validate(request)
+    if (rejection !== undefined) return onResponse(toErrorResponse(rejection))
     const cancel = (): void => {
+      response.off('close', cancel)
       cancelTimeout()
       this.gateway.closeChannel(number)
     }
     const finish = (event: EventObject): void => {
       cancel()
-      onEvent(event)
+      if (event.type === 'api.response') this.guard(response, () => onResponse(event as ApiResponse))
+      else abortHttpResponse(response)
     }
-    const number = this.gateway.call(request, finish)
-    const cancelTimeout = this.live.setVirtualTimeout(RESPONSE_TIMEOUT_MS, () => finish({ type: 'call.lost' }))
-    return cancel
+    // The time for which a fault delays the request does not count.
+    const startTimeout = (wasWithheld = false): (() => void) =>
+      this.live.setVirtualTimeout(RESPONSE_TIMEOUT_MS, () => {
+        const isWithheld = this.gateway.isWithheld(number)
+        if (isWithheld || wasWithheld) cancelTimeout = startTimeout(isWithheld)
+        else finish({ type: 'call.lost' })
+      })
+    const number = this.gateway.call(withUserAgent(request, response), finish)
+    let cancelTimeout = startTimeout()
+    response.once('close', cancel)
+  }
+
+  /** Ends all watches with an ERROR event. */
+  endWatches(status: Status): void {
+    for (const fail of this.watches) fail(status)
   }
 
   /** Responses are written from within a simulation step, which an exception must not reach. */
@@ -159,17 +162,28 @@ export class ApiHttpHandlers {
       send(encodeWatchFrames(resourceInfo, format, event, this.now, hasSentEvents))
       hasSentEvents = true
     }
-    const openStream = (sent: ApiRequest, onStreamEvent: (event: EventObject) => void): (() => void) => {
-      const number = this.gateway.stream(sent, onStreamEvent)
-      this.live.setVirtualTimeout(STREAM_ACCEPT_DELAY_MS, () => {
-        this.gateway.markEstablished(number)
-        sendHeaders()
-      })
-      return () => this.gateway.closeChannel(number)
+    const fail = (status: Status): void => {
+      this.guard(response, () => onEvent({ type: 'watch.failed', status } as WatchFailed))
+      this.guard(response, () => onEvent(STREAM_ENDED))
     }
-    const close = this.requestFaults.open({ request, userAgent: getUserAgent(response) }, openStream, (event) =>
+    const rejection = this.validate(request)
+    if (rejection !== undefined) return fail(rejection)
+    const number = this.gateway.stream(withUserAgent(request, response), (event) =>
       this.guard(response, () => onEvent(event)),
     )
+    this.live.setVirtualTimeout(STREAM_ACCEPT_DELAY_MS, () => {
+      this.gateway.markEstablished(number)
+      sendHeaders()
+    })
+    const close = (): void => {
+      this.watches.delete(closeWithError)
+      this.gateway.closeChannel(number)
+    }
+    const closeWithError = (status: Status): void => {
+      close()
+      fail(status)
+    }
+    this.watches.add(closeWithError)
     response.on('close', close)
   }
 
@@ -217,7 +231,12 @@ export class ApiHttpHandlers {
   }
 }
 
-const getUserAgent = ({ req }: Http2ServerResponse): string => req.headers['user-agent'] ?? ''
+const STREAM_ENDED = { type: 'stream.ended', reason: 'ended' }
+
+const withUserAgent = (request: ApiRequest, { req }: Http2ServerResponse): ApiRequest => ({
+  ...request,
+  userAgent: req.headers['user-agent'] ?? '',
+})
 
 const isWatchEvent = (event: EventObject): event is WatchEvents | WatchFailed =>
   event.type === 'watch.events' || event.type === 'watch.failed'

@@ -4,6 +4,7 @@
  */
 
 import type { EventObject } from 'xstate'
+import { isRequestWithheld } from '#faults/schedule'
 import type { ActorSystem } from '#runtime/actor-system'
 import type { Address } from '#runtime/contract'
 import { ServiceAccountTokenSigner } from './token-signer.ts'
@@ -25,7 +26,7 @@ export class ExternalClientGateway {
   /** Called whenever an external client sends or receives a message. */
   private readonly onActivity: () => void
   /** The virtual send time of each call without a response and of each stream that is not yet established. */
-  private readonly pendingSince = new Map<number, number>()
+  private readonly pendingSince = new Map<number, { sentAt: number; readonly request: EventObject }>()
 
   /** @param apiserver The address of the cluster's API endpoint. */
   constructor(system: ActorSystem, apiserver: Address, onActivity: () => void) {
@@ -46,8 +47,18 @@ export class ExternalClientGateway {
   /** Counts the pending requests that were sent at or after the virtual time `sinceMs`. */
   countPending(sinceMs: number): number {
     let count = 0
-    for (const sentAt of this.pendingSince.values()) if (sentAt >= sinceMs) count++
+    for (const [number, pending] of this.pendingSince) {
+      // A request that a fault delays does not advance the clock, and counts as new when it is released.
+      if (this.isWithheld(number)) pending.sentAt = this.system.now
+      else if (pending.sentAt >= sinceMs) count++
+    }
     return count
+  }
+
+  /** Returns whether a fault is holding back a pending request or its response. */
+  isWithheld(number: number): boolean {
+    const pending = this.pendingSince.get(number)
+    return pending !== undefined && isRequestWithheld(this.system, pending.request)
   }
 
   /** Sends a request into the simulation and returns its call number. */
@@ -87,9 +98,10 @@ export class ExternalClientGateway {
   }
 
   private openChannel(op: 'call' | 'stream', event: EventObject, onEvent: EventHandler, to: Address): number {
-    const number = this.system.operate({ op, to, event: this.tokens.translateRequest(event), from: CLIENT_ADDRESS })
+    const request = this.tokens.translateRequest(event)
+    const number = this.system.operate({ op, to, event: request, from: CLIENT_ADDRESS })
     this.handlers.set(number, (response) => onEvent(this.tokens.translateResponse(event, response)))
-    this.pendingSince.set(number, this.system.now)
+    this.pendingSince.set(number, { sentAt: this.system.now, request })
     this.onActivity()
     return number
   }

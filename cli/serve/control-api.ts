@@ -9,19 +9,17 @@ import { getOwnProperty } from '#base/collections/own-property'
 import { formatRfc3339 } from '#base/time/time'
 import type { Cluster } from '#cluster/cluster'
 import type { HttpRequest, HttpResponse } from '#control-plane/kube-apiserver/http'
+import { endFaults, type FaultCommandLine, runFaultCommand } from '#faults/commands'
+import type { Fault } from '#faults/kinds'
+import type { FaultState } from '#faults/schedule'
 import type { UserInfo } from '#protocol/api'
 import { parseSimulationPace, type SimulationPace } from '#runtime/drivers/pacing'
-import type { FaultInjectionRequest } from './faults.ts'
-import { injectNamedFault } from './faults.ts'
 import type { LiveClock } from './live-clock.ts'
-import type { RequestFaults } from './request-faults/interceptor.ts'
-import type { RequestFault } from './request-faults/rules.ts'
 import type { Snapshots } from './snapshots.ts'
 
 export interface ControlApiContext {
   readonly cluster: Cluster
   readonly live: LiveClock
-  readonly requestFaults: RequestFaults
   readonly snapshots: Snapshots
 }
 /** The body of a request to /orrery/time. `advanceMs` advances virtual time by that much as fast as possible. */
@@ -34,6 +32,10 @@ export interface VirtualTimeStatus {
   readonly now: string
   readonly virtualMs: number
   readonly speed: string
+}
+export interface FaultCommandResult extends VirtualTimeStatus {
+  /** Absent for a command that repairs a fault. */
+  readonly injected?: FaultState | undefined
 }
 
 const CONTROL_PATH_PREFIX = '/orrery/'
@@ -85,7 +87,7 @@ async function dispatchControlRequest(
 /** The endpoints whose fields are optional, so that a misspelt one would go unnoticed. */
 const OPTIONAL_FIELDS: Readonly<Record<string, readonly string[]>> = {
   time: ['speed', 'resume', 'advanceMs'],
-  'request-faults/clear': ['id'],
+  'faults/end': ['id'],
 }
 
 function rejectUnknownFields(endpoint: string, request: object): void {
@@ -107,18 +109,17 @@ const createSnapshotEndpoint =
 
 const ENDPOINTS: Readonly<Record<string, Endpoint>> = {
   time: handleTimeRequest,
-  fault: (request: FaultInjectionRequest, control) => {
-    injectNamedFault(control.cluster, request)
-    control.live.notifyActivity()
-    return getTimeStatus(control)
+  fault(request: FaultCommandLine, control): FaultCommandResult {
+    const injected = runFaultCommand(control.cluster, request)
+    return { ...getTimeStatus(control), injected }
   },
   logs: (query, { cluster }) => cluster.searchLogs(query),
   rules: ({ node }: { readonly node?: unknown }, { cluster }) => ({ rules: cluster.proxyRules(String(node)) }),
-  'request-faults/add': (fault: RequestFault, { requestFaults }) => requestFaults.add(fault),
-  'request-faults/list': (_, { requestFaults }) => ({ faults: requestFaults.list() }),
-  'request-faults/clear': ({ id }: { readonly id?: number }, { requestFaults }) => {
-    requestFaults.clear(id)
-    return { faults: requestFaults.list() }
+  'faults/inject': (fault: Fault, { cluster }) => cluster.faults.inject(fault),
+  'faults/list': (_, { cluster }) => ({ faults: cluster.faults.list() }),
+  'faults/end': ({ id }: { readonly id?: number }, { cluster }) => {
+    endFaults(cluster, id)
+    return { faults: cluster.faults.list() }
   },
   'snapshots/save': createSnapshotEndpoint('save'),
   'snapshots/restore': createSnapshotEndpoint('restore'),

@@ -16,14 +16,12 @@ import { createApiHttpsServer } from './https-server.ts'
 import { writeKubeconfig } from './kubeconfig.ts'
 import { LiveClock } from './live-clock.ts'
 import { PodStreamHandlers } from './pod-streams.ts'
-import type { RequestFaults } from './request-faults/interceptor.ts'
 import { SnapshotStore, type Snapshots } from './snapshots.ts'
 import { WebhookGateway } from './webhook-gateway.ts'
 
 export interface ClusterServer {
   readonly port: number
   readonly live: LiveClock
-  readonly requestFaults: RequestFaults
   readonly snapshots: Snapshots
   readonly close: () => void
 }
@@ -84,14 +82,16 @@ export async function serveCluster(cluster: Cluster, options: ClusterServerOptio
   if (store !== undefined) store.onActivity = live.scheduleTick
   const handlers = new ApiHttpHandlers(cluster, gateway, live, options.logError)
   cluster.system.onInternalError(options.logError)
-  const { requestFaults } = handlers
-  const snapshots = new SnapshotStore({ cluster, live, gateway, requestFaults })
+  cluster.system.observeOperations(({ op }) => {
+    if (op === 'fault') live.notifyActivity()
+  })
+  const snapshots = new SnapshotStore({ cluster, live, gateway, handlers })
   const streams = new PodStreamHandlers(handlers, gateway, live)
   const server = createApiHttpsServer(serving, {
     warnings: options.warnings ?? [],
     api: handlers,
     streams,
-    control: { cluster, live, requestFaults, snapshots },
+    control: { cluster, live, snapshots },
   })
   // A new connection counts as client activity, because a request is about to follow.
   for (const eventName of ['connection', 'secureConnection'] as const) server.on(eventName, live.notifyActivity)
@@ -119,7 +119,7 @@ export async function serveCluster(cluster: Cluster, options: ClusterServerOptio
     )
   }
   live.start(measureStartupLagMs(cluster))
-  return { port, live, requestFaults, snapshots, close }
+  return { port, live, snapshots, close }
 }
 
 /** More messages than lie between a commit and a watch of any API server, through any etcd member. */

@@ -8,9 +8,9 @@ import { newFailureStatus, newListExpiredError, newResourceExpired } from '#cont
 import { decodeContinueToken } from '#control-plane/kube-apiserver/storage/continue-token'
 import type { ApiRequest, Status } from '#protocol/api'
 import type { ActorSystem } from '#runtime/actor-system'
+import type { ApiHttpHandlers } from './api-handlers.ts'
 import type { ExternalClientGateway } from './client-gateway.ts'
 import type { LiveClock } from './live-clock.ts'
-import type { RequestInterceptor } from './request-faults/interceptor.ts'
 
 export interface SnapshotInfo {
   readonly name: string
@@ -20,13 +20,13 @@ export interface SnapshotInfo {
 /** Named copies of a running cluster, kept in memory. An invalid or unknown name throws a `UsageError`. */
 export interface Snapshots {
   /**
-   * Saves objects, containers, hosts and the clock, replacing any snapshot of that name.
+   * Saves objects, containers, hosts, faults and the clock, replacing any snapshot of that name.
    *
    * @throws {UsageError} When etcd is external or does not accept writes.
    */
   save(name: string): SnapshotInfo
   /**
-   * Returns the cluster to a snapshot, clears the request faults, and ends all watches with 410 Gone. At real speed,
+   * Returns the cluster to a snapshot, with the faults of that time, and ends all watches with 410 Gone. At real speed,
    * the cluster then runs for the real time since the save, so that its clock stays with the wall clock.
    */
   restore(name: string): SnapshotInfo
@@ -43,7 +43,7 @@ interface ServerParts {
   readonly cluster: Cluster
   readonly live: LiveClock
   readonly gateway: ExternalClientGateway
-  readonly requestFaults: RequestInterceptor
+  readonly handlers: ApiHttpHandlers
 }
 
 const NAME_PATTERN = /^\w[\w.-]{0,99}$/
@@ -75,11 +75,11 @@ export class SnapshotStore implements Snapshots {
   }
 
   restore(name: string): SnapshotInfo {
-    const { cluster, live, gateway, requestFaults } = this.server
+    const { cluster, live, gateway, handlers } = this.server
     const { info, system, realTimeMs } = this.require(name)
     const revision = this.initialRevision + cluster.system.counts.count
-    requestFaults.reset(newFailureStatus(410, 'Expired', `the cluster was restored to snapshot "${name}"`))
-    requestFaults.validate = (request) => rejectOlderRevision(request, revision)
+    handlers.endWatches(newFailureStatus(410, 'Expired', `the cluster was restored to snapshot "${name}"`))
+    handlers.validate = (request) => rejectOlderRevision(request, revision)
     gateway.disconnectAll()
     live.shiftTimers(system.now - cluster.now)
     cluster.system.restore(system)

@@ -13,7 +13,6 @@ import { toLiveClusterOptions } from './cluster-options.ts'
 import { DataDirectory } from './data-directory/data-directory.ts'
 import { readKubeconfig } from './kubeconfig.ts'
 import type { LiveClock } from './live-clock.ts'
-import type { RequestFaults } from './request-faults/interceptor.ts'
 import { serveCluster } from './serve-cluster.ts'
 import type { Snapshots } from './snapshots.ts'
 
@@ -53,10 +52,8 @@ export interface RunningServer {
   readonly tls: { readonly ca: string; readonly cert: string; readonly key: string }
   /** The served cluster. Its methods are synchronous, so no client or HTTPS webhook is served during a call. */
   readonly cluster: Cluster
-  /** Process, network, disk and power faults: `cluster.faults`. */
+  /** `cluster.faults`. Request faults apply to HTTP clients and simulated components alike. */
   readonly faults: Cluster['faults']
-  /** Faults for the requests and watches of HTTP clients. */
-  readonly requestFaults: RequestFaults
   /** A restore discards the cluster's recording, which `rewind` and `writeReport` need. */
   readonly snapshots: Snapshots
   readonly time: ServerTime
@@ -134,7 +131,6 @@ async function bootAndServe(
     tls: { ca: authority, cert: client.certificate, key: client.key },
     cluster,
     faults: cluster.faults,
-    requestFaults: server.requestFaults,
     snapshots: server.snapshots,
     time: createServerTime(server.live, stopped.signal),
     async close() {

@@ -12,8 +12,6 @@ export type FaultOwner = 'script' | 'generated'
 
 export interface FaultContext extends ClusterHosts {
   readonly owner: FaultOwner
-  /** How often the fault has taken effect. */
-  readonly injected: number
   /** Returns whether an active fault has an effect on the target. */
   isHeld(target: string): boolean
 }
@@ -91,6 +89,8 @@ export interface FaultDefinition<F, Request = ApiRequest> {
   readonly isInstant?: true
   /** The cluster may not recover, so random search uses the kind only if it is named. */
   readonly isDestructive?: true
+  /** Its effects are no operations that timelines show, so its start and end are announced to them. */
+  readonly isAnnounced?: true
   describe(fault: F): string
   /** Returns why the kind cannot act in this cluster. */
   findObstacle?(cluster: ClusterHosts): string | undefined
@@ -149,23 +149,25 @@ export function wholeNumberSchema(min: number, max = 1e9) {
 
 const VERBS: readonly ApiVerb[] = ['get', 'list', 'watch', 'create', 'update', 'patch', 'delete', 'deletecollection']
 
+/** An optional field with a description, which makes it a flag of `orrery fault`. */
+export const describedField = <S extends v.GenericSchema>(schema: S, description: string) =>
+  v.pipe(v.optional(schema), v.description(description))
+
 export const WATCH_FILTER_FIELDS = {
-  /** A served resource, as kubectl names it: `pods`, `deploy` or `widgets.example.com`. */
-  resource: v.optional(nameSchema),
-  namespace: v.optional(v.string()),
-  /** The authenticated or impersonated user name. */
-  user: v.optional(nameSchema),
-  /** Text that the User-Agent header of an external client contains. */
-  userAgent: v.optional(v.string()),
-  /** `'external'` is a client of `orrery serve`. `'components'` is every simulated client but the administrator. */
-  clients: v.optional(v.picklist(['external', 'components'])),
+  resource: describedField(nameSchema, 'match a served resource, as kubectl names it, such as pods or deploy'),
+  namespace: describedField(v.string(), 'match a namespace; a list or watch of all namespaces has none'),
+  user: describedField(nameSchema, 'match a user name'),
+  userAgent: describedField(v.string(), "match a part of an external client's User-Agent header"),
+  clients: describedField(
+    v.picklist(['external', 'components']),
+    'match "external" clients, or "components": every simulated client but the administrator',
+  ),
 }
 export const REQUEST_FILTER_FIELDS = {
-  verb: v.optional(v.picklist(VERBS)),
+  verb: describedField(v.picklist(VERBS), 'match an API verb, such as create'),
   ...WATCH_FILTER_FIELDS,
-  /** For example `status`. `''` matches only the resource itself. */
-  subresource: v.optional(v.string()),
-  name: v.optional(nameSchema),
+  subresource: describedField(v.string(), 'match a subresource, such as status; "" is the resource itself'),
+  name: describedField(nameSchema, 'match an object name'),
 }
 export const requestFilterSchema = closedObject(REQUEST_FILTER_FIELDS)
 /** Selects API requests. A request must match every field that is set. */

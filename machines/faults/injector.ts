@@ -1,6 +1,5 @@
 /** The fault injection API, `cluster.faults`. Every fault is recorded, so runs with faults can be replayed. */
 import { parseQuantityValue } from '#api/meta/quantity'
-import type { CloudApiFailure } from '#cloud/provider/messages'
 import type { ClusterOptions } from '#cluster/options/options'
 import { type Duration, toMilliseconds } from '#cluster/time'
 import type { ClusterHosts } from '#cluster/topology/node-membership'
@@ -10,7 +9,7 @@ import type { AssignClients } from '#control-plane/apiserver-load-balancer/load-
 import { CLOUD_API_ADDRESS } from '#protocol/cloud'
 import type { ActorSystem } from '#runtime/actor-system'
 import { type Address, getAddressHost } from '#runtime/contract'
-import { toOffsetMs } from './kinds/hosts.ts'
+import { planPowerLoss, toOffsetMs } from './kinds/hosts.ts'
 import { checkFault, type Fault, type FaultKind, getTrigger, parseFault } from './kinds.ts'
 import {
   type FaultCommand,
@@ -99,7 +98,8 @@ export class FaultInjector {
   }
   /** Resumes a paused process, like SIGCONT. */
   resume(process: Address): void {
-    this.repair({ kind: 'pause', process })
+    requireProcess(this.cluster, process)
+    this.endScripted((fault) => fault.kind === 'pause' && fault.process === process)
   }
   /**
    * Buffers all watch events for an actor until `releaseWatches` is called, which makes its cache stale.
@@ -193,9 +193,7 @@ export class FaultInjector {
   powerOn(host: string): void {
     const isRemoved = this.system.internals.hosts.get(host)?.removed === true
     if (isRemoved) return
-    if (!this.system.isUp(host))
-      for (const handle of this.listScripted('consume-memory', 'consume-disk'))
-        if ('host' in handle.fault && handle.fault.host === host) handle.end()
+    if (!this.system.isUp(host)) this.endScripted((fault) => 'quantity' in fault && fault.host === host)
     this.repair({ kind: 'power', host }, ['power', 'shutdown'])
   }
   /**
@@ -278,7 +276,7 @@ export class FaultInjector {
    * @example
    * cluster.faults.failCloudApi({ call: 'EnsureLoadBalancer', error: 'quota exceeded', times: 3 })
    */
-  failCloudApi(failure: Partial<CloudApiFailure> = {}): void {
+  failCloudApi(failure: Omit<Fault<'fail-cloud-api'>, 'kind'> = {}): void {
     this.injectIntoCloud({ kind: 'fail-cloud-api', ...failure })
   }
   /** Rejects calls above a rate with the provider's throttling error. A rate of 0, the default, rejects all calls. */
@@ -287,7 +285,8 @@ export class FaultInjector {
   }
   /** Reverts `failCloudApi` and `throttleCloudApi`. */
   restoreCloudApi(): void {
-    this.repair({ kind: 'throttle-cloud-api' }, ['fail-cloud-api', 'throttle-cloud-api'])
+    this.repair({ kind: 'throttle-cloud-api' })
+    this.endScripted(({ kind }) => kind === 'fail-cloud-api')
   }
 
   private send(event: FaultCommand): void {
@@ -319,14 +318,16 @@ export class FaultInjector {
 
   /** A script cannot know that a generated fault has powered the host off, so that is no error. */
   private requirePower(host: string): void {
-    const isGenerated = listScheduledFaults(this.system).some(({ owner }) => owner === 'generated')
+    const { target } = planPowerLoss(host)
+    const isGenerated = listScheduledFaults(this.system).some(
+      ({ owner, effects }) => owner === 'generated' && effects.some(({ effect }) => effect.target === target),
+    )
     if (!this.system.isUp(host) && !isGenerated) throw new UsageError(`the host "${host}" is powered off`)
   }
 
-  private listScripted(...kinds: readonly FaultKind[]): readonly FaultHandle[] {
-    return this.list().filter(
-      ({ owner, status, fault }) => owner === 'script' && status === 'active' && kinds.includes(fault.kind),
-    )
+  private endScripted(matches: (fault: Fault) => boolean): void {
+    for (const { owner, status, fault, end } of this.list())
+      if (owner === 'script' && status === 'active' && matches(fault)) end()
   }
 
   /** After a snapshot is restored, the fault may be gone and its ID may belong to another. It then counts as ended. */

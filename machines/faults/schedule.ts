@@ -6,8 +6,9 @@ import { UsageError } from '#cluster/usage-error'
 import type { ActorSystem, EventQueueItem } from '#runtime/actor-system'
 import { createLocalQueueItem } from '#runtime/actor-system/scheduling'
 import type { Address } from '#runtime/contract'
+import type { FaultAnnouncement } from './announcement.ts'
 import type { FaultContext, FaultEffect, FaultOwner } from './definition.ts'
-import { checkFault, type Fault, type FaultKind, getFaultDefinition, getTrigger } from './kinds.ts'
+import { describeFault, type Fault, type FaultKind, getFaultDefinition, getTrigger } from './kinds.ts'
 
 export type { FaultOwner } from './definition.ts'
 
@@ -51,7 +52,11 @@ export interface ScheduledFault extends FaultState {
   readonly matched: number
   readonly effects: readonly ActiveEffect[]
   readonly followed: readonly OpenExchange[]
-  readonly withheld: readonly { readonly item: EventQueueItem; readonly untilMs: number }[]
+  readonly withheld: readonly {
+    readonly item: EventQueueItem
+    readonly request: EventObject
+    readonly untilMs: number
+  }[]
 }
 
 export type FaultCommand =
@@ -66,6 +71,10 @@ const FIRST_TIMER_SEQ = -(2 ** 29)
 
 export const listScheduledFaults = (system: ActorSystem): readonly ScheduledFault[] =>
   (system.internals.faultSchedule as readonly ScheduledFault[] | undefined) ?? []
+
+/** Returns whether a fault is holding back a request or its response. */
+export const isRequestWithheld = (system: ActorSystem, request: EventObject): boolean =>
+  listScheduledFaults(system).some(({ withheld }) => withheld.some((message) => message.request === request))
 
 /** Returns the planned start of a fault that is injected now, or undefined if it has a trigger. */
 export function getStartMs({ start }: Fault, nowMs: number): number | undefined {
@@ -147,27 +156,35 @@ export class FaultSchedule {
       injected: definition.interceptor === undefined ? 1 : 0,
       effects: planned.map((effect) => this.toActiveEffect(effect)),
     })
+    this.announce(fault, '')
     for (const effect of planned) effect.apply(this.getContext(id))
     if (endsAtMs !== undefined && !definition.isInstant) this.setTimer('end', id, endsAtMs)
   }
 
   /** Ends a fault and reverts its effects. */
   deactivate(id: number): void {
-    const { effects } = this.get(id)
+    const { fault, effects, status } = this.get(id)
+    if (status === 'active' && !getFaultDefinition(fault.kind).isInstant) this.announce(fault, 'end: ')
     this.update(id, { status: 'ended', effects: [] })
     for (const { effect } of effects) this.revert(effect, this.getContext(id))
   }
 
   /** A fault that loses all its targets ends. A target without a fault recovers too, whatever disabled it. */
   repair(fault: Fault, kinds: readonly FaultKind[]): void {
-    const context = this.createContext('script', 0)
-    for (const planned of getFaultDefinition(fault.kind).plan?.(fault, context) ?? []) {
+    const context = this.createContext('script')
+    const plan = (planned: Fault) => getFaultDefinition(planned.kind).plan?.(planned, context) ?? []
+    const listRepairable = () =>
+      this.active.filter((entry) => entry.owner === 'script' && kinds.includes(entry.fault.kind))
+    for (const planned of plan(fault)) {
       let reverted = planned
-      for (const { id, owner, effects, ...entry } of this.active) {
-        const freed = effects.find(({ effect }) => effect.target === planned.target)
-        if (freed === undefined || owner !== 'script' || !kinds.includes(entry.fault.kind)) continue
-        const rest = effects.filter((other) => other !== freed)
-        this.update(id, { effects: rest, status: rest.length === 0 ? 'ended' : 'active' })
+      for (const entry of listRepairable()) {
+        const freed = entry.effects.find(({ effect }) => effect.target === planned.target)
+        if (freed === undefined) continue
+        const effects = entry.effects.filter((other) => other !== freed)
+        this.update(entry.id, { effects })
+        // The fault may still have effects on hosts that were removed since.
+        const targets = new Set(plan(entry.fault).map(({ target }) => target))
+        if (!effects.some(({ effect }) => targets.has(effect.target))) this.deactivate(entry.id)
         if (entry.fault.kind !== fault.kind) reverted = freed.effect
       }
       this.revert(reverted, context)
@@ -183,6 +200,12 @@ export class FaultSchedule {
       this.update(id, { effects: effects.map(({ effect }) => this.toActiveEffect(effect)) })
       for (const { effect } of lost) effect.keptBy?.restore(this.getContext(id))
     }
+  }
+
+  private announce(fault: Fault, prefix: string): void {
+    if (!getFaultDefinition(fault.kind).isAnnounced) return
+    const event: FaultAnnouncement = { type: 'announce', text: `${prefix}${describeFault(fault)}` }
+    this.cluster.system.operate({ op: 'fault', event })
   }
 
   private isLost({ effect, keeperSeq }: ActiveEffect): boolean {
@@ -212,9 +235,12 @@ export class FaultSchedule {
     )
   }
 
+  /** A request filter is not checked again: if its resource is gone, it matches nothing. */
   private canAct(fault: Fault): boolean {
+    const { findObstacle, check, interceptor } = getFaultDefinition(fault.kind)
+    if (findObstacle?.(this.cluster) !== undefined) return false
     try {
-      checkFault(fault, this.cluster)
+      if (interceptor === undefined) check?.(fault, this.cluster)
       return true
     } catch (error) {
       if (error instanceof UsageError) return false
@@ -223,13 +249,12 @@ export class FaultSchedule {
   }
 
   private getContext(id: number): FaultContext {
-    const { owner, injected } = this.get(id)
-    return this.createContext(owner, injected)
+    return this.createContext(this.get(id).owner)
   }
 
-  private createContext(owner: FaultOwner, injected: number): FaultContext {
+  private createContext(owner: FaultOwner): FaultContext {
     const { system, options } = this.cluster
-    return { system, options, owner, injected, isHeld: (target) => this.listEffects(target).length > 0 }
+    return { system, options, owner, isHeld: (target) => this.listEffects(target).length > 0 }
   }
 
   private save(faults: readonly ScheduledFault[]): void {

@@ -21,6 +21,7 @@ const SERVER_MACHINES: Readonly<Record<string, string>> = {
 export function createFaultScheduler(options: ClusterOptions): FaultScheduler<ActorSystem> {
   return {
     handle(system, event) {
+      if (event.type === 'announce') return
       const schedule = new FaultSchedule({ system, options })
       execute(schedule, event as FaultCommand)
       schedule.restoreEffects()
@@ -123,7 +124,9 @@ function offer(schedule: FaultSchedule, id: number, open: OpenExchange, item?: E
 
 /** @param skippedId A fault that has just released the response. */
 function interceptResponse(schedule: FaultSchedule, item: EventQueueItem, skippedId = 0): boolean {
-  for (const { id, fault, followed } of schedule.all) {
+  // The fault that started first holds the earliest messages, so it comes first.
+  const followers = schedule.all.filter(({ followed }) => followed.length > 0).sort((a, b) => a.rank - b.rank)
+  for (const { id, fault, followed } of followers) {
     const open = followed.find(({ number, client }) => number === item.number && client === item.to)
     if (open === undefined || id === skippedId) continue
     const isLast = item.kind === 'respond' || item.event.type === 'watch.failed'
@@ -179,7 +182,7 @@ function createExchange(
     withhold(ms = Number.POSITIVE_INFINITY) {
       if (item === undefined) return
       const untilMs = system.now + ms
-      schedule.update(id, { withheld: [...schedule.get(id).withheld, { item, untilMs }] })
+      schedule.update(id, { withheld: [...schedule.get(id).withheld, { item, request, untilMs }] })
       if (Number.isFinite(untilMs)) schedule.setTimer('release', id, untilMs)
     },
     followResponses: () => schedule.update(id, { followed: [...schedule.get(id).followed, open] }),

@@ -11,10 +11,13 @@ import type { HostInput } from '#protocol/host'
 import { type Address, getAddressHost } from '#runtime/contract'
 import type { RequestFilter } from './definition.ts'
 
-const MAX_LISTED_NAMES = 12
-
-export function createUnknownNameError(what: string, name: string, names: readonly string[]): UsageError {
-  const choices = names.length > MAX_LISTED_NAMES ? '' : ` Choose from ${names.join(', ')}`
+export function createUnknownNameError(
+  what: string,
+  name: string,
+  names: readonly string[],
+  maxListed = 12,
+): UsageError {
+  const choices = names.length > maxListed ? '' : ` Otherwise choose from ${names.join(', ')}`
   const hint = names.length === 0 ? 'the cluster has none' : `did you mean "${findNearestName(name, names)}"?${choices}`
   return new UsageError(`there is no ${what} "${name}"; ${hint}`)
 }
@@ -82,6 +85,9 @@ export function checkRequestFilter(filter: RequestFilter, cluster: ClusterHosts)
     throw new UsageError(`resource "${resource}" contains a slash; give the subresource or name separately`)
   const { profile, info } = findResource(cluster, resource)
   if (info !== undefined) return checkResourceScope(filter, info)
+  // Only a running API server knows the custom resources.
+  const isServerDown = !listApiServers(cluster.options).some((server) => isRunning(cluster, server))
+  if (isServerDown && resource.includes('.')) return
   const nearest = findNearestName(
     resource,
     Object.values(profile.resources).map(({ name }) => name),

@@ -2,6 +2,7 @@
 
 import type { EventObject } from 'xstate'
 import { formatCloudCommand } from '#cloud/provider/messages'
+import { getAnnouncement } from '#faults/announcement'
 import type { ApiRequest, ApiResponse, WatchEvents } from '#protocol/api'
 import type { KubectlCommand } from '#protocol/kubectl'
 import type { ExternalOperation } from '#runtime/actor-system'
@@ -55,6 +56,7 @@ export function formatKubectlCommand(command: KubectlCommand): string {
 
 /** Labels a fault or a recovery, for example `power off node-2`. Returns undefined for other operations. */
 export function formatFaultOperation(operation: ExternalOperation): string | undefined {
+  if (operation.op === 'fault') return getAnnouncement(operation.event)
   if (operation.op === 'send' && operation.event.type.startsWith('unit.')) {
     const [, host, program] = operation.to.split('/')
     return `${operation.event.type.replace('unit.', '')} ${program}/${host}`

@@ -1,18 +1,32 @@
 /** The commands that the inspector's controls send to a running cluster, and the trace that it gets back. */
 import type { Cluster } from '#cluster/cluster'
 import { UsageError } from '#cluster/usage-error'
+import {
+  endFaults,
+  type FaultCommandHelp,
+  type FaultCommandLine,
+  listFaultKindHelp,
+  runFaultCommand,
+} from '#faults/commands'
+import { describeFault } from '#faults/kinds'
 import { TraceRecorder } from './recorder.ts'
 import type { TraceChunk } from './trace.ts'
 
-/** `object` is an object key of the trace, and `to` is a host or `*`. */
+/** `object` is an object key of the trace. */
 export type InspectorCommand =
   | { readonly type: 'speed'; readonly factor: number }
   | { readonly type: 'apply'; readonly yaml: string }
   | { readonly type: 'scale'; readonly object: string; readonly replicas: number }
   | { readonly type: 'delete'; readonly object: string }
-  | { readonly type: 'crash'; readonly process: string }
-  | { readonly type: 'powerOff' | 'powerOn'; readonly host: string }
-  | { readonly type: 'partition' | 'heal'; readonly host: string; readonly to: string }
+  | ({ readonly type: 'fault' } & FaultCommandLine)
+  | { readonly type: 'endFault'; readonly id: number }
+
+/** What the inspector's fault controls show. */
+export interface FaultMenu {
+  readonly kinds: readonly FaultCommandHelp[]
+  /** The pending and active faults. */
+  readonly open: readonly { readonly id: number; readonly text: string }[]
+}
 
 /** Bounds the memory of a trace. A live trace restarts at this size, and a report keeps the end of a longer run. */
 export const MAX_TRACE_STEPS = 300_000
@@ -38,6 +52,14 @@ export class LiveSession {
     return chunk
   }
 
+  get faultMenu(): FaultMenu {
+    const open = this.cluster.faults.list().filter(({ status }) => status !== 'ended')
+    return {
+      kinds: listFaultKindHelp(),
+      open: open.map(({ id, fault, status }) => ({ id, text: `${describeFault(fault)} (${status})` })),
+    }
+  }
+
   private restartTrace(note: string): void {
     this.recorder.stop()
     this.recorder = new TraceRecorder(this.cluster)
@@ -50,7 +72,7 @@ export class LiveSession {
    * @throws {Error} When the command is malformed or names an unknown host or process.
    */
   execute(command: InspectorCommand): void {
-    const { kubectl, faults } = this.cluster
+    const { kubectl } = this.cluster
     switch (command.type) {
       case 'speed':
         return this.setSpeed(requireNonNegative('speed', command.factor))
@@ -67,16 +89,10 @@ export class LiveSession {
         })
       case 'delete':
         return void kubectl.start({ command: 'delete', ...this.resolveKey(command.object), wait: false })
-      case 'crash':
-        return faults.crash(command.process)
-      case 'powerOff':
-        return faults.powerOff(command.host)
-      case 'powerOn':
-        return faults.powerOn(command.host)
-      case 'partition':
-        return faults.partition(command.host, command.to)
-      case 'heal':
-        return faults.heal(command.host, command.to)
+      case 'fault':
+        return void runFaultCommand(this.cluster, { fault: command.fault, args: command.args })
+      case 'endFault':
+        return endFaults(this.cluster, Number(command.id))
       default:
         throw new UsageError('unknown inspector command')
     }

@@ -4,6 +4,7 @@ import type { EventObject } from 'xstate'
 import { convertEventToCore } from '#api/conversion/events'
 import { formatCloudCommand } from '#cloud/provider/messages'
 import type { Cluster } from '#cluster/cluster'
+import { getAnnouncement } from '#faults/announcement'
 import type { ApiRequest } from '#protocol/api'
 import type { ApiObject, Event } from '#protocol/objects'
 import type { ExternalOperation } from '#runtime/actor-system'
@@ -98,6 +99,8 @@ function describeFaultOperation(operation: ExternalOperation): string | undefine
     case 'stop':
     case 'loseDisk':
       return `${operation.op} ${operation.process}`
+    case 'fault':
+      return getAnnouncement(operation.event)
     case 'send':
       return formatCloudCommand(operation.event)
     case 'addHost':

@@ -1,6 +1,6 @@
 import { useRef, useState } from 'preact/hooks'
 import { summarizeHosts } from '#inspection/hosts'
-import type { InspectorCommand } from '#inspection/live-session'
+import type { FaultMenu, InspectorCommand } from '#inspection/live-session'
 import { createSampleManifest, WALKTHROUGHS } from '../walkthroughs.ts'
 import type { TraceSource } from './sources.ts'
 import type { PanelProps } from './state.ts'
@@ -21,7 +21,8 @@ export function Controls({
   select,
   source,
   speed,
-}: PanelProps & { source: TraceSource; speed: number | undefined }) {
+  faults,
+}: PanelProps & { source: TraceSource; speed: number | undefined; faults: FaultMenu | undefined }) {
   const [error, setError] = useState('')
   const form = useRef<HTMLFormElement>(null)
   const read = (name: string) => String(new FormData(form.current ?? undefined).get(name) ?? '')
@@ -30,6 +31,9 @@ export function Controls({
     select({ step: undefined })
     source.send?.(command).catch((failure: Error) => setError(failure.message))
   }
+  const sendFault = (fault: string, ...args: string[]) => send({ type: 'fault', fault, args })
+  const [kindName, setKindName] = useState<string>()
+  const kind = faults?.kinds.find(({ name }) => name === kindName) ?? faults?.kinds[0]
   const now = trace.steps.length - 1
   const listKeys = (...resources: string[]) =>
     resources.flatMap((resource) => trace.listObjects(resource, now).map(({ key }) => key))
@@ -82,18 +86,46 @@ export function Controls({
       <h2>Faults</h2>
       <p>
         <Choice name="Process" options={hosts.flatMap(({ processes }) => processes.map(({ address }) => address))} />
-        <button onClick={() => send({ type: 'crash', process: read('Process') })}>Crash</button>
+        <button onClick={() => sendFault('crash', read('Process'))}>Crash</button>
       </p>
       <p>
         <Choice name="Host" options={hostNames} />
-        <button onClick={() => send({ type: 'powerOff', host: read('Host') })}>Power off</button>
-        <button onClick={() => send({ type: 'powerOn', host: read('Host') })}>Power on</button>
+        <button onClick={() => sendFault('power', 'off', read('Host'))}>Power off</button>
+        <button onClick={() => sendFault('power', 'on', read('Host'))}>Power on</button>
       </p>
       <p>
         from <Choice name="Peer" options={['*', ...hostNames]} />
-        <button onClick={() => send({ type: 'partition', host: read('Host'), to: read('Peer') })}>Partition</button>
-        <button onClick={() => send({ type: 'heal', host: read('Host'), to: read('Peer') })}>Heal</button>
+        <button onClick={() => sendFault('partition', read('Host'), read('Peer'))}>Partition</button>
+        <button onClick={() => sendFault('heal', read('Host'), read('Peer'))}>Heal</button>
       </p>
+      {kind && (
+        <>
+          <p>
+            <select
+              aria-label="Fault"
+              value={kind.name}
+              onChange={({ currentTarget }) => setKindName(currentTarget.value)}
+            >
+              {faults?.kinds.map(({ name }) => (
+                <option key={name}>{name}</option>
+              ))}
+            </select>
+            <input name="Arguments" aria-label="Arguments" placeholder={kind.usage || 'resource=pods duration=30s'} />
+            <button onClick={() => sendFault(kind.name, ...read('Arguments').split(' ').filter(Boolean))}>
+              Inject
+            </button>
+          </p>
+          <p class="muted">{kind.summary}</p>
+        </>
+      )}
+      {faults?.open.map(({ id, text }) => (
+        <p key={id}>
+          <span class="clip" title={text}>
+            {text}
+          </span>
+          <button onClick={() => send({ type: 'endFault', id })}>End</button>
+        </p>
+      ))}
     </form>
   )
 }

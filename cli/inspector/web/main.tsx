@@ -2,6 +2,7 @@
 
 import { render } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
+import type { FaultMenu } from '#inspection/live-session'
 import { ClusterTrace } from '#inspection/trace'
 import type { InspectorPageConfig, InspectorSelection } from '../protocol.ts'
 import { ActorPanel } from './actor-panel.tsx'
@@ -26,6 +27,7 @@ const VIEWS = [
 
 function App({ config, source }: { config: InspectorPageConfig; source: TraceSource }) {
   const [selection, setSelection] = useSelection()
+  const [faults, setFaults] = useState<FaultMenu>()
   const [{ trace, speed }, setData] = useState<{ trace?: ClusterTrace; speed?: number | undefined }>({})
   const [error, setError] = useState('')
   const select = (changes: InspectorSelection) => setSelection((current) => ({ ...current, ...changes }))
@@ -42,6 +44,7 @@ function App({ config, source }: { config: InspectorPageConfig; source: TraceSou
         }
         if (update.selection) setSelection(update.selection)
         const hasSteps = update.chunks.some(({ steps }) => steps.length > 0)
+        setFaults((menu) => (JSON.stringify(menu) === JSON.stringify(update.faults) ? menu : update.faults))
         setData((data) => (hasSteps || data.speed !== update.speed ? { trace: current, speed: update.speed } : data))
       })
       .catch((failure: Error) => setError(failure.message))
@@ -103,7 +106,7 @@ function App({ config, source }: { config: InspectorPageConfig; source: TraceSou
         <aside class="side">
           {config.source === 'playground' && <Walkthroughs source={source} />}
           {selection.why !== undefined && <WhyPanel {...props} />}
-          {source.send && <Controls {...props} source={source} speed={speed} />}
+          {source.send && <Controls {...props} source={source} speed={speed} faults={faults} />}
         </aside>
       </div>
       <Timeline {...props} isLive={source.send !== undefined} />

@@ -31,7 +31,7 @@ import {
 import { SortedMap } from '#runtime/sorted-map'
 import { type CloudResources, executeCloudCall, spawnLoadBalancer } from './calls.ts'
 import type { CloudInstanceInput, ZoneStatusChanged } from './instance.ts'
-import { type CloudApiFailure, type CloudCommand, getInstanceAddress } from './messages.ts'
+import { type CloudCommand, getInstanceAddress } from './messages.ts'
 import { type CloudProviderName, cloudProviders } from './providers.ts'
 
 export interface CloudApiInput extends Pick<CloudInstanceInput, 'spot' | 'apiserver'> {
@@ -41,7 +41,6 @@ export interface CloudApiInput extends Pick<CloudInstanceInput, 'spot' | 'apiser
 }
 export interface CloudApiContext extends Omit<CloudApiInput, 'initialInstances'> {
   readonly resources: CloudResources
-  readonly failures: readonly CloudApiFailure[]
   readonly failedZones: readonly string[]
   readonly throttle: { readonly rate: RateLimit; readonly bucket: TokenBucket } | undefined
 }
@@ -66,12 +65,6 @@ const respondWithError = (caller: Pick<EventDeliveryMetadata, 'from' | 'call'>, 
     error,
     ...(retryAfterMs !== undefined && { retryAfterMs }),
   })
-
-const findFailure = ({ failures }: CloudApiContext, request: CloudRequest) =>
-  failures.find(
-    ({ call = request.call, target = request.target, times }) =>
-      times !== 0 && call === request.call && target === request.target,
-  )
 
 const spawnInstance = ({ spot, apiserver, failedZones }: CloudApiContext, instance: CloudInstance) =>
   spawn(getInstanceAddress(instance.name), 'cloud-instance', {
@@ -130,10 +123,6 @@ export const cloudApiMachine = setup({
     'rate limit is exceeded': when(
       ({ throttle }, _, { at }) => throttle !== undefined && !tryTakeToken(throttle.bucket, throttle.rate, at),
     ),
-    'call has an injected failure': when(
-      'cloud.request',
-      (context, request) => findFailure(context, request) !== undefined,
-    ),
     'zone of the call is down': when('cloud.request', ({ failedZones }, { zone }) => failedZones.includes(zone ?? '')),
     'call is for a disk': when('cloud.request', (_, request) => CLOUD_DISK_CALLS.some((name) => name === request.call)),
   },
@@ -156,14 +145,6 @@ export const cloudApiMachine = setup({
     'report block storage unavailable': effect((_, __, { channel }) =>
       respondWithError(parseCaller(channel), { error: 'block storage is unavailable' }),
     ),
-    'respond with injected failure': updateWithEffects('cloud.request', (context, request, caller) => {
-      const failure = findFailure(context, request) as CloudApiFailure
-      const used = failure.times === undefined ? failure : { ...failure, times: failure.times - 1 }
-      return [
-        { failures: context.failures.map((other) => (other === failure ? used : other)) },
-        respondWithError(caller, failure),
-      ]
-    }),
     'report zone unavailable': effect('cloud.request', (_, { zone }, caller) =>
       respondWithError(caller, { error: `zone ${zone} is unavailable` }),
     ),
@@ -188,12 +169,11 @@ export const cloudApiMachine = setup({
     }),
     'mark zone down': updateWithEffects('cloud.failZone', (context, { zone }) => setZoneStatus(context, zone, true)),
     'mark zone up': updateWithEffects('cloud.restoreZone', (context, { zone }) => setZoneStatus(context, zone, false)),
-    'add failure': update('cloud.failApi', ({ failures }, { failure }) => ({ failures: [...failures, failure] })),
     'set rate limit': update('cloud.throttleApi', (_, { perSecond }, { at }) => {
       const rate = { perSecond, burst: Math.ceil(perSecond) }
       return { throttle: { rate, bucket: createTokenBucket(rate, at) } }
     }),
-    'clear API faults': update(() => ({ failures: [], throttle: undefined })),
+    'remove rate limit': update(() => ({ throttle: undefined })),
   },
 }).createMachine({
   id: 'cloud-api',
@@ -206,7 +186,6 @@ export const cloudApiMachine = setup({
       createdLoadBalancers: 0,
       routes: SortedMap.of(),
     },
-    failures: [],
     failedZones: [],
     throttle: undefined,
   })),
@@ -227,19 +206,15 @@ export const cloudApiMachine = setup({
     'cloud.instanceChanged': { actions: 'store instance state' },
     'cloud.failZone': { actions: 'mark zone down' },
     'cloud.restoreZone': { actions: 'mark zone up' },
-    'cloud.failApi': { target: '.degraded', actions: 'add failure' },
     'cloud.throttleApi': { target: '.degraded', actions: 'set rate limit' },
   },
   states: {
     healthy: { description: 'Every call is executed, unless its zone is down.' },
     degraded: {
-      description: 'Calls fail or are throttled. Instances and load balancers keep working.',
+      description: 'Calls are throttled. Instances and load balancers keep working.',
       on: {
-        'cloud.request': [
-          { guard: 'rate limit is exceeded', actions: 'report throttling' },
-          { guard: 'call has an injected failure', actions: 'respond with injected failure' },
-        ],
-        'cloud.restoreApi': { target: 'healthy', actions: 'clear API faults' },
+        'cloud.request': { guard: 'rate limit is exceeded', actions: 'report throttling' },
+        'cloud.restoreApi': { target: 'healthy', actions: 'remove rate limit' },
       },
     },
   },

@@ -1,19 +1,9 @@
 /** Messages that change the simulated cloud from outside: new instances and faults. */
-import type { CloudCall, CloudError, CloudInstance } from '#protocol/cloud'
+import type { CloudInstance } from '#protocol/cloud'
 import type { Address } from '#runtime/contract'
 
 export const getInstanceAddress = (name: string): Address => `cloud-instance/cloud/${name}`
 export const getLoadBalancerAddress = (serviceKey: string): Address => `cloud-load-balancer/cloud/${serviceKey}`
-
-/** Makes matching calls to the cloud API fail without effect. */
-export interface CloudApiFailure extends CloudError {
-  /** Default: every call. */
-  readonly call?: CloudCall
-  /** A node name, a Service's `namespace/name`, a CIDR or a disk. Default: any. */
-  readonly target?: string
-  /** How many calls fail. Default: all, until the API is restored. */
-  readonly times?: number
-}
 
 export interface InstanceCommand {
   readonly type: 'instance.stop' | 'instance.start' | 'instance.delete' | 'instance.interrupt'
@@ -24,7 +14,6 @@ export type CloudCommand =
   | { readonly type: 'cloud.controlInstance'; readonly name: string; readonly command: InstanceCommand['type'] }
   | { readonly type: 'cloud.failZone'; readonly zone: string }
   | { readonly type: 'cloud.restoreZone'; readonly zone: string }
-  | { readonly type: 'cloud.failApi'; readonly failure: CloudApiFailure }
   | { readonly type: 'cloud.throttleApi'; readonly perSecond: number }
   | { readonly type: 'cloud.restoreApi' }
 
@@ -38,8 +27,6 @@ export function formatCloudCommand(event: { readonly type: string }): string | u
       return `zone outage ${command.zone}`
     case 'cloud.restoreZone':
       return `restore zone ${command.zone}`
-    case 'cloud.failApi':
-      return `fail ${command.failure.call ?? 'all cloud API'} calls: ${command.failure.error}`
     case 'cloud.throttleApi':
       return `throttle cloud API to ${command.perSecond} calls per second`
     case 'cloud.restoreApi':

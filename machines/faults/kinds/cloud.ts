@@ -12,14 +12,21 @@ import {
 } from '#cluster/topology/node-membership'
 import { getNodePlacement } from '#cluster/topology/node-placement'
 import { listControlPlaneHosts } from '#cluster/topology/topology'
-import { CLOUD_API_ADDRESS, CLOUD_CALLS, type CloudCall, type CloudRequest } from '#protocol/cloud'
+import {
+  CLOUD_API_ADDRESS,
+  CLOUD_CALLS,
+  type CloudCall,
+  type CloudErrorResponse,
+  type CloudRequest,
+} from '#protocol/cloud'
+import { respond } from '#runtime/contract'
 import {
   afterLastFault,
   defineFault,
-  type FaultContext,
   type FaultEffect,
   nameSchema,
   type RandomChoices,
+  toPreviousValue,
   wholeNumberSchema,
 } from '../definition.ts'
 import { isRunning, listWorkerNames, requireName } from '../targets.ts'
@@ -75,16 +82,6 @@ const INSTANCE_LOSS = {
     listWorkers(cluster).length < 2 ? 'the cluster must have at least two workers, so that one remains' : undefined,
   pickRandom: ({ pick, workers }: RandomChoices) => ({ node: pick('worker', workers.slice(1)) }),
 } as const
-
-/** The cloud API can only drop all its faults, so the remaining ones are sent again. */
-const planCloudApiFault = (apply: (context: FaultContext) => void): FaultEffect => ({
-  target: 'cloud API',
-  apply,
-  revert(cluster, remaining) {
-    sendCloudCommand(cluster, { type: 'cloud.restoreApi' })
-    for (const effect of remaining) effect.apply()
-  },
-})
 
 export const CLOUD_FAULTS = {
   'zone-outage': defineFault(
@@ -170,26 +167,16 @@ export const CLOUD_FAULTS = {
       positional: ['call'],
       describe: ({ call = 'all cloud API', target }) => `fail ${call} calls${target ? ` for ${target}` : ''}`,
       findObstacle: findCloudObstacle,
-      plan: ({ call, target, retryAfterMs, times, error = 'service unavailable' }, cluster) =>
-        ifCloudIsUp(
-          cluster,
-          planCloudApiFault((context) => {
-            const failure = {
-              error,
-              ...(call && { call }),
-              ...(target && { target }),
-              ...(retryAfterMs && { retryAfterMs }),
-              ...(times && { times: times - context.injected }),
-            }
-            sendCloudCommand(context, { type: 'cloud.failApi', failure })
-          }),
-        ),
-      // The cloud API fails the calls itself, so the interceptor only counts them.
+      isAnnounced: true,
       interceptor: {
         type: 'cloud.request',
         matches: ({ call, target }, request: CloudRequest) =>
           (call ?? request.call) === request.call && (target ?? request.target) === request.target,
-        onRequest: () => true,
+        onRequest({ error = 'service unavailable', retryAfterMs }, { client, number, perform }) {
+          const response: CloudErrorResponse = { type: 'cloud.error', error, ...(retryAfterMs && { retryAfterMs }) }
+          perform([respond(client, number, response)])
+          return false
+        },
       },
       pickRandom: () => ({}),
     },
@@ -203,7 +190,11 @@ export const CLOUD_FAULTS = {
       describe: ({ perSecond = 0 }) => `throttle the cloud API to ${perSecond} calls per second`,
       findObstacle: findCloudObstacle,
       plan: ({ perSecond = 0 }, cluster) =>
-        ifCloudIsUp(cluster, planCloudApiFault(send({ type: 'cloud.throttleApi', perSecond }))),
+        ifCloudIsUp(cluster, {
+          target: 'cloud API rate',
+          apply: send({ type: 'cloud.throttleApi', perSecond }),
+          revert: toPreviousValue(send({ type: 'cloud.restoreApi' })),
+        }),
       pickRandom: ({ pick }) => ({ perSecond: pick('rate', [0, 0.1, 1]) }),
     },
   ),

@@ -82,6 +82,7 @@ function definePressure(
     {
       summary,
       positional: ['host', 'quantity'],
+      isAnnounced: true,
       describe: ({ host, quantity }) => `consume ${quantity} of ${resource} on ${host}`,
       check({ host }, cluster) {
         const nodes = cluster.system.hosts.filter((name) =>
@@ -123,6 +124,7 @@ export const HOST_FAULTS = {
     {
       summary: 'Shuts a host down gracefully: its kubelet terminates the pods first.',
       positional: ['host', 'gracePeriod'],
+      isAnnounced: true,
       describe: ({ host }) => `shut down ${host}`,
       check(fault, cluster) {
         checkHost(fault, cluster)

@@ -43,10 +43,25 @@ const sendToUnit =
     system.send(getUnitAddress(process), { type })
 
 /** A generated fault must not end the pause of another fault by killing its process. */
-function canInterrupt(context: FaultContext, process: Address): boolean {
-  const isProtected = context.owner === 'generated' && context.isHeld(`pause ${process}`)
-  return isRunning(context, process) && !context.isHeld(`stop ${process}`) && !isProtected
-}
+const isProtected = ({ owner, isHeld }: FaultContext, process: Address): boolean =>
+  owner === 'generated' && isHeld(`pause ${process}`)
+
+const canInterrupt = (context: FaultContext, process: Address): boolean =>
+  isRunning(context, process) && !context.isHeld(`stop ${process}`) && !isProtected(context, process)
+
+const planStop = (process: Address): FaultEffect => ({
+  target: `stop ${process}`,
+  apply: sendToUnit(process, 'unit.stop'),
+  revert: afterLastFault(sendToUnit(process, 'unit.start')),
+  keptBy: {
+    address: getUnitAddress(process),
+    restore(context) {
+      sendToUnit(process, 'unit.stop')(context)
+      // The new unit has already started the process, which must not run until the message arrives.
+      if (isRunning(context, process)) context.system.operate({ op: 'stop', process })
+    },
+  },
+})
 
 export const findWorkerObstacle = (cluster: ClusterHosts): string | undefined =>
   listWorkerNames(cluster).length === 0 ? 'the cluster has no worker with a host' : undefined
@@ -84,26 +99,13 @@ export const PROCESS_FAULTS = {
     positional: ['process'],
     describe: ({ process }) => `stop ${process}`,
     check: checkUnit,
-    plan: ({ process }) => [
-      {
-        target: `stop ${process}`,
-        apply: sendToUnit(process, 'unit.stop'),
-        revert: afterLastFault(sendToUnit(process, 'unit.start')),
-        keptBy: {
-          address: getUnitAddress(process),
-          restore(context) {
-            sendToUnit(process, 'unit.stop')(context)
-            // The new unit has already started the process, which must not run until the message arrives.
-            if (isRunning(context, process)) context.system.operate({ op: 'stop', process })
-          },
-        },
-      },
-    ],
+    plan: ({ process }, context) => (isProtected(context, process) ? [] : [planStop(process)]),
     pickRandom: pickProcess,
   }),
 
   pause: defineFault(PROCESS, {
-    summary: 'Suspends a process, like SIGSTOP. If it is killed, its successor runs.',
+    summary:
+      'Suspends a process, like SIGSTOP, even across a reboot. If only the process is killed, its successor runs.',
     positional: ['process'],
     describe: ({ process }) => `pause ${process}`,
     check({ process }, cluster) {
@@ -112,10 +114,15 @@ export const PROCESS_FAULTS = {
       if (root !== process) throw new UsageError(`${process} is not a process; pause its process, ${root}`)
     },
     plan({ process }, context) {
-      const isPausable = isRunningProcess(context, process) && !context.isHeld(`stop ${process}`)
-      if (!isPausable && !context.isHeld(`pause ${process}`)) return []
-      const apply: FaultEffect['apply'] = isPausable ? operate({ op: 'pause', process }) : () => undefined
-      return [{ target: `pause ${process}`, apply, revert: afterLastFault(operate({ op: 'resume', process })) }]
+      const apply = (cluster: ClusterHosts): void => {
+        if (isRunningProcess(cluster, process)) cluster.system.operate({ op: 'pause', process })
+      }
+      const isDown = !isRunningProcess(context, process) || context.isHeld(`stop ${process}`)
+      if (isDown) return []
+      const revert = afterLastFault(operate({ op: 'resume', process }))
+      return [
+        { target: `pause ${process}`, apply, revert, keptBy: { address: getUnitAddress(process), restore: apply } },
+      ]
     },
     pickRandom: pickProcess,
   }),

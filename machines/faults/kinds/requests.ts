@@ -8,10 +8,11 @@ import { listApiServers, listEtcdMembers } from '#cluster/topology/topology'
 import { rejectRequest } from '#control-plane/kube-apiserver/handlers/dispatch'
 import { newFailureStatus } from '#control-plane/kube-apiserver/statuses'
 import type { ApiRequest, ApiResponse } from '#protocol/api'
-import { reset } from '#runtime/contract'
+import { reset, type StreamEndedEvent } from '#runtime/contract'
 import {
   afterLastFault,
   defineFault,
+  describedField,
   type Exchange,
   finiteDurationSchema,
   nameSchema,
@@ -25,15 +26,14 @@ import {
 import { checkRequestFilter, describeRequests, matchesRequest, requireActor } from '../targets.ts'
 
 const COUNT_FIELDS = {
-  /** How many matching requests pass first. Default 0. */
-  skip: v.optional(wholeNumberSchema(0)),
-  /** How many requests are affected before the fault ends. Default: no limit. */
-  times: v.optional(wholeNumberSchema(1)),
+  skip: describedField(wholeNumberSchema(0), 'let this many matching requests pass first (default: 0)'),
+  times: describedField(wholeNumberSchema(1), 'end after affecting this many requests (default: no limit)'),
 }
 const PER_REQUEST = { ...REQUEST_FILTER_FIELDS, ...COUNT_FIELDS }
-const codeSchema = v.optional(wholeNumberSchema(400, 599))
+const codeSchema = describedField(wholeNumberSchema(400, 599), 'the HTTP status of the error')
+const DELAYED = { ...PER_REQUEST, delay: v.pipe(finiteDurationSchema, v.description('the delay, in virtual time')) }
 
-const FILTERED = { positional: [], check: checkRequestFilter }
+const FILTERED = { positional: [], check: checkRequestFilter, isAnnounced: true } as const
 const ANY_REQUEST = { type: 'api.request', matches: matchesRequest } as const
 const WATCHES = {
   type: 'api.request',
@@ -88,6 +88,10 @@ function followResponses(exchange: Exchange<ApiRequest>): true {
 /** Opening a watch changes nothing, so its client cannot tell a faulty request from a faulty response. */
 const isWatch = ({ request }: Exchange<ApiRequest>): boolean => request.verb === 'watch'
 
+/** A held watch can still fail. Its held events are then lost. */
+const isFailure = (event: EventObject): boolean =>
+  event.type === 'watch.failed' || (event.type === 'stream.ended' && (event as StreamEndedEvent).reason !== 'ended')
+
 const isListOfLatest = ({ verb, options }: ApiRequest): boolean =>
   verb === 'list' && !options?.continue && options?.resourceVersionMatch !== 'Exact'
 
@@ -122,31 +126,25 @@ export const REQUEST_FAULTS = {
     },
   ),
 
-  'delay-request': defineFault(
-    { ...PER_REQUEST, delay: finiteDurationSchema },
-    {
-      ...FILTERED,
-      summary: 'Executes the request after `delay`, even if the client has given up.',
-      describe: (fault) => `delay ${describeRequests(fault)} by ${toMilliseconds(fault.delay)} ms`,
-      interceptor: { ...ANY_REQUEST, onRequest: ({ delay }, exchange) => withhold(exchange, delay) },
-      pickRandom: pickDelay,
-    },
-  ),
+  'delay-request': defineFault(DELAYED, {
+    ...FILTERED,
+    summary: 'Executes the request after `delay`, even if the client has given up.',
+    describe: (fault) => `delay ${describeRequests(fault)} by ${toMilliseconds(fault.delay)} ms`,
+    interceptor: { ...ANY_REQUEST, onRequest: ({ delay }, exchange) => withhold(exchange, delay) },
+    pickRandom: pickDelay,
+  }),
 
-  'delay-response': defineFault(
-    { ...PER_REQUEST, delay: finiteDurationSchema },
-    {
-      ...FILTERED,
-      summary: 'Executes the request, and responds after `delay`.',
-      describe: (fault) => `delay the response to ${describeRequests(fault)} by ${toMilliseconds(fault.delay)} ms`,
-      interceptor: {
-        ...ANY_REQUEST,
-        onRequest: ({ delay }, exchange) => (isWatch(exchange) ? withhold(exchange, delay) : followResponses(exchange)),
-        onResponse: ({ delay }, exchange) => withhold(exchange, delay),
-      },
-      pickRandom: pickDelay,
+  'delay-response': defineFault(DELAYED, {
+    ...FILTERED,
+    summary: 'Executes the request, and responds after `delay`.',
+    describe: (fault) => `delay the response to ${describeRequests(fault)} by ${toMilliseconds(fault.delay)} ms`,
+    interceptor: {
+      ...ANY_REQUEST,
+      onRequest: ({ delay }, exchange) => (isWatch(exchange) ? withhold(exchange, delay) : followResponses(exchange)),
+      onResponse: ({ delay }, exchange) => withhold(exchange, delay),
     },
-  ),
+    pickRandom: pickDelay,
+  }),
 
   'lose-response': defineFault(PER_REQUEST, {
     ...FILTERED,
@@ -167,7 +165,7 @@ export const REQUEST_FAULTS = {
     interceptor: {
       ...WATCHES,
       onRequest: (_, exchange) => followResponses(exchange),
-      onResponse: (_, exchange, response) => response.type === 'watch.failed' || withhold(exchange),
+      onResponse: (_, exchange, response) => isFailure(response) || withhold(exchange),
     },
     pickRandom: pickWatches,
   }),

@@ -59,17 +59,17 @@ test('restarting a process creates a new incarnation', async () => {
 })
 test('rejects invalid requests and lists the valid values', async () => {
   await expect(sendControlRequest('fault', { fault: 'crash', args: ['kubelet/missing'] })).rejects.toThrow(
-    'process kubelet/missing is not running; running processes: kubelet/node-1',
+    'there is no process "kubelet/missing"; did you mean "kubelet/',
   )
   await sendControlRequest('fault', { fault: 'slow-disk', args: ['cp-1', '20ms'] })
-  expect(session.cluster.system.recordedOperations.at(-1)?.operation).toEqual({ op: 'slowDisk', host: 'cp-1', ms: 20 })
+  expect(session.cluster.system.internals.hosts.get('cp-1')?.diskMs).toBe(20)
   await sendControlRequest('fault', { fault: 'restore-disk', args: ['cp-1'] })
   await expect(sendControlRequest('fault', { fault: 'slow-disk', args: ['cp-1'] })).rejects.toThrow(
-    'slow-disk requires a host and a disk latency',
+    'slow-disk: latency: is required',
   )
   await expect(sendControlRequest('fault', { fault: 'slow-disk', args: ['cp-1', 'long'] })).rejects.toThrow('long')
   await expect(sendControlRequest('fault', { fault: 'explode', args: [] })).rejects.toThrow(
-    'available faults: crash, restart',
+    'choose from crash, restart',
   )
   await expect(sendControlRequest('fault', { fault: 'partition', args: ['nowhere'] })).rejects.toThrow(
     'there is no host "nowhere"',

@@ -140,12 +140,12 @@ test('objects nest up to 10,000 levels', async () => {
 
 test.each([
   ['time', '{"advance":"1m"}', 'it takes speed, resume, advanceMs'],
-  ['request-faults/clear', '{"ID":1}', 'it takes id'],
+  ['faults/end', '{"ID":1}', 'it takes id'],
   ['time', 'null', 'JSON object'],
   ['time', '{"advanceMs":1e999}', 'advanceMs must be'],
   ['time', '{"advanceMs":-1}', 'advanceMs must be'],
   ['time', '{"speed":[]}', 'speed must be'],
-  ['fault', '{"fault":"crash"}', 'array of strings'],
+  ['fault', '{"fault":"crash","args":"x"}', 'array of strings'],
 ])('/orrery/%s rejects %s', async (endpoint, body, message) => {
   expect(await send('POST', `/orrery/${endpoint}`, body)).toMatchObject({
     code: 400,

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import type { RequestFault } from '#cli/serve/request-faults/rules'
 import { type RunningServer, startServer } from '#cli/serve/start-server'
+import type { Fault } from '#faults/kinds'
 import { CONFIG_MAPS, createClient } from './client.ts'
 
 let server: RunningServer
@@ -11,16 +11,17 @@ beforeEach(async () => {
 })
 afterEach(() => server.close())
 
-const add = (fault: RequestFault) => client.send('POST', '/orrery/request-faults/add?timeout=32s', fault)
+const add = (fault: Fault) =>
+  client.send('POST', '/orrery/faults/inject?timeout=32s', { ...fault, clients: 'external' })
 const poll = <T>(read: () => T) => expect.poll(read, { timeout: 20_000, interval: 5 })
 
 test('fail-request skips, fails without executing, and is used up', async () => {
-  await add({ fault: 'fail-request', code: 503, skip: 1, times: 2 })
+  await add({ kind: 'fail-request', code: 503, skip: 1, times: 2 })
   const codes = []
   for (const name of 'abcd') codes.push((await client.create(name)).code)
   expect(codes).toEqual([201, 503, 503, 201])
   expect(await client.listNames()).toEqual(['a', 'd'])
-  expect(server.requestFaults.list()).toMatchObject([{ injected: 2, active: false }])
+  expect(server.faults.list()).toMatchObject([{ injected: 2, status: 'ended' }])
 })
 
 test('each filter selects requests', async () => {
@@ -33,15 +34,15 @@ test('each filter selects requests', async () => {
     ['user', 'kubernetes-admin', 'jane'],
     ['userAgent', 'operator', 'kubectl'],
   ] as const) {
-    await add({ fault: 'fail-request', [field]: other })
+    await add({ kind: 'fail-request', [field]: other })
     expect(await client.create(field.toLowerCase()), field).toMatchObject({ code: 201 })
-    await add({ fault: 'fail-request', [field]: matching, times: 1 })
+    await add({ kind: 'fail-request', [field]: matching, times: 1 })
     expect(await client.create(field.toLowerCase()), field).toMatchObject({ code: 500, reason: 'InternalError' })
   }
 })
 
 test('fail-request rejects a watch', async () => {
-  await add({ fault: 'fail-request', verb: 'watch', code: 403 })
+  await add({ kind: 'fail-request', verb: 'watch', code: 403 })
   expect(await client.send('GET', `${CONFIG_MAPS}?watch=1`)).toMatchObject({ code: 403, reason: 'Forbidden' })
 })
 
@@ -49,10 +50,10 @@ test.each([
   ['delay-request', []],
   ['delay-response', ['a']],
 ] as const)('%s waits in virtual time', async (fault, storedMeanwhile) => {
-  await add({ fault, verb: 'create', delay: '2m' })
+  await add({ kind: fault, verb: 'create', delay: '2m' })
   let code: number | undefined
   void client.create('a').then((response) => (code = response.code))
-  await poll(() => server.requestFaults.list()[0]?.injected).toBe(1)
+  await poll(() => server.faults.list()[0]?.injected).toBe(1)
   await server.time.advance('119s')
   expect(await client.listNames()).toEqual(storedMeanwhile)
   expect(code).toBeUndefined()
@@ -63,12 +64,12 @@ test.each([
 test('a delayed request is executed after its client gave up, but not after a restore', async () => {
   server.snapshots.save('clean')
   for (const restores of [true, false]) {
-    await add({ fault: 'delay-request', verb: 'create', delay: '1m' })
+    await add({ kind: 'delay-request', verb: 'create', delay: '1m' })
     const abort = new AbortController()
     const failed = createClient({ ...server, tls: { ...server.tls, signal: abort.signal } })
       .create('a')
       .catch(String)
-    await poll(() => server.requestFaults.list()[0]?.injected).toBe(1)
+    await poll(() => server.faults.list()[0]?.injected).toBe(1)
     abort.abort()
     await failed
     expect(await client.listNames()).toEqual([])
@@ -80,13 +81,13 @@ test('a delayed request is executed after its client gave up, but not after a re
 
 test('hold-watch buffers open and new watches of one client until it is cleared', async () => {
   const [open, other] = [await client.watch(), await createClient(server).watch()]
-  await add({ fault: 'hold-watch', userAgent: 'operator' })
+  await add({ kind: 'hold-watch', userAgent: 'operator' })
   const later = await client.watch()
   for (const name of 'ba') await client.create(name)
   await client.listNames()
   await poll(() => other).toEqual(['ADDED b', 'ADDED a'])
   expect([open, later]).toEqual([[], []])
-  await client.send('POST', '/orrery/request-faults/clear', { id: 1 })
+  await client.send('POST', '/orrery/faults/end', { id: 1 })
   await poll(() => [open, later]).toEqual([other, other])
 })
 
@@ -95,17 +96,17 @@ test.each([
   [{ code: 410 }, ['ERROR 410', 'end']],
 ])('break-watch %j drops held events and spares later watches', async (fields, expected) => {
   const events = await client.watch()
-  const { id } = server.requestFaults.add({ fault: 'hold-watch' })
+  const hold = server.faults.inject({ kind: 'hold-watch' })
   await client.create('a')
-  expect(await add({ fault: 'break-watch', ...fields })).toMatchObject({ injected: 1 })
-  server.requestFaults.clear(id)
+  expect(await add({ kind: 'break-watch', ...fields })).toMatchObject({ injected: 1 })
+  hold.end()
   const later = await client.watch()
   await poll(() => [events, later]).toEqual([expected, ['ADDED a']])
 })
 
 test('stale-list serves the past, from which a watch catches up, until compaction', async () => {
   await client.create('old')
-  await add({ fault: 'stale-list' })
+  await add({ kind: 'stale-list' })
   await client.send('DELETE', `${CONFIG_MAPS}/old`)
   await client.create('new')
   expect(await client.listNames('?resourceVersion=0&limit=500')).toEqual(['old'])
@@ -113,23 +114,25 @@ test('stale-list serves the past, from which a watch catches up, until compactio
   await poll(() => events).toEqual(['DELETED old', 'ADDED new'])
   await server.time.advance('11m')
   expect(await client.listNames()).toEqual(['new'])
-  expect(server.requestFaults.list()).toMatchObject([{ injected: 2, active: false }])
+  expect(server.faults.list()).toMatchObject([{ injected: 2, status: 'ended' }])
 })
 
 test('invalid faults are rejected', async () => {
   for (const [fault, message] of [
-    [{ fault: 'constructor' }, 'choose from fail-request'],
-    [{ fault: 'fail-request', resource: 'podz' }, 'unknown resource "podz"'],
-    [{ fault: 'fail-request', verb: 'POST' }, 'verb must be one of get'],
-    [{ fault: 'fail-request', code: 200 }, 'from 400 to 599'],
-    [{ fault: 'fail-request', user: null }, 'user must be a string'],
-    [{ fault: 'fail-request', resource: 'pods/status' }, 'give the subresource or name separately'],
-    [{ fault: 'fail-request', resource: 'pods', subresource: 'statsu' }, 'no subresource "statsu"'],
-    [{ fault: 'hold-watch', resource: 'nodes', namespace: 'default' }, 'nodes are not namespaced'],
-    [{ fault: 'delay-request' }, 'requires a delay'],
-    [{ fault: 'delay-request', delay: -1 }, 'delay must be a duration'],
-    [{ fault: 'hold-watch', times: 1 }, 'hold-watch has no "times"'],
+    [{ kind: 'constructor' }, 'unknown fault kind "constructor"'],
+    [{ kind: 'fail-request', resource: 'podz' }, 'unknown resource "podz"'],
+    [{ kind: 'fail-request', verb: 'POST' }, 'verb: '],
+    [{ kind: 'fail-request', code: 200 }, 'from 400 to 599'],
+    [{ kind: 'fail-request', user: null }, 'user: '],
+    [{ kind: 'fail-request', resource: 'pods/status' }, 'give the subresource or name separately'],
+    [{ kind: 'fail-request', resource: 'pods', subresource: 'statsu' }, 'no subresource "statsu"'],
+    [{ kind: 'hold-watch', resource: 'nodes', namespace: 'default' }, 'nodes are not namespaced'],
+    [{ kind: 'delay-request' }, 'delay: is required'],
+    [{ kind: 'delay-request', delay: -1 }, 'delay: expected a duration'],
+    [{ kind: 'hold-watch', times: 1 }, 'times: unknown field'],
   ] as const)
-    expect(await add(fault as RequestFault)).toEqual({ code: 400, message: expect.stringContaining(message) })
-  expect(() => server.requestFaults.clear(1)).toThrow('there is no request fault 1')
+    expect(await add(fault as Fault)).toEqual({ code: 400, message: expect.stringContaining(message) })
+  expect(await client.send('POST', '/orrery/faults/end', { id: 1 })).toMatchObject({
+    message: expect.stringContaining('no fault 1'),
+  })
 })

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
-import { injectNamedFault } from '#cli/serve/faults'
 import { cloudProviders } from '#cloud/provider/providers'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import { getObjectCondition } from '#cluster/queries/views'
+import { runFaultCommand } from '#faults/commands'
 import { summarizeHosts } from '#inspection/hosts'
 import { recordTrace } from '#inspection/recorder'
 import { replayRecording } from '#runtime/record'
@@ -16,7 +16,7 @@ const listZonesByNode = (cluster: Cluster) =>
   cluster.get('nodes').map(({ metadata }) => `${metadata.name} ${metadata.labels?.['topology.kubernetes.io/zone']}`)
 const hasTaint = (cluster: Cluster, node: string, suffix: string) =>
   cluster.node(node).object?.spec?.taints?.some(({ key }) => key.endsWith(suffix)) === true
-const inject = (cluster: Cluster, fault: string, ...args: string[]) => injectNamedFault(cluster, { fault, args })
+const inject = (cluster: Cluster, fault: string, ...args: string[]) => runFaultCommand(cluster, { fault, args })
 
 test.each([
   [{ cloud: 'ibm' }, 'expected aws, gcp, azure or a CloudProvider'],

@@ -19,11 +19,6 @@ describe('cloud API', () => {
   const ensure = (service = makeService()) => request('EnsureLoadBalancer', { args: { service, nodes: ['a'] } })
   const exists = request('InstanceExists')
 
-  test('fails only matching calls, the given number of times', () => {
-    const failing = start().on({ type: 'cloud.failApi', failure: { call: 'InstanceExists', error: 'boom', times: 1 } })
-    expectStep(failing.on(request('ListRoutes')), 'degraded', /"result"/)
-    expectStep(expectStep(failing.on(exists), 'degraded', /boom/).on(exists), 'degraded', /"result":true/)
-  })
   test('throttles calls above the rate', () => {
     const used = expectStep(
       start().on({ type: 'cloud.throttleApi', perSecond: 1 }, { at: 0 }).on(exists),

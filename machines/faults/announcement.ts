@@ -1,0 +1,12 @@
+/** Tells timelines about a fault whose effects they cannot see. The inspector's page imports this module. */
+import type { EventObject } from 'xstate'
+
+/** The event of a `fault` operation that has no effect. */
+export interface FaultAnnouncement {
+  readonly type: 'announce'
+  readonly text: string
+}
+
+/** Returns undefined for any other event. */
+export const getAnnouncement = (event: EventObject): string | undefined =>
+  event.type === 'announce' ? (event as FaultAnnouncement).text : undefined

@@ -1,0 +1,188 @@
+/** Faults as command lines, such as `partition node-1 cp-1 duration=30s`, for `orrery fault` and the inspector. */
+import * as v from 'valibot'
+import { getOwnProperty } from '#base/collections/own-property'
+import type { Cluster } from '#cluster/cluster'
+import { closedObject, parseOptions } from '#cluster/options/parse'
+import { UsageError } from '#cluster/usage-error'
+import { finiteDurationSchema } from './definition.ts'
+import { FAULT_KINDS, type Fault, type FaultKind, getFaultDefinition, parseFault } from './kinds.ts'
+import type { FaultHandle } from './schedule.ts'
+import { createUnknownNameError, isRunning } from './targets.ts'
+
+export interface FaultCommandLine {
+  /** A kind of fault, or a command that repairs one. */
+  readonly fault: string
+  /** The positional fields in order, and any field as `name=value`. */
+  readonly args: readonly string[]
+}
+export interface FaultCommandHelp {
+  readonly name: string
+  /** Such as `<from> [to]`. */
+  readonly usage: string
+  readonly summary: string
+}
+
+interface Shorthand {
+  readonly usage: string
+  readonly summary: string
+  run(cluster: Cluster, first: string, second?: string): void
+}
+
+/** The commands that are not faults: they call the repair methods of `cluster.faults`, or change the nodes. */
+const SHORTHANDS: Readonly<Record<string, Shorthand>> = {
+  'power on': {
+    usage: '<host>',
+    summary: 'Ends power and shutdown.',
+    run({ faults, system }, host) {
+      faults.powerOn(host)
+      if (!system.isUp(host))
+        throw new UsageError(`${host} stays off; use start-instance or restore-zone, or add-node if it was removed`)
+    },
+  },
+  start: {
+    usage: '<process>',
+    summary: 'Ends stop.',
+    run(cluster, process) {
+      const isStopping = cluster.faults
+        .list()
+        .some(({ fault, status }) => status === 'active' && fault.kind === 'stop' && fault.process === process)
+      if (isRunning(cluster, process) && !isStopping) throw new UsageError(`${process} is already running`)
+      cluster.faults.start(process)
+    },
+  },
+  resume: { usage: '<process>', summary: 'Ends pause.', run: ({ faults }, process) => faults.resume(process) },
+  heal: {
+    usage: '<from> [to]',
+    summary: 'Ends partition.',
+    run: ({ faults }, from, to = '*') => faults.heal(from, to),
+  },
+  'restore-disk': {
+    usage: '<host>',
+    summary: 'Ends slow-disk.',
+    run: ({ faults }, host) => faults.restoreDiskSpeed(host),
+  },
+  'restore-zone': {
+    usage: '<zone>',
+    summary: 'Ends zone-outage.',
+    run: ({ faults }, zone) => faults.restoreZone(zone),
+  },
+  'start-instance': {
+    usage: '<node>',
+    summary: 'Ends stop-instance.',
+    run: ({ faults }, node) => faults.startInstance(node),
+  },
+  'restore-cloud-api': {
+    usage: '',
+    summary: 'Ends fail-cloud-api and throttle-cloud-api.',
+    run: ({ faults }) => faults.restoreCloudApi(),
+  },
+  'add-node': { usage: '[pool]', summary: 'Adds a worker.', run: (cluster, pool) => cluster.addNode({ pool }) },
+  'remove-node': {
+    usage: '<node>',
+    summary: 'Removes a worker without draining it.',
+    run: (cluster, node) => cluster.removeNode(node, { drain: false }),
+  },
+}
+
+const TIMING_FIELDS = {
+  start: finiteDurationSchema,
+  after: v.pipe(finiteDurationSchema, v.description('start after this much virtual time (default: now)')),
+  duration: v.pipe(finiteDurationSchema, v.description('end after this much virtual time (default: when cleared)')),
+}
+
+function formatUsage(kind: FaultKind): string {
+  const { fields, positional } = getFaultDefinition(kind)
+  const isRequired = (name: string): boolean => !v.is(fields[name] as v.GenericSchema, undefined)
+  const named = Object.keys(fields).filter((name) => !positional.includes(name) && isRequired(name))
+  return [
+    ...positional.map((name) => (isRequired(name) ? `<${name}>` : `[${name}]`)),
+    ...named.map((name) => `${name}=<${name}>`),
+  ].join(' ')
+}
+
+export const listFaultKindHelp = (): readonly FaultCommandHelp[] =>
+  FAULT_KINDS.map((name) => ({ name, usage: formatUsage(name), summary: getFaultDefinition(name).summary }))
+
+export const listShorthandHelp = (): readonly FaultCommandHelp[] =>
+  Object.entries(SHORTHANDS).map(([name, { usage, summary }]) => ({ name, usage, summary }))
+
+/** Returns the description of each field that has one. These fields are also flags of `orrery fault`. */
+export function listDescribedFields(): ReadonlyMap<string, string> {
+  const entries = [TIMING_FIELDS, ...FAULT_KINDS.map((kind) => getFaultDefinition(kind).fields)].flatMap(Object.entries)
+  return new Map(
+    entries.flatMap(([name, schema]) => {
+      const description = v.getDescription(schema)
+      return description === undefined ? [] : [[name, description] as const]
+    }),
+  )
+}
+
+/** A word is text, unless its field rejects that and the word is a number or a boolean. */
+function parseWord(word: string, schema: v.GenericSchema | undefined): unknown {
+  if (schema === undefined || v.is(schema, word)) return word
+  if (word === 'true' || word === 'false') return word === 'true'
+  return /^-?\d+(\.\d+)?$/.test(word) ? Number(word) : word
+}
+
+function toFault(kind: FaultKind, args: readonly string[]): Fault {
+  const { fields, positional } = getFaultDefinition(kind)
+  const schemas: Readonly<Record<string, v.GenericSchema>> = { ...fields, ...TIMING_FIELDS }
+  const unnamed = [...positional]
+  const values = new Map<string, unknown>()
+  for (const arg of args) {
+    const [, name = unnamed.shift(), word = arg] = /^(\w+)=(.*)$/s.exec(arg) ?? []
+    if (name === undefined)
+      throw new UsageError(`unexpected argument "${arg}"; usage: ${kind} ${formatUsage(kind)}`.trim())
+    if (values.has(name) || name === 'kind') throw new UsageError(`${kind}: ${name} is given twice`)
+    values.set(name, parseWord(word, getOwnProperty(schemas, name)))
+  }
+  const { after, ...rest } = Object.fromEntries(values)
+  if (after !== undefined && values.has('start')) throw new UsageError(`${kind}: give either start or after`)
+  return parseFault({ kind, ...rest, ...(after !== undefined && { start: { after } }) })
+}
+
+function runShorthand(cluster: Cluster, name: string, { usage, run }: Shorthand, args: readonly string[]): undefined {
+  const parameters = usage.split(' ').filter(Boolean)
+  const required = parameters.filter((parameter) => parameter.startsWith('<'))
+  if (args.length < required.length || args.length > parameters.length)
+    throw new UsageError(`usage: ${name} ${usage}`.trim())
+  run(cluster, args[0] as string, args[1])
+}
+
+const commandLineSchema = closedObject({
+  fault: v.string(),
+  args: v.optional(v.array(v.string(), 'must be an array of strings'), []),
+})
+
+/**
+ * Injects or repairs a fault. `power off HOST` means `power HOST`.
+ *
+ * @returns The injected fault, if any.
+ * @throws {UsageError} When the command or an argument is invalid, or the fault's target is not running.
+ */
+export function runFaultCommand(cluster: Cluster, commandLine: FaultCommandLine): FaultHandle | undefined {
+  const { fault, args } = parseOptions(commandLineSchema, commandLine)
+  const hasPowerState = fault === 'power' && (args[0] === 'on' || args[0] === 'off')
+  const name = hasPowerState && args[0] === 'on' ? 'power on' : fault
+  const words = hasPowerState ? args.slice(1) : args
+  const shorthand = getOwnProperty(SHORTHANDS, name)
+  if (shorthand !== undefined) return runShorthand(cluster, name, shorthand, words)
+  const kind = FAULT_KINDS.find((known) => known === name)
+  if (kind === undefined) throw createUnknownNameError('fault', name, [...FAULT_KINDS, ...Object.keys(SHORTHANDS)], 100)
+  const handle = cluster.faults.inject(toFault(kind, words))
+  if (handle.status === 'ended' && handle.startedAtMs === undefined)
+    throw new UsageError(`${[kind, ...words].join(' ')} had no effect: its target is not running`)
+  return handle
+}
+
+/**
+ * Ends one fault, or by default all that are pending, active or still delay a message.
+ *
+ * @throws {UsageError} When there is no such fault.
+ */
+export function endFaults({ faults }: Cluster, id?: number): void {
+  const selected = faults.list().filter((handle) => handle.id === (id ?? handle.id))
+  if (id !== undefined && selected.length === 0)
+    throw new UsageError(`there is no fault ${JSON.stringify(id)}; list them with: orrery fault list`)
+  for (const handle of selected) handle.end()
+}

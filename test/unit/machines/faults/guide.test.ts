@@ -1,0 +1,34 @@
+import { readFileSync } from 'node:fs'
+import * as v from 'valibot'
+import { expect, test } from 'vitest'
+import { REQUEST_FILTER_FIELDS, WATCH_FILTER_FIELDS } from '#faults/definition'
+import { FAULT_KINDS, type FaultKind, getFaultDefinition } from '#faults/kinds'
+import { DEFAULT_RANDOM_FAULT_KINDS } from '#faults/random'
+
+const GUIDE = `${import.meta.dirname}/../../../../docs/guides/faults.md`
+
+function formatFields(kind: FaultKind): string {
+  const { fields } = getFaultDefinition(kind)
+  const own = Object.entries(fields).filter(([name]) => !(name in REQUEST_FILTER_FIELDS))
+  const filters = 'verb' in fields ? 'all filters' : Object.keys(WATCH_FILTER_FIELDS).map((name) => `[\`${name}\`]`)
+  return [
+    'clients' in fields ? filters : [],
+    own.map(([name, schema]) => (v.is(schema as v.GenericSchema, undefined) ? `[\`${name}\`]` : `\`${name}\``)),
+  ]
+    .flat()
+    .join(', ')
+}
+
+function formatRow(kind: FaultKind): string {
+  const { summary, isInstant, isDestructive } = getFaultDefinition(kind)
+  const random = DEFAULT_RANDOM_FAULT_KINDS.includes(kind) ? 'default' : isDestructive ? 'named' : 'all'
+  return `| \`${kind}\` | ${formatFields(kind)} | ${summary} | ${isInstant ? 'no' : 'yes'} | ${random} |`
+}
+
+test('the guide lists every kind; update it with -u', async () => {
+  const table = ['| Kind | Fields | Effect | Lasts | Random |', '|---|---|---|---|---|', ...FAULT_KINDS.map(formatRow)]
+  const guide = readFileSync(GUIDE, 'utf8')
+  const generated = guide.replace(/(?<=<!-- kinds -->\n).*(?=<!-- \/kinds -->)/s, `\n${table.join('\n')}\n\n`)
+  expect(generated).toContain('| `crash` |')
+  await expect(generated).toMatchFileSnapshot(GUIDE)
+})

@@ -1,0 +1,93 @@
+import { expect, test } from 'vitest'
+import { createCluster } from '#cluster/create'
+import { FAULT_KINDS, type FaultKind, getFaultDefinition } from '#faults/kinds'
+import { DEFAULT_RANDOM_FAULT_KINDS, generateRandomFaults, listApplicableFaultKinds } from '#faults/random'
+import { forkCloudCluster, forkCluster, GENERATED, hasCondition } from './clusters.ts'
+
+const PROFILE = { kinds: DEFAULT_RANDOM_FAULT_KINDS, everyMs: 60_000, untilMs: 6_000_000 }
+
+test('a schedule depends only on the seed, and has one fault at a time within its limits', () => {
+  const cluster = forkCluster()
+  const faults = generateRandomFaults(cluster, PROFILE)
+  expect(cluster.faults.list()).toEqual([])
+  expect(generateRandomFaults(forkCluster(), PROFILE)).toEqual(faults)
+  expect(generateRandomFaults(createCluster({ nodes: 1, seed: 7 }), PROFILE)).not.toEqual(faults)
+  expect(new Set(faults.map(({ kind }) => kind))).toEqual(
+    new Set(['crash', 'power', 'partition', 'pause', 'reset', 'delay']),
+  )
+  expect(faults.length).toBeGreaterThan(70)
+  expect(faults.length).toBeLessThan(110)
+  let freeAtMs = PROFILE.everyMs / 2
+  for (const { kind, start, duration } of faults) {
+    expect(start).toBeGreaterThanOrEqual(freeAtMs)
+    expect(duration === 0).toBe(kind === 'crash' || kind === 'reset')
+    expect(duration).toBeLessThan(60_000)
+    freeAtMs = Number(start) + Number(duration)
+  }
+  expect(freeAtMs).toBeLessThanOrEqual(PROFILE.untilMs)
+})
+
+test('faults start from now, and the last is cut short', () => {
+  const cluster = forkCluster()
+  const start = Math.ceil(cluster.now)
+  const profile = { kinds: ['power'], everyMs: 1, untilMs: start + 100 } as const
+  expect(generateRandomFaults(cluster, profile)).toMatchObject([{ start, duration: 100 }])
+  expect(generateRandomFaults(cluster, { ...profile, untilMs: start })).toEqual([])
+  expect(generateRandomFaults(cluster, { ...profile, kinds: [] })).toEqual([])
+})
+
+test.each(FAULT_KINDS)('a random %s is valid, starts, and leaves a cluster that recovers', (kind) => {
+  const cluster = listApplicableFaultKinds(forkCluster()).includes(kind) ? forkCluster() : forkCloudCluster()
+  const [fault] = generateRandomFaults(cluster, { kinds: [kind], everyMs: 1, untilMs: cluster.now + 2_000 })
+  if (fault === undefined) throw new Error('no fault was generated')
+  cluster.fork().faults.inject(fault)
+  const handle = cluster.faults.inject(fault, GENERATED)
+  cluster.run('2s')
+  expect(handle).toMatchObject({ status: 'ended', startedAtMs: fault.start })
+  if (getFaultDefinition(kind).interceptor === undefined) expect(handle.injected).toBe(1)
+  cluster.run('20s')
+  cluster.apply({
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { name: 'p' },
+    spec: { containers: [{ name: 'c', image: 'nginx' }] },
+  })
+  cluster.runUntil(() => cluster.pod('p').ready, { within: '10m' })
+})
+
+test.each([
+  ['consume-memory', 'MemoryPressure'],
+  ['consume-disk', 'DiskPressure'],
+] as const)('a random %s is large enough to cause pressure', (kind, condition) => {
+  const cluster = forkCluster()
+  const [fault] = generateRandomFaults(cluster, { kinds: [kind], everyMs: 1, untilMs: cluster.now + 2_000 })
+  if (fault !== undefined) cluster.faults.inject({ ...fault, duration: '1m' })
+  cluster.runUntil(() => hasCondition(cluster, condition), { within: '1m' })
+})
+
+test('the applicable kinds exclude destructive ones, and those that need a cloud or zones', () => {
+  const listExcluded = (kinds: readonly FaultKind[]) => FAULT_KINDS.filter((kind) => !kinds.includes(kind))
+  const destructive = ['lose-disk', 'delete-instance', 'interrupt-spot']
+  expect(listExcluded(listApplicableFaultKinds(forkCloudCluster()))).toEqual(destructive)
+  expect(new Set(listExcluded(listApplicableFaultKinds(forkCluster())))).toEqual(
+    new Set([...destructive, 'zone-outage', 'stop-instance', 'fail-cloud-api', 'throttle-cloud-api']),
+  )
+})
+
+test('random instance losses spare one worker', () => {
+  const faults = generateRandomFaults(forkCloudCluster(), { ...PROFILE, kinds: ['delete-instance', 'interrupt-spot'] })
+  expect(new Set(faults.map((fault) => 'node' in fault && fault.node))).toEqual(new Set(['node-2']))
+})
+
+test.each([
+  [
+    { kinds: ['zone-outage'] },
+    'random zone-outage faults do not apply to this cluster: the cluster must have at least two zones',
+  ],
+  [{ kinds: ['stop-instance'] }, 'needs a cloud'],
+  [{ kinds: ['pwoer' as FaultKind] }, 'did you mean "power"'],
+  [{ everyMs: 0 }, 'greater than zero'],
+  [{ untilMs: Number.POSITIVE_INFINITY }, 'finite'],
+] as const)('rejects the profile %j', (fields, message) => {
+  expect(() => generateRandomFaults(forkCluster(), { ...PROFILE, ...fields })).toThrow(message)
+})

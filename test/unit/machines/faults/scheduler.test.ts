@@ -1,0 +1,209 @@
+import { describe, expect, test } from 'vitest'
+import type { EventObject } from 'xstate'
+import type { Cluster } from '#cluster/cluster'
+import { getControlPlaneEndpoint } from '#cluster/topology/topology'
+import type { Fault } from '#faults/kinds'
+import type { ApiRequest, ApiResponse, WatchEvents, WatchFailed } from '#protocol/api'
+import { forkBalancedCluster, forkCluster } from './clusters.ts'
+
+const ADDRESS = 'test/workstation'
+const resource = 'configmaps'
+
+function summarize(event: EventObject): string {
+  if (event.type === 'watch.events')
+    return (event as WatchEvents).changes.map(({ object }) => object.metadata.name).join()
+  if (event.type === 'watch.failed') return `error ${(event as WatchFailed).status.code}`
+  if (event.type !== 'api.response') return String(Reflect.get(event, 'reason'))
+  const { code, status, list } = event as ApiResponse
+  return list?.objects.keys().join() ?? [code, status?.reason, status?.details?.retryAfterSeconds].join(' ').trim()
+}
+
+/** Each request runs the cluster for 50 ms, and returns the list of what its client receives, which keeps growing. */
+function createClient(cluster: Cluster) {
+  const received = new Map<number, string[]>()
+  cluster.system.bindExternal(ADDRESS, ({ number, event }) => {
+    if (summarize(event) !== '') received.get(number)?.push(summarize(event))
+  })
+  const send = (fields: Partial<ApiRequest>): string[] => {
+    const user = { name: 'jo', groups: ['system:masters', 'system:authenticated'] }
+    const event = { type: 'api.request', user, resource, namespace: 'shop', ...fields }
+    const to = getControlPlaneEndpoint(cluster.options)
+    const responses: string[] = []
+    received.set(
+      cluster.system.operate({ op: fields.verb === 'watch' ? 'stream' : 'call', from: ADDRESS, to, event }),
+      responses,
+    )
+    cluster.run(50)
+    return responses
+  }
+  cluster.apply({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'shop' } })
+  cluster.run(200)
+  const options = { labelSelector: 'test' }
+  return {
+    send,
+    create: (name: string, fields: Partial<ApiRequest> = {}) =>
+      send({
+        verb: 'create',
+        body: { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name, labels: { test: '' } } },
+        ...fields,
+      }),
+    watch: () => send({ verb: 'watch', options }),
+    list: (extra = {}) => send({ verb: 'list', options: { ...options, ...extra } }),
+    isStored: (name: string) => cluster.get(resource, 'shop').some(({ metadata }) => metadata.name === name),
+  }
+}
+function start(fork = forkCluster) {
+  const cluster = fork()
+  const inject = (fault: object) => cluster.faults.inject({ resource, user: 'jo', ...fault } as Fault)
+  return { cluster, inject, ...createClient(cluster) }
+}
+
+describe.each([
+  ['one API server', forkCluster],
+  ['a load balancer', forkBalancedCluster],
+])('with %s', (_, fork) => {
+  test('fail-request skips, fails without executing, and is used up', () => {
+    const { cluster, inject, create, isStored } = start(fork)
+    const fault = inject({ kind: 'fail-request', code: 503, skip: 1, times: 2 })
+    expect([...'abcd'].flatMap((name) => create(name))).toEqual([
+      '201',
+      '503 ServiceUnavailable',
+      '503 ServiceUnavailable',
+      '201',
+    ])
+    expect([...'abcd'].filter(isStored)).toEqual(['a', 'd'])
+    expect(fault).toMatchObject({ injected: 2, status: 'ended' })
+    expect(cluster.system.internals.interceptsMessages).toBe(false)
+  })
+
+  test('lose-response executes the request and resets the connection', () => {
+    const { cluster, inject, create, isStored } = start(fork)
+    inject({ kind: 'lose-response', times: 1 })
+    expect([create('a'), isStored('a'), create('b')]).toEqual([['reset'], true, ['201']])
+    expect(cluster.system.internals.interceptsMessages).toBe(false)
+  })
+
+  test('hold-watch buffers open and new watches until the last such fault ends, in order', () => {
+    const { cluster, inject, create, watch } = start(fork)
+    const open = watch()
+    const second = inject({ kind: 'hold-watch', start: { after: 75 } })
+    const first = inject({ kind: 'hold-watch' })
+    create('b')
+    const later = watch()
+    create('a')
+    first.end()
+    create('c')
+    expect([open, later, first.injected, second.injected]).toEqual([[], [], 2, 2])
+    second.end()
+    cluster.run(50)
+    expect([open, later]).toEqual([[...'bac'], [...'bac']])
+  })
+})
+
+test.each([
+  ['delay-request', false],
+  ['delay-response', true],
+])('%s waits for its delay even when it is used up, or until it is ended', (kind, isStoredMeanwhile) => {
+  const { cluster, inject, create, isStored } = start()
+  const fault = inject({ kind, delay: '1s', times: 2 })
+  const [a, b] = [create('a'), create('b')]
+  cluster.run(890)
+  expect([a, isStored('a')]).toEqual([[], isStoredMeanwhile])
+  cluster.run(40)
+  expect([a, b]).toEqual([['201'], []])
+  fault.end()
+  cluster.run(15)
+  expect(b).toEqual(['201'])
+})
+
+test.each([
+  [{ kind: 'fail-request', code: 403 }, ['error 403', 'ended'], ['error 403', 'ended']],
+  [{ kind: 'lose-response' }, ['reset'], ['reset']],
+  [{ kind: 'delay-request', delay: 200 }, [], ['a', 'b']],
+  [{ kind: 'delay-response', delay: 200 }, [], ['a', 'b']],
+])('%j affects the opening of a watch', (fault, atFirst, atLast) => {
+  const { cluster, inject, create, watch } = start()
+  create('a')
+  inject({ ...fault, verb: 'watch' })
+  const events = watch()
+  expect(events).toEqual(atFirst)
+  cluster.run(200)
+  create('b')
+  expect(events).toEqual(atLast)
+})
+
+test.each([
+  [{}, ['reset']],
+  [{ code: 410 }, ['error 410', 'ended']],
+])('break-watch %j drops held events, and spares later and other watches', (fields, expected) => {
+  const { cluster, inject, create, watch, send } = start()
+  const [events, other] = [watch(), send({ verb: 'watch', resource: 'secrets' })]
+  const hold = inject({ kind: 'hold-watch' })
+  create('a')
+  expect(inject({ kind: 'break-watch', ...fields })).toMatchObject({ injected: 1, status: 'ended' })
+  cluster.run(50)
+  hold.end()
+  expect([watch(), events, other]).toEqual([['a'], expected, []])
+})
+
+test('stale-list serves the past until its revision is compacted', () => {
+  const { cluster, inject, create, list, send } = start()
+  create('a')
+  const fault = inject({ kind: 'stale-list' })
+  create('b')
+  expect(list()).toEqual(['shop/a'])
+  expect(send({ verb: 'get', name: 'b' })).toEqual(['200'])
+  expect(list({ resourceVersion: String(cluster.revision), resourceVersionMatch: 'Exact' })).toEqual(['shop/a,shop/b'])
+  const event = { type: 'etcd.Compact', revision: cluster.revision }
+  cluster.system.operate({ op: 'call', from: ADDRESS, to: 'etcd/cp-1', event })
+  cluster.run(50)
+  expect(list()).toEqual(['shop/a,shop/b'])
+  expect(fault).toMatchObject({ injected: 1, status: 'ended' })
+})
+
+test.each([
+  ['verb', 'create', 'update'],
+  ['resource', 'cm', 'pods'],
+  ['subresource', '', 'status'],
+  ['namespace', 'shop', 'default'],
+  ['name', 'b', 'other'],
+  ['user', 'jo', 'joe'],
+  ['userAgent', 'operator', 'kubectl'],
+  ['clients', 'external', 'components'],
+])('the filter %s selects requests', (field, matching, other) => {
+  const { inject, create } = start()
+  inject({ kind: 'fail-request', resource: undefined, [field]: other })
+  expect(create('a', { userAgent: 'operator/v1' })).toEqual(['201'])
+  inject({ kind: 'fail-request', [field]: matching })
+  expect(create('b', { userAgent: 'operator/v1' })).toEqual(['500 InternalError'])
+})
+
+test('the oldest matching fault applies, with the reason of its code', () => {
+  const { inject, create, send } = start()
+  for (const code of [409, 409, 429]) inject({ kind: 'fail-request', code, times: 1 })
+  expect([create('a'), send({ verb: 'get', name: 'a' }), create('a')].flat()).toEqual([
+    '409 AlreadyExists',
+    '409 Conflict',
+    '429 TooManyRequests 1',
+  ])
+})
+
+test('a triggered request fault applies to the request that triggered it', () => {
+  const { inject, create } = start()
+  inject({ kind: 'fail-request', start: { request: { name: 'b' } } })
+  expect([create('a'), create('b')].flat()).toEqual(['201', '500 InternalError'])
+})
+
+test('a request that triggers a crash of its API server is lost', () => {
+  const { cluster, create, isStored } = start()
+  cluster.faults.inject({ kind: 'crash', process: 'kube-apiserver/cp-1', start: { request: { name: 'a' } } })
+  expect([create('a'), isStored('a')]).toEqual([['reset'], false])
+})
+
+test("a fault for components reaches controllers, which retry, but not the administrator's kubectl", () => {
+  const cluster = forkCluster()
+  const fault = cluster.faults.inject({ kind: 'fail-request', verb: 'create', clients: 'components', times: 1 })
+  cluster.apply({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'shop' } })
+  cluster.runUntil(() => cluster.get('serviceaccounts', 'shop').length + cluster.get(resource, 'shop').length === 2)
+  expect(fault.injected).toBe(1)
+})
