@@ -83,7 +83,10 @@ export async function serveCluster(cluster: Cluster, options: ClusterServerOptio
   const handlers = new ApiHttpHandlers(cluster, gateway, live, options.logError)
   cluster.system.onInternalError(options.logError)
   cluster.system.observeOperations(({ op }) => {
-    if (op === 'fault') live.notifyActivity()
+    if (op !== 'fault') return
+    // A paused clock must still deliver what the fault sends or releases.
+    live.keepRunningFor(estimateWatchDelayMs(cluster.options))
+    live.notifyActivity()
   })
   const snapshots = new SnapshotStore({ cluster, live, gateway, handlers })
   const streams = new PodStreamHandlers(handlers, gateway, live)

@@ -2,9 +2,8 @@
 import * as v from 'valibot'
 import { getOwnProperty } from '#base/collections/own-property'
 import type { Cluster } from '#cluster/cluster'
-import { closedObject, parseOptions } from '#cluster/options/parse'
+import { closedObject, durationSchema, parseOptions } from '#cluster/options/parse'
 import { UsageError } from '#cluster/usage-error'
-import { finiteDurationSchema } from './definition.ts'
 import { FAULT_KINDS, type Fault, type FaultKind, getFaultDefinition, parseFault } from './kinds.ts'
 import type { FaultHandle } from './schedule.ts'
 import { createUnknownNameError, isRunning } from './targets.ts'
@@ -85,9 +84,9 @@ const SHORTHANDS: Readonly<Record<string, Shorthand>> = {
 }
 
 const TIMING_FIELDS = {
-  start: finiteDurationSchema,
-  after: v.pipe(finiteDurationSchema, v.description('start after this much virtual time (default: now)')),
-  duration: v.pipe(finiteDurationSchema, v.description('end after this much virtual time (default: when cleared)')),
+  start: durationSchema,
+  after: v.pipe(durationSchema, v.description('start after this much virtual time (default: now)')),
+  duration: v.pipe(durationSchema, v.description('end after this much virtual time (default: when cleared)')),
 }
 
 function formatUsage(kind: FaultKind): string {

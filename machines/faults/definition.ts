@@ -1,7 +1,7 @@
 /** What an entry of the fault table consists of. */
 import * as v from 'valibot'
 import type { EventObject } from 'xstate'
-import { closedObject, durationSchema } from '#cluster/options/parse'
+import { closedObject } from '#cluster/options/parse'
 import type { ClusterHosts } from '#cluster/topology/node-membership'
 import type { ApiRequest, ApiVerb } from '#protocol/api'
 import type { ExternalOperation } from '#runtime/actor-system'
@@ -137,10 +137,6 @@ export const toPreviousValue =
   }
 
 export const nameSchema = v.pipe(v.string(), v.nonEmpty('must not be empty'))
-export const finiteDurationSchema = v.pipe(
-  durationSchema,
-  v.check((duration) => duration !== Number.POSITIVE_INFINITY, 'must be finite'),
-)
 export function wholeNumberSchema(min: number, max = 1e9) {
   const message = ({ received }: v.BaseIssue<unknown>) =>
     `must be a whole number from ${min} to ${max}, not ${received}`

@@ -1,17 +1,11 @@
 /** The table of fault kinds. To add a kind, add an entry to the file of its family in `kinds/`. */
 import * as v from 'valibot'
 import { findNearestName } from '#base/collections/nearest'
-import { closedObject, parseOptions } from '#cluster/options/parse'
+import { closedObject, durationSchema, parseOptions } from '#cluster/options/parse'
 import { type Duration, toMilliseconds } from '#cluster/time'
 import type { ClusterHosts } from '#cluster/topology/node-membership'
 import { UsageError } from '#cluster/usage-error'
-import {
-  type FaultDefinition,
-  finiteDurationSchema,
-  type RequestFilter,
-  requestFilterSchema,
-  wholeNumberSchema,
-} from './definition.ts'
+import { type FaultDefinition, type RequestFilter, requestFilterSchema, wholeNumberSchema } from './definition.ts'
 import { CLOUD_FAULTS } from './kinds/cloud.ts'
 import { HOST_FAULTS } from './kinds/hosts.ts'
 import { NETWORK_FAULTS } from './kinds/network.ts'
@@ -54,9 +48,9 @@ type AnyFaultDefinition = FaultDefinition<object, never> & { readonly fields: v.
 export const getFaultDefinition = (kind: FaultKind): AnyFaultDefinition => FAULT_TABLE[kind] as AnyFaultDefinition
 
 const startSchema = v.lazy((start) => {
-  if (typeof start !== 'object' || start === null) return finiteDurationSchema
+  if (typeof start !== 'object' || start === null) return durationSchema
   return 'after' in start
-    ? closedObject({ after: finiteDurationSchema })
+    ? closedObject({ after: durationSchema })
     : closedObject({ request: requestFilterSchema, nth: v.optional(wholeNumberSchema(1)) })
 })
 
@@ -75,7 +69,7 @@ export function parseFault(input: unknown): Fault {
     kind: v.string(),
     ...getFaultDefinition(kind).fields,
     start: v.optional(startSchema),
-    duration: v.optional(finiteDurationSchema),
+    duration: v.optional(durationSchema),
   })
   return parseOptions(schema, input, kind) as Fault
 }

@@ -1,7 +1,9 @@
 /** Faults of a host's power, clock, disk and memory. */
+
 import * as v from 'valibot'
 import { parseQuantity, parseQuantityValue } from '#api/meta/quantity'
 import { getInstanceAddress } from '#cloud/provider/messages'
+import { durationSchema } from '#cluster/options/parse'
 import { type Duration, isDuration, toMilliseconds } from '#cluster/time'
 import type { ClusterHosts } from '#cluster/topology/node-membership'
 import { UsageError } from '#cluster/usage-error'
@@ -15,7 +17,6 @@ import {
   afterLastFault,
   defineFault,
   type FaultEffect,
-  finiteDurationSchema,
   nameSchema,
   operate,
   type RandomChoices,
@@ -118,8 +119,8 @@ export const HOST_FAULTS = {
   shutdown: defineFault(
     {
       ...HOST,
-      gracePeriod: v.optional(finiteDurationSchema),
-      criticalPodsGracePeriod: v.optional(finiteDurationSchema),
+      gracePeriod: v.optional(durationSchema),
+      criticalPodsGracePeriod: v.optional(durationSchema),
     },
     {
       summary: 'Shuts a host down gracefully: its kubelet terminates the pods first.',
@@ -167,7 +168,7 @@ export const HOST_FAULTS = {
   ),
 
   'slow-disk': defineFault(
-    { ...HOST, latency: finiteDurationSchema },
+    { ...HOST, latency: durationSchema },
     {
       summary: 'Sets how long each disk sync (fsync) on a host takes.',
       positional: ['host', 'latency'],

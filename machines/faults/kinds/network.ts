@@ -1,16 +1,11 @@
 /** Faults of the network between hosts. */
+
 import * as v from 'valibot'
+import { durationSchema } from '#cluster/options/parse'
 import { toMilliseconds } from '#cluster/time'
 import type { ClusterHosts } from '#cluster/topology/node-membership'
 import { UsageError } from '#cluster/usage-error'
-import {
-  defineFault,
-  type FaultEffect,
-  finiteDurationSchema,
-  nameSchema,
-  operate,
-  toPreviousValue,
-} from '../definition.ts'
+import { defineFault, type FaultEffect, nameSchema, operate, toPreviousValue } from '../definition.ts'
 import { requireHost } from '../targets.ts'
 
 const PAIR = {
@@ -74,7 +69,7 @@ export const NETWORK_FAULTS = {
   }),
 
   delay: defineFault(
-    { ...PAIR, latency: finiteDurationSchema },
+    { ...PAIR, latency: durationSchema },
     {
       summary: 'Adds latency to the traffic from one host to another.',
       positional: ['from', 'to', 'latency'],

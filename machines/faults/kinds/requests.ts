@@ -1,6 +1,8 @@
 /** Faults of API requests and watches. They act where a request reaches an API server, for every client. */
+
 import * as v from 'valibot'
 import type { EventObject } from 'xstate'
+import { durationSchema } from '#cluster/options/parse'
 import { findLatestEtcdStore, findLatestWatchCache } from '#cluster/queries/objects'
 import { toMilliseconds } from '#cluster/time'
 import type { ClusterHosts } from '#cluster/topology/node-membership'
@@ -14,7 +16,6 @@ import {
   defineFault,
   describedField,
   type Exchange,
-  finiteDurationSchema,
   nameSchema,
   operate,
   type RandomChoices,
@@ -31,7 +32,7 @@ const COUNT_FIELDS = {
 }
 const PER_REQUEST = { ...REQUEST_FILTER_FIELDS, ...COUNT_FIELDS }
 const codeSchema = describedField(wholeNumberSchema(400, 599), 'the HTTP status of the error')
-const DELAYED = { ...PER_REQUEST, delay: v.pipe(finiteDurationSchema, v.description('the delay, in virtual time')) }
+const DELAYED = { ...PER_REQUEST, delay: v.pipe(durationSchema, v.description('the delay, in virtual time')) }
 
 const FILTERED = { positional: [], check: checkRequestFilter, isAnnounced: true } as const
 const ANY_REQUEST = { type: 'api.request', matches: matchesRequest } as const

@@ -50,7 +50,7 @@ test.each(FAULT_KINDS)('a random %s is valid, starts, and leaves a cluster that 
     apiVersion: 'v1',
     kind: 'Pod',
     metadata: { name: 'p' },
-    spec: { containers: [{ name: 'c', image: 'nginx' }] },
+    spec: { nodeName: 'node-1', containers: [{ name: 'c', image: 'nginx' }] },
   })
   cluster.runUntil(() => cluster.pod('p').ready, { within: '10m' })
 })
