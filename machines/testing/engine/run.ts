@@ -84,7 +84,8 @@ export class TestRun {
     this.options = options
     this.earlierWaits = cluster.clock.checkedWaits
     this.names = new NameTracker(cluster)
-    this.cleanups.push(cluster.clock.onError((error) => this.end(error)))
+    // A monitor ends its own run, which may be a nested one, such as that of a matcher.
+    this.cleanups.push(cluster.clock.onError((error) => error instanceof RunEndedError || this.end(error)))
     this.history = linearizable ? new EtcdHistoryRecorder() : undefined
     if (this.history !== undefined) this.cleanups.push(cluster.system.observe(this.history.sink))
     if (invariants) this.monitorInvariants()
@@ -146,15 +147,18 @@ export class TestRun {
 
   /** Calls `verify` now and at each observation of the cluster. It ends the run by throwing. */
   monitor(verify: () => void): void {
-    this.monitors.push(verify)
-    this.cleanups.push(this.cluster.addObserver(verify))
-    try {
-      verify()
-    } catch (error) {
-      // A `catch` in the script must not hide the failure.
-      this.end(error)
-      throw error
+    const guarded = (): void => {
+      try {
+        verify()
+      } catch (error) {
+        // A `catch` in the script must not hide the failure.
+        this.end(error)
+        throw error
+      }
     }
+    this.monitors.push(guarded)
+    this.cleanups.push(this.cluster.addObserver(guarded))
+    guarded()
   }
 
   always(name: string, predicate: ClusterPredicate): void {

@@ -1,13 +1,13 @@
 import { existsSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, expect, test } from 'vitest'
+import { afterAll, expect, test, vi } from 'vitest'
 import { replayCommand } from '#cli/commands/replay'
 import { runCommand } from '#cli/commands/run'
 import { activateConfig } from '#cli/input/config'
 import { type LoadedScenario, loadScenarios } from '#cli/input/load'
 import { scenarioTest } from '#cli/vitest/index'
 import { assertScenario } from '#cli/vitest/scenario-test'
-import { createCluster } from '#machines/index'
+import { createCluster, type ScenarioBody } from '#machines/index'
 import { createTempDirectory, runCliCommand, WEB_DEPLOYMENT_YAML } from '#test/unit/cli/helpers'
 
 const directory = createTempDirectory()
@@ -24,8 +24,7 @@ scenarioTest('matchers pass and can be negated', { nodes: 1 }, ({ cluster, apply
   expect(cluster).not.toAlwaysSatisfy((c) => !c.deployment('web').available)
   expect(cluster).toBecomeReady()
   expect(cluster).toAlwaysSatisfy((c) => c.deployment('web').available)
-  expect(cluster).not.toEventuallySatisfy((c) => c.pod('none').ready, { within: '1s' })
-  expect(() => expect(cluster).toAlwaysSatisfy((c) => c.deployment('wbe').replicas < 3)).toThrow(/never existed/)
+  expect(cluster).not.toEventuallySatisfy((c) => c.exists('pod', 'none'), { within: '1s' })
   expect(cluster).toHaveEvent('ScalingReplicaSet', 'deploy/web')
   expect(cluster).not.toHaveEvent('Scheduled', 'deploy/web')
   expect(cluster.deployment('web')).toHaveCondition('Available')
@@ -33,6 +32,40 @@ scenarioTest('matchers pass and can be negated', { nodes: 1 }, ({ cluster, apply
   expect(cluster.deployment('web').actor).toBeInState('idle')
   expect(cluster.deployment('web').actor).not.toBeInState('rolling.waitingForPods')
   expect(() => expect(cluster.deployment('web').actor).not.toBeInState('roling')).toThrow(/roling/)
+})
+
+test('a matcher that is inconclusive, or whose condition throws, fails with and without not', () => {
+  const cluster = createCluster({ nodes: 0 })
+  const quickly = { within: '1s', stableFor: 0 } as const
+  expect(() => expect(cluster).toAlwaysSatisfy((c) => c.deployment('wbe').replicas < 3)).toThrow(/never existed/)
+  expect(() => expect(cluster).not.toEventuallySatisfy((c) => c.pod('wbe').ready, quickly)).toThrow(/never existed/)
+  expect(() => expect(cluster).not.toHaveEvent('BackOff', 'pod/wbe')).toThrow(/never existed/)
+  expect(() => expect(cluster).not.toAlwaysSatisfy(() => undefined, { stableFor: 0 })).toThrow(/never true/)
+  expect(() => expect(cluster).not.toEventuallySatisfy(() => expect.fail('inner'), quickly)).toThrow('inner')
+})
+
+test('a failed expect keeps its diff, and an inconclusive verdict fails the case', async () => {
+  const run = (body: ScenarioBody) => assertScenario({ name: 'x', file: 'x.ts', options: { nodes: 0 }, body }, {})
+  await expect(run(() => expect([1]).toEqual([2]))).rejects.toMatchObject({
+    actual: [1],
+    expected: [2],
+    message: expect.stringMatching(/seed 1.*deeply equal.*Replay: /s),
+    stack: expect.stringContaining('vitest.test.ts'),
+  })
+  await expect(run((s) => s.run('1s'))).rejects.toThrow(/INCONCLUSIVE.*checks nothing/s)
+  const checkElsewhere = () => expect(1).toBe(1)
+  await run(() => checkElsewhere())
+})
+
+test('assumptions are printed', async () => {
+  const warn = vi.spyOn(console, 'warn').mockImplementation(() => undefined)
+  const body: ScenarioBody = ({ apply, waitForReady }) => {
+    apply(WEB_DEPLOYMENT_YAML.replace('nginx', 'example.com/app'))
+    waitForReady({ stableFor: 0 })
+  }
+  await assertScenario({ name: 'x', file: 'x.ts', options: { nodes: 1 }, body }, {})
+  expect(warn.mock.calls.join()).toMatch(/Assumptions \(1\).*example.com\/app/s)
+  warn.mockRestore()
 })
 
 test('a failed matcher explains the state of the cluster', () => {
@@ -59,7 +92,7 @@ describe('group', () => scenarioTest('timer', { nodes: 0 }, ({ cluster, always, 
   const message = String(
     await assertScenario(scenario as LoadedScenario, { faults: ['crash'], every: '2s' }).catch(String),
   )
-  expect(message).toMatch(/timer \(seed 1, at .*always: in a.*reduced to 0 of [1-9]/s)
+  expect(message).toMatch(/timer \(seed 1, at .*always: in a.*Reduced to 0 of [1-9]/s)
   expect(existsSync(/Inspect: (.*)/.exec(message)?.[1] ?? '')).toBe(true)
   expect(await replay(message)).toMatchObject({ code: 1, out: expect.stringContaining('always: in a') })
 })
@@ -97,7 +130,7 @@ scenarioTest(
   { nodes: 0 },
   ({ always, apply, run }) => {
     always('appears later', (c) => c.deployment('web').replicas <= 4)
-    always('stays absent', (c) => c.job('none').object === undefined && !c.pod('none').ready)
+    always('stays absent', (c) => !c.exists('job', 'none'))
     apply(WEB_DEPLOYMENT_YAML)
     run('1s')
   },

@@ -26,7 +26,7 @@ test('finds the deliberate race, shrinks it and replays it from its token', asyn
   expect(replayed).toMatchObject({ code: 1, out: expect.stringContaining('always: no lighthouse has two keepers') })
   expect(replayed.out).toMatch(/fault +crash kube-apiserver\/cp-1/)
   const keepers = replayed.out.match(/^default +(\w+)-keeper-\w+/gm)?.map((row) => row.replace(/-\w+$/, ''))
-  expect(keepers).toEqual([expect.stringMatching(/dune-keeper$/), keepers?.[0]])
+  expect(keepers, 'one lighthouse has two keepers').toHaveLength(new Set(keepers).size + 1)
 }, 600_000)
 
 test('prints a short failure report that ends with the replay command', async () => {

@@ -46,7 +46,7 @@ describe('manifests', () => {
     const { out, code } = await run(web, '--until', 'pod/none=Ready', '--for', '5s', '--json')
     expect(code).toBe(1)
     expect(JSON.parse(out)).toMatchObject({
-      failures: ['pod/none=Ready: not within 5.000s', 'Pod/default/none does not exist'],
+      failures: [{ message: 'pod/none=Ready: not within 5.000s', details: ['Pod/default/none does not exist'] }],
     })
   })
 
@@ -91,7 +91,7 @@ items:
 
 test.each([
   [['--until', 'web'], /--until web: expected kind\/name=Condition/],
-  [['--etcd', '2', '--control-planes', '3'], /etcd: 2 members are not supported/],
+  [['--etcd', '2', '--control-planes', '3'], /--etcd: expected 1, 3 or 5 members/],
   [['--until', 'lamp/web=Lit'], /--until lamp\/web=Lit: unknown resource type "lamp"; use for example/],
 ])('rejects the flags %o with an explanation', async (flags, message) => {
   expect(await run(web, ...flags)).toMatchObject({ code: 2, err: expect.stringMatching(message) })
@@ -116,7 +116,14 @@ describe('a run', () => {
       '--log',
       logs[2],
     )
-    expect(JSON.parse(replayed.out)).toEqual({ ok: true, failures: [], assumptions, seed: 3, virtualMs, deliveries })
+    expect(JSON.parse(replayed.out)).toMatchObject({
+      ok: true,
+      failures: [],
+      assumptions,
+      seed: 3,
+      virtualMs,
+      deliveries,
+    })
     const [firstLog, secondLog, replayLog] = logs.map((log) => readFileSync(log, 'utf8'))
     expect(firstLog?.length).toBeGreaterThan(100_000)
     expect([secondLog === firstLog, replayLog === firstLog]).toEqual([true, true])

@@ -96,10 +96,11 @@ test.each([
 
 test('a replay judges the present code', async () => {
   const writeOwner = (owner: string) =>
-    writeScenario(
-      'owner',
-      `s.apply({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'c' }, data: { owner: '${owner}' } })
-       s.always('owner is a', (c) => c.object('cm', 'c').data.owner === 'a')`,
+    write(
+      `owner-${owner}.ts`,
+      `export default { name: 'owner', options: { nodes: 0 }, body: (s) => {
+         s.apply({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'c' }, data: { owner: '${owner}' } })
+         s.always('owner is a', (c) => c.object('cm', 'c').data.owner === 'a') } }`,
     )
   const record = async (owner: string) => JSON.parse((await orrery('run', writeOwner(owner), '--json')).out).token
   const [passed, failed] = [await record('a'), await record('b')]
@@ -154,7 +155,7 @@ test.each<[string, Parameters<typeof orrery>]>([
   ['bomb.yaml:1:1: Excessive', ['run', write('bomb.yaml', `k0: &k0 [CustomResourceDefinition]\n${ALIAS_BOMB_YAML}`)]],
   ['no Kubernetes objects', ['run', write('empty.yaml', '---\n# nothing\n')]],
   ['crd.yaml:1:1', ['run', write('crd.yaml', 'kind: CustomResourceDefinition\nspec: {names: {}, versions: [null]}')]],
-  ['is too many', ['run', web, '--nodes=1e10']],
+  ['--nodes: expected a whole number', ['run', web, '--nodes=1e10']],
   ['no/such/log', ['run', web, '--nodes=0', '--log=no/such/log']],
   ['is a folder', ['run', web, '--scheduler-config', directory]],
   ['--until applies to manifests', ['run', idle, '--until=quiet']],

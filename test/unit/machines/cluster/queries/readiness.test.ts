@@ -94,7 +94,7 @@ test('a stale status or an unreadable etcd does not count as ready', () => {
   cluster.kubectl.delete('pod/statefulset-0')
   expect(() => cluster.waitForReady({ within: 0 })).toThrow('0/1 available')
   cluster.faults.powerOff('cp-1')
-  expect(() => cluster.waitForReady({ within: 0, stableFor: 0 })).toThrow('No etcd member can be read')
+  expect(() => cluster.waitForReady({ within: 0, stableFor: 0 })).toThrow('the control plane cannot write')
 })
 
 test('the Jobs of a CronJob may overlap, but not fail', () => {
