@@ -4,6 +4,7 @@ import { type ActorSystem, MachineCrashedError } from '#runtime/actor-system'
 import { timeOrderedDriver } from '#runtime/drivers/time-ordered'
 import { RECORDING_VERSION, replayRecording as replay } from '#runtime/record'
 import { getErrorMessage, InvalidInputError } from '../errors.ts'
+import { learnUntrustedText } from '../output/filter.ts'
 import { readTextFile } from './manifests.ts'
 import { type RunRecording } from './recording-setup.ts'
 import { decodeReplayToken, InvalidReplayTokenError } from './token.ts'
@@ -47,6 +48,7 @@ export function readRecording(text: string): RunRecording {
       )
     if (recording === null || !isComplete(recording))
       throw new InvalidReplayTokenError('not a complete recording; use one from orrery run or orrery check')
+    learnUntrustedText([recording.setting, recording.operations, recording.failure?.name])
     return recording
   } catch (error) {
     if (error instanceof SyntaxError)

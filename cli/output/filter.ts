@@ -132,6 +132,9 @@ export function filterDocument(content: string, format: OutputFormat): string {
   })
 }
 
+/** For text that another process will print. */
+export const redactSecrets = (text: string): string => redactor.redactText(text)
+
 /** Puts untrusted text on one line. Secrets are removed first, because escaping would disguise them. */
 export const toSingleLine = (text: string): string => redactor.redactText(text).trimEnd().replaceAll('\n', '\\n')
 
@@ -143,10 +146,10 @@ const escapeCharacter = (character: string): string => `\\u${character.charCodeA
 
 /** Finds the texts even after a formatter has indented their lines. */
 function joinUntrustedLines(output: string): string {
+  if (!output.includes('\n')) return output
   let result = output
   // A message can quote a string both whole and in part, so the longest text comes first.
   for (const text of [...multilineTexts].sort((a, b) => b.length - a.length)) {
-    if (!result.includes('\n')) break
     if (text.length > output.length) continue
     const lines = redactor.redactText(text).split('\n')
     if (!lines.every((line) => result.includes(line))) continue

@@ -14,6 +14,7 @@ import type { Fault } from '#faults/kinds'
 import type { FaultState } from '#faults/schedule'
 import type { UserInfo } from '#protocol/api'
 import { parseSimulationPace, type SimulationPace } from '#runtime/drivers/pacing'
+import { redactSecrets } from '../output/filter.ts'
 import type { LiveClock } from './live-clock.ts'
 import type { Snapshots } from './snapshots.ts'
 
@@ -113,7 +114,9 @@ const ENDPOINTS: Readonly<Record<string, Endpoint>> = {
     const injected = runFaultCommand(control.cluster, request)
     return { ...getTimeStatus(control), injected }
   },
-  logs: (query, { cluster }) => cluster.searchLogs(query),
+  // `orrery logs` runs in another process, which does not know this cluster's Secrets.
+  logs: (query, { cluster }) =>
+    cluster.searchLogs(query).map((entry) => ({ ...entry, text: redactSecrets(entry.text) })),
   rules: ({ node }: { readonly node?: unknown }, { cluster }) => ({ rules: cluster.proxyRules(String(node)) }),
   'faults/inject': (fault: Fault, { cluster }) => cluster.faults.inject(fault),
   'faults/list': (_, { cluster }) => ({ faults: cluster.faults.list() }),

@@ -13,6 +13,8 @@ const JSON_WEB_TOKEN = /(?<![\w-])eyJ[\w-]+\.[\w-]+\.[\w-]*/g
 const MIN_SEARCHED_LENGTH = 4
 /** A value such as `test` is not searched for inside longer words, such as `latest`. */
 const SHORT_WORD = /^[a-z]{1,7}$/
+/** A line such as `spec:` in a file that is kept in a Secret. */
+const YAML_SECTION = /^[a-zA-Z]+:$/
 /** The keys of a ServiceAccount token Secret that hold public information. */
 const PUBLIC_KEYS = new Set(['namespace', 'ca.crt'])
 /** A Secret often holds a user name such as `postgres`, which must not erase the names or states of objects. */
@@ -32,7 +34,8 @@ const IDENTIFYING_FIELDS = new Set([
 
 export class SecretRedactor {
   private readonly values = new Set<string>()
-  private readonly publicNames = new Set<string>()
+  /** The simulator fills the Secrets that it assumes with `placeholder`, and says so. */
+  private readonly publicNames = new Set(['placeholder'])
 
   /** The values, and the public names that contain one. */
   get state(): { readonly secrets: readonly string[]; readonly names: readonly string[] } {
@@ -63,7 +66,7 @@ export class SecretRedactor {
     if (this.values.has(encoded)) return
     this.addValue(encoded)
     for (const line of text.split('\n').map((each) => each.trim())) {
-      if (line.length < MIN_SEARCHED_LENGTH) continue
+      if (line.length < MIN_SEARCHED_LENGTH || (line !== text.trim() && YAML_SECTION.test(line))) continue
       const quoted = escapeJson(line)
       // `echo $VALUE | base64` encodes a line break too.
       const encodings = [encodeBase64(line), encodeBase64(`${line}\n`), encodeUrl(line)]

@@ -94,6 +94,16 @@ test('serve calls an extender from a discovered config file only if a flag allow
   await expect.poll(() => requests, { timeout: 60_000 }).toContain('/filter')
 })
 
+test('logs prints no Secret value of the served cluster', async () => {
+  const command = `command: [sh, -c, 'echo "got $KEY"; sleep 999']`
+  const pod = POD.replace('nginx', `busybox, envFrom: [{ secretRef: { name: db } }], ${command}`)
+  const secret = 'apiVersion: v1\nkind: Secret\nmetadata: { name: db }\nstringData: { KEY: canary-value }'
+  const folder = createFolder({ 'app.yaml': `${secret}\n---\n${pod}` })
+  await serve(folder, '--speed=paused', '--logging', '--apply=app.yaml')
+  orrery(folder, 'time', 'advance', '30s', '--kubeconfig=kubeconfig')
+  expect(orrery(folder, 'logs', '--kubeconfig=kubeconfig').stdout).toContain('got <redacted>')
+})
+
 test('run --from starts from a dump of a healthy cluster, and ignores a config file that is a link to elsewhere', () => {
   const status = {
     allocatable: { cpu: '4', memory: '8Gi', pods: '110' },

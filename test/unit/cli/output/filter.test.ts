@@ -55,6 +55,11 @@ test('keeps the names of objects and longer words, but not a value that contains
   )
 })
 
+test('keeps the section names of a file in a Secret, and the value of assumed Secrets', () => {
+  learnSecret('spec:\n  key: s3cret', 'placeholder')
+  expect(filterText('spec: placeholder key: s3cret')).toBe('spec: placeholder <redacted>')
+})
+
 test('learns a Secret that a fork creates and deletes', () => {
   const fork = createCluster({ apiOnly: true }).fork()
   fork.apply(JSON.stringify(toSecret({ key: 'made-in-the-run' })))
