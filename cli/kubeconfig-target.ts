@@ -1,11 +1,17 @@
 /** Lets a model drive a real cluster, through kubectl. */
-import { execFile } from 'node:child_process'
+import { execFile, spawnSync } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { UsageError } from '#cluster/usage-error'
-import { type ModelTarget, TARGET_WAIT_MS } from '#testing/model/target'
+import type { ModelTarget } from '#testing/model/target'
 
-const POLL_INTERVAL_MS = 500
+const MAX_OUTPUT_BYTES = 2 ** 28
+
+function createKubectlError(args: readonly string[], error: ExecError | undefined, stderr: string | null): Error {
+  const reason = error?.code === 'ENOENT' ? 'kubectl is not on the PATH' : stderr?.trim() || error?.message
+  return new Error(`kubectl ${args.join(' ')}: ${reason}`)
+}
+type ExecError = Error & { readonly code?: unknown }
 
 /**
  * Creates a namespace `orrery-model-…` in a real cluster and returns it as a target. `close` deletes the namespace.
@@ -28,13 +34,12 @@ export async function createKubeconfigTarget(
     '--request-timeout=30s',
     ...(context ? ['--context', context] : []),
   ]
+  const options = { maxBuffer: MAX_OUTPUT_BYTES, encoding: 'utf8' } as const
   const kubectl = (args: readonly string[], input?: string): Promise<string> =>
     new Promise((resolve, reject) => {
-      const { stdin } = execFile('kubectl', [...flags, ...args], { maxBuffer: 2 ** 28 }, (error, stdout, stderr) => {
-        if (error === null) return resolve(stdout)
-        const reason = error.code === 'ENOENT' ? 'kubectl is not on the PATH' : stderr.trim() || error.message
-        reject(new Error(`kubectl ${args.join(' ')}: ${reason}`))
-      })
+      const { stdin } = execFile('kubectl', [...flags, ...args], options, (error, stdout, stderr) =>
+        error === null ? resolve(stdout) : reject(createKubectlError(args, error, stderr)),
+      )
       // If kubectl exits before reading its input, the callback reports why.
       stdin?.on('error', () => undefined).end(input)
     })
@@ -43,16 +48,13 @@ export async function createKubeconfigTarget(
     apply: async (manifest) =>
       void (await kubectl(['apply', '-f', '-'], typeof manifest === 'string' ? manifest : JSON.stringify(manifest))),
     delete: async (object) => void (await kubectl(['delete', object, '--wait=false'])),
-    async waitFor(resource, description, condition) {
-      const deadlineMs = performance.now() + TARGET_WAIT_MS
-      while (!condition(JSON.parse(await kubectl(['get', resource, '-o', 'json'])).items)) {
-        if (performance.now() > deadlineMs)
-          throw new Error(
-            `not within ${TARGET_WAIT_MS / 1_000}s: ${description}\n${await kubectl(['get', resource, '-o', 'wide'])}`,
-          )
-        await sleep(POLL_INTERVAL_MS)
-      }
+    get(resource) {
+      const args = ['get', resource, '-o', 'json']
+      const { status, error, stdout, stderr } = spawnSync('kubectl', [...flags, ...args], options)
+      if (status !== 0) throw createKubectlError(args, error, stderr)
+      return JSON.parse(stdout).items
     },
+    clock: { now: () => performance.now(), sleep },
     close: async () => void (await kubectl(['delete', 'namespace', namespace, '--wait=false'])),
   }
 }

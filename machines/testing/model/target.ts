@@ -2,39 +2,36 @@
 import type { Cluster } from '#cluster/cluster'
 import type { ApiObject } from '#protocol/objects'
 
-/** One namespace of a cluster. Return or await the result of each method, because a real cluster is asynchronous. */
+/** Real time. The conditions of a system that has such a `clock` field are polled. */
+export interface ModelClock {
+  /** Milliseconds since any fixed moment. */
+  now(): number
+  sleep(durationMs: number): PromiseLike<unknown>
+}
+
+/** One namespace of a cluster. Return or await the result of an operation, because a real cluster is asynchronous. */
 export interface ModelTarget {
   /** Runs `kubectl apply` on YAML text or an object. */
   apply(manifest: string | ApiObject): void | PromiseLike<void>
   /** Runs `kubectl delete` on an object such as `deployment/web`, without waiting. */
   delete(object: string): void | PromiseLike<void>
-  /** Waits up to one minute until `condition` is true for the objects of a resource, and otherwise throws. */
-  waitFor<T extends ApiObject>(
-    resource: string,
-    description: string,
-    condition: (objects: readonly T[]) => boolean,
-  ): void | PromiseLike<void>
+  /** Lists the objects of a resource. It is synchronous, so that one condition serves both kinds of cluster. */
+  get<T extends ApiObject>(resource: string): readonly T[]
   fork?(): ModelTarget
   /** Deletes what was created in a real cluster. */
   close(): void | PromiseLike<void>
+  /** Only a simulated target has it. */
+  readonly cluster?: Cluster
+  /** Only a real target has it. */
+  readonly clock?: ModelClock
 }
-
-export const TARGET_WAIT_MS = 60_000
 
 /** Returns the `default` namespace of a simulated cluster as a target. See also `createKubeconfigTarget`. */
 export const createSimulatedTarget = (cluster: Cluster): ModelTarget => ({
+  cluster,
   apply: (manifest) => cluster.apply(manifest),
   delete: (object) => void cluster.kubectl.delete(object, { wait: false }),
-  waitFor: (resource, description, condition) =>
-    expectWithin(cluster, TARGET_WAIT_MS, description, () => condition(cluster.get(resource, 'default') as never)),
+  get: <T extends ApiObject>(resource: string) => cluster.get<T>(resource, 'default'),
   fork: () => createSimulatedTarget(cluster.fork()),
   close: () => undefined,
 })
-
-/** Like `runUntil`, but a timeout shows `description` instead of the source of the condition. */
-export function expectWithin(cluster: Cluster, withinMs: number, description: string, condition: () => boolean): void {
-  cluster.runUntil(
-    Object.assign(() => condition(), { toString: () => description }),
-    { within: `${withinMs / 1_000}s` },
-  )
-}

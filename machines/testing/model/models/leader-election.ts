@@ -1,10 +1,10 @@
 /** A model of leader election between two schedulers. */
 import { createMachine } from 'xstate'
+import { parseOptionalTime } from '#base/time/time'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import type { ClusterOptions } from '#cluster/options/options'
 import type { Lease } from '#protocol/objects'
-import { expectWithin } from '../target.ts'
 import type { ModelTest } from '../test-plan.ts'
 
 const machine = createMachine({
@@ -21,27 +21,17 @@ const machine = createMachine({
 })
 
 const [FIRST, SECOND] = ['kube-scheduler/cp-1', 'kube-scheduler/cp-2']
-/** Longer than the lease duration of 15 s plus a retry. */
-const OBSERVATION_MS = 20_000
+/** A leader renews its Lease every two seconds. */
+const MAX_RENEWAL_GAP_MS = 5_000
 
-const getLease = (cluster: Cluster) =>
-  (cluster.object('leases', 'kube-scheduler', 'kube-system') as Lease | undefined)?.spec
-
-/** Checks that the host acquires the Lease, and then renews it without losing it. */
-const expectLeader = (host: string) => (cluster: Cluster) => {
-  expectWithin(
-    cluster,
-    40_000,
-    `${host} holds the Lease`,
-    () => getLease(cluster)?.holderIdentity?.startsWith(`${host}_`) === true,
-  )
-  const before = getLease(cluster)
-  cluster.run(OBSERVATION_MS)
-  const after = getLease(cluster)
-  if (after?.leaseTransitions !== before?.leaseTransitions)
-    throw new Error(`${host} lost the Lease while it was healthy`)
-  if (after?.renewTime === before?.renewTime) throw new Error(`${host} does not renew the Lease`)
+/** Returns the host that holds the Lease and still renews it, or `nobody`. */
+function findLeader(cluster: Cluster): string | undefined {
+  const lease = cluster.object<Lease>('leases', 'kube-scheduler', 'kube-system')?.spec
+  if (lease === undefined) return undefined
+  const ageMs = EPOCH_MS + cluster.now - parseOptionalTime(lease.renewTime)
+  return ageMs > MAX_RENEWAL_GAP_MS ? 'nobody' : lease.holderIdentity?.split('_')[0]
 }
+const isLeader = (host: string) => (cluster: Cluster) => findLeader(cluster) === host
 
 /** Returns a test for `testModel`: schedulers stop, pause and return, and only a failed leader is replaced. */
 export const createLeaderElectionModel = (
@@ -62,16 +52,14 @@ export const createLeaderElectionModel = (
     stopSecond: (cluster) => cluster.faults.stop(SECOND),
   },
   states: {
-    firstAlone: expectLeader('cp-1'),
-    secondOnStandby: expectLeader('cp-1'),
-    firstPaused: expectLeader('cp-2'),
-    secondAlone: expectLeader('cp-2'),
-    firstOnStandby: expectLeader('cp-2'),
-    leaderless: (cluster) => {
-      cluster.run('1s')
-      const before = getLease(cluster)
-      cluster.run(OBSERVATION_MS)
-      return getLease(cluster)?.renewTime === before?.renewTime
-    },
+    firstAlone: isLeader('cp-1'),
+    secondOnStandby: isLeader('cp-1'),
+    firstPaused: isLeader('cp-2'),
+    secondAlone: isLeader('cp-2'),
+    firstOnStandby: isLeader('cp-2'),
+    leaderless: isLeader('nobody'),
   },
+  within: '40s',
+  // This outlasts the lease duration of 15 s and a retry.
+  stableFor: '25s',
 })

@@ -6,7 +6,6 @@ import type { ClusterOptions } from '#cluster/options/options'
 import { isReady } from '#cluster/queries/views'
 import type { Pod } from '#protocol/objects'
 import { buildWorkload } from '../manifests.ts'
-import { expectWithin } from '../target.ts'
 import type { ModelTest } from '../test-plan.ts'
 
 const machine = createMachine({
@@ -34,8 +33,7 @@ const describePod = (pod: Pod): string =>
   `${pod.spec.nodeName} ${pod.metadata.deletionTimestamp ? 'terminating' : isReady(pod) ? 'ready' : 'unready'}`
 const describePods = (cluster: Cluster): string =>
   (cluster.get('pods', 'default') as readonly Pod[]).map(describePod).sort().join(', ')
-const expectPods = (expected: string) => (cluster: Cluster) =>
-  expectWithin(cluster, 120_000, `the pods are: ${expected}`, () => describePods(cluster) === expected)
+const hasPods = (expected: string) => (cluster: Cluster) => describePods(cluster) === expected
 
 /** Returns a test for `testModel`: a node is partitioned or powered off, and returns before or after the eviction. */
 export const createNodeFailureModel = (options: Partial<ClusterOptions> = {}): ModelTest<typeof machine, Cluster> => ({
@@ -57,13 +55,10 @@ export const createNodeFailureModel = (options: Partial<ClusterOptions> = {}): M
     waitFiveMinutes: (cluster) => cluster.run('5m'),
   },
   states: {
-    healthy: expectPods('node-1 ready'),
-    unreachable: (cluster) => {
-      expectWithin(cluster, 60_000, 'node-1 is not Ready', () => !cluster.node('node-1').ready)
-      cluster.run('20s')
-      return describePods(cluster) === 'node-1 unready'
-    },
-    evicted: expectPods('node-1 terminating, node-2 ready'),
-    replaced: expectPods('node-2 ready'),
+    healthy: (cluster) => cluster.node('node-1').ready && describePods(cluster) === 'node-1 ready',
+    unreachable: (cluster) => !cluster.node('node-1').ready && describePods(cluster) === 'node-1 unready',
+    evicted: hasPods('node-1 terminating, node-2 ready'),
+    replaced: hasPods('node-2 ready'),
   },
+  within: '2m',
 })

@@ -5,7 +5,6 @@ import { createCluster } from '#cluster/create'
 import type { ClusterOptions } from '#cluster/options/options'
 import { getObjectCondition } from '#cluster/queries/views'
 import { buildPod } from '../manifests.ts'
-import { expectWithin } from '../target.ts'
 import type { ModelTest } from '../test-plan.ts'
 
 const machine = createMachine({
@@ -36,10 +35,9 @@ const IMAGES: ClusterOptions['images'] = [
 const applyPod = (tag: string) => (cluster: Cluster) => {
   const readinessProbe = { httpGet: { port: 80 }, periodSeconds: 2 }
   cluster.apply(buildPod('web', { image: `example.com/app:${tag}`, ports: [{ containerPort: 80 }], readinessProbe }))
-  cluster.run('15s')
 }
 const getPod = (cluster: Cluster) => cluster.pod('web').object
-const getContainerState = (cluster: Cluster) => getPod(cluster)?.status?.containerStatuses?.[0]?.state
+const getContainer = (cluster: Cluster) => getPod(cluster)?.status?.containerStatuses?.[0]
 
 /** Returns a test for `testModel`: a pod is scheduled, fails its probe, crashes, recovers and is deleted. */
 export const createPodLifecycleModel = (options: Partial<ClusterOptions> = {}): ModelTest<typeof machine, Cluster> => ({
@@ -55,24 +53,24 @@ export const createPodLifecycleModel = (options: Partial<ClusterOptions> = {}): 
     failProbe: applyPod('unready'),
     crash: applyPod('crashing'),
     repair: applyPod('1'),
-    restartKubelet: (cluster) => {
-      cluster.faults.crash('kubelet/node-1')
-      cluster.run('20s')
-    },
+    restartKubelet: (cluster) => cluster.faults.crash('kubelet/node-1'),
     delete: (cluster) => cluster.kubectl.delete('pod/web', { wait: false }),
   },
   states: {
     absent: (cluster) => getPod(cluster) === undefined,
     unschedulable: (cluster) => getObjectCondition(getPod(cluster), 'PodScheduled')?.reason === 'Unschedulable',
-    'scheduled.ready': (cluster) => expectWithin(cluster, 60_000, 'the pod is ready', () => cluster.pod('web').ready),
-    'scheduled.unready': (cluster) => getContainerState(cluster)?.running !== undefined && !cluster.pod('web').ready,
-    'scheduled.crashLooping': (cluster) =>
-      expectWithin(
-        cluster,
-        60_000,
-        'the pod is in CrashLoopBackOff',
-        () => getContainerState(cluster)?.waiting?.reason === 'CrashLoopBackOff',
-      ),
-    deleted: (cluster) => expectWithin(cluster, 40_000, 'the pod is gone', () => getPod(cluster) === undefined),
+    'scheduled.ready': (cluster) => cluster.pod('web').ready,
+    'scheduled.unready': (cluster) => getContainer(cluster)?.state?.running !== undefined && !cluster.pod('web').ready,
+    // The container runs for a moment between its back-offs, so only its last exit is a lasting sign.
+    'scheduled.crashLooping': {
+      condition: (cluster) => getContainer(cluster)?.lastState?.terminated?.exitCode === 1,
+      stableFor: '1m',
+    },
+    deleted: (cluster) => getPod(cluster) === undefined,
   },
+  assertions: {
+    'scheduled.crashLooping': (cluster) =>
+      cluster.runUntil(() => getContainer(cluster)?.state?.waiting?.reason === 'CrashLoopBackOff', { within: '1m' }),
+  },
+  within: '1m',
 })

@@ -29,26 +29,20 @@ const deploy =
   (target: ModelTarget) =>
     target.apply(buildWorkload('Deployment', 'web', { replicas: 2, paused, template: buildTemplate('web', { image }) }))
 
-const expectReplicaSets =
+const isObserved = ({ metadata, status }: Deployment): boolean => status?.observedGeneration === metadata.generation
+
+const describeReplicaSets = (target: ModelTarget): string[] =>
+  target
+    .get<ReplicaSet>('replicasets')
+    .filter(({ spec, status }) => spec.replicas || status?.replicas)
+    .map(({ spec, status }) => `${spec.template?.spec?.containers[0]?.image} ${status?.readyReplicas ?? 0}/${spec.replicas}`)
+    .sort()
+
+/** The controller has observed the Deployment, and only these ReplicaSets have pods. */
+const hasReplicaSets =
   (...expected: string[]) =>
-  async (target: ModelTarget) => {
-    await target.waitFor<Deployment>('deployments', 'the controller has observed the Deployment', (deployments) =>
-      deployments.every(({ metadata, status }) => status?.observedGeneration === metadata.generation),
-    )
-    await target.waitFor<ReplicaSet>(
-      'replicasets',
-      `the ReplicaSets with pods are [${expected.join(', ')}]`,
-      (replicaSets) => {
-        const actual = replicaSets
-          .filter(({ spec, status }) => spec.replicas || status?.replicas)
-          .map(
-            ({ spec, status }) =>
-              `${spec.template?.spec?.containers[0]?.image} ${status?.readyReplicas ?? 0}/${spec.replicas}`,
-          )
-        return actual.sort().join() === expected.join()
-      },
-    )
-  }
+  (target: ModelTarget): boolean =>
+    target.get<Deployment>('deployments').every(isObserved) && describeReplicaSets(target).join() === expected.join()
 
 /** Returns a test for `testModel`: a Deployment is updated, paused, given a missing image, rolled back and deleted. */
 export const createRolloutModel = (options: Partial<ClusterOptions> = {}): ModelTest<typeof machine, ModelTarget> => ({
@@ -65,10 +59,11 @@ export const createRolloutModel = (options: Partial<ClusterOptions> = {}): Model
     delete: (target) => target.delete('deployment/web'),
   },
   states: {
-    absent: expectReplicaSets(),
-    original: expectReplicaSets(`${ORIGINAL} 2/2`),
-    paused: expectReplicaSets(`${ORIGINAL} 2/2`),
-    stuck: expectReplicaSets(`${ORIGINAL} 2/2`, `${MISSING} 0/1`),
-    updated: expectReplicaSets(`${UPDATED} 2/2`),
+    absent: hasReplicaSets(),
+    original: hasReplicaSets(`${ORIGINAL} 2/2`),
+    paused: hasReplicaSets(`${ORIGINAL} 2/2`),
+    stuck: hasReplicaSets(`${ORIGINAL} 2/2`, `${MISSING} 0/1`),
+    updated: hasReplicaSets(`${UPDATED} 2/2`),
   },
+  within: '1m',
 })

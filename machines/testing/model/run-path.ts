@@ -1,0 +1,241 @@
+/** Runs the steps of one path. This is asynchronous so that the system can be a real cluster. */
+import { Cluster } from '#cluster/cluster'
+import { evaluateClusterPredicate } from '#cluster/condition'
+import { diagnoseWorkloads } from '#cluster/queries/readiness'
+import { UsageError } from '#cluster/usage-error'
+import { MIN_WINDOW_MS, resolveWait, type WaitOptions } from '#cluster/waiting'
+import { formatStateValue } from '#runtime/inspect/state'
+import { describeAssertion, isAuthoringError, RunEndedError } from '../engine/errors.ts'
+import type { NameTracker } from '../engine/names.ts'
+import { describeTimeout } from '../engine/properties.ts'
+import { TestRun } from '../engine/run.ts'
+import { createDiagnostic, createRunResult, type Diagnostic, type RunResult } from '../engine/verdict.ts'
+import type { ModelClock } from './target.ts'
+import { formatModelEvent, listActiveKeys, type ParsedModelTest, type PlannedPath, type PlannedStep } from './test-plan.ts'
+
+/** A path that has run. */
+export interface PathOutcome {
+  /** The steps up to and including the one that ended the run. */
+  readonly path: PlannedPath
+  readonly result: RunResult
+  /** The exception that ended the run, if any. */
+  readonly error: unknown
+  readonly cluster?: Cluster
+  /** The names that the run used. They are judged over all paths. */
+  readonly names?: NameTracker
+}
+
+export function findCluster(system: unknown): Cluster | undefined {
+  const { cluster } = (system ?? {}) as { readonly cluster?: unknown }
+  return [system, cluster].find((each) => each instanceof Cluster)
+}
+
+export function findRealClock(system: unknown): ModelClock | undefined {
+  const { clock } = (system ?? {}) as { readonly clock?: Partial<ModelClock> }
+  return typeof clock?.now === 'function' && typeof clock.sleep === 'function' ? (clock as ModelClock) : undefined
+}
+
+interface StateCondition {
+  readonly key: string
+  readonly evaluate: () => unknown
+  readonly wait: WaitOptions
+}
+
+/** What a path needs from `TestRun`, which exists only for a simulated cluster. */
+interface PathRun extends Pick<TestRun, 'hasEnded' | 'end' | 'countCheck'> {
+  awaitConditions(conditions: readonly StateCondition[]): void | Promise<void>
+  finish(): Omit<PathOutcome, 'path'>
+}
+
+/**
+ * @param start The index of the first step that `system` has not taken yet.
+ * @param onPassed Called after each step whose conditions and assertions held.
+ * @throws {UsageError} When the test is invalid. Other mistakes, such as a ReferenceError, are thrown as they are.
+ */
+export async function runPath(
+  test: ParsedModelTest,
+  system: unknown,
+  path: PlannedPath,
+  start: number,
+  onPassed: (step: PlannedStep) => Promise<void>,
+): Promise<PathOutcome> {
+  const cluster = findCluster(system)
+  const run = cluster === undefined ? new ExternalRun(findRealClock(system)) : new SimulatedRun(cluster)
+  let end = start
+  while (end < path.length && !run.hasEnded) {
+    const step = path[end++] as PlannedStep
+    try {
+      await runStep(test, system, step, run)
+      if (!run.hasEnded) await onPassed(step)
+    } catch (error) {
+      run.end(error)
+    }
+  }
+  const finished = run.finish()
+  const steps = path.slice(0, end)
+  return { ...finished, path: steps, result: addSteps(finished.result, steps) }
+}
+
+function addSteps(result: RunResult, path: PlannedPath): RunResult {
+  const steps = path.map(
+    ({ event, state }, i) => `  ${i}. ${i === 0 ? 'setup' : formatModelEvent(event)}: ${formatStateValue(state.value)}`,
+  )
+  const add = (each: Diagnostic) => ({ ...each, details: ['Steps and expected states:', ...steps, ...each.details] })
+  return { ...result, failures: result.failures.map(add), inconclusive: result.inconclusive.map(add) }
+}
+
+async function runStep(test: ParsedModelTest, system: unknown, step: PlannedStep, run: PathRun): Promise<void> {
+  const { event, state } = step
+  const selectActive = <T>(table: Readonly<Record<string, T>>): (readonly [string, T])[] =>
+    listActiveKeys(state).flatMap((key) => (Object.hasOwn(table, key) ? [[key, table[key] as T] as const] : []))
+  await test.events[event.type]?.(system, event, state)
+  if (run.hasEnded) return
+  const conditions = selectActive(test.states).map(([key, { condition, within, stableFor }]) => ({
+    key,
+    evaluate: () => condition(system, state),
+    wait: { within: within ?? test.within, stableFor: stableFor ?? test.stableFor },
+  }))
+  if (conditions.length > 0) await run.awaitConditions(conditions)
+  for (const [key, assertion] of selectActive(test.assertions)) {
+    run.countCheck('assertions')
+    if ((await assertion(system, state)) === false)
+      throw new UsageError(
+        `assertions: "${key}" returned false, but an assertion fails by throwing. A condition belongs in "states".`,
+      )
+  }
+}
+
+const ASSERTION_HINT = 'A function that waits, or fails by throwing, belongs in "assertions".'
+
+/** @throws {UsageError} When the result is neither a boolean nor undefined. */
+function toTruthValue(key: string, result: unknown): boolean | undefined {
+  try {
+    return evaluateClusterPredicate(() => result, undefined, `states: "${key}"`)
+  } catch (error) {
+    throw new UsageError(`${(error as UsageError).message.replace(/\.?$/, '.')} ${ASSERTION_HINT}`)
+  }
+}
+
+const explainResult = (result: unknown): string[] =>
+  result === undefined ? [`The condition returned undefined, which is not true. ${ASSERTION_HINT}`] : []
+
+class SimulatedRun extends TestRun implements PathRun {
+  constructor(cluster: Cluster) {
+    super(cluster, { names: false })
+  }
+
+  awaitConditions(conditions: readonly StateCondition[]): void {
+    const { cluster } = this
+    for (const { key, evaluate, wait } of conditions) {
+      let result: boolean | undefined
+      const predicate = (): boolean | undefined => {
+        result = toTruthValue(key, callWithoutWaiting(cluster, key, evaluate))
+        return result
+      }
+      this.eventually(key, predicate, wait, () => [...explainResult(result), ...diagnoseWorkloads(cluster)])
+    }
+    this.awaitGoals()
+  }
+
+  override finish() {
+    return { ...super.finish(), names: this.names }
+  }
+}
+
+/** @throws {UsageError} When `evaluate` waits or acts on the cluster, even if it also throws. */
+function callWithoutWaiting(cluster: Cluster, key: string, evaluate: () => unknown): unknown {
+  const measure = (): number => cluster.now + cluster.clock.checkedWaits + cluster.system.recordedOperations.length
+  const before = measure()
+  const verify = (): void => {
+    if (measure() !== before)
+      throw new UsageError(`states: "${key}": a condition must not advance time or act. ${ASSERTION_HINT}`)
+  }
+  try {
+    return evaluate()
+  } finally {
+    verify()
+  }
+}
+
+const POLL_INTERVAL_MS = 500
+
+/** A run on a system that is not simulated. Its conditions are polled if it has a clock, and otherwise evaluated once. */
+class ExternalRun implements PathRun {
+  private readonly clock: ModelClock | undefined
+  private readonly startMs: number
+  private readonly checks = new Set<string>()
+  private readonly warnings: Diagnostic[] = []
+  private conditions = 0
+  private ending: { readonly error: unknown } | undefined
+
+  constructor(clock: ModelClock | undefined) {
+    this.clock = clock
+    this.startMs = clock?.now() ?? 0
+  }
+
+  get hasEnded(): boolean {
+    return this.ending !== undefined
+  }
+
+  end(error: unknown): void {
+    this.ending ??= { error }
+  }
+
+  countCheck(name: string): void {
+    this.checks.add(name)
+  }
+
+  async awaitConditions(conditions: readonly StateCondition[]): Promise<void> {
+    const { clock } = this
+    this.conditions += conditions.length
+    if (clock === undefined && conditions.some(({ wait }) => wait.within || wait.stableFor)) this.warnings.push(NO_CLOCK)
+    const polls = new Set(conditions.map((condition) => createPoll(condition, clock)))
+    while (polls.size > 0) {
+      for (const isDone of polls) if (await isDone()) polls.delete(isDone)
+      if (polls.size > 0) await clock?.sleep(POLL_INTERVAL_MS)
+    }
+  }
+
+  finish(): Omit<PathOutcome, 'path'> {
+    const { conditions, warnings } = this
+    const error = this.ending?.error
+    if (isAuthoringError(error)) throw error
+    const describe = (): Diagnostic =>
+      createDiagnostic({
+        ...(error instanceof RunEndedError ? error.diagnostic : describeAssertion(error)),
+        atMs: Math.round((this.clock?.now() ?? 0) - this.startMs),
+      })
+    const failures = this.hasEnded ? [describe()] : []
+    return { result: createRunResult({ failures, warnings, conditions, checks: [...this.checks] }), error }
+  }
+}
+
+/** Returns a function that evaluates the condition, and returns whether it has held for its stability window. */
+function createPoll({ key, evaluate, wait }: StateCondition, clock: ModelClock | undefined): () => Promise<boolean> {
+  const { within, withinMs, stableForMs = MIN_WINDOW_MS } = resolveWait(key, wait)
+  const deadlineMs = (clock?.now() ?? 0) + withinMs
+  let trueSinceMs: number | undefined
+  let wasTrue = false
+  return async () => {
+    const result = toTruthValue(key, await evaluate())
+    const fail = (remark: string): never => {
+      const message = `eventually: ${key} (${remark})`
+      throw new RunEndedError('failed', { kind: 'eventually', property: key, message, details: explainResult(result) })
+    }
+    if (clock === undefined) return result === true || fail('not true')
+    const nowMs = clock.now()
+    if (result !== true) {
+      trueSinceMs = undefined
+      return nowMs >= deadlineMs && fail(describeTimeout(within, wasTrue))
+    }
+    wasTrue = true
+    trueSinceMs ??= nowMs
+    return nowMs - trueSinceMs >= stableForMs
+  }
+}
+
+const NO_CLOCK = createDiagnostic({
+  kind: 'coverage',
+  property: 'waiting',
+  message: 'within and stableFor had no effect, because the system has neither a cluster nor a clock field.',
+})
