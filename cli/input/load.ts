@@ -15,7 +15,7 @@ import {
   loadExpandedPaths,
   type ManifestInput,
 } from './manifests.ts'
-import { createVitestStubs } from './test-file.ts'
+import { createVitestStubs, type DeclaredTests } from './test-file.ts'
 
 const SCENARIO_EXTENSIONS = new Set(['.ts', '.js', '.mts', '.mjs', '.cts', '.cjs'])
 
@@ -59,8 +59,9 @@ export async function loadInputFiles(
  */
 export async function loadScenarios(file: string, { includeTests = false } = {}): Promise<LoadedScenario[]> {
   if (!existsSync(file)) throw new InvalidInputError(`${file}: no such file`)
-  const tests: Scenario[] = []
-  const exported = await importModule(file, includeTests ? createVitestStubs(tests) : {})
+  const { scenarios: tests, exported } = includeTests
+    ? await loadTestFile(file)
+    : { scenarios: [], exported: await importModule(file) }
   // CommonJS exports arrive as the module itself or under `default`; an export may also be a list of scenarios.
   const values = [...tests, exported, ...listValues(exported), ...listValues(exported).flatMap(listValues)]
   const scenarios = [...new Set(values)].filter(isScenario)
@@ -79,11 +80,17 @@ export async function loadScenarios(file: string, { includeTests = false } = {})
   return scenarios.map((scenario) => ({ ...scenario, file }))
 }
 
+/** Returns the tests that a vitest file declares, and its exports. @throws {InvalidInputError} When it cannot be loaded. */
+export async function loadTestFile(file: string): Promise<DeclaredTests & { readonly exported: unknown }> {
+  if (!existsSync(file)) throw new InvalidInputError(`${file}: no such file`)
+  const declared: DeclaredTests = { scenarios: [], models: [] }
+  return { ...declared, exported: await importModule(file, await createVitestStubs(declared)) }
+}
+
 /** Loads TypeScript or JavaScript, ESM or CommonJS. The module shares this process's copy of the library. */
 export async function importModule(file: string, stubs: Record<string, unknown> = {}): Promise<unknown> {
   const { createJiti } = await import('jiti')
   const virtualModules = {
-    ...stubs,
     xstate: await import('xstate'),
     'kube-orrery': await import('#machines/index'),
     'kube-orrery/diagrams': await import('#machines/diagrams'),
@@ -91,6 +98,7 @@ export async function importModule(file: string, stubs: Record<string, unknown> 
     'kube-orrery/testing': await import('#testing/index'),
     'kube-orrery/controller': await import('#client/index'),
     'kube-orrery/runtime': await import('#runtime/index'),
+    ...stubs,
   }
   // This entry point depends on the present module, so it cannot be imported here.
   const alias = {

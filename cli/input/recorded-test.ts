@@ -6,7 +6,8 @@ import { createDiagnostic, judge, type Verdict } from '#testing/engine/verdict'
 import { formatVirtualTime, pluralize } from '../output/terminal.ts'
 import { recordReadinessRun, runReadinessTest } from '../until.ts'
 import { restoreConfigCode } from './config.ts'
-import { findScenario, type RecordedTest, type RunRecording } from './recording-setup.ts'
+import { replayModelPath } from './recorded-model.ts'
+import { findScenario, type RecordedTest, type RunRecording, recordModelPath } from './recording-setup.ts'
 import { ScenarioRunner } from './run-scenario.ts'
 
 /** The verdict on a new run of a recorded test, and the recording of that run. */
@@ -42,6 +43,11 @@ async function runAgain(
     case 'readiness': {
       const run = runReadinessTest(createCluster(restoreConfigCode(test.options)), test.input, test.flags)
       return { verdict: run.verdict, recording: recordReadinessRun(run, test.input, test.flags) }
+    }
+    case 'model': {
+      if (file === undefined) return undefined
+      const { verdict, cluster } = await replayModelPath(test, file)
+      return { verdict, recording: recordModelPath(cluster, test, verdict.failures[0]) }
     }
     case 'scenario': {
       if (file === undefined) return undefined

@@ -16,9 +16,10 @@ import type { SearchJob } from '#testing/search/search'
 import type { CheckScenarioOptions } from '#testing/search/seeds'
 import { getErrorMessage, InvalidInputError } from '../errors.ts'
 import { applyManifestInput } from './apply-manifests.ts'
-import { restoreConfigCode } from './config.ts'
+import { containsCode, restoreConfigCode } from './config.ts'
 import { type LoadedScenario, loadScenarios } from './load.ts'
 import type { ManifestInput } from './manifests.ts'
+import { type RecordedModelPath, replayModelPath } from './recorded-model.ts'
 
 export interface ScenarioReference {
   /** The scenario's name and its file, relative to the working directory. */
@@ -26,6 +27,8 @@ export interface ScenarioReference {
   readonly options: Partial<ClusterOptions>
   /** Set if the scenario's body spawns machines. A replay runs the body once, on these objects, to obtain them. */
   readonly spawnsMachines?: ManifestInput
+  /** Set if the code belongs to a model instead. A replay runs this path once to obtain it. */
+  readonly model?: RecordedModelPath
 }
 export type RecordedClusterSetup = Partial<ClusterOptions> | ScenarioReference
 
@@ -51,6 +54,7 @@ export interface ReadinessWaitFlags {
 
 /** The test that made a recording, as JSON data. `orrery replay` runs it again; `file` is only a hint. */
 export type RecordedTest =
+  | RecordedModelPath
   | {
       readonly kind: 'scenario'
       readonly file: string
@@ -94,6 +98,18 @@ export function toScenarioSetting(
   return isPlainData(scenarioOptions) ? { ...scenarioOptions, ...options } : { scenario, options }
 }
 
+/** Returns a recording from which `orrery replay` can run a model's path again. */
+export function recordModelPath({ recording }: Cluster, test: RecordedModelPath, failure?: Diagnostic): RunRecording {
+  const { file, name } = test
+  const needsCode = containsCode(recording.setting) || hasSpawnedMachines(recording)
+  return {
+    ...recording,
+    ...(needsCode && { setting: { scenario: { file, name }, options: {}, model: test } }),
+    test,
+    ...(failure && { failure: toRecordedFailure(name, failure) }),
+  }
+}
+
 /** Whether the cluster was given machines by `spawn`, which its options do not contain. */
 export function hasSpawnedMachines({ setting, operations }: Recording<ClusterOptions>): boolean {
   const registry = buildMachineRegistry(setting)
@@ -125,6 +141,12 @@ export async function createClusterForReplay(
 ): Promise<Cluster> {
   try {
     if (!isScenarioReference(setting)) return createCluster(restoreConfigCode(setting), sink, beforePowerOn)
+    if (setting.model !== undefined && typeof file === 'string') {
+      const { options, system } = (await replayModelPath(setting.model, file)).cluster
+      const cluster = createCluster(options, sink, beforePowerOn)
+      cluster.system.internals.logics = system.internals.logics
+      return cluster
+    }
     const scenario = typeof file === 'object' ? file : await findScenario(setting.scenario, file)
     const options = { ...scenario.options, ...restoreConfigCode(setting.options) }
     const cluster = createCluster(options, sink, beforePowerOn)

@@ -1,5 +1,18 @@
-/** Finds the scenarios of a vitest file without running its tests, so that a replay can use their machines. */
+/** Finds the scenarios and models of a vitest file without running its tests, so that a replay can run one of them. */
+import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import type { AnyStateMachine } from 'xstate'
+import { UsageError } from '#cluster/usage-error'
+import type { ModelTest } from '#testing/model/test-plan'
 import { type Scenario, scenario } from '#testing/scenario/scenario'
+import { getErrorMessage } from '../errors.ts'
+import { PACKAGE_ROOT } from '../package-root.ts'
+
+/** The arguments of the `scenarioTest` and `testModel` calls of a file, in order. */
+export interface DeclaredTests {
+  readonly scenarios: Scenario[]
+  readonly models: ModelTest<AnyStateMachine, unknown>[]
+}
 
 /** Accepts any chain of calls and properties, such as `test.each(…)(…)`, and does nothing. */
 const ignore: object = new Proxy(() => undefined, {
@@ -7,8 +20,25 @@ const ignore: object = new Proxy(() => undefined, {
   apply: () => ignore,
 })
 
-/** Returns replacements for the vitest modules. They add each `scenarioTest` to `scenarios`. */
-export function createVitestStubs(scenarios: Scenario[]): Record<string, unknown> {
+/** Returns vitest's own assertions, with the matchers. An assertion must never be ignored, or a failed run would pass. */
+async function loadAssertions(): Promise<Record<string, unknown>> {
+  try {
+    const { expect, assert, vi } = await import('vitest')
+    // This entry point depends on the present module, so it is named by its path.
+    const entry = import.meta.url.endsWith('.ts') ? 'cli/vitest/index.ts' : 'dist/cli/vitest/index.js'
+    await import(pathToFileURL(join(PACKAGE_ROOT, entry)).href)
+    return { expect, assert, vi }
+  } catch (error) {
+    const refuse = (): never => {
+      throw new UsageError(`the test's assertions need vitest, which cannot be loaded: ${getErrorMessage(error)}`)
+    }
+    const unavailable = new Proxy(refuse, { get: () => refuse })
+    return { expect: unavailable, assert: unavailable, vi: ignore }
+  }
+}
+
+/** Returns replacements for the modules that declare tests. They add each test to `declared`. */
+export async function createVitestStubs({ scenarios, models }: DeclaredTests): Promise<Record<string, unknown>> {
   const describe = (...args: unknown[]) => args.findLast((arg) => typeof arg === 'function')?.()
   const forEachRow = (spread: boolean) => (rows: unknown[]) => (_: string, define: (...row: unknown[]) => void) => {
     for (const row of rows) define(...(spread ? [row].flat() : [row]))
@@ -16,15 +46,19 @@ export function createVitestStubs(scenarios: Scenario[]): Record<string, unknown
   Object.assign(describe, {
     only: describe,
     skip: ignore,
+    sequential: describe,
     concurrent: describe,
     each: forEachRow(true),
     for: forEachRow(false),
   })
-  const ignored = ['test', 'it', 'expect', 'assert', 'vi', 'beforeAll', 'beforeEach', 'afterAll', 'afterEach']
+  const ignored = ['test', 'it', 'beforeAll', 'beforeEach', 'afterAll', 'afterEach']
   const scenarioTest = (...args: Parameters<typeof scenario> | [Scenario]) =>
     scenarios.push(typeof args[0] === 'string' ? scenario(...(args as Parameters<typeof scenario>)) : args[0])
+  const testModel = (model: DeclaredTests['models'][number]) => void models.push(model)
+  const declarations = { ...Object.fromEntries(ignored.map((name) => [name, ignore])), describe, suite: describe }
   return {
-    vitest: { ...Object.fromEntries(ignored.map((name) => [name, ignore])), describe, suite: describe },
-    'kube-orrery/vitest': { scenarioTest },
+    vitest: { ...declarations, ...(await loadAssertions()) },
+    'kube-orrery/vitest': { scenarioTest, testModel },
+    'kube-orrery/testing': { ...(await import('#testing/index')), testModel },
   }
 }

@@ -15,6 +15,7 @@ const { paths } = JSON.parse(readFileSync(join(root, 'tsconfig.json'), 'utf8')).
 const ENTRIES = [
   ...Object.values(paths).map(([file]) => file.slice('./'.length, -'.ts'.length)),
   'cli/main',
+  'cli/testing',
   'cli/jobs/thread',
 ]
 await build(

@@ -48,7 +48,8 @@ export function withoutFailureReports<T>(run: () => T): T {
 }
 
 function reportFailure(cluster: Cluster, name: string | undefined, diagnostic: Diagnostic): string {
-  if (isInScenario) return diagnostic.message
+  const isInTestRun = isInScenario || cluster.queryListener !== undefined
+  if (isInTestRun) return diagnostic.message
   const failure = toRecordedFailure(name ?? 'expectation', diagnostic)
   const lines = formatFailure(failure.name, diagnostic)
   if (!containsCode(cluster.options) && !hasSpawnedMachines(cluster.recording))

@@ -11,16 +11,18 @@ import { getResultPath } from '../output/results.ts'
 import { formatFailure, formatRemarks, formatReplayCommands } from '../output/verdict.ts'
 import { filterTestErrors } from './filter.ts'
 
+type RecordedRun = Pick<FinishedRun, 'cluster' | 'error'> & { readonly recording: RunRecording }
+
 /**
  * Prints the assumptions and warnings, and throws unless the test has passed.
  *
- * @param reproduce Returns the run of the first failure.
+ * @param reproduce Returns the run of the first failure, or only its error if it had no simulated cluster.
  * @throws {Error} With the report. After a failed assertion it is that assertion's error, so vitest shows its diff.
  */
 export async function assertVerdict<F extends Diagnostic>(
   name: string,
   verdict: Omit<Verdict, 'failures'> & { readonly failures: readonly F[] },
-  reproduce: (failure: F) => Pick<FinishedRun, 'cluster' | 'error'> & { readonly recording: RunRecording },
+  reproduce: (failure: F) => RecordedRun | Pick<FinishedRun, 'error'>,
 ): Promise<void> {
   const notes = [...formatAssumptionSummary(verdict.assumptions), ...formatRemarks({ ...verdict, inconclusive: [] })]
   if (notes.length > 0) console.warn(filterText(notes.join('\n')))
@@ -29,12 +31,22 @@ export async function assertVerdict<F extends Diagnostic>(
   const reasons = formatRemarks({ ...verdict, warnings: [] })
   const [failure] = verdict.failures
   if (failure === undefined) throw new Error([`INCONCLUSIVE  ${name}`, ...reasons].join('\n'))
-  const { cluster, error, recording } = reproduce(failure)
+  const run = reproduce(failure)
+  const { error } = run
+  const lines =
+    'cluster' in run
+      ? [...formatFailure(name, failure), ...reasons, ...(await saveResults(name, run))]
+      : [`FAIL  ${name}`, ...[failure.message, ...failure.details].map((line) => `  ${line}`), ...reasons]
+  const message = lines.join('\n')
+  throw failure.kind === 'assertion' && error instanceof Error ? withMessage(error, message) : new Error(message)
+}
+
+/** Writes the recording and the report, and returns the lines that name them. */
+async function saveResults(name: string, { cluster, recording }: RecordedRun): Promise<string[]> {
   const report = getResultPath(name, recording, 'html')
   await writeTraceReport(report, name, traceCluster(cluster, recording.failure))
   const [replay] = formatReplayCommands(recording)
-  const message = [...formatFailure(name, failure), ...reasons, replay, `  Inspect: ${report}`].join('\n')
-  throw failure.kind === 'assertion' && error instanceof Error ? withMessage(error, message) : new Error(message)
+  return [replay, `  Inspect: ${report}`]
 }
 
 function withMessage(error: Error, message: string): Error {

@@ -35,6 +35,14 @@ export class ClusterClock {
     })
   }
 
+  /** Makes a fork observe at the same moments as its original, so that its waits end at the same times. */
+  continueFrom(original: ClusterClock): void {
+    this.scheduledObservations = original.scheduledObservations
+    this.lastObservedAt = original.lastObservedAt
+    this.lastObservedRevision = original.lastObservedRevision
+    this.hasUnobservedOperation = original.hasUnobservedOperation
+  }
+
   /** See `Cluster.addObserver`. */
   addObserver(observer: () => void): () => void {
     this.observers = [...this.observers, observer]

@@ -160,7 +160,9 @@ export class Cluster {
 
   /** Returns an independent copy of the cluster in its current state. Forking is cheap. Observers are not copied. */
   fork(): Cluster {
-    return this.withSystem(this.system.fork())
+    const copy = this.withSystem(this.system.fork())
+    copy.clock.continueFrom(this.clock)
+    return copy
   }
 
   /**

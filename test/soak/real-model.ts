@@ -21,6 +21,9 @@ export async function runModelOnBothTargets(totals: SoakTotals, folder: string):
       `SKIPPED on a real control plane: ${missing.join(', ')} not on the PATH; install etcd, and kubernetes-server and kubernetes-client 1.32 from conda-forge`,
     )
   await withRealControlPlane(folder, async (kubeconfig) =>
-    print('a real control plane', await runModel({ ...model, stableFor: '3s', setup: () => createKubeconfigTarget(kubeconfig) })),
+    print(
+      'a real control plane',
+      await runModel({ ...model, stableFor: '3s', setup: () => createKubeconfigTarget(kubeconfig) }),
+    ),
   )
 }

@@ -93,9 +93,27 @@ export class NameTracker implements QueryListener {
     this.addresses.set(address, isRunning || this.addresses.get(address) === true)
   }
 
+  /** Returns the names of several stopped runs. A name that one has used may match an object of another. */
+  static finishAll(trackers: readonly NameTracker[]): NameUse[] {
+    const [first] = trackers
+    if (first === undefined) return []
+    const all = new NameTracker(first.cluster)
+    all.clusters.push(...trackers.flatMap(({ clusters }) => clusters))
+    all.earlierStores.push(...trackers.flatMap(({ earlierStores }) => earlierStores))
+    for (const [id, missing] of trackers.flatMap(({ objects }) => [...objects]))
+      if (missing === undefined || !all.objects.has(id)) all.objects.set(id, missing)
+    for (const [address, wasRunning] of trackers.flatMap(({ addresses }) => [...addresses]))
+      all.onActorQuery(address, wasRunning)
+    return all.finish(true)
+  }
+
+  stop(): void {
+    for (const cleanup of this.cleanups.splice(0)) cleanup()
+  }
+
   /** Stops tracking, and returns every name that was used. */
   finish(includesQueries: boolean): NameUse[] {
-    for (const cleanup of this.cleanups.splice(0)) cleanup()
+    this.stop()
     if (!includesQueries) for (const names of [this.objects, this.addresses]) names.clear()
     return [
       ...[...this.objects].map(([id, missing]) => this.checkObject(id, missing)),

@@ -132,7 +132,10 @@ export class Goal {
 
   private createTimeoutError(): RunEndedError {
     const { condition, wait, explain } = this
-    const remark = `not within ${wait.within}${condition.wasTrue ? ': it was true, but did not stay true' : ''}`
+    const remark = describeTimeout(wait.within, condition.wasTrue)
     return new RunEndedError('failed', { ...condition.describe(remark), ...(explain && { details: explain() }) })
   }
 }
+
+export const describeTimeout = (within: ResolvedWait['within'], wasTrue: boolean): string =>
+  `not within ${within}${wasTrue ? ': it was true, but did not stay true' : ''}`

@@ -15,7 +15,7 @@ import { findConsistencyViolations } from '../etcd/consistency.ts'
 import { formatInvariantViolation, InvariantMonitor } from '../invariants/invariants.ts'
 import { findConvergenceBlockers } from '../invariants/settled.ts'
 import { classifyError, isAuthoringError, isClusterError, RunEndedError } from './errors.ts'
-import { NameTracker } from './names.ts'
+import { NameTracker, type NameUse } from './names.ts'
 import { type ClusterPredicate, Condition, Goal, requireInvariant, StabilityWindow } from './properties.ts'
 import { createDiagnostic, type Diagnostic, type DiagnosticInput, type Requirement, type RunResult } from './verdict.ts'
 
@@ -57,7 +57,7 @@ export function runTest(cluster: Cluster, script: (run: TestRun) => void, option
 export class TestRun {
   readonly cluster: Cluster
   private readonly options: RunOptions
-  private readonly names: NameTracker
+  protected readonly names: NameTracker
   private readonly generatedFaults: FaultHandle[] = []
   private readonly history: EtcdHistoryRecorder | undefined
   private readonly earlierWaits: number
@@ -263,7 +263,7 @@ export class TestRun {
     })
     this.isFinished = true
     for (const cleanup of this.cleanups.splice(0)) cleanup()
-    const nameUses = this.names.finish(options.names !== false)
+    const nameUses = this.finishNames()
     const error = this.ending?.error
     if (this.hasEnded && !this.isJudged(error)) throw error
     for (const { id, problem, outcome } of nameUses) this.require(id, problem, outcome)
@@ -271,6 +271,10 @@ export class TestRun {
     if (cluster.clock.checkedWaits > this.earlierWaits) this.countCheck('waits')
     if (history !== undefined) this.checkConsistency(history)
     return { result: this.toResult(), cluster, error }
+  }
+
+  protected finishNames(): readonly NameUse[] {
+    return this.names.finish(this.options.names !== false)
   }
 
   private toResult(): RunResult {

@@ -6,7 +6,16 @@ import type { Recording } from '#runtime/record'
 import { isAuthoringError } from '../engine/errors.ts'
 import { NameTracker, type NameUse } from '../engine/names.ts'
 import { isSameFailure, shrinkList } from '../engine/shrink.ts'
-import { type Coverage, createDiagnostic, type Diagnostic, getDiagnosticKey, judge, type Requirement, type RunResult, type Verdict } from '../engine/verdict.ts'
+import {
+  type Coverage,
+  createDiagnostic,
+  type Diagnostic,
+  getDiagnosticKey,
+  judge,
+  type Requirement,
+  type RunResult,
+  type Verdict,
+} from '../engine/verdict.ts'
 import type { ModelCoverage } from './coverage.ts'
 import { findCluster, findRealClock, type PathOutcome, runPath } from './run-path.ts'
 import {
@@ -186,7 +195,9 @@ function requireNames(outcomes: readonly PathOutcome[]): RunResult[] {
   const toRequirement = ({ id, problem, outcome }: NameUse, seed: number): Requirement =>
     problem === undefined ? { id } : { id, unmet: { outcome, diagnostic: createDiagnostic({ ...problem, seed }) } }
   return outcomes.map(({ result }, i) =>
-    i > 0 ? result : { ...result, requirements: [...result.requirements, ...uses.map((use) => toRequirement(use, result.seed))] },
+    i > 0
+      ? result
+      : { ...result, requirements: [...result.requirements, ...uses.map((use) => toRequirement(use, result.seed))] },
   )
 }
 

@@ -6,12 +6,18 @@ import { UsageError } from '#cluster/usage-error'
 import { MIN_WINDOW_MS, resolveWait, type WaitOptions } from '#cluster/waiting'
 import { formatStateValue } from '#runtime/inspect/state'
 import { describeAssertion, isAuthoringError, RunEndedError } from '../engine/errors.ts'
-import type { NameTracker } from '../engine/names.ts'
+import type { NameTracker, NameUse } from '../engine/names.ts'
 import { describeTimeout } from '../engine/properties.ts'
 import { TestRun } from '../engine/run.ts'
 import { createDiagnostic, createRunResult, type Diagnostic, type RunResult } from '../engine/verdict.ts'
 import type { ModelClock } from './target.ts'
-import { formatModelEvent, listActiveKeys, type ParsedModelTest, type PlannedPath, type PlannedStep } from './test-plan.ts'
+import {
+  formatModelEvent,
+  listActiveKeys,
+  type ParsedModelTest,
+  type PlannedPath,
+  type PlannedStep,
+} from './test-plan.ts'
 
 /** A path that has run. */
 export interface PathOutcome {
@@ -120,10 +126,6 @@ const explainResult = (result: unknown): string[] =>
   result === undefined ? [`The condition returned undefined, which is not true. ${ASSERTION_HINT}`] : []
 
 class SimulatedRun extends TestRun implements PathRun {
-  constructor(cluster: Cluster) {
-    super(cluster, { names: false })
-  }
-
   awaitConditions(conditions: readonly StateCondition[]): void {
     const { cluster } = this
     for (const { key, evaluate, wait } of conditions) {
@@ -139,6 +141,11 @@ class SimulatedRun extends TestRun implements PathRun {
 
   override finish() {
     return { ...super.finish(), names: this.names }
+  }
+
+  protected override finishNames(): readonly NameUse[] {
+    this.names.stop()
+    return []
   }
 }
 
@@ -188,7 +195,8 @@ class ExternalRun implements PathRun {
   async awaitConditions(conditions: readonly StateCondition[]): Promise<void> {
     const { clock } = this
     this.conditions += conditions.length
-    if (clock === undefined && conditions.some(({ wait }) => wait.within || wait.stableFor)) this.warnings.push(NO_CLOCK)
+    if (clock === undefined && conditions.some(({ wait }) => wait.within || wait.stableFor))
+      this.warnings.push(NO_CLOCK)
     const polls = new Set(conditions.map((condition) => createPoll(condition, clock)))
     while (polls.size > 0) {
       for (const isDone of polls) if (await isDone()) polls.delete(isDone)

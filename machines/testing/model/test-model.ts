@@ -17,10 +17,9 @@ export interface TestModelOptions<M extends AnyStateMachine, S> extends ModelTes
   readonly timeoutMs?: number
 }
 
-/** The parts of vitest's test context that a reporter uses. Other frameworks do not pass them. */
+/** The part of vitest's test context that a reporter uses. Other frameworks do not pass it. */
 export interface CaseContext {
   readonly task?: unknown
-  readonly annotate?: unknown
 }
 
 /** Ends a test case. It throws unless the verdict is a pass. */
@@ -54,10 +53,10 @@ export function registerModelCases<M extends AnyStateMachine, S>(
   let previous: Promise<unknown> | undefined
   const register = (name: string, judge: () => Promise<JudgedPaths>, limitMs: number): void => {
     // vitest requires the context to be destructured.
-    const body = async ({ task, annotate }: CaseContext = {}): Promise<void> => {
+    const body = async ({ task }: CaseContext = {}): Promise<void> => {
       const judged = previous?.then(judge, judge) ?? judge()
       previous = judged
-      await report(await judged, plan, { task, annotate })
+      await report(await judged, plan, { task })
     }
     test(name, body, Math.min(limitMs, MAX_TIMEOUT_MS))
   }

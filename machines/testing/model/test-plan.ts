@@ -171,7 +171,13 @@ function findModelProblem(
   return undefined
 }
 
-function findUnknownState({ machine, events, states, assertions, allowUnreached }: ParsedModelTest): string | undefined {
+function findUnknownState({
+  machine,
+  events,
+  states,
+  assertions,
+  allowUnreached,
+}: ParsedModelTest): string | undefined {
   const names = ['*', ...listStateNodes(machine).slice(1).map(formatStatePath)]
   const used = {
     states: Object.keys(states),

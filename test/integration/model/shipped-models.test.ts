@@ -7,7 +7,7 @@ import {
   createNodeFailureModel,
   createPodLifecycleModel,
   createRolloutModel,
-  type ModelTestReport,
+  type ModelVerdict,
   runModel,
   testModel,
 } from '#testing/index'
@@ -22,26 +22,26 @@ function plantBug(id: string, guard: string, result: boolean) {
   const machine = builtInMachines.find((candidate) => candidate.id === id) as AnyStateMachine
   return { machines: [machine.provide({ guards: { [guard]: createActionHelpers().when(() => result) } })] }
 }
-const getShortestFailure = ({ failures }: ModelTestReport) => failures[0]?.events.map(({ type }) => type)
+const getShortestFailure = ({ failures }: ModelVerdict) => failures[0]?.events.map(({ type }) => type)
 
 describe('planted bugs', { timeout: 60_000 }, () => {
   test('a kubelet that ignores failed probes', async () => {
-    const report = await runModel(createPodLifecycleModel(plantBug('probe-worker', 'probe succeeded', true)))
-    expect(getShortestFailure(report)).toEqual(['create', 'uncordon', 'failProbe'])
+    const verdict = await runModel(createPodLifecycleModel(plantBug('probe-worker', 'probe succeeded', true)))
+    expect(getShortestFailure(verdict)).toEqual(['create', 'uncordon', 'failProbe'])
   })
   test('a Deployment controller that ignores spec.paused', async () => {
-    const report = await runModel(createRolloutModel(plantBug('deployment', 'deployment is paused', false)))
-    expect(getShortestFailure(report)).toEqual(['create', 'updateWhilePaused'])
-    expect(report.failures[0]?.message).toContain('the ReplicaSets with pods are [nginx:1.26 2/2]')
+    const verdict = await runModel(createRolloutModel(plantBug('deployment', 'deployment is paused', false)))
+    expect(getShortestFailure(verdict)).toEqual(['create', 'updateWhilePaused'])
+    expect(verdict.failures[0]).toMatchObject({ kind: 'eventually', property: 'paused', seed: 42 })
   })
   test('an eviction that ignores tolerationSeconds', async () => {
-    const report = await runModel(createNodeFailureModel(plantBug('pod-eviction', 'taint is not tolerated', true)))
-    expect(getShortestFailure(report)).toEqual(['partition'])
+    const verdict = await runModel(createNodeFailureModel(plantBug('pod-eviction', 'taint is not tolerated', true)))
+    expect(getShortestFailure(verdict)).toEqual(['partition'])
   })
   test('a candidate that takes a valid Lease', async () => {
-    const report = await runModel(
+    const verdict = await runModel(
       createLeaderElectionModel(plantBug('leader-elector', 'another candidate holds the lease', false)),
     )
-    expect(getShortestFailure(report)).toEqual(['startSecond'])
+    expect(getShortestFailure(verdict)).toEqual(['startSecond'])
   })
 })

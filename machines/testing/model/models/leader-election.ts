@@ -28,7 +28,7 @@ const MAX_RENEWAL_GAP_MS = 5_000
 function findLeader(cluster: Cluster): string | undefined {
   const lease = cluster.object<Lease>('leases', 'kube-scheduler', 'kube-system')?.spec
   if (lease === undefined) return undefined
-  const ageMs = EPOCH_MS + cluster.now - parseOptionalTime(lease.renewTime)
+  const ageMs = cluster.options.epochMs + cluster.now - parseOptionalTime(lease.renewTime)
   return ageMs > MAX_RENEWAL_GAP_MS ? 'nobody' : lease.holderIdentity?.split('_')[0]
 }
 const isLeader = (host: string) => (cluster: Cluster) => findLeader(cluster) === host

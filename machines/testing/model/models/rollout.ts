@@ -35,7 +35,10 @@ const describeReplicaSets = (target: ModelTarget): string[] =>
   target
     .get<ReplicaSet>('replicasets')
     .filter(({ spec, status }) => spec.replicas || status?.replicas)
-    .map(({ spec, status }) => `${spec.template?.spec?.containers[0]?.image} ${status?.readyReplicas ?? 0}/${spec.replicas}`)
+    .map(
+      ({ spec, status }) =>
+        `${spec.template?.spec?.containers[0]?.image} ${status?.readyReplicas ?? 0}/${spec.replicas}`,
+    )
     .sort()
 
 /** The controller has observed the Deployment, and only these ReplicaSets have pods. */

@@ -38,7 +38,7 @@ describe('model tests', () => {
         return { ...this }
       },
     })
-    expect(await runModel({ ...createTest({ close }), setup })).toMatchObject({ ok: true, pathCount: 2 })
+    expect(await runModel({ ...createTest({ close }), setup })).toMatchObject({ ok: true, coverage: { paths: 2 } })
     expect(close).toHaveBeenCalledTimes(1)
   })
 
@@ -62,25 +62,128 @@ describe('model tests', () => {
     ])
     const [, longer, summary] = cases.values()
     await expect(longer?.()).rejects.toThrow('3. unlock: closed')
-    await expect(summary?.()).rejects.toThrow(
-      'Shortest failing path: close → open: the assertion for "*" returned false',
-    )
+    await expect(summary?.()).rejects.toThrow(/^FAIL {2}eventually: \* \(not true\)\n.*\n.*\n.*\n +2\. open: open\n/)
   })
 
   it.each([
     [{ events: {} }, 'add an action for "close"'],
     [createTest({ kick: moveTo('open') }), 'the model never takes "kick"'],
-    [
-      {
-        machine: createMachine({ on: { pay: { guard: ({ event }) => event.amount > 0, actions: 'pay' } } }) as never,
-        events: { pay: moveTo('open') },
-      },
-      'the model never takes "pay"',
-    ],
-    [{ states: { open: () => true } }, 'add an assertion for "closed"'],
-    [{ states: { opened: () => true } }, 'there is no state "opened"'],
-    [{ states: { '*': () => true, locked: () => true }, traversal: { maxDepth: 1 } }, 'no path stops in "locked"'],
-  ])('rejects incomplete definition %#', async (changes, message) => {
+    [{ states: { open: () => true } }, 'add a condition or an assertion for "closed"'],
+    [{ states: { opened: () => true } }, 'states: there is no state "opened"'],
+    [{ assertions: { opened: () => true } }, 'assertions: there is no state "opened"'],
+    [{ allowUnreached: ['opened'] }, 'allowUnreached: there is no state "opened"'],
+    [{ assertions: { open: () => false } }, '"open" returned false'],
+    [{ states: { '*': () => 'yes' as never } }, 'must return a boolean, got string'],
+    [{ states: { '*': { condition: () => true, withn: 1 } } }, 'did you mean "within"'],
+    [{ assertion: {} }, 'did you mean "assertions"'],
+    [{ stableFor: 'soon' as never }, 'stableFor: expected a duration'],
+  ])('rejects invalid definition %#', async (changes, message) => {
     await expect(runModel({ ...createTest(), ...changes })).rejects.toThrow(message)
+  })
+
+  it('does not take undefined for true', async () => {
+    expect((await runModel({ ...createTest(), states: { '*': () => undefined } })).status).toBe('failed')
+  })
+})
+
+describe('coverage', () => {
+  const listGaps = async (test: object) =>
+    (await runModel({ ...createTest(), ...test })).inconclusive.map(({ property }) => property)
+  const createTill = (transition: object, states = {}) => ({
+    machine: createMachine({
+      initial: 'open',
+      states: { open: { on: { pay: { guard: ({ event }) => event.amount > 0, ...transition } } }, ...states },
+    }),
+    events: { pay: moveTo('paid') },
+  })
+  const paid = { initial: 'cash', states: { cash: {} } }
+
+  it.each([
+    ['a bound', { traversal: { maxDepth: 1 } }, ['state locked', 'event open'], ['locked', 'open']],
+    ['a missing payload', createTill({ target: 'paid' }, { paid }), ['state paid', 'state paid.cash'], ['paid']],
+    ['an event without a target', createTill({ actions: 'pay' }), ['event pay'], ['pay']],
+  ])('is inconclusive because of %s, unless that is allowed', async (_, test, gaps, allowUnreached) => {
+    expect(await listGaps(test)).toEqual(gaps)
+    expect(await listGaps({ ...test, allowUnreached })).toEqual([])
+  })
+
+  it('is inconclusive when no path stops in a state that has a condition', async () => {
+    const till = createTill({ guard: undefined, target: 'paid' }, { paid: { always: 'open' } })
+    const states = { open: () => true }
+    expect(await listGaps({ ...till, states })).toEqual([])
+    expect(await listGaps({ ...till, states: { ...states, paid: () => true } })).toEqual(['state paid'])
+  })
+
+  it('fails the summary case when it is inconclusive', async () => {
+    const bodies: (() => Promise<void>)[] = []
+    testModel({ ...createTest(), traversal: { maxDepth: 1 }, test: (_, body) => bodies.push(body) })
+    await expect(bodies.at(-1)?.()).rejects.toThrow('INCONCLUSIVE  no path stops in the state "locked"')
+  })
+})
+
+describe('shrinking', () => {
+  const detour = createMachine({
+    initial: 'a',
+    states: {
+      a: { on: { leave: 'b', finish: 'end' } },
+      b: { on: { return: 'c' } },
+      c: { on: { finish: 'end' } },
+      end: {},
+    },
+  })
+  const listFailingPaths = async (assertions: Record<string, (log: string[]) => void>) => {
+    const record = (log: string[], { type }: { type: string }) => log.push(type)
+    const { failures } = await runModel({
+      machine: detour,
+      setup: (): string[] => [],
+      events: { leave: record, return: record, finish: record },
+      assertions: { '*': () => undefined, ...assertions },
+    })
+    return failures.map(({ events }) => events.map(({ type }) => type).join())
+  }
+
+  it('removes the events that the failure does not need', async () => {
+    expect(await listFailingPaths({ end: (log) => expect(log).toEqual([]) })).toEqual(['finish'])
+  })
+
+  it('keeps the same property failing', async () => {
+    const end = (log: string[]): void => {
+      expect(log).not.toContain('leave')
+      expect(log).toEqual([])
+    }
+    expect(await listFailingPaths({ end })).toEqual(['finish', 'leave,return,finish'])
+  })
+})
+
+describe('a system with a clock', () => {
+  const poll = async (isTrueAt: (nowMs: number) => boolean, wait: object) => {
+    let nowMs = 0
+    const clock = { now: () => nowMs, sleep: async (durationMs: number) => (nowMs += durationMs) }
+    const states = { '*': async () => isTrueAt(nowMs) }
+    const { status } = await runModel({
+      machine: createMachine({}),
+      setup: () => ({ clock }),
+      events: {},
+      states,
+      ...wait,
+    })
+    return [status, nowMs]
+  }
+
+  it('is polled until the condition has held for its window', async () => {
+    const wait = { within: '10s', stableFor: '5s' }
+    expect(await poll((nowMs) => nowMs >= 10_000, wait)).toEqual(['passed', 15_000])
+    expect(await poll((nowMs) => nowMs > 10_000, wait)).toEqual(['failed', 10_000])
+    expect(await poll((nowMs) => nowMs !== 4_000, wait)).toEqual(['passed', 9_500])
+    expect(await poll((nowMs) => nowMs < 5_000, wait)).toEqual(['failed', 10_000])
+  })
+
+  it('has the usual defaults', async () => {
+    expect(await poll(() => true, {})).toEqual(['passed', 60_000])
+    expect(await poll(() => false, {})).toEqual(['failed', 600_000])
+  })
+
+  it('is needed for within and stableFor to have an effect', async () => {
+    expect((await runModel({ ...createTest(), stableFor: '1s' })).warnings).toMatchObject([{ property: 'waiting' }])
   })
 })

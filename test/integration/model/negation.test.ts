@@ -1,0 +1,78 @@
+/** For each shipped model and the guide's: negating a condition, or misspelling a name in it, must not pass. */
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import type { AnyStateMachine } from 'xstate'
+import { loadTestFile } from '#cli/input/load'
+import { Cluster } from '#cluster/cluster'
+import { createTempDirectory } from '#test/unit/cli/helpers'
+import { NameTracker } from '#testing/engine/names'
+import {
+  createLeaderElectionModel,
+  createNodeFailureModel,
+  createPodLifecycleModel,
+  createRolloutModel,
+  type ModelTest,
+} from '#testing/index'
+import { runPath } from '#testing/model/run-path'
+import { listActiveKeys, type ParsedModelTest, type PlannedPath, planModelTest } from '#testing/model/test-plan'
+
+type System = { fork(): System }
+type Condition = ParsedModelTest['states'][string]['condition']
+
+async function loadGuideModel() {
+  const guide = readFileSync(new URL('../../../docs/guides/model-based-testing.md', import.meta.url), 'utf8')
+  const file = join(createTempDirectory(), 'maintenance.test.ts')
+  writeFileSync(file, /```ts\n(.*?)```/s.exec(guide)?.[1] ?? '')
+  return (await loadTestFile(file)).models[0]
+}
+
+/** Returns a cluster whose queries misspell each name, and tell `onName`. */
+function misspell(cluster: Cluster, onName: () => void): Cluster {
+  const object = (resource: string, name: string, namespace?: string) => {
+    onName()
+    return cluster.object(resource, `${name}x`, namespace)
+  }
+  return Object.assign(Object.create(cluster), { object })
+}
+
+test.each([
+  ['pod-lifecycle', createPodLifecycleModel, 6],
+  ['rollout', createRolloutModel, 0],
+  ['node-failure', createNodeFailureModel, 2],
+  ['leader-election', createLeaderElectionModel, 6],
+  ['guide', loadGuideModel, 3],
+])('%s', async (_, create, conditionsWithNames) => {
+  const model = (await create()) as unknown as ModelTest<AnyStateMachine, System>
+  const { test: original, paths } = planModelTest({ within: '1m', ...model })
+  const forks = new Map<unknown, System>([[undefined, await model.setup()]])
+  /** Runs only the last step of a path, on a fork of the system before it. */
+  async function runLastStep(test: ParsedModelTest, path: PlannedPath) {
+    if (!forks.has(path.at(-2))) forks.set(path.at(-2), (await runLastStep(original, path.slice(0, -1))).system)
+    const system = (forks.get(path.at(-2)) as System).fork()
+    const outcome = await runPath(test, system, path, path.length - 1, async () => undefined)
+    if (test === original) expect(outcome.result).toMatchObject({ failures: [], inconclusive: [] })
+    return { ...outcome, system }
+  }
+  const prefixes = paths.flatMap((path) => path.map((_, i) => path.slice(0, i + 1))).sort((a, b) => a.length - b.length)
+  const misspelled = new Set<string>()
+  for (const [key, { condition, ...wait }] of Object.entries(original.states)) {
+    const path = prefixes.find((each) => each.some(({ state }) => listActiveKeys(state).includes(key))) as PlannedPath
+    const runWith = (changed: Condition) =>
+      runLastStep({ ...original, states: { [key]: { ...wait, condition: changed } } }, path)
+
+    const negated = await runWith((...args) => !condition(...args))
+    expect(negated.result.failures, `not ${key}`).toMatchObject([{ kind: 'eventually', property: key }])
+
+    if (!(negated.system instanceof Cluster)) continue
+    const { result, names } = await runWith((cluster, snapshot) =>
+      condition(
+        misspell(cluster as Cluster, () => misspelled.add(key)),
+        snapshot,
+      ),
+    )
+    const unmatched = NameTracker.finishAll(names ? [names] : []).filter(({ problem }) => problem?.object)
+    expect(result.failures.length + unmatched.length > 0, `misspelled ${key}`).toBe(misspelled.has(key))
+  }
+  expect(misspelled.size).toBe(conditionsWithNames)
+})

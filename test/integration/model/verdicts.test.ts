@@ -1,0 +1,136 @@
+/** The rules of a verdict, for models on a simulated cluster. */
+import { describe, expect, test } from 'vitest'
+import { createMachine } from 'xstate'
+import type { Cluster } from '#cluster/cluster'
+import { createCluster } from '#cluster/create'
+import { createSimulatedTarget, type ModelTest, runModel } from '#testing/index'
+import { buildObject, buildPod } from '#testing/model/manifests'
+
+const booted = createCluster({ nodes: 1, seed: 7 })
+const machine = createMachine({ initial: 'absent', states: { absent: { on: { create: 'ready' } }, ready: {} } })
+const podModel: ModelTest<typeof machine, Cluster> = {
+  machine,
+  setup: () => booted.fork(),
+  events: { create: (cluster) => cluster.apply(buildPod('web')) },
+  states: { absent: (c) => c.object('pods', 'web') === undefined, ready: (c) => c.pod('web').ready },
+  within: '10s',
+  stableFor: '8s',
+}
+const runWithReady = (ready: unknown, changes = {}) =>
+  runModel({ ...podModel, ...changes, states: { ...podModel.states, ready: ready as never } })
+
+describe('conditions', () => {
+  test('pass when they become true and stay true', async () => {
+    expect(await runModel(podModel)).toMatchObject({
+      status: 'passed',
+      coverage: { runs: 1, paths: 1, conditions: 2, states: { reached: 2 }, transitions: { reached: 1 } },
+    })
+  })
+
+  test('are not true when they are undefined', async () => {
+    const ready = (c: Cluster) => c.object('pods', 'web')?.status?.containerStatuses?.every((each) => each.ready)
+    const { status, failures } = await runWithReady(ready, { events: { create: () => undefined } })
+    expect(status).toBe('failed')
+    expect(failures).toMatchObject([
+      { property: 'ready', object: 'Pod/default/web', seed: 7, events: [{ type: 'create' }], recording: { seed: 7 } },
+    ])
+    expect(failures[0]?.details.join('\n')).toMatch(/1\. create: ready\n.*belongs in "assertions"/)
+  })
+
+  test('fail when they are true only before the action takes effect, unless the state has no window', async () => {
+    const condition = (c: Cluster) => !c.pod('web').ready
+    expect((await runWithReady(condition)).failures[0]?.message).toContain('did not stay true')
+    expect((await runWithReady({ condition, stableFor: 0 })).status).toBe('passed')
+  })
+
+  test('have the limit of their state', async () => {
+    const { failures } = await runWithReady({ condition: (c: Cluster) => c.pod('web').ready, within: '1ms' })
+    expect(failures[0]?.message).toContain('not within 1ms')
+  })
+
+  test('are awaited through a cluster field', async () => {
+    const verdict = await runModel({
+      machine,
+      setup: () => ({ cluster: booted.fork() }),
+      events: { create: ({ cluster }) => cluster.apply(buildPod('web')) },
+      states: { '*': ({ cluster }, { value }) => cluster.pod('web').ready === (value === 'ready') },
+      stableFor: '1s',
+    })
+    expect(verdict.status).toBe('passed')
+  })
+
+  test('are inconclusive while the control plane cannot write', async () => {
+    const create = (cluster: Cluster) => cluster.faults.powerOff('cp-1')
+    const verdict = await runWithReady((c: Cluster) => c.node('node-1').ready, { events: { create } })
+    expect(verdict).toMatchObject({ status: 'inconclusive', coverage: { states: { unreached: ['ready'] } } })
+  })
+
+  test.each([
+    [(c: Cluster) => c.get('pods').length, /must return a boolean, got number.*"assertions"/],
+    [async () => true, 'cannot be async'],
+    [(c: Cluster) => (c.run('1s'), true), 'must not advance time'],
+    [(c: Cluster) => c.runUntil(() => true), 'must not advance time'],
+  ])('reject misuse %#', async (ready, message) => {
+    await expect(runWithReady(ready)).rejects.toThrow(message)
+  })
+})
+
+test('assertions run after the conditions, and fail by throwing', async () => {
+  const expectReady = (ready: boolean) => ({ ready: (c: Cluster) => expect(c.pod('web').ready).toBe(ready) })
+  expect((await runModel({ ...podModel, assertions: expectReady(true) })).coverage.checks).toEqual(['assertions'])
+  expect((await runModel({ ...podModel, assertions: expectReady(false) })).failures).toMatchObject([
+    { kind: 'assertion' },
+  ])
+})
+
+describe('paths that share a prefix', () => {
+  const branches = createMachine({
+    initial: 'start',
+    states: { start: { on: { prepare: 'fork' } }, fork: { on: { left: 'left', right: 'right' } }, left: {}, right: {} },
+  })
+  const note = buildObject('v1', 'ConfigMap', 'note')
+  const isAbsent = (name: string) => (c: Cluster) => c.object('configmaps', name) === undefined
+  const createModel = (events: object, right: (c: Cluster) => boolean): ModelTest<typeof branches, Cluster> => ({
+    machine: branches,
+    setup: () => booted.fork(),
+    events: { prepare: () => undefined, left: () => undefined, right: () => undefined, ...events },
+    states: { '*': () => true, right },
+    within: '3s',
+    stableFor: '1s',
+  })
+
+  test('match a name that exists only on another path, and no other', async () => {
+    const events = { left: (c: Cluster) => c.apply(note) }
+    expect((await runModel(createModel(events, isAbsent('note')))).status).toBe('passed')
+    expect(await runModel(createModel(events, isAbsent('noet')))).toMatchObject({
+      status: 'inconclusive',
+      inconclusive: [{ kind: 'name', message: expect.stringContaining('ConfigMap/default/note') }],
+    })
+  })
+
+  test('match a name from the prefix after etcd has compacted it', async () => {
+    const prepare = (cluster: Cluster): void => {
+      cluster.apply(note)
+      cluster.kubectl.delete('configmap/note')
+      const { revision } = cluster
+      cluster.runUntil(({ reader }) => (reader.store?.compactRevision ?? 0) > revision, { within: '20m' })
+    }
+    expect((await runModel(createModel({ prepare }, isAbsent('note')))).status).toBe('passed')
+  })
+
+  test('fail on a fork exactly as they do from the setup', async () => {
+    const model = createModel({ right: (c: Cluster) => c.apply(note) }, isAbsent('note'))
+    const forked = await runModel(model)
+    const unforked = await runModel({ ...model, setup: () => Object.assign(booted.fork(), { fork: undefined }) })
+    expect(forked.failures).toHaveLength(1)
+    expect(forked.failures).toEqual(unforked.failures)
+  })
+})
+
+test('a fork method that shares the cluster is rejected', async () => {
+  const target = createSimulatedTarget(booted.fork())
+  const setup = () => ({ ...target, fork: () => target })
+  await expect(
+    runModel({ machine, setup, events: { create: () => undefined }, assertions: { '*': () => undefined } }),
+  ).rejects.toThrow('cluster: cluster.fork()')
+})
