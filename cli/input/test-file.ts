@@ -43,9 +43,17 @@ export async function createVitestStubs({ scenarios, models }: DeclaredTests): P
   const forEachRow = (spread: boolean) => (rows: unknown[]) => (_: string, define: (...row: unknown[]) => void) => {
     for (const row of rows) define(...(spread ? [row].flat() : [row]))
   }
+  // vitest lists the cases of a skipped suite too, and a recording finds its model by counting cases.
+  const skip = (...args: unknown[]): void => {
+    const { length } = scenarios
+    describe(...args)
+    scenarios.length = length
+  }
   Object.assign(describe, {
     only: describe,
-    skip: ignore,
+    skip: Object.assign(skip, { each: ignore, for: ignore }),
+    skipIf: (condition: unknown) => (condition ? skip : describe),
+    runIf: (condition: unknown) => (condition ? describe : skip),
     sequential: describe,
     concurrent: describe,
     each: forEachRow(true),

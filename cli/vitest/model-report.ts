@@ -1,30 +1,33 @@
 /** Turns the verdicts of a model into the outcomes of its test cases. */
 import { relative } from 'node:path'
-import type { RunnerTask, RunnerTestCase } from 'vitest'
+import type { RunnerTask } from 'vitest'
 import type { Diagnostic } from '#testing/engine/verdict'
+import type { JudgedPaths } from '#testing/model/run-model'
 import type { PathOutcome } from '#testing/model/run-path'
-import type { ModelReporter } from '#testing/model/test-model'
 import { listEventKeys } from '#testing/model/test-plan'
 import { recordCluster } from '../input/config.ts'
 import { type RunRecording, recordModelPath, toRecordedFailure } from '../input/recording-setup.ts'
 import { formatRemarks } from '../output/verdict.ts'
 import { assertVerdict } from './report.ts'
 
+/** @param task The case, if the framework is vitest. @throws {Error} With the report, unless the verdict is a pass. */
+export type AssertModelVerdict = (judged: JudgedPaths, task: RunnerTask | undefined) => Promise<void>
+
 /** The cases of a model share their steps, so each assumption is shown once, and each failure gets one report. */
-export function createModelReporter(): ModelReporter {
+export function createModelAssertion(name: string): AssertModelVerdict {
   const shownAssumptions = new Set<string>()
   const reports = new Map<PathOutcome | undefined, string>()
-  return async ({ verdict, failed }, { test: { machine } }, { task }) => {
+  return async ({ verdict, failed }, task) => {
     const report = reports.get(failed)
     if (report !== undefined) throw new Error([report, ...formatRemarks(verdict)].join('\n'))
     const assumptions = verdict.assumptions.filter((each) => !shownAssumptions.has(JSON.stringify(each)))
     for (const each of assumptions) shownAssumptions.add(JSON.stringify(each))
     try {
-      await assertVerdict(machine.id, { ...verdict, assumptions }, (failure) => {
+      await assertVerdict(name, { ...verdict, assumptions }, (failure) => {
         const { cluster, error, path } = failed as PathOutcome
         return cluster === undefined
           ? { error }
-          : { error, cluster, recording: record(machine.id, { cluster, path }, failure, task) }
+          : { error, cluster, recording: record(name, { cluster, path }, failure, task) }
       })
     } catch (error) {
       if (failed !== undefined) reports.set(failed, (error as Error).message)
@@ -38,16 +41,13 @@ function record(
   name: string,
   { cluster, path }: Required<Pick<PathOutcome, 'cluster' | 'path'>>,
   failure: Diagnostic,
-  task: unknown,
+  task: RunnerTask | undefined,
 ): RunRecording {
-  if (!isVitestCase(task)) return { ...recordCluster(cluster), failure: toRecordedFailure(name, failure) }
+  if (task?.file === undefined) return { ...recordCluster(cluster), failure: toRecordedFailure(name, failure) }
   const namesakes = listCases(task.file).filter((other) => other.name === task.name)
   const testCase = { name: task.name, index: namesakes.indexOf(task) }
   const file = relative(process.cwd(), task.file.filepath)
   return recordModelPath(cluster, { kind: 'model', file, name, testCase, events: listEventKeys(path) }, failure)
 }
-
-const isVitestCase = (task: unknown): task is RunnerTestCase =>
-  typeof (task as Partial<RunnerTestCase> | undefined)?.file?.filepath === 'string'
 
 const listCases = (task: RunnerTask): RunnerTask[] => ('tasks' in task ? task.tasks.flatMap(listCases) : [task])

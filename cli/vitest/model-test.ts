@@ -1,14 +1,24 @@
 /** Models as vitest cases. It does not import vitest, because `kube-orrery/testing` uses it in Node.js too. */
+import type { TestContext } from 'vitest'
 import type { AnyStateMachine } from 'xstate'
-import { type ModelReporter, registerModelCases, type TestModelOptions } from '#testing/model/test-model'
+import { registerModelCases, type TestModelOptions } from '#testing/model/test-model'
+import { filterError } from '../output/filter.ts'
+import { filterTestErrors } from './filter.ts'
+import type { AssertModelVerdict } from './model-report.ts'
 
 /** See `testModel` in `kube-orrery/testing`. */
 export function testModelWithReports<M extends AnyStateMachine, S>(options: TestModelOptions<M, S>): void {
-  let report: ModelReporter | undefined
-  registerModelCases(options, async (...args) => {
-    // The reporter loads much of the command line, which other users of the entry point do not need.
-    const { createModelReporter } = await import('./model-report.ts')
-    report ??= createModelReporter()
-    await report(...args)
+  let assertModelVerdict: AssertModelVerdict | undefined
+  registerModelCases(options, async (judge, context) => {
+    const { task, onTestFailed } = context as Partial<TestContext>
+    onTestFailed?.(filterTestErrors)
+    // This module loads much of the command line, which other users of the entry point do not need.
+    const { createModelAssertion } = await import('./model-report.ts')
+    assertModelVerdict ??= createModelAssertion(options.machine.id)
+    try {
+      await assertModelVerdict(await judge(), task)
+    } catch (error) {
+      throw onTestFailed === undefined ? filterError(error) : error
+    }
   })
 }

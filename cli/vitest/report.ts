@@ -1,6 +1,5 @@
-/** Turns a verdict into the outcome of a vitest case. */
+/** Turns a verdict into the outcome of a test case. The caller filters the error. It does not import vitest. */
 import { stripVTControlCharacters } from 'node:util'
-import { onTestFailed } from 'vitest'
 import type { FinishedRun } from '#testing/engine/run'
 import type { Diagnostic, Verdict } from '#testing/engine/verdict'
 import type { RunRecording } from '../input/recording-setup.ts'
@@ -9,7 +8,6 @@ import { formatAssumptionSummary } from '../output/assumptions.ts'
 import { filterText } from '../output/filter.ts'
 import { getResultPath } from '../output/results.ts'
 import { formatFailure, formatRemarks, formatReplayCommands } from '../output/verdict.ts'
-import { filterTestErrors } from './filter.ts'
 
 type RecordedRun = Pick<FinishedRun, 'cluster' | 'error'> & { readonly recording: RunRecording }
 
@@ -27,7 +25,6 @@ export async function assertVerdict<F extends Diagnostic>(
   const notes = [...formatAssumptionSummary(verdict.assumptions), ...formatRemarks({ ...verdict, inconclusive: [] })]
   if (notes.length > 0) console.warn(filterText(notes.join('\n')))
   if (verdict.ok) return
-  onTestFailed(filterTestErrors)
   const reasons = formatRemarks({ ...verdict, warnings: [] })
   const [failure] = verdict.failures
   if (failure === undefined) throw new Error([`INCONCLUSIVE  ${name}`, ...reasons].join('\n'))

@@ -1,5 +1,5 @@
 import * as v from 'valibot'
-import { expect, test } from 'vitest'
+import { expect, onTestFailed, test } from 'vitest'
 import type { ClusterOptions } from '#cluster/options/options'
 import { closedObject, parseOptions } from '#cluster/options/parse'
 import { UsageError } from '#cluster/usage-error'
@@ -8,6 +8,7 @@ import { runSearch } from '#testing/search/search'
 import { type CheckScenarioOptions, checkScenarioEntries } from '#testing/search/seeds'
 import type { LoadedScenario } from '../input/load.ts'
 import { createScenarioSetup, ScenarioRunner } from '../input/run-scenario.ts'
+import { filterTestErrors } from './filter.ts'
 import { withoutFailureReports } from './matchers.ts'
 import { assertVerdict } from './report.ts'
 
@@ -71,6 +72,7 @@ export async function assertScenario(scenario: LoadedScenario, testOptions: Scen
   } as const
   const runner = new ScenarioRunner({ ...scenario, guard }, createScenarioSetup(scenario, {}, strategy))
   const verdict = withoutFailureReports(() => runner.withStrategy((search) => runSearch(search)))
+  if (!verdict.ok) onTestFailed(filterTestErrors)
   await assertVerdict(scenario.name, verdict, (failure) => {
     const job = { seed: failure.seed, faults: failure.faults }
     const run = withoutFailureReports(() => runner.run(job))

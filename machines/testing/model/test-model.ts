@@ -17,13 +17,14 @@ export interface TestModelOptions<M extends AnyStateMachine, S> extends ModelTes
   readonly timeoutMs?: number
 }
 
-/** The part of vitest's test context that a reporter uses. Other frameworks do not pass it. */
+/** The parts of vitest's test context that a reporter uses. Other frameworks do not pass them. */
 export interface CaseContext {
   readonly task?: unknown
+  readonly onTestFailed?: unknown
 }
 
-/** Ends a test case. It throws unless the verdict is a pass. */
-export type ModelReporter = (judged: JudgedPaths, plan: ModelPlan, context: CaseContext) => void | Promise<void>
+/** Runs a test case by calling `judge`, and throws unless the verdict is a pass. */
+export type ModelReporter = (judge: () => Promise<JudgedPaths>, context: CaseContext) => Promise<void>
 
 /**
  * Registers one test case per path of a model, and a last one that judges the whole model: its coverage, its names and
@@ -35,7 +36,8 @@ export type ModelReporter = (judged: JudgedPaths, plan: ModelPlan, context: Case
  * testModel({ test, ...createRolloutModel() })
  */
 export function testModel<M extends AnyStateMachine, S>(options: TestModelOptions<M, S>): void {
-  registerModelCases(options, ({ verdict, failed }) => {
+  registerModelCases(options, async (judge) => {
+    const { verdict, failed } = await judge()
     if (!verdict.ok) throw new Error(formatDiagnostics(verdict), { cause: failed?.error })
   })
 }
@@ -50,14 +52,12 @@ export function registerModelCases<M extends AnyStateMachine, S>(
     throw new UsageError('testModel: import it from kube-orrery/vitest, pass a "test" function, or use runModel')
   const runner = new ModelRunner(plan)
   // The cases share checkpoints, so they take turns even in a concurrent suite.
-  let previous: Promise<unknown> | undefined
+  let previous: Promise<JudgedPaths> | undefined
   const register = (name: string, judge: () => Promise<JudgedPaths>, limitMs: number): void => {
+    const judgeInTurn = (): Promise<JudgedPaths> => (previous = previous?.then(judge, judge) ?? judge())
     // vitest requires the context to be destructured.
-    const body = async ({ task }: CaseContext = {}): Promise<void> => {
-      const judged = previous?.then(judge, judge) ?? judge()
-      previous = judged
-      await report(await judged, plan, { task })
-    }
+    const body = ({ task, onTestFailed }: CaseContext = {}): Promise<void> =>
+      report(judgeInTurn, { task, onTestFailed })
     test(name, body, Math.min(limitMs, MAX_TIMEOUT_MS))
   }
   const names = listCaseNames(plan)

@@ -27,14 +27,11 @@ async function loadGuideModel() {
   return (await loadTestFile(file)).models[0]
 }
 
-/** Returns a cluster whose queries misspell each name, and tell `onName`. */
-function misspell(cluster: Cluster, onName: () => void): Cluster {
-  const object = (resource: string, name: string, namespace?: string) => {
-    onName()
-    return cluster.object(resource, `${name}x`, namespace)
-  }
-  return Object.assign(Object.create(cluster), { object })
-}
+/** Returns a cluster whose queries misspell each name. */
+const misspell = (cluster: Cluster): Cluster =>
+  Object.assign(Object.create(cluster), {
+    object: (resource: string, name: string, namespace?: string) => cluster.object(resource, `${name}x`, namespace),
+  })
 
 test.each([
   ['pod-lifecycle', createPodLifecycleModel, 6],
@@ -58,21 +55,17 @@ test.each([
   const misspelled = new Set<string>()
   for (const [key, { condition, ...wait }] of Object.entries(original.states)) {
     const path = prefixes.find((each) => each.some(({ state }) => listActiveKeys(state).includes(key))) as PlannedPath
-    const runWith = (changed: Condition) =>
-      runLastStep({ ...original, states: { [key]: { ...wait, condition: changed } } }, path)
+    const runWith = (changed: Condition, options = wait) =>
+      runLastStep({ ...original, states: { [key]: { ...options, condition: changed } } }, path)
 
     const negated = await runWith((...args) => !condition(...args))
     expect(negated.result.failures, `not ${key}`).toMatchObject([{ kind: 'eventually', property: key }])
 
     if (!(negated.system instanceof Cluster)) continue
-    const { result, names } = await runWith((cluster, snapshot) =>
-      condition(
-        misspell(cluster as Cluster, () => misspelled.add(key)),
-        snapshot,
-      ),
-    )
-    const unmatched = NameTracker.finishAll(names ? [names] : []).filter(({ problem }) => problem?.object)
-    expect(result.failures.length + unmatched.length > 0, `misspelled ${key}`).toBe(misspelled.has(key))
+    const typo: Condition = (cluster, snapshot) => condition(misspell(cluster as Cluster), snapshot)
+    const { names } = await runWith(typo, { within: 0, stableFor: 0 })
+    const uses = NameTracker.finishAll(names ? [names] : [])
+    if (uses.some(({ problem, outcome }) => problem?.object && outcome === 'inconclusive')) misspelled.add(key)
   }
   expect(misspelled.size).toBe(conditionsWithNames)
 })
