@@ -14,6 +14,7 @@ const ISOLATED = [
 const MOCKING = ['test/unit/**/handlers/recovery.test.ts']
 /** The longest files would take `npm test` over its time budget. CI and `npm run soak` set `ORRERY_SLOW_TESTS`. */
 const SLOW = [
+  'test/e2e/package/safety.test.ts',
   'test/reference/{controllers/controllers,node/node,etcd/etcd}.test.ts',
   'test/integration/{convergence/convergence,equivalence/machines}.test.ts',
   'test/unit/machines/control-plane/etcd/model-check.test.ts',
@@ -43,7 +44,7 @@ export default defineConfig({
     setupFiles: ['test/support/setup.ts'],
     globalSetup: ['test/support/installed-package.ts'],
     projects: [
-      { extends: true, test: { name: 'isolated', include: ISOLATED, ...nativeModules } },
+      { extends: true, test: { name: 'isolated', include: ISOLATED, exclude: SLOW, ...nativeModules } },
       { extends: true, test: { name: 'mocking', include: MOCKING } },
       ...(process.env.ORRERY_SLOW_TESTS
         ? [{ extends: true as const, test: { name: 'slow', include: SLOW, ...nativeModules } }]
