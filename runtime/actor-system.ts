@@ -279,6 +279,8 @@ export class ActorSystem {
       return false
     }
     if (item.link !== '' && !this.arrives(item)) return false
+    if (this.state.interceptsMessages && item.link === '' && item.kind === 'message')
+      this.callFaultScheduler((scheduler) => scheduler.onLocalMessage(this, item))
     const resolved = resolveDeliverableActorEvent(this.state, item)
     if (resolved === undefined) return false
     const { started } = this.state

@@ -3,6 +3,7 @@ import type { ClusterOptions } from '#cluster/options/options'
 import { describeFault } from '#faults/kinds'
 import { createDiagnostic, judge, type Verdict } from '#testing/engine/verdict'
 import { hasFailed, type SearchJob, type SearchJobResult } from '#testing/search/search'
+import { type FaultCoverage, formatFaultCoverage } from '#testing/search/systematic/coverage'
 import { EXIT_CODES } from '../errors.ts'
 import type { LoadedScenario } from '../input/load.ts'
 import { readRecording } from '../input/recording.ts'
@@ -114,6 +115,7 @@ function printOutcome(outcome: ScenarioOutcome): void {
       ? formatReplayCommands(readRecording(token))
       : []),
     `${formatVerdict(toExitCode(outcome))}  ${scenario} (${counts.join(', ')})`,
+    ...('singles' in coverage ? [formatFaultCoverage(coverage as FaultCoverage).replace(/^/gm, '  ')] : []),
   ]
   for (const line of lines) printLine(line)
 }

@@ -5,6 +5,7 @@ import { type CommandUnknownOpts, Option } from '@commander-js/extra-typings'
 import { EXPERIMENT_NAMES } from '#cluster/options/check-settings'
 import { INJECTABLE_ETCD_BUGS } from '#control-plane/etcd/injectable-bugs'
 import { FAULT_KINDS, type FaultKind } from '#faults/kinds'
+import { SYSTEMATIC_FAULT_KINDS, type SystematicFaultKind } from '#testing/search/systematic/writes'
 import { checkManifestInput } from '../check/manifests.ts'
 import { checkScenarios } from '../check/scenarios.ts'
 import { InvalidInputError } from '../errors.ts'
@@ -129,17 +130,20 @@ export const checkCommand = () =>
       const overrides = { ...toClusterOptions({ ...flags, seed: undefined }), ...(flags.bug && { bug: flags.bug }) }
       const { seeds, seed, every, until, linearizable, settles, stableFor, within } = flags
       if (seeds < 1) throw new InvalidInputError('--seeds must be at least 1; otherwise nothing is checked')
-      const options = {
-        seeds,
-        seed,
-        faults: parseFaultsFlag(flags.faults),
-        every,
-        until,
-        linearizable,
-        settles,
-        stableFor,
-        within,
+      const faults = parseFaultsFlag(flags.faults)
+      const common = { seed, linearizable, settles, stableFor, within }
+      if (flags.systematic === true) {
+        const { controllers, depth, budget, faultDuration } = flags
+        const options = {
+          ...{ ...common, controllers, depth, budget, faultDuration },
+          seeds: command.getOptionValueSource('seeds') === 'default' ? 1 : seeds,
+          faults: parseSystematicFaults(faults),
+          ignoredFields: flags.ignoreFields,
+          compareFinalState: flags.finalState,
+        }
+        return checkScenarios(scenarios, overrides, { kind: 'systematic', options }, flags)
       }
+      const options = { ...common, seeds, faults, every, until }
       const workers = Math.min(resolveThreadCount(flags.workers), seeds)
       return checkScenarios(scenarios, overrides, { kind: 'seeds', options }, { ...flags, workers })
     })
@@ -148,6 +152,13 @@ function parseFaultsFlag(kinds: readonly string[] | undefined): 'all' | 'none' |
   if (kinds?.includes('none') && kinds.length > 1)
     throw new InvalidInputError('--faults none cannot be combined with other kinds')
   return (['none', 'all'] as const).find((word) => kinds?.includes(word)) ?? (kinds as readonly FaultKind[] | undefined)
+}
+
+function parseSystematicFaults(kinds: ReturnType<typeof parseFaultsFlag>): readonly SystematicFaultKind[] | undefined {
+  if (kinds === undefined || kinds === 'all') return undefined
+  const isSystematic = (kind: FaultKind) => SYSTEMATIC_FAULT_KINDS.some((other) => other === kind)
+  if (kinds !== 'none' && kinds.every(isSystematic)) return kinds as readonly SystematicFaultKind[]
+  throw new InvalidInputError(`with --systematic, --faults takes one or more of ${SYSTEMATIC_FAULT_KINDS.join(', ')}`)
 }
 
 function rejectFlags(command: CommandUnknownOpts, group: string, reason: string): void {

@@ -14,6 +14,7 @@ import type { Diagnostic } from '#testing/engine/verdict'
 import { runScenario, type Scenario } from '#testing/scenario/scenario'
 import type { SearchJob } from '#testing/search/search'
 import type { CheckScenarioOptions } from '#testing/search/seeds'
+import type { ExploreFaultsOptions } from '#testing/search/systematic/explore-faults'
 import { getErrorMessage, InvalidInputError } from '../errors.ts'
 import { applyManifestInput } from './apply-manifests.ts'
 import { containsCode, restoreConfigCode } from './config.ts'
@@ -42,6 +43,7 @@ export interface ScenarioSetup {
   readonly strategy:
     | { readonly kind: 'once'; readonly runAfterMs?: number | undefined; readonly stableFor?: number | undefined }
     | { readonly kind: 'seeds'; readonly options: CheckScenarioOptions }
+    | { readonly kind: 'systematic'; readonly options: ExploreFaultsOptions }
 }
 
 /** What `orrery run` waits for after applying manifests. Durations are in milliseconds. */

@@ -9,6 +9,7 @@ import type { Diagnostic } from '#testing/engine/verdict'
 import { runScenario, type Scenario } from '#testing/scenario/scenario'
 import type { SearchJob, SearchStrategy } from '#testing/search/search'
 import { createSeedStrategy } from '#testing/search/seeds'
+import { createSystematicStrategy } from '#testing/search/systematic/explore-faults'
 import { getErrorMessage, InvalidInputError, JobError, trackRunForCrashReport } from '../errors.ts'
 import { applyManifestInput } from './apply-manifests.ts'
 import { omitConfigCode, restoreConfigCode, withConfig } from './config.ts'
@@ -58,7 +59,10 @@ export class ScenarioRunner {
     const { strategy } = this.setup
     if (strategy.kind === 'once') throw new Error('a single run has no search strategy')
     return this.locateErrors(() => {
-      this.search ??= createSeedStrategy(this.scenario, strategy.options)
+      this.search ??=
+        strategy.kind === 'seeds'
+          ? createSeedStrategy(this.scenario, strategy.options)
+          : createSystematicStrategy(this.scenario, strategy.options)
       return use(this.search)
     })
   }

@@ -2,7 +2,6 @@
 
 import { Option } from '@commander-js/extra-typings'
 import type { Cluster } from '#cluster/cluster'
-import { createCluster } from '#cluster/create'
 import { MAX_TRACE_STEPS } from '#inspection/live-session'
 import { TraceRecorder } from '#inspection/recorder'
 import type { TraceChunk } from '#inspection/trace'
@@ -26,8 +25,9 @@ export async function replayRecordingToTrace(
 }
 
 /** Traces the run that led to a cluster's present state. */
-export function traceCluster({ options, recording, system }: Cluster, failure?: RunRecording['failure']): TraceChunk {
-  const cluster = createCluster(options)
+export function traceCluster(finished: Cluster, failure?: RunRecording['failure']): TraceChunk {
+  const { recording, system } = finished
+  const cluster = finished.rewindToStart()
   cluster.system.internals.logics = system.internals.logics
   return traceReplay(cluster, { ...recording, ...(failure && { failure }) })
 }

@@ -183,6 +183,11 @@ export class Cluster {
     return this.withSystem(rewindToTime(origin, this.system, atMs))
   }
 
+  /** Returns a copy of the cluster as it was when `recording` began, on which that can be replayed. */
+  rewindToStart(): Cluster {
+    return this.withSystem((this.origin ?? this.system).fork())
+  }
+
   private withSystem(system: ActorSystem): Cluster {
     const copy = new Cluster(system, this.options, this.kubectl.commandCount)
     copy.origin = this.origin

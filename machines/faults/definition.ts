@@ -4,7 +4,7 @@ import type { EventObject } from 'xstate'
 import { closedObject } from '#cluster/options/parse'
 import type { ClusterHosts } from '#cluster/topology/node-membership'
 import type { ApiRequest, ApiVerb } from '#protocol/api'
-import type { ExternalOperation } from '#runtime/actor-system'
+import type { EventQueueItem, ExternalOperation } from '#runtime/actor-system'
 import type { Address, Effect } from '#runtime/contract'
 
 /** `'script'` is the user. `'generated'` is a strategy, such as random search. */
@@ -99,6 +99,8 @@ export interface FaultDefinition<F, Request = ApiRequest> {
   /** Returns what the fault does if it starts now. Without effects and an interceptor, it does not fire. */
   plan?(fault: F, context: FaultContext): readonly FaultEffect[]
   readonly interceptor?: Interceptor<F, Request>
+  /** Sees each message within a process before it is delivered. Returns whether the fault acted on it. */
+  onLocalMessage?(fault: F, item: EventQueueItem, cluster: ClusterHosts): boolean
   /** Returns why the kind has no random target that the cluster survives. */
   findRandomObstacle?(cluster: ClusterHosts): string | undefined
   /** Returns undefined if these choices lead to no target. */

@@ -5,10 +5,10 @@ import { type Duration, toMilliseconds } from '#cluster/time'
 import type { ClusterHosts } from '#cluster/topology/node-membership'
 import { LOAD_BALANCER_ADDRESS } from '#cluster/topology/topology'
 import { UsageError } from '#cluster/usage-error'
-import type { AssignClients } from '#control-plane/apiserver-load-balancer/load-balancer'
 import { CLOUD_API_ADDRESS } from '#protocol/cloud'
 import type { ActorSystem } from '#runtime/actor-system'
 import { type Address, getAddressHost } from '#runtime/contract'
+import { assignClients, avoidFrozenApiServers, listReplicas, planRestartAgainst } from './kinds/caches.ts'
 import { planPowerLoss, toOffsetMs } from './kinds/hosts.ts'
 import { checkFault, type Fault, type FaultKind, getTrigger, parseFault } from './kinds.ts'
 import {
@@ -21,8 +21,6 @@ import {
 } from './schedule.ts'
 import { createFaultScheduler } from './scheduler.ts'
 import { isRunning, requireProcess, resolveResourceAlias } from './targets.ts'
-
-const withHost = (process: Address, host: string): Address => `${process.split('/')[0]}/${host}`
 
 /**
  * Injects faults into a cluster. Processes are identified by address (`kubelet/node-2`) and hosts by name (`node-2`).
@@ -133,8 +131,7 @@ export class FaultInjector {
   freezeApiServer(apiserver: Address): void {
     this.requireBalancedApiServer('freezeApiServer', apiserver)
     this.holdWatches(apiserver)
-    const current = this.listReplicas(apiserver).find((server) => !this.system.internals.heldStreams.has(server))
-    if (current !== undefined) this.assignClients(this.system.hosts, current)
+    avoidFrozenApiServers(this.cluster, apiserver)
   }
   /**
    * Restarts a process so that it fills its caches from the given API server. If that server is frozen, the process
@@ -150,14 +147,10 @@ export class FaultInjector {
   restartAgainst(process: Address, apiserver: Address): readonly Address[] {
     this.requireBalancedApiServer('restartAgainst', apiserver)
     requireProcess(this.cluster, process)
-    const replicas = this.listReplicas(process).filter(
-      (replica) => this.system.internals.actors.get(replica)?.incarnation.logic.id === 'leading-process',
-    )
-    const restarted = replicas.length === 0 ? process : withHost(process, getAddressHost(apiserver))
-    const stopped = replicas.filter((replica) => replica !== restarted)
+    const { restarted, stopped } = planRestartAgainst(this.cluster, process, apiserver)
     for (const replica of stopped) this.stop(replica)
     this.crash(restarted)
-    this.assignClients([getAddressHost(restarted)], apiserver)
+    assignClients(this.cluster, [getAddressHost(restarted)], apiserver)
     return stopped
   }
   /** Powers a host off. Its processes end, and unsynced disk writes can be lost. */
@@ -360,22 +353,10 @@ export class FaultInjector {
     }
   }
 
-  /** Lists the running processes of the same program on all hosts. */
-  private listReplicas(process: Address): readonly Address[] {
-    return this.system.hosts
-      .map((host) => withHost(process, host))
-      .filter((replica) => this.system.snapshot(replica) !== undefined)
-  }
-
-  private assignClients(hosts: readonly string[], backend: Address): void {
-    const event: AssignClients = { type: 'clients.assign', hosts, backend }
-    this.system.send(LOAD_BALANCER_ADDRESS, event)
-  }
-
   private requireBalancedApiServer(method: string, apiserver: Address): void {
     if (!this.system.hosts.includes(getAddressHost(LOAD_BALANCER_ADDRESS)))
       throw new UsageError(`${method} needs several API servers; create the cluster with controlPlanes: 3`)
-    const running = this.listReplicas('kube-apiserver/cp-1')
+    const running = listReplicas(this.cluster, 'kube-apiserver/cp-1')
     if (!running.includes(apiserver))
       throw new UsageError(`${method}: "${apiserver}" is not a running API server; choose from ${running.join(', ')}`)
   }

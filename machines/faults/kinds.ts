@@ -5,7 +5,8 @@ import { closedObject, durationSchema, parseOptions } from '#cluster/options/par
 import { type Duration, toMilliseconds } from '#cluster/time'
 import type { ClusterHosts } from '#cluster/topology/node-membership'
 import { UsageError } from '#cluster/usage-error'
-import { type FaultDefinition, type RequestFilter, requestFilterSchema, wholeNumberSchema } from './definition.ts'
+import { type FaultDefinition, nameSchema, type RequestFilter, requestFilterSchema, wholeNumberSchema } from './definition.ts'
+import { CACHE_FAULTS } from './kinds/caches.ts'
 import { CLOUD_FAULTS } from './kinds/cloud.ts'
 import { HOST_FAULTS } from './kinds/hosts.ts'
 import { NETWORK_FAULTS } from './kinds/network.ts'
@@ -13,7 +14,14 @@ import { PROCESS_FAULTS } from './kinds/processes.ts'
 import { REQUEST_FAULTS } from './kinds/requests.ts'
 import { checkRequestFilter, describeRequests } from './targets.ts'
 
-const FAULT_TABLE = { ...PROCESS_FAULTS, ...HOST_FAULTS, ...NETWORK_FAULTS, ...REQUEST_FAULTS, ...CLOUD_FAULTS }
+const FAULT_TABLE = {
+  ...PROCESS_FAULTS,
+  ...HOST_FAULTS,
+  ...NETWORK_FAULTS,
+  ...REQUEST_FAULTS,
+  ...CACHE_FAULTS,
+  ...CLOUD_FAULTS,
+}
 
 /** The name of a kind of fault. See docs/guides/faults.md. */
 export type FaultKind = keyof typeof FAULT_TABLE
@@ -23,6 +31,11 @@ export const FAULT_KINDS = Object.keys(FAULT_TABLE) as readonly FaultKind[]
 /** Starts a fault when a request reaches an API server, before the server handles it. */
 export interface RequestTrigger {
   readonly request: RequestFilter
+  /**
+   * Counts only the requests of a controller, such as `job`, or of a program, such as `kubelet`. A request that passes
+   * the load balancer starts the fault there.
+   */
+  readonly controller?: string | undefined
   /** Which matching request, counted from the injection. Default 1. */
   readonly nth?: number | undefined
 }
@@ -51,7 +64,7 @@ const startSchema = v.lazy((start) => {
   if (typeof start !== 'object' || start === null) return durationSchema
   return 'after' in start
     ? closedObject({ after: durationSchema })
-    : closedObject({ request: requestFilterSchema, nth: v.optional(wholeNumberSchema(1)) })
+    : closedObject({ request: requestFilterSchema, controller: v.optional(nameSchema), nth: v.optional(wholeNumberSchema(1)) })
 })
 
 /** @throws {UsageError} When the kind is unknown. */
@@ -96,5 +109,6 @@ export function describeFault(fault: Fault): string {
     parts.push(`for ${Math.round(toMilliseconds(fault.duration))} ms`)
   const trigger = getTrigger(fault)
   if (trigger !== undefined) parts.push(`at request ${trigger.nth ?? 1} of: ${describeRequests(trigger.request)}`)
+  if (trigger?.controller !== undefined) parts.push(`from ${trigger.controller}`)
   return parts.join(' ')
 }

@@ -90,7 +90,12 @@ function getEndMs({ kind, duration }: Fault, startMs: number | undefined): numbe
 
 function needsMessages({ status, fault, followed }: ScheduledFault): boolean {
   if (status === 'pending') return getTrigger(fault) !== undefined
-  return followed.length > 0 || (status === 'active' && getFaultDefinition(fault.kind).interceptor !== undefined)
+  return followed.length > 0 || (status === 'active' && actsOnMessages(fault))
+}
+
+function actsOnMessages({ kind }: Fault): boolean {
+  const { interceptor, onLocalMessage } = getFaultDefinition(kind)
+  return interceptor !== undefined || onLocalMessage !== undefined
 }
 
 /** Reads and changes the schedule of one cluster. It has no state of its own. */
@@ -153,7 +158,7 @@ export class FaultSchedule {
       endsAtMs,
       rank: (this.active.at(-1)?.rank ?? 0) + 1,
       matched: 0,
-      injected: definition.interceptor === undefined ? 1 : 0,
+      injected: actsOnMessages(fault) ? 0 : 1,
       effects: planned.map((effect) => this.toActiveEffect(effect)),
     })
     this.announce(fault, '')

@@ -10,6 +10,7 @@ import type { Address } from '#runtime/contract'
 import type { Exchange, Interceptor } from './definition.ts'
 import { type Fault, getFaultDefinition, getTrigger } from './kinds.ts'
 import { type FaultCommand, FaultSchedule, type OpenExchange, type ScheduledFault } from './schedule.ts'
+import { API_ENDPOINTS, findSender } from './senders.ts'
 import { matchesRequest } from './targets.ts'
 
 /** The machine that serves each type of request. A load balancer in front of it only forwards them. */
@@ -27,6 +28,12 @@ export function createFaultScheduler(options: ClusterOptions): FaultScheduler<Ac
       schedule.restoreEffects()
     },
     onActorStart: (system) => new FaultSchedule({ system, options }).restoreEffects(),
+    onLocalMessage(system, item) {
+      const schedule = new FaultSchedule({ system, options })
+      for (const { id, fault, status, injected } of schedule.all)
+        if (status === 'active' && getFaultDefinition(fault.kind).onLocalMessage?.(fault, item, schedule.cluster))
+          schedule.update(id, { injected: injected + 1 })
+    },
     intercept(system, item) {
       if (item.number === 0) return true
       const schedule = new FaultSchedule({ system, options })
@@ -82,9 +89,7 @@ function isServer(system: ActorSystem, address: Address, request: EventObject): 
 function interceptRequest(schedule: FaultSchedule, item: EventQueueItem): boolean {
   const { system } = schedule.cluster
   const { number, from: client, to: server, event: request } = item
-  if (!isServer(system, server, request)) return true
-  if (request.type === 'api.request') fireTriggers(schedule, request as ApiRequest)
-  // A triggered fault may have ended the server.
+  if (request.type === 'api.request') fireTriggers(schedule, item)
   if (!isServer(system, server, request)) return true
   const exchange = { number, client, server, request }
   const followsStreams = ({ fault }: ScheduledFault): boolean => getInterceptor(fault)?.includesOpenStreams === true
@@ -97,12 +102,21 @@ function interceptRequest(schedule: FaultSchedule, item: EventQueueItem): boolea
   return true
 }
 
-function fireTriggers(schedule: FaultSchedule, request: ApiRequest): void {
-  for (const { id, fault, status, matched } of schedule.all) {
+function fireTriggers(schedule: FaultSchedule, { from, to, event }: EventQueueItem): void {
+  const { cluster } = schedule
+  const request = event as ApiRequest
+  if (!API_ENDPOINTS.has(cluster.system.internals.actors.get(to)?.incarnation.logic.id ?? '')) return
+  const isAtServer = isServer(cluster.system, to, request)
+  const isSentBy = (controller: string | undefined): boolean =>
+    controller === undefined ? isAtServer : findSender(cluster, from, request)?.controller === controller
+  // The senders are determined first, because a fault may end them.
+  const isTriggered = ({ fault, status }: ScheduledFault): boolean => {
     const trigger = status === 'pending' ? getTrigger(fault) : undefined
-    if (trigger === undefined || !matchesRequest(trigger.request, request)) continue
+    return trigger !== undefined && matchesRequest(trigger.request, request) && isSentBy(trigger.controller)
+  }
+  for (const { id, fault, matched } of schedule.all.filter(isTriggered)) {
     schedule.update(id, { matched: matched + 1 })
-    if (matched + 1 === (trigger.nth ?? 1)) start(schedule, id)
+    if (matched + 1 === (getTrigger(fault)?.nth ?? 1)) start(schedule, id)
   }
 }
 

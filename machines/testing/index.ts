@@ -11,17 +11,6 @@ export { FAULT_KINDS } from '#faults/kinds'
 export { type FaultProfile, generateRandomFaults } from '#faults/random'
 export { type CheckManifestsOptions, checkManifests, ManifestCheck } from './check/check-manifests.ts'
 export type * from './check/types.ts'
-export {
-  type ConvergenceFailure,
-  type ConvergenceOptions,
-  type ConvergenceReport,
-  checkConvergence,
-} from './convergence/check-convergence.ts'
-export { InvalidTestError } from './convergence/convergence-run.ts'
-export { exploreFaults, FaultSearch } from './convergence/search/explore-faults.ts'
-export { formatFaultReport } from './convergence/search/report.ts'
-export * from './convergence/search/types.ts'
-export type { ConvergenceTest, ConvergenceTestUserAction, Reactor } from './convergence/types.ts'
 export type { ClusterPredicate } from './engine/properties.ts'
 export {
   type Coverage,
@@ -64,5 +53,15 @@ export { createSimulatedTarget, type ModelClock, type ModelTarget } from './mode
 export { type RegisterTest, type TestModelOptions, testModel } from './model/test-model.ts'
 export type { ModelCondition, ModelTest } from './model/test-plan.ts'
 export { type RunScenarioOptions, runScenario, type ScenarioResult } from './scenario/scenario.ts'
-export type { Counterexample, SearchVerdict } from './search/search.ts'
+export {
+  type ConvergenceCoverage,
+  type ConvergenceOptions,
+  checkConvergence,
+  replayConvergence,
+} from './search/convergence/check-convergence.ts'
+export type { ConvergenceTest, ConvergenceTestUserAction, Reactor } from './search/convergence/types.ts'
+export type { Counterexample, SearchJob, SearchVerdict } from './search/search.ts'
 export { type CheckScenarioOptions, checkScenario } from './search/seeds.ts'
+export { type FaultCount, type FaultCoverage, formatFaultCoverage } from './search/systematic/coverage.ts'
+export { type ExploreFaultsOptions, exploreFaults } from './search/systematic/explore-faults.ts'
+export { SYSTEMATIC_FAULT_KINDS, type SystematicFaultKind } from './search/systematic/writes.ts'

@@ -11,6 +11,8 @@ export interface FaultScheduler<System> {
   handle(system: System, event: EventObject): void
   /** Called after a step or an operation in which an actor started. */
   onActorStart(system: System): void
+  /** Called for each message that crosses no link, while `ActorSystemState.interceptsMessages` is set. */
+  onLocalMessage(system: System, item: EventQueueItem): void
   /**
    * Called once for each message that has crossed a link, while `ActorSystemState.interceptsMessages` is set.
    *

@@ -1,5 +1,5 @@
 /** Runs the convergence test of every controller, with each fault injected at every step. */
-import { checkConvergence } from '#testing/convergence/check-convergence'
+import { type Counterexample, checkConvergence, formatDiagnostics } from '#testing/index'
 import { CONVERGENCE_FIXTURES, getConvergenceTest } from '../integration/convergence/fixtures.ts'
 import { isKnownFailure } from '../integration/convergence/known-failures.ts'
 import { type SoakTotals, ThrottledLogger } from './outcome.ts'
@@ -9,20 +9,17 @@ export function checkAllControllersConverge(outcome: SoakTotals, only: readonly 
   for (const name of Object.keys(CONVERGENCE_FIXTURES).filter(
     (controller) => only === undefined || only.includes(controller),
   )) {
-    let count = 0
-    const progress = (description: string): void => {
-      count++
-      logger.log(() => `${name}: run ${count}, ${description}`)
-    }
-    const { runs, steps, failures } = checkConvergence(getConvergenceTest(name), { progress })
-    const unexpected = failures.filter((failure) => !isKnownFailure(name, failure))
-    outcome.passed += runs - unexpected.length
-    outcome.failed += unexpected.length
-    for (const { description, details } of unexpected)
-      console.log([`${name}: ${description}`, ...details.map((line) => `  ${line}`)].join('\n'))
-    const knownFailureCount = failures.length - unexpected.length
-    console.log(
-      `${name}: ${runs} runs at ${steps} steps, ${unexpected.length} failed${knownFailureCount ? `, ${knownFailureCount} known failures` : ''}`,
-    )
+    const progress = (description: string): void => logger.log(() => `${name}: ${description}`)
+    const verdict = checkConvergence(getConvergenceTest(name), { progress })
+    const { runs, steps } = verdict.coverage
+    const unexpected = verdict.failures.filter((failure) => !isKnownFailure(name, failure))
+    const failed = countRuns(unexpected) + verdict.inconclusive.length
+    outcome.passed += runs - failed
+    outcome.failed += failed
+    if (failed > 0) console.log(formatDiagnostics({ ...verdict, failures: unexpected }))
+    const known = countRuns(verdict.failures) - countRuns(unexpected)
+    console.log(`${name}: ${runs} runs at ${steps} steps, ${failed} failed${known ? `, ${known} known failures` : ''}`)
   }
 }
+
+const countRuns = (failures: readonly Counterexample[]): number => failures.reduce((sum, { runs }) => sum + runs, 0)

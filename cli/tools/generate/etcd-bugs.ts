@@ -122,7 +122,7 @@ Reported violation: *the Job has at most one pod*
 | Fault | Bug | Result | Fix |
 |---|---|---|---|
 | \`crash\` | Takes its first object as proof that the second exists | The claim is never created | Reconcile each object |
-| \`lost-response\` | Retries a create that uses \`generateName\` | Two passwords | A fixed name |
+| \`lose-response\` | Retries a create that uses \`generateName\` | Two passwords | A fixed name |
 | \`stale-cache\` | Creates a Secret whenever its cache shows none | Two passwords | A fixed name |
 | \`missed-event\` | Cleans up only when it sees the pod terminating | The claim leaks | An owner reference |
 | \`stale-restart\` | Deletes a claim when the cached object has no replicas | A claim in use is deleted | Confirm the resourceVersion first |

@@ -130,7 +130,7 @@ function deleteOnScaleDown(variant: Variant): Scenario {
 
 const createScenarios = (variant: Variant) => ({
   crash: halfProvisioned(variant),
-  'lost-response': blindRetry(variant),
+  'lose-response': blindRetry(variant),
   'stale-cache': createFromCache(variant),
   'missed-event': cleanUpOnTermination(variant),
   'stale-restart': deleteOnScaleDown(variant),

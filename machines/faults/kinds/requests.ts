@@ -12,19 +12,16 @@ import { newFailureStatus } from '#control-plane/kube-apiserver/statuses'
 import type { ApiRequest, ApiResponse } from '#protocol/api'
 import { reset, type StreamEndedEvent } from '#runtime/contract'
 import {
-  afterLastFault,
   defineFault,
   describedField,
   type Exchange,
-  nameSchema,
-  operate,
   type RandomChoices,
   REQUEST_FILTER_FIELDS,
   type RequestFilter,
   WATCH_FILTER_FIELDS,
   wholeNumberSchema,
 } from '../definition.ts'
-import { checkRequestFilter, describeRequests, matchesRequest, requireActor } from '../targets.ts'
+import { checkRequestFilter, describeRequests, matchesRequest } from '../targets.ts'
 
 const COUNT_FIELDS = {
   skip: describedField(wholeNumberSchema(0), 'let this many matching requests pass first (default: 0)'),
@@ -220,31 +217,6 @@ export const REQUEST_FAULTS = {
         },
       },
       pickRandom: () => ({ clients: 'components' as const }),
-    },
-  ),
-
-  'stale-cache': defineFault(
-    { address: nameSchema },
-    {
-      summary:
-        'Buffers all watch events for one actor, such as a reflector or an API server, so that its cache is stale.',
-      positional: ['address'],
-      describe: ({ address }) => `hold the watch events for ${address}`,
-      check: ({ address }, cluster) => requireActor(cluster, address),
-      plan: ({ address }) => [
-        {
-          target: `watches ${address}`,
-          apply: operate({ op: 'hold', to: address }),
-          revert: afterLastFault(operate({ op: 'release', to: address })),
-        },
-      ],
-      pickRandom({ cluster, pick }) {
-        const { actors } = cluster.system.internals
-        const reflectors = [...actors.keys()].filter(
-          (address) => actors.get(address)?.incarnation.logic.id === 'reflector',
-        )
-        return reflectors.length === 0 ? undefined : { address: pick('reflector', reflectors) }
-      },
     },
   ),
 }

@@ -82,14 +82,17 @@ export class StabilityWindow {
   }
 }
 
+/** Gives the object and the details of a failed `eventually`. */
+export type ExplainFailure = () => Pick<DiagnosticInput, 'object' | 'details'>
+
 /** An `eventually` condition that is being waited for. */
 export class Goal {
   readonly condition: Condition
   readonly wait: ResolvedWait
-  private readonly explain: (() => readonly string[]) | undefined
+  private readonly explain: ExplainFailure | undefined
   private window: StabilityWindow | undefined
 
-  constructor(condition: Condition, wait: ResolvedWait, explain?: () => readonly string[]) {
+  constructor(condition: Condition, wait: ResolvedWait, explain?: ExplainFailure) {
     this.condition = condition
     this.wait = wait
     this.explain = explain
@@ -133,7 +136,7 @@ export class Goal {
   private createTimeoutError(): RunEndedError {
     const { condition, wait, explain } = this
     const remark = describeTimeout(wait.within, condition.wasTrue)
-    return new RunEndedError('failed', { ...condition.describe(remark), ...(explain && { details: explain() }) })
+    return new RunEndedError('failed', { ...condition.describe(remark), ...explain?.() })
   }
 }
 

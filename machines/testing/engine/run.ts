@@ -10,13 +10,20 @@ import { UsageError } from '#cluster/usage-error'
 import { resolveWait, StatusFreshness, type WaitOptions } from '#cluster/waiting'
 import { EtcdHistoryRecorder } from '#control-plane/etcd/history/recorder'
 import type { Fault } from '#faults/kinds'
-import type { FaultHandle } from '#faults/schedule'
+import { type FaultHandle, type FaultState, listScheduledFaults } from '#faults/schedule'
 import { findConsistencyViolations } from '../etcd/consistency.ts'
 import { formatInvariantViolation, InvariantMonitor } from '../invariants/invariants.ts'
 import { findConvergenceBlockers } from '../invariants/settled.ts'
 import { classifyError, isAuthoringError, isClusterError, RunEndedError } from './errors.ts'
 import { NameTracker, type NameUse } from './names.ts'
-import { type ClusterPredicate, Condition, Goal, requireInvariant, StabilityWindow } from './properties.ts'
+import {
+  type ClusterPredicate,
+  Condition,
+  type ExplainFailure,
+  Goal,
+  requireInvariant,
+  StabilityWindow,
+} from './properties.ts'
 import { createDiagnostic, type Diagnostic, type DiagnosticInput, type Requirement, type RunResult } from './verdict.ts'
 
 /** `within` and `stableFor` are the defaults for the run's `eventually` conditions, `always` conditions and `settles`. */
@@ -175,13 +182,8 @@ export class TestRun {
     })
   }
 
-  /** @param explain Gives the details of a failure. Default: the unready workloads. */
-  eventually(
-    name: string,
-    predicate: ClusterPredicate,
-    options?: WaitOptions,
-    explain?: () => readonly string[],
-  ): void {
+  /** @param explain Default: the object that the condition named last, and the unready workloads. */
+  eventually(name: string, predicate: ClusterPredicate, options?: WaitOptions, explain?: ExplainFailure): void {
     const wait = resolveWait(`eventually: ${name}`, options, this.options)
     this.goals.add(new Goal(this.register('eventually', name, predicate), wait, explain))
   }
@@ -194,12 +196,11 @@ export class TestRun {
    */
   awaitGoals(isAlsoDone: (freshness: StatusFreshness, startMs: number) => boolean = () => true): void {
     const { cluster, goals, names } = this
-    const faults = cluster.faults.list().filter(({ status }) => status !== 'ended')
     const freshness = new StatusFreshness(cluster.reader, cluster.now)
     let startMs: number | undefined
     const isDone = (): boolean => {
       freshness.update(cluster.now)
-      if (faults.some(isTimedAndUnfinished)) {
+      if (listScheduledFaults(cluster.system).some(isTimedAndUnfinished)) {
         startMs = undefined
         return false
       }
@@ -354,6 +355,6 @@ export class TestRun {
 }
 
 /** A fault that waits for a request, or lasts until it is ended, does not hold up the conditions. */
-const isTimedAndUnfinished = ({ status, owner, startsAtMs, endsAtMs }: FaultHandle): boolean =>
+const isTimedAndUnfinished = ({ status, owner, startsAtMs, endsAtMs }: FaultState): boolean =>
   (status === 'pending' && owner === 'script' && startsAtMs !== undefined) ||
   (status === 'active' && endsAtMs !== undefined)

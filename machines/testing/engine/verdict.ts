@@ -1,7 +1,7 @@
 /** The results of runs, and the one function that turns them into a verdict. All of it is JSON data. */
 import type { SimulatorAssumption } from '#api/assumptions/assumption'
 import { mergeSimulatorAssumptions } from '#cluster/queries/assumptions'
-import type { Fault } from '#faults/kinds'
+import { describeFault, type Fault } from '#faults/kinds'
 
 /** `inconclusive` means that nothing failed, but something that the test names was not checked. */
 export type VerdictStatus = 'passed' | 'failed' | 'inconclusive'
@@ -190,5 +190,11 @@ function removeDuplicates(diagnostics: readonly Diagnostic[]): Diagnostic[] {
 /** Describes why a verdict is not a pass, for an assertion's message. Warnings are included. */
 export const formatDiagnostics = ({ failures, inconclusive, warnings }: Verdict): string =>
   Object.entries({ FAIL: failures, INCONCLUSIVE: inconclusive, WARN: warnings })
-    .flatMap(([label, list]) => list.map(({ message, details }) => [`${label}  ${message}`, ...details].join('\n  ')))
+    .flatMap(([label, list]) => list.map((diagnostic) => formatDiagnostic(label, diagnostic)))
     .join('\n')
+
+/** The failure of a search also has the faults that it needs. */
+function formatDiagnostic(label: string, diagnostic: Diagnostic & { readonly faults?: readonly Fault[] }): string {
+  const { message, details, faults = [] } = diagnostic
+  return [`${label}  ${message}`, ...details, ...faults.map((fault) => `Fault: ${describeFault(fault)}`)].join('\n  ')
+}

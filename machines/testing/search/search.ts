@@ -18,6 +18,8 @@ export interface SearchJob {
   readonly seed: number
   /** Absent if the strategy derives the faults from the seed. */
   readonly faults?: readonly Fault[]
+  /** Selects the script, if the strategy has several. */
+  readonly variant?: string
 }
 
 /** JSON data. `found` is what the strategy needs to plan further jobs and to measure coverage. */
@@ -41,7 +43,7 @@ export interface SearchStrategy<C extends Coverage = Coverage, F = unknown> {
 }
 
 /** A shrunk failure. `runScenario(scenario, { seed, faults })` repeats one that a condition or assertion has found. */
-export interface Counterexample extends Diagnostic {
+export interface Counterexample extends Diagnostic, Pick<SearchJob, 'variant'> {
   /** The generated faults that the failure needs. Empty if it happens without any. */
   readonly faults: readonly Fault[]
   /** The number of generated faults that fired before shrinking. */
@@ -64,7 +66,7 @@ export function runSearch<C extends Coverage, F>(
   const results: SearchJobResult<F>[] = []
   for (let jobs = strategy.planJobs(results); jobs.length > 0; jobs = strategy.planJobs(results))
     for (const job of jobs) {
-      onProgress(`run ${results.length + 1}, seed ${job.seed}`)
+      onProgress(`run ${results.length + 1}, ${job.variant ?? `seed ${job.seed}`}`)
       const jobResult = runSearchJob(strategy, job)
       results.push(jobResult)
       if (strategy.stopsAtFailure && hasFailed(jobResult)) return concludeSearch(strategy, results, onProgress)
@@ -115,10 +117,11 @@ function shrinkFailure<F>(
   let runCount = 0
   const rerun = (faults: readonly Fault[]): FinishedRun => {
     onProgress(`seed ${job.seed} failed; shrinking, run ${++runCount}`)
-    return strategy.run({ seed: job.seed, faults })
+    return strategy.run({ ...job, faults })
   }
   const repeated = rerun(result.faults)
-  const original = { originalFaultCount: result.faults.length, runs: group.length }
+  const { variant } = job
+  const original = { originalFaultCount: result.faults.length, runs: group.length, ...(variant && { variant }) }
   if (!isSameFailure(repeated.result, result)) {
     const failure = result.failures[0] as Diagnostic
     const details = [...failure.details, UNREPEATABLE]
@@ -130,3 +133,10 @@ function shrinkFailure<F>(
 
 const UNREPEATABLE =
   'The same run did not fail like this again. A scenario must not use the real clock, Math.random or state from other runs.'
+
+/** Picks `count` evenly spaced items, including the first and, for two or more, the last. */
+export function sampleEvenly<T>(items: readonly T[], count = items.length): readonly T[] {
+  if (items.length <= count) return items
+  const stride = (items.length - 1) / Math.max(1, count - 1)
+  return Array.from({ length: count }, (_, i) => items[Math.floor(i * stride)] as T)
+}

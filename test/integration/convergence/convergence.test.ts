@@ -3,7 +3,7 @@
  * convergence` injects it at every step.
  */
 import { describe, expect, test } from 'vitest'
-import { checkConvergence } from '#testing/convergence/check-convergence'
+import { checkConvergence } from '#testing/search/convergence/check-convergence'
 import { CONTROLLERS_UNDER_TEST, CONVERGENCE_FIXTURES, getConvergenceTest } from './fixtures.ts'
 import { isKnownFailure, KNOWN_CONVERGENCE_FAILURES } from './known-failures.ts'
 
@@ -12,9 +12,13 @@ const names = CONTROLLERS_UNDER_TEST.map(({ descriptor }) => descriptor.name)
 
 describe.each(names)('%s', (name) => {
   test('converges to the same state under every fault and sends no unnecessary writes', () => {
-    const { failures, steps, runs } = checkConvergence(getConvergenceTest(name), { injectionPoints: INJECTION_POINTS })
-    expect(failures.filter((failure) => !isKnownFailure(name, failure))).toEqual([])
-    expect([steps > 5, runs > 20]).toEqual([true, true])
+    const { failures, inconclusive, coverage } = checkConvergence(getConvergenceTest(name), {
+      injectionPoints: INJECTION_POINTS,
+    })
+    const unknown = failures.filter((failure) => !isKnownFailure(name, failure))
+    expect(unknown.map(({ variant, message, details, faults }) => ({ variant, message, details, faults }))).toEqual([])
+    expect(inconclusive).toEqual([])
+    expect([coverage.steps > 5, coverage.runs > 20]).toEqual([true, true])
   })
 })
 

@@ -1,9 +1,9 @@
 /** Cases in which Kubernetes v1.32 itself does not converge. The simulator reproduces them. */
-import type { ConvergenceFailure } from '#testing/convergence/check-convergence'
+import type { Counterexample } from '#testing/search/search'
 
 export interface KnownConvergenceFailure {
   readonly controller: string
-  /** A prefix of the fault's description. By default any fault matches. */
+  /** A prefix of the fault scenario's name. By default any fault matches. */
   readonly faultPrefix?: string
   /**
    * A prefix of every reported difference other than "expected state not reached". By default any difference matches.
@@ -41,15 +41,15 @@ export const KNOWN_CONVERGENCE_FAILURES: readonly KnownConvergenceFailure[] = [
 
 const NOT_CONVERGED_PREFIX = 'expected state not reached'
 
-export const isKnownFailure = (controller: string, failure: ConvergenceFailure): boolean =>
+export const isKnownFailure = (controller: string, failure: Counterexample): boolean =>
   KNOWN_CONVERGENCE_FAILURES.some(
     (knownFailure) => knownFailure.controller === controller && matchesFailure(knownFailure, failure),
   )
 
 const matchesFailure = (
   { faultPrefix = '', detailPrefix = '' }: KnownConvergenceFailure,
-  failure: ConvergenceFailure,
+  failure: Counterexample,
 ): boolean =>
-  failure.description.startsWith(faultPrefix) &&
+  (failure.variant ?? '').startsWith(faultPrefix) &&
   failure.details.some((detail) => detail.startsWith(detailPrefix)) &&
   failure.details.every((detail) => detail.startsWith(NOT_CONVERGED_PREFIX) || detail.startsWith(detailPrefix))

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { ApiError, type ControllerOptions, type CustomObject, createCluster, defineController } from '#machines/index'
 import { startSystemCoverage } from '#runtime/inspect/system-coverage'
-import { normalizeClusterState } from '#testing/convergence/normalized-state'
+import { normalizeClusterState } from '#testing/search/normalized-state'
 
 type Note = CustomObject<{ text: string }, { copies: number }>
 const note = { apiVersion: 'example.com/v1', kind: 'Note', metadata: { name: 'a' }, spec: { text: 'hello' } }

@@ -18,21 +18,55 @@ export default scenario('quick start', { nodes: 1 }, ({ eventually }) => {
 const check = (flags: string) => runCliCommand(checkCommand() as never, file, manifest, ...flags.split(' '))
 const SEARCH = '--systematic --controllers deployment --budget 1'
 
-test('reports a failure that replays', async () => {
+const writeOperator = (name: string, earlyReturn: string): string => {
+  writeFileSync(
+    join(directory, name),
+    `import { defineController, scenario } from 'kube-orrery'
+const controller = defineController({
+  for: { group: 'example.com', kind: 'Database' },
+  reconcile({ metadata: { name } }, { client }) {
+    ${earlyReturn}
+    client.apply({ apiVersion: 'v1', kind: 'Secret', metadata: { name } })
+    client.apply({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name } })
+  },
+})
+export default scenario('database', { nodes: 1, controllers: [controller] }, ({ apply, runUntil }) => {
+  apply({ apiVersion: 'example.com/v1', kind: 'Database', metadata: { name: 'db' } })
+  runUntil((c) => c.exists('secrets', 'db'))
+})`,
+  )
+  return join(directory, name)
+}
+
+test('injects faults at the writes for manifests on the command line', async () => {
   const { out, code } = await check(`${SEARCH} --faults crash --json`)
-  const [result] = JSON.parse(out)
   expect(code).toBe(1)
-  expect(result).toMatchObject({ ok: false, complete: false, failures: [{ faults: [{ kind: 'crash' }] }] })
-  const replayed = await runCliCommand(replayCommand(), result.failures[0].token)
-  expect(replayed).toMatchObject({ code: 1, out: expect.stringMatching(/fault +crash kube-controller-manager/) })
+  expect(JSON.parse(out)).toMatchObject([{ status: 'failed', failures: [{ faults: [{ kind: 'crash' }] }] }])
+})
+
+test('the replay of a different final state fails until the bug is fixed', async () => {
+  const buggy = writeOperator('buggy.ts', "if (client.get('secrets', name) !== undefined) return")
+  const flags = '--systematic --faults crash --budget 1 --within 10s --json'.split(' ')
+  const { out } = await runCliCommand(checkCommand() as never, buggy, ...flags)
+  const [{ object, token }] = JSON.parse(out)[0].failures
+  expect(object).toBe('ConfigMap/default/db')
+  expect(await runCliCommand(replayCommand(), token, buggy)).toMatchObject({
+    code: 1,
+    out: expect.stringContaining('missing ConfigMap default/db'),
+  })
+  expect(await runCliCommand(replayCommand(), token, writeOperator('fixed.ts', ''))).toMatchObject({ code: 0 })
 })
 
 test('a pass states its coverage', async () => {
-  const { out, code } = await check(`${SEARCH} --faults lost-response`)
+  const { out, code } = await check(`${SEARCH} --faults lose-response`)
   expect(code).toBe(0)
   expect(out).toMatch(/PASS {2}quick start.*Single faults: 1 of \d+.*other orderings were not searched/s)
 })
 
-test.each(['--budget 5', '--faults stale-cache', '--no-final-state'])('%s needs --systematic', async (flags) => {
+test.each(['--budget 5', '--no-final-state'])('%s needs --systematic', async (flags) => {
   expect(await check(flags)).toMatchObject({ code: 2, err: expect.stringContaining('needs --systematic') })
+})
+
+test('rejects a kind of fault that has no place at a write', async () => {
+  expect(await check('--systematic --faults power')).toMatchObject({ code: 2, err: expect.stringContaining('one or more of crash') })
 })

@@ -1,13 +1,14 @@
-/** One run of a convergence test: the test cluster, driven by the test's user actions and reactors. */
+/** The script of a convergence test. It sends the user actions and the reactors' requests whenever its cluster runs. */
 
 import { findResourceByKind } from '#api/schema/schema'
 import { buildCreateRequest, buildPatchRequest, keyToObjectRequestTarget } from '#client/requests'
 import type { Cluster } from '#cluster/cluster'
+import { UsageError } from '#cluster/usage-error'
 import type { ApiRequest, ApiResponse } from '#protocol/api'
 import { type ApiObject, objectKey } from '#protocol/objects'
 import type { EventQueueItem } from '#runtime/actor-system'
 import type { Address } from '#runtime/contract'
-import { normalizeClusterState } from './normalized-state.ts'
+import { normalizeClusterState } from '../normalized-state.ts'
 import {
   bootTestCluster,
   type ReflectorApiServerChoice,
@@ -20,6 +21,8 @@ const TEST_CLIENT_ADDRESS: Address = 'examiner/outside'
 /** The interval at which user actions and reactors are polled. */
 const POLL_INTERVAL_MS = 50
 const PAUSE_MS = 1_000
+/** Long enough for the work queue's maximum backoff of 1000 s. */
+export const CONVERGENCE_TIMEOUT = '30m'
 export const TEST_ADMIN_USER = { name: 'kubernetes-admin', groups: ['system:masters', 'system:authenticated'] }
 
 /** Pods are not admitted without the default ServiceAccount, and its controller may not be running. */
@@ -28,11 +31,6 @@ const DEFAULT_SERVICE_ACCOUNT: ApiObject = {
   kind: 'ServiceAccount',
   metadata: { name: 'default', namespace: 'default' },
 }
-
-/**
- * Thrown when a convergence test is invalid: its requests are rejected, or it does not converge even without faults.
- */
-export class InvalidTestError extends Error {}
 
 /** The progress through the test's user actions. */
 interface ActionProgress {
@@ -44,38 +42,51 @@ interface ActionProgress {
   readonly isRetry: boolean
 }
 
-export class ConvergenceRun {
+const getNextPollMs = (nowMs: number): number => (Math.floor(nowMs / POLL_INTERVAL_MS) + 1) * POLL_INTERVAL_MS
+
+export class ConvergenceScript {
   readonly cluster: Cluster
   readonly convergenceTest: ConvergenceTest
   private progress: ActionProgress = { done: 0, readyAt: 0, pendingCall: 0, isRetry: false }
   private lastSentAt = new Map<string, number>()
   private lastRevision = -1
   private lastPolledAt = 0
+  private nextPollMs = 0
+  private onResponse = (item: EventQueueItem): void => this.handleResponse(item)
 
-  constructor(cluster: Cluster, convergenceTest: ConvergenceTest) {
+  private constructor(cluster: Cluster, convergenceTest: ConvergenceTest) {
     this.cluster = cluster
     this.convergenceTest = convergenceTest
-    cluster.system.bindExternal(TEST_CLIENT_ADDRESS, (item) => this.handleResponse(item))
+    cluster.system.bindExternal(TEST_CLIENT_ADDRESS, (item) => this.onResponse(item))
   }
 
-  /** Creates a run in which the initial objects exist and the controller has not started. */
-  static create(convergenceTest: ConvergenceTest): ConvergenceRun {
-    const testRun = new ConvergenceRun(bootTestCluster(convergenceTest), convergenceTest)
+  /**
+   * Boots the test cluster and creates the initial objects.
+   *
+   * @throws {UsageError} When an object is rejected.
+   */
+  static create(convergenceTest: ConvergenceTest, seed?: number): ConvergenceScript {
+    const script = new ConvergenceScript(bootTestCluster(convergenceTest, seed), convergenceTest)
     for (const object of [DEFAULT_SERVICE_ACCOUNT, ...(convergenceTest.initialObjects ?? [])])
-      testRun.createInitialObject(object)
-    return testRun
+      script.createInitialObject(object)
+    return script.fork()
   }
 
-  fork(): ConvergenceRun {
-    const other = new ConvergenceRun(this.cluster.fork(), this.convergenceTest)
-    other.progress = this.progress
-    other.lastSentAt = new Map(this.lastSentAt)
+  fork(): ConvergenceScript {
+    const { progress, lastRevision, lastPolledAt, nextPollMs } = this
+    const other = new ConvergenceScript(this.cluster.fork(), this.convergenceTest)
+    Object.assign(other, { progress, lastRevision, lastPolledAt, lastSentAt: new Map(this.lastSentAt) })
+    if (nextPollMs > 0) other.startPolling(nextPollMs)
     return other
   }
 
+  /** Starts the controller, the user actions and the reactors. The cluster's recording begins here. */
   startController(reads: ReflectorApiServerChoice = 'primary'): this {
-    startControllerManager(this.cluster, this.convergenceTest, reads)
-    this.progress = { ...this.progress, readyAt: this.cluster.now + PAUSE_MS }
+    const { cluster } = this
+    startControllerManager(cluster, this.convergenceTest, reads)
+    cluster.startRecording()
+    this.progress = { ...this.progress, readyAt: cluster.now + PAUSE_MS }
+    this.startPolling(getNextPollMs(cluster.now))
     return this
   }
 
@@ -90,36 +101,18 @@ export class ConvergenceRun {
     return normalizeClusterState(this.cluster, this.convergenceTest.ignoredFields)
   }
 
-  /**
-   * Advances virtual time to `untilMs`, or until the actor system's step count reaches `steps`.
-   *
-   * @returns False if the step limit was reached first.
-   */
-  run(untilMs: number, steps = Number.POSITIVE_INFINITY): boolean {
-    const { system } = this.cluster
-    while (system.now < untilMs) {
-      const nextPollMs = Math.min(untilMs, (Math.floor(system.now / POLL_INTERVAL_MS) + 1) * POLL_INTERVAL_MS)
-      for (let due = system.due; due !== undefined && due <= nextPollMs; due = system.due) {
-        if (system.counts.steps >= steps) return false
-        system.step()
-      }
-      system.sleep(nextPollMs)
-      this.poll()
-    }
-    return true
-  }
-
-  /** Drives the user actions and reactors whenever the cluster itself is run, instead of through `run`. */
-  pollWhileRunning(): this {
+  private startPolling(firstMs: number): void {
     const { cluster } = this
-    let nextPollMs = 0
+    const schedule = (atMs: number): void => {
+      this.nextPollMs = atMs
+      cluster.clock.scheduleObservation(atMs)
+    }
+    schedule(firstMs)
     cluster.addObserver(() => {
-      if (cluster.now < nextPollMs) return
-      nextPollMs = cluster.now + POLL_INTERVAL_MS
-      cluster.clock.scheduleObservation(nextPollMs)
+      if (cluster.now < this.nextPollMs) return
+      schedule(getNextPollMs(cluster.now))
       this.poll()
     })
-    return this
   }
 
   private poll(): void {
@@ -159,7 +152,7 @@ export class ConvergenceRun {
     const { code = 503, status } = event as Partial<ApiResponse>
     const isDone = code < 300 || (isRetry && (code === 404 || code === 409))
     if (!isDone && code < 500 && code !== 429)
-      throw new InvalidTestError(
+      throw new UsageError(
         `"${this.convergenceTest.userActions?.[done]?.description}" was rejected: ${status?.message}`,
       )
     this.progress = { done: isDone ? done + 1 : done, readyAt, pendingCall: 0, isRetry: !isDone }
@@ -170,7 +163,7 @@ export class ConvergenceRun {
     const { profile } = this.cluster
     const resourceInfo = findResourceByKind(profile, manifest.apiVersion, manifest.kind)
     if (resourceInfo === undefined)
-      throw new InvalidTestError(`the API server does not serve kind ${manifest.kind} in ${manifest.apiVersion}`)
+      throw new UsageError(`the API server does not serve kind ${manifest.kind} in ${manifest.apiVersion}`)
     const object = this.withUids(manifest)
     const location = keyToObjectRequestTarget(resourceInfo.name, objectKey(object))
     this.requestOrThrow(buildCreateRequest(TEST_ADMIN_USER, location, object))
@@ -182,17 +175,13 @@ export class ConvergenceRun {
   }
 
   private requestOrThrow(request: ApiRequest): void {
-    const { system } = this.cluster
     const responses: ApiResponse[] = []
-    system.bindExternal(TEST_CLIENT_ADDRESS, ({ event }) => {
-      responses.push(event as ApiResponse)
-    })
+    this.onResponse = ({ event }) => void responses.push(event as ApiResponse)
     this.sendRequest(request)
-    while (responses.length === 0 && system.due !== undefined) system.step()
+    this.cluster.clock.advance(() => responses.length > 0, { every: 'step' })
     const [response] = responses
-    system.bindExternal(TEST_CLIENT_ADDRESS, (item) => this.handleResponse(item))
     if (response === undefined || response.code >= 300)
-      throw new InvalidTestError(
+      throw new UsageError(
         `${request.verb} ${request.resource} ${request.name} was rejected: ${response?.status?.message}`,
       )
     this.cluster.run(100)
@@ -206,9 +195,7 @@ export class ConvergenceRun {
         const resourceInfo = this.cluster.profile.resources.find((resource) => resource.kind === kind)
         const owner = this.cluster.get(resourceInfo?.name ?? kind).find(({ metadata }) => metadata.name === name)
         if (owner?.metadata.uid === undefined)
-          throw new InvalidTestError(
-            `${kind} ${name} must be listed in initialObjects before the objects that reference it`,
-          )
+          throw new UsageError(`${kind} ${name} must be listed in initialObjects before the objects that reference it`)
         return owner.metadata.uid
       },
     )

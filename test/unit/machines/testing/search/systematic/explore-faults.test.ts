@@ -4,7 +4,10 @@ import { ttlAfterFinishedRegistration } from '#control-plane/kube-controller-man
 import { createCluster, defineController, scenario } from '#machines/index'
 import { replayRecording } from '#runtime/record'
 import { ttlAfterFinishedFixture } from '#test/integration/convergence/fixtures/jobs'
-import { type ExploreFaultsOptions, exploreFaults, FaultSearch, formatFaultReport } from '#testing/index'
+import { type ExploreFaultsOptions, exploreFaults, formatDiagnostics, formatFaultCoverage } from '#testing/index'
+import { concludeSearch, runSearchJob } from '#testing/search/search'
+import type { WriteResult } from '#testing/search/systematic/coverage'
+import { createSystematicStrategy } from '#testing/search/systematic/explore-faults'
 
 /** Gives up after two attempts, so only a pair of faults prevents the result. */
 const controller = defineController({
@@ -21,44 +24,44 @@ const task = scenario('task', { nodes: 1, controllers: [controller] }, ({ apply,
   apply({ apiVersion: 'example.com/v1', kind: 'Task', metadata: { name: 't' } })
   eventually('it finishes', (c) => c.object('secrets', 'result') !== undefined, { within: '20s' })
 })
-const options = { faults: ['lost-response'], compareFinalState: false } as const
+const options = { faults: ['lose-response'], compareFinalState: false, stableFor: 0 } as const
 
 describe('a bug that needs a second fault during recovery', () => {
   const report = exploreFaults(task, options)
 
-  test('passes all single faults, which is not reported as complete', () => {
+  test('passes all single faults', () => {
     expect(exploreFaults(task, { ...options, depth: 1 })).toMatchObject({
       ok: true,
-      complete: false,
       coverage: { writes: { task: 2 }, singles: { run: 2, total: 2 }, pairs: undefined, exhausted: true },
     })
   })
 
   test('is found by a pair', () => {
     expect(report.coverage.pairs).toEqual({ run: 2, total: 2 })
-    expect(report.failures.map(({ faults }) => faults.map(({ write }) => write.request))).toEqual([
-      ['create configmaps default/first', 'create configmaps default/second'],
-    ])
+    const at = (name: string) => ({ start: { controller: 'task', request: { verb: 'create', name }, nth: 1 } })
+    expect(report.failures).toMatchObject([{ property: 'it finishes', faults: [at('first'), at('second')] }])
   })
 
   test('replays from its recording', () => {
-    const cluster = createCluster(task.options)
-    for (const { recording } of report.failures) if (recording) replayRecording(cluster.system, recording)
+    const cluster = createCluster({ ...task.options, seed: 1 })
+    for (const { recording } of report.failures) replayRecording(cluster.system, recording)
     expect(cluster.object('configmaps', 'second')).toBeDefined()
     expect(cluster.object('secrets', 'result')).toBeUndefined()
   })
 
   test('gives the same report when another instance runs the serialized jobs in reverse', () => {
     const copy = <T>(value: T): T => JSON.parse(JSON.stringify(value))
-    const [search, worker] = [new FaultSearch(task, options), new FaultSearch(task, options)]
-    const singles = copy(search.listSingleJobs())
-      .toReversed()
-      .map((job) => copy(worker.runJob(job)))
-    const pairs = copy(search.listPairJobs(singles))
-      .toReversed()
-      .map((job) => copy(worker.runJob(job)))
-    expect(search.merge([...pairs, ...singles])).toEqual(report)
-    expect(search.merge([])).toMatchObject({ ok: false, neverSeen: ['it retries'], coverage: { exhausted: false } })
+    const [search, worker] = [createSystematicStrategy(task, options), createSystematicStrategy(task, options)]
+    const results: WriteResult[] = []
+    for (let jobs = search.planJobs(results); jobs.length > 0; jobs = search.planJobs(results))
+      for (const job of copy(jobs).toReversed()) results.unshift(copy(runSearchJob(worker, job)))
+    expect(copy(concludeSearch(search, results))).toEqual(copy(report))
+    const unfired = results.map((each) => ({ ...each, result: { ...each.result, faults: [], failures: [] } }))
+    expect(concludeSearch(search, unfired)).toMatchObject({
+      status: 'inconclusive',
+      inconclusive: [{ message: 'no fault was injected: 4 runs in which a fault did not fire' }],
+      coverage: { exhausted: false },
+    })
   })
 
   test.each([
@@ -74,9 +77,17 @@ describe('a bug that needs a second fault during recovery', () => {
 })
 
 test('reports a different final state and the faults that it could not inject', () => {
-  const text = formatFaultReport(exploreFaults(task, { faults: ['lost-response', 'stale-restart'] }))
-  expect(text).toContain('unexpected ConfigMap default/second')
-  expect(text).toMatch(/Skipped: +stale-restart needs a second API server/)
+  const verdict = exploreFaults(task, { faults: ['lose-response', 'stale-restart'], depth: 1, within: '10s' })
+  expect(verdict.failures).toMatchObject([{ object: 'ConfigMap/default/second' }])
+  expect(formatDiagnostics(verdict)).toMatch(/unexpected ConfigMap default\/second\n {2}Fault: lose the response/)
+  expect(formatFaultCoverage(verdict.coverage)).toMatch(/Skipped: +stale-restart needs a second API server/)
+})
+
+test('searches each seed with its own budget', () => {
+  expect(exploreFaults(task, { ...options, seed: 5, seeds: 2, budget: 1 }).coverage).toMatchObject({
+    seeds: [5, 6],
+    singles: { run: 2, total: 4 },
+  })
 })
 
 test('reports a scenario that fails without faults', () => {
@@ -97,18 +108,29 @@ test('searches a convergence test', () => {
     dependencies: [garbageCollectorRegistration],
   }
   expect(exploreFaults(convergenceTest, { budget: 4 })).toMatchObject({
-    failures: [],
+    status: 'passed',
     coverage: { singles: { run: 4 }, comparedKinds: ['Job'] },
   })
 })
 
+test.each<[ExploreFaultsOptions, RegExp]>([
+  [{ controllers: ['tsak'] }, /no controller "tsak" .* Did you mean task\?/],
+  [{ controllers: ['task', 'job'], ...options, depth: 1 }, /no controller "job"/],
+  [{ faults: ['stale-restart'] }, /no fault was injected: .*controlPlanes: 3/],
+])('is inconclusive with %j', (untestable, message) => {
+  expect(exploreFaults(task, untestable)).toMatchObject({
+    status: 'inconclusive',
+    inconclusive: [{ message: expect.stringMatching(message) }],
+  })
+})
+
 test.each([
-  [{ controllers: ['tsak'] }, /no controller "tsak" .* these do: .*task/],
-  [{ faults: ['stale-restart'] }, /no fault can be injected: .*controlPlanes: 3/],
-  [{ faults: ['power'] }, /one or more of crash, lost-response/],
-  [{ budget: 0 }, /at least 1/],
-  [{ depth: 3 }, /depth must be 1/],
-  [{ runs: 3 }, /unknown option "runs"/],
+  [{ faults: ['power'] }, /faults.*crash.*lose-response/],
+  [{ faults: [] }, /faults: must not be empty/],
+  [{ budget: 0 }, /budget: .*from 1/],
+  [{ depth: 3 }, /depth: .*1.*2/],
+  [{ faultDuration: 0 }, /greater than zero/],
+  [{ runs: 3 }, /runs/],
 ])('rejects %j', (invalid, message) => {
   expect(() => exploreFaults(task, invalid as ExploreFaultsOptions)).toThrow(message)
 })

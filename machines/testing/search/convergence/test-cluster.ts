@@ -14,7 +14,6 @@ import { createProcessInputFactories } from '#cluster/topology/processes'
 import { createHostServiceUnit, planCloudHost, STATIC_POD_RESTART_POLICY } from '#cluster/topology/topology'
 import { buildControllerManagerInput } from '#control-plane/kube-controller-manager/process'
 import type { HostInput, HostUnitInput } from '#protocol/host'
-import type { ResourceName } from '#protocol/objects'
 import { STORAGE_ADDRESS } from '#protocol/storage'
 import { ActorSystem } from '#runtime/actor-system'
 import type { Address } from '#runtime/contract'
@@ -32,7 +31,7 @@ const BOOT_MS = 500
 const API_READY_MS = 8_000
 
 /** Boots the test cluster without a controller manager. Each run starts from a fork of it. */
-export function bootTestCluster(convergenceTest: ConvergenceTest): Cluster {
+export function bootTestCluster(convergenceTest: ConvergenceTest, seed?: number): Cluster {
   const registrations = [convergenceTest.controller, ...(convergenceTest.dependencies ?? [])]
   const builtInNames = listClusterControllers(resolveClusterOptions({})).map(({ descriptor }) => descriptor.name)
   const isBuiltIn = ({ descriptor }: ControllerRegistration): boolean => builtInNames.includes(descriptor.name)
@@ -41,14 +40,21 @@ export function bootTestCluster(convergenceTest: ConvergenceTest): Cluster {
     cloud: convergenceTest.cloud?.provider,
     controlPlanes: 2,
     etcd: 1,
+    ...(seed !== undefined && { seed }),
     bootMs: BOOT_MS,
     // A built-in controller is already registered; only its machines may have been replaced.
     controllers: registrations.filter((registration) => !isBuiltIn(registration)),
     machines: registrations.filter(isBuiltIn).flatMap(({ machines }) => machines),
     resources: convergenceTest.resources ?? [],
   })
-  const { seed, epochMs, latencies, diskMs, strict } = options
-  const system = new ActorSystem(buildMachineRegistry(options), { seed, epochMs, latencies, diskMs, strict })
+  const { epochMs, latencies, diskMs, strict } = options
+  const system = new ActorSystem(buildMachineRegistry(options), {
+    seed: options.seed,
+    epochMs,
+    latencies,
+    diskMs,
+    strict,
+  })
   for (const [host, units] of buildControlPlaneUnits(options)) bootHost(system, host, units)
   for (const { name, input } of planCloudHost(options)) bootHost(system, name, input.units)
   const cluster = new Cluster(system, options)
@@ -114,9 +120,6 @@ function configureReflectors(
   })
   return { ...input, leading }
 }
-
-export const getReflectorAddress = (resource: ResourceName): Address =>
-  `reflector/manager/kube-controller-manager/${resource}`
 
 /** Returns the reflector address of each resource that the test's controllers watch. */
 export const listReflectorAddresses = ({ controller, dependencies = [] }: ConvergenceTest): readonly Address[] =>

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
 import type { ClusterOptions } from '#cluster/options/options'
-import { diffClusterStates } from '#testing/convergence/normalized-state'
-import { createSearchSubject } from '#testing/convergence/search/subject'
 import { scenario } from '#testing/scenario/scenario'
+import { diffClusterStates } from '#testing/search/normalized-state'
+import { createScenarioSubject } from '#testing/search/systematic/subject'
 
 const MANIFESTS = `
 apiVersion: v1
@@ -38,10 +38,10 @@ test.each<Partial<ClusterOptions>>([{ localVolumes: true }, { cloud: 'aws', zone
       runUntil((c) => c.pod('db-0').ready)
       run('1m')
     })
-    const subject = createSearchSubject(deploy, {})
+    const subject = createScenarioSubject(deploy, 42)
     const runWithout = (node: string, delayMs: number) => {
       const { cluster, failures } = subject.run({
-        before: (c) => {
+        before: ({ cluster: c }) => {
           c.run(delayMs)
           c.kubectl.cordon(node)
         },

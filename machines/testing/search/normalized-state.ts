@@ -3,6 +3,7 @@
  * names, UIDs and timestamps are replaced by stable placeholders that preserve ownership.
  */
 
+import { formatObjectId } from '#api/assumptions/assumption'
 import { getOwnProperty } from '#base/collections/own-property'
 import type { Cluster } from '#cluster/cluster'
 import { findLatestEtcdStore } from '#cluster/queries/objects'
@@ -93,28 +94,32 @@ function normalizeRecord(
   return entries.length === 0 ? undefined : Object.fromEntries(entries.sort(([a], [b]) => (a < b ? -1 : 1)))
 }
 
-/** Describes each difference between two normalized cluster states. */
-export function diffClusterStates(actual: readonly string[], expected: readonly string[]): readonly string[] {
-  const [extra, missing] = [subtract(actual, expected), subtract(expected, actual)]
-  const differences: string[] = []
-  const remaining = [...extra]
-  for (const text of missing) {
-    const i = remaining.findIndex((other) => formatObjectName(other) === formatObjectName(text))
-    if (i < 0) differences.push(`missing ${formatObjectName(text)}`)
-    else
-      differences.push(
-        ...remaining
-          .splice(i, 1)
-          .flatMap((other) => diffFields(JSON.parse(other), JSON.parse(text), formatObjectName(text))),
-      )
-  }
-  return [...differences, ...remaining.map((text) => `unexpected ${formatObjectName(text)}`)]
+export interface StateDifference {
+  /** `Kind/namespace/name`, with `*` for the random part of a generated name. */
+  readonly object: string | null
+  readonly message: string
 }
 
-function formatObjectName(text: string): string {
-  const { kind, metadata } = JSON.parse(text) as ApiObject
-  return `${kind} ${metadata.namespace === undefined ? '' : `${metadata.namespace}/`}${metadata.name}`
+/** Describes each difference between two normalized cluster states. */
+export function diffClusterStates(actual: readonly string[], expected: readonly string[]): readonly StateDifference[] {
+  const parse = (text: string): ApiObject => JSON.parse(text)
+  const extra = subtract(actual, expected).map(parse)
+  const changed = subtract(expected, actual)
+    .map(parse)
+    .flatMap((object) => {
+      const i = extra.findIndex((other) => getId(other) === getId(object))
+      const name = formatObjectName(object)
+      const messages = i < 0 ? [`missing ${name}`] : diffFields(extra.splice(i, 1)[0], object, name)
+      return messages.map((message) => ({ object: getId(object), message }))
+    })
+  return [
+    ...changed,
+    ...extra.map((object) => ({ object: getId(object), message: `unexpected ${formatObjectName(object)}` })),
+  ]
 }
+
+const getId = ({ kind, metadata }: ApiObject): string => formatObjectId(kind, metadata)
+const formatObjectName = (object: ApiObject): string => getId(object).replace('/', ' ')
 
 /** Describes each differing field with its path. */
 function diffFields(actual: unknown, expected: unknown, path: string): readonly string[] {

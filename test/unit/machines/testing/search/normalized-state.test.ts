@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { createCluster } from '#cluster/create'
 import type { ApiObject } from '#protocol/objects'
-import { diffClusterStates, normalizeClusterState } from '#testing/convergence/normalized-state'
+import { diffClusterStates, normalizeClusterState } from '#testing/search/normalized-state'
 
 const makeConfigMap = (metadata: ApiObject['metadata'], data: object = {}) => ({
   apiVersion: 'v1',
@@ -39,12 +39,13 @@ describe('the normalized cluster state', () => {
   })
 
   test('is compared object by object and field by field', () => {
+    const object = 'ConfigMap/default/a'
     const other = makeConfigMap({ name: 'a' }, { at: '2026-01-01T00:00:00Z', colour: 'red' })
     expect(diffClusterStates(getStateAfter(1, other), getStateAfter(1, A))).toEqual([
-      'ConfigMap default/a.data.colour is "red", not "blue"',
+      { object, message: 'ConfigMap default/a.data.colour is "red", not "blue"' },
     ])
-    expect(diffClusterStates(getStateAfter(1, A), getStateAfter(1))).toEqual(['unexpected ConfigMap default/a'])
-    expect(diffClusterStates(getStateAfter(1), getStateAfter(1, A))).toEqual(['missing ConfigMap default/a'])
+    expect(diffClusterStates(getStateAfter(1, A), getStateAfter(1))).toEqual([{ object, message: 'unexpected ConfigMap default/a' }])
+    expect(diffClusterStates(getStateAfter(1), getStateAfter(1, A))).toEqual([{ object, message: 'missing ConfigMap default/a' }])
   })
 
   test('replaces generated names with their prefix', () => {

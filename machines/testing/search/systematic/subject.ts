@@ -1,48 +1,29 @@
 /** Adapts scenarios and convergence tests to what a fault search needs: repeatable runs and comparable states. */
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
-import { UsageError } from '#cluster/usage-error'
 import type { ApiObject } from '#protocol/objects'
 import { type RunScenarioOptions, runScenario, type Scenario, type ScenarioResult } from '../../scenario/scenario.ts'
-import { ConvergenceRun } from '../convergence-run.ts'
+import { CONVERGENCE_TIMEOUT, ConvergenceScript } from '../convergence/script.ts'
+import type { ConvergenceTest } from '../convergence/types.ts'
 import { normalizeClusterState } from '../normalized-state.ts'
-import type { ConvergenceTest } from '../types.ts'
-import type { ExploreFaultsOptions } from './types.ts'
-
-export type ScenarioRunner = (scenario: Scenario, options: RunScenarioOptions) => ScenarioResult
 
 export interface SearchSubject {
   readonly ownControllers: readonly string[]
-  readonly isReplayable: boolean
   /** Runs the subject on a fork of its booted cluster. */
-  run(hooks: Pick<RunScenarioOptions, 'before' | 'after'>): ScenarioResult
+  run(options: RunScenarioOptions): ScenarioResult
   normalize(cluster: Cluster, kinds: readonly string[]): readonly string[]
 }
 
-export function createSearchSubject(
-  subject: Scenario | ConvergenceTest,
-  options: ExploreFaultsOptions,
-  runner: ScenarioRunner = runScenario,
-): SearchSubject {
-  if (typeof subject === 'object' && subject !== null) {
-    if ('body' in subject) return fromScenario(subject, options, runner)
-    if ('isConverged' in subject) return fromConvergenceTest(subject, options)
-  }
-  throw new UsageError("exploreFaults takes a scenario or a convergence test: exploreFaults(scenario('…', {}, body))")
-}
-
-function fromScenario(
+export function createScenarioSubject(
   scenario: Scenario,
-  { seed, ignoredFields = [] }: ExploreFaultsOptions,
-  runner: ScenarioRunner,
+  seed: number,
+  ignoredFields: readonly string[] = [],
 ): SearchSubject {
-  const seedOption = seed === undefined ? {} : { seed }
-  const booted = createCluster({ ...scenario.options, ...seedOption })
+  const booted = createCluster({ ...scenario.options, seed })
   const placements = new Set(booted.get('nodes').flatMap(listPlacementNames))
   return {
     ownControllers: booted.options.controllers.map(({ descriptor }) => descriptor.name),
-    isReplayable: true,
-    run: (hooks) => runner(scenario, { ...hooks, ...seedOption, cluster: booted.fork() }),
+    run: (options) => runScenario(scenario, { ...options, cluster: booted.fork() }),
     normalize: (cluster, kinds) =>
       normalizeClusterState(cluster, ignoredFields, kinds)
         .map((text) => maskAllocations(text, placements))
@@ -50,18 +31,20 @@ function fromScenario(
   }
 }
 
-function fromConvergenceTest(test: ConvergenceTest, { seed, ignoredFields = [] }: ExploreFaultsOptions): SearchSubject {
-  if (seed !== undefined) throw new UsageError('exploreFaults: a convergence test has a fixed seed; remove `seed`')
-  const initialRun = ConvergenceRun.create(test)
+export function createConvergenceSubject(
+  test: ConvergenceTest,
+  seed: number,
+  ignoredFields: readonly string[] = [],
+): SearchSubject {
+  const initial = ConvergenceScript.create(test, seed).startController()
   const { name } = test.controller.descriptor
   return {
     ownControllers: [name],
-    isReplayable: false,
-    run: (hooks) => {
-      const testRun = initialRun.fork().startController().pollWhileRunning()
-      const body: Scenario['body'] = ({ eventually }) =>
-        eventually(test.expectedState, () => testRun.isConverged, { within: '30m' })
-      return runScenario({ name, options: {}, body }, { ...hooks, cluster: testRun.cluster })
+    run(options) {
+      const script = initial.fork()
+      const body: Scenario['body'] = ({ eventually }) => eventually(test.expectedState, () => script.isConverged)
+      const within = options.within ?? CONVERGENCE_TIMEOUT
+      return runScenario({ name, options: {}, body }, { ...options, within, cluster: script.cluster })
     },
     normalize: (cluster, kinds) =>
       normalizeClusterState(cluster, [...(test.ignoredFields ?? []), ...ignoredFields], kinds),

@@ -1,0 +1,229 @@
+/** Faults that give a component an outdated or repeated view of the cluster. */
+import type { ClusterHosts } from '#cluster/topology/node-membership'
+import { LOAD_BALANCER_ADDRESS, listApiServers, listControlPlaneHosts } from '#cluster/topology/topology'
+import { UsageError } from '#cluster/usage-error'
+import type { AssignClients } from '#control-plane/apiserver-load-balancer/load-balancer'
+import { newFailureStatus } from '#control-plane/kube-apiserver/statuses'
+import type { WatchFailed } from '#protocol/api'
+import type { InformerCache, InformerCacheChanged, ReflectorInput } from '#protocol/cache'
+import { type Address, getAddressHost } from '#runtime/contract'
+import {
+  afterLastFault,
+  defineFault,
+  type FaultContext,
+  type FaultEffect,
+  nameSchema,
+  operate,
+  type RandomChoices,
+} from '../definition.ts'
+import { getRole, isRunning, requireActor, requireName, requireProcess } from '../targets.ts'
+
+/** Covers a process's restart delay, a leader election, and time to act on the stale state. */
+const THAW_AFTER_RESTART_MS = 40_000
+const LEADER_ELECTED_ROLES = ['kube-controller-manager', 'kube-scheduler']
+const WATCH_EXPIRED: WatchFailed = {
+  type: 'watch.failed',
+  status: newFailureStatus(410, 'Expired', 'too old resource version'),
+}
+
+const getMachine = ({ system }: ClusterHosts, address: Address): string | undefined =>
+  system.internals.actors.get(address)?.incarnation.logic.id
+const listReflectors = (cluster: ClusterHosts): readonly Address[] =>
+  [...cluster.system.internals.actors.keys()].filter((address) => getMachine(cluster, address) === 'reflector')
+const pickAddress = ({ pick }: RandomChoices, addresses: readonly Address[]) =>
+  addresses.length === 0 ? undefined : { address: pick('reflector', addresses) }
+const pickReflector = (random: RandomChoices) => pickAddress(random, listReflectors(random.cluster))
+
+const holdWatches = (address: Address) =>
+  ({
+    target: `watches ${address}`,
+    apply: operate({ op: 'hold', to: address }),
+    revert: afterLastFault(operate({ op: 'release', to: address })),
+  }) satisfies FaultEffect
+
+const listInformers = (cluster: ClusterHosts) =>
+  listReflectors(cluster).map((address) => ({
+    address,
+    ...(cluster.system.snapshot(address)?.context as ReflectorInput & { readonly cache: InformerCache }),
+  }))
+
+const withHost = (process: Address, host: string): Address => `${getRole(process)}/${host}`
+
+/** Lists the running processes of the same program on all hosts. */
+export const listReplicas = (cluster: ClusterHosts, process: Address): readonly Address[] =>
+  cluster.system.hosts.map((host) => withHost(process, host)).filter((replica) => isRunning(cluster, replica))
+
+export function assignClients({ system }: ClusterHosts, hosts: readonly string[], backend: Address): void {
+  const event: AssignClients = { type: 'clients.assign', hosts, backend }
+  system.send(LOAD_BALANCER_ADDRESS, event)
+}
+
+/** Moves the load balancer's clients to an API server that is not frozen. */
+export function avoidFrozenApiServers(cluster: ClusterHosts, frozen: Address): void {
+  const { hosts, internals } = cluster.system
+  const current = listReplicas(cluster, frozen).find((server) => !internals.heldStreams.has(server))
+  if (current !== undefined) assignClients(cluster, hosts, current)
+}
+
+/** A leader-elected process uses the API server on its own host, so the replica there must be the only one. */
+export function planRestartAgainst(cluster: ClusterHosts, process: Address, apiserver: Address) {
+  const replicas = listReplicas(cluster, process).filter((each) => getMachine(cluster, each) === 'leading-process')
+  const restarted = replicas.length === 0 ? process : withHost(process, getAddressHost(apiserver))
+  return { restarted, stopped: replicas.filter((replica) => replica !== restarted) }
+}
+
+function restartAgainst(context: FaultContext, process: Address, apiserver: Address): void {
+  const { system, owner } = context
+  const inject = (fault: object) => system.operate({ op: 'fault', event: { ...{ fault, owner }, type: 'inject' } })
+  const { restarted, stopped } = planRestartAgainst(context, process, apiserver)
+  inject({ kind: 'stale-cache', address: apiserver, duration: THAW_AFTER_RESTART_MS })
+  for (const replica of stopped) inject({ kind: 'stop', process: replica, duration: THAW_AFTER_RESTART_MS })
+  inject({ kind: 'crash', process: restarted })
+  assignClients(context, [getAddressHost(restarted)], apiserver)
+}
+
+const findLoadBalancerObstacle = ({ system }: ClusterHosts): string | undefined =>
+  system.hosts.includes(getAddressHost(LOAD_BALANCER_ADDRESS))
+    ? undefined
+    : 'stale-restart needs a second API server to restart against (controlPlanes: 3)'
+
+/**
+ * Chooses the API server to freeze for a `stale-restart` of `process`: the one that the fewest leaders depend on, so
+ * that the rest of the cluster moves on. Returns undefined if the process cannot switch servers.
+ */
+export function chooseApiServerToFreeze(cluster: ClusterHosts, process: Address): Address | undefined {
+  if (findLoadBalancerObstacle(cluster) !== undefined) return undefined
+  const { system, options } = cluster
+  const ownHost = getAddressHost(process)
+  const isOnControlPlane = listControlPlaneHosts(options).includes(ownHost)
+  const countLeaders = (server: Address): number =>
+    LEADER_ELECTED_ROLES.filter((name) => system.snapshot(`${name}/${getAddressHost(server)}`)?.value === 'leading')
+      .length
+  return listApiServers(options)
+    .filter((server) => getAddressHost(server) !== ownHost && isRunning(cluster, server))
+    .filter((server) => !isOnControlPlane || isRunning(cluster, withHost(process, getAddressHost(server))))
+    .sort((a, b) => countLeaders(b) - countLeaders(a))
+    .at(-1)
+}
+
+export const CACHE_FAULTS = {
+  'stale-cache': defineFault(
+    { address: nameSchema },
+    {
+      summary:
+        'Buffers all watch events for one actor, such as a reflector or an API server, so that its cache is stale.',
+      positional: ['address'],
+      describe: ({ address }) => `hold the watch events for ${address}`,
+      check: ({ address }, cluster) => requireActor(cluster, address),
+      plan: ({ address }) => [holdWatches(address)],
+      pickRandom: pickReflector,
+    },
+  ),
+
+  'missed-event': defineFault(
+    { address: nameSchema },
+    {
+      summary: 'Drops the watch events for one reflector. At the end it relists, and so skips the states in between.',
+      positional: ['address'],
+      describe: ({ address }) => `drop the watch events for ${address}`,
+      check({ address }, cluster) {
+        requireActor(cluster, address)
+        if (isRunning(cluster, address)) requireName('reflector', address, listReflectors(cluster))
+      },
+      plan({ address }) {
+        const hold = holdWatches(address)
+        const revert: FaultEffect['revert'] = (context, remaining) => {
+          const process = context.system.internals.actors.get(address)?.incarnation.process
+          // The failure closes the watch, so the held events that follow it are dropped.
+          if (process !== undefined) context.system.send(address, WATCH_EXPIRED, process)
+          hold.revert(context, remaining)
+        }
+        return [{ ...hold, revert }]
+      },
+      pickRandom: pickReflector,
+    },
+  ),
+
+  'stale-restart': defineFault(
+    { process: nameSchema, apiserver: nameSchema },
+    {
+      summary:
+        "Freezes an API server's cache. At the end, the process restarts against that server, which thaws 40 s later.",
+      positional: ['process', 'apiserver'],
+      describe: ({ process, apiserver }) => `restart ${process} against ${apiserver} after freezing that server`,
+      findObstacle: findLoadBalancerObstacle,
+      check({ process, apiserver }, cluster) {
+        requireProcess(cluster, process)
+        requireName('API server', apiserver, listApiServers(cluster.options))
+        if (process === apiserver) throw new UsageError(`${process} cannot restart against itself`)
+      },
+      plan({ process, apiserver }) {
+        const hold = holdWatches(apiserver)
+        const apply: FaultEffect['apply'] = (context) => {
+          hold.apply(context)
+          avoidFrozenApiServers(context, apiserver)
+        }
+        const revert: FaultEffect['revert'] = (context, remaining) =>
+          isRunning(context, apiserver) ? restartAgainst(context, process, apiserver) : hold.revert(context, remaining)
+        return [{ ...hold, apply, revert }]
+      },
+      pickRandom({ cluster, host, workers, pick }) {
+        const process = `${workers.includes(host) ? 'kubelet' : pick('process', LEADER_ELECTED_ROLES)}/${host}`
+        const apiserver = chooseApiServerToFreeze(cluster, process)
+        return apiserver === undefined ? undefined : { process, apiserver }
+      },
+    },
+  ),
+
+  'duplicate-events': defineFault(
+    { process: nameSchema },
+    {
+      summary: 'Delivers every informer event in a process twice.',
+      positional: ['process'],
+      describe: ({ process }) => `duplicate the informer events in ${process}`,
+      check: ({ process }, cluster) => requireProcess(cluster, process),
+      onLocalMessage({ process }, item, cluster) {
+        const { actors, eventQueue } = cluster.system.internals
+        const isInformerEvent = item.event.type === 'cache.changed' && getMachine(cluster, item.from) === 'reflector'
+        if (!isInformerEvent || actors.get(item.to)?.incarnation.process !== process) return false
+        const event: InformerCacheChanged = { ...(item.event as InformerCacheChanged), isInitialList: false }
+        // The copy takes the original's place in the queue, so no newer event comes between the two.
+        eventQueue.add({ ...item, from: process, event })
+        return true
+      },
+      pickRandom: ({ cluster, pick }) => ({
+        process: `kube-controller-manager/${pick('host', listControlPlaneHosts(cluster.options))}`,
+      }),
+    },
+  ),
+
+  resync: defineFault(
+    { address: nameSchema },
+    {
+      summary: 'Sends a controller an update without changes for every object in its informers.',
+      positional: ['address'],
+      isInstant: true,
+      describe: ({ address }) => `resync the informers of ${address}`,
+      check({ address }, cluster) {
+        requireActor(cluster, address)
+        if (isRunning(cluster, address)) requireName('informer subscriber', address, listSubscribers(cluster))
+      },
+      plan: ({ address }, cluster) =>
+        listInformers(cluster)
+          .filter(({ subscribers, cache }) => cache.resourceVersion && subscribers.some(({ to }) => to === address))
+          .map(({ address: reflector, resource, cache }) => {
+            const deltas = cache.objects.entries().map(([key, object]) => ({ key, previous: object, current: object }))
+            const event: InformerCacheChanged = { type: 'cache.changed', resource, cache, deltas, isInitialList: false }
+            return {
+              target: `resync ${reflector}`,
+              apply: operate({ op: 'send', to: address, event, from: reflector }),
+            }
+          }),
+      pickRandom: (random) => pickAddress(random, listSubscribers(random.cluster)),
+    },
+  ),
+}
+
+const listSubscribers = (cluster: ClusterHosts): readonly Address[] => [
+  ...new Set(listInformers(cluster).flatMap(({ subscribers }) => subscribers.map(({ to }) => to))),
+]

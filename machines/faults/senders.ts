@@ -1,0 +1,42 @@
+/** Attributes a request to the controller that sent it. */
+import { toControllerUser } from '#client/controller/service-account'
+import { listClusterControllers } from '#cluster/topology/controllers'
+import type { ClusterHosts } from '#cluster/topology/node-membership'
+import type { ApiRequest } from '#protocol/api'
+import { type Address, getAddressHost } from '#runtime/contract'
+import { getRole } from './targets.ts'
+
+/** The machines that receive API requests. Behind the load balancer, an API server cannot tell who sent one. */
+export const API_ENDPOINTS: ReadonlySet<string> = new Set(['kube-apiserver', 'load-balancer'])
+
+export interface RequestSender {
+  readonly process: Address
+  /** A controller of kube-controller-manager, such as `job`, or another program, such as `kubelet`. */
+  readonly controller: string
+}
+
+/** Returns undefined for a user, and for a process that serves or forwards requests. */
+export function findSender(cluster: ClusterHosts, client: Address, request: ApiRequest): RequestSender | undefined {
+  const { system } = cluster
+  const process = system.internals.actors.get(client)?.incarnation.process
+  if (process === undefined) return undefined
+  const role = getRole(process)
+  // A process that no init system restarts, such as kubectl, plays the part of a user.
+  if (API_ENDPOINTS.has(role) || system.snapshot(`unit/${getAddressHost(process)}/${role}`) === undefined)
+    return undefined
+  const controller = role === 'kube-controller-manager' ? findControllerName(cluster, client, request) : role
+  return controller === undefined ? undefined : { process, controller }
+}
+
+/** Several controllers can share a ServiceAccount, so the sending actor takes precedence over the user. */
+function findControllerName({ options, system }: ClusterHosts, client: Address, { user }: ApiRequest) {
+  const machine = system.internals.actors.get(client)?.incarnation.logic.id
+  if (machine === 'api-client') return /([^/]+)-controller$/.exec(client)?.[1]
+  const controllers = listClusterControllers(options)
+  const owners = controllers.filter(({ machines }) => machines.some(({ id }) => id === machine))
+  const byUser = (owners.length > 0 ? owners : controllers).find(
+    ({ descriptor: { name, serviceAccount = `${name}-controller` } }) =>
+      toControllerUser(serviceAccount).name === user.name,
+  )
+  return (byUser ?? owners[0])?.descriptor.name
+}

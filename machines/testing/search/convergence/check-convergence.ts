@@ -1,0 +1,247 @@
+/**
+ * The strategy that checks whether a controller converges to the same final state despite missed, duplicated, reordered
+ * or stale watch events and crashes at any step, and whether it sends no writes once converged.
+ */
+import * as v from 'valibot'
+import { formatObjectId } from '#api/assumptions/assumption'
+import type { Cluster } from '#cluster/cluster'
+import { closedObject, parseOptions } from '#cluster/options/parse'
+import { toMilliseconds } from '#cluster/time'
+import { wholeNumberSchema } from '#faults/definition'
+import type { Fault } from '#faults/kinds'
+import { createUnknownNameError } from '#faults/targets'
+import type { ApiRequest } from '#protocol/api'
+import { type FinishedRun, runTest, type TestRun } from '../../engine/run.ts'
+import { type Coverage, judge } from '../../engine/verdict.ts'
+import type { ScenarioResult } from '../../scenario/scenario.ts'
+import { requireFinalState } from '../final-state.ts'
+import { diffClusterStates } from '../normalized-state.ts'
+import {
+  runSearch,
+  type SearchJob,
+  type SearchJobResult,
+  type SearchStrategy,
+  type SearchVerdict,
+  sampleEvenly,
+} from '../search.ts'
+import { MUTATING_VERBS } from '../systematic/writes.ts'
+import {
+  type ConvergenceFaultScenario,
+  CRASH,
+  createContinuousFaultScenarios,
+  PER_STEP_FAULT_SCENARIOS,
+} from './fault-scenarios.ts'
+import { CONVERGENCE_TIMEOUT, ConvergenceScript } from './script.ts'
+import type { ReflectorApiServerChoice } from './test-cluster.ts'
+import type { ConvergenceTest } from './types.ts'
+
+export interface ConvergenceOptions {
+  /** The number of evenly spaced controller steps at which each fault is injected. Default: every step. */
+  readonly injectionPoints?: number | undefined
+  /** Selects the message ordering. Default 42. */
+  readonly seed?: number | undefined
+  /** Called before each run with its description. */
+  readonly progress?: ((description: string) => void) | undefined
+}
+export interface ConvergenceCoverage extends Coverage {
+  /** The number of controller steps in the run without faults. */
+  readonly steps: number
+}
+
+const optionsSchema = closedObject({
+  injectionPoints: v.optional(wholeNumberSchema(1)),
+  seed: v.optional(v.pipe(v.number(), v.integer()), 42),
+  progress: v.optional(v.function()),
+})
+
+const NO_FAULTS = 'no faults'
+const IDLE = 'controller idles and restarts'
+const SETTLE_MS = 20_000
+const IDLE_MS = 180_000
+/** Includes the steps in which the controller learns of its last write. */
+const LAST_STEPS_MS = 500
+/** A fault precedes the other events of its time, so it starts this much after a step. */
+const AFTER_STEP_MS = 0.001
+
+/**
+ * Runs a convergence test once without faults, then once per fault scenario and injection point, and compares the final
+ * states. Failures are grouped and shrunk; the `variant` of each names its fault scenario.
+ *
+ * @throws {UsageError} When an option is invalid or the test's requests are rejected.
+ * @example
+ * const verdict = checkConvergence(test, { injectionPoints: 5 })
+ * assert(verdict.ok, formatDiagnostics(verdict))
+ */
+export function checkConvergence(
+  test: ConvergenceTest,
+  options: ConvergenceOptions = {},
+): SearchVerdict<ConvergenceCoverage> {
+  const { seed, injectionPoints } = parseOptions(optionsSchema, options)
+  return runSearch(new ConvergenceStrategy(test, seed, injectionPoints), options.progress)
+}
+
+/**
+ * Repeats one run of `checkConvergence` on the present code. `writeReport` accepts the returned `cluster`.
+ *
+ * @param failure A failure of the verdict, or its `seed`, `variant` and `faults`.
+ */
+export function replayConvergence(test: ConvergenceTest, failure: SearchJob): ScenarioResult {
+  const finished = new ConvergenceStrategy(test, failure.seed).run(failure)
+  return { ...judge([finished.result], { isSample: true }), ...finished }
+}
+
+/** A run without faults. */
+interface Baseline extends FinishedRun {
+  readonly script: ConvergenceScript
+  readonly finalState: readonly string[]
+  /** The time of each step of the controller and its per-object actors. */
+  readonly stepTimesMs: readonly number[]
+}
+
+class ConvergenceStrategy implements SearchStrategy<ConvergenceCoverage> {
+  readonly stopsAtFailure = false
+  private readonly test: ConvergenceTest
+  private readonly injectionPoints: number | undefined
+  private readonly initial: ConvergenceScript
+  private readonly baseline: Baseline
+  private readonly continuous: readonly ConvergenceFaultScenario[]
+  /** The runs without faults, stopped shortly before the latest fault, so that later runs skip the common part. */
+  private readonly trunks = new Map<ReflectorApiServerChoice, ConvergenceScript>()
+
+  constructor(test: ConvergenceTest, seed: number, injectionPoints?: number) {
+    this.test = test
+    this.injectionPoints = injectionPoints
+    this.initial = ConvergenceScript.create(test, seed)
+    this.baseline = this.runBaseline('primary')
+    this.continuous = createContinuousFaultScenarios(test)
+  }
+
+  planJobs(results: readonly SearchJobResult[]): readonly SearchJob[] {
+    const { result, cluster, stepTimesMs } = this.baseline
+    const { seed } = result
+    if (results.length === 0) return [{ seed, variant: NO_FAULTS }]
+    if (results.length > 1 || result.failures.length + result.inconclusive.length > 0) return []
+    const toJob = ({ name, faults }: ConvergenceFaultScenario, atMs: number): SearchJob => ({
+      seed,
+      variant: name,
+      faults: faults.map((fault) => ({ ...fault, start: atMs + (fault.start ?? 0) })),
+    })
+    return [
+      toJob({ name: IDLE, faults: [CRASH] }, cluster.now + IDLE_MS),
+      ...this.continuous.map((scenario) => toJob(scenario, this.initial.cluster.now)),
+      ...PER_STEP_FAULT_SCENARIOS.flatMap((scenario) => {
+        const steps = scenario.reads === undefined ? stepTimesMs : this.runBaseline(scenario.reads).stepTimesMs
+        return [...new Set(sampleEvenly(steps, this.injectionPoints))].map((atMs) =>
+          toJob(scenario, atMs + AFTER_STEP_MS),
+        )
+      }),
+    ]
+  }
+
+  run({ variant = NO_FAULTS, faults = [] }: SearchJob): FinishedRun {
+    if (variant === NO_FAULTS || this.baseline.result.failures.length > 0) return this.baseline
+    if (variant === IDLE)
+      return runTest(this.baseline.script.fork().cluster, (run) => this.idle(run, faults), UNMONITORED)
+    const scenarios = [...this.continuous, ...PER_STEP_FAULT_SCENARIOS]
+    const scenario = scenarios.find(({ name }) => name === variant)
+    if (scenario === undefined)
+      throw createUnknownNameError(
+        'fault scenario',
+        variant,
+        scenarios.map(({ name }) => name),
+      )
+    const script = this.forkBefore(faults, scenario.reads)
+    return runTest(script.cluster, (run) => this.converge(run, script, faults), UNMONITORED)
+  }
+
+  groupFailures(failed: readonly SearchJobResult[]): readonly (readonly SearchJobResult[])[] {
+    const getKey = ({ job, result }: SearchJobResult): string =>
+      JSON.stringify([job.variant, result.failures[0]?.details])
+    return [...new Set(failed.map(getKey))].map((key) => failed.filter((each) => getKey(each) === key))
+  }
+
+  summarize() {
+    return { coverage: { steps: this.baseline.stepTimesMs.length } }
+  }
+
+  private runBaseline(reads: ReflectorApiServerChoice): Baseline {
+    const script = this.initial.fork().startController(reads)
+    const { cluster } = script
+    const stepTimesMs: number[] = []
+    const stopRecording = cluster.system.observe(({ machine, at }) => {
+      if (this.isControllerMachine(machine)) stepTimesMs.push(at)
+    })
+    const finished = runTest(cluster, (run) => {
+      run.eventually(this.test.expectedState, () => script.isConverged, { stableFor: 0 })
+      run.awaitGoals()
+      cluster.run(LAST_STEPS_MS)
+      stopRecording()
+      cluster.run(SETTLE_MS)
+    })
+    return { ...finished, script, stepTimesMs, finalState: script.normalizedState }
+  }
+
+  private forkBefore(faults: readonly Fault[], reads: ReflectorApiServerChoice = 'primary'): ConvergenceScript {
+    const startMs = faults.length === 0 ? 0 : Math.min(...faults.map(getStartMs))
+    let trunk = this.trunks.get(reads)
+    if (trunk === undefined || trunk.cluster.now >= startMs) trunk = this.initial.fork().startController(reads)
+    this.trunks.set(reads, trunk)
+    if (startMs - 1 > trunk.cluster.now) trunk.cluster.run(startMs - 1 - trunk.cluster.now)
+    return trunk.fork()
+  }
+
+  private converge(run: TestRun, script: ConvergenceScript, faults: readonly Fault[]): void {
+    const { cluster } = run
+    run.inject(faults)
+    const endsMs = faults.map((fault) => getStartMs(fault) + toMilliseconds(fault.duration ?? 0))
+    cluster.run(Math.max(cluster.now, ...endsMs) + SETTLE_MS - cluster.now)
+    const findDifferences = () => [
+      ...diffClusterStates(script.normalizedState, this.baseline.finalState),
+      ...(script.isConverged
+        ? []
+        : [{ object: null, message: `expected state not reached: ${this.test.expectedState}` }]),
+    ]
+    requireFinalState(run, findDifferences, { within: CONVERGENCE_TIMEOUT, stableFor: 0 })
+  }
+
+  /** Requires a converged controller to send no writes, neither while idle nor after a restart. */
+  private idle(run: TestRun, faults: readonly Fault[]): void {
+    const { cluster } = run
+    const writes: ApiRequest[] = []
+    cluster.system.observe(({ machine, effects }) => {
+      for (const effect of this.isControllerMachine(machine) ? effects : [])
+        if (effect.do === 'call' && isWrite(effect.event)) writes.push(effect.event)
+    })
+    run.inject(faults)
+    cluster.run(2 * IDLE_MS)
+    run.countCheck('no unnecessary writes')
+    if (writes[0] === undefined) return
+    const property = 'a converged controller sends no writes'
+    const details = [...new Set(writes.map((write) => describeWrite(cluster, write)))]
+    run.report('failed', {
+      kind: 'always',
+      property,
+      message: `always: ${property}`,
+      object: getObjectId(cluster, writes[0]),
+      details,
+    })
+  }
+
+  private isControllerMachine(machine: string): boolean {
+    return this.test.controller.machines.some(({ id }) => id === machine)
+  }
+}
+
+/** The components' invariants are checked in the run without faults. Scenarios check them under faults. */
+const UNMONITORED = { invariants: false }
+
+const getStartMs = ({ start }: Fault): number => (typeof start === 'number' ? start : 0)
+
+const isWrite = (event: { readonly type: string }): event is ApiRequest =>
+  event.type === 'api.request' && MUTATING_VERBS.has((event as ApiRequest).verb)
+
+const getObjectId = ({ reader }: Cluster, { resource, namespace, name }: ApiRequest): string =>
+  formatObjectId(reader.resolve(resource).kind, { name: name || '*', ...(namespace && { namespace }) })
+
+const describeWrite = (cluster: Cluster, write: ApiRequest): string =>
+  `${write.verb} ${getObjectId(cluster, write)} ${write.subresource ?? ''}`.trimEnd()

@@ -1,0 +1,30 @@
+/** The property that `checkConvergence` and `exploreFaults` check after their last fault. */
+import type { WaitOptions } from '#cluster/waiting'
+import type { TestRun } from '../engine/run.ts'
+import type { StateDifference } from './normalized-state.ts'
+
+const FINAL_STATE_PROPERTY = 'the final state is that of the run without faults'
+const MIN_INTERVAL_MS = 1_000
+
+/** Adds an `eventually` condition. Its failure names the first object that differs. */
+export function requireFinalState(
+  run: TestRun,
+  findDifferences: () => readonly StateDifference[],
+  wait: WaitOptions,
+): void {
+  const startMs = run.cluster.now
+  let nextComparisonMs = startMs
+  let isEqual = false
+  const compare = (): boolean => {
+    const { now } = run.cluster
+    if (now < nextComparisonMs) return isEqual
+    // A comparison is expensive, so it is repeated less often as the wait goes on.
+    nextComparisonMs = now + Math.max(MIN_INTERVAL_MS, (now - startMs) / 20)
+    isEqual = findDifferences().length === 0
+    return isEqual
+  }
+  run.eventually(FINAL_STATE_PROPERTY, compare, wait, () => {
+    const differences = findDifferences()
+    return { object: differences[0]?.object ?? null, details: differences.map(({ message }) => message) }
+  })
+}

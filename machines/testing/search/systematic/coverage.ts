@@ -1,0 +1,150 @@
+/** What a systematic search has covered, and what it could not test. */
+import { findNearestName } from '#base/collections/nearest'
+import type { Fault } from '#faults/kinds'
+import { type Coverage, createDiagnostic, type Diagnostic } from '../../engine/verdict.ts'
+import type { SearchJobResult, SearchStrategy } from '../search.ts'
+import type { SystematicFaultKind } from './writes.ts'
+
+export interface FaultCount {
+  readonly run: number
+  readonly total: number
+}
+
+/** The counts are summed over the seeds. */
+export interface FaultCoverage extends Coverage {
+  /** Each seed is one message ordering. A pass proves nothing about the others. */
+  readonly seeds: readonly number[]
+  /** The number of API writes without faults, by controller. */
+  readonly writes: Readonly<Record<string, number>>
+  readonly singles: FaultCount
+  readonly singlesByKind: Readonly<Partial<Record<SystematicFaultKind, FaultCount>>>
+  /** The pairs that start with a single fault that was run and passed. Undefined at depth 1. */
+  readonly pairs: FaultCount | undefined
+  /** Whether every single fault and pair counted above was run. */
+  readonly exhausted: boolean
+  /** The kinds of object whose final state was compared in every run. */
+  readonly comparedKinds: readonly string[]
+  /** What was requested but could not be done, with the reason. */
+  readonly skipped: readonly string[]
+}
+
+/** What one run of the search has found. */
+export interface WriteFindings {
+  /** The faults that can be added to the run, including those at the writes of its recovery. */
+  readonly nextFaults: readonly Fault[]
+  /** When its first fault started. */
+  readonly firstFaultAtMs: number
+  /** Only for a run without faults. */
+  readonly baseline?: {
+    /** The chosen controllers, and the controller of each of their writes. */
+    readonly chosen: readonly string[]
+    readonly writes: readonly string[]
+    /** Every controller that writes. */
+    readonly writers: readonly string[]
+    readonly writtenKinds: readonly string[]
+    readonly hasFinalState: boolean
+  }
+}
+export type WriteResult = SearchJobResult<WriteFindings>
+
+interface Request {
+  readonly faults: readonly SystematicFaultKind[]
+  readonly controllers?: readonly string[] | undefined
+  readonly depth: number
+  readonly compareFinalState: boolean
+}
+
+export const countFaults = ({ job }: WriteResult): number => job.faults?.length ?? 0
+export const hasPassed = ({ result }: Pick<WriteResult, 'result'>): boolean =>
+  result.failures.length + result.inconclusive.length === 0
+
+export function summarizeSearch(
+  results: readonly WriteResult[],
+  request: Request,
+): ReturnType<SearchStrategy<FaultCoverage>['summarize']> {
+  const withFaults = (count: number) => results.filter((result) => countFaults(result) === count)
+  const countAdded = (depth: number, kind?: string): FaultCount => {
+    const matches = (fault: Fault | undefined): boolean => kind === undefined || fault?.kind === kind
+    const fired = withFaults(depth).filter(({ result }) => result.faults.length === depth)
+    return {
+      run: fired.filter(({ result }) => matches(result.faults.at(-1))).length,
+      total: withFaults(depth - 1).flatMap(({ found }) => found?.nextFaults.filter(matches) ?? []).length,
+    }
+  }
+  const [singles, pairs] = [countAdded(1), countAdded(2)]
+  const baselines = results.flatMap(({ found }) => found?.baseline ?? [])
+  const writes = new Map(baselines.flatMap(({ chosen }) => chosen.map((name) => [name, 0])))
+  for (const name of baselines.flatMap((baseline) => baseline.writes)) writes.set(name, (writes.get(name) ?? 0) + 1)
+  const hasStarted = withFaults(0).some(hasPassed)
+  const isCompared = request.compareFinalState && baselines.every(({ hasFinalState }) => hasFinalState)
+  const missed = results.filter((each) => each.result.faults.length < countFaults(each)).length
+  const unusable = request.faults
+    .filter((kind) => countAdded(1, kind).total === 0)
+    .map((kind) => `${kind} ${NEEDS[kind]}`)
+  const skipped = [...unusable, ...(missed > 0 ? [`${missed} runs in which a fault did not fire`] : [])]
+  const coverage = {
+    seeds: withFaults(0)
+      .map(({ job }) => job.seed)
+      .sort((a, b) => a - b),
+    writes: Object.fromEntries(writes),
+    singles,
+    singlesByKind: Object.fromEntries(request.faults.map((kind) => [kind, countAdded(1, kind)])),
+    pairs: request.depth === 1 ? undefined : pairs,
+    exhausted: singles.total > 0 && singles.run === singles.total && pairs.run === pairs.total,
+    comparedKinds: isCompared ? [...new Set(baselines.flatMap(({ writtenKinds }) => writtenKinds))] : [],
+    skipped: hasStarted ? skipped : ['all faults, because the run without faults does not pass'],
+  }
+  if (!hasStarted) return { coverage }
+  const writers = [...new Set(baselines.flatMap((baseline) => baseline.writers))].sort()
+  const mustWrite = request.controllers ?? (singles.total === 0 ? [...writes.keys()] : [])
+  const idle = mustWrite.filter((name) => !writers.includes(name)).map((name) => describeIdleController(name, writers))
+  const reason =
+    writers.length === 0 ? 'no controller sends an API write. Apply or change an object.' : skipped.join('; ')
+  const isUntested = singles.run === 0 && idle.length === 0
+  return {
+    coverage,
+    inconclusive: isUntested ? [describeGap('systematic faults', `no fault was injected: ${reason}`)] : idle,
+    warnings: request.compareFinalState && !isCompared ? [NO_FINAL_STATE] : [],
+  }
+}
+
+const NEEDS: Readonly<Record<SystematicFaultKind, string>> = {
+  crash: 'needs a write',
+  'lose-response': 'needs a write',
+  'stale-cache': 'needs an informer that receives a change after a write',
+  'missed-event': 'needs an informer that receives a change after a write',
+  'stale-restart': 'needs a second API server to restart against (controlPlanes: 3)',
+}
+
+const describeGap = (property: string, message: string): Diagnostic =>
+  createDiagnostic({ kind: 'coverage', property, message })
+
+const NO_FINAL_STATE = describeGap(
+  'final state',
+  'final states were not compared, because objects keep changing without faults. List the changing fields in ignoredFields (--ignore-fields).',
+)
+
+function describeIdleController(name: string, writers: readonly string[]): Diagnostic {
+  const hint =
+    writers.length === 0
+      ? 'None does.'
+      : `Did you mean ${findNearestName(name, writers)}? These do: ${writers.join(', ')}`
+  const message = `no controller "${name}" sends an API write, so it was not tested. ${hint}`
+  return createDiagnostic({ kind: 'name', property: `controller ${name}`, message })
+}
+
+/** Describes what a search did and did not cover, in several lines. */
+export function formatFaultCoverage(coverage: FaultCoverage): string {
+  const { seeds, writes, singles, singlesByKind, pairs, comparedKinds, skipped } = coverage
+  const formatCount = ({ run, total }: FaultCount): string => `${run} of ${total}`
+  const writers = Object.entries(writes).map(([controller, count]) => `${controller} ${count}`)
+  const kinds = Object.entries(singlesByKind).map(([kind, { run }]) => `${kind} ${run}`)
+  return [
+    `API writes:    ${writers.join(', ') || 'none'}`,
+    `Single faults: ${formatCount(singles)} (${kinds.join(', ')})`,
+    `Pairs:         ${pairs === undefined ? 'not searched' : formatCount(pairs)}`,
+    `Final state:   ${comparedKinds.join(', ') || 'not compared'}`,
+    `Orderings:     ${seeds.length} (seed ${seeds.join(', ')}); other orderings were not searched`,
+    ...skipped.map((reason) => `Skipped:       ${reason}`),
+  ].join('\n')
+}

@@ -1,0 +1,250 @@
+/** The strategy that injects each kind of fault at each API write of a test, and then pairs of faults. */
+import * as v from 'valibot'
+import type { Cluster } from '#cluster/cluster'
+import { closedObject, durationSchema, parseOptions } from '#cluster/options/parse'
+import { type Duration, toMilliseconds } from '#cluster/time'
+import { UsageError } from '#cluster/usage-error'
+import { nameSchema, wholeNumberSchema } from '#faults/definition'
+import { type Fault, getTrigger } from '#faults/kinds'
+import { listScheduledFaults } from '#faults/schedule'
+import type { FinishedRun, TestRun } from '../../engine/run.ts'
+import type { Scenario } from '../../scenario/scenario.ts'
+import type { ConvergenceTest } from '../convergence/types.ts'
+import { requireFinalState } from '../final-state.ts'
+import { diffClusterStates } from '../normalized-state.ts'
+import {
+  hasFailed,
+  runSearch,
+  type SearchJob,
+  type SearchStrategy,
+  type SearchVerdict,
+  sampleEvenly,
+} from '../search.ts'
+import { type CheckScenarioOptions, checkScenarioEntries } from '../seeds.ts'
+import {
+  countFaults,
+  type FaultCoverage,
+  hasPassed,
+  summarizeSearch,
+  type WriteFindings,
+  type WriteResult,
+} from './coverage.ts'
+import { createConvergenceSubject, createScenarioSubject, type SearchSubject } from './subject.ts'
+import { SYSTEMATIC_FAULT_KINDS, type SystematicFaultKind, WriteObserver } from './writes.ts'
+
+/** The options correspond to the flags of `orrery check --systematic`. */
+export interface ExploreFaultsOptions extends Omit<CheckScenarioOptions, 'seeds' | 'faults' | 'every' | 'until'> {
+  /**
+   * Whose writes to inject faults at: controller names such as `job`, or processes such as `kubelet` and
+   * `kube-scheduler`. Default: your own controllers if there are any, otherwise every component that writes.
+   */
+  readonly controllers?: readonly string[] | undefined
+  /** Default: all five kinds. */
+  readonly faults?: readonly SystematicFaultKind[] | undefined
+  /** The most faults in one run: 1, or 2 to try pairs after the single faults. Default 2. */
+  readonly depth?: number | undefined
+  /** The most runs with faults per seed, excluding those that shrink failures. Default 500. */
+  readonly budget?: number | undefined
+  /** How long a cache stays stale: milliseconds or a Go duration. Default `'30s'`. */
+  readonly faultDuration?: Duration | undefined
+  /** The number of message orderings to search, up to the first with a failure. Default 1. */
+  readonly seeds?: number | undefined
+  /** Requires the kinds of object that the controllers write to end up as they do without faults. Default true. */
+  readonly compareFinalState?: boolean | undefined
+  /** Field names, at any depth, to leave out of that comparison. */
+  readonly ignoredFields?: readonly string[] | undefined
+}
+
+const listOf = <S extends v.GenericSchema>(item: S) => v.pipe(v.array(item), v.minLength(1, 'must not be empty'))
+const optionsSchema = closedObject({
+  ...v.omit(v.object(checkScenarioEntries), ['every', 'until']).entries,
+  controllers: v.optional(listOf(nameSchema)),
+  faults: v.optional(
+    v.pipe(
+      listOf(v.picklist(SYSTEMATIC_FAULT_KINDS)),
+      v.transform((kinds) => [...new Set(kinds)]),
+    ),
+    [...SYSTEMATIC_FAULT_KINDS],
+  ),
+  depth: v.optional(v.picklist([1, 2]), 2),
+  budget: v.optional(wholeNumberSchema(1), 500),
+  faultDuration: v.optional(
+    v.pipe(
+      durationSchema,
+      v.transform((duration) => toMilliseconds(duration)),
+      v.gtValue(0, 'must be greater than zero'),
+    ),
+    '30s',
+  ),
+  compareFinalState: v.optional(v.boolean(), true),
+  ignoredFields: v.optional(v.array(v.string())),
+})
+type Options = v.InferOutput<typeof optionsSchema>
+
+/**
+ * Runs a scenario or convergence test without faults, then once for each fault at each API write of the chosen
+ * controllers, then with pairs of faults until the budget is spent. Failures are grouped and shrunk. The verdict is
+ * inconclusive if no fault fired, or if a named controller never writes.
+ *
+ * @throws {UsageError} When an option or the test is invalid.
+ * @example
+ * const verdict = exploreFaults(myScenario, { controllers: ['job'], depth: 1 })
+ * assert(verdict.ok, formatDiagnostics(verdict))
+ */
+export const exploreFaults = (
+  test: Scenario | ConvergenceTest,
+  options: ExploreFaultsOptions = {},
+): SearchVerdict<FaultCoverage> => runSearch(createSystematicStrategy(test, options))
+
+export function createSystematicStrategy(
+  test: Scenario | ConvergenceTest,
+  input: ExploreFaultsOptions,
+): SearchStrategy<FaultCoverage, WriteFindings> {
+  if (typeof test !== 'object' || test === null || !('body' in test || 'isConverged' in test))
+    throw new UsageError("exploreFaults takes a scenario or a convergence test: exploreFaults(scenario('…', {}, body))")
+  const options = parseOptions(optionsSchema, input)
+  const { seeds = 1, seed: firstSeed = ('body' in test ? test.options.seed : undefined) ?? 1, ignoredFields } = options
+  const createSubject = (seed: number): SearchSubject =>
+    'body' in test
+      ? createScenarioSubject(test, seed, ignoredFields)
+      : createConvergenceSubject(test, seed, ignoredFields)
+  let ordering: Ordering | undefined
+  return {
+    stopsAtFailure: false,
+    planJobs(results) {
+      const seed = results.reduce((last, { job }) => Math.max(last, job.seed), firstSeed)
+      const jobs = planOrdering(seed, sortResults(results.filter(({ job }) => job.seed === seed)), options.budget)
+      const isLastSeed = seed + 1 === firstSeed + seeds || results.some(hasFailed)
+      return jobs.length > 0 || isLastSeed ? jobs : [{ seed: seed + 1, faults: [] }]
+    },
+    run({ seed, faults = [] }) {
+      if (ordering?.baseline.result.seed !== seed) ordering = new Ordering(createSubject(seed), options)
+      return faults.length === 0 || !hasPassed(ordering.baseline) ? ordering.baseline : ordering.run(faults)
+    },
+    groupFailures: (failed) => groupFailures(sortResults(failed)),
+    summarize: (results) => summarizeSearch(sortResults(results), options),
+  }
+}
+
+/** Extends the runs with the most faults by one fault. What exceeds the budget is sampled evenly. */
+function planOrdering(seed: number, results: readonly WriteResult[], budget: number): readonly SearchJob[] {
+  const last = results.at(-1)
+  if (last === undefined) return [{ seed, faults: [] }]
+  const jobs = results
+    .filter((result) => countFaults(result) === countFaults(last))
+    .flatMap(
+      ({ job, found }) => found?.nextFaults.map((next) => ({ seed, faults: [...(job.faults ?? []), next] })) ?? [],
+    )
+  return sampleEvenly(jobs, budget - (results.length - 1))
+}
+
+/** Orders results by their jobs alone: fewer and earlier faults first. */
+const sortResults = (results: readonly WriteResult[]): readonly WriteResult[] =>
+  results.toSorted(
+    (a, b) =>
+      countFaults(a) - countFaults(b) ||
+      (a.found?.firstFaultAtMs ?? 0) - (b.found?.firstFaultAtMs ?? 0) ||
+      (JSON.stringify(a.job) < JSON.stringify(b.job) ? -1 : 1),
+  )
+
+/** Groups failures by property and by the kinds and victims of their faults. */
+function groupFailures(failed: readonly WriteResult[]): readonly (readonly WriteResult[])[] {
+  const groups = new Map<string, WriteResult[]>()
+  for (const each of failed) {
+    const { faults, failures } = each.result
+    const causes = faults.map((fault) => `${fault.kind} ${getTrigger(fault)?.controller}`)
+    // A pair belongs with a single fault that is enough to violate the same property.
+    const keys = [...causes, causes.join()].map((cause) => `${failures[0]?.property} ${cause}`)
+    const key = keys.find((candidate) => groups.has(candidate)) ?? (keys.at(-1) as string)
+    groups.set(key, [...(groups.get(key) ?? []), each])
+  }
+  return [...groups.values()]
+}
+
+/** The run without faults ends when its state has not changed for this long, or after this many such periods. */
+const QUIET_MS = 90_000
+const MAX_QUIET_PERIODS = 6
+/** Covers a crashed process's restart and the expiry of its leader lease. */
+const RECOVERY_MS = 30_000
+
+type OrderingRun = FinishedRun & { readonly found: WriteFindings; readonly observer: WriteObserver }
+
+/** The runs of one seed. The constructor performs the one without faults. */
+class Ordering {
+  readonly baseline: OrderingRun
+  private readonly subject: SearchSubject
+  private readonly options: Options
+  private readonly chosen: readonly string[]
+  private readonly finalStates = new Map<string, readonly string[]>()
+  private hasFinalState = false
+
+  constructor(subject: SearchSubject, options: Options) {
+    this.subject = subject
+    this.options = options
+    this.chosen = options.controllers ?? subject.ownControllers
+    const run = this.run([])
+    const { writes, writers, writtenKinds } = run.observer
+    const { chosen, hasFinalState } = this
+    const baseline = {
+      chosen,
+      writes: writes.map(({ controller }) => controller),
+      writers: [...writers],
+      writtenKinds,
+      hasFinalState,
+    }
+    this.baseline = { ...run, found: { ...run.found, baseline } }
+  }
+
+  run(faults: readonly Fault[]): OrderingRun {
+    const { faults: kinds, faultDuration, depth, within, stableFor, settles, linearizable } = this.options
+    let observer!: WriteObserver
+    const finished = this.subject.run({
+      ...{ faults, within, stableFor, settles, linearizable },
+      before: ({ cluster }) => {
+        observer = new WriteObserver(cluster, this.chosen.length > 0 ? this.chosen : undefined)
+      },
+      after: (run) => (faults.length === 0 ? this.awaitQuiet(run, observer) : this.awaitFinalState(run, observer)),
+    })
+    const [fired] = listGeneratedFaults(finished.cluster)
+    const firstFaultAtMs = fired?.startedAtMs ?? 0
+    const hasFired = finished.result.faults.length === faults.length
+    const isExtensible = faults.length < depth && hasFired && hasPassed(finished)
+    const first = fired && { fault: fired.fault, atMs: firstFaultAtMs }
+    const nextFaults = isExtensible ? observer.listFaults(kinds, faultDuration, first) : []
+    return { ...finished, observer, found: { nextFaults, firstFaultAtMs } }
+  }
+
+  private awaitQuiet(run: TestRun, observer: WriteObserver): void {
+    const readState = (): string => this.subject.normalize(run.cluster, observer.writtenKinds).join()
+    let previous: string | undefined
+    const isQuiet = (): boolean => {
+      const [before, present] = [previous, readState()]
+      previous = present
+      return before === present
+    }
+    this.hasFinalState = run.cluster.clock.advance(isQuiet, { every: QUIET_MS, withinMs: MAX_QUIET_PERIODS * QUIET_MS })
+  }
+
+  private awaitFinalState(run: TestRun, observer: WriteObserver): void {
+    const { cluster } = run
+    const { baseline, subject, options } = this
+    // The closing phase usually covers this, but it is skipped without conditions and may end before a late write.
+    const hasRecovered = (): boolean =>
+      listGeneratedFaults(cluster).every(
+        ({ endsAtMs, startedAtMs }) =>
+          cluster.now >= (endsAtMs ?? startedAtMs ?? baseline.observer.lastWriteAtMs) + RECOVERY_MS,
+      )
+    cluster.clock.advance(hasRecovered)
+    if (!options.compareFinalState || !this.hasFinalState) return
+    const findDifferences = () => {
+      const kinds = [...new Set([...baseline.observer.writtenKinds, ...observer.writtenKinds])]
+      const expected = this.finalStates.get(kinds.join()) ?? subject.normalize(baseline.cluster, kinds)
+      this.finalStates.set(kinds.join(), expected)
+      return diffClusterStates(subject.normalize(cluster, kinds), expected)
+    }
+    requireFinalState(run, findDifferences, { stableFor: options.stableFor ?? 0 })
+  }
+}
+
+const listGeneratedFaults = ({ system }: Cluster) =>
+  listScheduledFaults(system).filter(({ owner }) => owner === 'generated')
