@@ -135,7 +135,11 @@ export const checkCommand = () =>
       if (flags.systematic === true) {
         const { controllers, depth, budget, faultDuration } = flags
         const options = {
-          ...{ ...common, controllers, depth, budget, faultDuration },
+          ...common,
+          controllers,
+          depth,
+          budget,
+          faultDuration,
           seeds: command.getOptionValueSource('seeds') === 'default' ? 1 : seeds,
           faults: parseSystematicFaults(faults),
           ignoredFields: flags.ignoreFields,

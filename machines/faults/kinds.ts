@@ -5,7 +5,13 @@ import { closedObject, durationSchema, parseOptions } from '#cluster/options/par
 import { type Duration, toMilliseconds } from '#cluster/time'
 import type { ClusterHosts } from '#cluster/topology/node-membership'
 import { UsageError } from '#cluster/usage-error'
-import { type FaultDefinition, nameSchema, type RequestFilter, requestFilterSchema, wholeNumberSchema } from './definition.ts'
+import {
+  type FaultDefinition,
+  nameSchema,
+  type RequestFilter,
+  requestFilterSchema,
+  wholeNumberSchema,
+} from './definition.ts'
 import { CACHE_FAULTS } from './kinds/caches.ts'
 import { CLOUD_FAULTS } from './kinds/cloud.ts'
 import { HOST_FAULTS } from './kinds/hosts.ts'
@@ -64,7 +70,11 @@ const startSchema = v.lazy((start) => {
   if (typeof start !== 'object' || start === null) return durationSchema
   return 'after' in start
     ? closedObject({ after: durationSchema })
-    : closedObject({ request: requestFilterSchema, controller: v.optional(nameSchema), nth: v.optional(wholeNumberSchema(1)) })
+    : closedObject({
+        request: requestFilterSchema,
+        controller: v.optional(nameSchema),
+        nth: v.optional(wholeNumberSchema(1)),
+      })
 })
 
 /** @throws {UsageError} When the kind is unknown. */

@@ -74,7 +74,10 @@ export function planRestartAgainst(cluster: ClusterHosts, process: Address, apis
 
 function restartAgainst(context: FaultContext, process: Address, apiserver: Address): void {
   const { system, owner } = context
-  const inject = (fault: object) => system.operate({ op: 'fault', event: { ...{ fault, owner }, type: 'inject' } })
+  const inject = (fault: object): void => {
+    const event = { type: 'inject', fault, owner }
+    system.operate({ op: 'fault', event })
+  }
   const { restarted, stopped } = planRestartAgainst(context, process, apiserver)
   inject({ kind: 'stale-cache', address: apiserver, duration: THAW_AFTER_RESTART_MS })
   for (const replica of stopped) inject({ kind: 'stop', process: replica, duration: THAW_AFTER_RESTART_MS })

@@ -199,7 +199,11 @@ class Ordering {
     const { faults: kinds, faultDuration, depth, within, stableFor, settles, linearizable } = this.options
     let observer!: WriteObserver
     const finished = this.subject.run({
-      ...{ faults, within, stableFor, settles, linearizable },
+      faults,
+      within,
+      stableFor,
+      settles,
+      linearizable,
       before: ({ cluster }) => {
         observer = new WriteObserver(cluster, this.chosen.length > 0 ? this.chosen : undefined)
       },

@@ -68,5 +68,8 @@ test.each(['--budget 5', '--no-final-state'])('%s needs --systematic', async (fl
 })
 
 test('rejects a kind of fault that has no place at a write', async () => {
-  expect(await check('--systematic --faults power')).toMatchObject({ code: 2, err: expect.stringContaining('one or more of crash') })
+  expect(await check('--systematic --faults power')).toMatchObject({
+    code: 2,
+    err: expect.stringContaining('one or more of crash'),
+  })
 })

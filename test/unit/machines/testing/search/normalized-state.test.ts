@@ -44,8 +44,12 @@ describe('the normalized cluster state', () => {
     expect(diffClusterStates(getStateAfter(1, other), getStateAfter(1, A))).toEqual([
       { object, message: 'ConfigMap default/a.data.colour is "red", not "blue"' },
     ])
-    expect(diffClusterStates(getStateAfter(1, A), getStateAfter(1))).toEqual([{ object, message: 'unexpected ConfigMap default/a' }])
-    expect(diffClusterStates(getStateAfter(1), getStateAfter(1, A))).toEqual([{ object, message: 'missing ConfigMap default/a' }])
+    expect(diffClusterStates(getStateAfter(1, A), getStateAfter(1))).toEqual([
+      { object, message: 'unexpected ConfigMap default/a' },
+    ])
+    expect(diffClusterStates(getStateAfter(1), getStateAfter(1, A))).toEqual([
+      { object, message: 'missing ConfigMap default/a' },
+    ])
   })
 
   test('replaces generated names with their prefix', () => {

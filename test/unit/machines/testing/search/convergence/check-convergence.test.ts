@@ -14,7 +14,8 @@ import {
 } from './sample-controllers.ts'
 
 const createOnly = { userActions: [createObjectAction('namespaces', makeObject('v1', 'Namespace', 'shop'))] }
-const getFailures = (convergenceTest: ConvergenceTest) => checkConvergence(convergenceTest, { injectionPoints: 4 }).failures
+const getFailures = (convergenceTest: ConvergenceTest) =>
+  checkConvergence(convergenceTest, { injectionPoints: 4 }).failures
 
 describe('checkConvergence', () => {
   test('passes a level-triggered controller', () => {
@@ -39,7 +40,9 @@ describe('checkConvergence', () => {
   })
   test('detects a controller that trusts a stale cache', () => {
     const failures = getFailures({ ...makeConvergenceTest(cacheTrustingController), ...createOnly })
-    expect(failures.map(({ variant }) => variant)).toContain('controller crashes and relists from an API server that lags')
+    expect(failures.map(({ variant }) => variant)).toContain(
+      'controller crashes and relists from an API server that lags',
+    )
   })
   test('detects an edge-triggered controller, and shrinks the scenario to one fault', () => {
     const failures = getFailures({ ...makeConvergenceTest(edgeTriggeredController), ...createOnly })
@@ -49,7 +52,9 @@ describe('checkConvergence', () => {
   test('detects a controller that cannot recover from a crash between two writes, and replays the failure', () => {
     // Only two steps lie between the writes, so faults are injected at every step.
     const unsafe = { ...makeConvergenceTest(crashUnsafeController), ...createOnly }
-    const failure = checkConvergence(unsafe, { seed: 7 }).failures.find(({ variant }) => variant === 'controller crashes')
+    const failure = checkConvergence(unsafe, { seed: 7 }).failures.find(
+      ({ variant }) => variant === 'controller crashes',
+    )
     assert(failure !== undefined)
     const { failures, cluster } = replayConvergence(unsafe, failure)
     expect(failures).toMatchObject([{ seed: 7, object: 'ConfigMap/shop/kept', atMs: failure.atMs }])

@@ -20,7 +20,9 @@ describe('fault scenarios', () => {
       const script = ConvergenceScript.create(convergenceTest).startController(reads)
       const { cluster } = script
       const atMs = cluster.now + (PER_STEP_FAULT_SCENARIOS.some((each) => each.faults === faults) ? 10_000 : 0)
-      const handles = faults.map((fault) => cluster.faults.inject({ ...fault, start: atMs + (fault.start ?? 0) }, { owner: 'generated' }))
+      const handles = faults.map((fault) =>
+        cluster.faults.inject({ ...fault, start: atMs + (fault.start ?? 0) }, { owner: 'generated' }),
+      )
       cluster.run('2m')
       expect(handles.filter(({ injected }) => injected === 0).map(({ fault }) => fault)).toEqual([])
       const { heldStreams, paused } = cluster.system.internals
