@@ -135,7 +135,7 @@ class TranscriptRunner {
 /** Formats a record's time, sender, receiver, event and state change. */
 function formatRecord({ at, from, to, event, before, after, crash }: TraceRecord): string {
   const time = formatTime(at).padEnd(14)
-  if (crash !== undefined) return `${time}${to} crashes: ${crash.split('\n')[0]?.replace('Error: ', '')}`
+  if (crash !== undefined) return `${time}${to} crashes: ${crash.split('\n')[0]?.replace(/^\w*Error: /, '')}`
   const [previous, current] = [before ?? '', after ?? ''].map(formatStateValue) as [string, string]
   if (event.type === ACTOR_START_EVENT) return `${time}${to} starts in state ${current}`
   const transition = previous === current ? '' : `   [${previous} → ${current}]`
