@@ -9,7 +9,12 @@ import v132 from '#api/versions/v1.32/index'
 import type { Cluster } from '#cluster/cluster'
 import { type ParsedConfig, parseConfig } from '#cluster/options/config'
 import type { OptionPath } from '#cluster/options/invalid-options-error'
-import { type ClusterOptions, InvalidOptionsError, resolveClusterOptions } from '#cluster/options/options'
+import {
+  type ClusterOptions,
+  type ClusterOptionsInput,
+  InvalidOptionsError,
+  resolveClusterOptions,
+} from '#cluster/options/options'
 import { getErrorMessage, InvalidInputError } from '../errors.ts'
 import { learnUntrustedText } from '../output/filter.ts'
 import { findUnsafeReason, reportSkipped } from './confine.ts'
@@ -68,7 +73,7 @@ function findLine(text: string, path: OptionPath): number {
 }
 
 /** Adds the config file's cluster options as defaults. */
-export function withConfig(options: Partial<ClusterOptions>): Partial<ClusterOptions> {
+export function withConfig<Options extends ClusterOptionsInput>(options: Options): Partial<ClusterOptions> & Options {
   const { check, ...defaults } = activeConfig.values
   return { ...defaults, ...options }
 }
@@ -80,7 +85,7 @@ export const containsCode = (value: unknown): boolean =>
     ('getInitialSnapshot' in value || Object.values(value).some(containsCode)))
 
 /** Makes options serializable. `restoreConfigCode` reverses it. */
-export const omitConfigCode = (options: Partial<ClusterOptions>): Partial<ClusterOptions> =>
+export const omitConfigCode = (options: ClusterOptionsInput): ClusterOptionsInput =>
   Object.fromEntries(
     Object.entries(options).map(([name, value]) => [name, containsCode(value) ? CODE_PLACEHOLDER : value]),
   )
@@ -88,7 +93,7 @@ export const omitConfigCode = (options: Partial<ClusterOptions>): Partial<Cluste
 export const needsConfigCode = (options: object): boolean => Object.values(options).includes(CODE_PLACEHOLDER)
 
 /** @throws {InvalidInputError} When the active config file lacks an option that the recording omits. */
-export function restoreConfigCode(options: Partial<ClusterOptions>): Partial<ClusterOptions> {
+export function restoreConfigCode(options: ClusterOptionsInput): ClusterOptionsInput {
   const restore = (name: string): unknown => {
     if (name in activeConfig.values) return activeConfig.values[name as keyof ParsedConfig]
     throw new InvalidInputError(

@@ -6,7 +6,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { Cluster } from '#cluster/cluster'
 import { buildMachineRegistry, createCluster } from '#cluster/create'
-import type { ClusterOptions } from '#cluster/options/options'
+import type { ClusterOptions, ClusterOptionsInput } from '#cluster/options/options'
 import type { ActorSystem } from '#runtime/actor-system'
 import type { Recording } from '#runtime/record'
 import type { TraceSink } from '#runtime/trace'
@@ -25,20 +25,20 @@ import { type RecordedModelPath, replayModelPath } from './recorded-model.ts'
 export interface ScenarioReference {
   /** The scenario's name and its file, relative to the working directory. */
   readonly scenario: { readonly file: string; readonly name: string }
-  readonly options: Partial<ClusterOptions>
+  readonly options: ClusterOptionsInput
   /** Set if the scenario's body spawns machines. A replay runs the body once, on these objects, to obtain them. */
   readonly spawnsMachines?: ManifestInput
   /** Set if the code belongs to a model instead. A replay runs this path once to obtain it. */
   readonly model?: RecordedModelPath
 }
-export type RecordedClusterSetup = Partial<ClusterOptions> | ScenarioReference
+export type RecordedClusterSetup = ClusterOptionsInput | ScenarioReference
 
 /** Everything besides its file that determines the runs of a scenario. It is JSON data. */
 export interface ScenarioSetup {
   /** The options of the config file, without code. The scenario's own take precedence. */
-  readonly defaults: Partial<ClusterOptions>
+  readonly defaults: ClusterOptionsInput
   /** The options of the command line, which take precedence over the scenario's. */
-  readonly overrides: Partial<ClusterOptions>
+  readonly overrides: ClusterOptionsInput
   readonly initialManifests: ManifestInput | undefined
   readonly strategy:
     | { readonly kind: 'once'; readonly runAfterMs?: number | undefined; readonly stableFor?: number | undefined }
@@ -66,7 +66,7 @@ export type RecordedTest =
     }
   | {
       readonly kind: 'readiness'
-      readonly options: Partial<ClusterOptions>
+      readonly options: ClusterOptionsInput
       readonly input: ManifestInput
       readonly flags: ReadinessWaitFlags
     }
@@ -90,7 +90,7 @@ export const isScenarioReference = (setting: RecordedClusterSetup): setting is S
 /** Returns the setting of a scenario's recording. It refers to the scenario only if the cluster needs code from it. */
 export function toScenarioSetting(
   scenario: ScenarioReference['scenario'],
-  scenarioOptions: Partial<ClusterOptions>,
+  scenarioOptions: ClusterOptionsInput,
   { defaults, overrides, initialManifests }: ScenarioSetup,
   recording: Recording<ClusterOptions>,
 ): RecordedClusterSetup {

@@ -1,6 +1,6 @@
 import * as v from 'valibot'
 import { expect, onTestFailed, test } from 'vitest'
-import type { ClusterOptions } from '#cluster/options/options'
+import type { ClusterOptionsInput } from '#cluster/options/options'
 import { closedObject, parseOptions } from '#cluster/options/parse'
 import { UsageError } from '#cluster/usage-error'
 import type { Scenario, ScenarioBody } from '#testing/scenario/scenario'
@@ -37,7 +37,7 @@ const optionsSchema = closedObject({ ...checkScenarioEntries, timeoutMs: v.optio
  */
 export function scenarioTest(
   name: string,
-  cluster: Partial<ClusterOptions>,
+  cluster: ClusterOptionsInput,
   body: ScenarioBody,
   options?: ScenarioTestOptions,
 ): void

@@ -6,7 +6,7 @@ import type { Cluster } from '#cluster/cluster'
 import { assertSynchronousResult } from '#cluster/condition'
 import { createCluster } from '#cluster/create'
 import type { KubectlResult } from '#cluster/kubectl'
-import type { ClusterOptions } from '#cluster/options/options'
+import type { ClusterOptionsInput } from '#cluster/options/options'
 import { UsageError } from '#cluster/usage-error'
 import { type Fault, getTrigger } from '#faults/kinds'
 import type { FaultProfile } from '#faults/random'
@@ -20,7 +20,7 @@ export type ScenarioBody = (context: ScenarioContext) => void | KubectlResult
 /** A named cluster test, created by `scenario`. */
 export interface Scenario {
   readonly name: string
-  readonly options: Partial<ClusterOptions>
+  readonly options: ClusterOptionsInput
   readonly body: ScenarioBody
   /** Default settings for random faults. Command-line flags and test options override them. */
   readonly faultProfile?: Partial<FaultProfile>
@@ -44,7 +44,7 @@ export interface Scenario {
  */
 export const scenario = (
   name: string,
-  options: Partial<ClusterOptions>,
+  options: ClusterOptionsInput,
   body: ScenarioBody,
   { faultProfile }: Pick<Scenario, 'faultProfile'> = {},
 ): Scenario => ({ name, options, body, ...(faultProfile === undefined ? {} : { faultProfile }) })
