@@ -1,7 +1,7 @@
 /** The root command: shared settings, error handling and exit codes. */
 import { Command, type CommandUnknownOpts } from '@commander-js/extra-typings'
 import { EXIT_CODES, reportError } from './errors.ts'
-import { printErrorLine } from './output/terminal.ts'
+import { printErrorLine, reserveStdout } from './output/terminal.ts'
 
 /**
  * Parses the arguments and runs the command. Exit codes: 0 success, 1 failed check, 2 invalid input, 3 internal error.
@@ -12,6 +12,9 @@ export async function runCli(commands: readonly CommandUnknownOpts[]): Promise<v
     .version('0.1.0')
     .showHelpAfterError('(orrery --help shows the commands)')
     .configureOutput({ outputError: (text) => printErrorLine(text.trimEnd().replace(/^error: /, 'orrery: ')) })
+    .hook('preAction', (_, command) => {
+      if (command.getOptionValue('json') === true) reserveStdout()
+    })
     .exitOverride((error) => {
       process.exit(error.exitCode === 0 ? EXIT_CODES.success : EXIT_CODES.invalidInput)
     })

@@ -1,4 +1,5 @@
 /** XState-style access to one actor from outside the simulation. */
+
 import type { Subscribable } from 'rxjs'
 import type {
   AnyEventObject,
@@ -13,6 +14,7 @@ import { toObserver } from 'xstate'
 import type { ActorSystem } from './actor-system.ts'
 import { type Address, getAddressHost } from './contract.ts'
 import type { ActorSnapshot } from './logic.ts'
+import { withSynchronousErrors } from './observable.ts'
 import { mapActorReferences, toActorReferences } from './xstate/actor-reference.ts'
 import { isXStateSnapshot } from './xstate/step.ts'
 
@@ -120,7 +122,7 @@ export class ActorHandle<M extends AnyStateMachine = AnyStateMachine> {
         if (after === undefined || !to.startsWith(role) || to !== this.id) return
         this.#notifying = after
         try {
-          listener(after)
+          withSynchronousErrors(() => listener(after))
         } finally {
           this.#notifying = undefined
         }

@@ -65,6 +65,7 @@ export class ActorSystem {
   private readonly stepper: ActorStepper
   private readonly operationListeners = new Set<(operation: ExternalOperation) => void>()
   private readonly restoreListeners: (() => void)[] = []
+  private readonly throwListeners: ((error: unknown) => void)[] = []
   private operations: RecordedExternalOperation[] | undefined
   /** Resolves `choose` effects. The default derives the option from the seed. */
   chooser: ExplorationChoiceStrategy = chooseBySeed
@@ -179,7 +180,8 @@ export class ActorSystem {
   }
 
   /**
-   * Calls `sink` for every subsequent delivery and actor start.
+   * Calls `sink` for every subsequent delivery and actor start. If it throws, the step is finished first, and the
+   * exception is then thrown from the call that caused the step.
    *
    * @returns A function that unsubscribes.
    */
@@ -198,6 +200,18 @@ export class ActorSystem {
     this.stepper.errorListeners.push(listener)
   }
 
+  /** Calls `listener` before an observer's exception or an actor's failed assertion is thrown to the caller. */
+  onDeferredError(listener: (error: unknown) => void): void {
+    this.throwListeners.push(listener)
+  }
+
+  private throwDeferredError(): void {
+    const deferred = this.isInFaultScheduler ? undefined : this.stepper.takeDeferredError()
+    if (deferred === undefined) return
+    for (const listener of this.throwListeners) listener(deferred.error)
+    throw deferred.error
+  }
+
   /**
    * Drops the recording and stops recording, so that a long-running system does not retain every request it received.
    */
@@ -212,6 +226,11 @@ export class ActorSystem {
 
   /** Starts a process as part of the initial setup. Unlike the `spawn` operation, this is not recorded. */
   spawn(address: Address, machine: string, input: unknown): void {
+    this.startProcess(address, machine, input)
+    this.throwDeferredError()
+  }
+
+  private startProcess(address: Address, machine: string, input: unknown): void {
     this.state.cause = 0
     this.stepper.spawn({ address, machine, input, process: true, parent: undefined })
   }
@@ -235,10 +254,11 @@ export class ActorSystem {
     const { boot, number } = applyExternalOperation(this.state, operation)
     if (boot !== undefined) assertAddressUnused(this.state, boot.address)
     if (!this.isInFaultScheduler) this.operations?.push({ after, steps, at, operation })
-    for (const listener of this.operationListeners) listener(operation)
-    if (boot !== undefined) this.spawn(boot.address, boot.machine, boot.input)
+    this.stepper.notify(this.operationListeners, operation)
+    if (boot !== undefined) this.startProcess(boot.address, boot.machine, boot.input)
     if (operation.op === 'fault') this.callFaultScheduler((scheduler) => scheduler.handle(this, operation.event))
     if (boot !== undefined && !this.isInFaultScheduler) this.notifyActorStart()
+    this.throwDeferredError()
     return number ?? 0
   }
 
@@ -271,6 +291,12 @@ export class ActorSystem {
    * @returns False if the item reached no actor.
    */
   perform(item: EventQueueItem): boolean {
+    const hasReachedActor = this.process(item)
+    this.throwDeferredError()
+    return hasReachedActor
+  }
+
+  private process(item: EventQueueItem): boolean {
     if (item.due > this.state.now) this.state.now = item.due
     this.state.steps++
     this.state.cause = item.cause
@@ -362,6 +388,7 @@ export class ActorSystem {
       cause: pending.cause,
     }
     this.stepper.deliver({ actor, timers, channels, event, item, call: 0, channel: '' })
+    this.throwDeferredError()
     return true
   }
 }

@@ -13,6 +13,7 @@ import type { Effect, Effects } from './effects.ts'
 import type { SortedMap } from './sorted-map.ts'
 
 export * from './address.ts'
+export { isAssertionError } from './assertion.ts'
 export * from './effects.ts'
 export { deriveRandom, hashString, mixHashes } from './random.ts'
 export type { FailedActorStep } from './recovery.ts'

@@ -4,7 +4,7 @@ import { assertSynchronousResult } from '#cluster/condition'
 import { UsageError } from '#cluster/usage-error'
 import type { ScenarioBody } from '#testing/scenario/scenario'
 
-/** `TickObject` is absent because `console.log` creates one. */
+/** `TickObject` is absent because Node.js creates one for many synchronous calls. */
 const DEFERRED_RESOURCES: ReadonlySet<string> = new Set([
   'PROMISE',
   'Timeout',
@@ -13,6 +13,21 @@ const DEFERRED_RESOURCES: ReadonlySet<string> = new Set([
   'FSREQCALLBACK',
 ])
 
+/** Every console, vitest's too, and `process.stdout` and `process.stderr` write through these modules. */
+const OUTPUT_MODULES = ['node:internal/console/constructor', 'node:internal/streams/writable']
+
+/** Whether the caller runs inside a write of output, which a test runner may flush from a timer or a promise. */
+function isWritingOutput(): boolean {
+  const { prepareStackTrace, stackTraceLimit } = Error
+  Error.stackTraceLimit = 40
+  Error.prepareStackTrace = (_, sites) => sites.some((site) => OUTPUT_MODULES.includes(site.getFileName() ?? ''))
+  try {
+    return Boolean(new Error().stack)
+  } finally {
+    Object.assign(Error, { prepareStackTrace, stackTraceLimit })
+  }
+}
+
 /** Wraps a body so that it throws a `UsageError` if it starts a promise or a timer. The simulator starts neither. */
 export const requireSynchronous =
   (body: ScenarioBody): ScenarioBody =>
@@ -20,8 +35,8 @@ export const requireSynchronous =
     let error: UsageError | undefined
     const hook = createHook({
       init(_, type) {
-        if (!DEFERRED_RESOURCES.has(type)) return
-        error ??= new UsageError(
+        if (error !== undefined || !DEFERRED_RESOURCES.has(type) || isWritingOutput()) return
+        error = new UsageError(
           'a scenario cannot start async functions, promises or timers: they would finish after the verdict. Use run or runUntil to wait.',
         )
       },

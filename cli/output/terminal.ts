@@ -10,6 +10,18 @@ const MARK = '%'
 
 type Style = Parameters<typeof styleText>[0]
 
+let writeStdout = (text: string): unknown => process.stdout.write(text)
+
+/** Keeps stdout for this module. What the user's code prints, in worker threads too, goes to stderr from now on. */
+export function reserveStdout(): void {
+  writeStdout = process.stdout.write.bind(process.stdout)
+  process.stdout.write = (...args: unknown[]) => {
+    process.stderr.write(...(args as [string]))
+    // A worker's pipe would otherwise wait for stdout to drain.
+    return true
+  }
+}
+
 /** Styles the text if stdout is a TTY and `NO_COLOR` is not set. */
 export const colorize = (style: Style, text: string): string =>
   supportsColor(process.stdout)
@@ -19,7 +31,7 @@ export const colorize = (style: Style, text: string): string =>
     : text
 
 export const printLine = (text: string): void => {
-  process.stdout.write(`${filterText(text)}\n`)
+  writeStdout(`${filterText(text)}\n`)
 }
 
 /** @param onWritten Called once the line has left the process. */
@@ -29,12 +41,12 @@ export const printErrorLine = (text: string, onWritten?: () => void): void => {
 
 /** @param indent 0 prints one line. */
 export const printJson = (value: unknown, indent = 2): void => {
-  process.stdout.write(`${filterJson(value, indent)}\n`)
+  writeStdout(`${filterJson(value, indent)}\n`)
 }
 
 /** Prints a document as it is, apart from the filter. `html` is not filtered; see `writeOutputFile`. */
 export const printDocument = (content: string, format: OutputFormat | 'html'): void => {
-  process.stdout.write(format === 'html' ? content : filterDocument(content, format))
+  writeStdout(format === 'html' ? content : filterDocument(content, format))
 }
 
 /** A status line on stderr that is overwritten in place. It is shown only on a TTY. */

@@ -63,12 +63,21 @@ export async function serveCluster(cluster: Cluster, options: ClusterServerOptio
   const { speed: pace, quietMs = LOCKSTEP_CLIENT_IDLE_MS, onFatalError: onError } = options
   const { store } = options
   const countOutboundCalls = () => extenders.pendingCount + webhooks.blockingCount + (store?.pendingCount ?? 0)
+  // An observer's exception or a failed assertion is thrown after its step is complete, so the cluster can go on.
+  let deferredError: unknown
+  cluster.system.onDeferredError((error) => {
+    deferredError = error
+  })
   const live: LiveClock = new LiveClock(cluster.system, {
     pace,
     quietMs,
     maxLeadMs,
     countInboundCalls: (sinceMs) => gateway.countPending(sinceMs),
-    onError,
+    onError: (error) => {
+      if (error !== deferredError) return onError(error)
+      options.logError(error)
+      live.scheduleTick()
+    },
     countOutboundCalls,
   })
   const gateway: ExternalClientGateway = new ExternalClientGateway(

@@ -21,6 +21,8 @@ export class ClusterClock {
   private readonly readRevision: () => number
   private observers: readonly (() => void)[] = []
   private readonly errorListeners = new Set<(error: unknown) => void>()
+  /** Those of the cluster that this one was forked from. They apply while this one has none. */
+  private inheritedErrorListeners: ReadonlySet<(error: unknown) => void> = new Set()
   /** Virtual times at which observers run even if no event is due, in ascending order. */
   private scheduledObservations: readonly number[] = []
   private lastObservedAt = 0
@@ -30,6 +32,7 @@ export class ClusterClock {
   constructor(system: ActorSystem, readRevision: () => number) {
     this.system = system
     this.readRevision = readRevision
+    system.onDeferredError(this.reportError)
     system.observeOperations(() => {
       this.hasUnobservedOperation = true
     })
@@ -55,6 +58,18 @@ export class ClusterClock {
   onError(listener: (error: unknown) => void): () => void {
     this.errorListeners.add(listener)
     return () => void this.errorListeners.delete(listener)
+  }
+
+  inheritErrorListeners(source: ClusterClock): void {
+    this.inheritedErrorListeners = source.activeErrorListeners
+  }
+
+  readonly reportError = (error: unknown): void => {
+    for (const listener of this.activeErrorListeners) listener(error)
+  }
+
+  private get activeErrorListeners(): ReadonlySet<(error: unknown) => void> {
+    return this.errorListeners.size > 0 ? this.errorListeners : this.inheritedErrorListeners
   }
 
   /** Makes all observers run at the virtual time `at`, in milliseconds, even if no event is due then. */
@@ -121,7 +136,7 @@ export class ClusterClock {
     try {
       return action()
     } catch (error) {
-      for (const listener of this.errorListeners) listener(error)
+      this.reportError(error)
       throw error
     }
   }

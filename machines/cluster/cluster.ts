@@ -1,6 +1,6 @@
 /** The `Cluster` class and the errors that it throws. */
 
-import { Observable } from 'rxjs/internal/Observable'
+import type { Observable } from 'rxjs'
 import type { AnyStateMachine, StateValue } from 'xstate'
 import { WORKLOAD_LOAD_ANNOTATION } from '#addons/metrics-server/load'
 import type { SimulatorAssumption } from '#api/assumptions/assumption'
@@ -18,6 +18,7 @@ import type { ActorSystem } from '#runtime/actor-system'
 import type { Address } from '#runtime/contract'
 import { formatStateValue } from '#runtime/inspect/state'
 import { trace$ } from '#runtime/inspect/trace'
+import { SynchronousObservable, withSynchronousErrors } from '#runtime/observable'
 import { createRecording, type Recording } from '#runtime/record'
 import { rewindToTime } from '#runtime/rewind'
 import type { TraceRecord } from '#runtime/trace'
@@ -192,6 +193,7 @@ export class Cluster {
     const copy = new Cluster(system, this.options, this.kubectl.commandCount)
     copy.origin = this.origin
     copy.recordingStart = this.recordingStart
+    copy.clock.inheritErrorListeners(this.clock)
     this.queryListener?.onFork(copy)
     return copy
   }
@@ -512,7 +514,7 @@ export class Cluster {
   watch$(resource: string, namespace?: string): Observable<WatchEvent> {
     const resourceInfo = this.reader.resolve(resource)
     if (usesExternalEtcd(this.options)) throw new UsageError('watch$ needs the simulated etcd')
-    return new Observable((subscriber) => {
+    return new SynchronousObservable(this.clock.reportError, (subscriber) => {
       let { revision } = this
       for (const object of this.get(resource, namespace)) subscriber.next({ type: 'ADDED', object })
       return this.addObserver(() => {
@@ -520,7 +522,7 @@ export class Cluster {
         if (store === undefined || store.revision <= revision) return
         const events = listWatchEvents(store, revision, resourceInfo, namespace)
         revision = store.revision
-        for (const event of events) subscriber.next(event)
+        for (const event of events) withSynchronousErrors(() => subscriber.next(event))
       })
     })
   }

@@ -20,7 +20,7 @@ export {
   type Verdict,
   type VerdictStatus,
 } from './engine/verdict.ts'
-export { findConsistencyViolations } from './etcd/consistency.ts'
+export { checkEtcdHistory, type EtcdHistoryResult } from './etcd/consistency.ts'
 export { createEtcdCluster, type EtcdClusterOptions } from './etcd/etcd-cluster.ts'
 export {
   DEFAULT_ETCD_FAULT_PROFILE,

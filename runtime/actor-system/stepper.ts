@@ -1,5 +1,6 @@
 /** Runs actor steps: starts actors, delivers events, applies effects, handles exceptions and emits trace records. */
 import type { EventObject } from 'xstate'
+import { isAssertionError } from '../assertion.ts'
 import type { Address, Effect } from '../contract.ts'
 import { DiskFullError } from '../disk.ts'
 import type { ActorSnapshot, MachineStepResult } from '../logic.ts'
@@ -36,9 +37,32 @@ export class ActorStepper {
   /** Replaced on each change, so that a sink can unsubscribe while it is being called. */
   private sinks: readonly TraceSink[] = []
   readonly errorListeners: ((error: MachineCrashedError) => void)[] = []
+  private deferred: { readonly error: unknown } | undefined
+  private isNotifying = false
 
   constructor(state: ActorSystemState) {
     this.state = state
+  }
+
+  /** Calls observers. The first exception is kept for `takeDeferredError`, so that the step in progress can finish. */
+  notify<A extends unknown[]>(observers: Iterable<(...args: A) => void>, ...args: A): void {
+    const wasNotifying = this.isNotifying
+    this.isNotifying = true
+    for (const observer of observers)
+      try {
+        observer(...args)
+      } catch (error) {
+        this.deferred ??= { error }
+      }
+    this.isNotifying = wasNotifying
+  }
+
+  /** Returns an observer's exception or an actor's failed assertion once, but not to an operation of an observer. */
+  takeDeferredError(): { readonly error: unknown } | undefined {
+    const { deferred } = this
+    if (deferred === undefined || this.isNotifying) return undefined
+    this.deferred = undefined
+    return deferred
   }
 
   /** Calls `sink` for every subsequent delivery and actor start. Returns a function that unsubscribes. */
@@ -145,16 +169,20 @@ export class ActorStepper {
     this.handleCrash(item, { incarnation, snapshot }, error)
   }
 
-  /** Handles a step that threw. Strict mode rethrows; otherwise the process crashes unless it recovers. */
+  /**
+   * Handles a step that threw. Strict mode rethrows; otherwise the process crashes unless it recovers. In either mode,
+   * a failed assertion is handled like a crash and then reaches the caller as it is.
+   */
   private handleCrash(item: EventQueueItem, actor: ActorBeforeStep, error: unknown): void {
     const { process, logic } = actor.incarnation
     const { now, cause, options } = this.state
-    if (!(error instanceof DiskFullError)) {
+    if (isAssertionError(error)) this.deferred ??= { error }
+    else if (!(error instanceof DiskFullError)) {
       const location = `${item.to} (${logic.id}) at ${now} ms, delivery ${cause}, seed ${options.seed}`
       const message = `${location} crashed on ${item.event.type} from ${item.from}: ${getErrorMessage(error)}`
       const failure = new MachineCrashedError(message, { cause: error, machine: logic.id })
       if (options.strict) throw failure
-      for (const listener of this.errorListeners) listener(failure)
+      this.notify(this.errorListeners, failure)
     }
     const crash = error instanceof Error ? (error.stack ?? error.message) : String(error)
     this.emitTrace(item, actor, undefined, [], { crash })
@@ -200,8 +228,7 @@ export class ActorStepper {
     const baseRecord = { n, at, from, to, machine: incarnation.logic.id, event, ...states, effects, cause }
     const record: TraceRecord = crash === undefined ? baseRecord : { ...baseRecord, crash }
     const delivery = { kind, key, channel, seed: incarnation.seed }
-    for (const sink of this.sinks)
-      sink(record, { before, after, call, delivery, process: incarnation.process, transitions })
+    this.notify(this.sinks, record, { before, after, call, delivery, process: incarnation.process, transitions })
   }
 }
 

@@ -1,5 +1,7 @@
 /** Runs users' machines. Each invoked or spawned child is an actor of its own, so fork and replay cover it. */
+
 import type { AnyEventObject, AnyMachineSnapshot, AnyStateMachine } from 'xstate'
+import { isAssertionError } from '../assertion.ts'
 import { currentEventDeliveryMetadata as delivery, send, stop } from '../contract.ts'
 import { MAX_MICROSTEPS } from '../interpreter.ts'
 import {
@@ -111,7 +113,7 @@ function runStep(
   try {
     xstate = step.run(compute)
   } catch (error) {
-    if (identity.parent === undefined || error instanceof UnsupportedActorError) throw error
+    if (identity.parent === undefined || error instanceof UnsupportedActorError || isAssertionError(error)) throw error
     xstate = { value: {}, children: {}, ...before, status: 'error', error } as AnyMachineSnapshot
     effects.length = 0
     for (const child of Object.values<ActorReference>(xstate.children)) effects.push(stop(child.actorAddress))

@@ -17,9 +17,10 @@ export function runRandomEtcdSchedules(
   let [lastLoggedAt, responseCount] = [performance.now(), 0]
   for (let seed = firstSeed; seed <= lastSeed; seed++) {
     const members = MEMBER_COUNTS[seed % MEMBER_COUNTS.length] as number
-    const { violations, history } = runEtcdSchedule(generateEtcdSchedule(seed, { members }))
+    const { violations, unchecked, history } = runEtcdSchedule(generateEtcdSchedule(seed, { members }))
     for (const { response } of history.operations.values()) if (response?.type === 'etcd.response') responseCount++
-    if (violations.length > 0) failures.push(`seed ${seed}, ${members} members: ${violations.join('; ')}`)
+    const problems = [...violations, ...unchecked]
+    if (problems.length > 0) failures.push(`seed ${seed}, ${members} members: ${problems.join('; ')}`)
     if (performance.now() - lastLoggedAt < LOG_INTERVAL_MS && seed < lastSeed) continue
     lastLoggedAt = performance.now()
     log(

@@ -1,6 +1,7 @@
 /** The client that a `reconcile` function receives. */
 import { type ApiProfile, findResourceByName } from '#api/schema/schema'
 import { isControlledBy } from '#client/controller/owner-references'
+import { newFailureStatus } from '#control-plane/kube-apiserver/statuses'
 import type { ApiRequest, ApiResponse } from '#protocol/api'
 import type { InformerCaches } from '#protocol/cache'
 import { type ApiObject, toNamespacedKey } from '#protocol/objects'
@@ -34,7 +35,7 @@ export function createControllerClient({
     const response = send(copyJson(message))
     const { code, status } = response
     if ((code >= 200 && code < 300) || (code === 404 && ['get', 'delete'].includes(message.verb))) return response
-    throw new ApiError(code, status?.reason ?? '', status?.message ?? `status code ${code}`)
+    throw new ApiError(status ?? newFailureStatus(code, '', `status code ${code}`))
   }
   const write = <T extends ApiObject>(object: T, fields: Omit<ClientRequest, 'resource'>): T => {
     const resource = resolveObjectResource(profile, Object.keys(caches), object)

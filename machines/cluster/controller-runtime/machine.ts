@@ -18,6 +18,8 @@ const IDLE = { caches: {}, startedAt: 0, exchanges: [], progress: { outcome: 'do
 const addResponse = ({ exchanges, progress: { request } }: Context, response: ApiResponse): Partial<Context> =>
   request === undefined ? {} : { exchanges: [...exchanges, { request, response }] }
 
+const TRANSPORT_REASONS = { refused: 'ConnectionRefused', reset: 'ConnectionReset', late: 'RequestTimeout' } as const
+
 const toTransportError = (cause: keyof typeof TRANSPORT_ERROR_MESSAGES): ApiResponse => ({
   type: 'api.response',
   code: 0,
@@ -26,7 +28,7 @@ const toTransportError = (cause: keyof typeof TRANSPORT_ERROR_MESSAGES): ApiResp
     apiVersion: 'v1',
     status: 'Failure',
     code: 0,
-    reason: '',
+    reason: TRANSPORT_REASONS[cause],
     message: TRANSPORT_ERROR_MESSAGES[cause],
   },
 })

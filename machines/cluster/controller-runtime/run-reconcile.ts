@@ -6,6 +6,7 @@ import { buildEvent } from '#client/controller/sync'
 import type { ApiResponse } from '#protocol/api'
 import type { InformerCaches, RecordEventMessage } from '#protocol/cache'
 import type { ApiObject, ResourceName } from '#protocol/objects'
+import { isAssertionError } from '#runtime/contract'
 import { assertSynchronousResult } from '../condition.ts'
 import type { Manifest } from '../queries/resource-types.ts'
 import { toMilliseconds } from '../time.ts'
@@ -50,8 +51,14 @@ export function runReconcile(reconciler: Reconciler, key: string, history: Recon
     if (exchange === undefined) throw SUSPENDED
     return exchange.response
   }
+  // Earlier executions have run the code before the last response, and a later one runs that after the next.
+  const isFirstExecution = (): boolean => requests.length === exchanges.length
+  const log = (...values: unknown[]): void => {
+    // oxlint-disable-next-line no-restricted-globals -- The user asks for the output, and the run cannot depend on it.
+    if (isFirstExecution()) console.log(...values)
+  }
   const recordEvent = (type: RecordEventMessage['kind'], reason: string, message: string): void => {
-    if (requests.length === exchanges.length) events.push(buildEvent(object, type, reason, message))
+    if (isFirstExecution()) events.push(buildEvent(object, type, reason, message))
   }
   const client = createControllerClient({
     profile,
@@ -63,13 +70,14 @@ export function runReconcile(reconciler: Reconciler, key: string, history: Recon
   const setControllerReference = (dependent: Manifest) => addControllerReference(profile, object, dependent)
   let end: Omit<ReconcileProgress, 'events'> = { outcome: 'failed' }
   try {
-    const result = reconcile(copyJson(object), { client, nowMs: startedAt, recordEvent, setControllerReference })
+    const result = reconcile(copyJson(object), { client, nowMs: startedAt, log, recordEvent, setControllerReference })
     assertSynchronousResult(result, 'reconcile')
     if (result?.requeueAfter) end = { outcome: 'done', requeueAfterMs: toMilliseconds(result.requeueAfter) }
     else if (!result?.requeue) end = { outcome: 'done' }
   } catch (error) {
     const isSuspended = requests.length > exchanges.length && !(error instanceof UsageError)
-    if (!isSuspended && PROGRAMMING_ERRORS.some((type) => error instanceof type)) throw error
+    const isFatal = isAssertionError(error) || PROGRAMMING_ERRORS.some((type) => error instanceof type)
+    if (isFatal && !isSuspended) throw error
     recordEvent('Warning', 'ReconcileError', error instanceof Error ? error.message : String(error))
   }
   const changed = exchanges.find(({ request }, i) => !semanticEqual(request, requests[i]))?.request

@@ -1,13 +1,15 @@
 /** The types of `defineController`, named as in sigs.k8s.io/controller-runtime. */
 import type { CustomResourceOptions } from '#api/schema/custom-resource'
+import type { Status } from '#protocol/api'
 import type { ApiObject } from '#protocol/objects'
 import type { Manifest, ResourceTypes } from '../queries/resource-types.ts'
 import type { Duration } from '../time.ts'
 
 /** An object of a custom resource, such as `CustomObject<{ replicas: number }, { ready: boolean }>`. */
-export interface CustomObject<Spec = Record<string, unknown>, Status = Record<string, unknown>> extends ApiObject {
+export interface CustomObject<Spec = Record<string, unknown>, ObjectStatus = Record<string, unknown>>
+  extends ApiObject {
   spec: Spec
-  status?: Status
+  status?: ObjectStatus
 }
 
 /** Filters of {@link ControllerClient.list}. */
@@ -58,6 +60,8 @@ export interface ReconcileContext {
    * @throws {Error} When `dependent` has another controller, or is outside the namespace of a namespaced owner.
    */
   setControllerReference(dependent: Manifest): Manifest
+  /** Like `console.log`, but prints once, although the function is run again after each API response. */
+  log(...values: unknown[]): void
   /** Records an Event about the reconciled object. */
   recordEvent(type: 'Normal' | 'Warning', reason: string, message: string): void
 }
@@ -91,7 +95,7 @@ export interface ControllerOptions<T extends ApiObject> {
   readonly maxConcurrentReconciles?: number
   /**
    * Reconciles one existing object; use a finalizer to act on deletion. A thrown error is recorded as a Warning Event
-   * and retried with backoff, but a TypeError or ReferenceError is a crash.
+   * and retried with backoff, but a TypeError or ReferenceError is a crash, and a failed assertion fails the test.
    *
    * The function must be synchronous and depend only on its arguments. After each API response it is called again from
    * the start, and earlier requests return their recorded results. This is how a reconcile in progress can be forked.
@@ -104,12 +108,15 @@ export class ApiError extends Error {
   override name = 'ApiError'
   /** The HTTP status code, or 0 if no response arrived. The request may then have succeeded. */
   readonly code: number
-  /** The Status reason, such as `NotFound`, `AlreadyExists` or `Conflict`. */
+  /** The Status reason, such as `NotFound`, `AlreadyExists` or `Conflict`, or why there is none, such as `RequestTimeout`. */
   readonly reason: string
+  /** The API server's Status, which `isConflict`, `isNotFound` and the like read. Undefined if no response arrived. */
+  readonly status: Status | undefined
 
-  constructor(code: number, reason: string, message: string) {
-    super(message)
-    this.code = code
-    this.reason = reason
+  constructor(status: Status) {
+    super(status.message)
+    this.code = status.code
+    this.reason = status.reason
+    this.status = status.code === 0 ? undefined : status
   }
 }

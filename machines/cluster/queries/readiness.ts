@@ -2,6 +2,7 @@
 
 import { isSystemWorkload } from '#addons/kubeadm/manifests'
 import { parseTime } from '#base/time/time'
+import { findMissingObjects } from '#manifests/placeholders'
 import { type ApiObject, type Event, objectKey, type Pod, toNamespacedKey } from '#protocol/objects'
 import type { ClusterClock } from '../clock.ts'
 import {
@@ -114,7 +115,7 @@ export function awaitReadiness(cluster: ObservedCluster, query: ReadinessQuery =
   cluster.clock.advance(isDecided, { every: POLL_MS })
 
   const warnings = listWarnings(cluster)
-  const reasons = new Map(unstable.map((each) => [each.workload, explainUnstable(each, warnings)]))
+  const reasons = new Map(unstable.map((each) => [each.workload, explainUnstable(cluster, each, warnings)]))
   return {
     workloads: observations.map(({ workload }) => toStatus(workload, reasons.get(workload))),
     problems: [...[...reasons].flatMap(([workload, lines]) => addName(workload, lines)), ...blockers],
@@ -142,7 +143,9 @@ const isRunningNewJob = (each: Observation): boolean =>
 export function diagnoseWorkloads(cluster: ObservedCluster): readonly string[] {
   const unready = listWorkloads(cluster).filter(({ problem }) => problem !== undefined)
   const warnings = listWarnings(cluster)
-  const lines = unready.slice(0, MAX_DIAGNOSED_WORKLOADS).flatMap((each) => addName(each, explain(each, warnings)))
+  const lines = unready
+    .slice(0, MAX_DIAGNOSED_WORKLOADS)
+    .flatMap((each) => addName(each, explain(cluster, each, warnings)))
   const omitted = unready.length - MAX_DIAGNOSED_WORKLOADS
   if (omitted > 0) lines.push(`${omitted} more workloads are not ready`)
   return [...lines, ...listOtherWarnings(warnings, lines)]
@@ -227,15 +230,23 @@ const listWarnings = (cluster: ObservedCluster): readonly Event[] =>
     .filter(({ type }) => type === 'Warning')
     .sort((a, b) => Number(a.metadata.resourceVersion) - Number(b.metadata.resourceVersion))
 
-function explainUnstable({ workload, lastUnready }: Observation, warnings: readonly Event[]): readonly string[] {
-  if (workload.problem !== undefined) return explain(workload, warnings)
+function explainUnstable(
+  cluster: WorkloadSource,
+  { workload, lastUnready }: Observation,
+  warnings: readonly Event[],
+): readonly string[] {
+  if (workload.problem !== undefined) return explain(cluster, workload, warnings)
   const restarts = workload.pods.flatMap(getContainerStatuses).reduce((sum, each) => sum + each.restartCount, 0)
-  if (restarts === 0 && lastUnready !== undefined) return explain(lastUnready, warnings)
-  return explain({ ...workload, problem: `did not stay ready (${restarts} container restarts)` }, warnings)
+  if (restarts === 0 && lastUnready !== undefined) return explain(cluster, lastUnready, warnings)
+  return explain(cluster, { ...workload, problem: `did not stay ready (${restarts} container restarts)` }, warnings)
 }
 
 /** The problem, one unready pod as an example, and the latest Warning Event. */
-function explain({ object, problem = '', pods, members }: Workload, warnings: readonly Event[]): readonly string[] {
+function explain(
+  cluster: WorkloadSource,
+  { object, problem = '', pods, members }: Workload,
+  warnings: readonly Event[],
+): readonly string[] {
   const lines = [problem]
   const pod = pods.find((each) => each !== object && findPodProblem(each) !== undefined)
   if (pod !== undefined) lines.push(`Pod ${objectKey(pod)} is ${findPodProblem(pod)}`)
@@ -243,8 +254,15 @@ function explain({ object, problem = '', pods, members }: Workload, warnings: re
   const warning = warnings.findLast(({ involvedObject }) => uids.has(involvedObject.uid))
   if (warning === undefined) return lines
   lines.push(formatWarning(warning))
-  return /(?:secret|configmap) "[^"]+" not found/.test(warning.message ?? '') ? [...lines, MISSING_OBJECT_HINT] : lines
+  const lacksObject = pods.some((each) => findPodProblem(each) !== undefined && refersToMissingObject(cluster, each))
+  return lacksObject ? [...lines, MISSING_OBJECT_HINT] : lines
 }
+
+const refersToMissingObject = (cluster: WorkloadSource, pod: Pod): boolean =>
+  findMissingObjects([{ resource: 'pods', object: pod }]).some(
+    ({ placeholder: { resource, object } }) =>
+      !cluster.get(resource).some((each) => objectKey(each) === objectKey(object)),
+  )
 
 const MISSING_OBJECT_HINT =
   'Simulated programs create no API objects: supply the object, or list it under `creates` in a container profile'

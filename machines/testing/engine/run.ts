@@ -2,6 +2,7 @@
  * The runner behind scenarios, models, fault searches, convergence tests, manifest experiments and replays. A run is a
  * script, a schedule of generated faults and some properties, followed by a closing phase. See docs/guides/verdicts.md.
  */
+
 import { type Cluster, WaitTimeoutError } from '#cluster/cluster'
 import { mergeSimulatorAssumptions } from '#cluster/queries/assumptions'
 import { awaitReadiness } from '#cluster/queries/readiness'
@@ -11,7 +12,7 @@ import { resolveWait, StatusFreshness, type WaitOptions } from '#cluster/waiting
 import { EtcdHistoryRecorder } from '#control-plane/etcd/history/recorder'
 import type { Fault } from '#faults/kinds'
 import { type FaultHandle, type FaultState, listScheduledFaults } from '#faults/schedule'
-import { findConsistencyViolations } from '../etcd/consistency.ts'
+import { checkEtcdHistory } from '../etcd/consistency.ts'
 import { formatInvariantViolation, InvariantMonitor } from '../invariants/invariants.ts'
 import { findConvergenceBlockers } from '../invariants/settled.ts'
 import { classifyError, isAuthoringError, isClusterError, RunEndedError } from './errors.ts'
@@ -24,6 +25,7 @@ import {
   requireInvariant,
   StabilityWindow,
 } from './properties.ts'
+import { type FunctionUse, monitorUserCode } from './user-code.ts'
 import { createDiagnostic, type Diagnostic, type DiagnosticInput, type Requirement, type RunResult } from './verdict.ts'
 
 /** `within` and `stableFor` are the defaults for the run's `eventually` conditions, `always` conditions and `settles`. */
@@ -67,6 +69,7 @@ export class TestRun {
   protected readonly names: NameTracker
   private readonly generatedFaults: FaultHandle[] = []
   private readonly history: EtcdHistoryRecorder | undefined
+  private readonly stopUserCodeMonitors: () => readonly FunctionUse[]
   private readonly earlierWaits: number
   private readonly conditions: Condition[] = []
   private readonly goals = new Set<Goal>()
@@ -95,6 +98,7 @@ export class TestRun {
     this.cleanups.push(cluster.clock.onError((error) => error instanceof RunEndedError || this.end(error)))
     this.history = linearizable ? new EtcdHistoryRecorder() : undefined
     if (this.history !== undefined) this.cleanups.push(cluster.system.observe(this.history.sink))
+    this.stopUserCodeMonitors = monitorUserCode(cluster)
     if (invariants) this.monitorInvariants()
   }
 
@@ -265,6 +269,7 @@ export class TestRun {
     this.isFinished = true
     for (const cleanup of this.cleanups.splice(0)) cleanup()
     const nameUses = this.finishNames()
+    for (const { id, problem } of this.stopUserCodeMonitors()) this.require(id, problem, 'warning')
     const error = this.ending?.error
     if (this.hasEnded && !this.isJudged(error)) throw error
     for (const { id, problem, outcome } of nameUses) this.require(id, problem, outcome)
@@ -338,8 +343,10 @@ export class TestRun {
 
   private checkConsistency(history: EtcdHistoryRecorder): void {
     this.countCheck('linearizable')
-    for (const message of findConsistencyViolations(history))
-      this.report('failed', { kind: 'invariant', property: 'etcd is consistent', message })
+    const property = 'etcd is consistent'
+    const { violations, unchecked } = checkEtcdHistory(history)
+    for (const message of violations) this.report('failed', { kind: 'invariant', property, message })
+    for (const message of unchecked) this.report('inconclusive', { kind: 'coverage', property, message })
   }
 
   private awaitSettled(): void {

@@ -7,16 +7,26 @@ import { findEtcdWatchViolations } from '#control-plane/etcd/history/watch-viola
 import type { KeyRange } from '#protocol/etcd'
 import { findLinearizabilityViolations, type LinearizabilityViolation } from '#runtime/explore/linearizable'
 
-/** Returns one message per violation of etcd's consistency guarantees. */
-export function findConsistencyViolations(history: EtcdHistoryRecorder): readonly string[] {
-  return [
-    ...findLinearizabilityViolations(splitEtcdHistoryByKey(history), createKeyRegisterModel()).map(formatViolation),
-    ...findEtcdWatchViolations(history),
-  ]
+/** The result of `checkEtcdHistory`. The history is consistent only if both lists are empty. */
+export interface EtcdHistoryResult {
+  /** One message per violation of etcd's consistency guarantees. */
+  readonly violations: readonly string[]
+  /** One message per key for which the search gave up, so that nothing is known about it. */
+  readonly unchecked: readonly string[]
 }
 
-function formatViolation({ object, stuck, longest, gaveUp }: LinearizabilityViolation<EtcdPerKeyOperation>): string {
-  if (gaveUp) return `the history of ${object} is too long to check`
+/** Checks that each key of a recorded history is linearizable, and each watch complete and ordered. */
+export function checkEtcdHistory(history: EtcdHistoryRecorder): EtcdHistoryResult {
+  const results = findLinearizabilityViolations(splitEtcdHistoryByKey(history), createKeyRegisterModel())
+  return {
+    violations: [...results.filter(({ gaveUp }) => !gaveUp).map(formatViolation), ...findEtcdWatchViolations(history)],
+    unchecked: results
+      .filter(({ gaveUp }) => gaveUp)
+      .map(({ object }) => `the history of ${object} is too long to check`),
+  }
+}
+
+function formatViolation({ object, stuck, longest }: LinearizabilityViolation<EtcdPerKeyOperation>): string {
   const { request, from, member, response } = stuck.recorded
   const { type, key } = request as { readonly type: string } & Partial<KeyRange>
   const operation = `${type}${key === undefined ? '' : ` ${key}`}`

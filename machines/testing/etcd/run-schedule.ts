@@ -3,7 +3,7 @@
 import { EtcdHistoryRecorder } from '#control-plane/etcd/history/recorder'
 import { findRaftViolations } from '#control-plane/etcd/invariants'
 import type { ActorSystem, ExternalOperation } from '#runtime/actor-system'
-import { findConsistencyViolations } from './consistency.ts'
+import { checkEtcdHistory, type EtcdHistoryResult } from './consistency.ts'
 import {
   createEtcdCluster,
   type EtcdClusterOptions,
@@ -23,11 +23,9 @@ export interface EtcdSchedule {
   readonly operations: readonly ScheduledOperation[]
   readonly durationMs: number
 }
-export interface EtcdRunResult {
+export interface EtcdRunResult extends EtcdHistoryResult {
   readonly system: ActorSystem
   readonly history: EtcdHistoryRecorder
-  /** One message per violated guarantee; empty when the run passed. */
-  readonly violations: readonly string[]
 }
 export interface EtcdRunOptions {
   /** Called with the actor system before the first operation. */
@@ -53,7 +51,8 @@ export function runEtcdSchedule(
     if (raftViolations.length > 0) break
   }
   system.run(durationMs)
-  return { system, history, violations: [...raftViolations, ...findConsistencyViolations(history)] }
+  const { violations, unchecked } = checkEtcdHistory(history)
+  return { system, history, violations: [...raftViolations, ...violations], unchecked }
 }
 
 const findInvariantViolations = (system: ActorSystem, options: EtcdClusterOptions): readonly string[] =>

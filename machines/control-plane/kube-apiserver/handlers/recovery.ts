@@ -1,9 +1,11 @@
 /** An exception while handling a request fails only that request. Upstream: `WithPanicRecovery` in apiserver/pkg/server/filters. */
 
 import type { ApiRequest, Status } from '#protocol/api'
-import { type Address, type Effect, type FailedActorStep, respond, stop } from '#runtime/contract'
+import { type Address, type Effect, type FailedActorStep, respond, send, stop } from '#runtime/contract'
 import { recoverQuotaEvaluator } from '../quota/evaluator.ts'
 import { newFailureStatus, toErrorResponse } from '../statuses.ts'
+import type { WebhookCallInput } from '../webhooks/call.ts'
+import type { WebhookResult } from '../webhooks/types.ts'
 import { rejectRequest } from './dispatch.ts'
 import type { DisruptionBudgetResponse, EvictionPdbCheckContext } from './disruption-claim.ts'
 import { isRequestActor } from './request-delegation.ts'
@@ -19,9 +21,17 @@ export function respondToRequestAfterException(step: FailedActorStep): readonly 
     return rejectRequest(step.event as ApiRequest, step.from, step.call, status)
   if (step.machine === 'quota-evaluator') return recoverQuotaEvaluator(step, status)
   if (step.machine === 'disruption-claim') return recoverDisruptionClaim(step, status)
+  if (step.machine === 'webhook-call') return recoverWebhookCall(step)
   if (!isRequestActor(step.self)) return undefined
   const { client, call } = step.context as { readonly client: Address; readonly call: number }
   return [respond(client, call, toErrorResponse(status)), stop(step.self)]
+}
+
+/** A webhook is another program, so its failed assertion must not crash the API server. */
+function recoverWebhookCall({ self, context, message }: FailedActorStep): readonly Effect[] {
+  const { caller, index } = context as WebhookCallInput
+  const result: WebhookResult = { type: 'webhook.result', index, uid: '', error: message, isFunctionError: true }
+  return [send(caller, result), stop(self)]
 }
 
 function recoverDisruptionClaim(step: FailedActorStep, rejection: Status): readonly Effect[] {

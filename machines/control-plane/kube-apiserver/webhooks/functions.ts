@@ -2,6 +2,7 @@
 import { getOwnProperty } from '#base/collections/own-property'
 import { encodeBase64 } from '#base/encoding/base64'
 import type { WebhookFunctions } from '#protocol/webhook'
+import { isAssertionError } from '#runtime/contract'
 import type { WebhookCall, WebhookResult } from './types.ts'
 
 export const hasWebhookFunction = ({ admission, conversion }: WebhookFunctions, { webhook, review }: WebhookCall) =>
@@ -17,6 +18,7 @@ export function answerReview(
     const response = copyJson(computeResponse(functions, { webhook, review: copyJson(review) }))
     return { body: { apiVersion, kind, response: { ...response, uid: request.uid } } }
   } catch (error) {
+    if (isAssertionError(error)) throw error
     return {
       error: `the webhook function failed: ${error instanceof Error ? error.message : String(error)}`,
       isFunctionError: true,

@@ -14,7 +14,8 @@ describe('under random schedules of requests and faults', () => {
   ])('%i members stay linearizable with complete watches in %i schedules', (members, count) => {
     let successes = 0
     for (const seed of seeds(count)) {
-      const { violations, history } = runEtcdSchedule(generateEtcdSchedule(seed, { members }))
+      const { violations, unchecked, history } = runEtcdSchedule(generateEtcdSchedule(seed, { members }))
+      expect(unchecked).toEqual([])
       expect(violations, `seed ${seed}`).toEqual([])
       successes += [...history.operations.values()].filter(({ response }) => response?.type === 'etcd.response').length
     }

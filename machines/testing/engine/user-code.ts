@@ -1,0 +1,207 @@
+/** Monitors of the user's controllers and webhook functions. They read the trace, and do not change the run. */
+import { formatObjectId } from '#api/assumptions/assumption'
+import type { ControllerContext, ControllerDefinition } from '#client/controller/definition'
+import { isConflict } from '#client/errors'
+import type { Cluster } from '#cluster/cluster'
+import type { WriteRequestContext } from '#control-plane/kube-apiserver/request/context'
+import { isTxnSuccessful } from '#control-plane/kube-apiserver/storage/etcd-requests'
+import type { WebhookCall, WebhookResult } from '#control-plane/kube-apiserver/webhooks/types'
+import type { ApiRequest } from '#protocol/api'
+import type { CacheDelta, InformerCacheChanged, RecordEventMessage, SyncFinished } from '#protocol/cache'
+import type { EtcdResponse, TxnReply } from '#protocol/etcd'
+import type { Address } from '#runtime/contract'
+import type { ActorStepSnapshots, TraceRecord } from '#runtime/trace'
+import { RunEndedError } from './errors.ts'
+import type { DiagnosticInput } from './verdict.ts'
+
+const MAX_SELF_TRIGGERS = 100
+
+/** The reconciles of one object by one controller. */
+interface ObjectHistory {
+  readonly controller: ControllerDefinition
+  /** The changes that have enqueued the object since its last reconcile began. */
+  triggers: string[]
+  /** The number of reconciles caused only by the controller's own writes, since another change caused one. */
+  selfTriggers: number
+  /**
+   * The length of the chain of own writes that led to the present reconcile. It keeps a loop apart from many
+   * independent writes, such as one per timed requeue, or one per object to a shared object.
+   */
+  depth: number
+  hadConflict: boolean
+}
+
+/** Fails the run when a controller's own writes alone retrigger it `MAX_SELF_TRIGGERS` times in a row on one object. */
+class HotLoopMonitor {
+  /** By the id of the machine that runs the work queue. */
+  private readonly controllers: ReadonlyMap<string, ControllerDefinition>
+  /** By the address of the actor that reconciles the object. */
+  private readonly objects = new Map<Address, ObjectHistory>()
+  /** The last sender of each request. The API server sees only the client that all reconciles of a controller share. */
+  private readonly requests = new Map<string, ObjectHistory>()
+  private readonly writes = new Map<string, Pick<ObjectHistory, 'controller' | 'depth'>>()
+
+  constructor(controllers: readonly ControllerDefinition[]) {
+    this.controllers = new Map(controllers.map((controller) => [`${controller.name}-controller`, controller]))
+  }
+
+  observe(record: TraceRecord, { before, after }: ActorStepSnapshots): void {
+    const { machine, event, to } = record
+    if (after === undefined) return
+    if (machine === 'api-request' && event.type === 'etcd.response')
+      this.recordWrite(before?.context as WriteRequestContext, event as EtcdResponse)
+    const reconciled = this.objects.get(to)
+    if (reconciled !== undefined) this.followReconcile(reconciled, record)
+    const controller = this.controllers.get(machine)
+    if (controller !== undefined) this.followQueue(controller, record, after.context as ControllerContext)
+  }
+
+  private followReconcile(history: ObjectHistory, { event, effects }: TraceRecord): void {
+    if (event.type === 'api.response') history.hadConflict = isConflict(event)
+    for (const effect of effects)
+      if (effect.do === 'call' && effect.event.type === 'api.request')
+        this.requests.set(getRequestId(effect.event as ApiRequest), history)
+  }
+
+  /** The API response would not do: that of a write that changed nothing has another writer's resourceVersion. */
+  private recordWrite({ request, current }: WriteRequestContext, response: EtcdResponse): void {
+    const writer = this.requests.get(getRequestId(request))
+    if (writer === undefined || !isTxnSuccessful(response)) return
+    const write = { controller: writer.controller, depth: writer.depth }
+    this.writes.set(String(response.revision), write)
+    const isRemoval = (response.reply as TxnReply).replies.some((reply) => 'deleted' in reply)
+    if (isRemoval) this.writes.set(current?.metadata.uid ?? '', write)
+  }
+
+  private followQueue(
+    controller: ControllerDefinition,
+    { to, event, effects }: TraceRecord,
+    { view }: ControllerContext,
+  ): void {
+    const { resource, deltas = [], isInitialList } = event as Partial<InformerCacheChanged>
+    const isRunning = controller.caches.every((cache) => view[cache.resource] !== undefined)
+    if (resource !== undefined && isRunning && !isInitialList)
+      for (const delta of deltas)
+        for (const key of controller.mapToKeys(resource, delta, view))
+          if (typeof key === 'string') this.getHistory(controller, `${to}/${key}`).triggers.push(getChangeId(delta))
+    for (const effect of effects) {
+      if (effect.do !== 'send' || effect.event.type !== 'sync.requested') continue
+      if (!this.startReconcile(this.getHistory(controller, effect.to))) continue
+      const object = view[controller.resource]?.objects.get(effect.to.slice(to.length + 1))
+      if (object !== undefined) throw createHotLoopError(controller, formatObjectId(object.kind, object.metadata))
+    }
+  }
+
+  /** Returns whether the limit is reached. */
+  private startReconcile(history: ObjectHistory): boolean {
+    const { controller, triggers, hadConflict } = history
+    history.triggers = []
+    history.hadConflict = false
+    if (triggers.length === 0) {
+      // A timer starts a new chain, unless it only repeats a write that had a conflict.
+      if (!hadConflict) history.depth = 0
+      return false
+    }
+    const ownWrites = triggers.flatMap((id) => this.writes.get(id) ?? []).filter((w) => w.controller === controller)
+    const isSelfTriggered = ownWrites.length === triggers.length
+    history.selfTriggers = isSelfTriggered ? history.selfTriggers + 1 : 0
+    history.depth = isSelfTriggered ? Math.max(...ownWrites.map(({ depth }) => depth)) + 1 : 0
+    return Math.min(history.selfTriggers, history.depth) >= MAX_SELF_TRIGGERS
+  }
+
+  private getHistory(controller: ControllerDefinition, address: Address): ObjectHistory {
+    const history = this.objects.get(address) ?? {
+      controller,
+      triggers: [],
+      selfTriggers: 0,
+      depth: 0,
+      hadConflict: false,
+    }
+    this.objects.set(address, history)
+    return history
+  }
+}
+
+const getRequestId = ({ user, verb, resource, namespace, name }: ApiRequest): string =>
+  [user.name, verb, resource, namespace, name].join(' ')
+
+/** A change is identified by its resourceVersion. A cache does not keep that of a removal, so the UID stands in. */
+const getChangeId = ({ previous, current }: CacheDelta): string =>
+  (current === undefined ? previous?.metadata.uid : current.metadata.resourceVersion) ?? ''
+
+const createHotLoopError = ({ name }: ControllerDefinition, object: string): RunEndedError =>
+  new RunEndedError('failed', {
+    kind: 'invariant',
+    property: `the ${name} controller does not retrigger itself`,
+    object,
+    message: `the ${name} controller retriggered itself ${MAX_SELF_TRIGGERS} times in a row on ${object}`,
+    details: [
+      'Each reconcile writes a new value, such as a counter or a time. Write only what differs, or add a predicate.',
+    ],
+  })
+
+/** Finds the reconcile and webhook functions that threw each time they were called. */
+class ExceptionMonitor {
+  /** The last error of each function that has ended at least once, or undefined once it has returned. */
+  readonly errors = new Map<string, string | undefined>()
+  /** The names of the controllers, by the id of the machine that reconciles an object. */
+  private readonly reconcilers: ReadonlyMap<string, string>
+
+  constructor(controllers: readonly ControllerDefinition[]) {
+    this.reconcilers = new Map(controllers.map(({ object, name }) => [object, name]))
+  }
+
+  observe({ machine, effects }: TraceRecord, { after }: ActorStepSnapshots): void {
+    const controller = this.reconcilers.get(machine)
+    if (controller === undefined && machine !== 'webhook-call') return
+    const sent = effects.flatMap((effect) => (effect.do === 'send' ? [effect.event] : []))
+    const result = sent.find((event): event is WebhookResult => event.type === 'webhook.result')
+    if (result?.isFunctionError || result?.body !== undefined)
+      this.record(`call of the webhook ${(after?.context as WebhookCall | undefined)?.webhook.name}`, result.error)
+    const finished = sent.find((event): event is SyncFinished => event.type === 'sync.finished')
+    if (finished === undefined || finished.outcome === 'gone') return
+    const events = sent.filter((event): event is RecordEventMessage => event.type === 'event.record')
+    const failure = finished.outcome === 'failed' ? events.find(({ reason }) => reason === 'ReconcileError') : undefined
+    this.record(`reconcile of the ${controller} controller`, failure?.message)
+  }
+
+  private record(subject: string, error: string | undefined): void {
+    const hasReturned = this.errors.has(subject) && this.errors.get(subject) === undefined
+    if (!hasReturned) this.errors.set(subject, error)
+  }
+}
+
+/** A function of the user's that was called, and the warning if it only ever threw. */
+export interface FunctionUse {
+  readonly id: string
+  readonly problem: DiagnosticInput | undefined
+}
+
+/**
+ * Starts the monitors, unless the cluster has neither controllers nor webhook functions of the user's.
+ *
+ * @returns A function that stops them.
+ */
+export function monitorUserCode({ system, options }: Cluster): () => readonly FunctionUse[] {
+  const controllers = options.controllers
+    .map(({ descriptor }) => descriptor)
+    .filter((descriptor): descriptor is ControllerDefinition => 'mapToKeys' in descriptor)
+  const { admission = {}, conversion = {} } = options.webhooks ?? {}
+  if (controllers.length === 0 && Object.keys({ ...admission, ...conversion }).length === 0) return () => []
+  const hotLoops = new HotLoopMonitor(controllers)
+  const exceptions = new ExceptionMonitor(controllers)
+  const stop = system.observe((record, snapshots) => {
+    exceptions.observe(record, snapshots)
+    hotLoops.observe(record, snapshots)
+  })
+  return () => {
+    stop()
+    return [...exceptions.errors].map(([subject, error]) => {
+      const id = `every ${subject} threw`
+      return {
+        id,
+        problem: error === undefined ? undefined : { kind: 'coverage', property: id, message: `${id}: ${error}` },
+      }
+    })
+  }
+}

@@ -1,0 +1,55 @@
+/** Makes the exceptions of RxJS subscribers synchronous. RxJS would throw them from a timer, after the test has ended. */
+import type { Observer, Operator, Subscription } from 'rxjs'
+// The package root would add 200 modules to every start-up.
+import { config } from 'rxjs/internal/config'
+import { Observable } from 'rxjs/internal/Observable'
+import { errorContext } from 'rxjs/internal/util/errorContext'
+
+/** Calls `notify`, and throws the exception of any subscriber that it reaches, through any pipe. */
+export function withSynchronousErrors<T>(notify: () => T): T {
+  const { useDeprecatedSynchronousErrorHandling: previous } = config
+  let outcome = undefined as { readonly result: T } | { readonly error: unknown } | undefined
+  config.useDeprecatedSynchronousErrorHandling = true
+  try {
+    // `errorContext` stays open for good if its callback throws.
+    errorContext(() => {
+      try {
+        outcome = { result: notify() }
+      } catch (error) {
+        outcome = { error }
+      }
+    })
+  } finally {
+    config.useDeprecatedSynchronousErrorHandling = previous
+  }
+  if (outcome !== undefined && 'result' in outcome) return outcome.result
+  throw outcome?.error
+}
+
+/** An Observable whose `subscribe` throws if the subscriber fails on a value that is emitted at once. */
+export class SynchronousObservable<T> extends Observable<T> {
+  private readonly onError: (error: unknown) => void
+
+  /** @param onError Receives the exception before `subscribe` throws it. */
+  constructor(onError: (error: unknown) => void, subscribe?: ConstructorParameters<typeof Observable<T>>[0]) {
+    super(subscribe)
+    this.onError = onError
+  }
+
+  override lift<R>(operator?: Operator<T, R>): Observable<R> {
+    return Object.assign(new SynchronousObservable<R>(this.onError), { source: this, operator })
+  }
+
+  override subscribe(
+    observer?: Partial<Observer<T>> | ((value: T) => void) | null,
+    error?: ((error: unknown) => void) | null,
+    complete?: (() => void) | null,
+  ): Subscription {
+    try {
+      return withSynchronousErrors(() => super.subscribe(observer as (value: T) => void, error, complete))
+    } catch (exception) {
+      this.onError(exception)
+      throw exception
+    }
+  }
+}
