@@ -336,7 +336,7 @@ describe('a disk', () => {
     inject(harness, { op: 'fillDisk', host: 'b' }).perform('server/b', writeDisk('2', 2))
     expect(harness.isRunning('server/b')).toBe(true)
     harness.perform('server/b', syncDisk(), send('client/a', HELLO)).wait(5)
-    expect([harness.isRunning('server/b'), crashes]).toEqual([false, ['Error: no space left on device']])
+    expect([harness.isRunning('server/b'), crashes]).toEqual([false, ['DiskFullError: no space left on device']])
     expect(harness.receivedTypes('client/a')).toEqual(['peer.lost'])
     inject(harness, { op: 'freeDisk', host: 'b' }).system.spawn('server/b', 'puppet', {})
     expect(harness.context('server/b')?.disk).toEqual([['1', 1]])
