@@ -15,6 +15,36 @@ const Choice = ({ name, options }: { name: string; options: readonly string[] })
   </select>
 )
 
+/** Injects a fault of any kind, and ends the open ones. */
+function FaultPicker({ menu, send }: { menu: FaultMenu; send: (command: InspectorCommand) => void }) {
+  const [index, setIndex] = useState(0)
+  const input = useRef<HTMLInputElement>(null)
+  const { name = '', usage, summary } = menu.kinds[index] ?? {}
+  const inject = () => send({ type: 'fault', fault: name, args: input.current?.value.match(/\S+/g) ?? [] })
+  return (
+    <>
+      <p>
+        <select aria-label="Fault" onChange={({ currentTarget }) => setIndex(currentTarget.selectedIndex)}>
+          {menu.kinds.map((kind) => (
+            <option key={kind.name}>{kind.name}</option>
+          ))}
+        </select>
+        <input ref={input} aria-label="Arguments" placeholder={usage || 'name=value'} />
+        <button onClick={inject}>Inject</button>
+      </p>
+      <p class="muted">{summary}</p>
+      {menu.open.map(({ id, text }) => (
+        <p key={id}>
+          <span class="clip" title={text}>
+            {text}
+          </span>
+          <button onClick={() => send({ type: 'endFault', id })}>End</button>
+        </p>
+      ))}
+    </>
+  )
+}
+
 /** Acts on a live cluster, always at its present time. */
 export function Controls({
   trace,
@@ -32,8 +62,6 @@ export function Controls({
     source.send?.(command).catch((failure: Error) => setError(failure.message))
   }
   const sendFault = (fault: string, ...args: string[]) => send({ type: 'fault', fault, args })
-  const [kindName, setKindName] = useState<string>()
-  const kind = faults?.kinds.find(({ name }) => name === kindName) ?? faults?.kinds[0]
   const now = trace.steps.length - 1
   const listKeys = (...resources: string[]) =>
     resources.flatMap((resource) => trace.listObjects(resource, now).map(({ key }) => key))
@@ -98,34 +126,7 @@ export function Controls({
         <button onClick={() => sendFault('partition', read('Host'), read('Peer'))}>Partition</button>
         <button onClick={() => sendFault('heal', read('Host'), read('Peer'))}>Heal</button>
       </p>
-      {kind && (
-        <>
-          <p>
-            <select
-              aria-label="Fault"
-              value={kind.name}
-              onChange={({ currentTarget }) => setKindName(currentTarget.value)}
-            >
-              {faults?.kinds.map(({ name }) => (
-                <option key={name}>{name}</option>
-              ))}
-            </select>
-            <input name="Arguments" aria-label="Arguments" placeholder={kind.usage || 'resource=pods duration=30s'} />
-            <button onClick={() => sendFault(kind.name, ...read('Arguments').split(' ').filter(Boolean))}>
-              Inject
-            </button>
-          </p>
-          <p class="muted">{kind.summary}</p>
-        </>
-      )}
-      {faults?.open.map(({ id, text }) => (
-        <p key={id}>
-          <span class="clip" title={text}>
-            {text}
-          </span>
-          <button onClick={() => send({ type: 'endFault', id })}>End</button>
-        </p>
-      ))}
+      {faults && <FaultPicker menu={faults} send={send} />}
     </form>
   )
 }
