@@ -47,7 +47,7 @@ test('without a cloud, nodes join a working zone, leave, and replay', () => {
   expect([fork.addNode(), cluster.addNode()]).toEqual(['node-3', 'node-4'])
   cluster.removeNode('node-4')
   expect(() => cluster.faults.stopInstance('node-1')).toThrow('needs a cloud')
-  expect(() => cluster.faults.zoneOutage('x')).toThrow('Choose from zone-a, zone-b')
+  expect(() => cluster.faults.zoneOutage('x')).toThrow('choose from zone-a, zone-b')
 })
 
 test.each([
