@@ -1,6 +1,7 @@
 /** Reads and replays recordings. */
 import { existsSync } from 'node:fs'
 import { type ActorSystem, MachineCrashedError } from '#runtime/actor-system'
+import { isAssertionError } from '#runtime/contract'
 import { timeOrderedDriver } from '#runtime/drivers/time-ordered'
 import { RECORDING_VERSION, replayRecording as replay } from '#runtime/record'
 import { getErrorMessage, InvalidInputError } from '../errors.ts'
@@ -17,13 +18,22 @@ export function replayRecording(
   beforeStep?: () => void,
 ): void {
   const { end, failure } = recording
+  const mayBeRecordedFailure = (error: unknown): boolean =>
+    failure !== undefined && (error instanceof MachineCrashedError || isAssertionError(error))
   try {
     replay(system, recording, until, () => {
       beforeStep?.()
-      return system.now <= end.at && timeOrderedDriver(system)
+      try {
+        return system.now <= end.at && timeOrderedDriver(system)
+      } catch (error) {
+        // The script may have caught the error and gone on. If the recorded run did not throw here, the replay diverges.
+        if (mayBeRecordedFailure(error)) return true
+        throw error
+      }
     })
   } catch (error) {
-    if (error instanceof MachineCrashedError && failure?.messages.includes(error.message)) return
+    // An operation threw, such as the start of a machine.
+    if (mayBeRecordedFailure(error)) return
     throw new InvalidInputError(
       `the recording cannot be replayed: ${getErrorMessage(error)}. It needs the kube-orrery version and the scenario options that produced it.`,
     )
