@@ -19,7 +19,7 @@ export function createModelAssertion(name: string): AssertModelVerdict {
   const reports = new Map<PathOutcome | undefined, string>()
   return async ({ verdict, failed }, task) => {
     const report = reports.get(failed)
-    if (report !== undefined) throw new Error([report, ...formatRemarks(verdict)].join('\n'))
+    if (report !== undefined) throw new Error([report, ...formatRemarks({ ...verdict, warnings: [] })].join('\n'))
     const assumptions = verdict.assumptions.filter((each) => !shownAssumptions.has(JSON.stringify(each)))
     for (const each of assumptions) shownAssumptions.add(JSON.stringify(each))
     try {

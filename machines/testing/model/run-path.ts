@@ -126,12 +126,16 @@ const explainResult = (result: unknown): string[] =>
   result === undefined ? [`The condition returned undefined, which is not true. ${ASSERTION_HINT}`] : []
 
 class SimulatedRun extends TestRun implements PathRun {
+  private unfinishedCondition: string | undefined
+
   awaitConditions(conditions: readonly StateCondition[]): void {
     const { cluster } = this
     for (const { key, evaluate, wait } of conditions) {
       let result: boolean | undefined
       const predicate = (): boolean | undefined => {
+        this.unfinishedCondition = key
         result = toTruthValue(key, callWithoutWaiting(cluster, key, evaluate))
+        this.unfinishedCondition = undefined
         return result
       }
       this.eventually(key, predicate, wait, () => [...explainResult(result), ...diagnoseWorkloads(cluster)])
@@ -140,6 +144,13 @@ class SimulatedRun extends TestRun implements PathRun {
   }
 
   override finish() {
+    const { unfinishedCondition: key } = this
+    if (key !== undefined)
+      this.report('warning', {
+        kind: 'assertion',
+        property: key,
+        message: `the condition of "${key}" threw, so it was not awaited. ${ASSERTION_HINT}`,
+      })
     return { ...super.finish(), names: this.names }
   }
 

@@ -43,6 +43,13 @@ describe('conditions', () => {
     expect((await runWithReady({ condition, stableFor: 0 })).status).toBe('passed')
   })
 
+  test('fail at once when they throw, with a hint', async () => {
+    expect(await runWithReady((c: Cluster) => expect(c.pod('web').ready).toBe(true))).toMatchObject({
+      failures: [{ kind: 'assertion' }],
+      warnings: [{ message: expect.stringContaining('belongs in "assertions"') }],
+    })
+  })
+
   test('have the limit of their state', async () => {
     const { failures } = await runWithReady({ condition: (c: Cluster) => c.pod('web').ready, within: '1ms' })
     expect(failures[0]?.message).toContain('not within 1ms')
@@ -102,6 +109,8 @@ describe('paths that share a prefix', () => {
   test('match a name that exists only on another path, and no other', async () => {
     const events = { left: (c: Cluster) => c.apply(note) }
     expect((await runModel(createModel(events, isAbsent('note')))).status).toBe('passed')
+    const mirrored = createModel({ right: events.left }, () => true)
+    expect((await runModel({ ...mirrored, states: { '*': () => true, left: isAbsent('note') } })).status).toBe('passed')
     expect(await runModel(createModel(events, isAbsent('noet')))).toMatchObject({
       status: 'inconclusive',
       inconclusive: [{ kind: 'name', message: expect.stringContaining('ConfigMap/default/note') }],
@@ -125,6 +134,18 @@ describe('paths that share a prefix', () => {
     expect(forked.failures).toHaveLength(1)
     expect(forked.failures).toEqual(unforked.failures)
   })
+})
+
+test('a fork is observed at the same moments as its original', () => {
+  const original = booted.fork()
+  original.clock.scheduleObservation(original.now + 333)
+  const [expected, actual] = [original, original.fork()].map((cluster) => {
+    const times: number[] = []
+    cluster.addObserver(() => times.push(cluster.now))
+    cluster.run('1s')
+    return times
+  })
+  expect(actual).toEqual(expected)
 })
 
 test('a fork method that shares the cluster is rejected', async () => {
