@@ -138,7 +138,9 @@ class SimulatedRun extends TestRun implements PathRun {
         this.unfinishedCondition = undefined
         return result
       }
-      this.eventually(key, predicate, wait, () => [...explainResult(result), ...diagnoseWorkloads(cluster)])
+      this.eventually(key, predicate, wait, () => ({
+        details: [...explainResult(result), ...diagnoseWorkloads(cluster)],
+      }))
     }
     this.awaitGoals()
   }
