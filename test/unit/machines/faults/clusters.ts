@@ -12,7 +12,7 @@ function forksOf(options: Parameters<typeof createCluster>[0]): () => Cluster {
 
 export const forkCluster = forksOf({ nodes: 1 })
 export const forkCloudCluster = forksOf({ nodes: 2, zones: 2, cloud: 'aws' })
-export const forkBalancedCluster = forksOf({ nodes: 0, controlPlanes: 3 })
+export const forkBalancedCluster = forksOf({ nodes: 1, controlPlanes: 3 })
 
 export const GENERATED = { owner: 'generated' } as const
 export const listPartitions = ({ system }: Cluster) => [...system.internals.network.partitions.keys()].sort()

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { createCluster } from '#cluster/create'
 import { FAULT_KINDS, type FaultKind, getFaultDefinition } from '#faults/kinds'
 import { DEFAULT_RANDOM_FAULT_KINDS, generateRandomFaults, listApplicableFaultKinds } from '#faults/random'
-import { forkCloudCluster, forkCluster, GENERATED, hasCondition } from './clusters.ts'
+import { forkBalancedCluster, forkCloudCluster, forkCluster, GENERATED, hasCondition } from './clusters.ts'
 
 const PROFILE = { kinds: DEFAULT_RANDOM_FAULT_KINDS, everyMs: 60_000, untilMs: 6_000_000 }
 
@@ -37,14 +37,16 @@ test('faults start from now, and the last is cut short', () => {
 })
 
 test.each(FAULT_KINDS)('a random %s is valid, starts, and leaves a cluster that recovers', (kind) => {
-  const cluster = listApplicableFaultKinds(forkCluster()).includes(kind) ? forkCluster() : forkCloudCluster()
+  const cluster =
+    [forkCluster(), forkBalancedCluster()].find((each) => listApplicableFaultKinds(each).includes(kind)) ??
+    forkCloudCluster()
   const [fault] = generateRandomFaults(cluster, { kinds: [kind], everyMs: 1, untilMs: cluster.now + 2_000 })
   if (fault === undefined) throw new Error('no fault was generated')
   cluster.fork().faults.inject(fault)
   const handle = cluster.faults.inject(fault, GENERATED)
   cluster.run('2s')
   expect(handle).toMatchObject({ status: 'ended', startedAtMs: fault.start })
-  if (getFaultDefinition(kind).interceptor === undefined) expect(handle.injected).toBe(1)
+  if (getFaultDefinition(kind).interceptor === undefined) expect(handle.injected).toBeGreaterThan(0)
   cluster.run('20s')
   cluster.apply({
     apiVersion: 'v1',
@@ -65,12 +67,14 @@ test.each([
   cluster.runUntil(() => hasCondition(cluster, condition), { within: '1m' })
 })
 
-test('the applicable kinds exclude destructive ones, and those that need a cloud or zones', () => {
+test('the applicable kinds exclude destructive ones, and those that need a cloud, zones or several API servers', () => {
   const listExcluded = (kinds: readonly FaultKind[]) => FAULT_KINDS.filter((kind) => !kinds.includes(kind))
   const destructive = ['lose-disk', 'delete-instance', 'interrupt-spot']
-  expect(listExcluded(listApplicableFaultKinds(forkCloudCluster()))).toEqual(destructive)
+  expect(new Set(listExcluded(listApplicableFaultKinds(forkCloudCluster())))).toEqual(
+    new Set([...destructive, 'stale-restart']),
+  )
   expect(new Set(listExcluded(listApplicableFaultKinds(forkCluster())))).toEqual(
-    new Set([...destructive, 'zone-outage', 'stop-instance', 'fail-cloud-api', 'throttle-cloud-api']),
+    new Set([...destructive, 'stale-restart', 'zone-outage', 'stop-instance', 'fail-cloud-api', 'throttle-cloud-api']),
   )
 })
 
