@@ -7,6 +7,7 @@ const STATUS_CELLS = {
   passed: ['green', 'ok'],
   warning: ['yellow', 'warn'],
   error: ['red', 'FAIL'],
+  untested: ['yellow', '?'],
   'not-run': ['dim', '-'],
 } as const
 /** The length of a condensed list. */
@@ -30,10 +31,10 @@ export const formatSubject = ({ object, file, line }: Finding): string =>
   file === undefined ? object : `${object} (${file}${line === undefined ? '' : `:${line}`})`
 
 export function formatFindingDetails(finding: Finding, verifiedLabel = 'verified'): string[] {
-  const { message, experiments, evidence, assumption, fix, patch, replay } = finding
+  const { message, experiments, evidence, assumption, fix, patch, seed, replay, inspect } = finding
   return [
     message,
-    ...addLabel('Seen in', [experiments.join(', ')]),
+    ...addLabel('Seen in', [`${experiments.join(', ')} (seed ${seed})`]),
     ...addLabel('Evidence', evidence),
     ...addLabel('Assumes', assumption === undefined ? [] : [assumption]),
     ...addLabel('Fix', [fix]),
@@ -47,6 +48,7 @@ export function formatFindingDetails(finding: Finding, verifiedLabel = 'verified
           ],
     ),
     ...addLabel('Replay', [replay]),
+    ...addLabel('Inspect', inspect === undefined ? [] : [inspect]),
   ]
 }
 
@@ -111,12 +113,17 @@ function formatMeasurements(measurements: readonly Measurement[], verbose: boole
   ]
 }
 
+function formatUntested({ untested }: ManifestCheckReport, verbose: boolean): string[] {
+  const lines = untested.map(({ experiment, object, reason }) => `${experiment} of ${object}: ${reason}`)
+  return lines.length === 0 ? [] : [colorize('bold', 'Not tested (?)'), ...(verbose ? lines : truncate(lines)).map(indent)]
+}
+
 /** Formats the table, the findings and the measurements. Unless verbose, warnings of one cause share an entry. */
 export function formatManifestReport(report: ManifestCheckReport, verbose = false): string {
   const groups = groupBy(report.findings, (finding) =>
     verbose || finding.severity === 'error' ? finding : finding.cause,
   )
-  return [formatTable(report), ...groups.map(formatFindingGroup), ...formatMeasurements(report.measurements, verbose)]
+  return [formatTable(report), ...groups.map(formatFindingGroup), formatUntested(report, verbose), ...formatMeasurements(report.measurements, verbose)]
     .filter((lines) => lines.length > 0)
     .map((lines) => `${lines.join('\n')}\n`)
     .join('\n')

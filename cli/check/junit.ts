@@ -2,6 +2,7 @@
 import type { CheckSettings, ExperimentName } from '#cluster/options/check-settings'
 import { escapeXml } from '#runtime/diagrams/text'
 import type { ManifestCheckReport } from '#testing/check/types'
+import type { Diagnostic } from '#testing/engine/verdict'
 import { formatFindingDetails, formatSubject } from './format.ts'
 
 interface TestCase {
@@ -19,6 +20,8 @@ function listTestCases(report: ManifestCheckReport, experiment: ExperimentName, 
   return report.workloads.map(({ object: name, results: { [experiment]: status } }) => {
     if (status === 'passed') return { name }
     if (status === 'not-run') return { name, element: 'skipped', message: 'no run acted on this object' }
+    const untested = report.untested.find((each) => each.experiment === experiment && each.object === name)
+    if (status === 'untested') return { name, element: 'skipped', message: `not tested: ${untested?.reason}` }
     // A merged finding names only the first workload that it affects.
     const own = findings.filter(({ object, workload }) => object === name || workload === name)
     const causes = own.length > 0 ? own : findings
@@ -37,25 +40,28 @@ function formatTotals(cases: readonly TestCase[]): string {
 }
 
 function formatTestCase(suite: string, { name, element, message, text = '' }: TestCase): string {
-  const attribute = message === undefined ? '' : ` message="${escapeText(message)}"`
+  const attribute = message === undefined || element === 'system-out' ? '' : ` message="${escapeText(message)}"`
   const body = element === undefined ? '' : `<${element}${attribute}>${escapeText(text)}</${element}>`
   return `    <testcase classname="${suite}" name="${escapeText(name)}">${body}</testcase>`
 }
 
-/** @param errors Why the check fails regardless of its findings. */
+/** Each reason for an inconclusive verdict is an error in the suite `check`. So is each of `runFailures`, which are no findings. */
 export function formatJunit(
   report: ManifestCheckReport,
   { failOn = 'error' }: CheckSettings,
-  errors: readonly string[],
+  runFailures: readonly Diagnostic[],
 ): string {
   const suites = new Map<string, TestCase[]>(
     report.experiments.map(({ name }) => [name, listTestCases(report, name, failOn)]),
   )
-  if (errors.length > 0)
-    suites.set(
-      'check',
-      errors.map((message) => ({ name: message, element: 'error', message })),
-    )
+  const toCase = (element: 'error' | 'system-out', prefix: string) => ({ message, details }: Diagnostic): TestCase =>
+    ({ name: prefix + message, element, message, text: details.join('\n') })
+  const others = [
+    ...runFailures.map(toCase('error', '')),
+    ...report.inconclusive.map(toCase('error', 'inconclusive: ')),
+    ...report.warnings.map(toCase('system-out', 'warning: ')),
+  ]
+  if (others.length > 0) suites.set('check', others)
   return [
     '<?xml version="1.0" encoding="UTF-8"?>',
     `<testsuites name="orrery check" ${formatTotals([...suites.values()].flat())}>`,

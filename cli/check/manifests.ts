@@ -1,9 +1,10 @@
 /** `orrery check MANIFESTS`: runs the experiments and writes the reports. */
 
-import { type CheckSettings, type ExperimentName, resolveCheckSettings } from '#cluster/options/check-settings'
+import { type CheckSettings, type ResolvedCheckSettings, resolveCheckSettings } from '#cluster/options/check-settings'
 import { formatSimulatorAssumptions } from '#cluster/queries/assumptions'
-import { buildManifestReport, formatExperimentJob, planVerifications } from '#testing/check/report'
+import { buildManifestReport, formatExperimentJob, getCauseKey, getSubject, planVerifications } from '#testing/check/report'
 import type { Finding, ManifestCheckReport } from '#testing/check/types'
+import { createDiagnostic } from '#testing/engine/verdict'
 import { EXIT_CODES } from '../errors.ts'
 import { activeConfig } from '../input/config.ts'
 import type { RunRecording } from '../input/recording-setup.ts'
@@ -12,17 +13,18 @@ import { renderReportPage } from '../inspector/page.ts'
 import { replayRecordingToTrace } from '../inspector/report.ts'
 import { type JobRunner, type RunnerFlags, withJobRunner } from '../jobs/runner.ts'
 import { toClusterOptions } from '../options.ts'
-import { findStrictModeErrors, printSimulatorAssumptions, type StrictModeFlag } from '../output/assumptions.ts'
+import { applyStrictMode, printSimulatorAssumptions, type StrictModeFlag } from '../output/assumptions.ts'
 import { writeOutputFile } from '../output/files.ts'
 import { printJson, printLine } from '../output/terminal.ts'
-import { formatVerdict, saveRecordingForReplay } from '../output/verdict.ts'
+import { formatFailure, formatRemarks, formatReplayCommands, formatVerdict, getExitCode, saveRecording } from '../output/verdict.ts'
 import { formatCounts, formatFindingDetails, formatManifestReport, formatSubject } from './format.ts'
 import { formatJunit } from './junit.ts'
-import type { ManifestJobSetup, RecordedExperiment } from './manifest-jobs.ts'
+import { type ManifestJobSetup, markFailure, type RecordedExperiment } from './manifest-jobs.ts'
 import { formatSarif } from './sarif.ts'
 
 export interface ManifestCheckFlags extends RunnerFlags, StrictModeFlag {
   readonly experiment?: readonly string[] | undefined
+  readonly allowUntested?: boolean | undefined
   readonly failOn?: CheckSettings['failOn']
   readonly maxFailedRequests?: number | undefined
   readonly maxOutage?: number | undefined
@@ -36,28 +38,21 @@ export interface ManifestCheckFlags extends RunnerFlags, StrictModeFlag {
 }
 
 /** Flags override the `check` section of the config file. */
-function resolveSettings({
-  experiment,
-  failOn,
-  maxFailedRequests,
-  maxOutage,
-  timeout,
-  verify,
-}: ManifestCheckFlags): CheckSettings {
-  const settings: CheckSettings = {
+function resolveSettings(flags: ManifestCheckFlags): ResolvedCheckSettings {
+  const { experiment, allowUntested, failOn, maxFailedRequests, maxOutage, timeout, verify } = flags
+  return resolveCheckSettings({
     ...activeConfig.values.check,
-    ...(experiment && { experiments: experiment as ExperimentName[] }),
+    ...(experiment && { experiments: experiment }),
+    ...(allowUntested && { allowUntested }),
     ...(failOn && { failOn }),
     ...(maxFailedRequests !== undefined && { maxFailedRequests }),
     ...(maxOutage !== undefined && { maxOutage: `${maxOutage / 1_000}s` }),
     ...(timeout !== undefined && { timeout }),
     ...(verify === false && { verify }),
-  }
-  resolveCheckSettings(settings)
-  return settings
+  })
 }
 
-async function runExperiments(runner: JobRunner, setup: ManifestJobSetup, needsTrace: boolean) {
+async function runExperiments(runner: JobRunner, setup: ManifestJobSetup, { strict }: StrictModeFlag) {
   const batch = runner.open('manifests', setup)
   // Every thread needs its own deployed cluster, so all of them deploy at once.
   const [jobs = []] = await batch.runAll('plan', Array.from({ length: runner.threads }), () => 'Deploying')
@@ -67,35 +62,41 @@ async function runExperiments(runner: JobRunner, setup: ManifestJobSetup, needsT
     planVerifications(results, setup.settings),
     ({ violation }) => `verifying a patch for ${violation.object}`,
   )
-  const report = buildManifestReport(results, verified, setup.settings, !runner.isInterrupted)
-  const deployToken =
-    needsTrace && report.findings.length === 0
-      ? await batch.run('record', { experiment: 'deploy' }, 'Recording')
-      : undefined
-  return { report, results, deployToken }
+  const report = buildManifestReport(results, verified, setup.settings, { complete: !runner.isInterrupted, strict })
+  return { report: applyStrictMode(report, { strict }), results }
 }
 
+const decodeRecording = (run: RecordedExperiment | undefined) => decodeReplayToken(run?.token ?? '') as RunRecording
+
 function getRecording(finding: Finding, results: readonly RecordedExperiment[]): RunRecording {
-  const { job, message, evidence, object } = finding
-  const recording = decodeReplayToken(results.find((result) => result.job === job)?.token ?? '') as RunRecording
-  return {
-    ...recording,
-    failure: { name: `${job.experiment}: ${object}`, messages: [message, ...evidence], internal: false },
-  }
+  const { job, property, object, message, evidence: details } = finding
+  const { test, ...recording } = decodeRecording(results.find((result) => result.job === job))
+  const failure = createDiagnostic({ kind: 'invariant', property, object, message, details })
+  const marked = markFailure(recording, job, failure)
+  return test?.kind === 'experiment' ? { ...marked, test: { ...test, finding: getCauseKey(finding) } } : marked
 }
+
+/** The failures that are no findings, such as the crash of a controller from the config file. */
+const formatRunFailures = (results: readonly RecordedExperiment[]): string[] =>
+  results.flatMap((run) =>
+    run.result.failures.flatMap((failure) => [
+      ...formatFailure(formatExperimentJob(run.job), failure),
+      ...formatReplayCommands(markFailure(decodeRecording(run), run.job, failure)),
+    ]),
+  )
 
 /** The page plots every run, and traces the run of the first finding, or else the deployment. */
 async function renderPage(
   title: string,
   report: ManifestCheckReport,
   results: readonly RecordedExperiment[],
-  recording: RunRecording,
 ): Promise<string> {
-  const { ok, experiments, workloads, findings, assumptions } = report
+  const { status, experiments, workloads, findings, assumptions } = report
+  const recording = findings[0] ? getRecording(findings[0], results) : decodeRecording(results[0])
   const findRun = ({ job }: Finding) => results.findIndex((result) => result.job === job)
   return renderReportPage(title, await replayRecordingToTrace(recording), {
-    ok,
-    summary: formatCounts(report),
+    status,
+    summary: [formatCounts(report), ...report.inconclusive.map(({ message }) => message)].join('; '),
     experiments,
     workloads,
     assumptions: formatSimulatorAssumptions(assumptions),
@@ -106,12 +107,14 @@ async function renderPage(
       details: formatFindingDetails(finding),
       run: findRun(finding),
     })),
-    runs: results.map(({ job, series, measurements, violations, workloads }) => ({
+    runs: results.map(({ job, series, measurements, violations, workloads, untested }) => ({
       experiment: job.experiment,
       label: formatExperimentJob(job),
       workloads,
-      failedObjects: violations.map(({ object, workload = object }) => workload),
-      notes: [...violations, ...measurements].map(({ object, message }) => `${object}: ${message}`),
+      failedObjects: [...violations.map(getSubject), ...untested.map(({ object }) => object)],
+      notes: [
+...[...violations, ...measurements].map(({ object, message }) => `${object}: ${message}`),
+...untested.map(({ object, reason }) => `${object} was not tested: ${reason}`)],
       series,
     })),
     tracedRun: findings[0] === undefined ? 0 : findRun(findings[0]),
@@ -126,42 +129,29 @@ export async function checkManifestInput(
 ): Promise<void> {
   const settings = resolveSettings(flags)
   const setup = { input, settings, overrides: toClusterOptions(flags) }
-  const {
-    report: merged,
-    results,
-    deployToken,
-  } = await withJobRunner(flags, (runner) => runExperiments(runner, setup, flags.report !== undefined))
-  const { ok, complete, assumptions } = merged
-  const exitCode = complete
-    ? findStrictModeErrors(assumptions, flags).length > 0
-      ? EXIT_CODES.invalidInput
-      : ok
-        ? EXIT_CODES.success
-        : EXIT_CODES.checkFailed
-    : EXIT_CODES.interrupted
-  const addReplay = (finding: Finding): Finding => ({
-    ...finding,
-    replay: saveRecordingForReplay(getRecording(finding, results)),
-  })
+  const { report: merged, results } = await withJobRunner(flags, (runner) => runExperiments(runner, setup, flags))
+  const addCommands = (finding: Finding): Finding => {
+    const saved = saveRecording(getRecording(finding, results))
+    return { ...finding, replay: `orrery replay ${saved}`, inspect: `orrery inspect ${saved}` }
+  }
   const report = {
     ...merged,
-    ok: exitCode === EXIT_CODES.success,
-    findings: merged.findings.map(addReplay),
-    suppressed: flags.json ? merged.suppressed.map(addReplay) : merged.suppressed,
+    findings: merged.findings.map(addCommands),
+    suppressed: flags.json ? merged.suppressed.map(addCommands) : merged.suppressed,
   }
-  const errors = [...(complete ? [] : ['the check was interrupted']), ...findStrictModeErrors(assumptions, flags)]
+  const exitCode = report.complete ? getExitCode(report) : EXIT_CODES.interrupted
   process.exitCode = exitCode
-  if (flags.json) printJson({ ...report, errors })
+  if (flags.json) printJson(report)
   else {
     printLine(formatManifestReport(report, flags.verbose))
-    printSimulatorAssumptions(assumptions)
+    printSimulatorAssumptions(report.assumptions)
+    for (const line of [...formatRunFailures(results), ...formatRemarks(report)]) printLine(line)
     printLine(`${formatVerdict(exitCode)}  ${paths.join(' ')} (${formatCounts(report)})`)
   }
-  if (flags.junit !== undefined) writeOutputFile(flags.junit, formatJunit(report, settings, errors), 'xml')
-  if (flags.sarif !== undefined) writeOutputFile(flags.sarif, formatSarif(report, paths[0] ?? '.', errors), 'json')
-  const [first] = report.findings
-  if (flags.report === undefined || !complete || (first ?? deployToken) === undefined) return
-  const recording = first ? getRecording(first, results) : (decodeReplayToken(deployToken ?? '') as RunRecording)
-  writeOutputFile(flags.report, await renderPage(paths.join(' '), report, results, recording), 'html')
+  const runFailures = results.flatMap(({ result }) => result.failures)
+  if (flags.junit !== undefined) writeOutputFile(flags.junit, formatJunit(report, settings, runFailures), 'xml')
+  if (flags.sarif !== undefined) writeOutputFile(flags.sarif, formatSarif(report, paths[0] ?? '.', runFailures), 'json')
+  if (flags.report === undefined || !report.complete) return
+  writeOutputFile(flags.report, await renderPage(paths.join(' '), report, results), 'html')
   if (!flags.json) printLine(`  Inspect: ${flags.report}`)
 }

@@ -1,7 +1,9 @@
 /** The result of a manifest check as SARIF 2.1.0, which code review tools show beside the manifest's lines. */
 import { relative, sep } from 'node:path'
 import { pathToFileURL } from 'node:url'
+import { getCauseKey } from '#testing/check/report'
 import type { Finding, ManifestCheckReport } from '#testing/check/types'
+import type { Diagnostic } from '#testing/engine/verdict'
 import { formatFindingDetails } from './format.ts'
 
 function toUri(file: string): string {
@@ -11,12 +13,12 @@ function toUri(file: string): string {
 
 /**
  * @param input Locates findings on objects that no file declares, because GitHub rejects results without a location.
- * @param errors Why the check fails regardless of its findings.
+ * @param runFailures The failures that are no findings.
  */
 export function formatSarif(
-  { findings, suppressed }: ManifestCheckReport,
+  { status, findings, suppressed, inconclusive, warnings, untested }: ManifestCheckReport,
   input: string,
-  errors: readonly string[],
+  runFailures: readonly Diagnostic[],
 ): string {
   const toResult = (finding: Finding) => {
     const { cause, severity, object, file = input, line = 1, experiments, property, verified } = finding
@@ -30,7 +32,7 @@ export function formatSarif(
           logicalLocations: [{ fullyQualifiedName: object, kind: 'resource' }],
         },
       ],
-      partialFingerprints: { 'objectAndCause/v1': `${object} ${cause}` },
+      partialFingerprints: { 'objectAndCause/v1': getCauseKey(finding) },
       properties: { experiments, property, verified },
     }
   }
@@ -38,12 +40,18 @@ export function formatSarif(
     id,
     shortDescription: { text: id.replaceAll('-', ' ') },
   }))
-  const toolExecutionNotifications = errors.map((text) => ({ level: 'error', message: { text } }))
+  const notify = (level: string, lines: readonly string[]) => ({ level, message: { text: lines.join('\n') } })
+  const errors = [...runFailures, ...inconclusive]
+  const toolExecutionNotifications = [
+    ...errors.map(({ message, details }) => notify('error', [message, ...details])),
+    ...warnings.map(({ message, details }) => notify('warning', [message, ...details])),
+    ...untested.map(({ experiment, object, reason }) => notify('note', [`${experiment} of ${object}: ${reason}`])),
+  ]
   const run = {
     tool: { driver: { name: 'kube-orrery', rules } },
     invocations: [{ executionSuccessful: errors.length === 0, toolExecutionNotifications }],
     results: findings.map(toResult),
-    properties: { suppressed: suppressed.length },
+    properties: { status, suppressed: suppressed.length },
   }
   const log = { $schema: 'https://json.schemastore.org/sarif-2.1.0.json', version: '2.1.0', runs: [run] }
   return `${JSON.stringify(log, undefined, 2)}\n`

@@ -46,6 +46,7 @@ const createCommandWithManifestFlags = () =>
       `comma-separated experiments to run after deploying (default: all): ${EXPERIMENT_NAMES.join(', ')}`,
       (text: string, previous: string[] = []) => [...previous, ...text.split(',')],
     )
+    .option('--allow-untested', 'pass although no workload was tested, or a named experiment could not act')
     .addOption(
       new Option('--fail-on <severity>', 'the lowest severity that fails the check (default: error)').choices([
         'error',

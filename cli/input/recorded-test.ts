@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { createCluster } from '#cluster/create'
 import type { Recording } from '#runtime/record'
 import { createDiagnostic, judge, type Verdict } from '#testing/engine/verdict'
+import { repeatExperiment } from '../check/manifest-jobs.ts'
 import { formatVirtualTime, pluralize } from '../output/terminal.ts'
 import { recordReadinessRun, runReadinessTest } from '../until.ts'
 import { restoreConfigCode } from './config.ts'
@@ -49,6 +50,8 @@ async function runAgain(
       const { verdict, cluster } = await replayModelPath(test, file)
       return { verdict, recording: recordModelPath(cluster, test, verdict.failures[0]) }
     }
+    case 'experiment':
+      return repeatExperiment(test)
     case 'scenario': {
       if (file === undefined) return undefined
       const runner = new ScenarioRunner(await findScenario(test, file), test.setup)

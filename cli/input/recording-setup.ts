@@ -7,9 +7,11 @@ import { isDeepStrictEqual } from 'node:util'
 import type { Cluster } from '#cluster/cluster'
 import { buildMachineRegistry, createCluster } from '#cluster/create'
 import type { ClusterOptions, ClusterOptionsInput } from '#cluster/options/options'
+import type { CheckSettings } from '#cluster/options/check-settings'
 import type { ActorSystem } from '#runtime/actor-system'
 import type { Recording } from '#runtime/record'
 import type { TraceSink } from '#runtime/trace'
+import type { ExperimentJob } from '#testing/check/types'
 import type { Diagnostic } from '#testing/engine/verdict'
 import { runScenario, type Scenario } from '#testing/scenario/scenario'
 import type { SearchJob } from '#testing/search/search'
@@ -69,6 +71,15 @@ export type RecordedTest =
       readonly options: ClusterOptionsInput
       readonly input: ManifestInput
       readonly flags: ReadinessWaitFlags
+    }
+  | {
+      readonly kind: 'experiment'
+      readonly options: Partial<ClusterOptions>
+      readonly input: ManifestInput
+      readonly settings: CheckSettings
+      readonly job: ExperimentJob
+      /** The object and cause of the finding that the replay looks for. Absent for a failure that is no finding. */
+      readonly finding?: string | undefined
     }
 
 export interface RunRecording extends Recording<RecordedClusterSetup> {

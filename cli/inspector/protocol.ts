@@ -11,7 +11,7 @@ export interface InspectorPageConfig {
 }
 
 /** The result of a manifest check. Runs are identified by their index. */
-export interface CheckSummary extends Pick<ManifestCheckReport, 'ok' | 'experiments' | 'workloads'> {
+export interface CheckSummary extends Pick<ManifestCheckReport, 'status' | 'experiments' | 'workloads'> {
   readonly summary: string
   readonly assumptions: readonly string[]
   readonly findings: readonly (Pick<Finding, 'severity' | 'verified'> & {

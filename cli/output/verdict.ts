@@ -72,7 +72,8 @@ export function formatReplayCommands(recording: RunRecording): [replay: string, 
 /** Saves the recording and returns the shell command that replays it, with a token if it cannot be saved. */
 export const saveRecordingForReplay = (recording: RunRecording): string => `orrery replay ${saveRecording(recording)}`
 
-function saveRecording(recording: RunRecording): string {
+/** Returns the arguments of `orrery replay` and `orrery inspect`. */
+export function saveRecording(recording: RunRecording): string {
   const { failure, setting, test } = recording
   const source = saveResultFile(failure?.name ?? 'run', recording) ?? encodeReplayToken(recording)
   const file = test !== undefined && 'file' in test ? [test.file] : []

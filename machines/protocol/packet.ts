@@ -59,6 +59,8 @@ export interface PacketFailure {
   readonly kind: 'refused' | 'dropped' | 'unreachable' | 'reset'
   readonly hop: NetworkHopKind
   readonly reason: string
+  /** The NetworkPolicies that denied it, as `namespace/name`. */
+  readonly policies?: readonly string[]
 }
 export type PacketOutcome =
   | PacketFailure

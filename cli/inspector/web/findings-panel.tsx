@@ -5,7 +5,9 @@ import type { PanelProps } from './state.ts'
 
 type Props = PanelProps & { readonly check: CheckSummary }
 
-const LABELS = { passed: 'ok', warning: 'warn', error: 'FAIL' }
+const LABELS = { passed: 'ok', warning: 'warn', error: 'FAIL', untested: '?' }
+const VERDICT_STATUSES = { passed: 'passed', failed: 'error', inconclusive: 'warning' }
+const VERDICT_LABELS = { passed: 'PASS', failed: 'FAIL', inconclusive: 'INCONCLUSIVE' }
 
 function ExperimentTable({ check: { experiments, workloads, runs }, select }: Props) {
   const findRun = (name: string, object: string, field: 'workloads' | 'failedObjects') =>
@@ -61,7 +63,7 @@ export function FindingsPanel(props: Props) {
   return (
     <main class="findings">
       <div class="toolbar">
-        <h3 data-status={check.ok ? 'passed' : 'error'}>{check.ok ? 'PASS' : 'FAIL'}</h3>
+        <h3 data-status={VERDICT_STATUSES[check.status]}>{VERDICT_LABELS[check.status]}</h3>
         {check.summary}
       </div>
       <div class="scroll short">

@@ -3,7 +3,7 @@ import { isIpInCidr } from '#base/net/ranges'
 import type { NetworkPolicyTable } from '#protocol/cni'
 import type { Connection } from '#protocol/network'
 import type { networking, Pod } from '#protocol/objects'
-import { CLUSTER_DNS_IP } from '#protocol/packet'
+import { CLUSTER_DNS_IP, type PacketFailure } from '#protocol/packet'
 import { matchesLabelSelector } from './selector.ts'
 
 /** Stands for CoreDNS in a cluster without system pods, where the DNS address is not translated to a pod IP. */
@@ -38,12 +38,12 @@ export function findPolicyDenial(
   table: NetworkPolicyTable,
   connection: Connection,
   direction: 'egress' | 'ingress',
-): string | undefined {
+): Pick<PacketFailure, 'reason' | 'policies'> | undefined {
   const { sourceIp, destinationIp, port, protocol } = connection
   const isEgress = direction === 'egress'
   const [ownIp, peerIp] = isEgress ? [sourceIp, destinationIp] : [destinationIp, sourceIp]
   const pod = findPod(table, ownIp)
-  if (pod === undefined) return `the node has no policy rules for the pod with the IP ${ownIp}`
+  if (pod === undefined) return { reason: `the node has no policy rules for the pod with the IP ${ownIp}` }
   const { namespace = '', labels } = pod.metadata
   const policies = table.policies
     .between(`${namespace}/`, `${namespace}0`)
@@ -61,7 +61,9 @@ export function findPolicyDenial(
     const found = findPod(table, ip)
     return found === undefined ? ip : `pod ${formatName(found)}`
   })
-  return `no ${direction} rule of NetworkPolicy ${policies.map(formatName).join(', ')} allows ${port}/${protocol} from ${source} to ${destination}`
+  const names = policies.map(formatName)
+  const reason = `no ${direction} rule of NetworkPolicy ${names.join(', ')} allows ${port}/${protocol} from ${source} to ${destination}`
+  return { reason, policies: names }
 }
 
 /** An absent or empty list of peers or ports matches everything. */

@@ -45,6 +45,8 @@ const suppressionSchema = v.pipe(
     property: v.exactOptional(oneOf(PROPERTIES)),
     /** The finding's `cause`, such as `single-replica`. */
     cause: v.exactOptional(stringOf('a cause such as "single-replica"')),
+    /** The `address` of a `dependency` or `backend` finding, such as `db:5432`. */
+    address: v.exactOptional(stringSchema),
     /** For the reader of the config file. */
     reason: v.exactOptional(stringSchema),
   }),
@@ -61,6 +63,8 @@ export interface Suppression extends Readonly<v.InferInput<typeof suppressionSch
 export const checkSettingsSchema = closedObject({
   /** The experiments to run. Default: all. `deploy` always runs. */
   experiments: v.optional(listOf(oneOf(EXPERIMENT_NAMES))),
+  /** Whether a check may pass although no workload was tested or a named experiment could not act. Default false. */
+  allowUntested: v.optional(booleanSchema, false),
   /** The lowest severity that fails the check. Default `'error'`. */
   failOn: v.optional(oneOf(['error', 'warning', 'never']), 'error'),
   /** The findings to hide. Default: none. */
@@ -84,3 +88,7 @@ export interface ResolvedCheckSettings extends Readonly<v.InferOutput<typeof che
 /** @throws {InvalidOptionsError} When a setting is unknown or invalid. */
 export const resolveCheckSettings = (settings: unknown): ResolvedCheckSettings =>
   parseOptions(checkSettingsSchema, settings)
+
+/** The experiments that run, in their order. */
+export const listSelectedExperiments = ({ experiments }: CheckSettings): ExperimentName[] =>
+  EXPERIMENT_NAMES.filter((name) => name === 'deploy' || experiments?.includes(name) !== false)

@@ -44,8 +44,8 @@ export function filterPacket(
 ): PacketFailure | undefined {
   // Policies do not apply to the host network, and a node can always reach its own pods.
   const isExempt = packet.sourceIp === nodeIP || (direction === 'ingress' && packet.destinationIp === nodeIP)
-  const reason = policy === undefined || isExempt ? undefined : findPolicyDenial(policy, packet, direction)
-  return reason === undefined ? undefined : { kind: 'dropped', hop: 'network-policy', reason }
+  const denial = policy === undefined || isExempt ? undefined : findPolicyDenial(policy, packet, direction)
+  return denial && { kind: 'dropped', hop: 'network-policy', ...denial }
 }
 
 /** A connection that carries a single request is tracked only if the scheduler counts it. */

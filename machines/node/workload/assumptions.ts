@@ -39,6 +39,10 @@ export function listStartupGaps(container: Container): readonly ContainerSimulat
   return [...gaps, ...(origin?.undeclaredServicePorts ?? []).flatMap((port) => listPortGaps(container, port))]
 }
 
+/** The `detail` that identifies an `undeclared-port` assumption. */
+export const describePortGuess = (port: number, state: 'open' | 'closed'): string =>
+  `port ${port} is assumed to be ${state}`
+
 /** Reports a port that contradicts the pod's declared ports or the built-in profile. */
 export function listPortGaps({ config, network, program }: Container, port: number): readonly ContainerSimulationGap[] {
   const { serves, toolsOnly } = program.behaviour
@@ -50,6 +54,6 @@ export function listPortGaps({ config, network, program }: Container, port: numb
   ]
   if (known.length === 0 || known.includes(port)) return []
   return [
-    { feature: 'undeclared-port', detail: `port ${port} is assumed to be ${serves === undefined ? 'open' : 'closed'}` },
+    { feature: 'undeclared-port', detail: describePortGuess(port, serves === undefined ? 'open' : 'closed') },
   ]
 }

@@ -1,7 +1,7 @@
 /** The deployed application, from which every experiment forks. */
 
 import type { Cluster } from '#cluster/cluster'
-import type { CheckSettings } from '#cluster/options/check-settings'
+import type { ResolvedCheckSettings } from '#cluster/options/check-settings'
 import { awaitReadiness, listWorkloads } from '#cluster/queries/readiness'
 import { getContainerStatuses, type Workload } from '#cluster/queries/workloads'
 import { toMilliseconds } from '#cluster/time'
@@ -10,7 +10,7 @@ import type { LocatedManifest } from '#manifests/problems'
 import type { ApiObject } from '#protocol/objects'
 import { ConnectivityCheck } from './connectivity.ts'
 import { diagnoseUnready, listWarningEvents } from './diagnose.ts'
-import { getId } from './objects.ts'
+import { getId, isLongRunning } from './objects.ts'
 import type { Violation } from './types.ts'
 
 export interface Baseline {
@@ -18,11 +18,11 @@ export interface Baseline {
   /** The whole input. `objects` lacks the hooks that an installation does not run. */
   readonly manifests: readonly LocatedManifest[]
   readonly objects: readonly ApiObject[]
-  readonly settings: CheckSettings
+  readonly settings: ResolvedCheckSettings
   readonly timeoutMs: number
   readonly workloads: readonly Workload[]
-  /** The workloads that became ready. Only these take part in the experiments. */
-  readonly healthy: readonly Workload[]
+  /** The workloads that have ready pods and keep them. Only these take part in the experiments. */
+  readonly running: readonly Workload[]
   readonly connectivity: ConnectivityCheck
   readonly violations: readonly Violation[]
 }
@@ -31,20 +31,21 @@ export interface Baseline {
 export function createBaseline(
   cluster: Cluster,
   manifests: readonly LocatedManifest[],
-  settings: CheckSettings,
+  settings: ResolvedCheckSettings,
   hookFailures: readonly Violation[],
 ): Baseline {
   const objects = listInstalledManifests(manifests).map(({ object }) => object)
-  const timeoutMs = toMilliseconds(settings.timeout ?? '5m')
+  const timeoutMs = toMilliseconds(settings.timeout)
   const statuses = new Map(
     awaitReadiness(cluster, { within: timeoutMs }).workloads.map((status) => [status.object, status]),
   )
   const workloads = listWorkloads(cluster)
   const healthy = workloads.filter(({ id }) => statuses.get(id)?.ready !== false)
+  const running = healthy.filter(isLongRunning)
   const violations = workloads.flatMap((workload): Violation[] => {
     if (hookFailures.some(({ object }) => object === workload.id)) return []
     if (!healthy.includes(workload)) {
-      const summary = statuses.get(workload.id)?.reason.split('; ')[0]
+      const summary = workload.problem ?? 'it does not stay ready'
       const verb = workload.object.kind === 'Job' ? 'finish' : 'become ready'
       return [
         {
@@ -77,7 +78,7 @@ export function createBaseline(
   const services = cluster
     .get('services')
     .filter((service) => ids.has(getId(service)) || service.metadata.ownerReferences)
-  const connectivity = new ConnectivityCheck(cluster, workloads, healthy, services)
+  const connectivity = new ConnectivityCheck(cluster, workloads, running, services)
   return {
     cluster,
     manifests,
@@ -85,7 +86,7 @@ export function createBaseline(
     settings,
     timeoutMs,
     workloads,
-    healthy,
+    running,
     connectivity,
     violations: [...hookFailures, ...violations, ...connectivity.violations],
   }

@@ -2,11 +2,12 @@
 
 import { applyStrategicMergePatch } from '#api/patch/strategic'
 import { findResourceByKind } from '#api/schema/schema'
+import { findResourceByName } from '#api/schema/schema'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import { type ApplyOptions, planInstall } from '#cluster/install'
 import { KubectlError } from '#cluster/kubectl'
-import { type CheckSettings, resolveCheckSettings } from '#cluster/options/check-settings'
+import { type CheckSettings, listSelectedExperiments, type ResolvedCheckSettings, resolveCheckSettings } from '#cluster/options/check-settings'
 import type { Manifests } from '#cluster/queries/resource-types'
 import { readApplication } from '#cluster/read-manifests'
 import { UsageError } from '#cluster/usage-error'
@@ -14,10 +15,12 @@ import type { LocatedManifest } from '#manifests/problems'
 import { findManifestSource } from '#manifests/source-position'
 import type { ApiObject } from '#protocol/objects'
 import { type Baseline, createBaseline } from './baseline.ts'
-import { planExperiments, runExperiment } from './experiments/index.ts'
+import { getExperiment, planExperiments, runExperiment } from './experiments/index.ts'
+import { BROKEN_IMAGE } from './experiments/releases.ts'
 import { runInstallSteps } from './hooks.ts'
 import { getId } from './objects.ts'
-import { buildManifestReport, getCauseKey, isSelected, planVerifications } from './report.ts'
+import { listCustomObjects } from './operators.ts'
+import { buildManifestReport, getCauseKey, getSubject, planVerifications } from './report.ts'
 import type {
   ExperimentJob,
   ExperimentResult,
@@ -40,7 +43,7 @@ export interface CheckManifestsOptions extends CheckSettings, ApplyOptions {
 export class ManifestCheck {
   /** The selected experiments. They are independent, and may run in any order or process. */
   readonly jobs: readonly ExperimentJob[]
-  readonly settings: CheckSettings
+  readonly settings: ResolvedCheckSettings
   /** The options of the cluster, which a recording needs. */
   readonly clusterOptions: ManifestClusterOptions
   private readonly baseline: Baseline
@@ -51,46 +54,50 @@ export class ManifestCheck {
     manifests: Manifests,
     { cluster, file, namespace, assumeMissing, ...settings }: CheckManifestsOptions = {},
   ) {
-    resolveCheckSettings(settings)
+    this.settings = resolveCheckSettings(settings)
     if (cluster?.fakeNodes || (cluster?.nodes === 0 && !cluster.nodePools?.length))
       throw new UsageError('a manifest check needs nodes with kubelets, and no fake nodes')
     const parser = createCluster({ ...cluster, ready: false })
     const located = readApplication(manifests, parser.profile, { file, namespace })
     const has = (kind: string) => located.some(({ object }) => object.kind === kind)
-    this.settings = settings
     this.clusterOptions = {
       zones: 3,
       metricsServer: has('HorizontalPodAutoscaler'),
       ...(has('NetworkPolicy') && { cni: 'calico' }),
       ...cluster,
+      images: [BROKEN_IMAGE, ...parser.options.images],
     }
     const empty = createCluster(this.clusterOptions)
     this.deploy = (input) => {
       const fork = empty.fork()
       const hookFailures = runInstallSteps(fork, planInstall(fork, input, { assumeMissing }))
-      return createBaseline(fork, input, settings, hookFailures)
+      return createBaseline(fork, input, this.settings, hookFailures)
     }
     this.baseline = this.deploy(located)
-    this.jobs = planExperiments(this.baseline).filter(({ experiment }) => isSelected(settings, experiment))
+    this.jobs = planExperiments(this.baseline, listSelectedExperiments(this.settings))
   }
 
   run(job: ExperimentJob): ExperimentResult {
-    const { cluster, violations, measurements, affected, monitor } = runExperiment(this.baseline, job)
+    const { run, result } = runExperiment(this.baseline, job)
+    const { cluster, violations, measurements, untested } = run
     const { setting, ...recording } = cluster.recording
     return {
       job,
       violations: violations.map((violation) => this.locate(violation)),
       measurements,
-      workloads: affected,
-      series: monitor.series,
-      assumptions: cluster.assumptions,
-      ...(violations.length > 0 && { recording }),
+      untested,
+      workloads: run.affected.filter((id) => !untested.some(({ object }) => object === id)),
+      series: run.monitor.series,
+      result,
+      endMs: cluster.now,
+      customObjects: listCustomObjects(this.baseline.cluster).map(getId),
+      recording,
     }
   }
 
   /** Runs a finding's `job` and returns the cluster at its end, for `rewind` or `writeReport`. */
   replay(job: ExperimentJob): Cluster {
-    return runExperiment(this.baseline, job).cluster
+    return runExperiment(this.baseline, job).run.cluster
   }
 
   /** Returns the first suggested patch with which the experiment passes, or null. */
@@ -121,12 +128,11 @@ export class ManifestCheck {
       throw error
     }
     // The patch may move pods to other nodes, so an experiment on nodes is repeated for each.
-    const jobs = planExperiments(baseline).filter(
-      ({ experiment, target }) => experiment === job.experiment && (target === job.target || !target?.includes('/')),
+    const jobs = planExperiments(baseline, [job.experiment]).filter(
+      ({ target }) => target === job.target || getExperiment(job)?.targetsNodes,
     )
-    const subject = violation.workload ?? violation.object
-    const isAcceptable = (other: typeof violation) => {
-      const concernsSubject = (other.workload ?? other.object) === subject
+    const isAcceptable = (other: Violation) => {
+      const concernsSubject = getSubject(other) === getSubject(violation)
       if (getCauseKey(other) === getCauseKey(violation) || (concernsSubject && other.property === violation.property))
         return false
       return (
@@ -134,17 +140,19 @@ export class ManifestCheck {
         ((!concernsSubject || other.property === 'reachable') && knownCauses.includes(getCauseKey(other)))
       )
     }
-    return (
-      jobs.length > 0 &&
-      baseline.violations.every(isAcceptable) &&
-      jobs.every((each) => runExperiment(baseline, each).violations.every(isAcceptable))
-    )
+    const passes = (each: ExperimentJob) => {
+      const { run, result } = runExperiment(baseline, each)
+      const isUntested = run.untested.some(({ object }) => object === getSubject(violation))
+      return !isUntested && result.failures.length === 0 && run.violations.every(isAcceptable)
+    }
+    return jobs.length > 0 && baseline.violations.every(isAcceptable) && jobs.every(passes)
   }
 }
 
 /**
  * Deploys manifests, sends requests to every Service, and reports what breaks in rollouts, drains, node losses and the
- * other experiments of `orrery check`. It runs synchronously, on one thread.
+ * other experiments of `orrery check`. It runs synchronously, on one thread. The verdict is inconclusive if no workload
+ * was tested, or if an experiment named in `experiments` could not act, unless `allowUntested` is set.
  *
  * @throws {InvalidManifestError} When a manifest is malformed, or there is none.
  * @throws {KubectlError} When the API server rejects an object.

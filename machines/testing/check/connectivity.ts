@@ -3,9 +3,10 @@ import type { Cluster } from '#cluster/cluster'
 import type { Workload } from '#cluster/queries/workloads'
 import type { RequestOptions } from '#cluster/traffic'
 import type { RequestResult } from '#node/workload/network/types'
-import type { core, Service } from '#protocol/objects'
+import { type core, objectKey, type Service } from '#protocol/objects'
 import { findDependencies } from './dependencies.ts'
-import { getId, getNamespace, getPodSpec, isLongRunning, listContainers, selectsPod, toReference } from './objects.ts'
+import { getId, getNamespace, getPodSpec, listContainers, selectsPod, toReference } from './objects.ts'
+import { findOperatorAssumption } from './operators.ts'
 import { checkUndeclaredPorts, describePorts } from './ports.ts'
 import type { Measurement, Violation } from './types.ts'
 
@@ -27,7 +28,9 @@ const fromWorkload = ({ object }: Workload) =>
   ({ ...getNamespace(object), from: toReference(object) }) as RequestOptions
 const describeFailure = (url: string, { failure }: RequestResult): string =>
   `${url} failed at ${failure?.hop}: ${failure?.reason}`
-const isDenied = ({ failure }: RequestResult): boolean => failure?.reason.includes('NetworkPolicy') === true
+const isDenied = ({ failure }: RequestResult): boolean => failure?.policies !== undefined
+const PROGRAM_GUESSES = ['unknown-image', 'unknown-program']
+const METRICS_PORT_NAMES = ['metrics', 'http-metrics', 'https-metrics', 'tcp-metrics']
 
 export class ConnectivityCheck {
   readonly probes: Probe[] = []
@@ -37,16 +40,16 @@ export class ConnectivityCheck {
   private readonly workloads: readonly Workload[]
   private readonly running: readonly Workload[]
 
-  /** @param healthy The workloads that became ready. Failures of the others are reported already. */
+  /** @param running The workloads that have ready pods. Failures of the others are reported already. */
   constructor(
     cluster: Cluster,
     workloads: readonly Workload[],
-    healthy: readonly Workload[],
+    running: readonly Workload[],
     services: readonly Service[],
   ) {
     this.cluster = cluster
     this.workloads = workloads
-    this.running = healthy.filter(isLongRunning)
+    this.running = running
     for (const service of services) this.checkService(service)
     for (const workload of this.running) if (this.checkDns(workload)) this.checkDependencies(workload, services)
     this.checkIngresses()
@@ -115,7 +118,7 @@ export class ConnectivityCheck {
       backends,
       sender: sender?.id,
       isHeadless,
-      isMetrics: /(^|-)metrics$/.test(name),
+      isMetrics: METRICS_PORT_NAMES.includes(name),
     })
     // A load balancer's health checks avoid the nodes that have no local endpoint.
     if (nodePort !== undefined && spec.healthCheckNodePort === undefined)
@@ -137,11 +140,12 @@ export class ConnectivityCheck {
       backend !== undefined &&
       typeof targetPort === 'string' &&
       !listContainers(getPodSpec(backend)).some(({ ports }) => ports?.some(({ name }) => name === targetPort))
-    const guess = lacksName
-      ? undefined
-      : this.cluster.assumptions.find(({ feature, object }) =>
-          workload === undefined ? feature === 'operator' : object === workload && feature.startsWith('unknown-'),
-        )
+    const guess =
+      workload === undefined
+        ? findOperatorAssumption(this.cluster, service, service.spec.selector)
+        : this.cluster.assumptions.find(
+            ({ feature, object }) => !lacksName && object === workload && PROGRAM_GUESSES.includes(feature),
+          )
     this.report({
       object: getId(service),
       workload,
@@ -210,15 +214,12 @@ export class ConnectivityCheck {
     return false
   }
 
-  private findPolicy(result: RequestResult) {
-    const words = result.failure?.reason.split('NetworkPolicy')[1]?.split(/[^\w./-]+/) ?? []
-    return this.cluster
-      .get('netpol')
-      .find(({ metadata: { namespace, name } }) => words.includes(`${namespace}/${name}`) || words.includes(name))
+  private findPolicy({ failure }: RequestResult) {
+    return this.cluster.get('netpol').find((policy) => failure?.policies?.includes(objectKey(policy)))
   }
 
   private checkDependencies(workload: Workload, services: readonly Service[]): void {
-    for (const { address, origin, service } of findDependencies(this.cluster, workload)) {
+    for (const { address, origin, variable, service } of findDependencies(this.cluster, workload)) {
       const id = service && getId(service)
       // A Service that fails for every client has a finding of its own.
       if (this.violations.some(({ object }) => object === id)) continue
@@ -226,13 +227,14 @@ export class ConnectivityCheck {
       const result = this.cluster.request(`tcp://${address}`, fromWorkload(workload))
       if (result.failure === undefined) continue
       const policy = this.findPolicy(result)
-      const isCertain = services.some((each) => getId(each) === id) && origin.startsWith('env')
+      const isCertain = services.some((each) => getId(each) === id) && variable !== undefined
       this.report({
         object: policy ? getId(policy) : workload.id,
         workload: workload.id,
         severity: isCertain ? 'error' : 'warning',
         assumption: isCertain ? undefined : 'The program connects to this address, and only the input provides it.',
-        cause: `dependency ${address}`,
+        cause: 'dependency',
+address,
         message: `${workload.id} cannot reach ${address}, which ${origin} names`,
         evidence: [describeFailure(address, result)],
         fix: policy
@@ -264,7 +266,8 @@ export class ConnectivityCheck {
           object: getId(ingress),
           severity: spec ? 'error' : 'warning',
           assumption: spec ? undefined : 'Only the input provides Services.',
-          cause: `backend ${name}`,
+          cause: 'backend',
+address: name,
           message: `the backend ${name}:${port?.number ?? port?.name} has 0 endpoints`,
           evidence: [
             port?.name && spec

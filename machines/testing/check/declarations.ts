@@ -3,23 +3,19 @@ import { matchesLabelSelector, matchesLabelSet, matchesNodeSelectorTerms } from 
 import { listWorkloads } from '#cluster/queries/readiness'
 import { getObjectCondition } from '#cluster/queries/views'
 import type { Workload } from '#cluster/queries/workloads'
+import type { HorizontalPodAutoscaler } from '#protocol/objects'
 import type { ExperimentRun } from './experiment-run.ts'
 import { omitReplicas } from './fixes.ts'
+import { formatChanges } from './monitor.ts'
 import { getDesiredReplicas, getId, getPodSpec, isServing, listBudgets } from './objects.ts'
+import { findOperatorAssumption } from './operators.ts'
 
-export function checkDeclarations(run: ExperimentRun): void {
-  const workloads = listWorkloads(run.cluster)
-  const unready = workloads.filter(({ problem }) => problem !== undefined)
-  checkBudgets(run, unready)
-  checkAutoscalers(run, workloads)
-  if (run.job.experiment === 'deploy') checkDaemonSets(run, workloads)
-  for (const workload of workloads)
-    if (!unready.includes(workload) && run.affected.includes(workload.id)) checkSpread(run, workload)
-}
+const listUnready = ({ cluster }: ExperimentRun): Workload[] =>
+  listWorkloads(cluster).filter(({ problem }) => problem !== undefined)
 
 /** A DaemonSet that selects no node counts as ready, although nothing runs. */
-function checkDaemonSets({ cluster, violations }: ExperimentRun, workloads: readonly Workload[]): void {
-  for (const workload of workloads) {
+export function checkDaemonSets({ cluster, violations, baseline }: ExperimentRun): void {
+  for (const workload of baseline.workloads) {
     if (workload.object.kind !== 'DaemonSet' || getDesiredReplicas(workload) > 0) continue
     const { nodeSelector, affinity, tolerations } = getPodSpec(workload)
     violations.push({
@@ -37,87 +33,126 @@ function checkDaemonSets({ cluster, violations }: ExperimentRun, workloads: read
   }
 }
 
-function checkBudgets({ cluster, violations, job }: ExperimentRun, unready: readonly Workload[]): void {
+/** Lists the budgets whose status no other finding explains, with the fields that their violations share. */
+function listUnexplainedBudgets(run: ExperimentRun) {
+  const { cluster } = run
+  const budgets = cluster.get('pdb')
+  if (budgets.length === 0) return []
   // The disruption controller updates only one of a pod's budgets. The drain reports the overlap.
   const overlapping = cluster.get('pods').filter((pod) => listBudgets(cluster, pod).length > 1)
-  const explained = [...unready.flatMap(({ pods }) => pods), ...overlapping]
+  const explained = [...listUnready(run).flatMap(({ pods }) => pods), ...overlapping]
     .flatMap((pod) => listBudgets(cluster, pod))
     .map(getId)
-  for (const budget of cluster.get('pdb')) {
-    const { currentHealthy = 0, desiredHealthy = 0, expectedPods = 0 } = budget.status ?? {}
-    if (explained.includes(getId(budget))) continue
-    const common = {
-      property: 'budget',
-      object: getId(budget),
-      evidence: [
-        `Its status has expectedPods ${expectedPods}, currentHealthy ${currentHealthy}, desiredHealthy ${desiredHealthy}`,
-      ],
-    } as const
+  return budgets
+    .filter((budget) => !explained.includes(getId(budget)))
+    .map((budget) => {
+      const { currentHealthy = 0, desiredHealthy = 0, expectedPods = 0 } = budget.status ?? {}
+      const status = `expectedPods ${expectedPods}, currentHealthy ${currentHealthy}, desiredHealthy ${desiredHealthy}`
+      const common = { property: 'budget', object: getId(budget), evidence: [`Its status has ${status}`] } as const
+      return { budget, common, currentHealthy, desiredHealthy, expectedPods }
+    })
+}
+
+export function checkBudgets(run: ExperimentRun): void {
+  for (const { common, currentHealthy, desiredHealthy, expectedPods } of listUnexplainedBudgets(run))
     if (expectedPods > 0 && currentHealthy < desiredHealthy)
-      violations.push({
+      run.violations.push({
         ...common,
         severity: 'error',
         cause: 'no-disruptions',
         message: `requires ${desiredHealthy} healthy pods, but ${currentHealthy} run`,
         fix: 'Lower minAvailable, or add replicas.',
       })
-    else if (expectedPods === 0 && job.experiment === 'deploy' && unready.length === 0)
-      violations.push({
+}
+
+export function checkBudgetSelectors(run: ExperimentRun): void {
+  for (const { budget, common, expectedPods } of listUnexplainedBudgets(run))
+    if (expectedPods === 0 && listUnready(run).length === 0)
+      run.violations.push({
         ...common,
         severity: 'warning',
         cause: 'no-pods',
         message: 'protects 0 pods',
-        assumption: cluster.assumptions.find(({ feature }) => feature === 'operator')?.assumed,
+        assumption: findOperatorAssumption(run.cluster, budget, budget.spec?.selector?.matchLabels)?.assumed,
         fix: "Make the selector match the labels of the workload's pod template.",
       })
+}
+
+function findScaleTarget({ cluster }: ExperimentRun, { metadata, spec }: HorizontalPodAutoscaler): Workload | undefined {
+  const { kind, name } = spec.scaleTargetRef
+  return listWorkloads(cluster, `${kind}/${metadata.namespace}/${name}`)[0]
+}
+
+/** Utilization is relative to the requests, so every measured container needs one. */
+const lacksRequests = ({ spec }: HorizontalPodAutoscaler, { pods }: Workload): boolean =>
+  (spec.metrics ?? []).some(({ resource, containerResource }) => {
+    const metric = resource ?? containerResource
+    const measured = pods
+      .flatMap(({ spec }) => [...spec.containers, ...(spec.initContainers ?? []).filter((each) => each.restartPolicy)])
+      .filter(({ name }) => name === (containerResource?.container ?? name))
+    return metric?.target.type === 'Utilization' && measured.some(({ resources }) => !resources?.requests?.[metric.name])
+  })
+
+export function checkAutoscalerTargets(run: ExperimentRun): void {
+  for (const autoscaler of run.cluster.get('hpa')) {
+    const { kind, name } = autoscaler.spec.scaleTargetRef
+    const target = findScaleTarget(run, autoscaler)
+    // Metrics may also be missing because the simulator does not supply them.
+    const reasons = ['FailedGetScale', 'AmbiguousSelector', 'ScalingDisabled']
+    if (target && lacksRequests(autoscaler, target))
+      reasons.push('FailedGetResourceMetric', 'FailedGetContainerResourceMetric')
+    const failure = ['AbleToScale', 'ScalingActive']
+      .map((type) => getObjectCondition(autoscaler, type))
+      .find((condition) => condition?.status === 'False' && reasons.includes(condition.reason ?? ''))
+    if (failure === undefined) continue
+    run.violations.push({
+      property: 'autoscaler',
+      severity: target ? 'warning' : 'error',
+      object: getId(autoscaler),
+      workload: target?.id,
+      cause: 'inactive',
+      message: `cannot scale ${kind} ${name}`,
+      evidence: [`${failure.reason}: ${failure.message}`],
+      fix: 'Target an existing workload with replicas, resource requests and no other autoscaler.',
+    })
   }
 }
 
-function checkAutoscalers(run: ExperimentRun, workloads: readonly Workload[]): void {
+export const checkAutoscalerMinimums = (run: ExperimentRun): void => checkMinimums(run, 'at the end')
+/** For an operation that is no reason to lose pods, even briefly. */
+export const checkAutoscalerMinimumsThroughout = (run: ExperimentRun): void => checkMinimums(run, 'throughout')
+
+function checkMinimums(run: ExperimentRun, when: 'at the end' | 'throughout'): void {
   for (const autoscaler of run.cluster.get('hpa')) {
-    const {
-      scaleTargetRef: { kind, name },
-      minReplicas = 1,
-    } = autoscaler.spec
-    const target = workloads.find(({ id }) => id === `${kind}/${autoscaler.metadata.namespace}/${name}`)
-    const common = { property: 'autoscaler', object: getId(autoscaler), workload: target?.id } as const
-    const failure = ['AbleToScale', 'ScalingActive']
-      .map((type) => getObjectCondition(autoscaler, type))
-      .find(
-        (condition) =>
-          condition?.status === 'False' &&
-          /FailedGetScale|AmbiguousSelector|ScalingDisabled|missing request/.test(
-            `${condition.reason} ${condition.message}`,
-          ),
-      )
-    if (failure !== undefined && run.job.experiment === 'deploy')
-      run.violations.push({
-        ...common,
-        severity: target ? 'warning' : 'error',
-        cause: 'inactive',
-        message: `cannot scale ${kind} ${name}`,
-        evidence: [`${failure.reason}: ${failure.message}`],
-        fix: 'Target an existing workload with replicas, resource requests and no other autoscaler.',
-      })
-    const history = run.monitor.histories.find(({ workload }) => workload.id === target?.id)
+    const { minReplicas = 1 } = autoscaler.spec
+    const target = findScaleTarget(run, autoscaler)
+    const history = run.monitor.findHistory(target?.id)
     if (history === undefined || target?.problem !== undefined) continue
-    // Applying unchanged manifests is no reason to lose pods, even briefly.
-    const counts = history.ready.slice(run.job.experiment === 'reapply' ? 0 : -1).map(([, count]) => count)
-    if (Math.min(...counts) >= minReplicas) continue
+    const fewest = Math.min(...history.ready.slice(when === 'throughout' ? 0 : -1).map(([, count]) => count))
+    if (fewest >= minReplicas) continue
     run.violations.push({
-      ...common,
-      object: history.workload.id,
+      property: 'autoscaler',
       severity: 'error',
+      object: history.workload.id,
       cause: 'below-minimum',
-      message: `ready replicas fell to ${Math.min(...counts)} during ${run.description}, below the minimum of ${minReplicas} in ${common.object}`,
-      evidence: history.log.slice(0, 4),
+      message: `ready replicas fell to ${fewest} during ${run.description}, below the minimum of ${minReplicas} in ${getId(autoscaler)}`,
+      evidence: formatChanges(history.log),
       fix: 'Remove spec.replicas, and leave it to the autoscaler.',
       patches: omitReplicas(history.workload),
     })
   }
 }
 
-function checkSpread(run: ExperimentRun, workload: Workload): void {
+export const checkSpread = (run: ExperimentRun): void => reportSkews(run, 'violation')
+/** For a run that cordons a node, because the scheduler never moves pods back to it. */
+export const measureSpread = (run: ExperimentRun): void => reportSkews(run, 'measurement')
+
+function reportSkews(run: ExperimentRun, as: 'violation' | 'measurement'): void {
+  for (const workload of listWorkloads(run.cluster))
+    if (workload.problem === undefined && run.affected.includes(workload.id)) reportSkew(run, workload, as)
+}
+
+function reportSkew(run: ExperimentRun, workload: Workload, as: 'violation' | 'measurement'): void {
   const { cluster } = run
   const { topologySpreadConstraints = [], nodeSelector = {}, affinity } = getPodSpec(workload)
   const terms = affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms
@@ -144,8 +179,7 @@ function checkSpread(run: ExperimentRun, workload: Workload): void {
     const skew = Math.max(...counts.values()) - Math.min(...counts.values())
     if (skew <= maxSkew) continue
     const message = `the skew over ${topologyKey} is ${skew} after ${run.description}, above maxSkew ${maxSkew}`
-    // The scheduler never moves pods back to a node that was cordoned.
-    if (whenUnsatisfiable === 'ScheduleAnyway' || run.job.experiment === 'drain' || run.job.variant === 'cordoned') {
+    if (whenUnsatisfiable === 'ScheduleAnyway' || as === 'measurement') {
       run.measure(workload.id, message)
       continue
     }

@@ -17,10 +17,13 @@ export interface MountedFile {
 export const readValue = ({ kind, data }: ConfigMap, key: string): string =>
   kind === 'Secret' ? new TextDecoder().decode(decodeBase64(data?.[key] ?? '').bytes) : (data?.[key] ?? '')
 
+const findSource = ({ reader }: Cluster, resource: string, name: string, { object }: Workload) =>
+  reader.find(resource, name, object.metadata.namespace) as ConfigMap | undefined
+
 export function listMountedFiles(cluster: Cluster, workload: Workload): MountedFile[] {
   const { containers, volumes = [] } = getPodSpec(workload)
   const listItems = (resource: string, { name = '', items }: core.ConfigMapProjection = {}) => {
-    const source = cluster.object<ConfigMap>(resource, name, workload.object.metadata.namespace)
+    const source = findSource(cluster, resource, name, workload)
     if (source === undefined || name === 'kube-root-ca.crt') return []
     const keys = Object.keys(source.data ?? {})
     return (items ?? keys.map((key) => ({ key, path: key })))
@@ -43,17 +46,24 @@ export function listMountedFiles(cluster: Cluster, workload: Workload): MountedF
   )
 }
 
-/** Returns each piece of configuration with a description of its origin. */
-export function listConfiguration(cluster: Cluster, workload: Workload): (readonly [origin: string, text: string])[] {
+interface Configuration {
+  /** Describes where the text is, such as `env API_URL`. */
+  readonly origin: string
+  readonly text: string
+  readonly variable?: string
+}
+const fromVariable = (variable: string, text: string): Configuration => ({ origin: `env ${variable}`, text, variable })
+
+export function listConfiguration(cluster: Cluster, workload: Workload): Configuration[] {
   const read = (resource: string, reference: { name?: string; key?: string } | undefined, variable?: string) => {
-    const source = cluster.object<ConfigMap>(resource, reference?.name ?? '', workload.object.metadata.namespace)
+    const source = findSource(cluster, resource, reference?.name ?? '', workload)
     const keys = reference?.key === undefined ? Object.keys(source?.data ?? {}) : [reference.key]
-    return source === undefined ? [] : keys.map((key) => [`env ${variable ?? key}`, readValue(source, key)] as const)
+    return source === undefined ? [] : keys.map((key) => fromVariable(variable ?? key, readValue(source, key)))
   }
   return [
     ...getPodSpec(workload).containers.flatMap(({ env = [], envFrom = [], command = [], args = [] }) => [
       ...env.flatMap(({ name, value = '', valueFrom }) => [
-        [`env ${name}`, value] as const,
+        fromVariable(name, value),
         ...read('configmaps', valueFrom?.configMapKeyRef, name),
         ...read('secrets', valueFrom?.secretKeyRef, name),
       ]),
@@ -61,10 +71,10 @@ export function listConfiguration(cluster: Cluster, workload: Workload): (readon
         ...read('configmaps', configMapRef),
         ...read('secrets', secretRef),
       ]),
-      ['its command', [...command, ...args].join(' ')] as const,
+      { origin: 'its command', text: [...command, ...args].join(' ') },
     ]),
     ...listMountedFiles(cluster, workload).map(
-      ({ source, key, path }) => [path, readValue(source, key).replace(/^\s*#.*/gm, '')] as const,
+      ({ source, key, path }) => ({ origin: path, text: readValue(source, key).replace(/^\s*#.*/gm, '') }),
     ),
   ]
 }
@@ -73,11 +83,15 @@ export function listConfiguration(cluster: Cluster, workload: Workload): (readon
 const ADDRESS =
   /(?:\b([a-z+]{2,20}):\/\/(?:[^\s/@]*@)?|(?<![\w./$})*@:-]))([a-z][a-z0-9.-]{0,250})(?::(\d{2,5}))?(?![\w.:@$({-])/g
 const SCHEME_PORTS: Readonly<Record<string, number>> = { http: 80, https: 443 }
-const ADDRESS_VARIABLE = /^env .*(HOST|ADDR|ADDRESS|URL|URI|ENDPOINT|SERVERS?)$/i
+const ADDRESS_WORDS = ['HOST', 'PGHOST', 'ADDR', 'ADDRESS', 'URL', 'URI', 'ENDPOINT', 'SERVER', 'SERVERS']
+/** Whether the last word of a name such as `DB_HOST` or `apiUrl` announces an address. */
+const isAddressVariable = (name = ''): boolean =>
+  ADDRESS_WORDS.includes(name.split(/[_.-]|(?<=[a-z])(?=[A-Z])/).at(-1)?.toUpperCase() ?? '')
 
 interface Dependency {
   readonly address: string
   readonly origin: string
+  readonly variable: string | undefined
   readonly service: Service | undefined
 }
 
@@ -85,7 +99,7 @@ interface Dependency {
 export function findDependencies(cluster: Cluster, workload: Workload): Dependency[] {
   const services = cluster.get('services')
   const found = new Map<string, Dependency>()
-  for (const [origin, text] of listConfiguration(cluster, workload))
+  for (const { origin, text, variable } of listConfiguration(cluster, workload))
     for (const [, scheme, host = '', port] of text.matchAll(ADDRESS)) {
       const isQualified = /\.svc(\.cluster\.local)?\.?$/.test(host)
       const [name, namespace] = isQualified
@@ -98,7 +112,7 @@ export function findDependencies(cluster: Cluster, workload: Workload): Dependen
         ({ metadata }) =>
           metadata.name === name && metadata.namespace === (namespace ?? workload.object.metadata.namespace),
       )
-      const isVariable = ADDRESS_VARIABLE.test(origin)
+      const isVariable = isAddressVariable(variable)
       const isAddress =
         scheme !== undefined ||
         port !== undefined ||
@@ -106,13 +120,13 @@ export function findDependencies(cluster: Cluster, workload: Workload): Dependen
       const isInternal =
         isQualified ||
         (service !== undefined && host.split('.').length <= 2) ||
-        (!host.includes('.') && origin.startsWith('env') && (isVariable || scheme === 'http'))
+        (!host.includes('.') && variable !== undefined && (isVariable || scheme === 'http'))
       if (!isAddress || !isInternal || host === 'localhost' || name === 'kubernetes') continue
       const number = Number(port ?? SCHEME_PORTS[scheme ?? ''] ?? service?.spec.ports?.[0]?.port ?? 80)
       if (number > 65_535 || service?.spec.ports?.some((each) => each.port === number && each.protocol !== 'TCP'))
         continue
       if (!found.has(`${host}:${number}`))
-        found.set(`${host}:${number}`, { address: `${host}:${number}`, origin, service })
+        found.set(`${host}:${number}`, { address: `${host}:${number}`, origin, variable, service })
     }
   return [...found.values()]
 }

@@ -1,107 +1,127 @@
 /** Derives the cause of an unready workload, and a fix, from the statuses and Events that Kubernetes produced. */
 import type { Cluster } from '#cluster/cluster'
+import { getObjectCondition } from '#cluster/queries/views'
 import { findPodProblem, getContainerStatuses, type Workload } from '#cluster/queries/workloads'
-import type { Pod } from '#protocol/objects'
+import { getPodClaims } from '#api/storage/pod-claims'
+import type { Event, Pod } from '#protocol/objects'
+import type { FindingCause } from './causes.ts'
 import { addStartupProbe, replaceBeforeCreating, useRecreate } from './fixes.ts'
+import { isTerminating } from './objects.ts'
 import type { SuggestedPatch, Violation } from './types.ts'
 
+/** The `reason` of an Event, a status or a container state, or the name of a scheduler plugin that rejects a pod. */
+interface Symptom {
+  readonly reason?: string | undefined
+  readonly message?: string | undefined
+}
+
 interface Cause {
-  readonly cause: string
-  readonly pattern: RegExp
+  readonly cause: FindingCause
+  readonly reasons: readonly string[]
+  /** Only where Kubernetes gives several causes the same reason, and no field that tells them apart. Symptoms without a message match. */
+  readonly message?: RegExp
   readonly fix: string
   readonly assumption?: string
   readonly suggest?: (workload: Workload) => readonly SuggestedPatch[]
 }
 
+export const IMAGE_PULL_REASONS = ['ErrImagePull', 'ImagePullBackOff', 'ErrImageNeverPull', 'InvalidImageName']
+const WEBHOOK_FAILURE = /failed calling webhook "([^"]+)"/
+
 /** The first match wins. */
 const CAUSES: readonly Cause[] = [
   {
     cause: 'webhook',
-    pattern: /failed calling webhook/,
+    reasons: ['FailedCreate'],
+message: WEBHOOK_FAILURE,
     fix: "Exempt the webhook's own namespace with a namespaceSelector, or set failurePolicy: Ignore.",
   },
   {
     cause: 'quota',
-    pattern: /(exceeded|failed) quota/,
+    reasons: ['FailedCreate'],
+message: /is forbidden: (exceeded|failed) quota: /,
     fix: 'Raise the ResourceQuota, and set the requests and limits that it covers.',
     suggest: replaceBeforeCreating,
   },
   {
     cause: 'admission',
-    pattern: /FailedCreate .*forbidden/,
+    reasons: ['FailedCreate'],
     fix: 'Change the pod template, or add what the admission error names.',
   },
   {
     cause: 'multi-attach',
-    pattern: /Multi-Attach|ReadWriteOncePod/,
+    reasons: ['FailedAttachVolume', 'VolumeRestrictions'],
+message: /^Multi-Attach error/,
     fix: 'Use the Recreate strategy with one replica, or a StatefulSet with a volume per pod.',
     suggest: useRecreate,
   },
   {
     cause: 'volume-topology',
-    pattern: /volume node affinity/,
+    reasons: ['VolumeBinding', 'VolumeZone'],
     fix: 'Keep a spare node where the volume is, or use replicated storage.',
     assumption: 'No other node can use the volume.',
   },
   {
     cause: 'unbound-claim',
-    pattern: /unbound .*PersistentVolumeClaims|persistentvolumeclaim .* not found/,
+    reasons: ['ClaimNotBound'],
     fix: 'Add the claim, or a StorageClass or PersistentVolume that satisfies it.',
   },
   {
     cause: 'placement',
-    pattern: /pod (anti-)?affinity rules|pods anti-affinity|free ports|topology spread/,
+    reasons: ['InterPodAffinity', 'NodePorts', 'PodTopologySpread'],
     fix: 'Relax the anti-affinity, host port or spread constraint, or provide more nodes (--nodes).',
     suggest: replaceBeforeCreating,
   },
   {
     cause: 'capacity',
-    pattern: /Insufficient |Too many pods/,
+    reasons: ['NodeResourcesFit'],
     fix: 'Lower the resource requests, or describe your cluster with --nodes and the capacity option.',
     assumption: 'Your cluster has no more capacity than the simulated one.',
     suggest: replaceBeforeCreating,
   },
   {
     cause: 'node-selection',
-    pattern: /nodes (are )?available/,
+    reasons: ['Unschedulable'],
     fix: 'Correct the node selector and tolerations, or describe your nodes with the nodePools option.',
   },
-  { cause: 'out-of-memory', pattern: /OOMKilled/, fix: 'Raise resources.limits.memory.' },
-  { cause: 'evicted', pattern: /Evicted/, fix: 'Raise the requests and limits of the resource that ran out.' },
-  { cause: 'runs-as-root', pattern: /runAsNonRoot/, fix: 'Set securityContext.runAsUser to a non-zero ID.' },
+  { cause: 'out-of-memory', reasons: ['OOMKilled'], fix: 'Raise resources.limits.memory.' },
+  { cause: 'evicted', reasons: ['Evicted'], fix: 'Raise the requests and limits of the resource that ran out.' },
+  { cause: 'runs-as-root', reasons: ['CreateContainerConfigError'], message: /^container(?: has runAsNonRoot|'s runAsUser) /, fix: 'Set securityContext.runAsUser to a non-zero ID.' },
   {
     cause: 'missing-configuration',
-    pattern: /(secret|configmap) ".*" not found|couldn't find key|non-existent/,
+    reasons: ['CreateContainerConfigError', 'FailedMount'],
+message: /(secret|configmap) ".*" not found|couldn't find key|non-existent/,
     fix: 'Add it to the input, or pass --assume-missing if it is created elsewhere.',
   },
   {
     cause: 'image-pull',
-    pattern: /ImagePull|ErrImage|InvalidImageName/,
+    reasons: IMAGE_PULL_REASONS,
     fix: 'Correct the image name or imagePullPolicy.',
   },
   {
     cause: 'liveness-probe',
-    pattern: /(Liveness|Startup) probe failed/,
+    reasons: ['Unhealthy'],
+message: /^(Liveness|Startup) probe failed/,
     fix: "Correct the probe's port and path, or allow more time.",
     suggest: addStartupProbe,
   },
   {
     cause: 'crash',
-    pattern: /exit code [1-9]|CrashLoop|BackOff|BackoffLimit/,
+    reasons: ['Error', 'StartError', 'CrashLoopBackOff', 'BackOff', 'BackoffLimitExceeded'],
     fix: 'Correct the command, or describe the program with an image profile.',
   },
   {
     cause: 'readiness-probe',
-    pattern: /Readiness probe failed/,
+    reasons: ['Unhealthy'],
     fix: "Correct the readiness probe's port, path or command.",
   },
   {
     cause: 'init-container',
-    pattern: /^Init container /,
+    reasons: ['InitContainerRunning'],
     fix: 'Provide what the init container waits for. Pods that wait for each other need a Service with publishNotReadyAddresses.',
   },
 ]
-const UNKNOWN_CAUSE: Omit<Cause, 'pattern'> = {
+const UNKNOWN_CAUSE: Omit<Cause, 'reasons'> = {
   cause: 'not-ready',
   fix: 'Open the replay in the inspector to see what the pods wait for.',
 }
@@ -111,22 +131,55 @@ const UNFINISHED_JOB: typeof UNKNOWN_CAUSE = {
 }
 
 /** The causes that one more schedulable node would remove. */
-export const NODE_SHORTAGE_CAUSES: readonly string[] = ['volume-topology', 'placement', 'capacity', 'node-selection']
+export const NODE_SHORTAGE_CAUSES: readonly FindingCause[] = ['volume-topology', 'placement', 'capacity', 'node-selection']
 
-/** Returns the latest Warning Event of each kind that was written after the revision. */
-export function listWarningEvents(cluster: Cluster, { members, object }: Workload, afterRevision = 0): string[] {
+function listWarnings(cluster: Cluster, { members, object }: Workload, afterRevision: number): Event[] {
   const uids = new Set(members.map(({ metadata }) => metadata.uid))
-  const lines = cluster
+  return cluster
     .events(undefined, object.metadata.namespace)
     .filter(
       ({ type, involvedObject, metadata }) =>
         type === 'Warning' && uids.has(involvedObject.uid) && Number(metadata.resourceVersion) > afterRevision,
     )
-    .map(
-      ({ reason, message = '', involvedObject: { kind, name } }) =>
-        [`${reason} ${message.slice(0, 8)}`, `${reason} on ${kind} ${name}: ${message}`] as const,
-    )
-  return [...new Map(lines).values()]
+}
+
+/** Shows only the latest of the Events that begin alike. */
+function formatEvents(events: readonly Event[]): string[] {
+  const latest = new Map(events.map((event) => [`${event.reason} ${event.message?.slice(0, 8)}`, event]))
+  return [...latest.values()].map(
+    ({ reason, message, involvedObject: { kind, name } }) => `${reason} on ${kind} ${name}: ${message}`,
+  )
+}
+
+/** Describes the workload's Warning Events that were written after the revision. */
+export const listWarningEvents = (cluster: Cluster, workload: Workload, afterRevision = 0): string[] =>
+  formatEvents(listWarnings(cluster, workload, afterRevision))
+
+/** The first plugin that rejects the pod on each node. The volume plugins also reject a claim that has no volume. */
+function listSchedulingSymptoms(cluster: Cluster, pod: Pod): Symptom[] {
+  const { namespace, name } = pod.metadata
+  const { preFilter, nodes } = cluster.explain(`${namespace}/pod/${name}`)
+  const findRejection = (results: typeof preFilter) =>
+    Object.keys(results).find((plugin) => typeof results[plugin] === 'object')
+  const hasUnboundClaim = getPodClaims(pod).some(
+    (claim) => cluster.object('persistentvolumeclaims', claim.name, namespace)?.status?.phase !== 'Bound',
+  )
+  return [preFilter, ...nodes.map(({ filter }) => filter)].map(findRejection).map((plugin = '') => ({
+    reason: hasUnboundClaim && ['VolumeBinding', 'VolumeRestrictions'].includes(plugin) ? 'ClaimNotBound' : plugin,
+  }))
+}
+
+function listPodSymptoms(cluster: Cluster, pod: Pod): Symptom[] {
+  const scheduled = getObjectCondition(pod, 'PodScheduled')
+  if (scheduled?.reason === 'Unschedulable') return [scheduled, ...listSchedulingSymptoms(cluster, pod)]
+  return [
+    pod.status ?? {},
+    ...getContainerStatuses(pod).flatMap(({ state, lastState }) => [
+      state?.waiting ?? state?.terminated ?? {},
+      lastState?.terminated ?? {},
+    ]),
+    ...describeRunningInitContainers(pod).map(() => ({ reason: 'InitContainerRunning' })),
+  ]
 }
 
 const describeRunningInitContainers = ({ spec, status }: Pod): string[] =>
@@ -146,27 +199,30 @@ export function diagnoseUnready(
   afterRevision = 0,
 ): Omit<Violation, 'property' | 'message'> {
   const unready = workload.pods.filter((pod) => findPodProblem(pod) !== undefined)
-  const exits = workload.pods
-    .flatMap(getContainerStatuses)
-    .flatMap(({ name, lastState }) =>
-      lastState?.terminated ? [`Container ${name} last ended with ${lastState.terminated.reason}`] : [],
-    )
+  const starting = unready.filter((pod) => !isTerminating(pod))
+  const exits = workload.pods.flatMap(getContainerStatuses).filter(({ lastState }) => lastState?.terminated)
   // Scheduling and creation failures that have since been overcome are not the cause.
-  const isCurrent = (line: string) =>
-    !line.startsWith('FailedScheduling') &&
-    !(line.startsWith('FailedCreate ') && unready.some((pod) => !pod.metadata.deletionTimestamp))
-  const evidence = [
-    ...unready
-      .sort((a, b) => Number(!!a.metadata.deletionTimestamp) - Number(!!b.metadata.deletionTimestamp))
-      .slice(0, 2)
-      .map((pod) => `Pod ${pod.metadata.name} is ${findPodProblem(pod)}`),
-    ...exits.slice(0, 1),
-    ...unready.flatMap(describeRunningInitContainers).slice(0, 1),
-    ...listWarningEvents(cluster, workload, afterRevision).filter(isCurrent),
-  ].map((line) => line.replace(/ preemption: .*/, ''))
+  const events = listWarnings(cluster, workload, afterRevision).filter(
+    ({ reason }) => reason !== 'FailedScheduling' && (reason !== 'FailedCreate' || starting.length === 0),
+  )
+  const symptoms: Symptom[] = [
+    ...events,
+    ...starting.flatMap((pod) => listPodSymptoms(cluster, pod)),
+    ...exits.map(({ lastState }) => lastState?.terminated ?? {}).filter(({ reason }) => reason === 'OOMKilled'),
+    getObjectCondition(workload.object, 'Failed') ?? {},
+  ]
+  const isShown = ({ reasons, message: pattern }: Cause) =>
+    symptoms.some(({ reason = '', message }) => reasons.includes(reason) && (!message || pattern?.test(message) !== false))
   const fallback = workload.object.kind === 'Job' ? UNFINISHED_JOB : UNKNOWN_CAUSE
-  const { cause, fix, assumption, suggest } =
-    CAUSES.find(({ pattern }) => evidence.some((line) => pattern.test(line))) ?? fallback
+  const { cause, fix, assumption, suggest } = CAUSES.find(isShown) ?? fallback
+  const evidence = [
+    ...[...starting, ...unready.filter(isTerminating)]
+      .slice(0, 2)
+      .map((pod) => `Pod ${pod.metadata.name} is ${findPodProblem(pod)}`.replace(/ preemption: .*/, '')),
+    ...exits.slice(0, 1).map(({ name, lastState }) => `Container ${name} last ended with ${lastState?.terminated?.reason}`),
+    ...unready.flatMap(describeRunningInitContainers).slice(0, 1),
+    ...formatEvents(events),
+  ]
   return {
     object: workload.id,
     workload: workload.id,
@@ -179,12 +235,12 @@ export function diagnoseUnready(
         ? evidence
         : workload.pods.map(({ metadata, status }) => `Pod ${metadata.name} is ${status?.phase}`),
     patches: suggest?.(workload) ?? [],
-    ...blameWebhook(cluster, workload, evidence),
+    ...blameWebhook(cluster, workload, events),
   }
 }
 
-function blameWebhook(cluster: Cluster, workload: Workload, evidence: readonly string[]): Partial<Violation> {
-  const name = /failed calling webhook "([^"]+)"/.exec(evidence.join())?.[1]
+function blameWebhook(cluster: Cluster, workload: Workload, events: readonly Event[]): Partial<Violation> {
+  const name = WEBHOOK_FAILURE.exec(events.map(({ message }) => message).join())?.[1]
   for (const { kind, metadata, webhooks } of [
     ...cluster.get('mutatingwebhookconfigurations'),
     ...cluster.get('validatingwebhookconfigurations'),

@@ -1,16 +1,53 @@
-/** The state of one experiment: its fork, its monitor and what it has found. */
+/** What an experiment consists of, and the state of one of its runs. */
 
 import type { Cluster } from '#cluster/cluster'
-import type { ManifestProperty } from '#cluster/options/check-settings'
+import type { ExperimentName, ManifestProperty } from '#cluster/options/check-settings'
 import { listWorkloads } from '#cluster/queries/readiness'
 import { isReady } from '#cluster/queries/views'
 import type { Workload } from '#cluster/queries/workloads'
+import type { Deployment } from '#protocol/objects'
 import type { Baseline } from './baseline.ts'
 import { diagnoseUnready, NODE_SHORTAGE_CAUSES } from './diagnose.ts'
 import { Monitor } from './monitor.ts'
 import { formatSeconds, getPodSpec, isOnLiveNode, isTerminating } from './objects.ts'
-import type { ExperimentJob, Measurement, Violation } from './types.ts'
+import type { Measurement, UntestedObject, Violation } from './types.ts'
 
+export interface Experiment {
+  /** Lists the runs. There are none if the input has nothing to act on. */
+  plan(baseline: Baseline): readonly RunPlan[]
+  /** Sends requests during the run, densely if none of them may fail. Default: no requests. */
+  readonly traffic?: 'voluntary' | 'involuntary'
+  /** The affected workloads keep their pods, and so can send requests. */
+  readonly keepsPods?: true
+  /** The targets are nodes or zones, so they depend on where the pods are. */
+  readonly targetsNodes?: true
+  /**
+   * Acts, and waits for the cluster to settle.
+   *
+   * @throws {CannotActError | KubectlError} When it cannot act. The properties are then not checked.
+   */
+  disrupt(run: ExperimentRun): void
+  /** Checked in order. Most skip a workload that has a violation already. */
+  readonly properties: readonly Property[]
+}
+export type Property = (run: ExperimentRun) => void
+
+export interface RunPlan {
+  readonly target?: string
+  /** Completes sentences such as "… during a rollout". */
+  readonly description: string
+  /** The workloads to act on. All others are bystanders. */
+  readonly affected: readonly { readonly id: string }[]
+  /** Why the run is impossible on this cluster. */
+  readonly obstacle?: string | undefined
+}
+
+/** The experiment could not act, or had no effect. That is no fault of the manifests. */
+export class CannotActError extends Error {
+  override name = 'CannotActError'
+}
+
+const POLL_MS = 1_000
 /** How long all workloads must be ready before an operation counts as complete. */
 const SETTLED_MS = 5_000
 /** A pod that is unschedulable for this long, while nothing else changes, stays so. */
@@ -18,50 +55,55 @@ const UNSCHEDULABLE_MS = 30_000
 /** Bounds an operation that keeps replacing pods, in multiples of the timeout. */
 const MAX_TIMEOUTS = 12
 
+const getMinReadySeconds = ({ object }: Workload): number => (object as Deployment).spec.minReadySeconds ?? 0
+
 export class ExperimentRun {
   readonly baseline: Baseline
-  readonly job: ExperimentJob
   readonly cluster: Cluster
   readonly monitor: Monitor
   readonly violations: Violation[] = []
   readonly measurements: Measurement[] = []
-  /** The workloads that the experiment acts on. All others are bystanders. */
-  affected: readonly string[] = []
-  /** What the experiment does, to complete sentences such as "… during a rollout". */
-  description = ''
+  readonly untested: UntestedObject[] = []
+  readonly target: string
+  readonly description: string
+  readonly affected: readonly string[]
+  private readonly experiment: ExperimentName
 
-  constructor(baseline: Baseline, job: ExperimentJob) {
+  constructor(baseline: Baseline, experiment: ExperimentName, { target = '', description, affected }: RunPlan) {
     this.baseline = baseline
-    this.job = job
+    this.experiment = experiment
+    this.target = target
+    this.description = description
+    this.affected = affected.map(({ id }) => id)
     this.cluster = baseline.cluster.fork()
     this.monitor = new Monitor(this.cluster, baseline)
   }
 
-  /** The workloads that were running at the start. */
-  get running(): Workload[] {
-    return this.monitor.histories.map(({ workload }) => workload)
+  /** The target, in an experiment on one workload. */
+  get workload(): Workload {
+    return this.baseline.workloads.find(({ id }) => id === this.target) as Workload
   }
-  get target(): Workload {
-    return this.baseline.workloads.find(({ id }) => id === this.job.target) as Workload
+  get elapsed(): string {
+    return formatSeconds(this.cluster.now - this.baseline.cluster.now)
   }
 
-  /** Starts sending requests, before the disruption. */
-  begin(description: string, affected: readonly Workload[], disruption: 'voluntary' | 'involuntary'): void {
-    this.description = description
-    this.affected = affected.map(({ id }) => id)
-    const keepsPods = ['reapply', 'config-change', 'scale', 'control-plane-outage'].includes(this.job.experiment)
+  startTraffic(disruption: 'voluntary' | 'involuntary', keepsPods: boolean): void {
     const probes = this.baseline.connectivity.probes.filter(({ sender = '', service, backends }) => {
       if (keepsPods || !this.affected.includes(sender)) return true
       if (backends.some((id) => this.affected.includes(id)))
-        this.measure(service, `requests not checked during ${description}, which also stops its client`)
+        this.measure(service, `requests not checked during ${this.description}, which also stops its client`)
       return false
     })
     this.monitor.startTraffic(probes, this.affected, disruption)
-    this.cluster.run(1_000)
+    this.cluster.run('1s')
   }
 
   measure(object: string, message: string, details: Pick<Measurement, 'outageMs'> = {}): void {
-    this.measurements.push({ experiment: this.job.experiment, object, message, ...details })
+    this.measurements.push({ experiment: this.experiment, object, message, ...details })
+  }
+  /** Records that the run says nothing about an object. */
+  skip(object: string, reason: string): void {
+    this.untested.push({ experiment: this.experiment, object, reason })
   }
   diagnose(workload: Workload): ReturnType<typeof diagnoseUnready> {
     return diagnoseUnready(this.cluster, workload, this.baseline.cluster.revision)
@@ -70,64 +112,60 @@ export class ExperimentRun {
     return NODE_SHORTAGE_CAUSES.includes(this.diagnose(workload).cause)
   }
 
-  /** How long an operation may go without progress. Slow shutdowns and `minReadySeconds` extend it. */
-  get progressTimeoutMs(): number {
-    const waits = this.running.map(
-      (workload) =>
-        (getPodSpec(workload).terminationGracePeriodSeconds ?? 0) +
-        ((workload.object as { spec?: { minReadySeconds?: number } }).spec?.minReadySeconds ?? 0),
+  /**
+   * Waits until `isDone`, or until no pod has become ready or disappeared for the timeout. Slow shutdowns and
+   * `minReadySeconds` extend the timeout.
+   */
+  waitUntil(isDone: () => boolean, minTimeoutMs = 0): void {
+    const { cluster, monitor, baseline } = this
+    const delaysSeconds = baseline.running.map(
+      (workload) => (getPodSpec(workload).terminationGracePeriodSeconds ?? 0) + getMinReadySeconds(workload),
     )
-    return this.baseline.timeoutMs + 1_000 * Math.max(0, ...waits)
+    const timeoutMs = Math.max(minTimeoutMs, baseline.timeoutMs + 1_000 * Math.max(0, ...delaysSeconds))
+    const startMs = cluster.now
+    const hasStalled = () => cluster.now - Math.max(startMs, monitor.lastProgressMs) > timeoutMs
+    cluster.clock.advance(() => isDone() || hasStalled(), { withinMs: MAX_TIMEOUTS * timeoutMs, every: POLL_MS })
   }
 
   /** Waits until the workloads are ready again or stop making progress. Returns those that are not ready. */
-  settle(
-    progressTimeoutMs = this.progressTimeoutMs,
-    ignore: (workload: Workload) => boolean = () => false,
-  ): Workload[] {
-    const { cluster, monitor } = this
-    const ids = new Set(this.running.map(({ id }) => id))
-    const isStopping = ({ pods }: Workload) => pods.some((pod) => isTerminating(pod) && isOnLiveNode(cluster, pod))
-    const isUnschedulable = (workload: Workload) =>
-      !isStopping(workload) &&
-      workload.pods.every((pod) => !pod.spec.nodeName || isTerminating(pod) || isReady(pod)) &&
-      this.lacksNodes(workload)
-    const startMs = cluster.now
-    let [pending, version, changedMs, unsettledMs] = [[] as Workload[], -1, startMs, startMs]
-    for (; cluster.now - unsettledMs < SETTLED_MS; cluster.run(1_000)) {
-      if (version !== cluster.changeCount) {
-        pending = listWorkloads(cluster).filter(
-          (each) => ids.has(each.id) && !ignore(each) && (each.problem !== undefined || isStopping(each)),
-        )
-        version = cluster.changeCount
-        changedMs = cluster.now
+  settle(workloads = this.baseline.running, minTimeoutMs = 0): Workload[] {
+    const { cluster } = this
+    const ids = new Set(workloads.map(({ id }) => id))
+    const isUnsettled = (each: Workload) => ids.has(each.id) && (each.problem !== undefined || this.isStopping(each))
+    let unsettled: Workload[] = []
+    let unsettledAtMs = cluster.now
+    let lastChange: { readonly count: number; readonly atMs: number; isDeadlock?: boolean } | undefined
+    this.waitUntil(() => {
+      if (lastChange?.count !== cluster.changeCount) {
+        lastChange = { count: cluster.changeCount, atMs: cluster.now }
+        unsettled = listWorkloads(cluster).filter(isUnsettled)
       }
-      if (pending.length === 0) continue
-      unsettledMs = cluster.now
-      const quietMs = cluster.now - changedMs
-      const isStuck =
-        cluster.now - Math.max(startMs, monitor.lastProgressMs) > progressTimeoutMs ||
-        cluster.now - startMs > MAX_TIMEOUTS * progressTimeoutMs
-      const mayBeWaiting = pending.some(
-        ({ object }) => (object as { spec?: { minReadySeconds?: number } }).spec?.minReadySeconds,
-      )
-      if (isStuck || (Math.round(quietMs) === UNSCHEDULABLE_MS && !mayBeWaiting && pending.every(isUnschedulable)))
-        break
-    }
-    return pending
+      if (unsettled.length === 0) return cluster.now - unsettledAtMs >= SETTLED_MS
+      unsettledAtMs = cluster.now
+      if (cluster.now - lastChange.atMs < UNSCHEDULABLE_MS) return false
+      lastChange.isDeadlock ??= unsettled.every((each) => this.waitsOnlyForNodes(each))
+      return lastChange.isDeadlock
+    }, minTimeoutMs)
+    return unsettled
   }
 
-  /** Reports workloads that did not settle. A preempted bystander is reported as such instead. */
+  /** Reports workloads that did not settle. A disturbed bystander is reported as such instead. */
   reportUnsettled(workloads: readonly Workload[], property: ManifestProperty): void {
-    const elapsed = formatSeconds(this.cluster.now - this.baseline.cluster.now)
     for (const workload of workloads) {
-      if (
-        !this.affected.includes(workload.id) &&
-        this.monitor.histories.some((each) => each.workload.id === workload.id && each.disturbances.length > 0)
-      )
-        continue
-      const message = `${workload.object.metadata.name} is stuck ${elapsed} after ${this.description}: ${workload.problem ?? 'a pod is still Terminating'}`
+      const { id, object, problem = 'a pod is still Terminating' } = workload
+      if (!this.affected.includes(id) && this.monitor.findHistory(id)?.disturbances.length) continue
+      const message = `${object.metadata.name} is stuck ${this.elapsed} after ${this.description}: ${problem}`
       this.violations.push({ ...this.diagnose(workload), property, message })
     }
+  }
+
+  private isStopping({ pods }: Workload): boolean {
+    return pods.some((pod) => isTerminating(pod) && isOnLiveNode(this.cluster, pod))
+  }
+
+  private waitsOnlyForNodes(workload: Workload): boolean {
+    const isStarting = workload.pods.some((pod) => pod.spec.nodeName && !isTerminating(pod) && !isReady(pod))
+    const mayProgress = isStarting || this.isStopping(workload) || getMinReadySeconds(workload) > 0
+    return !mayProgress && this.lacksNodes(workload)
   }
 }

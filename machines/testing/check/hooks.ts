@@ -1,8 +1,9 @@
-/** Reports a failed Helm hook as a violation. */
+/** Reports a failed Helm hook, and objects of the input that are rejected after the installation, as violations. */
 import type { Cluster } from '#cluster/cluster'
-import { HookFailedError, type InstallSteps } from '#cluster/install'
+import { HookFailedError, type InstallSteps, ManifestRejectedError } from '#cluster/install'
 import { listWorkloads } from '#cluster/queries/readiness'
 import { diagnoseUnready } from './diagnose.ts'
+import type { ExperimentRun } from './experiment-run.ts'
 import type { Violation } from './types.ts'
 
 export function runInstallSteps(cluster: Cluster, steps: InstallSteps): readonly Violation[] {
@@ -21,5 +22,24 @@ export function runInstallSteps(cluster: Cluster, steps: InstallSteps): readonly
     return [
       { property: 'completes', severity: 'error', object, cause: 'hook-failed', message, evidence, fix, assumption },
     ]
+  }
+}
+
+/** These writes are the user's own manifests, so their rejection is a finding. */
+export function runLaterInstallSteps({ cluster, violations, description }: ExperimentRun, steps: InstallSteps): void {
+  try {
+    violations.push(...runInstallSteps(cluster, steps))
+  } catch (error) {
+    if (!(error instanceof ManifestRejectedError)) throw error
+    for (const { object, message } of error.rejections)
+      violations.push({
+        property: 'completes',
+        severity: 'error',
+        object,
+        cause: 'rejected',
+        message: `the API rejected it during ${description}`,
+        evidence: [message],
+        fix: 'Correct what the error names.',
+      })
   }
 }

@@ -6,7 +6,7 @@ import type { Traffic } from '#cluster/traffic'
 import type { Pod } from '#protocol/objects'
 import type { Baseline } from './baseline.ts'
 import type { Probe } from './connectivity.ts'
-import { isLongRunning, isServing, isTerminating } from './objects.ts'
+import { isServing, isTerminating } from './objects.ts'
 import type { TimeSeries } from './types.ts'
 
 /** Requests per second to the Services of the affected workloads, and to all others. */
@@ -14,12 +14,20 @@ const RATES = { voluntary: 2, involuntary: 0.5, bystander: 0.1 }
 /** Endpoint changes race with a pod for only tens of milliseconds, so each one is sampled densely. */
 const BURST = { perSecond: 100, requests: 40 }
 
+interface PodChange {
+  readonly atMs: number
+  readonly text: string
+}
+/** Formats the first few changes as evidence. */
+export const formatChanges = (changes: readonly PodChange[], limit = 4): string[] =>
+  changes.slice(0, limit).map(({ atMs, text }) => `${(atMs / 1_000).toFixed(2)}s: ${text}`)
+
 export interface WorkloadHistory {
   readonly workload: Workload
   readonly pods: Map<string | undefined, Pod>
   readonly ready: [atMs: number, count: number][]
   /** The changes to its pods, as evidence. */
-  readonly log: string[]
+  readonly log: PodChange[]
   /** The last state of each pod that is gone. */
   readonly deleted: Pod[]
   /** Restarts, evictions and preemptions. */
@@ -40,10 +48,10 @@ export class Monitor {
   private readonly steady: Traffic[] = []
   private sendsBursts = false
 
-  constructor(cluster: Cluster, { healthy }: Baseline) {
+  constructor(cluster: Cluster, { running }: Baseline) {
     this.cluster = cluster
     this.lastProgressMs = cluster.now
-    this.histories = healthy.filter(isLongRunning).map((workload) => {
+    this.histories = running.map((workload) => {
       const history = {
         workload,
         pods: new Map(workload.pods.map((pod) => [pod.metadata.uid, pod])),
@@ -61,6 +69,15 @@ export class Monitor {
     })
     this.sample()
     cluster.watch$('pods').subscribe(({ type, object }) => this.observePod(object, type === 'DELETED'))
+  }
+
+  findHistory(id: string | undefined): WorkloadHistory | undefined {
+    return this.histories.find(({ workload }) => workload.id === id)
+  }
+
+  /** Whether the workload that sends the requests has itself lost or gained a pod. */
+  isSenderDisturbed({ sender }: Probe): boolean {
+    return (this.findHistory(sender)?.ready.length ?? 0) > 1
   }
 
   startTraffic(probes: readonly Probe[], affected: readonly string[], disruption: 'voluntary' | 'involuntary'): void {
@@ -153,7 +170,7 @@ export class Monitor {
       history.disturbances.push({ pod, reason: 'Restarted', message: 'a container restarted' })
     if (serves === wasServing) return
     const change = serves ? 'became ready' : isDeleted || isTerminating(pod) ? 'was deleted' : 'became unready'
-    history.log.push(`${(cluster.now / 1_000).toFixed(2)}s: Pod ${name} on ${pod.spec.nodeName} ${change}`)
+    history.log.push({ atMs: cluster.now, text: `Pod ${name} on ${pod.spec.nodeName} ${change}` })
     this.sample([history])
     if (this.sendsBursts) this.sendBursts(history.workload.id)
   }
@@ -168,7 +185,7 @@ export class Monitor {
         cluster.now < (this.burstEnds.get(probe) ?? 0)
       )
         continue
-      if (this.histories.some(({ workload: { id }, ready }) => id === probe.sender && ready.length > 1)) continue
+      if (this.isSenderDisturbed(probe)) continue
       this.burstEnds.set(probe, cluster.now + (500 * BURST.requests) / BURST.perSecond)
       streams.push(cluster.traffic(probe.url, { ...probe.options, ...BURST }))
     }

@@ -1,6 +1,7 @@
 /** Finds probes and Services that work only because an unknown program is assumed to listen on every port. */
 import type { Cluster } from '#cluster/cluster'
 import type { Workload } from '#cluster/queries/workloads'
+import { describePortGuess } from '#node/workload/assumptions'
 import type { Service } from '#protocol/objects'
 import { listConfiguration } from './dependencies.ts'
 import { getId, getPodSpec, listContainers, selectsPod } from './objects.ts'
@@ -39,11 +40,11 @@ export function checkUndeclaredPorts(cluster: Cluster, workload: Workload, servi
   )
   const uses = listPortUses(workload, services)
   return uses.flatMap(({ object, origin, port }): Violation[] => {
-    if (!guesses.some(({ detail }) => detail === `port ${port} is assumed to be open`)) return []
+    if (!guesses.some(({ detail }) => detail === describePortGuess(Number(port), 'open'))) return []
     // Ports need no declaration, so a second mention counts as evidence that the number is intended.
     const isConfirmed =
       uses.some((other) => other.port === port && other.origin !== origin) ||
-      listConfiguration(cluster, workload).some(([, text]) => new RegExp(`(?<!\\w|[a-z]:)${port}\\b`).test(text))
+      listConfiguration(cluster, workload).some(({ text }) => new RegExp(`(?<!\\w|[a-z]:)${port}\\b`).test(text))
     if (isConfirmed) return []
     return [
       {

@@ -1,41 +1,40 @@
 /** The properties that hold during any disruption: availability, successful requests and undisturbed bystanders. */
+import type { Workload } from '#cluster/queries/workloads'
 import { toMilliseconds } from '#cluster/time'
+import type { core } from '#protocol/objects'
+import type { Probe } from './connectivity.ts'
 import { listWarningEvents } from './diagnose.ts'
-import type { ExperimentRun } from './experiment-run.ts'
+import type { ExperimentRun, Property } from './experiment-run.ts'
 import { addReplica, createBeforeReplacing, extendGracePeriod, protectRequests } from './fixes.ts'
-import { measureDowntimeMs, type WorkloadHistory } from './monitor.ts'
+import { formatChanges, measureDowntimeMs, type WorkloadHistory } from './monitor.ts'
 import { formatSeconds, getDesiredReplicas, listBudgets } from './objects.ts'
+import type { Violation } from './types.ts'
 
 const hasViolation = (run: ExperimentRun, id: string): boolean =>
   run.violations.some(({ object, workload }) => object === id || workload === id)
 
-/** Ends a disruption that the cluster was told about, and during which no request should fail. */
-export function checkVoluntaryDisruption(run: ExperimentRun): void {
+/** No request may fail during a disruption that the cluster was told about. */
+export function checkRequests(run: ExperimentRun): void {
   const { monitor, description } = run
-  monitor.stopTraffic()
-  checkBystanders(run)
-  checkAvailability(run)
   for (const probe of monitor.traffic.keys()) {
     const { sent, failed, outages } = monitor.summarizeRequests(probe)
     const backends = monitor.histories.filter(({ workload }) => probe.backends.includes(workload.id))
     const { workload, log } = backends.find((each) => each.log.length > 0) ?? (backends[0] as WorkloadHistory)
     if (failed === 0 || hasViolation(run, workload.id)) continue
     const message = `${failed} of ${sent} requests to ${probe.service} failed during ${description}`
-    if (probe.isHeadless || probe.isMetrics || failed <= (run.baseline.settings.maxFailedRequests ?? 0)) {
+    if (probe.isHeadless || probe.isMetrics || failed <= run.baseline.settings.maxFailedRequests) {
       run.measure(probe.service, message)
       continue
     }
-    const failures = outages
-      .slice(0, 2)
-      .map(({ startMs, failed: count, reason }) => `${(startMs / 1_000).toFixed(2)}s: ${count} failed: ${reason}`)
-    const before = log.filter((line) => Number.parseFloat(line) * 1_000 <= (outages[0]?.endMs ?? 0))
+    const failures = outages.map(({ startMs, failed, reason }) => ({ atMs: startMs, text: `${failed} failed: ${reason}` }))
+    const before = log.filter(({ atMs }) => atMs <= (outages[0]?.endMs ?? 0))
     run.violations.push({
       property: 'no-failed-requests',
       severity: 'warning',
       object: workload.id,
       cause: 'dropped-requests',
       message,
-      evidence: [...before.slice(-2), ...failures],
+      evidence: [...formatChanges(before.slice(-2)), ...formatChanges(failures, 2)],
       assumption: 'The program starts and stops listening as its image profile says, and clients do not retry.',
       fix: 'Use a readinessProbe, a preStop sleep, and a grace period longer than the sleep plus the slowest request.',
       patches: protectRequests(workload),
@@ -43,11 +42,9 @@ export function checkVoluntaryDisruption(run: ExperimentRun): void {
   }
 }
 
-/** Ends a failure. Requests may fail for a while, so the outage is measured. */
-export function checkInvoluntaryDisruption(run: ExperimentRun): void {
+/** Requests may fail for a while after a failure, so the outage is measured. It must end. */
+export function checkRecovery(run: ExperimentRun): void {
   const { monitor, description } = run
-  monitor.stopTraffic()
-  checkBystanders(run)
   const { maxOutage = Infinity } = run.baseline.settings
   for (const probe of monitor.traffic.keys()) {
     const { sent, failed, spanMs, outages } = monitor.summarizeRequests(probe)
@@ -70,77 +67,87 @@ export function checkInvoluntaryDisruption(run: ExperimentRun): void {
   }
 }
 
-function canReach(
-  { cluster, monitor }: ExperimentRun,
-  probe: Parameters<ExperimentRun['monitor']['summarizeRequests']>[0],
-): boolean {
-  if (monitor.histories.some(({ workload, ready }) => workload.id === probe.sender && ready.length > 1)) return true
+function canReach({ cluster, monitor }: ExperimentRun, probe: Probe): boolean {
+  if (monitor.isSenderDisturbed(probe)) return true
   return Array.from({ length: 10 }, () => cluster.request(probe.url, probe.options)).every(
     ({ failure }) => !failure || failure.hop === 'client',
   )
 }
 
-/** Reports workloads that had no serving pod for a while. */
-export function checkAvailability(run: ExperimentRun): void {
-  const { experiment } = run.job
-  for (const history of run.monitor.histories) {
-    const { workload, log, disturbances } = history
-    const downtimeMs = measureDowntimeMs(history, run.cluster.now)
-    if (
-      downtimeMs === 0 ||
-      hasViolation(run, workload.id) ||
-      disturbances.some(({ reason }) => reason === 'PreemptionByScheduler')
-    )
-      continue
-    const replicas = getDesiredReplicas(workload)
-    const nodes = [...new Set(workload.pods.map(({ spec }) => spec.nodeName))]
-    const common = {
-      property: 'available',
-      object: workload.id,
-      message: `0 of ${replicas} replicas were ready for ${formatSeconds(downtimeMs)} during ${run.description}`,
-      evidence: [`Its pods ran on ${nodes.join(', ')}`, ...log.slice(0, 4)],
-    } as const
-    const isRelease = experiment === 'rollout' || experiment === 'bad-release'
-    if (!run.affected.includes(workload.id) || experiment === 'control-plane-outage')
+type DowntimeCause = Pick<Violation, 'cause' | 'severity' | 'fix'> & { readonly suggest?: typeof addReplica }
+
+/** Why a workload can lose all its ready pods. */
+export const DOWNTIME_CAUSES = {
+  dependency: { cause: 'dependent-probe', severity: 'warning', fix: 'Make its probes independent of other services.' },
+  barePod: { cause: 'bare-pod', severity: 'warning', fix: 'Run it in a Deployment or StatefulSet.' },
+  singleReplica: {
+    cause: 'single-replica',
+    severity: 'warning',
+    fix: 'Run two replicas with a rolling update, or suppress this warning.',
+    suggest: addReplica,
+  },
+  release: {
+    cause: 'update-strategy',
+    severity: 'error',
+    fix: 'Use a rolling update with a lower maxUnavailable.',
+    suggest: createBeforeReplacing,
+  },
+  placement: {
+    cause: 'colocated-replicas',
+    severity: 'warning',
+    fix: 'Spread the replicas with topologySpreadConstraints, and add a PodDisruptionBudget.',
+  },
+} as const satisfies Record<string, DowntimeCause>
+
+/**
+ * Every workload keeps a serving pod.
+ *
+ * @param expected The cause if an affected workload with several replicas does not.
+ */
+export const checkAvailability =
+  (expected: DowntimeCause): Property =>
+  (run) => {
+    for (const history of run.monitor.histories) {
+      const { workload, log, disturbances } = history
+      const downtimeMs = measureDowntimeMs(history, run.cluster.now)
+      const wasPreempted = disturbances.some(({ reason }) => reason === 'PreemptionByScheduler')
+      if (downtimeMs === 0 || wasPreempted || hasViolation(run, workload.id)) continue
+      const { suggest, ...cause } = explainDowntime(run, workload, expected)
+      const nodes = new Set(workload.pods.map(({ spec }) => spec.nodeName))
+      const replicas = getDesiredReplicas(workload)
       run.violations.push({
-        ...common,
-        severity: 'warning',
-        cause: 'dependent-probe',
-        evidence: [...log.slice(0, 2), ...listWarningEvents(run.cluster, workload, run.baseline.cluster.revision)],
-        fix: 'Make its probes independent of other services.',
+        ...cause,
+        property: 'available',
+        object: workload.id,
+        message:
+          cause.cause === 'bare-pod'
+            ? `nothing replaces the pod after ${run.description}`
+            : `0 of ${replicas} replicas were ready for ${formatSeconds(downtimeMs)} during ${run.description}`,
+        evidence:
+          cause.cause === 'dependent-probe'
+            ? [...formatChanges(log, 2), ...listWarningEvents(run.cluster, workload, run.baseline.cluster.revision)]
+            : [`Its pods ran on ${[...nodes].join(', ')}`, ...formatChanges(log)],
+        patches: suggest?.(workload) ?? [],
       })
-    else if (workload.object.kind === 'Pod')
-      run.violations.push({
-        ...common,
-        severity: 'warning',
-        cause: 'bare-pod',
-        message: `nothing replaces the pod after ${run.description}`,
-        fix: 'Run it in a Deployment or StatefulSet.',
-      })
-    else if (replicas === 1)
-      run.violations.push({
-        ...common,
-        severity: 'warning',
-        cause: 'single-replica',
-        fix: 'Run two replicas with a rolling update, or suppress this warning.',
-        patches: addReplica(workload),
-      })
-    else if (isRelease)
-      run.violations.push({
-        ...common,
-        severity: 'error',
-        cause: 'update-strategy',
-        fix: 'Use a rolling update with a lower maxUnavailable.',
-        patches: createBeforeReplacing(workload),
-      })
-    else
-      run.violations.push({
-        ...common,
-        severity: experiment === 'drain' ? 'error' : 'warning',
-        cause: 'colocated-replicas',
-        fix: 'Spread the replicas with topologySpreadConstraints, and add a PodDisruptionBudget.',
-      })
+    }
   }
+
+function explainDowntime({ affected }: ExperimentRun, workload: Workload, expected: DowntimeCause): DowntimeCause {
+  const { dependency, barePod, singleReplica } = DOWNTIME_CAUSES
+  if (!affected.includes(workload.id) || expected === dependency) return dependency
+  if (workload.object.kind === 'Pod') return barePod
+  return getDesiredReplicas(workload) === 1 ? singleReplica : expected
+}
+
+const SHELLS = ['sh', 'ash', 'bash', 'dash']
+const getProgramName = (path = ''): string => path.slice(path.lastIndexOf('/') + 1)
+
+/** A placeholder whose whole command is one `sleep` has no work to lose. */
+function isPlaceholder({ command = [], args = [], lifecycle }: core.Container): boolean {
+  const argv = [...command, ...args]
+  const isScript = SHELLS.includes(getProgramName(argv[0])) && argv[1] === '-c'
+  const words = isScript ? (argv[2] ?? '').trim().split(/[\s;&|]+/) : argv
+  return !lifecycle?.preStop && words.length === 2 && getProgramName(words[0]) === 'sleep'
 }
 
 /** Reports containers that the kubelet killed because they outlasted the grace period. */
@@ -148,12 +155,10 @@ export function checkShutdown(run: ExperimentRun): void {
   for (const { workload, deleted } of run.monitor.histories) {
     const killed = deleted.flatMap(({ metadata, spec, status }) =>
       spec.containers
-        .filter(({ name, command = [], args = [], lifecycle }) => {
+        .filter((container) => {
           const { exitCode, reason } =
-            status?.containerStatuses?.find((each) => each.name === name)?.state?.terminated ?? {}
-          // A placeholder that only sleeps has no work to lose.
-          const isIdle = !lifecycle?.preStop && /^(\S*sh -c )?sleep \w+$/.test([...command, ...args].join(' '))
-          return exitCode === 137 && reason !== 'OOMKilled' && !isIdle
+            status?.containerStatuses?.find(({ name }) => name === container.name)?.state?.terminated ?? {}
+          return exitCode === 137 && reason !== 'OOMKilled' && !isPlaceholder(container)
         })
         .map(({ name }) => `Pod ${metadata.name}: container ${name} ended with exit code 137 (SIGKILL)`),
     )
@@ -172,7 +177,8 @@ export function checkShutdown(run: ExperimentRun): void {
   }
 }
 
-function checkBystanders(run: ExperimentRun): void {
+/** No pod is restarted, evicted or preempted. */
+export function checkBystanders(run: ExperimentRun): void {
   for (const { workload, disturbances } of run.monitor.histories) {
     const unexpected = disturbances.filter(({ reason }) =>
       ['Restarted', 'PreemptionByScheduler', 'TerminationByKubelet'].includes(reason),

@@ -1,61 +1,58 @@
 /** Merges the results of independent jobs. The report depends only on the results, not on where they were computed. */
 
+import { findNearestName } from '#base/collections/nearest'
 import {
-  type CheckSettings,
-  EXPERIMENT_NAMES,
   type ExperimentName,
+  listSelectedExperiments,
+  type ResolvedCheckSettings,
   type Suppression,
 } from '#cluster/options/check-settings'
-import { mergeSimulatorAssumptions } from '#cluster/queries/assumptions'
+import { matchesWildcard } from '#node/workload/wildcard'
+import { createDiagnostic, type Diagnostic, judge, type Verdict } from '../engine/verdict.ts'
+import { FINDING_CAUSES } from './causes.ts'
+import { EXPERIMENTS } from './experiments/index.ts'
 import type {
   CheckStatus,
   ExperimentJob,
   ExperimentResult,
   Finding,
   ManifestCheckReport,
+  ManifestCoverage,
   SuggestedPatch,
+  UntestedObject,
   VerificationJob,
   Violation,
 } from './types.ts'
 
+type RunOutcome = Omit<ExperimentResult, 'recording'>
+
 interface Occurrence {
-  readonly job: ExperimentJob
+  readonly run: RunOutcome
   readonly violation: Violation
 }
 
-export const getCauseKey = ({ object, cause }: Violation): string => `${object} ${cause}`
-export const isSelected = ({ experiments = EXPERIMENT_NAMES }: CheckSettings, name: ExperimentName): boolean =>
-  name === 'deploy' || experiments.includes(name)
+export const getCauseKey = ({ object, cause, address }: Pick<Violation, 'object' | 'cause' | 'address'>): string =>
+  [object, cause, address].filter(Boolean).join(' ')
+export const getSubject = ({ workload, object }: Violation): string => workload ?? object
 
 export const formatExperimentJob = ({ experiment, target, variant }: ExperimentJob): string =>
   [experiment, target, variant && `(${variant})`].filter(Boolean).join(' ')
 
-function matchesSuppression(
-  { object = '*', experiment, property, cause }: Suppression,
-  { job, violation }: Occurrence,
-): boolean {
-  const pattern = new RegExp(
-    `^${object
-      .split('*')
-      .map((part) => part.replaceAll(/\W/g, '\\$&'))
-      .join('.*')}$`,
-  )
-  return (
-    pattern.test(violation.object) &&
-    (experiment ?? job.experiment) === job.experiment &&
-    (property ?? violation.property) === violation.property &&
-    (cause ?? violation.cause) === violation.cause
-  )
-}
+const matchesSuppression = (
+  { object = '*', experiment, property, cause, address }: Suppression,
+  { run: { job }, violation }: Occurrence,
+): boolean =>
+  matchesWildcard(object, violation.object) &&
+  (experiment ?? job.experiment) === job.experiment &&
+  (property ?? violation.property) === violation.property &&
+  (cause ?? violation.cause) === violation.cause &&
+  (address ?? violation.address) === violation.address
 
-const listOccurrences = (
-  results: readonly ExperimentResult[],
-  { suppress = [] }: CheckSettings,
-  suppressed = false,
-): Occurrence[] =>
-  results
-    .flatMap(({ job, violations }) => violations.map((violation) => ({ job, violation })))
-    .filter((occurrence) => suppress.some((each) => matchesSuppression(each, occurrence)) === suppressed)
+function listOccurrences(results: readonly RunOutcome[], { suppress }: ResolvedCheckSettings) {
+  const all = results.flatMap((run) => run.violations.map((violation): Occurrence => ({ run, violation })))
+  const isSuppressed = (occurrence: Occurrence) => suppress.some((each) => matchesSuppression(each, occurrence))
+  return { active: all.filter((each) => !isSuppressed(each)), suppressed: all.filter(isSuppressed) }
+}
 
 /** Groups by cause, errors first. The first occurrence of a group represents it. */
 function groupByCause(occurrences: readonly Occurrence[]): [Occurrence, ...Occurrence[]][] {
@@ -69,12 +66,96 @@ function groupByCause(occurrences: readonly Occurrence[]): [Occurrence, ...Occur
 }
 
 /** Returns one job per finding that has a patch to try. */
-export function planVerifications(results: readonly ExperimentResult[], settings: CheckSettings): VerificationJob[] {
-  if (settings.verify === false) return []
+export function planVerifications(results: readonly RunOutcome[], settings: ResolvedCheckSettings): VerificationJob[] {
+  if (!settings.verify) return []
   const knownCauses = [...new Set(results.flatMap(({ violations }) => violations.map(getCauseKey)))]
-  return groupByCause(listOccurrences(results, settings)).flatMap(([first]) =>
-    first.violation.patches?.length ? [{ ...first, knownCauses }] : [],
+  return groupByCause(listOccurrences(results, settings).active).flatMap(([{ run, violation }]) =>
+    violation.patches?.length ? [{ job: run.job, violation, knownCauses }] : [],
   )
+}
+
+function toFailure({ run, violation }: Occurrence): Diagnostic {
+  const { property, object, message, evidence: details } = violation
+  return { kind: 'invariant', property, object, atMs: run.endMs, seed: run.result.seed, message, details }
+}
+
+const createGap = (property: string, message: string, object: string | null = null): Diagnostic =>
+  createDiagnostic({ kind: 'coverage', property, message, object })
+
+const describeUntested = ({ experiment, object, reason }: UntestedObject): Diagnostic =>
+  createGap(experiment, `${experiment} did not test ${object}: ${reason}`, object)
+
+/** Judges one run by whether it still has a finding, which is identified as by `getCauseKey`. */
+export function judgeFinding(run: RunOutcome, key: string | undefined): Verdict {
+  const violations = run.violations.filter((violation) => getCauseKey(violation) === key)
+  const failures = violations.map((violation) => toFailure({ run, violation }))
+  return judge([run.result], { failures, inconclusive: run.untested.map(describeUntested) })
+}
+
+const hasTested = ({ workloads, violations, untested }: RunOutcome): boolean =>
+  untested.length === 0 || workloads.length > 0 || violations.length > 0
+
+/** What the user asked for and did not get. Naming `deploy` asks for nothing, because it always runs. */
+function listGaps(results: readonly RunOutcome[], settings: ResolvedCheckSettings, strict: boolean): Diagnostic[] {
+  const named = settings.experiments?.filter((name) => name !== 'deploy') ?? []
+  const untested = results.flatMap((result) => result.untested)
+  return [
+    ...named
+      .filter((name) => !results.some(({ job }) => job.experiment === name))
+      .map((name) => createGap(name, `${name} did not run: it needs ${EXPERIMENTS[name].needs}`)),
+    ...untested.filter(({ experiment }) => strict || named.some((name) => name === experiment)).map(describeUntested),
+  ]
+}
+
+function describeMissingWorkloads(deployment: RunOutcome): Diagnostic {
+  const reasons = [
+    ...deployment.untested.map(({ object, reason }) => `${object}: ${reason}`),
+    ...deployment.customObjects.map((object) => `${object} was not rendered into pods, because operators do not run. Check its rendered manifests.`),
+  ]
+  const details = reasons.length > 0 ? reasons : ['The input has nothing that creates pods.']
+  return { ...createGap('workloads', 'no workload was tested'), details }
+}
+
+function describeUnusedSuppression({ reason, ...selector }: Suppression, index: number): Diagnostic {
+  const { cause } = selector
+  const nearest = cause === undefined ? cause : findNearestName(cause, FINDING_CAUSES)
+  const hint = nearest === cause ? '' : `; did you mean the cause "${nearest}"?`
+  const property = `suppress[${index}]`
+  return createDiagnostic({ kind: 'name', property, message: `${property} matches no finding: ${JSON.stringify(selector)}${hint}` })
+}
+
+interface ReportOptions {
+  /** False if planned runs are missing. Default true. */
+  readonly complete?: boolean
+  /** Requires every experiment that applies to act, as if it were named. Default false. */
+  readonly strict?: boolean | undefined
+}
+
+function judgeCheck(
+  results: readonly RunOutcome[],
+  failing: readonly Occurrence[],
+  settings: ResolvedCheckSettings,
+  { complete = true, strict = false }: ReportOptions,
+): Verdict<ManifestCoverage> {
+  const deployment = results.find(({ job }) => job.experiment === 'deploy')
+  const workloads = deployment?.workloads.length ?? 0
+  const gaps = [
+    ...(deployment && workloads === 0 ? [describeMissingWorkloads(deployment)] : []),
+    ...listGaps(results, settings, strict),
+  ]
+  const { suppressed } = listOccurrences(results, settings)
+  const unused = settings.suppress.flatMap((suppression, i) =>
+    suppressed.some((each) => matchesSuppression(suppression, each)) ? [] : describeUnusedSuppression(suppression, i),
+  )
+  const remarks = settings.allowUntested ? { warnings: [...gaps, ...unused] } : { inconclusive: gaps, warnings: unused }
+  const verdict = judge(
+    results.map(({ result }) => result),
+    {
+      failures: groupByCause(failing).map(([first]) => toFailure(first)),
+      ...(complete ? remarks : { inconclusive: [createGap('complete', 'the check was interrupted')] }),
+    },
+  )
+  return { ...verdict, coverage: { ...verdict.coverage, workloads } }
 }
 
 /**
@@ -82,59 +163,63 @@ export function planVerifications(results: readonly ExperimentResult[], settings
  * @param verified The result of each job of `planVerifications`, in order.
  */
 export function buildManifestReport(
-  results: readonly ExperimentResult[],
+  results: readonly RunOutcome[],
   verified: readonly (SuggestedPatch | null | undefined)[],
-  settings: CheckSettings,
-  complete = true,
+  settings: ResolvedCheckSettings,
+  options: ReportOptions = {},
 ): ManifestCheckReport {
   const patches = new Map(planVerifications(results, settings).map(({ violation }, i) => [violation, verified[i]]))
   const toFinding = (group: [Occurrence, ...Occurrence[]]): Finding => {
-    const [{ job, violation }] = group
+    const [{ run, violation }] = group
     const { patches: _, ...fields } = violation
     const patch = patches.get(violation)
-    const experiments = [...new Set(group.map((each) => each.job.experiment))]
-    const replay = `new ManifestCheck(manifests, options).replay(${JSON.stringify(job)})`
     return {
-      experiment: job.experiment,
+      experiment: run.job.experiment,
       ...fields,
       ...(patch && { patch, fix: patch.description }),
       verified: Boolean(patch),
-      experiments,
-      job,
-      replay,
+      experiments: [...new Set(group.map((each) => each.run.job.experiment))],
+      job: run.job,
+      seed: run.result.seed,
+      replay: `new ManifestCheck(manifests, options).replay(${JSON.stringify(run.job)})`,
     }
   }
-  const active = listOccurrences(results, settings)
-  const { failOn = 'error' } = settings
-  const failing = active.filter(({ violation }) => violation.severity === 'error' || failOn === 'warning')
-  const names = EXPERIMENT_NAMES.filter((name) => isSelected(settings, name))
+  const { active, suppressed } = listOccurrences(results, settings)
+  const failingSeverities = { error: ['error'], warning: ['error', 'warning'], never: [] as string[] }[settings.failOn]
+  const failing = active.filter(({ violation }) => failingSeverities.includes(violation.severity))
+  const names = listSelectedExperiments(settings)
+  const untested = new Map(results.flatMap((run) => run.untested).map((each) => [JSON.stringify(each), each]))
+  const listRuns = (name: ExperimentName) => results.filter(({ job }) => job.experiment === name)
   const getStatus = (object: string, name: ExperimentName): CheckStatus => {
     const severities = active
-      .filter(({ job, violation }) => job.experiment === name && (violation.workload ?? violation.object) === object)
+      .filter(({ run, violation }) => run.job.experiment === name && getSubject(violation) === object)
       .map(({ violation }) => violation.severity)
     if (severities.length > 0) return severities.includes('error') ? 'error' : 'warning'
-    return results.some(({ job, workloads }) => job.experiment === name && workloads.includes(object))
-      ? 'passed'
-      : 'not-run'
+    const runs = listRuns(name)
+    if (runs.some((run) => run.untested.some((each) => each.object === object))) return 'untested'
+    const own = runs.filter(({ workloads }) => workloads.includes(object))
+    if (own.length === 0) return 'not-run'
+    return own.some(({ result }) => result.failures.length > 0) ? 'error' : 'passed'
   }
   const rows = new Set([
-    ...results.flatMap(({ workloads }) => workloads),
-    ...active.map(({ violation }) => violation.workload ?? violation.object),
+    ...results.flatMap((run) => [...run.workloads, ...run.untested.map(({ object }) => object)]),
+    ...active.map(({ violation }) => getSubject(violation)),
   ])
   return {
-    ok: complete && (failOn === 'never' || failing.length === 0),
-    complete,
+    ...judgeCheck(results, failing, settings, options),
+    complete: options.complete ?? true,
     experiments: names.map((name) => {
-      const runs = results.filter(({ job }) => job.experiment === name).length
-      return { name, runs, passed: runs === 0 ? null : !failing.some(({ job }) => job.experiment === name) }
+      const runs = listRuns(name).filter(hasTested)
+      const hasFailed = (run: RunOutcome) => run.result.failures.length > 0 || failing.some((each) => each.run === run)
+      return { name, runs: runs.length, passed: runs.length === 0 ? null : !runs.some(hasFailed) }
     }),
     workloads: [...rows].map((object) => ({
       object,
       results: Object.fromEntries(names.map((name) => [name, getStatus(object, name)])),
     })),
     findings: groupByCause(active).map(toFinding),
-    suppressed: groupByCause(listOccurrences(results, settings, true)).map(toFinding),
+    suppressed: groupByCause(suppressed).map(toFinding),
     measurements: results.flatMap(({ measurements }) => measurements),
-    assumptions: mergeSimulatorAssumptions(...results.map(({ assumptions }) => assumptions)),
+    untested: [...untested.values()],
   }
 }

@@ -1,8 +1,9 @@
 /** The options, jobs and results of `checkManifests`. Jobs and results are JSON data. */
-import type { SimulatorAssumption } from '#api/assumptions/assumption'
 import type { ExperimentName, ManifestProperty } from '#cluster/options/check-settings'
 import type { ClusterOptions } from '#cluster/options/options'
 import type { Recording } from '#runtime/record'
+import type { Coverage, RunResult, Verdict } from '../engine/verdict.ts'
+import type { FindingCause } from './causes.ts'
 
 /** A strategic merge patch for an input object, identified as `Kind/namespace/name`. */
 export interface SuggestedPatch {
@@ -30,8 +31,10 @@ export interface Violation {
   readonly line?: number
   /** The affected workload, where that is another object. */
   readonly workload?: string | undefined
-  /** A short identifier of the cause. Violations with the same object and cause are merged. */
-  readonly cause: string
+  /** Violations with the same object, cause and address are merged. */
+  readonly cause: FindingCause
+  /** What cannot be reached: the `host:port` of a `dependency`, or the Service of a `backend`. */
+  readonly address?: string
   readonly message: string
   readonly evidence: readonly string[]
   readonly fix: string
@@ -49,6 +52,13 @@ export interface Measurement {
   readonly outageMs?: number
 }
 
+/** An object on which an experiment could not act, or had no effect. */
+export interface UntestedObject {
+  readonly experiment: ExperimentName
+  readonly object: string
+  readonly reason: string
+}
+
 /** The ready pods of a workload (a step function), or the failed requests to a Service so far (piecewise linear). */
 export interface TimeSeries {
   readonly object: string
@@ -60,12 +70,18 @@ export interface ExperimentResult {
   readonly job: ExperimentJob
   readonly violations: readonly Violation[]
   readonly measurements: readonly Measurement[]
+  readonly untested: readonly UntestedObject[]
   /** The workloads that the run acted on. */
   readonly workloads: readonly string[]
   readonly series: readonly TimeSeries[]
-  readonly assumptions: readonly SimulatorAssumption[]
-  /** Present if there are violations. It lacks the cluster options, which may contain code. */
-  readonly recording?: Omit<Recording, 'setting'>
+  /** Its failures are those that the engine found, such as the crash of a controller. */
+  readonly result: RunResult
+  /** The virtual time at the end of the run. */
+  readonly endMs: number
+  /** The custom resources of the input, as `Kind/namespace/name`. */
+  readonly customObjects: readonly string[]
+  /** It lacks the cluster options, which may contain code. */
+  readonly recording: Omit<Recording, 'setting'>
 }
 
 /** Re-runs an experiment with each suggested patch until one passes. */
@@ -86,18 +102,26 @@ export interface Finding extends Omit<Violation, 'patches'> {
   readonly verified: boolean
   readonly patch?: SuggestedPatch
   readonly job: ExperimentJob
+  readonly seed: number
   /** How to repeat the run: a command from the CLI, or an expression from the library. */
   readonly replay: string
+  /** The command that opens the run in the inspector. Absent in the library: pass the replay to `writeReport`. */
+  readonly inspect?: string
 }
 
-export type CheckStatus = 'passed' | 'warning' | 'error' | 'not-run'
+/** `untested`: the experiment could not act, or had no effect. `not-run`: it does not apply to the object. */
+export type CheckStatus = 'passed' | 'warning' | 'error' | 'untested' | 'not-run'
 
-export interface ManifestCheckReport {
-  /** Whether the check is complete and has no finding at or above `failOn`. */
-  readonly ok: boolean
+export interface ManifestCoverage extends Coverage {
+  /** The number of workloads that were tested. */
+  readonly workloads: number
+}
+
+/** A verdict whose failures are the violations at or above `failOn`. See docs/guides/check-manifests.md. */
+export interface ManifestCheckReport extends Verdict<ManifestCoverage> {
   /** False if planned runs are missing, for example after Ctrl-C. */
   readonly complete: boolean
-  /** An experiment with nothing to act on has no runs, and `passed` is null. */
+  /** `runs` counts the runs that tested something. Without any, `passed` is null. */
   readonly experiments: readonly {
     readonly name: ExperimentName
     readonly runs: number
@@ -110,7 +134,7 @@ export interface ManifestCheckReport {
   readonly findings: readonly Finding[]
   readonly suppressed: readonly Finding[]
   readonly measurements: readonly Measurement[]
-  readonly assumptions: readonly SimulatorAssumption[]
+  readonly untested: readonly UntestedObject[]
 }
 
 export type ManifestClusterOptions = Partial<ClusterOptions>

@@ -140,8 +140,9 @@ function describeFailure(context: Context): RequestFailure | undefined {
   }
   const { kind, hop, reason } = outcome
   const error = kind === 'pending' || kind === 'dropped' ? 'timeout' : kind
-  if (ip !== '') return { hop, error, reason }
-  return { hop: 'dns', error, reason: `the query for ${request.host} failed at ${hop}: ${reason}` }
+  const denial = 'policies' in outcome && { policies: outcome.policies }
+  if (ip !== '') return { hop, error, reason, ...denial }
+  return { hop: 'dns', error, reason: `the query for ${request.host} failed at ${hop}: ${reason}`, ...denial }
 }
 
 /** Reports what the last reply implies, and closes the connection unless it is kept alive. */

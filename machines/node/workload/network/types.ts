@@ -40,6 +40,8 @@ export interface RequestFailure {
   readonly error: 'unknown-host' | 'refused' | 'unreachable' | 'reset' | 'timeout' | 'status'
   /** The cause, which a real client would not see. */
   readonly reason: string
+  /** The NetworkPolicies that denied it, as `namespace/name`. */
+  readonly policies?: readonly string[]
 }
 /** The result of one request. */
 export interface RequestResult {

@@ -1,105 +1,93 @@
-/** Plans and runs experiments. */
+/** The table of experiments, and how one of them runs on the test engine. */
 
 import { KubectlError } from '#cluster/kubectl'
 import type { ExperimentName } from '#cluster/options/check-settings'
+import { runTest } from '../../engine/run.ts'
+import type { RunResult } from '../../engine/verdict.ts'
 import type { Baseline } from '../baseline.ts'
-import { listMountedFiles } from '../dependencies.ts'
-import { ExperimentRun } from '../experiment-run.ts'
-import { getId, hasRollouts, isLongRunning } from '../objects.ts'
-import { isSelected } from '../report.ts'
+import { CannotActError, type Experiment, ExperimentRun } from '../experiment-run.ts'
 import type { ExperimentJob } from '../types.ts'
-import { getZone, listWorkerNodes, runControlPlaneOutage, runDrain, runNodeLoss, spansNodes } from './infrastructure.ts'
-import { runConfigChange, runDeploy, runReapply, runTeardown } from './lifecycle.ts'
-import { runBadRelease, runPodLoss, runRollout, runScale } from './releases.ts'
+import { consecutiveDrains, controlPlaneOutage, drain, nodeLoss, zoneLoss } from './infrastructure.ts'
+import { configChange, deploy, reapply, teardown } from './lifecycle.ts'
+import { badRelease, cordonedRollout, podDeletion, rollout, scale, totalPodLoss } from './releases.ts'
 
-const EXPERIMENTS: Readonly<Record<ExperimentName, (run: ExperimentRun) => void>> = {
-  deploy: runDeploy,
-  reapply: runReapply,
-  rollout: runRollout,
-  'bad-release': runBadRelease,
-  'config-change': runConfigChange,
-  scale: runScale,
-  'pod-loss': runPodLoss,
-  drain: runDrain,
-  'node-loss': runNodeLoss,
-  'zone-loss': runNodeLoss,
-  'control-plane-outage': runControlPlaneOutage,
-  teardown: runTeardown,
+interface ExperimentEntry {
+  /** What the input must have, to complete "it needs …". */
+  readonly needs: string
+  readonly main: Experiment
+  readonly cordoned?: Experiment
+  readonly all?: Experiment
 }
 
-export function planExperiments({ cluster, healthy, settings }: Baseline): ExperimentJob[] {
-  const running = healthy.filter(isLongRunning)
-  const updatable = running.filter(hasRollouts)
-  const scalable = running.filter(({ object }) => !['DaemonSet', 'Pod'].includes(object.kind))
-  const plan = (
-    experiment: ExperimentName,
-    targets: readonly (string | { id: string })[],
-    variant?: ExperimentJob['variant'],
-  ): ExperimentJob[] =>
-    [...new Set(targets)].map((target) => ({
-      experiment,
-      target: typeof target === 'string' ? target : target.id,
-      ...(variant && { variant }),
-    }))
-  const workers = listWorkerNodes(cluster)
-  const occupied = workers.filter((node) => running.some(({ pods }) => pods.some(({ spec }) => spec.nodeName === node)))
-  const countNodes = (zone: string) => workers.filter((node) => getZone(cluster, node) === zone).length
-  // Losing a zone of one node is the same as losing that node, so node-loss covers all but one such zone.
-  const zones = occupied
-    .flatMap((node) => getZone(cluster, node) ?? [])
-    .filter(
-      (zone, i) =>
-        countNodes(zone) < workers.length && (i === 0 || !isSelected(settings, 'node-loss') || countNodes(zone) > 1),
-    )
-  const sources = running
-    .flatMap((workload) => listMountedFiles(cluster, workload))
-    .filter(({ source }) => !source.immutable)
-  return [
-    { experiment: 'deploy' },
-    { experiment: 'reapply' },
-    ...plan('rollout', updatable),
-    ...plan('rollout', scalable.filter(hasRollouts), 'cordoned'),
-    ...plan('bad-release', updatable),
-    ...plan(
-      'config-change',
-      sources.map(({ source }) => getId(source)),
-    ),
-    ...plan('scale', scalable),
-    ...plan(
-      'pod-loss',
-      running.filter(({ pods }) => pods.length > 1),
-    ),
-    ...plan('pod-loss', running, 'all'),
-    ...plan('drain', workers.length > 1 ? occupied : []),
-    ...(running.some(spansNodes) ? [{ experiment: 'drain', variant: 'all' } as const] : []),
-    ...plan('node-loss', workers.length > 1 ? occupied : []),
-    ...plan('zone-loss', zones),
-    ...(running.length > 0 ? [{ experiment: 'control-plane-outage' } as const] : []),
-    { experiment: 'teardown' },
-  ]
+const ROLLING_WORKLOAD = 'a ready Deployment, StatefulSet or DaemonSet'
+const READY_POD = 'a workload with a ready pod'
+
+export const EXPERIMENTS: Readonly<Record<ExperimentName, ExperimentEntry>> = {
+  deploy: { needs: 'a workload', main: deploy },
+  reapply: { needs: 'an object', main: reapply },
+  rollout: { needs: ROLLING_WORKLOAD, main: rollout, cordoned: cordonedRollout },
+  'bad-release': { needs: ROLLING_WORKLOAD, main: badRelease },
+  'config-change': { needs: 'a ready pod that mounts a ConfigMap or Secret', main: configChange },
+  scale: { needs: 'a ready workload with replicas', main: scale },
+  'pod-loss': { needs: READY_POD, main: podDeletion, all: totalPodLoss },
+  drain: { needs: `${READY_POD} on a worker node`, main: drain, all: consecutiveDrains },
+  'node-loss': { needs: `${READY_POD} on a worker node`, main: nodeLoss },
+  'zone-loss': { needs: `${READY_POD} on a worker node`, main: zoneLoss },
+  'control-plane-outage': { needs: READY_POD, main: controlPlaneOutage },
+  teardown: { needs: 'an object', main: teardown },
 }
 
-export function runExperiment(baseline: Baseline, job: ExperimentJob): ExperimentRun {
-  const run = new ExperimentRun(baseline, job)
-  try {
-    EXPERIMENTS[job.experiment](run)
-  } catch (error) {
-    if (!(error instanceof KubectlError)) throw error
-    const evidence = error.result.lines.filter((line) => !/ (created|configured|unchanged)$/.test(line)).slice(0, 3)
-    const named = baseline.objects.find(({ metadata }) => evidence.join().includes(`"${metadata.name}"`))
-    const object = job.target?.includes('/')
-      ? job.target
-      : getId(named ?? (baseline.objects[0] as Baseline['objects'][number]))
-    const message = `the API rejected ${run.description || job.experiment}`
-    run.violations.push({
-      property: 'completes',
-      severity: 'error',
-      object,
-      cause: 'rejected',
-      message,
-      evidence,
-      fix: 'Correct what the error names.',
-    })
-  }
-  return run
+export const getExperiment = ({ experiment, variant }: ExperimentJob): Experiment | undefined =>
+  EXPERIMENTS[experiment][variant ?? 'main']
+
+export const planExperiments = (baseline: Baseline, names: readonly ExperimentName[]) =>
+  names.flatMap((experiment) =>
+    ([undefined, 'cordoned', 'all'] as const).flatMap((variant) => {
+      const job = { experiment, ...(variant && { variant }) }
+      const plans = getExperiment(job)?.plan(baseline) ?? []
+      return plans.map(({ target }): ExperimentJob => ({ experiment, ...(target && { target }), ...job }))
+    }),
+  )
+
+/** The result holds only what the engine found, such as the crash of a controller. `run` has the violations. */
+export function runExperiment(baseline: Baseline, job: ExperimentJob): { run: ExperimentRun; result: RunResult } {
+  const experiment = getExperiment(job)
+  const plan = experiment?.plan(baseline).find(({ target }) => target === job.target)
+  const fallback = { description: job.experiment, affected: [{ id: job.target ?? job.experiment }] }
+  const run = new ExperimentRun(baseline, job.experiment, plan ?? fallback)
+  let isOwnError = false
+  const { result, error } = runTest(
+    run.cluster,
+    (test) => {
+      try {
+        if (experiment === undefined || plan === undefined) throw new CannotActError('its target does not run')
+        if (plan.obstacle !== undefined) throw new CannotActError(plan.obstacle)
+        perform(experiment, run)
+        test.countCheck(job.experiment)
+      } catch (error) {
+        const reason = explainObstacle(error, run.description)
+        if (reason === undefined) {
+          // An exception of the user's controllers or webhooks has ended the run already.
+          isOwnError = !test.hasEnded
+          throw error
+        }
+        for (const id of run.affected) run.skip(id, reason)
+      }
+    },
+    { names: false, invariants: false },
+  )
+  if (isOwnError) throw error
+  return { run, result }
+}
+
+function perform({ traffic, keepsPods, disrupt, properties }: Experiment, run: ExperimentRun): void {
+  if (traffic !== undefined) run.startTraffic(traffic, keepsPods === true)
+  disrupt(run)
+  run.monitor.stopTraffic()
+  for (const check of properties) check(run)
+}
+
+function explainObstacle(error: unknown, description: string): string | undefined {
+  if (error instanceof KubectlError) return `the API rejected ${description}: ${error.result.lines.join(' ')}`
+  return error instanceof CannotActError ? error.message : undefined
 }

@@ -1,60 +1,97 @@
 /** Experiments on nodes and the control plane. */
 import type { Cluster } from '#cluster/cluster'
-import type { Workload } from '#cluster/queries/workloads'
-import { listApiServers } from '#cluster/topology/topology'
-import { checkDeclarations } from '../declarations.ts'
-import type { ExperimentRun } from '../experiment-run.ts'
+import { KubectlError, type KubectlResult } from '#cluster/kubectl'
+import { listSelectedExperiments } from '#cluster/options/check-settings'
+import { getController, type Workload } from '#cluster/queries/workloads'
+import { listApiServers, listControlPlaneHosts } from '#cluster/topology/topology'
+import type { Pod } from '#protocol/objects'
+import type { Baseline } from '../baseline.ts'
+import { checkAutoscalerMinimums, checkBudgets, measureSpread } from '../declarations.ts'
+import { CannotActError, type Experiment, type ExperimentRun, type RunPlan } from '../experiment-run.ts'
 import { addReplica } from '../fixes.ts'
-import { measureDowntimeMs } from '../monitor.ts'
+import { formatChanges, measureDowntimeMs } from '../monitor.ts'
 import { formatSeconds, getId, isOnLiveNode, isServing, isTerminating, listBudgets } from '../objects.ts'
-import { checkAvailability, checkInvoluntaryDisruption, checkVoluntaryDisruption } from '../properties.ts'
+import { checkAvailability, checkBystanders, checkRecovery, checkRequests, DOWNTIME_CAUSES } from '../properties.ts'
+import type { Violation } from '../types.ts'
 
 /** The node monitor's grace period, the default toleration of five minutes, and a margin. */
 const PAST_EVICTION = '6m10s'
 /** A volume is detached from a dead node six minutes after its pod was evicted. */
 const FORCED_DETACH_MS = 420_000
+const DEAD_NODE_FIX = 'Delete a dead node, or taint it with node.kubernetes.io/out-of-service.'
 
-export const getZone = (cluster: Cluster, node: string): string | undefined =>
-  cluster.node(node).object?.metadata.labels?.['topology.kubernetes.io/zone']
-const listWorkloadsOn = ({ running }: ExperimentRun, nodes: readonly string[]): Workload[] =>
+const getZone = (cluster: Cluster, node: string): string =>
+  cluster.node(node).object?.metadata.labels?.['topology.kubernetes.io/zone'] ?? ''
+const listWorkloadsOn = ({ running }: Baseline, nodes: readonly string[]): Workload[] =>
   running.filter(({ pods }) => pods.some(({ spec }) => nodes.includes(spec.nodeName ?? '')))
 
-export const listWorkerNodes = (cluster: Cluster): string[] =>
+const listWorkerNodes = (cluster: Cluster): string[] =>
   cluster
     .get('nodes')
     .map(({ metadata }) => metadata.name)
-    .filter((name) => !name.startsWith('cp-'))
+    .filter((name) => !listControlPlaneHosts(cluster.options).includes(name))
+const listZoneNodes = (cluster: Cluster, zone: string): string[] =>
+  listWorkerNodes(cluster).filter((node) => getZone(cluster, node) === zone)
+const listOccupiedNodes = (baseline: Baseline): string[] =>
+  listWorkerNodes(baseline.cluster).filter((node) => listWorkloadsOn(baseline, [node]).length > 0)
+
+const planEachNode =
+  (action: string) =>
+  (baseline: Baseline): RunPlan[] =>
+    listOccupiedNodes(baseline).map((node) => ({
+      target: node,
+      description: `${action} of ${node}`,
+      affected: listWorkloadsOn(baseline, [node]),
+      obstacle: listWorkerNodes(baseline.cluster).length > 1 ? undefined : 'the cluster has only one worker (--nodes)',
+    }))
 
 /** Whether it takes more than one drain to evict all of the workload's pods. */
-export const spansNodes = ({ object, pods }: Workload): boolean =>
+const spansNodes = ({ object, pods }: Workload): boolean =>
   object.kind !== 'DaemonSet' && new Set(pods.map(({ spec }) => spec.nodeName)).size > 1
 
-/** Returns the result of `kubectl drain`, or undefined if it stops making progress. */
-function drainNode(run: ExperimentRun, node: string) {
-  const { cluster, monitor } = run
-  const command = cluster.kubectl.start({ command: 'drain', node })
-  const limitMs = cluster.now + 12 * run.progressTimeoutMs
-  while (
-    !cluster.kubectl.getResult(command) &&
-    cluster.now < Math.min(limitMs, monitor.lastProgressMs + run.progressTimeoutMs)
-  )
-    cluster.run('1s')
-  return cluster.kubectl.getResult(command)
+const listPodsToEvict = (cluster: Cluster, node: string): Pod[] =>
+  cluster
+    .get('pods')
+    .filter((pod) => pod.spec.nodeName === node && !['DaemonSet', 'Node'].includes(getController(pod)?.kind ?? ''))
+
+/**
+ * Returns the result of `kubectl drain`, or undefined if it stops making progress.
+ *
+ * @throws {KubectlError} When a request is rejected for another reason than the budgets.
+ */
+function drainNode(run: ExperimentRun, node: string): KubectlResult | undefined {
+  const { cluster } = run
+  const command = { command: 'drain', node } as const
+  const id = cluster.kubectl.start(command)
+  run.waitUntil(() => cluster.kubectl.getResult(id) !== undefined)
+  const result = cluster.kubectl.getResult(id)
+  const budgetsOverlap = listPodsToEvict(cluster, node).some((pod) => listBudgets(cluster, pod).length > 1)
+  if (result?.code && !budgetsOverlap) throw new KubectlError(command, result)
+  return result
 }
 
 /** As in a node upgrade, only disruption budgets make the next drain wait for the replacement pods. */
-function runConsecutiveDrains(run: ExperimentRun): void {
-  const { cluster, monitor } = run
-  run.description = 'consecutive drains of all nodes'
-  run.affected = run.running.filter(spansNodes).map(({ id }) => id)
-  for (const node of listWorkerNodes(cluster)) {
-    if (drainNode(run, node)?.code !== 0) {
-      run.measure(`Node/${node}`, `not checked: ${run.description} stopped at this node`)
-      break
+export const consecutiveDrains: Experiment = {
+  plan({ running }) {
+    const affected = running.filter(spansNodes)
+    return affected.length > 0 ? [{ description: 'consecutive drains of all nodes', affected }] : []
+  },
+  targetsNodes: true,
+  disrupt(run) {
+    for (const node of listWorkerNodes(run.cluster)) {
+      if (drainNode(run, node)?.code !== 0) {
+        run.measure(`Node/${node}`, `not checked: ${run.description} stopped at this node`)
+        break
+      }
+      run.cluster.kubectl.uncordon(node)
     }
-    cluster.kubectl.uncordon(node)
-  }
-  run.settle()
+    run.settle()
+  },
+  properties: [checkUnprotectedWorkloads],
+}
+
+function checkUnprotectedWorkloads(run: ExperimentRun): void {
+  const { cluster, monitor } = run
   for (const history of monitor.histories) {
     const { workload, log } = history
     const downtimeMs = measureDowntimeMs(history, cluster.now)
@@ -68,38 +105,39 @@ function runConsecutiveDrains(run: ExperimentRun): void {
       object: workload.id,
       cause: 'no-budget',
       message: `0 of ${workload.pods.length} replicas were ready for ${formatSeconds(downtimeMs)} during ${run.description}`,
-      evidence: log.slice(0, 4),
+      evidence: formatChanges(log),
       assumption: 'A node upgrade drains the next node as soon as the previous one is empty.',
       fix: 'Select its pods with a PodDisruptionBudget that has maxUnavailable: 1.',
     })
   }
 }
 
-export function runDrain(run: ExperimentRun): void {
-  const { cluster } = run
-  const node = run.job.target
-  if (node === undefined) return runConsecutiveDrains(run)
-  run.begin(`a drain of ${node}`, listWorkloadsOn(run, [node]), 'voluntary')
-  const result = drainNode(run, node)
-  if (result?.code !== 0) reportBlockedDrain(run, node, result?.lines.slice(-2) ?? [])
-  else {
+export const drain: Experiment = {
+  plan: planEachNode('a drain'),
+  traffic: 'voluntary',
+  targetsNodes: true,
+  disrupt(run) {
+    const { cluster, target: node } = run
+    const result = drainNode(run, node)
+    if (result?.code !== 0) return reportBlockedDrain(run, node, result?.lines.slice(-2) ?? [])
     for (const { id, problem } of run.settle()) run.measure(id, `${problem} until ${node} is uncordoned`)
     cluster.kubectl.uncordon(node)
     run.reportUnsettled(run.settle(), 'ready')
-  }
-  checkVoluntaryDisruption(run)
-  checkDeclarations(run)
+  },
+  properties: [
+    checkBystanders,
+    checkAvailability({ ...DOWNTIME_CAUSES.placement, severity: 'error' }),
+    checkRequests,
+    checkBudgets,
+    checkAutoscalerMinimums,
+    measureSpread,
+  ],
 }
 
 function reportBlockedDrain(run: ExperimentRun, node: string, output: readonly string[]): void {
-  const { cluster } = run
-  const elapsed = formatSeconds(cluster.now - run.baseline.cluster.now)
-  const remaining = cluster
-    .get('pods')
-    .filter(
-      ({ spec, metadata }) =>
-        spec.nodeName === node && !['DaemonSet', 'Node'].includes(metadata.ownerReferences?.[0]?.kind ?? ''),
-    )
+  const { cluster, elapsed } = run
+  const remaining = listPodsToEvict(cluster, node)
+  if (remaining.length === 0) throw new CannotActError(`${run.description} did not finish, although no pod is left`)
   const common = { property: 'completes', severity: 'error' } as const
   for (const pod of remaining) {
     const workload = run.baseline.workloads.find(({ pods }) =>
@@ -132,7 +170,7 @@ function reportBlockedDrain(run: ExperimentRun, node: string, output: readonly s
       patch: { spec: { minAvailable: null, maxUnavailable: 1 } },
       description: 'Set maxUnavailable: 1.',
     }
-    const remedy =
+    const remedy: Pick<Violation, 'cause' | 'fix' | 'patches'> =
       budgets.length > 1
         ? { cause: 'overlapping-budgets', fix: 'Select each pod with only one PodDisruptionBudget.' }
         : {
@@ -142,30 +180,52 @@ function reportBlockedDrain(run: ExperimentRun, node: string, output: readonly s
           }
     run.violations.push({ ...common, object, workload: workload?.id, message, evidence, ...remedy })
   }
-  if (remaining.length === 0)
-    run.violations.push({
-      ...common,
-      object: `Node/${node}`,
-      cause: 'drain-failed',
-      message: `the drain of ${node} failed`,
-      evidence: output,
-      fix: 'Remove what rejects the requests of kubectl drain.',
-    })
 }
 
-export function runNodeLoss(run: ExperimentRun): void {
-  const { cluster, job } = run
-  const isLost = (node: string) => (job.experiment === 'zone-loss' ? getZone(cluster, node) : node) === job.target
-  const nodes = listWorkerNodes(cluster).filter(isLost)
-  run.begin(`the loss of ${job.target}`, listWorkloadsOn(run, nodes), 'involuntary')
-  for (const node of nodes) cluster.faults.powerOff(node)
+const LOSS_PROPERTIES = [checkStrandedPods, checkAvailability(DOWNTIME_CAUSES.placement), checkBystanders, checkRecovery]
+
+export const nodeLoss: Experiment = {
+  plan: planEachNode('the loss'),
+  traffic: 'involuntary',
+  targetsNodes: true,
+  disrupt: (run) => powerOff(run, [run.target]),
+  properties: LOSS_PROPERTIES,
+}
+
+export const zoneLoss: Experiment = {
+  ...nodeLoss,
+  plan(baseline) {
+    const { cluster, settings } = baseline
+    const zones = new Set(listOccupiedNodes(baseline).map((node) => getZone(cluster, node)))
+    return [...zones].flatMap((zone, i) => {
+      const nodes = listZoneNodes(cluster, zone)
+      // Losing a zone of one node is the same as losing that node, so node-loss covers all but one such zone.
+      if (i > 0 && nodes.length === 1 && listSelectedExperiments(settings).includes('node-loss')) return []
+      const isOnlyZone = nodes.length === listWorkerNodes(cluster).length
+      return {
+        ...(zone !== '' && { target: zone }),
+        description: `the loss of ${zone}`,
+        affected: listWorkloadsOn(baseline, nodes),
+        obstacle: isOnlyZone ? 'the workers are not in several zones (--zones, --nodes)' : undefined,
+      }
+    })
+  },
+  disrupt: (run) => powerOff(run, listZoneNodes(run.cluster, run.target)),
+}
+
+function powerOff(run: ExperimentRun, nodes: readonly string[]): void {
+  for (const host of nodes) run.cluster.faults.inject({ kind: 'power', host })
   run.monitor.sample()
-  cluster.run(PAST_EVICTION)
-  // Neither kind replaces a pod on a dead node, so there is nothing to wait for.
+  run.cluster.run(PAST_EVICTION)
+  // None of these kinds replaces a pod on a dead node, so there is nothing to wait for.
   const isPinned = ({ id, object }: Workload) =>
     run.affected.includes(id) && ['StatefulSet', 'DaemonSet', 'Pod'].includes(object.kind)
-  for (const workload of run.settle(Math.max(FORCED_DETACH_MS, run.progressTimeoutMs), isPinned))
-    reportUnrecovered(run, workload)
+  const movable = run.baseline.running.filter((workload) => !isPinned(workload))
+  for (const workload of run.settle(movable, FORCED_DETACH_MS)) reportUnrecovered(run, workload)
+}
+
+function checkStrandedPods(run: ExperimentRun): void {
+  const { cluster } = run
   for (const { workload, pods } of run.monitor.histories) {
     const stranded = [...pods.values()].filter((pod) => !isOnLiveNode(cluster, pod))
     if (workload.object.kind !== 'StatefulSet' || stranded.length === 0) continue
@@ -179,11 +239,9 @@ export function runNodeLoss(run: ExperimentRun): void {
         (pod) =>
           `Pod ${pod.metadata.name} is ${isTerminating(pod) ? 'Terminating' : 'still'} on ${pod.spec.nodeName}, whose kubelet cannot confirm that it stopped`,
       ),
-      fix: 'Delete a dead node, or taint it with node.kubernetes.io/out-of-service.',
+      fix: DEAD_NODE_FIX,
     })
   }
-  checkAvailability(run)
-  checkInvoluntaryDisruption(run)
 }
 
 function reportUnrecovered(run: ExperimentRun, workload: Workload): void {
@@ -205,21 +263,23 @@ function reportUnrecovered(run: ExperimentRun, workload: Workload): void {
       ...common,
       cause: 'dead-node',
       evidence: ['Its volume is still attached to the dead node'],
-      fix: 'Delete a dead node, or taint it with node.kubernetes.io/out-of-service.',
+      fix: DEAD_NODE_FIX,
     })
   else
     run.violations.push({ ...common, assumption: diagnosis.assumption ?? 'No node is added to replace the lost one.' })
 }
 
-export function runControlPlaneOutage(run: ExperimentRun): void {
-  const { cluster } = run
-  run.begin('a three-minute outage of the API servers', run.running, 'involuntary')
-  for (const server of listApiServers(cluster.options)) cluster.faults.stop(server)
-  cluster.run('3m')
-  for (const server of listApiServers(cluster.options)) cluster.faults.start(server)
-  // The kubelets report restarts only after they have reconnected.
-  cluster.run('1m')
-  run.reportUnsettled(run.settle(), 'recovers')
-  checkInvoluntaryDisruption(run)
-  checkAvailability(run)
+export const controlPlaneOutage: Experiment = {
+  plan: ({ running }) =>
+    running.length > 0 ? [{ description: 'a three-minute outage of the API servers', affected: running }] : [],
+  traffic: 'involuntary',
+  keepsPods: true,
+  disrupt(run) {
+    const { cluster } = run
+    for (const process of listApiServers(cluster.options)) cluster.faults.inject({ kind: 'stop', process, duration: '3m' })
+    // The kubelets report restarts only after they have reconnected, which takes up to a minute.
+    cluster.run('4m')
+    run.reportUnsettled(run.settle(), 'recovers')
+  },
+  properties: [checkBystanders, checkRecovery, checkAvailability(DOWNTIME_CAUSES.dependency)],
 }

@@ -4,151 +4,199 @@ import { planHooks, planInstall } from '#cluster/install'
 import { KubectlError } from '#cluster/kubectl'
 import { listWorkloads } from '#cluster/queries/readiness'
 import { getObjectCondition } from '#cluster/queries/views'
-import type { ApiObject, Deployment, Namespace } from '#protocol/objects'
-import { checkDeclarations } from '../declarations.ts'
+import { findUncheckedWorkloads } from '#cluster/queries/workload-coverage'
+import type { Workload } from '#cluster/queries/workloads'
+import type { ApiObject, CronJob, Deployment, Namespace } from '#protocol/objects'
+import type { Baseline } from '../baseline.ts'
+import {
+  checkAutoscalerMinimums,
+  checkAutoscalerMinimumsThroughout,
+  checkAutoscalerTargets,
+  checkBudgetSelectors,
+  checkBudgets,
+  checkDaemonSets,
+  checkSpread,
+} from '../declarations.ts'
 import { listMountedFiles, readValue } from '../dependencies.ts'
-import type { ExperimentRun } from '../experiment-run.ts'
-import { runInstallSteps } from '../hooks.ts'
-import { formatSeconds, getId, getNamespace, getResource, toReference } from '../objects.ts'
-import { checkVoluntaryDisruption } from '../properties.ts'
+import { CannotActError, type Experiment, type ExperimentRun } from '../experiment-run.ts'
+import { runLaterInstallSteps } from '../hooks.ts'
+import { formatSeconds, getId, getNamespace, getResource, isTerminating, toReference } from '../objects.ts'
+import { checkAvailability, checkBystanders, checkRequests, DOWNTIME_CAUSES } from '../properties.ts'
 
-/** Advances time until the condition holds or the progress timeout expires. */
-function waitFor(run: ExperimentRun, condition: () => boolean): void {
-  for (const limitMs = run.cluster.now + run.progressTimeoutMs; run.cluster.now < limitMs && !condition(); )
-    run.cluster.run('2s')
+const CHANGE_PROPERTIES = [checkBystanders, checkAvailability(DOWNTIME_CAUSES.placement), checkRequests]
+
+export const deploy: Experiment = {
+  plan: ({ cluster, workloads }) => [
+    {
+      description: 'the deployment',
+      affected: [...workloads, ...cluster.get('cronjobs').map((cronJob) => ({ id: getId(cronJob) }))],
+    },
+  ],
+  disrupt(run) {
+    const { cluster, baseline } = run
+    run.violations.push(...baseline.violations)
+    run.measurements.push(...baseline.connectivity.measurements)
+    const unchecked = findUncheckedWorkloads(cluster, baseline.workloads)
+    for (const { id } of baseline.workloads) if (unchecked.has(id)) run.skip(id, unchecked.get(id) as string)
+  },
+  properties: [
+    checkBudgets,
+    checkBudgetSelectors,
+    checkAutoscalerTargets,
+    checkAutoscalerMinimums,
+    checkDaemonSets,
+    checkSpread,
+    (run) => run.cluster.get('cronjobs').forEach((cronJob) => checkCronJob(run, cronJob)),
+  ],
 }
 
-export function runDeploy(run: ExperimentRun): void {
-  const { cluster, baseline } = run
-  const cronJobs = cluster.get('cronjobs').filter(({ spec }) => !spec.suspend)
-  run.description = 'the deployment'
-  run.affected = [...baseline.workloads.map(({ id }) => id), ...cronJobs.map(getId)]
-  run.violations.push(...baseline.violations)
-  run.measurements.push(...baseline.connectivity.measurements)
-  checkDeclarations(run)
-  // As `kubectl create job --from`, because a schedule may not fire for days.
-  for (const cronJob of cronJobs) {
-    const { ttlSecondsAfterFinished, ...spec } = cronJob.spec.jobTemplate.spec ?? {}
-    const job = {
-      apiVersion: 'batch/v1',
-      kind: 'Job',
-      metadata: { name: `${cronJob.metadata.name}-check`, ...getNamespace(cronJob) },
-      spec,
+/** Runs `kubectl create job --from`, because a schedule may not fire for days. */
+function checkCronJob(run: ExperimentRun, cronJob: CronJob): void {
+  const { cluster } = run
+  const object = getId(cronJob)
+  const { metadata: template, spec: { ttlSecondsAfterFinished, ...spec } = {} } = cronJob.spec.jobTemplate
+  if (cronJob.spec.suspend || ('suspend' in spec && spec.suspend)) return run.skip(object, 'it is suspended')
+  const metadata = { ...template, name: `${cronJob.metadata.name}-check`, ...getNamespace(cronJob) }
+  const job = { apiVersion: 'batch/v1', kind: 'Job', metadata, spec }
+  const { code, lines } = cluster.kubectl.attempt({ command: 'create', objects: cluster.read(job) })
+  if (code !== 0) return run.skip(object, `the API rejected a Job from its template: ${lines.join(' ')}`)
+  const getView = () => cluster.job(metadata.name, metadata.namespace)
+  run.waitUntil(() => getView().finished)
+  for (const workload of getView().complete ? [] : listWorkloads(cluster, getId(job)))
+    run.violations.push({
+      ...run.diagnose(workload),
+      object,
+      workload: object,
+      patches: [],
+      property: 'ready',
+      message: `its Job does not finish: ${workload.problem}`,
+    })
+}
+
+export const reapply: Experiment = {
+  plan: ({ running }) => [{ description: 'a second kubectl apply', affected: running }],
+  traffic: 'voluntary',
+  keepsPods: true,
+  disrupt(run) {
+    runLaterInstallSteps(run, planInstall(run.cluster, run.baseline.manifests, {}))
+    // An autoscaler corrects the replica count at its next sync.
+    run.cluster.run('20s')
+    run.reportUnsettled(run.settle(), 'ready')
+  },
+  properties: [checkBudgets, checkAutoscalerMinimumsThroughout, checkSpread, ...CHANGE_PROPERTIES],
+}
+
+const listFiles = ({ cluster, running }: Baseline) =>
+  running.flatMap((workload) =>
+    listMountedFiles(cluster, workload).map((file) => ({ ...file, workload, sourceId: getId(file.source) })),
+  )
+type WorkloadFile = ReturnType<typeof listFiles>[number]
+
+export const configChange: Experiment = {
+  plan(baseline) {
+    const files = listFiles(baseline)
+    return [...new Set(files.map(({ sourceId }) => sourceId))].map((target) => ({
+      target,
+      description: `a change to ${target}`,
+      affected: [...new Set(files.filter(({ sourceId }) => sourceId === target).map(({ workload }) => workload))],
+    }))
+  },
+  traffic: 'voluntary',
+  keepsPods: true,
+  disrupt(run) {
+    const { cluster } = run
+    const files = listFiles(run.baseline).filter(({ sourceId }) => sourceId === run.target)
+    const { source } = files[0] as WorkloadFile
+    if (source.immutable) throw new CannotActError(`${run.target} is immutable`)
+    const read = ({ workload: { object }, container, path }: WorkloadFile) =>
+      cluster.exec(toReference(object), ['cat', path], { ...getNamespace(object), container })
+    const before = files.map(read)
+    // A trailing newline changes the file without changing its meaning.
+    const data = Object.fromEntries(files.map(({ key }) => [key, `${readValue(source, key)}\n`]))
+    const patch = source.kind === 'Secret' ? { stringData: data } : { data }
+    cluster.kubectl.patch(toReference(source), patch, getNamespace(source))
+    cluster.run('2m')
+    for (const [i, file] of files.entries()) {
+      const { exitCode, stdout } = read(file)
+      if (exitCode !== 0) run.skip(file.workload.id, `${file.path} cannot be read`)
+      else if (stdout === before[i]?.stdout) reportStaleFile(run, file)
     }
-    cluster.apply(job)
-    const getView = () => cluster.job(job.metadata.name, job.metadata.namespace)
-    waitFor(run, () => getView().finished)
-    const object = getId(cronJob)
-    for (const workload of getView().complete ? [] : listWorkloads(cluster, getId(job)))
-      run.violations.push({
-        ...run.diagnose(workload),
-        object,
-        workload: object,
-        patches: [],
-        property: 'ready',
-        message: `its Job does not finish: ${workload.problem}`,
-      })
-  }
+  },
+  properties: CHANGE_PROPERTIES,
 }
 
-export function runReapply(run: ExperimentRun): void {
-  run.begin('a second kubectl apply', run.running, 'voluntary')
-  run.violations.push(...runInstallSteps(run.cluster, planInstall(run.cluster, run.baseline.manifests, {})))
-  // An autoscaler corrects the replica count at its next sync.
-  run.cluster.run('20s')
-  run.reportUnsettled(run.settle(), 'ready')
-  checkDeclarations(run)
-  checkVoluntaryDisruption(run)
+/** Finds the annotation with which Helm, Reloader or Wave replaces the workload's pods when `source` changes. */
+function findRolloutTrigger({ object }: Workload, source: ApiObject): string | undefined {
+  const ofPods = (object as Deployment).spec.template?.metadata?.annotations ?? {}
+  const annotations = { ...ofPods, ...object.metadata.annotations }
+  const reloader = `${source.kind.toLowerCase()}.reloader.stakater.com`
+  const isSearchable = source.metadata.annotations?.['reloader.stakater.com/match'] === 'true'
+  const switches = [
+    'reloader.stakater.com/auto',
+    `${reloader}/auto`,
+    'wave.pusher.com/update-on-config-change',
+    ...(isSearchable ? ['reloader.stakater.com/search'] : []),
+  ]
+  const listed = annotations[`${reloader}/reload`]?.split(',').map((name) => name.trim())
+  if (listed?.includes(source.metadata.name)) return `${reloader}/reload`
+  const hasChecksumPrefix = (key: string) => key.split('/')[0] === 'checksum'
+  return switches.find((key) => annotations[key] === 'true') ?? Object.keys(ofPods).find(hasChecksumPrefix)
 }
 
-export function runConfigChange(run: ExperimentRun): void {
-  const { cluster, job } = run
-  const files = run.running.flatMap((workload) =>
-    listMountedFiles(cluster, workload)
-      .filter(({ source }) => getId(source) === job.target)
-      .map((file) => ({ ...file, workload })),
-  )
-  const source = files[0]?.source
-  if (source === undefined) return
-  run.begin(
-    `a change to ${job.target}`,
-    files.map(({ workload }) => workload),
-    'voluntary',
-  )
-  const read = ({ workload: { object }, container, path }: (typeof files)[number]) =>
-    cluster.exec(toReference(object), ['cat', path], { ...getNamespace(object), container })
-  const before = files.map(read)
-  // A trailing newline changes the file without changing its meaning.
-  const data = Object.fromEntries(files.map(({ key }) => [key, `${readValue(source, key)}\n`]))
-  cluster.kubectl.patch(
-    toReference(source),
-    { [source.kind === 'Secret' ? 'stringData' : 'data']: data },
-    getNamespace(source),
-  )
-  cluster.run('2m')
-  for (const [i, file] of files.entries()) {
-    const { workload, container, path, usesSubPath } = file
-    const { exitCode, stdout } = read(file)
-    if (exitCode !== 0) run.measure(workload.id, `not checked: ${path} cannot be read`)
-    if (exitCode !== 0 || stdout !== before[i]?.stdout) continue
-    const message = `${path} still has its old content 120s after ${run.description}`
-    const annotations = {
-      ...workload.object.metadata.annotations,
-      ...(workload.object as Deployment).spec.template?.metadata?.annotations,
-    }
-    const trigger = Object.keys(annotations).find((name) => /checksum|hash|reloader/i.test(name))
-    if (trigger !== undefined)
-      run.measure(workload.id, `${message}; the annotation ${trigger} is assumed to cause a rollout`)
-    else
-      run.violations.push({
-        property: 'config-follows',
-        severity: 'warning',
-        object: workload.id,
-        cause: 'stale-file',
-        message,
-        evidence: [
-          usesSubPath
-            ? `Container ${container} mounts it with subPath, which the kubelet never updates`
-            : `Container ${container} read the same content`,
-        ],
-        fix: 'Mount the directory without subPath, or put a checksum of the configuration in a pod annotation.',
-      })
-  }
-  checkVoluntaryDisruption(run)
+function reportStaleFile(run: ExperimentRun, { workload, source, container, path, usesSubPath }: WorkloadFile): void {
+  const message = `${path} still has its old content 120s after ${run.description}`
+  const trigger = findRolloutTrigger(workload, source)
+  if (trigger !== undefined)
+    return run.measure(workload.id, `${message}; the annotation ${trigger} is assumed to cause a rollout`)
+  const observation = usesSubPath ? 'mounts it with subPath, which the kubelet never updates' : 'read the same content'
+  run.violations.push({
+    property: 'config-follows',
+    severity: 'warning',
+    object: workload.id,
+    cause: 'stale-file',
+    message,
+    evidence: [`Container ${container} ${observation}`],
+    fix: 'Mount the directory without subPath, or put a hash of the configuration in the pod annotation checksum/config.',
+  })
 }
 
 const SYSTEM_NAMESPACES = ['default', 'kube-system', 'kube-public', 'kube-node-lease']
+const isSystemNamespace = ({ kind, metadata }: ApiObject) =>
+  kind === 'Namespace' && SYSTEM_NAMESPACES.includes(metadata.name)
+const UNRELATED_NAMESPACE = { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'orrery-unrelated' } }
 
-export function runTeardown(run: ExperimentRun): void {
-  run.affected = run.baseline.workloads.map(({ id }) => id)
-  // The application must not prevent the deletion of other namespaces while it is installed.
-  const unrelated = { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'orrery-unrelated' } }
-  if (run.cluster.kubectl.attempt({ command: 'create', objects: run.cluster.read(unrelated) }).code === 0)
-    deleteAll(run, [unrelated])
-  run.violations.push(...runInstallSteps(run.cluster, planHooks(run.cluster, run.baseline.manifests, 'pre-delete')))
-  deleteAll(
-    run,
-    run.baseline.objects.filter(
-      ({ kind, metadata }) => kind !== 'Namespace' || !SYSTEM_NAMESPACES.includes(metadata.name),
-    ),
-  )
+export const teardown: Experiment = {
+  plan: ({ workloads }) => [{ description: 'the deletion of the input', affected: workloads }],
+  disrupt(run) {
+    const { cluster, baseline } = run
+    // The application must not prevent the deletion of other namespaces while it is installed.
+    const { code, lines } = cluster.kubectl.attempt({ command: 'create', objects: cluster.read(UNRELATED_NAMESPACE) })
+    const note = (id: string, reason: string) => run.measure(id, `not checked: ${reason}`)
+    if (code === 0) deleteAll(run, [UNRELATED_NAMESPACE], note)
+    else note(getId(UNRELATED_NAMESPACE), lines.join(' '))
+    runLaterInstallSteps(run, planHooks(cluster, baseline.manifests, 'pre-delete'))
+    const objects = baseline.objects.filter((object) => !isSystemNamespace(object))
+    deleteAll(run, objects, (id, reason) => run.skip(id, reason))
+  },
+  properties: [],
 }
 
-function deleteAll(run: ExperimentRun, objects: readonly ApiObject[]): void {
+/** @param onDenied Receives the objects whose deletion a policy denies. */
+function deleteAll(run: ExperimentRun, objects: readonly ApiObject[], onDenied: (id: string, reason: string) => void): void {
   const { cluster } = run
   const startMs = cluster.now
   const find = (object: ApiObject) => {
     const resource = getResource(cluster, object)
     return resource === undefined
       ? undefined
-      : cluster.object(resource, object.metadata.name, object.metadata.namespace)
+      : cluster.reader.find(resource, object.metadata.name, object.metadata.namespace)
   }
   // Controllers recreate some objects, such as the default ServiceAccount.
   const uids = new Set(objects.map((object) => find(object)?.metadata.uid))
   const listRemaining = () =>
     objects.flatMap((object) => find(object) ?? []).filter(({ metadata }) => uids.has(metadata.uid))
-  const errors = new Map<string, string>()
-  waitFor(run, () => {
+  const errors = new Map<string, KubectlError>()
+  const requestDeletions = (): void => {
     for (const object of listRemaining().filter(({ metadata }) => !metadata.deletionTimestamp)) {
       const { name, namespace } = object.metadata
       try {
@@ -161,16 +209,24 @@ function deleteAll(run: ExperimentRun, objects: readonly ApiObject[]): void {
         })
       } catch (error) {
         if (!(error instanceof KubectlError)) throw error
-        errors.set(getId(object), error.message)
+        errors.set(getId(object), error)
       }
     }
+  }
+  // A deletion that is rejected may succeed once other objects are gone.
+  run.waitUntil(() => {
+    requestDeletions()
     return listRemaining().length === 0
   })
   const remaining = listRemaining()
   // Namespaces and CRDs only wait for their contents.
   const contents = remaining.filter(({ kind }) => !['Namespace', 'CustomResourceDefinition'].includes(kind))
-  for (const object of contents.length > 0 ? contents : remaining)
-    reportUndeleted(run, object, cluster.now - startMs, errors.get(getId(object)))
+  for (const object of contents.length > 0 ? contents : remaining) {
+    const error = isTerminating(object) ? undefined : errors.get(getId(object))
+    const isDenied = error !== undefined && error.result.status?.unavailableBackend === undefined
+    if (isDenied) onDenied(getId(object), error.message)
+    else reportUndeleted(run, object, cluster.now - startMs, error?.message)
+  }
 }
 
 function reportUndeleted(
@@ -202,13 +258,13 @@ function reportUndeleted(
       cause: 'unavailable-api',
       fix: 'Remove the APIService, or deploy the Service that backs it.',
     })
-  else if (error !== undefined && !object.metadata.deletionTimestamp)
+  else if (error !== undefined)
     violations.push({
       ...common,
       severity: 'error',
       object: getId(object),
       cause: 'deletion-rejected',
-      fix: 'Delete it before the component that rejects the request.',
+      fix: 'Delete it before the webhook that the request needs, or set failurePolicy: Ignore.',
     })
   else
     violations.push({

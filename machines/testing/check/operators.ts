@@ -1,0 +1,38 @@
+/** Operators in pods do not run, so the pods that they would create are missing. */
+import { distance } from 'fastest-levenshtein'
+import type { SimulatorAssumption } from '#api/assumptions/assumption'
+import { findResourceByName } from '#api/schema/schema'
+import type { Cluster } from '#cluster/cluster'
+import { listWorkloads } from '#cluster/queries/readiness'
+import type { Workload } from '#cluster/queries/workloads'
+import type { ApiObject } from '#protocol/objects'
+
+/** Two swapped letters are two edits. */
+const MAX_TYPO_EDITS = 2
+
+/** Lists the instances of the installed CRDs. */
+export const listCustomObjects = (cluster: Cluster): ApiObject[] =>
+  cluster
+    .get('customresourcedefinitions')
+    .filter(({ metadata }) => findResourceByName(cluster.profile, metadata.name) !== undefined)
+    .flatMap(({ metadata }) => cluster.reader.list(metadata.name))
+
+/**
+ * Returns the assumption that may explain why a Service or budget selects no pods: a custom resource in its namespace
+ * could own them, and it is not evidently meant for a workload of the input.
+ */
+export function findOperatorAssumption(
+  cluster: Cluster,
+  { metadata: { name, namespace } }: ApiObject,
+  selector: Readonly<Record<string, string>> = {},
+): SimulatorAssumption | undefined {
+  const isNear = (wanted: readonly string[], label: readonly string[]) =>
+    distance(wanted.join('='), label.join('=')) <= MAX_TYPO_EDITS
+  const nearlySelects = ({ metadata: { labels = {} } }: ApiObject) =>
+    Object.entries(selector).every((wanted) => Object.entries(labels).some((label) => isNear(wanted, label)))
+  const isIntended = ({ object: { metadata }, pods }: Workload) =>
+    metadata.namespace === namespace && (metadata.name === name || pods.some(nearlySelects))
+  const couldOwnPods = ({ metadata }: ApiObject) => (metadata.namespace ?? namespace) === namespace
+  if (!listCustomObjects(cluster).some(couldOwnPods) || listWorkloads(cluster).some(isIntended)) return undefined
+  return cluster.assumptions.find(({ feature }) => feature === 'operator')
+}
