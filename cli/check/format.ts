@@ -115,7 +115,9 @@ function formatMeasurements(measurements: readonly Measurement[], verbose: boole
 
 function formatUntested({ untested }: ManifestCheckReport, verbose: boolean): string[] {
   const lines = untested.map(({ experiment, object, reason }) => `${experiment} of ${object}: ${reason}`)
-  return lines.length === 0 ? [] : [colorize('bold', 'Not tested (?)'), ...(verbose ? lines : truncate(lines)).map(indent)]
+  return lines.length === 0
+    ? []
+    : [colorize('bold', 'Not tested (?)'), ...(verbose ? lines : truncate(lines)).map(indent)]
 }
 
 /** Formats the table, the findings and the measurements. Unless verbose, warnings of one cause share an entry. */
@@ -123,7 +125,12 @@ export function formatManifestReport(report: ManifestCheckReport, verbose = fals
   const groups = groupBy(report.findings, (finding) =>
     verbose || finding.severity === 'error' ? finding : finding.cause,
   )
-  return [formatTable(report), ...groups.map(formatFindingGroup), formatUntested(report, verbose), ...formatMeasurements(report.measurements, verbose)]
+  return [
+    formatTable(report),
+    ...groups.map(formatFindingGroup),
+    formatUntested(report, verbose),
+    ...formatMeasurements(report.measurements, verbose),
+  ]
     .filter((lines) => lines.length > 0)
     .map((lines) => `${lines.join('\n')}\n`)
     .join('\n')

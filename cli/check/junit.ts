@@ -54,8 +54,14 @@ export function formatJunit(
   const suites = new Map<string, TestCase[]>(
     report.experiments.map(({ name }) => [name, listTestCases(report, name, failOn)]),
   )
-  const toCase = (element: 'error' | 'system-out', prefix: string) => ({ message, details }: Diagnostic): TestCase =>
-    ({ name: prefix + message, element, message, text: details.join('\n') })
+  const toCase =
+    (element: 'error' | 'system-out', prefix: string) =>
+    ({ message, details }: Diagnostic): TestCase => ({
+      name: prefix + message,
+      element,
+      message,
+      text: details.join('\n'),
+    })
   const others = [
     ...runFailures.map(toCase('error', '')),
     ...report.inconclusive.map(toCase('error', 'inconclusive: ')),

@@ -25,7 +25,11 @@ export type RecordedExperiment = Omit<ExperimentResult, 'recording'> & { readonl
 type ExperimentTest = Extract<RecordedTest, { kind: 'experiment' }>
 
 const deploy = ({ input: { manifests, assumeMissing }, settings, options }: Omit<ExperimentTest, 'job'>) =>
-  new ManifestCheck(manifests.map(attachManifestSource), { ...settings, assumeMissing, cluster: restoreConfigCode(options) })
+  new ManifestCheck(manifests.map(attachManifestSource), {
+    ...settings,
+    assumeMissing,
+    cluster: restoreConfigCode(options),
+  })
 
 const record = (check: ManifestCheck, recording: Omit<Recording, 'setting'>, test: ExperimentTest): RunRecording => ({
   ...recording,
@@ -34,7 +38,11 @@ const record = (check: ManifestCheck, recording: Omit<Recording, 'setting'>, tes
 })
 
 /** Marks a failure in the recording of an experiment, and names the recording after it. */
-export const markFailure = (recording: RunRecording, { experiment }: ExperimentJob, failure: Diagnostic): RunRecording => ({
+export const markFailure = (
+  recording: RunRecording,
+  { experiment }: ExperimentJob,
+  failure: Diagnostic,
+): RunRecording => ({
   ...recording,
   failure: toRecordedFailure(`${experiment}: ${failure.object ?? failure.property}`, failure),
 })

@@ -2,7 +2,13 @@
 
 import { type CheckSettings, type ResolvedCheckSettings, resolveCheckSettings } from '#cluster/options/check-settings'
 import { formatSimulatorAssumptions } from '#cluster/queries/assumptions'
-import { buildManifestReport, formatExperimentJob, getCauseKey, getSubject, planVerifications } from '#testing/check/report'
+import {
+  buildManifestReport,
+  formatExperimentJob,
+  getCauseKey,
+  getSubject,
+  planVerifications,
+} from '#testing/check/report'
 import type { Finding, ManifestCheckReport } from '#testing/check/types'
 import { createDiagnostic } from '#testing/engine/verdict'
 import { EXIT_CODES } from '../errors.ts'
@@ -16,7 +22,14 @@ import { toClusterOptions } from '../options.ts'
 import { applyStrictMode, printSimulatorAssumptions, type StrictModeFlag } from '../output/assumptions.ts'
 import { writeOutputFile } from '../output/files.ts'
 import { printJson, printLine } from '../output/terminal.ts'
-import { formatFailure, formatRemarks, formatReplayCommands, formatVerdict, getExitCode, saveRecording } from '../output/verdict.ts'
+import {
+  formatFailure,
+  formatRemarks,
+  formatReplayCommands,
+  formatVerdict,
+  getExitCode,
+  saveRecording,
+} from '../output/verdict.ts'
 import { formatCounts, formatFindingDetails, formatManifestReport, formatSubject } from './format.ts'
 import { formatJunit } from './junit.ts'
 import { type ManifestJobSetup, markFailure, type RecordedExperiment } from './manifest-jobs.ts'
@@ -113,8 +126,9 @@ async function renderPage(
       workloads,
       failedObjects: [...violations.map(getSubject), ...untested.map(({ object }) => object)],
       notes: [
-...[...violations, ...measurements].map(({ object, message }) => `${object}: ${message}`),
-...untested.map(({ object, reason }) => `${object} was not tested: ${reason}`)],
+        ...[...violations, ...measurements].map(({ object, message }) => `${object}: ${message}`),
+        ...untested.map(({ object, reason }) => `${object} was not tested: ${reason}`),
+      ],
       series,
     })),
     tracedRun: findings[0] === undefined ? 0 : findRun(findings[0]),

@@ -53,7 +53,5 @@ export function listPortGaps({ config, network, program }: Container, port: numb
     ...(serves ?? []).map((served) => served.port),
   ]
   if (known.length === 0 || known.includes(port)) return []
-  return [
-    { feature: 'undeclared-port', detail: describePortGuess(port, serves === undefined ? 'open' : 'closed') },
-  ]
+  return [{ feature: 'undeclared-port', detail: describePortGuess(port, serves === undefined ? 'open' : 'closed') }]
 }

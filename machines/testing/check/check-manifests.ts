@@ -2,12 +2,16 @@
 
 import { applyStrategicMergePatch } from '#api/patch/strategic'
 import { findResourceByKind } from '#api/schema/schema'
-import { findResourceByName } from '#api/schema/schema'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import { type ApplyOptions, planInstall } from '#cluster/install'
 import { KubectlError } from '#cluster/kubectl'
-import { type CheckSettings, listSelectedExperiments, type ResolvedCheckSettings, resolveCheckSettings } from '#cluster/options/check-settings'
+import {
+  type CheckSettings,
+  listSelectedExperiments,
+  type ResolvedCheckSettings,
+  resolveCheckSettings,
+} from '#cluster/options/check-settings'
 import type { Manifests } from '#cluster/queries/resource-types'
 import { readApplication } from '#cluster/read-manifests'
 import { UsageError } from '#cluster/usage-error'

@@ -234,7 +234,7 @@ export class ConnectivityCheck {
         severity: isCertain ? 'error' : 'warning',
         assumption: isCertain ? undefined : 'The program connects to this address, and only the input provides it.',
         cause: 'dependency',
-address,
+        address,
         message: `${workload.id} cannot reach ${address}, which ${origin} names`,
         evidence: [describeFailure(address, result)],
         fix: policy
@@ -267,7 +267,7 @@ address,
           severity: spec ? 'error' : 'warning',
           assumption: spec ? undefined : 'Only the input provides Services.',
           cause: 'backend',
-address: name,
+          address: name,
           message: `the backend ${name}:${port?.number ?? port?.name} has 0 endpoints`,
           evidence: [
             port?.name && spec

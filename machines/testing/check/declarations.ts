@@ -78,7 +78,10 @@ export function checkBudgetSelectors(run: ExperimentRun): void {
       })
 }
 
-function findScaleTarget({ cluster }: ExperimentRun, { metadata, spec }: HorizontalPodAutoscaler): Workload | undefined {
+function findScaleTarget(
+  { cluster }: ExperimentRun,
+  { metadata, spec }: HorizontalPodAutoscaler,
+): Workload | undefined {
   const { kind, name } = spec.scaleTargetRef
   return listWorkloads(cluster, `${kind}/${metadata.namespace}/${name}`)[0]
 }
@@ -90,7 +93,9 @@ const lacksRequests = ({ spec }: HorizontalPodAutoscaler, { pods }: Workload): b
     const measured = pods
       .flatMap(({ spec }) => [...spec.containers, ...(spec.initContainers ?? []).filter((each) => each.restartPolicy)])
       .filter(({ name }) => name === (containerResource?.container ?? name))
-    return metric?.target.type === 'Utilization' && measured.some(({ resources }) => !resources?.requests?.[metric.name])
+    return (
+      metric?.target.type === 'Utilization' && measured.some(({ resources }) => !resources?.requests?.[metric.name])
+    )
   })
 
 export function checkAutoscalerTargets(run: ExperimentRun): void {

@@ -73,9 +73,10 @@ export function listConfiguration(cluster: Cluster, workload: Workload): Configu
       ]),
       { origin: 'its command', text: [...command, ...args].join(' ') },
     ]),
-    ...listMountedFiles(cluster, workload).map(
-      ({ source, key, path }) => ({ origin: path, text: readValue(source, key).replace(/^\s*#.*/gm, '') }),
-    ),
+    ...listMountedFiles(cluster, workload).map(({ source, key, path }) => ({
+      origin: path,
+      text: readValue(source, key).replace(/^\s*#.*/gm, ''),
+    })),
   ]
 }
 
@@ -86,7 +87,12 @@ const SCHEME_PORTS: Readonly<Record<string, number>> = { http: 80, https: 443 }
 const ADDRESS_WORDS = ['HOST', 'PGHOST', 'ADDR', 'ADDRESS', 'URL', 'URI', 'ENDPOINT', 'SERVER', 'SERVERS']
 /** Whether the last word of a name such as `DB_HOST` or `apiUrl` announces an address. */
 const isAddressVariable = (name = ''): boolean =>
-  ADDRESS_WORDS.includes(name.split(/[_.-]|(?<=[a-z])(?=[A-Z])/).at(-1)?.toUpperCase() ?? '')
+  ADDRESS_WORDS.includes(
+    name
+      .split(/[_.-]|(?<=[a-z])(?=[A-Z])/)
+      .at(-1)
+      ?.toUpperCase() ?? '',
+  )
 
 interface Dependency {
   readonly address: string

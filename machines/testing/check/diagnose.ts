@@ -1,8 +1,9 @@
 /** Derives the cause of an unready workload, and a fix, from the statuses and Events that Kubernetes produced. */
+
+import { getPodClaims } from '#api/storage/pod-claims'
 import type { Cluster } from '#cluster/cluster'
 import { getObjectCondition } from '#cluster/queries/views'
 import { findPodProblem, getContainerStatuses, type Workload } from '#cluster/queries/workloads'
-import { getPodClaims } from '#api/storage/pod-claims'
 import type { Event, Pod } from '#protocol/objects'
 import type { FindingCause } from './causes.ts'
 import { addStartupProbe, replaceBeforeCreating, useRecreate } from './fixes.ts'
@@ -33,13 +34,13 @@ const CAUSES: readonly Cause[] = [
   {
     cause: 'webhook',
     reasons: ['FailedCreate'],
-message: WEBHOOK_FAILURE,
+    message: WEBHOOK_FAILURE,
     fix: "Exempt the webhook's own namespace with a namespaceSelector, or set failurePolicy: Ignore.",
   },
   {
     cause: 'quota',
     reasons: ['FailedCreate'],
-message: /is forbidden: (exceeded|failed) quota: /,
+    message: /is forbidden: (exceeded|failed) quota: /,
     fix: 'Raise the ResourceQuota, and set the requests and limits that it covers.',
     suggest: replaceBeforeCreating,
   },
@@ -51,7 +52,7 @@ message: /is forbidden: (exceeded|failed) quota: /,
   {
     cause: 'multi-attach',
     reasons: ['FailedAttachVolume', 'VolumeRestrictions'],
-message: /^Multi-Attach error/,
+    message: /^Multi-Attach error/,
     fix: 'Use the Recreate strategy with one replica, or a StatefulSet with a volume per pod.',
     suggest: useRecreate,
   },
@@ -86,11 +87,16 @@ message: /^Multi-Attach error/,
   },
   { cause: 'out-of-memory', reasons: ['OOMKilled'], fix: 'Raise resources.limits.memory.' },
   { cause: 'evicted', reasons: ['Evicted'], fix: 'Raise the requests and limits of the resource that ran out.' },
-  { cause: 'runs-as-root', reasons: ['CreateContainerConfigError'], message: /^container(?: has runAsNonRoot|'s runAsUser) /, fix: 'Set securityContext.runAsUser to a non-zero ID.' },
+  {
+    cause: 'runs-as-root',
+    reasons: ['CreateContainerConfigError'],
+    message: /^container(?: has runAsNonRoot|'s runAsUser) /,
+    fix: 'Set securityContext.runAsUser to a non-zero ID.',
+  },
   {
     cause: 'missing-configuration',
     reasons: ['CreateContainerConfigError', 'FailedMount'],
-message: /(secret|configmap) ".*" not found|couldn't find key|non-existent/,
+    message: /(secret|configmap) ".*" not found|couldn't find key|non-existent/,
     fix: 'Add it to the input, or pass --assume-missing if it is created elsewhere.',
   },
   {
@@ -101,7 +107,7 @@ message: /(secret|configmap) ".*" not found|couldn't find key|non-existent/,
   {
     cause: 'liveness-probe',
     reasons: ['Unhealthy'],
-message: /^(Liveness|Startup) probe failed/,
+    message: /^(Liveness|Startup) probe failed/,
     fix: "Correct the probe's port and path, or allow more time.",
     suggest: addStartupProbe,
   },
@@ -131,7 +137,12 @@ const UNFINISHED_JOB: typeof UNKNOWN_CAUSE = {
 }
 
 /** The causes that one more schedulable node would remove. */
-export const NODE_SHORTAGE_CAUSES: readonly FindingCause[] = ['volume-topology', 'placement', 'capacity', 'node-selection']
+export const NODE_SHORTAGE_CAUSES: readonly FindingCause[] = [
+  'volume-topology',
+  'placement',
+  'capacity',
+  'node-selection',
+]
 
 function listWarnings(cluster: Cluster, { members, object }: Workload, afterRevision: number): Event[] {
   const uids = new Set(members.map(({ metadata }) => metadata.uid))
@@ -208,18 +219,22 @@ export function diagnoseUnready(
   const symptoms: Symptom[] = [
     ...events,
     ...starting.flatMap((pod) => listPodSymptoms(cluster, pod)),
-    ...exits.map(({ lastState }) => lastState?.terminated ?? {}).filter(({ reason }) => reason === 'OOMKilled'),
+    ...exits.flatMap(({ lastState }) => lastState?.terminated ?? []).filter(({ reason }) => reason === 'OOMKilled'),
     getObjectCondition(workload.object, 'Failed') ?? {},
   ]
   const isShown = ({ reasons, message: pattern }: Cause) =>
-    symptoms.some(({ reason = '', message }) => reasons.includes(reason) && (!message || pattern?.test(message) !== false))
+    symptoms.some(
+      ({ reason = '', message }) => reasons.includes(reason) && (!message || pattern?.test(message) !== false),
+    )
   const fallback = workload.object.kind === 'Job' ? UNFINISHED_JOB : UNKNOWN_CAUSE
   const { cause, fix, assumption, suggest } = CAUSES.find(isShown) ?? fallback
   const evidence = [
     ...[...starting, ...unready.filter(isTerminating)]
       .slice(0, 2)
       .map((pod) => `Pod ${pod.metadata.name} is ${findPodProblem(pod)}`.replace(/ preemption: .*/, '')),
-    ...exits.slice(0, 1).map(({ name, lastState }) => `Container ${name} last ended with ${lastState?.terminated?.reason}`),
+    ...exits
+      .slice(0, 1)
+      .map(({ name, lastState }) => `Container ${name} last ended with ${lastState?.terminated?.reason}`),
     ...unready.flatMap(describeRunningInitContainers).slice(0, 1),
     ...formatEvents(events),
   ]

@@ -26,7 +26,10 @@ export function checkRequests(run: ExperimentRun): void {
       run.measure(probe.service, message)
       continue
     }
-    const failures = outages.map(({ startMs, failed, reason }) => ({ atMs: startMs, text: `${failed} failed: ${reason}` }))
+    const failures = outages.map(({ startMs, failed, reason }) => ({
+      atMs: startMs,
+      text: `${failed} failed: ${reason}`,
+    }))
     const before = log.filter(({ atMs }) => atMs <= (outages[0]?.endMs ?? 0))
     run.violations.push({
       property: 'no-failed-requests',

@@ -110,7 +110,9 @@ function listGaps(results: readonly RunOutcome[], settings: ResolvedCheckSetting
 function describeMissingWorkloads(deployment: RunOutcome): Diagnostic {
   const reasons = [
     ...deployment.untested.map(({ object, reason }) => `${object}: ${reason}`),
-    ...deployment.customObjects.map((object) => `${object} was not rendered into pods, because operators do not run. Check its rendered manifests.`),
+    ...deployment.customObjects.map(
+      (object) => `${object} was not rendered into pods, because operators do not run. Check its rendered manifests.`,
+    ),
   ]
   const details = reasons.length > 0 ? reasons : ['The input has nothing that creates pods.']
   return { ...createGap('workloads', 'no workload was tested'), details }
@@ -121,7 +123,11 @@ function describeUnusedSuppression({ reason, ...selector }: Suppression, index: 
   const nearest = cause === undefined ? cause : findNearestName(cause, FINDING_CAUSES)
   const hint = nearest === cause ? '' : `; did you mean the cause "${nearest}"?`
   const property = `suppress[${index}]`
-  return createDiagnostic({ kind: 'name', property, message: `${property} matches no finding: ${JSON.stringify(selector)}${hint}` })
+  return createDiagnostic({
+    kind: 'name',
+    property,
+    message: `${property} matches no finding: ${JSON.stringify(selector)}${hint}`,
+  })
 }
 
 interface ReportOptions {

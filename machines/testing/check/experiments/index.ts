@@ -45,7 +45,7 @@ export const planExperiments = (baseline: Baseline, names: readonly ExperimentNa
     ([undefined, 'cordoned', 'all'] as const).flatMap((variant) => {
       const job = { experiment, ...(variant && { variant }) }
       const plans = getExperiment(job)?.plan(baseline) ?? []
-      return plans.map(({ target }): ExperimentJob => ({ experiment, ...(target && { target }), ...job }))
+      return plans.map(({ target }): ExperimentJob => ({ ...job, ...(target && { target }) }))
     }),
   )
 

@@ -182,7 +182,12 @@ function reportBlockedDrain(run: ExperimentRun, node: string, output: readonly s
   }
 }
 
-const LOSS_PROPERTIES = [checkStrandedPods, checkAvailability(DOWNTIME_CAUSES.placement), checkBystanders, checkRecovery]
+const LOSS_PROPERTIES = [
+  checkStrandedPods,
+  checkAvailability(DOWNTIME_CAUSES.placement),
+  checkBystanders,
+  checkRecovery,
+]
 
 export const nodeLoss: Experiment = {
   plan: planEachNode('the loss'),
@@ -276,7 +281,8 @@ export const controlPlaneOutage: Experiment = {
   keepsPods: true,
   disrupt(run) {
     const { cluster } = run
-    for (const process of listApiServers(cluster.options)) cluster.faults.inject({ kind: 'stop', process, duration: '3m' })
+    for (const process of listApiServers(cluster.options))
+      cluster.faults.inject({ kind: 'stop', process, duration: '3m' })
     // The kubelets report restarts only after they have reconnected, which takes up to a minute.
     cluster.run('4m')
     run.reportUnsettled(run.settle(), 'recovers')

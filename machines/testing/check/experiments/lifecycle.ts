@@ -182,7 +182,11 @@ export const teardown: Experiment = {
 }
 
 /** @param onDenied Receives the objects whose deletion a policy denies. */
-function deleteAll(run: ExperimentRun, objects: readonly ApiObject[], onDenied: (id: string, reason: string) => void): void {
+function deleteAll(
+  run: ExperimentRun,
+  objects: readonly ApiObject[],
+  onDenied: (id: string, reason: string) => void,
+): void {
   const { cluster } = run
   const startMs = cluster.now
   const find = (object: ApiObject) => {

@@ -79,7 +79,13 @@ function admitsOriginalTemplate({ cluster, workload: { object, pods } }: Experim
   const metadata = { ...(object as Deployment).spec.template.metadata, generateName: `${object.metadata.name}-` }
   const body = { apiVersion: 'v1', kind: 'Pod', metadata, spec: pods[0]?.spec }
   try {
-    cluster.kubectl.request({ verb: 'create', resource: 'pods', ...getNamespace(object), body, options: { dryRun: true } })
+    cluster.kubectl.request({
+      verb: 'create',
+      resource: 'pods',
+      ...getNamespace(object),
+      body,
+      options: { dryRun: true },
+    })
     return true
   } catch (error) {
     if (error instanceof KubectlError) return false
@@ -205,7 +211,11 @@ export const totalPodLoss: Experiment = {
     deletePods(run, Infinity, { gracePeriodSeconds: 1 })
   },
   // No number of replicas survives the loss of all, but the loss of a single pod is likely.
-  properties: [(run) => run.workload.pods.length === 1 && checkOnlyPodAvailability(run), checkBystanders, checkRecovery],
+  properties: [
+    (run) => run.workload.pods.length === 1 && checkOnlyPodAvailability(run),
+    checkBystanders,
+    checkRecovery,
+  ],
 }
 
 function deletePods(run: ExperimentRun, count: number, options: { readonly gracePeriodSeconds?: number }): void {

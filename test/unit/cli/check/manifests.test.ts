@@ -7,6 +7,7 @@ import { formatJunit } from '#cli/check/junit'
 import { checkCommand } from '#cli/commands/check'
 import { replayCommand } from '#cli/commands/replay'
 import { assertSafeOutputs } from '#cli/output/overwrite'
+import { createDiagnostic } from '#testing/engine/verdict'
 import { checkManifests, type Finding, type ManifestCheckReport } from '#testing/index'
 import { createTempDirectory, runCliCommand, WEB_DEPLOYMENT_YAML } from '../helpers.ts'
 
@@ -44,6 +45,35 @@ test('a finding has its position, a verified patch and a command that replays it
   expect(finding).toMatchObject({ object: 'Deployment/default/web', file: recreate, line: 3, verified: true })
   const replayed = await runCliCommand(replayCommand(), ...finding.replay.split(' ').slice(2))
   expect(replayed).toMatchObject({ code: 1, out: expect.stringContaining(finding.message) })
+  expect(replayed.out).not.toContain('diverged')
+})
+
+test('a replay runs the experiment again, and passes if the finding is gone', async () => {
+  const recording = JSON.parse(readFileSync(finding.replay.split(' ')[2] ?? '', 'utf8'))
+  delete recording.test.input.manifests[0].object.spec.strategy
+  const replayed = await runCliCommand(replayCommand(), write('fixed.json', JSON.stringify(recording)))
+  expect(replayed).toMatchObject({ code: 0, out: expect.stringMatching(/diverged.*^PASS/ms) })
+})
+
+test('an experiment from the config file that cannot act is inconclusive in every format, unless allowed', async () => {
+  const args = [recreate, '--config', write('drain.yaml', 'nodes: 1\ncheck: { experiments: [drain] }')]
+  const [xml, log] = [join(directory, 'out/drain.xml'), join(directory, 'out/drain.sarif')]
+  const { code, out } = await check(...args, '--junit', xml, '--sarif', log)
+  expect(code).toBe(2)
+  expect(out).toMatch(
+    /web +ok +\?\n.*drain of Deployment\/default\/web: the cluster has only one worker.*^INCONCLUSIVE/ms,
+  )
+  expect(readFileSync(xml, 'utf8')).toMatch(
+    /errors="1" skipped="1".*<skipped message="not tested: .*inconclusive: drain/s,
+  )
+  expect(JSON.parse(readFileSync(log, 'utf8')).runs[0]).toMatchObject({
+    invocations: [{ executionSuccessful: false, toolExecutionNotifications: [{ level: 'error' }, { level: 'note' }] }],
+    properties: { status: 'inconclusive' },
+  })
+  expect(await check(...args, '--allow-untested')).toMatchObject({
+    code: 0,
+    out: expect.stringMatching(/^WARN +drain/m),
+  })
 })
 
 test('checkManifests gives the position in YAML text', () => {
@@ -59,7 +89,8 @@ test('JUnit has a failure only at or above --fail-on, and an error for an incomp
   expect(count(readFileSync(junit, 'utf8'))).toEqual([2, 1, 0])
   const findings = [{ ...finding, message: '<a & "b">\u001b' }]
   expect(count(formatJunit({ ...report, findings }, {}, []))).toEqual([2, 1, 0])
-  expect(count(formatJunit(report, { failOn: 'never' }, ['interrupted']))).toEqual([3, 0, 1])
+  const inconclusive = [createDiagnostic({ kind: 'coverage', property: 'complete', message: 'interrupted' })]
+  expect(count(formatJunit({ ...report, inconclusive }, { failOn: 'never' }, []))).toEqual([3, 0, 1])
 })
 
 test('SARIF locates each finding', () => {

@@ -1,0 +1,365 @@
+/** For each cause, an input in which it appears and a similar one in which it does not. */
+import { readFileSync } from 'node:fs'
+import type { Manifest } from '#machines/index'
+import type { CheckManifestsOptions, ExperimentName, FindingCause } from '#testing/index'
+import {
+  abrupt,
+  annotatePods,
+  autoscaler,
+  budget,
+  client,
+  configMap,
+  configured,
+  cronJob,
+  daemonSet,
+  job,
+  networkPolicy,
+  object,
+  pod,
+  policy,
+  probing,
+  script,
+  selector,
+  service,
+  slow,
+  statefulSet,
+  stopping,
+  targeting,
+  together,
+  unknown,
+  waiting,
+  web,
+} from './fixtures.ts'
+
+export const readIncident = (name: string) => readFileSync(new URL(`incidents/${name}.yaml`, import.meta.url), 'utf8')
+
+/** The pairs in `incidents/`, and whether a patch is verified. */
+export const INCIDENTS = [
+  ['anti-affinity-blocks-rollout', 'rollout', 'placement', 'error', true],
+  ['apply-resets-hpa-replicas', 'reapply', 'below-minimum', 'error', true],
+  ['configmap-subpath', 'config-change', 'stale-file', 'warning', false],
+  ['external-traffic-local', 'deploy', 'node-port', 'warning', true],
+  ['liveness-kills-slow-start', 'deploy', 'liveness-probe', 'error', true],
+  ['memory-over-limit', 'deploy', 'out-of-memory', 'error', false],
+  ['namespace-stuck-on-apiservice', 'teardown', 'unavailable-api', 'error', false],
+  ['networkpolicy-blocks-dns', 'deploy', 'dns', 'error', true],
+  ['pdb-blocks-drain', 'drain', 'no-disruptions', 'error', true],
+  ['priority-preempts-production', 'scale', 'preemptions', 'warning', false],
+  ['rollout-without-prestop', 'rollout', 'dropped-requests', 'warning', true],
+  ['run-as-non-root', 'deploy', 'runs-as-root', 'error', false],
+  ['rwo-multi-attach', 'rollout', 'multi-attach', 'error', true],
+  ['statefulset-rollback-stuck', 'bad-release', 'ordered-rollback', 'warning', true],
+  ['webhook-blocks-own-pods', 'pod-loss', 'webhook', 'error', true],
+] as const
+
+type CauseCase = readonly [
+  cause: FindingCause,
+  severity: 'error' | 'warning',
+  experiment: ExperimentName,
+  faulty: Manifest[],
+  sound: Manifest[],
+  options?: CheckManifestsOptions,
+]
+
+const withContainer = (container: object) => web({}, {}, container)
+const withBehaviour = (behaviour: string, workload = web()) =>
+  annotatePods(workload, { 'orrery.dev/behaviour': behaviour })
+const requesting = (cpu: string) => withContainer({ resources: { requests: { cpu } } })
+const quota = (pods: string) => object('v1', 'ResourceQuota', { hard: { pods } })
+const ingress = (number: number) =>
+  object('networking.k8s.io/v1', 'Ingress', { defaultBackend: { service: { name: 'web', port: { number } } } })
+const finalized = (finalizers: string[]) => ({ ...service(), metadata: { name: 'web', finalizers } })
+const hook = (text: string) => object('batch/v1', 'Job', job(text), { annotations: { 'helm.sh/hook': 'pre-install' } })
+const readingEnv = withContainer({ envFrom: [{ configMapRef: { name: 'web' } }] })
+const tolerating = (toleration: object) => web({}, { tolerations: [{ operator: 'Exists', ...toleration }] })
+const podsWith = (metadata: object) => {
+  const { spec, ...rest } = web()
+  const { template } = spec as { template: object }
+  return { ...rest, spec: { ...spec, template: { ...template, metadata: { labels: { app: 'web' }, ...metadata } } } }
+}
+
+const mounting = web({ replicas: 1 }, { volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'web' } }] })
+const storage = { accessModes: ['ReadWriteMany'], storageClassName: '' }
+const claim = object('v1', 'PersistentVolumeClaim', { ...storage, resources: { requests: { storage: '1Gi' } } })
+const volumeOn = (...values: string[]) =>
+  object('v1', 'PersistentVolume', {
+    ...storage,
+    capacity: { storage: '1Gi' },
+    local: { path: '/data' },
+    nodeAffinity: {
+      required: {
+        nodeSelectorTerms: [{ matchExpressions: [{ key: 'kubernetes.io/hostname', operator: 'In', values }] }],
+      },
+    },
+  })
+
+const spreading = (labelSelector: object) =>
+  web(
+    {},
+    {
+      ...together,
+      topologySpreadConstraints: [
+        { topologyKey: 'kubernetes.io/hostname', maxSkew: 1, whenUnsatisfiable: 'DoNotSchedule', labelSelector },
+      ],
+    },
+  )
+const probeOf = (host: string) => ({
+  exec: { command: ['nc', '-z', host, '80'] },
+  initialDelaySeconds: 20,
+  periodSeconds: 1,
+})
+const backed = (...others: Manifest[]) => [web(), service(), ...others]
+const deletionWebhook = (failurePolicy: string) => ({
+  apiVersion: 'admissionregistration.k8s.io/v1',
+  kind: 'ValidatingWebhookConfiguration',
+  metadata: { name: 'guard' },
+  webhooks: [
+    {
+      name: 'guard.example.test',
+      failurePolicy,
+      sideEffects: 'None',
+      admissionReviewVersions: ['v1'],
+      clientConfig: { service: { namespace: 'default', name: 'guard' } },
+      rules: [{ apiGroups: [''], apiVersions: ['v1'], operations: ['DELETE'], resources: ['namespaces'] }],
+    },
+  ],
+})
+/** Each pod uses more than half of a node's memory, but requests only `memory`. */
+const hungry = (memory: string) =>
+  withBehaviour('memory: 5Gi', web({ replicas: 1 }, {}, { resources: { requests: { memory } } }))
+/** Its replacement is ready at once, but listens only after `startAfter`. */
+const lateListener = (container: object) =>
+  withBehaviour('readyAfter: 55s', web({}, {}, { ...unknown, readinessProbe: undefined, ...container }))
+
+const ONE_NODE = { cluster: { nodes: 1, zones: 1 } }
+const TWO_NODES = { cluster: { nodes: 2, zones: 2 } }
+
+export const CAUSE_CASES: readonly CauseCase[] = [
+  ['quota', 'error', 'rollout', [quota('2'), web()], [quota('4'), web()]],
+  [
+    'admission',
+    'error',
+    'deploy',
+    [web({}, { serviceAccountName: 'web' })],
+    [web({}, { serviceAccountName: 'default' })],
+  ],
+  ['unbound-claim', 'error', 'deploy', [mounting, claim], [mounting, claim, volumeOn('node-1')]],
+  ['volume-topology', 'error', 'deploy', [mounting, claim, volumeOn('node-9')], [mounting, claim, volumeOn('node-1')]],
+  ['capacity', 'error', 'deploy', [requesting('100')], [requesting('100m')]],
+  ['node-selection', 'error', 'deploy', [web({}, { nodeSelector: { pool: 'gpu' } })], [web()]],
+  ['node-selection', 'warning', 'deploy', [daemonSet('Linux')], [daemonSet('linux')]],
+  [
+    'evicted',
+    'error',
+    'deploy',
+    [
+      {
+        ...pod('web', {}, { resources: { limits: { 'ephemeral-storage': '1Gi' } } }),
+        metadata: { name: 'web', annotations: { 'orrery.dev/behaviour': 'disk: 2Gi' } },
+      },
+    ],
+    [pod('web', {}, { resources: { limits: { 'ephemeral-storage': '1Gi' } } })],
+  ],
+  ['missing-configuration', 'error', 'deploy', [readingEnv], [readingEnv, configMap()]],
+  ['missing-configuration', 'error', 'deploy', [configured()], [configured(), configMap()]],
+  ['image-pull', 'error', 'deploy', [withContainer({ image: 'registry.invalid/web' })], [web()]],
+  ['crash', 'error', 'deploy', [cronJob('exit 1')], [cronJob('exit 0')]],
+  ['readiness-probe', 'error', 'deploy', [withContainer({ readinessProbe: { tcpSocket: { port: 81 } } })], [web()]],
+  [
+    'init-container',
+    'error',
+    'deploy',
+    [waiting, service({ clusterIP: 'None' })],
+    [waiting, service({ clusterIP: 'None', publishNotReadyAddresses: true })],
+  ],
+  [
+    'not-ready',
+    'error',
+    'deploy',
+    [web({}, { schedulerName: 'other' })],
+    [web({}, { schedulerName: 'default-scheduler' })],
+  ],
+  [
+    'unfinished',
+    'error',
+    'deploy',
+    [object('batch/v1', 'Job', job('sleep 9999'))],
+    [object('batch/v1', 'Job', job('sleep 9'))],
+  ],
+  ['no-endpoints', 'error', 'deploy', [web(), service({ selector: { app: 'wbe' } })], backed()],
+  ['port-not-served', 'error', 'deploy', [web(), targeting(81)], [web(), targeting(80)]],
+  [
+    'port-not-served',
+    'error',
+    'deploy',
+    [withContainer(unknown), targeting('http')],
+    [withContainer(unknown), targeting(80)],
+  ],
+  [
+    'undeclared-port',
+    'warning',
+    'deploy',
+    [withContainer(unknown), targeting(81)],
+    [withContainer({ ...unknown, args: ['--listen=:81'] }), targeting(81)],
+  ],
+  ['undeclared-port', 'warning', 'deploy', [probing(81)], [probing(81), targeting(81)]],
+  ['dependency', 'error', 'deploy', backed(client('http://web:8080/api')), backed(client('http://web:80/api'))],
+  ['dependency', 'warning', 'deploy', backed(client('http://wbe')), backed(client('http://web'))],
+  [
+    'dependency',
+    'error',
+    'deploy',
+    backed(client('web:80'), networkPolicy()),
+    backed(client('web:80'), networkPolicy({ ingress: [{}] })),
+  ],
+  [
+    'dependency',
+    'warning',
+    'deploy',
+    [pod('a', {}, { env: [{ name: 'dbHost', value: 'db:5432' }] })],
+    [pod('a', {}, { env: [{ name: 'GHOST', value: 'db:5432' }] })],
+  ],
+  ['backend', 'error', 'deploy', backed(ingress(81)), backed(ingress(80))],
+  [
+    'no-disruptions',
+    'error',
+    'deploy',
+    [web(), budget({ maxUnavailable: undefined, minAvailable: 3 })],
+    [web(), budget({ maxUnavailable: undefined, minAvailable: 2 })],
+  ],
+  [
+    'overlapping-budgets',
+    'error',
+    'drain',
+    [web(), budget(), budget({}, { name: 'other' })],
+    [web(), budget()],
+    TWO_NODES,
+  ],
+  [
+    'no-budget',
+    'warning',
+    'drain',
+    [withContainer(slow)],
+    [withContainer(slow), budget()],
+    { ...TWO_NODES, timeout: '2m' },
+  ],
+  ['no-pods', 'warning', 'deploy', [web(), budget({ selector: { matchLabels: { app: 'wbe' } } })], [web(), budget()]],
+  ['inactive', 'warning', 'deploy', [web(), autoscaler('web')], [requesting('100m'), autoscaler('web')]],
+  ['inactive', 'error', 'deploy', [requesting('100m'), autoscaler('wbe')], [requesting('100m'), autoscaler('web')]],
+  [
+    'skew',
+    'warning',
+    'deploy',
+    [spreading({ matchLabels: { app: 'wbe' } })],
+    [
+      web(
+        {},
+        {
+          topologySpreadConstraints: [
+            {
+              topologyKey: 'kubernetes.io/hostname',
+              maxSkew: 1,
+              whenUnsatisfiable: 'DoNotSchedule',
+              labelSelector: selector,
+            },
+          ],
+        },
+      ),
+    ],
+    TWO_NODES,
+  ],
+  ['single-replica', 'warning', 'pod-loss', [web({ replicas: 1 })], [web()]],
+  ['bare-pod', 'warning', 'drain', [pod('web')], [web(), budget()], TWO_NODES],
+  ['update-strategy', 'error', 'bad-release', [web({ strategy: { type: 'Recreate' } })], [web()]],
+  ['colocated-replicas', 'error', 'drain', [web({}, together)], [web(), budget()], TWO_NODES],
+  ['colocated-replicas', 'warning', 'zone-loss', [web({}, together)], [web()], TWO_NODES],
+  [
+    'dependent-probe',
+    'warning',
+    'pod-loss',
+    backed(pod('client', {}, { readinessProbe: probeOf('web') })),
+    backed(pod('client')),
+  ],
+  [
+    'dropped-requests',
+    'warning',
+    'rollout',
+    [withContainer({ ...script('sleep 9; httpd -f -p 80'), readinessProbe: undefined }), service()],
+    backed(),
+  ],
+  [
+    'dropped-requests',
+    'warning',
+    'rollout',
+    [abrupt, service({ ports: [{ name: 'bio-metrics', port: 80 }] })],
+    [abrupt, service({ ports: [{ name: 'metrics', port: 80 }] })],
+  ],
+  ['long-outage', 'error', 'pod-loss', [withContainer(slow), service()], backed(), { ...ONE_NODE, maxOutage: '20s' }],
+  [
+    'lasting-outage',
+    'error',
+    'pod-loss',
+    [lateListener({}), service()],
+    [lateListener({ readinessProbe: { tcpSocket: { port: 80 } } }), service()],
+    { ...ONE_NODE, timeout: '2m' },
+  ],
+  ['dead-node', 'warning', 'node-loss', [statefulSet()], [web()], TWO_NODES],
+  [
+    'not-evicted',
+    'warning',
+    'node-loss',
+    [tolerating({})],
+    [tolerating({ effect: 'NoExecute', tolerationSeconds: 10 })],
+    TWO_NODES,
+  ],
+  [
+    'restarts',
+    'error',
+    'pod-loss',
+    backed(pod('client', {}, { livenessProbe: probeOf('web') })),
+    backed(pod('client')),
+  ],
+  [
+    'restarts',
+    'warning',
+    'deploy',
+    [
+      pod(
+        'web',
+        { volumes: [{ name: 'v', emptyDir: {} }] },
+        {
+          ...script('test -f /v/a || { touch /v/a; exit 1; }; sleep 9999'),
+          volumeMounts: [{ name: 'v', mountPath: '/v' }],
+        },
+      ),
+    ],
+    [pod('web')],
+  ],
+  ['evictions', 'warning', 'rollout', [hungry('1Gi')], [withBehaviour('memory: 1Gi', web({ replicas: 1 }))]],
+  ['hook-failed', 'error', 'deploy', [hook('exit 1')], [hook('exit 0')]],
+  [
+    'rejected',
+    'error',
+    'reapply',
+    [web(), object('batch/v1', 'Job', { ...job('true'), ttlSecondsAfterFinished: 10 }), ...policy('CREATE', 'jobs')],
+    [web(), object('batch/v1', 'Job', { ...job('true'), ttlSecondsAfterFinished: 10 })],
+  ],
+  [
+    'manual-update',
+    'warning',
+    'rollout',
+    [statefulSet({ updateStrategy: { rollingUpdate: { partition: 1 } } })],
+    [statefulSet({ podManagementPolicy: 'OrderedReady' })],
+  ],
+  ['killed-on-shutdown', 'warning', 'rollout', [stopping(10)], [stopping(40)]],
+  [
+    'undeletable-pod',
+    'error',
+    'drain',
+    [podsWith({ finalizers: ['example.com/hold'] }), budget()],
+    [web(), budget()],
+    TWO_NODES,
+  ],
+  ['deletion-rejected', 'error', 'teardown', [web(), deletionWebhook('Fail')], [web(), deletionWebhook('Ignore')]],
+  ['finalizer', 'warning', 'teardown', [web(), finalized(['example.com/hold'])], [web(), finalized([])]],
+]

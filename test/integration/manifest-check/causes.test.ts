@@ -1,0 +1,38 @@
+import { expect, test } from 'vitest'
+import type { Manifest } from '#machines/index'
+import { checkManifests } from '#testing/index'
+import { CAUSE_CASES } from './cause-cases.ts'
+
+const reports = new Map<string, ReturnType<typeof checkManifests>>()
+
+test.each(CAUSE_CASES)(
+  '%s is a %s of %s only for the faulty input (%#)',
+  (cause, severity, experiment, faulty, sound, overrides) => {
+    const options = {
+      experiments: [experiment],
+      verify: false,
+      timeout: '1m',
+      cluster: { nodes: 1, zones: 1 },
+      ...overrides,
+    }
+    // Many cases share their sound input.
+    const check = (manifests: Manifest[]) => {
+      const key = JSON.stringify([manifests, options])
+      const report = reports.get(key) ?? checkManifests(manifests, options)
+      reports.set(key, report)
+      return report
+    }
+    const { findings, failures } = check(faulty)
+    expect(findings.map((each) => [each.cause, each.severity, each.experiment])).toContainEqual([
+      cause,
+      severity,
+      experiment,
+    ])
+    expect(findings.find((each) => each.cause === cause)?.evidence).not.toEqual([])
+    expect(failures).toHaveLength(findings.filter((each) => each.severity === 'error').length)
+    const passed = check(sound)
+    // A Pod of its own is the smallest client.
+    expect(passed.findings.filter((each) => each.cause === cause || each.cause !== 'bare-pod')).toEqual([])
+    expect(passed.experiments.at(-1)).toMatchObject({ name: experiment, passed: true })
+  },
+)

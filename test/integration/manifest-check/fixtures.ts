@@ -1,0 +1,130 @@
+/** Builders for small inputs. Unless changed, each describes a sound application named `web`. */
+
+export const labels = { app: 'web' }
+export const selector = { matchLabels: labels }
+export const object = (apiVersion: string, kind: string, spec: object, metadata = {}) => ({
+  apiVersion,
+  kind,
+  metadata: { name: 'web', ...metadata },
+  spec,
+})
+export const server = {
+  name: 'web',
+  image: 'nginx',
+  ports: [{ containerPort: 80 }],
+  readinessProbe: { tcpSocket: { port: 80 }, periodSeconds: 2 },
+  lifecycle: { preStop: { sleep: { seconds: 5 } } },
+}
+export const web = (spec = {}, pod = {}, container = {}) =>
+  object('apps/v1', 'Deployment', {
+    replicas: 2,
+    selector,
+    template: { metadata: { labels }, spec: { containers: [{ ...server, ...container }], ...pod } },
+    ...spec,
+  })
+export const service = (spec = {}) => object('v1', 'Service', { selector: labels, ports: [{ port: 80 }], ...spec })
+export const budget = (spec = {}, metadata = {}) =>
+  object('policy/v1', 'PodDisruptionBudget', { selector, maxUnavailable: 1, ...spec }, metadata)
+export const script = (text: string) => ({ image: 'busybox', command: ['sh', '-c', text] })
+export const job = (text: string) => ({
+  backoffLimit: 0,
+  template: { spec: { restartPolicy: 'Never', containers: [{ name: 'c', ...script(text) }] } },
+})
+export const client = (value: string) =>
+  object('v1', 'Pod', { containers: [{ name: 'c', ...script('sleep 9999'), env: [{ name: 'API_URL', value }] }] })
+export const together = {
+  affinity: {
+    podAffinity: {
+      requiredDuringSchedulingIgnoredDuringExecution: [
+        { topologyKey: 'kubernetes.io/hostname', labelSelector: selector },
+      ],
+    },
+  },
+}
+export const autoscaler = (name: string) =>
+  object('autoscaling/v2', 'HorizontalPodAutoscaler', {
+    maxReplicas: 4,
+    scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name },
+  })
+
+export const unknown = { image: 'shop/web' }
+export const slow = { readinessProbe: { ...server.readinessProbe, initialDelaySeconds: 40 } }
+export const targeting = (targetPort: number | string) => service({ ports: [{ port: 80, targetPort }] })
+export const probing = (port: number) => web({}, {}, { ...unknown, livenessProbe: { httpGet: { port } } })
+export const daemonSet = (os: string) => ({
+  ...web({ replicas: undefined }, { nodeSelector: { 'kubernetes.io/os': os } }),
+  kind: 'DaemonSet',
+})
+export const stopping = (terminationGracePeriodSeconds: number) =>
+  web(
+    {},
+    { terminationGracePeriodSeconds },
+    script('trap "sleep 20; exit 0" TERM; httpd -p 80; while true; do sleep 1; done'),
+  )
+export const waiting = web(
+  {},
+  { initContainers: [{ name: 'wait', ...script('until nslookup web.default.svc.cluster.local; do sleep 5; done') }] },
+)
+export const abrupt = web({ replicas: 4 }, {}, { lifecycle: undefined })
+
+export const idle = script('sleep 9999')
+export const pod = (name: string, spec = {}, container = {}) =>
+  object(
+    'v1',
+    'Pod',
+    { terminationGracePeriodSeconds: 1, containers: [{ name: 'c', ...idle, ...container }], ...spec },
+    { name },
+  )
+export const statefulSet = (spec = {}, pod = {}) => ({
+  ...web({ serviceName: 'web', podManagementPolicy: 'Parallel', ...spec }, pod),
+  kind: 'StatefulSet',
+})
+export const cronJob = (text: string, spec = {}) =>
+  object('batch/v1', 'CronJob', { schedule: '@yearly', jobTemplate: { spec: job(text) }, ...spec })
+export const configMap = (fields = {}) => ({
+  apiVersion: 'v1',
+  kind: 'ConfigMap',
+  metadata: { name: 'web' },
+  data: { a: 'b' },
+  ...fields,
+})
+/** Mounts `configMap()`. */
+export const configured = (mount = {}) =>
+  web(
+    {},
+    { volumes: [{ name: 'v', configMap: { name: 'web' } }] },
+    { volumeMounts: [{ name: 'v', mountPath: '/v', ...mount }] },
+  )
+export const annotatePods = (workload: ReturnType<typeof web>, annotations: object) => {
+  const { template } = workload.spec as { template: object }
+  return { ...workload, spec: { ...workload.spec, template: { ...template, metadata: { labels, annotations } } } }
+}
+export const networkPolicy = (spec = {}) =>
+  object('networking.k8s.io/v1', 'NetworkPolicy', { podSelector: selector, ...spec })
+
+/** Denies the requests for which `expression` is false. */
+export const policy = (operation: string, resource: string, expression = 'false') => [
+  object('admissionregistration.k8s.io/v1', 'ValidatingAdmissionPolicy', {
+    matchConstraints: {
+      resourceRules: [{ apiGroups: ['*'], apiVersions: ['*'], operations: [operation], resources: [resource] }],
+    },
+    validations: [{ expression }],
+  }),
+  object('admissionregistration.k8s.io/v1', 'ValidatingAdmissionPolicyBinding', {
+    policyName: 'web',
+    validationActions: ['Deny'],
+  }),
+]
+
+export const crd = object(
+  'apiextensions.k8s.io/v1',
+  'CustomResourceDefinition',
+  {
+    group: 'example.test',
+    scope: 'Namespaced',
+    names: { kind: 'Release', plural: 'releases' },
+    versions: [{ name: 'v1', served: true, storage: true, schema: { openAPIV3Schema: { type: 'object' } } }],
+  },
+  { name: 'releases.example.test' },
+)
+export const release = { apiVersion: 'example.test/v1', kind: 'Release', metadata: { name: 'db' } }
