@@ -9,7 +9,7 @@ import { listInstalledManifests } from '#manifests/hooks'
 import type { LocatedManifest } from '#manifests/problems'
 import type { ApiObject } from '#protocol/objects'
 import { ConnectivityCheck } from './connectivity.ts'
-import { diagnoseUnready, listWarningEvents } from './diagnose.ts'
+import { diagnoseUnready } from './diagnose.ts'
 import { getId, isLongRunning } from './objects.ts'
 import type { Violation } from './types.ts'
 
@@ -69,7 +69,7 @@ export function createBaseline(
         object: workload.id,
         cause: 'restarts',
         message,
-        evidence: listWarningEvents(cluster, workload),
+        evidence: diagnoseUnready(cluster, workload).evidence,
         fix,
       },
     ]

@@ -131,6 +131,17 @@ const hungry = (memory: string) =>
 const lateListener = (container: object) =>
   withBehaviour('readyAfter: 55s', web({}, {}, { ...unknown, readinessProbe: undefined, ...container }))
 
+const preferablyTogether = {
+  affinity: {
+    nodeAffinity: {
+      preferredDuringSchedulingIgnoredDuringExecution: [
+        { weight: 100, preference: { matchFields: [{ key: 'metadata.name', operator: 'In', values: ['node-1'] }] } },
+      ],
+    },
+  },
+}
+const onlyBackend = [web({ replicas: 1 }), service()]
+
 const ONE_NODE = { cluster: { nodes: 1, zones: 1 } }
 const TWO_NODES = { cluster: { nodes: 2, zones: 2 } }
 
@@ -272,13 +283,13 @@ export const CAUSE_CASES: readonly CauseCase[] = [
   ['bare-pod', 'warning', 'drain', [pod('web')], [web(), budget()], TWO_NODES],
   ['update-strategy', 'error', 'bad-release', [web({ strategy: { type: 'Recreate' } })], [web()]],
   ['colocated-replicas', 'error', 'drain', [web({}, together)], [web(), budget()], TWO_NODES],
-  ['colocated-replicas', 'warning', 'zone-loss', [web({}, together)], [web()], TWO_NODES],
+  ['colocated-replicas', 'warning', 'zone-loss', [web({}, preferablyTogether)], [web()], TWO_NODES],
   [
     'dependent-probe',
     'warning',
     'pod-loss',
-    backed(pod('client', {}, { readinessProbe: probeOf('web') })),
-    backed(pod('client')),
+    [...onlyBackend, pod('client', {}, { readinessProbe: probeOf('web') })],
+    [...onlyBackend, pod('client')],
   ],
   [
     'dropped-requests',

@@ -31,8 +31,8 @@ test.each(CAUSE_CASES)(
     expect(findings.find((each) => each.cause === cause)?.evidence).not.toEqual([])
     expect(failures).toHaveLength(findings.filter((each) => each.severity === 'error').length)
     const passed = check(sound)
-    // A Pod of its own is the smallest client.
-    expect(passed.findings.filter((each) => each.cause === cause || each.cause !== 'bare-pod')).toEqual([])
+    const otherCauses = findings.map((each) => each.cause).filter((each) => each !== cause)
+    expect(passed.findings.filter((each) => !otherCauses.includes(each.cause))).toEqual([])
     expect(passed.experiments.at(-1)).toMatchObject({ name: experiment, passed: true })
   },
 )

@@ -30,8 +30,7 @@ export const job = (text: string) => ({
   backoffLimit: 0,
   template: { spec: { restartPolicy: 'Never', containers: [{ name: 'c', ...script(text) }] } },
 })
-export const client = (value: string) =>
-  object('v1', 'Pod', { containers: [{ name: 'c', ...script('sleep 9999'), env: [{ name: 'API_URL', value }] }] })
+export const client = (value: string) => pod('client', {}, { env: [{ name: 'API_URL', value }] })
 export const together = {
   affinity: {
     podAffinity: {

@@ -9,7 +9,7 @@ import { CannotActError, type Experiment, ExperimentRun } from '../experiment-ru
 import type { ExperimentJob } from '../types.ts'
 import { consecutiveDrains, controlPlaneOutage, drain, nodeLoss, zoneLoss } from './infrastructure.ts'
 import { configChange, deploy, reapply, teardown } from './lifecycle.ts'
-import { badRelease, cordonedRollout, podDeletion, rollout, scale, totalPodLoss } from './releases.ts'
+import { BROKEN_IMAGE, badRelease, cordonedRollout, podDeletion, rollout, scale, totalPodLoss } from './releases.ts'
 
 interface ExperimentEntry {
   /** What the input must have, to complete "it needs …". */
@@ -59,6 +59,8 @@ export function runExperiment(baseline: Baseline, job: ExperimentJob): { run: Ex
   const { result, error } = runTest(
     run.cluster,
     (test) => {
+      // The engine warns about unused profiles, but this one is not the user's.
+      test.require(`profile ${BROKEN_IMAGE.image}`)
       try {
         if (experiment === undefined || plan === undefined) throw new CannotActError('its target does not run')
         if (plan.obstacle !== undefined) throw new CannotActError(plan.obstacle)
