@@ -1,14 +1,14 @@
 import { expect, test } from 'vitest'
 import type { Manifest } from '#machines/index'
-import { checkManifests } from '#testing/index'
+import { type CheckManifestsOptions, checkManifests } from '#testing/index'
 import { CAUSE_CASES } from './cause-cases.ts'
 
 const reports = new Map<string, ReturnType<typeof checkManifests>>()
 
-test.each(CAUSE_CASES)(
-  '%s is a %s of %s only for the faulty input (%#)',
-  (cause, severity, experiment, faulty, sound, overrides) => {
-    const options = {
+test.for(CAUSE_CASES)(
+  '%s (%s in %s) appears only with the faulty input (%#)',
+  ([cause, severity, experiment, faulty, sound, overrides]) => {
+    const options: CheckManifestsOptions = {
       experiments: [experiment],
       verify: false,
       timeout: '1m',

@@ -29,7 +29,7 @@ import {
   web,
 } from './fixtures.ts'
 
-const SMALL = { verify: false, timeout: '30s', cluster: { nodes: 1, zones: 1 } }
+const SMALL: CheckManifestsOptions = { verify: false, timeout: '30s', cluster: { nodes: 1, zones: 1 } }
 const TWO_NODES = { cluster: { nodes: 2, zones: 2 } }
 const check = (manifests: Manifest[], experiment: ExperimentName, options: CheckManifestsOptions = {}) =>
   checkManifests(manifests, { ...SMALL, experiments: [experiment], ...options })
@@ -253,7 +253,7 @@ test.each<[string, string, Manifest[]]>([
     'a custom resource that may own its pods',
     [web(), { ...service({ selector: { cluster: 'db' } }), metadata: { name: 'db' } }, crd, release],
   ],
-])('a Service without endpoints is a %s beside %s', (severity, _, manifests) => {
+])('a Service without endpoints has the severity %s beside %s', (severity, _, manifests) => {
   expect(check(manifests, 'deploy').findings).toMatchObject([{ cause: 'no-endpoints', severity }])
 })
 
