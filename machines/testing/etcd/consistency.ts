@@ -15,9 +15,13 @@ export interface EtcdHistoryResult {
   readonly unchecked: readonly string[]
 }
 
-/** Checks that each key of a recorded history is linearizable, and each watch complete and ordered. */
-export function checkEtcdHistory(history: EtcdHistoryRecorder): EtcdHistoryResult {
-  const results = findLinearizabilityViolations(splitEtcdHistoryByKey(history), createKeyRegisterModel())
+/**
+ * Checks that each key of a recorded history is linearizable, and each watch complete and ordered.
+ *
+ * @param maxSteps The limit of the search for each key. Default 2,000,000.
+ */
+export function checkEtcdHistory(history: EtcdHistoryRecorder, maxSteps?: number): EtcdHistoryResult {
+  const results = findLinearizabilityViolations(splitEtcdHistoryByKey(history), createKeyRegisterModel(), maxSteps)
   return {
     violations: [...results.filter(({ gaveUp }) => !gaveUp).map(formatViolation), ...findEtcdWatchViolations(history)],
     unchecked: results

@@ -111,7 +111,13 @@ describe('hooks', () => {
 
   test.each(['exit 1', 'sleep 400'])('"%s" stops the installation', (script) => {
     const cluster = empty.fork()
-    expect(() => cluster.apply(APP + hook('a', 'pre-install', '', script))).toThrow(HookFailedError)
+    expect(() => cluster.apply(APP + hook('a', 'pre-install', '', script))).toThrow(
+      expect.objectContaining({
+        name: HookFailedError.name,
+        event: 'pre-install',
+        reason: expect.stringMatching(/^Hook(Failed|Timeout)$/),
+      }),
+    )
     expect(cluster.object('pods', 'app')).toBeUndefined()
   })
 

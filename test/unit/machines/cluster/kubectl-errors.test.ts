@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import type { Cluster } from '#cluster/cluster'
+import { diagnoseWorkloads } from '#cluster/queries/readiness'
 import {
   createCluster,
   isInvalid,
@@ -89,4 +90,17 @@ test.each([
     expect(cluster.exists('configmaps', 'connect')).toBe(true)
   })
   expect(runScenario(once, { cluster: base.fork() }).status).toBe(status)
+})
+
+test('a workload that needs a missing Secret gets a hint, and one that only fails does not', () => {
+  const cluster = createCluster({ nodes: 1 })
+  const explain = (container: object, nodeSelector = {}): string => {
+    const fork = cluster.fork()
+    const containers = [{ name: 'a', image: 'a', ...container }]
+    fork.apply({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'a' }, spec: { containers, nodeSelector } })
+    fork.run('20s')
+    return diagnoseWorkloads(fork).join('\n')
+  }
+  expect(explain({ envFrom: [{ secretRef: { name: 'absent' } }] })).toContain('supply the object')
+  expect(explain({}, { disk: 'none' })).toMatch(/FailedScheduling[^\n]*$/)
 })
