@@ -7,6 +7,7 @@ import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import type { ClusterOptions } from '#cluster/options/options'
 import { getNodesFromClusterDump } from '#cluster/topology/dump'
+import { isAssertionError } from '#runtime/contract'
 import { parseSimulationPace, type SimulationPace } from '#runtime/drivers/pacing'
 import { type TranslatedApiserverFlags, translateApiserverFlags } from '../envtest/apiserver-flags.ts'
 import { normalizeInputError, reportError } from '../errors.ts'
@@ -209,5 +210,8 @@ function exitWithError(error: unknown): void {
 }
 
 function logInternalError(error: unknown): void {
-  printErrorLine(`internal error (a bug in kube-orrery; the server keeps running): ${inspect(error)}`)
+  const summary = isAssertionError(error)
+    ? 'an assertion failed (the server keeps running)'
+    : 'internal error (a bug in kube-orrery; the server keeps running)'
+  printErrorLine(`${summary}: ${inspect(error)}`)
 }
