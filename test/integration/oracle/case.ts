@@ -1,0 +1,147 @@
+/** A test of a cluster as JSON data, and the scenario file that a user would write for it. */
+import type { Fault } from '#faults/kinds'
+import type { FaultProfile } from '#faults/random'
+
+export type Query =
+  | { readonly type: 'exists'; readonly name: string }
+  | { readonly type: 'data'; readonly name: string; readonly value: string }
+  | { readonly type: 'nodeReady'; readonly name: string }
+  | { readonly type: 'replicas'; readonly name: string; readonly atLeast: number }
+  | { readonly type: 'pods'; readonly namespace: string; readonly atLeast: number }
+  | { readonly type: 'power'; readonly host: string }
+  | { readonly type: 'time'; readonly fromMs: number; readonly toMs: number }
+
+export interface Condition {
+  readonly query: Query
+  readonly isNegated: boolean
+  /** Whether the condition returns undefined while the object of its query does not exist. */
+  readonly isOptional: boolean
+}
+
+export type PropertyStep =
+  | { readonly type: 'always' | 'sometimes'; readonly condition: Condition; readonly throwsIfFalse: boolean }
+  | {
+      readonly type: 'eventually'
+      readonly condition: Condition
+      readonly within?: number | undefined
+      readonly stableFor?: number | undefined
+    }
+
+/** `isCaught` wraps the step in `try` and an empty `catch`. */
+export type Step =
+  | PropertyStep
+  | { readonly type: 'assert'; readonly condition: Condition }
+  | { readonly type: 'runUntil'; readonly condition: Condition; readonly within: number }
+  | { readonly type: 'run'; readonly ms: number; readonly isCaught: boolean }
+  | { readonly type: 'apply'; readonly manifest: Manifest; readonly isCaught: boolean }
+  | { readonly type: 'scale'; readonly replicas: number; readonly isCaught: boolean }
+  | { readonly type: 'delete'; readonly object: string; readonly isCaught: boolean }
+  | { readonly type: 'powerOff' | 'powerOn'; readonly host: string }
+  | { readonly type: 'inject'; readonly fault: Fault }
+
+type Manifest = ReturnType<typeof createConfigMap | typeof createDeployment>
+
+/** Times are in milliseconds. */
+export interface OracleCase {
+  readonly seed: number
+  readonly nodes: number
+  readonly script: readonly Step[]
+  /** The test's own default for the stability window. */
+  readonly stableFor?: number | undefined
+  /** The number of runs of a search. */
+  readonly seeds: number
+  /** The random faults of a search. */
+  readonly profile?: FaultProfile | undefined
+  /** The generated faults of `runScenario`. Unlike those of a profile, they may overlap. */
+  readonly schedule: readonly Fault[]
+}
+
+export const createConfigMap = (name: string, value: string) =>
+  ({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data: { value } }) as const
+
+export function createDeployment(replicas: number) {
+  const labels = { app: 'web' }
+  const template = { metadata: { labels }, spec: { containers: [{ name: 'web', image: 'nginx' }] } }
+  const spec = { replicas, selector: { matchLabels: labels }, template }
+  return { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'web' }, spec } as const
+}
+
+export const getPropertyName = ({ type }: Step, index: number): string => `${type} ${index}`
+
+/** Returns the source of a JavaScript module that exports the case as a scenario. */
+export function formatScenarioModule(name: string, { seed, nodes, script }: OracleCase): string {
+  const lines = script.map((step, index) => {
+    const statement = formatStep(step, getPropertyName(step, index))
+    return 'isCaught' in step && step.isCaught ? `try { ${statement} } catch {}` : statement
+  })
+  return `import assert from 'node:assert'
+
+const orThrow = (value) => { assert(value !== false); return value }
+
+export default {
+  name: '${name}',
+  options: { seed: ${seed}, nodes: ${nodes} },
+  body: ({ cluster, kubectl, faults, run, runUntil, always, eventually, sometimes }) => {
+    ${lines.join(';\n    ')}
+  },
+}
+`
+}
+
+function formatStep(step: Step, name: string): string {
+  switch (step.type) {
+    case 'always':
+    case 'sometimes':
+      return `${step.type}('${name}', (c) => ${step.throwsIfFalse ? 'orThrow' : ''}(${formatCondition(step.condition)}))`
+    case 'eventually': {
+      const options = JSON.stringify({ within: step.within, stableFor: step.stableFor })
+      return `eventually('${name}', (c) => ${formatCondition(step.condition)}, ${options})`
+    }
+    case 'assert':
+      return `{ const c = cluster; assert(${formatCondition(step.condition)}) }`
+    case 'runUntil':
+      return `runUntil((c) => ${formatCondition(step.condition)}, { within: ${step.within} })`
+    case 'run':
+      return `run(${step.ms})`
+    case 'apply':
+      return `cluster.apply(${JSON.stringify(step.manifest)})`
+    case 'scale':
+      return `kubectl.scale('deployment/web', ${step.replicas})`
+    case 'delete':
+      return `kubectl.delete('${step.object}', { wait: false })`
+    case 'powerOff':
+    case 'powerOn':
+      return `faults.${step.type}('${step.host}')`
+    case 'inject':
+      return `faults.inject(${JSON.stringify(step.fault)})`
+  }
+}
+
+function formatCondition({ query, isNegated, isOptional }: Condition): string {
+  const { test, subject } = formatQuery(query)
+  const expression = isNegated ? `!(${test})` : test
+  return isOptional && subject !== undefined ? `${subject} && (${expression})` : expression
+}
+
+function formatQuery(query: Query): { readonly test: string; readonly subject?: string } {
+  switch (query.type) {
+    case 'exists':
+      return { test: `c.exists('configmap', '${query.name}')` }
+    case 'data': {
+      const subject = `c.object('configmap', '${query.name}')`
+      return { test: `${subject}?.data.value === '${query.value}'`, subject }
+    }
+    case 'nodeReady':
+      return { test: `c.node('${query.name}').ready`, subject: `c.node('${query.name}').object` }
+    case 'replicas': {
+      const view = `c.deployment('${query.name}')`
+      return { test: `${view}.availableReplicas >= ${query.atLeast}`, subject: `${view}.object` }
+    }
+    case 'pods':
+      return { test: `c.get('pods', '${query.namespace}').length >= ${query.atLeast}` }
+    case 'power':
+      return { test: `c.system.isUp('${query.host}')` }
+    case 'time':
+      return { test: `c.now >= ${query.fromMs} && c.now < ${query.toMs}` }
+  }
+}

@@ -1,0 +1,55 @@
+/** What the oracle expects of a case under each kind of front end. */
+import type { Cluster } from '#cluster/cluster'
+import { createCluster } from '#cluster/create'
+import type { Fault } from '#faults/kinds'
+import { generateRandomFaults } from '#faults/random'
+import type { OracleCase } from './case.ts'
+import { type Expectation, judgeRun, judgeTest, type OracleRun, type Outcome } from './oracle.ts'
+
+const bootedClusters = new Map<string, Cluster>()
+const judgedRuns = new WeakMap<OracleCase, Map<string, OracleRun>>()
+
+export function forkCluster({ nodes }: OracleCase, seed: number): Cluster {
+  const key = `${nodes} ${seed}`
+  const cluster = bootedClusters.get(key) ?? createCluster({ nodes, seed })
+  bootedClusters.set(key, cluster)
+  return cluster.fork()
+}
+
+function getRun(testCase: OracleCase, seed: number, faults: readonly Fault[]): OracleRun {
+  const key = JSON.stringify([seed, faults])
+  const runs = judgedRuns.get(testCase) ?? new Map<string, OracleRun>()
+  const run = runs.get(key) ?? judgeRun(forkCluster(testCase, seed), testCase, faults)
+  judgedRuns.set(testCase, runs.set(key, run))
+  return run
+}
+
+export const expectRun = (testCase: OracleCase, seed: number, faults: readonly Fault[]): Expectation =>
+  judgeTest([getRun(testCase, seed, faults)])
+
+export function expectSearch(testCase: OracleCase): Expectation {
+  const { profile } = testCase
+  const runs = Array.from({ length: testCase.seeds }, (_, index) => {
+    const seed = testCase.seed + index
+    return getRun(testCase, seed, profile ? generateRandomFaults(forkCluster(testCase, seed), profile) : [])
+  })
+  return judgeTest(runs, testCase)
+}
+
+export const toSearchOptions = ({ seeds, stableFor, profile }: OracleCase) =>
+  ({ seeds, stableFor, faults: profile?.kinds ?? 'none', every: profile?.everyMs, until: profile?.untilMs }) as const
+
+/** A vitest case shows only a message, which has no field for the object. */
+export function parseVitestError(message: string | undefined): Outcome {
+  if (message === undefined) return { status: 'passed' }
+  if (/^\S*\s?INCONCLUSIVE/.test(message)) return { status: 'inconclusive' }
+  if (!message.includes('Replay:')) throw new Error(`not a verdict: ${message}`)
+  const [property = 'exception'] = /(always|eventually|sometimes) \d+/.exec(message) ?? []
+  return { status: 'failed', property }
+}
+
+export const isAccepted = ({ outcomes }: Expectation, actual: Outcome): boolean =>
+  outcomes.some(
+    ({ status, property, object }) =>
+      status === actual.status && property === actual.property && (!('object' in actual) || object === actual.object),
+  )

@@ -1,0 +1,107 @@
+/** Runs a case through each front end, and pairs what it reports with what the oracle expects. */
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { stripVTControlCharacters } from 'node:util'
+import { checkCommand } from '#cli/commands/check'
+import { replayCommand } from '#cli/commands/replay'
+import { runCommand } from '#cli/commands/run'
+import { type LoadedScenario, loadScenarios } from '#cli/input/load'
+import { assertScenario } from '#cli/vitest/scenario-test'
+import type { Fault } from '#faults/kinds'
+import { runCliCommand } from '#test/unit/cli/helpers'
+import type { Verdict } from '#testing/engine/verdict'
+import { runScenario } from '#testing/scenario/scenario'
+import { checkScenario } from '#testing/search/seeds'
+import { formatScenarioModule, type OracleCase } from './case.ts'
+import { expectRun, expectSearch, forkCluster, parseVitestError, toSearchOptions } from './expectations.ts'
+import type { Expectation, Outcome } from './oracle.ts'
+
+export interface Comparison {
+  readonly frontEnd: string
+  readonly expected: Expectation
+  readonly actual: Outcome
+  /** The messages of the front end, for diagnosis. */
+  readonly output: string
+}
+type Reported = Pick<Comparison, 'actual' | 'output'>
+type FrontEnd = (testCase: OracleCase, scenario: LoadedScenario) => Promise<readonly Comparison[]>
+type SearchReport = Verdict & { readonly token?: string; readonly failures: readonly { faults?: readonly Fault[] }[] }
+
+const EXIT_CODES = { passed: 0, failed: 1, inconclusive: 2 }
+
+export async function loadCase(directory: string, index: number, testCase: OracleCase): Promise<LoadedScenario> {
+  const file = join(directory, `case-${index}.mjs`)
+  writeFileSync(file, formatScenarioModule(`case ${index}`, testCase))
+  return (await loadScenarios(file))[0] as LoadedScenario
+}
+
+export function compareRunScenario(testCase: OracleCase, scenario: LoadedScenario): Comparison {
+  const { seed, stableFor, schedule: faults } = testCase
+  const verdict = runScenario(scenario, { cluster: forkCluster(testCase, seed), stableFor, faults })
+  return { frontEnd: 'runScenario', expected: expectRun(testCase, seed, faults), ...readVerdict(verdict) }
+}
+
+/** These front ends boot their own clusters. */
+export const BOOTING_FRONT_ENDS: readonly FrontEnd[] = [
+  async (testCase, scenario) => {
+    const verdict = checkScenario(scenario, toSearchOptions(testCase))
+    const search = { frontEnd: 'checkScenario', expected: expectSearch(testCase), ...readVerdict(verdict) }
+    const expected = expectCounterexample(testCase, verdict)
+    return expected === undefined ? [search] : [search, { ...search, frontEnd: 'shrinker', expected }]
+  },
+
+  async (testCase, scenario) => {
+    const output = await assertScenario(scenario, toSearchOptions(testCase)).then(
+      () => undefined,
+      (error: Error) => stripVTControlCharacters(error.message),
+    )
+    return [{ frontEnd: 'vitest', expected: expectSearch(testCase), actual: parseVitestError(output), output: `${output}` }]
+  },
+
+  async (testCase, { file }) => {
+    const expected = expectRun(testCase, testCase.seed, [])
+    const { report, ...run } = await runCli(runCommand(), file, ...toFlags({ 'stable-for': testCase.stableFor }))
+    return [
+      { frontEnd: 'orrery run', expected, ...run },
+      { frontEnd: 'orrery replay', expected, ...(await runCli(replayCommand(), report.token as string, file)) },
+    ]
+  },
+
+  async (testCase, { file }) => {
+    const { seeds, stableFor, every, until, faults } = toSearchOptions(testCase)
+    const flags = [...toFlags({ 'stable-for': stableFor, every, until }), '--seeds', `${seeds}`, '--faults', faults]
+    const { report, ...check } = await runCli(checkCommand(), file, ...flags.flat())
+    const search = { frontEnd: 'orrery check', expected: expectSearch(testCase), ...check }
+    const expected = expectCounterexample(testCase, report)
+    if (expected === undefined) return [search]
+    const replay = await runCli(replayCommand(), report.token as string, file)
+    return [search, { frontEnd: 'orrery replay', expected, ...replay }]
+  },
+]
+
+/** The oracle must find the same failure with only the faults that the shrinker has kept. */
+function expectCounterexample(testCase: OracleCase, { failures: [failure] }: SearchReport): Expectation | undefined {
+  if (failure?.faults === undefined || failure.kind === 'sometimes') return undefined
+  return expectRun(testCase, failure.seed as number, failure.faults)
+}
+
+const toFlags = (durations: Readonly<Record<string, number | undefined>>): string[] =>
+  Object.entries(durations).flatMap(([flag, ms]) => (ms === undefined ? [] : [`--${flag}`, `${ms}ms`]))
+
+async function runCli(...[command, ...args]: Parameters<typeof runCliCommand>): Promise<Reported & { report: SearchReport }> {
+  const { code, out, err } = await runCliCommand(command, ...args, '--json')
+  if (out === '') throw new Error(`exit code ${code}: ${err}`)
+  const [report] = [JSON.parse(out)].flat() as [SearchReport]
+  if (code !== EXIT_CODES[report.status]) throw new Error(`exit code ${code} for the status ${report.status}`)
+  return { report, ...readVerdict(report) }
+}
+
+function readVerdict({ status, ok, failures, inconclusive }: Verdict): Reported {
+  if (ok !== (status === 'passed')) throw new Error(`ok is ${ok} for the status ${status}`)
+  const output = [...failures, ...inconclusive].map((each) => `${each.kind}, at ${each.atMs}: ${each.message}`).join('\n')
+  const [failure] = failures
+  if (failure === undefined) return { actual: { status }, output }
+  const { property, object } = failure
+  const isCondition = /^(always|eventually|sometimes) \d+$/.test(property)
+  return { actual: isCondition ? { status, property, object: object ?? undefined } : { status, property: 'exception' }, output }
+}

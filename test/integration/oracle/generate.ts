@@ -1,0 +1,174 @@
+/** Generates cases. Each theme steers towards one rule, because a uniform choice would nearly always fail at once. */
+import fc, { type Arbitrary } from 'fast-check'
+import type { Fault } from '#faults/kinds'
+import { type Condition, createConfigMap, createDeployment, type OracleCase, type Query, type Step } from './case.ts'
+
+const { constant, constantFrom: pick, oneof } = fc
+const record = <T>(model: { [K in keyof T]: Arbitrary<T[K]> }): Arbitrary<T> =>
+  fc.record(model, { noNullPrototype: true })
+const rarely = pick(true, false, false, false)
+const concat = (...parts: readonly Arbitrary<Step | readonly Step[]>[]): Arbitrary<readonly Step[]> =>
+  fc.tuple(...parts).map((steps) => steps.flat())
+const upTo = <T>(maxLength: number, item: Arbitrary<T>) => fc.array(item, { maxLength })
+const seconds = (min: number, max: number) => fc.integer({ min, max }).map((count) => count * 1_000)
+
+const host = pick('node-1', 'node-1', 'cp-1')
+const configMap = pick('a', 'a', 'b')
+const value = pick('1', '2')
+const count = pick(1, 1, 2)
+
+const existsQuery = record({ type: constant('exists'), name: pick('a', 'b', 'absent') })
+const dataQuery = record({ type: constant('data'), name: configMap, value })
+const nodeQuery = record({ type: constant('nodeReady'), name: constant('node-1') })
+const replicasQuery = record({ type: constant('replicas'), name: constant('web'), atLeast: count })
+const podsQuery = record({ type: constant('pods'), namespace: constant('default'), atLeast: count })
+const powerQuery = record({ type: constant('power'), host })
+/** A cluster has booted after about seven seconds. */
+const timeQuery = (from: Arbitrary<number>): Arbitrary<Query> =>
+  fc.tuple(from, seconds(1, 30)).map(([ms, lengthMs]) => ({ type: 'time', fromMs: ms + 500, toMs: ms + lengthMs + 500 }))
+const misspelledQuery = oneof(
+  record({ type: constant('data'), name: constant('aa'), value }),
+  record({ type: constant('nodeReady'), name: constant('node1') }),
+  record({ type: constant('replicas'), name: constant('wbe'), atLeast: count }),
+  record({ type: constant('pods'), namespace: constant('defualt'), atLeast: count }),
+)
+const objectQuery = oneof(existsQuery, dataQuery, nodeQuery, replicasQuery, podsQuery)
+const anyQuery = oneof(objectQuery, objectQuery, objectQuery, powerQuery, timeQuery(seconds(0, 40)), misspelledQuery)
+
+const condition = (query: Arbitrary<Query>, isNegated = fc.boolean(), isOptional = rarely): Arbitrary<Condition> =>
+  record({ query, isNegated, isOptional })
+const [yes, no] = [constant(true), constant(false)]
+const anyCondition = condition(anyQuery)
+/** True in an undisturbed cluster. */
+const healthy = oneof(condition(oneof(nodeQuery, powerQuery), no), condition(constant({ type: 'exists', name: 'c' }), yes))
+
+const shortWindow = pick(0, 2_000, 5_000, 12_000)
+const defaultWindow = constant(undefined)
+const anyWindow = oneof(shortWindow, shortWindow, shortWindow, defaultWindow)
+const limit = oneof({ weight: 30, arbitrary: pick(1_000, 5_000, 20_000, 40_000) }, constant(undefined))
+
+const always = (of: Arbitrary<Condition>, throwsIfFalse = rarely): Arbitrary<Step> =>
+  record({ type: constant('always'), condition: of, throwsIfFalse })
+const sometimes = (of: Arbitrary<Condition>, throwsIfFalse = rarely): Arbitrary<Step> =>
+  record({ type: constant('sometimes'), condition: of, throwsIfFalse })
+const eventually = (
+  of: Arbitrary<Condition>,
+  stableFor: Arbitrary<number | undefined> = anyWindow,
+  within: Arbitrary<number | undefined> = limit,
+): Arbitrary<Step> => record({ type: constant('eventually'), condition: of, within, stableFor })
+const assertion = (of: Arbitrary<Condition>): Arbitrary<Step> => record({ type: constant('assert'), condition: of })
+const runUntil = record({ type: constant('runUntil'), condition: condition(objectQuery), within: seconds(1, 10) })
+const lasting = (of: Arbitrary<Condition>) => oneof(always(of), eventually(of))
+const anyProperty = oneof(lasting(anyCondition), lasting(anyCondition), sometimes(anyCondition), lasting(healthy))
+
+const run = (ms = pick(0, 30, 1_000, 4_000, 12_000), isCaught = rarely): Arbitrary<Step> =>
+  record({ type: constant('run'), ms, isCaught })
+const apply = (manifest: Arbitrary<(Step & { type: 'apply' })['manifest']>): Arbitrary<Step> =>
+  record({ type: constant('apply'), manifest, isCaught: rarely })
+const applyConfigMap = (name = configMap) => apply(fc.tuple(name, value).map((args) => createConfigMap(...args)))
+const applyDeployment = apply(count.map(createDeployment))
+const scale = record({ type: constant('scale'), replicas: pick(0, 1, 2), isCaught: fc.boolean() })
+const remove = (object: Arbitrary<string>): Arbitrary<Step> =>
+  record({ type: constant('delete'), object, isCaught: fc.boolean() })
+const write = oneof(applyConfigMap(), applyDeployment, scale, remove(pick('configmap/a', 'deployment/web')))
+const install = concat(applyConfigMap(constant('a')), applyDeployment, run(pick(0, 5_000, 5_000)))
+
+const inject = (fault: Arbitrary<Fault>): Arbitrary<Step> => record({ type: constant('inject'), fault })
+const powerOff = (name: Arbitrary<string>): Arbitrary<Step> => record({ type: constant('powerOff'), host: name })
+const partition = constant<Fault>({ kind: 'partition', from: 'node-1', to: '*' })
+const storageFault = record({ kind: pick('stop', 'pause'), process: pick('etcd/cp-1', 'kube-apiserver/cp-1') })
+const lastingFault = oneof(record({ kind: constant('power'), host }), partition, storageFault)
+const timed = (fault: Arbitrary<Fault>, start: Arbitrary<Fault['start']>): Arbitrary<Fault> =>
+  fc.tuple(fault, start, seconds(1, 20)).map(([fields, at, duration]) => ({ ...fields, start: at, duration }))
+const delay = record({ after: pick(0, 2_000, 8_000) })
+const timedFault = inject(timed(lastingFault, delay))
+const delayedFault = inject(fc.tuple(lastingFault, delay).map(([fault, start]) => ({ ...fault, start })))
+const requestFault = (name: Arbitrary<string | undefined>, resource = pick('pods', 'configmaps')) =>
+  inject(record({ kind: constant('fail-request'), verb: constant('create'), resource, name, times: count }))
+const loseNode = oneof(powerOff(constant('node-1')), inject(partition))
+const loseControlPlane = oneof(powerOff(constant('cp-1')), inject(storageFault))
+const anyFault = oneof(
+  timedFault,
+  delayedFault,
+  loseNode,
+  loseControlPlane,
+  record({ type: constant('powerOn'), host }),
+  requestFault(constant(undefined)),
+)
+const anyStep = oneof(write, run(), run(), anyFault, anyProperty, oneof(assertion(anyCondition), runUntil))
+const calm = upTo(2, oneof(applyConfigMap(), run()))
+
+const profile = (everyMs: Arbitrary<number>) =>
+  record({
+    kinds: fc.subarray(['crash', 'power', 'partition', 'pause'] as const, { minLength: 1 }),
+    everyMs,
+    untilMs: seconds(15, 40),
+  })
+
+function theme(script: Arbitrary<readonly Step[]>, fields: { [K in keyof OracleCase]?: Arbitrary<OracleCase[K]> } = {}) {
+  return record({
+    seed: pick(1, 2, 3),
+    nodes: pick(1, 1, 1, 2),
+    stableFor: anyWindow,
+    seeds: pick(1, 1, 1, 2),
+    schedule: constant([]),
+    script,
+    ...fields,
+  }) as Arbitrary<OracleCase>
+}
+
+const randomFaults = { profile: profile(seconds(3, 15)), schedule: upTo(3, timed(lastingFault, seconds(8, 30))) }
+const optional = (query: Arbitrary<Query>) => condition(query, fc.boolean(), yes)
+const nodeIsReady = condition(nodeQuery, no)
+const nodeIsUp = condition(constant({ type: 'power', host: 'node-1' }), no)
+const configMapIsSet = condition(constant({ type: 'data', name: 'a', value: '0' }), yes, yes)
+const stopControllers = inject(constant({ kind: 'stop', process: 'kube-controller-manager/cp-1' }))
+const unsetWindow = { stableFor: defaultWindow }
+
+const THEMES: readonly Arbitrary<OracleCase>[] = [
+  theme(concat(upTo(7, anyStep), anyProperty)),
+  theme(concat(install, upTo(5, anyStep), anyProperty)),
+  theme(concat(install, anyProperty, upTo(4, anyStep)), randomFaults),
+  // Violations during the script, also inside `try`, and after it.
+  theme(concat(calm, always(nodeIsUp, no), powerOff(constant('node-1')), calm)),
+  theme(concat(always(nodeIsUp, no), inject(timed(constant({ kind: 'power', host: 'node-1' }), constant({ after: 2_000 }))), run(seconds(3, 6), yes), lasting(healthy))),
+  theme(concat(always(condition(timeQuery(seconds(8, 18)), yes), no), upTo(1, timedFault))),
+  theme(concat(calm, always(condition(oneof(nodeQuery, powerQuery), yes), yes))),
+  // Undefined before the object exists, after its deletion, or throughout.
+  theme(concat(always(configMapIsSet), calm, applyConfigMap(constant('a')), calm)),
+  theme(concat(always(configMapIsSet), install, remove(constant('configmap/a')), calm)),
+  theme(concat(install, remove(constant('configmap/a')), always(configMapIsSet), calm)),
+  theme(concat(install, remove(constant('configmap/a')), eventually(optional(dataQuery)))),
+  // The limit and the stability window.
+  theme(concat(install, upTo(2, oneof(write, timedFault)), eventually(condition(objectQuery)))),
+  theme(concat(eventually(condition(timeQuery(seconds(5, 12)), no), pick(12_000, 40_000)), upTo(1, timedFault))),
+  theme(concat(eventually(condition(timeQuery(seconds(8, 10)), yes), constant(12_000), pick(20_000, 40_000)))),
+  theme(concat(install, loseNode, eventually(nodeIsReady, defaultWindow)), unsetWindow),
+  theme(concat(upTo(1, timedFault), loseNode, upTo(1, timedFault), lasting(condition(objectQuery)))),
+  // Stale status.
+  theme(concat(install, loseControlPlane, run(), eventually(condition(objectQuery)))),
+  theme(concat(install, oneof(loseControlPlane, timedFault), run(), anyProperty)),
+  theme(concat(loseControlPlane, eventually(nodeIsReady), lasting(condition(timeQuery(seconds(9, 20)))))),
+  // Names.
+  theme(concat(install, oneof(lasting(condition(misspelledQuery, yes, no)), assertion(condition(misspelledQuery, yes))))),
+  theme(concat(lasting(healthy), requestFault(pick('a', 'aa'), constant('configmaps')), calm)),
+  theme(concat(calm, lasting(condition(constant({ type: 'exists', name: 'absent' }), yes)))),
+  // Exceptions and coverage.
+  theme(concat(install, upTo(1, anyFault), oneof(assertion(anyCondition), runUntil), upTo(1, lasting(healthy)))),
+  theme(concat(calm, upTo(1, timedFault))),
+  theme(concat(sometimes(anyCondition, no), install, upTo(1, lasting(healthy)))),
+  theme(concat(calm, lasting(healthy)), { profile: profile(seconds(10, 60)) }),
+  // A generated fault must not undo the script's.
+  theme(concat(powerOff(constant('node-1')), always(condition(powerQuery)), run(seconds(10, 25))), randomFaults),
+]
+/** This theme takes ten virtual minutes, so it is used in every tenth round only. */
+const SLOW_THEME = theme(concat(stopControllers, loseNode, eventually(nodeIsReady, defaultWindow)), unsetWindow)
+
+export const THEME_COUNT = THEMES.length
+
+/** Returns the case with this number, which is always the same. */
+export function generateCase(index: number): OracleCase {
+  const arbitrary = index % (10 * THEMES.length) === 0 ? SLOW_THEME : THEMES[index % THEMES.length]
+  const [testCase] = fc.sample(arbitrary as Arbitrary<OracleCase>, { seed: index, numRuns: 1, unbiased: true })
+  return JSON.parse(JSON.stringify(testCase)) as OracleCase
+}

@@ -1,0 +1,66 @@
+/** One state of a cluster, and what a condition returns in it. */
+import { type ApiObject, type Deployment, type Node } from '#protocol/objects'
+import type { Condition, Query } from './case.ts'
+
+export interface State {
+  readonly atMs: number
+  /** The index of the script's step that is running; after the script, its length. */
+  readonly step: number
+  /** By `Kind/namespace/name`, or `Kind/name` without a namespace. */
+  readonly objects: ReadonlyMap<string, ApiObject>
+  readonly hostsUp: readonly string[]
+  /** The nodes whose heartbeats cannot reach the control plane. */
+  readonly silentNodes: readonly string[]
+  /** A frozen control plane has all its processes, but one of them is paused. A recovering one has not written yet. */
+  readonly controlPlane: 'writing' | 'recovering' | 'frozen' | 'down'
+  readonly lastWriteMs: number
+  /** Whether a request fault of the script has not matched a request so far. */
+  readonly hasUnmatchedFault: boolean
+  readonly hasGeneratedFault: boolean
+}
+
+/** Returns the key of the object that a query names. */
+export function getObjectKey(query: Query): string | undefined {
+  switch (query.type) {
+    case 'exists':
+    case 'data':
+      return `ConfigMap/default/${query.name}`
+    case 'nodeReady':
+      return `Node/${query.name}`
+    case 'replicas':
+      return `Deployment/default/${query.name}`
+    default:
+      return undefined
+  }
+}
+
+export const isNodeReady = ({ objects }: State, name: string): boolean =>
+  ((objects.get(`Node/${name}`) as Node | undefined)?.status?.conditions ?? []).some(
+    ({ type, status }) => type === 'Ready' && status === 'True',
+  )
+
+export function evaluate({ query, isNegated, isOptional }: Condition, state: State): boolean | undefined {
+  const key = getObjectKey(query)
+  const object = state.objects.get(key ?? '')
+  if (isOptional && query.type !== 'exists' && key !== undefined && object === undefined) return undefined
+  return evaluateQuery(query, object, state) !== isNegated
+}
+
+function evaluateQuery(query: Query, object: ApiObject | undefined, state: State): boolean {
+  switch (query.type) {
+    case 'exists':
+      return object !== undefined
+    case 'data':
+      return (object as { readonly data?: { readonly value: string } } | undefined)?.data?.value === query.value
+    case 'nodeReady':
+      return isNodeReady(state, query.name)
+    case 'replicas':
+      return ((object as Deployment | undefined)?.status?.availableReplicas ?? 0) >= query.atLeast
+    case 'pods':
+      return [...state.objects.keys()].filter((key) => key.startsWith(`Pod/${query.namespace}/`)).length >= query.atLeast
+    case 'power':
+      return state.hostsUp.includes(query.host)
+    case 'time':
+      return state.atMs >= query.fromMs && state.atMs < query.toMs
+  }
+}

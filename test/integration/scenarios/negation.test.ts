@@ -1,0 +1,83 @@
+/**
+ * A shipped scenario must not pass with one of its conditions negated or one of its names misspelled.
+ *
+ * Two kinds of condition describe a moment instead of a lasting state, so their negation can hold too: `sometimes`, and
+ * a `runUntil` that is false at its call. A `runUntil` that is true at its call is an assertion, and is negated.
+ */
+import { fileURLToPath } from 'node:url'
+import { describe, expect, test } from 'vitest'
+import { loadScenarios } from '#cli/input/load'
+import type { Cluster } from '#cluster/cluster'
+import { createCluster } from '#cluster/create'
+import type { ClusterPredicate } from '#testing/engine/properties'
+import { runScenario, type Scenario } from '#testing/scenario/scenario'
+import { fixedControllerScenario } from '../../../docs/examples/custom-controller/scenario.ts'
+import { EXAMPLE_SCENARIOS } from './fixtures.ts'
+
+const STARTER = fileURLToPath(new URL('../../../docs/examples/starter/web.test.ts', import.meta.url))
+const SCENARIOS = [
+  ...Object.values(EXAMPLE_SCENARIOS),
+  fixedControllerScenario,
+  ...(await loadScenarios(STARTER, { includeTests: true })),
+]
+/** Further names of one kind come from a loop, such as `note-1` to `note-40`. */
+const NAMES_PER_KIND = 3
+
+/** Receives each place that can be changed, and returns whether to change it. */
+type Selector = (place: string, kind: string) => boolean
+
+function mutate(original: Scenario, selects: Selector): Scenario {
+  const body: Scenario['body'] = (context) => {
+    let waits = 0
+    const wrap = (place: string, condition: ClusterPredicate): ClusterPredicate =>
+      selects(place, place) ? negate(condition) : condition
+    misspellQueries(context.cluster, selects)
+    return original.body({
+      ...context,
+      always: (name, condition) => context.always(name, wrap(`always ${name}`, condition)),
+      eventually: (name, condition, options) => context.eventually(name, wrap(`eventually ${name}`, condition), options),
+      runUntil(condition, options) {
+        const place = `runUntil ${++waits}`
+        context.runUntil(condition(context.cluster) === true ? wrap(place, condition) : condition, options)
+      },
+    })
+  }
+  return { ...original, body }
+}
+
+const negate =
+  (condition: ClusterPredicate): ClusterPredicate =>
+  (cluster) => {
+    const result = condition(cluster)
+    return result === undefined ? undefined : !result
+  }
+
+/** The views, such as `deployment`, read through `object`. */
+function misspellQueries(cluster: Cluster, selects: Selector): void {
+  const spell = (kind: string, name: string): string => (selects(`${kind} ${name}`, kind) ? `${name}x` : name)
+  const object = cluster.object.bind(cluster)
+  const get = cluster.get.bind(cluster)
+  const state = cluster.state.bind(cluster)
+  Object.assign(cluster, {
+    object: (resource: string, name: string, namespace?: string) => object(resource, spell(resource, name), namespace),
+    get: (resource: string, namespace?: string) => get(resource, namespace && spell('namespace', namespace)),
+    state: (address: string) => state(spell('actor', address)),
+  })
+}
+
+describe.each(SCENARIOS)('$name', (scenario) => {
+  test('passes, but not with a negated condition or a misspelled name', () => {
+    const booted = createCluster(scenario.options)
+    const getStatus = (selects: Selector) => runScenario(mutate(scenario, selects), { cluster: booted.fork() }).status
+    const placesByKind = new Map<string, Set<string>>()
+    const collect: Selector = (place, kind) => {
+      placesByKind.set(kind, (placesByKind.get(kind) ?? new Set<string>()).add(place))
+      return false
+    }
+    expect(getStatus(collect)).toBe('passed')
+    const places = [...placesByKind.values()].flatMap((each) => [...each].slice(0, NAMES_PER_KIND))
+    expect(places.length).toBeGreaterThan(2)
+    console.log(places, process.cpuUsage())
+    expect(places.filter((place) => getStatus((other) => other === place) === 'passed')).toEqual([])
+  })
+})
