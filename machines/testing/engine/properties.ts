@@ -112,15 +112,15 @@ export class Goal {
     const { condition, wait } = this
     const { now } = cluster
     const deadlineMs = startMs + wait.withinMs
+    const isStale = (): boolean => condition.readsObjects && freshness.isStale
     condition.evaluate(cluster, names, (result) => {
-      if (result !== true) this.restart()
-      else if (now <= deadlineMs) this.window ??= new StabilityWindow(cluster, wait.stableForMs)
+      const holds = result === true && !isStale()
+      if (holds && now <= deadlineMs) this.window ??= new StabilityWindow(cluster, wait.stableForMs)
+      if (!holds && wait.stableForMs !== 0) this.restart()
     })
-    const isStale = condition.readsObjects && freshness.isStale
-    if (isStale) this.restart()
     if (this.window === undefined) {
       if (now < deadlineMs) return false
-      throw isStale ? this.createStaleError(freshness) : this.createTimeoutError()
+      throw isStale() ? this.createStaleError(freshness) : this.createTimeoutError()
     }
     if (!this.window.hasEnded(freshness)) return false
     if (!condition.readsObjects || wait.stableForMs === 0) return true

@@ -202,6 +202,17 @@ export class TestRun {
     const { cluster, goals, names } = this
     const freshness = new StatusFreshness(cluster.reader, cluster.now)
     let startMs: number | undefined
+    let undecided: RunEndedError | undefined
+    // A goal that cannot be decided must not hide the failure of another condition.
+    const isOver = (goal: Goal, fromMs: number): boolean => {
+      try {
+        return goal.update(cluster, names, freshness, fromMs)
+      } catch (error) {
+        if (!(error instanceof RunEndedError) || error.outcome !== 'inconclusive') throw error
+        undecided ??= error
+        return true
+      }
+    }
     const isDone = (): boolean => {
       freshness.update(cluster.now)
       if (listScheduledFaults(cluster.system).some(isTimedAndUnfinished)) {
@@ -215,7 +226,7 @@ export class TestRun {
           cluster.clock.scheduleObservation(startMs + goal.wait.withinMs)
         }
       }
-      for (const goal of goals) if (goal.update(cluster, names, freshness, startMs)) goals.delete(goal)
+      for (const goal of goals) if (isOver(goal, startMs)) goals.delete(goal)
       return isAlsoDone(freshness, startMs) && goals.size === 0
     }
     this.verify()
@@ -225,6 +236,7 @@ export class TestRun {
         property: 'closing phase',
         message: 'time stopped before the conditions were decided, because nothing runs any more',
       })
+    if (undecided !== undefined) throw undecided
   }
 
   /**

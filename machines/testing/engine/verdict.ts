@@ -148,7 +148,9 @@ export function judge(
     if (wasCutShort && diagnostic.kind !== 'name') continue
     lists[isSample && outcome === 'failed' ? 'warning' : outcome].push(diagnostic)
   }
-  if (!wasCutShort && coverage.conditions + coverage.checks.length === 0) lists.inconclusive.push(NOTHING_CHECKED)
+  const unreached = lists.warning.filter(({ kind }) => kind === 'sometimes').length
+  if (!wasCutShort && coverage.conditions + coverage.checks.length === unreached)
+    lists.inconclusive.push(NOTHING_CHECKED)
   const status = lists.failed.length > 0 ? 'failed' : lists.inconclusive.length > 0 ? 'inconclusive' : 'passed'
   return {
     status,

@@ -42,7 +42,7 @@ export const toSearchOptions = ({ seeds, stableFor, profile }: OracleCase) =>
 /** A vitest case shows only a message, which has no field for the object. */
 export function parseVitestError(message: string | undefined): Outcome {
   if (message === undefined) return { status: 'passed' }
-  if (/^\S*\s?INCONCLUSIVE/.test(message)) return { status: 'inconclusive' }
+  if (/^(Error: )?INCONCLUSIVE/.test(message)) return { status: 'inconclusive' }
   if (!message.includes('Replay:')) throw new Error(`not a verdict: ${message}`)
   const [property = 'exception'] = /(always|eventually|sometimes) \d+/.exec(message) ?? []
   return { status: 'failed', property }

@@ -55,7 +55,9 @@ export const BOOTING_FRONT_ENDS: readonly FrontEnd[] = [
       () => undefined,
       (error: Error) => stripVTControlCharacters(error.message),
     )
-    return [{ frontEnd: 'vitest', expected: expectSearch(testCase), actual: parseVitestError(output), output: `${output}` }]
+    return [
+      { frontEnd: 'vitest', expected: expectSearch(testCase), actual: parseVitestError(output), output: `${output}` },
+    ]
   },
 
   async (testCase, { file }) => {
@@ -88,7 +90,9 @@ function expectCounterexample(testCase: OracleCase, { failures: [failure] }: Sea
 const toFlags = (durations: Readonly<Record<string, number | undefined>>): string[] =>
   Object.entries(durations).flatMap(([flag, ms]) => (ms === undefined ? [] : [`--${flag}`, `${ms}ms`]))
 
-async function runCli(...[command, ...args]: Parameters<typeof runCliCommand>): Promise<Reported & { report: SearchReport }> {
+async function runCli(
+  ...[command, ...args]: Parameters<typeof runCliCommand>
+): Promise<Reported & { report: SearchReport }> {
   const { code, out, err } = await runCliCommand(command, ...args, '--json')
   if (out === '') throw new Error(`exit code ${code}: ${err}`)
   const [report] = [JSON.parse(out)].flat() as [SearchReport]
@@ -98,10 +102,15 @@ async function runCli(...[command, ...args]: Parameters<typeof runCliCommand>): 
 
 function readVerdict({ status, ok, failures, inconclusive }: Verdict): Reported {
   if (ok !== (status === 'passed')) throw new Error(`ok is ${ok} for the status ${status}`)
-  const output = [...failures, ...inconclusive].map((each) => `${each.kind}, at ${each.atMs}: ${each.message}`).join('\n')
+  const output = [...failures, ...inconclusive]
+    .map((each) => `${each.kind}, at ${each.atMs}: ${each.message}`)
+    .join('\n')
   const [failure] = failures
   if (failure === undefined) return { actual: { status }, output }
   const { property, object } = failure
   const isCondition = /^(always|eventually|sometimes) \d+$/.test(property)
-  return { actual: isCondition ? { status, property, object: object ?? undefined } : { status, property: 'exception' }, output }
+  return {
+    actual: isCondition ? { status, property, object: object ?? undefined } : { status, property: 'exception' },
+    output,
+  }
 }

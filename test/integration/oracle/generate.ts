@@ -25,7 +25,9 @@ const podsQuery = record({ type: constant('pods'), namespace: constant('default'
 const powerQuery = record({ type: constant('power'), host })
 /** A cluster has booted after about seven seconds. */
 const timeQuery = (from: Arbitrary<number>): Arbitrary<Query> =>
-  fc.tuple(from, seconds(1, 30)).map(([ms, lengthMs]) => ({ type: 'time', fromMs: ms + 500, toMs: ms + lengthMs + 500 }))
+  fc
+    .tuple(from, seconds(1, 30))
+    .map(([ms, lengthMs]) => ({ type: 'time', fromMs: ms + 500, toMs: ms + lengthMs + 500 }))
 const misspelledQuery = oneof(
   record({ type: constant('data'), name: constant('aa'), value }),
   record({ type: constant('nodeReady'), name: constant('node1') }),
@@ -40,7 +42,10 @@ const condition = (query: Arbitrary<Query>, isNegated = fc.boolean(), isOptional
 const [yes, no] = [constant(true), constant(false)]
 const anyCondition = condition(anyQuery)
 /** True in an undisturbed cluster. */
-const healthy = oneof(condition(oneof(nodeQuery, powerQuery), no), condition(constant({ type: 'exists', name: 'c' }), yes))
+const healthy = oneof(
+  condition(oneof(nodeQuery, powerQuery), no),
+  condition(constant({ type: 'exists', name: 'c' }), yes),
+)
 
 const shortWindow = pick(0, 2_000, 5_000, 12_000)
 const defaultWindow = constant(undefined)
@@ -105,7 +110,10 @@ const profile = (everyMs: Arbitrary<number>) =>
     untilMs: seconds(15, 40),
   })
 
-function theme(script: Arbitrary<readonly Step[]>, fields: { [K in keyof OracleCase]?: Arbitrary<OracleCase[K]> } = {}) {
+function theme(
+  script: Arbitrary<readonly Step[]>,
+  fields: { [K in keyof OracleCase]?: Arbitrary<OracleCase[K]> } = {},
+) {
   return record({
     seed: pick(1, 2, 3),
     nodes: pick(1, 1, 1, 2),
@@ -131,7 +139,14 @@ const THEMES: readonly Arbitrary<OracleCase>[] = [
   theme(concat(install, anyProperty, upTo(4, anyStep)), randomFaults),
   // Violations during the script, also inside `try`, and after it.
   theme(concat(calm, always(nodeIsUp, no), powerOff(constant('node-1')), calm)),
-  theme(concat(always(nodeIsUp, no), inject(timed(constant({ kind: 'power', host: 'node-1' }), constant({ after: 2_000 }))), run(seconds(3, 6), yes), lasting(healthy))),
+  theme(
+    concat(
+      always(nodeIsUp, no),
+      inject(timed(constant({ kind: 'power', host: 'node-1' }), constant({ after: 2_000 }))),
+      run(seconds(3, 6), yes),
+      lasting(healthy),
+    ),
+  ),
   theme(concat(always(condition(timeQuery(seconds(8, 18)), yes), no), upTo(1, timedFault))),
   theme(concat(calm, always(condition(oneof(nodeQuery, powerQuery), yes), yes))),
   // Undefined before the object exists, after its deletion, or throughout.
@@ -150,7 +165,9 @@ const THEMES: readonly Arbitrary<OracleCase>[] = [
   theme(concat(install, oneof(loseControlPlane, timedFault), run(), anyProperty)),
   theme(concat(loseControlPlane, eventually(nodeIsReady), lasting(condition(timeQuery(seconds(9, 20)))))),
   // Names.
-  theme(concat(install, oneof(lasting(condition(misspelledQuery, yes, no)), assertion(condition(misspelledQuery, yes))))),
+  theme(
+    concat(install, oneof(lasting(condition(misspelledQuery, yes, no)), assertion(condition(misspelledQuery, yes)))),
+  ),
   theme(concat(lasting(healthy), requestFault(pick('a', 'aa'), constant('configmaps')), calm)),
   theme(concat(calm, lasting(condition(constant({ type: 'exists', name: 'absent' }), yes)))),
   // Exceptions and coverage.

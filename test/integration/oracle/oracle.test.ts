@@ -1,18 +1,23 @@
 /**
- * Compares the verdicts of all front ends with those of an independent oracle, on generated cases. The variable
- * `ORRERY_ORACLE_CASES` selects other cases than the sample, as `first-last`.
+ * Compares the verdicts of all front ends with those of an independent oracle, on generated cases. Every case goes
+ * through `runScenario`. The other front ends cost several times as much, so they take turns.
+ *
+ * `ORRERY_ORACLE_CASES` selects other cases than the sample: one number, or `first-last`. `ORRERY_ORACLE_ALL` sends each
+ * case through every front end.
  */
 import { beforeAll, expect, test, vi } from 'vitest'
 import { createTempDirectory } from '#test/unit/cli/helpers'
-import { formatScenarioModule } from './case.ts'
-import { expectSearch, isAccepted } from './expectations.ts'
+import { formatScenarioModule, type OracleCase } from './case.ts'
+import { isAccepted } from './expectations.ts'
 import { BOOTING_FRONT_ENDS, type Comparison, compareRunScenario, loadCase } from './front-ends.ts'
 import { generateCase, THEME_COUNT } from './generate.ts'
 import { RULES } from './oracle.ts'
 
-const range = process.env['ORRERY_ORACLE_CASES']
-const [first = 0, last = first] = range?.split('-').map(Number) ?? [0, 2 * THEME_COUNT - 1]
+const SAMPLE = [0, 2 * THEME_COUNT - 1]
+const [first = 0, last = first] = process.env['ORRERY_ORACLE_CASES']?.split('-').map(Number) ?? SAMPLE
 const indexes = Array.from({ length: last - first + 1 }, (_, offset) => first + offset)
+/** It has no common divisor with the number of themes, so each theme meets each front end. */
+const TURNS = 8
 const directory = createTempDirectory()
 const comparisons: Comparison[] = []
 
@@ -21,28 +26,38 @@ beforeAll(() => {
   return () => warn.mockRestore()
 })
 
+function selectFrontEnds({ profile, script }: OracleCase, index: number): typeof BOOTING_FRONT_ENDS {
+  if (process.env['ORRERY_ORACLE_ALL']) return BOOTING_FRONT_ENDS
+  const turn = BOOTING_FRONT_ENDS.slice(index % TURNS, (index % TURNS) + 1)
+  const needsSearch = profile !== undefined || script[0]?.type === 'sometimes'
+  return turn.length === 0 && needsSearch ? BOOTING_FRONT_ENDS.slice(0, 1) : turn
+}
+
+const formatDisagreement = ({ frontEnd, expected, actual, output }: Comparison): string =>
+  [
+    `${frontEnd} reports ${JSON.stringify(actual)}: ${output}`,
+    `The oracle expects ${JSON.stringify(expected.outcomes)}: ${[...expected.rules].join(', ')}`,
+  ].join('\n')
+
 test.each(indexes)('case %i', async (index) => {
   const testCase = generateCase(index)
   const scenario = await loadCase(directory, index, testCase)
-  const turn = (index + Math.floor(index / THEME_COUNT)) % BOOTING_FRONT_ENDS.length
   const results = [compareRunScenario(testCase, scenario)]
-  for (const frontEnd of BOOTING_FRONT_ENDS.slice(turn, turn + 1)) { const t = process.cpuUsage(); results.push(...(await frontEnd(testCase, scenario))); (globalThis.T ??= [0,0,0,0])[turn] += process.cpuUsage(t).user/1000 }
+  for (const frontEnd of selectFrontEnds(testCase, index)) results.push(...(await frontEnd(testCase, scenario)))
   comparisons.push(...results)
-  const { script, ...options } = testCase
-  const disagreements = results
-    .filter(({ expected, actual }) => !isAccepted(expected, actual))
-    .map(({ frontEnd, expected, actual, output }) =>
-      `${frontEnd} reports ${JSON.stringify(actual)}: ${output}\nThe oracle expects ${JSON.stringify(expected.outcomes)}: ${[...expected.rules].join(', ')}`)
-  if (disagreements.length > 0)
-    expect.fail([...disagreements, JSON.stringify(options), formatScenarioModule(scenario.name, testCase)].join('\n'))
+  const disagreements = results.filter(({ expected, actual }) => !isAccepted(expected, actual)).map(formatDisagreement)
+  const description = [JSON.stringify({ ...testCase, script: undefined }), formatScenarioModule(scenario.name, testCase)]
+  if (disagreements.length > 0) expect.fail([...disagreements, ...description].join('\n'))
 })
 
 test.runIf(indexes.length >= 2 * THEME_COUNT)('the cases reach every rule, and few of them are ambiguous', () => {
-  const statuses = comparisons.map(({ expected }) => [...new Set(expected.outcomes.map(({ status }) => status))].join())
-  const rules = new Set(comparisons.flatMap(({ expected }) => [...expected.rules]))
-  console.log(globalThis.T, process.cpuUsage(), Object.entries(Object.groupBy(statuses, (s) => s)).map(([k, v]) => `${k} ${v.length}`))
-  expect(RULES.filter((rule) => !rules.has(rule))).toEqual([])
-  for (const status of ['passed', 'failed', 'inconclusive'])
-    expect(statuses.filter((each) => each === status).length / statuses.length).toBeGreaterThan(0.1)
-  expect(comparisons.filter(({ expected }) => expected.outcomes.length > 1).length / comparisons.length).toBeLessThan(0.1)
+  const expectations = comparisons.map(({ expected }) => expected)
+  const getShare = (...statuses: readonly string[]): number =>
+    expectations.filter(({ outcomes }) => statuses.some((each) => outcomes.every(({ status }) => status === each)))
+      .length / expectations.length
+  console.log(process.cpuUsage(), ['passed', 'failed', 'inconclusive'].map((s) => getShare(s)), comparisons.length) // TMP
+  expect(RULES.filter((rule) => !expectations.some(({ rules }) => rules.has(rule)))).toEqual([])
+  expect(new Set(comparisons.map(({ frontEnd }) => frontEnd)).size).toBe(7)
+  for (const status of ['passed', 'failed', 'inconclusive']) expect(getShare(status), status).toBeGreaterThan(0.1)
+  expect(getShare('passed', 'failed', 'inconclusive')).toBeGreaterThan(0.9)
 })

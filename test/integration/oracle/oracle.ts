@@ -119,8 +119,9 @@ function combineRuns(runs: readonly JudgedRun[], search: OracleCase | undefined)
     if (step.type !== 'sometimes' || !listUnmet('sometimes').includes(property)) return []
     return [{ status: 'failed', property, object: getObjectKey(step.condition.query) }]
   })
-  if (unreached.length > 0) return { outcomes: unreached, rules: new Set(['sometimes is never true']) }
   const doubts = runs.flatMap((run) => run.doubts)
+  const isDecided = doubts.every((doubt) => doubt === 'always is never true')
+  if (unreached.length > 0 && isDecided) return { outcomes: unreached, rules: new Set(['sometimes is never true']) }
   for (const name of listUnmet('names'))
     doubts.push(name === 'request' ? 'a request fault does not match' : 'a name does not match')
   if (!runs.some(({ hasCheck }) => hasCheck)) doubts.push('nothing is checked')
@@ -214,8 +215,7 @@ class RunJudge {
     const throwsIfFalse = 'throwsIfFalse' in step && step.throwsIfFalse
     const decisive = states.find((state) => evaluate(step.condition, state) ?? false)
     const thrown = states.find((state) => evaluate(step.condition, state) !== undefined)
-    if (throwsIfFalse && thrown !== undefined && thrown !== decisive)
-      this.fail(thrown.atMs, 'a condition throws')
+    if (throwsIfFalse && thrown !== undefined && thrown !== decisive) this.fail(thrown.atMs, 'a condition throws')
     this.sometimes.set(getPropertyName(step, index), decisive !== undefined)
   }
 
@@ -259,7 +259,8 @@ class RunJudge {
     if (stableForMs !== undefined) return startMs + stableForMs + (window === 'longest' ? SAMPLING_MS : 0)
     const [minMs, maxMs] = [startMs + MIN_DEFAULT_WINDOW_MS, startMs + MAX_DEFAULT_WINDOW_MS]
     const states = this.listStates(0, minMs)
-    if (window === 'longest') return (states.some((state) => state.silentNodes.length > 0) ? maxMs : minMs) + SAMPLING_MS
+    if (window === 'longest')
+      return (states.some((state) => state.silentNodes.length > 0) ? maxMs : minMs) + SAMPLING_MS
     const marked = this.findState(states.length - 1, maxMs, (state) => !hasUnmarkedNode(state))
     return marked === undefined ? maxMs : Math.max(minMs, (this.recorder.states[marked] as State).atMs)
   }

@@ -57,7 +57,9 @@ function evaluateQuery(query: Query, object: ApiObject | undefined, state: State
     case 'replicas':
       return ((object as Deployment | undefined)?.status?.availableReplicas ?? 0) >= query.atLeast
     case 'pods':
-      return [...state.objects.keys()].filter((key) => key.startsWith(`Pod/${query.namespace}/`)).length >= query.atLeast
+      return (
+        [...state.objects.keys()].filter((key) => key.startsWith(`Pod/${query.namespace}/`)).length >= query.atLeast
+      )
     case 'power':
       return state.hostsUp.includes(query.host)
     case 'time':

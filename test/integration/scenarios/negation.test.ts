@@ -6,7 +6,9 @@
  */
 import { fileURLToPath } from 'node:url'
 import { describe, expect, test } from 'vitest'
-import { loadScenarios } from '#cli/input/load'
+import { importModule } from '#cli/input/load'
+import { createVitestStubs } from '#cli/input/test-file'
+import * as nodeEntryPoint from '#cli/node'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import type { ClusterPredicate } from '#testing/engine/properties'
@@ -15,11 +17,11 @@ import { fixedControllerScenario } from '../../../docs/examples/custom-controlle
 import { EXAMPLE_SCENARIOS } from './fixtures.ts'
 
 const STARTER = fileURLToPath(new URL('../../../docs/examples/starter/web.test.ts', import.meta.url))
-const SCENARIOS = [
-  ...Object.values(EXAMPLE_SCENARIOS),
-  fixedControllerScenario,
-  ...(await loadScenarios(STARTER, { includeTests: true })),
-]
+const starterScenarios: Scenario[] = []
+const stubs = await createVitestStubs({ scenarios: starterScenarios, models: [] })
+// The loader would otherwise transpile a second copy of the library.
+await importModule(STARTER, { ...stubs, 'kube-orrery/node': nodeEntryPoint })
+const SCENARIOS = [...Object.values(EXAMPLE_SCENARIOS), fixedControllerScenario, ...starterScenarios]
 /** Further names of one kind come from a loop, such as `note-1` to `note-40`. */
 const NAMES_PER_KIND = 3
 
@@ -35,7 +37,8 @@ function mutate(original: Scenario, selects: Selector): Scenario {
     return original.body({
       ...context,
       always: (name, condition) => context.always(name, wrap(`always ${name}`, condition)),
-      eventually: (name, condition, options) => context.eventually(name, wrap(`eventually ${name}`, condition), options),
+      eventually: (name, condition, options) =>
+        context.eventually(name, wrap(`eventually ${name}`, condition), options),
       runUntil(condition, options) {
         const place = `runUntil ${++waits}`
         context.runUntil(condition(context.cluster) === true ? wrap(place, condition) : condition, options)
@@ -65,10 +68,13 @@ function misspellQueries(cluster: Cluster, selects: Selector): void {
   })
 }
 
+test('the scenario of the starter project is found', () => expect(starterScenarios).toHaveLength(1))
+
 describe.each(SCENARIOS)('$name', (scenario) => {
   test('passes, but not with a negated condition or a misspelled name', () => {
     const booted = createCluster(scenario.options)
-    const getStatus = (selects: Selector) => runScenario(mutate(scenario, selects), { cluster: booted.fork() }).status
+    const getStatus = (selects: Selector) =>
+      runScenario(mutate(scenario, selects), { cluster: booted.fork(), invariants: false }).status
     const placesByKind = new Map<string, Set<string>>()
     const collect: Selector = (place, kind) => {
       placesByKind.set(kind, (placesByKind.get(kind) ?? new Set<string>()).add(place))

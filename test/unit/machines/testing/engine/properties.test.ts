@@ -296,9 +296,25 @@ describe('eventually', () => {
     test('is not failed by a stale status', () => {
       expect(runInOutage((c) => !isAvailable(c)).status).toBe('inconclusive')
     })
+    test.each(['always', 'eventually'] as const)('does not hide a later failure of an %s', (kind) => {
+      const verdict = runBody((s) => {
+        startOutage(s.faults)
+        s.eventually('stale', isAvailable, { within: '20s' })
+        s[kind]('brief', (c) => getSeconds(c) < 30, { within: '20s' })
+      })
+      expect(verdict).toMatchObject({ status: 'failed', failures: [{ property: 'brief' }] })
+    })
     test('is decided if it reads no object', () => {
       expect([runInOutage(() => true, '20s').status, runInOutage(() => false).status]).toEqual(['passed', 'failed'])
     })
+  })
+
+  test('without a window is inconclusive while the control plane is down', () => {
+    const verdict = runBody((s) => {
+      s.faults.powerOff('cp-1')
+      s.eventually('x', isAvailable, { within: '5s', stableFor: 0 })
+    })
+    expect([verdict.status, getSeconds(verdict.cluster)]).toEqual(['inconclusive', expect.closeTo(5)])
   })
 
   test('without a window needs no write', () => {
@@ -318,4 +334,9 @@ test('sometimes warns in a single run if it was never true', () => {
     warnings: [{ message: 'sometimes: never (never true)' }],
     coverage: { conditions: 2 },
   })
+})
+
+test('a single run whose only condition is a sometimes that was never true has checked nothing', () => {
+  const getStatus = (result: boolean) => runBody((s) => s.sometimes('x', () => result)).status
+  expect([getStatus(true), getStatus(false)]).toEqual(['passed', 'inconclusive'])
 })
