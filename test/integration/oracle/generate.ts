@@ -66,7 +66,7 @@ const runUntil = record({ type: constant('runUntil'), condition: condition(objec
 const lasting = (of: Arbitrary<Condition>) => oneof(always(of), eventually(of))
 const anyProperty = oneof(lasting(anyCondition), lasting(anyCondition), sometimes(anyCondition), lasting(healthy))
 
-const run = (ms = pick(0, 30, 1_000, 4_000, 12_000), isCaught = rarely): Arbitrary<Step> =>
+const run = (ms: Arbitrary<number> = pick(0, 30, 1_000, 4_000, 12_000), isCaught = rarely): Arbitrary<Step> =>
   record({ type: constant('run'), ms, isCaught })
 const apply = (manifest: Arbitrary<(Step & { type: 'apply' })['manifest']>): Arbitrary<Step> =>
   record({ type: constant('apply'), manifest, isCaught: rarely })

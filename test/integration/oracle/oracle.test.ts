@@ -46,7 +46,10 @@ test.each(indexes)('case %i', async (index) => {
   for (const frontEnd of selectFrontEnds(testCase, index)) results.push(...(await frontEnd(testCase, scenario)))
   comparisons.push(...results)
   const disagreements = results.filter(({ expected, actual }) => !isAccepted(expected, actual)).map(formatDisagreement)
-  const description = [JSON.stringify({ ...testCase, script: undefined }), formatScenarioModule(scenario.name, testCase)]
+  const description = [
+    JSON.stringify({ ...testCase, script: undefined }),
+    formatScenarioModule(scenario.name, testCase),
+  ]
   if (disagreements.length > 0) expect.fail([...disagreements, ...description].join('\n'))
 })
 
@@ -55,7 +58,11 @@ test.runIf(indexes.length >= 2 * THEME_COUNT)('the cases reach every rule, and f
   const getShare = (...statuses: readonly string[]): number =>
     expectations.filter(({ outcomes }) => statuses.some((each) => outcomes.every(({ status }) => status === each)))
       .length / expectations.length
-  console.log(process.cpuUsage(), ['passed', 'failed', 'inconclusive'].map((s) => getShare(s)), comparisons.length) // TMP
+  console.log(
+    process.cpuUsage(),
+    ['passed', 'failed', 'inconclusive'].map((s) => getShare(s)),
+    comparisons.length,
+  ) // TMP
   expect(RULES.filter((rule) => !expectations.some(({ rules }) => rules.has(rule)))).toEqual([])
   expect(new Set(comparisons.map(({ frontEnd }) => frontEnd)).size).toBe(7)
   for (const status of ['passed', 'failed', 'inconclusive']) expect(getShare(status), status).toBeGreaterThan(0.1)
