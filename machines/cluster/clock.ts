@@ -3,6 +3,8 @@ import type { ActorSystem } from '#runtime/actor-system'
 
 /** The interval between observations while there are no API writes. Actors can change state without writing. */
 const OBSERVATION_INTERVAL_MS = 50
+/** The interval while there are no events either. A condition can depend on the time alone. */
+const IDLE_INTERVAL_MS = 250
 
 export interface AdvanceOptions {
   /** The limit in virtual time. Default: none. */
@@ -110,6 +112,11 @@ export class ClusterClock {
   /** Delivers one event or advances to a scheduled observation. Returns whether the observers were called. */
   private readonly step = (): boolean => {
     const { system } = this
+    if (this.nextEventAt > system.now + IDLE_INTERVAL_MS) {
+      system.sleep(system.now + IDLE_INTERVAL_MS)
+      for (const observer of this.observers) observer()
+      return true
+    }
     const nextObservationAt = this.scheduledObservations[0]
     if (nextObservationAt !== undefined && nextObservationAt < (system.due ?? Infinity)) {
       this.scheduledObservations = this.scheduledObservations.slice(1)
@@ -141,8 +148,13 @@ export class ClusterClock {
     }
   }
 
-  /** The virtual time of the next event or scheduled observation. */
   private get nextStepAt(): number {
+    const { nextEventAt } = this
+    return nextEventAt === Infinity ? Infinity : Math.min(nextEventAt, this.system.now + IDLE_INTERVAL_MS)
+  }
+
+  /** The virtual time of the next event or scheduled observation. */
+  private get nextEventAt(): number {
     return Math.min(this.system.due ?? Infinity, this.scheduledObservations[0] ?? Infinity)
   }
 }

@@ -129,6 +129,7 @@ const randomFaults = { profile: profile(seconds(3, 15)), schedule: upTo(3, timed
 const optional = (query: Arbitrary<Query>) => condition(query, fc.boolean(), yes)
 const nodeIsReady = condition(nodeQuery, no)
 const nodeIsUp = condition(constant({ type: 'power', host: 'node-1' }), no)
+const powerOfControlPlane = constant<Query>({ type: 'power', host: 'cp-1' })
 const configMapIsSet = condition(constant({ type: 'data', name: 'a', value: '0' }), yes, yes)
 const stopControllers = inject(constant({ kind: 'stop', process: 'kube-controller-manager/cp-1' }))
 const unsetWindow = { stableFor: defaultWindow }
@@ -164,6 +165,14 @@ const THEMES: readonly Arbitrary<OracleCase>[] = [
   theme(concat(install, loseControlPlane, run(), eventually(condition(objectQuery)))),
   theme(concat(install, oneof(loseControlPlane, timedFault), run(), anyProperty)),
   theme(concat(loseControlPlane, eventually(nodeIsReady), lasting(condition(timeQuery(seconds(9, 20)))))),
+  theme(
+    concat(
+      powerOff(constant('cp-1')),
+      eventually(nodeIsReady, anyWindow, pick(1_000, 5_000)),
+      oneof(always(condition(timeQuery(seconds(13, 18)), yes), no), eventually(condition(powerOfControlPlane, no))),
+    ),
+    { stableFor: constant(12_000) },
+  ),
   // Names.
   theme(
     concat(install, oneof(lasting(condition(misspelledQuery, yes, no)), assertion(condition(misspelledQuery, yes)))),
@@ -171,6 +180,7 @@ const THEMES: readonly Arbitrary<OracleCase>[] = [
   theme(concat(lasting(healthy), requestFault(pick('a', 'aa'), constant('configmaps')), calm)),
   theme(concat(calm, lasting(condition(constant({ type: 'exists', name: 'absent' }), yes)))),
   // Exceptions and coverage.
+  theme(concat(lasting(healthy), calm, assertion(condition(oneof(nodeQuery, powerQuery), yes)))),
   theme(concat(install, upTo(1, anyFault), oneof(assertion(anyCondition), runUntil), upTo(1, lasting(healthy)))),
   theme(concat(calm, upTo(1, timedFault))),
   theme(concat(sometimes(anyCondition, no), install, upTo(1, lasting(healthy)))),

@@ -58,11 +58,6 @@ test.runIf(indexes.length >= 2 * THEME_COUNT)('the cases reach every rule, and f
   const getShare = (...statuses: readonly string[]): number =>
     expectations.filter(({ outcomes }) => statuses.some((each) => outcomes.every(({ status }) => status === each)))
       .length / expectations.length
-  console.log(
-    process.cpuUsage(),
-    ['passed', 'failed', 'inconclusive'].map((s) => getShare(s)),
-    comparisons.length,
-  ) // TMP
   expect(RULES.filter((rule) => !expectations.some(({ rules }) => rules.has(rule)))).toEqual([])
   expect(new Set(comparisons.map(({ frontEnd }) => frontEnd)).size).toBe(7)
   for (const status of ['passed', 'failed', 'inconclusive']) expect(getShare(status), status).toBeGreaterThan(0.1)

@@ -11,8 +11,8 @@ import { evaluate, getObjectKey, isNodeReady, type State } from './state.ts'
 const DEFAULT_WITHIN_MS = 600_000
 const MIN_DEFAULT_WINDOW_MS = 60_000
 const MAX_DEFAULT_WINDOW_MS = 600_000
-/** Conditions are evaluated about every 50 ms, so the start and the end of a wait can each be late by that much. */
-const SAMPLING_MS = 110
+/** A change without a write is seen within 50 ms, plus 250 ms if the cluster is idle. */
+const SAMPLING_MS = 300
 /** How long a control plane that has all its processes may be unable to write before that is noticed. */
 const NOTICE_MS = 15_000
 
@@ -224,7 +224,9 @@ class RunJudge {
     const { condition, within = DEFAULT_WITHIN_MS, stableFor = this.testCase.stableFor } = step
     const deadlineMs = this.closing.atMs + within + this.reading.lateDeadlineMs
     const isFresh = (state: State): boolean => !readsObjects(condition) || this.canWrite(state)
-    const holds = (state: State): boolean => evaluate(condition, state) === true && isFresh(state)
+    const lacksWrite = (state: State): boolean =>
+      readsObjects(condition) && stableFor !== 0 && state.controlPlane === 'frozen'
+    const holds = (state: State): boolean => evaluate(condition, state) === true && isFresh(state) && !lacksWrite(state)
     let interruption: State | undefined
     for (let from = this.recorder.closingIndex; ; ) {
       const start = this.findState(from, deadlineMs, holds)

@@ -109,6 +109,16 @@ describe('always', () => {
     expect(failures).toMatchObject([{ kind: 'always' }])
   })
 
+  test('is evaluated while nothing happens', () => {
+    const times: number[] = []
+    runBody((s) => {
+      s.faults.pause('etcd/cp-1')
+      s.always('x', (c) => times.push(c.now) > 0)
+    })
+    const gapsMs = times.slice(1).map((atMs, index) => atMs - (times[index] as number))
+    expect(Math.max(...gapsMs)).toBeLessThanOrEqual(300)
+  })
+
   test('is evaluated while etcd is down', () => {
     const { failures } = runBody((s) => {
       s.apply(
