@@ -46,6 +46,7 @@ const healthy = oneof(
   condition(oneof(nodeQuery, powerQuery), no),
   condition(constant({ type: 'exists', name: 'c' }), yes),
 )
+const unhealthy = condition(oneof(nodeQuery, powerQuery), yes)
 
 const shortWindow = pick(0, 2_000, 5_000, 12_000)
 const defaultWindow = constant(undefined)
@@ -149,11 +150,11 @@ const THEMES: readonly Arbitrary<OracleCase>[] = [
     ),
   ),
   theme(concat(always(condition(timeQuery(seconds(8, 18)), yes), no), upTo(1, timedFault))),
-  theme(concat(calm, always(condition(oneof(nodeQuery, powerQuery), yes), yes))),
+  theme(concat(calm, always(unhealthy, yes))),
   // Undefined before the object exists, after its deletion, or throughout.
   theme(concat(always(configMapIsSet), calm, applyConfigMap(constant('a')), calm)),
   theme(concat(always(configMapIsSet), install, remove(constant('configmap/a')), calm)),
-  theme(concat(install, remove(constant('configmap/a')), always(configMapIsSet), calm)),
+  theme(concat(install, remove(constant('configmap/a')), always(configMapIsSet), run())),
   theme(concat(install, remove(constant('configmap/a')), eventually(optional(dataQuery)))),
   // The limit and the stability window.
   theme(concat(install, upTo(2, oneof(write, timedFault)), eventually(condition(objectQuery)))),
@@ -180,10 +181,10 @@ const THEMES: readonly Arbitrary<OracleCase>[] = [
   theme(concat(lasting(healthy), requestFault(pick('a', 'aa'), constant('configmaps')), calm)),
   theme(concat(calm, lasting(condition(constant({ type: 'exists', name: 'absent' }), yes)))),
   // Exceptions and coverage.
-  theme(concat(lasting(healthy), calm, assertion(condition(oneof(nodeQuery, powerQuery), yes)))),
+  theme(concat(lasting(healthy), calm, assertion(unhealthy))),
   theme(concat(install, upTo(1, anyFault), oneof(assertion(anyCondition), runUntil), upTo(1, lasting(healthy)))),
   theme(concat(calm, upTo(1, timedFault))),
-  theme(concat(sometimes(anyCondition, no), install, upTo(1, lasting(healthy)))),
+  theme(concat(sometimes(unhealthy, no), install, upTo(1, lasting(healthy)))),
   theme(concat(calm, lasting(healthy)), { profile: profile(seconds(10, 60)) }),
   // A generated fault must not undo the script's.
   theme(concat(powerOff(constant('node-1')), always(condition(powerQuery)), run(seconds(10, 25))), randomFaults),

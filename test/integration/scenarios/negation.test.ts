@@ -83,7 +83,6 @@ describe.each(SCENARIOS)('$name', (scenario) => {
     expect(getStatus(collect)).toBe('passed')
     const places = [...placesByKind.values()].flatMap((each) => [...each].slice(0, NAMES_PER_KIND))
     expect(places.length).toBeGreaterThan(2)
-    console.log(places, process.cpuUsage())
     expect(places.filter((place) => getStatus((other) => other === place) === 'passed')).toEqual([])
   })
 })
