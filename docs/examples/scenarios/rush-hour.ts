@@ -37,10 +37,10 @@ export const autoscalingScenario = scenario(
     load('deployment/web', { cpu: '900m' })
     runUntil(() => getDesiredReplicas() >= 8 && cluster.deployment('web').available, { within: '15m' })
     load('deployment/web')
+    runUntil(() => getDesiredReplicas() === MIN_REPLICAS, { within: '20m' })
     eventually(
-      'the Deployment returns to minReplicas',
+      'the Deployment stays at minReplicas',
       () => getDesiredReplicas() === MIN_REPLICAS && cluster.get('pods').length === MIN_REPLICAS,
-      { within: '20m' },
     )
   },
 )
