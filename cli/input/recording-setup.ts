@@ -74,7 +74,7 @@ export type RecordedTest =
     }
   | {
       readonly kind: 'experiment'
-      readonly options: Partial<ClusterOptions>
+      readonly options: ClusterOptionsInput
       readonly input: ManifestInput
       readonly settings: CheckSettings
       readonly job: ExperimentJob

@@ -1,6 +1,6 @@
 /** The options, jobs and results of `checkManifests`. Jobs and results are JSON data. */
 import type { ExperimentName, ManifestProperty } from '#cluster/options/check-settings'
-import type { ClusterOptions } from '#cluster/options/options'
+import type { ClusterOptionsInput } from '#cluster/options/options'
 import type { Recording } from '#runtime/record'
 import type { Coverage, RunResult, Verdict } from '../engine/verdict.ts'
 import type { FindingCause } from './causes.ts'
@@ -137,4 +137,4 @@ export interface ManifestCheckReport extends Verdict<ManifestCoverage> {
   readonly untested: readonly UntestedObject[]
 }
 
-export type ManifestClusterOptions = Partial<ClusterOptions>
+export type ManifestClusterOptions = ClusterOptionsInput
