@@ -60,8 +60,9 @@ test('a name matches if its object existed at any time, even before a compaction
   expect(status).toBe('passed')
 })
 
-test('a process that has stopped matches', () => {
+test('a process that has stopped matches, even if it still runs on a fork', () => {
   const { status } = runQuickly((s) => {
+    s.fork()
     s.faults.powerOff('node-1')
     s.runUntil((c) => c.state('kubelet/node-1') === undefined)
   })

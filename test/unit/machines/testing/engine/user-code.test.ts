@@ -292,6 +292,17 @@ describe('a controller that retriggers itself', () => {
     expect(runController(body).failures).toMatchObject(hotLoop)
   })
 
+  test('fails if each write succeeds only when it is retried after a conflict', () => {
+    const firstAttemptsMs: number[] = []
+    const { failures } = runController((object, context) => {
+      const count = object.status?.count ?? 0
+      firstAttemptsMs[count] ??= context.nowMs
+      const outdated = { ...object, metadata: { ...object.metadata, resourceVersion: '1' } }
+      countTo(110)(firstAttemptsMs[count] === context.nowMs ? outdated : object, context)
+    })
+    expect(failures).toMatchObject(hotLoop)
+  })
+
   test('passes if each write follows a timed requeue', () => {
     const verdict = runController(
       (object, { client, nowMs }) => {

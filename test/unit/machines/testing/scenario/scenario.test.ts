@@ -95,15 +95,15 @@ test('the crash of a machine fails the run, even inside try', () => {
       }),
     },
   }).createMachine({ id: 'thrower', initial: 'waiting', states: { waiting: { on: { go: { actions: 'throw' } } } } })
-  const { failures } = runScenario(
-    scenario('a machine throws', { nodes: 0, machines: [thrower] }, ({ cluster, run }) => {
-      cluster.system.operate({ op: 'spawn', address: 'thrower/workstation', machine: 'thrower', input: undefined })
-      cluster.system.send('thrower/workstation', { type: 'go' })
-      expect(() => run('1s')).toThrow()
-    }),
-  )
+  const booted = createCluster({ nodes: 0, machines: [thrower] })
+  const runOnFork = (body: ScenarioBody) => runBody(body, { cluster: booted.fork() })
+  const { failures } = runOnFork(({ cluster, run }) => {
+    cluster.system.operate({ op: 'spawn', address: 'thrower/workstation', machine: 'thrower', input: undefined })
+    cluster.system.send('thrower/workstation', { type: 'go' })
+    expect(() => run('1s')).toThrow()
+  })
   expect(failures).toMatchObject([{ kind: 'invariant', message: expect.stringMatching(/crashed on go.*never again/) }])
-  const internal = runBody(({ cluster, run }) => {
+  const internal = runOnFork(({ cluster, run }) => {
     cluster.system.send('etcd/cp-1', { type: 'etcd.Txn' })
     run('1s')
   })

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { runScenario, type ScenarioBody, scenario } from '#testing/scenario/scenario'
-import { type CheckScenarioOptions, checkScenario } from '#testing/search/seeds'
+import { runSearch } from '#testing/search/search'
+import { type CheckScenarioOptions, checkScenario, createSeedStrategy } from '#testing/search/seeds'
 
 const check = (body: ScenarioBody, options: CheckScenarioOptions, nodes = 0) =>
   checkScenario(scenario('test', { nodes }, body), { stableFor: 0, ...options })
@@ -16,6 +17,13 @@ test('seeds are consecutive, and the first failure ends the search', () => {
     coverage: { runs: 2 },
   })
   expect([...seeds]).toEqual([5, 6])
+})
+
+test('progress names each run, and each attempt to shrink', () => {
+  const lines: string[] = []
+  const definition = scenario('test', { nodes: 0, ready: false }, (s) => expect(s.cluster.system.seed).toBe(5))
+  runSearch(createSeedStrategy(definition, { seed: 5, faults: 'none' }), (line) => lines.push(line))
+  expect(lines).toEqual(['run 1, seed 5', 'run 2, seed 6', 'seed 6 failed; shrinking, run 1'])
 })
 
 test('a name or a sometimes needs to match in one run only', () => {

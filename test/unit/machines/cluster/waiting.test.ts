@@ -1,0 +1,57 @@
+import { expect, test } from 'vitest'
+import type { ObjectReader } from '#cluster/queries/object-reader'
+import { StatusFreshness } from '#cluster/waiting'
+
+/** A wait that begins at time 0 and revision 1, with one node whose lease was written at that revision. */
+function startWait() {
+  const lease = { metadata: { name: 'node-1', resourceVersion: '1' } }
+  const ready = { type: 'Ready', status: 'True' }
+  const reader = {
+    revision: 1,
+    isServing: true,
+    list: () => [lease],
+    find: () => ({ status: { conditions: [ready] } }),
+  }
+  const freshness = new StatusFreshness(reader as unknown as ObjectReader, 0)
+  freshness.update(0)
+  const writeAt = (nowMs: number): void => {
+    reader.revision++
+    freshness.update(nowMs)
+  }
+  return { freshness, lease, ready, writeAt }
+}
+
+test.each([
+  [1_000, 15_000, false],
+  [1_000, 15_001, true],
+  [1_001, 16_001, false],
+  [1_001, 16_002, true],
+])('after a write at %i ms, the staleness at %i ms is %s', (writeMs, nowMs, isStale) => {
+  const { freshness, writeAt } = startWait()
+  writeAt(writeMs)
+  freshness.update(nowMs)
+  expect(freshness).toMatchObject({ isStale, staleAtMs: isStale ? nowMs : -Infinity })
+})
+
+test('a node is silent after 30 s without a heartbeat, and its loss is pending for 15 s after each check', () => {
+  const early = startWait()
+  early.writeAt(29_999)
+  expect(early.freshness.problem).toBeUndefined()
+  const { freshness, writeAt } = startWait()
+  writeAt(30_000)
+  writeAt(34_999)
+  expect(freshness).toMatchObject({ silentNode: 'node-1', nodeLossPendingUntilMs: 45_000 })
+  writeAt(35_000)
+  expect(freshness.nodeLossPendingUntilMs).toBe(50_000)
+})
+
+test.each<[string, (wait: ReturnType<typeof startWait>) => unknown]>([
+  ['renews its lease', ({ lease }) => Object.assign(lease.metadata, { resourceVersion: '2' })],
+  ['is no longer Ready', ({ ready }) => Object.assign(ready, { status: 'Unknown' })],
+])('a node stops being silent when it %s', (_, change) => {
+  const wait = startWait()
+  wait.writeAt(30_000)
+  change(wait)
+  wait.writeAt(35_000)
+  expect(wait.freshness).toMatchObject({ silentNode: undefined, nodeLossPendingUntilMs: 45_000 })
+})
