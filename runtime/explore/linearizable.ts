@@ -26,6 +26,8 @@ export interface LinearizabilityHistoryOperation {
 /** The sequential specification of an object, against which a concurrent history is checked. */
 export interface SequentialModel<S, O extends LinearizabilityHistoryOperation> {
   readonly initial: S
+  /** Returns the state of an object that existed before the history began. Default: `initial`. */
+  getPriorState?(object: string): S | undefined
   /** Returns the possible states after the operation, or none if its response is impossible in `state`. */
   step(state: S, operation: O): readonly S[]
   /** Serializes a state. Equal states must have equal keys. */
@@ -103,7 +105,7 @@ class Search<S, O extends LinearizabilityHistoryOperation> {
     this.model = model
     this.head = buildEntryList(history)
     this.done = new Uint32Array(Math.ceil(history.length / 32))
-    this.state = model.initial
+    this.state = model.getPriorState?.((history[0] as O).object) ?? model.initial
     this.ranks = new RankCounter(history.flatMap(({ ended, rank }) => (ended === undefined ? [] : (rank ?? []))))
     this.remaining = history.filter(({ ended }) => ended !== undefined).length
   }

@@ -9,10 +9,10 @@ import { awaitReadiness } from '#cluster/queries/readiness'
 import { listEtcdMembers } from '#cluster/topology/topology'
 import { UsageError } from '#cluster/usage-error'
 import { resolveWait, StatusFreshness, type WaitOptions } from '#cluster/waiting'
-import { EtcdHistoryRecorder } from '#control-plane/etcd/history/recorder'
+import type { EtcdHistoryRecorder } from '#control-plane/etcd/history/recorder'
 import type { Fault } from '#faults/kinds'
 import { type FaultHandle, type FaultState, listScheduledFaults } from '#faults/schedule'
-import { checkEtcdHistory } from '../etcd/consistency.ts'
+import { checkEtcdHistory, createClusterHistoryRecorder } from '../etcd/consistency.ts'
 import { formatInvariantViolation, InvariantMonitor } from '../invariants/invariants.ts'
 import { findConvergenceBlockers } from '../invariants/settled.ts'
 import { classifyError, isAuthoringError, isClusterError, RunEndedError } from './errors.ts'
@@ -96,7 +96,7 @@ export class TestRun {
     this.names = new NameTracker(cluster)
     // A monitor ends its own run, which may be a nested one, such as that of a matcher.
     this.cleanups.push(cluster.clock.onError((error) => error instanceof RunEndedError || this.end(error)))
-    this.history = linearizable ? new EtcdHistoryRecorder() : undefined
+    this.history = linearizable ? createClusterHistoryRecorder(cluster) : undefined
     if (this.history !== undefined) this.cleanups.push(cluster.system.observe(this.history.sink))
     this.stopUserCodeMonitors = monitorUserCode(cluster)
     if (invariants) this.monitorInvariants()
@@ -356,7 +356,10 @@ export class TestRun {
   private checkConsistency(history: EtcdHistoryRecorder): void {
     this.countCheck('linearizable')
     const property = 'etcd is consistent'
-    const { violations, unchecked } = checkEtcdHistory(history)
+    const isExternal = typeof this.cluster.options.etcd !== 'number'
+    const { violations, unchecked } = isExternal
+      ? { violations: [], unchecked: ['the requests to an external etcd are not recorded'] }
+      : checkEtcdHistory(history)
     for (const message of violations) this.report('failed', { kind: 'invariant', property, message })
     for (const message of unchecked) this.report('inconclusive', { kind: 'coverage', property, message })
   }

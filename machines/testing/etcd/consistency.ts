@@ -1,10 +1,16 @@
 /** Checks an etcd request history: each key must be linearizable, and each watch complete and ordered. */
 
+import type { Cluster } from '#cluster/cluster'
+import { listEtcdMembers } from '#cluster/topology/topology'
+import type { EtcdMemberContext } from '#control-plane/etcd/context'
 import { type EtcdPerKeyOperation, splitEtcdHistoryByKey } from '#control-plane/etcd/history/key-operations'
-import type { EtcdHistoryRecorder } from '#control-plane/etcd/history/recorder'
+import { EtcdHistoryRecorder } from '#control-plane/etcd/history/recorder'
 import { createKeyRegisterModel } from '#control-plane/etcd/history/register'
 import { findEtcdWatchViolations } from '#control-plane/etcd/history/watch-violations'
-import type { KeyRange } from '#protocol/etcd'
+import { getLatestKeyVersion } from '#control-plane/etcd/mvcc/versions'
+import { getLogEntries } from '#control-plane/etcd/raft/log'
+import type { EtcdRequest, KeyRange, KeyValue } from '#protocol/etcd'
+import type { RaftMessage, RaftProposal } from '#protocol/raft'
 import { findLinearizabilityViolations, type LinearizabilityViolation } from '#runtime/explore/linearizable'
 
 /** The result of `checkEtcdHistory`. The history is consistent only if both lists are empty. */
@@ -15,13 +21,41 @@ export interface EtcdHistoryResult {
   readonly unchecked: readonly string[]
 }
 
+/** Creates a recorder for a running cluster, whose keys have values already and whose writes may be under way. */
+export function createClusterHistoryRecorder(cluster: Cluster): EtcdHistoryRecorder {
+  const { store } = cluster.reader
+  const leasedKeys = (store?.keys.values() ?? []).map(getLatestKeyVersion).filter(({ lease }) => lease)
+  const expirations = leasedKeys.map(({ key }): EtcdRequest => ({ type: 'etcd.DeleteRange', key }))
+  const writes = new Set(listPendingProposals(cluster).map(({ request }) => request as EtcdRequest))
+  return new EtcdHistoryRecorder(store, [...writes, ...expirations])
+}
+
+/** Lists the proposals that a member has not applied, and those on their way to the leader. */
+function listPendingProposals({ system, options }: Cluster): RaftProposal[] {
+  const members = listEtcdMembers(options).flatMap(
+    (member) => (system.snapshot(member)?.context as EtcdMemberContext | undefined) ?? [],
+  )
+  const entries = members.flatMap(({ log, applied }) => getLogEntries(log, applied + 1, log.last.index - applied))
+  const unsent = members.flatMap(({ outbox, writing }) => [...outbox, ...(writing?.held ?? [])])
+  const messages = [
+    ...unsent.map(({ message }) => message),
+    ...system.internals.eventQueue.items.map(({ event }) => event as RaftMessage),
+  ]
+  return [
+    ...members.flatMap(({ proposals }) => proposals),
+    ...messages.flatMap((message) => (message.type === 'MsgProp' ? message.proposals : [])),
+    ...entries.flatMap(({ data }) => (data !== undefined && 'request' in data ? [data] : [])),
+  ]
+}
+
 /**
  * Checks that each key of a recorded history is linearizable, and each watch complete and ordered.
  *
  * @param maxSteps The limit of the search for each key. Default 2,000,000.
  */
 export function checkEtcdHistory(history: EtcdHistoryRecorder, maxSteps?: number): EtcdHistoryResult {
-  const results = findLinearizabilityViolations(splitEtcdHistoryByKey(history), createKeyRegisterModel(), maxSteps)
+  const model = createKeyRegisterModel(history.initialStore)
+  const results = findLinearizabilityViolations(splitEtcdHistoryByKey(history), model, maxSteps)
   return {
     violations: [...results.filter(({ gaveUp }) => !gaveUp).map(formatViolation), ...findEtcdWatchViolations(history)],
     unchecked: results
@@ -34,14 +68,15 @@ function formatViolation({ object, stuck, longest }: LinearizabilityViolation<Et
   const { request, from, member, response } = stuck.recorded
   const { type, key } = request as { readonly type: string } & Partial<KeyRange>
   const operation = `${type}${key === undefined ? '' : ` ${key}`}`
-  return `not linearizable: ${from} sent ${operation} to ${member} and received ${formatResponse(response)}; no valid order exists after ${longest.length} other operations on ${object}`
+  return `not linearizable: ${from} sent ${operation} to ${member} and received ${formatResponse(response, object)}; no valid order exists after ${longest.length} other operations on ${object}`
 }
 
-function formatResponse(response: EtcdPerKeyOperation['recorded']['response']): string {
+/** Shows only what concerns `key`, and no stored object, which may be a Secret. */
+function formatResponse(response: EtcdPerKeyOperation['recorded']['response'], key: string): string {
   if (response?.type !== 'etcd.response') return String(response?.error)
-  const { kvs } = response.reply as {
-    readonly kvs?: readonly { readonly value: unknown; readonly modRevision: number }[]
-  }
+  const { kvs } = response.reply as { readonly kvs?: readonly KeyValue[] }
   if (kvs === undefined) return `revision ${response.revision}`
-  return kvs.length === 0 ? 'nothing' : kvs.map(({ value, modRevision }) => `${String(value)} of ${modRevision}`).join()
+  const kv = kvs.find((each) => each.key === key)
+  if (kv === undefined) return 'nothing'
+  return `${typeof kv.value === 'object' ? 'the object' : String(kv.value)} of ${kv.modRevision}`
 }

@@ -6,6 +6,7 @@
 
 import type { EtcdErrorResponse, EtcdRequest, EtcdResponse, EtcdWatchRequest, EtcdWatchResponse } from '#protocol/etcd'
 import type { Address, Effect, PushToStreamEffect, RespondEffect } from '#runtime/contract'
+import { EMPTY_MVCC_STORE, type MvccStore } from '../mvcc/store.ts'
 
 export interface RecordedEtcdOperation {
   readonly request: EtcdRequest
@@ -39,6 +40,16 @@ interface TraceDelivery {
 export class EtcdHistoryRecorder {
   readonly operations = new Map<number, RecordedEtcdOperation>()
   readonly watches = new Map<number, RecordedEtcdWatch>()
+  /** The store when the recording began. */
+  readonly initialStore: MvccStore
+
+  /** @param pendingWrites Requests from before the recording that may still take effect. */
+  constructor(initialStore = EMPTY_MVCC_STORE, pendingWrites: readonly EtcdRequest[] = []) {
+    this.initialStore = initialStore
+    const unanswered = { from: '', member: '', began: 0, ended: undefined, response: undefined }
+    for (const request of pendingWrites)
+      if (KEY_REQUESTS.has(request.type)) this.operations.set(-1 - this.operations.size, { ...unanswered, request })
+  }
 
   readonly sink = (record: TraceDelivery, { call: callId = 0 }: { readonly call?: number }): void => {
     if (record.machine !== 'etcd') return

@@ -3,6 +3,8 @@
  * unacknowledged write, stay undefined until a read reveals them.
  */
 import type { KeyValue, TxnCompare } from '#protocol/etcd'
+import { EMPTY_MVCC_STORE } from '../mvcc/store.ts'
+import { getKeyAtRevision } from '../mvcc/versions.ts'
 import type { EtcdPerKeyOperation, EtcdSingleKeyAccess } from './key-operations.ts'
 
 /** The state of one key. Version 0 means the key does not exist. */
@@ -18,8 +20,14 @@ const UNKNOWN = { version: undefined, value: undefined, created: undefined, modi
 
 /**
  * Creates a model for `findLinearizabilityViolations`. Use one per history, because it interns that history's values.
+ *
+ * @param store The store when the history began.
  */
-export function createKeyRegisterModel() {
+export function createKeyRegisterModel(store = EMPTY_MVCC_STORE) {
+  const getPriorState = (key: string): KeyRegisterState | undefined => {
+    const history = store.keys.get(key)
+    return history && applyRead(UNKNOWN, getKeyAtRevision(history, store.revision), false)
+  }
   const valueIds = new Map<unknown, number>()
   const getValueId = (value: unknown): number => {
     const id = valueIds.get(value)
@@ -29,6 +37,7 @@ export function createKeyRegisterModel() {
   }
   return {
     initial: ABSENT,
+    getPriorState,
     step: nextStates,
     stateKey: ({ version, value, created, modified }: KeyRegisterState): string =>
       `${version} ${getValueId(value)} ${created} ${modified}`,

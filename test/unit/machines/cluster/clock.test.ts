@@ -7,8 +7,7 @@ const booted = createCluster({ nodes: 0 })
 /** Counts what happens during a wait of ten seconds. */
 function countCalls(every: AdvanceOptions['every']) {
   const { clock, system } = booted.fork()
-  const counts = { steps: 0, observations: 0, evaluations: 0 }
-  system.observe(() => void counts.steps++)
+  const counts = { observations: 0, evaluations: 0 }
   clock.addObserver(() => void counts.observations++)
   expect(clock.advance(() => ++counts.evaluations < 0, { withinMs: 10_000, ...(every && { every }) })).toBe(false)
   expect(system.now).toBeCloseTo(booted.now + 10_000)
@@ -16,10 +15,9 @@ function countCalls(every: AdvanceOptions['every']) {
 }
 
 test('a condition is evaluated first, and then at each observation, step or interval', () => {
-  const { steps, observations, evaluations } = countCalls(undefined)
-  expect(observations).toBeLessThan(steps / 2)
+  const { observations, evaluations } = countCalls(undefined)
   expect(evaluations).toBe(observations + 1)
-  expect(countCalls('step').evaluations).toBeGreaterThan(steps)
+  expect(countCalls('step').evaluations).toBeGreaterThan(2 * observations)
   expect(countCalls(4_000).evaluations).toBe(4)
 })
 

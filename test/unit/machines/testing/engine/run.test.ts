@@ -1,7 +1,10 @@
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
+import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
-import { runTest } from '#testing/engine/run'
+import { listEtcdMembers } from '#cluster/topology/topology'
+import type { EtcdRequest } from '#protocol/etcd'
+import { runTest, type TestRun } from '#testing/engine/run'
 import { judge } from '#testing/engine/verdict'
 import { configMap, deployed, getSeconds, runBody } from './fixtures.ts'
 
@@ -32,33 +35,73 @@ test('a sometimes condition is not evaluated again once it was true', () => {
   expect(status).toBe('passed')
 })
 
-test('the linearizable option finds an acknowledged write that etcd has lost', () => {
-  const runPowerLoss = (bug?: 'ack-before-sync') => {
-    const { result } = runTest(
-      createCluster({ nodes: 0, bug }),
-      ({ cluster }) => {
-        cluster.faults.slowDisk('cp-1', '200ms')
-        cluster.apply(configMap('a'))
-        cluster.faults.powerOff('cp-1')
-        cluster.faults.powerOn('cp-1')
-        cluster.run('30s')
+test('the linearizable option passes a restart of etcd, unless it has lost acknowledged writes', () => {
+  const runRestart = (losesDisk: boolean) =>
+    runBody(
+      ({ apply, faults, run }) => {
+        apply(configMap('a'))
+        if (losesDisk) faults.loseDisk('etcd/cp-1')
+        faults.powerOff('cp-1')
+        faults.powerOn('cp-1')
+        run('10s')
       },
       { linearizable: true, invariants: false },
     )
-    return judge([result])
-  }
-  expect(runPowerLoss()).toMatchObject({ status: 'passed', coverage: { checks: ['linearizable'] } })
-  expect(runPowerLoss('ack-before-sync').failures[0]).toMatchObject({
-    kind: 'invariant',
-    property: 'etcd is consistent',
-  })
+  expect(runRestart(false)).toMatchObject({ status: 'passed', coverage: { checks: ['linearizable'] } })
+  expect(runRestart(true).failures).toContainEqual(
+    expect.objectContaining({
+      kind: 'invariant',
+      property: 'etcd is consistent',
+      message: expect.stringMatching(/^not linearizable: .* on \/registry\/configmaps\/default\/a$/),
+    }),
+  )
 })
 
-test('a query is inconclusive while an external etcd is unreachable', () => {
+const callEtcd = ({ system }: Cluster, event: EtcdRequest, to = 'etcd/cp-1') =>
+  system.operate({ op: 'call', from: 'test/workstation', to, event })
+
+test('the linearizable option allows for the writes that are under way when the run begins', () => {
+  const cluster = createCluster({ nodes: 0, controlPlanes: 3 })
+  const readTwice = ({ cluster: fork }: TestRun): void => {
+    for (const delayMs of [0, 100]) {
+      fork.run(delayMs)
+      callEtcd(fork, { type: 'etcd.Range', key: 'a' })
+    }
+    fork.run(100)
+  }
+  // At least two of the members are followers, which forward the write.
+  for (const to of listEtcdMembers(cluster.options)) {
+    callEtcd(cluster, { type: 'etcd.Put', key: 'a', value: to }, to)
+    for (let i = 0; i < 12; i++) {
+      expect(runTest(cluster.fork(), readTwice, { linearizable: true }).result.failures).toEqual([])
+      cluster.run(0.5)
+    }
+  }
+})
+
+test('the linearizable option allows for the expiry of a lease that was granted before the run', () => {
+  const cluster = deployed.fork()
+  callEtcd(cluster, { type: 'etcd.LeaseGrant', id: 7, ttlSeconds: 2 })
+  cluster.run(100)
+  callEtcd(cluster, { type: 'etcd.Put', key: 'a', value: '', lease: 7 })
+  cluster.run(100)
+  const readLater = (): void => {
+    cluster.run('5s')
+    callEtcd(cluster, { type: 'etcd.Range', key: 'a' })
+    cluster.run(100)
+  }
+  const { result } = runTest(cluster, readLater, { linearizable: true })
+  expect(result.failures).toEqual([])
+})
+
+test('an external etcd leaves linearizability undecided, and also a query while it is unreachable', () => {
   const cluster = createCluster({ nodes: 0, etcd: ['http://127.0.0.1:2379'], images: [{ image: 'nginx' }] })
-  const { result } = runTest(cluster, (run) => run.always('x', (c) => !c.exists('cm', 'a')))
+  const { result } = runTest(cluster, (run) => run.always('x', (c) => !c.exists('cm', 'a')), { linearizable: true })
   expect(judge([result])).toMatchObject({
     status: 'inconclusive',
-    inconclusive: [{ kind: 'coverage', property: 'storage' }],
+    inconclusive: [
+      { kind: 'coverage', property: 'storage' },
+      { kind: 'coverage', property: 'etcd is consistent' },
+    ],
   })
 })
