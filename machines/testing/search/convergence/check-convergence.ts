@@ -5,10 +5,10 @@
 import * as v from 'valibot'
 import { formatObjectId } from '#api/assumptions/assumption'
 import type { Cluster } from '#cluster/cluster'
-import { closedObject, parseOptions } from '#cluster/options/parse'
-import { toMilliseconds } from '#cluster/time'
+import { closedObject, durationSchema, parseOptions } from '#cluster/options/parse'
+import { type Duration, toMilliseconds } from '#cluster/time'
 import { wholeNumberSchema } from '#faults/definition'
-import type { Fault } from '#faults/kinds'
+import { type Fault, parseFault } from '#faults/kinds'
 import { createUnknownNameError } from '#faults/targets'
 import type { ApiRequest } from '#protocol/api'
 import { type FinishedRun, runTest, type TestRun } from '../../engine/run.ts'
@@ -40,6 +40,8 @@ export interface ConvergenceOptions {
   readonly injectionPoints?: number | undefined
   /** Selects the message ordering. Default 42. */
   readonly seed?: number | undefined
+  /** The limit for converging after the faults. Default `'30m'`, which outlasts the longest retry backoff. */
+  readonly within?: Duration | undefined
   /** Called before each run with its description. */
   readonly progress?: ((description: string) => void) | undefined
 }
@@ -51,6 +53,7 @@ export interface ConvergenceCoverage extends Coverage {
 const optionsSchema = closedObject({
   injectionPoints: v.optional(wholeNumberSchema(1)),
   seed: v.optional(v.pipe(v.number(), v.integer()), 42),
+  within: v.optional(durationSchema, CONVERGENCE_TIMEOUT),
   progress: v.optional(v.function()),
 })
 
@@ -58,8 +61,8 @@ const NO_FAULTS = 'no faults'
 const IDLE = 'controller idles and restarts'
 const SETTLE_MS = 20_000
 const IDLE_MS = 180_000
-/** Includes the steps in which the controller learns of its last write. */
-const LAST_STEPS_MS = 500
+/** The steps up to the next multiple of this include those in which the controller learns of its last write. */
+const STEP_ROUNDING_MS = 500
 /** A fault precedes the other events of its time, so it starts this much after a step. */
 const AFTER_STEP_MS = 0.001
 
@@ -76,8 +79,7 @@ export function checkConvergence(
   test: ConvergenceTest,
   options: ConvergenceOptions = {},
 ): SearchVerdict<ConvergenceCoverage> {
-  const { seed, injectionPoints } = parseOptions(optionsSchema, options)
-  return runSearch(new ConvergenceStrategy(test, seed, injectionPoints), options.progress)
+  return runSearch(new ConvergenceStrategy(test, options), options.progress)
 }
 
 /**
@@ -85,8 +87,8 @@ export function checkConvergence(
  *
  * @param failure A failure of the verdict, or its `seed`, `variant` and `faults`.
  */
-export function replayConvergence(test: ConvergenceTest, failure: SearchJob): ScenarioResult {
-  const finished = new ConvergenceStrategy(test, failure.seed).run(failure)
+export function replayConvergence(test: ConvergenceTest, failure: SearchJob, options: Pick<ConvergenceOptions, 'within'> = {}): ScenarioResult {
+  const finished = new ConvergenceStrategy(test, { ...options, seed: failure.seed }).run(failure)
   return { ...judge([finished.result], { isSample: true }), ...finished }
 }
 
@@ -101,17 +103,19 @@ interface Baseline extends FinishedRun {
 class ConvergenceStrategy implements SearchStrategy<ConvergenceCoverage> {
   readonly stopsAtFailure = false
   private readonly test: ConvergenceTest
-  private readonly injectionPoints: number | undefined
+  private readonly options: v.InferOutput<typeof optionsSchema>
   private readonly initial: ConvergenceScript
   private readonly baseline: Baseline
   private readonly continuous: readonly ConvergenceFaultScenario[]
   /** The runs without faults, stopped shortly before the latest fault, so that later runs skip the common part. */
   private readonly trunks = new Map<ReflectorApiServerChoice, ConvergenceScript>()
+  /** A failed run lasts until its limit, so the shrinker does not repeat it. */
+  private readonly failedRuns = new Map<string, FinishedRun>()
 
-  constructor(test: ConvergenceTest, seed: number, injectionPoints?: number) {
+  constructor(test: ConvergenceTest, options: ConvergenceOptions) {
     this.test = test
-    this.injectionPoints = injectionPoints
-    this.initial = ConvergenceScript.create(test, seed)
+    this.options = parseOptions(optionsSchema, options)
+    this.initial = ConvergenceScript.create(test, this.options.seed)
     this.baseline = this.runBaseline('primary')
     this.continuous = createContinuousFaultScenarios(test)
   }
@@ -131,7 +135,7 @@ class ConvergenceStrategy implements SearchStrategy<ConvergenceCoverage> {
       ...this.continuous.map((scenario) => toJob(scenario, this.initial.cluster.now)),
       ...PER_STEP_FAULT_SCENARIOS.flatMap((scenario) => {
         const steps = scenario.reads === undefined ? stepTimesMs : this.runBaseline(scenario.reads).stepTimesMs
-        return [...new Set(sampleEvenly(steps, this.injectionPoints))].map((atMs) =>
+        return [...new Set(sampleEvenly(steps, this.options.injectionPoints))].map((atMs) =>
           toJob(scenario, atMs + AFTER_STEP_MS),
         )
       }),
@@ -150,8 +154,13 @@ class ConvergenceStrategy implements SearchStrategy<ConvergenceCoverage> {
         variant,
         scenarios.map(({ name }) => name),
       )
+    const key = JSON.stringify([variant, faults.map(parseFault)])
+    const known = this.failedRuns.get(key)
+    if (known !== undefined) return known
     const script = this.forkBefore(faults, scenario.reads)
-    return runTest(script.cluster, (run) => this.converge(run, script, faults), UNMONITORED)
+    const finished = runTest(script.cluster, (run) => this.converge(run, script, faults), UNMONITORED)
+    if (finished.result.failures.length > 0) this.failedRuns.set(key, finished)
+    return finished
   }
 
   groupFailures(failed: readonly SearchJobResult[]): readonly (readonly SearchJobResult[])[] {
@@ -168,16 +177,21 @@ class ConvergenceStrategy implements SearchStrategy<ConvergenceCoverage> {
     const script = this.initial.fork().startController(reads)
     const { cluster } = script
     const stepTimesMs: number[] = []
-    const stopRecording = cluster.system.observe(({ machine, at }) => {
-      if (this.isControllerMachine(machine)) stepTimesMs.push(at)
+    const { now: startMs, system } = cluster
+    let lastStep = 0
+    const stopRecording = system.observe(({ machine, at }) => {
+      if (!this.isControllerMachine(machine) || lastStep === system.counts.steps) return
+      lastStep = system.counts.steps
+      stepTimesMs.push(at)
     })
-    const finished = runTest(cluster, (run) => {
+    const play = (run: TestRun): void => {
       run.eventually(this.test.expectedState, () => script.isConverged, { stableFor: 0 })
       run.awaitGoals()
-      cluster.run(LAST_STEPS_MS)
+      cluster.run(STEP_ROUNDING_MS - ((cluster.now - startMs) % STEP_ROUNDING_MS))
       stopRecording()
       cluster.run(SETTLE_MS)
-    })
+    }
+    const finished = runTest(cluster, play, UNMONITORED)
     return { ...finished, script, stepTimesMs, finalState: script.normalizedState }
   }
 
@@ -201,7 +215,7 @@ class ConvergenceStrategy implements SearchStrategy<ConvergenceCoverage> {
         ? []
         : [{ object: null, message: `expected state not reached: ${this.test.expectedState}` }]),
     ]
-    requireFinalState(run, findDifferences, { within: CONVERGENCE_TIMEOUT, stableFor: 0 })
+    requireFinalState(run, findDifferences, { within: this.options.within, stableFor: 0 })
   }
 
   /** Requires a converged controller to send no writes, neither while idle nor after a restart. */
@@ -232,7 +246,7 @@ class ConvergenceStrategy implements SearchStrategy<ConvergenceCoverage> {
   }
 }
 
-/** The components' invariants are checked in the run without faults. Scenarios check them under faults. */
+/** The components' invariants are left to scenarios and `exploreFaults`, because they slow down every step. */
 const UNMONITORED = { invariants: false }
 
 const getStartMs = ({ start }: Fault): number => (typeof start === 'number' ? start : 0)

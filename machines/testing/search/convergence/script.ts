@@ -105,14 +105,26 @@ export class ConvergenceScript {
     const { cluster } = this
     const schedule = (atMs: number): void => {
       this.nextPollMs = atMs
-      cluster.clock.scheduleObservation(atMs)
+      if (atMs < Infinity) cluster.clock.scheduleObservation(atMs)
     }
     schedule(firstMs)
     cluster.addObserver(() => {
-      if (cluster.now < this.nextPollMs) return
-      schedule(getNextPollMs(cluster.now))
-      this.poll()
+      if (cluster.now >= this.nextPollMs) {
+        this.nextPollMs = Infinity
+        this.poll()
+      }
+      const dueMs = this.getPollDueMs()
+      if (dueMs < this.nextPollMs) schedule(dueMs)
     })
+  }
+
+  /** Skips the polls at which nothing can be sent. */
+  private getPollDueMs(): number {
+    const { userActions = [], reactors = [] } = this.convergenceTest
+    const { now, revision } = this.cluster
+    if (this.progress.done < userActions.length) return getNextPollMs(now)
+    if (reactors.length === 0) return Infinity
+    return revision === this.lastRevision ? this.lastPolledAt + PAUSE_MS : getNextPollMs(now)
   }
 
   private poll(): void {

@@ -14,8 +14,9 @@ import {
 } from './sample-controllers.ts'
 
 const createOnly = { userActions: [createObjectAction('namespaces', makeObject('v1', 'Namespace', 'shop'))] }
+const within = '1m'
 const getFailures = (convergenceTest: ConvergenceTest) =>
-  checkConvergence(convergenceTest, { injectionPoints: 4 }).failures
+  checkConvergence(convergenceTest, { injectionPoints: 4, within }).failures
 
 describe('checkConvergence', () => {
   test('passes a level-triggered controller', () => {
@@ -52,11 +53,11 @@ describe('checkConvergence', () => {
   test('detects a controller that cannot recover from a crash between two writes, and replays the failure', () => {
     // Only two steps lie between the writes, so faults are injected at every step.
     const unsafe = { ...makeConvergenceTest(crashUnsafeController), ...createOnly }
-    const failure = checkConvergence(unsafe, { seed: 7 }).failures.find(
+    const failure = checkConvergence(unsafe, { seed: 7, within }).failures.find(
       ({ variant }) => variant === 'controller crashes',
     )
     assert(failure !== undefined)
-    const { failures, cluster } = replayConvergence(unsafe, failure)
+    const { failures, cluster } = replayConvergence(unsafe, failure, { within })
     expect(failures).toMatchObject([{ seed: 7, object: 'ConfigMap/shop/kept', atMs: failure.atMs }])
     const replayed = cluster.rewindToStart()
     replayRecording(replayed.system, failure.recording)

@@ -20,7 +20,7 @@ const controller = defineController({
   },
 })
 const task = scenario('task', { nodes: 1, controllers: [controller] }, ({ apply, eventually, sometimes }) => {
-  sometimes('it retries', (c) => c.object('configmaps', 'second') !== undefined)
+  sometimes('it retries', (c) => c.exists('configmaps', 'second'))
   apply({ apiVersion: 'example.com/v1', kind: 'Task', metadata: { name: 't' } })
   eventually('it finishes', (c) => c.object('secrets', 'result') !== undefined, { within: '20s' })
 })
