@@ -39,11 +39,9 @@ export function normalizeClusterState(
       objects.push(object as ApiObject)
   })
   const names = buildPlaceholders(objects)
-  const ignored = new Set([...ALWAYS_IGNORED_FIELDS, ...ignoredFields])
   return objects
     .filter(({ kind }) => kinds?.includes(kind) ?? true)
-    .map((object) => (ignoredFields.includes('observedGeneration') ? object : markObservedGeneration(object)))
-    .map((object) => normalizeObject(object, names, ignored))
+    .map((object) => normalizeObject(object, names, ignoredFields))
     .sort()
 }
 
@@ -72,13 +70,35 @@ function buildPlaceholders(objects: readonly ApiObject[]): ReadonlyMap<string, s
 const getNamePrefix = (kind: string, { generateName, labels = {} }: ApiObject['metadata']): string | undefined =>
   generateName ?? (kind === 'EndpointSlice' ? `${labels['kubernetes.io/service-name']}-` : undefined)
 
-function normalizeObject(object: ApiObject, names: ReadonlyMap<string, string>, ignored: ReadonlySet<string>): string {
-  return JSON.stringify(object, (key, value: unknown) => {
+interface NormalizedObject {
+  readonly text: string
+  readonly ignoredKey: string
+  /** Each string in the object, with the placeholder that it had. */
+  readonly strings: readonly (readonly [string, string | undefined])[]
+}
+/** Forks share most of their objects, and normalizing those again would dominate a search. */
+const normalizedObjects = new WeakMap<ApiObject, NormalizedObject>()
+
+function normalizeObject(
+  object: ApiObject,
+  names: ReadonlyMap<string, string>,
+  ignoredFields: readonly string[],
+): string {
+  const ignoredKey = ignoredFields.join()
+  const known = normalizedObjects.get(object)
+  if (known?.ignoredKey === ignoredKey && known.strings.every(([value, name]) => names.get(value) === name))
+    return known.text
+  const ignored = new Set([...ALWAYS_IGNORED_FIELDS, ...ignoredFields])
+  const strings: [string, string | undefined][] = []
+  const marked = ignoredFields.includes('observedGeneration') ? object : markObservedGeneration(object)
+  const text = JSON.stringify(marked, (key, value: unknown) => {
     if (key === 'conditions' && Array.isArray(value)) return value.toSorted(compareByType)
-    if (typeof value === 'string')
-      return TIMESTAMP.test(value) ? '<timestamp>' : (names.get(value) ?? value.replace(TOKEN_VOLUME_NAME, '$1*'))
-    return isRecord(value) ? normalizeRecord(value, ignored) : value
+    if (typeof value !== 'string') return isRecord(value) ? normalizeRecord(value, ignored) : value
+    strings.push([value, names.get(value)])
+    return TIMESTAMP.test(value) ? '<timestamp>' : (names.get(value) ?? value.replace(TOKEN_VOLUME_NAME, '$1*'))
   })
+  normalizedObjects.set(object, { text, ignoredKey, strings })
+  return text
 }
 /** Conditions are sorted because their order depends on the run's history. */
 const compareByType = (a: { readonly type?: string }, b: { readonly type?: string }): number =>

@@ -87,7 +87,11 @@ export function checkConvergence(
  *
  * @param failure A failure of the verdict, or its `seed`, `variant` and `faults`.
  */
-export function replayConvergence(test: ConvergenceTest, failure: SearchJob, options: Pick<ConvergenceOptions, 'within'> = {}): ScenarioResult {
+export function replayConvergence(
+  test: ConvergenceTest,
+  failure: SearchJob,
+  options: Pick<ConvergenceOptions, 'within'> = {},
+): ScenarioResult {
   const finished = new ConvergenceStrategy(test, { ...options, seed: failure.seed }).run(failure)
   return { ...judge([finished.result], { isSample: true }), ...finished }
 }

@@ -36,6 +36,11 @@ describe('the normalized cluster state', () => {
     expect(normalizeClusterState(cluster).join()).toContain('"uid":"uid of ConfigMap a"')
     const ignoredFields = ['ownerReferences', 'kubectl.kubernetes.io/last-applied-configuration']
     expect(normalizeClusterState(cluster, ignoredFields).join()).not.toContain('ownerReferences')
+    cluster.apply(makeConfigMap({ name: 'c' }, { uid }))
+    const readC = () => normalizeClusterState(cluster).find((text) => text.includes('"name":"c"'))
+    expect(readC()).toContain('"data":{"uid":"uid of ConfigMap a"}')
+    cluster.kubectl.delete('cm/a')
+    expect(readC()).toContain(`"data":{"uid":"${uid}"}`)
   })
 
   test('is compared object by object and field by field', () => {
