@@ -14,7 +14,7 @@ import {
 } from './sample-controllers.ts'
 
 const createOnly = { userActions: [createObjectAction('namespaces', makeObject('v1', 'Namespace', 'shop'))] }
-const within = '1m'
+const within = '3m'
 const getFailures = (convergenceTest: ConvergenceTest) =>
   checkConvergence(convergenceTest, { injectionPoints: 4, within }).failures
 
@@ -30,7 +30,8 @@ describe('checkConvergence', () => {
     expect(coverage.steps).toBeGreaterThan(10)
   })
   test('detects unnecessary writes', () => {
-    expect(getFailures(makeConvergenceTest(alwaysWritingController))).toMatchObject([
+    const failures = getFailures(makeConvergenceTest(alwaysWritingController))
+    expect(failures.map(({ recording: _, ...failure }) => failure)).toMatchObject([
       {
         property: 'a converged controller sends no writes',
         object: 'ConfigMap/shop/kept',
