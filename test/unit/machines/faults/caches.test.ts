@@ -1,10 +1,9 @@
 import { expect, test } from 'vitest'
 import type { Cluster } from '#cluster/cluster'
-import { createCluster } from '#cluster/create'
 import type { Fault } from '#faults/kinds'
 import type { InformerCacheChanged } from '#protocol/cache'
 import { replayRecording } from '#runtime/record'
-import { forkCluster } from './clusters.ts'
+import { forkBalancedCluster, forkCluster } from './clusters.ts'
 
 const MANAGER = 'kube-controller-manager/cp-1'
 const CONTROLLER = 'serviceaccount-controller/cp-1'
@@ -71,7 +70,7 @@ test('a trigger counts only the requests of its controller, and the last of them
 })
 
 test('stale-restart restarts a process against the frozen API server, and then recovers', () => {
-  const cluster = createCluster({ controlPlanes: 3, nodes: 0 })
+  const cluster = forkBalancedCluster()
   cluster.run('5s')
   const apiserver = 'kube-apiserver/cp-3'
   cluster.faults.inject({ kind: 'stale-restart', process: MANAGER, apiserver, duration: '2s' })

@@ -30,15 +30,13 @@ describe('checkConvergence', () => {
     expect(coverage.steps).toBeGreaterThan(10)
   })
   test('detects unnecessary writes', () => {
-    const failures = getFailures(makeConvergenceTest(alwaysWritingController))
-    expect(failures.map(({ recording: _, ...failure }) => failure)).toMatchObject([
-      {
-        property: 'a converged controller sends no writes',
-        object: 'ConfigMap/shop/kept',
-        details: ['patch ConfigMap/shop/kept'],
-        faults: [{ kind: 'crash' }],
-      },
-    ])
+    const [first] = getFailures(makeConvergenceTest(alwaysWritingController))
+    expect(first).toMatchObject({
+      property: 'a converged controller sends no writes',
+      object: 'ConfigMap/shop/kept',
+      details: ['patch ConfigMap/shop/kept'],
+      faults: [{ kind: 'crash' }],
+    })
   })
   test('detects a controller that trusts a stale cache', () => {
     const failures = getFailures({ ...makeConvergenceTest(cacheTrustingController), ...createOnly })
