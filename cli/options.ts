@@ -1,7 +1,7 @@
 /** Flags that several commands share, and their parsers. */
 
 import { existsSync } from 'node:fs'
-import { Command, InvalidArgumentError, type OptionValues } from '@commander-js/extra-typings'
+import { Command, type CommandUnknownOpts, InvalidArgumentError, type OptionValues } from '@commander-js/extra-typings'
 import v132 from '#api/versions/v1.32/index'
 import type { NodePool } from '#cluster/options/node-options'
 import { parseOptions } from '#cluster/options/parse'
@@ -9,6 +9,7 @@ import { type ClusterOptions, clusterOptionsSchema } from '#cluster/options/sche
 import { toMilliseconds } from '#cluster/time'
 import { getNodesFromClusterDump } from '#cluster/topology/dump'
 import type { ApiObject } from '#protocol/objects'
+import { InvalidInputError } from './errors.ts'
 import { activateConfig, activeConfig, findDefaultConfigFile } from './input/config.ts'
 import { loadManifestPaths, readTextFile } from './input/manifests.ts'
 
@@ -74,16 +75,19 @@ const addClusterFlags = <Flags extends OptionValues>(command: Command<[], Flags>
     .option('--cni <name>', 'pod network: flannel (default), or calico, which enforces NetworkPolicies')
     .option('--proxy-mode <mode>', 'kube-proxy mode: iptables (default), ipvs or nftables')
     .option('--ipvs-scheduler <name>', 'rr (round robin, default), lc (least connection) or sh (source hashing)')
-    .option('--api-only', 'run only etcd and kube-apiserver, without simulated latency, like envtest')
     .option(
       '--disable-admission-plugins <names>',
       'comma-separated (default with --api-only: ServiceAccount)',
       parseListFlag,
     )
-    .option('--service-cidr <range>', 'with --api-only, the range of cluster IPs (default 10.96.0.0/16)')
     .option('--seed <n>', 'seed for all random choices', parseWholeNumberFlag)
     .option('--scheduler-config <file>', 'a KubeSchedulerConfiguration', readFileFlag)
     .option('--from <dump>', 'start from a cluster dump (kubectl get nodes,pods,… -A -o yaml)', readClusterDumpFlag)
+
+const addApiOnlyFlags = <Flags extends OptionValues>(command: Command<[], Flags>) =>
+  command
+    .option('--api-only', 'run only etcd and kube-apiserver, without simulated latency, like envtest')
+    .option('--service-cidr <range>', 'with --api-only, the range of cluster IPs (default 10.96.0.0/16)')
 
 const RENAMED_FLAGS: Readonly<Record<string, keyof ClusterOptions>> = {
   nodePool: 'nodePools',
@@ -92,7 +96,8 @@ const RENAMED_FLAGS: Readonly<Record<string, keyof ClusterOptions>> = {
   from: 'objects',
 }
 
-export const createCommandWithClusterFlags = (name: string) =>
+/** For commands that need nodes. */
+export const createCommandWithFullClusterFlags = (name: string) =>
   addClusterFlags(
     new Command(name)
       .option('--config <file>', 'a file with any cluster option (default: orrery.config.ts or .yaml, if present)')
@@ -103,11 +108,12 @@ export const createCommandWithClusterFlags = (name: string) =>
       }),
   )
 
+export const createCommandWithClusterFlags = (name: string) => addApiOnlyFlags(createCommandWithFullClusterFlags(name))
+
 const appendFlagValue = (value: string, previous: readonly string[] = []): readonly string[] => [...previous, value]
 
-/** For commands that install manifests on a new cluster. See docs/guides/inputs.md. */
-export const createCommandWithInputFlags = (name: string) =>
-  createCommandWithClusterFlags(name)
+const addInputFlags = <Flags extends OptionValues>(command: Command<[], Flags>) =>
+  command
     .option('-n, --namespace <name>', 'the namespace of objects that name none; created if necessary')
     .option('-f, --values <file>', 'a values file for Helm charts; repeatable', appendFlagValue)
     .option('--set <key=value>', 'a value for Helm charts; repeatable', appendFlagValue)
@@ -116,7 +122,29 @@ export const createCommandWithInputFlags = (name: string) =>
     .option('--allow-remote', 'let kustomizations and charts fetch URLs and Git repositories')
     .option('--assume-missing', 'create placeholders for the Secrets, ConfigMaps and Namespaces that the input lacks')
 
-const clusterFlagsCommand = addClusterFlags(new Command())
+/** For commands that install manifests on a new cluster. See docs/guides/inputs.md. */
+export const createCommandWithInputFlags = (name: string) => addInputFlags(createCommandWithClusterFlags(name))
+
+const clusterFlagsCommand = addApiOnlyFlags(addClusterFlags(new Command()))
+const listFlagNames = ({ options }: CommandUnknownOpts) => options.map((option) => option.attributeName())
+export const CLUSTER_FLAG_NAMES = listFlagNames(clusterFlagsCommand)
+export const INPUT_FLAG_NAMES = listFlagNames(addInputFlags(new Command()))
+
+/**
+ * Rejects flags that would otherwise be ignored.
+ *
+ * @param names As in `command.opts()`, such as `controlPlanes`.
+ * @throws {InvalidInputError} When the command line has one of them; the message is the flag followed by `reason`.
+ */
+export function rejectFlags(command: CommandUnknownOpts, names: readonly string[], reason: string): void {
+  for (const option of command.options) {
+    const name = option.attributeName()
+    const isGiven =
+      command.getOptionValueSource(name) === 'cli' && option.negate === (command.getOptionValue(name) === false)
+    if (isGiven && names.includes(name)) throw new InvalidInputError(`${option.long} ${reason}`)
+  }
+}
+
 type ClusterFlagValues = ReturnType<typeof clusterFlagsCommand.opts>
 type ClusterFlags = { readonly [Name in keyof ClusterFlagValues]?: ClusterFlagValues[Name] | undefined }
 

@@ -3,10 +3,7 @@ import { Command, type CommandUnknownOpts } from '@commander-js/extra-typings'
 import { EXIT_CODES, reportError } from './errors.ts'
 import { printErrorLine, reserveStdout } from './output/terminal.ts'
 
-/**
- * Parses the arguments and runs the command. Exit codes: 0 success, 1 failed check, 2 invalid input, 3 internal error.
- */
-export async function runCli(commands: readonly CommandUnknownOpts[]): Promise<void> {
+export function createProgram(commands: readonly CommandUnknownOpts[]): CommandUnknownOpts {
   const program = new Command('orrery')
     .description('A deterministic Kubernetes simulator: run manifests, inject faults and inspect what happened.')
     .version('0.1.0')
@@ -18,6 +15,14 @@ export async function runCli(commands: readonly CommandUnknownOpts[]): Promise<v
     .exitOverride((error) => {
       process.exit(error.exitCode === 0 ? EXIT_CODES.success : EXIT_CODES.invalidInput)
     })
+  for (const command of commands) program.addCommand(command.copyInheritedSettings(program))
+  return program
+}
+
+/**
+ * Parses the arguments and runs the command. Exit codes: 0 success, 1 failed check, 2 invalid input, 3 internal error.
+ */
+export async function runCli(commands: readonly CommandUnknownOpts[]): Promise<void> {
   // A closed pipe (`| head`) must not change the exit code.
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {
     if (error.code !== 'EPIPE') throw error
@@ -28,9 +33,8 @@ export async function runCli(commands: readonly CommandUnknownOpts[]): Promise<v
     // `serve` installs its own handler and keeps running.
     if (process.listenerCount('uncaughtException') === 1) process.exit(reportError(error))
   })
-  for (const command of commands) program.addCommand(command.copyInheritedSettings(program))
   try {
-    await program.parseAsync()
+    await createProgram(commands).parseAsync()
   } catch (error) {
     process.exitCode = reportError(error)
   }

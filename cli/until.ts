@@ -126,8 +126,10 @@ function awaitObject(cluster: Cluster, until: string, within: number, flags: Rea
     throw new InvalidInputError(
       `--until ${until}: unknown resource type "${kind}"; use for example deployment/web=Ready`,
     )
-  if (!WORKLOAD_RESOURCES.includes(resourceInfo.name) || !/^(ready|available)$/i.test(condition))
-    return awaitCondition(cluster, () => hasTrueCondition(cluster.object(kind, name, namespace), condition), within)
+  if (!WORKLOAD_RESOURCES.includes(resourceInfo.name) || !/^(ready|available)$/i.test(condition)) {
+    const isTrue = () => hasTrueCondition(cluster.object(kind, name, namespace), condition)
+    return awaitStableCondition(cluster, isTrue, within, stableFor)
+  }
   const { problems } = awaitReadiness(cluster, { within, stableFor, only: `${resourceInfo.kind}/${namespace}/${name}` })
   return problems.length === 0 ? undefined : problems
 }
@@ -139,6 +141,20 @@ function awaitQuiet(cluster: Cluster, within: number): TimeoutDiagnosis {
     return cluster.now - lastWriteMs >= QUIET_MS
   }
   return awaitCondition(cluster, isQuiet, within)
+}
+
+function awaitStableCondition(
+  cluster: Cluster,
+  isTrue: () => boolean,
+  within: number,
+  stableFor = 0,
+): TimeoutDiagnosis {
+  let sinceMs: number | undefined
+  const isStable = (): boolean => {
+    sinceMs = isTrue() ? (sinceMs ?? cluster.now) : undefined
+    return sinceMs !== undefined && cluster.now >= sinceMs + stableFor
+  }
+  return awaitCondition(cluster, isStable, within + stableFor)
 }
 
 function awaitCondition(cluster: Cluster, condition: () => boolean, within: number): TimeoutDiagnosis {

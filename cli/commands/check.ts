@@ -13,7 +13,13 @@ import { getConfiguredProfile } from '../input/config.ts'
 import { loadInputFiles } from '../input/load.ts'
 import { createReportOption } from '../inspector/report.ts'
 import { createQueueOption, createWorkersOption, resolveThreadCount } from '../jobs/options.ts'
-import { createCommandWithInputFlags, parseDurationFlag, parseWholeNumberFlag, toClusterOptions } from '../options.ts'
+import {
+  createCommandWithInputFlags,
+  parseDurationFlag,
+  parseWholeNumberFlag,
+  rejectFlags,
+  toClusterOptions,
+} from '../options.ts'
 import { createStrictModeOption } from '../output/assumptions.ts'
 import { assertSafeOutputs } from '../output/overwrite.ts'
 
@@ -121,13 +127,13 @@ export const checkCommand = () =>
       assertSafeOutputs({ report: flags.report, junit: flags.junit, sarif: flags.sarif }, paths)
       if (flags.queue !== undefined && command.getOptionValueSource('workers') === 'cli')
         throw new InvalidInputError('with --queue, pass --workers to orrery worker instead')
-      if (flags.systematic !== true) rejectFlags(command, GROUPS.systematic, 'needs --systematic')
+      if (flags.systematic !== true) rejectGroup(command, GROUPS.systematic, 'needs --systematic')
       const { scenarios, ...input } = await loadInputFiles(paths, getConfiguredProfile(), flags)
       if (scenarios.length === 0) {
-        rejectFlags(command, GROUPS.scenarios, 'needs a scenario file (.ts, .js)')
+        rejectGroup(command, GROUPS.scenarios, 'needs a scenario file (.ts, .js)')
         return checkManifestInput(paths, input, flags)
       }
-      rejectFlags(command, GROUPS.manifests, 'applies only to manifests without a scenario')
+      rejectGroup(command, GROUPS.manifests, 'applies only to manifests without a scenario')
       const overrides = { ...toClusterOptions({ ...flags, seed: undefined }), ...(flags.bug && { bug: flags.bug }) }
       const { seeds, seed, every, until, linearizable, settles, stableFor, within } = flags
       if (seeds < 1) throw new InvalidInputError('--seeds must be at least 1; otherwise nothing is checked')
@@ -166,8 +172,11 @@ function parseSystematicFaults(kinds: ReturnType<typeof parseFaultsFlag>): reado
   throw new InvalidInputError(`with --systematic, --faults takes one or more of ${SYSTEMATIC_FAULT_KINDS.join(', ')}`)
 }
 
-function rejectFlags(command: CommandUnknownOpts, group: string, reason: string): void {
-  for (const option of command.options)
-    if (option.helpGroupHeading === group && command.getOptionValueSource(option.attributeName()) === 'cli')
-      throw new InvalidInputError(`${option.long} ${reason}`)
+function rejectGroup(command: CommandUnknownOpts, group: string, reason: string): void {
+  const options = command.options.filter(({ helpGroupHeading }) => helpGroupHeading === group)
+  rejectFlags(
+    command,
+    options.map((option) => option.attributeName()),
+    reason,
+  )
 }

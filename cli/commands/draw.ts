@@ -1,7 +1,7 @@
 /** `orrery draw`: statecharts of machines, and sequence and architecture diagrams of runs. */
 
 import { extname, join } from 'node:path'
-import { Option } from '@commander-js/extra-typings'
+import { type CommandUnknownOpts, Option } from '@commander-js/extra-typings'
 import type { AnyStateMachine } from 'xstate'
 import { createCluster } from '#cluster/create'
 import { createStatechartRunOverlay, type DrawSequenceOptions, drawArchitecture, drawSequence } from '#inspection/draw'
@@ -15,7 +15,14 @@ import { withConfig } from '../input/config.ts'
 import { loadMachine } from '../input/machine.ts'
 import { loadManifestPaths } from '../input/manifests.ts'
 import { runInputAndRecordTrace } from '../inspector/run-input.ts'
-import { createCommandWithClusterFlags, parseDurationFlag, parseWholeNumberFlag, toClusterOptions } from '../options.ts'
+import {
+  CLUSTER_FLAG_NAMES,
+  createCommandWithClusterFlags,
+  parseDurationFlag,
+  parseWholeNumberFlag,
+  rejectFlags,
+  toClusterOptions,
+} from '../options.ts'
 import { writeOutputFile } from '../output/files.ts'
 import { type OutputFormat } from '../output/filter.ts'
 import { assertSafeOutputs } from '../output/overwrite.ts'
@@ -58,7 +65,14 @@ const defineCommand = () =>
     .option('--overlay <inputs...>', 'highlight the transitions taken in a run and the states active at its end')
     .option('--actor <address>', 'with --overlay: one actor instead of all actors of the machine')
     .addOption(new Option('--all', 'every built-in machine').conflicts(['focus', 'overlay']))
-    .option('--pages', 'with --all: Markdown pages with all views and transitions')
+    .addOption(
+      new Option('--pages', 'with --all: Markdown pages with all views and transitions').conflicts([
+        'format',
+        'theme',
+        'depth',
+        'detail',
+      ]),
+    )
     .optionsGroup('Runs:')
     .addOption(
       new Option('--sequence', 'draw the messages between components').conflicts([
@@ -98,7 +112,9 @@ const defineCommand = () =>
 type DrawFlags = ReturnType<ReturnType<typeof defineCommand>['opts']>
 
 export const drawCommand = () =>
-  defineCommand().action(async (inputs, flags) => {
+  defineCommand().action(async (inputs, flags, command) => {
+    rejectIgnoredFlags(command, flags)
+    if (flags.all && inputs.length > 0) throw new InvalidInputError('name one machine, or use --all, but not both')
     if (flags.all) return drawAllMachines(flags)
     assertSafeOutputs({ out: flags.out }, [...inputs, ...(flags.overlay ?? [])])
     const extension = extname(flags.out ?? '') || '.svg'
@@ -115,6 +131,13 @@ export const drawCommand = () =>
     else writeOutputFile(flags.out, diagram, getSyntax(format))
   })
 
+function rejectIgnoredFlags(command: CommandUnknownOpts, { all, overlay, sequence, architecture }: DrawFlags): void {
+  if (!all) rejectFlags(command, ['pages'], 'needs --all')
+  if (!overlay) rejectFlags(command, ['actor'], 'needs --overlay')
+  const hasRun = overlay || sequence || architecture
+  if (!hasRun) rejectFlags(command, CLUSTER_FLAG_NAMES, 'needs a run: --overlay, --sequence or --architecture')
+}
+
 function getSyntax(format: Format): OutputFormat | 'html' {
   if (format === 'svg') return 'xml'
   return format === 'json' || format === 'html' ? format : 'text'
@@ -124,7 +147,6 @@ const loadTrace = async (inputs: readonly string[], flags: DrawFlags) =>
   new ClusterTrace().append(await runInputAndRecordTrace(inputs, toClusterOptions(flags)))
 
 async function drawMachine(machine: AnyStateMachine, format: Format, flags: DrawFlags): Promise<string> {
-  if (flags.actor !== undefined && flags.overlay === undefined) throw new InvalidInputError('--actor needs --overlay')
   const overlay =
     flags.overlay && createStatechartRunOverlay(await loadTrace(flags.overlay, flags), machine.id, flags.actor)
   return format === 'html'

@@ -11,7 +11,13 @@ import { renderLivePage, renderPlaygroundPage, renderReportPage } from '../inspe
 import { openInBrowser } from '../inspector/report.ts'
 import { isModulePath, isRecordingArgument, runInputAndRecordTrace } from '../inspector/run-input.ts'
 import { type InspectorServer, startInspectorServer } from '../inspector/server.ts'
-import { createCommandWithInputFlags, parseWholeNumberFlag, toClusterOptions } from '../options.ts'
+import {
+  createCommandWithInputFlags,
+  INPUT_FLAG_NAMES,
+  parseWholeNumberFlag,
+  rejectFlags,
+  toClusterOptions,
+} from '../options.ts'
 import { writeOutputFile } from '../output/files.ts'
 import { assertSafeOutputs } from '../output/overwrite.ts'
 import { printLine } from '../output/terminal.ts'
@@ -24,15 +30,18 @@ export const inspectCommand = () =>
     .option('--port <n>', 'the loopback port; 0 takes any free port', parseWholeNumberFlag, 0)
     .option('--no-open', 'only print the URL')
     .option('--playground <file>', 'write the playground instead: one HTML file that runs a cluster in the browser')
-    .action(async (paths, flags) => {
+    .action(async (paths, flags, command) => {
       const options = toClusterOptions(flags)
       if (flags.playground !== undefined) {
         if (paths.length + Object.keys(options).length > 0)
           throw new InvalidInputError('--playground takes no paths or cluster options; apply manifests in the page')
+        rejectFlags(command, [...INPUT_FLAG_NAMES, 'port'], 'has no effect with --playground')
         assertSafeOutputs({ playground: flags.playground })
         writeOutputFile(flags.playground, await renderPlaygroundPage(), 'html')
         return printLine(`Playground: ${flags.playground}`)
       }
+      if (paths.every((path) => isModulePath(path) || isRecordingArgument(path)))
+        rejectFlags(command, INPUT_FLAG_NAMES, 'needs manifests to apply')
       if (flags.port > 65_535) throw new InvalidInputError('--port must be at most 65535')
       const title = paths.filter((path) => path.length < 100).join(' ') || 'orrery inspect'
       const { url } = paths.some((path) => isModulePath(path) || isRecordingArgument(path))

@@ -4,13 +4,13 @@ import { InvalidInputError } from '../errors.ts'
 import { applyManifestInput } from '../input/apply-manifests.ts'
 import { getConfiguredProfile, withConfig } from '../input/config.ts'
 import { loadInputFiles } from '../input/load.ts'
-import { createCommandWithClusterFlags, toClusterOptions } from '../options.ts'
+import { createCommandWithFullClusterFlags, toClusterOptions } from '../options.ts'
 import { printDocument, printErrorLine } from '../output/terminal.ts'
 import { postToControlApi, resolveKubeconfigPath } from '../serve/control-client.ts'
 import { runUntilReadinessVerdict } from '../until.ts'
 
 export const rulesCommand = () =>
-  createCommandWithClusterFlags('rules')
+  createCommandWithFullClusterFlags('rules')
     .description("print a node's kube-proxy rules, as iptables-save, ipvsadm -Ln or nft list table would")
     .argument('<node>', 'name of the node, for example node-1')
     .argument(
@@ -21,8 +21,8 @@ export const rulesCommand = () =>
       '--kubeconfig <file>',
       'kubeconfig of the served cluster (default: $KUBECONFIG, otherwise orrery.kubeconfig)',
     )
-    .action(async (node, paths, { kubeconfig, ...flags }, command) => {
-      const hasClusterFlags = Object.keys(flags).some((name) => command.getOptionValueSource(name) === 'cli')
+    .action(async (node, paths, { kubeconfig, ...flags }) => {
+      const hasClusterFlags = typeof flags.config === 'string' || Object.keys(toClusterOptions(flags)).length > 0
       if (paths.length === 0 && !hasClusterFlags) {
         const { rules } = await postToControlApi<{ rules: string }>(
           resolveKubeconfigPath(kubeconfig),

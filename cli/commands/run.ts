@@ -55,7 +55,7 @@ export const runCommand = () =>
     .option('--until <condition>', 'ready (all workloads; the default), quiet, or [namespace/]kind/name[=Condition]')
     .option(
       '--stable-for <duration>',
-      'how long a workload must stay ready, or a condition true (default: 1m, longer for slow failures)',
+      'how long a workload must stay ready, or a condition true (default: 1m, longer for slow failures; 0 for other conditions of --until)',
       parseDurationFlag,
     )
     .option(

@@ -1,5 +1,5 @@
 /** `orrery schedule`: explains where the scheduler would place a pod, without running a cluster. */
-import { Command } from '@commander-js/extra-typings'
+import { Command, Option } from '@commander-js/extra-typings'
 import { parse } from 'yaml'
 import { applyDefaults } from '#api/defaults/defaults'
 import { findResourceByAlias } from '#api/schema/schema'
@@ -24,7 +24,9 @@ export const scheduleCommand = () =>
     .requiredOption('--pod <manifest>', 'the pods to schedule; each is evaluated independently')
     .option('--config <file>', 'a KubeSchedulerConfiguration')
     .option('--json', 'print the result of every plugin as JSON')
-    .option('--annotations', 'print the results as kube-scheduler-simulator annotations')
+    .addOption(
+      new Option('--annotations', 'print the results as kube-scheduler-simulator annotations').conflicts('json'),
+    )
     .action((flags) => {
       const profiles = flags.config === undefined ? [DEFAULT_SCHEDULER_PROFILE] : loadSchedulerProfiles(flags.config)
       const explanations = explainSchedulingFromFiles(flags.cluster, flags.pod, profiles)

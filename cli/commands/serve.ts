@@ -17,7 +17,13 @@ import { type InputFlags, loadManifestPaths } from '../input/manifests.ts'
 import { LiveInspector } from '../inspector/live.ts'
 import { renderLivePage } from '../inspector/page.ts'
 import { startInspectorServer } from '../inspector/server.ts'
-import { createCommandWithInputFlags, parseDurationFlag, parseWholeNumberFlag, toClusterOptions } from '../options.ts'
+import {
+  createCommandWithInputFlags,
+  parseDurationFlag,
+  parseWholeNumberFlag,
+  rejectFlags,
+  toClusterOptions,
+} from '../options.ts'
 import { createStrictModeOption, logSimulatorAssumptions, type StrictModeFlag } from '../output/assumptions.ts'
 import { colorize, printErrorLine, printLine } from '../output/terminal.ts'
 import { toLiveClusterOptions } from '../serve/cluster-options.ts'
@@ -77,9 +83,10 @@ export const serveCommand = () =>
     .option('--inspect', 'also serve the inspector, on a free loopback port')
     // The stand-in of `orrery envtest` passes each of its arguments in this flag.
     .addOption(new Option('--apiserver-flag <arguments...>').hideHelp())
-    .action(({ apiserverFlag, ...flags }) =>
-      serve({ ...flags, ...(apiserverFlag && translateApiserverFlags(apiserverFlag, flags)) }),
-    ) as never
+    .action(({ apiserverFlag, ...flags }, command) => {
+      if (flags.apply === undefined) rejectFlags(command, ['namespace', 'enableHelm', 'allowRemote'], 'needs --apply')
+      return serve({ ...flags, ...(apiserverFlag && translateApiserverFlags(apiserverFlag, flags)) })
+    }) as never
 
 interface ServeFlags extends InputFlags, StrictModeFlag, Partial<TranslatedApiserverFlags> {
   readonly nodes?: number

@@ -22,6 +22,8 @@ export const timeCommand = () =>
     }) as never
 
 function toTimeRequest(action: string | undefined, value: string | undefined): TimeControlRequest {
+  if (value !== undefined && (action === 'pause' || action === 'resume'))
+    throw new InvalidInputError(`${action} takes no value; use speed or advance`)
   switch (action) {
     case undefined:
       return {}

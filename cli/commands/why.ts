@@ -22,7 +22,13 @@ import { loadInputFiles } from '../input/load.ts'
 import { isManifestFile } from '../input/manifests.ts'
 import { readRecording, replayRecording } from '../input/recording.ts'
 import { createClusterForReplay } from '../input/recording-setup.ts'
-import { createCommandWithClusterFlags, parseDurationFlag, toClusterOptions } from '../options.ts'
+import {
+  CLUSTER_FLAG_NAMES,
+  createCommandWithClusterFlags,
+  parseDurationFlag,
+  rejectFlags,
+  toClusterOptions,
+} from '../options.ts'
 import { formatSchedulingExplanation } from '../output/scheduling-explanation.ts'
 import { colorize, formatVirtualTime, printJson, printLine } from '../output/terminal.ts'
 
@@ -36,7 +42,9 @@ export const whyCommand = () =>
     .option('--replay <token>', 'explain a recorded run instead of manifests')
     .option('--for <duration>', 'how long to run the manifests first (default: 1m)', parseDurationFlag)
     .option('--json', 'print the chain as JSON')
-    .action(async (subject, paths, flags) => {
+    .action(async (subject, paths, flags, command) => {
+      if (flags.replay !== undefined)
+        rejectFlags(command, [...CLUSTER_FLAG_NAMES, 'for'], 'cannot change a recorded run; remove it, or --replay')
       const recorder = new CauseRecorder(subject)
       const cluster =
         flags.replay === undefined

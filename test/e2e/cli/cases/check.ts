@@ -1,0 +1,246 @@
+/** `orrery check` and its workers. */
+import { Redis } from 'ioredis'
+import { expect } from 'vitest'
+import type { Fault } from '#faults/kinds'
+import { findFreePort } from '#test/support/real-etcd'
+import type { Finding } from '#testing/check/types'
+import type { Assertion, Case } from '../case.ts'
+import {
+  createConfigMap,
+  createDeployment,
+  createScenario,
+  parseJsonLines,
+  prints,
+  rejectsUnmodelled,
+  SERVICE,
+  toYaml,
+  UNMODELLED,
+  WEB,
+  writesReport,
+} from '../fixtures.ts'
+import { type Invocation, type Workspace, waitUntil } from '../workspace.ts'
+
+const CHECK_WEB = 'check web.yaml --workers=0'
+const UNSCHEDULABLE = { nodeSelector: { no: 'node' } }
+const listFindings = ({ json }: Invocation): readonly Finding[] => json.findings
+const listProperties = (invocation: Invocation) => listFindings(invocation).map(({ property }) => property)
+
+const MANIFESTS: readonly Case[] = [
+  {
+    command: `${CHECK_WEB} --nodes=1`,
+    files: { 'web.yaml': toYaml(createDeployment({ strategy: { type: 'Recreate' } }), SERVICE) },
+    flags: {
+      '--json': (invocation) => expect(listFindings(invocation)[0]).toMatchObject({ object: 'Deployment/default/web' }),
+      '--experiment=rollout': ({ json }) =>
+        expect(json.experiments).toMatchObject([{ name: 'deploy' }, { name: 'rollout' }]),
+      '--fail-on=never': ({ json, exitCode }) => expect([json.findings[0].severity, exitCode]).toEqual(['error', 0]),
+      '--no-verify': (invocation) => expect(listFindings(invocation).some(({ verified }) => verified)).toBe(false),
+      '--junit=out.xml': ({ workspace }) => expect(workspace.read('out.xml')).toMatch(/<testcase .*default\/web/),
+      '--sarif=out.sarif': ({ workspace }) =>
+        expect(JSON.stringify(JSON.parse(workspace.read('out.sarif')).runs[0].results)).toContain('web.yaml'),
+      '--report=out.html': writesReport,
+    },
+    control: ['--no-verify'],
+  },
+  {
+    command: `${CHECK_WEB} --nodes=1 --experiment=rollout --no-verify --fail-on=never --json`,
+    files: { 'web.yaml': toYaml(createDeployment({ replicas: 2 }), SERVICE) },
+    flags: {
+      '--max-failed-requests=100000': (invocation) =>
+        expect(listProperties(invocation)).not.toContain('no-failed-requests'),
+    },
+    control: ['--max-failed-requests=100000'],
+  },
+  {
+    command: `${CHECK_WEB} --nodes=2 --experiment=node-loss --no-verify --fail-on=never --json`,
+    files: WEB,
+    flags: {
+      '--max-outage=7s': (invocation) => expect(JSON.stringify(listFindings(invocation))).toMatch(/\b7(\.0)?s/),
+    },
+  },
+  {
+    command: `${CHECK_WEB} --nodes=1 --experiment=deploy --no-verify`,
+    files: { 'web.yaml': toYaml(createDeployment({}, UNSCHEDULABLE)) },
+    exitCode: 1,
+    flags: { '--timeout=47s': prints(/\b47(\.0)?s/) },
+  },
+  {
+    command: `${CHECK_WEB} --nodes=2 --experiment=drain --no-verify --fail-on=never`,
+    files: { 'web.yaml': toYaml(createDeployment(), createDeployment({}, {}, 'api')) },
+    flags: { '--verbose': ({ stdout }) => expect(stdout.match(/^ +Replay:/gm)).toHaveLength(2) },
+  },
+  {
+    command: `${CHECK_WEB} --nodes=1 --experiment=deploy --json`,
+    files: { 'web.yaml': toYaml(createConfigMap('settings')) },
+    flags: { '--allow-untested': ({ json }) => expect(json).toMatchObject({ status: 'passed', workloads: [] }) },
+  },
+  {
+    command: `${CHECK_WEB} --nodes=1 --experiment=deploy`,
+    files: UNMODELLED,
+    exitCode: 2,
+    flags: { '--strict': rejectsUnmodelled },
+  },
+]
+
+interface LoggedRun {
+  readonly seed: number
+  readonly isMainThread: boolean
+  readonly etcd: string
+  readonly faults: readonly { readonly fault: Fault; readonly startedAtMs?: number }[]
+}
+
+/** Returns a scenario that appends a `LoggedRun` to `runs.jsonl` after `body`. */
+const createLoggingScenario = (body: string) => ({
+  'example.ts': createScenario(
+    `always('true', () => true)
+  ${body}
+  const { isMainThread } = process.getBuiltinModule('node:worker_threads')
+  const etcd = JSON.stringify(cluster.system.snapshot('etcd/cp-1')?.context).slice(0, 2_000)
+  const logged = { seed: cluster.system.seed, isMainThread, etcd, faults: cluster.faults.list() }
+  fs.appendFileSync('runs.jsonl', JSON.stringify(logged) + '\\n')`,
+    { nodes: 1 },
+  ),
+})
+const listRuns = ({ workspace }: Invocation): readonly LoggedRun[] => parseJsonLines(workspace.read('runs.jsonl'))
+const listFaults = (invocation: Invocation) => listRuns(invocation).flatMap(({ faults }) => faults)
+const listKinds = (invocation: Invocation) => [...new Set(listFaults(invocation).map(({ fault }) => fault.kind))]
+const passes: Assertion = ({ json }) => expect(json).toMatchObject([{ status: 'passed' }])
+
+const ONE_RUN = 'check example.ts --workers=0 --seeds=1 --faults=none'
+const BLOCKING = {
+  'example.ts': createScenario('Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0)', { apiOnly: true }),
+}
+
+const SCENARIOS: readonly Case[] = [
+  {
+    command: 'check example.ts web.yaml',
+    files: { ...WEB, ...createLoggingScenario("run('90s')") },
+    flags: {
+      '--json': passes,
+      '--seeds=2': ({ json }) => expect(json[0].coverage.runs).toBe(2),
+      '--workers=0': (invocation) => expect(listRuns(invocation)[0]?.isMainThread).toBe(true),
+      '--faults=delay': (invocation) => expect(listKinds(invocation)).toEqual(['delay']),
+      '--every=2s': (invocation) => expect(listRuns(invocation)[0]?.faults.length).toBeGreaterThan(8),
+      '--until=40s': (invocation) =>
+        expect(Math.max(...listFaults(invocation).map(({ startedAtMs = 0 }) => startedAtMs))).toBeLessThanOrEqual(
+          40_000,
+        ),
+      '--bug=compacted-deletion': (invocation) => expect(listRuns(invocation)[0]?.etcd).toContain('compacted-deletion'),
+      '--linearizable': ({ json }) => expect(json[0].coverage.checks).toContain('linearizable'),
+      '--report=out.html': writesReport,
+    },
+  },
+  {
+    command: `${ONE_RUN} web.yaml --json`,
+    files: { 'web.yaml': toYaml(createDeployment({}, UNSCHEDULABLE)), ...createLoggingScenario('') },
+    exitCode: 1,
+    flags: {
+      '--settles': ({ json }) => expect(json[0].failures).toMatchObject([{ object: 'Deployment/default/web' }]),
+      '--within=2m': ({ json }) => expect(Math.floor(json[0].failures[0].atMs / 60_000)).toBe(2),
+    },
+  },
+  {
+    command: `${ONE_RUN} --json`,
+    files: { 'example.ts': createScenario("eventually('early', () => cluster.now < 30_000)", { nodes: 1 }) },
+    flags: { '--stable-for=1s': passes },
+  },
+  {
+    command: `${ONE_RUN} web.yaml`,
+    files: { ...UNMODELLED, ...createLoggingScenario('') },
+    exitCode: 2,
+    flags: { '--strict': rejectsUnmodelled },
+  },
+  {
+    command: 'check example.ts --seeds=1',
+    files: BLOCKING,
+    exitCode: 2,
+    flags: { '--job-timeout=1s': prints('timed out after 1s') },
+  },
+]
+
+const SYSTEMATIC_CHECK = 'check example.ts --workers=0 --stable-for=1s --json'
+const DEPLOYING = createLoggingScenario(`apply(${JSON.stringify(createDeployment())}); run('10s')`)
+/** The final state differs in one field whenever there is a fault. */
+const DIVERGING = createLoggingScenario(`const web = ${JSON.stringify(createDeployment())}
+  apply({ ...web, metadata: { name: 'web', labels: { faults: String(cluster.faults.list().length) } } })`)
+const ONE_FAULT = `${SYSTEMATIC_CHECK} --systematic --controllers=deployment --faults=lose-response --budget=1`
+const countFaultsPerRun = (invocation: Invocation) => listRuns(invocation).map(({ faults }) => faults.length)
+
+const SYSTEMATIC: readonly Case[] = [
+  {
+    command: SYSTEMATIC_CHECK,
+    files: DEPLOYING,
+    flags: {
+      '--systematic': (invocation) => expect(listFaults(invocation)[0]?.fault.start).toHaveProperty('request'),
+      '--controllers=replicaset': (invocation) =>
+        expect(listFaults(invocation)).toMatchObject(Array(4).fill({ fault: { start: { controller: 'replicaset' } } })),
+      '--faults=stale-cache': (invocation) => expect(listKinds(invocation)).toEqual(['stale-cache']),
+      '--fault-duration=7s': (invocation) => expect(listFaults(invocation)[0]?.fault.duration).toBe(7_000),
+      '--budget=2': (invocation) => expect(countFaultsPerRun(invocation).slice(0, 4)).toEqual([0, 1, 1, 0]),
+      '--seeds=2': (invocation) => expect(new Set(listRuns(invocation).map(({ seed }) => seed)).size).toBe(2),
+    },
+  },
+  {
+    command: `${SYSTEMATIC_CHECK} --systematic --controllers=replicaset --faults=lose-response --budget=6`,
+    files: DEPLOYING,
+    flags: { '--depth=1': (invocation) => expect(Math.max(...countFaultsPerRun(invocation))).toBe(1) },
+    control: ['--depth=1'],
+  },
+  { command: ONE_FAULT, files: DIVERGING, flags: { '--no-final-state': passes }, control: ['--no-final-state'] },
+  { command: ONE_FAULT, files: DIVERGING, flags: { '--ignore-fields=faults': passes } },
+]
+
+async function startRedis(workspace: Workspace): Promise<void> {
+  const port = String(await findFreePort())
+  workspace.variables['REDIS'] = `redis://127.0.0.1:${port}`
+  await workspace
+    .spawn('redis-server', ['--bind', '127.0.0.1', '--port', port, '--save', ''])
+    .waitForOutput(/Ready to accept/)
+}
+
+/** Returns the remaining time of the lock on each running job. */
+async function listLockTimesMs({ workspace }: Invocation): Promise<readonly number[]> {
+  const redis = new Redis(String(workspace.variables['REDIS']))
+  try {
+    return await Promise.all((await redis.keys('bull:orrery:*:lock')).map((key) => redis.pttl(key)))
+  } finally {
+    redis.disconnect()
+  }
+}
+
+const QUEUE: readonly Case[] = [
+  {
+    command: 'check example.ts --seeds=1 --faults=none --stable-for=1s',
+    needs: ['redis-server'],
+    files: {
+      'example.ts': createScenario("always('true', () => true); fs.writeFileSync('role', process.env.ROLE)", {
+        apiOnly: true,
+      }),
+    },
+    async prepare(workspace) {
+      await startRedis(workspace)
+      workspace.variables['ROLE'] = 'worker'
+      await workspace.start('worker --queue=$REDIS --workers=1').waitForOutput(/Waiting for jobs/)
+      workspace.variables['ROLE'] = 'check'
+    },
+    flags: { '--queue=$REDIS': ({ workspace }) => expect(workspace.read('role')).toBe('worker') },
+  },
+  {
+    command: 'worker',
+    needs: ['redis-server'],
+    files: BLOCKING,
+    async prepare(workspace) {
+      await startRedis(workspace)
+      workspace.start('check example.ts --seeds=9 --faults=none --queue=$REDIS')
+    },
+    readyWhen: /Running example: seed/,
+    flags: {
+      '--queue=$REDIS': prints('Running example: seed 1'),
+      '--workers=3': (invocation) => waitUntil(async () => expect(await listLockTimesMs(invocation)).toHaveLength(3)),
+      '--lock-duration=30m': async (invocation) =>
+        expect((await listLockTimesMs(invocation))[0]).toBeGreaterThan(60_000),
+    },
+  },
+]
+
+export const CHECK_CASES: readonly Case[] = [...MANIFESTS, ...SCENARIOS, ...SYSTEMATIC, ...QUEUE]

@@ -1,0 +1,132 @@
+/** The commands that describe state machines and draw runs. */
+import { expect } from 'vitest'
+import type { SequenceDiagram } from '#runtime/diagrams/sequence'
+import type { Case } from '../case.ts'
+import { createDeployment, createScenario, prints, toYaml, WEB } from '../fixtures.ts'
+import type { Invocation } from '../workspace.ts'
+
+const DOOR = {
+  'door.ts': `import { createMachine } from 'xstate'
+export default createMachine({
+  id: 'door',
+  context: ({ input }) => ({ code: input?.code }),
+  initial: 'closed',
+  states: {
+    closed: { description: 'Keeps the cold out', on: { push: 'open' } },
+    open: { initial: 'ajar', states: { ajar: { on: { push: 'wide' } }, wide: { on: { enter: {
+      guard: ({ context, event }) => context.code === 'secret' && event.code === 'secret', target: '#door.inside' } } } } },
+    inside: {},
+  },
+})`,
+}
+
+const listMessages = ({ json }: Invocation): SequenceDiagram['messages'] => json.messages
+const listActiveStates = ({ stdout }: Invocation) => stdout.match(/(?<= active" data-state=")[^"]+/g) ?? []
+const listReachedStates = ({ json }: Invocation) => json.paths.map(({ state }: { state: string }) => state)
+
+const DRAW: readonly Case[] = [
+  {
+    command: 'draw door.ts',
+    files: DOOR,
+    flags: {
+      '--out=door.svg': ({ workspace }) => expect(workspace.read('door.svg')).toMatch(/^<svg.*closed/s),
+      '--theme=dark': ({ workspace }) => expect(workspace.read('door.svg')).not.toContain('prefers-color-scheme'),
+      '--detail': ({ workspace }) => expect(workspace.read('door.svg')).toMatch(/<text[^>]*>Keeps the cold out/),
+      '--depth=1': ({ workspace }) => expect(workspace.read('door.svg')).not.toMatch(/>ajar</),
+    },
+    control: ['--theme=dark', '--depth=1'],
+  },
+  {
+    command: 'draw door.ts',
+    files: DOOR,
+    flags: {
+      '--format=mermaid': prints(/^stateDiagram/m),
+      '--focus=open': ({ stdout }) =>
+        expect([/ajar/.test(stdout), /\[\*\] --> closed/.test(stdout)]).toEqual([true, false]),
+    },
+    control: ['--focus=open'],
+  },
+  {
+    command: 'draw unit --nodes=1',
+    files: { 'example.ts': createScenario("cluster.faults.stop('kube-proxy/node-1'); run('1s')") },
+    flags: {
+      '--overlay example.ts': (invocation) => expect(listActiveStates(invocation)).not.toEqual([]),
+      '--actor=unit/node-1/kube-proxy': (invocation) => expect(listActiveStates(invocation)).toEqual(['stopped']),
+    },
+  },
+  {
+    command: 'draw --format=mermaid --out=all',
+    flags: { '--all': ({ workspace }) => expect(workspace.read('all/replicaset.mmd')).toContain('stateDiagram') },
+  },
+  {
+    command: 'draw --all --out=all',
+    flags: {
+      '--pages': ({ workspace }) => expect(workspace.read('all/replicaset.md')).toMatch(/\]\(replicaset.*\.svg\)/),
+    },
+  },
+  {
+    command: 'draw web.yaml --nodes=1 --format=json',
+    files: WEB,
+    flags: { '--sequence': ({ json }) => expect(json.lanes.join()).toContain('kube-scheduler') },
+  },
+  {
+    command: 'draw web.yaml --nodes=1 --format=json --sequence',
+    files: { 'web.yaml': toYaml(createDeployment(), createDeployment({}, {}, 'unrelated')) },
+    flags: {
+      '--object=deployment/web': ({ stdout }) =>
+        expect([/web-/.test(stdout), /unrelated-/.test(stdout)]).toEqual([true, false]),
+    },
+    control: ['--object=deployment/web'],
+  },
+  {
+    command: 'draw web.yaml --nodes=1 --format=json --sequence',
+    files: WEB,
+    flags: {
+      '--background': ({ stdout }) => expect(stdout).toContain('leases'),
+      '--since=40s': (invocation) => expect(listMessages(invocation).at(0)?.atMs).toBeGreaterThanOrEqual(40_000),
+      '--until=42s': (invocation) => expect(listMessages(invocation).at(-1)?.atMs).toBeLessThanOrEqual(42_000),
+    },
+  },
+  {
+    command: 'draw',
+    flags: {
+      '--architecture': prints(/^<svg.*kube-apiserver.*kubelet/s),
+      '--runtime=cri-o': prints('cri-o'),
+      '--theme=dark': ({ stdout }) => expect(stdout).not.toContain('prefers-color-scheme'),
+    },
+  },
+]
+
+const PATHS: readonly Case[] = [
+  {
+    command: 'paths door.ts',
+    files: DOOR,
+    flags: {
+      '--json': (invocation) => expect(listReachedStates(invocation)).toContain('open.wide'),
+      '--input={"code":"secret"}': (invocation) => expect(listReachedStates(invocation)).toContain('inside'),
+      '--events=[{"type":"enter","code":"secret"}]': (invocation) =>
+        expect(listReachedStates(invocation)).toContain('inside'),
+    },
+  },
+  ...['--max-depth=1', '--max-states=2'].map(
+    (flag): Case => ({
+      command: 'paths door.ts --json',
+      files: DOOR,
+      flags: { [flag]: (invocation) => expect(listReachedStates(invocation)).toEqual(['closed', 'open', 'open.ajar']) },
+    }),
+  ),
+  {
+    command: 'paths --max-states=1',
+    flags: { '--all': prints(/^replicaset: .*^\d+ machines: \d+\/\d+ states/ms) },
+  },
+]
+
+const MACHINES: readonly Case[] = [
+  { command: 'machines', effect: prints(/^replicaset +kube-controller-manager +\d+ states/m) },
+  {
+    command: 'machines',
+    flags: { '--json': ({ json }) => expect(json).toContainEqual(expect.objectContaining({ id: 'replicaset' })) },
+  },
+]
+
+export const DIAGRAM_CASES: readonly Case[] = [...DRAW, ...PATHS, ...MACHINES]

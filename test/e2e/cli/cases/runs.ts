@@ -1,0 +1,164 @@
+/** The commands that run a cluster once, and those that need none. */
+import { expect } from 'vitest'
+import type { Case } from '../case.ts'
+import {
+  createDeployment,
+  createNode,
+  createPod,
+  createScenario,
+  createSchedulerConfiguration,
+  prints,
+  recordRun,
+  rejectsUnmodelled,
+  toYaml,
+  UNMODELLED,
+  WEB,
+  writesLog,
+  writesReport,
+} from '../fixtures.ts'
+
+const RUN_WEB = 'run web.yaml --nodes=1'
+const toMinutes = (ms: number): number => Math.floor(ms / 60_000)
+
+const RUN: readonly Case[] = [
+  {
+    command: RUN_WEB,
+    files: WEB,
+    effect: prints('PASS  1 of 1 workload ready'),
+    flags: {
+      '--quiet': ({ stdout }) => expect(stdout).not.toContain('ScalingReplicaSet'),
+      '--log=out.jsonl': writesLog,
+      '--report=out.html': writesReport,
+    },
+    control: ['--quiet'],
+  },
+  {
+    command: RUN_WEB,
+    files: WEB,
+    flags: {
+      '--json': ({ json }) => expect(json.workloads).toMatchObject([{ object: 'Deployment/default/web', ready: true }]),
+      '--for=2m': ({ json }) => expect(toMinutes(json.virtualMs)).toBe(2),
+    },
+  },
+  {
+    command: `${RUN_WEB} --json`,
+    files: { 'web.yaml': toYaml(createDeployment(), createDeployment({}, { nodeSelector: { no: 'node' } }, 'stuck')) },
+    flags: {
+      '--until=deployment/web': ({ json }) => expect(json.status).toBe('passed'),
+      '--stable-for=3m': ({ json }) => expect(toMinutes(json.virtualMs)).toBe(3),
+    },
+  },
+  {
+    command: 'run example.ts --nodes=1 --json',
+    files: { 'example.ts': createScenario("eventually('early', () => cluster.now < 30_000)") },
+    flags: {
+      '--stable-for=1s': ({ json }) => expect(json.status).toBe('passed'),
+      '--for=2m': ({ json }) => expect(toMinutes(json.virtualMs)).toBe(2),
+    },
+  },
+  {
+    command: `${RUN_WEB} --json --until=deployment/web=Progressing`,
+    files: WEB,
+    flags: { '--stable-for=3m': ({ json }) => expect(toMinutes(json.virtualMs)).toBe(3) },
+  },
+  { command: RUN_WEB, files: UNMODELLED, exitCode: 2, flags: { '--strict': rejectsUnmodelled } },
+]
+
+const CONFIG_WITH_CODE = 'export default { webhooks: { admission: { unused: () => ({ allowed: true }) } } }'
+
+const REPLAY: readonly Case[] = [
+  {
+    command: 'replay run.token',
+    files: { ...WEB, 'code.ts': CONFIG_WITH_CODE },
+    prepare: recordRun('--config=code.ts'),
+    flags: {
+      '--config=code.ts': ({ json }) => expect(json.status).toBe('passed'),
+      '--json': ({ json }) => expect(json.seed).toBe(42),
+      '--log=out.jsonl': writesLog,
+      '--report=out.html': writesReport,
+    },
+  },
+  {
+    command: 'replay run.token --json',
+    files: WEB,
+    async prepare(workspace) {
+      const { json } = await workspace.run(`${RUN_WEB} --for=20s --stable-for=0s --json`)
+      workspace.write('run.token', json.token)
+      workspace.variables['DELIVERY'] = String(json.deliveries - 10)
+    },
+    flags: {
+      '--until=$DELIVERY': ({ json, workspace }) =>
+        expect(String(json.deliveries)).toBe(workspace.variables['DELIVERY']),
+    },
+  },
+  {
+    command: 'replay run.token',
+    files: UNMODELLED,
+    prepare: recordRun(),
+    exitCode: 2,
+    flags: { '--strict': rejectsUnmodelled },
+  },
+]
+
+const WHY: readonly Case[] = [
+  {
+    command: 'why node-lease/node-1 web.yaml --nodes=1',
+    files: WEB,
+    flags: {
+      '--json': ({ json }) => expect(json.at(-1)).toMatchObject({ to: 'node-lease/node-1' }),
+      '--for=150s': ({ json }) => expect(toMinutes(json.at(-1).at)).toBe(2),
+    },
+  },
+  {
+    command: 'why deployment/web',
+    files: WEB,
+    prepare: recordRun(),
+    flags: { '--replay=run.token': prints('deployment-controller/cp-1') },
+  },
+]
+
+const requestCpu = (cpu: string) => ({
+  containers: [{ name: 'web', image: 'nginx', resources: { requests: { cpu } } }],
+})
+const SCHEDULING = {
+  'nodes.yaml': toYaml(createNode('small', '2'), createNode('large', '16')),
+  'pod.yaml': toYaml(createPod('web', requestCpu('1'))),
+  'packing.yaml': createSchedulerConfiguration({
+    profiles: [{ pluginConfig: [{ name: 'NodeResourcesFit', args: { scoringStrategy: { type: 'MostAllocated' } } }] }],
+  }),
+}
+const SCHEDULE_POD = 'schedule --cluster=nodes.yaml --pod=pod.yaml'
+
+const SCHEDULE: readonly Case[] = [
+  {
+    command: 'schedule',
+    files: SCHEDULING,
+    flags: {
+      '--cluster=nodes.yaml': ({ json }) => expect(json).toMatchObject([{ best: ['large'] }]),
+      '--pod=pod.yaml': prints('default/web'),
+      '--json': ({ json }) => expect(json).toHaveLength(1),
+    },
+  },
+  {
+    command: SCHEDULE_POD,
+    files: SCHEDULING,
+    flags: {
+      '--annotations': ({ json }) => expect(Object.keys(json[0]).join()).toContain('kube-scheduler-simulator'),
+      '--config=packing.yaml': prints(/selected-node": "small"/),
+    },
+  },
+]
+
+const OTHERS: readonly Case[] = [
+  { command: '', flags: { '--version': ({ stdout }) => expect(stdout).toMatch(/^\d+\.\d+\.\d+\n$/) } },
+  {
+    command: 'init shop',
+    async effect({ workspace }) {
+      const { stdout } = await workspace.run('run shop/k8s --config=shop/orrery.config.yaml --stable-for=1s')
+      expect(stdout).toContain('PASS  1 of 1 workload ready')
+      expect(JSON.parse(workspace.read('shop/package.json')).devDependencies).toHaveProperty('kube-orrery')
+    },
+  },
+]
+
+export const RUN_CASES: readonly Case[] = [...RUN, ...REPLAY, ...WHY, ...SCHEDULE, ...OTHERS]

@@ -1,0 +1,179 @@
+/** The cluster and input flags, on each command that accepts them. A command must pass them on by itself. */
+import { expect } from 'vitest'
+import type { ApiObject } from '#protocol/objects'
+import type { Assertion, Case } from '../case.ts'
+import {
+  createConfigMap,
+  createDeployment,
+  createNode,
+  createScenario,
+  createSchedulerConfiguration,
+  INSPECTING,
+  SERVING,
+  toYaml,
+} from '../fixtures.ts'
+import { createProbeConfig, type ObservedCluster, observeCluster } from '../probe.ts'
+
+/** Flags that can be combined, for a command that installs `app`. */
+interface FlagSet extends Pick<Case, 'files' | 'needs' | 'prepare'> {
+  readonly flags: Readonly<Record<string, (cluster: ObservedCluster) => void>>
+}
+
+const listNames = (objects: readonly ApiObject[]) => objects.map(({ metadata }) => metadata.name)
+const find = <T extends ApiObject>(objects: readonly T[], name: string) =>
+  objects.find(({ metadata }) => metadata.name === name)
+const listLabels = ({ nodes }: ObservedCluster, key: string) =>
+  nodes.flatMap(({ metadata }) => metadata.labels?.[key] ?? [])
+const listActors = ({ addresses }: ObservedCluster, role: string) =>
+  addresses.filter((address) => address.startsWith(`${role}/`))
+const runs = (role: string) => (cluster: ObservedCluster) => expect(listActors(cluster, role)).not.toEqual([])
+
+const SETTINGS = createConfigMap('settings')
+const APP = { 'app/app.yaml': toYaml(SETTINGS, createDeployment()) }
+
+const TOPOLOGY: FlagSet = {
+  files: {
+    'orrery.config.ts': createProbeConfig({ systemPods: false }),
+    'app/app.yaml': toYaml(SETTINGS, createDeployment({}, { schedulerName: 'custom' })),
+    'scheduler.yaml': createSchedulerConfiguration({
+      profiles: [{ schedulerName: 'default-scheduler' }, { schedulerName: 'custom' }],
+    }),
+  },
+  flags: {
+    '--nodes=2': (cluster) => expect(listActors(cluster, 'kubelet')).toHaveLength(2 + 1 + 1),
+    '--node-pool=batch=1 --node-pool=web=1': (cluster) =>
+      expect(listLabels(cluster, 'eks.amazonaws.com/nodegroup')).toEqual(expect.arrayContaining(['batch', 'web'])),
+    '--cloud=aws': ({ nodes }) => expect(nodes[0]?.spec?.providerID).toMatch(/^aws:/),
+    '--zones=2': (cluster) => expect(new Set(listLabels(cluster, 'topology.kubernetes.io/zone')).size).toBe(2),
+    '--runtime=cri-o': runs('cri-o'),
+    '--cni=calico': runs('felix'),
+    '--proxy-mode=ipvs': ({ rules }) => expect(rules).toContain('IP Virtual Server'),
+    '--ipvs-scheduler=lc': ({ rules }) => expect(rules).toContain(':443 lc'),
+    '--ingress': ({ services }) => expect(listNames(services)).toContain('ingress-nginx-controller'),
+    '--scheduler-config=scheduler.yaml': ({ pods }) =>
+      expect(pods.find(({ spec }) => spec.schedulerName === 'custom')?.spec.nodeName).toMatch(/^node-/),
+  },
+}
+
+const DUMP: FlagSet = {
+  files: {
+    ...APP,
+    'orrery.config.ts': createProbeConfig({ systemPods: true }),
+    'dump.yaml': toYaml(createNode('node-1', '6')),
+  },
+  flags: {
+    '--from=dump.yaml': ({ nodes }) => expect(find(nodes, 'node-1')?.status?.allocatable?.['cpu']).toBe('6'),
+    '--no-system-pods': ({ pods }) => expect(listNames(pods)).not.toContain('etcd-cp-1'),
+    '--control-planes=3': (cluster) => expect(listActors(cluster, 'kube-scheduler')).toHaveLength(3),
+    '--etcd=1': (cluster) => expect(listActors(cluster, 'etcd')).toEqual(['etcd/cp-1']),
+    '--metrics-server': runs('metrics-server'),
+    '--no-csi': (cluster) => expect(listActors(cluster, 'csi-attacher-controller')).toEqual([]),
+    '--logging': runs('log-agent'),
+    '--disable-admission-plugins=ServiceAccount': ({ pods }) =>
+      expect(pods.map(({ spec }) => spec.serviceAccountName)).toEqual([undefined]),
+    '--seed=7': ({ seed }) => expect(seed).toBe(7),
+  },
+}
+
+const SYSTEM_PODS: FlagSet = {
+  files: { ...APP, 'other.ts': createProbeConfig({ nodes: 1, systemPods: false, capacity: { cpu: '7' } }) },
+  flags: {
+    '--config=other.ts': ({ nodes }) => expect(find(nodes, 'node-1')?.status?.capacity?.['cpu']).toBe('7'),
+    '--system-pods': ({ pods }) => expect(listNames(pods)).toContain('etcd-cp-1'),
+    '--fake-nodes=1': ({ nodes }) => expect(listNames(nodes)).toContain('kwok-node-0'),
+  },
+}
+
+const API_ONLY: FlagSet = {
+  files: { 'orrery.config.ts': createProbeConfig({}), 'app/app.yaml': toYaml(SETTINGS) },
+  flags: {
+    '--api-only': (cluster) => expect(listActors(cluster, 'kube-scheduler')).toEqual([]),
+    '--service-cidr=10.7.0.0/24': ({ services }) => expect(services[0]?.spec?.clusterIP).toBe('10.7.0.1'),
+  },
+}
+
+const SMALL_CLUSTER = { 'orrery.config.ts': createProbeConfig({ nodes: 1, systemPods: false }) }
+const createChart = (folder: string, ...objects: readonly object[]) => ({
+  [`${folder}/Chart.yaml`]: toYaml({ apiVersion: 'v2', name: 'chart', version: '1.0.0' }),
+  [`${folder}/templates/all.yaml`]: toYaml(...objects),
+})
+const readChartOutput = ({ configmaps }: ObservedCluster) => find(configmaps, 'settings')?.data
+
+const INPUT: FlagSet = {
+  needs: ['helm', 'kustomize'],
+  files: {
+    ...SMALL_CLUSTER,
+    ...createChart(
+      'app/chart',
+      createConfigMap('settings', { a: '{{ .Values.a }}', b: '{{ .Values.b }}', release: '{{ .Release.Name }}' }),
+      createDeployment({}, { volumes: [{ name: 'db', secret: { secretName: 'db' } }] }),
+    ),
+    ...createChart('app/overlay/charts/chart', createConfigMap('inflated')),
+    'values.yaml': 'a: from-file',
+  },
+  async prepare(workspace) {
+    const port = await workspace.listen((_, response) => response.end(toYaml(createConfigMap('fetched'))))
+    const kustomization = { resources: [`http://127.0.0.1:${port}/remote.yaml`], helmCharts: [{ name: 'chart' }] }
+    workspace.write('app/overlay/kustomization.yaml', toYaml(kustomization))
+  },
+  flags: {
+    '--namespace=shop': ({ configmaps }) => expect(find(configmaps, 'settings')?.metadata.namespace).toBe('shop'),
+    '--values=values.yaml': (cluster) => expect(readChartOutput(cluster)).toMatchObject({ a: 'from-file' }),
+    '--set=b=from-flag': (cluster) => expect(readChartOutput(cluster)).toMatchObject({ b: 'from-flag' }),
+    '--release=blue': (cluster) => expect(readChartOutput(cluster)).toMatchObject({ release: 'blue' }),
+    '--enable-helm': ({ configmaps }) => expect(listNames(configmaps)).toContain('inflated'),
+    '--allow-remote': ({ configmaps }) => expect(listNames(configmaps)).toContain('fetched'),
+    '--assume-missing': ({ secrets }) => expect(listNames(secrets)).toContain('db'),
+  },
+}
+
+/** A way to make a command install `app` on a new cluster. */
+type Form = Pick<Case, 'command' | 'readyWhen'>
+
+const SCENARIO = { 'idle.ts': createScenario("always('true', () => true); run('1s')") }
+
+function toCase(form: Form, { flags, files, ...rest }: FlagSet): Case {
+  const assertions = Object.entries(flags).map(([flag, assertion]): [string, Assertion] => [
+    flag,
+    async (invocation) => assertion(await observeCluster(invocation)),
+  ])
+  return { ...form, ...rest, files: { ...SCENARIO, ...files }, flags: Object.fromEntries(assertions) }
+}
+
+const toCases = (form: Form, ...sets: readonly FlagSet[]) => sets.map((set) => toCase(form, set))
+
+/** The config file that would be found makes every command fail. */
+const ignoresConfig = ({ command, readyWhen }: Form): Case => ({
+  command: `${command} --nodes=1 --no-system-pods`,
+  ...(readyWhen && { readyWhen }),
+  files: { ...APP, 'orrery.config.ts': "throw new Error('the config file ran')" },
+  flags: { '--no-config': ({ output }) => expect(output).not.toContain('the config file ran') },
+  control: ['--no-config'],
+})
+
+const RUN = { command: 'run app --stable-for=1s' }
+const CHECK = { command: 'check app --workers=0 --experiment=deploy --no-verify' }
+const CHECK_SCENARIO = { command: 'check idle.ts app --workers=0 --seeds=1 --faults=none --stable-for=1s' }
+const INSPECT = { command: 'inspect app --no-open', readyWhen: INSPECTING }
+const SERVE = { command: 'serve --apply=app --port=0 --speed=paused', readyWhen: SERVING }
+const DRAW = { command: 'draw app --sequence --format=json' }
+const WHY = { command: 'why configmap/settings app --for=1s' }
+const RULES = { command: 'rules node-1 app' }
+
+/** Shows that a default cluster has none of the effects. */
+const withControl = (testCase: Case): Case => ({ ...testCase, control: Object.keys(testCase.flags ?? {}) })
+
+export const SHARED_FLAG_CASES: readonly Case[] = [
+  ...toCases(WHY, TOPOLOGY, DUMP, API_ONLY).map(withControl),
+  ...toCases(WHY, SYSTEM_PODS),
+  ...[RUN, INSPECT, SERVE].flatMap((form) => toCases(form, TOPOLOGY, DUMP, SYSTEM_PODS, API_ONLY, INPUT)),
+  ...toCases(CHECK, TOPOLOGY, DUMP, SYSTEM_PODS, INPUT),
+  ...toCases(DRAW, TOPOLOGY, DUMP, SYSTEM_PODS, API_ONLY),
+  ...toCases(RULES, TOPOLOGY, DUMP, SYSTEM_PODS),
+  ...[RUN, CHECK, INSPECT, SERVE, DRAW, WHY, RULES].map(ignoresConfig),
+  // These forms create their clusters elsewhere.
+  ...toCases(CHECK_SCENARIO, DUMP, API_ONLY, INPUT),
+  ...toCases({ command: 'run idle.ts app --stable-for=1s' }, DUMP, INPUT),
+  ...toCases({ ...INSPECT, command: 'inspect idle.ts app --no-open' }, DUMP, INPUT),
+  ...toCases({ command: 'draw etcd --overlay app --format=json' }, DUMP),
+]

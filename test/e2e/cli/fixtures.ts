@@ -1,0 +1,122 @@
+/** Inputs and assertions that the cases of several commands share. */
+import { gunzipSync } from 'node:zlib'
+import { expect } from 'vitest'
+import type { TraceChunk } from '#inspection/trace'
+import type { Assertion, Case } from './case.ts'
+import type { Invocation } from './workspace.ts'
+
+export const SERVING = /export KUBECONFIG=/
+export const INSPECTING = /Inspector: (\S+)\s/
+
+export const toYaml = (...objects: readonly object[]): string =>
+  objects.map((object) => JSON.stringify(object)).join('\n---\n')
+
+export const createConfigMap = (name: string, data = {}) => ({
+  apiVersion: 'v1',
+  kind: 'ConfigMap',
+  metadata: { name },
+  data,
+})
+
+const CONTAINER = { name: 'web', image: 'nginx:1.27', ports: [{ containerPort: 80 }] }
+
+export const createPod = (name: string, spec = {}, metadata = {}) => ({
+  apiVersion: 'v1',
+  kind: 'Pod',
+  metadata: { name, ...metadata },
+  spec: { containers: [CONTAINER], ...spec },
+})
+
+export const createDeployment = (spec = {}, podSpec = {}, name = 'web') => ({
+  apiVersion: 'apps/v1',
+  kind: 'Deployment',
+  metadata: { name },
+  spec: {
+    selector: { matchLabels: { app: name } },
+    template: { metadata: { labels: { app: name } }, spec: { containers: [CONTAINER], ...podSpec } },
+    ...spec,
+  },
+})
+
+export const createNode = (name: string, cpu = '4') => ({
+  apiVersion: 'v1',
+  kind: 'Node',
+  metadata: { name },
+  status: { allocatable: { cpu, memory: '8Gi', pods: '110' }, conditions: [{ type: 'Ready', status: 'True' }] },
+})
+
+export const createSchedulerConfiguration = (fields: object): string =>
+  toYaml({ apiVersion: 'kubescheduler.config.k8s.io/v1', kind: 'KubeSchedulerConfiguration', ...fields })
+
+export const SERVICE = {
+  apiVersion: 'v1',
+  kind: 'Service',
+  metadata: { name: 'web' },
+  spec: { selector: { app: 'web' }, ports: [{ port: 80 }] },
+}
+export const WEB = { 'web.yaml': toYaml(createDeployment(), SERVICE) }
+
+const NETWORK_POLICY = {
+  apiVersion: 'networking.k8s.io/v1',
+  kind: 'NetworkPolicy',
+  metadata: { name: 'deny' },
+  spec: { podSelector: {} },
+}
+/** The default pod network does not enforce NetworkPolicies, which counts as an unmodelled feature. */
+export const UNMODELLED = { 'web.yaml': toYaml(createDeployment(), NETWORK_POLICY) }
+export const rejectsUnmodelled: Assertion = ({ exitCode, output }) => {
+  expect(output).toMatch(/--strict: unmodelled features: network-polic/)
+  expect(exitCode).toBe(2)
+}
+
+/** Returns the source of a scenario. Its body can use `apply`, `always`, `cluster`, `eventually`, `run` and `fs`. */
+export const createScenario = (body: string, options = {}): string => `import * as fs from 'node:fs'
+import { scenario } from 'kube-orrery'
+export default scenario('example', ${JSON.stringify(options)}, ({ always, apply, cluster, eventually, run }) => {
+  ${body}
+})`
+
+export const prints =
+  (expected: string | RegExp): Assertion =>
+  ({ output }) =>
+    expect(output).toMatch(expected)
+
+export const parseJsonLines = (text: string) =>
+  text
+    .trim()
+    .split('\n')
+    .map((line) => JSON.parse(line))
+
+export function readPagePayload(page: string): string {
+  const [, payload = ''] = /<script id="payload"[^>]*>([^<]*)/.exec(page) ?? []
+  return gunzipSync(Buffer.from(payload, 'base64')).toString()
+}
+
+export const readPageTrace = (page: string): TraceChunk => JSON.parse(readPagePayload(page).split('\n', 1).join())
+
+export const listTracedObjects = ({ revisions }: TraceChunk): readonly string[] => revisions.map(({ key }) => key)
+
+/** Asserts that `out.html` has a trace with the Deployment of `WEB`. */
+export const writesReport: Assertion = ({ workspace }) =>
+  expect(listTracedObjects(readPageTrace(workspace.read('out.html')))).toContain('deployments.apps/default/web')
+
+/** Asserts that `out.jsonl` has the deliveries that started a pod. */
+export const writesLog: Assertion = ({ workspace }) =>
+  expect(parseJsonLines(workspace.read('out.jsonl')).map(({ to }) => to)).toContain('kubelet/node-1')
+
+export const getInspectorUrl = ({ stdout }: Invocation): URL => new URL(INSPECTING.exec(stdout)?.[1] ?? '')
+
+export async function fetchLiveTrace(invocation: Invocation): Promise<readonly TraceChunk[]> {
+  const url = getInspectorUrl(invocation)
+  const headers = { authorization: `Bearer ${url.searchParams.get('token')}` }
+  const response = await fetch(new URL('/trace?cursor=0', url), { headers })
+  return ((await response.json()) as { chunks: TraceChunk[] }).chunks
+}
+
+/** Records the run of `web.yaml` in `run.token`. */
+export const recordRun =
+  (flags = ''): NonNullable<Case['prepare']> =>
+  async (workspace) => {
+    const { json } = await workspace.run(`run web.yaml --nodes=1 --stable-for=1s --json ${flags}`)
+    workspace.write('run.token', json.token)
+  }

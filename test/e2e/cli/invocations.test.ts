@@ -1,0 +1,58 @@
+/** Runs the table of cases through the installed executable. */
+import { spawnSync } from 'node:child_process'
+import { afterAll, describe, expect, test } from 'vitest'
+import { installPackage } from '#test/support/installed-package'
+import { skipUnlessInstalled } from '#test/support/prerequisites'
+import { type Case, formatCommandLine } from './case.ts'
+import { sharedServer } from './shared-server.ts'
+import { CASES } from './table.ts'
+import { type Invocation, Workspace } from './workspace.ts'
+
+const installed = await installPackage()
+/** Gives every flag a control of its own, which is several times slower. */
+const controlsEveryFlag = process.env['ORRERY_CONTROL_EVERY_FLAG'] !== undefined
+
+const isInstalled = (program: string): boolean => spawnSync('sh', ['-c', `command -v ${program}`]).status === 0
+
+async function invoke(testCase: Case, omitted: readonly string[], use: (invocation: Invocation) => Promise<void>) {
+  const { files, prepare, terminal = false } = testCase
+  const workspace = new Workspace(installed, files)
+  try {
+    await prepare?.(workspace)
+    await use(workspace.start(formatCommandLine(testCase, omitted), { terminal }))
+  } finally {
+    await workspace.close()
+  }
+}
+
+const expectEffects = (testCase: Case): Promise<void> =>
+  invoke(testCase, [], async (invocation) => {
+    const { readyWhen, exitCode = 0, effect, flags = {} } = testCase
+    await (readyWhen === undefined ? invocation.expectExit(exitCode) : invocation.waitForOutput(readyWhen))
+    await effect?.(invocation)
+    for (const [flag, assertion] of Object.entries(flags))
+      await expect.soft((async () => void (await assertion(invocation)))(), flag).resolves.toBeUndefined()
+  })
+
+const expectNoEffects = (testCase: Case, omitted: readonly string[]): Promise<void> =>
+  invoke(testCase, omitted, async (invocation) => {
+    const { readyWhen, flags = {} } = testCase
+    // Without its flags, a command may refuse to start.
+    await (readyWhen === undefined ? invocation.closed : invocation.waitForOutput(readyWhen).catch(() => undefined))
+    for (const flag of omitted)
+      await expect.soft((async () => void (await flags[flag]?.(invocation)))(), `without ${flag}`).rejects.toThrow()
+  })
+
+afterAll(() => sharedServer.close())
+
+describe.each(Object.entries(CASES))('%s', (_, cases) => {
+  for (const testCase of cases)
+    test(`orrery ${formatCommandLine(testCase)}`, { timeout: controlsEveryFlag ? 0 : 300_000 }, async (context) => {
+      const { needs = [], terminal, flags = {}, control } = testCase
+      for (const program of terminal ? [...needs, 'script'] : needs)
+        skipUnlessInstalled(context, program, isInstalled(program))
+      await expectEffects(testCase)
+      if (control !== undefined) await expectNoEffects(testCase, control)
+      if (controlsEveryFlag) for (const flag of Object.keys(flags)) await expectNoEffects(testCase, [flag])
+    })
+})

@@ -1,0 +1,45 @@
+/**
+ * Describes the cluster that a command has built. Each command prints something else, and some print too little to show
+ * every option, so a config file watches the library and writes the same description for all.
+ */
+import type { ResourceTypes } from '#protocol/objects'
+import type { Invocation } from './workspace.ts'
+
+const RESOURCES = ['nodes', 'pods', 'services', 'configmaps', 'secrets'] as const
+
+export type ObservedCluster = { readonly [R in (typeof RESOURCES)[number]]: readonly ResourceTypes[R][] } & {
+  readonly seed: number
+  /** Of all actors. */
+  readonly addresses: readonly string[]
+  /** The kube-proxy rules of `node-1`. */
+  readonly rules: string
+}
+
+/** Returns the source of a config file with these options. */
+export const createProbeConfig = (options: object): string => `import { writeFileSync } from 'node:fs'
+import { Cluster } from 'kube-orrery'
+let latest
+// A cluster calls the first when it has booted, and the second to install manifests.
+for (const name of ['startRecording', 'runSteps']) {
+  const method = Cluster.prototype[name]
+  Cluster.prototype[name] = function (...args) {
+    latest = this
+    return method.apply(this, args)
+  }
+}
+process.on('SIGTERM', () => process.exit())
+process.on('exit', () => {
+  const cluster = latest.fork()
+  cluster.run('2s')
+  const { seed, addresses } = cluster.system
+  const rules = addresses.includes('kube-proxy/node-1') ? cluster.proxyRules('node-1') : ''
+  const objects = Object.fromEntries(${JSON.stringify(RESOURCES)}.map((name) => [name, cluster.get(name)]))
+  writeFileSync('cluster.json', JSON.stringify({ ...objects, seed, addresses, rules }))
+})
+export default ${JSON.stringify(options)}`
+
+/** Ends the command if it is still running. */
+export async function observeCluster(invocation: Invocation): Promise<ObservedCluster> {
+  await invocation.stop()
+  return JSON.parse(invocation.workspace.read('cluster.json'))
+}

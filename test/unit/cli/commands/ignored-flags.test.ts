@@ -1,0 +1,25 @@
+import { expect, test } from 'vitest'
+import { COMMANDS } from '#cli/commands/index'
+import { runCliCommand } from '../helpers.ts'
+
+test.each([
+  ['why pod/web --replay=run.json --nodes=2', '--nodes cannot change a recorded run'],
+  ['why pod/web --replay=run.json --for=1s', '--for cannot change a recorded run'],
+  ['draw replicaset --no-system-pods', '--no-system-pods needs a run'],
+  ['draw replicaset --system-pods', ' --system-pods needs a run'],
+  ['draw replicaset --pages', '--pages needs --all'],
+  ['draw replicaset --all', 'but not both'],
+  ['draw --all --pages --theme=dark', "cannot be used with option '--theme"],
+  ['draw --sequence --actor=kubelet/node-1', '--actor needs --overlay'],
+  ['inspect orrery1.token --namespace=shop', '--namespace needs manifests'],
+  ['inspect --playground=/ --port=1', '--port has no effect with --playground'],
+  ['serve --namespace=shop --etcd=2', '--namespace needs --apply'],
+  ['schedule --cluster=a --pod=b --json --annotations', "cannot be used with option '--json"],
+  ['rules node-1 --api-only', "unknown option '--api-only'"],
+  ['time pause 5s', 'pause takes no value'],
+])('orrery %s is rejected, because a part of it would be ignored', async (commandLine, message) => {
+  const [name = '', ...args] = commandLine.split(' ')
+  const { code, err } = await runCliCommand((await COMMANDS[name]?.()) as never, ...args)
+  expect(err).toContain(message)
+  expect(code).toBe(2)
+})
