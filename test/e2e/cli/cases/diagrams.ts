@@ -51,7 +51,7 @@ const DRAW: readonly Case[] = [
     files: { 'example.ts': createScenario("cluster.faults.stop('kube-proxy/node-1'); run('1s')") },
     flags: {
       '--overlay example.ts': (invocation) => expect(listActiveStates(invocation)).not.toEqual([]),
-      '--actor=unit/node-1/kube-proxy': (invocation) => expect(listActiveStates(invocation)).toEqual(['stopped']),
+      '--actor=unit/node-1/kube-proxy': (invocation) => expect(listActiveStates(invocation)).toEqual(['inactive']),
     },
   },
   {

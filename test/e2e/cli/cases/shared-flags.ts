@@ -95,6 +95,7 @@ const API_ONLY: FlagSet = {
 const SMALL_CLUSTER = { 'orrery.config.ts': createProbeConfig({ nodes: 1, systemPods: false }) }
 const createChart = (folder: string, ...objects: readonly object[]) => ({
   [`${folder}/Chart.yaml`]: toYaml({ apiVersion: 'v2', name: 'chart', version: '1.0.0' }),
+  [`${folder}/values.yaml`]: '{}',
   [`${folder}/templates/all.yaml`]: toYaml(...objects),
 })
 const readChartOutput = ({ configmaps }: ObservedCluster) => find(configmaps, 'settings')?.data
