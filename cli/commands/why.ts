@@ -166,7 +166,7 @@ const isRequestForObject = (
 ): boolean =>
   request !== undefined &&
   request.resource === resource &&
-  request.name === name &&
+  (request.name ?? (request.body as Partial<ApiObject> | null | undefined)?.metadata?.name) === name &&
   (namespace === undefined || request.namespace === namespace)
 
 function formatTraceRecord({ n, at, from, to, event, before, after }: TraceRecord): string {

@@ -86,6 +86,7 @@ function createReadinessCheck(cluster: Cluster): () => boolean {
     return reportsReady && (i >= workerCount || parseTime(readyCondition?.lastHeartbeatTime ?? '') > options.epochMs)
   }
   return () => {
+    if (!cluster.reader.isReadable) return false
     while (count < nodeNames.length && isReady(count)) count++
     return count === nodeNames.length && cluster.object('namespaces', 'default') !== undefined
   }

@@ -12,9 +12,8 @@ export function supplyPlaceholders(
   clock: Pick<LiveClock, 'setVirtualTimeout'>,
   previous: readonly string[] = [],
 ): void {
-  const pending = cluster
-    .get('pods')
-    .filter(({ status, metadata }) => status?.phase === 'Pending' && !metadata.deletionTimestamp)
+  const pods = cluster.reader.isReadable ? cluster.get('pods') : []
+  const pending = pods.filter(({ status, metadata }) => status?.phase === 'Pending' && !metadata.deletionTimestamp)
   const missing = findMissingObjects(pending.map((object) => ({ resource: 'pods', object })))
     .map(({ placeholder }) => placeholder)
     .filter(({ resource, object: { metadata } }) => !cluster.object(resource, metadata.name, metadata.namespace))

@@ -59,6 +59,11 @@ export class ObjectReader {
     return this.apiservers.some(isRunning) && (this.etcdMembers.some(isRunning) || this.cache !== undefined)
   }
 
+  /** False while no API server has reached an external etcd. `list` and `find` then throw. */
+  get isReadable(): boolean {
+    return !usesExternalEtcd(this.options) || this.cache !== undefined
+  }
+
   get changeCount(): number {
     const { store, changeCounter } = this
     if (store === undefined) return this.revision

@@ -14,6 +14,7 @@ import {
 } from '#cluster/options/check-settings'
 import type { Manifests } from '#cluster/queries/resource-types'
 import { readApplication } from '#cluster/read-manifests'
+import { getNodesFromClusterDump } from '#cluster/topology/dump'
 import { UsageError } from '#cluster/usage-error'
 import type { LocatedManifest } from '#manifests/problems'
 import { findManifestSource } from '#manifests/source-position'
@@ -65,7 +66,7 @@ export class ManifestCheck {
     const located = readApplication(manifests, parser.profile, { file, namespace })
     const has = (kind: string) => located.some(({ object }) => object.kind === kind)
     this.clusterOptions = {
-      zones: 3,
+      ...(getNodesFromClusterDump(parser.options.objects).size === 0 && { zones: 3 }),
       metricsServer: has('HorizontalPodAutoscaler'),
       ...(has('NetworkPolicy') && { cni: 'calico' }),
       ...cluster,

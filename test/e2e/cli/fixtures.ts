@@ -56,16 +56,12 @@ export const SERVICE = {
 }
 export const WEB = { 'web.yaml': toYaml(createDeployment(), SERVICE) }
 
-const NETWORK_POLICY = {
-  apiVersion: 'networking.k8s.io/v1',
-  kind: 'NetworkPolicy',
-  metadata: { name: 'deny' },
-  spec: { podSelector: {} },
+/** A load balancer is not modelled without a cloud. */
+export const UNMODELLED = {
+  'web.yaml': toYaml(createDeployment(), { ...SERVICE, spec: { ...SERVICE.spec, type: 'LoadBalancer' } }),
 }
-/** The default pod network does not enforce NetworkPolicies, which counts as an unmodelled feature. */
-export const UNMODELLED = { 'web.yaml': toYaml(createDeployment(), NETWORK_POLICY) }
 export const rejectsUnmodelled: Assertion = ({ exitCode, output }) => {
-  expect(output).toMatch(/--strict: unmodelled features: network-polic/)
+  expect(output).toMatch(/--strict: unmodelled features: load-balancer/)
   expect(exitCode).toBe(2)
 }
 

@@ -14,6 +14,11 @@ const controlsEveryFlag = process.env['ORRERY_CONTROL_EVERY_FLAG'] !== undefined
 
 const isInstalled = (program: string): boolean => spawnSync('sh', ['-c', `command -v ${program}`]).status === 0
 
+const findError = (assertion: () => unknown): Promise<string | undefined> =>
+  Promise.resolve()
+    .then(assertion)
+    .then(() => undefined, String)
+
 async function invoke(testCase: Case, omitted: readonly string[], use: (invocation: Invocation) => Promise<void>) {
   const { files, prepare, terminal = false } = testCase
   const workspace = new Workspace(installed, files)
@@ -31,7 +36,7 @@ const expectEffects = (testCase: Case): Promise<void> =>
     await (readyWhen === undefined ? invocation.expectExit(exitCode) : invocation.waitForOutput(readyWhen))
     await effect?.(invocation)
     for (const [flag, assertion] of Object.entries(flags))
-      await expect.soft((async () => void (await assertion(invocation)))(), flag).resolves.toBeUndefined()
+      expect.soft(await findError(() => assertion(invocation)), `${flag} has no effect`).toBeUndefined()
   })
 
 const expectNoEffects = (testCase: Case, omitted: readonly string[]): Promise<void> =>
@@ -40,7 +45,9 @@ const expectNoEffects = (testCase: Case, omitted: readonly string[]): Promise<vo
     // Without its flags, a command may refuse to start.
     await (readyWhen === undefined ? invocation.closed : invocation.waitForOutput(readyWhen).catch(() => undefined))
     for (const flag of omitted)
-      await expect.soft((async () => void (await flags[flag]?.(invocation)))(), `without ${flag}`).rejects.toThrow()
+      expect
+        .soft(await findError(() => flags[flag]?.(invocation)), `the assertion on ${flag} holds without it`)
+        .toBeDefined()
   })
 
 afterAll(() => sharedServer.close())

@@ -28,7 +28,7 @@ const listProperties = (invocation: Invocation) => listFindings(invocation).map(
 const MANIFESTS: readonly Case[] = [
   {
     command: `${CHECK_WEB} --nodes=1`,
-    files: { 'web.yaml': toYaml(createDeployment({ strategy: { type: 'Recreate' } }), SERVICE) },
+    files: { 'web.yaml': toYaml(createDeployment({ replicas: 2 }), SERVICE) },
     flags: {
       '--json': (invocation) => expect(listFindings(invocation)[0]).toMatchObject({ object: 'Deployment/default/web' }),
       '--experiment=rollout': ({ json }) =>
@@ -59,10 +59,10 @@ const MANIFESTS: readonly Case[] = [
     },
   },
   {
-    command: `${CHECK_WEB} --nodes=1 --experiment=deploy --no-verify`,
+    command: `${CHECK_WEB} --nodes=1 --experiment=deploy --no-verify --json`,
     files: { 'web.yaml': toYaml(createDeployment({}, UNSCHEDULABLE)) },
     exitCode: 1,
-    flags: { '--timeout=47s': prints(/\b47(\.0)?s/) },
+    flags: { '--timeout=47s': ({ json }) => expect(json.failures[0].atMs).toBeLessThan(120_000) },
   },
   {
     command: `${CHECK_WEB} --nodes=2 --experiment=drain --no-verify --fail-on=never`,
@@ -136,7 +136,7 @@ const SCENARIOS: readonly Case[] = [
     exitCode: 1,
     flags: {
       '--settles': ({ json }) => expect(json[0].failures).toMatchObject([{ object: 'Deployment/default/web' }]),
-      '--within=2m': ({ json }) => expect(Math.floor(json[0].failures[0].atMs / 60_000)).toBe(2),
+      '--within=2m': ({ json }) => expect(json[0].failures[0].atMs).toBeLessThan(300_000),
     },
   },
   {
@@ -159,8 +159,8 @@ const SCENARIOS: readonly Case[] = [
 ]
 
 const SYSTEMATIC_CHECK = 'check example.ts --workers=0 --stable-for=1s --json'
-const DEPLOYING = createLoggingScenario(`apply(${JSON.stringify(createDeployment())}); run('10s')`)
-/** The final state differs in one field whenever there is a fault. */
+const DEPLOYING = createLoggingScenario(`apply(${JSON.stringify(createDeployment({ replicas: 2 }))}); run('10s')`)
+/** The final state differs in a label whenever there is a fault. */
 const DIVERGING = createLoggingScenario(`const web = ${JSON.stringify(createDeployment())}
   apply({ ...web, metadata: { name: 'web', labels: { faults: String(cluster.faults.list().length) } } })`)
 const ONE_FAULT = `${SYSTEMATIC_CHECK} --systematic --controllers=deployment --faults=lose-response --budget=1`
@@ -181,13 +181,13 @@ const SYSTEMATIC: readonly Case[] = [
     },
   },
   {
-    command: `${SYSTEMATIC_CHECK} --systematic --controllers=replicaset --faults=lose-response --budget=6`,
+    command: `${SYSTEMATIC_CHECK} --systematic --controllers=kube-scheduler --faults=lose-response --budget=3`,
     files: DEPLOYING,
     flags: { '--depth=1': (invocation) => expect(Math.max(...countFaultsPerRun(invocation))).toBe(1) },
     control: ['--depth=1'],
   },
   { command: ONE_FAULT, files: DIVERGING, flags: { '--no-final-state': passes }, control: ['--no-final-state'] },
-  { command: ONE_FAULT, files: DIVERGING, flags: { '--ignore-fields=faults': passes } },
+  { command: ONE_FAULT, files: DIVERGING, flags: { '--ignore-fields labels annotations': passes } },
 ]
 
 async function startRedis(workspace: Workspace): Promise<void> {

@@ -2,7 +2,7 @@
 import { expect } from 'vitest'
 import type { SequenceDiagram } from '#runtime/diagrams/sequence'
 import type { Case } from '../case.ts'
-import { createDeployment, createScenario, prints, toYaml, WEB } from '../fixtures.ts'
+import { createConfigMap, createDeployment, createScenario, prints, toYaml, WEB } from '../fixtures.ts'
 import type { Invocation } from '../workspace.ts'
 
 const DOOR = {
@@ -41,8 +41,7 @@ const DRAW: readonly Case[] = [
     files: DOOR,
     flags: {
       '--format=mermaid': prints(/^stateDiagram/m),
-      '--focus=open': ({ stdout }) =>
-        expect([/ajar/.test(stdout), /\[\*\] --> closed/.test(stdout)]).toEqual([true, false]),
+      '--focus=open': ({ stdout }) => expect([/ajar/.test(stdout), /closed/.test(stdout)]).toEqual([true, false]),
     },
     control: ['--focus=open'],
   },
@@ -71,12 +70,12 @@ const DRAW: readonly Case[] = [
   },
   {
     command: 'draw web.yaml --nodes=1 --format=json --sequence',
-    files: { 'web.yaml': toYaml(createDeployment(), createDeployment({}, {}, 'unrelated')) },
+    files: { 'web.yaml': toYaml(createConfigMap('settings'), createDeployment()) },
     flags: {
-      '--object=deployment/web': ({ stdout }) =>
-        expect([/web-/.test(stdout), /unrelated-/.test(stdout)]).toEqual([true, false]),
+      '--object=configmap/settings': ({ stdout }) =>
+        expect([/settings/.test(stdout), /kube-scheduler/.test(stdout)]).toEqual([true, false]),
     },
-    control: ['--object=deployment/web'],
+    control: ['--object=configmap/settings'],
   },
   {
     command: 'draw web.yaml --nodes=1 --format=json --sequence',

@@ -64,7 +64,8 @@ const RUN: readonly Case[] = [
   { command: RUN_WEB, files: UNMODELLED, exitCode: 2, flags: { '--strict': rejectsUnmodelled } },
 ]
 
-const CONFIG_WITH_CODE = 'export default { webhooks: { admission: { unused: () => ({ allowed: true }) } } }'
+const CONFIG_WITH_CODE =
+  'import { createMachine } from "xstate"\nexport default { machines: [createMachine({ id: "custom" })] }'
 
 const REPLAY: readonly Case[] = [
   {

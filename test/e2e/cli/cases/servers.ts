@@ -147,7 +147,7 @@ const SERVE: readonly Case[] = [
   {
     command: 'serve --port=0 --nodes=1 --no-system-pods --apply=web.yaml',
     files: UNMODELLED,
-    readyWhen: /assumption .*NetworkPolicy/,
+    readyWhen: /assumption .*LoadBalancer/,
     flags: { '--strict': (invocation) => waitUntil(() => rejectsUnmodelled(invocation)) },
   },
   {

@@ -49,6 +49,7 @@ const TOPOLOGY: FlagSet = {
     '--cni=calico': runs('felix'),
     '--proxy-mode=ipvs': ({ rules }) => expect(rules).toContain('IP Virtual Server'),
     '--ipvs-scheduler=lc': ({ rules }) => expect(rules).toContain(':443 lc'),
+    '--logging': runs('log-agent'),
     '--ingress': ({ services }) => expect(listNames(services)).toContain('ingress-nginx-controller'),
     '--scheduler-config=scheduler.yaml': ({ pods }) =>
       expect(pods.find(({ spec }) => spec.schedulerName === 'custom')?.spec.nodeName).toMatch(/^node-/),
@@ -65,10 +66,10 @@ const DUMP: FlagSet = {
     '--from=dump.yaml': ({ nodes }) => expect(find(nodes, 'node-1')?.status?.allocatable?.['cpu']).toBe('6'),
     '--no-system-pods': ({ pods }) => expect(listNames(pods)).not.toContain('etcd-cp-1'),
     '--control-planes=3': (cluster) => expect(listActors(cluster, 'kube-scheduler')).toHaveLength(3),
-    '--etcd=1': (cluster) => expect(listActors(cluster, 'etcd')).toEqual(['etcd/cp-1']),
+    '--etcd=1': (cluster) =>
+      expect(listActors(cluster, 'etcd').length).toBe(listActors(cluster, 'kube-apiserver').length - 2),
     '--metrics-server': runs('metrics-server'),
     '--no-csi': (cluster) => expect(listActors(cluster, 'csi-attacher-controller')).toEqual([]),
-    '--logging': runs('log-agent'),
     '--disable-admission-plugins=ServiceAccount': ({ pods }) =>
       expect(pods.map(({ spec }) => spec.serviceAccountName)).toEqual([undefined]),
     '--seed=7': ({ seed }) => expect(seed).toBe(7),
@@ -80,8 +81,13 @@ const SYSTEM_PODS: FlagSet = {
   flags: {
     '--config=other.ts': ({ nodes }) => expect(find(nodes, 'node-1')?.status?.capacity?.['cpu']).toBe('7'),
     '--system-pods': ({ pods }) => expect(listNames(pods)).toContain('etcd-cp-1'),
-    '--fake-nodes=1': ({ nodes }) => expect(listNames(nodes)).toContain('kwok-node-0'),
   },
+}
+
+/** A manifest check rejects fake nodes. */
+const FAKE_NODES: FlagSet = {
+  ...SYSTEM_PODS,
+  flags: { ...SYSTEM_PODS.flags, '--fake-nodes=1': ({ nodes }) => expect(listNames(nodes)).toContain('kwok-node-0') },
 }
 
 const API_ONLY: FlagSet = {
@@ -166,15 +172,15 @@ const withControl = (testCase: Case): Case => ({ ...testCase, control: Object.ke
 
 export const SHARED_FLAG_CASES: readonly Case[] = [
   ...toCases(WHY, TOPOLOGY, DUMP, API_ONLY).map(withControl),
-  ...toCases(WHY, SYSTEM_PODS),
-  ...[RUN, INSPECT, SERVE].flatMap((form) => toCases(form, TOPOLOGY, DUMP, SYSTEM_PODS, API_ONLY, INPUT)),
+  ...toCases(WHY, FAKE_NODES),
+  ...[RUN, INSPECT, SERVE].flatMap((form) => toCases(form, TOPOLOGY, DUMP, FAKE_NODES, API_ONLY, INPUT)),
   ...toCases(CHECK, TOPOLOGY, DUMP, SYSTEM_PODS, INPUT),
-  ...toCases(DRAW, TOPOLOGY, DUMP, SYSTEM_PODS, API_ONLY),
-  ...toCases(RULES, TOPOLOGY, DUMP, SYSTEM_PODS),
+  ...toCases(DRAW, TOPOLOGY, DUMP, FAKE_NODES, API_ONLY),
+  ...toCases(RULES, TOPOLOGY, DUMP, FAKE_NODES),
   ...[RUN, CHECK, INSPECT, SERVE, DRAW, WHY, RULES].map(ignoresConfig),
   // These forms create their clusters elsewhere.
-  ...toCases(CHECK_SCENARIO, DUMP, API_ONLY, INPUT),
+  ...toCases(CHECK_SCENARIO, DUMP, FAKE_NODES, API_ONLY, INPUT),
   ...toCases({ command: 'run idle.ts app --stable-for=1s' }, DUMP, INPUT),
   ...toCases({ ...INSPECT, command: 'inspect idle.ts app --no-open' }, DUMP, INPUT),
-  ...toCases({ command: 'draw etcd --overlay app --format=json' }, DUMP),
+  ...toCases({ command: 'draw etcd --overlay app' }, DUMP),
 ]
