@@ -1,7 +1,13 @@
 /** Flags that several commands share, and their parsers. */
 
 import { existsSync } from 'node:fs'
-import { Command, type CommandUnknownOpts, InvalidArgumentError, type OptionValues } from '@commander-js/extra-typings'
+import {
+  Command,
+  type CommandUnknownOpts,
+  InvalidArgumentError,
+  Option,
+  type OptionValues,
+} from '@commander-js/extra-typings'
 import v132 from '#api/versions/v1.32/index'
 import type { NodePool } from '#cluster/options/node-options'
 import { parseOptions } from '#cluster/options/parse'
@@ -82,7 +88,11 @@ const addClusterFlags = <Flags extends OptionValues>(command: Command<[], Flags>
     )
     .option('--seed <n>', 'seed for all random choices', parseWholeNumberFlag)
     .option('--scheduler-config <file>', 'a KubeSchedulerConfiguration', readFileFlag)
-    .option('--from <dump>', 'start from a cluster dump (kubectl get nodes,pods,… -A -o yaml)', readClusterDumpFlag)
+    .addOption(
+      new Option('--from <dump>', 'start from a cluster dump (kubectl get nodes,pods,… -A -o yaml)')
+        .argParser(readClusterDumpFlag)
+        .conflicts('nodes'),
+    )
 
 const addApiOnlyFlags = <Flags extends OptionValues>(command: Command<[], Flags>) =>
   command

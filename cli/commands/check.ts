@@ -84,7 +84,7 @@ export const checkCommand = () =>
     )
     .option(
       '--every <duration>',
-      'mean interval between faults (default: from the scenario, otherwise 30s)',
+      'mean interval between faults, which never overlap (default: from the scenario, otherwise 30s)',
       parseDurationFlag,
     )
     .option(

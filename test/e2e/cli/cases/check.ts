@@ -33,13 +33,15 @@ const MANIFESTS: readonly Case[] = [
       '--json': (invocation) => expect(listFindings(invocation)[0]).toMatchObject({ object: 'Deployment/default/web' }),
       '--experiment=rollout': ({ json }) =>
         expect(json.experiments).toMatchObject([{ name: 'deploy' }, { name: 'rollout' }]),
-      '--fail-on=never': ({ json, exitCode }) => expect([json.findings[0].severity, exitCode]).toEqual(['error', 0]),
+      '--fail-on=warning': ({ json }) =>
+        expect(json).toMatchObject({ status: 'failed', findings: [{ severity: 'warning' }] }),
       '--no-verify': (invocation) => expect(listFindings(invocation).some(({ verified }) => verified)).toBe(false),
       '--junit=out.xml': ({ workspace }) => expect(workspace.read('out.xml')).toMatch(/<testcase .*default\/web/),
       '--sarif=out.sarif': ({ workspace }) =>
         expect(JSON.stringify(JSON.parse(workspace.read('out.sarif')).runs[0].results)).toContain('web.yaml'),
       '--report=out.html': writesReport,
     },
+    exitCode: 1,
     control: ['--no-verify'],
   },
   {
@@ -119,8 +121,8 @@ const SCENARIOS: readonly Case[] = [
       '--json': passes,
       '--seeds=2': ({ json }) => expect(json[0].coverage.runs).toBe(2),
       '--workers=0': (invocation) => expect(listRuns(invocation)[0]?.isMainThread).toBe(true),
-      '--faults=delay': (invocation) => expect(listKinds(invocation)).toEqual(['delay']),
-      '--every=2s': (invocation) => expect(listRuns(invocation)[0]?.faults.length).toBeGreaterThan(8),
+      '--faults=reset': (invocation) => expect(listKinds(invocation)).toEqual(['reset']),
+      '--every=2s': (invocation) => expect(listRuns(invocation)[0]?.faults.length).toBeGreaterThan(5),
       '--until=40s': (invocation) =>
         expect(Math.max(...listFaults(invocation).map(({ startedAtMs = 0 }) => startedAtMs))).toBeLessThanOrEqual(
           40_000,

@@ -6,7 +6,7 @@ test.each([
   ['why pod/web --replay=run.json --nodes=2', '--nodes cannot change a recorded run'],
   ['why pod/web --replay=run.json --for=1s', '--for cannot change a recorded run'],
   ['draw replicaset --no-system-pods', '--no-system-pods needs a run'],
-  ['draw replicaset --system-pods', ' --system-pods needs a run'],
+  ['draw replicaset --system-pods', '--system-pods needs a run'],
   ['draw replicaset --pages', '--pages needs --all'],
   ['draw replicaset --all', 'but not both'],
   ['draw --all --pages --theme=dark', "cannot be used with option '--theme"],
@@ -16,6 +16,7 @@ test.each([
   ['serve --namespace=shop --etcd=2', '--namespace needs --apply'],
   ['schedule --cluster=a --pod=b --json --annotations', "cannot be used with option '--json"],
   ['rules node-1 --api-only', "unknown option '--api-only'"],
+  ['run --from=docs/examples/decision/cluster.yaml --nodes=2', "cannot be used with option '--nodes"],
   ['time pause 5s', 'pause takes no value'],
 ])('orrery %s is rejected, because a part of it would be ignored', async (commandLine, message) => {
   const [name = '', ...args] = commandLine.split(' ')
