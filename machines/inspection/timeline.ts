@@ -2,13 +2,12 @@
 
 import type { EventObject } from 'xstate'
 import { convertEventToCore } from '#api/conversion/events'
-import { formatCloudCommand } from '#cloud/provider/messages'
 import type { Cluster } from '#cluster/cluster'
-import { getAnnouncement } from '#faults/announcement'
 import type { ApiRequest } from '#protocol/api'
 import type { ApiObject, Event } from '#protocol/objects'
 import type { ExternalOperation } from '#runtime/actor-system'
 import { ACTOR_START_EVENT, type TraceRecord } from '#runtime/trace'
+import { formatFaultOperation } from './labels.ts'
 
 export interface TimelineEntry {
   readonly at: number
@@ -45,8 +44,8 @@ export class ClusterTimeline {
   private handleApiRequest({ verb, resource, namespace, name, body }: ApiRequest, at: number): void {
     if (resource !== 'events') return
     if (verb === 'create') this.addEvent(toCoreEvent(body), at)
-    const repeatedEvent = verb === 'patch' ? this.cluster.object<Event>('events', name ?? '', namespace) : undefined
-    if (repeatedEvent !== undefined) this.addEvent(repeatedEvent, at)
+    const repeatedEvent = verb === 'patch' ? this.cluster.reader.find('events', name ?? '', namespace) : undefined
+    if (repeatedEvent !== undefined) this.addEvent(repeatedEvent as Event, at)
   }
 
   private addEvent(event: Event, at: number): void {
@@ -62,7 +61,7 @@ export class ClusterTimeline {
   }
 
   private handleOperation(operation: ExternalOperation): void {
-    const text = describeFaultOperation(operation)
+    const text = formatFaultOperation(operation)
     if (text !== undefined) this.addEntry(this.cluster.now, { source: 'fault', text, kind: 'fault' })
   }
 
@@ -88,45 +87,6 @@ function describeCommand(input: unknown): Omit<TimelineEntry, 'at'> {
   const details =
     names ?? Object.values(rest).map((value) => (typeof value === 'object' ? JSON.stringify(value) : String(value)))
   return { source: 'user', text: `kubectl ${String(verb)} ${details.join(' ')}`, kind: 'command' }
-}
-
-/** Returns undefined for operations that are not faults, such as messages and commands. */
-function describeFaultOperation(operation: ExternalOperation): string | undefined {
-  switch (operation.op) {
-    case 'crash':
-    case 'pause':
-    case 'resume':
-    case 'stop':
-    case 'loseDisk':
-      return `${operation.op} ${operation.process}`
-    case 'fault':
-      return getAnnouncement(operation.event)
-    case 'send':
-      return formatCloudCommand(operation.event)
-    case 'addHost':
-    case 'removeHost':
-    case 'fillDisk':
-    case 'freeDisk':
-      return `${operation.op} ${operation.host}`
-    case 'hold':
-    case 'release':
-      return `${operation.op} watch events for ${operation.to}`
-    case 'powerOff':
-      return `power off ${operation.host}`
-    case 'powerOn':
-      return `power on ${operation.host}`
-    case 'partition':
-    case 'heal':
-    case 'reset':
-      return `${operation.op} ${operation.from} – ${operation.to}`
-    case 'delay':
-      return `delay ${operation.from} → ${operation.to} by ${operation.ms} ms`
-    case 'skew':
-    case 'slowDisk':
-      return `${operation.op} ${operation.host} ${operation.ms} ms`
-    default:
-      return undefined
-  }
 }
 
 /** Falls back to `reportingComponent`, because Events created through events.k8s.io have no `source`. */

@@ -195,6 +195,7 @@ test('timelines show scheduled faults and those without an operation', () => {
   cluster.faults.inject({ kind: 'power', host, start, duration: 10 })
   cluster.faults.inject({ kind: 'hold-watch', resource: 'pods', start: start + 1, duration: 1 })
   cluster.faults.inject({ kind: 'break-watch', resource: 'secrets', code: 410, start: start + 3 })
+  cluster.faults.inject({ kind: 'stop', process: 'kube-scheduler/cp-1', start: start + 20 })
   cluster.run(50)
   expect(timeline.entries.filter(({ kind }) => kind === 'fault').map(({ at, text }) => [at - start, text])).toEqual([
     [0, 'power off node-1'],
@@ -202,6 +203,7 @@ test('timelines show scheduled faults and those without an operation', () => {
     [2, 'end: hold watch pods for 1 ms'],
     [3, 'break watch secrets with 410'],
     [10, 'power on node-1'],
+    [20, 'stop kube-scheduler/cp-1'],
   ])
 })
 
