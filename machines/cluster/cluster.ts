@@ -9,7 +9,7 @@ import type { daemonSetMachine } from '#control-plane/kube-controller-manager/co
 import type { deploymentMachine } from '#control-plane/kube-controller-manager/controllers/deployment/deployment'
 import type { statefulSetMachine } from '#control-plane/kube-controller-manager/controllers/statefulset/stateful-set'
 import type { SchedulingExplanation } from '#control-plane/kube-scheduler/explain'
-import { FaultInjector } from '#faults/injector'
+import { FaultInjector, type FaultNameListener } from '#faults/injector'
 import type { RequestResult } from '#node/workload/network/types'
 import type { ManifestObject } from '#protocol/kubectl'
 import type { ApiObject, DaemonSet, Deployment, Event, Pod, ReplicaSet, StatefulSet } from '#protocol/objects'
@@ -93,7 +93,7 @@ export class WaitTimeoutError extends Error {
 }
 
 /** Learns which names a test uses, so that a misspelled one cannot pass. */
-export interface QueryListener {
+export interface QueryListener extends FaultNameListener {
   /** `name` is undefined for a list, and `namespace` for all namespaces. */
   onQuery(resource: ResourceInfo, namespace?: string, name?: string, outcome?: 'found' | 'missing' | 'exempt'): void
   onActorQuery(address: Address, isRunning: boolean): void
@@ -129,7 +129,7 @@ export class Cluster {
     this.reader = new ObjectReader(system, options)
     this.clock = new ClusterClock(system, () => this.revision)
     this.kubectl = new Kubectl(system, getControlPlaneEndpoint(options), () => this.profile, this.clock, commands)
-    this.faults = new FaultInjector(system, options)
+    this.faults = new FaultInjector(system, options, () => this.queryListener)
   }
 
   /** The resources that the API currently serves: built-in ones, those of the `resources` option, and those of CRDs. */

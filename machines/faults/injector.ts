@@ -20,7 +20,13 @@ import {
   type ScheduledFault,
 } from './schedule.ts'
 import { createFaultScheduler } from './scheduler.ts'
-import { isRunning, requireProcess, resolveResourceAlias } from './targets.ts'
+import { isRunning, resolveResourceAlias, UnknownNameError } from './targets.ts'
+
+/** Judges the names in a script's faults over all runs of a test. */
+export interface FaultNameListener {
+  /** @param problem Undefined if the cluster has everything that the fault names. */
+  onFaultNames(fault: Fault, problem: string | undefined): void
+}
 
 /**
  * Injects faults into a cluster. Processes are identified by address (`kubelet/node-2`) and hosts by name (`node-2`).
@@ -28,6 +34,9 @@ import { isRunning, requireProcess, resolveResourceAlias } from './targets.ts'
  *
  * The named methods are shorthands for `inject`, and throw the same errors. Those that repair, such as `heal`, end only
  * the script's faults: a target recovers when its last fault ends.
+ *
+ * In a scenario or another test, an unknown name does not throw. The fault does nothing unless its target exists at its
+ * start, and the test is inconclusive unless the name matches in some run.
  *
  * @example
  * cluster.faults.partition('node-2', '*')
@@ -37,8 +46,10 @@ import { isRunning, requireProcess, resolveResourceAlias } from './targets.ts'
 export class FaultInjector {
   private readonly system: ActorSystem
   private readonly cluster: ClusterHosts
+  private readonly getNameListener: () => FaultNameListener | undefined
 
-  constructor(system: ActorSystem, options: ClusterOptions) {
+  constructor(system: ActorSystem, options: ClusterOptions, getNameListener: () => FaultNameListener | undefined) {
+    this.getNameListener = getNameListener
     this.system = system
     this.cluster = { system, options }
     system.faultScheduler ??= createFaultScheduler(options)
@@ -61,11 +72,12 @@ export class FaultInjector {
       throw new UsageError(
         `${parsed.kind}: start is ${startMs} ms after power-on, but it is already ${now} ms; for a delay, write start: { after: '10s' }`,
       )
-    if (owner === 'script') checkFault(parsed, this.cluster)
     const trigger = getTrigger(parsed)
     const start = trigger && { ...trigger, request: resolveResourceAlias(this.cluster, trigger.request) }
+    const resolved = start === undefined ? parsed : { ...parsed, start }
+    if (owner === 'script') this.check(resolved)
     const index = listScheduledFaults(this.system).length
-    this.send({ type: 'inject', fault: start === undefined ? parsed : { ...parsed, start }, owner })
+    this.send({ type: 'inject', fault: resolved, owner })
     return this.createHandle(listScheduledFaults(this.system)[index] as ScheduledFault)
   }
 
@@ -96,7 +108,7 @@ export class FaultInjector {
   }
   /** Resumes a paused process, like SIGCONT. */
   resume(process: Address): void {
-    requireProcess(this.cluster, process)
+    this.check({ kind: 'pause', process })
     this.endScripted((fault) => fault.kind === 'pause' && fault.process === process)
   }
   /**
@@ -115,8 +127,8 @@ export class FaultInjector {
    */
   releaseWatches(address: Address): void {
     const fault = { kind: 'stale-cache', address } as const
-    if (!this.system.internals.heldStreams.has(address)) checkFault(fault, this.cluster)
-    this.send({ type: 'repair', fault, kinds: [fault.kind] })
+    const isHeld = this.system.internals.heldStreams.has(address)
+    if (isHeld || this.check(fault)) this.send({ type: 'repair', fault, kinds: [fault.kind] })
   }
   /**
    * Freezes an API server's watch cache at its current revision until `releaseWatches` is called for it. The load
@@ -146,7 +158,7 @@ export class FaultInjector {
    */
   restartAgainst(process: Address, apiserver: Address): readonly Address[] {
     this.requireBalancedApiServer('restartAgainst', apiserver)
-    requireProcess(this.cluster, process)
+    if (!this.check({ kind: 'crash', process })) return []
     const { restarted, stopped } = planRestartAgainst(this.cluster, process, apiserver)
     for (const replica of stopped) this.stop(replica)
     this.crash(restarted)
@@ -184,9 +196,9 @@ export class FaultInjector {
   }
   /** Ends `powerOff` and `shutdown`. The host stays off if it was removed, or if another fault keeps it off. */
   powerOn(host: string): void {
-    const isRemoved = this.system.internals.hosts.get(host)?.removed === true
-    if (isRemoved) return
-    if (!this.system.isUp(host)) this.endScripted((fault) => 'quantity' in fault && fault.host === host)
+    const state = this.system.internals.hosts.get(host)
+    if (state?.removed) return
+    if (state?.up === false) this.endScripted((fault) => 'quantity' in fault && fault.host === host)
     this.repair({ kind: 'power', host }, ['power', 'shutdown'])
   }
   /**
@@ -286,9 +298,22 @@ export class FaultInjector {
     this.system.operate({ op: 'fault', event })
   }
 
+  /** Returns whether the cluster has everything that the fault names. Outside a test, it throws instead of returning false. */
+  private check(fault: Fault): boolean {
+    const listener = this.getNameListener()
+    try {
+      checkFault(parseFault(fault), this.cluster)
+    } catch (error) {
+      if (listener === undefined || !(error instanceof UnknownNameError)) throw error
+      listener.onFaultNames(fault, error.message)
+      return false
+    }
+    listener?.onFaultNames(fault, undefined)
+    return true
+  }
+
   private repair(fault: Fault, kinds: readonly FaultKind[] = [fault.kind]): void {
-    checkFault(parseFault(fault), this.cluster)
-    this.send({ type: 'repair', fault, kinds })
+    if (this.check(fault)) this.send({ type: 'repair', fault, kinds })
   }
 
   private setValue(fault: Fault, value: number): void {
@@ -297,13 +322,13 @@ export class FaultInjector {
   }
 
   private consume(fault: Fault<'consume-memory' | 'consume-disk'>): void {
-    checkFault(parseFault(fault), this.cluster)
+    this.check(fault)
     this.requirePower(fault.host)
     this.setValue(fault, parseQuantityValue(fault.quantity))
   }
 
   private injectIntoCloud(fault: Fault): void {
-    checkFault(parseFault(fault), this.cluster)
+    this.check(fault)
     if (!isRunning(this.cluster, CLOUD_API_ADDRESS))
       throw new UsageError('the cloud API is not running; advance virtual time until it has started')
     this.inject(fault)
@@ -315,7 +340,8 @@ export class FaultInjector {
     const isGenerated = listScheduledFaults(this.system).some(
       ({ owner, effects }) => owner === 'generated' && effects.some(({ effect }) => effect.target === target),
     )
-    if (!this.system.isUp(host) && !isGenerated) throw new UsageError(`the host "${host}" is powered off`)
+    const isOff = this.system.hosts.includes(host) && !this.system.isUp(host)
+    if (isOff && !isGenerated) throw new UsageError(`the host "${host}" is powered off`)
   }
 
   private endScripted(matches: (fault: Fault) => boolean): void {

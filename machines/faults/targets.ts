@@ -11,6 +11,11 @@ import type { HostInput } from '#protocol/host'
 import { type Address, getAddressHost } from '#runtime/contract'
 import type { RequestFilter } from './definition.ts'
 
+/** A name that the cluster does not have now. It may have it later, or in another run. */
+export class UnknownNameError extends UsageError {
+  override name = 'UnknownNameError'
+}
+
 export function createUnknownNameError(
   what: string,
   name: string,
@@ -19,7 +24,7 @@ export function createUnknownNameError(
 ): UsageError {
   const choices = names.length > maxListed ? '' : ` Otherwise choose from ${names.join(', ')}`
   const hint = names.length === 0 ? 'the cluster has none' : `did you mean "${findNearestName(name, names)}"?${choices}`
-  return new UsageError(`there is no ${what} "${name}"; ${hint}`)
+  return new UnknownNameError(`there is no ${what} "${name}"; ${hint}`)
 }
 
 export function requireName(what: string, name: string, names: readonly string[]): void {
@@ -92,7 +97,7 @@ export function checkRequestFilter(filter: RequestFilter, cluster: ClusterHosts)
     resource,
     Object.values(profile.resources).map(({ name }) => name),
   )
-  throw new UsageError(`unknown resource "${resource}"; did you mean "${nearest}"? A CRD must be installed first`)
+  throw new UnknownNameError(`unknown resource "${resource}"; did you mean "${nearest}"? A CRD must be installed first`)
 }
 
 function checkResourceScope({ namespace, subresource }: RequestFilter, info: ResourceInfo): void {

@@ -7,7 +7,7 @@ import type { Cluster, QueryListener } from '#cluster/cluster'
 import type { MvccStore } from '#control-plane/etcd/mvcc/store'
 import { forEachKeyVersion, isLiveKeyVersion } from '#control-plane/etcd/mvcc/versions'
 import { toEtcdKey } from '#control-plane/kube-apiserver/storage/etcd-keys'
-import { describeFault, getFaultDefinition, getTrigger } from '#faults/kinds'
+import { describeFault, type Fault, getFaultDefinition, getTrigger } from '#faults/kinds'
 import { matchesImageBehaviour } from '#node/workload/behaviour'
 import { getPrefixRangeEnd } from '#protocol/etcd'
 import type { ApiObject, Pod } from '#protocol/objects'
@@ -45,6 +45,8 @@ export class NameTracker implements QueryListener {
   /** The objects that no query has found yet, and `undefined` for the others. */
   private readonly objects = new Map<string, NamedObject | undefined>()
   private readonly addresses = new Map<Address, boolean>()
+  /** By the description of a scripted fault or repair: why a name in it matched nothing, or `undefined` if all did. */
+  private readonly faultNames = new Map<string, string | undefined>()
   /** The store before each compaction. With the present stores, they hold every version of every object. */
   private readonly earlierStores: MvccStore[] = []
   private readonly cleanups: (() => void)[] = []
@@ -93,6 +95,11 @@ export class NameTracker implements QueryListener {
     this.addresses.set(address, isRunning || this.addresses.get(address) === true)
   }
 
+  onFaultNames(fault: Fault, problem: string | undefined): void {
+    if (this.outer !== undefined) return this.outer.onFaultNames(fault, problem)
+    this.useFaultNames(describeFault(fault), problem)
+  }
+
   /** Returns the names of several stopped runs. A name that one has used may match an object of another. */
   static finishAll(trackers: readonly NameTracker[]): NameUse[] {
     const [first] = trackers
@@ -104,6 +111,8 @@ export class NameTracker implements QueryListener {
       if (missing === undefined || !all.objects.has(id)) all.objects.set(id, missing)
     for (const [address, wasRunning] of trackers.flatMap(({ addresses }) => [...addresses]))
       all.onActorQuery(address, wasRunning)
+    for (const [description, problem] of trackers.flatMap(({ faultNames }) => [...faultNames]))
+      all.useFaultNames(description, problem)
     return all.finish(true)
   }
 
@@ -128,6 +137,10 @@ export class NameTracker implements QueryListener {
     if (!this.objects.has(formatId(named))) this.objects.set(formatId(named), named)
   }
 
+  private useFaultNames(description: string, problem: string | undefined): void {
+    if (problem === undefined || !this.faultNames.has(description)) this.faultNames.set(description, problem)
+  }
+
   private checkObject(id: string, missing: NamedObject | undefined): NameUse {
     if (missing === undefined) return toUse(id)
     const { resource, namespace } = missing
@@ -146,18 +159,24 @@ export class NameTracker implements QueryListener {
   }
 
   private checkFaults(): NameUse[] {
-    return this.clusters
-      .flatMap(({ faults }) => faults.list())
-      .filter(({ owner }) => owner === 'script')
+    const scripted = this.clusters.flatMap(({ faults }) => faults.list()).filter(({ owner }) => owner === 'script')
+    // The target may have appeared between the injection and the start.
+    for (const { fault, injected } of scripted) if (injected > 0) this.useFaultNames(describeFault(fault), undefined)
+    const names = [...this.faultNames].map(([description, problem]) =>
+      toUse(`names of fault ${description}`, problem && `the fault "${description}" was not tested: ${problem}`),
+    )
+    const effects = scripted
+      .filter(({ fault }) => this.faultNames.get(describeFault(fault)) === undefined)
       .map(({ fault, injected }): NameUse => {
         const description = describeFault(fault)
         const problem = `the fault "${description}" never fired, so it was not tested. Check its names and its start.`
-        // Other names are validated on injection. Such a fault does nothing if, for example, its process is down already.
+        // The names of any other fault have matched. It does nothing if, for example, its process is down already.
         const awaitsRequests =
           getTrigger(fault) !== undefined || getFaultDefinition(fault.kind).interceptor !== undefined
         const use = toUse(`fault ${description}`, injected > 0 ? undefined : problem)
         return { ...use, outcome: awaitsRequests ? 'inconclusive' : 'warning' }
       })
+    return [...names, ...effects]
   }
 
   private checkWebhooks(): NameUse[] {

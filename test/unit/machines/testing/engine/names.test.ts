@@ -1,8 +1,11 @@
 import { expect, test } from 'vitest'
 import type { Cluster } from '#cluster/cluster'
 import type { ClusterOptions } from '#cluster/options/options'
+import type { FaultInjector } from '#faults/injector'
+import { runTest } from '#testing/engine/run'
+import { judge } from '#testing/engine/verdict'
 import { runScenario, type ScenarioBody, scenario } from '#testing/scenario/scenario'
-import { configMap, runBody, webDeployment } from './fixtures.ts'
+import { configMap, deployed, runBody, webDeployment } from './fixtures.ts'
 
 const runQuickly = (body: ScenarioBody) => runBody(body, { stableFor: 0 })
 const runQuery = (query: (cluster: Cluster) => unknown) =>
@@ -76,6 +79,44 @@ test('forks supply names and use them', () => {
   })
   expect(supplied.status).toBe('passed')
   expect(runQuickly((s) => expect(s.fork().pod('a').ready).toBe(false)).status).toBe('inconclusive')
+})
+
+test.each<[string, (faults: FaultInjector) => unknown]>([
+  ['node-1', (faults) => faults.powerOff('node1')],
+  ['node-1', (faults) => faults.powerOn('node1')],
+  ['node-1', (faults) => faults.shutdown('node1')],
+  ['node-1', (faults) => faults.consumeMemory('node1', '1Gi')],
+  ['node-1', (faults) => faults.heal('cp-1', 'node1')],
+  ['kubelet/node-1', (faults) => faults.resume('kublet/node-1')],
+  ['kubelet/node-1', (faults) => faults.releaseWatches('kublet/node-1')],
+  ['pods', (faults) => faults.inject({ kind: 'fail-request', resource: 'podz' })],
+])('a fault with a misspelled %s is inconclusive in a test, and throws after it: %s', (nearest, inject) => {
+  const { cluster, ...verdict } = runQuickly((s) => {
+    inject(s.faults)
+    s.runUntil(() => true)
+  })
+  const hint = `did you mean "${nearest}"?`
+  expect(verdict).toMatchObject({
+    status: 'inconclusive',
+    inconclusive: [{ kind: 'name', message: expect.stringContaining(hint) }],
+    warnings: [],
+  })
+  expect(() => inject(cluster.faults)).toThrow(hint)
+})
+
+test('a fault may name a node that is added before its start, and must match in one run', () => {
+  const runWithNodeAt = (addedAfterMs: number) =>
+    runTest(deployed.fork(), ({ cluster }) => {
+      cluster.faults.inject({ kind: 'power', host: 'node-2', start: { after: 100 } })
+      cluster.run(addedAfterMs)
+      cluster.addNode()
+      cluster.run(200)
+      cluster.runUntil(() => true)
+    })
+  const [early, late] = [runWithNodeAt(50), runWithNodeAt(150)]
+  expect([early, late].map(({ cluster }) => cluster.system.isUp('node-2'))).toEqual([false, true])
+  expect(judge([late.result]).status).toBe('inconclusive')
+  expect(judge([late.result, early.result])).toMatchObject({ status: 'passed', warnings: [] })
 })
 
 test('a scripted request fault must fire', () => {

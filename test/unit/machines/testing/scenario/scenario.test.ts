@@ -36,7 +36,7 @@ test.each<[string, (context: ScenarioContext) => unknown]>([
   ['runUntil has no stability window', (s) => s.runUntil(() => true, { stableFor: '1s' } as never)],
   ['is not a valid duration', (s) => s.run(Number.NaN)],
   ['no objects passed to apply', (s) => s.apply('# nothing')],
-  ['there is no process', (s) => s.faults.stop('kube-sheduler/cp-1')],
+  ['two different hosts', (s) => s.faults.partition('node-1', 'node-1')],
   ['missing is not defined', () => new Function('missing()')()],
 ])('misuse is an error: %s', (message, body) => {
   expect(() => runBody(body as ScenarioBody)).toThrow(message)
