@@ -4,7 +4,7 @@
  */
 import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs'
 import { dirname, join, relative, resolve } from 'node:path'
-import { parseAllDocuments } from 'yaml'
+import { type Document, isAlias, isMap, isScalar, isSeq, parseAllDocuments } from 'yaml'
 import { getErrorMessage, InvalidInputError } from '../errors.ts'
 import { learnUntrustedText } from '../output/filter.ts'
 import { hasExternalSchemaReference } from './chart-schemas.ts'
@@ -36,6 +36,8 @@ const HELM_REPOSITORY_FIELDS = new Set(['repo', 'chartrepourl'])
 const URL_PATTERN = /^(https?:|[a-z][\w+.-]*:\/\/)/i
 const GIT_PATTERN = /^(git::|gh:|[\w.-]+@|github\.com[/:])/i
 
+const mayBeKustomization = (key: string): boolean => BASE_FIELDS.includes(key) || PLUGIN_FIELDS.includes(key)
+
 interface Field {
   /** The lower-case names from the document's root down to the value. */
   readonly keys: readonly string[]
@@ -43,38 +45,49 @@ interface Field {
   readonly value: string
 }
 
-function listFields(value: unknown, keys: readonly string[] = []): Field[] {
-  if (typeof value === 'string') return [{ keys, key: keys.at(-1) ?? '', value }]
-  if (typeof value !== 'object' || value === null) return []
-  if (Array.isArray(value)) return value.flatMap((item) => listFields(item, keys))
-  // Go's case folding also equates characters such as the long s with ASCII letters.
-  const entries = Object.entries(value).map(([key, item]) => [key.toUpperCase().toLowerCase(), item] as const)
-  // Parsers disagree on whether a merge overrides a field, so both values count.
-  return entries
-    .filter(([key]) => !FREE_FORM_FIELDS.has(key))
-    .flatMap(([key, item]) => listFields(item, key === '<<' ? keys : [...keys, key]))
+/** Tags are ignored, as in kustomize. Parsers disagree on which repeated or merged key wins, so all of them count. */
+const YAML_OPTIONS = {
+  schema: 'failsafe',
+  resolveKnownTags: false,
+  merge: false,
+  uniqueKeys: false,
+  prettyErrors: false,
+} as const
+
+/** kustomize reads a `!!binary` scalar as a string. */
+function readScalar(node: unknown): string {
+  const text = isScalar(node) ? String(node.value ?? '') : ''
+  return isScalar(node) && node.tag === 'tag:yaml.org,2002:binary' ? Buffer.from(text, 'base64').toString() : text
+}
+
+function listFields(document: Document, node: unknown, keys: readonly string[]): Field[] {
+  if (isAlias(node)) return listFields(document, node.resolve(document), keys)
+  if (isSeq(node)) return node.items.flatMap((item) => listFields(document, item, keys))
+  if (isMap(node))
+    return node.items.flatMap(({ key, value }) => {
+      // Go's case folding also equates characters such as the long s with ASCII letters.
+      const name = readScalar(isAlias(key) ? key.resolve(document) : key)
+        .toUpperCase()
+        .toLowerCase()
+      return FREE_FORM_FIELDS.has(name) ? [] : listFields(document, value, name === '<<' ? keys : [...keys, name])
+    })
+  const value = readScalar(node)
+  return value === '' ? [] : [{ keys, key: keys.at(-1) ?? '', value }]
 }
 
 /** @throws {InvalidInputError} When the text is not YAML, because kustomize might still make sense of it. */
 function parseFields(text: string, file: string): Field[] {
   try {
-    return parseAllDocuments(text, { merge: false, prettyErrors: false, uniqueKeys: isRepeatedMerge }).flatMap(
-      (document) => {
-        if (document.errors[0] !== undefined) throw document.errors[0]
-        return listFields(document.toJS({ reviver: decodeBinary }))
-      },
-    )
+    return parseAllDocuments(text, YAML_OPTIONS).flatMap((document) => {
+      if (document.errors[0] !== undefined) throw document.errors[0]
+      // This throws if aliases expand without bound.
+      document.toJS({ mapAsMap: true })
+      return listFields(document, document.contents, [])
+    })
   } catch (error) {
     throw new InvalidInputError(`${file}: ${getErrorMessage(error)}`)
   }
 }
-
-/** Of other repeated keys the last one wins, here as in kustomize. */
-const isRepeatedMerge = (a: unknown, b: unknown): boolean => String(a) === '<<' && String(b) === '<<'
-
-/** kustomize reads a `!!binary` scalar as a string. */
-const decodeBinary = (_key: unknown, value: unknown): unknown =>
-  value instanceof Uint8Array ? new TextDecoder().decode(value) : value
 
 /** Returns the paths of a kustomization's resources, bases and components. */
 export function listBases(folder: string): string[] {
@@ -89,7 +102,7 @@ export class KustomizationAudit {
   private readonly root: string
   private readonly permissions: InputPermissions
   private readonly build: (folder: string) => string
-  private readonly visited = new Set<string>()
+  private readonly folders = new Map<string, 'checking' | 'checked'>()
 
   /**
    * @param root The folder that the user named.
@@ -105,15 +118,18 @@ export class KustomizationAudit {
   checkFolder(path: string): void {
     const folder = realpathSync(path)
     const found = findKustomization(folder)
-    if (found === undefined || this.visited.has(folder)) return
-    this.visited.add(folder)
+    if (found === undefined || this.folders.get(folder) === 'checked') return
     const file = relative('.', found)
+    // Otherwise a folder of plugins could include, and so get built, fields that are not checked yet.
+    if (this.folders.has(folder)) throw new InvalidInputError(`${file}: includes itself`)
+    this.folders.set(folder, 'checking')
     const reason = findUnsafeReason(found, folder)
     if (reason !== undefined) throw new InvalidInputError(`${file}: is ${reason}`)
     const fields = parseFields(readFileSync(found, 'utf8'), file)
     const helmFields = fields.filter(({ keys }) => keys[0]?.startsWith('helm'))
     if (helmFields.length > 0) this.checkHelm(helmFields, folder, file)
     this.checkLocations(fields, folder, file)
+    this.folders.set(folder, 'checked')
   }
 
   private checkLocations(fields: readonly Field[], folder: string, file: string): void {
@@ -123,11 +139,11 @@ export class KustomizationAudit {
       const location = key === 'files' ? value.replace(/^[^=]*=/, '') : value
       const path = resolve(folder, location)
       const isFile = existsSync(path) && statSync(path).isFile()
-      const mayBeRepository = BASE_FIELDS.includes(key) || PLUGIN_FIELDS.includes(key)
-      if (URL_PATTERN.test(location) || (mayBeRepository && !isFile && GIT_PATTERN.test(location)))
+      if (URL_PATTERN.test(location) || (mayBeKustomization(key) && !isFile && GIT_PATTERN.test(location)))
         this.requireRemote(file, location)
       else if (existsSync(path)) this.checkLocalPath(path, key, folder, file)
-      else if (PLUGIN_FIELDS.includes(key)) this.checkPlugins(value, folder, file)
+      // kustomize prefers an inline configuration even to a file of that name.
+      if (PLUGIN_FIELDS.includes(key)) this.checkPlugins(value, folder, file)
     }
   }
 
@@ -135,7 +151,7 @@ export class KustomizationAudit {
     const reason = findUnsafeReason(path, this.getBoundary(path))
     if (reason !== undefined) throw new InvalidInputError(`${file}: ${relative(folder, path)} is ${reason}`)
     const isFolder = statSync(path).isDirectory()
-    if (isFolder) this.checkFolder(path)
+    if (isFolder && mayBeKustomization(key)) this.checkFolder(path)
     // A kustomization can compute the configuration of plugins, so its output is what counts.
     if (PLUGIN_FIELDS.includes(key))
       this.checkPlugins(isFolder ? this.build(path) : readFileSync(path, 'utf8'), folder, file)

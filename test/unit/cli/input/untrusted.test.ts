@@ -102,6 +102,10 @@ test.each([
   `Resources: ["${URL}"]`,
   `<<: { resources: ["${URL}"] }\nresources: []`,
   `resources: [!!binary ${btoa(URL)}]`,
+  `!!binary ${btoa('resources')}: ["${URL}"]`,
+  `patches: !!omap [{ path: "${URL}" }]`,
+  `%YAML 1.1\n---\npatches: !!omap [{ path: "${URL}" }]`,
+  `commonAnnotations: { a: &key resources, b: &url "${URL}" }\n*key : [*url]`,
   'resources: [github.com/org/repo]',
   'bases: ["git@example.invalid:org/repo"]',
   'components: ["ssh://example.invalid/org/repo"]',
@@ -122,6 +126,16 @@ test.each([
   expect(() => loadNames(root, { enableHelm: true })).toThrow(/would fetch .* pass --allow-remote/)
 })
 
+test('a file with the name of an inline plugin configuration does not hide it', () => {
+  const root = createInput({ 'kustomization.yaml': `transformers: ['${PATCH_PLUGIN}']`, [PATCH_PLUGIN]: '' })
+  expect(() => loadNames(root)).toThrow('pass --allow-remote')
+})
+
+test('a cycle does not get a kustomization built before all of it is checked', () => {
+  const root = createInput({ 'kustomization.yaml': `transformers: [.]\nresources: ["${URL}"]` })
+  expect(() => loadNames(root)).toThrow('includes itself')
+})
+
 test('only a flag lets kustomize fetch, and a URL that is data needs none', (context) => {
   skipUnlessInstalled(context, 'kustomize', isInstalled('kustomize'))
   const remote = createInput({ 'kustomization.yaml': `resources: ["${URL}"]` })
@@ -133,7 +147,7 @@ test('only a flag lets kustomize fetch, and a URL that is data needs none', (con
   })
   expect(() => loadNames(computed)).toThrow('pass --allow-remote')
   const data = createInput({
-    'kustomization.yaml': `resources: [../outside]\ncommonAnnotations: { path: "${URL}" }`,
+    'kustomization.yaml': `resources: [../outside]\ncomponents:\ncommonAnnotations: { path: "${URL}" }`,
   })
   expect(loadNames(data)).toEqual(['outside'])
 })
