@@ -34,6 +34,8 @@ const IDENTIFYING_FIELDS = new Set([
 
 export class SecretRedactor {
   private readonly values = new Set<string>()
+  /** The values, in base64, whose encodings are all known. */
+  private readonly learned = new Set<string>()
   /** The simulator fills the Secrets that it assumes with `placeholder`, and says so. */
   private readonly publicNames = new Set(['placeholder'])
 
@@ -63,7 +65,8 @@ export class SecretRedactor {
   }
 
   private learnValue(text: string, encoded: string): void {
-    if (this.values.has(encoded)) return
+    if (this.learned.has(encoded)) return
+    this.learned.add(encoded)
     this.addValue(encoded)
     for (const line of text.split('\n').map((each) => each.trim())) {
       if (line.length < MIN_SEARCHED_LENGTH || (line !== text.trim() && YAML_SECTION.test(line))) continue

@@ -55,6 +55,11 @@ test('keeps the names of objects and longer words, but not a value that contains
   )
 })
 
+test('redacts a value whose base64 form is the value of another Secret', () => {
+  learnSecret(btoa('hunter22'), 'hunter22')
+  expect(filterText('hunter22')).toBe('<redacted>')
+})
+
 test('keeps the section names of a file in a Secret, and the value of assumed Secrets', () => {
   learnSecret('spec:\n  key: s3cret', 'placeholder')
   expect(filterText('spec: placeholder key: s3cret')).toBe('spec: placeholder <redacted>')
