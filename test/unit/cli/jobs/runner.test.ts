@@ -1,6 +1,6 @@
 import { setImmediate } from 'node:timers/promises'
 import { expect, test } from 'vitest'
-import { JobRunner } from '#cli/jobs/runner'
+import { type JobBatch, JobRunner } from '#cli/jobs/runner'
 import type { JobExecutor, JobOutcome } from '#cli/jobs/types'
 
 const [PASSED, FAILED] = [{ failed: false }, { failed: true }]
@@ -14,7 +14,8 @@ function startSeeds() {
       signal.addEventListener('abort', reject)
     })
   const runner = new JobRunner({ concurrency: 4, execute, close: async () => {} }, {})
-  const results = runner.open('search', {} as never).runAll('run', [1, 2, 3, 4], String, ({ failed }) => failed)
+  const batch = runner.open('search', {} as never) as unknown as JobBatch<{ run: (seed: number) => typeof PASSED }>
+  const results = batch.runAll('run', [1, 2, 3, 4], String, ({ failed }) => failed)
   return { runner, results, finish: (seed: number, outcome: JobOutcome) => setImmediate(pending.get(seed)?.(outcome)) }
 }
 
