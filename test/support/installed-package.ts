@@ -39,8 +39,12 @@ export function setup(): (() => void) | undefined {
   return () => rmSync(folder, { recursive: true, force: true })
 }
 
-/** Returns a new project with the package installed. The first call of a test run builds and packs, which is slow. */
-export async function installPackage(): Promise<InstalledPackage> {
+/**
+ * Returns a new project with the package installed. The first call of a test run builds and packs, which is slow.
+ *
+ * @param optionalPeers The optional peer dependencies to install too.
+ */
+export async function installPackage(optionalPeers: readonly string[] = []): Promise<InstalledPackage> {
   const folder = process.env[FOLDER_VARIABLE]
   if (folder === undefined) throw new Error('installPackage needs the global setup of vitest.config.ts')
   const project = mkdtempSync(join(folder, 'project-'))
@@ -51,7 +55,11 @@ export async function installPackage(): Promise<InstalledPackage> {
   runCommand('tar', ['-xzf', tarball.replace('file:', ''), '--strip-components=1', '-C', packageRoot], project)
   const { dependencies, peerDependencies = {}, peerDependenciesMeta = {} } = readManifest(packageRoot)
   const requiredPeers = Object.keys(peerDependencies).filter((name) => !peerDependenciesMeta[name]?.optional)
-  const names = new Set([...Object.keys({ ...dependencies, ...projectDependencies }), ...requiredPeers])
+  const names = new Set([
+    ...Object.keys({ ...dependencies, ...projectDependencies }),
+    ...requiredPeers,
+    ...optionalPeers,
+  ])
   for (const name of names) link(join(ROOT, 'node_modules', name), join(project, 'node_modules', name))
   for (const name of [...names, PACKAGE_NAME]) linkExecutables(project, name)
   return { project, packageRoot, executable: join(project, 'node_modules/.bin/orrery') }
