@@ -1,5 +1,6 @@
 /** The result of a manifest check as text. */
 import { stringify } from 'yaml'
+import { groupBy } from '#base/collections/group-by'
 import type { Finding, ManifestCheckReport, Measurement } from '#testing/check/types'
 import { colorize, pluralize } from '../output/terminal.ts'
 
@@ -12,12 +13,6 @@ const STATUS_CELLS = {
 } as const
 /** The length of a condensed list. */
 const MAX_LISTED = 5
-
-function groupBy<T>(items: readonly T[], getKey: (item: T) => unknown): [T, ...T[]][] {
-  const groups = new Map<unknown, [T, ...T[]]>()
-  for (const item of items) if (!groups.get(getKey(item))?.push(item)) groups.set(getKey(item), [item])
-  return [...groups.values()]
-}
 
 const truncate = (lines: readonly string[]): readonly string[] =>
   lines.length <= MAX_LISTED + 1

@@ -1,5 +1,5 @@
 /** The result of a manifest check as JUnit XML: a suite per experiment, and a test case per workload. */
-import type { CheckSettings, ExperimentName } from '#cluster/options/check-settings'
+import type { ExperimentName, ResolvedCheckSettings } from '#cluster/options/check-settings'
 import { escapeXml } from '#runtime/diagrams/text'
 import type { ManifestCheckReport } from '#testing/check/types'
 import type { Diagnostic } from '#testing/engine/verdict'
@@ -48,7 +48,7 @@ function formatTestCase(suite: string, { name, element, message, text = '' }: Te
 /** Each reason for an inconclusive verdict is an error in the suite `check`. So is each of `runFailures`, which are no findings. */
 export function formatJunit(
   report: ManifestCheckReport,
-  { failOn = 'error' }: CheckSettings,
+  { failOn }: Pick<ResolvedCheckSettings, 'failOn'>,
   runFailures: readonly Diagnostic[],
 ): string {
   const suites = new Map<string, TestCase[]>(

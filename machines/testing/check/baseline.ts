@@ -1,16 +1,20 @@
 /** The deployed application, from which every experiment forks. */
 
 import type { Cluster } from '#cluster/cluster'
+import { type ApplyOptions, planInstall } from '#cluster/install'
+import { KubectlError } from '#cluster/kubectl'
 import type { ResolvedCheckSettings } from '#cluster/options/check-settings'
 import { awaitReadiness, listWorkloads } from '#cluster/queries/readiness'
-import { getContainerStatuses, type Workload } from '#cluster/queries/workloads'
+import type { Workload } from '#cluster/queries/workloads'
 import { toMilliseconds } from '#cluster/time'
 import { listInstalledManifests } from '#manifests/hooks'
 import type { LocatedManifest } from '#manifests/problems'
 import type { ApiObject } from '#protocol/objects'
+import { runTest, type TestRun } from '../engine/run.ts'
 import { ConnectivityCheck } from './connectivity.ts'
 import { diagnoseUnready } from './diagnose.ts'
-import { getId, isLongRunning } from './objects.ts'
+import { runInstallSteps } from './hooks.ts'
+import { countRestarts, getId, isLongRunning } from './objects.ts'
 import type { Violation } from './types.ts'
 
 export interface Baseline {
@@ -23,71 +27,78 @@ export interface Baseline {
   readonly workloads: readonly Workload[]
   /** The workloads that have ready pods and keep them. Only these take part in the experiments. */
   readonly running: readonly Workload[]
-  readonly connectivity: ConnectivityCheck
+  readonly connectivity: Pick<ConnectivityCheck, 'probes' | 'measurements'>
   readonly violations: readonly Violation[]
+  /** What ended the deployment early, such as the crash of a controller. `deploy` reports it, and nothing else runs. */
+  readonly error?: unknown
 }
 
-/** Waits until the applied objects are ready, and finds out which requests succeed. */
+/** Runs a script of the checker. An exception of its own is a bug, and is thrown. */
+export const runCheckScript = (cluster: Cluster, script: (test: TestRun) => void) =>
+  runTest(cluster, script, { names: false, invariants: false, isBuiltIn: true })
+
+/**
+ * Installs the manifests, waits until they are ready, and finds out which requests succeed.
+ *
+ * @throws {KubectlError} When the API server rejects an object.
+ */
 export function createBaseline(
   cluster: Cluster,
   manifests: readonly LocatedManifest[],
   settings: ResolvedCheckSettings,
-  hookFailures: readonly Violation[],
+  options: ApplyOptions,
 ): Baseline {
   const objects = listInstalledManifests(manifests).map(({ object }) => object)
   const timeoutMs = toMilliseconds(settings.timeout)
-  const statuses = new Map(
-    awaitReadiness(cluster, { within: timeoutMs }).workloads.map((status) => [status.object, status]),
-  )
-  const workloads = listWorkloads(cluster)
-  const healthy = workloads.filter(({ id }) => statuses.get(id)?.ready !== false)
-  const running = healthy.filter(isLongRunning)
-  const violations = workloads.flatMap((workload): Violation[] => {
-    if (hookFailures.some(({ object }) => object === workload.id)) return []
-    if (!healthy.includes(workload)) {
-      const summary = workload.problem ?? 'it does not stay ready'
-      const verb = workload.object.kind === 'Job' ? 'finish' : 'become ready'
-      return [
-        {
-          ...diagnoseUnready(cluster, workload),
-          property: 'ready',
-          severity: 'error',
-          message: `does not ${verb}: ${summary}`,
-        },
-      ]
-    }
-    const restarts = workload.pods
-      .flatMap(getContainerStatuses)
-      .reduce((sum, { restartCount }) => sum + restartCount, 0)
-    if (restarts === 0) return []
-    const fix = 'Wait for dependencies in an init container, or give the program more time with a startupProbe.'
-    const message = `became ready only after ${restarts} container restarts`
-    return [
-      {
-        property: 'ready',
-        severity: 'warning',
-        object: workload.id,
-        cause: 'restarts',
-        message,
-        evidence: diagnoseUnready(cluster, workload).evidence,
-        fix,
-      },
-    ]
+  let deployed = NOTHING_DEPLOYED
+  const { error } = runCheckScript(cluster, () => {
+    const hookFailures = runInstallSteps(cluster, planInstall(cluster, manifests, options))
+    deployed = awaitDeployment(cluster, objects, timeoutMs, hookFailures)
   })
+  if (error instanceof KubectlError) throw error
+  return { cluster, manifests, objects, settings, timeoutMs, ...deployed, error }
+}
+
+type Deployed = Pick<Baseline, 'workloads' | 'running' | 'connectivity' | 'violations'>
+const NOTHING_DEPLOYED: Deployed = {
+  workloads: [],
+  running: [],
+  connectivity: { probes: [], measurements: [] },
+  violations: [],
+}
+
+function awaitDeployment(
+  cluster: Cluster,
+  objects: readonly ApiObject[],
+  timeoutMs: number,
+  hookFailures: readonly Violation[],
+): Deployed {
+  const statuses = awaitReadiness(cluster, { within: timeoutMs }).workloads
+  const workloads = listWorkloads(cluster)
+  const healthy = workloads.filter(({ id }) => !statuses.some(({ object, ready }) => object === id && !ready))
+  const running = healthy.filter(isLongRunning)
+  const violations = workloads
+    .filter(({ id }) => !hookFailures.some(({ object }) => object === id))
+    .flatMap((each) => (healthy.includes(each) ? checkRestarts(cluster, each) : describeUnready(cluster, each)))
   const ids = new Set(objects.map(getId))
   const services = cluster
     .get('services')
     .filter((service) => ids.has(getId(service)) || service.metadata.ownerReferences)
   const connectivity = new ConnectivityCheck(cluster, workloads, running, services)
-  return {
-    cluster,
-    manifests,
-    objects,
-    settings,
-    timeoutMs,
-    workloads,
-    running,
-    connectivity,
-    violations: [...hookFailures, ...violations, ...connectivity.violations],
-  }
+  return { workloads, running, connectivity, violations: [...hookFailures, ...violations, ...connectivity.violations] }
+}
+
+function describeUnready(cluster: Cluster, workload: Workload): Violation {
+  const verb = workload.object.kind === 'Job' ? 'finish' : 'become ready'
+  const message = `does not ${verb}: ${workload.problem ?? 'it does not stay ready'}`
+  return { ...diagnoseUnready(cluster, workload), property: 'ready', severity: 'error', message }
+}
+
+function checkRestarts(cluster: Cluster, workload: Workload): Violation[] {
+  const restarts = workload.pods.reduce((sum, pod) => sum + countRestarts(pod), 0)
+  if (restarts === 0) return []
+  const message = `became ready only after ${restarts} container restarts`
+  const { evidence } = diagnoseUnready(cluster, workload)
+  const fix = 'Wait for dependencies in an init container, or give the program more time with a startupProbe.'
+  return [{ property: 'ready', severity: 'warning', object: workload.id, cause: 'restarts', message, evidence, fix }]
 }

@@ -4,7 +4,7 @@ import { applyStrategicMergePatch } from '#api/patch/strategic'
 import { findResourceByKind } from '#api/schema/schema'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
-import { type ApplyOptions, planInstall } from '#cluster/install'
+import type { ApplyOptions } from '#cluster/install'
 import { KubectlError } from '#cluster/kubectl'
 import {
   type CheckSettings,
@@ -12,6 +12,7 @@ import {
   type ResolvedCheckSettings,
   resolveCheckSettings,
 } from '#cluster/options/check-settings'
+import type { ClusterOptionsInput } from '#cluster/options/options'
 import type { Manifests } from '#cluster/queries/resource-types'
 import { readApplication } from '#cluster/read-manifests'
 import { getNodesFromClusterDump } from '#cluster/topology/dump'
@@ -22,7 +23,6 @@ import type { ApiObject } from '#protocol/objects'
 import { type Baseline, createBaseline } from './baseline.ts'
 import { getExperiment, planExperiments, runExperiment } from './experiments/index.ts'
 import { BROKEN_IMAGE } from './experiments/releases.ts'
-import { runInstallSteps } from './hooks.ts'
 import { getId } from './objects.ts'
 import { listCustomObjects } from './operators.ts'
 import { buildManifestReport, getCauseKey, getSubject, planVerifications } from './report.ts'
@@ -30,7 +30,6 @@ import type {
   ExperimentJob,
   ExperimentResult,
   ManifestCheckReport,
-  ManifestClusterOptions,
   SuggestedPatch,
   VerificationJob,
   Violation,
@@ -41,7 +40,7 @@ export interface CheckManifestsOptions extends CheckSettings, ApplyOptions {
    * The cluster to deploy to. By default it has three nodes in three zones, Calico if the input has a NetworkPolicy,
    * and metrics-server if it has a HorizontalPodAutoscaler.
    */
-  readonly cluster?: ManifestClusterOptions
+  readonly cluster?: ClusterOptionsInput
 }
 
 /** A deployed application and its experiments, for running them one by one. `checkManifests` runs them all. */
@@ -50,7 +49,7 @@ export class ManifestCheck {
   readonly jobs: readonly ExperimentJob[]
   readonly settings: ResolvedCheckSettings
   /** The options of the cluster, which a recording needs. */
-  readonly clusterOptions: ManifestClusterOptions
+  readonly clusterOptions: ClusterOptionsInput
   private readonly baseline: Baseline
   private readonly deploy: (manifests: readonly LocatedManifest[]) => Baseline
 
@@ -73,11 +72,7 @@ export class ManifestCheck {
       images: [BROKEN_IMAGE, ...parser.options.images],
     }
     const empty = createCluster(this.clusterOptions)
-    this.deploy = (input) => {
-      const fork = empty.fork()
-      const hookFailures = runInstallSteps(fork, planInstall(fork, input, { assumeMissing }))
-      return createBaseline(fork, input, this.settings, hookFailures)
-    }
+    this.deploy = (input) => createBaseline(empty.fork(), input, this.settings, { assumeMissing })
     this.baseline = this.deploy(located)
     this.jobs = planExperiments(this.baseline, listSelectedExperiments(this.settings))
   }
@@ -134,7 +129,7 @@ export class ManifestCheck {
     }
     // The patch may move pods to other nodes, so an experiment on nodes is repeated for each.
     const jobs = planExperiments(baseline, [job.experiment]).filter(
-      ({ target }) => target === job.target || getExperiment(job)?.targetsNodes,
+      ({ target }) => target === job.target || getExperiment(job)?.targetsNodes || baseline.error !== undefined,
     )
     const isAcceptable = (other: Violation) => {
       const concernsSubject = getSubject(other) === getSubject(violation)
@@ -147,6 +142,9 @@ export class ManifestCheck {
     }
     const passes = (each: ExperimentJob) => {
       const { run, result } = runExperiment(baseline, each)
+      // The report has no place for this run, so a bug of the simulator would pass for a patch that does not help.
+      const bug = result.failures.find(({ kind }) => kind === 'internal')
+      if (bug !== undefined) throw new Error(bug.message)
       const isUntested = run.untested.some(({ object }) => object === getSubject(violation))
       return !isUntested && result.failures.length === 0 && run.violations.every(isAcceptable)
     }

@@ -108,6 +108,7 @@ export class ConnectivityCheck {
       ({ failure }) => failure,
     )
     if (failed !== undefined) return this.reportUnreachable(service, port, backends, describeFailure(address, failed))
+    if (backends.length === 0) return this.skip(getId(service), 'its pods are not part of the input')
     const response = cluster.request(`http://${address}`, { ...source, timeout: '5m' })
     const [scheme, durationMs] = response.failure === undefined ? ['http', response.durationMs] : ['tcp', 0]
     const options = { ...source, timeout: Math.round(durationMs) + 1_000 }

@@ -2,8 +2,8 @@
 import { decodeBase64 } from '#base/encoding/base64'
 import type { Cluster } from '#cluster/cluster'
 import type { Workload } from '#cluster/queries/workloads'
-import type { ConfigMap, core, Service } from '#protocol/objects'
-import { getPodSpec } from './objects.ts'
+import type { ConfigMap, core, Pod, Service } from '#protocol/objects'
+import { getPodSpec, listContainers } from './objects.ts'
 
 /** A key of a ConfigMap or Secret that a container sees as a file. */
 export interface MountedFile {
@@ -20,6 +20,14 @@ export const readValue = ({ kind, data }: ConfigMap, key: string): string =>
 const findSource = ({ reader }: Cluster, resource: string, name: string, { object }: Workload) =>
   reader.find(resource, name, object.metadata.namespace) as ConfigMap | undefined
 
+interface SourceReference {
+  readonly configMap?: core.ConfigMapProjection | undefined
+  readonly secret?: core.SecretProjection | undefined
+}
+
+const listVolumeSources = ({ configMap, secret, projected }: Partial<core.Volume> = {}): SourceReference[] =>
+  projected?.sources ?? [{ configMap, secret: secret && { ...secret, name: secret.secretName ?? '' } }]
+
 export function listMountedFiles(cluster: Cluster, workload: Workload): MountedFile[] {
   const { containers, volumes = [] } = getPodSpec(workload)
   const listItems = (resource: string, { name = '', items }: core.ConfigMapProjection = {}) => {
@@ -32,8 +40,7 @@ export function listMountedFiles(cluster: Cluster, workload: Workload): MountedF
   }
   return containers.flatMap(({ name: container, volumeMounts = [] }) =>
     volumeMounts.flatMap(({ name, mountPath, subPath = '' }) => {
-      const { configMap, secret, projected } = volumes.find((volume) => volume.name === name) ?? {}
-      return (projected?.sources ?? [{ configMap, secret: { ...secret, name: secret?.secretName ?? '' } }])
+      return listVolumeSources(volumes.find((volume) => volume.name === name))
         .flatMap((each) => [...listItems('configmaps', each.configMap), ...listItems('secrets', each.secret)])
         .filter(({ path }) => subPath === '' || `${path}/`.startsWith(`${subPath}/`))
         .map((item) => ({
@@ -43,6 +50,23 @@ export function listMountedFiles(cluster: Cluster, workload: Workload): MountedF
           path: `${mountPath}${subPath ? item.path.slice(subPath.length) : `/${item.path}`}`,
         }))
     }),
+  )
+}
+
+/** Whether the pod requires a ConfigMap or Secret, or a key of one, that does not exist. */
+export function lacksConfiguration({ metadata, spec }: Pod, { reader }: Cluster): boolean {
+  const isMissing = (resource: string, reference?: core.ConfigMapProjection & { readonly key?: string }) => {
+    if (reference === undefined || reference.optional) return false
+    const source = reader.find(resource, reference.name ?? '', metadata.namespace) as ConfigMap | undefined
+    const keys = reference.key === undefined ? (reference.items ?? []).map(({ key }) => key) : [reference.key]
+    return source === undefined || keys.some((key) => !Object.hasOwn({ ...source.data, ...source.binaryData }, key))
+  }
+  const inVariables = listContainers(spec).flatMap(({ env = [], envFrom = [] }) => [
+    ...env.map(({ valueFrom }) => ({ configMap: valueFrom?.configMapKeyRef, secret: valueFrom?.secretKeyRef })),
+    ...envFrom.map(({ configMapRef, secretRef }) => ({ configMap: configMapRef, secret: secretRef })),
+  ])
+  return [...inVariables, ...(spec.volumes ?? []).flatMap((volume) => listVolumeSources(volume))].some(
+    ({ configMap, secret }) => isMissing('configmaps', configMap) || isMissing('secrets', secret),
   )
 }
 

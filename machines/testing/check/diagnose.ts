@@ -6,8 +6,9 @@ import { getObjectCondition } from '#cluster/queries/views'
 import { findPodProblem, getContainerStatuses, type Workload } from '#cluster/queries/workloads'
 import type { Event, Pod } from '#protocol/objects'
 import type { FindingCause } from './causes.ts'
+import { lacksConfiguration } from './dependencies.ts'
 import { addStartupProbe, replaceBeforeCreating, useRecreate } from './fixes.ts'
-import { isTerminating } from './objects.ts'
+import { isTerminating, listContainers } from './objects.ts'
 import type { SuggestedPatch, Violation } from './types.ts'
 
 /** The `reason` of an Event, a status or a container state, or the name of a scheduler plugin that rejects a pod. */
@@ -19,14 +20,17 @@ interface Symptom {
 interface Cause {
   readonly cause: FindingCause
   readonly reasons: readonly string[]
-  /** Only where Kubernetes gives several causes the same reason, and no field that tells them apart. Symptoms without a message match. */
+  /** Only for a rejected creation: it leaves no pod to inspect, and its Event has no Status. */
   readonly message?: RegExp
+  /** Tells apart causes with the same reason. It must hold for one of the pods that are not terminating. */
+  readonly appliesTo?: (pod: Pod, cluster: Cluster) => boolean
   readonly fix: string
   readonly assumption?: string
   readonly suggest?: (workload: Workload) => readonly SuggestedPatch[]
 }
 
 export const IMAGE_PULL_REASONS = ['ErrImagePull', 'ImagePullBackOff', 'ErrImageNeverPull', 'InvalidImageName']
+const EXCLUSIVE_ACCESS_MODES = ['ReadWriteOnce', 'ReadWriteOncePod']
 const WEBHOOK_FAILURE = /failed calling webhook "([^"]+)"/
 
 /** The first match wins. */
@@ -52,7 +56,7 @@ const CAUSES: readonly Cause[] = [
   {
     cause: 'multi-attach',
     reasons: ['FailedAttachVolume', 'VolumeRestrictions'],
-    message: /^Multi-Attach error/,
+    appliesTo: (pod, cluster) => !pod.spec.nodeName || isAttachedElsewhere(pod, cluster),
     fix: 'Use the Recreate strategy with one replica, or a StatefulSet with a volume per pod.',
     suggest: useRecreate,
   },
@@ -88,16 +92,16 @@ const CAUSES: readonly Cause[] = [
   { cause: 'out-of-memory', reasons: ['OOMKilled'], fix: 'Raise resources.limits.memory.' },
   { cause: 'evicted', reasons: ['Evicted'], fix: 'Raise the requests and limits of the resource that ran out.' },
   {
-    cause: 'runs-as-root',
-    reasons: ['CreateContainerConfigError'],
-    message: /^container(?: has runAsNonRoot|'s runAsUser) /,
-    fix: 'Set securityContext.runAsUser to a non-zero ID.',
-  },
-  {
     cause: 'missing-configuration',
     reasons: ['CreateContainerConfigError', 'FailedMount'],
-    message: /(secret|configmap) ".*" not found|couldn't find key|non-existent/,
+    appliesTo: lacksConfiguration,
     fix: 'Add it to the input, or pass --assume-missing if it is created elsewhere.',
+  },
+  {
+    cause: 'runs-as-root',
+    reasons: ['CreateContainerConfigError'],
+    appliesTo: mayRunAsRoot,
+    fix: 'Set securityContext.runAsUser to a non-zero ID.',
   },
   {
     cause: 'image-pull',
@@ -107,7 +111,7 @@ const CAUSES: readonly Cause[] = [
   {
     cause: 'liveness-probe',
     reasons: ['Unhealthy'],
-    message: /^(Liveness|Startup) probe failed/,
+    appliesTo: failsLivenessOrStartup,
     fix: "Correct the probe's port and path, or allow more time.",
     suggest: addStartupProbe,
   },
@@ -143,6 +147,38 @@ export const NODE_SHORTAGE_CAUSES: readonly FindingCause[] = [
   'capacity',
   'node-selection',
 ]
+
+function isAttachedElsewhere(pod: Pod, cluster: Cluster): boolean {
+  const volumes = getPodClaims(pod)
+    .map(({ name }) => cluster.object('persistentvolumeclaims', name, pod.metadata.namespace))
+    .filter((claim) => claim?.status?.accessModes?.every((mode) => EXCLUSIVE_ACCESS_MODES.includes(mode)))
+    .map((claim) => claim?.spec?.volumeName)
+  return cluster
+    .get('volumeattachments')
+    .some(({ spec }) => spec.nodeName !== pod.spec.nodeName && volumes.includes(spec.source.persistentVolumeName))
+}
+
+/** Whether a container that must not be root leaves its user to the image, or asks for root. */
+function mayRunAsRoot({ spec }: Pod): boolean {
+  return listContainers(spec)
+    .map(({ securityContext }) => ({ ...spec.securityContext, ...securityContext }))
+    .some(({ runAsNonRoot, runAsUser = 0 }) => runAsNonRoot && runAsUser === 0)
+}
+
+/** Whether the kubelet has killed a container that has such a probe, or still waits for its first start. */
+function failsLivenessOrStartup(pod: Pod, cluster: Cluster): boolean {
+  const kills = cluster
+    .events(undefined, pod.metadata.namespace)
+    .filter(({ reason, involvedObject }) => reason === 'Killing' && involvedObject.uid === pod.metadata.uid)
+  const isStarting = (name: string) =>
+    getContainerStatuses(pod).some(
+      (each) => each.name === name && each.state?.running && !each.started && each.restartCount === 0,
+    )
+  return listContainers(pod.spec).some(
+    ({ name, livenessProbe, startupProbe }) =>
+      ((livenessProbe ?? startupProbe) && kills.length > 0) || (startupProbe && isStarting(name)),
+  )
+}
 
 function listWarnings(cluster: Cluster, { members, object }: Workload, afterRevision: number): Event[] {
   const uids = new Set(members.map(({ metadata }) => metadata.uid))
@@ -222,10 +258,9 @@ export function diagnoseUnready(
     ...exits.flatMap(({ lastState }) => lastState?.terminated ?? []).filter(({ reason }) => reason === 'OOMKilled'),
     getObjectCondition(workload.object, 'Failed') ?? {},
   ]
-  const isShown = ({ reasons, message: pattern }: Cause) =>
-    symptoms.some(
-      ({ reason = '', message }) => reasons.includes(reason) && (!message || pattern?.test(message) !== false),
-    )
+  const isShown = ({ reasons, message: pattern, appliesTo }: Cause) =>
+    symptoms.some(({ reason = '', message = '' }) => reasons.includes(reason) && pattern?.test(message) !== false) &&
+    (appliesTo === undefined || workload.pods.some((pod) => !isTerminating(pod) && appliesTo(pod, cluster)))
   const fallback = workload.object.kind === 'Job' ? UNFINISHED_JOB : UNKNOWN_CAUSE
   const { cause, fix, assumption, suggest } = CAUSES.find(isShown) ?? fallback
   const evidence = [

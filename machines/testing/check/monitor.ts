@@ -1,12 +1,12 @@
 /** Sends requests during an experiment, and records what happens to each workload's pods. */
 import type { Cluster } from '#cluster/cluster'
 import { getObjectCondition } from '#cluster/queries/views'
-import { getContainerStatuses, getController, type Workload } from '#cluster/queries/workloads'
+import { getController, type Workload } from '#cluster/queries/workloads'
 import type { Traffic } from '#cluster/traffic'
 import type { Pod } from '#protocol/objects'
 import type { Baseline } from './baseline.ts'
 import type { Probe } from './connectivity.ts'
-import { isServing, isTerminating } from './objects.ts'
+import { countRestarts, isServing, isTerminating } from './objects.ts'
 import type { TimeSeries } from './types.ts'
 
 /** Requests per second to the Services of the affected workloads, and to all others. */
@@ -33,9 +33,6 @@ export interface WorkloadHistory {
   /** Restarts, evictions and preemptions. */
   readonly disturbances: { readonly pod: Pod; readonly reason: string; readonly message: string }[]
 }
-
-const countRestarts = (pod: Pod): number =>
-  getContainerStatuses(pod).reduce((sum, { restartCount }) => sum + restartCount, 0)
 
 export class Monitor {
   readonly histories: readonly WorkloadHistory[]

@@ -4,7 +4,7 @@ import { findResourceByKind } from '#api/schema/schema'
 import { matchesLabelSelector, matchesLabelSet } from '#api/selectors/selector'
 import type { Cluster } from '#cluster/cluster'
 import { isReady } from '#cluster/queries/views'
-import { countReplicas, type Workload } from '#cluster/queries/workloads'
+import { countReplicas, getContainerStatuses, type Workload } from '#cluster/queries/workloads'
 import type { ApiObject, core, Deployment, Pod, PodDisruptionBudget, Service } from '#protocol/objects'
 
 export const getId = ({ kind, metadata }: ApiObject): string => formatObjectId(kind, metadata)
@@ -27,6 +27,8 @@ export const isLongRunning = (workload: Workload): boolean =>
   workload.object.kind !== 'Job' && workload.pods.some(isReady)
 export const hasRollouts = ({ object }: Workload): boolean =>
   ['Deployment', 'StatefulSet', 'DaemonSet'].includes(object.kind)
+export const countRestarts = (pod: Pod): number =>
+  getContainerStatuses(pod).reduce((sum, { restartCount }) => sum + restartCount, 0)
 export const isTerminating = ({ metadata }: ApiObject): boolean => metadata.deletionTimestamp !== undefined
 
 /** The API reports a pod on a dead node as Ready until the loss is detected. */

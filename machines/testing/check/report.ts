@@ -1,5 +1,6 @@
 /** Merges the results of independent jobs. The report depends only on the results, not on where they were computed. */
 
+import { groupBy } from '#base/collections/group-by'
 import { findNearestName } from '#base/collections/nearest'
 import {
   type ExperimentName,
@@ -56,13 +57,9 @@ function listOccurrences(results: readonly RunOutcome[], { suppress }: ResolvedC
 
 /** Groups by cause, errors first. The first occurrence of a group represents it. */
 function groupByCause(occurrences: readonly Occurrence[]): [Occurrence, ...Occurrence[]][] {
-  const groups = new Map<string, [Occurrence, ...Occurrence[]]>()
   const rank = ({ violation }: Occurrence) => Number(violation.severity === 'warning')
-  for (const occurrence of occurrences.toSorted((a, b) => rank(a) - rank(b))) {
-    const key = getCauseKey(occurrence.violation)
-    if (groups.get(key)?.push(occurrence) === undefined) groups.set(key, [occurrence])
-  }
-  return [...groups.values()]
+  const sorted = occurrences.toSorted((a, b) => rank(a) - rank(b))
+  return groupBy(sorted, ({ violation }) => getCauseKey(violation))
 }
 
 /** Returns one job per finding that has a patch to try. */
@@ -154,11 +151,14 @@ function judgeCheck(
     suppressed.some((each) => matchesSuppression(suppression, each)) ? [] : describeUnusedSuppression(suppression, i),
   )
   const remarks = settings.allowUntested ? { warnings: [...gaps, ...unused] } : { inconclusive: gaps, warnings: unused }
+  // If the deployment itself has failed, that explains everything that was not tested.
+  const wasDeployed = !deployment?.result.failures.length
   const verdict = judge(
     results.map(({ result }) => result),
     {
       failures: groupByCause(failing).map(([first]) => toFailure(first)),
-      ...(complete ? remarks : { inconclusive: [createGap('complete', 'the check was interrupted')] }),
+      ...(wasDeployed && remarks),
+      ...(!complete && { inconclusive: [createGap('complete', 'the check was interrupted')], warnings: [] }),
     },
   )
   return { ...verdict, coverage: { ...verdict.coverage, workloads } }

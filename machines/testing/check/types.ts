@@ -1,6 +1,5 @@
 /** The options, jobs and results of `checkManifests`. Jobs and results are JSON data. */
 import type { ExperimentName, ManifestProperty } from '#cluster/options/check-settings'
-import type { ClusterOptionsInput } from '#cluster/options/options'
 import type { Recording } from '#runtime/record'
 import type { Coverage, RunResult, Verdict } from '../engine/verdict.ts'
 import type { FindingCause } from './causes.ts'
@@ -136,5 +135,3 @@ export interface ManifestCheckReport extends Verdict<ManifestCoverage> {
   readonly measurements: readonly Measurement[]
   readonly untested: readonly UntestedObject[]
 }
-
-export type ManifestClusterOptions = ClusterOptionsInput

@@ -7,6 +7,7 @@ import { InvalidManifestError } from '#cluster/read-manifests'
 import { UsageError } from '#cluster/usage-error'
 import { builtInMachines } from '#machines/catalogue'
 import { MachineCrashedError } from '#runtime/actor-system'
+import { isAssertionError } from '#runtime/contract'
 import { UnsupportedActorError } from '#runtime/xstate/validate'
 import type { DiagnosticInput } from './verdict.ts'
 
@@ -29,8 +30,9 @@ const AUTHORING_ERRORS = [UsageError, UnsupportedActorError, InvalidManifestErro
 export const isAuthoringError = (error: unknown): boolean =>
   AUTHORING_ERRORS.some((type) => error instanceof type) || (error instanceof Error && 'syscall' in error)
 
-/** Whether an exception reports something that happened in the cluster. */
+/** Whether an exception reports something that happened in the cluster. Only the user's code has assertions. */
 export const isClusterError = (error: unknown): boolean =>
+  isAssertionError(error) ||
   [RunEndedError, WaitTimeoutError, KubectlError, MachineCrashedError, StorageUnavailableError].some(
     (type) => error instanceof type,
   )

@@ -71,6 +71,12 @@ const ingress = (number: number) =>
 const finalized = (finalizers: string[]) => ({ ...service(), metadata: { name: 'web', finalizers } })
 const hook = (text: string) => object('batch/v1', 'Job', job(text), { annotations: { 'helm.sh/hook': 'pre-install' } })
 const readingEnv = withContainer({ envFrom: [{ configMapRef: { name: 'web' } }] })
+const readingKey = (key: string) =>
+  withContainer({
+    env: [{ name: 'A', valueFrom: { configMapKeyRef: { name: 'web', key } } }],
+    envFrom: [{ secretRef: { name: 'absent', optional: true } }],
+  })
+const patientProbe = { tcpSocket: { port: 81 }, periodSeconds: 2, failureThreshold: 100 }
 const tolerating = (toleration: object) => web({}, { tolerations: [{ operator: 'Exists', ...toleration }] })
 const podsWith = (metadata: object) => {
   const { spec, ...rest } = web()
@@ -173,8 +179,12 @@ export const CAUSE_CASES: readonly CauseCase[] = [
   ],
   ['missing-configuration', 'error', 'deploy', [readingEnv], [readingEnv, configMap()]],
   ['missing-configuration', 'error', 'deploy', [configured()], [configured(), configMap()]],
+  ['missing-configuration', 'error', 'deploy', [readingKey('b'), configMap()], [readingKey('a'), configMap()]],
   ['image-pull', 'error', 'deploy', [withContainer({ image: 'registry.invalid/web' })], [web()]],
   ['crash', 'error', 'deploy', [cronJob('exit 1')], [cronJob('exit 0')]],
+  // The liveness probe fails too, but the container exits before it is killed.
+  ['crash', 'error', 'deploy', [withContainer({ ...script('sleep 3; exit 1'), livenessProbe: patientProbe })], [web()]],
+  ['liveness-probe', 'error', 'deploy', [withContainer({ startupProbe: patientProbe })], [web()]],
   ['readiness-probe', 'error', 'deploy', [withContainer({ readinessProbe: { tcpSocket: { port: 81 } } })], [web()]],
   [
     'init-container',

@@ -2,9 +2,8 @@
 
 import { KubectlError } from '#cluster/kubectl'
 import type { ExperimentName } from '#cluster/options/check-settings'
-import { runTest } from '../../engine/run.ts'
 import type { RunResult } from '../../engine/verdict.ts'
-import type { Baseline } from '../baseline.ts'
+import { type Baseline, runCheckScript } from '../baseline.ts'
 import { CannotActError, type Experiment, ExperimentRun } from '../experiment-run.ts'
 import type { ExperimentJob } from '../types.ts'
 import { consecutiveDrains, controlPlaneOutage, drain, nodeLoss, zoneLoss } from './infrastructure.ts'
@@ -41,7 +40,7 @@ export const getExperiment = ({ experiment, variant }: ExperimentJob): Experimen
   EXPERIMENTS[experiment][variant ?? 'main']
 
 export const planExperiments = (baseline: Baseline, names: readonly ExperimentName[]) =>
-  names.flatMap((experiment) =>
+  (baseline.error === undefined ? names : (['deploy'] as const)).flatMap((experiment) =>
     ([undefined, 'cordoned', 'all'] as const).flatMap((variant) => {
       const job = { experiment, ...(variant && { variant }) }
       const plans = getExperiment(job)?.plan(baseline) ?? []
@@ -55,30 +54,21 @@ export function runExperiment(baseline: Baseline, job: ExperimentJob): { run: Ex
   const plan = experiment?.plan(baseline).find(({ target }) => target === job.target)
   const fallback = { description: job.experiment, affected: [{ id: job.target ?? job.experiment }] }
   const run = new ExperimentRun(baseline, job.experiment, plan ?? fallback)
-  let isOwnError = false
-  const { result, error } = runTest(
-    run.cluster,
-    (test) => {
-      // The engine warns about unused profiles, but this one is not the user's.
-      test.require(`profile ${BROKEN_IMAGE.image}`)
-      try {
-        if (experiment === undefined || plan === undefined) throw new CannotActError('its target does not run')
-        if (plan.obstacle !== undefined) throw new CannotActError(plan.obstacle)
-        perform(experiment, run)
-        test.countCheck(job.experiment)
-      } catch (error) {
-        const reason = explainObstacle(error, run.description)
-        if (reason === undefined) {
-          // An exception of the user's controllers or webhooks has ended the run already.
-          isOwnError = !test.hasEnded
-          throw error
-        }
-        for (const id of run.affected) run.skip(id, reason)
-      }
-    },
-    { names: false, invariants: false },
-  )
-  if (isOwnError) throw error
+  const { result } = runCheckScript(run.cluster, (test) => {
+    if (baseline.error !== undefined) throw baseline.error
+    // The engine warns about unused profiles, but this one is not the user's.
+    test.require(`profile ${BROKEN_IMAGE.image}`)
+    try {
+      if (experiment === undefined || plan === undefined) throw new CannotActError('its target does not run')
+      if (plan.obstacle !== undefined) throw new CannotActError(plan.obstacle)
+      perform(experiment, run)
+      test.countCheck(job.experiment)
+    } catch (error) {
+      const reason = explainObstacle(error, run.description)
+      if (reason === undefined) throw error
+      for (const id of run.affected) run.skip(id, reason)
+    }
+  })
   return { run, result }
 }
 

@@ -88,7 +88,7 @@ test('JUnit has a failure only at or above --fail-on, and an error for an incomp
   }
   expect(count(readFileSync(junit, 'utf8'))).toEqual([2, 1, 0])
   const findings = [{ ...finding, message: '<a & "b">\u001b' }]
-  expect(count(formatJunit({ ...report, findings }, {}, []))).toEqual([2, 1, 0])
+  expect(count(formatJunit({ ...report, findings }, { failOn: 'error' }, []))).toEqual([2, 1, 0])
   const inconclusive = [createDiagnostic({ kind: 'coverage', property: 'complete', message: 'interrupted' })]
   expect(count(formatJunit({ ...report, inconclusive }, { failOn: 'never' }, []))).toEqual([3, 0, 1])
 })
