@@ -71,12 +71,11 @@ function matchCluster(
   options: WaitOptions = {},
 ) {
   if (!(received instanceof Cluster)) throw new UsageError('this matcher needs a cluster: expect(cluster)')
-  const { result, error } = runTest(received, script, { ...options, invariants: false })
-  const { failures, inconclusive: reasons } = judge([result])
+  // The test may yet use a fault or a webhook that has not matched so far.
+  const { result, error } = runTest(received, script, { ...options, invariants: false, names: 'queries' })
+  const { failures, inconclusive } = judge([result])
   const [failure] = failures
   if (failure !== undefined && !MISMATCHES.includes(failure.kind)) throw error
-  // The test may yet use a fault or a webhook that has not matched so far.
-  const inconclusive = reasons.filter(({ kind, object }) => kind !== 'name' || object !== null)
   const remarks = formatRemarks({ inconclusive, warnings: [] })
   if (inconclusive.length > 0 && (failure === undefined || state.isNot)) throw new UsageError(remarks.join('\n'))
   const pass = failure === undefined

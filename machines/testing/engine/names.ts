@@ -53,8 +53,11 @@ export class NameTracker implements QueryListener {
 
   /** The tracker of a surrounding test, such as the scenario around a matcher. It judges the names of queries. */
   private readonly outer: QueryListener | undefined
+  private readonly onTrack: ((cluster: Cluster) => void) | undefined
 
-  constructor(cluster: Cluster) {
+  /** @param onTrack Called with the cluster, and later with each fork. */
+  constructor(cluster: Cluster, onTrack?: (cluster: Cluster) => void) {
+    this.onTrack = onTrack
     this.outer = cluster.queryListener
     this.onFork(cluster)
   }
@@ -69,6 +72,7 @@ export class NameTracker implements QueryListener {
     })
     cluster.queryListener = this
     this.clusters.push(cluster)
+    this.onTrack?.(cluster)
     this.cleanups.push(stopObserving, () => {
       cluster.queryListener = previous
     })
@@ -120,16 +124,16 @@ export class NameTracker implements QueryListener {
     for (const cleanup of this.cleanups.splice(0)) cleanup()
   }
 
-  /** Stops tracking, and returns every name that was used. */
-  finish(includesQueries: boolean): NameUse[] {
+  /** Stops tracking, and returns the names that were used. See `RunOptions.names`. */
+  finish(selection: boolean | 'queries'): NameUse[] {
     this.stop()
-    if (!includesQueries) for (const names of [this.objects, this.addresses]) names.clear()
+    if (selection === false) for (const names of [this.objects, this.addresses]) names.clear()
     return [
       ...[...this.objects].map(([id, missing]) => this.checkObject(id, missing)),
       ...[...this.addresses].map(([address, wasRunning]) => this.checkAddress(address, wasRunning)),
-      ...this.checkFaults(),
-      ...this.checkWebhooks(),
-      ...this.checkImageProfiles(),
+      ...(selection === 'queries'
+        ? []
+        : [...this.checkFaults(), ...this.checkWebhooks(), ...this.checkImageProfiles()]),
     ]
   }
 

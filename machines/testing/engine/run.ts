@@ -25,7 +25,7 @@ import {
   requireInvariant,
   StabilityWindow,
 } from './properties.ts'
-import { type FunctionUse, monitorUserCode } from './user-code.ts'
+import { UserCodeMonitor } from './user-code.ts'
 import { createDiagnostic, type Diagnostic, type DiagnosticInput, type Requirement, type RunResult } from './verdict.ts'
 
 /** `within` and `stableFor` are the defaults for the run's `eventually` conditions, `always` conditions and `settles`. */
@@ -36,8 +36,11 @@ export interface RunOptions extends WaitOptions {
   readonly linearizable?: boolean | undefined
   /** Requires ready workloads and nodes, finished deletions and current endpoints at the end. Default false. */
   readonly settles?: boolean | undefined
-  /** Requires the names in queries to match. Those of scripted faults and webhook keys always must. Default true. */
-  readonly names?: boolean | undefined
+  /**
+   * Which names must match. True, the default, means those in queries, scripted faults and webhook keys. False exempts
+   * the queries, and `'queries'` the others.
+   */
+  readonly names?: boolean | 'queries' | undefined
   /** The script is the tool's own, so an unexpected exception in it is a bug, and is thrown. Default false. */
   readonly isBuiltIn?: boolean | undefined
 }
@@ -69,7 +72,7 @@ export class TestRun {
   protected readonly names: NameTracker
   private readonly generatedFaults: FaultHandle[] = []
   private readonly history: EtcdHistoryRecorder | undefined
-  private readonly stopUserCodeMonitors: () => readonly FunctionUse[]
+  private readonly userCode: UserCodeMonitor
   private readonly earlierWaits: number
   private readonly conditions: Condition[] = []
   private readonly goals = new Set<Goal>()
@@ -93,12 +96,12 @@ export class TestRun {
     this.cluster = cluster
     this.options = options
     this.earlierWaits = cluster.clock.checkedWaits
-    this.names = new NameTracker(cluster)
+    this.userCode = new UserCodeMonitor(cluster.options)
+    this.names = new NameTracker(cluster, (tracked) => this.monitorUserCode(tracked))
     // A monitor ends its own run, which may be a nested one, such as that of a matcher.
     this.cleanups.push(cluster.clock.onError((error) => error instanceof RunEndedError || this.end(error)))
     this.history = linearizable ? createClusterHistoryRecorder(cluster) : undefined
     if (this.history !== undefined) this.cleanups.push(cluster.system.observe(this.history.sink))
-    this.stopUserCodeMonitors = monitorUserCode(cluster)
     if (invariants) this.monitorInvariants()
   }
 
@@ -158,15 +161,7 @@ export class TestRun {
 
   /** Calls `verify` now and at each observation of the cluster. It ends the run by throwing. */
   monitor(verify: () => void): void {
-    const guarded = (): void => {
-      try {
-        verify()
-      } catch (error) {
-        // A `catch` in the script must not hide the failure.
-        this.end(error)
-        throw error
-      }
-    }
+    const guarded = this.guard(verify)
     this.monitors.push(guarded)
     this.cleanups.push(this.cluster.addObserver(guarded))
     guarded()
@@ -281,18 +276,19 @@ export class TestRun {
     this.isFinished = true
     for (const cleanup of this.cleanups.splice(0)) cleanup()
     const nameUses = this.finishNames()
-    for (const { id, problem } of this.stopUserCodeMonitors()) this.require(id, problem, 'warning')
+    for (const { id, problem } of this.userCode.listUses()) this.require(id, problem, 'warning')
     const error = this.ending?.error
     if (this.hasEnded && !this.isJudged(error)) throw error
     for (const { id, problem, outcome } of nameUses) this.require(id, problem, outcome)
     this.requireConditionsToBeTrue()
-    if (cluster.clock.checkedWaits > this.earlierWaits) this.countCheck('waits')
+    const waits = this.names.clusters.reduce((sum, { clock }) => sum + clock.checkedWaits, 0)
+    if (waits > this.earlierWaits) this.countCheck('waits')
     if (history !== undefined) this.checkConsistency(history)
     return { result: this.toResult(), cluster, error }
   }
 
   protected finishNames(): readonly NameUse[] {
-    return this.names.finish(this.options.names !== false)
+    return this.names.finish(this.options.names ?? true)
   }
 
   private toResult(): RunResult {
@@ -339,6 +335,23 @@ export class TestRun {
       const outcome = kind === 'always' ? 'inconclusive' : 'failed'
       this.require(`${kind}: ${name}`, wasTrue ? undefined : condition.describe(remark), outcome)
     }
+  }
+
+  /** Makes an exception of `verify` end the run, so that a `catch` in the script cannot hide it. */
+  private guard<A extends unknown[]>(verify: (...args: A) => void): (...args: A) => void {
+    return (...args) => {
+      try {
+        verify(...args)
+      } catch (error) {
+        this.end(error)
+        throw error
+      }
+    }
+  }
+
+  private monitorUserCode({ system }: Cluster): void {
+    const sink = this.userCode.createSink()
+    if (sink !== undefined) this.cleanups.push(system.observe(this.guard(sink)))
   }
 
   private monitorInvariants(): void {

@@ -2,7 +2,7 @@
 import { formatObjectId } from '#api/assumptions/assumption'
 import type { ControllerContext, ControllerDefinition } from '#client/controller/definition'
 import { isConflict } from '#client/errors'
-import type { Cluster } from '#cluster/cluster'
+import type { ClusterOptions } from '#cluster/options/options'
 import type { WriteRequestContext } from '#control-plane/kube-apiserver/request/context'
 import { isTxnSuccessful } from '#control-plane/kube-apiserver/storage/etcd-requests'
 import type { WebhookCall, WebhookResult } from '#control-plane/kube-apiserver/webhooks/types'
@@ -10,7 +10,7 @@ import type { ApiRequest } from '#protocol/api'
 import type { CacheDelta, InformerCacheChanged, RecordEventMessage, SyncFinished } from '#protocol/cache'
 import type { EtcdResponse, TxnReply } from '#protocol/etcd'
 import type { Address } from '#runtime/contract'
-import type { ActorStepSnapshots, TraceRecord } from '#runtime/trace'
+import type { ActorStepSnapshots, TraceRecord, TraceSink } from '#runtime/trace'
 import { RunEndedError } from './errors.ts'
 import type { DiagnosticInput } from './verdict.ts'
 
@@ -31,7 +31,7 @@ interface ObjectHistory {
   hadConflict: boolean
 }
 
-/** Fails the run when a controller's own writes alone retrigger it `MAX_SELF_TRIGGERS` times in a row on one object. */
+/** Throws when a controller's own writes alone retrigger it `MAX_SELF_TRIGGERS` times in a row on one object. */
 class HotLoopMonitor {
   /** By the id of the machine that runs the work queue. */
   private readonly controllers: ReadonlyMap<string, ControllerDefinition>
@@ -140,18 +140,57 @@ const createHotLoopError = ({ name }: ControllerDefinition, object: string): Run
     ],
   })
 
-/** Finds the reconcile and webhook functions that threw each time they were called. */
-class ExceptionMonitor {
+/** A function of the user's, and the warning if it was not called or only ever threw. */
+interface FunctionUse {
+  readonly id: string
+  readonly problem: DiagnosticInput | undefined
+}
+
+/** Monitors the controllers and webhook functions of a cluster and of its forks. */
+export class UserCodeMonitor {
+  private readonly controllers: readonly ControllerDefinition[]
+  private readonly hasWebhooks: boolean
   /** The last error of each function that has ended at least once, or undefined once it has returned. */
-  readonly errors = new Map<string, string | undefined>()
+  private readonly errors = new Map<string, string | undefined>()
   /** The names of the controllers, by the id of the machine that reconciles an object. */
   private readonly reconcilers: ReadonlyMap<string, string>
 
-  constructor(controllers: readonly ControllerDefinition[]) {
-    this.reconcilers = new Map(controllers.map(({ object, name }) => [object, name]))
+  constructor({ controllers, webhooks }: ClusterOptions) {
+    this.controllers = controllers
+      .map(({ descriptor }) => descriptor)
+      .filter((descriptor): descriptor is ControllerDefinition => 'mapToKeys' in descriptor)
+    this.hasWebhooks = Object.keys({ ...webhooks?.admission, ...webhooks?.conversion }).length > 0
+    this.reconcilers = new Map(this.controllers.map(({ object, name }) => [object, name]))
   }
 
-  observe({ machine, effects }: TraceRecord, { after }: ActorStepSnapshots): void {
+  /** Returns the sink for one cluster or fork, or undefined if there is no user code. It throws at a hot loop. */
+  createSink(): TraceSink | undefined {
+    if (this.controllers.length === 0 && !this.hasWebhooks) return undefined
+    const hotLoops = new HotLoopMonitor(this.controllers)
+    return (record, snapshots) => {
+      this.recordCall(record, snapshots)
+      hotLoops.observe(record, snapshots)
+    }
+  }
+
+  listUses(): readonly FunctionUse[] {
+    const toUse = (id: string, remark: string | undefined): FunctionUse => ({
+      id,
+      problem: remark === undefined ? undefined : { kind: 'coverage', property: id, message: `${id}: ${remark}` },
+    })
+    return [
+      ...this.controllers.map(({ name, resource }) => {
+        const wasCalled = this.errors.has(formatReconcile(name))
+        return toUse(
+          `the ${name} controller reconciled nothing`,
+          wasCalled ? undefined : `create or change ${resource}`,
+        )
+      }),
+      ...[...this.errors].map(([subject, error]) => toUse(`every ${subject} threw`, error)),
+    ]
+  }
+
+  private recordCall({ machine, effects }: TraceRecord, { after }: ActorStepSnapshots): void {
     const controller = this.reconcilers.get(machine)
     if (controller === undefined && machine !== 'webhook-call') return
     const sent = effects.flatMap((effect) => (effect.do === 'send' ? [effect.event] : []))
@@ -159,10 +198,10 @@ class ExceptionMonitor {
     if (result?.isFunctionError || result?.body !== undefined)
       this.record(`call of the webhook ${(after?.context as WebhookCall | undefined)?.webhook.name}`, result.error)
     const finished = sent.find((event): event is SyncFinished => event.type === 'sync.finished')
-    if (finished === undefined || finished.outcome === 'gone') return
+    if (controller === undefined || finished === undefined || finished.outcome === 'gone') return
     const events = sent.filter((event): event is RecordEventMessage => event.type === 'event.record')
     const failure = finished.outcome === 'failed' ? events.find(({ reason }) => reason === 'ReconcileError') : undefined
-    this.record(`reconcile of the ${controller} controller`, failure?.message)
+    this.record(formatReconcile(controller), failure?.message)
   }
 
   private record(subject: string, error: string | undefined): void {
@@ -171,37 +210,4 @@ class ExceptionMonitor {
   }
 }
 
-/** A function of the user's that was called, and the warning if it only ever threw. */
-export interface FunctionUse {
-  readonly id: string
-  readonly problem: DiagnosticInput | undefined
-}
-
-/**
- * Starts the monitors, unless the cluster has neither controllers nor webhook functions of the user's.
- *
- * @returns A function that stops them.
- */
-export function monitorUserCode({ system, options }: Cluster): () => readonly FunctionUse[] {
-  const controllers = options.controllers
-    .map(({ descriptor }) => descriptor)
-    .filter((descriptor): descriptor is ControllerDefinition => 'mapToKeys' in descriptor)
-  const { admission = {}, conversion = {} } = options.webhooks ?? {}
-  if (controllers.length === 0 && Object.keys({ ...admission, ...conversion }).length === 0) return () => []
-  const hotLoops = new HotLoopMonitor(controllers)
-  const exceptions = new ExceptionMonitor(controllers)
-  const stop = system.observe((record, snapshots) => {
-    exceptions.observe(record, snapshots)
-    hotLoops.observe(record, snapshots)
-  })
-  return () => {
-    stop()
-    return [...exceptions.errors].map(([subject, error]) => {
-      const id = `every ${subject} threw`
-      return {
-        id,
-        problem: error === undefined ? undefined : { kind: 'coverage', property: id, message: `${id}: ${error}` },
-      }
-    })
-  }
-}
+const formatReconcile = (controller: string): string => `reconcile of the ${controller} controller`

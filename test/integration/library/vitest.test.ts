@@ -44,6 +44,15 @@ test('a matcher that is inconclusive, or whose condition throws, fails with and 
   expect(() => expect(cluster).not.toEventuallySatisfy(() => expect.fail('inner'), quickly)).toThrow('inner')
 })
 
+test("a matcher needs an actor's address to match, but not a fault that may fire later", () => {
+  const cluster = createCluster({ nodes: 0 })
+  cluster.faults.inject({ kind: 'fail-request', verb: 'create', resource: 'secrets', code: 500 })
+  const expectRunning = (address: string) =>
+    expect(cluster).toAlwaysSatisfy((c) => c.state(address) !== 'stopped', { stableFor: 0 })
+  expectRunning('etcd/cp-1')
+  expect(() => expectRunning('ectd/cp-1')).toThrow('Did you mean etcd/cp-1?')
+})
+
 test('a failed expect keeps its diff, and an inconclusive verdict fails the case', async () => {
   const run = (body: ScenarioBody) => assertScenario({ name: 'x', file: 'x.ts', options: { nodes: 0 }, body }, {})
   await expect(run(() => expect([1]).toEqual([2]))).rejects.toMatchObject({

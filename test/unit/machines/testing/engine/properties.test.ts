@@ -332,6 +332,13 @@ describe('eventually', () => {
   })
 })
 
+test('a wait on a fork is a check', () => {
+  expect(runBody((s) => s.fork().runUntil(() => true))).toMatchObject({
+    status: 'passed',
+    coverage: { checks: ['waits'] },
+  })
+})
+
 test('sometimes warns in a single run if it was never true', () => {
   const { status, warnings, coverage } = runBody((s) => {
     s.sometimes('brief', (c) => c.exists('cm', 'a'))

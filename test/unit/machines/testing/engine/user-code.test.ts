@@ -216,11 +216,14 @@ describe('an ordinary error', () => {
   test('in a webhook follows failurePolicy, and warns only if no call returned', () => {
     const runWebhook = (times: number) => {
       admit = throwTimes(times)
-      return runScript((cluster) => {
-        cluster.apply(webhookConfiguration('Ignore'))
-        cluster.run('1s')
-        cluster.apply([configMap('a'), configMap('b')])
-      })
+      return runController(
+        () => undefined,
+        (cluster) => {
+          cluster.apply(webhookConfiguration('Ignore'))
+          cluster.run('1s')
+          cluster.apply([configMap('a'), configMap('b')])
+        },
+      )
     }
     expect(runWebhook(1)).toMatchObject({ status: 'passed', warnings: [] })
     expect(runWebhook(2)).toMatchObject({
@@ -303,6 +306,17 @@ describe('a controller that retriggers itself', () => {
     expect(failures).toMatchObject(hotLoop)
   })
 
+  test('fails although the script catches the error, and on a fork', () => {
+    const catching = (cluster: Cluster) => ignoreErrors(() => cluster.run('20s'))
+    expect(runController(countTo(100), catching).failures).toMatchObject(hotLoop)
+    const onFork = runScript((cluster) => {
+      const fork = cluster.fork()
+      fork.apply(thing())
+      catching(fork)
+    })
+    expect(onFork.failures).toMatchObject(hotLoop)
+  })
+
   test('passes if each write follows a timed requeue', () => {
     const verdict = runController(
       (object, { client, nowMs }) => {
@@ -345,6 +359,33 @@ describe('a controller that retriggers itself', () => {
     )
     expect(verdict.status).toBe('passed')
   })
+})
+
+test('a controller that no run or fork calls gets a warning', () => {
+  reconcile = () => undefined
+  expect(runScript((cluster) => cluster.run('1s'))).toMatchObject({
+    status: 'passed',
+    warnings: [{ message: expect.stringContaining('the thing controller reconciled nothing') }],
+  })
+  const onFork = runScript((cluster) => {
+    const fork = cluster.fork()
+    fork.apply(thing())
+    fork.run('1s')
+  })
+  expect(onFork.warnings).toEqual([])
+})
+
+test("a failed assertion is judged in the tool's own script too", () => {
+  reconcile = fail
+  const { result } = runTest(
+    strict.fork(),
+    ({ cluster }) => {
+      cluster.apply(thing())
+      cluster.run('1s')
+    },
+    { isBuiltIn: true },
+  )
+  expect(judge([result])).toMatchObject(failsAssertion)
 })
 
 test('log prints each line of a reconcile once', () => {
