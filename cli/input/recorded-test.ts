@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { createCluster } from '#cluster/create'
 import type { Recording } from '#runtime/record'
 import { createDiagnostic, judge, type Verdict } from '#testing/engine/verdict'
+import { runSearch } from '#testing/search/search'
 import { repeatExperiment } from '../check/manifest-jobs.ts'
 import { formatVirtualTime, pluralize } from '../output/terminal.ts'
 import { recordReadinessRun, runReadinessTest } from '../until.ts'
@@ -60,10 +61,15 @@ async function runAgain(
       const message = `${pluralize(missed, 'recorded fault')} did not fire, so the failure was not tried again. Run orrery check.`
       const inconclusive =
         missed > 0 ? [createDiagnostic({ kind: 'coverage', property: 'faults', seed: original.seed, message })] : []
-      const verdict = judge([result], { isSample: true, inconclusive })
+      const verdict = test.needsSearch ? repeatSearch(runner) : judge([result], { isSample: true, inconclusive })
       return { verdict, recording: runner.record(cluster.recording, test.job, verdict.failures[0]) }
     }
   }
+}
+
+function repeatSearch(runner: ScenarioRunner): Verdict {
+  const verdict = runner.withStrategy((strategy) => runSearch(strategy))
+  return { ...verdict, failures: verdict.failures.map(({ recording, ...failure }) => failure) }
 }
 
 /** Finds the first operation, or else the end, at which two runs differ. */

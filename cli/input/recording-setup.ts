@@ -6,8 +6,8 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { Cluster } from '#cluster/cluster'
 import { buildMachineRegistry, createCluster } from '#cluster/create'
-import type { ClusterOptions, ClusterOptionsInput } from '#cluster/options/options'
 import type { CheckSettings } from '#cluster/options/check-settings'
+import type { ClusterOptions, ClusterOptionsInput } from '#cluster/options/options'
 import type { ActorSystem } from '#runtime/actor-system'
 import type { Recording } from '#runtime/record'
 import type { TraceSink } from '#runtime/trace'
@@ -65,6 +65,8 @@ export type RecordedTest =
       readonly name: string
       readonly setup: ScenarioSetup
       readonly job: SearchJob
+      /** Set if no single run failed, as for a `sometimes`. A replay then repeats the whole search. */
+      readonly needsSearch?: true
     }
   | {
       readonly kind: 'readiness'

@@ -87,7 +87,13 @@ export class ScenarioRunner {
     return {
       ...recording,
       setting: toScenarioSetting(reference, loaded.options, setup, recording),
-      test: { kind: 'scenario', ...reference, setup, job: job ?? { seed: recording.seed } },
+      test: {
+        kind: 'scenario',
+        ...reference,
+        setup,
+        job: job ?? { seed: recording.seed },
+        ...(diagnostic?.kind === 'sometimes' && { needsSearch: true }),
+      },
       ...(diagnostic && { failure: toRecordedFailure(loaded.name, diagnostic) }),
     }
   }

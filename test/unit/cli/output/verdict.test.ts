@@ -114,6 +114,26 @@ test('a replay judges the present code', async () => {
     expect(await orrery('replay', token)).toMatchObject({ code: 2, out: expect.stringContaining('not evaluated') })
 })
 
+test('the replay of a sometimes that no run made true repeats the search', async () => {
+  const check = "s.runUntil(() => true); s.sometimes('reached', (c) => c.system.seed === SEED)"
+  const writeReached = (seed: number) =>
+    write(
+      `reached-${seed}.ts`,
+      `export default { name: 'reached', options: { nodes: 0 }, body: (s) => { ${check.replace('SEED', String(seed))} } }`,
+    )
+  const [{ token }] = JSON.parse((await orrery('check', writeReached(3), '--faults=none', '--seeds=2', '--json')).out)
+  expect(await orrery('replay', token, writeReached(3))).toMatchObject({ code: 1 })
+  expect(await orrery('replay', token, writeReached(2))).toMatchObject({ code: 0 })
+})
+
+test('a scenario cannot end the process through an imported exit', async () => {
+  const file = write(
+    'exit.mjs',
+    "import { exit } from 'node:process'\nexport default { name: 'exit', options: { nodes: 0 }, body: () => exit(0) }",
+  )
+  expect(await orrery('run', file)).toMatchObject({ code: 2, out: expect.stringContaining('called process.exit') })
+})
+
 test('a replay of manifests waits for them again', async () => {
   const first = await orrery('run', crashLoop, '--nodes=1', '--for=15s')
   const replayed = await replayPrinted(first.out)
