@@ -13,15 +13,7 @@ import { writeRequestedReport } from '../inspector/report.ts'
 import { type JobRunner, type RunnerFlags, withJobRunner } from '../jobs/runner.ts'
 import { applyStrictMode, printSimulatorAssumptions, type StrictModeFlag } from '../output/assumptions.ts'
 import { pluralize, printJson, printLine } from '../output/terminal.ts'
-import {
-  combineExitCodes,
-  formatChecks,
-  formatFailure,
-  formatRemarks,
-  formatReplayCommands,
-  formatVerdict,
-  getExitCode,
-} from '../output/verdict.ts'
+import { combineExitCodes, formatChecks, formatVerdict, formatVerdictLines, getExitCode } from '../output/verdict.ts'
 import type { SearchJobs } from './search-jobs.ts'
 
 type ScenarioCheckFlags = RunnerFlags & StrictModeFlag & Parameters<typeof writeRequestedReport>[0]
@@ -98,23 +90,18 @@ async function searchScenario(
 }
 
 function printOutcome(outcome: ScenarioOutcome): void {
-  const { scenario, failures, coverage, assumptions, token } = outcome
+  const { scenario, coverage, assumptions } = outcome
   printSimulatorAssumptions(assumptions)
   const counts = [
     pluralize(coverage.runs, 'run'),
     formatChecks(coverage),
     pluralize(coverage.faults, 'generated fault'),
   ]
+  const conclusion = `${formatVerdict(toExitCode(outcome))}  ${scenario} (${counts.join(', ')})`
+  const findRecording = ({ token }: Pick<ScenarioOutcome, 'token'> = outcome) =>
+    token === undefined ? undefined : readRecording(token)
   const lines = [
-    ...failures.flatMap((failure) => [
-      ...formatFailure(scenario, failure),
-      ...(failure.token === undefined ? [] : formatReplayCommands(readRecording(failure.token))),
-    ]),
-    ...formatRemarks(outcome),
-    ...(outcome.status === 'inconclusive' && failures.length === 0 && token
-      ? formatReplayCommands(readRecording(token))
-      : []),
-    `${formatVerdict(toExitCode(outcome))}  ${scenario} (${counts.join(', ')})`,
+    ...formatVerdictLines(scenario, outcome, conclusion, findRecording),
     ...('singles' in coverage ? [formatFaultCoverage(coverage as FaultCoverage).replace(/^/gm, '  ')] : []),
   ]
   for (const line of lines) printLine(line)

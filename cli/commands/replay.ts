@@ -16,7 +16,7 @@ import { assertSafeOutputs } from '../output/overwrite.ts'
 import { formatResourceTables } from '../output/tables.ts'
 import { colorize, formatVirtualTime, printJson, printLine } from '../output/terminal.ts'
 import { formatTimelineEntry } from '../output/timeline.ts'
-import { formatChecks, formatFailure, formatRemarks, formatVerdict, getExitCode } from '../output/verdict.ts'
+import { formatChecks, formatVerdict, formatVerdictLines, getExitCode } from '../output/verdict.ts'
 
 export const replayCommand = () =>
   new Command('replay')
@@ -62,7 +62,10 @@ export const replayCommand = () =>
         printLine(formatResourceTables(cluster, ['deployments', 'pods', 'nodes']))
         printLine(colorize('dim', `${formatVirtualTime(cluster.now)} of virtual time, ${count} steps`))
         printSimulatorAssumptions(verdict.assumptions)
-        const lines = hasVerdict ? formatReplayVerdict(name, verdict) : [formatMissingVerdict(cluster, recording)]
+        const conclusion = hasVerdict
+          ? `${formatVerdict(getExitCode(verdict))}  ${name} (${formatChecks(verdict.coverage)})`
+          : formatMissingVerdict(cluster, recording)
+        const lines = formatVerdictLines(name, verdict, verdict.status === 'failed' ? undefined : conclusion)
         for (const line of lines) printLine(line)
       }
       await writeRequestedReport({ report, json }, name, recording, scenario)
@@ -86,14 +89,6 @@ function judgeOperations(cluster: Cluster, { test, failure, seed, end }: RunReco
   const inconclusive = isTest || (isComplete && failure !== undefined) ? [reason] : []
   return judge([createRunResult({ seed, inconclusive, checks: ['operations'], assumptions: cluster.assumptions })])
 }
-
-const formatReplayVerdict = (name: string, verdict: Verdict): readonly string[] => [
-  ...formatRemarks(verdict),
-  ...verdict.failures.flatMap((failure) => formatFailure(name, failure)),
-  ...(verdict.status === 'failed'
-    ? []
-    : [`${formatVerdict(getExitCode(verdict))}  ${name} (${formatChecks(verdict.coverage)})`]),
-]
 
 const formatMissingVerdict = ({ system }: Cluster, { end }: RunRecording): string =>
   system.counts.count < end.count

@@ -29,15 +29,7 @@ import { assertSafeOutputs } from '../output/overwrite.ts'
 import { formatResourceTables } from '../output/tables.ts'
 import { colorize, formatVirtualTime, ProgressLine, printJson, printLine } from '../output/terminal.ts'
 import { formatTimelineEntry } from '../output/timeline.ts'
-import {
-  combineExitCodes,
-  formatChecks,
-  formatFailure,
-  formatRemarks,
-  formatReplayCommands,
-  formatVerdict,
-  getExitCode,
-} from '../output/verdict.ts'
+import { combineExitCodes, formatChecks, formatVerdict, formatVerdictLines, getExitCode } from '../output/verdict.ts'
 import { evaluateCurrentReadiness, recordReadinessRun, runReadinessTest } from '../until.ts'
 
 export const runCommand = () =>
@@ -210,12 +202,9 @@ function reportRun({ cluster, recording, workloads, summary, checked, ...run }: 
       verdict.ok && !checked
         ? `${colorize('yellow', 'DONE')}  nothing was checked`
         : `${formatVerdict(exitCode)}  ${summary}`
-    const lines = [
-      ...formatRemarks(verdict),
-      ...verdict.failures.flatMap((failure) => formatFailure(recording.failure?.name ?? summary, failure)),
-      ...(verdict.status === 'failed' ? [] : [conclusion]),
-      ...(recording.failure === undefined ? [] : formatReplayCommands(recording)),
-    ]
+    const { failure } = recording
+    const lastLine = verdict.status === 'failed' ? undefined : conclusion
+    const lines = formatVerdictLines(failure?.name ?? summary, verdict, lastLine, () => failure && recording)
     for (const line of lines) printLine(line)
   }
   const token = encodeReplayToken(recording)

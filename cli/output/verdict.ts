@@ -63,6 +63,30 @@ export function formatRemarks({ warnings, inconclusive }: Pick<Verdict, 'warning
   return [...warnings.flatMap(format('WARN')), ...inconclusive.flatMap(format('NOT CHECKED'))]
 }
 
+/**
+ * The lines of a verdict: its remarks, its failures and `conclusion`.
+ *
+ * @param findRecording Returns the run of a failure, or without one the inconclusive run, for the replay commands.
+ */
+export function formatVerdictLines<F extends Diagnostic>(
+  name: string,
+  verdict: Omit<Verdict, 'failures'> & { readonly failures: readonly F[] },
+  conclusion: string | undefined,
+  findRecording: (failure?: F) => RunRecording | undefined = () => undefined,
+): string[] {
+  const { ok, failures } = verdict
+  const formatReplay = (failure?: F): string[] => {
+    const recording = findRecording(failure)
+    return recording === undefined ? [] : formatReplayCommands(recording)
+  }
+  return [
+    ...formatRemarks(verdict),
+    ...failures.flatMap((failure) => [...formatFailure(name, failure), ...formatReplay(failure)]),
+    ...(conclusion === undefined ? [] : [conclusion]),
+    ...(ok || failures.length > 0 ? [] : formatReplay()),
+  ]
+}
+
 /** Saves the recording, and returns the lines with the commands that replay and inspect it. */
 export function formatReplayCommands(recording: RunRecording): [replay: string, inspect: string] {
   const replayArguments = saveRecording(recording)

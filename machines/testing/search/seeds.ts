@@ -1,5 +1,6 @@
 /** The strategy that runs a scenario with consecutive seeds, each with its own random faults. */
 import * as v from 'valibot'
+import { booleanSchema, listOf, oneOf, wholeNumber } from '#base/schema'
 import type { Cluster } from '#cluster/cluster'
 import { closedObject, durationSchema, parseOptions } from '#cluster/options/parse'
 import { type Duration, toMilliseconds } from '#cluster/time'
@@ -32,13 +33,11 @@ const MAX_SEEDS = 10_000_000
 
 export const checkScenarioEntries = {
   ...waitEntries,
-  settles: v.optional(v.boolean()),
-  linearizable: v.optional(v.boolean()),
-  seeds: v.optional(v.pipe(v.number(), v.integer(), v.minValue(1), v.maxValue(MAX_SEEDS))),
-  seed: v.optional(v.pipe(v.number(), v.integer())),
-  faults: v.optional(
-    v.lazy((input) => (Array.isArray(input) ? v.array(v.picklist(FAULT_KINDS)) : v.picklist(['all', 'none']))),
-  ),
+  settles: v.optional(booleanSchema),
+  linearizable: v.optional(booleanSchema),
+  seeds: v.optional(wholeNumber(1, MAX_SEEDS)),
+  seed: v.optional(wholeNumber(0)),
+  faults: v.optional(v.lazy((input) => (Array.isArray(input) ? listOf(oneOf(FAULT_KINDS)) : oneOf(['all', 'none'])))),
   every: v.optional(durationSchema),
   until: v.optional(durationSchema),
 }
