@@ -82,13 +82,22 @@ export class WaitTimeoutError extends Error {
   readonly details: readonly string[]
   /** The object that was waited for, as `Kind/namespace/name`, if known. */
   readonly object: string | undefined
+  /** Whether the status was stale, so that the result is unknown. A test is then inconclusive. */
+  readonly isStale: boolean
 
-  constructor(summary: string, cluster: Cluster, details = diagnoseWorkloads(cluster), object?: string) {
+  constructor(
+    summary: string,
+    cluster: Cluster,
+    details = diagnoseWorkloads(cluster),
+    object?: string,
+    isStale = false,
+  ) {
     const heading = `${summary} (seed ${cluster.system.seed}, at ${(cluster.now / 1_000).toFixed(1)}s)`
     super([heading, ...details].join('\n  '))
     this.summary = summary
     this.details = details
     this.object = object
+    this.isStale = isStale
   }
 }
 
@@ -321,10 +330,11 @@ export class Cluster {
   waitForReady(options?: WaitOptions): void {
     const { within, stableForMs } = resolveWait('waitForReady', options)
     this.clock.checkedWaits++
-    const { workloads, problems } = awaitReadiness(this, { within, stableFor: stableForMs })
+    const { workloads, problems, isStale } = awaitReadiness(this, { within, stableFor: stableForMs })
     this.rejectUnmodelled()
     const unready = workloads.find(({ ready }) => !ready)?.object
-    if (problems.length > 0) throw new WaitTimeoutError(`workloads not ready within ${within}`, this, problems, unready)
+    if (problems.length > 0)
+      throw new WaitTimeoutError(`workloads not ready within ${within}`, this, problems, unready, isStale)
     if (workloads.length === 0 && this.get('cronjobs').length === 0)
       throw new UsageError('waitForReady: the cluster has no workloads. Apply manifests first.')
   }

@@ -4,7 +4,9 @@ import { UsageError } from './usage-error.ts'
 /** @throws {UsageError} When `result` came from an async function or a generator, whose body has not finished. */
 export function assertSynchronousResult(result: unknown, label: string): void {
   // A body may return a Chai assertion, which throws when an unknown property is read.
-  const [then, next] = ['then', 'next'].map((name): unknown => name in Object(result) && Reflect.get(Object(result), name))
+  const [then, next] = ['then', 'next'].map(
+    (name): unknown => name in Object(result) && Reflect.get(Object(result), name),
+  )
   if (typeof then !== 'function' && typeof next !== 'function') return
   // The abandoned function may fail later, which must not hide this error behind an unhandled rejection.
   if (typeof then === 'function') then.call(result, undefined, () => undefined)

@@ -43,6 +43,8 @@ export interface ClusterReadiness {
   readonly workloads: readonly WorkloadStatus[]
   /** One line per obstacle; empty when everything that was waited for is ready. */
   readonly problems: readonly string[]
+  /** Set if the status was stale at the end, so that readiness is unknown. */
+  readonly isStale?: boolean
   /** Why a workload was not exercised, by `Kind/namespace/name`. */
   readonly unchecked: ReadonlyMap<string, string>
 }
@@ -79,6 +81,7 @@ export function awaitReadiness(cluster: ObservedCluster, query: ReadinessQuery =
   let observedVersion = ''
   let unstable: readonly Observation[] = []
   let blockers: readonly string[] = []
+  let staleness: string | undefined
 
   const observeWorkloads = (now: number): void => {
     const version = `${cluster.reader.changeCount}/${Math.floor(now / STATUS_LAG_MS)}`
@@ -104,7 +107,7 @@ export function awaitReadiness(cluster: ObservedCluster, query: ReadinessQuery =
     freshness.update(now)
     observeWorkloads(now)
     if (mayStillChange(now)) return false
-    const staleness = freshness.isStale || (windowMs === undefined && unstable.length === 0) ? freshness.problem : ''
+    staleness = freshness.isStale || (windowMs === undefined && unstable.length === 0) ? freshness.problem : undefined
     blockers = [
       ...(staleness ? [`Readiness is unknown: ${staleness}`] : []),
       ...(only !== undefined && observations.length === 0 ? [`${only} does not exist`] : []),
@@ -119,6 +122,7 @@ export function awaitReadiness(cluster: ObservedCluster, query: ReadinessQuery =
   return {
     workloads: observations.map(({ workload }) => toStatus(workload, reasons.get(workload))),
     problems: [...[...reasons].flatMap(([workload, lines]) => addName(workload, lines)), ...blockers],
+    isStale: staleness !== undefined,
     unchecked: findUncheckedWorkloads(cluster, listWorkloads(cluster)),
   }
 }

@@ -42,7 +42,8 @@ export function classifyError(error: unknown, cluster: Cluster): Pick<RunEndedEr
     return { outcome: 'inconclusive', diagnostic: { kind: 'coverage', property: 'storage', message: error.message } }
   if (error instanceof RunEndedError && error.outcome === 'inconclusive') return error
   const diagnostic = error instanceof RunEndedError ? error.diagnostic : describeError(error, cluster)
-  return { outcome: 'failed', diagnostic: { ...diagnostic, details: diagnostic.details ?? diagnoseWorkloads(cluster) } }
+  const outcome = error instanceof WaitTimeoutError && error.isStale ? 'inconclusive' : 'failed'
+  return { outcome, diagnostic: { ...diagnostic, details: diagnostic.details ?? diagnoseWorkloads(cluster) } }
 }
 
 function describeError(error: unknown, cluster: Cluster): DiagnosticInput {

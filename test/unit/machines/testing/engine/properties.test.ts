@@ -303,6 +303,13 @@ describe('eventually', () => {
         ],
       })
     })
+    test('is inconclusive for waitForReady too', () => {
+      const { status } = runBody((s) => {
+        startOutage(s.faults)
+        s.waitForReady({ within: '20s' })
+      })
+      expect(status).toBe('inconclusive')
+    })
     test('is not failed by a stale status', () => {
       expect(runInOutage((c) => !isAvailable(c)).status).toBe('inconclusive')
     })
