@@ -1,6 +1,7 @@
 /** Finds the values schemas that would make Helm fetch a URL or read a file outside the chart. */
 import { readFileSync } from 'node:fs'
 import { gunzipSync } from 'node:zlib'
+import { InvalidInputError } from '../errors.ts'
 
 const SCHEMA_FILE = 'values.schema.json'
 const REFERENCE_KEYWORDS = new Set(['$ref', '$dynamicRef', '$recursiveRef'])
@@ -11,11 +12,20 @@ const TAR_BLOCK_BYTES = 512
 const MAX_UNPACKED_BYTES = 100 * 2 ** 20
 const MAX_ARCHIVE_DEPTH = 10
 
-/** Whether a file of a chart is, or is an archive that contains, a schema with an external reference. */
+/** The type flags of a regular file, and of GNU long names. Helm ignores the size of a folder, a link or a device. */
+const CONTENT_TYPES = new Set(['0', 'L', 'K'])
+const PAX_TYPES = new Set(['x', 'g'])
+const PAX_SIZE_RECORD = /(^|\n)[^ ]* (size=|GNU\.sparse\.)/
+
+/**
+ * Whether a file of a chart is, or is an archive that contains, a schema with an external reference.
+ *
+ * @throws {InvalidInputError} When Helm may find other entries in an archive than its headers show.
+ */
 export function hasExternalSchemaReference(file: string): boolean {
   if (!file.endsWith(SCHEMA_FILE) && !file.endsWith('.tgz')) return false
   const content = readFileSync(file)
-  return file.endsWith('.tgz') ? searchArchive(content, 1) : searchSchema(content)
+  return file.endsWith('.tgz') ? searchArchive(file, content, 1) : searchSchema(content)
 }
 
 function searchSchema(content: Buffer): boolean {
@@ -35,27 +45,37 @@ function searchSchema(content: Buffer): boolean {
 }
 
 /** Judges entries by content, because tar has several ways to name one. An archive that cannot be read is suspect. */
-function searchArchive(archive: Buffer, depth: number): boolean {
+function searchArchive(file: string, archive: Buffer, depth: number): boolean {
   if (depth > MAX_ARCHIVE_DEPTH) return true
   try {
-    return listTarEntries(gunzipSync(archive, { maxOutputLength: MAX_UNPACKED_BYTES })).some((entry) => {
+    return listTarEntries(file, gunzipSync(archive, { maxOutputLength: MAX_UNPACKED_BYTES })).some((entry) => {
       const isGzip = entry[0] === 0x1f && entry[1] === 0x8b
-      if (isGzip) return searchArchive(entry, depth + 1)
+      if (isGzip) return searchArchive(file, entry, depth + 1)
       return /^\s*\{\s*"/.test(new TextDecoder().decode(entry)) && searchSchema(entry)
     })
-  } catch {
+  } catch (error) {
+    if (error instanceof InvalidInputError) throw error
     return true
   }
 }
 
-function listTarEntries(tar: Buffer): Buffer[] {
+function listTarEntries(file: string, tar: Buffer): Buffer[] {
   const entries: Buffer[] = []
   for (let offset = 0; offset + TAR_BLOCK_BYTES <= tar.length; ) {
     const sizeField = tar.toString('latin1', offset + 124, offset + 136).replaceAll('\0', '')
     const size = Number(`0o0${sizeField.trim()}`)
     if (Number.isNaN(size)) throw new Error('invalid tar header')
+    const type = tar.toString('latin1', offset + 156, offset + 157)
     offset += TAR_BLOCK_BYTES
-    entries.push(tar.subarray(offset, offset + size))
+    const content = tar.subarray(offset, offset + size)
+    const overridesSize = PAX_TYPES.has(type)
+      ? PAX_SIZE_RECORD.test(content.toString('latin1'))
+      : size > 0 && !CONTENT_TYPES.has(type)
+    if (overridesSize)
+      throw new InvalidInputError(
+        `${file}: the size of an entry is ambiguous, so the archive may hide a remote reference. If you trust this file, pass --allow-remote.`,
+      )
+    entries.push(content)
     offset += Math.ceil(size / TAR_BLOCK_BYTES) * TAR_BLOCK_BYTES
   }
   return entries

@@ -180,6 +180,7 @@ export class KustomizationAudit {
       const { files, unsafe } = listFolder(home, this.getBoundary(home))
       for (const { path, reason } of unsafe)
         throw new InvalidInputError(`${file}: ${relative(folder, path)} is ${reason}`)
+      if (this.permissions.allowRemote) continue
       for (const schema of files.filter(hasExternalSchemaReference))
         this.requireRemote(file, `a schema that ${relative(folder, schema)} refers to`)
     }

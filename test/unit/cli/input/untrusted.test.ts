@@ -2,9 +2,11 @@
 import { execFileSync, spawnSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, symlinkSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
+import { gzipSync } from 'node:zlib'
 import { expect, test } from 'vitest'
 import v132 from '#api/versions/v1.32/index'
 import { runCommand } from '#cli/commands/run'
+import { hasExternalSchemaReference } from '#cli/input/chart-schemas'
 import { type InputFlags, loadManifestPaths } from '#cli/input/manifests'
 import { skipUnlessInstalled } from '#test/support/prerequisites'
 import { createTempDirectory, runCliCommand } from '../helpers.ts'
@@ -93,6 +95,22 @@ test('Helm does not fetch the references of a values schema, even from an archiv
     expect(() => loadNames(chart, { allowRemote: true })).toThrow('127.0.0.1:1')
   }
   expect(() => loadNames(createChart({ required: ['size'] }))).toThrow('size')
+})
+
+test('an archive is refused if Helm would read another size of an entry than its header shows', () => {
+  const audit = (type: string, content: string) => () => {
+    const tar = Buffer.alloc(1024)
+    tar.write(content.length.toString(8), 124)
+    tar.write(type, 156)
+    tar.write(content, 512)
+    const file = join(directory, 'sizes.tgz')
+    writeFileSync(file, gzipSync(tar))
+    return hasExternalSchemaReference(file)
+  }
+  expect(audit('x', '9 path=a\n9 size=0\n')).toThrow('--allow-remote')
+  expect(audit('x', '22 GNU.sparse.major=1\n')).toThrow('--allow-remote')
+  expect(audit('5', 'a header that a folder hides')).toThrow('--allow-remote')
+  expect([audit('x', '9 path=a\n')(), audit('0', '9 size=0\n')(), audit('5', '')()]).toEqual([false, false, false])
 })
 
 const PATCH_PLUGIN = `{ apiVersion: builtin, kind: PatchTransformer, metadata: { name: p }, path: "${URL}" }`
