@@ -12,6 +12,8 @@ export type FaultOwner = 'script' | 'generated'
 
 export interface FaultContext extends ClusterHosts {
   readonly owner: FaultOwner
+  /** Whether the fault has lasted its whole duration. False when it is ended early. */
+  readonly hasExpired: boolean
   /** Returns whether an active fault has an effect on the target. */
   isHeld(target: string): boolean
 }

@@ -115,7 +115,7 @@ export class FaultInjector {
    * Buffers all watch events for an actor until `releaseWatches` is called, which makes its cache stale.
    *
    * @param address For example `reflector/cp-1/kube-scheduler/pods` or `kube-apiserver/cp-2`.
-   * @throws {UsageError} When no actor is running at the address.
+   * @throws {UsageError} When there is no actor at the address.
    */
   holdWatches(address: Address): void {
     this.inject({ kind: 'stale-cache', address })

@@ -254,12 +254,13 @@ export class FaultSchedule {
   }
 
   private getContext(id: number): FaultContext {
-    return this.createContext(this.get(id).owner)
+    const { owner, endsAtMs = Infinity } = this.get(id)
+    return this.createContext(owner, this.cluster.system.now >= endsAtMs)
   }
 
-  private createContext(owner: FaultOwner): FaultContext {
+  private createContext(owner: FaultOwner, hasExpired = false): FaultContext {
     const { system, options } = this.cluster
-    return { system, options, owner, isHeld: (target) => this.listEffects(target).length > 0 }
+    return { system, options, owner, hasExpired, isHeld: (target) => this.listEffects(target).length > 0 }
   }
 
   private save(faults: readonly ScheduledFault[]): void {

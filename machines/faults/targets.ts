@@ -1,6 +1,7 @@
 /** Checks the names in a fault, and matches requests. */
 import { findResourceByAlias, findResourceByName, type ResourceInfo } from '#api/schema/schema'
 import { findNearestName } from '#base/collections/nearest'
+import type { ChildActorSpec, LeaderElectedProcessInput } from '#client/leader-election/leader-elected-process'
 import { findServedCustomResources } from '#cluster/queries/objects'
 import { type ClusterHosts, listWorkers } from '#cluster/topology/node-membership'
 import { listApiServers } from '#cluster/topology/topology'
@@ -8,7 +9,7 @@ import { UsageError } from '#cluster/usage-error'
 import { getServedResources } from '#control-plane/kube-apiserver/served-resources'
 import type { ApiRequest } from '#protocol/api'
 import type { HostInput } from '#protocol/host'
-import { type Address, getAddressHost } from '#runtime/contract'
+import type { Address } from '#runtime/contract'
 import type { RequestFilter } from './definition.ts'
 
 /** A name that the cluster does not have now. It may have it later, or in another run. */
@@ -36,11 +37,12 @@ export const requireHost = ({ system }: ClusterHosts, host: string): void => req
 export const listWorkerNames = (cluster: ClusterHosts): readonly string[] =>
   listWorkers(cluster).map(({ name }) => name)
 
+const listUnits = ({ system }: ClusterHosts, host: string): HostInput['units'] =>
+  (system.internals.hosts.get(host)?.boot?.input as Partial<HostInput> | undefined)?.units ?? []
+
 /** Lists the processes that a host's init system supervises, whether or not they are running. */
-export function listUnitProcesses({ system }: ClusterHosts, host: string): readonly Address[] {
-  const input = system.internals.hosts.get(host)?.boot?.input as Partial<HostInput> | undefined
-  return input?.units?.map(({ address }) => address) ?? []
-}
+export const listUnitProcesses = (cluster: ClusterHosts, host: string): readonly Address[] =>
+  listUnits(cluster, host).map(({ address }) => address)
 
 export const listAllUnitProcesses = (cluster: ClusterHosts): readonly Address[] =>
   cluster.system.hosts.flatMap((host) => listUnitProcesses(cluster, host))
@@ -53,14 +55,21 @@ export function requireProcess(cluster: ClusterHosts, process: Address): void {
   requireName('process', process, listAllUnitProcesses(cluster))
 }
 
-/** The actors of a process that is down are unknown, so any address that may belong to one is accepted. */
+/** Lists the actors that the processes that are down will start. Only leader-elected processes declare theirs. */
+export const listPlannedActors = (cluster: ClusterHosts): readonly ChildActorSpec[] =>
+  cluster.system.hosts
+    .flatMap((host) => listUnits(cluster, host))
+    .filter(({ address }) => !isRunning(cluster, address))
+    .flatMap((unit) => {
+      if (unit.machine !== 'leading-process') return [unit]
+      const { always, leading } = unit.input as LeaderElectedProcessInput
+      return [unit, ...always, ...leading]
+    })
+
 export function requireActor(cluster: ClusterHosts, address: Address): void {
   if (isRunning(cluster, address)) return
-  const segments = address.split('/')
-  const mayBeDown = listUnitProcesses(cluster, getAddressHost(address)).some(
-    (process) => !isRunning(cluster, process) && segments.includes(getRole(process)),
-  )
-  if (!mayBeDown) throw createUnknownNameError('actor', address, cluster.system.addresses)
+  const planned = listPlannedActors(cluster).map((actor) => actor.address)
+  requireName('actor', address, [...cluster.system.addresses, ...planned])
 }
 
 export const getRole = (process: Address): string => process.slice(0, process.indexOf('/'))

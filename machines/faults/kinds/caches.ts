@@ -16,7 +16,7 @@ import {
   operate,
   type RandomChoices,
 } from '../definition.ts'
-import { getRole, isRunning, requireActor, requireName, requireProcess } from '../targets.ts'
+import { getRole, isRunning, listPlannedActors, requireActor, requireName, requireProcess } from '../targets.ts'
 
 /** Covers a process's restart delay, a leader election, and time to act on the stale state. */
 const THAW_AFTER_RESTART_MS = 40_000
@@ -130,8 +130,8 @@ export const CACHE_FAULTS = {
       positional: ['address'],
       describe: ({ address }) => `drop the watch events for ${address}`,
       check({ address }, cluster) {
-        requireActor(cluster, address)
-        if (isRunning(cluster, address)) requireName('reflector', address, listReflectors(cluster))
+        const planned = listPlannedActors(cluster).filter(({ machine }) => machine === 'reflector')
+        requireName('reflector', address, [...listReflectors(cluster), ...planned.map((actor) => actor.address)])
       },
       plan({ address }) {
         const hold = holdWatches(address)
@@ -151,14 +151,17 @@ export const CACHE_FAULTS = {
     { process: nameSchema, apiserver: nameSchema },
     {
       summary:
-        "Freezes an API server's cache. At the end, the process restarts against that server, which thaws 40 s later.",
+        "Freezes an API server's cache. After the duration, the process restarts against that server, which thaws 40 s later.",
       positional: ['process', 'apiserver'],
       describe: ({ process, apiserver }) => `restart ${process} against ${apiserver} after freezing that server`,
       findObstacle: findLoadBalancerObstacle,
-      check({ process, apiserver }, cluster) {
+      check(fault, cluster) {
+        const { process, apiserver } = fault
         requireProcess(cluster, process)
         requireName('API server', apiserver, listApiServers(cluster.options))
         if (process === apiserver) throw new UsageError(`${process} cannot restart against itself`)
+        if ((fault as { readonly duration?: unknown }).duration === undefined)
+          throw new UsageError('stale-restart needs a duration, after which the process restarts')
       },
       plan({ process, apiserver }) {
         const hold = holdWatches(apiserver)
@@ -167,7 +170,9 @@ export const CACHE_FAULTS = {
           avoidFrozenApiServers(context, apiserver)
         }
         const revert: FaultEffect['revert'] = (context, remaining) =>
-          isRunning(context, apiserver) ? restartAgainst(context, process, apiserver) : hold.revert(context, remaining)
+          context.hasExpired && isRunning(context, apiserver)
+            ? restartAgainst(context, process, apiserver)
+            : hold.revert(context, remaining)
         return [{ ...hold, apply, revert }]
       },
       pickRandom({ cluster, host, workers, pick }) {
@@ -207,10 +212,7 @@ export const CACHE_FAULTS = {
       positional: ['address'],
       isInstant: true,
       describe: ({ address }) => `resync the informers of ${address}`,
-      check({ address }, cluster) {
-        requireActor(cluster, address)
-        if (isRunning(cluster, address)) requireName('informer subscriber', address, listSubscribers(cluster))
-      },
+      check: ({ address }, cluster) => requireName('informer subscriber', address, listSubscribers(cluster)),
       plan: ({ address }, cluster) =>
         listInformers(cluster)
           .filter(({ subscribers, cache }) => cache.resourceVersion && subscribers.some(({ to }) => to === address))

@@ -86,3 +86,19 @@ test('stale-restart restarts a process against the frozen API server, and then r
   cluster.run('3s')
   expect(read()).toEqual([[], ['cp-1', 'cp-2', 'cp-3']])
 })
+
+test('a stale-restart that is ended early only thaws the API server, and one without a duration is rejected', () => {
+  const { faults, system } = forkBalancedCluster()
+  const fault = { kind: 'stale-restart', process: MANAGER, apiserver: 'kube-apiserver/cp-3' } as const
+  expect(() => faults.inject(fault)).toThrow('needs a duration')
+  faults.inject({ ...fault, duration: '2s' }).end()
+  expect(faults.list()).toHaveLength(1)
+  expect(system.internals.heldStreams.size).toBe(0)
+})
+
+test.each(['stale-cache', 'missed-event'] as const)('%s checks its address while the process is down', (kind) => {
+  const { faults } = forkCluster()
+  faults.powerOff('cp-1')
+  expect(() => faults.inject({ kind, address: `${REFLECTOR}x` })).toThrow(`did you mean "${REFLECTOR}"`)
+  expect(faults.inject({ kind, address: REFLECTOR }).status).toBe('active')
+})

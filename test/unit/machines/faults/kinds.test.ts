@@ -276,7 +276,6 @@ test.each<[unknown, string]>([
 test('names that cannot be checked while their host is off are accepted', () => {
   const { faults } = forkCluster()
   faults.powerOff('cp-1')
-  expect(faults.inject({ kind: 'stale-cache', address: REFLECTOR }).status).toBe('active')
   expect(faults.inject({ kind: 'fail-request', resource: 'widgets.example.com' }).status).toBe('active')
   expect(() => faults.inject({ kind: 'fail-request', resource: 'podz' })).toThrow('unknown resource')
   expect(() => faults.inject({ kind: 'crash', process: 'etdc/cp-1' })).toThrow('did you mean "etcd/cp-1"')
