@@ -36,7 +36,7 @@ import type { ReflectorApiServerChoice } from './test-cluster.ts'
 import type { ConvergenceTest } from './types.ts'
 
 export interface ConvergenceOptions {
-  /** The number of evenly spaced controller steps at which each fault is injected. Default: every step. */
+  /** The number of evenly spaced controller steps to inject each fault after. Default: all; simultaneous ones are one. */
   readonly injectionPoints?: number | undefined
   /** Selects the message ordering. Default 42. */
   readonly seed?: number | undefined

@@ -109,6 +109,7 @@ test('no output of a check has a Secret value that a probe prints', async () => 
 test('an invalid Secret is reported without its value', async () => {
   const { err } = await runCliCommand(runCommand(), writeManifests('pin.yaml', toSecret({ PIN: 739_184 })))
   expect(err).toContain('must be a string, not a number')
+  expect(err).not.toContain('739184')
 })
 
 test.each([
