@@ -108,7 +108,12 @@ export function toScenarioSetting(
   recording: Recording<ClusterOptions>,
 ): RecordedClusterSetup {
   const usedDefaults = Object.entries(defaults).filter(([option]) => !(option in scenarioOptions))
-  const options = { ...Object.fromEntries(usedDefaults), ...overrides, seed: recording.seed }
+  const options = {
+    ...Object.fromEntries(usedDefaults),
+    ...overrides,
+    seed: recording.seed,
+    ...(!recording.setting.ready && { ready: false }),
+  }
   if (hasSpawnedMachines(recording)) return { scenario, options, spawnsMachines: initialManifests ?? { manifests: [] } }
   return isPlainData(scenarioOptions) ? { ...scenarioOptions, ...options } : { scenario, options }
 }

@@ -63,12 +63,12 @@ const NODE_CHECK_INTERVAL_MS = 5_000
 export class StatusFreshness {
   /** Whether the control plane cannot write at present. */
   isStale = false
-  /** The last time at which it could not. */
-  staleAtMs = -Infinity
   /** The time of the last write that began during the wait. */
   confirmedAtMs = -Infinity
   /** A node that has stopped sending heartbeats but is still Ready. */
   silentNode: string | undefined
+  /** Whether the controller manager has stopped renewing its Lease. */
+  isControllerManagerSilent = false
   /** Until then, the loss of a node may not have reached the status of its workloads. */
   nodeLossPendingUntilMs = -Infinity
   private readonly reader: ObjectReader
@@ -87,17 +87,19 @@ export class StatusFreshness {
     if (revision !== this.revision && nowMs > this.startMs + IN_FLIGHT_MS) this.confirmedAtMs = nowMs
     this.revision = revision
     this.isStale = !isServing || nowMs - Math.max(this.startMs, this.confirmedAtMs) > MAX_WRITE_GAP_MS
-    if (this.isStale) this.staleAtMs = nowMs
-    if (nowMs - (this.samples.at(-1)?.atMs ?? -Infinity) >= NODE_CHECK_INTERVAL_MS) this.checkNodes(nowMs)
+    if (nowMs - (this.samples.at(-1)?.atMs ?? -Infinity) >= NODE_CHECK_INTERVAL_MS) this.checkLeases(nowMs)
   }
 
-  private checkNodes(nowMs: number): void {
+  private checkLeases(nowMs: number): void {
     this.samples.push({ atMs: nowMs, revision: this.revision })
     const earlier = this.samples.findLast(({ atMs }) => atMs <= nowMs - SILENT_NODE_MS)
     if (earlier === undefined) return
     const { reader } = this
-    const isSilent = ({ metadata }: ApiObject): boolean =>
-      Number(metadata.resourceVersion) <= earlier.revision && isReady(reader.find('nodes', metadata.name))
+    const hasLapsed = (lease: ApiObject | undefined): boolean =>
+      Number(lease?.metadata.resourceVersion) <= earlier.revision
+    const isSilent = (lease: ApiObject): boolean =>
+      hasLapsed(lease) && isReady(reader.find('nodes', lease.metadata.name))
+    this.isControllerManagerSilent = hasLapsed(reader.find('leases', 'kube-controller-manager', 'kube-system'))
     this.silentNode = reader.list('leases', 'kube-node-lease').find(isSilent)?.metadata.name
     if (this.silentNode !== undefined) this.nodeLossPendingUntilMs = nowMs + NODE_CHECK_INTERVAL_MS + STATUS_LAG_MS
   }

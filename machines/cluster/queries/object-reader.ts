@@ -88,6 +88,8 @@ export class ObjectReader {
   /** @param namespace Ignored for a cluster-scoped resource, as by kubectl. Default: all namespaces. */
   list(resource: string | ResourceInfo, namespace?: string): ApiObject[] {
     const resourceInfo = this.resolve(resource)
+    if (typeof (namespace ?? '') !== 'string')
+      throw new UsageError("the namespace must be a string: get('pods', 'shop')")
     const scope = resourceInfo.namespaced ? namespace : undefined
     const objects = usesExternalEtcd(this.options)
       ? listCachedObjects(this.requireCache(), resourceInfo, scope)

@@ -31,10 +31,13 @@ interface NamedObject {
 /** What a condition has read. */
 export interface Reads {
   readsObjects: boolean
+  /** Whether it read a kind whose status the controller manager maintains. */
+  readsControlledStatus: boolean
   /** The object that it named last, which is the deciding one of a conjunction. */
   object: string | null
 }
 
+const CONTROLLED_GROUPS = ['apps', 'batch', 'autoscaling', 'policy', 'discovery.k8s.io']
 const WEBHOOK_CONFIGURATIONS = ['mutatingwebhookconfigurations', 'validatingwebhookconfigurations']
 
 export class NameTracker implements QueryListener {
@@ -80,9 +83,12 @@ export class NameTracker implements QueryListener {
 
   onQuery(resource: ResourceInfo, namespace?: string, name?: string, outcome?: 'found' | 'missing' | 'exempt'): void {
     const scope = resource.namespaced ? namespace : undefined
-    if (this.reads !== undefined) this.reads.readsObjects = true
-    if (this.reads !== undefined && name !== undefined)
-      this.reads.object = formatId({ resource, namespace: scope, name })
+    const { reads } = this
+    if (reads !== undefined) {
+      reads.readsObjects = true
+      reads.readsControlledStatus ||= CONTROLLED_GROUPS.includes(resource.group)
+      if (name !== undefined) reads.object = formatId({ resource, namespace: scope, name })
+    }
     if (this.outer !== undefined) return this.outer.onQuery(resource, namespace, name, outcome)
     if (name === undefined) {
       if (scope !== undefined)

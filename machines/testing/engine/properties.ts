@@ -12,6 +12,7 @@ export type ClusterPredicate = (cluster: Cluster) => boolean | undefined
 
 export class Condition implements Reads {
   readsObjects = false
+  readsControlledStatus = false
   object: string | null = null
   wasTrue = false
   readonly kind: 'always' | 'eventually' | 'sometimes'
@@ -125,11 +126,13 @@ export class Goal {
     if (!this.window.hasEnded(freshness)) return false
     if (!condition.readsObjects || wait.stableForMs === 0) return true
     if (wait.stableForMs === undefined && freshness.silentNode !== undefined) throw this.createStaleError(freshness)
+    if (wait.stableForMs === undefined && condition.readsControlledStatus && freshness.isControllerManagerSilent)
+      throw this.createStaleError({ problem: 'no controller manager is leading, so the status is stale' })
     // A short window may end before the next write shows that the control plane works.
     return freshness.confirmedAtMs > -Infinity
   }
 
-  private createStaleError({ problem = '' }: StatusFreshness): RunEndedError {
+  private createStaleError({ problem = '' }: Pick<StatusFreshness, 'problem'>): RunEndedError {
     return new RunEndedError('inconclusive', this.condition.describe(problem))
   }
 

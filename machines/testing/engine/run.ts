@@ -189,13 +189,15 @@ export class TestRun {
 
   /**
    * Waits for the pending `eventually` conditions now, all at once, so that one does not extend the limit of another.
-   * Their limits count from the end of the last timed fault.
+   * Their limits count from the end of the last timed fault, or the start of a later triggered one.
    *
    * @param isAlsoDone Prolongs the wait. It receives the time from which the limits count.
    */
   awaitGoals(isAlsoDone: (freshness: StatusFreshness, startMs: number) => boolean = () => true): void {
     const { cluster, goals, names } = this
     const freshness = new StatusFreshness(cluster.reader, cluster.now)
+    const allGoals = [...goals]
+    let startedFaults = 0
     let startMs: number | undefined
     let undecided: RunEndedError | undefined
     // A goal that cannot be decided must not hide the failure of another condition.
@@ -210,13 +212,17 @@ export class TestRun {
     }
     const isDone = (): boolean => {
       freshness.update(cluster.now)
-      if (listScheduledFaults(cluster.system).some(isTimedAndUnfinished)) {
-        startMs = undefined
-        return false
-      }
+      const faults = listScheduledFaults(cluster.system)
+      const started = faults.filter(({ startedAtMs }) => startedAtMs !== undefined).length
+      const isFaultUnderWay = faults.some(isTimedAndUnfinished)
+      // A request may start a fault at any time, and what held before it says nothing about its effect.
+      if (isFaultUnderWay || started > startedFaults) startMs = undefined
+      startedFaults = started
+      if (isFaultUnderWay) return false
       if (startMs === undefined) {
         startMs = cluster.now
-        for (const goal of goals) {
+        for (const goal of allGoals) {
+          goals.add(goal)
           goal.restart()
           cluster.clock.scheduleObservation(startMs + goal.wait.withinMs)
         }
@@ -328,12 +334,16 @@ export class TestRun {
   }
 
   private requireConditionsToBeTrue(): void {
+    const counts = new Map<string, number>()
     for (const condition of this.conditions) {
       const { kind, name, wasTrue } = condition
       if (kind === 'eventually') continue
       const remark = kind === 'always' ? 'never true, so nothing was checked; look for a missing return' : 'never true'
       const outcome = kind === 'always' ? 'inconclusive' : 'failed'
-      this.require(`${kind}: ${name}`, wasTrue ? undefined : condition.describe(remark), outcome)
+      // Conditions that share a name must each be true.
+      const label = `${kind}: ${name}`
+      counts.set(label, (counts.get(label) ?? 0) + 1)
+      this.require(`${label} #${counts.get(label)}`, wasTrue ? undefined : condition.describe(remark), outcome)
     }
   }
 

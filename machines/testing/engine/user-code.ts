@@ -149,7 +149,7 @@ interface FunctionUse {
 /** Monitors the controllers and webhook functions of a cluster and of its forks. */
 export class UserCodeMonitor {
   private readonly controllers: readonly ControllerDefinition[]
-  private readonly hasWebhooks: boolean
+  private readonly webhooks: readonly string[]
   /** The last error of each function that has ended at least once, or undefined once it has returned. */
   private readonly errors = new Map<string, string | undefined>()
   /** The names of the controllers, by the id of the machine that reconciles an object. */
@@ -159,13 +159,13 @@ export class UserCodeMonitor {
     this.controllers = controllers
       .map(({ descriptor }) => descriptor)
       .filter((descriptor): descriptor is ControllerDefinition => 'mapToKeys' in descriptor)
-    this.hasWebhooks = Object.keys({ ...webhooks?.admission, ...webhooks?.conversion }).length > 0
+    this.webhooks = Object.keys({ ...webhooks?.admission, ...webhooks?.conversion })
     this.reconcilers = new Map(this.controllers.map(({ object, name }) => [object, name]))
   }
 
   /** Returns the sink for one cluster or fork, or undefined if there is no user code. It throws at a hot loop. */
   createSink(): TraceSink | undefined {
-    if (this.controllers.length === 0 && !this.hasWebhooks) return undefined
+    if (this.controllers.length === 0 && this.webhooks.length === 0) return undefined
     const hotLoops = new HotLoopMonitor(this.controllers)
     return (record, snapshots) => {
       this.recordCall(record, snapshots)
@@ -186,6 +186,12 @@ export class UserCodeMonitor {
           wasCalled ? undefined : `create or change ${resource}`,
         )
       }),
+      ...this.webhooks.map((name) =>
+        toUse(
+          `the webhook ${name} was never called`,
+          this.errors.has(formatCall(name)) ? undefined : 'check its rules',
+        ),
+      ),
       ...[...this.errors].map(([subject, error]) => toUse(`every ${subject} threw`, error)),
     ]
   }
@@ -196,7 +202,7 @@ export class UserCodeMonitor {
     const sent = effects.flatMap((effect) => (effect.do === 'send' ? [effect.event] : []))
     const result = sent.find((event): event is WebhookResult => event.type === 'webhook.result')
     if (result?.isFunctionError || result?.body !== undefined)
-      this.record(`call of the webhook ${(after?.context as WebhookCall | undefined)?.webhook.name}`, result.error)
+      this.record(formatCall((after?.context as WebhookCall | undefined)?.webhook.name), result.error)
     const finished = sent.find((event): event is SyncFinished => event.type === 'sync.finished')
     if (controller === undefined || finished === undefined || finished.outcome === 'gone') return
     const events = sent.filter((event): event is RecordEventMessage => event.type === 'event.record')
@@ -210,4 +216,5 @@ export class UserCodeMonitor {
   }
 }
 
+const formatCall = (webhook = ''): string => `call of the webhook ${webhook}`
 const formatReconcile = (controller: string): string => `reconcile of the ${controller} controller`

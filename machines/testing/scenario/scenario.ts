@@ -8,8 +8,10 @@ import { createCluster } from '#cluster/create'
 import type { KubectlResult } from '#cluster/kubectl'
 import type { ClusterOptionsInput } from '#cluster/options/options'
 import { UsageError } from '#cluster/usage-error'
+import { DEFAULT_WITHIN } from '#cluster/waiting'
 import { type Fault, getTrigger } from '#faults/kinds'
 import type { FaultProfile } from '#faults/random'
+import { isAssertionError } from '#runtime/assertion'
 import { type FinishedRun, type RunOptions, runTest, type TestRun } from '../engine/run.ts'
 import { judge, type Verdict } from '../engine/verdict.ts'
 import { createScenarioContext, type ScenarioContext } from './context.ts'
@@ -75,10 +77,31 @@ export interface ScenarioResult extends Verdict, FinishedRun {}
  * assert(verdict.ok, formatDiagnostics(verdict))
  */
 export function runScenario(scenario: Scenario, options: RunScenarioOptions = {}): ScenarioResult {
-  const { seed, cluster = createCluster({ ...scenario.options, ...(seed !== undefined && { seed }) }) } = options
+  const { seed } = options
   const { guard = (_, script) => script() } = scenario
-  const finished = runTest(cluster, (run) => guard(run, () => playScenario(scenario, run, options)), options)
+  const { cluster, bootFailure } =
+    options.cluster === undefined
+      ? boot({ ...scenario.options, ...(seed !== undefined && { seed }) })
+      : { cluster: options.cluster }
+  const script = (run: TestRun): void =>
+    bootFailure === undefined ? playScenario(scenario, run, options) : repeatBootFailure(run, bootFailure)
+  const finished = runTest(cluster, (run) => guard(run, () => script(run)), options)
   return { ...judge([finished.result], { isSample: true }), ...finished }
+}
+
+/** The user's controllers run during the boot too. If an assertion fails there, the run covers the boot instead. */
+function boot(options: Scenario['options']): { readonly cluster: Cluster; readonly bootFailure?: unknown } {
+  try {
+    return { cluster: createCluster(options) }
+  } catch (error) {
+    if (!isAssertionError(error)) throw error
+    return { cluster: createCluster({ ...options, ready: false }), bootFailure: error }
+  }
+}
+
+function repeatBootFailure({ cluster }: TestRun, error: unknown): never {
+  cluster.run(DEFAULT_WITHIN)
+  throw error
 }
 
 function playScenario({ body, setup }: Scenario, run: TestRun, options: RunScenarioOptions): void {

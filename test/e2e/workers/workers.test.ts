@@ -77,7 +77,7 @@ test('Ctrl-C prints partial results, even during an endless run', async () => {
   const check = orrery(`check ${ENDLESS} --workers=1`)
   await check.waitFor('looping')
   check.child.kill('SIGINT')
-  expect(await check.result).toMatchObject({ code: 130, out: expect.stringContaining('INCOMPLETE  endless (1 seed,') })
+  expect(await check.result).toMatchObject({ code: 130, out: expect.stringContaining('INCOMPLETE  endless (1 run,') })
 })
 
 describe('on a queue', () => {
@@ -123,7 +123,7 @@ describe('on a queue', () => {
     await startWorker({ ENDS: 'true' })
     expect(await result).toMatchObject({
       code: 0,
-      out: expect.stringContaining('2 seeds'),
+      out: expect.stringContaining('2 runs'),
       err: expect.stringContaining('retrying'),
     })
   })

@@ -94,6 +94,19 @@ test.each([
   }
 })
 
+test('an assertion that fails during the boot is a failure with a replay', async () => {
+  const file = write(
+    'boot.ts',
+    `import assert from 'node:assert'
+     import { defineController, scenario } from 'kube-orrery'
+     const controller = defineController({ name: 'early', for: 'configmaps', reconcile: () => assert.fail('boom') })
+     export default scenario('boot', { nodes: 1, controllers: [controller] }, (s) => s.runUntil(() => true))`,
+  )
+  const first = await orrery('check', file, '--faults=none', '--seeds=1')
+  for (const result of [first, await replayPrinted(first.out)])
+    expect(result).toMatchObject({ code: 1, err: '', out: expect.stringContaining('boom') })
+})
+
 test('a replay judges the present code', async () => {
   const writeOwner = (owner: string) =>
     write(

@@ -156,7 +156,10 @@ test.each(['Validating', 'Mutating'])('the key of a webhook function must name a
     clientConfig: {url: "https://deny.example.com"}}]}`
   const run = (key: string) =>
     runWithOptions({ webhooks: { admission: { [key]: () => ({ allowed: false }) } } }, configuration)
-  expect(run('deny.example.com').status).toBe('passed')
+  expect(run('deny.example.com')).toMatchObject({
+    status: 'passed',
+    warnings: [{ property: 'the webhook deny.example.com was never called' }],
+  })
   expect(run('deny.exmaple.com').inconclusive[0]?.message).toContain('Did you mean deny.example.com?')
 })
 

@@ -235,6 +235,25 @@ describe('eventually', () => {
     expect(triggered.cluster.now - (triggered.cluster.faults.list()[0]?.endsAtMs ?? 0)).toBeGreaterThanOrEqual(20_000)
   })
 
+  test('begins again when a request starts a fault late in the window', () => {
+    const start = { request: { verb: 'update', resource: 'leases', namespace: 'kube-node-lease' }, nth: 5 } as const
+    const { status } = runBody((s) => {
+      s.faults.inject({ kind: 'power', host: 'node-1', start })
+      s.eventually('web recovers', isAvailable, { within: '1s' })
+    })
+    expect(status).toBe('failed')
+  })
+
+  test('on a workload is inconclusive without a controller manager', () => {
+    const runWithoutControllers = (condition: (cluster: Cluster) => boolean) =>
+      runBody((s) => {
+        s.faults.stop('kube-controller-manager/cp-1')
+        s.eventually('x', condition)
+      })
+    expect(runWithoutControllers(isAvailable).inconclusive[0]?.message).toContain('no controller manager')
+    expect(runWithoutControllers((c) => c.exists('ns', 'default')).status).toBe('passed')
+  })
+
   test('notices the loss of every node', () => {
     const { failures } = runBody((s) => {
       s.faults.powerOff('node-1')
@@ -344,6 +363,13 @@ test('a wait on a fork is a check', () => {
     status: 'passed',
     coverage: { checks: ['waits'] },
   })
+})
+
+test('conditions that share a name must each be true', () => {
+  const body: Parameters<typeof runBody>[0] = (s) => {
+    for (const value of [true, undefined]) s.always('x', () => value)
+  }
+  expect(runBody(body, { stableFor: 0 }).status).toBe('inconclusive')
 })
 
 test('sometimes warns in a single run if it was never true', () => {
