@@ -1,8 +1,12 @@
 import { expect, test } from 'vitest'
 import type { Cluster } from '#cluster/cluster'
 import type { Fault } from '#faults/kinds'
+import { chooseApiServerToFreeze } from '#faults/kinds/caches'
+import { findSender } from '#faults/senders'
+import type { ApiRequest } from '#protocol/api'
 import type { InformerCacheChanged } from '#protocol/cache'
 import { replayRecording } from '#runtime/record'
+import { web } from '#test/integration/manifest-check/fixtures'
 import { forkBalancedCluster, forkCluster } from './clusters.ts'
 
 const MANAGER = 'kube-controller-manager/cp-1'
@@ -50,6 +54,18 @@ test.each<[Fault, RegExp]>([
   [{ kind: 'stale-restart', process: MANAGER, apiserver: 'kube-apiserver/cp-1' }, /controlPlanes: 3/],
 ])('rejects %j', (fault, message) => {
   expect(() => forkCluster().faults.inject(fault)).toThrow(message)
+})
+
+test('a resync reaches a controller from its own informers only', () => {
+  const cluster = forkCluster()
+  cluster.run('1s')
+  const resources = new Set<string>()
+  cluster.system.observe(({ to, event }) => {
+    if (to === CONTROLLER && event.type === 'cache.changed') resources.add((event as InformerCacheChanged).resource)
+  })
+  cluster.faults.inject({ kind: 'resync', address: CONTROLLER })
+  cluster.run(10)
+  expect(resources).toEqual(new Set(['namespaces', 'serviceaccounts']))
 })
 
 test('a trigger counts only the requests of its controller, and the last of them is executed', () => {
@@ -101,4 +117,61 @@ test.each(['stale-cache', 'missed-event'] as const)('%s checks its address while
   faults.powerOff('cp-1')
   expect(() => faults.inject({ kind, address: `${REFLECTOR}x` })).toThrow(`did you mean "${REFLECTOR}"`)
   expect(faults.inject({ kind, address: REFLECTOR }).status).toBe('active')
+})
+
+test('a trigger finds its controller behind the load balancer', () => {
+  const cluster = forkBalancedCluster()
+  const start = { controller: 'kubelet', request: { verb: 'update', resource: 'leases' } } as const
+  const fault = cluster.faults.inject({ kind: 'crash', process: 'kubelet/node-1', start })
+  cluster.run('11s')
+  expect(fault.injected).toBe(1)
+})
+
+test('each request of a component is attributed to its controller', () => {
+  const cluster = forkCluster()
+  const sendersByUser = new Map<string, unknown>()
+  cluster.system.observe(({ from, event, machine }) => {
+    if (machine !== 'kube-apiserver' || event.type !== 'api.request') return
+    const request = event as ApiRequest
+    sendersByUser.set(request.user.name.replace(/.*:/, ''), findSender(cluster, from, request)?.controller)
+  })
+  cluster.apply(web())
+  cluster.run('3s')
+  cluster.kubectl.delete('deploy/web')
+  cluster.run('3s')
+  expect(Object.fromEntries(sendersByUser)).toMatchObject({
+    'deployment-controller': 'deployment',
+    'generic-garbage-collector': 'garbage-collector',
+    'kubernetes-admin': undefined,
+    'node-1': 'kubelet',
+  })
+})
+
+test('the API server to freeze is on another host, which runs a replica of the process', () => {
+  const cluster = forkBalancedCluster()
+  const choose = (process = MANAGER) => chooseApiServerToFreeze(cluster, process)
+  cluster.faults.stop('kube-controller-manager/cp-3')
+  cluster.faults.stop('kube-scheduler/cp-2')
+  cluster.run(100)
+  expect([choose(), choose('kube-scheduler/cp-1')]).toEqual(['kube-apiserver/cp-2', 'kube-apiserver/cp-3'])
+  cluster.faults.stop('kube-apiserver/cp-2')
+  cluster.run(100)
+  expect([choose(), choose('kubelet/node-1')]).toEqual([undefined, expect.stringMatching(/cp-[13]$/)])
+})
+
+test('clients of the load balancer leave a frozen API server, and the restarted one returns', () => {
+  const cluster = forkBalancedCluster()
+  const assignments: unknown[] = []
+  cluster.system.observe(({ event }) => void (event.type === 'clients.assign' && assignments.push(event)))
+  cluster.faults.inject({
+    kind: 'stale-restart',
+    process: 'kubelet/node-1',
+    apiserver: 'kube-apiserver/cp-1',
+    duration: 50,
+  })
+  cluster.run(100)
+  expect(assignments).toMatchObject([
+    { backend: 'kube-apiserver/cp-2', hosts: cluster.system.hosts },
+    { backend: 'kube-apiserver/cp-1', hosts: ['node-1'] },
+  ])
 })

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { Cluster } from '#cluster/cluster'
-import { endFaults, listFaultKindHelp, runFaultCommand } from '#faults/commands'
+import { endFaults, listDescribedFields, listFaultKindHelp, runFaultCommand } from '#faults/commands'
 import { LiveSession } from '#inspection/live-session'
 import { forkCloudCluster, forkCluster } from './clusters.ts'
 
@@ -43,6 +43,7 @@ test.each([
 test.each([
   ['crsh x', 'did you mean "crash"'],
   ['power off node-1 node-2', 'unexpected argument "node-2"; usage: power <host>'],
+  ['crash off kubelet/node-1', 'unexpected argument "kubelet/node-1"; usage: crash <process>'],
   ['power node-1 host=cp-1', 'host is given twice'],
   ['power node-1 kind=crash', 'kind is given twice'],
   ['power node-1 start=1h after=1s', 'either start or after'],
@@ -51,6 +52,18 @@ test.each([
   ['restore-disk a b', 'usage: restore-disk <host>'],
   ['start kubelet/node-1', 'already running'],
 ])('rejects %s', (line, message) => expect(() => run(forkCluster(), line)).toThrow(message))
+
+test('required fields are positional, except the delay of requests', () => {
+  const named = listFaultKindHelp().filter(({ usage }) => usage.includes('='))
+  expect(named.map(({ name }) => name)).toEqual(['delay-request', 'delay-response'])
+})
+
+test('the fields that are flags have a description', () => {
+  const fields = listDescribedFields()
+  expect([...fields.keys()]).toEqual(expect.arrayContaining(['after', 'duration', 'verb', 'code', 'times']))
+  expect(fields.has('host')).toBe(false)
+  expect([...fields.values()]).not.toContain('')
+})
 
 test('a command that has no effect says so', () => {
   const cluster = forkCloudCluster()

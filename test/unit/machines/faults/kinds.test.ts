@@ -238,7 +238,7 @@ test.each<[Fault, string]>([
 
 test.each<[unknown, string]>([
   [null, 'unknown fault kind'],
-  [{ kind: 'lost-response' }, 'did you mean "lose-response"'],
+  [{ kind: 'lost-response' }, 'did you mean "lose-response"? Choose from crash, restart, '],
   [{ kind: 'power' }, 'power: host: is required'],
   [{ kind: 'power', host, duraton: 1 }, 'did you mean "duration"'],
   [{ kind: 'power', host, duration: -1 }, 'power: duration: expected a duration'],

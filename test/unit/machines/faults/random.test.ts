@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { createCluster } from '#cluster/create'
-import { FAULT_KINDS, type FaultKind, getFaultDefinition } from '#faults/kinds'
+import { FAULT_KINDS, type Fault, type FaultKind, getFaultDefinition } from '#faults/kinds'
 import { DEFAULT_RANDOM_FAULT_KINDS, generateRandomFaults, listApplicableFaultKinds } from '#faults/random'
 import { forkBalancedCluster, forkCloudCluster, forkCluster, GENERATED, hasCondition } from './clusters.ts'
 
@@ -76,6 +76,19 @@ test('the applicable kinds exclude destructive ones, and those that need a cloud
   expect(new Set(listExcluded(listApplicableFaultKinds(forkCluster())))).toEqual(
     new Set([...destructive, 'stale-restart', 'zone-outage', 'stop-instance', 'fail-cloud-api', 'throttle-cloud-api']),
   )
+})
+
+test('a random network fault is between two different hosts', () => {
+  const cluster = forkCluster()
+  const faults = generateRandomFaults(cluster, { ...PROFILE, kinds: ['partition', 'reset', 'delay'] })
+  const pairs = (faults as readonly Fault<'reset'>[]).map(({ from, to }) => `${from}>${to}`)
+  const listPairs = (from: string) => cluster.system.hosts.flatMap((to) => (to === from ? [] : `${from}>${to}`))
+  expect(new Set(pairs)).toEqual(new Set(['cp-1', 'node-1'].flatMap(listPairs)))
+})
+
+test('a random fault of a worker needs a worker', () => {
+  const cluster = createCluster({ nodes: 0, ready: false })
+  expect(() => generateRandomFaults(cluster, { ...PROFILE, kinds: ['lose-disk'] })).toThrow('the cluster has no worker')
 })
 
 test('random instance losses spare one worker', () => {

@@ -54,6 +54,7 @@ describe('timing', () => {
     const [plain, faulty] = [forkCluster(), forkCluster()]
     const fault = faulty.faults.inject({ ...POWER, start: { after: '1s' }, duration: '1s' })
     expect(fault.startsAtMs).toBe(faulty.now + 1_000)
+    expect(faulty.system.internals.interceptsMessages).toBe(false)
     fault.end()
     faulty.faults.inject({ ...POWER, start: { request: { verb: 'deletecollection' } } })
     const [expected, actual] = [plain, faulty].map((cluster) => {
@@ -138,6 +139,16 @@ describe('composition', () => {
     expect(system.isUp(host)).toBe(false)
     repairs[1 - index]?.()
     expect(system.isUp(host)).toBe(true)
+  })
+
+  test('the outages of two zones end independently', () => {
+    const cluster = forkCloudCluster()
+    const [first] = cluster.zones.map((zone) => cluster.faults.inject({ kind: 'zone-outage', zone }))
+    const restored: unknown[] = []
+    cluster.system.observe(({ event }) => void (event.type === 'cloud.restoreZone' && restored.push(event)))
+    first?.end()
+    cluster.run(100)
+    expect(restored).toMatchObject([{ zone: cluster.zones[0] }])
   })
 
   test('a host with a stopped instance and a power fault stays off until both end', () => {

@@ -3,6 +3,7 @@ import type { EventObject } from 'xstate'
 import type { Cluster } from '#cluster/cluster'
 import { getControlPlaneEndpoint } from '#cluster/topology/topology'
 import type { Fault } from '#faults/kinds'
+import { isRequestWithheld } from '#faults/schedule'
 import type { ApiRequest, ApiResponse, WatchEvents, WatchFailed } from '#protocol/api'
 import { forkBalancedCluster, forkCluster } from './clusters.ts'
 
@@ -144,6 +145,32 @@ test.each([
   cluster.run(50)
   hold.end()
   expect([watch(), events, other]).toEqual([['a'], expected, []])
+})
+
+test('only a request that a fault holds back counts as withheld', () => {
+  const { cluster, inject, create } = start()
+  const requests: EventObject[] = []
+  cluster.system.observeOperations((operation) => void (operation.op === 'call' && requests.push(operation.event)))
+  inject({ kind: 'delay-request', delay: '1s', skip: 1 })
+  for (const name of 'abc') create(name)
+  const listWithheld = () => requests.map((request) => isRequestWithheld(cluster.system, request))
+  expect(listWithheld()).toEqual([false, true, true])
+  cluster.run('1s')
+  expect(listWithheld()).toEqual([false, false, false])
+})
+
+test('a delayed watch that its client has closed does not reach the API server', () => {
+  const { cluster, inject, watch } = start()
+  const { system } = cluster
+  inject({ kind: 'delay-request', verb: 'watch', delay: '1s' })
+  watch()
+  watch()
+  const number = Math.max(...system.internals.externalChannels.keys())
+  system.operate({ op: 'closeChannel', number, from: ADDRESS })
+  let delivered = 0
+  system.observe(({ from, event }) => void (from === ADDRESS && event.type === 'api.request' && delivered++))
+  cluster.run('1s')
+  expect(delivered).toBe(1)
 })
 
 test('stale-list serves the past until its revision is compacted', () => {
