@@ -162,6 +162,12 @@ export const scale: Experiment = {
   disrupt(run) {
     const { id, object } = run.workload
     const replicas = getDesiredReplicas(run.workload)
+    // An autoscaler would remove the idle pods again before a limit shows.
+    for (const autoscaler of listAutoscalers(run, run.workload)) {
+      const { minReplicas = 1, maxReplicas } = autoscaler.spec
+      const spec = { minReplicas: Math.max(minReplicas, Math.min(2 * replicas, maxReplicas)) }
+      run.cluster.kubectl.patch(toReference(autoscaler), { spec }, getNamespace(autoscaler))
+    }
     run.cluster.kubectl.scale(toReference(object), 2 * replicas, getNamespace(object))
     const unsettled = run.settle()
     for (const workload of unsettled) reportUnscaled(run, workload, replicas)
@@ -172,15 +178,22 @@ export const scale: Experiment = {
   properties: POD_PROPERTIES,
 }
 
+const listAutoscalers = ({ cluster }: ExperimentRun, { object }: Workload) =>
+  cluster.get('hpa', object.metadata.namespace).filter(
+    ({
+      spec: {
+        scaleTargetRef: { kind, name },
+      },
+    }) => kind === object.kind && name === object.metadata.name,
+  )
+
 function reportUnscaled(run: ExperimentRun, workload: Workload, originalReplicas: number): void {
   const diagnosis = run.diagnose(workload)
   const isLimited = run.lacksNodes(workload) || ['multi-attach', 'quota'].includes(diagnosis.cause)
   if (workload.id !== run.target || !isLimited) return run.reportUnsettled([workload], 'completes')
   const message = `cannot scale to ${2 * originalReplicas} replicas: ${workload.problem}`
   // Only an autoscaler declares that the workload should be able to grow.
-  const shouldGrow = run.cluster
-    .get('hpa', workload.object.metadata.namespace)
-    .some(({ spec }) => spec.scaleTargetRef.name === getName(workload) && spec.maxReplicas > originalReplicas)
+  const shouldGrow = listAutoscalers(run, workload).some(({ spec }) => spec.maxReplicas > originalReplicas)
   if (!shouldGrow || diagnosis.cause === 'capacity') run.measure(workload.id, `${message} (${diagnosis.cause})`)
   else run.violations.push({ ...diagnosis, property: 'completes', severity: 'warning', message, patches: [] })
 }
