@@ -19,7 +19,7 @@ const SLOW = [
   'test/e2e/package/safety.test.ts',
   'test/reference/{controllers/controllers,node/node,etcd/etcd}.test.ts',
   'test/integration/{convergence/convergence,equivalence/machines}.test.ts',
-  'test/integration/manifest-check/causes.test.ts',
+  'test/integration/manifest-check/{causes,distinctions}.test.ts',
   'test/unit/machines/control-plane/etcd/model-check.test.ts',
 ]
 

@@ -2,11 +2,12 @@ import { expect, test } from 'vitest'
 import type { Manifest } from '#machines/index'
 import { type CheckManifestsOptions, checkManifests } from '#testing/index'
 import { CAUSE_CASES } from './cause-cases.ts'
+import { describeFindings } from './fixtures.ts'
 
 const reports = new Map<string, ReturnType<typeof checkManifests>>()
 
 test.for(CAUSE_CASES)(
-  '%s (%s in %s) appears only with the faulty input (%#)',
+  '%s (%s in %s) appears only with the faulty input',
   ([cause, severity, experiment, faulty, sound, overrides]) => {
     const options: CheckManifestsOptions = {
       experiments: [experiment],
@@ -29,6 +30,7 @@ test.for(CAUSE_CASES)(
       experiment,
     ])
     expect(findings.find((each) => each.cause === cause)?.evidence).not.toEqual([])
+    expect(describeFindings(findings)).toMatchSnapshot()
     expect(failures).toHaveLength(findings.filter((each) => each.severity === 'error').length)
     const passed = check(sound)
     const otherCauses = findings.map((each) => each.cause).filter((each) => each !== cause)

@@ -1,4 +1,5 @@
 /** Builders for small inputs. Unless changed, each describes a sound application named `web`. */
+import type { Finding } from '#testing/index'
 
 export const labels = { app: 'web' }
 export const selector = { matchLabels: labels }
@@ -127,3 +128,14 @@ export const crd = object(
   { name: 'releases.example.test' },
 )
 export const release = { apiVersion: 'example.test/v1', kind: 'Release', metadata: { name: 'db' } }
+
+/** What a finding tells the user, without the evidence and the measured numbers, which vary with the simulation. */
+export const describeFindings = (findings: readonly Finding[]): string =>
+  findings
+    .flatMap(({ severity, property, object, message, assumption, fix, patch }) => [
+      `${severity} ${property} ${object}: ${message.replace(/\b\d+(\.\d+)?(?=m?s\b| of \d+ requests)|\d+(?= requests)/g, 'N').replace(/Pod web-\S+/, 'Pod web-…')}`,
+      ...(assumption === undefined ? [] : [`  Assumes: ${assumption}`]),
+      `  Fix: ${fix}`,
+      ...(patch === undefined ? [] : [`  Patch: ${patch.description} ${JSON.stringify(patch.patch)}`]),
+    ])
+    .join('\n')

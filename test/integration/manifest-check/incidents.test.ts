@@ -2,11 +2,13 @@
 import { expect, test } from 'vitest'
 import { checkManifests } from '#testing/index'
 import { INCIDENTS, readIncident as read } from './cause-cases.ts'
+import { describeFindings } from './fixtures.ts'
 
 test.each(INCIDENTS)('%s is found by %s', (name, experiment, cause, severity, verified) => {
   const bad = checkManifests(read(`${name}.bad`), { experiments: [experiment], allowUntested: true })
   expect(bad.findings).toMatchObject([{ experiment, cause, severity, verified }])
   expect(bad.findings[0]?.evidence).not.toEqual([])
+  expect(describeFindings(bad.findings)).toMatchSnapshot()
   expect(bad.ok).toBe(severity === 'warning')
   const good = checkManifests(read(`${name}.good`), { experiments: [experiment], verify: false })
   expect(good.findings.filter((finding) => finding.cause !== 'single-replica')).toEqual([])

@@ -157,6 +157,23 @@ describe('a named experiment that cannot act is inconclusive, and no finding', (
       { message: 'config-change did not run: it needs a ready pod that mounts a ConfigMap or Secret' },
     ])
   })
+
+  test('each experiment says what it needs', () => {
+    const { inconclusive } = checkManifests([configMap()], { ...SMALL, experiments: [...EXPERIMENT_NAMES] })
+    const unplanned = inconclusive.filter(({ property }) => property !== 'workloads')
+    expect(unplanned).toHaveLength(EXPERIMENT_NAMES.length - 3)
+    for (const { property, message } of unplanned) expect(message).toMatch(`${property} did not run: it needs a `)
+  })
+
+  test.each<ExperimentJob>([
+    { experiment: 'scale', variant: 'all' },
+    { experiment: 'scale', target: 'Deployment/default/gone' },
+  ])('the job %j, as from an outdated recording', (job) => {
+    const { untested } = new ManifestCheck([configMap()], SMALL).run(job)
+    expect(untested).toEqual([
+      { experiment: 'scale', object: job.target ?? 'scale', reason: 'its target does not run' },
+    ])
+  })
 })
 
 test('a broken release keeps the repository that a policy requires', () => {
@@ -266,6 +283,8 @@ test('only known annotations are assumed to roll out a changed file', () => {
     { 'reloader.stakater.com/search': 'true' },
     { 'reloader.stakater.com/auto': 'true' },
     { 'configmap.reloader.stakater.com/reload': 'other, web' },
+    { 'configmap.reloader.stakater.com/auto': 'true' },
+    { 'wave.pusher.com/update-on-config-change': 'true' },
     { 'checksum/config': '1f' },
   ]
   const workloads = annotations.map((each, i) => ({
@@ -275,7 +294,7 @@ test('only known annotations are assumed to roll out a changed file', () => {
   const report = check([...workloads, configMap()], 'config-change')
   expect(report.workloads.map(({ results }) => results['config-change'])).toEqual([
     ...Array(5).fill('warning'),
-    ...Array(3).fill('passed'),
+    ...Array(5).fill('passed'),
   ])
 })
 
