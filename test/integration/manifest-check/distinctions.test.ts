@@ -122,7 +122,7 @@ test.each<[string, Manifest[], object[]]>([
   (cause, manifests, expected) => {
     const { spec, ...rest } = autoscaler('web')
     const fromTwo = { ...rest, spec: { ...spec, minReplicas: 2 } }
-  const { findings, measurements } = check([...manifests, fromTwo], 'scale')
+    const { findings, measurements } = check([...manifests, fromTwo], 'scale')
     expect(findings).toMatchObject(expected)
     expect(measurements.some(({ message }) => message.endsWith(`(${cause})`))).toBe(expected.length === 0)
   },
