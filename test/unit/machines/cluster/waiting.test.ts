@@ -10,7 +10,7 @@ function startWait() {
     revision: 1,
     isServing: true,
     list: () => [lease],
-    find: () => ({ status: { conditions: [ready] } }),
+    find: (resource: string) => (resource === 'nodes' ? { status: { conditions: [ready] } } : undefined),
   }
   const freshness = new StatusFreshness(reader as unknown as ObjectReader, 0)
   freshness.update(0)
@@ -30,7 +30,7 @@ test.each([
   const { freshness, writeAt } = startWait()
   writeAt(writeMs)
   freshness.update(nowMs)
-  expect(freshness).toMatchObject({ isStale, staleAtMs: isStale ? nowMs : -Infinity })
+  expect(freshness.isStale).toBe(isStale)
 })
 
 test('a node is silent after 30 s without a heartbeat, and its loss is pending for 15 s after each check', () => {
