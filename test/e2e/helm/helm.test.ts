@@ -54,7 +54,7 @@ test('errors name the template of the object', async () => {
   )
   const failed = await runCliCommand(runCommand(), CHART, '--set', 'migration=exit 1', '--json')
   expect(failed.code).toBe(1)
-  expect(JSON.parse(failed.out).failures[0]).toContain(
+  expect(JSON.parse(failed.out).failures[0].message).toContain(
     'hooks.yaml:2:1: the pre-install hook failed: BackoffLimitExceeded',
   )
 })

@@ -63,7 +63,7 @@ function checkReadmeScenario(project: string): string {
 }
 
 test.for(['module', 'commonjs'])("the README's scenario passes in a project of type %s", (type) => {
-  expect(checkReadmeScenario(createReadmeProject(type, { type }))).toMatch(/^PASS .*2 conditions, [1-9]/m)
+  expect(checkReadmeScenario(createReadmeProject(type, { type }))).toMatch(/^PASS .*2 conditions, waits, [1-9]/m)
 })
 
 test("the README's scenario detects a full outage", () => {
