@@ -109,7 +109,9 @@ function formatMeasurements(measurements: readonly Measurement[], verbose: boole
 }
 
 function formatUntested({ untested }: ManifestCheckReport, verbose: boolean): string[] {
-  const lines = untested.map(({ experiment, object, reason }) => `${experiment} of ${object}: ${reason}`)
+  const lines = groupBy(untested, ({ object, reason }) => `${object} ${reason}`).map(
+    (group) => `${group.map(({ experiment }) => experiment).join(', ')} of ${group[0].object}: ${group[0].reason}`,
+  )
   return lines.length === 0
     ? []
     : [colorize('bold', 'Not tested (?)'), ...(verbose ? lines : truncate(lines)).map(indent)]

@@ -72,7 +72,7 @@ export const checkSettingsSchema = closedObject({
   /** How long an operation may make no progress, in virtual time. Default `'5m'`. */
   timeout: v.optional(durationSchema, '5m'),
   /** The failed requests allowed per Service in one voluntary disruption. Default 0. */
-  maxFailedRequests: v.optional(wholeNumber(0), 0),
+  maxFailedRequests: v.optional(wholeNumber(0)),
   /** The longest outage allowed after an involuntary disruption. By default outages are only measured. */
   maxOutage: v.optional(durationSchema),
   /** Whether to re-run experiments with the suggested patches. Default true. */

@@ -27,7 +27,7 @@ export interface Baseline {
   readonly workloads: readonly Workload[]
   /** The workloads that have ready pods and keep them. Only these take part in the experiments. */
   readonly running: readonly Workload[]
-  readonly connectivity: Pick<ConnectivityCheck, 'probes' | 'measurements'>
+  readonly connectivity: Pick<ConnectivityCheck, 'probes' | 'unprobed' | 'measurements'>
   readonly violations: readonly Violation[]
   /** What ended the deployment early, such as the crash of a controller. `deploy` reports it, and nothing else runs. */
   readonly error?: unknown
@@ -63,7 +63,7 @@ type Deployed = Pick<Baseline, 'workloads' | 'running' | 'connectivity' | 'viola
 const NOTHING_DEPLOYED: Deployed = {
   workloads: [],
   running: [],
-  connectivity: { probes: [], measurements: [] },
+  connectivity: { probes: [], unprobed: [], measurements: [] },
   violations: [],
 }
 

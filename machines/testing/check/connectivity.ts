@@ -24,6 +24,11 @@ export interface Probe {
   readonly isMetrics: boolean
 }
 
+/** A Service port that has ready pods, but to which no request can be sent. */
+export interface UnprobedPort extends Pick<Probe, 'service' | 'backends'> {
+  readonly reason: string
+}
+
 const fromWorkload = ({ object }: Workload) =>
   ({ ...getNamespace(object), from: toReference(object) }) as RequestOptions
 const describeFailure = (url: string, { failure }: RequestResult): string =>
@@ -34,6 +39,7 @@ const METRICS_PORT_NAMES = ['metrics', 'http-metrics', 'https-metrics', 'tcp-met
 
 export class ConnectivityCheck {
   readonly probes: Probe[] = []
+  readonly unprobed: UnprobedPort[] = []
   readonly violations: Violation[] = []
   readonly measurements: Measurement[] = []
   private readonly cluster: Cluster
@@ -59,6 +65,17 @@ export class ConnectivityCheck {
   private skip(object: string, reason: string): void {
     this.measurements.push({ experiment: 'deploy', object, message: `not checked: ${reason}` })
   }
+  /** Failures on headless Services and metrics ports are only measured, so no property is left unchecked. */
+  private skipPort(
+    service: Service,
+    { name = '' }: core.ServicePort,
+    backends: readonly string[],
+    reason: string,
+  ): void {
+    const isOnlyMeasured = service.spec.clusterIP === 'None' || METRICS_PORT_NAMES.includes(name)
+    if (isOnlyMeasured || backends.length === 0) this.skip(getId(service), reason)
+    else this.unprobed.push({ service: getId(service), backends, reason })
+  }
   private report(violation: Omit<Violation, 'property'>): void {
     this.violations.push({ property: 'reachable', ...violation })
   }
@@ -76,15 +93,12 @@ export class ConnectivityCheck {
     if (selected.length > 0 && backends.length === 0) return this.skip(object, 'its workload has no ready pods')
     for (const port of ports) {
       if (port.protocol === 'TCP') this.checkPort(service, port, backends)
-      else this.skip(object, `port ${port.port} uses ${port.protocol}`)
+      else this.skipPort(service, port, backends, `port ${port.port} uses ${port.protocol}`)
     }
   }
 
-  private checkPort(
-    service: Service,
-    { name = '', port, nodePort }: core.ServicePort,
-    backends: readonly string[],
-  ): void {
+  private checkPort(service: Service, servicePort: core.ServicePort, backends: readonly string[]): void {
+    const { name = '', port, nodePort } = servicePort
     const { cluster } = this
     const { metadata, spec } = service
     const isHeadless = spec.clusterIP === 'None'
@@ -101,7 +115,12 @@ export class ConnectivityCheck {
     }
     const sender = isDenied(first) ? this.running.find(isAdmitted) : undefined
     if (isDenied(first) && sender === undefined)
-      return this.skip(getId(service), `NetworkPolicies admit no workload of the input to port ${port}`)
+      return this.skipPort(
+        service,
+        servicePort,
+        backends,
+        `NetworkPolicies admit no workload of the input to port ${port}`,
+      )
     const source = sender === undefined ? {} : fromWorkload(sender)
     // A selector that matches several workloads may reach the wrong one only sometimes.
     const failed = Array.from({ length: backends.length > 1 ? 30 : 1 }, () => connect(source)).find(

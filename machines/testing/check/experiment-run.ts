@@ -94,6 +94,7 @@ export class ExperimentRun {
         this.measure(service, `requests not checked during ${this.description}, which also stops its client`)
       return false
     })
+    this.skipUnprobedPorts()
     this.monitor.startTraffic(probes, this.affected, disruption)
     this.cluster.run('1s')
   }
@@ -104,6 +105,17 @@ export class ExperimentRun {
   /** Records that the run says nothing about an object. */
   skip(object: string, reason: string): void {
     this.untested.push({ experiment: this.experiment, object, reason })
+  }
+  /** Records the Services of the affected workloads to which no requests can be sent. */
+  skipUnprobedPorts(): void {
+    for (const { service: object, backends, reason } of this.baseline.connectivity.unprobed)
+      if (backends.some((id) => this.affected.includes(id)))
+        this.untested.push({
+          experiment: this.experiment,
+          object,
+          reason: `no requests were sent: ${reason}`,
+          requestsOnly: true,
+        })
   }
   diagnose(workload: Workload): ReturnType<typeof diagnoseUnready> {
     return diagnoseUnready(this.cluster, workload, this.baseline.cluster.revision)

@@ -16,13 +16,14 @@ const hasViolation = (run: ExperimentRun, id: string): boolean =>
 /** No request may fail during a disruption that the cluster was told about. */
 export function checkRequests(run: ExperimentRun): void {
   const { monitor, description } = run
+  const { maxFailedRequests = 0 } = run.baseline.settings
   for (const probe of monitor.traffic.keys()) {
     const { sent, failed, outages } = monitor.summarizeRequests(probe)
     const backends = monitor.histories.filter(({ workload }) => probe.backends.includes(workload.id))
     const { workload, log } = backends.find((each) => each.log.length > 0) ?? (backends[0] as WorkloadHistory)
     if (failed === 0 || hasViolation(run, workload.id)) continue
     const message = `${failed} of ${sent} requests to ${probe.service} failed during ${description}`
-    if (probe.isHeadless || probe.isMetrics || failed <= run.baseline.settings.maxFailedRequests) {
+    if (probe.isHeadless || probe.isMetrics || failed <= maxFailedRequests) {
       run.measure(probe.service, message)
       continue
     }
@@ -66,6 +67,28 @@ export function checkRecovery(run: ExperimentRun): void {
       message: `${message}; ${recovered ? `the limit is ${maxOutage}` : 'they still fail'}`,
       evidence: outages.slice(-1).map(({ reason }) => reason),
       fix: 'Run replicas on several nodes and zones, and route only to ready pods.',
+    })
+  }
+  checkDowntime(run)
+}
+
+/** The outage of a workload that gets no requests is its time without a ready pod. */
+function checkDowntime(run: ExperimentRun): void {
+  const { maxOutage } = run.baseline.settings
+  if (maxOutage === undefined) return
+  const probed = [...run.monitor.traffic.keys()].flatMap(({ backends }) => backends)
+  for (const history of run.monitor.histories) {
+    const { workload, log } = history
+    const downtimeMs = measureDowntimeMs(history, run.cluster.now)
+    if (probed.includes(workload.id) || downtimeMs <= toMilliseconds(maxOutage)) continue
+    run.violations.push({
+      property: 'recovers',
+      severity: 'error',
+      object: workload.id,
+      cause: 'long-outage',
+      message: `no replica was ready for ${formatSeconds(downtimeMs)} after ${run.description}; the limit is ${maxOutage}`,
+      evidence: formatChanges(log),
+      fix: 'Run replicas on several nodes and zones, and shorten their startup.',
     })
   }
 }

@@ -82,11 +82,21 @@ const createGap = (property: string, message: string, object: string | null = nu
 const describeUntested = ({ experiment, object, reason }: UntestedObject): Diagnostic =>
   createGap(experiment, `${experiment} did not test ${object}: ${reason}`, object)
 
+const listSkipped = ({ untested }: RunOutcome): UntestedObject[] => untested.filter(({ requestsOnly }) => !requestsOnly)
+
+/** One gap per Service port that got no requests, however many experiments that concerns. */
+function listRequestGaps(results: readonly RunOutcome[]): Diagnostic[] {
+  const ports = results.flatMap(({ untested }) => untested).filter(({ requestsOnly }) => requestsOnly)
+  return groupBy(ports, ({ object, reason }) => `${object} ${reason}`).map(([{ object, reason }]) =>
+    createGap('requests', `${object} was not tested: ${reason}`, object),
+  )
+}
+
 /** Judges one run by whether it still has a finding, which is identified as by `getCauseKey`. */
 export function judgeFinding(run: RunOutcome, key: string | undefined): Verdict {
   const violations = run.violations.filter((violation) => getCauseKey(violation) === key)
   const failures = violations.map((violation) => toFailure({ run, violation }))
-  return judge([run.result], { failures, inconclusive: run.untested.map(describeUntested) })
+  return judge([run.result], { failures, inconclusive: listSkipped(run).map(describeUntested) })
 }
 
 const hasTested = ({ workloads, violations, untested }: RunOutcome): boolean =>
@@ -95,7 +105,7 @@ const hasTested = ({ workloads, violations, untested }: RunOutcome): boolean =>
 /** What the user asked for and did not get. Naming `deploy` asks for nothing, because it always runs. */
 function listGaps(results: readonly RunOutcome[], settings: ResolvedCheckSettings, strict: boolean): Diagnostic[] {
   const named = settings.experiments?.filter((name) => name !== 'deploy') ?? []
-  const untested = results.flatMap((result) => result.untested)
+  const untested = results.flatMap(listSkipped)
   return [
     ...named
       .filter((name) => !results.some(({ job }) => job.experiment === name))
@@ -142,15 +152,19 @@ function judgeCheck(
 ): Verdict<ManifestCoverage> {
   const deployment = results.find(({ job }) => job.experiment === 'deploy')
   const workloads = deployment?.workloads.length ?? 0
+  const requestGaps = listRequestGaps(results)
+  const needsRequests = strict || settings.maxFailedRequests !== undefined || settings.maxOutage !== undefined
   const gaps = [
     ...(deployment && workloads === 0 ? [describeMissingWorkloads(deployment)] : []),
     ...listGaps(results, settings, strict),
+    ...(needsRequests ? requestGaps : []),
   ]
   const { suppressed } = listOccurrences(results, settings)
   const unused = settings.suppress.flatMap((suppression, i) =>
     suppressed.some((each) => matchesSuppression(suppression, each)) ? [] : describeUnusedSuppression(suppression, i),
   )
-  const remarks = settings.allowUntested ? { warnings: [...gaps, ...unused] } : { inconclusive: gaps, warnings: unused }
+  const warnings = needsRequests ? unused : [...requestGaps, ...unused]
+  const remarks = settings.allowUntested ? { warnings: [...gaps, ...warnings] } : { inconclusive: gaps, warnings }
   // If the deployment itself has failed, that explains everything that was not tested.
   const wasDeployed = !deployment?.result.failures.length
   const verdict = judge(

@@ -56,6 +56,8 @@ export interface UntestedObject {
   readonly experiment: ExperimentName
   readonly object: string
   readonly reason: string
+  /** Set if the experiment acted on the pods of this Service, but could send no requests to one of its ports. */
+  readonly requestsOnly?: true
 }
 
 /** The ready pods of a workload (a step function), or the failed requests to a Service so far (piecewise linear). */

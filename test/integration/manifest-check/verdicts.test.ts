@@ -20,11 +20,13 @@ import {
   configured,
   crd,
   cronJob,
+  networkPolicy,
   object,
   policy,
   release,
   script,
   service,
+  slow,
   statefulSet,
   web,
 } from './fixtures.ts'
@@ -306,4 +308,41 @@ test('a container that only sleeps may be killed at shutdown', () => {
   ]
   const { findings } = check([web({ replicas: 1 }, { containers, terminationGracePeriodSeconds: 2 })], 'rollout')
   expect(findings).toMatchObject([{ cause: 'killed-on-shutdown', evidence: [expect.stringContaining('container c ')] }])
+})
+
+describe('a Service that gets no requests', () => {
+  const udp = { port: 53, protocol: 'UDP' }
+
+  test.each<[string, Manifest[]]>([
+    ['NetworkPolicies admit no workload', [web(), service(), networkPolicy()]],
+    ['port 53 uses UDP', [web(), service({ ports: [udp] })]],
+  ])('warns, or is inconclusive if requests were asked for: %s', (reason, manifests) => {
+    const experiments = ['rollout'] as const
+    const deployed = new ManifestCheck(manifests, { ...SMALL, experiments })
+    const results = deployed.jobs.slice(0, 2).map((job) => deployed.run(job))
+    const judge = (settings: object, strict = false) =>
+      buildManifestReport(results, [], resolveCheckSettings({ experiments, ...settings }), { strict })
+    const gaps = [{ object: 'Service/default/web', message: expect.stringContaining(reason) }]
+    expect(judge({})).toMatchObject({
+      status: 'passed',
+      warnings: gaps,
+      workloads: [{ results: { rollout: 'passed' } }, { results: { deploy: 'untested', rollout: 'untested' } }],
+    })
+    for (const report of [judge({}, true), judge({ maxFailedRequests: 0 }), judge({ maxOutage: '1m' })])
+      expect(report).toMatchObject({ status: 'inconclusive', inconclusive: gaps, warnings: [] })
+    expect(judge({ allowUntested: true }, true)).toMatchObject({ status: 'passed', warnings: gaps })
+  })
+
+  test('is only noted if it is headless', () => {
+    const report = check([web(), service({ clusterIP: 'None', ports: [udp] })], 'deploy', { maxFailedRequests: 0 })
+    expect(report).toMatchObject({ status: 'passed', untested: [], warnings: [] })
+  })
+})
+
+test.each([
+  ['20s', ['long-outage']],
+  ['1m', []],
+])('without requests, maxOutage %s limits the time without a ready pod', (maxOutage, causes) => {
+  const { findings } = check([web({}, {}, slow)], 'pod-loss', { maxOutage, timeout: '2m' })
+  expect(findings.map(({ cause }) => cause)).toEqual(causes)
 })

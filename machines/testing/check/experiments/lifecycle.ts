@@ -36,6 +36,7 @@ export const deploy: Experiment = {
     const { cluster, baseline } = run
     run.violations.push(...baseline.violations)
     run.measurements.push(...baseline.connectivity.measurements)
+    run.skipUnprobedPorts()
     const unchecked = findUncheckedWorkloads(cluster, baseline.workloads)
     for (const { id } of baseline.workloads) if (unchecked.has(id)) run.skip(id, unchecked.get(id) as string)
   },
