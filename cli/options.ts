@@ -106,19 +106,24 @@ const RENAMED_FLAGS: Readonly<Record<string, keyof ClusterOptions>> = {
   from: 'objects',
 }
 
+/** Runs before the config file is loaded, which may fail. */
+type CommandHook = (command: CommandUnknownOpts) => void
+
 /** For commands that need nodes. */
-export const createCommandWithFullClusterFlags = (name: string) =>
+export const createCommandWithFullClusterFlags = (name: string, beforeConfig?: CommandHook) =>
   addClusterFlags(
     new Command(name)
       .option('--config <file>', 'a file with any cluster option (default: orrery.config.ts or .yaml, if present)')
       .option('--no-config', 'do not search for a config file, or run one')
       .hook('preAction', (command) => {
+        beforeConfig?.(command)
         const { config = findDefaultConfigFile() } = command.opts()
         return activateConfig(config === false ? undefined : config)
       }),
   )
 
-export const createCommandWithClusterFlags = (name: string) => addApiOnlyFlags(createCommandWithFullClusterFlags(name))
+export const createCommandWithClusterFlags = (name: string, beforeConfig?: CommandHook) =>
+  addApiOnlyFlags(createCommandWithFullClusterFlags(name, beforeConfig))
 
 const appendFlagValue = (value: string, previous: readonly string[] = []): readonly string[] => [...previous, value]
 
@@ -133,7 +138,8 @@ const addInputFlags = <Flags extends OptionValues>(command: Command<[], Flags>) 
     .option('--assume-missing', 'create placeholders for the Secrets, ConfigMaps and Namespaces that the input lacks')
 
 /** For commands that install manifests on a new cluster. See docs/guides/inputs.md. */
-export const createCommandWithInputFlags = (name: string) => addInputFlags(createCommandWithClusterFlags(name))
+export const createCommandWithInputFlags = (name: string, beforeConfig?: CommandHook) =>
+  addInputFlags(createCommandWithClusterFlags(name, beforeConfig))
 
 const clusterFlagsCommand = addApiOnlyFlags(addClusterFlags(new Command()))
 const listFlagNames = ({ options }: CommandUnknownOpts) => options.map((option) => option.attributeName())

@@ -21,7 +21,7 @@ import {
   toClusterOptions,
 } from '../options.ts'
 import { createStrictModeOption } from '../output/assumptions.ts'
-import { assertSafeOutputs } from '../output/overwrite.ts'
+import { removeStaleOutputs } from '../output/overwrite.ts'
 
 /** The headings in the help text. They also decide which flags an input accepts. */
 const GROUPS = {
@@ -30,8 +30,14 @@ const GROUPS = {
   systematic: 'Systematic fault options:',
 }
 
+/** A check that ends early must not leave the reports of an earlier one for CI to publish. */
+function removeStaleReports(command: CommandUnknownOpts): void {
+  const { report, junit, sarif } = command.opts() as Record<string, string | undefined>
+  removeStaleOutputs({ report, junit, sarif }, command.args)
+}
+
 const createCommandWithManifestFlags = () =>
-  createCommandWithInputFlags('check')
+  createCommandWithInputFlags('check', removeStaleReports)
     .description(
       'find what breaks manifests in rollouts, drains and node losses, or run scenarios under random or systematic faults',
     )
@@ -124,7 +130,6 @@ export const checkCommand = () =>
         flags.experiment !== undefined && EXPERIMENT_NAMES.some((name) => name === arg) && !existsSync(arg)
       const paths = args.filter((arg) => !isExperiment(arg))
       flags.experiment?.push(...args.filter(isExperiment))
-      assertSafeOutputs({ report: flags.report, junit: flags.junit, sarif: flags.sarif }, paths)
       if (flags.queue !== undefined && command.getOptionValueSource('workers') === 'cli')
         throw new InvalidInputError('with --queue, pass --workers to orrery worker instead')
       if (flags.systematic !== true) rejectGroup(command, GROUPS.systematic, 'needs --systematic')

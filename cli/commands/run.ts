@@ -69,8 +69,9 @@ export const runCommand = () =>
       if (flags.report === undefined) return
       const recording = readRecording(outcome.token)
       const { test } = recording
+      const title = paths.length > 0 ? paths.join(' ') : 'cluster dump'
       // This process made the recording, so its scenario file is one that the user named.
-      await writeRequestedReport(flags, paths.join(' '), recording, test?.kind === 'scenario' ? test.file : undefined)
+      await writeRequestedReport(flags, title, recording, test?.kind === 'scenario' ? test.file : undefined)
     })
 
 type RunFlags = ReadinessWaitFlags &

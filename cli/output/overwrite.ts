@@ -1,5 +1,15 @@
 /** Keeps output flags from destroying files, as `orrery run --report *.yaml` would. */
-import { closeSync, existsSync, openSync, readSync, realpathSync, statSync } from 'node:fs'
+import {
+  closeSync,
+  existsSync,
+  lstatSync,
+  openSync,
+  readSync,
+  realpathSync,
+  rmSync,
+  statSync,
+  truncateSync,
+} from 'node:fs'
 import { resolve } from 'node:path'
 import { InvalidInputError } from '../errors.ts'
 
@@ -29,6 +39,23 @@ export function assertSafeOutputs(
     if (conflict !== undefined)
       throw new InvalidInputError(`--${flag} ${file}: refusing to overwrite ${conflict}; choose another path`)
     uses.set(identifyFile(file), `the output of --${flag}`)
+  }
+}
+
+/**
+ * Removes the outputs of an earlier command. The target of a link is emptied instead, and devices are left alone.
+ *
+ * @throws As `assertSafeOutputs`, before anything is removed.
+ */
+export function removeStaleOutputs(
+  outputs: Readonly<Record<string, string | undefined>>,
+  inputs: readonly string[],
+): void {
+  assertSafeOutputs(outputs, inputs)
+  for (const file of Object.values(outputs)) {
+    if (file === undefined || !existsSync(file) || !statSync(file).isFile()) continue
+    if (lstatSync(file).isSymbolicLink()) truncateSync(file)
+    else rmSync(file)
   }
 }
 

@@ -9,6 +9,7 @@ import { getOwnProperty } from '#base/collections/own-property'
 import { formatRfc3339 } from '#base/time/time'
 import type { Cluster } from '#cluster/cluster'
 import type { HttpRequest, HttpResponse } from '#control-plane/kube-apiserver/http'
+import { newFailureStatus } from '#control-plane/kube-apiserver/statuses'
 import { endFaults, type FaultCommandLine, runFaultCommand } from '#faults/commands'
 import type { Fault } from '#faults/kinds'
 import type { FaultState } from '#faults/schedule'
@@ -54,16 +55,16 @@ export async function handleControlApiRequest(
 ): Promise<HttpResponse | undefined> {
   if (!path.startsWith(CONTROL_PATH_PREFIX)) return undefined
   if (!user.groups.includes('system:masters'))
-    return createJsonResponse(403, { message: 'forbidden: only members of system:masters may control the simulation' })
+    return createErrorResponse(403, 'Forbidden', 'forbidden: only members of system:masters may control the simulation')
   if ((body?.length ?? 0) > MAX_BODY_BYTES)
-    return createJsonResponse(413, { message: `the body exceeds ${MAX_BODY_BYTES} bytes` })
+    return createErrorResponse(413, 'RequestEntityTooLarge', `the body exceeds ${MAX_BODY_BYTES} bytes`)
   try {
     return createJsonResponse(
       200,
       await dispatchControlRequest(path.slice(CONTROL_PATH_PREFIX.length).replace(/\?.*/, ''), body, control, client),
     )
   } catch (error) {
-    return createJsonResponse(400, { message: (error as Error).message })
+    return createErrorResponse(400, 'BadRequest', (error as Error).message)
   }
 }
 
@@ -167,3 +168,7 @@ const createJsonResponse = (code: number, value: unknown): HttpResponse => ({
   headers: { 'content-type': 'application/json' },
   body: `${JSON.stringify(value)}\n`,
 })
+
+/** kubectl shows the message of an error only if the body is a Status. */
+const createErrorResponse = (code: number, reason: string, message: string): HttpResponse =>
+  createJsonResponse(code, newFailureStatus(code, reason, message))

@@ -68,7 +68,10 @@ export class SecretRedactor {
     if (this.learned.has(encoded)) return
     this.learned.add(encoded)
     this.addValue(encoded)
-    for (const line of text.split('\n').map((each) => each.trim())) {
+    const lines = text.split('\n').map((each) => each.trim())
+    // A shell collapses the whitespace in an unquoted `$VALUE`.
+    const collapsed = [...lines, text.trim()].map((each) => each.replaceAll(/[ \t\n]+/g, ' '))
+    for (const line of new Set([...lines, ...collapsed])) {
       if (line.length < MIN_SEARCHED_LENGTH || (line !== text.trim() && YAML_SECTION.test(line))) continue
       const quoted = escapeJson(line)
       // `echo $VALUE | base64` encodes a line break too.

@@ -1,7 +1,16 @@
 /** The settings of a manifest check: the `check` section of the config file. */
 
 import * as v from 'valibot'
-import { booleanSchema, closedObject, listOf, oneOf, stringOf, stringSchema, wholeNumber } from '#base/schema'
+import {
+  booleanSchema,
+  closedObject,
+  expecting,
+  listOf,
+  oneOf,
+  stringOf,
+  stringSchema,
+  wholeNumber,
+} from '#base/schema'
 import { durationSchema, parseOptions } from './parse.ts'
 
 export const EXPERIMENT_NAMES = [
@@ -59,10 +68,15 @@ const suppressionSchema = v.pipe(
 /** Hides the findings that match all given fields. */
 export interface Suppression extends Readonly<v.InferInput<typeof suppressionSchema>> {}
 
+const experimentsSchema: v.GenericSchema<readonly ExperimentName[]> = v.pipe(
+  listOf(oneOf(EXPERIMENT_NAMES)),
+  v.minLength(1, expecting('at least one experiment')),
+)
+
 /** To add a setting, add an entry. Its doc comment is also its description in the API reference and the JSON Schema. */
 export const checkSettingsSchema = closedObject({
   /** The experiments to run. Default: all. `deploy` always runs. */
-  experiments: v.optional(listOf(oneOf(EXPERIMENT_NAMES))),
+  experiments: v.optional(experimentsSchema),
   /** Whether a check may pass although no workload was tested or a named experiment could not act. Default false. */
   allowUntested: v.optional(booleanSchema, false),
   /** The lowest severity that fails the check. Default `'error'`. */

@@ -59,7 +59,7 @@ export class ManifestCheck {
     { cluster, file, namespace, assumeMissing, ...settings }: CheckManifestsOptions = {},
   ) {
     this.settings = resolveCheckSettings(settings)
-    if (cluster?.fakeNodes || (cluster?.nodes === 0 && !cluster.nodePools?.length))
+    if (cluster?.apiOnly || cluster?.fakeNodes || (cluster?.nodes === 0 && !cluster.nodePools?.length))
       throw new UsageError('a manifest check needs nodes with kubelets, and no fake nodes')
     const parser = createCluster({ ...cluster, ready: false })
     const located = readApplication(manifests, parser.profile, { file, namespace })

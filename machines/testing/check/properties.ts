@@ -6,7 +6,7 @@ import type { Probe } from './connectivity.ts'
 import { listWarningEvents } from './diagnose.ts'
 import type { ExperimentRun, Property } from './experiment-run.ts'
 import { addReplica, createBeforeReplacing, extendGracePeriod, protectRequests } from './fixes.ts'
-import { formatChanges, measureDowntimeMs, type WorkloadHistory } from './monitor.ts'
+import { formatChanges, Monitor, measureDowntimeMs, type WorkloadHistory } from './monitor.ts'
 import { formatSeconds, getDesiredReplicas, listBudgets } from './objects.ts'
 import type { Violation } from './types.ts'
 
@@ -232,6 +232,37 @@ export function checkBystanders(run: ExperimentRun): void {
       ],
       fix: BYSTANDER_FIXES[noun],
     })
+  }
+}
+
+const findRestart = (history: WorkloadHistory | undefined) =>
+  history?.disturbances.find(({ reason }) => reason === 'Restarted')
+
+/** Replaces the violations of a workload that also restarts in an undisturbed run of the same length. */
+export function checkSpontaneousRestarts(run: ExperimentRun): void {
+  const { baseline } = run
+  const restarted = run.monitor.histories.filter(findRestart)
+  if (restarted.length === 0) return
+  const control = baseline.cluster.fork()
+  const monitor = new Monitor(control, baseline)
+  control.run(run.cluster.now - control.now)
+  for (const { workload } of restarted) {
+    const restart = findRestart(monitor.findHistory(workload.id))
+    if (restart === undefined) continue
+    const others = run.violations.filter((violation) => (violation.workload ?? violation.object) !== workload.id)
+    run.violations.splice(0, Infinity, ...others, {
+      property: 'ready',
+      severity: 'error',
+      object: workload.id,
+      cause: 'restarts',
+      message: `its containers restart within ${run.elapsed} of becoming ready, even without any disruption`,
+      evidence: [
+        `Pod ${restart.pod.metadata.name}: ${restart.message}`,
+        ...listWarningEvents(control, workload, baseline.cluster.revision),
+      ],
+      fix: 'Keep the main process running, and check its liveness probe and memory limit.',
+    })
+    run.skip(workload.id, 'it restarts without any disruption')
   }
 }
 

@@ -55,6 +55,21 @@ function listOccurrences(results: readonly RunOutcome[], { suppress }: ResolvedC
   return { active: all.filter((each) => !isSuppressed(each)), suppressed: all.filter(isSuppressed) }
 }
 
+/** A workload that never became ready takes part in no experiment. Suppressing that finding does not make it tested. */
+function skipSuppressedWorkloads(run: RunOutcome, settings: ResolvedCheckSettings): RunOutcome {
+  if (run.job.experiment !== 'deploy') return run
+  const unready = listOccurrences([run], settings)
+    .suppressed.filter(({ violation }) => violation.property === 'ready' && violation.severity === 'error')
+    .map(({ violation }) => getSubject(violation))
+  const reason = 'it did not become ready or finish, and that finding is suppressed'
+  const skipped = run.workloads.filter((id) => unready.includes(id))
+  return {
+    ...run,
+    workloads: run.workloads.filter((id) => !skipped.includes(id)),
+    untested: [...run.untested, ...skipped.map((object): UntestedObject => ({ experiment: 'deploy', object, reason }))],
+  }
+}
+
 /** Groups by cause, errors first. The first occurrence of a group represents it. */
 function groupByCause(occurrences: readonly Occurrence[]): [Occurrence, ...Occurrence[]][] {
   const rank = ({ violation }: Occurrence) => Number(violation.severity === 'warning')
@@ -179,15 +194,16 @@ function judgeCheck(
 }
 
 /**
- * @param results In the order of the planned jobs.
+ * @param outcomes In the order of the planned jobs.
  * @param verified The result of each job of `planVerifications`, in order.
  */
 export function buildManifestReport(
-  results: readonly RunOutcome[],
+  outcomes: readonly RunOutcome[],
   verified: readonly (SuggestedPatch | null | undefined)[],
   settings: ResolvedCheckSettings,
   options: ReportOptions = {},
 ): ManifestCheckReport {
+  const results = outcomes.map((run) => skipSuppressedWorkloads(run, settings))
   const patches = new Map(planVerifications(results, settings).map(({ violation }, i) => [violation, verified[i]]))
   const toFinding = (group: [Occurrence, ...Occurrence[]]): Finding => {
     const [{ run, violation }] = group

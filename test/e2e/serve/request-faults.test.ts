@@ -131,7 +131,12 @@ test('invalid faults are rejected', async () => {
     [{ kind: 'delay-request', delay: -1 }, 'delay: expected a duration'],
     [{ kind: 'hold-watch', times: 1 }, 'times: unknown field'],
   ] as const)
-    expect(await add(fault as Fault)).toEqual({ code: 400, message: expect.stringContaining(message) })
+    expect(await add(fault as Fault)).toMatchObject({
+      kind: 'Status',
+      reason: 'BadRequest',
+      code: 400,
+      message: expect.stringContaining(message),
+    })
   expect(await client.send('POST', '/orrery/faults/end', { id: 1 })).toMatchObject({
     message: expect.stringContaining('no fault 1'),
   })

@@ -342,7 +342,22 @@ describe('a Service that gets no requests', () => {
 test.each([
   ['20s', ['long-outage']],
   ['1m', []],
-])('without requests, maxOutage %s limits the time without a ready pod', (maxOutage, causes) => {
+] as const)('without requests, maxOutage %s limits the time without a ready pod', (maxOutage, causes) => {
   const { findings } = check([web({}, {}, slow)], 'pod-loss', { maxOutage, timeout: '2m' })
   expect(findings.map(({ cause }) => cause)).toEqual(causes)
+})
+
+test('an experiment is not blamed for a restart that also happens without it', () => {
+  const crashing = web({ replicas: 1 }, {}, { ...script('sleep 100; exit 1'), readinessProbe: undefined })
+  expect(check([crashing], 'control-plane-outage')).toMatchObject({
+    status: 'failed',
+    findings: [{ property: 'ready', cause: 'restarts', message: expect.stringContaining('without any disruption') }],
+  })
+})
+
+test('a workload whose failure to become ready is suppressed was not tested', () => {
+  const manifests = [web({}, {}, { image: 'registry.invalid/web' }), cronJob('true')]
+  const { status, workloads } = check(manifests, 'deploy', { suppress: [{ object: 'Deployment/default/web' }] })
+  expect(status).toBe('passed')
+  expect(workloads).toContainEqual({ object: 'Deployment/default/web', results: { deploy: 'untested' } })
 })

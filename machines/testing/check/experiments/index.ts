@@ -5,6 +5,7 @@ import type { ExperimentName } from '#cluster/options/check-settings'
 import type { RunResult } from '../../engine/verdict.ts'
 import { type Baseline, runCheckScript } from '../baseline.ts'
 import { CannotActError, type Experiment, ExperimentRun } from '../experiment-run.ts'
+import { checkSpontaneousRestarts } from '../properties.ts'
 import type { ExperimentJob } from '../types.ts'
 import { consecutiveDrains, controlPlaneOutage, drain, nodeLoss, zoneLoss } from './infrastructure.ts'
 import { configChange, deploy, reapply, teardown } from './lifecycle.ts'
@@ -77,6 +78,7 @@ function perform({ traffic, keepsPods, disrupt, properties }: Experiment, run: E
   disrupt(run)
   run.monitor.stopTraffic()
   for (const check of properties) check(run)
+  checkSpontaneousRestarts(run)
 }
 
 function explainObstacle(error: unknown, description: string): string | undefined {

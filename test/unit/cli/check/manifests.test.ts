@@ -1,4 +1,4 @@
-import { readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { JSDOM } from 'jsdom'
 import { beforeAll, expect, test } from 'vitest'
@@ -77,7 +77,7 @@ test('an experiment from the config file that cannot act is inconclusive in ever
 })
 
 test('checkManifests gives the position in YAML text', () => {
-  const { findings } = checkManifests(`\n${UNPULLABLE}`, { file: 'web.yaml', experiments: [], timeout: '10s' })
+  const { findings } = checkManifests(`\n${UNPULLABLE}`, { file: 'web.yaml', experiments: ['deploy'], timeout: '10s' })
   expect(findings).toMatchObject([{ file: 'web.yaml', line: 2 }])
 })
 
@@ -135,4 +135,23 @@ test.each([
   ['invalid.yaml:6:', [write('invalid.yaml', WEB_DEPLOYMENT_YAML.replace('2', '-2').replaceAll('web', 'api'))]],
 ])('rejects invalid input: %s', async (message, args) => {
   expect(await check(recreate, ...args)).toMatchObject({ code: 2, err: expect.stringContaining(message) })
+})
+
+test.each([
+  ['a missing input', 'missing.yaml', () => [join(directory, 'missing.yaml')]],
+  [
+    'no experiments',
+    'at least one experiment',
+    () => [recreate, '--config', write('none.yaml', 'check: { experiments: [] }')],
+  ],
+  ['an API-only cluster', 'needs nodes with kubelets', () => [recreate, '--api-only']],
+])('%s is invalid input, and leaves no stale report', async (_name, message, getArgs) => {
+  const stale = {
+    junit: write('old.xml', '<?xml?><testsuites/>'),
+    sarif: write('old.sarif', '{}'),
+    report: write('old.html', 'PASS'),
+  }
+  const flags = Object.entries(stale).map(([flag, file]) => `--${flag}=${file}`)
+  expect(await check(...getArgs(), ...flags)).toMatchObject({ code: 2, err: expect.stringContaining(message) })
+  expect(Object.values(stale).filter((file) => existsSync(file))).toEqual([])
 })

@@ -61,8 +61,11 @@ items:
 - { apiVersion: v1, kind: Pod, metadata: { name: web }, spec: { containers: [{ name: c, image: nginx }] } }
 `,
     )
-    const { out, code } = await runCliCommand(runCommand(), '--from', dump, '--until', 'pod/web=Ready')
+    const report = join(directory, 'dump.html')
+    const args = ['--from', dump, '--until', 'pod/web=Ready', '--report', report]
+    const { out, code } = await runCliCommand(runCommand(), ...args)
     expect(code).toBe(0)
+    expect(out).toContain(`Inspect: ${report} (cluster dump)`)
     expect(out).toMatch(/^a\.example\.com +Ready/m)
     expect((await runCliCommand(runCommand())).err).toContain('nothing to run')
     expect((await runCliCommand(runCommand(), '--from', web)).err).toContain('The dump contains no Node.')

@@ -42,6 +42,11 @@ test.each([
   expect(filterText(`got ${text}.`)).toBe('got <redacted>.')
 })
 
+test('removes a Secret value whose whitespace a shell has collapsed', () => {
+  learnSecret('one  two\tthree', 'ab\ncd')
+  expect(filterText('got one two three, ab cd.')).toBe('got <redacted>, <redacted>.')
+})
+
 test('removes overlapping values and each line of a value, and can be applied twice', () => {
   learnSecret('abc-123', '123-xyz', 'first line\nsecond line', 'dact')
   expect(filterText(filterText('abc-123-xyz, second line'))).toBe('<redacted>, <redacted>')
