@@ -73,10 +73,12 @@ test('an autoscaler is inactive if one of its metrics lacks a request', () => {
   expect(findings).toMatchObject([{ cause: 'inactive', severity: 'warning' }])
 })
 
-test('a scheduling failure that was overcome is not the cause', () => {
+test('a scheduling failure that was overcome is neither the cause nor evidence', () => {
   const blocker = pod('blocker', { restartPolicy: 'Never' }, { ...script('sleep 5'), ...requesting('3') })
   const unready = web({ replicas: 1 }, {}, { ...requesting('3'), readinessProbe: { tcpSocket: { port: 81 } } })
-  expect(check([blocker, unready]).findings).toMatchObject([{ cause: 'readiness-probe' }])
+  const { findings } = check([blocker, unready])
+  expect(findings).toMatchObject([{ cause: 'readiness-probe' }])
+  expect(findings[0]?.evidence.join()).not.toContain('FailedScheduling')
 })
 
 test('only a Deployment gets a patch for its skew', () => {
