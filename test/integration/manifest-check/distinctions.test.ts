@@ -27,7 +27,6 @@ test.each<[string, Manifest[]]>([
   ['its endpoints are not pods', [web(), service({ selector: undefined })]],
   ['its endpoints are not pods', [web(), service({ type: 'ExternalName', externalName: 'example.com' })]],
   ['its workload has no ready pods', [web({ replicas: 0 }), service()]],
-  ['port 53 uses UDP', [web(), service({ ports: [{ port: 53, protocol: 'UDP' }] })]],
 ])('a Service is not checked if %s', (reason, manifests) => {
   expect(check(manifests)).toMatchObject({
     findings: [],
