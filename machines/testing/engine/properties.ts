@@ -44,6 +44,11 @@ export class Condition implements Reads {
     cluster.reader.readEachRevisionAfter(this.readsObjects ? revision : Infinity, evaluateOnce)
   }
 
+  /** Makes the next evaluation see only the state at that time. */
+  skipHistory(): void {
+    this.revision = Infinity
+  }
+
   describe(remark: string): DiagnosticInput {
     const { kind, name, object } = this
     return { kind, property: name, object, message: `${kind}: ${name} (${remark})` }
@@ -101,6 +106,7 @@ export class Goal {
 
   restart(): void {
     this.window = undefined
+    this.condition.skipHistory()
   }
 
   /**
@@ -117,7 +123,7 @@ export class Goal {
     condition.evaluate(cluster, names, (result) => {
       const holds = result === true && !isStale()
       if (holds && now <= deadlineMs) this.window ??= new StabilityWindow(cluster, wait.stableForMs)
-      if (!holds && wait.stableForMs !== 0) this.restart()
+      if (!holds && wait.stableForMs !== 0) this.window = undefined
     })
     if (this.window === undefined) {
       if (now < deadlineMs) return false

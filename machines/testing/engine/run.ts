@@ -391,11 +391,11 @@ export class TestRun {
     const { cluster } = this
     const { within, stableForMs } = resolveWait('', {}, this.options)
     const findBlockers = (): readonly string[] => findConvergenceBlockers(cluster)
-    const { problems, workloads } = awaitReadiness(cluster, { within, stableFor: stableForMs, findBlockers })
+    const { problems, workloads, isStale } = awaitReadiness(cluster, { within, stableFor: stableForMs, findBlockers })
     this.countCheck('settles')
     const unready = workloads.find(({ ready }) => !ready)?.object
     if (problems.length > 0)
-      throw new WaitTimeoutError(`the cluster did not settle within ${within}`, cluster, problems, unready)
+      throw new WaitTimeoutError(`the cluster did not settle within ${within}`, cluster, problems, unready, isStale)
   }
 }
 

@@ -244,6 +244,16 @@ describe('eventually', () => {
     expect(status).toBe('failed')
   })
 
+  test('without a window is not met by a state from before a triggered fault', () => {
+    const start = { request: { verb: 'update', resource: 'leases', namespace: 'kube-node-lease' } } as const
+    const { failures } = runBody((s) => {
+      s.faults.inject({ kind: 'power', host: 'node-1', start, duration: '90s' })
+      s.always('keeps the run going', () => true)
+      s.eventually('web recovers', isAvailable, { within: 0, stableFor: 0 })
+    })
+    expect(failures).toMatchObject([{ property: 'web recovers' }])
+  })
+
   test('on a workload is inconclusive without a controller manager', () => {
     const runWithoutControllers = (condition: (cluster: Cluster) => boolean) =>
       runBody((s) => {
@@ -328,6 +338,9 @@ describe('eventually', () => {
         s.waitForReady({ within: '20s' })
       })
       expect(status).toBe('inconclusive')
+    })
+    test('is inconclusive for settles too', () => {
+      expect(runBody((s) => startOutage(s.faults), { settles: true, within: '20s' }).status).toBe('inconclusive')
     })
     test('is not failed by a stale status', () => {
       expect(runInOutage((c) => !isAvailable(c)).status).toBe('inconclusive')
