@@ -25,6 +25,12 @@ export class StorageUnavailableError extends Error {
 
 const HEARTBEAT_KEY_PATTERN = /^\/registry\/(leases|events|masterleases)\//
 
+/** Anything else would match no object, and so pass for its absence. */
+function requireNamespaceName(namespace: unknown): void {
+  if (typeof namespace !== 'string')
+    throw new UsageError("the namespace must be a string, as in object('pods', 'web', 'shop')")
+}
+
 export class ObjectReader {
   private readonly system: ActorSystem
   private readonly options: ClusterOptions
@@ -88,8 +94,7 @@ export class ObjectReader {
   /** @param namespace Ignored for a cluster-scoped resource, as by kubectl. Default: all namespaces. */
   list(resource: string | ResourceInfo, namespace?: string): ApiObject[] {
     const resourceInfo = this.resolve(resource)
-    if (typeof (namespace ?? '') !== 'string')
-      throw new UsageError("the namespace must be a string: get('pods', 'shop')")
+    requireNamespaceName(namespace ?? '')
     const scope = resourceInfo.namespaced ? namespace : undefined
     const objects = usesExternalEtcd(this.options)
       ? listCachedObjects(this.requireCache(), resourceInfo, scope)
@@ -99,6 +104,7 @@ export class ObjectReader {
 
   find(resource: string | ResourceInfo, name: string, namespace = 'default'): ApiObject | undefined {
     const resourceInfo = this.resolve(resource)
+    requireNamespaceName(namespace)
     const path = resourceInfo.namespaced ? `${namespace}/${name}` : name
     return usesExternalEtcd(this.options)
       ? listCachedObjects(this.requireCache(), resourceInfo).get(path)

@@ -49,6 +49,13 @@ export class Condition implements Reads {
     this.revision = Infinity
   }
 
+  /** Why the status that the condition reads cannot be trusted at present, if so. */
+  findStaleness({ problem, isControllerManagerSilent }: StatusFreshness): string | undefined {
+    if (!this.readsObjects) return undefined
+    const lacksControllers = this.readsControlledStatus && isControllerManagerSilent
+    return problem ?? (lacksControllers ? 'no controller manager is leading, so the status is stale' : undefined)
+  }
+
   describe(remark: string): DiagnosticInput {
     const { kind, name, object } = this
     return { kind, property: name, object, message: `${kind}: ${name} (${remark})` }
@@ -131,15 +138,13 @@ export class Goal {
     }
     if (!this.window.hasEnded(freshness)) return false
     if (!condition.readsObjects || wait.stableForMs === 0) return true
-    if (wait.stableForMs === undefined && freshness.silentNode !== undefined) throw this.createStaleError(freshness)
-    if (wait.stableForMs === undefined && condition.readsControlledStatus && freshness.isControllerManagerSilent)
-      throw this.createStaleError({ problem: 'no controller manager is leading, so the status is stale' })
+    if (wait.stableForMs === undefined && condition.findStaleness(freshness)) throw this.createStaleError(freshness)
     // A short window may end before the next write shows that the control plane works.
     return freshness.confirmedAtMs > -Infinity
   }
 
-  private createStaleError({ problem = '' }: Pick<StatusFreshness, 'problem'>): RunEndedError {
-    return new RunEndedError('inconclusive', this.condition.describe(problem))
+  private createStaleError(freshness: StatusFreshness): RunEndedError {
+    return new RunEndedError('inconclusive', this.condition.describe(this.condition.findStaleness(freshness) ?? ''))
   }
 
   private createTimeoutError(): RunEndedError {

@@ -253,17 +253,19 @@ export class TestRun {
     // With nothing to decide, the run does not wait for its faults to end.
     if (invariants.length === 0 && !hasGoals) return
     const { stableForMs } = resolveWait('', {}, this.options)
-    let staleness: string | undefined
+    let staleness: readonly DiagnosticInput[] = []
     let window: StabilityWindow | undefined
     this.awaitGoals((freshness, startMs) => {
       if (invariants.length === 0) return true
       if (window?.sinceMs !== startMs) window = new StabilityWindow(cluster, stableForMs)
       if (!window.hasEnded(freshness)) return false
-      staleness = freshness.problem
+      staleness = invariants.flatMap((condition) => {
+        const problem = condition.findStaleness(freshness)
+        return problem === undefined ? [] : [condition.describe(problem)]
+      })
       return true
     })
-    for (const condition of invariants)
-      if (condition.readsObjects && staleness) this.report('warning', condition.describe(staleness))
+    for (const warning of staleness) this.report('warning', warning)
     this.closedAtMs = cluster.now
   }
 

@@ -183,7 +183,7 @@ export class UserCodeMonitor {
         const wasCalled = this.errors.has(formatReconcile(name))
         return toUse(
           `the ${name} controller reconciled nothing`,
-          wasCalled ? undefined : `create or change ${resource}`,
+          wasCalled ? undefined : `create or change ${resource}, and install the CRD of each kind that it watches`,
         )
       }),
       ...this.webhooks.map((name) =>

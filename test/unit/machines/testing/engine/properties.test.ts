@@ -262,6 +262,11 @@ describe('eventually', () => {
       })
     expect(runWithoutControllers(isAvailable).inconclusive[0]?.message).toContain('no controller manager')
     expect(runWithoutControllers((c) => c.exists('ns', 'default')).status).toBe('passed')
+    const { warnings } = runBody((s) => {
+      s.faults.stop('kube-controller-manager/cp-1')
+      s.always('x', isAvailable)
+    })
+    expect(warnings[0]?.message).toContain('no controller manager')
   })
 
   test('notices the loss of every node', () => {
