@@ -19,7 +19,7 @@ export const createStrictModeOption = () =>
   new Option('--strict', 'exit with code 2 if a feature is used that is not modelled')
 
 /** Returns one error message if `--strict` rejects these assumptions, otherwise none. */
-export function findStrictModeErrors(
+function findStrictModeErrors(
   assumptions: readonly SimulatorAssumption[],
   { strict }: StrictModeFlag,
 ): readonly string[] {

@@ -104,9 +104,16 @@ export class StatusFreshness {
     if (this.silentNode !== undefined) this.nodeLossPendingUntilMs = nowMs + NODE_CHECK_INTERVAL_MS + STATUS_LAG_MS
   }
 
-  /** Why the status cannot be trusted at present, if so. */
-  get problem(): string | undefined {
-    if (this.isStale) return 'the control plane cannot write, so the status is stale'
-    return this.silentNode && `Node ${this.silentNode} sends no heartbeats but is still Ready, so the status is stale`
+  /**
+   * Returns why the status cannot be trusted at present, if so.
+   *
+   * @param needsControllers Whether the controller manager maintains the status in question.
+   */
+  findProblem(needsControllers: boolean): string | undefined {
+    const { isStale, silentNode, isControllerManagerSilent } = this
+    if (isStale) return 'the control plane cannot write, so the status is stale'
+    if (silentNode) return `Node ${silentNode} sends no heartbeats but is still Ready, so the status is stale`
+    if (needsControllers && isControllerManagerSilent) return 'no controller manager is leading, so the status is stale'
+    return undefined
   }
 }

@@ -107,7 +107,9 @@ export function awaitReadiness(cluster: ObservedCluster, query: ReadinessQuery =
     freshness.update(now)
     observeWorkloads(now)
     if (mayStillChange(now)) return false
-    staleness = freshness.isStale || (windowMs === undefined && unstable.length === 0) ? freshness.problem : undefined
+    const needsControllers = observations.some(({ workload }) => workload.object.kind !== 'Pod')
+    const wouldPass = windowMs === undefined && unstable.length === 0
+    staleness = freshness.isStale || wouldPass ? freshness.findProblem(needsControllers) : undefined
     blockers = [
       ...(staleness ? [`Readiness is unknown: ${staleness}`] : []),
       ...(only !== undefined && observations.length === 0 ? [`${only} does not exist`] : []),

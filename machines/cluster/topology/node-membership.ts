@@ -65,7 +65,7 @@ function requireNamed<T extends { readonly name: string }>(kind: string, name: s
 }
 export const requireWorker = (cluster: ClusterHosts, name: string): WorkerHost =>
   requireNamed('worker', name, listWorkers(cluster))
-export const requireZone = ({ options }: ClusterHosts, zone: string): string =>
+const requireZone = ({ options }: ClusterHosts, zone: string): string =>
   requireNamed(
     'zone',
     zone,

@@ -3,7 +3,6 @@ import type { Cluster } from '#cluster/cluster'
 import { HookFailedError, type InstallSteps, ManifestRejectedError } from '#cluster/install'
 import { listWorkloads } from '#cluster/queries/readiness'
 import { diagnoseUnready } from './diagnose.ts'
-import type { ExperimentRun } from './experiment-run.ts'
 import type { Violation } from './types.ts'
 
 export function runInstallSteps(cluster: Cluster, steps: InstallSteps): readonly Violation[] {
@@ -26,7 +25,10 @@ export function runInstallSteps(cluster: Cluster, steps: InstallSteps): readonly
 }
 
 /** These writes are the user's own manifests, so their rejection is a finding. */
-export function runLaterInstallSteps({ cluster, violations, description }: ExperimentRun, steps: InstallSteps): void {
+export function runLaterInstallSteps(
+  { cluster, violations, description }: { cluster: Cluster; violations: Violation[]; description: string },
+  steps: InstallSteps,
+): void {
   try {
     violations.push(...runInstallSteps(cluster, steps))
   } catch (error) {

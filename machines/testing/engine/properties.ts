@@ -50,10 +50,8 @@ export class Condition implements Reads {
   }
 
   /** Why the status that the condition reads cannot be trusted at present, if so. */
-  findStaleness({ problem, isControllerManagerSilent }: StatusFreshness): string | undefined {
-    if (!this.readsObjects) return undefined
-    const lacksControllers = this.readsControlledStatus && isControllerManagerSilent
-    return problem ?? (lacksControllers ? 'no controller manager is leading, so the status is stale' : undefined)
+  findStaleness(freshness: StatusFreshness): string | undefined {
+    return this.readsObjects ? freshness.findProblem(this.readsControlledStatus) : undefined
   }
 
   describe(remark: string): DiagnosticInput {

@@ -221,6 +221,7 @@ export class TestRun {
       if (isFaultUnderWay) return false
       if (startMs === undefined) {
         startMs = cluster.now
+        undecided = undefined
         for (const goal of allGoals) {
           goals.add(goal)
           goal.restart()

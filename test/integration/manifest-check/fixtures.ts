@@ -1,7 +1,7 @@
 /** Builders for small inputs. Unless changed, each describes a sound application named `web`. */
 import type { Finding } from '#testing/index'
 
-export const labels = { app: 'web' }
+const labels = { app: 'web' }
 export const selector = { matchLabels: labels }
 export const object = (apiVersion: string, kind: string, spec: object, metadata = {}) => ({
   apiVersion,
@@ -9,7 +9,7 @@ export const object = (apiVersion: string, kind: string, spec: object, metadata 
   metadata: { name: 'web', ...metadata },
   spec,
 })
-export const server = {
+const server = {
   name: 'web',
   image: 'nginx',
   ports: [{ containerPort: 80 }],
@@ -67,7 +67,7 @@ export const waiting = web(
 )
 export const abrupt = web({ replicas: 4 }, {}, { lifecycle: undefined })
 
-export const idle = script('sleep 9999')
+const idle = script('sleep 9999')
 export const pod = (name: string, spec = {}, container = {}) =>
   object(
     'v1',

@@ -12,7 +12,7 @@ import type { Step } from './case.ts'
 import { evaluate, type State } from './state.ts'
 
 /** A state is repeated at each multiple of this, so conditions on time must change only then. */
-export const TICK_MS = 100
+const TICK_MS = 100
 const RECORDED_KINDS = ['ConfigMap', 'Deployment', 'Namespace', 'Node', 'Pod']
 const STORAGE_PROCESSES = ['etcd/cp-1', 'kube-apiserver/cp-1']
 

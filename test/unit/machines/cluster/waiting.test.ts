@@ -36,7 +36,7 @@ test.each([
 test('a node is silent after 30 s without a heartbeat, and its loss is pending for 15 s after each check', () => {
   const early = startWait()
   early.writeAt(29_999)
-  expect(early.freshness.problem).toBeUndefined()
+  expect(early.freshness.findProblem(false)).toBeUndefined()
   const { freshness, writeAt } = startWait()
   writeAt(30_000)
   writeAt(34_999)

@@ -32,6 +32,7 @@ test('healthy workloads of every kind become ready, and only top-level ones are 
     workload('Pod', once('sleep 40')),
   )
   expect(awaitReadiness(cluster, { within: '30s' })).toEqual({
+    isStale: false,
     problems: [],
     unchecked: new Map(),
     workloads: [...SETS, 'Job', 'Pod'].map((kind) => ({

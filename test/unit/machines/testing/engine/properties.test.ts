@@ -267,6 +267,11 @@ describe('eventually', () => {
       s.always('x', isAvailable)
     })
     expect(warnings[0]?.message).toContain('no controller manager')
+    const waited = runBody((s) => {
+      s.faults.stop('kube-controller-manager/cp-1')
+      s.waitForReady({ within: '1s' })
+    })
+    expect(waited.status).toBe('inconclusive')
   })
 
   test('notices the loss of every node', () => {
