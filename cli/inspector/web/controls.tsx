@@ -29,6 +29,8 @@ function FaultPicker({ menu, send }: { menu: FaultMenu; send: (command: Inspecto
             <option key={kind.name}>{kind.name}</option>
           ))}
         </select>
+      </p>
+      <p>
         <input ref={input} aria-label="Arguments" placeholder={usage || 'name=value'} />
         <button onClick={inject}>Inject</button>
       </p>
