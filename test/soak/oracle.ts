@@ -7,12 +7,12 @@ import { stripVTControlCharacters } from 'node:util'
 import type { JsonAssertionResult, JsonTestResults } from 'vitest/reporters'
 import { formatScenarioModule } from '../integration/oracle/case.ts'
 import { expectSearch, isAccepted, parseVitestError, toSearchOptions } from '../integration/oracle/expectations.ts'
-import { generateCase, THEME_COUNT } from '../integration/oracle/generate.ts'
+import { CYCLE_LENGTH, generateCase, THEME_COUNT } from '../integration/oracle/generate.ts'
 import type { SoakTotals } from './outcome.ts'
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url))
 /** Each batch gets a new process, because the CLI keeps every scenario module that it has loaded. */
-const BATCH_SIZE = 250
+const BATCH_SIZE = CYCLE_LENGTH
 
 export function compareWithOracle(outcome: SoakTotals, folder: string, first: number, last: number): void {
   compareScenarioTests(outcome, folder, first)

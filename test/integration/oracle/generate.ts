@@ -193,10 +193,12 @@ const THEMES: readonly Arbitrary<OracleCase>[] = [
 const SLOW_THEME = theme(concat(stopControllers, loseNode, eventually(nodeIsReady, defaultWindow)), unsetWindow)
 
 export const THEME_COUNT = THEMES.length
+/** Any this many consecutive cases use every theme. The slow one has the multiples of this number. */
+export const CYCLE_LENGTH = 10 * THEME_COUNT
 
 /** Returns the case with this number, which is always the same. */
 export function generateCase(index: number): OracleCase {
-  const arbitrary = index % (10 * THEMES.length) === 0 ? SLOW_THEME : THEMES[index % THEMES.length]
+  const arbitrary = index % CYCLE_LENGTH === 0 ? SLOW_THEME : THEMES[index % THEMES.length]
   const [testCase] = fc.sample(arbitrary as Arbitrary<OracleCase>, { seed: index, numRuns: 1, unbiased: true })
   return JSON.parse(JSON.stringify(testCase)) as OracleCase
 }

@@ -10,7 +10,7 @@ import { createTempDirectory } from '#test/unit/cli/helpers'
 import { formatScenarioModule, type OracleCase } from './case.ts'
 import { isAccepted } from './expectations.ts'
 import { BOOTING_FRONT_ENDS, type Comparison, compareRunScenario, loadCase } from './front-ends.ts'
-import { generateCase, THEME_COUNT } from './generate.ts'
+import { CYCLE_LENGTH, generateCase, THEME_COUNT } from './generate.ts'
 import { RULES } from './oracle.ts'
 
 const SAMPLE = [0, 2 * THEME_COUNT - 1]
@@ -53,7 +53,9 @@ test.each(indexes)('case %i', async (index) => {
   if (disagreements.length > 0) expect.fail([...disagreements, ...description].join('\n'))
 })
 
-test.runIf(indexes.length >= 2 * THEME_COUNT)('the cases reach every rule, and few of them are ambiguous', () => {
+const usesEveryTheme = indexes.length >= 2 * THEME_COUNT && indexes.some((index) => index % CYCLE_LENGTH === 0)
+
+test.runIf(usesEveryTheme)('the cases reach every rule, and few of them are ambiguous', () => {
   const expectations = comparisons.map(({ expected }) => expected)
   const getShare = (...statuses: readonly string[]): number =>
     expectations.filter(({ outcomes }) => statuses.some((each) => outcomes.every(({ status }) => status === each)))
