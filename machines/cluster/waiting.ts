@@ -74,19 +74,25 @@ export class StatusFreshness {
   private readonly reader: ObjectReader
   private readonly startMs: number
   private revision: number
+  /** The control plane may have frozen before the wait began. */
+  private lastWriteMs: number
   private readonly samples: { readonly atMs: number; readonly revision: number }[] = []
 
   constructor(reader: ObjectReader, startMs: number) {
     this.reader = reader
     this.startMs = startMs
     this.revision = reader.revision
+    this.lastWriteMs = Math.min(startMs, reader.lastRenewalMs ?? startMs)
   }
 
   update(nowMs: number): void {
     const { revision, isServing } = this.reader
-    if (revision !== this.revision && nowMs > this.startMs + IN_FLIGHT_MS) this.confirmedAtMs = nowMs
+    if (revision !== this.revision) {
+      if (nowMs > this.startMs + IN_FLIGHT_MS) this.confirmedAtMs = nowMs
+      this.lastWriteMs = Math.max(this.startMs, this.confirmedAtMs)
+    }
     this.revision = revision
-    this.isStale = !isServing || nowMs - Math.max(this.startMs, this.confirmedAtMs) > MAX_WRITE_GAP_MS
+    this.isStale = !isServing || nowMs - this.lastWriteMs > MAX_WRITE_GAP_MS
     if (nowMs - (this.samples.at(-1)?.atMs ?? -Infinity) >= NODE_CHECK_INTERVAL_MS) this.checkLeases(nowMs)
   }
 

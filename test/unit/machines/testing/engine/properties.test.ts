@@ -330,6 +330,15 @@ describe('eventually', () => {
         s.eventually('x', condition, { within: '20s', stableFor })
       })
 
+    test.each([true, false])('counts the outage before the wait, if the stored status makes it %s', (isTrue) => {
+      const { status } = runBody((s) => {
+        startOutage(s.faults)
+        s.run('20s')
+        s.eventually('x', (c) => isAvailable(c) === isTrue, { within: '2s', stableFor: 0 })
+      })
+      expect(status).toBe('inconclusive')
+    })
+
     test.each([undefined, '2s'] as const)('is inconclusive on objects with the window %s', (stableFor) => {
       expect(runInOutage(isAvailable, stableFor)).toMatchObject({
         status: 'inconclusive',
