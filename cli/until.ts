@@ -1,13 +1,19 @@
 /** Implements `--until` and `--for`, the conditions that `orrery run` waits for after applying manifests. */
 
 import { findResourceByAlias } from '#api/schema/schema'
-import { type Cluster, WaitTimeoutError } from '#cluster/cluster'
+import type { Cluster } from '#cluster/cluster'
 import { describeMissingObjects, HookFailedError } from '#cluster/install'
-import { awaitReadiness, type ClusterReadiness, type WorkloadStatus } from '#cluster/queries/readiness'
+import {
+  awaitReadiness,
+  type ClusterReadiness,
+  diagnoseWorkloads,
+  type WorkloadStatus,
+} from '#cluster/queries/readiness'
 import { hasTrueCondition } from '#cluster/queries/views'
 import { WORKLOAD_RESOURCES } from '#cluster/queries/workloads'
 import { toMilliseconds } from '#cluster/time'
 import { DEFAULT_WITHIN } from '#cluster/waiting'
+import { RunEndedError } from '#testing/engine/errors'
 import { type FinishedRun, runTest, type TestRun } from '#testing/engine/run'
 import { judge, type Verdict } from '#testing/engine/verdict'
 import { InvalidInputError } from './errors.ts'
@@ -35,18 +41,20 @@ export function runReadinessTest(cluster: Cluster, input: ManifestInput, flags: 
   let readiness: ClusterReadiness = { workloads: [], problems: [], unchecked: new Map() }
   const property = flags.until ?? 'ready'
   const script = (run: TestRun): void => {
-    readiness = installAndAwaitVerdict(cluster, input, flags)
-    const { workloads, problems, unchecked } = readiness
+    readiness = installAndAwaitVerdict(run, input, flags)
+    const { workloads, problems, unchecked, isStale } = readiness
     const [message, ...details] = problems
     const object = workloads.find(({ ready }) => !ready)?.object ?? null
     run.countCheck('waits')
-    if (message !== undefined) run.report('failed', { kind: 'wait', property, object, message, details })
+    const outcome = isStale ? 'inconclusive' : 'failed'
+    if (message !== undefined) run.report(outcome, { kind: 'wait', property, object, message, details })
     for (const [id, reason] of unchecked)
       run.report('warning', { kind: 'coverage', property, object: id, message: `${id} was not checked: ${reason}` })
     for (const missing of describeMissingObjects(cluster, input.manifests))
       run.report('warning', { kind: 'name', property: missing, message: missing })
   }
   const finished = runTest(cluster, script, { invariants: false, isBuiltIn: true })
+  if (finished.error instanceof RunEndedError) readiness = evaluateCurrentReadiness(cluster, flags)
   const { workloads, unchecked } = readiness
   const ready = `${workloads.filter((workload) => workload.ready).length} of ${pluralize(workloads.length, 'workload')} ready`
   return {
@@ -74,7 +82,8 @@ export function recordReadinessRun(
 }
 
 /** A failed hook ends the run with a failing verdict. */
-function installAndAwaitVerdict(cluster: Cluster, input: ManifestInput, flags: ReadinessWaitFlags): ClusterReadiness {
+function installAndAwaitVerdict(run: TestRun, input: ManifestInput, flags: ReadinessWaitFlags): ClusterReadiness {
+  const { cluster } = run
   try {
     applyManifestInput(cluster, input)
   } catch (error) {
@@ -82,7 +91,7 @@ function installAndAwaitVerdict(cluster: Cluster, input: ManifestInput, flags: R
     const verdict = evaluateCurrentReadiness(cluster, flags)
     return { ...verdict, problems: [error.message, ...verdict.problems] }
   }
-  return runUntilReadinessVerdict(cluster, flags)
+  return runUntilReadinessVerdict(run, flags)
 }
 
 /**
@@ -90,7 +99,8 @@ function installAndAwaitVerdict(cluster: Cluster, input: ManifestInput, flags: R
  *
  * @throws {InvalidInputError} When `--until` is malformed.
  */
-export function runUntilReadinessVerdict(cluster: Cluster, flags: ReadinessWaitFlags): ClusterReadiness {
+function runUntilReadinessVerdict(run: TestRun, flags: ReadinessWaitFlags): ClusterReadiness {
+  const { cluster } = run
   const { until, stableFor, for: within = toMilliseconds(DEFAULT_WITHIN) } = flags
   if (until === 'ready' || (until === undefined && flags.for === undefined))
     return awaitReadiness(cluster, { within, stableFor })
@@ -98,7 +108,7 @@ export function runUntilReadinessVerdict(cluster: Cluster, flags: ReadinessWaitF
     cluster.run(within)
     return evaluateCurrentReadiness(cluster, flags)
   }
-  const diagnosis = until === 'quiet' ? awaitQuiet(cluster, within) : awaitObject(cluster, until, within, flags)
+  const diagnosis = until === 'quiet' ? awaitQuiet(cluster, within) : awaitObject(run, until, within, flags)
   const { problems, ...state } = evaluateCurrentReadiness(cluster, flags)
   if (diagnosis !== undefined)
     return { ...state, problems: [`${until}: not within ${formatVirtualTime(within)}`, ...diagnosis] }
@@ -113,7 +123,8 @@ export function evaluateCurrentReadiness(cluster: Cluster, { stableFor }: Readin
 /** The diagnosis of a timeout, or undefined on success. */
 type TimeoutDiagnosis = readonly string[] | undefined
 
-function awaitObject(cluster: Cluster, until: string, within: number, flags: ReadinessWaitFlags): TimeoutDiagnosis {
+function awaitObject(run: TestRun, until: string, within: number, flags: ReadinessWaitFlags): TimeoutDiagnosis {
+  const { cluster } = run
   const { stableFor } = flags
   const match = /^(?:([^/=]+)\/)?([^/=]+)\/([^/=]+)(?:=([^/=]+))?$/.exec(until)
   if (match === null)
@@ -128,7 +139,9 @@ function awaitObject(cluster: Cluster, until: string, within: number, flags: Rea
     )
   if (!WORKLOAD_RESOURCES.includes(resourceInfo.name) || !/^(ready|available)$/i.test(condition)) {
     const isTrue = () => hasTrueCondition(cluster.object(kind, name, namespace), condition)
-    return awaitStableCondition(cluster, isTrue, within, stableFor)
+    run.eventually(until, isTrue, { within: `${within / 1_000}s`, stableFor: stableFor ?? 0 })
+    run.awaitGoals()
+    return undefined
   }
   const { problems } = awaitReadiness(cluster, { within, stableFor, only: `${resourceInfo.kind}/${namespace}/${name}` })
   return problems.length === 0 ? undefined : problems
@@ -140,29 +153,5 @@ function awaitQuiet(cluster: Cluster, within: number): TimeoutDiagnosis {
     if (cluster.changeCount !== writes) [writes, lastWriteMs] = [cluster.changeCount, cluster.now]
     return cluster.now - lastWriteMs >= QUIET_MS
   }
-  return awaitCondition(cluster, isQuiet, within)
-}
-
-function awaitStableCondition(
-  cluster: Cluster,
-  isTrue: () => boolean,
-  within: number,
-  stableFor = 0,
-): TimeoutDiagnosis {
-  let sinceMs: number | undefined
-  const isStable = (): boolean => {
-    sinceMs = isTrue() ? (sinceMs ?? cluster.now) : undefined
-    return sinceMs !== undefined && cluster.now >= sinceMs + stableFor
-  }
-  return awaitCondition(cluster, isStable, within + stableFor)
-}
-
-function awaitCondition(cluster: Cluster, condition: () => boolean, within: number): TimeoutDiagnosis {
-  try {
-    cluster.runUntil(condition, { within })
-    return undefined
-  } catch (error) {
-    if (error instanceof WaitTimeoutError) return error.details
-    throw error
-  }
+  return cluster.clock.advance(isQuiet, { withinMs: within }) ? undefined : diagnoseWorkloads(cluster)
 }

@@ -52,7 +52,7 @@ export const replayCommand = () =>
       const verdict = applyStrictMode(repeated?.verdict ?? judgeOperations(cluster, original, test !== undefined), {
         strict,
       })
-      const hasVerdict = test !== undefined || !verdict.ok
+      const hasVerdict = (test !== undefined && repeated?.checked !== false) || !verdict.ok
       const name = recording.failure?.name ?? original.failure?.name ?? 'replay'
       process.exitCode = getExitCode(verdict)
       if (json === true) {
@@ -93,4 +93,4 @@ function judgeOperations(cluster: Cluster, { test, failure, seed, end }: RunReco
 const formatMissingVerdict = ({ system }: Cluster, { end }: RunRecording): string =>
   system.counts.count < end.count
     ? `Stopped before the end of the recording (delivery ${end.count}), so there is no verdict.`
-    : `${colorize('yellow', 'DONE')}  the recording has no test, so nothing was checked`
+    : `${colorize('yellow', 'DONE')}  the recording has nothing to check`

@@ -1,5 +1,6 @@
 /** `orrery rules`: prints the rules that kube-proxy has written on a node. */
 import { createCluster } from '#cluster/create'
+import { awaitReadiness } from '#cluster/queries/readiness'
 import { InvalidInputError } from '../errors.ts'
 import { applyManifestInput } from '../input/apply-manifests.ts'
 import { getConfiguredProfile, withConfig } from '../input/config.ts'
@@ -7,7 +8,6 @@ import { loadInputFiles } from '../input/load.ts'
 import { createCommandWithFullClusterFlags, toClusterOptions } from '../options.ts'
 import { printDocument, printErrorLine } from '../output/terminal.ts'
 import { postToControlApi, resolveKubeconfigPath } from '../serve/control-client.ts'
-import { runUntilReadinessVerdict } from '../until.ts'
 
 export const rulesCommand = () =>
   createCommandWithFullClusterFlags('rules')
@@ -39,7 +39,7 @@ export const rulesCommand = () =>
         throw new InvalidInputError('rules takes manifests; in a scenario, use cluster.proxyRules(node)')
       const cluster = createCluster(withConfig(toClusterOptions(flags)))
       applyManifestInput(cluster, { manifests })
-      for (const problem of runUntilReadinessVerdict(cluster, {}).problems) printErrorLine(`WARN  ${problem}`)
+      for (const problem of awaitReadiness(cluster).problems) printErrorLine(`WARN  ${problem}`)
       // The last endpoints reach the rules after the EndpointSlice controller's delay and kube-proxy's sync period.
       cluster.run('5s')
       printDocument(cluster.proxyRules(node), 'text')

@@ -16,6 +16,8 @@ import { ScenarioRunner } from './run-scenario.ts'
 export interface RepeatedTest {
   readonly verdict: Verdict
   readonly recording: RunRecording
+  /** False if the run had nothing to wait for. */
+  readonly checked?: boolean
 }
 
 /**
@@ -44,7 +46,7 @@ async function runAgain(
   switch (test.kind) {
     case 'readiness': {
       const run = runReadinessTest(createCluster(restoreConfigCode(test.options)), test.input, test.flags)
-      return { verdict: run.verdict, recording: recordReadinessRun(run, test.input, test.flags) }
+      return { verdict: run.verdict, checked: run.checked, recording: recordReadinessRun(run, test.input, test.flags) }
     }
     case 'model': {
       if (file === undefined) return undefined

@@ -5,6 +5,8 @@ import type { ActorSystem } from '#runtime/actor-system'
 const OBSERVATION_INTERVAL_MS = 50
 /** The interval while there are no events either. A condition can depend on the time alone. */
 const IDLE_INTERVAL_MS = 250
+/** Without observers, `lastWriteMs` is kept to within a second, and only over the last 20 s of each run. */
+const WRITE_SAMPLING = { intervalMs: 1_000, spanMs: 20_000 }
 
 export interface AdvanceOptions {
   /** The limit in virtual time. Default: none. */
@@ -30,6 +32,7 @@ export class ClusterClock {
   private lastObservedAt = 0
   private lastObservedRevision = 0
   private hasUnobservedOperation = false
+  private lastWrite = { revision: 0, atMs: 0 }
 
   constructor(system: ActorSystem, readRevision: () => number) {
     this.system = system
@@ -46,6 +49,19 @@ export class ClusterClock {
     this.lastObservedAt = original.lastObservedAt
     this.lastObservedRevision = original.lastObservedRevision
     this.hasUnobservedOperation = original.hasUnobservedOperation
+    this.lastWrite = original.lastWrite
+  }
+
+  /** The virtual time at which the revision was last seen to change, in milliseconds. Host clocks do not affect it. */
+  get lastWriteMs(): number {
+    this.sampleRevision()
+    return this.lastWrite.atMs
+  }
+
+  private sampleRevision(): number {
+    const revision = this.readRevision()
+    if (revision !== this.lastWrite.revision) this.lastWrite = { revision, atMs: this.system.now }
+    return revision
   }
 
   /** See `Cluster.addObserver`. */
@@ -80,8 +96,17 @@ export class ClusterClock {
   }
 
   run(durationMs: number): void {
-    if (this.observers.length === 0) this.reportErrors(() => this.system.run(this.system.now + durationMs))
+    if (this.observers.length === 0) this.reportErrors(() => this.runUnobserved(this.system.now + durationMs))
     else this.advance(() => false, { withinMs: durationMs })
+  }
+
+  private runUnobserved(endMs: number): void {
+    const { system } = this
+    do {
+      const sampleAtMs = Math.max(system.now + WRITE_SAMPLING.intervalMs, endMs - WRITE_SAMPLING.spanMs)
+      system.run(Math.min(sampleAtMs, endMs))
+      this.sampleRevision()
+    } while (system.now < endMs)
   }
 
   /**
@@ -133,7 +158,7 @@ export class ClusterClock {
 
   private notifyObservers(): true {
     this.lastObservedAt = this.system.now
-    this.lastObservedRevision = this.readRevision()
+    this.lastObservedRevision = this.sampleRevision()
     this.hasUnobservedOperation = false
     for (const observer of this.observers) observer()
     return true

@@ -1,6 +1,7 @@
 /** The options and defaults that every wait shares, and the check that a status is current. See docs/guides/verdicts.md. */
 import * as v from 'valibot'
 import type { ApiObject } from '#protocol/objects'
+import type { ClusterClock } from './clock.ts'
 import { closedObject, durationSchema, parseOptions } from './options/parse.ts'
 import type { ObjectReader } from './queries/object-reader.ts'
 import { isReady } from './queries/views.ts'
@@ -63,8 +64,6 @@ const NODE_CHECK_INTERVAL_MS = 5_000
 export class StatusFreshness {
   /** Whether the control plane cannot write at present. */
   isStale = false
-  /** The time of the last write that began during the wait. */
-  confirmedAtMs = -Infinity
   /** A node that has stopped sending heartbeats but is still Ready. */
   silentNode: string | undefined
   /** Whether the controller manager has stopped renewing its Lease. */
@@ -72,32 +71,29 @@ export class StatusFreshness {
   /** Until then, the loss of a node may not have reached the status of its workloads. */
   nodeLossPendingUntilMs = -Infinity
   private readonly reader: ObjectReader
-  private readonly startMs: number
-  private revision: number
-  /** The control plane may have frozen before the wait began. */
-  private lastWriteMs: number
+  private readonly clock: ClusterClock
   private readonly samples: { readonly atMs: number; readonly revision: number }[] = []
 
-  constructor(reader: ObjectReader, startMs: number) {
+  constructor({ reader, clock }: { readonly reader: ObjectReader; readonly clock: ClusterClock }) {
     this.reader = reader
-    this.startMs = startMs
-    this.revision = reader.revision
-    this.lastWriteMs = Math.min(startMs, reader.lastRenewalMs ?? startMs)
+    this.clock = clock
+  }
+
+  /**
+   * Whether a write has shown that the control plane worked after `startMs`. A short stability window may end before
+   * one does, so a wait must go on until then, or until the status is stale.
+   */
+  isConfirmedAfter(startMs: number): boolean {
+    return this.clock.lastWriteMs > startMs + IN_FLIGHT_MS
   }
 
   update(nowMs: number): void {
-    const { revision, isServing } = this.reader
-    if (revision !== this.revision) {
-      if (nowMs > this.startMs + IN_FLIGHT_MS) this.confirmedAtMs = nowMs
-      this.lastWriteMs = Math.max(this.startMs, this.confirmedAtMs)
-    }
-    this.revision = revision
-    this.isStale = !isServing || nowMs - this.lastWriteMs > MAX_WRITE_GAP_MS
+    this.isStale = !this.reader.isServing || nowMs - this.clock.lastWriteMs > MAX_WRITE_GAP_MS
     if (nowMs - (this.samples.at(-1)?.atMs ?? -Infinity) >= NODE_CHECK_INTERVAL_MS) this.checkLeases(nowMs)
   }
 
   private checkLeases(nowMs: number): void {
-    this.samples.push({ atMs: nowMs, revision: this.revision })
+    this.samples.push({ atMs: nowMs, revision: this.reader.revision })
     const earlier = this.samples.findLast(({ atMs }) => atMs <= nowMs - SILENT_NODE_MS)
     if (earlier === undefined) return
     const { reader } = this

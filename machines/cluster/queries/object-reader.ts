@@ -1,10 +1,9 @@
 /** Reads the last committed state of a cluster's objects, without API requests. */
 import { type ApiProfile, findResourceByAlias, findResourceByName, type ResourceInfo } from '#api/schema/schema'
-import { parseTime } from '#base/time/time'
 import type { MvccStore } from '#control-plane/etcd/mvcc/store'
 import { getServedResources } from '#control-plane/kube-apiserver/served-resources'
 import type { WatchCache } from '#control-plane/kube-apiserver/watch-cache/watch-cache'
-import type { ApiObject, Lease } from '#protocol/objects'
+import type { ApiObject } from '#protocol/objects'
 import type { ActorSystem } from '#runtime/actor-system'
 import type { Address } from '#runtime/contract'
 import type { ClusterOptions } from '../options/options.ts'
@@ -69,13 +68,6 @@ export class ObjectReader {
   /** False while no API server has reached an external etcd. `list` and `find` then throw. */
   get isReadable(): boolean {
     return !usesExternalEtcd(this.options) || this.cache !== undefined
-  }
-
-  /** The virtual time of the latest renewal of any Lease, in milliseconds. Undefined if there is none to read. */
-  get lastRenewalMs(): number | undefined {
-    const leases: Lease[] = this.isReadable ? this.list('leases') : []
-    const times = leases.map(({ spec }) => parseTime(spec?.renewTime ?? '')).filter(Number.isFinite)
-    return times.length === 0 ? undefined : times.reduce((a, b) => Math.max(a, b)) - this.options.epochMs
   }
 
   get changeCount(): number {

@@ -73,10 +73,11 @@ const KINDS_WITH_READINESS = /^(Node|Pod|Job|Deployment|ReplicationController|(R
 export function awaitReadiness(cluster: ObservedCluster, query: ReadinessQuery = {}): ClusterReadiness {
   const { only, findBlockers = () => [], within, stableFor } = query
   const { withinMs, stableForMs: windowMs } = resolveWait('', { within, stableFor })
-  const deadlineMs = cluster.now + withinMs
+  const startMs = cluster.now
+  const deadlineMs = startMs + withinMs
   // Controllers get one window to create workloads that do not exist yet.
-  const earliestMs = cluster.now + (windowMs ?? MIN_WINDOW_MS)
-  const freshness = new StatusFreshness(cluster.reader, cluster.now)
+  const earliestMs = startMs + (windowMs ?? MIN_WINDOW_MS)
+  const freshness = new StatusFreshness(cluster)
   let observations: readonly Observation[] = []
   let observedVersion = ''
   let unstable: readonly Observation[] = []
@@ -100,7 +101,8 @@ export function awaitReadiness(cluster: ObservedCluster, query: ReadinessQuery =
     const awaitsNodeLoss =
       windowMs === undefined && now < Math.min(freshness.nodeLossPendingUntilMs, earliestMs + MAX_WINDOW_MS)
     if (unstable.length > 0) return now < deadlineMs || isInWindow || awaitsNewJob
-    return now < earliestMs || awaitsNewJob || awaitsNodeLoss
+    const awaitsWrite = windowMs !== 0 && !freshness.isConfirmedAfter(startMs) && !freshness.isStale
+    return now < earliestMs || awaitsNewJob || awaitsNodeLoss || awaitsWrite
   }
   const isDecided = (): boolean => {
     const { now } = cluster

@@ -38,6 +38,7 @@ export interface Reads {
 }
 
 const CONTROLLED_GROUPS = ['apps', 'batch', 'autoscaling', 'policy', 'discovery.k8s.io']
+const CONTROLLED_CORE_KINDS = /^(ReplicationController|Endpoints|ResourceQuota|PersistentVolume(Claim)?)$/
 const WEBHOOK_CONFIGURATIONS = ['mutatingwebhookconfigurations', 'validatingwebhookconfigurations']
 
 export class NameTracker implements QueryListener {
@@ -86,7 +87,7 @@ export class NameTracker implements QueryListener {
     const { reads } = this
     if (reads !== undefined) {
       reads.readsObjects = true
-      reads.readsControlledStatus ||= CONTROLLED_GROUPS.includes(resource.group)
+      reads.readsControlledStatus ||= hasControlledStatus(resource)
       if (name !== undefined) reads.object = formatId({ resource, namespace: scope, name })
     }
     if (this.outer !== undefined) return this.outer.onQuery(resource, namespace, name, outcome)
@@ -255,6 +256,9 @@ export class NameTracker implements QueryListener {
     return this.cluster.reader.resolve(resource)
   }
 }
+
+const hasControlledStatus = ({ group, kind }: ResourceInfo): boolean =>
+  group === '' ? CONTROLLED_CORE_KINDS.test(kind) : CONTROLLED_GROUPS.includes(group)
 
 const formatId = ({ resource, namespace, name }: NamedObject): string =>
   formatObjectId(resource.kind, namespace === undefined ? { name } : { name, namespace })

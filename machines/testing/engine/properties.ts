@@ -137,8 +137,7 @@ export class Goal {
     if (!this.window.hasEnded(freshness)) return false
     if (!condition.readsObjects || wait.stableForMs === 0) return true
     if (wait.stableForMs === undefined && condition.findStaleness(freshness)) throw this.createStaleError(freshness)
-    // A short window may end before the next write shows that the control plane works.
-    return freshness.confirmedAtMs > -Infinity
+    return freshness.isConfirmedAfter(startMs)
   }
 
   private createStaleError(freshness: StatusFreshness): RunEndedError {

@@ -195,7 +195,7 @@ export class TestRun {
    */
   awaitGoals(isAlsoDone: (freshness: StatusFreshness, startMs: number) => boolean = () => true): void {
     const { cluster, goals, names } = this
-    const freshness = new StatusFreshness(cluster.reader, cluster.now)
+    const freshness = new StatusFreshness(cluster)
     const allGoals = [...goals]
     let startedFaults = 0
     let startMs: number | undefined

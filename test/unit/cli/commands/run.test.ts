@@ -50,6 +50,39 @@ describe('manifests', () => {
     })
   })
 
+  test('wait for any other condition with eventually', async () => {
+    const { out, code } = await run(web, '--until', 'deployment/web=ReplicaFailure', '--for', '20s')
+    expect(code).toBe(1)
+    expect(out).toContain('eventually: deployment/web=ReplicaFailure (not within 20s)')
+    expect(out).toContain('1 of 1 workload ready')
+  })
+
+  test('are inconclusive when they stop the control plane from writing', async () => {
+    const webhook = writeFixture(
+      'webhook.yaml',
+      `apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingWebhookConfiguration
+metadata: {name: all}
+webhooks:
+- name: all.example.com
+  admissionReviewVersions: [v1]
+  sideEffects: None
+  clientConfig: {service: {name: none, namespace: default}}
+  rules: [{apiGroups: ['*'], apiVersions: ['*'], operations: ['*'], resources: ['*/*']}]
+`,
+    )
+    const { out, code } = await run(web, webhook, '--until', 'ready', '--for', '30s')
+    expect(code).toBe(2)
+    expect(out).toContain('the control plane cannot write')
+  })
+
+  test('without a workload have no verdict in a replay either', async () => {
+    const settings = writeFixture('settings.yaml', '{apiVersion: v1, kind: ConfigMap, metadata: {name: settings}}')
+    const { token } = JSON.parse((await run(settings, '--json')).out)
+    const { out } = await runCliCommand(replayCommand(), token)
+    expect(out).toContain('DONE  the recording has nothing to check')
+  })
+
   test('are optional when the cluster starts from a dump', async () => {
     const dump = writeFixture(
       'dump.yaml',

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { ObjectReader } from '#cluster/queries/object-reader'
+import type { Cluster } from '#cluster/cluster'
 import { StatusFreshness } from '#cluster/waiting'
 
 /** A wait that begins at time 0 and revision 1, with one node whose lease was written at that revision. */
@@ -12,25 +12,34 @@ function startWait() {
     list: () => [lease],
     find: (resource: string) => (resource === 'nodes' ? { status: { conditions: [ready] } } : undefined),
   }
-  const freshness = new StatusFreshness(reader as unknown as ObjectReader, 0)
+  const clock = { lastWriteMs: 0 }
+  const freshness = new StatusFreshness({ reader, clock } as unknown as Cluster)
   freshness.update(0)
   const writeAt = (nowMs: number): void => {
     reader.revision++
+    clock.lastWriteMs = nowMs
     freshness.update(nowMs)
   }
   return { freshness, lease, ready, writeAt }
 }
 
 test.each([
-  [1_000, 15_000, false],
-  [1_000, 15_001, true],
-  [1_001, 16_001, false],
-  [1_001, 16_002, true],
+  [1_000, 16_000, false],
+  [1_000, 16_001, true],
 ])('after a write at %i ms, the staleness at %i ms is %s', (writeMs, nowMs, isStale) => {
   const { freshness, writeAt } = startWait()
   writeAt(writeMs)
   freshness.update(nowMs)
   expect(freshness.isStale).toBe(isStale)
+})
+
+test.each([
+  [1_000, false],
+  [1_001, true],
+])('whether a write %i ms into a wait confirms the status is %s', (writeMs, isConfirmed) => {
+  const { freshness, writeAt } = startWait()
+  writeAt(writeMs)
+  expect(freshness.isConfirmedAfter(0)).toBe(isConfirmed)
 })
 
 test('a node is silent after 30 s without a heartbeat, and its loss is pending for 15 s after each check', () => {

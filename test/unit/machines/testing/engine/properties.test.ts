@@ -339,6 +339,17 @@ describe('eventually', () => {
       expect(status).toBe('inconclusive')
     })
 
+    test('counts the outage before the wait, even if the Leases are dated in the future', () => {
+      const { status } = runBody((s) => {
+        s.faults.inject({ kind: 'skew', host: 'node-1', offset: '1h' })
+        s.run('15s')
+        startOutage(s.faults)
+        s.run('20s')
+        s.eventually('x', isAvailable, { within: '2s', stableFor: 0 })
+      })
+      expect(status).toBe('inconclusive')
+    })
+
     test.each([undefined, '2s'] as const)('is inconclusive on objects with the window %s', (stableFor) => {
       expect(runInOutage(isAvailable, stableFor)).toMatchObject({
         status: 'inconclusive',
@@ -351,10 +362,10 @@ describe('eventually', () => {
         ],
       })
     })
-    test('is inconclusive for waitForReady too', () => {
+    test.each([undefined, '2s'] as const)('is inconclusive for waitForReady with the window %s', (stableFor) => {
       const { status } = runBody((s) => {
         startOutage(s.faults)
-        s.waitForReady({ within: '20s' })
+        s.waitForReady({ within: '20s', stableFor })
       })
       expect(status).toBe('inconclusive')
     })
@@ -376,6 +387,34 @@ describe('eventually', () => {
       expect([runInOutage(() => true, '20s').status, runInOutage(() => false).status]).toEqual(['passed', 'failed'])
     })
   })
+
+  test('does not take clocks that are behind for an outage', () => {
+    const { status } = runBody((s) => {
+      for (const host of ['cp-1', 'node-1']) s.faults.inject({ kind: 'skew', host, offset: '-1h' })
+      s.run('15s')
+      s.eventually('x', isAvailable, { within: 0, stableFor: 0 })
+    })
+    expect(status).toBe('passed')
+  })
+
+  test('needs a write after a fault that a request has started', () => {
+    const { status } = runBody((s) => {
+      s.faults.inject({ kind: 'pause', process: 'etcd/cp-1', start: { request: { resource: 'leases' }, nth: 5 } })
+      s.eventually('x', isAvailable, { within: '20s', stableFor: '10s' })
+    })
+    expect(status).toBe('inconclusive')
+  })
+
+  test.each(['endpoints', 'replicationcontrollers', 'resourcequotas', 'pvc'])(
+    'is inconclusive on %s while no controller manager leads',
+    (resource) => {
+      const { status } = runBody((s) => {
+        s.faults.stop('kube-controller-manager/cp-1')
+        s.eventually('x', (c) => c.get(resource).length >= 0)
+      })
+      expect(status).toBe('inconclusive')
+    },
+  )
 
   test('without a window is inconclusive while the control plane is down', () => {
     const verdict = runBody((s) => {
