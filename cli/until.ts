@@ -54,6 +54,7 @@ export function runReadinessTest(cluster: Cluster, input: ManifestInput, flags: 
       run.report('warning', { kind: 'name', property: missing, message: missing })
   }
   const finished = runTest(cluster, script, { invariants: false, isBuiltIn: true })
+  // An `eventually` ends the script by throwing, before the workloads are listed.
   if (finished.error instanceof RunEndedError) readiness = evaluateCurrentReadiness(cluster, flags)
   const { workloads, unchecked } = readiness
   const ready = `${workloads.filter((workload) => workload.ready).length} of ${pluralize(workloads.length, 'workload')} ready`

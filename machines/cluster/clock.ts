@@ -5,7 +5,7 @@ import type { ActorSystem } from '#runtime/actor-system'
 const OBSERVATION_INTERVAL_MS = 50
 /** The interval while there are no events either. A condition can depend on the time alone. */
 const IDLE_INTERVAL_MS = 250
-/** Without observers, `lastWriteMs` is kept to within a second, and only over the last 20 s of each run. */
+/** Without observers, the time of the last write is kept to within a second, and only over the last 20 s of each run. */
 const WRITE_SAMPLING = { intervalMs: 1_000, spanMs: 20_000 }
 
 export interface AdvanceOptions {
@@ -32,11 +32,12 @@ export class ClusterClock {
   private lastObservedAt = 0
   private lastObservedRevision = 0
   private hasUnobservedOperation = false
-  private lastWrite = { revision: 0, atMs: 0 }
+  private lastWrite: { readonly revision: number; readonly atMs: number }
 
   constructor(system: ActorSystem, readRevision: () => number) {
     this.system = system
     this.readRevision = readRevision
+    this.lastWrite = { revision: readRevision(), atMs: -Infinity }
     system.onDeferredError(this.reportError)
     system.observeOperations(() => {
       this.hasUnobservedOperation = true
@@ -52,8 +53,11 @@ export class ClusterClock {
     this.lastWrite = original.lastWrite
   }
 
-  /** The virtual time at which the revision was last seen to change, in milliseconds. Host clocks do not affect it. */
-  get lastWriteMs(): number {
+  /**
+   * Returns the virtual time at which this clock saw the revision change last, in milliseconds, or -Infinity. It may be
+   * later than the write: see `WRITE_SAMPLING`.
+   */
+  findLastWriteMs(): number {
     this.sampleRevision()
     return this.lastWrite.atMs
   }

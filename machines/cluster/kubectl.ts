@@ -68,7 +68,7 @@ export class KubectlError extends Error {
   }
 }
 
-const ADMIN_USER = { name: 'kubernetes-admin', groups: ['system:masters', 'system:authenticated'] }
+export const ADMIN_USER = { name: 'kubernetes-admin', groups: ['system:masters', 'system:authenticated'] }
 const SHELL_ADDRESS: Address = 'shell/workstation'
 const CLIENT_ADDRESS: Address = 'client/workstation'
 /** Long enough for a slow `exec`, which has no timeout of its own. */

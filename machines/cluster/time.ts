@@ -15,7 +15,7 @@ const MS_PER_UNIT: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_0
 export const isDuration = (value: unknown): value is Duration =>
   typeof value === 'number'
     ? !Number.isNaN(value)
-    : typeof value === 'string' && value !== '' && value.replace(DURATION_PART, '') === ''
+    : value === '0' || (typeof value === 'string' && value !== '' && value.replace(DURATION_PART, '') === '')
 
 /**
  * Converts a duration to milliseconds.

@@ -1,10 +1,13 @@
 /** The options and defaults that every wait shares, and the check that a status is current. See docs/guides/verdicts.md. */
 import * as v from 'valibot'
 import type { ApiObject } from '#protocol/objects'
+import type { ActorSystem } from '#runtime/actor-system'
 import type { ClusterClock } from './clock.ts'
+import type { ClusterOptions } from './options/options.ts'
 import { closedObject, durationSchema, parseOptions } from './options/parse.ts'
 import type { ObjectReader } from './queries/object-reader.ts'
 import { isReady } from './queries/views.ts'
+import { acceptsWrites } from './queries/write-probe.ts'
 import { type Duration, toMilliseconds } from './time.ts'
 
 /** Durations are in virtual time: milliseconds or a Go duration. */
@@ -52,13 +55,25 @@ export function resolveWait(source: string, options: WaitOptions = {}, defaults:
   }
 }
 
-/** A working control plane renews a lease at least every ten seconds. */
+/** Nodes and leaders renew their Leases at least every ten seconds. After a longer gap, a write is tried. */
 const MAX_WRITE_GAP_MS = 15_000
+const PROBE_INTERVAL_MS = 5_000
 /** A write that was in flight when a wait began says nothing about the control plane since. */
 const IN_FLIGHT_MS = 1_000
 /** Three missed heartbeats. */
 const SILENT_NODE_MS = 30_000
 const NODE_CHECK_INTERVAL_MS = 5_000
+
+export interface ObservedControlPlane {
+  readonly reader: ObjectReader
+  readonly clock: ClusterClock
+  readonly system: ActorSystem
+  readonly options: ClusterOptions
+}
+
+/** A shorter explicit window asks to be decided before a silent node or controller manager can be noticed. */
+export const isFullWindow = (stableForMs: number | undefined): boolean =>
+  (stableForMs ?? MIN_WINDOW_MS) >= MIN_WINDOW_MS
 
 /** Finds out, during a wait, whether the stored status still follows the cluster. Call `update` as time passes. */
 export class StatusFreshness {
@@ -72,11 +87,15 @@ export class StatusFreshness {
   nodeLossPendingUntilMs = -Infinity
   private readonly reader: ObjectReader
   private readonly clock: ClusterClock
+  private readonly acceptsWrites: () => boolean
+  private lastWriteMs = -Infinity
+  private lastProbeMs = -Infinity
   private readonly samples: { readonly atMs: number; readonly revision: number }[] = []
 
-  constructor({ reader, clock }: { readonly reader: ObjectReader; readonly clock: ClusterClock }) {
+  constructor({ reader, clock, system, options }: ObservedControlPlane) {
     this.reader = reader
     this.clock = clock
+    this.acceptsWrites = () => acceptsWrites(system, options)
   }
 
   /**
@@ -84,11 +103,18 @@ export class StatusFreshness {
    * one does, so a wait must go on until then, or until the status is stale.
    */
   isConfirmedAfter(startMs: number): boolean {
-    return this.clock.lastWriteMs > startMs + IN_FLIGHT_MS
+    return this.lastWriteMs > startMs + IN_FLIGHT_MS
   }
 
   update(nowMs: number): void {
-    this.isStale = !this.reader.isServing || nowMs - this.clock.lastWriteMs > MAX_WRITE_GAP_MS
+    const { isServing } = this.reader
+    const isQuiet = (): boolean => nowMs - this.lastWriteMs > MAX_WRITE_GAP_MS
+    this.lastWriteMs = Math.max(this.lastWriteMs, this.clock.findLastWriteMs())
+    if (isServing && isQuiet() && nowMs - this.lastProbeMs >= PROBE_INTERVAL_MS) {
+      this.lastProbeMs = nowMs
+      if (this.acceptsWrites()) this.lastWriteMs = nowMs
+    }
+    this.isStale = !isServing || isQuiet()
     if (nowMs - (this.samples.at(-1)?.atMs ?? -Infinity) >= NODE_CHECK_INTERVAL_MS) this.checkLeases(nowMs)
   }
 

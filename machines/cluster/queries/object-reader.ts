@@ -94,7 +94,7 @@ export class ObjectReader {
   /** @param namespace Ignored for a cluster-scoped resource, as by kubectl. Default: all namespaces. */
   list(resource: string | ResourceInfo, namespace?: string): ApiObject[] {
     const resourceInfo = this.resolve(resource)
-    requireNamespaceName(namespace ?? '')
+    if (namespace !== undefined) requireNamespaceName(namespace)
     const scope = resourceInfo.namespaced ? namespace : undefined
     const objects = usesExternalEtcd(this.options)
       ? listCachedObjects(this.requireCache(), resourceInfo, scope)

@@ -4,16 +4,16 @@ import { isSystemWorkload } from '#addons/kubeadm/manifests'
 import { parseTime } from '#base/time/time'
 import { findMissingObjects } from '#manifests/placeholders'
 import { type ApiObject, type Event, objectKey, type Pod, toNamespacedKey } from '#protocol/objects'
-import type { ClusterClock } from '../clock.ts'
 import {
+  isFullWindow,
   MAX_WINDOW_MS,
   MIN_WINDOW_MS,
+  type ObservedControlPlane,
   resolveWait,
   STATUS_LAG_MS,
   StatusFreshness,
   type WaitOptions,
 } from '../waiting.ts'
-import type { ObjectReader } from './object-reader.ts'
 import { getObjectCondition, hasTrueCondition } from './views.ts'
 import { findUncheckedWorkloads, listRemovedWorkloads, type WorkloadSource } from './workload-coverage.ts'
 import {
@@ -25,11 +25,8 @@ import {
 } from './workloads.ts'
 
 /** The part of `Cluster` that readiness needs. */
-interface ObservedCluster extends WorkloadSource {
+interface ObservedCluster extends Omit<WorkloadSource, 'system'>, ObservedControlPlane {
   readonly now: number
-  readonly reader: ObjectReader
-  readonly clock: ClusterClock
-  readonly options: { readonly epochMs: number }
 }
 
 export interface WorkloadStatus {
@@ -110,7 +107,7 @@ export function awaitReadiness(cluster: ObservedCluster, query: ReadinessQuery =
     observeWorkloads(now)
     if (mayStillChange(now)) return false
     const needsControllers = observations.some(({ workload }) => workload.object.kind !== 'Pod')
-    const wouldPass = windowMs === undefined && unstable.length === 0
+    const wouldPass = isFullWindow(windowMs) && unstable.length === 0
     staleness = freshness.isStale || wouldPass ? freshness.findProblem(needsControllers) : undefined
     blockers = [
       ...(staleness ? [`Readiness is unknown: ${staleness}`] : []),

@@ -2,7 +2,7 @@
 import type { Cluster } from '#cluster/cluster'
 import { evaluateClusterPredicate } from '#cluster/condition'
 import { computeDefaultWindowMs } from '#cluster/queries/readiness'
-import { MAX_WINDOW_MS, MIN_WINDOW_MS, type ResolvedWait, type StatusFreshness } from '#cluster/waiting'
+import { isFullWindow, MAX_WINDOW_MS, MIN_WINDOW_MS, type ResolvedWait, type StatusFreshness } from '#cluster/waiting'
 import { RunEndedError } from './errors.ts'
 import type { NameTracker, Reads } from './names.ts'
 import type { DiagnosticInput } from './verdict.ts'
@@ -136,7 +136,7 @@ export class Goal {
     }
     if (!this.window.hasEnded(freshness)) return false
     if (!condition.readsObjects || wait.stableForMs === 0) return true
-    if (wait.stableForMs === undefined && condition.findStaleness(freshness)) throw this.createStaleError(freshness)
+    if (isFullWindow(wait.stableForMs) && condition.findStaleness(freshness)) throw this.createStaleError(freshness)
     return freshness.isConfirmedAfter(startMs)
   }
 

@@ -120,13 +120,13 @@ function combineRuns(runs: readonly JudgedRun[], search: OracleCase | undefined)
     return [{ status: 'failed', property, object: getObjectKey(step.condition.query) }]
   })
   const doubts = runs.flatMap((run) => run.doubts)
+  if (search?.profile !== undefined && !runs.some(({ hasGeneratedFault }) => hasGeneratedFault))
+    doubts.push('no random fault fires')
   const isDecided = doubts.every((doubt) => doubt === 'always is never true')
   if (unreached.length > 0 && isDecided) return { outcomes: unreached, rules: new Set(['sometimes is never true']) }
   for (const name of listUnmet('names'))
     doubts.push(name === 'request' ? 'a request fault does not match' : 'a name does not match')
   if (!runs.some(({ hasCheck }) => hasCheck)) doubts.push('nothing is checked')
-  if (search?.profile !== undefined && !runs.some(({ hasGeneratedFault }) => hasGeneratedFault))
-    doubts.push('no random fault fires')
   return doubts.length > 0
     ? { outcomes: [{ status: 'inconclusive' }], rules: new Set(doubts) }
     : { outcomes: [{ status: 'passed' }], rules: new Set(['everything held', ...runs.flatMap(({ notes }) => notes)]) }

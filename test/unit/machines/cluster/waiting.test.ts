@@ -12,12 +12,14 @@ function startWait() {
     list: () => [lease],
     find: (resource: string) => (resource === 'nodes' ? { status: { conditions: [ready] } } : undefined),
   }
-  const clock = { lastWriteMs: 0 }
-  const freshness = new StatusFreshness({ reader, clock } as unknown as Cluster)
+  let lastWriteMs = 0
+  const clock = { findLastWriteMs: () => lastWriteMs }
+  const options = { etcd: { endpoints: [] } }
+  const freshness = new StatusFreshness({ reader, clock, options } as unknown as Cluster)
   freshness.update(0)
   const writeAt = (nowMs: number): void => {
     reader.revision++
-    clock.lastWriteMs = nowMs
+    lastWriteMs = nowMs
     freshness.update(nowMs)
   }
   return { freshness, lease, ready, writeAt }

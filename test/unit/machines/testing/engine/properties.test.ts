@@ -1,6 +1,9 @@
 import { describe, expect, test } from 'vitest'
 import type { Cluster } from '#cluster/cluster'
+import { createCluster } from '#cluster/create'
 import type { WaitOptions } from '#cluster/waiting'
+import { runTest } from '#testing/engine/run'
+import { judge } from '#testing/engine/verdict'
 import { configMap, deployed, getSeconds, runBody, START_MS, webDeployment } from './fixtures.ts'
 
 const isAvailable = (cluster: Cluster): boolean => cluster.deployment('web').available
@@ -386,6 +389,39 @@ describe('eventually', () => {
     test('is decided if it reads no object', () => {
       expect([runInOutage(() => true, '20s').status, runInOutage(() => false).status]).toEqual(['passed', 'failed'])
     })
+  })
+
+  test('notices an outage in a rewound cluster, but not a quiet moment', () => {
+    const cluster = deployed.fork()
+    cluster.run('10s')
+    cluster.faults.pause('etcd/cp-1')
+    cluster.run('1m')
+    const wait = { within: 0, stableFor: 0 }
+    expect(() => cluster.rewind('-10s').waitForReady(wait)).toThrow('the control plane cannot write')
+    cluster.rewind('-65s').waitForReady(wait)
+  })
+
+  test.each([
+    [undefined, 'passed'],
+    ['etcd/cp-1', 'inconclusive'],
+  ])('in an API-only cluster, where nothing renews a Lease, with %s paused has %s', (process, status) => {
+    const { result } = runTest(createCluster({ apiOnly: true }), (run) => {
+      run.cluster.apply(configMap('a'))
+      if (process !== undefined) run.cluster.faults.pause(process)
+      run.eventually('x', (c) => c.exists('cm', 'a'), { within: '20s' })
+    })
+    expect(judge([result]).status).toBe(status)
+  })
+
+  test.each([
+    ['59s', 'passed'],
+    ['1m', 'inconclusive'],
+  ] as const)('with the window %s while no controller manager leads has %s', (stableFor, status) => {
+    const verdict = runBody((s) => {
+      s.faults.stop('kube-controller-manager/cp-1')
+      s.eventually('x', isAvailable, { stableFor })
+    })
+    expect(verdict.status).toBe(status)
   })
 
   test('does not take clocks that are behind for an outage', () => {

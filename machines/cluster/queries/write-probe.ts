@@ -1,0 +1,30 @@
+/** Tells a control plane that cannot write from one that has nothing to write, as an API-only cluster has. */
+import type { ApiRequest } from '#protocol/api'
+import type { ActorSystem } from '#runtime/actor-system'
+import { ADMIN_USER } from '../kubectl.ts'
+import type { ClusterOptions } from '../options/options.ts'
+import { getControlPlaneEndpoint, usesExternalEtcd } from '../topology/topology.ts'
+import { ObjectReader } from './object-reader.ts'
+
+const PROBE_ADDRESS = 'write-probe/outside'
+const PROBE_TIMEOUT_MS = 200
+const PROBE_REQUEST: ApiRequest = {
+  type: 'api.request',
+  user: ADMIN_USER,
+  verb: 'create',
+  resource: 'leases.coordination.k8s.io',
+  namespace: 'kube-system',
+  body: { apiVersion: 'coordination.k8s.io/v1', kind: 'Lease', metadata: { generateName: 'write-probe-' } },
+}
+
+/** Creates a Lease in a fork, so the cluster does not change. False for an external etcd, which cannot be forked. */
+export function acceptsWrites(system: ActorSystem, options: ClusterOptions): boolean {
+  if (usesExternalEtcd(options)) return false
+  const fork = system.fork()
+  const reader = new ObjectReader(fork, options)
+  const { revision } = reader
+  fork.bindExternal(PROBE_ADDRESS, () => undefined)
+  fork.operate({ op: 'call', from: PROBE_ADDRESS, to: getControlPlaneEndpoint(options), event: PROBE_REQUEST })
+  fork.run(fork.now + PROBE_TIMEOUT_MS)
+  return reader.revision !== revision
+}
