@@ -1,0 +1,48 @@
+/** What happened in a run, in terms of objects and decisions. `why`, the diagrams and the inspector all read it. */
+import type { ObjectRevision } from '../trace.ts'
+
+/** One thing that happened: who changed which object, how, and because of what. */
+export interface Change {
+  /** The index in the list of changes, which is ordered by step. */
+  readonly id: number
+  /** `action` is a decision that changes no API object, such as the start of a container or a call of an external system. */
+  readonly kind: 'command' | 'fault' | 'write' | 'action'
+  /** The step at which it took effect. For a write, etcd applied it then. */
+  readonly step: number
+  /** Virtual time since power-on, in milliseconds. */
+  readonly atMs: number
+  /** The step at which the acting component decided on it. That step has its actor, states and transitions. */
+  readonly decisionStep: number
+  /** The acting component, such as `kubelet` or `deployment-controller`. Empty for a fault. */
+  readonly component: string
+  readonly host: string
+  /** The stored version that a write produced. Its `key` identifies the object. */
+  readonly revision?: ObjectRevision
+  /** The object, such as `Pod shop/web-1`. Empty for a command or fault. */
+  readonly subject: string
+  /** A label for a diagram, such as `bind to node-2`, `Ready=True` or `kubectl apply Deployment/web`. */
+  readonly label: string
+  /** Why it happened at that time, such as `no heartbeat for 50s`, if the cause alone does not say. */
+  readonly reason?: string
+  /** The `id` of the earlier change that caused it, or -1. */
+  readonly cause: number
+  /** Whether it is routine, as a Lease renewal, a heartbeat or an Event is. */
+  readonly isBackground: boolean
+}
+
+/** The answer to a question about an object, from a command or fault to the result. */
+export interface Explanation {
+  /** For example `Why was Pod shop/api-575ff deleted?`. */
+  readonly question: string
+  /** About twelve at most, oldest first. */
+  readonly lines: readonly ExplanationLine[]
+}
+
+export interface ExplanationLine {
+  /** Virtual time since power-on, in milliseconds. */
+  readonly atMs: number
+  /** The step of the trace that the line describes. */
+  readonly step: number
+  /** A sentence in Kubernetes terms, without the time. */
+  readonly text: string
+}
