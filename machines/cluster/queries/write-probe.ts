@@ -8,16 +8,20 @@ import { ObjectReader } from './object-reader.ts'
 
 const PROBE_ADDRESS = 'write-probe/outside'
 const PROBE_TIMEOUT_MS = 200
+/** Admission webhooks are never called for this kind. */
 const PROBE_REQUEST: ApiRequest = {
   type: 'api.request',
   user: ADMIN_USER,
   verb: 'create',
-  resource: 'leases.coordination.k8s.io',
-  namespace: 'kube-system',
-  body: { apiVersion: 'coordination.k8s.io/v1', kind: 'Lease', metadata: { generateName: 'write-probe-' } },
+  resource: 'validatingwebhookconfigurations.admissionregistration.k8s.io',
+  body: {
+    apiVersion: 'admissionregistration.k8s.io/v1',
+    kind: 'ValidatingWebhookConfiguration',
+    metadata: { generateName: 'write-probe-' },
+  },
 }
 
-/** Creates a Lease in a fork, so the cluster does not change. False for an external etcd, which cannot be forked. */
+/** Creates an object in a fork, so the cluster does not change. False for an external etcd, which cannot be forked. */
 export function acceptsWrites(system: ActorSystem, options: ClusterOptions): boolean {
   if (usesExternalEtcd(options)) return false
   const fork = system.fork()

@@ -50,6 +50,10 @@ describe('manifests', () => {
     })
   })
 
+  test('take 0 as a duration', async () => {
+    expect((await run(web, '--stable-for', '0')).code).toBe(0)
+  })
+
   test('wait for any other condition with eventually', async () => {
     const { out, code } = await run(web, '--until', 'deployment/web=ReplicaFailure', '--for', '20s')
     expect(code).toBe(1)
@@ -57,7 +61,7 @@ describe('manifests', () => {
     expect(out).toContain('1 of 1 workload ready')
   })
 
-  test('are inconclusive when they stop the control plane from writing', async () => {
+  test("are inconclusive when they stop the nodes' heartbeats", async () => {
     const webhook = writeFixture(
       'webhook.yaml',
       `apiVersion: admissionregistration.k8s.io/v1
@@ -71,9 +75,9 @@ webhooks:
   rules: [{apiGroups: ['*'], apiVersions: ['*'], operations: ['*'], resources: ['*/*']}]
 `,
     )
-    const { out, code } = await run(web, webhook, '--until', 'ready', '--for', '30s')
+    const { out, code } = await run(webhook, '--until', 'ready', '--for', '30s')
     expect(code).toBe(2)
-    expect(out).toContain('the control plane cannot write')
+    expect(out).toContain('sends no heartbeats but is still Ready')
   })
 
   test('without a workload have no verdict in a replay either', async () => {
