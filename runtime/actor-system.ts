@@ -4,7 +4,8 @@
  * Each `step()` delivers one event to one actor and performs the resulting effects. All referenced data is immutable or
  * copied on write, so `fork()` only makes shallow copies.
  */
-import type { EventObject } from 'xstate'
+import type { AnyEventObject, EventObject } from 'xstate'
+import type { ContextAddress, Recipient, SpawnAddress } from './actor-definition.ts'
 import { crossNetwork, resolveDeliverableActorEvent } from './actor-system/deliver.ts'
 import type { FaultScheduler } from './actor-system/fault-scheduler.ts'
 import { getHostState, powerOnHost } from './actor-system/faults.ts'
@@ -157,12 +158,12 @@ export class ActorSystem {
   }
 
   /** Returns the current snapshot of the actor at `address`, or undefined if there is no such actor. */
-  snapshot(address: Address): ActorSnapshot | undefined {
-    return this.state.actors.get(address)?.snapshot
+  snapshot<Context>(address: ContextAddress<Context>): ActorSnapshot<Context> | undefined {
+    return this.state.actors.get(address)?.snapshot as ActorSnapshot<Context> | undefined
   }
   /** Returns the snapshot with which the process at a `role/host` address last terminated, if it ever has. */
-  finalSnapshot(address: Address): ActorSnapshot | undefined {
-    return this.state.finalSnapshots.get(address)
+  finalSnapshot<Context>(address: ContextAddress<Context>): ActorSnapshot<Context> | undefined {
+    return this.state.finalSnapshots.get(address) as ActorSnapshot<Context> | undefined
   }
   /**
    * Returns whether a host is powered on.
@@ -225,7 +226,11 @@ export class ActorSystem {
   }
 
   /** Starts a process as part of the initial setup. Unlike the `spawn` operation, this is not recorded. */
-  spawn(address: Address, machine: string, input: unknown): void {
+  spawn<Machine extends string, Input>(
+    address: SpawnAddress<Machine, Input>,
+    machine: NoInfer<Machine>,
+    input: NoInfer<Input>,
+  ): void {
     this.startProcess(address, machine, input)
     this.throwDeferredError()
   }
@@ -269,7 +274,11 @@ export class ActorSystem {
   }
 
   /** Sends an event to an actor from outside the simulation, as a recorded operation. */
-  send(to: Address, event: EventObject, from: Address = 'outside/outside'): void {
+  send<E extends EventObject = AnyEventObject>(
+    to: Recipient<E>,
+    event: NoInfer<E>,
+    from: Address = 'outside/outside',
+  ): void {
     this.operate({ op: 'send', to, event, from })
   }
 

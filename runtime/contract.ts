@@ -8,10 +8,12 @@
 import type { ActionFunction, EventObject, MachineContext } from 'xstate'
 import { assign, emit, enqueueActions } from 'xstate'
 import { assertEventType, toEffectList } from './action-results.ts'
+import type { ActorAddress, ActorProtocol, CallId, ProtocolResponse } from './actor-definition.ts'
 import type { Address } from './address.ts'
 import type { Effect, Effects } from './effects.ts'
 import type { SortedMap } from './sorted-map.ts'
 
+export * from './actor-definition.ts'
 export * from './address.ts'
 export { isAssertionError } from './assertion.ts'
 export * from './effects.ts'
@@ -76,9 +78,9 @@ export type RuntimeEvent =
 /**
  * Metadata passed with every event and at actor start. The object is overwritten before each step, so do not retain it.
  */
-export interface EventDeliveryMetadata {
+export interface EventDeliveryMetadata<Self extends Address = Address, Call extends number = number> {
   /** The address of the receiving actor. */
-  readonly self: Address
+  readonly self: Self
   /** Wall-clock time of the receiver's host, in ms since the epoch; hosts can be skewed. */
   readonly at: number
   /** The sender's address. It is the actor's own address for timers, and `''` if there is no sending actor. */
@@ -89,12 +91,16 @@ export interface EventDeliveryMetadata {
    */
   readonly seed: number
   /** The ID to pass to `respond` or `pushToStream`, or 0 if the event opens neither a call nor a stream. */
-  readonly call: number
+  readonly call: Call
   /** The channel on which a response or stream event arrived, or `''` for other events. */
   readonly channel: string
   /** The contents of the process's disk. Set only while the root actor of the process starts. */
   readonly disk: SortedMap<unknown> | undefined
 }
+/** The metadata of an actor of the protocol `P`, whose `call` allows only the responses to a request of type `Type`. */
+export type ProtocolDelivery<P extends ActorProtocol, Type extends string = string> = [P] extends [never]
+  ? EventDeliveryMetadata
+  : EventDeliveryMetadata<ActorAddress<P>, CallId<ProtocolResponse<P, Type>>>
 /**
  * The delivery of the step in progress. XState offers no way to pass it to guards and actions, so `withDelivery` sets
  * it for the duration of a step. A machine that runs outside an actor system sees these defaults.
@@ -119,7 +125,7 @@ export interface EmittedEffects {
 export type ActionResult<C> = readonly [change: Partial<C>, effects: Effects]
 
 type EventOfType<E, T> = E extends { readonly type: T } ? E : never
-type Handler<C, E, R> = (context: C, event: E, delivery: EventDeliveryMetadata) => R
+type Handler<C, E, R, Delivery = EventDeliveryMetadata> = (context: C, event: E, delivery: Delivery) => R
 type Action<C extends MachineContext, E extends EventObject> = ActionFunction<
   C,
   E,
@@ -150,15 +156,23 @@ export interface CompilableAction {
  * - `delay` computes an `after` delay in milliseconds.
  *
  * Handlers receive `(context, event, delivery)`. Except for `delay`, an optional first argument narrows the event type.
- * On any other event, such a guard is false and such an action throws.
+ * On any other event, such a guard is false and such an action throws. With the actor's protocol `P`, `respond` and
+ * `pushToStream` accept only the responses to the event.
  *
  * @example
  * const { effect } = createActionHelpers<Context, Event>()
  * const sendPong = effect('ping', (_context, _event, { from }) => send(from, { type: 'pong' }))
  */
-export function createActionHelpers<C extends MachineContext, E extends EventObject>() {
-  function update(change: Handler<C, E, Partial<C>>): Action<C, E>
-  function update<T extends E['type']>(on: T, change: Handler<C, EventOfType<E, T>, Partial<C>>): Action<C, E>
+export function createActionHelpers<
+  C extends MachineContext,
+  E extends EventObject,
+  P extends ActorProtocol = never,
+>() {
+  function update(change: Handler<C, E, Partial<C>, ProtocolDelivery<P>>): Action<C, E>
+  function update<T extends E['type']>(
+    on: T,
+    change: Handler<C, EventOfType<E, T>, Partial<C>, ProtocolDelivery<P, T>>,
+  ): Action<C, E>
   function update(a: unknown, b?: unknown): Action<C, E> {
     const [on, run] = parseOverload<C, E, Partial<C>>(a, b)
     const action = assign(({ context, event }) => {
@@ -167,8 +181,11 @@ export function createActionHelpers<C extends MachineContext, E extends EventObj
     })
     return markCompilable(action, { kind: 'update', on, run }) as unknown as Action<C, E>
   }
-  function effect(createEffects: Handler<C, E, Effects>): Action<C, E>
-  function effect<T extends E['type']>(on: T, createEffects: Handler<C, EventOfType<E, T>, Effects>): Action<C, E>
+  function effect(createEffects: Handler<C, E, Effects, ProtocolDelivery<P>>): Action<C, E>
+  function effect<T extends E['type']>(
+    on: T,
+    createEffects: Handler<C, EventOfType<E, T>, Effects, ProtocolDelivery<P, T>>,
+  ): Action<C, E>
   function effect(a: unknown, b?: unknown): Action<C, E> {
     const [on, run] = parseOverload<C, E, Effects>(a, b)
     const action = emit(({ context, event }) => {
@@ -177,10 +194,10 @@ export function createActionHelpers<C extends MachineContext, E extends EventObj
     })
     return markCompilable(action, { kind: 'effect', on, run }) as unknown as Action<C, E>
   }
-  function updateWithEffects(handler: Handler<C, E, ActionResult<C>>): Action<C, E>
+  function updateWithEffects(handler: Handler<C, E, ActionResult<C>, ProtocolDelivery<P>>): Action<C, E>
   function updateWithEffects<T extends E['type']>(
     on: T,
-    handler: Handler<C, EventOfType<E, T>, ActionResult<C>>,
+    handler: Handler<C, EventOfType<E, T>, ActionResult<C>, ProtocolDelivery<P, T>>,
   ): Action<C, E>
   function updateWithEffects(a: unknown, b?: unknown): Action<C, E> {
     const [on, run] = parseOverload<C, E, ActionResult<C>>(a, b)

@@ -1,5 +1,6 @@
 /** The effects that a machine can request from the runtime, as plain data, and a creator function for each. */
-import type { EventObject } from 'xstate'
+import type { AnyEventObject, EventObject } from 'xstate'
+import type { Callee, CallId, Recipient, SpawnAddress, StreamSource } from './actor-definition.ts'
 import type { Address } from './address.ts'
 
 /** A one-way message. See {@link send}. */
@@ -151,7 +152,11 @@ export type Effect =
 export type Effects = Effect | readonly Effect[]
 
 /** Sends a one-way message. If another process refuses it, the sender receives `send.refused`. */
-export const send = <E extends EventObject>(to: Address, event: E): SendEffect => ({ do: 'send', to, event })
+export const send = <E extends EventObject = AnyEventObject>(to: Recipient<E>, event: NoInfer<E>): SendEffect => ({
+  do: 'send',
+  to,
+  event,
+})
 /**
  * Sends a request that expects one response. If the connection fails, the caller receives `call.lost`.
  *
@@ -161,14 +166,22 @@ export const send = <E extends EventObject>(to: Address, event: E): SendEffect =
  * @param channel A name chosen by the caller, passed back in `Delivery.channel`. Concurrent calls need distinct
  *   channels.
  */
-export const call = <E extends EventObject>(to: Address, event: E, channel = ''): CallEffect => ({
+export const call = <E extends EventObject = AnyEventObject>(
+  to: Callee<E>,
+  event: NoInfer<E>,
+  channel = '',
+): CallEffect => ({
   do: 'call',
   to,
   event,
   channel,
 })
 /** Responds to a call. `to` and `call` are the request's `Delivery.from` and `Delivery.call`. */
-export const respond = <E extends EventObject>(to: Address, call: number, event: E): RespondEffect => ({
+export const respond = <E extends EventObject = AnyEventObject>(
+  to: Address,
+  call: CallId<E>,
+  event: NoInfer<E>,
+): RespondEffect => ({
   do: 'respond',
   to,
   call,
@@ -183,7 +196,11 @@ export const closeChannel = (channel?: string): CloseChannelEffect => ({ do: 'cl
  * Opens a stream, such as a watch. The server receives `event` with the stream ID in `Delivery.call`, and the events
  * that it pushes arrive on `channel`.
  */
-export const openStream = <E extends EventObject>(to: Address, event: E, channel = ''): OpenStreamEffect => ({
+export const openStream = <E extends EventObject = AnyEventObject>(
+  to: StreamSource<E>,
+  event: NoInfer<E>,
+  channel = '',
+): OpenStreamEffect => ({
   do: 'stream',
   to,
   event,
@@ -198,7 +215,10 @@ export const withConnectTimeout = <T extends CallEffect | OpenStreamEffect>(effe
   connectMs,
 })
 /** Sends an event to the client of a stream. If the stream is closed, the event is a dead letter. */
-export const pushToStream = <E extends EventObject>(stream: number, event: E): PushToStreamEffect => ({
+export const pushToStream = <E extends EventObject = AnyEventObject>(
+  stream: CallId<E>,
+  event: NoInfer<E>,
+): PushToStreamEffect => ({
   do: 'push',
   stream,
   event,
@@ -211,7 +231,11 @@ export const endStream = (stream: number): EndStreamEffect => ({ do: 'end', stre
  */
 export const reset = (to: Address, call: number): ResetConnectionEffect => ({ do: 'reset', to, call })
 /** Starts an actor in the current process. `machine` is the ID of a machine registered with the actor system. */
-export const spawn = (address: Address, machine: string, input: unknown): SpawnEffect => ({
+export const spawn = <Machine extends string, Input>(
+  address: SpawnAddress<Machine, Input>,
+  machine: NoInfer<Machine>,
+  input: NoInfer<Input>,
+): SpawnEffect => ({
   do: 'spawn',
   address,
   machine,
@@ -219,7 +243,11 @@ export const spawn = (address: Address, machine: string, input: unknown): SpawnE
   process: false,
 })
 /** Starts an actor on the same host as the root of a new process, which has its own disk and connections. */
-export const spawnProcess = (address: Address, machine: string, input: unknown): SpawnEffect => ({
+export const spawnProcess = <Machine extends string, Input>(
+  address: SpawnAddress<Machine, Input>,
+  machine: NoInfer<Machine>,
+  input: NoInfer<Input>,
+): SpawnEffect => ({
   do: 'spawn',
   address,
   machine,

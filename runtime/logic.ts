@@ -6,9 +6,9 @@ import * as interpreter from './interpreter.ts'
 import { lintAndCompileMachine } from './lint.ts'
 
 /** An actor's immutable state: its active states, context and XState status. */
-export interface ActorSnapshot {
+export interface ActorSnapshot<Context = unknown> {
   readonly value: StateValue
-  readonly context: unknown
+  readonly context: Context
   readonly status: string
 }
 export interface MachineStepResult {
