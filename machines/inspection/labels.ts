@@ -13,8 +13,6 @@ const stripGroup = (resource: string): string => resource.replace(/\..*/, '')
 /** Labels a message, for example `patch pods/status web-1`, `201` or `ADDED Pod default/web-1`. */
 export function formatMessageLabel(event: EventObject): string {
   switch (event.type) {
-    case ACTOR_START_EVENT:
-      return 'started'
     case 'api.request': {
       const { verb, resource, subresource, name } = event as ApiRequest
       return `${verb} ${stripGroup(resource)}${subresource ? `/${subresource}` : ''}${name ? ` ${name}` : ''}`
@@ -29,9 +27,13 @@ export function formatMessageLabel(event: EventObject): string {
     case 'cri.request':
       return String(Reflect.get(event, 'call'))
     default:
-      return formatTimerName(event.type)
+      return formatEventType(event.type)
   }
 }
+
+/** Labels a message by its type alone. */
+export const formatEventType = (type: string): string =>
+  type === ACTOR_START_EVENT ? 'started' : formatTimerName(type)
 
 /** Shortens the event type of an `after` transition to `after` and the delay's name. */
 export const formatTimerName = (type: string): string => type.replace(/^xstate\.after\.([^.]*).*/, 'after $1')

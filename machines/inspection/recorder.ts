@@ -1,4 +1,4 @@
-/** Observes a cluster and produces the chunks of a {@link ClusterTrace}. */
+/** Observes a cluster, or an actor system without Kubernetes, and produces the chunks of a {@link ClusterTrace}. */
 
 import type { EventObject } from 'xstate'
 import { deepEqual } from '#base/collections/equality'
@@ -10,14 +10,21 @@ import { CLOUD_HOST } from '#protocol/cloud'
 import type { TxnRequest } from '#protocol/etcd'
 import type { KubectlFinished, KubectlInput } from '#protocol/kubectl'
 import type { Event } from '#protocol/objects'
+import { ActorSystem } from '#runtime/actor-system'
 import { type Effect, getAddressHost } from '#runtime/contract'
 import { describeStatechart, listActiveStatePaths, listTransitionDefinitions } from '#runtime/diagrams/statechart/model'
 import { ACTOR_START_EVENT, type ActorStepSnapshots, type TraceRecord } from '#runtime/trace'
 import { abbreviateValue, diffActorContexts } from './abbreviate.ts'
-import { formatFaultOperation, formatKubectlCommand, formatMessageLabel, isBackgroundMessage } from './labels.ts'
+import {
+  formatEventType,
+  formatFaultOperation,
+  formatKubectlCommand,
+  formatMessageLabel,
+  isBackgroundMessage,
+} from './labels.ts'
 import { ObjectRecorder } from './object-recorder.ts'
 import { SecretRedactor } from './redact.ts'
-import { readTopology } from './topology.ts'
+import { readSystemTopology, readTopology } from './topology.ts'
 import {
   ClusterTrace,
   type TimelineMarker,
@@ -46,7 +53,9 @@ export function recordTrace(cluster: Cluster, run: () => void): ClusterTrace {
   }
 }
 
-type ChunkLists = { [K in Exclude<keyof TraceChunk, 'firstStep' | 'seed' | 'epochMs'>]: TraceChunk[K][number][] }
+type ChunkLists = {
+  [K in Exclude<keyof TraceChunk, 'firstStep' | 'seed' | 'epochMs' | 'isCluster'>]: TraceChunk[K][number][]
+}
 const createChunkLists = (): ChunkLists => ({
   templates: [],
   steps: [],
@@ -60,11 +69,13 @@ const createChunkLists = (): ChunkLists => ({
   resources: [],
 })
 
-/** Records a cluster from its current state until {@link TraceRecorder.stop}. It does not affect the run. */
+/** Records a cluster or an actor system from its current state until {@link TraceRecorder.stop}. It does not affect the run. */
 export class TraceRecorder {
   readonly stop: () => void
-  private readonly cluster: Cluster
-  private readonly objects: ObjectRecorder
+  private readonly system: ActorSystem
+  /** Without a cluster, no name of an event, machine or host has a special meaning. */
+  private readonly cluster: Cluster | undefined
+  private readonly objects: ObjectRecorder | undefined
   private readonly redactor = new SecretRedactor()
   private readonly actors: TracedActor[] = []
   private readonly actorIds = new Map<string, number>()
@@ -82,10 +93,11 @@ export class TraceRecorder {
   private notes: unknown
   private lastAddress = ''
 
-  constructor(cluster: Cluster) {
-    const { system } = cluster
+  constructor(source: Cluster | ActorSystem) {
+    const [system, cluster] = source instanceof ActorSystem ? [source] : [source.system, source]
+    this.system = system
     this.cluster = cluster
-    this.objects = new ObjectRecorder(cluster)
+    this.objects = cluster && new ObjectRecorder(cluster)
     this.recordWrites(0)
     this.recordTopology(0)
     for (const [address, { incarnation, snapshot, timers }] of system.internals.actors) {
@@ -95,10 +107,8 @@ export class TraceRecorder {
         { patches: diffActorContexts(undefined, snapshot.context), timers: timers.map(({ key, due }) => [key, due]) },
       )
     }
-    this.mark(
-      'note',
-      `Trace starts${usesExternalEtcd(cluster.options) ? '. Objects are not recorded with an external etcd.' : ''}`,
-    )
+    const lacksObjects = cluster !== undefined && usesExternalEtcd(cluster.options)
+    this.mark('note', `Trace starts${lacksObjects ? '. Objects are not recorded with an external etcd.' : ''}`)
     const stopDeliveries = system.observe((record, around) => this.recordDelivery(record, around))
     const stopOperations = system.observeOperations((operation) => this.recordFault(formatFaultOperation(operation)))
     this.stop = () => {
@@ -122,8 +132,9 @@ export class TraceRecorder {
     this.catchUp()
     const { pending } = this
     this.pending = createChunkLists()
-    const { seed, epochMs } = this.cluster.options
-    return { firstStep: this.stepCount - pending.steps.length, seed, epochMs, ...pending }
+    const { seed, epochMs } = this.system.internals.options
+    const isCluster = this.cluster !== undefined
+    return { firstStep: this.stepCount - pending.steps.length, seed, epochMs, isCluster, ...pending }
   }
 
   private recordDelivery(
@@ -135,16 +146,17 @@ export class TraceRecorder {
     const isStart = event.type === ACTOR_START_EVENT
     const actor = isStart ? this.addActor(to, machine, from, process) : (this.actorIds.get(to) ?? -1)
     const cause = this.findCause(record) ?? -1
+    const isBackground = this.cluster && isBackgroundMessage(event)
     const step = this.addStep(
       {
         actor,
         sender: this.actorIds.get(from) ?? -1,
         cause,
-        label: formatMessageLabel(event),
+        label: this.cluster ? formatMessageLabel(event) : formatEventType(event.type),
         states: after === undefined ? [] : listActiveStatePaths(after.value),
         transitions: transitions.flatMap((transition) => this.transitionIds.get(machine)?.get(transition) ?? []),
         isRequest: call > 0,
-        isBackground: isBackgroundMessage(event) ?? (from !== to && this.backgroundSteps[cause] === true),
+        isBackground: isBackground ?? (from !== to && this.backgroundSteps[cause] === true),
       },
       {
         event: isStart ? undefined : abbreviateValue(event),
@@ -154,9 +166,11 @@ export class TraceRecorder {
     )
     this.stepsByDelivery.set(record.n, step)
     this.lastAddress = to
-    if (machine === 'etcd' && call > 0) this.etcdRequests.set(from, step)
-    if (event.type === 'etcd.Txn') this.objects.addTransaction(event as TxnRequest, step)
-    if (machine.startsWith('kubectl-')) this.recordCommand(record, step)
+    if (this.objects !== undefined) {
+      if (machine === 'etcd' && call > 0) this.etcdRequests.set(from, step)
+      if (event.type === 'etcd.Txn') this.objects.addTransaction(event as TxnRequest, step)
+      if (machine.startsWith('kubectl-')) this.recordCommand(record, step)
+    }
     if (record.crash !== undefined)
       this.addMarker({ step, kind: 'warning', text: `${to} crashed: ${record.crash.split('\n')[0]}` })
   }
@@ -167,6 +181,7 @@ export class TraceRecorder {
    */
   private findCause({ event, from, to, cause }: TraceRecord): number | undefined {
     const delivery = this.stepsByDelivery.get(cause)
+    if (this.objects === undefined) return delivery
     if (event.type === 'etcd.response') return this.etcdRequests.get(to) ?? delivery
     if (event.type !== 'watch.events' || !from.startsWith('kube-apiserver/')) return delivery
     const [change] = (event as WatchEvents).changes
@@ -187,7 +202,7 @@ export class TraceRecorder {
 
   /** Records what the runtime does not report to observers: applied writes, assumptions and stopped actors. */
   private catchUp(): void {
-    const { internals } = this.cluster.system
+    const { internals } = this.system
     if (this.lastAddress.startsWith('etcd/')) this.recordWrites(this.stepCount - 1)
     if (getAddressHost(this.lastAddress) === CLOUD_HOST) this.recordTopology(this.stepCount - 1)
     if (internals.notes !== this.notes) this.recordAssumptions()
@@ -208,8 +223,8 @@ export class TraceRecorder {
   }
 
   private recordAssumptions(): void {
-    this.notes = this.cluster.system.notes
-    for (const assumption of this.cluster.assumptions) {
+    this.notes = this.system.notes
+    for (const assumption of this.cluster?.assumptions ?? []) {
       const text = `${formatSimulationGapOccurrence(assumption)}: ${assumption.assumed}`
       if (!this.assumptions.has(text)) this.addMarker({ step: this.stepCount - 1, kind: 'assumption', text })
       this.assumptions.add(text)
@@ -217,6 +232,7 @@ export class TraceRecorder {
   }
 
   private recordWrites(step: number): void {
+    if (this.objects === undefined) return
     // All Secrets go through the redactor before any object is serialized.
     const writes = this.objects
       .takeWrites()
@@ -233,7 +249,7 @@ export class TraceRecorder {
   }
 
   private recordTopology(step: number): void {
-    const topology = readTopology(this.cluster)
+    const topology = this.cluster ? readTopology(this.cluster) : readSystemTopology(this.system)
     if (deepEqual(topology, this.topology)) return
     this.topology = topology
     this.pending.topologies.push({ step, ...topology })
@@ -241,8 +257,8 @@ export class TraceRecorder {
 
   private addActor(address: string, machine: string, parentAddress: string, process: string): number {
     const parent = this.actorIds.get(parentAddress) ?? -1
-    const component =
-      machine === 'pod-sandbox' ? this.cluster.options.runtime : getComponentName(address, process, this.actors[parent])
+    const runtime = machine === 'pod-sandbox' ? this.cluster?.options.runtime : undefined
+    const component = this.cluster ? (runtime ?? getComponentName(address, process, this.actors[parent])) : address
     const actor = {
       address,
       machine,
@@ -256,7 +272,7 @@ export class TraceRecorder {
     this.pending.actors.push(actor)
     this.actorIds.set(address, id)
     this.running.add(address)
-    const logic = this.cluster.system.internals.logics.get(machine)
+    const logic = this.system.internals.logics.get(machine)
     if (logic !== undefined && !this.transitionIds.has(machine)) {
       this.transitionIds.set(
         machine,
@@ -268,7 +284,7 @@ export class TraceRecorder {
   }
 
   private addStep(step: Partial<TraceStep>, details: TraceStepDetails = {}): number {
-    const { atMs = this.cluster.now, actor = -1, sender = -1, cause = -1 } = step
+    const { atMs = this.system.now, actor = -1, sender = -1, cause = -1 } = step
     const { label = '', states = [], transitions = [], isRequest = false, isBackground = false } = step
     const key = `${label}\n${states}\n${transitions}\n${isRequest}\n${isBackground}`
     let templateId = this.templateIds.get(key)

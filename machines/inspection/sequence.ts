@@ -4,7 +4,7 @@ import { CONTAINER_RUNTIME_NAMES } from '#protocol/container-runtimes'
 import { DiagramOptionsError } from '#runtime/diagrams/errors'
 import type { SequenceDiagram, SequenceMessage } from '#runtime/diagrams/sequence'
 import { findObjectKeys, listRevisionsWithDependents } from './objects.ts'
-import type { ClusterTrace, TracedActor, TraceStep } from './trace.ts'
+import { type ClusterTrace, findLastAtMost, type TracedActor, type TraceStep } from './trace.ts'
 
 export interface SequenceDiagramFilter {
   /** `deployment/web` or `shop/deployment/web`: shows the causes of each write to the object and to what it owns. */
@@ -20,6 +20,7 @@ export interface SequenceDiagramFilter {
 
 /** Reads and successful responses, which would double the length of an object's diagram. */
 const ROUTINE_LABEL = /^(get |response (2|404)|etcd\.|cri\.response)/
+const OUTSIDE_LANE = 'outside'
 const LEADING_LANES = ['kubectl', 'external client', 'etcd', 'kube-apiserver']
 const NODE_COMPONENTS = new Set([
   'kubelet',
@@ -37,7 +38,8 @@ export function selectSequence(trace: ClusterTrace, filter: SequenceDiagramFilte
   const causes = object === undefined ? undefined : collectCauses(trace, object, writes)
   const matching = trace.steps.flatMap(({ atMs, isBackground }, id) => {
     const isSelected = isBackground ? background : (causes?.has(id) ?? true)
-    return (isSelected && atMs >= fromMs && atMs <= toMs && toMessage(trace, id, background)) || []
+    if (!isSelected || atMs < fromMs || atMs > toMs) return []
+    return trace.isCluster ? (toMessage(trace, id, background) ?? []) : toActorMessages(trace, id)
   })
   const messages = matching.slice(0, limit).map((message) => {
     const write = writes.get(message.step)
@@ -49,7 +51,8 @@ export function selectSequence(trace: ClusterTrace, filter: SequenceDiagramFilte
     const index = LEADING_LANES.findIndex((name) => lane.startsWith(name))
     return index < 0 ? LEADING_LANES.length + Number(lane.includes('/') || lane === 'container') : index
   }
-  const lanes = [...new Set(messages.flatMap(({ from, to }) => [from, to]))].sort((a, b) => getRank(a) - getRank(b))
+  const lanes = [...new Set(messages.flatMap(({ from, to }) => [from, to]))]
+  if (trace.isCluster) lanes.sort((a, b) => getRank(a) - getRank(b))
   return { lanes, messages, omitted: matching.length - messages.length }
 }
 
@@ -68,6 +71,24 @@ function collectCauses(trace: ClusterTrace, object: string, writes: ReadonlyMap<
     }
   }
   return new Set([...steps].filter((id) => writes.has(id) || !ROUTINE_LABEL.test(trace.steps[id]?.label ?? '')))
+}
+
+/** Without a cluster, each actor has a lane. Timers, faults and changes of state are notes. */
+function toActorMessages(trace: ClusterTrace, id: number): SequenceMessage[] {
+  const { atMs, actor, sender, label, states } = trace.steps[id] as TraceStep
+  const toRow = (from: string, to: string, text: string) => ({ step: id, atMs, from, to, label: text })
+  const receiver = trace.actors[actor]
+  if (receiver === undefined) {
+    const isFault = trace.markers[findLastAtMost(trace.markers, id, ({ step }) => step)]?.kind === 'fault'
+    return isFault ? [toRow(OUTSIDE_LANE, OUTSIDE_LANE, label)] : []
+  }
+  if (receiver.firstStep === id) return []
+  const [from, to] = [trace.actors[sender]?.address ?? OUTSIDE_LANE, receiver.address]
+  const previous = trace.getStates(actor, id - 1)
+  const entered = states.filter((state) => !previous.includes(state))
+  if (entered.length === 0) return [toRow(from, to, label)]
+  const change = `→ ${entered.join(', ')}`
+  return from === to ? [toRow(to, to, `${label} ${change}`)] : [toRow(from, to, label), toRow(to, to, change)]
 }
 
 /** The load balancer and shared informers only pass messages on, so they get no lane. */

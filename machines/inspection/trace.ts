@@ -11,7 +11,7 @@ export interface TracedActor {
   readonly host: string
   /** The address of the process that the actor belongs to. */
   readonly process: string
-  /** A program such as `kubelet`, or one controller of the controller manager. */
+  /** A program such as `kubelet`, or one controller of the controller manager. Without a cluster, the address. */
   readonly component: string
   readonly parent: number
   readonly firstStep: number
@@ -93,6 +93,8 @@ export interface TraceChunk {
   readonly seed: number
   /** The wall-clock time that virtual time 0 stands for. */
   readonly epochMs: number
+  /** False for an actor system without Kubernetes, which has no objects. */
+  readonly isCluster: boolean
   readonly templates: readonly SharedTraceStepFields[]
   readonly steps: readonly (readonly [
     atMs: number,
@@ -127,6 +129,7 @@ export function findLastAtMost<T>(items: readonly T[], limit: number, getKey: (i
 export class ClusterTrace {
   seed = 0
   epochMs = 0
+  isCluster = true
   readonly steps: TraceStep[] = []
   readonly actors: (TracedActor & { readonly steps: number[]; stoppedAt: number })[] = []
   /** The revisions of each object by key, oldest first. */
@@ -144,6 +147,7 @@ export class ClusterTrace {
       throw new RangeError(`expected a trace chunk that starts at step ${this.steps.length}, got ${chunk.firstStep}`)
     this.seed = chunk.seed
     this.epochMs = chunk.epochMs
+    this.isCluster = chunk.isCluster
     for (const template of chunk.templates) this.templates.push(template)
     for (const actor of chunk.actors) this.actors.push({ steps: [], stoppedAt: Infinity, ...actor })
     for (const [atMs, actor, sender, stepsSinceCause, template] of chunk.steps) {

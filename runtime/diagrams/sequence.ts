@@ -8,6 +8,7 @@ export interface SequenceMessage {
   /** The virtual time of delivery. */
   readonly atMs: number
   readonly from: string
+  /** If this equals `from`, the label is drawn as a note on that lane. */
   readonly to: string
   readonly label: string
 }
@@ -37,6 +38,11 @@ function wrapLaneName(name: string): string[] {
   return lines
 }
 
+const renderNote = (text: string, x: number, y: number): string[] => [
+  renderRect({ x: x - 6, y: y - 15, width: measureText(text) + 12, height: LINE_HEIGHT_PX + 4 }, 'box'),
+  renderText([text], { x, y: y - 13 }),
+]
+
 /** @param options.currentStep Highlights the last message at or before this step. */
 export function renderSequenceSvg(
   { lanes, messages, omitted }: SequenceDiagram,
@@ -46,7 +52,8 @@ export function renderSequenceSvg(
   const getX = (lane: string): number => TIME_COLUMN_PX + (lanes.indexOf(lane) + 0.5) * LANE_WIDTH_PX
   const getY = (row: number): number => 12 + headerPx + (row + 1) * ROW_HEIGHT_PX
   const bottom = getY(messages.length) - 12
-  const getLabelX = ({ from, to }: SequenceMessage): number => Math.min(getX(from), getX(to)) + 10
+  const getLabelX = ({ from, to, label }: SequenceMessage): number =>
+    from === to ? Math.max(TIME_COLUMN_PX, getX(from) - measureText(label) / 2) : Math.min(getX(from), getX(to)) + 10
   const current = messages.findLast(({ step }) => step <= (options.currentStep ?? -1))
   const note = omitted > 0 ? describeOmitted(omitted) : ''
   const elements = [
@@ -57,12 +64,13 @@ export function renderSequenceSvg(
       return [
         `<g${message === current ? ' class="taken"' : ''} data-step="${message.step}">`,
         renderText([formatSeconds(message.atMs)], { x: 10, y: y - 9 }, 'muted'),
-        renderRect(label, 'paper', 0),
-        renderText([message.label], label),
-        renderArrow([
-          { x: getX(message.from), y },
-          { x: getX(message.to), y },
-        ]),
+        ...(message.from === message.to
+          ? renderNote(message.label, label.x, y)
+          : [
+              renderRect(label, 'paper', 0),
+              renderText([message.label], label),
+              renderArrow([message.from, message.to].map((lane) => ({ x: getX(lane), y }))),
+            ]),
         '</g>',
       ].join('')
     }),
@@ -88,10 +96,10 @@ export function renderSequenceMermaid({ lanes, messages, omitted }: SequenceDiag
   return [
     'sequenceDiagram',
     ...lanes.map((lane, i) => `  participant p${i} as ${clean(lane)}`),
-    ...messages.map(
-      ({ atMs, from, to, label }) =>
-        `  p${lanes.indexOf(from)}->>p${lanes.indexOf(to)}: ${formatSeconds(atMs)} ${clean(label)}`,
-    ),
+    ...messages.map(({ atMs, from, to, label }) => {
+      const start = from === to ? 'Note over ' : `p${lanes.indexOf(from)}->>`
+      return `  ${start}p${lanes.indexOf(to)}: ${formatSeconds(atMs)} ${clean(label)}`
+    }),
     ...(omitted > 0 ? [`  Note over p0: ${clean(describeOmitted(omitted))}`] : []),
     '',
   ].join('\n')

@@ -24,6 +24,12 @@ const VIEWS = [
   ['sequence', 'Sequence', SequencePanel],
   ['statecharts', 'Statecharts', StatechartGallery],
 ] as const
+/** A trace without Kubernetes has no nodes, pods or objects to show. */
+const SIMULATION_VIEWS = [
+  ['sequence', 'Sequence', SequencePanel],
+  ['actor', 'Actor', ActorPanel],
+  ['statecharts', 'Statecharts', StatechartGallery],
+] as const
 
 function App({ config, source }: { config: InspectorPageConfig; source: TraceSource }) {
   const [selection, setSelection] = useSelection()
@@ -59,7 +65,8 @@ function App({ config, source }: { config: InspectorPageConfig; source: TraceSou
   const failure = trace.markers.find(({ kind }) => kind === 'failure')
   const requested = /^\d+$/.test(selection.step ?? '') ? Number(selection.step) : (failure?.step ?? Infinity)
   const props = { trace, step: Math.min(requested, trace.steps.length - 1), selection, select }
-  const [view, , Panel] = VIEWS.find(([id]) => id === selection.view) ?? VIEWS[0]
+  const views = trace.isCluster ? VIEWS : SIMULATION_VIEWS
+  const [view, , Panel] = views.find(([id]) => id === selection.view) ?? views[0]
   const { check } = config
   const showsFindings = check !== undefined && view !== selection.view
   const header = (
@@ -71,7 +78,7 @@ function App({ config, source }: { config: InspectorPageConfig; source: TraceSou
             Findings
           </button>
         )}
-        {VIEWS.map(([id, label]) => (
+        {views.map(([id, label]) => (
           <button aria-current={id === view && !showsFindings} onClick={() => select({ view: id, focus: undefined })}>
             {label}
           </button>

@@ -33,6 +33,7 @@ export function SequencePanel({ trace, step, selection, select }: PanelProps) {
       <div class="toolbar">
         <select
           aria-label="Object"
+          hidden={!trace.isCluster}
           value={object ?? ''}
           onChange={({ currentTarget: { value } }) =>
             select({ object: value || undefined, resource: value.split('/')[0] || undefined })
@@ -48,7 +49,7 @@ export function SequencePanel({ trace, step, selection, select }: PanelProps) {
               </option>
             ))}
         </select>
-        <label>
+        <label hidden={!trace.isCluster}>
           <input type="checkbox" onChange={(event) => setBackground(event.currentTarget.checked)} /> Heartbeats and Raft
         </label>
         <span class="muted clip">
