@@ -3,9 +3,7 @@
  *
  * @module kube-orrery/diagrams
  */
-export { DiagramOptionsError } from '#runtime/diagrams/errors'
 export { type DrawStatechartOptions, drawStatechart } from '#runtime/diagrams/statechart/draw'
-export { describeStatechart, listActiveStatePaths, type Statechart } from '#runtime/diagrams/statechart/model'
 export type { StatechartOverlay } from '#runtime/diagrams/statechart/render-svg'
 export {
   createStatechartRunOverlay,

@@ -3,7 +3,6 @@
 import { existsSync } from 'node:fs'
 import { type CommandUnknownOpts, Option } from '@commander-js/extra-typings'
 import { EXPERIMENT_NAMES } from '#cluster/options/check-settings'
-import { INJECTABLE_ETCD_BUGS } from '#control-plane/etcd/injectable-bugs'
 import { FAULT_KINDS, type FaultKind } from '#faults/kinds'
 import { SYSTEMATIC_FAULT_KINDS, type SystematicFaultKind } from '#testing/search/systematic/writes'
 import { checkManifestInput } from '../check/manifests.ts'
@@ -98,11 +97,6 @@ export const checkCommand = () =>
       'when to stop injecting faults (default: from the scenario, otherwise 5m)',
       parseDurationFlag,
     )
-    .addOption(
-      new Option('--bug <name>', 'inject a known bug into etcd to verify that the checks detect it').choices(
-        INJECTABLE_ETCD_BUGS,
-      ),
-    )
     .option('--linearizable', 'also check that etcd keys are linearizable and watches are complete and ordered')
     .option('--settles', 'at the end, every workload must become ready and stay ready')
     .option(
@@ -139,7 +133,7 @@ export const checkCommand = () =>
         return checkManifestInput(paths, input, flags)
       }
       rejectGroup(command, GROUPS.manifests, 'applies only to manifests without a scenario')
-      const overrides = { ...toClusterOptions({ ...flags, seed: undefined }), ...(flags.bug && { bug: flags.bug }) }
+      const overrides = toClusterOptions({ ...flags, seed: undefined })
       const { seeds, seed, every, until, linearizable, settles, stableFor, within } = flags
       if (seeds < 1) throw new InvalidInputError('--seeds must be at least 1; otherwise nothing is checked')
       const faults = parseFaultsFlag(flags.faults)

@@ -25,4 +25,4 @@ export const envtestCommand = () =>
         )
       writeEnvtestAssets(directory, nodes)
       printLine(`export KUBEBUILDER_ASSETS=${quoteShellWord(resolve(directory))}`)
-    }) as never
+    })

@@ -36,7 +36,7 @@ export function faultCommand() {
   return command.action(async (fault, targets, { kubeconfig, ...fields }) => {
     const args = [...targets, ...Object.entries(fields).map((entry) => entry.join('='))]
     printLine(await sendFault(resolveKubeconfigPath(kubeconfig), fault, args))
-  }) as never
+  })
 }
 
 async function sendFault(kubeconfig: string, fault: string, args: readonly string[]): Promise<string> {

@@ -35,7 +35,7 @@ export const scheduleCommand = () =>
         printJson(explanations.map((explanation) => toSchedulerSimulatorAnnotations(explanation, explanation.best[0])))
       else for (const explanation of explanations) printLine(formatSchedulingExplanation(explanation).join('\n'))
       if (explanations.some(({ message, gated }) => message !== undefined || gated !== undefined)) process.exitCode = 1
-    }) as never
+    })
 
 /**
  * Explains the placement of each pod in `podFile` on the cluster in `dumpFile`.

@@ -86,7 +86,7 @@ export const serveCommand = () =>
     .action(({ apiserverFlag, ...flags }, command) => {
       if (flags.apply === undefined) rejectFlags(command, ['namespace', 'enableHelm', 'allowRemote'], 'needs --apply')
       return serve({ ...flags, ...(apiserverFlag && translateApiserverFlags(apiserverFlag, flags)) })
-    }) as never
+    })
 
 interface ServeFlags extends InputFlags, StrictModeFlag, Partial<TranslatedApiserverFlags> {
   readonly nodes?: number

@@ -21,4 +21,4 @@ export const snapshotCommand = () =>
       )
       if (action !== 'list') return printLine(`snapshot ${name} ${action}d`)
       printLine(snapshots.map((each) => `${each.savedAt}  ${each.name}`).join('\n') || 'no snapshots')
-    }) as never
+    })

@@ -19,7 +19,7 @@ export const timeCommand = () =>
         toTimeRequest(action, value),
       )
       printLine(`${now}  ${formatVirtualTime(virtualMs)} since power-on, speed ${speed}`)
-    }) as never
+    })
 
 function toTimeRequest(action: string | undefined, value: string | undefined): TimeControlRequest {
   if (value !== undefined && (action === 'pause' || action === 'resume'))

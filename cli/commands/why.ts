@@ -57,7 +57,7 @@ export const whyCommand = () =>
         for (const record of chain) printLine(formatTraceRecord(record))
         if (attempts !== undefined) printSchedulingAttempts(cluster, subject, attempts)
       }
-    }) as never
+    })
 
 /** Records the causal trace of a run and, if the subject is a pod, its scheduling attempts. */
 class CauseRecorder {

@@ -53,6 +53,8 @@ export const createNodeBuildConfig = (root, outDir, entries) => ({
       output: {
         chunkFileNames: 'node/[name].js',
         sourcemapExcludeSources: true,
+        // The polyfill imports node:module into a chunk that the browser-safe entry points share.
+        polyfillRequire: false,
       },
     },
   },

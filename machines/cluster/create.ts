@@ -11,7 +11,7 @@ import { createWebhookCallMachine } from '#control-plane/kube-apiserver/webhooks
 import { emitInspectionEvents, type InspectionObserver } from '#inspection/xstate-events'
 import { builtInMachines as machines } from '#machines/catalogue'
 import { ActorSystem, type ActorSystemOptions } from '#runtime/actor-system'
-import { createInterpretedLogic, createLazyCompiledLogic, type MachineLogic } from '#runtime/logic'
+import { createLazyCompiledLogic, type MachineLogic } from '#runtime/logic'
 import { replayRecording } from '#runtime/record'
 import type { TraceSink } from '#runtime/trace'
 import { createMachineLogic } from '#runtime/xstate/logic'
@@ -156,10 +156,10 @@ const CONNECTION_HEALTH_CHECKS: ActorSystemOptions['healthCheckMsByRole'] = {
 const logicCache = new WeakMap<AnyStateMachine, MachineLogic>()
 
 /**
- * Maps each machine id to its compiled or interpreted logic. A user's machine replaces a built-in one with the same id.
+ * Maps each machine id to its logic. A user's machine replaces a built-in one with the same id.
  */
 export function buildMachineRegistry(options: ClusterOptions): ReadonlyMap<string, MachineLogic> {
-  const { machines: userMachines, permitPlugins, interpreted: useInterpreter } = options
+  const { machines: userMachines, permitPlugins } = options
   const allMachines = [
     ...machines,
     ...listClusterControllers(options).flatMap(({ machines }) => machines),
@@ -180,14 +180,7 @@ export function buildMachineRegistry(options: ClusterOptions): ReadonlyMap<strin
         ['images', i, 'actor', 'machine'],
         `there is no machine "${actor.machine}"; add it to the machines option`,
       )
-  return new Map(
-    allMachines.map((machine) => [
-      machine.id,
-      useInterpreter && !getCompiledLogic(machine).supportsChildren
-        ? createInterpretedLogic(machine)
-        : getCompiledLogic(machine),
-    ]),
-  )
+  return new Map(allMachines.map((machine) => [machine.id, getCompiledLogic(machine)]))
 }
 
 const BUILT_IN_MACHINES: ReadonlySet<AnyStateMachine> = new Set(machines)

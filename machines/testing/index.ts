@@ -5,12 +5,9 @@
  */
 
 export type { CheckSettings, ExperimentName, ManifestProperty, Suppression } from '#cluster/options/check-settings'
-export { EtcdHistoryRecorder } from '#control-plane/etcd/history/recorder'
-export { INJECTABLE_ETCD_BUGS, type InjectableEtcdBug } from '#control-plane/etcd/injectable-bugs'
-export { FAULT_KINDS } from '#faults/kinds'
-export { type FaultProfile, generateRandomFaults } from '#faults/random'
+export type { FaultProfile } from '#faults/random'
 export type { FindingCause } from './check/causes.ts'
-export { type CheckManifestsOptions, checkManifests, ManifestCheck } from './check/check-manifests.ts'
+export { type CheckManifestsOptions, checkManifests } from './check/check-manifests.ts'
 export type * from './check/types.ts'
 export type { ClusterPredicate } from './engine/properties.ts'
 export {
@@ -21,20 +18,6 @@ export {
   type Verdict,
   type VerdictStatus,
 } from './engine/verdict.ts'
-export { checkEtcdHistory, type EtcdHistoryResult } from './etcd/consistency.ts'
-export { createEtcdCluster, type EtcdClusterOptions } from './etcd/etcd-cluster.ts'
-export {
-  DEFAULT_ETCD_FAULT_PROFILE,
-  type EtcdFaultProfile,
-  generateEtcdSchedule,
-  generateScheduleForBug,
-} from './etcd/generate-schedule.ts'
-export {
-  type EtcdRunResult,
-  type EtcdSchedule,
-  runEtcdSchedule,
-  type ScheduledOperation,
-} from './etcd/run-schedule.ts'
 export type { ModelCoverage, ModelCoverageCount } from './model/coverage.ts'
 export {
   createMachineModel,
@@ -65,4 +48,4 @@ export type { Counterexample, SearchJob, SearchVerdict } from './search/search.t
 export { type CheckScenarioOptions, checkScenario } from './search/seeds.ts'
 export { type FaultCount, type FaultCoverage, formatFaultCoverage } from './search/systematic/coverage.ts'
 export { type ExploreFaultsOptions, exploreFaults } from './search/systematic/explore-faults.ts'
-export { SYSTEMATIC_FAULT_KINDS, type SystematicFaultKind } from './search/systematic/writes.ts'
+export type { SystematicFaultKind } from './search/systematic/writes.ts'

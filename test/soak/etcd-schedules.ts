@@ -1,7 +1,7 @@
 /** Runs many random schedules of requests and faults against a standalone etcd cluster. */
 
-import { generateEtcdSchedule } from '#testing/etcd/generate-schedule'
-import { runEtcdSchedule } from '#testing/etcd/run-schedule'
+import { generateEtcdSchedule } from '#test/support/etcd/generate-schedule'
+import { runEtcdSchedule } from '#test/support/etcd/run-schedule'
 
 /** Weighted towards three members, the most common cluster size. */
 const MEMBER_COUNTS = [3, 3, 1, 3, 3, 5]

@@ -82,7 +82,7 @@ function* findNodePoolConflicts(options: ClusterOptions): Conflicts {
   }
 }
 
-function* findEtcdConflicts({ etcd, controlPlanes, objects, bug }: ClusterOptions): Conflicts {
+function* findEtcdConflicts({ etcd, controlPlanes, objects }: ClusterOptions): Conflicts {
   if (typeof etcd === 'number') {
     if (etcd > controlPlanes)
       yield [['etcd'], `${etcd} members need as many control planes; there are ${controlPlanes}`]
@@ -90,7 +90,6 @@ function* findEtcdConflicts({ etcd, controlPlanes, objects, bug }: ClusterOption
   }
   if (objects.length > 0)
     yield [['objects'], 'cannot be used with an external etcd; apply the objects once the cluster is ready']
-  if (bug !== undefined) yield [['bug'], 'requires the simulated etcd and cannot be used with an external etcd']
 }
 
 function* findInvalidStaticPods({ staticPods }: ClusterOptions): Conflicts {

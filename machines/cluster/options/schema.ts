@@ -23,7 +23,6 @@ import {
 } from '#base/schema'
 import type { ControllerRegistration } from '#client/controller/registration'
 import { type CloudProviderName, cloudProviders } from '#cloud/provider/providers'
-import { INJECTABLE_ETCD_BUGS } from '#control-plane/etcd/injectable-bugs'
 import { OPTIONAL_ADMISSION_PLUGINS } from '#control-plane/kube-apiserver/admission/index'
 import { DEFAULT_APISERVER_FLAGS } from '#control-plane/kube-apiserver/flags'
 import { CONTROLLER_CLIENT_RATE_LIMIT } from '#control-plane/kube-controller-manager/process'
@@ -154,8 +153,6 @@ export const clusterOptionsSchema = closedObject({
   etcd: v.optional(etcdSchema, 1),
   /** Determines every random choice: the same seed and operations give the same run. Default 42. */
   seed: v.optional(wholeNumber(0), 42),
-  /** A known bug to inject into every etcd member, to verify that the checks detect it. Default: none. */
-  bug: v.optional(oneOf(INJECTABLE_ETCD_BUGS)),
   /**
    * The capacity of each worker node, such as `{ cpu: '8' }`. An omitted resource keeps its default: 4 CPUs, 8Gi of
    * memory, 110 pods and 100Gi of ephemeral storage.
@@ -252,11 +249,6 @@ export const clusterOptionsSchema = closedObject({
    * `cluster.assumptions`. With `'error'`, `apply`, `run` and `runUntil` also throw an `UnmodelledFeatureError`.
    */
   unmodelled: v.optional(oneOf(['report', 'error']), 'report'),
-  /**
-   * Runs machines with XState's interpreter instead of compiling them. The trace is the same, but the run is slower.
-   * Default false.
-   */
-  interpreted: v.optional(booleanSchema, false),
   /** Whether `createCluster` waits until all nodes are Ready. If false, it returns at power-on. Default true. */
   ready: v.optional(booleanSchema, true),
   /**

@@ -37,7 +37,6 @@ export const createProcessInputFactories = (options: ClusterOptions): ProcessInp
   etcd: (host: string, members: readonly Address[]) => ({
     name: host,
     members,
-    ...(options.bug === undefined ? {} : { bug: options.bug }),
   }),
   apiserver: (host: string, members: readonly Address[]) => createApiserverInput(host, members, options),
   scheduler: (host: string) => {

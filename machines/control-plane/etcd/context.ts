@@ -12,7 +12,6 @@ import {
   EMPTY_ETCD_REPLICATED_STATE,
   type EtcdReplicatedState,
 } from './apply.ts'
-import type { InjectableEtcdBug } from './injectable-bugs.ts'
 import { EMPTY_LESSOR, type Lessor } from './lease/lessor.ts'
 import { EMPTY_BACKEND_SIZE, type EtcdBackendSize, measureEtcdBackendSize } from './maintenance/size.ts'
 import { type ClusterMembership, getVoterIds } from './membership/members.ts'
@@ -49,8 +48,6 @@ export interface EtcdMemberInput {
   readonly quotaBackendBytes?: number
   /** `--experimental-watch-progress-notify-interval` */
   readonly progressNotifyIntervalMs?: number
-  /** A known bug to inject (see `injectable-bugs.ts`). */
-  readonly bug?: InjectableEtcdBug
   /**
    * `--initial-election-tick-advance`: shortens the first election timeout in a multi-member cluster. Defaults to true.
    */
@@ -134,7 +131,6 @@ export interface EtcdMemberContext {
   readonly incarnation: number
   readonly startedAt: number
   readonly progressNotifyIntervalMs: number
-  readonly bug: InjectableEtcdBug | undefined
 
   /**
    * `term`, `vote` and `commit` are raft's hard state, which is persisted before messages that depend on it are sent.
@@ -229,7 +225,6 @@ export function createEtcdMemberContext(
     incarnation: seed,
     startedAt: at,
     progressNotifyIntervalMs: input.progressNotifyIntervalMs ?? 600_000,
-    bug: input.bug,
     lead: '',
     leadersSeen: 0,
     electionTimer: resetElectionTimer(clock, at - advanceMs, ticks),

@@ -34,7 +34,7 @@ import { ELECTION_TIMEOUT_MS } from './raft/election.ts'
 import { compactLog, getLogEntry } from './raft/log.ts'
 import { maybeCommit } from './roles/leader.ts'
 import { queueRaftMessage } from './roles/voter.ts'
-import { getDurableRaftLogIndex, RAFT_SNAPSHOT_COUNT, SNAPSHOT_CATCH_UP_ENTRIES, writeHardState } from './storage.ts'
+import { RAFT_SNAPSHOT_COUNT, SNAPSHOT_CATCH_UP_ENTRIES, writeHardState } from './storage.ts'
 import { pushWatchResponse } from './watch-server.ts'
 
 /** Allows 5 s for queuing and disk I/O, plus two election timeouts for a leader change (`ServerConfig.ReqTimeout`). */
@@ -183,8 +183,7 @@ function selectTimeoutError(context: EtcdMemberContext, since: number): EtcdErro
 /** Whether entries can be applied, which requires that they are committed and on the local disk. */
 export const hasUnappliedEntries = (context: EtcdMemberContext): boolean =>
   context.applied < maxApplicableIndex(context)
-const maxApplicableIndex = (context: EtcdMemberContext): number =>
-  Math.min(context.commit, getDurableRaftLogIndex(context))
+const maxApplicableIndex = (context: EtcdMemberContext): number => Math.min(context.commit, context.stable)
 
 export function applyCommittedEntries(
   context: EtcdMemberContext,

@@ -13,7 +13,6 @@ import {
   type OutboundRaftMessage,
   toRaftLogSegmentDiskKey,
 } from './context.ts'
-import { BUG_ACK_BEFORE_SYNC } from './injectable-bugs.ts'
 import { toRaftLogSegmentKey, toRaftLogSegmentNumber } from './raft/log.ts'
 import { buildPendingRaftAppends, maybeCommit } from './roles/leader.ts'
 import { sendRaftMessages } from './transport.ts'
@@ -42,17 +41,10 @@ export function persistRaftState(context: EtcdMemberContext): readonly [EtcdCont
   }
   const writing = { last: log.last.index, held }
   const effects = buildDiskWrites(context)
-  const commit =
-    isRaftLeader(context) && getDurableRaftLogIndex(context) > context.stable ? log.last.index : context.commit
-  if (!isRaftLeader(context) || !hasOutboundRaftMessages(context))
-    return [{ onDisk, writing, commit, outbox: [] }, effects]
+  if (!isRaftLeader(context) || !hasOutboundRaftMessages(context)) return [{ onDisk, writing, outbox: [] }, effects]
   const [change, sendEffects] = flushRaftOutbox(context)
-  return [{ onDisk, writing, commit, ...change }, [...sendEffects, ...effects]]
+  return [{ onDisk, writing, ...change }, [...sendEffects, ...effects]]
 }
-
-/** Returns the last log index considered durable. */
-export const getDurableRaftLogIndex = ({ bug, peers, log, stable }: EtcdMemberContext): number =>
-  bug === BUG_ACK_BEFORE_SYNC && peers.length === 0 ? log.last.index : stable
 
 /** The first segment to keep on disk; earlier ones have been compacted. */
 const firstSegment = ({ log }: EtcdMemberContext): number => toRaftLogSegmentNumber(log.compacted.index + 1)

@@ -1,20 +1,11 @@
 /** Serves watch streams (mvcc's `watchableStore` and v3rpc/watch.go). */
 
 import type { EtcdWatchEvent, EtcdWatchRequest, EtcdWatchResponse, WatchProgressRequest } from '#protocol/etcd'
-import {
-  type Address,
-  type Effect,
-  type EventDeliveryMetadata,
-  endStream,
-  pushToStream,
-  setTimer,
-} from '#runtime/contract'
+import { type Effect, type EventDeliveryMetadata, endStream, pushToStream, setTimer } from '#runtime/contract'
 import { toSortableKey } from '#runtime/sorted-map'
 import type { EtcdContextUpdate, EtcdMemberContext } from './context.ts'
-import { BUG_COMPACTED_DELETION, BUG_WATCH_PROGRESS_BEFORE_EVENTS } from './injectable-bugs.ts'
 import { fragmentWatchResponse } from './mvcc/fragments.ts'
 import type { MvccStore } from './mvcc/store.ts'
-import { isLiveKeyVersion } from './mvcc/versions.ts'
 import {
   addSyncedWatcher,
   addUnsyncedWatcher,
@@ -123,7 +114,7 @@ export function syncWatchers(context: EtcdMemberContext): readonly [EtcdContextU
       )
       continue
     }
-    const { events, next } = readMissedEvents(store, watcher, context.bug === BUG_COMPACTED_DELETION)
+    const { events, next } = readMissedEvents(store, watcher)
     if (events.length > 0)
       effects.push(...pushWatchResponse(watcher, buildWatchResponse(context, { events, revision: next - 1 })))
     const advanced = { ...watcher, from: next }
@@ -132,11 +123,7 @@ export function syncWatchers(context: EtcdMemberContext): readonly [EtcdContextU
   return [{ watchers }, effects]
 }
 
-function readMissedEvents(
-  { changes, compactRevision, revision }: MvccStore,
-  watcher: EtcdWatcher,
-  losesDeletion: boolean,
-) {
+function readMissedEvents({ changes, compactRevision, revision }: MvccStore, watcher: EtcdWatcher) {
   const events: EtcdWatchEvent[] = []
   let next = Math.max(revision + 1, watcher.from)
   let remaining = WATCH_BATCH_MAX_REVISIONS
@@ -146,7 +133,6 @@ function readMissedEvents(
       return false
     }
     for (const change of entry.changes) {
-      if (losesDeletion && change.kv.modRevision === compactRevision && !isLiveKeyVersion(change.kv)) continue
       const event = isKeyInBounds(watcher.bounds, change.kv.key)
         ? toWatchEvent(watcher, change, compactRevision)
         : undefined
@@ -171,17 +157,7 @@ export const handleWatchProgressRequest = (
   { key }: WatchProgressRequest,
   { from }: EventDeliveryMetadata,
 ): readonly Effect[] =>
-  [...findClientWatchers(context.watchers, from, key), ...findPrematureProgressWatchers(context, from, key)].map(
-    ({ stream }) => pushToStream(stream, buildWatchResponse(context)),
-  )
-const findPrematureProgressWatchers = (
-  { watchers, bug }: EtcdMemberContext,
-  owner: Address,
-  key: string,
-): readonly EtcdWatcher[] =>
-  bug === BUG_WATCH_PROGRESS_BEFORE_EVENTS
-    ? watchers.unsynced.values().filter((watcher) => watcher.owner === owner && watcher.key === key)
-    : []
+  findClientWatchers(context.watchers, from, key).map(({ stream }) => pushToStream(stream, buildWatchResponse(context)))
 
 const progressTimer = ({ progressNotifyIntervalMs }: EtcdMemberContext) =>
   setTimer('progress', progressNotifyIntervalMs, { type: 'progress.due' })

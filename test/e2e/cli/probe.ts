@@ -17,7 +17,7 @@ export type ObservedCluster = { readonly [R in (typeof RESOURCES)[number]]: read
 
 /** Returns the source of a config file with these options. */
 export const createProbeConfig = (options: object): string => `import { writeFileSync } from 'node:fs'
-import { Cluster } from 'kube-orrery'
+import { Cluster } from '#cluster/cluster'
 let latest
 // A cluster calls the first when it has booted, and the second to install manifests.
 for (const name of ['startRecording', 'runSteps']) {

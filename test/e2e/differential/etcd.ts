@@ -16,7 +16,7 @@ import type {
   LeaseLeasesReply,
 } from '#protocol/etcd'
 import type { ActorSystem } from '#runtime/actor-system'
-import { createEtcdCluster } from '#testing/etcd/etcd-cluster'
+import { createEtcdCluster } from '#test/support/etcd/etcd-cluster'
 
 type EtcdResult = EtcdResponse | EtcdErrorResponse
 

@@ -4,6 +4,7 @@ import { decodeReplayToken, encodeReplayToken } from '#cli/input/token'
 import { type Cluster, type ClusterOptionsInput, createCluster } from '#machines/index'
 import { formatTraceRecord } from '#runtime/inspect/log'
 import { replayRecording } from '#runtime/record'
+import { createInterpretedCluster } from '#test/support/interpreted-cluster'
 import { createLogHasher, hashShopScenarioLog, SHOP_MANIFESTS, simulatorLibrary } from './digest.ts'
 import { runShopScenario, SHOP_CLUSTER_OPTIONS } from './shop-scenario.ts'
 
@@ -25,7 +26,9 @@ test('the size of the time steps does not affect the log', () => {
 })
 
 test('interpreted machines produce the same log', () => {
-  expect(hashShopScenarioLog({ options: { interpreted: true } })).toBe(baselineHash)
+  const { line, hex } = createLogHasher()
+  runShopScenario({ ...simulatorLibrary, createCluster: createInterpretedCluster }, SHOP_MANIFESTS, { line })
+  expect(hex()).toBe(baselineHash)
 })
 
 test('a replay from the token has the same log', () => {

@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto'
 import { expect, test } from 'vitest'
 import { createCluster } from '#cluster/create'
 import { formatTraceRecord } from '#runtime/inspect/log'
+import { createInterpretedCluster } from '#test/support/interpreted-cluster'
 
 const WEB = `
 apiVersion: apps/v1
@@ -18,7 +19,12 @@ spec:
 
 /** Runs a rollout with a node failure and returns the log's hash, line count and last line. */
 function runAndHashLog(interpreted: boolean): { readonly hash: string; readonly lines: number; readonly last: string } {
-  const cluster = createCluster({ nodes: 2, controlPlanes: 3, interpreted, ready: false, seed: 7 })
+  const cluster = (interpreted ? createInterpretedCluster : createCluster)({
+    nodes: 2,
+    controlPlanes: 3,
+    ready: false,
+    seed: 7,
+  })
   const hash = createHash('sha256')
   let [lines, last] = [0, '']
   cluster.system.observe((record) => {

@@ -1,7 +1,8 @@
 /** Similar inputs that the check must tell apart: an error from a warning, and a finding from a measurement. */
 import { expect, test } from 'vitest'
 import type { Manifest } from '#machines/index'
-import { type CheckManifestsOptions, checkManifests, type ExperimentName, ManifestCheck } from '#testing/index'
+import { ManifestCheck } from '#testing/check/check-manifests'
+import { type CheckManifestsOptions, checkManifests, type ExperimentName } from '#testing/index'
 import {
   autoscaler,
   client,

@@ -3,9 +3,10 @@ import { afterEach, describe, expect, test, vi } from 'vitest'
 import { getExitCode } from '#cli/output/verdict'
 import { defineController } from '#machines/index'
 import { MachineCrashedError } from '#runtime/actor-system'
+import { ManifestCheck } from '#testing/check/check-manifests'
 import { rollout } from '#testing/check/experiments/releases'
 import { Monitor } from '#testing/check/monitor'
-import { type CheckManifestsOptions, checkManifests, ManifestCheck } from '#testing/index'
+import { type CheckManifestsOptions, checkManifests } from '#testing/index'
 import { object, web } from './fixtures.ts'
 
 const OPTIONS: CheckManifestsOptions = { experiments: ['rollout'], timeout: '30s', cluster: { nodes: 1, zones: 1 } }

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
-import { checkManifests, ManifestCheck } from '#testing/index'
+import { ManifestCheck } from '#testing/check/check-manifests'
+import { checkManifests } from '#testing/index'
 import { budget, daemonSet, object, script, selector, service, web } from './fixtures.ts'
 
 test('a suggested preStop sleep extends a short grace period', () => {

@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { EXPERIMENT_NAMES, resolveCheckSettings } from '#cluster/options/check-settings'
 import type { Cluster, Manifest } from '#machines/index'
 import { FINDING_CAUSES } from '#testing/check/causes'
+import { ManifestCheck } from '#testing/check/check-manifests'
 import { buildManifestReport, getCauseKey, judgeFinding } from '#testing/check/report'
 import {
   type CheckManifestsOptions,
@@ -10,7 +11,6 @@ import {
   type ExperimentJob,
   type ExperimentName,
   type ExperimentResult,
-  ManifestCheck,
 } from '#testing/index'
 import { CAUSE_CASES, INCIDENTS } from './cause-cases.ts'
 import {

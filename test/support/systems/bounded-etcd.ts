@@ -33,7 +33,7 @@ import {
   type EtcdClusterOptions,
   getEtcdMemberContext,
   listEtcdMemberAddresses,
-} from '#testing/etcd/etcd-cluster'
+} from '#test/support/etcd/etcd-cluster'
 
 export interface EtcdModelBounds {
   readonly terms: number

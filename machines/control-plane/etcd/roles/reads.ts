@@ -17,7 +17,6 @@ import {
   type ReadIndexStatus,
 } from '../context.ts'
 import * as errors from '../errors.ts'
-import { BUG_DEPOSED_LEADER_READS, BUG_STALE_READ_INDEX } from '../injectable-bugs.ts'
 import { buildQuorumHealthResponse } from '../maintenance/handlers.ts'
 import { toPendingEtcdRequest } from '../pending-request.ts'
 import { getLogTerm } from '../raft/log.ts'
@@ -31,10 +30,7 @@ const hasCommittedInTerm = ({ log, commit, term }: EtcdMemberContext): boolean =
 
 /** A sole voter need not confirm its leadership, but must have committed and applied an entry in its term. */
 export const canSkipReadIndex = (context: EtcdMemberContext): boolean =>
-  isRaftLeader(context) &&
-  (isOnlyVoter(context) || context.bug === BUG_DEPOSED_LEADER_READS) &&
-  hasCommittedInTerm(context) &&
-  context.applied === context.commit
+  isRaftLeader(context) && isOnlyVoter(context) && hasCommittedInTerm(context) && context.applied === context.commit
 
 type ReadRequest = RangeRequest | TxnRequest | MemberListRequest
 
@@ -79,7 +75,7 @@ export const startReadBatch = ({
 export function requestReadIndex(context: EtcdMemberContext): EtcdContextUpdate {
   const { batch: last, lead, id } = context
   if (last === undefined || lead === '') return {}
-  const batch = { ...last, attempts: context.bug === BUG_STALE_READ_INDEX ? 1 : last.attempts + 1 }
+  const batch = { ...last, attempts: last.attempts + 1 }
   const requestId = `${batch.context} ${batch.attempts}`
   if (lead === id) return { batch, ...startReadIndexRound({ ...context, batch }, id, requestId) }
   return { batch, ...queueRaftMessage(context, lead, { type: 'MsgReadIndex', context: requestId }) }

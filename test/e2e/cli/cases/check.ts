@@ -127,7 +127,6 @@ const SCENARIOS: readonly Case[] = [
         expect(Math.max(...listFaults(invocation).map(({ startedAtMs = 0 }) => startedAtMs))).toBeLessThanOrEqual(
           40_000,
         ),
-      '--bug=compacted-deletion': (invocation) => expect(listRuns(invocation)[0]?.etcd).toContain('compacted-deletion'),
       '--linearizable': ({ json }) => expect(json[0].coverage.checks).toContain('linearizable'),
       '--report=out.html': writesReport,
     },

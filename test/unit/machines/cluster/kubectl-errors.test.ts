@@ -1,14 +1,8 @@
 import { expect, test } from 'vitest'
 import type { Cluster } from '#cluster/cluster'
+import { ManifestRejectedError } from '#cluster/install'
 import { diagnoseWorkloads } from '#cluster/queries/readiness'
-import {
-  createCluster,
-  isInvalid,
-  isNotFound,
-  isUnavailable,
-  KubectlError,
-  ManifestRejectedError,
-} from '#machines/index'
+import { createCluster, isInvalid, isNotFound, isUnavailable, KubectlError } from '#machines/index'
 import { runScenario, scenario } from '#testing/scenario/scenario'
 
 const base = createCluster({ nodes: 0 })

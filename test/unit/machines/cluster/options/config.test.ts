@@ -31,7 +31,7 @@ const PROFILE: Required<ImageBehaviour> = {
 }
 
 const CONFIG: OrreryConfig = {
-  ...resolveClusterOptions({ cloud: 'aws', bug: 'progress-ahead' }),
+  ...resolveClusterOptions({ cloud: 'aws' }),
   nodePools: [
     {
       name: 'gpu',

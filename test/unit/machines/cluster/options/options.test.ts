@@ -70,7 +70,6 @@ test.each([
   [{ etcd: ['etcd:2379'] }, 'etcd[0]: expected a client URL such as http://127.0.0.1:2379, but got "etcd:2379"'],
   [{ controlPlanes: 1, etcd: 3 }, 'etcd: 3 members need as many control planes; there are 1'],
   [{ etcd: ['http://a:2379'], objects: [POD] }, 'objects: cannot be used with an external etcd'],
-  [{ etcd: ['http://a:2379'], bug: 'progress-ahead' }, 'bug: requires the simulated etcd'],
   [{ apiOnly: true, ingress: true }, 'ingress: an API-only cluster has no nodes or controllers'],
   [{ serviceCidr: '10.0.0.0/24' }, 'serviceCidr: can be changed only with apiOnly'],
   [{ ipvsScheduler: 'lc' }, 'ipvsScheduler: has no effect in iptables mode'],

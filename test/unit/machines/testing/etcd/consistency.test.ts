@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
-import { BUG_ACK_BEFORE_SYNC } from '#control-plane/etcd/injectable-bugs'
+import { generateScheduleForBug } from '#test/support/etcd/generate-schedule'
+import { BUG_ACK_BEFORE_SYNC } from '#test/support/etcd/injectable-bugs'
+import { runEtcdSchedule } from '#test/support/etcd/run-schedule'
 import { checkEtcdHistory } from '#testing/etcd/consistency'
-import { generateScheduleForBug } from '#testing/etcd/generate-schedule'
-import { runEtcdSchedule } from '#testing/etcd/run-schedule'
 
 test('a history that is too long to check is unchecked, not a violation', () => {
   const { history, unchecked } = runEtcdSchedule(generateScheduleForBug(BUG_ACK_BEFORE_SYNC, 3))

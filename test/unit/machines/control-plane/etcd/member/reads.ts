@@ -1,7 +1,9 @@
 /** Tests of serializable and linearizable reads. */
+
 import { describe, expect, test } from 'vitest'
 import type { EventObject } from 'xstate'
 import { etcdMachine } from '#control-plane/etcd/member'
+import { createEtcdMachineWithBug } from '#test/support/etcd/injectable-bugs'
 import { startMachine } from '#test/support/machine-harness'
 import { rangeRequest } from '../test-cluster.ts'
 import {
@@ -76,12 +78,8 @@ export default () => {
     })
 
     test('is retried with a new ID, and a response to either attempt is accepted', () => {
-      const readWithRetry = (rest: object): readonly [string, MemberHarness, string] => {
-        const member = startMachine(
-          etcdMachine,
-          { name: 'cp-1', members: [MEMBER_1, MEMBER_2, MEMBER_3], ...rest },
-          MEMBER_1,
-        )
+      const readWithRetry = (machine: typeof etcdMachine): readonly [string, MemberHarness, string] => {
+        const member = startMachine(machine, { name: 'cp-1', members: [MEMBER_1, MEMBER_2, MEMBER_3] }, MEMBER_1)
           .on(DISK_SYNCED)
           .on(heartbeatMessage(1), { from: MEMBER_2 })
           .on(rangeRequest('a'), FROM_CLIENT)
@@ -92,7 +90,7 @@ export default () => {
         ] as unknown as [[WithReadContext], [WithReadContext]]
         return [first.context, again, second.context]
       }
-      const [first, again, second] = readWithRetry({})
+      const [first, again, second] = readWithRetry(etcdMachine)
       expect(second).not.toBe(first)
       for (const context of [first, second])
         expect(
@@ -100,7 +98,7 @@ export default () => {
             again.on(raftMessage({ type: 'MsgReadIndexResp', term: 1, index: 3, context }), { from: MEMBER_2 }),
           ),
         ).toMatchObject([{ type: 'etcd.response' }])
-      const [old, , same] = readWithRetry({ bug: 'stale-read-index' })
+      const [old, , same] = readWithRetry(createEtcdMachineWithBug('stale-read-index'))
       expect(same).toBe(old)
     })
 

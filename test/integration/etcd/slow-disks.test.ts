@@ -4,7 +4,7 @@ import type { EventObject } from 'xstate'
 import type { EtcdResponse } from '#protocol/etcd'
 import type { ActorSystem } from '#runtime/actor-system'
 import { getAddressHost } from '#runtime/contract'
-import { createEtcdCluster, getEtcdMemberContext } from '#testing/etcd/etcd-cluster'
+import { createEtcdCluster, getEtcdMemberContext } from '#test/support/etcd/etcd-cluster'
 
 const MEMBERS = ['etcd/m-1', 'etcd/m-2', 'etcd/m-3']
 let system: ActorSystem

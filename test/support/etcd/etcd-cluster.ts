@@ -1,12 +1,12 @@
 /** A standalone etcd cluster without Kubernetes, small enough to run thousands of times. */
 
 import type { EtcdMemberContext, EtcdMemberInput } from '#control-plane/etcd/context'
-import type { InjectableEtcdBug } from '#control-plane/etcd/injectable-bugs'
 import { etcdMachine } from '#control-plane/etcd/member'
 import { ActorSystem, type ActorSystemOptions } from '#runtime/actor-system'
 import { type Address, getAddressHost } from '#runtime/contract'
 import { createCompiledLogic, type MachineLogic } from '#runtime/logic'
 import { DEFAULT_LATENCIES } from '#runtime/network'
+import { createEtcdMachineWithBug, type InjectableEtcdBug } from '#test/support/etcd/injectable-bugs'
 
 export interface EtcdClusterOptions {
   /** The number of etcd members. They run on hosts `m-1`, `m-2` and so on. */
@@ -22,12 +22,11 @@ export const listEtcdMemberAddresses = ({ members }: EtcdClusterOptions): readon
 export const createEtcdMemberInput = (options: EtcdClusterOptions, member: Address): EtcdMemberInput => ({
   name: getAddressHost(member),
   members: listEtcdMemberAddresses(options),
-  ...(options.bug === undefined ? {} : { bug: options.bug }),
 })
 
 /** Creates an actor system that runs only etcd members, all booted with empty disks. */
 export function createEtcdCluster(options: EtcdClusterOptions): ActorSystem {
-  const system = new ActorSystem(new Map([['etcd', getEtcdLogic()]]), {
+  const system = new ActorSystem(new Map([['etcd', getEtcdLogic(options.bug)]]), {
     latencies: DEFAULT_LATENCIES,
     ...options.system,
   })
@@ -42,11 +41,12 @@ export function createEtcdCluster(options: EtcdClusterOptions): ActorSystem {
   return system
 }
 
-/** The compiled etcd machine, shared by all actor systems. */
-let compiled: MachineLogic | undefined
-function getEtcdLogic(): MachineLogic {
-  compiled ??= createCompiledLogic(etcdMachine)
-  return compiled
+/** The compiled etcd machines, shared by all actor systems. */
+const logics = new Map<InjectableEtcdBug | undefined, MachineLogic>()
+function getEtcdLogic(bug: InjectableEtcdBug | undefined): MachineLogic {
+  const logic = logics.get(bug) ?? createCompiledLogic(bug === undefined ? etcdMachine : createEtcdMachineWithBug(bug))
+  logics.set(bug, logic)
+  return logic
 }
 
 export const getEtcdMemberContext = (system: ActorSystem, member: Address): EtcdMemberContext | undefined =>

@@ -1,9 +1,9 @@
 /** Checks that each documented schedule violates an etcd guarantee with its bug injected, and none without it. */
 import { describe, expect, test } from 'vitest'
-import { readEtcdBugSchedule, readEtcdBugsPage, renderEtcdBugsPage } from '#cli/tools/generate/etcd-bugs'
-import { INJECTABLE_ETCD_BUGS } from '#control-plane/etcd/injectable-bugs'
-import { runEtcdSchedule } from '#testing/etcd/run-schedule'
-import { shrinkEtcdSchedule } from '#testing/etcd/shrink'
+import { readEtcdBugSchedule, readEtcdBugsPage, renderEtcdBugsPage } from '#test/support/etcd/bugs-page'
+import { INJECTABLE_ETCD_BUGS } from '#test/support/etcd/injectable-bugs'
+import { runEtcdSchedule } from '#test/support/etcd/run-schedule'
+import { shrinkEtcdSchedule } from '#test/support/etcd/shrink'
 
 describe.each(INJECTABLE_ETCD_BUGS)('the schedule of %s', (bug) => {
   const { options, ...rest } = readEtcdBugSchedule(bug)
@@ -20,5 +20,5 @@ describe.each(INJECTABLE_ETCD_BUGS)('the schedule of %s', (bug) => {
   })
 })
 
-test('the page is current (npx tsx cli/tools/generate/etcd-bugs.ts --page writes it)', () =>
+test('the page is current (npx tsx test/support/etcd/bugs-page.ts --page writes it)', () =>
   expect(readEtcdBugsPage()).toBe(renderEtcdBugsPage(readEtcdBugSchedule)))

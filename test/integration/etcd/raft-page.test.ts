@@ -1,9 +1,9 @@
 /** Checks that the sequence diagrams in docs/internals/raft.md are up to date and show what the page claims. */
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
-import { RAFT_PAGE_PATH, renderRaftPage } from '#cli/tools/generate/raft'
+import { RAFT_PAGE_PATH, renderRaftPage } from '#test/support/etcd/raft-page'
 
-test('docs/internals/raft.md is current (npx tsx cli/tools/generate/raft.ts writes it)', () =>
+test('docs/internals/raft.md is current (npx tsx test/support/etcd/raft-page.ts writes it)', () =>
   expect(readFileSync(RAFT_PAGE_PATH, 'utf8')).toBe(renderRaftPage()))
 
 const getDiagramLines = (name: string): readonly string[] => {

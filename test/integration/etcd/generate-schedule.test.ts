@@ -1,8 +1,12 @@
 /** Tests that etcd stays consistent under random schedules, and that the search detects each injected bug. */
 import { describe, expect, test } from 'vitest'
-import { BUG_ACK_BEFORE_SYNC, INJECTABLE_ETCD_BUGS } from '#control-plane/etcd/injectable-bugs'
-import { FAULT_PROFILES_BY_BUG, generateEtcdSchedule, generateScheduleForBug } from '#testing/etcd/generate-schedule'
-import { runEtcdSchedule } from '#testing/etcd/run-schedule'
+import {
+  FAULT_PROFILES_BY_BUG,
+  generateEtcdSchedule,
+  generateScheduleForBug,
+} from '#test/support/etcd/generate-schedule'
+import { BUG_ACK_BEFORE_SYNC, INJECTABLE_ETCD_BUGS } from '#test/support/etcd/injectable-bugs'
+import { runEtcdSchedule } from '#test/support/etcd/run-schedule'
 
 const seeds = (count: number): readonly number[] => Array.from({ length: count }, (_, i) => i + 1)
 

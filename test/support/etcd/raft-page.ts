@@ -1,5 +1,5 @@
 /**
- * Generates the sequence diagrams in docs/internals/raft.md from runs of a three-member etcd. Run `npx tsx cli/tools/generate/raft.ts`;
+ * Generates the sequence diagrams in docs/internals/raft.md from runs of a three-member etcd. Run `npx tsx test/support/etcd/raft-page.ts`;
  * a test checks that the output is up to date.
  */
 import { readFileSync, writeFileSync } from 'node:fs'
@@ -10,7 +10,7 @@ import type { RaftMessage } from '#protocol/raft'
 import type { ActorSystem } from '#runtime/actor-system'
 import { type Address, getAddressHost } from '#runtime/contract'
 import type { ActorStepSnapshots, TraceRecord } from '#runtime/trace'
-import { createEtcdCluster, getEtcdMemberContext } from '#testing/etcd/etcd-cluster'
+import { createEtcdCluster, getEtcdMemberContext } from '#test/support/etcd/etcd-cluster'
 
 export const RAFT_PAGE_PATH = 'docs/internals/raft.md'
 const MEMBERS: readonly Address[] = ['etcd/m-1', 'etcd/m-2', 'etcd/m-3']

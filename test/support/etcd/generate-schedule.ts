@@ -3,6 +3,8 @@
  * and clock skew.
  */
 
+import type { ExternalOperation } from '#runtime/actor-system'
+import { type Address, deriveRandom, getAddressHost } from '#runtime/contract'
 import {
   BUG_ACK_BEFORE_SYNC,
   BUG_COMPACTED_DELETION,
@@ -10,9 +12,7 @@ import {
   BUG_STALE_READ_INDEX,
   BUG_WATCH_PROGRESS_BEFORE_EVENTS,
   type InjectableEtcdBug,
-} from '#control-plane/etcd/injectable-bugs'
-import type { ExternalOperation } from '#runtime/actor-system'
-import { type Address, deriveRandom, getAddressHost } from '#runtime/contract'
+} from '#test/support/etcd/injectable-bugs'
 import { createEtcdMemberInput, type EtcdClusterOptions, listEtcdMemberAddresses } from './etcd-cluster.ts'
 import type { EtcdSchedule, ScheduledOperation } from './run-schedule.ts'
 
