@@ -6,6 +6,7 @@ export default {
     'machines/testing/index.ts',
     'machines/diagrams.ts',
     'cli/vitest/index.ts',
+    'cli/node-test.ts',
     'cli/node.ts',
     'machines/client/index.ts',
     'runtime/index.ts',

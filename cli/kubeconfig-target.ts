@@ -1,8 +1,10 @@
 /** Lets a model drive a real cluster, through kubectl. */
+
 import { execFile, spawnSync } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { UsageError } from '#cluster/usage-error'
+import { listApiObjects } from '#manifests/typed-objects'
 import type { ModelTarget } from '#testing/model/target'
 
 const MAX_OUTPUT_BYTES = 2 ** 28
@@ -46,7 +48,12 @@ export async function createKubeconfigTarget(
   await kubectl(['create', 'namespace', namespace])
   return {
     apply: async (manifest) =>
-      void (await kubectl(['apply', '-f', '-'], typeof manifest === 'string' ? manifest : JSON.stringify(manifest))),
+      void (await kubectl(
+        ['apply', '-f', '-'],
+        typeof manifest === 'string'
+          ? manifest
+          : JSON.stringify({ apiVersion: 'v1', kind: 'List', items: listApiObjects(manifest) }),
+      )),
     delete: async (object) => void (await kubectl(['delete', object, '--wait=false'])),
     get(resource) {
       const args = ['get', resource, '-o', 'json']

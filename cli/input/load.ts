@@ -1,6 +1,6 @@
 /** Loads the manifests, manifest folders and scenario modules named on the command line. */
 
-import { existsSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { extname, join, resolve } from 'node:path'
 import { withCustomResources } from '#api/schema/custom-resource'
 import type { ApiProfile } from '#api/schema/schema'
@@ -15,7 +15,7 @@ import {
   loadExpandedPaths,
   type ManifestInput,
 } from './manifests.ts'
-import { createVitestStubs, type DeclaredTests } from './test-file.ts'
+import { createTestStubs, type DeclaredTests, redirectNodeTestImports } from './test-file.ts'
 
 const SCENARIO_EXTENSIONS = new Set(['.ts', '.js', '.mts', '.mjs', '.cts', '.cjs'])
 
@@ -80,11 +80,11 @@ export async function loadScenarios(file: string, { includeTests = false } = {})
   return scenarios.map((scenario) => ({ ...scenario, file }))
 }
 
-/** Returns the tests that a vitest file declares, and its exports. @throws {InvalidInputError} When it cannot be loaded. */
+/** Returns the tests that a test file declares, and its exports. @throws {InvalidInputError} When it cannot be loaded. */
 export async function loadTestFile(file: string): Promise<DeclaredTests & { readonly exported: unknown }> {
   if (!existsSync(file)) throw new InvalidInputError(`${file}: no such file`)
   const declared: DeclaredTests = { scenarios: [], models: [] }
-  return { ...declared, exported: await importModule(file, await createVitestStubs(declared)) }
+  return { ...declared, exported: await importModule(file, await createTestStubs(declared)) }
 }
 
 /** Loads TypeScript or JavaScript, ESM or CommonJS. The module shares this process's copy of the library. */
@@ -104,16 +104,25 @@ export async function importModule(file: string, stubs: Record<string, unknown> 
   const alias = {
     'kube-orrery/node': join(PACKAGE_ROOT, import.meta.url.endsWith('.ts') ? 'cli/node.ts' : 'dist/cli/node.js'),
   }
-  const jiti = createJiti(resolve(file), {
+  const filename = resolve(file)
+  const isTestFile = 'vitest' in stubs
+  const jiti = createJiti(filename, {
     alias,
     virtualModules,
     fsCache: false,
-    moduleCache: !('vitest' in stubs),
+    moduleCache: !isTestFile,
     interopDefault: false,
   })
+  // Node.js would load JavaScript itself, without the stubs.
+  const loadWithStubs = async () =>
+    jiti.evalModule(redirectNodeTestImports(readFileSync(filename, 'utf8')), {
+      filename,
+      async: true,
+      forceTranspile: true,
+    })
   try {
     return await interceptExit(
-      () => jiti.import(resolve(file)),
+      isTestFile ? loadWithStubs : () => jiti.import(filename),
       () => new Error('it calls process.exit while it is loaded, so nothing was checked'),
     )
   } catch (error) {

@@ -1,4 +1,4 @@
-/** Finds the scenarios and models of a vitest file without running its tests, so that a replay can run one of them. */
+/** Finds the scenarios and models of a test file without running its tests, so that a replay can run one of them. */
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import type { AnyStateMachine } from 'xstate'
@@ -13,6 +13,12 @@ export interface DeclaredTests {
   readonly scenarios: Scenario[]
   readonly models: ModelTest<AnyStateMachine, unknown>[]
 }
+
+const NODE_TEST_STUB = 'kube-orrery:node-test-stub'
+
+/** The loader cannot replace a built-in module, so the imports of `node:test` are renamed. */
+export const redirectNodeTestImports = (source: string): string =>
+  source.replaceAll(/(?<=\b(?:from|import|require)\s*\(?\s*['"])node:test(?=['"])/g, NODE_TEST_STUB)
 
 /** Accepts any chain of calls and properties, such as `test.each(…)(…)`, and does nothing. */
 const ignore: object = new Proxy(() => undefined, {
@@ -38,7 +44,7 @@ async function loadAssertions(): Promise<Record<string, unknown>> {
 }
 
 /** Returns replacements for the modules that declare tests. They add each test to `declared`. */
-export async function createVitestStubs({ scenarios, models }: DeclaredTests): Promise<Record<string, unknown>> {
+export async function createTestStubs({ scenarios, models }: DeclaredTests): Promise<Record<string, unknown>> {
   const describe = (...args: unknown[]) => args.findLast((arg) => typeof arg === 'function')?.()
   const forEachRow = (spread: boolean) => (rows: unknown[]) => (_: string, define: (...row: unknown[]) => void) => {
     for (const row of rows) define(...(spread ? [row].flat() : [row]))
@@ -64,7 +70,11 @@ export async function createVitestStubs({ scenarios, models }: DeclaredTests): P
     scenarios.push(typeof args[0] === 'string' ? scenario(...(args as Parameters<typeof scenario>)) : args[0])
   const testModel = (model: DeclaredTests['models'][number]) => void models.push(model)
   const declarations = { ...Object.fromEntries(ignored.map((name) => [name, ignore])), describe, suite: describe }
+  const nodeTest = { ...declarations, before: ignore, after: ignore, mock: ignore }
+  const test = new Proxy(ignore, { get: (_, name) => Reflect.get(name in nodeTest ? nodeTest : ignore, name) })
   return {
+    [NODE_TEST_STUB]: { ...nodeTest, test, default: test },
+    'kube-orrery/node-test': { scenarioTest },
     vitest: { ...declarations, ...(await loadAssertions()) },
     'kube-orrery/vitest': { scenarioTest, testModel },
     'kube-orrery/testing': { ...(await import('#testing/index')), testModel },

@@ -1,4 +1,4 @@
-/** `npm run build`: writes the Node bundles, type declarations and browser bundles to `dist/`. */
+/** `npm run build`: writes the Node bundles, type declarations and browser bundles to `dist/`; with `--types`, only the declarations. */
 import { spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -9,18 +9,8 @@ const root = fileURLToPath(new URL('../..', import.meta.url))
 const compiler = join(root, 'node_modules/typescript-7/bin/tsc')
 if (!existsSync(compiler)) process.exit(0)
 
-rmSync(join(root, 'dist'), { recursive: true, force: true })
-const { build } = await import('vite')
-const { paths } = JSON.parse(readFileSync(join(root, 'tsconfig.json'), 'utf8')).compilerOptions
-const ENTRIES = [
-  ...Object.values(paths).map(([file]) => file.slice('./'.length, -'.ts'.length)),
-  'cli/main',
-  'cli/testing',
-  'cli/jobs/thread',
-]
-await build(
-  createNodeBuildConfig(root, join(root, 'dist'), Object.fromEntries(ENTRIES.map((name) => [name, `${name}.ts`]))),
-)
+const typesOnly = process.argv.includes('--types')
+rmSync(join(root, typesOnly ? 'dist/types' : 'dist'), { recursive: true, force: true })
 const compiled = spawnSync(process.execPath, [compiler, '-p', 'tsconfig.build.json'], { cwd: root, stdio: 'inherit' })
 if (compiled.status !== 0) process.exit(compiled.status ?? 1)
 // Inferred types import kubernetes-types without the extension that ES modules need.
@@ -34,6 +24,19 @@ const { imports } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
 writeFileSync(
   join(root, 'dist/types/package.json'),
   JSON.stringify({ type: 'module', imports }).replaceAll('*.ts', '*.d.ts'),
+)
+if (typesOnly) process.exit(0)
+
+const { build } = await import('vite')
+const { paths } = JSON.parse(readFileSync(join(root, 'tsconfig.json'), 'utf8')).compilerOptions
+const ENTRIES = [
+  ...Object.values(paths).map(([file]) => file.slice('./'.length, -'.ts'.length)),
+  'cli/main',
+  'cli/testing',
+  'cli/jobs/thread',
+]
+await build(
+  createNodeBuildConfig(root, join(root, 'dist'), Object.fromEntries(ENTRIES.map((name) => [name, `${name}.ts`]))),
 )
 await build(createBrowserBuildConfig(root, join(root, 'dist/browser')))
 

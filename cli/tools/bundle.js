@@ -45,6 +45,7 @@ export const createNodeBuildConfig = (root, outDir, entries) => ({
   build: {
     ssr: true,
     outDir,
+    emptyOutDir: false,
     target: 'node20',
     minify: false,
     sourcemap: true,

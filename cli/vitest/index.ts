@@ -10,7 +10,8 @@ import { withFilteredMessages } from './filter.ts'
 import { type ClusterMatchers, matchers } from './matchers.ts'
 import { testModelWithReports } from './model-test.ts'
 
-export { type ScenarioTestOptions, scenarioTest } from './scenario-test.ts'
+export type { ScenarioTestOptions } from '../scenario-test.ts'
+export { scenarioTest } from './scenario-test.ts'
 export type { ClusterMatchers }
 
 /**

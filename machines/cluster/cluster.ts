@@ -132,6 +132,7 @@ export class Cluster {
   /** A fork from the start of the recording, from which `rewind` replays. */
   private origin: ActorSystem | undefined
 
+  /** @internal */
   constructor(system: ActorSystem, options: ClusterOptions, commands = 0) {
     this.system = system
     this.options = options
@@ -141,7 +142,11 @@ export class Cluster {
     this.faults = new FaultInjector(system, options, () => this.queryListener)
   }
 
-  /** The resources that the API currently serves: built-in ones, those of the `resources` option, and those of CRDs. */
+  /**
+   * The resources that the API currently serves: built-in ones, those of the `resources` option, and those of CRDs.
+   *
+   * @internal
+   */
   get profile(): ApiProfile {
     return this.reader.profile
   }
@@ -193,7 +198,11 @@ export class Cluster {
     return this.withSystem(rewindToTime(origin, this.system, atMs))
   }
 
-  /** Returns a copy of the cluster as it was when `recording` began, on which that can be replayed. */
+  /**
+   * Returns a copy of the cluster as it was when `recording` began, on which that can be replayed.
+   *
+   * @internal
+   */
   rewindToStart(): Cluster {
     return this.withSystem((this.origin ?? this.system).fork())
   }
@@ -344,7 +353,11 @@ export class Cluster {
     return this.reader.revision
   }
 
-  /** The number of API writes so far, excluding Leases and Events. With an external etcd, all writes count. */
+  /**
+   * The number of API writes so far, excluding Leases and Events. With an external etcd, all writes count.
+   *
+   * @internal
+   */
   get changeCount(): number {
     return this.reader.changeCount
   }
@@ -615,7 +628,11 @@ export class Cluster {
     return { ...recording, operations: recording.operations.slice(this.recordingStart) }
   }
 
-  /** Excludes the operations so far from `recording`, because `createCluster` repeats them during a replay. */
+  /**
+   * Excludes the operations so far from `recording`, because `createCluster` repeats them during a replay.
+   *
+   * @internal
+   */
   startRecording(): this {
     this.recordingStart = this.system.recordedOperations.length
     this.origin = this.system.fork()

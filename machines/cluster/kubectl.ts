@@ -89,6 +89,7 @@ export class Kubectl {
   /**
    * @param apiserver The control plane endpoint.
    * @param profile Returns the resources that the API currently serves.
+   * @internal
    */
   constructor(system: ActorSystem, apiserver: Address, profile: () => ApiProfile, clock: ClusterClock, count = 0) {
     this.system = system
@@ -101,7 +102,11 @@ export class Kubectl {
     })
   }
 
-  /** The number of commands started. A fork continues from it, so that actor addresses stay unique. */
+  /**
+   * The number of commands started. A fork continues from it, so that actor addresses stay unique.
+   *
+   * @internal
+   */
   get commandCount(): number {
     return this.count
   }
@@ -259,7 +264,11 @@ export class Kubectl {
     return result
   }
 
-  /** Starts a command without waiting for it. Returns an id for `getResult`. */
+  /**
+   * Starts a command without waiting for it. Returns an id for `getResult`.
+   *
+   * @internal
+   */
   start(command: KubectlCommand): number {
     const commandId = ++this.count
     const input: KubectlInput = { apiserver: this.apiserver, user: ADMIN_USER, command, notify: SHELL_ADDRESS }
@@ -271,7 +280,11 @@ export class Kubectl {
     })
     return commandId
   }
-  /** Returns the result of a command started with `start`, or undefined while it is running. */
+  /**
+   * Returns the result of a command started with `start`, or undefined while it is running.
+   *
+   * @internal
+   */
   getResult(commandId: number): KubectlResult | undefined {
     return this.results.get(commandId)
   }

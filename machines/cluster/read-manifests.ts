@@ -5,7 +5,7 @@ import { readManifestTexts } from '#manifests/manifests'
 import { MAX_MANIFEST_DEPTH, TOO_DEEP_MESSAGE } from '#manifests/nesting'
 import { formatManifestProblem, type LocatedManifest } from '#manifests/problems'
 import { getAttachedSource, getManifestId } from '#manifests/source-position'
-import type { ApiObject } from '#protocol/objects'
+import { listApiObjects } from '#manifests/typed-objects'
 import type { ApplyOptions } from './install.ts'
 import type { Manifests } from './queries/resource-types.ts'
 
@@ -19,8 +19,9 @@ export function readLocatedManifests(
   profile: ApiProfile,
   { file = 'manifest', namespace }: ApplyOptions,
 ): readonly LocatedManifest[] {
-  if (exceedsNestingDepth(input, MAX_MANIFEST_DEPTH)) throw new InvalidManifestError(`${file}: ${TOO_DEEP_MESSAGE}`)
-  const items = [input].flat() as ApiObject[]
+  const items = typeof input === 'string' ? [] : listApiObjects(input)
+  if (items.some((item) => exceedsNestingDepth(item, MAX_MANIFEST_DEPTH)))
+    throw new InvalidManifestError(`${file}: ${TOO_DEEP_MESSAGE}`)
   const text = typeof input === 'string' ? input : JSON.stringify({ apiVersion: 'v1', kind: 'List', items })
   const { manifests, problems } = readManifestTexts([{ text, file }], profile, namespace)
   if (problems.length > 0) throw new InvalidManifestError(problems.map(formatManifestProblem).join('\n'))

@@ -48,6 +48,7 @@ export class FaultInjector {
   private readonly cluster: ClusterHosts
   private readonly getNameListener: () => FaultNameListener | undefined
 
+  /** @internal */
   constructor(system: ActorSystem, options: ClusterOptions, getNameListener: () => FaultNameListener | undefined) {
     this.getNameListener = getNameListener
     this.system = system

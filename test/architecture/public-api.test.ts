@@ -4,6 +4,7 @@ import { renderCliReference } from '#cli/tools/generate/cli-reference'
 import { CONFIG_SCHEMA_PATH, renderConfigSchema } from '#cli/tools/generate/config-schema'
 import { builtInMachines } from '#machines/catalogue'
 import * as entryPoint from '#machines/machines'
+import tsconfig from '../../tsconfig.json' with { type: 'json' }
 
 test('every machine is a named export of kube-orrery/machines, and is listed by id', () => {
   const exported: unknown[] = Object.values(entryPoint)
@@ -25,4 +26,10 @@ test('the JSON Schema of the config file is up to date, and describes every opti
   const { properties } = JSON.parse(text)
   for (const section of [properties, properties.check.properties, properties.images.items.properties])
     expect(Object.keys(section).filter((name) => section[name].description === undefined)).toEqual([])
+})
+
+test('the entry points export fewer than 100 values beside the machines', async () => {
+  const files = Object.entries(tsconfig.compilerOptions.paths).filter(([name]) => name !== 'kube-orrery/machines')
+  const modules: object[] = await Promise.all(files.map(([, [file]]) => import(`../../${file}`)))
+  expect(modules.flatMap((module) => Object.keys(module)).length).toBeLessThan(100)
 })

@@ -1,7 +1,9 @@
 /** The client that a `reconcile` function receives. */
+
 import { type ApiProfile, findResourceByName } from '#api/schema/schema'
 import { isControlledBy } from '#client/controller/owner-references'
 import { newFailureStatus } from '#control-plane/kube-apiserver/statuses'
+import { toApiObject } from '#manifests/typed-objects'
 import type { ApiRequest, ApiResponse } from '#protocol/api'
 import type { InformerCaches } from '#protocol/cache'
 import { type ApiObject, toNamespacedKey } from '#protocol/objects'
@@ -70,9 +72,14 @@ export function createControllerClient({
         .filter((object) => controlledBy === undefined || isControlledBy(object, controlledBy))
         .map(copyJson)
     },
-    create: (body) => write(body as ApiObject, { verb: 'create', body }),
+    create: (body) => write(body as ApiObject, { verb: 'create', body: toApiObject(body) }),
     apply: (body) =>
-      write(body as ApiObject, { verb: 'patch', patchType: 'apply', body, options: { fieldManager, force: true } }),
+      write(body as ApiObject, {
+        verb: 'patch',
+        patchType: 'apply',
+        body: toApiObject(body),
+        options: { fieldManager, force: true },
+      }),
     update: (body) => modify(body, { verb: 'update', body }),
     updateStatus: (body) => modify(body, { verb: 'update', subresource: 'status', body }),
     patch: (object, body) => modify(object, { verb: 'patch', patchType: 'merge', body }),

@@ -6,6 +6,7 @@ import { findResourceByName } from '#api/schema/schema'
 import v132 from '#api/versions/v1.32/index'
 import { getControllerOf } from '#client/controller/owner-references'
 import { type ControllerRegistration, defineQueueController } from '#client/controller/registration'
+import { toApiObject } from '#manifests/typed-objects'
 import type { CacheDelta, InformerCache, InformerCaches } from '#protocol/cache'
 import { type ApiObject, toNamespacedKey } from '#protocol/objects'
 import type { ResourceTypes } from '../queries/resource-types.ts'
@@ -99,7 +100,9 @@ function validateKey(key: string, namespaced: boolean | undefined): string {
 function toCustomResources(target: ControllerOptions<ApiObject>['for']): readonly CustomResourceOptions[] {
   if (typeof target === 'string') return []
   if (target?.kind === 'CustomResourceDefinition')
-    return getServedCrdResources(target as CustomResourceDefinition).map(({ establishedAt, ...resource }) => resource)
+    return getServedCrdResources(toApiObject(target) as CustomResourceDefinition).map(
+      ({ establishedAt, ...resource }) => resource,
+    )
   const summary = target as CustomResourceSummary | undefined
   if (!summary?.group?.includes('.') || typeof summary.kind !== 'string')
     throw new UsageError(

@@ -1,4 +1,5 @@
 /** The schemas of the options that hold API objects and resource definitions. */
+
 import * as v from 'valibot'
 import type { CustomResourceOptions } from '#api/schema/custom-resource'
 import type { Schema } from '#api/schema/schema'
@@ -14,7 +15,9 @@ import {
   wholeNumber,
 } from '#base/schema'
 import { parseTime } from '#base/time/time'
+import { toApiObject } from '#manifests/typed-objects'
 import type { ApiObject } from '#protocol/objects'
+import type { Manifest } from '../queries/resource-types.ts'
 
 const kindSchema = stringOf('a kind such as "Widget"')
 
@@ -35,9 +38,16 @@ const singleObjectSchema = openObject<ApiObject>({
 const listKindSchema = v.object({ kind: v.pipe(v.string(), v.endsWith('List')) })
 
 /** An object or a List. Only what identifies an object is checked here; the API server validates the rest. */
-export const apiObjectSchema: v.GenericSchema<ApiObject> = v.lazy((input) =>
-  v.is(listKindSchema, input) ? objectListSchema : singleObjectSchema,
-)
+export const apiObjectSchema: v.GenericSchema<Manifest, ApiObject> = v.lazy((input) => {
+  const object = toApiObject(input)
+  const schema = v.is(listKindSchema, object) ? objectListSchema : singleObjectSchema
+  const converted = v.pipe(
+    v.any(),
+    v.transform(() => object),
+    schema,
+  )
+  return (object === input ? schema : converted) as v.GenericSchema<Manifest, ApiObject>
+})
 const objectListSchema = openObject<ApiObject>({ items: v.nullish(listOf(apiObjectSchema)) })
 
 const nameSchema = (example: string) =>

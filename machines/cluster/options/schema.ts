@@ -29,10 +29,10 @@ import { CONTROLLER_CLIENT_RATE_LIMIT } from '#control-plane/kube-controller-man
 import { IPVS_SCHEDULERS, KUBE_PROXY_MODES, kubeProxySettingsSchema } from '#node/kube-proxy/config'
 import type { CloudProvider } from '#protocol/cloud'
 import { CONTAINER_RUNTIME_NAMES } from '#protocol/container-runtimes'
-import type { Pod } from '#protocol/objects'
 import type { WebhookFunctions } from '#protocol/webhook'
 import { type ImageBehaviour, imageBehaviourSchema } from '#protocol/workload'
 import { DEFAULT_LATENCIES, type Latency } from '#runtime/network'
+import type { Manifest } from '../queries/resource-types.ts'
 import { apiObjectSchema, customResourceSchema } from './api-options.ts'
 import { capacitySchema, labelsSchema, type NodePool, nodePoolSchema } from './node-options.ts'
 
@@ -186,7 +186,7 @@ export const clusterOptionsSchema = closedObject({
   /** Runs a logging agent on each node, and the store that `cluster.searchLogs` queries. Default: the value of `systemPods`. */
   logging: v.optional(booleanSchema, false),
   /** The Pod manifests, as YAML or objects, in each node's /etc/kubernetes/manifests, by node name. Default: none. */
-  staticPods: v.optional(mapOf(listOf(yamlOrObject<Pod>('Pod'))), {}),
+  staticPods: v.optional(mapOf(listOf(yamlOrObject<Manifest>('Pod'))), {}),
   /** Runs metrics-server on `cp-1`, which `kubectl top` and HorizontalPodAutoscalers need. Default false. */
   metricsServer: v.optional(booleanSchema, false),
   /** Installs an ingress controller for the default class `nginx`, in the namespace `ingress-nginx`. Default false. */

@@ -56,8 +56,18 @@ export type ResourceTypes = api.ObjectTypeByResource &
     Stored<api.admission.ValidatingWebhookConfiguration>
   >
 
+type TimeField = `${string}${'Time' | 'Timestamp' | 'At'}` | 'time' | 'timeAdded'
+
+/** An API type as callers may write it: lists can be read-only, optional fields undefined, and times Dates. */
+type Input<T> = T extends readonly (infer Item)[]
+  ? readonly Input<Item>[]
+  : T extends object
+    ? { [K in keyof T]: Input<T[K]> | (K extends TimeField ? Date : never) | Unset<T, K> }
+    : T
+type Unset<T, K extends keyof T> = object extends Pick<T, K> ? undefined : never
+
 type WithKind<T> = T extends { apiVersion?: infer Version; kind?: infer Kind }
-  ? Omit<T, 'apiVersion' | 'kind'> & { readonly apiVersion: Version; readonly kind: Kind }
+  ? Input<Omit<T, 'apiVersion' | 'kind'>> & { readonly apiVersion: Version; readonly kind: Kind }
   : never
 
 type BuiltInManifest = WithKind<
@@ -92,17 +102,32 @@ type BuiltInManifest = WithKind<
 interface UnstructuredManifest {
   readonly apiVersion: `${string}.${string}/${string}`
   readonly kind: string
-  readonly metadata: api.meta.ObjectMeta
+  readonly metadata: Input<api.meta.ObjectMeta>
   readonly [field: string]: unknown
 }
 
-/** An object to apply. Literals of the core, apps, batch, autoscaling and policy groups are checked by TypeScript. */
-export type Manifest = BuiltInManifest | UnstructuredManifest | api.ApiObject
+/** What the types of kubernetes-types and @kubernetes/client-node have in common. All three fields must be set. */
+interface KubernetesObject {
+  readonly apiVersion?: string | undefined
+  readonly kind?: string | undefined
+  readonly metadata?: Input<api.meta.ObjectMeta> | undefined
+}
 
-/** YAML or JSON text with any number of documents, one object, or a list of objects. */
-export type Manifests = string | Manifest | readonly Manifest[]
+/**
+ * An object to apply: a literal, or a value typed by kubernetes-types or @kubernetes/client-node. Literals of the core,
+ * apps, batch, autoscaling and policy groups are checked by TypeScript.
+ */
+export type Manifest = BuiltInManifest | UnstructuredManifest | KubernetesObject
+
+/** A chart or an object of cdk8s. */
+interface Construct {
+  toJson(): unknown
+}
+
+/** YAML or JSON text with any number of documents, one object, a list of objects, or a cdk8s chart. */
+export type Manifests = string | Manifest | Construct | readonly (Manifest | Construct)[]
 
 /** An object whose `apiVersion` has the type `string`, as after a spread, so that TypeScript cannot tell its kind. */
-export type UntypedManifest<Version extends string> = { readonly apiVersion: Version } & (string extends Version
-  ? api.ApiObject & Readonly<Record<string, unknown>>
-  : never)
+export type UntypedManifest<Version extends string> = {
+  readonly apiVersion?: Version | undefined
+} & (string extends Version ? KubernetesObject & Readonly<Record<string, unknown>> : never)

@@ -8,10 +8,12 @@ import { md5 } from '#base/encoding/md5'
 import { computePodQosClass } from '#control-plane/kube-apiserver/registry/resources/quality-of-service'
 import { readManifests } from '#manifests/manifests'
 import { formatManifestProblem } from '#manifests/problems'
+import { toApiObject } from '#manifests/typed-objects'
 import type { KubeletContext } from '#node/kubelet/kubelet'
 import { type ApiObject, objectKey, type Pod } from '#protocol/objects'
 import { getMirroredUid, POD_SOURCE_ANNOTATION, type StaticPodManifestChanged } from '#protocol/static-pods'
 import type { ActorSystem } from '#runtime/actor-system'
+import type { Manifest } from '../queries/resource-types.ts'
 import { UsageError } from '../usage-error.ts'
 import { flattenManifestLists } from './dump.ts'
 
@@ -36,10 +38,10 @@ function withDefaults(manifest: Pod): Pod {
 }
 
 /** @throws {UsageError} When the manifest is not exactly one valid Pod. */
-export function parseStaticPod(manifest: string | Pod, node: string): Pod {
+export function parseStaticPod(manifest: string | Manifest, node: string): Pod {
   const where = `static pod on ${node}`
   const { objects, problems } = readManifests(
-    typeof manifest === 'string' ? manifest : JSON.stringify(manifest),
+    typeof manifest === 'string' ? manifest : JSON.stringify(toApiObject(manifest)),
     where,
     v132,
   )
@@ -75,6 +77,7 @@ export const listDumpedStaticPods = memoizeByIdentity((objects: readonly ApiObje
 export class StaticPodManifests {
   private readonly system: ActorSystem
 
+  /** @internal */
   constructor(system: ActorSystem) {
     this.system = system
   }
@@ -84,7 +87,7 @@ export class StaticPodManifests {
    *
    * @throws {UsageError} When the manifest is not one valid Pod, or the node's kubelet is not running.
    */
-  write(node: string, manifest: string | Pod): void {
+  write(node: string, manifest: string | Manifest): void {
     this.getKubelet(node)
     const pod = parseStaticPod(manifest, node)
     this.notify(node, { type: 'manifest.changed', key: objectKey(pod), pod })

@@ -1,5 +1,7 @@
 /** The operations that a model can perform on both a simulated and a real cluster. */
+
 import type { Cluster } from '#cluster/cluster'
+import type { Manifests } from '#cluster/queries/resource-types'
 import type { ApiObject } from '#protocol/objects'
 
 /** Real time. The conditions of a system that has such a `clock` field are polled. */
@@ -11,8 +13,8 @@ export interface ModelClock {
 
 /** One namespace of a cluster. Return or await the result of an operation, because a real cluster is asynchronous. */
 export interface ModelTarget {
-  /** Runs `kubectl apply` on YAML text or an object. */
-  apply(manifest: string | ApiObject): void | PromiseLike<void>
+  /** Runs `kubectl apply` on YAML text or objects. */
+  apply(manifests: Manifests): void | PromiseLike<void>
   /** Runs `kubectl delete` on an object such as `deployment/web`, without waiting. */
   delete(object: string): void | PromiseLike<void>
   /** Lists the objects of a resource. It is synchronous, so that one condition serves both kinds of cluster. */

@@ -1,11 +1,14 @@
 /** Installs the output of `npm pack` in an empty folder and tests the CLI, the types and the browser bundles. */
 
-import { spawn } from 'node:child_process'
+import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
-import { basename, join } from 'node:path'
+import { basename, dirname, join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
+import { createContext, runInContext } from 'node:vm'
+import { buildSync } from 'esbuild'
 import { expect, test } from 'vitest'
+import { API_REPORT_PATH, renderApiReport } from '#cli/tools/generate/api-report'
 import { installPackage, runCommand as run } from '#test/support/installed-package'
 import { findBrokenLinks } from '#test/support/links'
 
@@ -78,7 +81,8 @@ test('the project of `orrery init` and every example in the README and guides ty
     const name = basename(page, '.md')
     return extractExamples(join(installed, page), join(folder, 'examples', name)).map((file) => `./${name}/${file}`)
   })
-  const scripts = examples.filter((file) => !file.endsWith('.test.ts'))
+  const nodeTests = examples.filter((file) => file.endsWith('.node.ts'))
+  const scripts = examples.filter((file) => !file.endsWith('.test.ts') && !nodeTests.includes(file))
   expect(scripts.length).toBeGreaterThan(guides.length)
   const cases = scripts.map((file) => `test('${file}', () => import('${file}'))`)
   writeFileSync(join(folder, 'examples/scripts.test.ts'), ["import { test } from 'vitest'", ...cases].join('\n'))
@@ -88,6 +92,14 @@ test('the project of `orrery init` and every example in the README and guides ty
     '{ "extends": "./tsconfig.json", "include": ["examples", "web.test.ts"] }',
   )
   run('npx', ['--no-install', 'tsc', '-p', 'tsconfig.examples.json'], folder)
+  const nodeTestArgs = [
+    '--import',
+    join(root, 'node_modules/tsx/dist/loader.mjs'),
+    '--test',
+    '--test-reporter=tap',
+    ...nodeTests,
+  ]
+  expect(run(process.execPath, nodeTestArgs, join(folder, 'examples'))).toMatch(/^# pass [1-9]/m)
   const flags = ['--maxWorkers=1', '--no-isolate', '--silent', '--testTimeout=120000', '--exclude=docs/**']
   expect(run('npm', ['test', '--', ...flags], folder)).toMatch(/Tests .*\d\d passed/)
 }, 900_000)
@@ -140,6 +152,105 @@ test.each(['kube-orrery', 'runtime'])('the browser bundle "%s" is self-contained
   expect(bundle[name === 'runtime' ? 'ActorSystem' : 'createCluster']).toBeTypeOf('function')
 })
 
+test('the API report is up to date', () => {
+  expect(readFileSync(join(root, API_REPORT_PATH), 'utf8'), 'run npm run api-report').toBe(renderApiReport(installed))
+})
+
+test('esbuild bundles every browser-safe entry point, and the bundle runs without Node.js', () => {
+  const { outputFiles } = buildSync({
+    stdin: { contents: BROWSER_PROGRAM, resolveDir: folder },
+    bundle: true,
+    platform: 'browser',
+    write: false,
+    logLevel: 'silent',
+  })
+  const browser = createContext({
+    TextEncoder,
+    TextDecoder,
+    URL,
+    URLSearchParams,
+    structuredClone,
+    atob,
+    btoa,
+    console,
+  })
+  runInContext('globalThis.self = globalThis', browser)
+  runInContext(outputFiles[0]?.text ?? '', browser)
+  expect(browser.result).toEqual({ status: 'passed', emptyEntryPoints: [] })
+})
+
+const BROWSER_ENTRY_POINTS = [
+  '',
+  '/machines',
+  '/testing',
+  '/controller',
+  '/diagrams',
+  '/runtime',
+  '/browser',
+  '/browser/runtime',
+]
+const BROWSER_PROGRAM = `${BROWSER_ENTRY_POINTS.map((path, i) => `import * as entry${i} from 'kube-orrery${path}'`).join('\n')}
+import { scenario } from 'kube-orrery'
+import { runScenario } from 'kube-orrery/testing'
+const entries = [${BROWSER_ENTRY_POINTS.map((_, i) => `entry${i}`)}]
+const { status } = runScenario(scenario('boots', { nodes: 1 }, ({ eventually }) => eventually('ready', (c) => c.node('node-1').ready)))
+globalThis.result = { status, emptyEntryPoints: entries.filter((entry) => Object.keys(entry).length === 0) }
+`
+
+test('node --test runs scenarios, hides Secrets, and prints a replay command that judges the present code', () => {
+  const file = join(folder, 'runner/scenarios.node.mjs')
+  mkdirSync(dirname(file))
+  writeFileSync(file, NODE_TEST_FILE)
+  // A copy of the package that cannot find vitest would be slow to install, so a hook refuses the import.
+  const hook = `export const resolve = (name, context, next) => { if (name === 'vitest') throw new Error('no vitest'); return next(name, context) }`
+  writeFileSync(join(folder, 'runner/hook.mjs'), hook)
+  writeFileSync(
+    join(folder, 'runner/register.mjs'),
+    "import { register } from 'node:module'; register('./hook.mjs', import.meta.url)",
+  )
+  const node = (...args: string[]) =>
+    spawnSync(process.execPath, ['--import', './register.mjs', ...args], {
+      cwd: dirname(file),
+      encoding: 'utf8',
+      env: {},
+    })
+  const { status, stdout } = node('--test', '--test-reporter=tap', basename(file))
+  expect(status).toBe(1)
+  expect(stdout.match(/^ +(not )?ok .*/gm)?.map((line) => line.trim())).toEqual([
+    'ok 1 - passes',
+    'not ok 2 - fails',
+    'not ok 3 - misspells a name',
+    'ok 4 - another test',
+  ])
+  expect(stdout).toContain('INCONCLUSIVE  misspells a name')
+  expect(stdout).toMatch(/assum/i)
+  expect(stdout).not.toContain('hunter2-hunter2')
+  const replay = [join(installed, 'cli/orrery.js'), ...(/Replay: +orrery (.+)/.exec(stdout)?.[1]?.split(' ') ?? [])]
+  const failed = node(...replay)
+  expect(failed).toMatchObject({ status: 1, stdout: expect.stringContaining('FAIL') })
+  expect(failed.stdout).not.toContain('another test')
+  writeFileSync(file, NODE_TEST_FILE.replace("{ password: 'other' }", '{ password }'))
+  expect(node(...replay).status).toBe(0)
+})
+
+const NODE_TEST_FILE = `import assert from 'node:assert/strict'
+import { describe, it } from 'node:test'
+import { scenarioTest } from 'kube-orrery/node-test'
+const password = 'hunter2-hunter2'
+describe('scenarios', () => {
+  scenarioTest('passes', { nodes: 1 }, ({ apply, waitForReady }) => {
+    apply({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'web' }, spec: { containers: [{ name: 'web', image: 'example.com/web:1' }] } })
+    waitForReady()
+  })
+  scenarioTest('fails', { nodes: 0 }, ({ apply }) => {
+    apply({ apiVersion: 'v1', kind: 'Secret', metadata: { name: 'db' }, stringData: { password } })
+    assert.deepEqual({ password }, { password: 'other' })
+  })
+  scenarioTest('misspells a name', { nodes: 0 }, ({ always }) => always('absent', (c) => !c.pod('wbe').ready))
+  it('another test', () => console.log('another test ran'))
+})
+`
+
 const PROGRAM = `import { createCluster } from 'kube-orrery'
 import { formatTraceRecord } from 'kube-orrery/runtime'
 import 'kube-orrery/machines'
@@ -147,5 +258,7 @@ import 'kube-orrery/testing'
 import 'kube-orrery/controller'
 const cluster = createCluster({ nodes: 1 })
 const name: string = cluster.get('nodes')[0]?.metadata.name ?? typeof formatTraceRecord
+// @ts-expect-error Internal members are not published.
+void cluster.reader
 console.log(name)
 `

@@ -9,7 +9,7 @@ test('orrery fault schedules, lists and clears faults, and a snapshot keeps them
   const write = vi.spyOn(process.stdout, 'write').mockReturnValue(true)
   onTestFinished(() => write.mockRestore())
   const fault = async (line: string): Promise<string> => {
-    const command: { parseAsync(args: string[], options: object): Promise<unknown> } = faultCommand()
+    const command = faultCommand()
     await command.parseAsync([...line.split(' '), '--kubeconfig', server.kubeconfig], { from: 'user' })
     return String(write.mock.lastCall?.[0]).trim()
   }

@@ -7,7 +7,7 @@
 import { fileURLToPath } from 'node:url'
 import { describe, expect, test } from 'vitest'
 import { importModule } from '#cli/input/load'
-import { createVitestStubs } from '#cli/input/test-file'
+import { createTestStubs } from '#cli/input/test-file'
 import * as nodeEntryPoint from '#cli/node'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
@@ -18,7 +18,7 @@ import { EXAMPLE_SCENARIOS } from './fixtures.ts'
 
 const STARTER = fileURLToPath(new URL('../../../docs/examples/starter/web.test.ts', import.meta.url))
 const starterScenarios: Scenario[] = []
-const stubs = await createVitestStubs({ scenarios: starterScenarios, models: [] })
+const stubs = await createTestStubs({ scenarios: starterScenarios, models: [] })
 // The loader would otherwise transpile a second copy of the library.
 await importModule(STARTER, { ...stubs, 'kube-orrery/node': nodeEntryPoint })
 const SCENARIOS = [...Object.values(EXAMPLE_SCENARIOS), fixedControllerScenario, ...starterScenarios]
