@@ -32,7 +32,7 @@ export const listApiObjects = (manifests: unknown): ApiObject[] =>
     .map(toApiObject)
 
 /**
- * Returns an object as the API expects it: plain, with times as text, without undefined fields, and with the API's
+ * Returns an object as the API expects it: with times as text, without undefined fields, and with the API's
  * field names. It returns the argument itself if that has this form already. It does not validate.
  */
 export const toApiObject = (manifest: unknown): ApiObject => convertValue(manifest, undefined, new Set()) as ApiObject
@@ -78,9 +78,8 @@ function convertFields(fields: Fields, schema: Schema | undefined, ancestors: Se
       const name = toApiFieldName(key, fields, schema)
       return [name, convertValue(value, getFieldSchema(schema, name), ancestors)] as const
     })
-  const isPlain = Object.getPrototypeOf(fields) === Object.prototype
   const isSame = entries.every(([key, value], i) => key === converted[i]?.[0] && value === converted[i][1])
-  return isPlain && isSame ? fields : Object.fromEntries(converted)
+  return isSame ? fields : Object.fromEntries(converted)
 }
 
 /** A key of a map, such as a ConfigMap's `data`, stays as it is. */

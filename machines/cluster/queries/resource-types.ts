@@ -114,10 +114,21 @@ interface KubernetesObject {
 }
 
 /**
+ * No valid object has this type. It turns off the check for excess properties in `{ ...deployment, spec }`, where the
+ * optional `apiVersion` of `deployment` does not tell the kind.
+ */
+interface SpreadObject {
+  readonly apiVersion: undefined
+  readonly kind: undefined
+  readonly metadata?: undefined
+  readonly [field: string]: unknown
+}
+
+/**
  * An object to apply: a literal, or a value typed by kubernetes-types or @kubernetes/client-node. Literals of the core,
  * apps, batch, autoscaling and policy groups are checked by TypeScript.
  */
-export type Manifest = BuiltInManifest | UnstructuredManifest | KubernetesObject
+export type Manifest = BuiltInManifest | UnstructuredManifest | KubernetesObject | SpreadObject
 
 /** A chart or an object of cdk8s. */
 interface Construct {

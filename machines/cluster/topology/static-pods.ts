@@ -13,7 +13,7 @@ import type { KubeletContext } from '#node/kubelet/kubelet'
 import { type ApiObject, objectKey, type Pod } from '#protocol/objects'
 import { getMirroredUid, POD_SOURCE_ANNOTATION, type StaticPodManifestChanged } from '#protocol/static-pods'
 import type { ActorSystem } from '#runtime/actor-system'
-import type { Manifest } from '../queries/resource-types.ts'
+import type { Manifest, UntypedManifest } from '../queries/resource-types.ts'
 import { UsageError } from '../usage-error.ts'
 import { flattenManifestLists } from './dump.ts'
 
@@ -87,7 +87,7 @@ export class StaticPodManifests {
    *
    * @throws {UsageError} When the manifest is not one valid Pod, or the node's kubelet is not running.
    */
-  write(node: string, manifest: string | Manifest): void {
+  write<V extends string = never>(node: string, manifest: string | Manifest | UntypedManifest<V>): void {
     this.getKubelet(node)
     const pod = parseStaticPod(manifest, node)
     this.notify(node, { type: 'manifest.changed', key: objectKey(pod), pod })

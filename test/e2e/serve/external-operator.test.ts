@@ -1,6 +1,5 @@
 /** Replays the console blocks of the guide against its operator. */
 import { readFileSync } from 'node:fs'
-import type { Command } from '@commander-js/extra-typings'
 import { KubeConfig } from '@kubernetes/client-node'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { faultCommand } from '#cli/commands/fault'
@@ -24,7 +23,7 @@ async function run(server: RunningServer, line: string): Promise<string> {
     return ''
   }
   const [name, ...args] = line.split(' ').slice(2)
-  const command: Command = name === 'fault' ? faultCommand() : snapshotCommand()
+  const command = name === 'fault' ? faultCommand() : snapshotCommand()
   const write = vi.spyOn(process.stdout, 'write').mockReturnValue(true)
   try {
     await command.parseAsync([...args, '--kubeconfig', kubeconfig], { from: 'user' })

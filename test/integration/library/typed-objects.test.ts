@@ -61,7 +61,7 @@ test('apply takes typed variables, alone, in lists, spread and as parts of a lit
   const cluster = booted.fork()
   const settings: ConfigMap = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'settings' } }
   cluster.apply(settings)
-  cluster.apply([deployment, settings])
+  cluster.apply([deployment, { ...deployment, spec }, { ...settings, data: {} }])
   cluster.apply({ ...deployment, spec: { ...spec, replicas: 2 } })
   cluster.apply({ apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'other', labels: undefined }, spec })
   expect(cluster.get('deployments', 'default').map(({ spec }) => spec.replicas)).toEqual([1, 2])
@@ -136,7 +136,7 @@ test("the options and a controller's client take typed objects", () => {
     name: 'copier',
     for: 'limitranges',
     reconcile(_, { client }) {
-      client.apply({ ...limits, metadata: { name: 'copy' } })
+      client.apply({ ...limits, metadata: { name: 'copy' }, spec: { limits: [], ...limits.spec } })
     },
   })
   const cluster = createCluster({ nodes: 1, objects: [limits], staticPods: { 'node-1': [pod] }, controllers: [copier] })
