@@ -47,6 +47,7 @@ function renderExport(checker: ts.TypeChecker, exported: ts.Symbol): string {
   const isTypeOnly = symbol.flags & ts.SymbolFlags.Value && exported.declarations?.some(ts.isTypeOnlyExportDeclaration)
   const declarations = symbol.declarations.map((node) => {
     if (!ts.isSourceFile(node)) return printDeclaration(node) + listInheritedMembers(checker, node)
+    if (node.fileName.includes('/kubernetes-types/')) return `namespace ${exported.name} // from kubernetes-types`
     const members = checker.getExportsOfModule(symbol).map((member) => renderExport(checker, member))
     return `namespace ${exported.name} {\n${members.join('\n').replaceAll(/^/gm, '    ')}\n}`
   })

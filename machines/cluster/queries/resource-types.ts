@@ -120,7 +120,7 @@ interface KubernetesObject {
 interface SpreadObject {
   readonly apiVersion: undefined
   readonly kind: undefined
-  readonly metadata?: undefined
+  readonly metadata?: KubernetesObject['metadata']
   readonly [field: string]: unknown
 }
 
@@ -139,6 +139,6 @@ interface Construct {
 export type Manifests = string | Manifest | Construct | readonly (Manifest | Construct)[]
 
 /** An object whose `apiVersion` has the type `string`, as after a spread, so that TypeScript cannot tell its kind. */
-export type UntypedManifest<Version extends string> = {
-  readonly apiVersion?: Version | undefined
-} & (string extends Version ? KubernetesObject & Readonly<Record<string, unknown>> : never)
+export type UntypedManifest<Version extends string> = { readonly apiVersion: Version } & (string extends Version
+  ? KubernetesObject & Readonly<Record<string, unknown>>
+  : never)
