@@ -83,7 +83,6 @@ test('typos in literals are errors in types and at run time', () => {
     () => cluster.apply({ apiVersion: 'v1', kind: 'ConfigMap', metadata, spec: podSpec }),
   ]
   for (const call of calls) expect(call).toThrow('unknown field')
-  // @ts-expect-error A misspelled apiVersion.
   expect(() => cluster.apply({ apiVersoin: 'v1', kind: 'ConfigMap', metadata })).toThrow('apiVersion')
   // @ts-expect-error A promise is no manifest.
   expect(() => cluster.apply(Promise.resolve(deployment))).toThrow(/apiVersion|kind/)
