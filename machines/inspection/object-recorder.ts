@@ -1,8 +1,8 @@
 /** Records the revisions of API objects as etcd applies them, each with the request that wrote it. */
 
-import type { ResourceInfo } from '#api/schema/schema'
-import type { Cluster } from '#cluster/cluster'
+import type { ApiProfile, ResourceInfo } from '#api/schema/schema'
 import { findLatestEtcdStore } from '#cluster/queries/objects'
+import type { ClusterHosts } from '#cluster/topology/node-membership'
 import { listEtcdMembers } from '#cluster/topology/topology'
 import { getLatestKeyVersion, isLiveKeyVersion } from '#control-plane/etcd/mvcc/versions'
 import { ETCD_REGISTRY_PREFIX, getStoragePrefix } from '#control-plane/kube-apiserver/storage/etcd-keys'
@@ -17,16 +17,19 @@ export interface ObjectWrite extends Omit<ObjectRevision, 'json' | 'step'> {
   readonly object: ApiObject | undefined
 }
 
+export type ClusterWithProfile = ClusterHosts & { readonly profile: ApiProfile }
+
 export class ObjectRecorder {
-  private readonly cluster: Cluster
+  private readonly cluster: ClusterWithProfile
   private readonly members: readonly string[]
   /** The step of each pending write: a put by its value, a deletion by its key. */
   private readonly pendingWrites = new Map<unknown, number>()
   private readonly stepsByRevision = new Map<number, number>()
   private readonly resourcesByKey = new Map<string, ResourceInfo | undefined>()
+  private readonly podKeysByUid = new Map<string | undefined, string>()
   private revision = 0
 
-  constructor(cluster: Cluster) {
+  constructor(cluster: ClusterWithProfile) {
     this.cluster = cluster
     this.members = listEtcdMembers(cluster.options)
   }
@@ -42,6 +45,10 @@ export class ObjectRecorder {
   /** Returns the step of the transaction that produced a revision. */
   findWriteStep(revision: number): number | undefined {
     return this.stepsByRevision.get(revision)
+  }
+
+  findPodKey(uid: string): string | undefined {
+    return this.podKeysByUid.get(uid)
   }
 
   /** Returns the writes since the previous call. The first call returns every existing object. */
@@ -75,12 +82,8 @@ export class ObjectRecorder {
     if (this.pendingWrites.delete(value ?? etcdKey)) this.stepsByRevision.set(revision, cause)
     const [name, namespace] = etcdKey.split('/').reverse()
     const object = value === undefined ? undefined : withResourceVersion(value as ApiObject, revision)
-    return {
-      key: `${resource.name}/${resource.namespaced ? namespace : ''}/${name}`,
-      revision,
-      cause,
-      resource,
-      object,
-    }
+    const key = `${resource.name}/${resource.namespaced ? namespace : ''}/${name}`
+    if (resource.name === 'pods' && object !== undefined) this.podKeysByUid.set(object.metadata.uid, key)
+    return { key, revision, cause, resource, object }
   }
 }

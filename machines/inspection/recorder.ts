@@ -1,20 +1,21 @@
 /** Observes a cluster, or an actor system without Kubernetes, and produces the chunks of a {@link ClusterTrace}. */
 
 import type { EventObject } from 'xstate'
+import type { SimulatorAssumption } from '#api/assumptions/assumption'
 import { deepEqual } from '#base/collections/equality'
-import type { Cluster } from '#cluster/cluster'
 import { formatSimulationGapOccurrence } from '#cluster/queries/assumptions'
 import { usesExternalEtcd } from '#cluster/topology/topology'
-import type { WatchEvents } from '#protocol/api'
 import { CLOUD_HOST } from '#protocol/cloud'
 import type { TxnRequest } from '#protocol/etcd'
 import type { KubectlFinished, KubectlInput } from '#protocol/kubectl'
 import type { Event } from '#protocol/objects'
-import { ActorSystem } from '#runtime/actor-system'
+import { ActorSystem, type ExternalOperation } from '#runtime/actor-system'
 import { type Effect, getAddressHost } from '#runtime/contract'
 import { describeStatechart, listActiveStatePaths, listTransitionDefinitions } from '#runtime/diagrams/statechart/model'
 import { ACTOR_START_EVENT, type ActorStepSnapshots, type TraceRecord } from '#runtime/trace'
 import { abbreviateValue, diffActorContexts } from './abbreviate.ts'
+import { findAction } from './actions.ts'
+import { CauseTracker } from './causes.ts'
 import {
   formatEventType,
   formatFaultOperation,
@@ -22,7 +23,8 @@ import {
   formatMessageLabel,
   isBackgroundMessage,
 } from './labels.ts'
-import { ObjectRecorder } from './object-recorder.ts'
+import { type ClusterWithProfile, ObjectRecorder } from './object-recorder.ts'
+import { toOutage } from './outages.ts'
 import { SecretRedactor } from './redact.ts'
 import { readSystemTopology, readTopology } from './topology.ts'
 import {
@@ -34,6 +36,9 @@ import {
   type TraceStepDetails,
 } from './trace.ts'
 
+/** The part of a `Cluster` that a recorder reads. */
+export type RecordedCluster = ClusterWithProfile & { readonly assumptions: readonly SimulatorAssumption[] }
+
 /**
  * Records what a cluster does while `run` executes, for diagrams and reports.
  *
@@ -43,7 +48,7 @@ import {
  *   cluster.waitForReady()
  * })
  */
-export function recordTrace(cluster: Cluster, run: () => void): ClusterTrace {
+export function recordTrace(cluster: RecordedCluster, run: () => void): ClusterTrace {
   const recorder = new TraceRecorder(cluster)
   try {
     run()
@@ -64,6 +69,7 @@ const createChunkLists = (): ChunkLists => ({
   stops: [],
   revisions: [],
   markers: [],
+  actions: [],
   topologies: [],
   statecharts: [],
   resources: [],
@@ -74,8 +80,9 @@ export class TraceRecorder {
   readonly stop: () => void
   private readonly system: ActorSystem
   /** Without a cluster, no name of an event, machine or host has a special meaning. */
-  private readonly cluster: Cluster | undefined
+  private readonly cluster: RecordedCluster | undefined
   private readonly objects: ObjectRecorder | undefined
+  private readonly causes: CauseTracker | undefined
   private readonly redactor = new SecretRedactor()
   private readonly actors: TracedActor[] = []
   private readonly actorIds = new Map<string, number>()
@@ -84,8 +91,6 @@ export class TraceRecorder {
   private readonly transitionIds = new Map<string, Map<object, number>>()
   private readonly resourceNames = new Set<string>()
   private readonly stepsByDelivery = new Map<number, number>()
-  /** The step of each actor's latest request to etcd. */
-  private readonly etcdRequests = new Map<string, number>()
   private readonly backgroundSteps: boolean[] = []
   private pending = createChunkLists()
   private readonly assumptions = new Set<string>()
@@ -93,11 +98,12 @@ export class TraceRecorder {
   private notes: unknown
   private lastAddress = ''
 
-  constructor(source: Cluster | ActorSystem) {
+  constructor(source: RecordedCluster | ActorSystem) {
     const [system, cluster] = source instanceof ActorSystem ? [source] : [source.system, source]
     this.system = system
     this.cluster = cluster
     this.objects = cluster && new ObjectRecorder(cluster)
+    this.causes = cluster && new CauseTracker((revision) => this.objects?.findWriteStep(revision))
     this.recordWrites(0)
     this.recordTopology(0)
     for (const [address, { incarnation, snapshot, timers }] of system.internals.actors) {
@@ -110,7 +116,7 @@ export class TraceRecorder {
     const lacksObjects = cluster !== undefined && usesExternalEtcd(cluster.options)
     this.mark('note', `Trace starts${lacksObjects ? '. Objects are not recorded with an external etcd.' : ''}`)
     const stopDeliveries = system.observe((record, around) => this.recordDelivery(record, around))
-    const stopOperations = system.observeOperations((operation) => this.recordFault(formatFaultOperation(operation)))
+    const stopOperations = system.observeOperations((operation) => this.recordOperation(operation))
     this.stop = () => {
       stopDeliveries()
       stopOperations()
@@ -137,15 +143,14 @@ export class TraceRecorder {
     return { firstStep: this.stepCount - pending.steps.length, seed, epochMs, isCluster, ...pending }
   }
 
-  private recordDelivery(
-    record: TraceRecord,
-    { before, after, call = 0, process = record.to, transitions = [] }: ActorStepSnapshots,
-  ): void {
+  private recordDelivery(record: TraceRecord, snapshots: ActorStepSnapshots): void {
+    const { before, after, call = 0, process = record.to, transitions = [] } = snapshots
     const { to, from, event, machine, effects } = record
     this.catchUp()
     const isStart = event.type === ACTOR_START_EVENT
     const actor = isStart ? this.addActor(to, machine, from, process) : (this.actorIds.get(to) ?? -1)
-    const cause = this.findCause(record) ?? -1
+    const senderStep = this.stepsByDelivery.get(record.cause) ?? -1
+    const cause = this.causes?.addDelivery(record, snapshots, this.stepCount, senderStep) ?? senderStep
     const isBackground = this.cluster && isBackgroundMessage(event)
     const step = this.addStep(
       {
@@ -167,7 +172,7 @@ export class TraceRecorder {
     this.stepsByDelivery.set(record.n, step)
     this.lastAddress = to
     if (this.objects !== undefined) {
-      if (machine === 'etcd' && call > 0) this.etcdRequests.set(from, step)
+      this.recordAction(record, after?.context, step)
       if (event.type === 'etcd.Txn') this.objects.addTransaction(event as TxnRequest, step)
       if (machine.startsWith('kubectl-')) this.recordCommand(record, step)
     }
@@ -175,17 +180,11 @@ export class TraceRecorder {
       this.addMarker({ step, kind: 'warning', text: `${to} crashed: ${record.crash.split('\n')[0]}` })
   }
 
-  /**
-   * etcd batches unrelated writes into one disk sync or Raft message. Its responses and the resulting watch events are
-   * therefore attributed to the request that they are about, not to the step that happened to complete the batch.
-   */
-  private findCause({ event, from, to, cause }: TraceRecord): number | undefined {
-    const delivery = this.stepsByDelivery.get(cause)
-    if (this.objects === undefined) return delivery
-    if (event.type === 'etcd.response') return this.etcdRequests.get(to) ?? delivery
-    if (event.type !== 'watch.events' || !from.startsWith('kube-apiserver/')) return delivery
-    const [change] = (event as WatchEvents).changes
-    return this.objects.findWriteStep(Number(change?.object.metadata.resourceVersion)) ?? delivery
+  private recordAction(record: TraceRecord, context: unknown, step: number): void {
+    const action = findAction(record, context, (uid) => this.objects?.findPodKey(uid))
+    if (action === undefined) return
+    const detail = action.detail && this.redactor.redactText(action.detail)
+    this.pending.actions.push({ ...action, step, detail })
   }
 
   private recordCommand({ event, effects }: TraceRecord, step: number): void {
@@ -214,12 +213,19 @@ export class TraceRecorder {
     if (this.running.size !== internals.actors.size) for (const address of this.running) checkStopped(address)
   }
 
-  private recordFault(text: string | undefined): void {
-    if (text === undefined) return
+  private recordOperation(operation: ExternalOperation): void {
+    const text = formatFaultOperation(operation)
+    const step = text === undefined ? undefined : this.recordFault(text, operation)
+    this.causes?.addOperation(operation, this.system.now, step)
+  }
+
+  private recordFault(text: string, operation: ExternalOperation): number {
     this.recordWrites(this.stepCount - 1)
     const step = this.addStep({ label: text })
-    this.addMarker({ step, kind: 'fault', text })
+    const outage = toOutage(operation)
+    this.addMarker({ step, kind: 'fault', text, ...(outage && { outage }) })
     this.recordTopology(step)
+    return step
   }
 
   private recordAssumptions(): void {

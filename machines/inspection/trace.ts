@@ -3,6 +3,7 @@
 import type { ResourceInfo } from '#api/schema/schema'
 import type { CloudLoadBalancerView } from '#cluster/queries/cloud-view'
 import type { Statechart } from '#runtime/diagrams/statechart/model'
+import type { Outage } from './outages.ts'
 
 /** One incarnation of an actor. Actors and steps are identified by their index in the trace; -1 means none. */
 export interface TracedActor {
@@ -66,6 +67,21 @@ export interface TimelineMarker {
   readonly text: string
   /** The step to explain when asked why, if it is not `step`. */
   readonly cause?: number
+  /** What a fault takes out of service or restores. */
+  readonly outage?: Outage
+}
+
+/** A step that matters to a user although it changes no API object. */
+export interface TracedAction {
+  readonly step: number
+  readonly type: 'start' | 'kill' | 'exit' | 'probe' | 'pull' | 'rejection'
+  /** The key of the object that it is about, as in {@link ObjectRevision}. */
+  readonly key: string
+  readonly container?: string
+  readonly label: string
+  /** An error message, or the name of an image. */
+  readonly detail?: string | undefined
+  readonly isFailure?: boolean
 }
 
 /** The hosts and active faults from a step onwards. */
@@ -109,6 +125,7 @@ export interface TraceChunk {
   readonly stops: readonly (readonly [actor: number, step: number])[]
   readonly revisions: readonly ObjectRevision[]
   readonly markers: readonly TimelineMarker[]
+  readonly actions: readonly TracedAction[]
   readonly topologies: readonly TopologySnapshot[]
   readonly statecharts: readonly Statechart[]
   readonly resources: readonly ResourceInfo[]
@@ -135,6 +152,7 @@ export class ClusterTrace {
   /** The revisions of each object by key, oldest first. */
   readonly objects = new Map<string, ObjectRevision[]>()
   readonly markers: TimelineMarker[] = []
+  readonly actions: TracedAction[] = []
   readonly topologies: TopologySnapshot[] = []
   readonly statecharts = new Map<string, Statechart>()
   readonly resources = new Map<string, ResourceInfo>()
@@ -166,6 +184,7 @@ export class ClusterTrace {
     }
     for (const details of chunk.details) this.details.push(details)
     for (const marker of chunk.markers) this.markers.push(marker)
+    for (const action of chunk.actions) this.actions.push(action)
     for (const topology of chunk.topologies) this.topologies.push(topology)
     for (const statechart of chunk.statecharts) this.statecharts.set(statechart.id, statechart)
     for (const resource of chunk.resources) this.resources.set(resource.name, resource)

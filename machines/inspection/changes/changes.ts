@@ -1,58 +1,271 @@
 /** Derives the changes of a run from its messages. */
-import { toNamespacedKey } from '#protocol/objects'
-import type { ClusterTrace, ObjectRevision } from '../trace.ts'
+import { formatHumanDuration } from '#base/time/duration'
+import type { ApiRequest } from '#protocol/api'
+import { type Pod, toNamespacedKey } from '#protocol/objects'
+import { parseRevision } from '../objects.ts'
+import { formatOutage } from '../outages.ts'
+import type { ClusterTrace, ObjectRevision, TimelineMarker, TracedAction } from '../trace.ts'
+import { describeWrite, OBJECT, ROUTINE_WRITE } from './describe-write.ts'
 import type { Change } from './types.ts'
 
 type UnlinkedChange = Omit<Change, 'id' | 'cause'>
 
+/** Actors that carry out or pass on a request that another one decided on. */
 const RELAY_COMPONENTS = new Set(['etcd', 'kube-apiserver', 'load-balancer'])
+const RELAY_MACHINES = new Set(['api-client', 'status-manager'])
+const BACKGROUND_RESOURCES = new Set(['leases.coordination.k8s.io', 'events'])
+/** The default of `--node-monitor-grace-period`, in the words of a reason. */
+const MISSING_HEARTBEAT = 'no heartbeat for 50s'
 
-/** Lists the changes of a trace, ordered by step. */
+/** Reasons by the label of the timer that expired. Other timers only pace their component. */
+const TIMER_REASONS = new Map<string, (waitMs: number) => string>([
+  ['after toleration seconds', (ms) => `its toleration of ${Math.round(ms / 1_000)}s expired`],
+  ['after grace period', (ms) => `the grace period of ${formatHumanDuration(ms)} expired`],
+  ['key.due', (ms) => `its timer of ${formatHumanDuration(ms)} expired`],
+])
+const MIN_REPORTED_WAIT_MS = 1_000
+
+const builders = new WeakMap<ClusterTrace, ChangeListBuilder>()
+
+/** Lists the changes of a trace, ordered by step. For a growing trace, each call only reads the new steps. */
 export function listChanges(trace: ClusterTrace): readonly Change[] {
-  const writes = [...trace.objects.values()].flatMap((revisions) =>
-    revisions.flatMap((revision, i) => (revision.cause < 0 ? [] : toWrite(trace, revision, revisions[i - 1]))),
-  )
-  const changes = [...listInterventions(trace), ...writes].sort((a, b) => a.step - b.step)
-  const idsByStep = new Map(changes.map(({ revision, step }, id) => [revision?.cause ?? step, id]))
-  const findCause = ({ decisionStep }: UnlinkedChange, id: number): number => {
-    for (const step of trace.walkCauses(decisionStep)) {
-      const cause = idsByStep.get(step)
-      if (cause !== undefined && cause < id) return cause
-    }
-    return -1
-  }
-  return changes.map((change, id) => ({ ...change, id, cause: findCause(change, id) }))
+  const builder = builders.get(trace) ?? new ChangeListBuilder(trace)
+  builders.set(trace, builder)
+  return builder.update()
 }
 
-const listInterventions = (trace: ClusterTrace): UnlinkedChange[] =>
-  trace.markers.flatMap(({ kind, step, text }) => {
-    if (kind !== 'command' && kind !== 'fault') return []
-    return { ...locate(trace, step, step), kind, subject: '', label: text, isBackground: false }
-  })
+/** For example `Pod shop/web-1`. */
+export function formatObjectKey(trace: ClusterTrace, key: string): string {
+  const [resource = '', namespace, name = ''] = key.split('/')
+  return `${trace.resources.get(resource)?.kind ?? resource} ${toNamespacedKey(namespace || undefined, name)}`
+}
+
+class ChangeListBuilder {
+  private readonly trace: ClusterTrace
+  private changes: Change[] = []
+  /** For each step, the nearest change among its causes. */
+  private readonly origins: number[] = []
+  /** For each step, the last reported timer between that change and the step. */
+  private readonly timers: number[] = []
+  /** By the step at which etcd received the write. */
+  private readonly writes = new Map<number, number>()
+  private readonly revisionCounts = new Map<string, number>()
+  /** The latest change of each kind that a periodic loop can react to, such as `readiness nodes//node-1`. */
+  private readonly landmarks = new Map<string, number>()
+  private markerCount = 0
+  private actionCount = 0
+
+  constructor(trace: ClusterTrace) {
+    this.trace = trace
+  }
+
+  update(): readonly Change[] {
+    const { trace } = this
+    if (this.origins.length === trace.steps.length) return this.changes
+    this.changes = [...this.changes]
+    const added = [
+      ...trace.markers.slice(this.markerCount).flatMap((marker) => toIntervention(trace, marker)),
+      ...trace.actions.slice(this.actionCount).map((action) => toAction(trace, action)),
+      ...this.takeWrites(),
+    ].sort((a, b) => a.step - b.step || (a.revision?.revision ?? 0) - (b.revision?.revision ?? 0))
+    this.markerCount = trace.markers.length
+    this.actionCount = trace.actions.length
+    for (const change of added) {
+      this.followStepsUntil(change.step)
+      this.add(change)
+    }
+    this.followStepsUntil(trace.steps.length - 1)
+    return this.changes
+  }
+
+  private takeWrites(): UnlinkedChange[] {
+    return [...this.trace.objects].flatMap(([key, revisions]) => {
+      const start = this.revisionCounts.get(key) ?? 0
+      this.revisionCounts.set(key, revisions.length)
+      return revisions
+        .slice(start)
+        .flatMap((revision, i) => (revision.cause < 0 ? [] : toWrite(this.trace, revision, revisions[start + i - 1])))
+    })
+  }
+
+  private followStepsUntil(last: number): void {
+    const { steps } = this.trace
+    for (let id = this.origins.length; id <= last; id++) {
+      const { cause = -1, actor, label = '', atMs = 0 } = steps[id] ?? {}
+      // The writer's next step follows from what it was doing. Only those who watch react to the write.
+      const write = steps[cause]?.sender === actor ? undefined : this.writes.get(cause)
+      const isReportedTimer = TIMER_REASONS.has(label) && atMs - this.trace.getTimeMs(cause) >= MIN_REPORTED_WAIT_MS
+      const inheritedTimer = write === undefined ? (this.timers[cause] ?? -1) : -1
+      this.origins.push(write ?? this.origins[cause] ?? -1)
+      this.timers.push(isReportedTimer && cause >= 0 ? id : inheritedTimer)
+    }
+  }
+
+  private add(change: UnlinkedChange): void {
+    const id = this.changes.length
+    const { key, topic, revision, container, step, decisionStep } = change
+    const cause = this.findLandmark(change) ?? this.origins[decisionStep] ?? -1
+    const reason = change.reason ?? this.formatTimer(this.timers[decisionStep] ?? -1)
+    this.changes.push({ ...change, id, cause, ...(reason !== undefined && { reason }) })
+    if (revision !== undefined) this.writes.set(revision.cause, id)
+    else if (topic !== 'rejection') {
+      this.origins[step] = id
+      this.timers[step] = -1
+    }
+    if (change.isBackground) return
+    this.landmarks.set(`${topic} ${key}${container === undefined ? '' : ` ${container}`}`, id)
+    const uid = topic === 'delete' && revision !== undefined && readObject(this.trace, revision)?.metadata.uid
+    if (uid) this.landmarks.set(`delete ${uid}`, id)
+  }
+
+  /** A periodic loop or a graph reads state instead of reacting to a message, so its causes are found by subject. */
+  private findLandmark({ component, key, container, topic, revision }: UnlinkedChange): number | undefined {
+    if (topic === 'probe') return this.landmarks.get(`start ${key} ${container}`)
+    // A busy pod worker learns of a deletion first, and acts on it after its next relist.
+    if (topic === 'kill') return this.findDeletion(key)
+    if (revision === undefined) return undefined
+    const getPod = () => readObject(this.trace, revision) as Pod | undefined
+    switch (component) {
+      case 'node-lifecycle-controller':
+        if (key.startsWith('pods/')) return this.landmarks.get(`readiness nodes//${getPod()?.spec.nodeName}`)
+        return topic === 'spec' && key.startsWith('nodes/') ? this.findTaintCause(key, revision) : undefined
+      case 'pod-garbage-collector-controller': {
+        const node = `nodes//${getPod()?.spec?.nodeName}`
+        return this.landmarks.get(`delete ${node}`) ?? this.landmarks.get(`spec ${node}`)
+      }
+      case 'garbage-collector-controller': {
+        const owner = getPod()?.metadata.ownerReferences?.[0]
+        return topic === 'delete' ? this.landmarks.get(`delete ${owner?.uid}`) : undefined
+      }
+      default:
+        return undefined
+    }
+  }
+
+  private findDeletion(key: string): number | undefined {
+    const deletion = this.landmarks.get(`delete ${key}`) ?? -1
+    return deletion > (this.landmarks.get(`create ${key}`) ?? -1) ? deletion : undefined
+  }
+
+  /** The monitor's pass sets and removes NoExecute taints. The others follow from a watch event. */
+  private findTaintCause(key: string, revision: ObjectRevision): number | undefined {
+    const origin = this.changes[this.origins[revision.cause] ?? -1]
+    return origin?.key === key && origin.component !== 'node-lifecycle-controller'
+      ? undefined
+      : this.landmarks.get(`readiness ${key}`)
+  }
+
+  private formatTimer(step: number): string | undefined {
+    const timer = this.trace.steps[step]
+    return timer && TIMER_REASONS.get(timer.label)?.(timer.atMs - this.trace.getTimeMs(timer.cause))
+  }
+}
+
+/** Returns the object of a revision or, for a removal, its last state. */
+export function readObject(trace: ClusterTrace, revision: ObjectRevision) {
+  if (revision.json !== undefined) return parseRevision(revision)
+  const revisions = trace.objects.get(revision.key) ?? []
+  const previous = revisions[revisions.lastIndexOf(revision) - 1]
+  return previous && parseRevision(previous)
+}
+
+function toIntervention(trace: ClusterTrace, { kind, step, text, outage }: TimelineMarker): UnlinkedChange[] {
+  if (kind !== 'command' && kind !== 'fault') return []
+  const sentence = outage === undefined ? `${kind === 'fault' ? 'fault: ' : ''}${text}` : formatOutage(outage)
+  const subject = { key: '', subject: '' }
+  return [{ ...locate(trace, step, step), ...subject, kind, topic: kind, label: text, sentence, isBackground: false }]
+}
+
+function toAction(trace: ClusterTrace, action: TracedAction): UnlinkedChange {
+  const { step, type, key, container, label, detail, isFailure = false } = action
+  const location = locate(trace, step, type === 'rejection' ? findDecisionStep(trace, step) : step)
+  const subject = key === '' ? '' : formatObjectKey(trace, key)
+  const component = type === 'start' || type === 'exit' ? 'kubelet' : location.component
+  const sentences: Record<TracedAction['type'], string> = {
+    start: `kubelet started container ${container} of ${subject}`,
+    kill: `kubelet began to stop container ${container} of ${subject}`,
+    exit: `container ${container} of ${subject} ended with ${label}`,
+    probe: `the ${label} for container ${container} of ${subject}`,
+    pull: `kubelet ${isFailure ? 'could not pull' : 'pulled'} an image for ${subject}`,
+    rejection: `${component} could not ${label.split(' ')[0]} ${subject}`,
+  }
+  return {
+    ...location,
+    component,
+    kind: 'action',
+    topic: type,
+    key,
+    subject,
+    label,
+    sentence: sentences[type],
+    ...(container !== undefined && { container }),
+    ...(detail && { reason: detail }),
+    ...(isFailure && { isFailure }),
+    isBackground: BACKGROUND_RESOURCES.has(key.split('/')[0] ?? ''),
+  }
+}
 
 function toWrite(trace: ClusterTrace, revision: ObjectRevision, previous: ObjectRevision | undefined): UnlinkedChange {
-  const [resource = '', namespace, name = ''] = revision.key.split('/')
-  const kind = trace.resources.get(resource)?.kind ?? resource
-  const verb = previous?.json === undefined ? 'create' : 'update'
+  const { key } = revision
+  const location = locate(trace, revision.step, findDecisionStep(trace, revision.cause))
+  const subject = formatObjectKey(trace, key)
+  const isRoutineResource = BACKGROUND_RESOURCES.has(key.split('/')[0] ?? '')
+  const isRenewal = isRoutineResource && previous?.json !== undefined && revision.json !== undefined
+  const description = isRenewal
+    ? ROUTINE_WRITE
+    : describeWrite(previous && parseRevision(previous), parseRevision(revision))
+  const isEviction = description.label === 'delete' && isEvictionRequest(trace, revision.cause, location.decisionStep)
+  const { label, predicate } = isEviction ? { label: 'evict', predicate: `evicted ${OBJECT}` } : description
+  const isHeartbeatMissing = trace.steps[location.decisionStep]?.label === 'heartbeat.stopped'
+  const reason = isHeartbeatMissing ? MISSING_HEARTBEAT : description.reason
   return {
-    ...locate(trace, revision.step, findDecisionStep(trace, revision.cause)),
+    ...location,
     kind: 'write',
+    topic: description.topic,
+    key,
     revision,
-    subject: `${kind} ${toNamespacedKey(namespace || undefined, name)}`,
-    label: revision.json === undefined ? 'delete' : verb,
-    isBackground: kind === 'Lease' || kind === 'Event',
+    subject,
+    label,
+    sentence: `${location.component} ${predicate.replace(OBJECT, () => subject)}`,
+    ...(reason && { reason }),
+    // The writer is unknown if its request was in flight when the trace began.
+    isBackground: isRoutineResource || description.topic === 'routine' || location.component === 'etcd',
   }
 }
 
-function findDecisionStep(trace: ClusterTrace, writeStep: number): number {
+function isEvictionRequest(trace: ClusterTrace, writeStep: number, decisionStep: number): boolean {
   for (const step of trace.walkCauses(writeStep)) {
-    const actor = trace.actors[trace.steps[step]?.actor ?? -1]
-    if (actor !== undefined && !RELAY_COMPONENTS.has(actor.component) && actor.machine !== 'api-client') return step
+    if (step <= decisionStep) break
+    const request = trace.getDetails(step).event as Partial<ApiRequest> | undefined
+    if (request?.subresource === 'eviction') return true
   }
-  return writeStep
+  return false
 }
+
+/** Returns the step that sent the request or, for a client outside the simulation, the step that received it. */
+function findDecisionStep(trace: ClusterTrace, writeStep: number): number {
+  let earliest = writeStep
+  for (const step of trace.walkCauses(writeStep)) {
+    const { actor: id = -1, sender = -1, isRequest } = trace.steps[step] ?? {}
+    const actor = trace.actors[id]
+    if (actor === undefined) break
+    if (!RELAY_COMPONENTS.has(actor.component) && !RELAY_MACHINES.has(actor.machine)) return step
+    earliest = step
+    // The API server also writes on its own, for example its Endpoints.
+    const isOwnTimer = sender === id && actor.machine !== 'api-request' && actor.component === 'kube-apiserver'
+    if (isOwnTimer || (isRequest && sender < 0)) break
+  }
+  return earliest
+}
+
+const COMPONENT_NAMES = new Map([['scheduler', 'kube-scheduler']])
 
 function locate(trace: ClusterTrace, step: number, decisionStep: number) {
-  const { component = '', host = '' } = trace.actors[trace.steps[decisionStep]?.actor ?? -1] ?? {}
-  return { step, atMs: trace.getTimeMs(step), decisionStep, component, host }
+  const { actor = -1, sender = -1, isRequest } = trace.steps[decisionStep] ?? {}
+  const { component = '', host = '' } = trace.actors[actor] ?? {}
+  const writer =
+    isRequest && sender < 0
+      ? { component: 'external client', host: '' }
+      : { component: COMPONENT_NAMES.get(component) ?? component, host }
+  return { step, atMs: trace.getTimeMs(step), decisionStep, ...writer }
 }

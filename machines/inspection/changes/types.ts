@@ -1,5 +1,6 @@
 /** What happened in a run, in terms of objects and decisions. `why`, the diagrams and the inspector all read it. */
-import type { ObjectRevision } from '../trace.ts'
+import type { ObjectRevision, TracedAction } from '../trace.ts'
+import type { WriteDescription } from './describe-write.ts'
 
 /** One thing that happened: who changed which object, how, and because of what. */
 export interface Change {
@@ -7,6 +8,8 @@ export interface Change {
   readonly id: number
   /** `action` is a decision that changes no API object, such as the start of a container or a call of an external system. */
   readonly kind: 'command' | 'fault' | 'write' | 'action'
+  /** What it is about, such as `create`, `readiness` or `probe`. A write with the topic `status` is a minor report. */
+  readonly topic: 'command' | 'fault' | WriteDescription['topic'] | TracedAction['type']
   /** The step at which it took effect. For a write, etcd applied it then. */
   readonly step: number
   /** Virtual time since power-on, in milliseconds. */
@@ -18,10 +21,18 @@ export interface Change {
   readonly host: string
   /** The stored version that a write produced. Its `key` identifies the object. */
   readonly revision?: ObjectRevision
+  /** The object's key in the trace, such as `pods/shop/web-1`. Empty for a command or fault. */
+  readonly key: string
+  /** The name of the container that an action is about. */
+  readonly container?: string
   /** The object, such as `Pod shop/web-1`. Empty for a command or fault. */
   readonly subject: string
   /** A label for a diagram, such as `bind to node-2`, `Ready=True` or `kubectl apply Deployment/web`. */
   readonly label: string
+  /** For example `kube-scheduler bound Pod shop/web-1 to node-2`, without the reason. */
+  readonly sentence: string
+  /** Whether it is an action that went wrong, such as a failed probe or a rejected request. */
+  readonly isFailure?: boolean
   /** Why it happened at that time, such as `no heartbeat for 50s`, if the cause alone does not say. */
   readonly reason?: string
   /** The `id` of the earlier change that caused it, or -1. */

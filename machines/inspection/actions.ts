@@ -1,0 +1,104 @@
+/** Recognizes the steps that matter to a user although they change no API object. */
+import type { EventObject } from 'xstate'
+import type { ApiRequest, ApiResponse } from '#protocol/api'
+import type { RecordEventMessage } from '#protocol/cache'
+import type {
+  ContainerKillerInput,
+  ImagePulled,
+  ImagePullFailed,
+  ProbeResultUpdate,
+  ProbeWorkerInput,
+} from '#protocol/kubelet'
+import type { ApiObject, Pod } from '#protocol/objects'
+import type { ContainerExited, ContainerInput } from '#protocol/workload'
+import { ACTOR_START_EVENT, type TraceRecord } from '#runtime/trace'
+import type { TracedAction } from './trace.ts'
+
+type Action = Omit<TracedAction, 'step'>
+
+/** Clients expect these responses, and retry or move on. */
+const ROUTINE_ERROR_CODES = new Set([404, 409, 410])
+const WRITE_VERBS = new Set(['create', 'update', 'patch', 'delete', 'deletecollection'])
+
+const getPodKey = ({ metadata }: Pod): string => `pods/${metadata.namespace}/${metadata.name}`
+
+function findSentEvent<T extends EventObject>({ effects }: TraceRecord, type: T['type']): T | undefined {
+  for (const effect of effects) if ('event' in effect && effect.event.type === type) return effect.event as T
+  return undefined
+}
+
+/**
+ * @param context The actor's context after the step.
+ * @param findPodKey Returns the object key of the pod with a UID.
+ */
+export function findAction(
+  record: TraceRecord,
+  context: unknown,
+  findPodKey: (uid: string) => string | undefined,
+): Action | undefined {
+  if (context === undefined) return undefined
+  switch (record.machine) {
+    case 'container': {
+      const key = findPodKey((context as ContainerInput).podUid)
+      return key === undefined ? undefined : findContainerAction(record, context as ContainerInput, key)
+    }
+    case 'container-killer': {
+      const { pod, name: container } = context as ContainerKillerInput
+      if (record.event.type !== ACTOR_START_EVENT) return undefined
+      return { type: 'kill', key: getPodKey(pod), container, label: `stop container ${container}` }
+    }
+    case 'probe-worker':
+      return findProbeAction(record, context as ProbeWorkerInput)
+    case 'pod-worker':
+      return findPullAction(record, (context as { pod: Pod }).pod)
+    case 'api-request':
+      return findRejection(record, (context as { request: ApiRequest }).request)
+    default:
+      return undefined
+  }
+}
+
+function findContainerAction(record: TraceRecord, { config }: ContainerInput, key: string): Action | undefined {
+  const container = config.metadata.name
+  const exit = findSentEvent<ContainerExited>(record, 'container.exited')
+  if (exit !== undefined) {
+    const label = exit.reason === 'OOMKilled' ? 'OOMKilled' : `exit ${exit.exitCode}`
+    return { type: 'exit', key, container, label, detail: exit.message, isFailure: exit.exitCode !== 0 }
+  }
+  if (findSentEvent(record, 'container.started') === undefined) return undefined
+  return { type: 'start', key, container, label: `start container ${container}` }
+}
+
+/** Only a result that has reached its threshold counts. A probe that has never passed reports its failures as Events. */
+function findProbeAction(record: TraceRecord, { pod, container, kind }: ProbeWorkerInput): Action | undefined {
+  const result = findSentEvent<ProbeResultUpdate>(record, 'probe.result')?.result
+  const message = findSentEvent<RecordEventMessage>(record, 'event.record')?.message
+  const probe = { type: 'probe', key: getPodKey(pod), container: container.name } as const
+  if (result === 'success' && kind !== 'liveness') return { ...probe, label: `${kind} probe passed` }
+  if (result !== 'failure' || message === undefined) return undefined
+  return { ...probe, label: `${kind} probe failed`, detail: message.replace(/^[^:]*: /, ''), isFailure: true }
+}
+
+function findPullAction({ event }: TraceRecord, pod: Pod): Action | undefined {
+  if (event.type === 'image.pullFailed') {
+    const detail = (event as ImagePullFailed).error
+    return { type: 'pull', key: getPodKey(pod), label: 'image pull failed', detail, isFailure: true }
+  }
+  if (event.type !== 'image.pulled') return undefined
+  return { type: 'pull', key: getPodKey(pod), label: 'pull image', detail: (event as ImagePulled).image.repoTags[0] }
+}
+
+function findRejection(record: TraceRecord, request: ApiRequest): Action | undefined {
+  const response = findSentEvent<ApiResponse>(record, 'api.response')
+  if (response === undefined || response.code < 400 || ROUTINE_ERROR_CODES.has(response.code)) return undefined
+  if (!WRITE_VERBS.has(request.verb)) return undefined
+  const metadata = (request.body as Partial<ApiObject> | null | undefined)?.metadata
+  const name = request.name ?? metadata?.name ?? `${metadata?.generateName ?? ''}*`
+  return {
+    type: 'rejection',
+    key: `${request.resource}/${request.namespace ?? ''}/${name}`,
+    label: `${request.subresource === 'eviction' ? 'evict' : request.verb} rejected`,
+    detail: response.status?.message,
+    isFailure: true,
+  }
+}

@@ -1,0 +1,255 @@
+/** Describes the difference between two versions of an object in Kubernetes terms. */
+import { deepEqual } from '#base/collections/equality'
+import type { ApiObject, core, EndpointSlice, Endpoints, Pod } from '#protocol/objects'
+
+export interface WriteDescription {
+  readonly label: string
+  /** The predicate of a sentence about the writer, in which {@link OBJECT} stands for the object. */
+  readonly predicate: string
+  readonly reason?: string | undefined
+  /** `status` only reports on earlier changes, and `routine` says nothing new. */
+  readonly topic: 'create' | 'delete' | 'spec' | 'metadata' | 'status' | 'readiness' | 'routine'
+}
+
+export const OBJECT = '{object}'
+
+interface Condition {
+  readonly type: string
+  readonly status: string
+  readonly reason?: string
+  readonly message?: string
+}
+
+/** The fields that mean the same in every kind that has them. */
+interface CommonObject extends Pick<ApiObject, 'kind' | 'metadata'> {
+  readonly spec?: {
+    readonly nodeName?: string
+    readonly replicas?: number
+    readonly taints?: readonly core.Taint[]
+    readonly unschedulable?: boolean
+    readonly paused?: boolean
+    readonly template?: { readonly spec?: { readonly containers?: readonly core.Container[] } }
+  }
+  readonly status?: {
+    readonly phase?: string
+    readonly reason?: string
+    readonly message?: string
+    readonly conditions?: readonly Condition[]
+    readonly readyReplicas?: number
+    readonly numberReady?: number
+    readonly desiredNumberScheduled?: number
+  }
+}
+
+type Describer = (before: CommonObject, after: CommonObject) => WriteDescription | undefined
+
+const describe = (topic: WriteDescription['topic'], label: string, predicate: string, reason?: string) => ({
+  topic,
+  label,
+  predicate,
+  reason,
+})
+export const ROUTINE_WRITE = describe('routine', 'update', `updated ${OBJECT}`)
+
+/** A custom resource can hold anything under a well-known name. */
+const toList = <T>(value: readonly T[] | null | undefined): readonly T[] =>
+  Array.isArray(value) ? value.filter((item) => item !== null) : []
+const listAdded = (before: readonly string[], after: readonly string[]) =>
+  after.filter((item) => !before.includes(item))
+
+function describeListChange(
+  topic: WriteDescription['topic'],
+  noun: string,
+  before: readonly string[],
+  after: readonly string[],
+): WriteDescription | undefined {
+  const [added, removed] = [listAdded(before, after).join(', '), listAdded(after, before).join(', ')]
+  if (added) return describe(topic, `add ${noun} ${added}`, `added the ${noun} ${added} to ${OBJECT}`)
+  if (removed) return describe(topic, `remove ${noun} ${removed}`, `removed the ${noun} ${removed} from ${OBJECT}`)
+  return undefined
+}
+
+const describeDeletion: Describer = ({ metadata: before }, { metadata: after }) => {
+  if (after.deletionTimestamp === undefined) return undefined
+  if (before.deletionTimestamp === undefined) return describe('delete', 'delete', `deleted ${OBJECT}`)
+  return before.deletionGracePeriodSeconds === after.deletionGracePeriodSeconds ? undefined : ROUTINE_WRITE
+}
+
+const listTaints = ({ spec }: CommonObject) => toList(spec?.taints).map(({ key, effect }) => `${key}:${effect}`)
+const listImages = ({ spec }: CommonObject) =>
+  toList(spec?.template?.spec?.containers).map(({ name, image }) => `${name}=${image}`)
+
+const describeSpec: Describer = (previous, current) => {
+  const [before, after] = [previous.spec ?? {}, current.spec ?? {}]
+  if (current.kind === 'Pod' && before.nodeName !== after.nodeName)
+    return describe('spec', `bind to ${after.nodeName}`, `bound ${OBJECT} to ${after.nodeName}`)
+  const images = listAdded(listImages(previous), listImages(current)).join(' ')
+  if (images) return describe('spec', `set image ${images}`, `set the image of ${OBJECT} to ${images}`)
+  if (!deepEqual(before.template, after.template))
+    return describe('spec', 'update template', `changed the template of ${OBJECT}`)
+  if (before.replicas !== after.replicas && after.replicas !== undefined)
+    return describe('spec', `scale to ${after.replicas}`, `scaled ${OBJECT} to ${after.replicas}`)
+  if (!before.unschedulable !== !after.unschedulable) {
+    const verb = after.unschedulable ? 'cordon' : 'uncordon'
+    return describe('spec', verb, `${verb}ed ${OBJECT}`)
+  }
+  if (!before.paused !== !after.paused) {
+    const verb = after.paused ? 'pause' : 'resume'
+    return describe('spec', verb, `${verb}d ${OBJECT}`)
+  }
+  return describeListChange('spec', 'taint', listTaints(previous), listTaints(current))
+}
+
+function countReadyEndpoints(object: CommonObject): number | undefined {
+  if (object.kind === 'EndpointSlice')
+    return toList((object as EndpointSlice).endpoints).filter(({ conditions }) => conditions?.ready !== false).length
+  if (object.kind !== 'Endpoints') return undefined
+  return toList((object as Endpoints).subsets).flatMap(({ addresses }) => toList(addresses)).length
+}
+
+const describeEndpoints: Describer = (before, after) => {
+  const count = countReadyEndpoints(after)
+  if (count === undefined) return undefined
+  const label = `${count} ready ${count === 1 ? 'endpoint' : 'endpoints'}`
+  const topic = count === countReadyEndpoints(before) ? 'routine' : 'readiness'
+  return describe(topic, label, `updated ${OBJECT} to ${label}`)
+}
+
+/** A condition of one of these types reports a problem when it is true. */
+const NEGATIVE_CONDITIONS = /(Pressure|Unavailable|Failure|Failed|Target|Degraded|Stalled)$/
+const LEADING_CONDITIONS = ['DisruptionTarget', 'Ready', 'Available', 'Complete', 'Failed']
+
+function listChangedConditions(before: CommonObject, after: CommonObject): Condition[] {
+  const previous = new Map(toList(before.status?.conditions).map(({ type, status }) => [type, status]))
+  const getRank = ({ type }: Condition) => (LEADING_CONDITIONS.includes(type) ? LEADING_CONDITIONS.indexOf(type) : 9)
+  return toList(after.status?.conditions)
+    .filter(({ type, status }) => previous.get(type) !== status)
+    .sort((a, b) => getRank(a) - getRank(b))
+}
+
+function describeCondition({ type, status, reason, message }: Condition): WriteDescription {
+  const isProblem = (status === 'True') === NEGATIVE_CONDITIONS.test(type)
+  const label = `${type}=${status}`
+  const topic = type === 'Ready' ? 'readiness' : 'status'
+  return describe(topic, label, `set ${OBJECT} to ${label}`, isProblem ? message || reason : undefined)
+}
+
+const describePhase: Describer = (before, { status }) => {
+  if (status?.phase === undefined || status.phase === before.status?.phase) return undefined
+  const phase = String(status.phase)
+  return describe('status', phase, `reported ${OBJECT} as ${phase}`, status.message ?? status.reason)
+}
+
+const listWaitingStates = ({ status }: Pod) =>
+  [...toList(status?.initContainerStatuses), ...toList(status?.containerStatuses)].flatMap(
+    ({ state }) => state?.waiting ?? [],
+  )
+
+const describePodStatus: Describer = (before, after) => {
+  if (after.kind !== 'Pod') return undefined
+  const phase = describePhase(before, after)
+  if (phase !== undefined && after.status?.phase !== 'Running') return phase
+  const wasReady = toList(before.status?.conditions).some(({ type, status }) => type === 'Ready' && status === 'True')
+  const condition = listChangedConditions(before, after).find(
+    ({ type, status }) =>
+      type === 'DisruptionTarget' ||
+      (type === 'Ready' && (wasReady || status === 'True')) ||
+      (type === 'PodScheduled' && status === 'False'),
+  )
+  // The message of a pod's Ready condition only repeats the condition.
+  if (condition?.type === 'Ready') return { ...describeCondition(condition), reason: undefined }
+  if (condition !== undefined) return describeCondition(condition)
+  const previousReasons = listWaitingStates(before as Pod).map(({ reason }) => reason)
+  const { reason, message } =
+    listWaitingStates(after as Pod).find((waiting) => !previousReasons.includes(waiting.reason)) ?? {}
+  if (reason !== undefined) return describe('status', reason, `reported ${OBJECT} as ${reason}`, message)
+  return phase
+}
+
+const countReadyPods = ({ status }: CommonObject): number => status?.readyReplicas ?? status?.numberReady ?? 0
+
+const describeStatus: Describer = (before, after) => {
+  if (countReadyPods(before) !== countReadyPods(after)) {
+    const desired = after.spec?.replicas ?? after.status?.desiredNumberScheduled
+    const label = `${countReadyPods(after)}${desired === undefined ? '' : `/${desired}`} ready`
+    return describe('readiness', label, `reported ${OBJECT} as ${label}`)
+  }
+  const [condition] = after.kind === 'Pod' ? [] : listChangedConditions(before, after)
+  return describePhase(before, after) ?? (condition && describeCondition(condition))
+}
+
+const listOwners = ({ metadata }: CommonObject) => toList(metadata.ownerReferences).map((o) => `${o.kind}/${o.name}`)
+const listLabels = ({ metadata }: CommonObject) => Object.entries(metadata.labels ?? {}).map((pair) => pair.join('='))
+
+const describeMetadata: Describer = (before, after) =>
+  describeListChange('metadata', 'finalizer', toList(before.metadata.finalizers), toList(after.metadata.finalizers)) ??
+  describeListChange('metadata', 'owner', listOwners(before), listOwners(after)) ??
+  describeListChange('metadata', 'label', listLabels(before), listLabels(after))
+
+const ROUTINE_FIELDS = new Set([
+  'resourceVersion',
+  'generation',
+  'managedFields',
+  'observedGeneration',
+  'lastHeartbeatTime',
+  'lastUpdateTime',
+  'lastProbeTime',
+])
+/** What matters in their status has a description of its own. The rest is counters and inventories. */
+const FULLY_DESCRIBED_KINDS = new Set(['Pod', 'Node', 'ReplicaSet', 'Deployment', 'StatefulSet', 'DaemonSet'])
+const MAX_LABEL_VALUE_LENGTH = 24
+
+const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
+  typeof value === 'object' && value !== null
+
+/** Lists the changed fields down to the second level, as `spec.size=3` or `spec.ports`. */
+function listChangedFields(before: unknown, after: unknown, path: readonly string[]): string[] {
+  if (!isRecord(before ?? {}) || !isRecord(after)) {
+    const isShort = after !== undefined && !isRecord(after) && String(after).length <= MAX_LABEL_VALUE_LENGTH
+    const showsValue = isShort && (path[0] === 'spec' || path[0] === 'status')
+    return before === after ? [] : [showsValue ? `${path.join('.')}=${after}` : path.join('.')]
+  }
+  const previous = isRecord(before) ? before : {}
+  const fields = [...new Set([...Object.keys(after), ...Object.keys(previous)])]
+    .filter((key) => !ROUTINE_FIELDS.has(key))
+    .flatMap((key) => listChangedFields(previous[key], after[key], [...path, key]))
+  const isLeaf = path.length >= 2 || Array.isArray(after)
+  return isLeaf && fields.length > 0 ? [path.join('.')] : fields
+}
+
+function describeFields(before: CommonObject, after: CommonObject): WriteDescription {
+  const changed = listChangedFields(before, after, [])
+  // The values of a Secret are redacted, so a change of one leaves no difference.
+  if (changed.length === 0) return after.kind === 'Secret' ? { ...ROUTINE_WRITE, topic: 'spec' } : ROUTINE_WRITE
+  const spec = changed.filter((field) => !/^(status|metadata)\b/.test(field))
+  const status = changed.filter((field) => field.startsWith('status'))
+  const fields = [spec, status].find(({ length }) => length > 0) ?? changed
+  const text = `${fields.slice(0, 2).join(', ')}${fields.length > 2 ? ', …' : ''}`
+  const statusTopic = FULLY_DESCRIBED_KINDS.has(after.kind) ? 'routine' : 'status'
+  const topic = fields === spec ? 'spec' : fields === status ? statusTopic : 'metadata'
+  const verb = fields[0]?.includes('=') ? 'set' : 'changed'
+  return describe(topic, verb === 'set' ? text : `update ${text}`, `${verb} ${text} of ${OBJECT}`)
+}
+
+const DESCRIBERS = [
+  describeDeletion,
+  describeSpec,
+  describeEndpoints,
+  describePodStatus,
+  describeStatus,
+  describeMetadata,
+]
+
+/** `before` is undefined for a creation, and `after` for the removal from etcd. */
+export function describeWrite(before: ApiObject | undefined, after: ApiObject | undefined): WriteDescription {
+  if (before === undefined) return describe('create', 'create', `created ${OBJECT}`)
+  if (after === undefined)
+    return before.metadata.deletionTimestamp === undefined
+      ? describe('delete', 'delete', `deleted ${OBJECT}`)
+      : describe('delete', 'remove', `completed the deletion of ${OBJECT}`)
+  for (const describer of DESCRIBERS) {
+    const description = describer(before as CommonObject, after as CommonObject)
+    if (description !== undefined) return description
+  }
+  return describeFields(before as CommonObject, after as CommonObject)
+}

@@ -1,0 +1,61 @@
+/** Which hosts, links and processes a fault takes out of service. */
+import type { ExternalOperation } from '#runtime/actor-system'
+import { getAddressHost } from '#runtime/contract'
+
+/** The start or end of an outage. */
+export interface Outage {
+  readonly kind: 'power' | 'partition' | 'stop' | 'pause'
+  /** One host, or both ends of a link. */
+  readonly hosts: readonly string[]
+  /** The address of a stopped or paused process. */
+  readonly process?: string
+  readonly isOver: boolean
+}
+
+/** The start and the end of an outage have the same key. */
+export const getOutageKey = ({ kind, hosts, process }: Outage): string => `${kind} ${process ?? hosts.toSorted()}`
+
+const toProcessOutage = (kind: Outage['kind'], process: string, isOver: boolean): Outage => ({
+  kind,
+  hosts: [getAddressHost(process)],
+  process,
+  isOver,
+})
+
+/** Returns undefined for an operation that neither starts nor ends an outage. */
+export function toOutage(operation: ExternalOperation): Outage | undefined {
+  switch (operation.op) {
+    case 'powerOff':
+    case 'removeHost':
+    case 'powerOn':
+      return { kind: 'power', hosts: [operation.host], isOver: operation.op === 'powerOn' }
+    case 'partition':
+    case 'heal':
+      return { kind: 'partition', hosts: [operation.from, operation.to], isOver: operation.op === 'heal' }
+    case 'pause':
+    case 'resume':
+      return toProcessOutage('pause', operation.process, operation.op === 'resume')
+    case 'send': {
+      const { type } = operation.event
+      const [, host, program] = operation.to.split('/')
+      if (type !== 'unit.stop' && type !== 'unit.start') return undefined
+      return toProcessOutage('stop', `${program}/${host}`, type === 'unit.start')
+    }
+    default:
+      return undefined
+  }
+}
+
+/** For example `node-2 lost power`. */
+export function formatOutage({ kind, hosts: [host, peer], process, isOver }: Outage): string {
+  switch (kind) {
+    case 'power':
+      return isOver ? `${host} was powered on` : `${host} lost power`
+    case 'partition':
+      return isOver ? `the partition between ${host} and ${peer} healed` : `${host} was partitioned from ${peer}`
+    case 'stop':
+      return `${process?.replace('/', ' on ')} was ${isOver ? 'started' : 'stopped'}`
+    case 'pause':
+      return `${process?.replace('/', ' on ')} was ${isOver ? 'resumed' : 'paused'}`
+  }
+}
