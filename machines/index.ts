@@ -6,6 +6,7 @@
 
 export type { ActorHandle } from '#runtime/actor-handle'
 export type { TraceRecord } from '#runtime/trace'
+export type { PendingActor } from '#runtime/xstate/pending'
 export { UnsupportedActorError } from '#runtime/xstate/validate'
 export type { SimulatorAssumption } from './api/assumptions/assumption.ts'
 export type { CustomResourceOptions } from './api/schema/custom-resource.ts'
@@ -20,8 +21,9 @@ export { type Kubectl, KubectlError, type KubectlResult } from './cluster/kubect
 export { defineConfig, type OrreryConfig } from './cluster/options/config.ts'
 export type { NodePool } from './cluster/options/node-options.ts'
 export { type ClusterOptions, type ClusterOptionsInput, InvalidOptionsError } from './cluster/options/options.ts'
+export type { ActorStub, SpawnOptions } from './cluster/options/spawn-options.ts'
 export type { ContainerOptions, ExecResult, LogOptions } from './cluster/pod-commands.ts'
-export type { ActorFilter, SpawnOptions } from './cluster/queries/actors.ts'
+export type { ActorFilter } from './cluster/queries/actors.ts'
 export { UnmodelledFeatureError } from './cluster/queries/assumptions.ts'
 export type { PodSchedulingAttempt } from './cluster/queries/explain-scheduling.ts'
 export type { LogEntry, LogQuery } from './cluster/queries/logs.ts'

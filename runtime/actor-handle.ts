@@ -2,6 +2,7 @@
 
 import type { Subscribable } from 'rxjs'
 import type {
+  AnyActorLogic,
   AnyEventObject,
   AnyMachineSnapshot,
   AnyStateMachine,
@@ -15,16 +16,19 @@ import type { ActorSystem } from './actor-system.ts'
 import { type Address, getAddressHost } from './contract.ts'
 import type { ActorSnapshot } from './logic.ts'
 import { withSynchronousErrors } from './observable.ts'
+import { getStatechart } from './xstate/actor-kind.ts'
 import { mapActorReferences, toActorReferences } from './xstate/actor-reference.ts'
+import { findPendingActor, listPendingActors, type PendingActor } from './xstate/pending.ts'
 import { isXStateSnapshot } from './xstate/step.ts'
+import { createRejectEvent, EMIT, isEventObject, RESOLVE } from './xstate/stub.ts'
 
 /** The snapshot type of a machine. If the machine is unknown, any state can be matched. */
-export type HandleSnapshot<M extends AnyStateMachine> = AnyStateMachine extends M ? AnyMachineSnapshot : SnapshotFrom<M>
+export type HandleSnapshot<M extends AnyActorLogic> = AnyStateMachine extends M ? AnyMachineSnapshot : SnapshotFrom<M>
 
 /** A handle to the actor at an address. It stays valid when the actor restarts, and belongs to one fork. */
-export class ActorHandle<M extends AnyStateMachine = AnyStateMachine> {
-  /** The XState machine that the actor runs. */
-  readonly machine: M
+export class ActorHandle<M extends AnyActorLogic = AnyStateMachine> {
+  /** The XState machine that the actor runs. For other logic, a chart of its status. */
+  readonly machine: M extends AnyStateMachine ? M : AnyStateMachine
   readonly #system: ActorSystem
   readonly #locate: () => Address
   #lastSeen: ActorSnapshot | undefined
@@ -36,7 +40,7 @@ export class ActorHandle<M extends AnyStateMachine = AnyStateMachine> {
    * @internal
    */
   constructor(system: ActorSystem, machine: M, locate: () => Address) {
-    this.machine = machine
+    this.machine = getStatechart(machine) as this['machine']
     this.#system = system
     this.#locate = locate
     this.#lastSeen = system.snapshot(locate())
@@ -111,6 +115,45 @@ export class ActorHandle<M extends AnyStateMachine = AnyStateMachine> {
     this.#system.send(this.id, toActorReferences(event))
   }
 
+  /** The active promise, callback and observable actors of this actor and its descendants, with or without a stub. */
+  get pending(): readonly PendingActor[] {
+    return listPendingActors(this.#system, this.id)
+  }
+
+  /**
+   * Resolves a pending promise with `output`, or completes an observable. Like `send`, this is a recorded operation that
+   * takes effect when virtual time advances.
+   *
+   * @param name The actor's name in `setup`, its `id`, its `systemId` or its address.
+   * @throws {Error} Unless exactly one pending actor has the name.
+   * @throws {TypeError} When that kind of actor cannot end in this way.
+   */
+  resolve(name: string, output?: unknown): void {
+    const { address, kind } = findPendingActor(this.#system, this.id, name)
+    if (kind === 'callback') throw new TypeError(`resolve: "${name}" is a callback, which has no result; use emit`)
+    if (kind !== 'promise' && output !== undefined)
+      throw new TypeError(`resolve: "${name}" is an observable, which completes without an output; use emit`)
+    this.#sendToStub(address, { type: RESOLVE, value: output })
+  }
+
+  /** Fails a pending promise, callback or observable with `error`. See `resolve`. */
+  reject(name: string, error: unknown): void {
+    this.#sendToStub(findPendingActor(this.#system, this.id, name).address, createRejectEvent(error))
+  }
+
+  /** Makes an observable emit a value, or a callback or event observable send an event to its parent. See `resolve`. */
+  emit(name: string, value: unknown): void {
+    const { address, kind } = findPendingActor(this.#system, this.id, name)
+    if (kind === 'promise') throw new TypeError(`emit: "${name}" is a promise; use resolve or reject`)
+    if (kind !== 'observable' && !isEventObject(value))
+      throw new TypeError(`emit: "${name}" sends events, such as { type: 'tick' }`)
+    this.#sendToStub(address, { type: EMIT, value })
+  }
+
+  #sendToStub(address: Address, event: AnyEventObject): void {
+    this.#system.send(address, toActorReferences(event))
+  }
+
   toJSON(): { readonly id: string; readonly machine: string } {
     return { id: this.id, machine: this.machine.id }
   }
@@ -135,7 +178,7 @@ export class ActorHandle<M extends AnyStateMachine = AnyStateMachine> {
     if (isXStateSnapshot(snapshot)) {
       const { context, children } = snapshot.xstate
       const bound = mapActorReferences(
-        { context, children },
+        { ...('context' in snapshot.xstate && { context }), ...(children && { children }) },
         (reference) => findActorHandle(this.#system, reference.actorAddress) ?? reference,
       )
       return { ...snapshot.xstate, ...bound } as HandleSnapshot<M>

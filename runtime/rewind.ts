@@ -71,6 +71,7 @@ export class SimulationRewinder {
     if (count > this.system.counts.count)
       throw new Error(`delivery ${count} has not happened yet: the last one is ${this.system.counts.count}`)
     const past = nearest.fork()
+    past.internals.logics = this.system.internals.logics
     const recording = createRecording(this.system, undefined)
     const operations = recording.operations.slice(past.recordedOperations.length)
     replayRecording(past, { ...recording, operations }, count, this.driver)

@@ -1,7 +1,7 @@
 /** The `Cluster` class and the errors that it throws. */
 
 import type { Observable } from 'rxjs'
-import type { AnyStateMachine, StateValue } from 'xstate'
+import type { AnyActorLogic, AnyStateMachine, StateValue } from 'xstate'
 import { WORKLOAD_LOAD_ANNOTATION } from '#addons/metrics-server/load'
 import type { SimulatorAssumption } from '#api/assumptions/assumption'
 import type { ApiProfile, ResourceInfo } from '#api/schema/schema'
@@ -28,8 +28,9 @@ import { type ApplyOptions, type InstallSteps, planInstall } from './install.ts'
 import { Kubectl, KubectlError, toFailedResult } from './kubectl.ts'
 import { listZones } from './options/cloud-options.ts'
 import type { ClusterOptions } from './options/options.ts'
+import type { SpawnOptions } from './options/spawn-options.ts'
 import { type ContainerOptions, type ExecResult, execInPod, type LogOptions, readPodLog } from './pod-commands.ts'
-import { type ActorFilter, getActor, listActors, type SpawnOptions, spawnActor } from './queries/actors.ts'
+import { type ActorFilter, getActor, listActors, spawnActor } from './queries/actors.ts'
 import {
   isModelledWithOptions,
   isUnmodelledBehaviour,
@@ -204,7 +205,9 @@ export class Cluster {
    * @internal
    */
   rewindToStart(): Cluster {
-    return this.withSystem((this.origin ?? this.system).fork())
+    const start = (this.origin ?? this.system).fork()
+    start.internals.logics = this.system.internals.logics
+    return this.withSystem(start)
   }
 
   private withSystem(system: ActorSystem): Cluster {
@@ -512,12 +515,15 @@ export class Cluster {
 
   /**
    * Starts an ordinary XState machine as a process on a host. Its delays run in virtual time, and its messages and
-   * child machines go through the event queue.
+   * children go through the event queue. Promise, callback and observable actors are never started: they follow their
+   * stub, or stay pending until the handle settles them.
    *
-   * @throws {UnsupportedActorError} When the machine uses promise, callback or observable actors.
-   * @throws {UsageError} When the host is unknown or powered off.
+   * @throws {UnsupportedActorError} When an actor has no logic, or a stub does not fit its kind of actor.
+   * @throws {UsageError} When the host is unknown or powered off, or a stub names no actor.
+   * @example
+   * cluster.spawn(machine, { stubs: { fetchUser: { after: '200ms', output: (input) => ({ name: 'a' }) } } })
    */
-  spawn<M extends AnyStateMachine>(machine: M, options: SpawnOptions<M> = {}): ActorHandle<M> {
+  spawn<M extends AnyActorLogic>(machine: M, options: SpawnOptions<M> = {}): ActorHandle<M> {
     return spawnActor(this.system, machine, options)
   }
 

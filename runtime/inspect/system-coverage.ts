@@ -25,7 +25,7 @@ export function startSystemCoverage(system: ActorSystem): () => SystemCoverage {
   })
   return () => {
     unsubscribe()
-    return summarize(new Map([...logics].map(([id, { machine }]) => [id, coverage.report(machine)])))
+    return summarize(new Map([...logics.values()].map(({ id, machine }) => [id, coverage.report(machine)])))
   }
 }
 

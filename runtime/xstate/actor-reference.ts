@@ -6,6 +6,8 @@ import type { Address } from '../contract.ts'
 export interface ReferenceResolver {
   send(to: Address, event: EventObject): void
   getSnapshot(address: Address): unknown
+  /** Stands in for XState's actor system. */
+  readonly system: object
 }
 
 let currentResolver: ReferenceResolver | undefined
@@ -60,10 +62,11 @@ export class ActorReference {
     throw new Error(`A machine cannot subscribe to ${this.id}: a fork cannot copy the callback. Use onSnapshot.`)
   }
 
-  // XState calls these while it creates a child. The runtime starts the child instead.
-  get system() {
-    return { _set: () => undefined }
+  get system(): object | undefined {
+    return currentResolver?.system
   }
+
+  // XState calls these while it creates a child. The runtime starts the child instead.
   start(): void {}
   _initState(): void {}
   get _snapshot() {

@@ -1,6 +1,6 @@
 /** Runs users' machines. Each invoked or spawned child is an actor of its own, so fork and replay cover it. */
 
-import type { AnyEventObject, AnyMachineSnapshot, AnyStateMachine } from 'xstate'
+import type { AnyActorLogic, AnyActorScope, AnyEventObject, AnyMachineSnapshot, AnyStateMachine } from 'xstate'
 import { isAssertionError } from '../assertion.ts'
 import { currentEventDeliveryMetadata as delivery, send, stop } from '../contract.ts'
 import { MAX_MICROSTEPS } from '../interpreter.ts'
@@ -11,24 +11,29 @@ import {
   type MachineStepResult,
   type StepEnvironment,
 } from '../logic.ts'
+import { getStatechart, isMachine } from './actor-kind.ts'
 import { ActorReference, toActorReferences } from './actor-reference.ts'
 import {
   type ActorIdentity,
   type ChildInput,
   DELAYED_SEND,
+  noteStubUse,
   STOP_EVENT,
+  type StepOrigin,
+  withActorLogic,
   type XStateActorSnapshot,
   XStateStep,
 } from './step.ts'
-import { assertMachineTree, UnsupportedActorError } from './validate.ts'
+import { type ResolvedStubs, StubLogic } from './stub.ts'
+import { listDeclaredActors, UnsupportedActorError } from './validate.ts'
 
 /**
  * Compiles a machine that is written with `createActionHelpers`, if the compiler supports it. Interprets any other.
  *
- * @throws {UnsupportedActorError} When the machine declares or invokes an actor that is not a state machine.
+ * @throws {UnsupportedActorError} When the machine declares or invokes an actor that has no logic.
  */
 export function createMachineLogic(machine: AnyStateMachine): MachineLogic {
-  assertMachineTree(machine, 'The actor')
+  listDeclaredActors(machine)
   if (!Object.values(machine.implementations.actions).some((action) => action && 'compilable' in action))
     return createXStateLogic(machine, machine.id)
   try {
@@ -42,8 +47,7 @@ export function createMachineLogic(machine: AnyStateMachine): MachineLogic {
  * Makes a machine available for spawning, without affecting forks, and returns the ID to spawn it by. A machine whose
  * ID is taken gets a numbered one.
  */
-export function registerMachine(environment: StepEnvironment, machine: AnyStateMachine): string {
-  assertMachineTree(machine, 'The actor')
+function registerMachine(environment: StepEnvironment, machine: AnyStateMachine): string {
   const name = machine.id === '(machine)' ? 'machine' : machine.id.replaceAll('/', '-')
   for (let number = 1; ; number++) {
     const id = number === 1 ? name : `${name}-${number}`
@@ -53,77 +57,123 @@ export function registerMachine(environment: StepEnvironment, machine: AnyStateM
   }
 }
 
-function createXStateLogic(machine: AnyStateMachine, id: string): MachineLogic {
+/** How a root actor runs, apart from its input. */
+export interface RootOptions {
+  /** The actor's own name, for a stub. */
+  readonly id?: string | undefined
+  readonly systemId?: string | undefined
+  readonly stubs?: ResolvedStubs | undefined
+}
+
+/**
+ * Makes any actor logic available for spawning. A recorded operation cannot hold functions, so stubs are registered with
+ * the logic, under a `key` of their own. Traces show the statechart's `id` either way.
+ */
+export function registerRootLogic(
+  environment: StepEnvironment,
+  logic: AnyActorLogic,
+  options: RootOptions,
+): { readonly id: string; readonly key: string } {
+  const machine = getStatechart(logic)
+  const id = registerMachine(environment, machine)
+  if (isMachine(logic) && !options.stubs?.size && options.systemId === undefined) return { id, key: id }
+  const key = `${id} with options ${[...environment.logics].filter(([, other]) => other.id === id).length}`
+  environment.logics = new Map(environment.logics).set(key, createXStateLogic(machine, id, logic, options))
+  return { id, key }
+}
+
+function createXStateLogic(
+  machine: AnyStateMachine,
+  id: string,
+  rootLogic: AnyActorLogic = machine,
+  options: RootOptions = {},
+): MachineLogic {
   if (machine.options !== undefined && !Number.isFinite(machine.options.maxIterations))
     machine.options.maxIterations = MAX_MICROSTEPS
   return {
     id,
     machine,
     supportsChildren: true,
+    stubs: options.stubs,
     handles: createEventTypeMatcher(machine),
     start(spawnInput, transitions, environment) {
-      const { childIdentity, input } = isChildInput(spawnInput) ? spawnInput : toRootInput(spawnInput)
-      const step = createStep(childIdentity, 0, environment)
-      return runStep(step, undefined, transitions, (scope) => machine.getInitialSnapshot(scope, input))
+      const { childIdentity: identity, input } = isChildInput(spawnInput)
+        ? spawnInput
+        : toRootInput(spawnInput, rootLogic, { ...options, id: options.id ?? id })
+      const step = createStep({ identity }, environment)
+      const result = runStep(step, machine, undefined, (scope) => startLogic(identity.logic ?? machine, scope, input))
+      transitions?.push(...step.transitions)
+      return { ...result, effects: [...noteStubUse(identity), ...result.effects] }
     },
     step(previous, event: AnyEventObject, transitions, environment) {
       const snapshot = { ...(previous as XStateActorSnapshot), emitted: [] }
-      const { xstate, identity, nameCount } = snapshot
+      const { xstate, identity } = snapshot
       if (event.type === STOP_EVENT) return { snapshot, effects: [stop(delivery.self)] }
-      if (xstate.status !== 'active' || isFromStoppedChild(xstate, event)) return { snapshot, effects: [] }
+      if (xstate.status !== 'active' || isFromStoppedChild(snapshot, event)) return { snapshot, effects: [] }
       if (event.type === DELAYED_SEND) return { snapshot, effects: [send(event.to, event.event)] }
       const received = delivery.from.startsWith('outside/') ? toActorReferences(event) : event
-      const step = createStep(identity, nameCount, environment)
-      return runStep(step, xstate, transitions, (scope) => machine.transition(xstate, received, scope))
+      const step = createStep(snapshot, environment)
+      const logic: AnyActorLogic = identity.logic ?? machine
+      const result = runStep(step, machine, xstate, (scope) => logic.transition(xstate, received, scope))
+      transitions?.push(...step.transitions)
+      return result
     },
   }
+}
+
+/** A machine's `start` only starts its children, which the runtime does. */
+function startLogic(logic: AnyActorLogic, scope: AnyActorScope, input: unknown): AnyMachineSnapshot {
+  const snapshot = logic.getInitialSnapshot(scope, input)
+  if (!isMachine(logic)) scope.defer(() => logic.start?.(snapshot, scope))
+  return snapshot
 }
 
 const isChildInput = (input: unknown): input is ChildInput =>
   typeof input === 'object' && input !== null && 'childIdentity' in input
 
-function toRootInput(input: unknown): ChildInput {
-  const { self, from } = delivery
+function toRootInput(input: unknown, logic: AnyActorLogic, { id = '', systemId, stubs }: RootOptions): ChildInput {
+  const { self: root, from } = delivery
   const isExternal = from === ''
-  return {
-    input: isExternal ? toActorReferences(input) : input,
-    childIdentity: { self: new ActorReference(self, self), root: self, retained: isExternal },
-  }
+  const place = { self: new ActorReference(root, root), root, retained: isExternal, names: [id], systemId, stubs }
+  return { input: isExternal ? toActorReferences(input) : input, childIdentity: withActorLogic(place, logic) }
 }
 
-const createStep = (
-  identity: ActorIdentity,
-  nameCount: number,
-  environment: StepEnvironment = { actors: new Map(), logics: new Map() },
-) => new XStateStep(identity, nameCount, environment, (child) => registerMachine(environment, child))
+const createStep = (origin: StepOrigin, environment: StepEnvironment = { actors: new Map(), logics: new Map() }) =>
+  new XStateStep(origin, environment, (child) => registerMachine(environment, child))
 
-function isFromStoppedChild({ children }: AnyMachineSnapshot, { type }: AnyEventObject): boolean {
-  const id = /^xstate\.(?:done\.actor|error\.actor|snapshot)\.(.*)/.exec(type)?.[1]
-  return id !== undefined && children[id]?.sessionId !== delivery.from
+function isFromStoppedChild({ children }: XStateActorSnapshot, { type }: AnyEventObject): boolean {
+  const { self, from } = delivery
+  if (!from.startsWith(`${self}/`) || !/^xstate\.(done\.actor|error\.actor|snapshot)\./.test(type)) return false
+  return !children.some((child) => child.self.actorAddress === from)
 }
 
 function runStep(
   step: XStateStep,
+  machine: AnyStateMachine,
   before: AnyMachineSnapshot | undefined,
-  transitions: object[] | undefined,
   compute: (scope: never) => AnyMachineSnapshot,
 ): MachineStepResult {
-  const { identity, effects, emitted } = step
+  const { identity, effects, emitted, children: startedChildren } = step
   let xstate: AnyMachineSnapshot
   try {
     xstate = step.run(compute)
   } catch (error) {
     if (identity.parent === undefined || error instanceof UnsupportedActorError || isAssertionError(error)) throw error
-    xstate = { value: {}, children: {}, ...before, status: 'error', error } as AnyMachineSnapshot
+    const empty = identity.logic === undefined ? { value: {}, children: {} } : {}
+    xstate = { ...empty, ...before, status: 'error', error } as AnyMachineSnapshot
     effects.length = 0
-    for (const child of Object.values<ActorReference>(xstate.children)) effects.push(stop(child.actorAddress))
+    for (const { self } of startedChildren) effects.push(stop(self.actorAddress))
   }
-  transitions?.push(...step.transitions)
-  const notification = toParentEvent(identity, xstate)
+  const isIdleStub = identity.logic instanceof StubLogic && xstate === before
+  const notification = isIdleStub ? undefined : toParentEvent(identity, xstate)
   if (identity.parent !== undefined && notification !== undefined) step.send(identity.parent.actorAddress, notification)
-  const { value, context } = xstate
+  const { status: value, ...context } = xstate
+  // Logic without a machine is shown by the chart of its status.
+  if (identity.logic !== undefined) step.transitions.push(...(machine.states.active?.transitions.get(value) ?? []))
+  const shown = identity.logic === undefined ? { value: xstate.value, context: xstate.context } : { value, context }
   const status = identity.retained ? 'active' : xstate.status
-  const snapshot: XStateActorSnapshot = { value, context, status, xstate, identity, emitted, nameCount: step.nameCount }
+  const { nameCount, children } = step
+  const snapshot: XStateActorSnapshot = { ...shown, status, xstate, identity, emitted, nameCount, children }
   return { snapshot, effects }
 }
 

@@ -182,6 +182,16 @@ export const SIMULATION_GAPS = {
     assumed: 'Operators in pods do not run: only controllers that you supply reconcile custom resources.',
     override: 'Use the `controllers` option, or run the real operator against `orrery serve`.',
   },
+  'pending-actor': {
+    category: 'guess',
+    assumed: 'A promise, callback or observable actor without a stub is not started, and stays pending.',
+    override: 'Pass `stubs` to `spawn`, or call `resolve`, `reject` or `emit` on the handle.',
+  },
+  'async-action': {
+    category: 'unmodelled',
+    assumed: 'An `async` action of a machine is not called, and a promise that another action returns is ignored.',
+    override: 'Replace the action with `machine.provide({ actions })`.',
+  },
 } as const satisfies Readonly<Record<string, SimulationGap>>
 
 export type SimulationGapId = keyof typeof SIMULATION_GAPS

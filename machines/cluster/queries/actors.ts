@@ -1,9 +1,11 @@
 /** Finds and starts actors on behalf of `Cluster`. */
-import type { AnyStateMachine, InputFrom } from 'xstate'
+import type { AnyActorLogic, AnyStateMachine } from 'xstate'
 import { ActorHandle, findActorHandle } from '#runtime/actor-handle'
 import type { ActorSystem } from '#runtime/actor-system'
 import { toActorReferences } from '#runtime/xstate/actor-reference'
-import { registerMachine } from '#runtime/xstate/logic'
+import { registerRootLogic } from '#runtime/xstate/logic'
+import { listDeclaredActors } from '#runtime/xstate/validate'
+import { assertStubsMatch, parseSpawnOptions, type SpawnOptions } from '../options/spawn-options.ts'
 import { UsageError } from '../usage-error.ts'
 
 /** Selects running actors. All given fields must match. */
@@ -12,15 +14,6 @@ export interface ActorFilter<M extends AnyStateMachine = AnyStateMachine> {
   readonly host?: string
   /** A machine or its id. A machine gives the handles its types. */
   readonly machine?: M | string
-}
-/** Where and how `Cluster.spawn` starts a machine. */
-export interface SpawnOptions<M extends AnyStateMachine> {
-  /** Default `workstation`. The actor ends when its host loses power, and is not restarted. */
-  readonly host?: string
-  /** The address is `<id>/<host>`. Default: the machine's id, numbered if that address is in use. */
-  readonly id?: string
-  /** JSON data, which may contain handles of other actors. */
-  readonly input?: InputFrom<M>
 }
 
 export function listActors<M extends AnyStateMachine>(
@@ -49,19 +42,21 @@ export function getActor<M extends AnyStateMachine>(system: ActorSystem, address
   return handle as unknown as ActorHandle<M>
 }
 
-export function spawnActor<M extends AnyStateMachine>(
+/** Starts any XState logic as a process, in a recorded operation. See `Cluster.spawn`. */
+export function spawnActor<M extends AnyActorLogic>(
   system: ActorSystem,
   machine: M,
-  { host = 'workstation', id, input }: SpawnOptions<M>,
+  options: SpawnOptions<M> = {},
 ): ActorHandle<M> {
+  const { host, id, systemId, input, stubs } = parseSpawnOptions(options)
   requireHost(system, host)
   if (!system.isUp(host)) throw new UsageError(`spawn: ${host} is powered off`)
-  if (id?.includes('/')) throw new UsageError(`spawn: the id "${id}" must not contain a slash`)
-  const machineId = registerMachine(system.internals, machine)
+  assertStubsMatch(stubs, [...listDeclaredActors(machine), { names: id === undefined ? [] : [id], logic: machine }])
+  const { id: machineId, key } = registerRootLogic(system.internals, machine, { id, systemId, stubs })
   let address = `${id ?? machineId}/${host}`
   if (id === undefined)
     for (let number = 2; system.snapshot(address) !== undefined; number++) address = `${machineId}-${number}/${host}`
-  system.operate({ op: 'spawn', address, machine: machineId, input: toActorReferences(input) })
+  system.operate({ op: 'spawn', address, machine: key, input: toActorReferences(input) })
   return new ActorHandle(system, machine, () => address)
 }
 

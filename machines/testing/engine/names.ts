@@ -12,6 +12,7 @@ import { matchesImageBehaviour } from '#node/workload/behaviour'
 import { getPrefixRangeEnd } from '#protocol/etcd'
 import type { ApiObject, Pod } from '#protocol/objects'
 import type { Address } from '#runtime/contract'
+import { USED_STUB_TOPIC } from '#runtime/xstate/stub'
 import type { DiagnosticInput } from './verdict.ts'
 
 /** A name, and the reason if it matched nothing. */
@@ -140,7 +141,7 @@ export class NameTracker implements QueryListener {
       ...[...this.addresses].map(([address, wasRunning]) => this.checkAddress(address, wasRunning)),
       ...(selection === 'queries'
         ? []
-        : [...this.checkFaults(), ...this.checkWebhooks(), ...this.checkImageProfiles()]),
+        : [...this.checkFaults(), ...this.checkWebhooks(), ...this.checkStubs(), ...this.checkImageProfiles()]),
     ]
   }
 
@@ -213,6 +214,21 @@ export class NameTracker implements QueryListener {
       ...check('webhook', Object.keys(admission), listWebhooks),
       ...check('CRD with a conversion webhook', Object.keys(conversion), listConverted),
     ]
+  }
+
+  /** `spawn` has checked the names of all other stubs. */
+  private checkStubs(): NameUse[] {
+    const systems = this.clusters.map(({ system }) => system)
+    const stubs = systems
+      .flatMap(({ internals }) => [...internals.logics.values()])
+      .flatMap(({ stubs = [] }) => [...stubs])
+    const pending = stubs.length === 0 ? [] : this.clusters.flatMap(({ assumptions }) => assumptions)
+    const others = pending.filter(({ feature }) => feature === 'pending-actor').map(({ field }) => field)
+    return [...new Set(stubs.filter(([, { dynamic }]) => dynamic).map(([name]) => name))].map((name) => {
+      const isUsed = systems.some(({ notes }) => notes.get(USED_STUB_TOPIC)?.has(name))
+      const problem = `no actor named ${name} was spawned, so its stub was never used. ${suggest(name, others)}`
+      return toUse(`stub ${name}`, isUsed ? undefined : problem)
+    })
   }
 
   private checkImageProfiles(): NameUse[] {

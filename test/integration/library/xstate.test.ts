@@ -12,8 +12,7 @@ import {
   emit,
   enqueueActions,
   forwardTo,
-  fromCallback,
-  fromPromise,
+  fromTransition,
   raise,
   SimulatedClock,
   sendParent,
@@ -95,6 +94,42 @@ const MACHINES: Record<string, AnyStateMachine> = {
     entry: assign(({ spawn }) => ({ child: spawn(slow) })),
     on: { go: { guard: ({ context }) => context.child.getSnapshot().matches('a'), actions: increment } },
   }),
+  'fromTransition, with input and onSnapshot': define({
+    invoke: {
+      id: 'c',
+      src: fromTransition(
+        (n: number) => n * 2,
+        ({ input }) => input as number,
+      ),
+      input: 3,
+      onSnapshot: { actions: assign(({ event }) => ({ n: Reflect.get(event.snapshot, 'context') })) },
+    },
+    on: { go: { actions: forwardTo('c') } },
+  }),
+  'done event of a child without an id': define({
+    entry: [spawnChild(slow), spawnChild(slow)],
+    on: { 'xstate.done.actor.*': { actions: increment } },
+  }),
+  'own snapshot in an initial action': define({
+    entry: ({ self }) => self.send({ type: self.getSnapshot().context.n === 0 ? 'pong' : 'other' }),
+  }),
+  'systemId of a later sibling': define({
+    invoke: [
+      { src: define({ entry: ({ system }) => system.getAll().echo.send(go) }) },
+      { src: echo, systemId: 'echo' },
+    ],
+  }),
+  'deep history': define({
+    initial: 'on',
+    states: {
+      on: {
+        initial: 'a',
+        states: { a: { after: { 1200: 'b' } }, b: { entry: increment }, last: { type: 'history', history: 'deep' } },
+        on: { go: 'off' },
+      },
+      off: { after: { 100: 'on.b', 50: { guard: ({ context }) => context.n > 0, target: 'on.last' } } },
+    },
+  }),
   'systemId across generations': define({
     invoke: [
       { src: echo, systemId: 'echo' },
@@ -163,13 +198,8 @@ test('a handle reports emitted events, and matches no state once its host is off
   expect([events, actor.getSnapshot().status, actor.getSnapshot().matches('a')]).toEqual([['went'], 'stopped', false])
 })
 
-test.each([
-  [define({ invoke: { src: fromPromise(async () => 1) } }), /outside virtual time.*child machine/],
-  [define({ invoke: { src: define({ entry: spawnChild(fromCallback(() => {})) }) } }), /outside virtual time/],
-  [define({ invoke: { src: 'missing' } }), /"missing" is not an XState machine/],
-  [define({ entry: async () => {} }), /is async/],
-])('rejects what cannot be replayed (%#)', (machine, message) => {
-  expect(() => base.fork().spawn(machine)).toThrow(message)
+test('an invoked actor must have logic', () => {
+  expect(() => base.fork().spawn(define({ invoke: { src: 'missing' } }))).toThrow('"missing" is not an XState machine')
 })
 
 test('a handle is observable, is current inside its observers, and completes late subscribers', () => {

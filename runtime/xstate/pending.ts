@@ -1,0 +1,39 @@
+/** Finds the promise, callback and observable actors that a test can settle. */
+import type { ActorSystem } from '../actor-system.ts'
+import type { Address } from '../contract.ts'
+import type { AsyncActorKind } from './actor-kind.ts'
+import { isXStateSnapshot } from './step.ts'
+import { StubLogic } from './stub.ts'
+
+/** An active promise, callback or observable actor. */
+export interface PendingActor {
+  /** Its `id`, its `systemId` and its name in `setup`, as far as it has them. */
+  readonly names: readonly string[]
+  readonly address: Address
+  readonly kind: AsyncActorKind
+  readonly input: unknown
+}
+
+export function listPendingActors(system: ActorSystem, address: Address): PendingActor[] {
+  const snapshot = system.snapshot(address)
+  if (!isXStateSnapshot(snapshot) || snapshot.xstate.status !== 'active') return []
+  const { logic, names } = snapshot.identity
+  if (!(logic instanceof StubLogic))
+    return snapshot.children.flatMap(({ self }) => listPendingActors(system, self.actorAddress))
+  return [{ names, address, kind: logic.kind, input: Reflect.get(snapshot.xstate, 'input') }]
+}
+
+/** @throws {Error} Unless exactly one pending actor at or below `root` has this name or address. */
+export function findPendingActor(system: ActorSystem, root: Address, name: string): PendingActor {
+  const pending = listPendingActors(system, root)
+  const matches = pending.filter(({ names, address }) => address === name || names.includes(name))
+  const [match] = matches
+  if (matches.length > 1) {
+    const addresses = matches.map(({ address }) => address).join(', ')
+    throw new Error(`${root} has ${matches.length} pending actors named "${name}"; choose from ${addresses}`)
+  }
+  if (match !== undefined) return match
+  const names = [...new Set(pending.map((actor) => actor.names.at(-1)))].join(', ')
+  const advice = names === '' ? 'None is pending' : `Choose from ${names}`
+  throw new Error(`${root} has no pending actor "${name}". ${advice}. A sent event arrives only when time advances.`)
+}
