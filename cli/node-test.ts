@@ -22,8 +22,8 @@ export type { ScenarioTestOptions } from './scenario-test.ts'
  */
 export const scenarioTest: ScenarioTest = createScenarioTest((scenario, options, timeout) => {
   void test(scenario.name, { timeout }, async (context) => {
-    // The property exists since Node.js 20.16, but not in that version's types.
-    const { filePath } = context as typeof context & { readonly filePath: string }
+    // Node.js 20 has no `filePath`, but runs each test file as the main module of a process.
+    const { filePath = process.argv[1] ?? '' } = context as typeof context & { readonly filePath?: string }
     try {
       await runScenarioTest({ ...scenario, file: filePath }, options)
     } catch (error) {

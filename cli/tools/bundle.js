@@ -50,12 +50,12 @@ export const createNodeBuildConfig = (root, outDir, entries) => ({
     minify: false,
     sourcemap: true,
     rolldownOptions: {
+      // For 'node', the bundler imports node:module into a chunk that the browser-safe entry points share.
+      platform: 'neutral',
       input: Object.fromEntries(Object.entries(entries).map(([name, file]) => [name, resolve(root, file)])),
       output: {
         chunkFileNames: 'node/[name].js',
         sourcemapExcludeSources: true,
-        // The polyfill imports node:module into a chunk that the browser-safe entry points share.
-        polyfillRequire: false,
       },
     },
   },

@@ -222,6 +222,7 @@ test('node --test runs scenarios, hides Secrets, and prints a replay command tha
     'not ok 3 - misspells a name',
     'ok 4 - another test',
   ])
+  expect(stdout).toContain('FAIL  fails')
   expect(stdout).toContain('INCONCLUSIVE  misspells a name')
   expect(stdout).toMatch(/assum/i)
   expect(stdout).not.toContain('hunter2-hunter2')
