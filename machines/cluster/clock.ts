@@ -23,6 +23,7 @@ export class ClusterClock {
   checkedWaits = 0
   private readonly system: ActorSystem
   private readonly readRevision: () => number
+  private readonly countExternalChanges: () => number
   private observers: readonly (() => void)[] = []
   private readonly errorListeners = new Set<(error: unknown) => void>()
   /** Those of the cluster that this one was forked from. They apply while this one has none. */
@@ -34,7 +35,8 @@ export class ClusterClock {
   private hasUnobservedOperation = false
   private lastWrite: { readonly revision: number; readonly atMs: number }
 
-  constructor(system: ActorSystem, readRevision: () => number) {
+  constructor(system: ActorSystem, readRevision: () => number, countExternalChanges = () => 0) {
+    this.countExternalChanges = countExternalChanges
     this.system = system
     this.readRevision = readRevision
     this.lastWrite = { revision: readRevision(), atMs: -Infinity }
@@ -152,8 +154,10 @@ export class ClusterClock {
       system.sleep(nextObservationAt)
       return this.notifyObservers()
     }
+    const externalChanges = this.countExternalChanges()
     system.step()
     const isDue =
+      this.countExternalChanges() !== externalChanges ||
       this.hasUnobservedOperation ||
       system.now - this.lastObservedAt >= OBSERVATION_INTERVAL_MS ||
       this.readRevision() !== this.lastObservedRevision

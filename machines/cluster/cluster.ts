@@ -24,6 +24,8 @@ import { rewindToTime } from '#runtime/rewind'
 import type { TraceRecord } from '#runtime/trace'
 import { ClusterClock } from './clock.ts'
 import { evaluateClusterPredicate } from './condition.ts'
+import { countExternalChanges, readExternalState, requireExternalSystem } from './external-systems/state.ts'
+import type { ExternalSystem } from './external-systems/types.ts'
 import { type ApplyOptions, type InstallSteps, planInstall } from './install.ts'
 import { Kubectl, KubectlError, toFailedResult } from './kubectl.ts'
 import { listZones } from './options/cloud-options.ts'
@@ -138,7 +140,11 @@ export class Cluster {
     this.system = system
     this.options = options
     this.reader = new ObjectReader(system, options)
-    this.clock = new ClusterClock(system, () => this.revision)
+    this.clock = new ClusterClock(
+      system,
+      () => this.revision,
+      () => countExternalChanges(system, options),
+    )
     this.kubectl = new Kubectl(system, getControlPlaneEndpoint(options), () => this.profile, this.clock, commands)
     this.faults = new FaultInjector(system, options, () => this.queryListener)
   }
@@ -554,6 +560,24 @@ export class Cluster {
         for (const event of events) withSynchronousErrors(() => subscriber.next(event))
       })
     })
+  }
+
+  /**
+   * Returns a view of an external system. Its `state` is a copy of the present state, even during an outage.
+   *
+   * @throws {UsageError} When the system is not in the option `externalSystems`.
+   */
+  external<State>(external: ExternalSystem<State, unknown>): { readonly state: State } {
+    const { system, options } = this
+    requireExternalSystem(
+      options.externalSystems.map(({ name }) => name),
+      external,
+    )
+    return {
+      get state() {
+        return readExternalState(system, options, external.name) as State
+      },
+    }
   }
 
   /** The names of the zones that the nodes are spread over. */

@@ -1,5 +1,12 @@
 /** Run-time checks of user-supplied functions, which may come from plain JavaScript. */
+import { isAssertionError } from '#runtime/contract'
 import { UsageError } from './usage-error.ts'
+
+const PROGRAMMING_ERRORS = [TypeError, ReferenceError, RangeError, UsageError]
+
+/** Whether an exception is a mistake or a failed assertion, rather than an error for the simulated system to handle. */
+export const isProgrammingError = (error: unknown): boolean =>
+  isAssertionError(error) || PROGRAMMING_ERRORS.some((type) => error instanceof type)
 
 /** @throws {UsageError} When `result` came from an async function or a generator, whose body has not finished. */
 export function assertSynchronousResult(result: unknown, label: string): void {

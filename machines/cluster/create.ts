@@ -160,9 +160,12 @@ const logicCache = new WeakMap<AnyStateMachine, MachineLogic>()
  */
 export function buildMachineRegistry(options: ClusterOptions): ReadonlyMap<string, MachineLogic> {
   const { machines: userMachines, permitPlugins } = options
+  const externalNames = options.externalSystems.map(({ name }) => name)
   const allMachines = [
     ...machines,
     ...listClusterControllers(options).flatMap(({ machines }) => machines),
+    ...options.controllers.flatMap(({ bindExternalSystems }) => bindExternalSystems?.(externalNames) ?? []),
+    ...options.externalSystems.map(({ machine }) => machine),
     ...(typeof options.cloud === 'object' ? [createCloudApiMachine(options.cloud)] : []),
     ...(options.webhooks === undefined ? [] : [createWebhookCallMachine(options.webhooks)]),
     ...permitPlugins,

@@ -58,8 +58,8 @@ export interface Exchange<Request> {
 
 /** How a fault acts on requests. Each handler returns whether the message is delivered. */
 export interface Interceptor<F, Request = ApiRequest> {
-  /** The type of the requests. */
-  readonly type: 'api.request' | 'cloud.request'
+  /** The types of the requests. */
+  readonly types: readonly ('api.request' | 'cloud.request' | 'external.request')[]
   matches(fault: F, request: Request): boolean
   onRequest(fault: F, exchange: Exchange<Request>): boolean
   onResponse?(fault: F, exchange: Exchange<Request>, response: EventObject): boolean
@@ -169,6 +169,8 @@ export const REQUEST_FILTER_FIELDS = {
   subresource: describedField(v.string(), 'match a subresource, such as status; "" is the resource itself'),
   name: describedField(nameSchema, 'match an object name'),
 }
-export const requestFilterSchema = closedObject(REQUEST_FILTER_FIELDS)
-/** Selects API requests. A request must match every field that is set. */
+/** With `system`, a filter selects the calls to an external system instead of API requests. */
+export const CALL_FILTER_FIELDS = { system: v.optional(nameSchema), call: v.optional(nameSchema) }
+export const requestFilterSchema = closedObject({ ...REQUEST_FILTER_FIELDS, ...CALL_FILTER_FIELDS })
+/** Selects API requests or external calls. A request must match every field that is set. */
 export type RequestFilter = v.InferInput<typeof requestFilterSchema>

@@ -34,7 +34,7 @@ export type FaultKind = keyof typeof FAULT_TABLE
 /** Every kind of fault. */
 export const FAULT_KINDS = Object.keys(FAULT_TABLE) as readonly FaultKind[]
 
-/** Starts a fault when a request reaches an API server, before the server handles it. */
+/** Starts a fault when a request reaches an API server or an external system, before the server handles it. */
 export interface RequestTrigger {
   readonly request: RequestFilter
   /**

@@ -2,6 +2,7 @@
 import type { EventObject } from 'xstate'
 import type { ClusterOptions } from '#cluster/options/options'
 import type { ApiRequest } from '#protocol/api'
+import { isExternalRequest } from '#protocol/external-system'
 import type { ActorSystem, EventQueueItem } from '#runtime/actor-system'
 import { applyEffect } from '#runtime/actor-system/apply-effects'
 import type { FaultScheduler } from '#runtime/actor-system/fault-scheduler'
@@ -11,7 +12,7 @@ import type { Exchange, Interceptor } from './definition.ts'
 import { type Fault, getFaultDefinition, getTrigger } from './kinds.ts'
 import { type FaultCommand, FaultSchedule, type OpenExchange, type ScheduledFault } from './schedule.ts'
 import { API_ENDPOINTS, findSender } from './senders.ts'
-import { matchesRequest } from './targets.ts'
+import { matchesRequest, type ServedRequest } from './targets.ts'
 
 /** The machine that serves each type of request. A load balancer in front of it only forwards them. */
 const SERVER_MACHINES: Readonly<Record<string, string>> = {
@@ -81,6 +82,7 @@ function start(schedule: FaultSchedule, id: number): void {
 }
 
 function isServer(system: ActorSystem, address: Address, request: EventObject): boolean {
+  if (isExternalRequest(request)) return system.internals.actors.has(address)
   const machine = SERVER_MACHINES[request.type]
   return machine !== undefined && system.internals.actors.get(address)?.incarnation.logic.id === machine
 }
@@ -89,7 +91,7 @@ function isServer(system: ActorSystem, address: Address, request: EventObject): 
 function interceptRequest(schedule: FaultSchedule, item: EventQueueItem): boolean {
   const { system } = schedule.cluster
   const { number, from: client, to: server, event: request } = item
-  if (request.type === 'api.request') fireTriggers(schedule, item)
+  if (request.type === 'api.request' || isExternalRequest(request)) fireTriggers(schedule, item)
   if (!isServer(system, server, request)) return true
   const exchange = { number, client, server, request }
   const followsStreams = ({ fault }: ScheduledFault): boolean => getInterceptor(fault)?.includesOpenStreams === true
@@ -104,9 +106,9 @@ function interceptRequest(schedule: FaultSchedule, item: EventQueueItem): boolea
 
 function fireTriggers(schedule: FaultSchedule, { from, to, event }: EventQueueItem): void {
   const { cluster } = schedule
-  const request = event as ApiRequest
-  if (!API_ENDPOINTS.has(cluster.system.internals.actors.get(to)?.incarnation.logic.id ?? '')) return
+  const request = event as ServedRequest
   const isAtServer = isServer(cluster.system, to, request)
+  if (!isAtServer && !API_ENDPOINTS.has(cluster.system.internals.actors.get(to)?.incarnation.logic.id ?? '')) return
   const isSentBy = (controller: string | undefined): boolean =>
     controller === undefined ? isAtServer : findSender(cluster, from, request)?.controller === controller
   // The senders are determined first, because a fault may end them.
@@ -124,7 +126,8 @@ function fireTriggers(schedule: FaultSchedule, { from, to, event }: EventQueueIt
 function offer(schedule: FaultSchedule, id: number, open: OpenExchange, item?: EventQueueItem): boolean | undefined {
   const { fault, matched, injected, followed } = schedule.get(id)
   const interceptor = getInterceptor(fault)
-  if (interceptor?.type !== open.request.type || !interceptor.matches(fault, open.request)) return undefined
+  if (!interceptor?.types.some((type) => type === open.request.type)) return undefined
+  if (!interceptor.matches(fault, open.request)) return undefined
   // A stream that was on its way at the start of the fault has been seen already.
   if (followed.some(({ number }) => number === open.number)) return undefined
   const { skip = 0, times } = fault as { readonly skip?: number; readonly times?: number }

@@ -2,9 +2,8 @@
 import { toControllerUser } from '#client/controller/service-account'
 import { listClusterControllers } from '#cluster/topology/controllers'
 import type { ClusterHosts } from '#cluster/topology/node-membership'
-import type { ApiRequest } from '#protocol/api'
 import { type Address, getAddressHost } from '#runtime/contract'
-import { getRole } from './targets.ts'
+import { getRole, type ServedRequest } from './targets.ts'
 
 /** The machines that receive API requests. Behind the load balancer, an API server cannot tell who sent one. */
 export const API_ENDPOINTS: ReadonlySet<string> = new Set(['kube-apiserver', 'load-balancer'])
@@ -16,7 +15,7 @@ export interface RequestSender {
 }
 
 /** Returns undefined for a user, and for a process that serves or forwards requests. */
-export function findSender(cluster: ClusterHosts, client: Address, request: ApiRequest): RequestSender | undefined {
+export function findSender(cluster: ClusterHosts, client: Address, request: ServedRequest): RequestSender | undefined {
   const { system } = cluster
   const process = system.internals.actors.get(client)?.incarnation.process
   if (process === undefined) return undefined
@@ -29,7 +28,7 @@ export function findSender(cluster: ClusterHosts, client: Address, request: ApiR
 }
 
 /** Several controllers can share a ServiceAccount, so the sending actor takes precedence over the user. */
-function findControllerName({ options, system }: ClusterHosts, client: Address, { user }: ApiRequest) {
+function findControllerName({ options, system }: ClusterHosts, client: Address, { user }: ServedRequest) {
   const machine = system.internals.actors.get(client)?.incarnation.logic.id
   if (machine === 'api-client') return /([^/]+)-controller$/.exec(client)?.[1]
   const controllers = listClusterControllers(options)

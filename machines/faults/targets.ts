@@ -8,9 +8,13 @@ import { listApiServers } from '#cluster/topology/topology'
 import { UsageError } from '#cluster/usage-error'
 import { getServedResources } from '#control-plane/kube-apiserver/served-resources'
 import type { ApiRequest } from '#protocol/api'
+import { type ExternalRequest, isExternalRequest } from '#protocol/external-system'
 import type { HostInput } from '#protocol/host'
 import type { Address } from '#runtime/contract'
-import type { RequestFilter } from './definition.ts'
+import { REQUEST_FILTER_FIELDS, type RequestFilter } from './definition.ts'
+
+/** A request that a `RequestFilter` can select. */
+export type ServedRequest = ApiRequest | ExternalRequest
 
 /** A name that the cluster does not have now. It may have it later, or in another run. */
 export class UnknownNameError extends UsageError {
@@ -94,6 +98,7 @@ export function resolveResourceAlias<F extends object>(cluster: ClusterHosts, fi
  */
 export function checkRequestFilter(filter: RequestFilter, cluster: ClusterHosts): void {
   const { resource } = filter
+  if (filter.system !== undefined || filter.call !== undefined) return checkCallFilter(filter, cluster)
   if (resource === undefined) return
   if (resource.includes('/'))
     throw new UsageError(`resource "${resource}" contains a slash; give the subresource or name separately`)
@@ -109,6 +114,17 @@ export function checkRequestFilter(filter: RequestFilter, cluster: ClusterHosts)
   throw new UnknownNameError(`unknown resource "${resource}"; did you mean "${nearest}"? A CRD must be installed first`)
 }
 
+function checkCallFilter(filter: RequestFilter, { options: { externalSystems } }: ClusterHosts): void {
+  const { system, call } = filter
+  if (system === undefined) throw new UsageError('call needs system, the name of an external system')
+  const apiField = Object.keys(REQUEST_FILTER_FIELDS).find((field) => Reflect.get(filter, field) !== undefined)
+  if (apiField !== undefined) throw new UsageError(`${apiField} selects API requests; it cannot be used with system`)
+  const names = externalSystems.map(({ name }) => name)
+  requireName('external system', system, names)
+  const calls = Object.keys(externalSystems[names.indexOf(system)]?.calls ?? {})
+  if (call !== undefined) requireName(`${system} call`, call, calls)
+}
+
 function checkResourceScope({ namespace, subresource }: RequestFilter, info: ResourceInfo): void {
   if (namespace && !info.namespaced) throw new UsageError(`${info.name} are not namespaced; omit the namespace`)
   // Each version of a custom resource has its own subresources.
@@ -122,8 +138,10 @@ function getClientGroup({ userAgent, user }: ApiRequest): string {
   return user.name === 'kubernetes-admin' ? 'administrator' : 'components'
 }
 
-export function matchesRequest(filter: RequestFilter, request: ApiRequest): boolean {
+export function matchesRequest(filter: RequestFilter, request: ServedRequest): boolean {
   const matches = (expected: string | undefined, actual = ''): boolean => expected === undefined || expected === actual
+  if (isExternalRequest(request)) return filter.system === request.system && matches(filter.call, request.call)
+  if (filter.system !== undefined || filter.call !== undefined) return false
   const body = request.body as { readonly metadata?: { readonly name?: string } } | null | undefined
   return (
     matches(filter.verb, request.verb) &&
@@ -139,6 +157,7 @@ export function matchesRequest(filter: RequestFilter, request: ApiRequest): bool
 
 /** Describes the matching requests, such as `create pods/binding in shop by system:kube-scheduler`. */
 export function describeRequests(filter: RequestFilter): string {
+  if (filter.system !== undefined) return `call ${filter.system}.${filter.call ?? '*'}`
   const { verb, resource, subresource, name, namespace } = filter
   const subject = [verb, [resource, subresource].filter(Boolean).join('/'), name].filter(Boolean).join(' ')
   const group = filter.clients === 'external' ? 'external clients' : filter.clients

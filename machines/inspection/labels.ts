@@ -24,6 +24,8 @@ export function formatMessageLabel(event: EventObject): string {
       if (change === undefined) return 'BOOKMARK'
       return `${change.type} ${change.object.kind} ${change.key}${others.length > 0 ? ` and ${others.length} more` : ''}`
     }
+    case 'external.request':
+      return `call ${Reflect.get(event, 'call')}`
     case 'cri.request':
       return String(Reflect.get(event, 'call'))
     default:

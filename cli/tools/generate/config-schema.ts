@@ -8,7 +8,13 @@ import type { ClusterOptions } from '#cluster/options/schema'
 export const CONFIG_SCHEMA_PATH = 'docs/reference/orrery.config.schema.json'
 
 /** A YAML or JSON file cannot hold code. */
-const CODE_OPTIONS: readonly (keyof ClusterOptions)[] = ['machines', 'controllers', 'webhooks', 'permitPlugins']
+const CODE_OPTIONS: readonly (keyof ClusterOptions)[] = [
+  'machines',
+  'controllers',
+  'externalSystems',
+  'webhooks',
+  'permitPlugins',
+]
 
 const SOURCES = [
   'machines/cluster/options/config.ts',

@@ -11,6 +11,8 @@ export interface ControllerRegistration {
   readonly machines: readonly AnyStateMachine[]
   /** Custom resources that a cluster with this controller serves from the start. */
   readonly resources?: readonly CustomResourceOptions[]
+  /** Returns a replacement for one of `machines` that may call the external systems with these names. */
+  readonly bindExternalSystems?: (names: readonly string[]) => AnyStateMachine
 }
 
 /** Builds the registration of a work queue controller and its object machines. */

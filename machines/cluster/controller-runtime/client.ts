@@ -1,15 +1,18 @@
 /** The client that a `reconcile` function receives. */
-
+import * as v from 'valibot'
 import { type ApiProfile, findResourceByName } from '#api/schema/schema'
+import { closedObject, mapOf, oneOf, openObject, stringSchema, wholeNumber } from '#base/schema'
 import { isControlledBy } from '#client/controller/owner-references'
 import { newFailureStatus } from '#control-plane/kube-apiserver/statuses'
 import { toApiObject } from '#manifests/typed-objects'
-import type { ApiRequest, ApiResponse } from '#protocol/api'
+import type { ApiRequest, ApiResponse, RequestOptions } from '#protocol/api'
 import type { InformerCaches } from '#protocol/cache'
 import { type ApiObject, toNamespacedKey } from '#protocol/objects'
+import { isPlainObject } from '../external-systems/copy-data.ts'
+import { parseOptions } from '../options/parse.ts'
 import { UsageError } from '../usage-error.ts'
 import { resolveObjectResource, resolveResourceName } from './resource-mapper.ts'
-import { ApiError, type ControllerClient, type ListOptions } from './types.ts'
+import { ApiError, type ControllerClient, type DeleteOptions, type ListOptions, type Scale } from './types.ts'
 
 export type ClientRequest = Omit<ApiRequest, 'type' | 'user'>
 
@@ -36,7 +39,8 @@ export function createControllerClient({
   const request = (message: ClientRequest): ApiResponse => {
     const response = send(copyJson(message))
     const { code, status } = response
-    if ((code >= 200 && code < 300) || (code === 404 && ['get', 'delete'].includes(message.verb))) return response
+    const mayBeMissing = message.subresource === undefined && ['get', 'delete'].includes(message.verb)
+    if ((code >= 200 && code < 300) || (code === 404 && mayBeMissing)) return response
     throw new ApiError(status ?? newFailureStatus(code, '', `status code ${code}`))
   }
   const write = <T extends ApiObject>(object: T, fields: Omit<ClientRequest, 'resource'>): T => {
@@ -53,15 +57,23 @@ export function createControllerClient({
     object.metadata.finalizers = present ? [...finalizers, finalizer] : finalizers.filter((name) => name !== finalizer)
     modify(object, { verb: 'update', body: object })
   }
-  return {
+  const createForPod = (pod: ApiObject, subresource: 'eviction' | 'binding', fields: object): void => {
+    if (pod?.kind !== 'Pod') throw new UsageError(`only a Pod has the ${subresource} subresource`)
+    const { name, namespace = defaultNamespace, uid } = pod.metadata
+    const metadata = { name, namespace, ...(subresource === 'binding' && { uid }) }
+    write(pod, { verb: 'create', subresource, body: { ...fields, metadata } })
+  }
+  return rejectExtraOptions({
     get(resource: string, name: string, namespace?: string) {
+      if (typeof (namespace ?? '') !== 'string')
+        throw new UsageError("client.get: the namespace must be a string, as in get('pods', 'web', 'shop')")
       const scope = toScope(resolveResourceName(profile, resource), namespace)
       const cached = caches[scope.resource]?.objects
       if (cached === undefined) return copyJson(request({ ...scope, name, verb: 'get' }).object)
       return copyJson(cached.get(toNamespacedKey(scope.namespace, name)) ?? cached.get(name))
     },
-    list(resource: string, options: ListOptions = {}) {
-      const { namespace, matchingLabels = {}, controlledBy } = validateListOptions(options)
+    list(resource: string, options?: ListOptions) {
+      const { namespace, matchingLabels, controlledBy } = parseOptions(listOptionsSchema, options ?? {}, 'client.list')
       const scope = toScope(resolveResourceName(profile, resource), namespace)
       const objects = (caches[scope.resource] ?? request({ ...scope, verb: 'list' }).list)?.objects.values() ?? []
       return objects
@@ -83,17 +95,50 @@ export function createControllerClient({
     update: (body) => modify(body, { verb: 'update', body }),
     updateStatus: (body) => modify(body, { verb: 'update', subresource: 'status', body }),
     patch: (object, body) => modify(object, { verb: 'patch', patchType: 'merge', body }),
-    delete: (object) => void write(object, { verb: 'delete', options: {} }),
+    delete: (object, options) => void write(object, { verb: 'delete', options: parseDeleteOptions(options, 'delete') }),
+    evict(pod, options) {
+      const deleteOptions = parseDeleteOptions(options, 'evict')
+      createForPod(pod, 'eviction', { apiVersion: 'policy/v1', kind: 'Eviction', deleteOptions })
+    },
+    bind(pod, node) {
+      const target = { apiVersion: 'v1', kind: 'Node', name: parseOptions(stringSchema, node, 'client.bind: node') }
+      createForPod(pod, 'binding', { apiVersion: 'v1', kind: 'Binding', target })
+    },
+    getScale: (object) => write(object, { verb: 'get', subresource: 'scale', options: {} }) as Scale,
+    updateScale(object, scale) {
+      const { spec, metadata: read } = parseOptions(scaleSchema, scale, 'client.updateScale')
+      const { name, namespace } = object.metadata
+      const body = { apiVersion: 'autoscaling/v1', kind: 'Scale', metadata: { name, namespace, ...read }, spec }
+      return write(object, { verb: 'update', subresource: 'scale', body }) as Scale
+    },
     addFinalizer: (object, finalizer) => setFinalizer(object, finalizer, true),
     removeFinalizer: (object, finalizer) => setFinalizer(object, finalizer, false),
-  }
+  })
 }
 
-const LIST_OPTION_NAMES = ['namespace', 'matchingLabels', 'controlledBy']
+const listOptionsSchema = closedObject({
+  namespace: v.optional(stringSchema),
+  matchingLabels: v.optional(mapOf(stringSchema), {}),
+  controlledBy: v.optional(openObject<ApiObject>({ metadata: openObject() })),
+})
+const deleteOptionsSchema = closedObject({
+  preconditions: v.optional(closedObject({ uid: v.optional(stringSchema), resourceVersion: v.optional(stringSchema) })),
+  propagationPolicy: v.optional(oneOf(['Orphan', 'Background', 'Foreground'])),
+  gracePeriodSeconds: v.optional(wholeNumber(0)),
+})
+const parseDeleteOptions = (options: DeleteOptions | undefined, method: string) =>
+  parseOptions(deleteOptionsSchema, options ?? {}, `client.${method}`) as RequestOptions
+const scaleSchema = openObject<Partial<Scale>>({ spec: closedObject({ replicas: v.optional(v.number()) }) })
 
-function validateListOptions(options: ListOptions): ListOptions {
-  if (Object.keys(options).every((name) => LIST_OPTION_NAMES.includes(name))) return options
-  throw new UsageError(
-    `client.list: invalid options ${JSON.stringify(options)}; use { ${LIST_OPTION_NAMES.join(', ')} }`,
-  )
+/** Plain JavaScript can pass options that a method does not have. The extra arguments of `forEach` are harmless. */
+function rejectExtraOptions(client: ControllerClient): ControllerClient {
+  const methods = Object.entries(client).map(([name, method]) => [
+    name,
+    (...args: readonly unknown[]): unknown => {
+      const extra = args.slice(method.length).find(isPlainObject)
+      if (extra === undefined) return method(...args)
+      throw new UsageError(`client.${name}: unexpected argument ${JSON.stringify(extra)}; it has no such options`)
+    },
+  ])
+  return Object.fromEntries(methods)
 }

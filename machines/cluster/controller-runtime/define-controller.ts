@@ -4,6 +4,7 @@ import { guessPlural } from '#api/meta/plural'
 import { type CustomResourceOptions, withCustomResources } from '#api/schema/custom-resource'
 import { findResourceByName } from '#api/schema/schema'
 import v132 from '#api/versions/v1.32/index'
+import { MemoCache } from '#base/collections/memoize'
 import { getControllerOf } from '#client/controller/owner-references'
 import { type ControllerRegistration, defineQueueController } from '#client/controller/registration'
 import { toApiObject } from '#manifests/typed-objects'
@@ -62,17 +63,23 @@ export function defineController<T extends ApiObject = CustomObject>(
         .map((each) => validateKey(each, namespaced)),
     ]
   }
-  const machine = createObjectMachine({
-    name,
-    resource,
-    profile,
-    reconcile: options.reconcile as Reconciler['reconcile'],
-  })
+  const reconcile = options.reconcile as Reconciler['reconcile']
+  const getMachine = cacheByNames((externalSystems) =>
+    createObjectMachine({ name, resource, profile, reconcile, externalSystems }),
+  )
+  const machine = getMachine([])
   const caches = [...new Set([resource, ...owned, ...handlers.keys()])].map((watched) => ({ resource: watched }))
   return {
     ...defineQueueController({ name, resource, object: machine.id, workers, caches, mapToKeys }, machine),
     resources,
+    bindExternalSystems: getMachine,
   }
+}
+
+/** Clusters with the same external systems share a machine, which is compiled once. */
+function cacheByNames<T>(create: (names: readonly string[]) => T): (names: readonly string[]) => T {
+  const cache = new MemoCache<string, T>(16)
+  return (names) => cache.getOrCompute(names.join(), () => create(names))
 }
 
 const OPTION_NAMES = ['name', 'for', 'owns', 'watches', 'predicate', 'maxConcurrentReconciles', 'reconcile']

@@ -4,19 +4,29 @@ import { finishSync, TRANSPORT_ERROR_MESSAGES } from '#client/controller/sync'
 import { REQUEST_TIMEOUT_MS } from '#client/requests'
 import type { ApiResponse } from '#protocol/api'
 import type { ObjectReconcilerInput, SyncRequested } from '#protocol/cache'
+import { toExternalSystemAddress } from '#protocol/external-system'
 import { type CallLostEvent, call, closeChannel, createActionHelpers, initialContext, send } from '#runtime/contract'
-import { type ReconcileHistory, type ReconcileProgress, type Reconciler, runReconcile } from './run-reconcile.ts'
+import {
+  type ReconcileHistory,
+  type ReconcileProgress,
+  type ReconcileResponse,
+  type Reconciler,
+  runReconcile,
+} from './run-reconcile.ts'
 
 interface Context extends ObjectReconcilerInput, ReconcileHistory {
   readonly progress: ReconcileProgress
 }
-type Events = SyncRequested | ApiResponse | CallLostEvent
+type Events = SyncRequested | ReconcileResponse | CallLostEvent
 const { update, effect, when } = createActionHelpers<Context, Events>()
 
 const IDLE = { caches: {}, startedAt: 0, exchanges: [], progress: { outcome: 'done', events: [] } } as const
 
-const addResponse = ({ exchanges, progress: { request } }: Context, response: ApiResponse): Partial<Context> =>
+const addResponse = ({ exchanges, progress: { request } }: Context, response: ReconcileResponse): Partial<Context> =>
   request === undefined ? {} : { exchanges: [...exchanges, { request, response }] }
+
+const findExternalCall = ({ request }: ReconcileProgress) =>
+  request !== undefined && 'system' in request ? request : undefined
 
 const TRANSPORT_REASONS = { refused: 'ConnectionRefused', reset: 'ConnectionReset', late: 'RequestTimeout' } as const
 
@@ -38,6 +48,7 @@ export const createObjectMachine = (reconciler: Reconciler) =>
     types: { context: {} as Context, events: {} as Events, input: {} as ObjectReconcilerInput },
     delays: { 'request timeout': REQUEST_TIMEOUT_MS },
     guards: {
+      'reconcile called an external system': when(({ progress }) => findExternalCall(progress) !== undefined),
       'reconcile made a request': when(({ progress }) => progress.outcome === 'waiting'),
       'reconcile failed': when(({ progress }) => progress.outcome === 'failed'),
       'object no longer exists': when(({ progress }) => progress.outcome === 'gone'),
@@ -49,7 +60,12 @@ export const createObjectMachine = (reconciler: Reconciler) =>
       'send request': effect(({ apiserver, user, progress }) =>
         call(apiserver, { type: 'api.request', user, ...progress.request }),
       ),
-      'store response': update('api.response', addResponse),
+      'send call': effect(({ user, progress }) => {
+        const request = findExternalCall(progress)
+        if (request === undefined) return []
+        return call(toExternalSystemAddress(request.system), { type: 'external.request', user, ...request })
+      }),
+      'store response': update((context, response) => addResponse(context, response as ReconcileResponse)),
       'store connection error': update('call.lost', (context, { reason }) =>
         addResponse(context, toTransportError(reason)),
       ),
@@ -62,7 +78,7 @@ export const createObjectMachine = (reconciler: Reconciler) =>
     },
   }).createMachine({
     id: `${reconciler.name}-reconciler`,
-    description: 'Runs the reconcile function for one object, one API request at a time.',
+    description: 'Runs the reconcile function for one object, one API request or external call at a time.',
     context: initialContext((input: ObjectReconcilerInput): Context => ({ ...input, ...IDLE })),
     initial: 'idle',
     states: {
@@ -70,6 +86,7 @@ export const createObjectMachine = (reconciler: Reconciler) =>
       reconciling: {
         entry: ['run reconcile', 'record events'],
         always: [
+          { guard: 'reconcile called an external system', target: 'waitingForExternalSystem' },
           { guard: 'reconcile made a request', target: 'waitingForResponse' },
           { guard: 'reconcile failed', target: 'idle', actions: 'requeue with backoff' },
           { guard: 'object no longer exists', target: 'deleted' },
@@ -80,6 +97,16 @@ export const createObjectMachine = (reconciler: Reconciler) =>
         entry: 'send request',
         on: {
           'api.response': { target: 'reconciling', actions: 'store response' },
+          'call.lost': { target: 'reconciling', actions: 'store connection error' },
+        },
+        after: { 'request timeout': { target: 'reconciling', actions: ['cancel request', 'store timeout'] } },
+      },
+      waitingForExternalSystem: {
+        entry: 'send call',
+        on: {
+          'external.result': { target: 'reconciling', actions: 'store response' },
+          'external.exception': { target: 'reconciling', actions: 'store response' },
+          'external.failure': { target: 'reconciling', actions: 'store response' },
           'call.lost': { target: 'reconciling', actions: 'store connection error' },
         },
         after: { 'request timeout': { target: 'reconciling', actions: ['cancel request', 'store timeout'] } },

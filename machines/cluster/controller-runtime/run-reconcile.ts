@@ -5,38 +5,43 @@ import { newControllerRef } from '#client/controller/owner-references'
 import { buildEvent } from '#client/controller/sync'
 import type { ApiResponse } from '#protocol/api'
 import type { InformerCaches, RecordEventMessage } from '#protocol/cache'
+import type { ExternalResponse } from '#protocol/external-system'
 import type { ApiObject, ResourceName } from '#protocol/objects'
-import { isAssertionError } from '#runtime/contract'
-import { assertSynchronousResult } from '../condition.ts'
+import { assertSynchronousResult, isProgrammingError } from '../condition.ts'
+import { createExternalClient, type ExternalClientRequest } from '../external-systems/client.ts'
+import { requireExternalSystem } from '../external-systems/state.ts'
 import type { Manifest } from '../queries/resource-types.ts'
 import { toMilliseconds } from '../time.ts'
 import { UsageError } from '../usage-error.ts'
 import { type ClientRequest, copyJson, createControllerClient } from './client.ts'
-import type { ControllerOptions } from './types.ts'
+import type { ControllerOptions, ReconcileContext } from './types.ts'
 
 export interface Reconciler extends Pick<ControllerOptions<ApiObject>, 'reconcile'> {
   readonly name: string
   readonly resource: ResourceName
   readonly profile: ApiProfile
+  /** The names of the cluster's external systems. */
+  readonly externalSystems: readonly string[]
 }
+type ReconcileRequest = ClientRequest | ExternalClientRequest
+export type ReconcileResponse = ApiResponse | ExternalResponse
 /** Everything that one reconcile has observed. */
 export interface ReconcileHistory {
   readonly caches: InformerCaches
   readonly startedAt: number
-  readonly exchanges: readonly { readonly request: ClientRequest; readonly response: ApiResponse }[]
+  readonly exchanges: readonly { readonly request: ReconcileRequest; readonly response: ReconcileResponse }[]
 }
 export interface ReconcileProgress {
   readonly outcome: 'waiting' | 'done' | 'failed' | 'gone'
-  readonly request?: ClientRequest
+  readonly request?: ReconcileRequest
   readonly requeueAfterMs?: number
   /** The Events recorded since the last response. */
   readonly events: readonly RecordEventMessage[]
 }
 
 const SUSPENDED = new Error(
-  'The reconcile is waiting for an API response. Catch only ApiError, and rethrow this error.',
+  'The reconcile is waiting for a response. Catch only the errors that you expect, and rethrow this one.',
 )
-const PROGRAMMING_ERRORS = [TypeError, ReferenceError, RangeError, UsageError]
 
 /** @throws {UsageError} When the function is async or does not repeat its earlier requests. */
 export function runReconcile(reconciler: Reconciler, key: string, history: ReconcileHistory): ReconcileProgress {
@@ -45,8 +50,8 @@ export function runReconcile(reconciler: Reconciler, key: string, history: Recon
   const object = caches[resource]?.objects.get(key)
   const events: RecordEventMessage[] = []
   if (object === undefined) return { outcome: 'gone', events }
-  const requests: ClientRequest[] = []
-  const send = (request: ClientRequest): ApiResponse => {
+  const requests: ReconcileRequest[] = []
+  const send = (request: ReconcileRequest): ReconcileResponse => {
     const exchange = exchanges[requests.push(request) - 1]
     if (exchange === undefined) throw SUSPENDED
     return exchange.response
@@ -65,29 +70,36 @@ export function runReconcile(reconciler: Reconciler, key: string, history: Recon
     caches,
     fieldManager: name,
     defaultNamespace: object.metadata.namespace,
-    send,
+    send: (request) => send(request) as ApiResponse,
   })
+  const external: ReconcileContext['external'] = (system) => {
+    requireExternalSystem(reconciler.externalSystems, system)
+    return createExternalClient(system, send)
+  }
   const setControllerReference = (dependent: Manifest) => addControllerReference(profile, object, dependent)
   let end: Omit<ReconcileProgress, 'events'> = { outcome: 'failed' }
   try {
-    const result = reconcile(copyJson(object), { client, nowMs: startedAt, log, recordEvent, setControllerReference })
+    const context = { client, external, nowMs: startedAt, log, recordEvent, setControllerReference }
+    const result = reconcile(copyJson(object), context)
     assertSynchronousResult(result, 'reconcile')
     if (result?.requeueAfter) end = { outcome: 'done', requeueAfterMs: toMilliseconds(result.requeueAfter) }
     else if (!result?.requeue) end = { outcome: 'done' }
   } catch (error) {
     const isSuspended = requests.length > exchanges.length && !(error instanceof UsageError)
-    const isFatal = isAssertionError(error) || PROGRAMMING_ERRORS.some((type) => error instanceof type)
-    if (isFatal && !isSuspended) throw error
+    if (isProgrammingError(error) && !isSuspended) throw error
     recordEvent('Warning', 'ReconcileError', error instanceof Error ? error.message : String(error))
   }
   const changed = exchanges.find(({ request }, i) => !semanticEqual(request, requests[i]))?.request
   if (changed !== undefined)
     throw new UsageError(
-      `reconcile of ${key} is not deterministic: when run again, it did not repeat "${changed.verb} ${changed.resource}". Use nowMs instead of Date.now, generateName instead of Math.random, and keep state in objects instead of variables.`,
+      `reconcile of ${key} is not deterministic: when run again, it did not repeat "${describeRequest(changed)}". Use nowMs instead of Date.now, generateName instead of Math.random, and keep state in objects instead of variables.`,
     )
   const request = requests[exchanges.length]
   return request === undefined ? { ...end, events } : { outcome: 'waiting', request, events }
 }
+
+const describeRequest = (request: ReconcileRequest): string =>
+  'system' in request ? `${request.system}.${request.call}` : `${request.verb} ${request.resource}`
 
 /** `controllerutil.validateOwner`. The garbage collector cannot resolve an owner in another namespace. */
 function validateOwner(profile: ApiProfile, owner: ApiObject, { apiVersion, kind, metadata }: ApiObject): void {

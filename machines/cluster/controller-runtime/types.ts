@@ -1,7 +1,8 @@
 /** The types of `defineController`, named as in sigs.k8s.io/controller-runtime. */
 import type { CustomResourceOptions } from '#api/schema/custom-resource'
 import type { Status } from '#protocol/api'
-import type { ApiObject } from '#protocol/objects'
+import type { ApiObject, Pod } from '#protocol/objects'
+import type { ExternalClient, ExternalSystem } from '../external-systems/types.ts'
 import type { Manifest, ResourceTypes } from '../queries/resource-types.ts'
 import type { Duration } from '../time.ts'
 
@@ -21,10 +22,28 @@ export interface ListOptions {
   readonly controlledBy?: ApiObject
 }
 
+/** The options of {@link ControllerClient.delete} and {@link ControllerClient.evict}, as in `metav1.DeleteOptions`. */
+export interface DeleteOptions {
+  /** The request fails with `Conflict` unless the stored object has these values. */
+  readonly preconditions?: { readonly uid?: string | undefined; readonly resourceVersion?: string | undefined }
+  /** What happens to dependents. Default: that of the resource, which is `Background` for all but a few, such as Jobs. */
+  readonly propagationPolicy?: 'Orphan' | 'Background' | 'Foreground'
+  /** Default: the pod's `terminationGracePeriodSeconds`. 0 deletes it at once. */
+  readonly gracePeriodSeconds?: number
+}
+
+/** The `scale` subresource of a workload: an `autoscaling/v1` Scale. */
+export interface Scale extends ApiObject {
+  /** The API omits `replicas` when it is 0. */
+  spec: { replicas?: number }
+  status?: { replicas: number; selector?: string }
+}
+
 /**
  * The API client of a reconcile. Watched resources are read from informer caches, which can be stale; other reads and
  * all writes go to the API server and take virtual time. Results are copies that may be modified. The namespace
- * defaults to that of the reconciled object. A failed request throws an {@link ApiError}.
+ * defaults to that of the reconciled object. A failed request throws an {@link ApiError}, and an
+ * unknown option a `UsageError`.
  */
 export interface ControllerClient {
   /** Returns undefined if the object does not exist. */
@@ -42,7 +61,15 @@ export interface ControllerClient {
   /** Sends a JSON merge patch. */
   patch<T extends ApiObject>(object: T, patch: object): T
   /** Succeeds if the object is already gone. */
-  delete(object: ApiObject): void
+  delete(object: ApiObject, options?: DeleteOptions): void
+  /** Creates an Eviction. Fails with code 429 if a PodDisruptionBudget forbids it, and with `NotFound` if the pod is gone. */
+  evict(pod: Pod, options?: DeleteOptions): void
+  /** Creates a Binding, as a scheduler does. Fails with `Conflict` if the pod has a node. */
+  bind(pod: Pod, node: string): void
+  /** Reads the scale subresource from the API server. Fails with `NotFound` if the object or the subresource is missing. */
+  getScale(object: ApiObject): Scale
+  /** Updates the scale subresource. With the result of `getScale`, fails with `Conflict` if the object has changed since. */
+  updateScale(object: ApiObject, scale: Scale | Pick<Scale, 'spec'>): Scale
   /** Updates the object, unless it has the finalizer already. */
   addFinalizer(object: ApiObject, finalizer: string): void
   /** Updates the object, unless it lacks the finalizer. */
@@ -52,6 +79,13 @@ export interface ControllerClient {
 /** The second argument of `reconcile`. */
 export interface ReconcileContext {
   readonly client: ControllerClient
+  /**
+   * Returns the calls of a system outside Kubernetes. Each happens once and takes virtual time. It throws what the
+   * system's function throws, or an `ExternalCallError` after a fault.
+   *
+   * @throws {UsageError} When the system is not in the cluster's `externalSystems`.
+   */
+  external<Calls>(system: ExternalSystem<unknown, Calls>): ExternalClient<Calls>
   /** The simulated wall-clock time at which the reconcile began, in milliseconds since the epoch. */
   readonly nowMs: number
   /**
@@ -97,7 +131,7 @@ export interface ControllerOptions<T extends ApiObject> {
    * Reconciles one existing object; use a finalizer to act on deletion. A thrown error is recorded as a Warning Event
    * and retried with backoff, but a TypeError or ReferenceError is a crash, and a failed assertion fails the test.
    *
-   * The function must be synchronous and depend only on its arguments. After each API response it is called again from
+   * The function must be synchronous and depend only on its arguments. After each response it is called again from
    * the start, and earlier requests return their recorded results. This is how a reconcile in progress can be forked.
    */
   readonly reconcile: (object: T, context: ReconcileContext) => ReconcileResult | undefined | void

@@ -32,6 +32,7 @@ import { CONTAINER_RUNTIME_NAMES } from '#protocol/container-runtimes'
 import type { WebhookFunctions } from '#protocol/webhook'
 import { type ImageBehaviour, imageBehaviourSchema } from '#protocol/workload'
 import { DEFAULT_LATENCIES, type Latency } from '#runtime/network'
+import type { ExternalSystem } from '../external-systems/types.ts'
 import type { Manifest } from '../queries/resource-types.ts'
 import { apiObjectSchema, customResourceSchema } from './api-options.ts'
 import { capacitySchema, labelsSchema, type NodePool, nodePoolSchema } from './node-options.ts'
@@ -120,6 +121,19 @@ const controllerSchema = openObject<ControllerRegistration>({
   machines: listOf(machineSchema),
   resources: v.optional(listOf(customResourceSchema)),
 })
+
+const hasUniqueNames = (items: readonly { readonly name: string }[]): boolean =>
+  new Set(items.map(({ name }) => name)).size === items.length
+
+const externalSystemsSchema = v.pipe(
+  listOf(
+    v.custom<ExternalSystem>(
+      (system) => v.is(machineSchema, (system as Partial<ExternalSystem> | undefined)?.machine),
+      expecting('the result of defineExternalSystem'),
+    ),
+  ),
+  v.check((systems) => hasUniqueNames(systems), 'two systems have the same name'),
+)
 
 type WebhookFunction<Kind extends keyof WebhookFunctions> = NonNullable<WebhookFunctions[Kind]>[string]
 const webhooksSchema: v.GenericSchema<WebhookFunctions> = closedObject({
@@ -261,6 +275,8 @@ export const clusterOptionsSchema = closedObject({
   machines: v.optional(listOf(machineSchema), []),
   /** Custom controllers, which the controller manager runs alongside the built-in ones. */
   controllers: v.optional(listOf(controllerSchema), []),
+  /** Systems outside Kubernetes that the controllers call, made by `defineExternalSystem`. Default: none. */
+  externalSystems: v.optional(externalSystemsSchema, []),
   /** Functions that answer for admission webhooks, by webhook name, and for conversion webhooks, by CRD name. */
   webhooks: v.optional(webhooksSchema),
   /**

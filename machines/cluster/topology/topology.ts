@@ -7,6 +7,7 @@ import { buildIngressInstallRequests } from '#addons/ingress/manifests'
 import type { RouterInput } from '#addons/router/router'
 import { listSupportedCloudControllers } from '#cloud/cloud-controller-manager/index'
 import { CLOUD_API_ADDRESS, CLOUD_HOST } from '#protocol/cloud'
+import { EXTERNAL_SYSTEMS_HOST, toExternalSystemAddress } from '#protocol/external-system'
 import type { HostInput, HostUnitInput, UnitRestartPolicy } from '#protocol/host'
 import { CLUSTER_DNS_IP, ROUTER_ADDRESS } from '#protocol/packet'
 import { STORAGE_ADDRESS } from '#protocol/storage'
@@ -105,6 +106,7 @@ export function planClusterHosts(options: ClusterOptions, processes: ProcessInpu
       createHostServiceUnit(STORAGE_ADDRESS, 'storage-system', {}, STATIC_POD_RESTART_POLICY),
     ]),
     ...planCloudHost(options),
+    ...planExternalHost(options),
     plan('workstation', options.ingress ? [createIngressInstallerUnit(options)] : []),
   ]
   return withAddons(options.apiOnly ? hosts.map(keepApiUnits) : hosts, options, processes)
@@ -228,6 +230,13 @@ export function planCloudHost(options: ClusterOptions): HostBootPlan[] {
   const input = buildCloudApiInput(provider, instances, getControlPlaneEndpoint(options), options)
   const units = [createHostServiceUnit(CLOUD_API_ADDRESS, 'cloud-api', input, STATIC_POD_RESTART_POLICY)]
   return [{ name: CLOUD_HOST, input: { bootMs: options.bootMs, units } }]
+}
+
+export function planExternalHost({ externalSystems, bootMs }: ClusterOptions): HostBootPlan[] {
+  const units = externalSystems.map(({ name, machine }) =>
+    createHostServiceUnit(toExternalSystemAddress(name), machine.id, {}, CONTAINERD_RESTART_POLICY),
+  )
+  return units.length === 0 ? [] : [{ name: EXTERNAL_SYSTEMS_HOST, input: { bootMs, units } }]
 }
 
 function createCloudControllerManagerUnits(host: string, options: ClusterOptions): HostUnitInput[] {

@@ -169,7 +169,7 @@ export const CLOUD_FAULTS = {
       findObstacle: findCloudObstacle,
       isAnnounced: true,
       interceptor: {
-        type: 'cloud.request',
+        types: ['cloud.request'],
         matches: ({ call, target }, request: CloudRequest) =>
           (call ?? request.call) === request.call && (target ?? request.target) === request.target,
         onRequest({ error = 'service unavailable', retryAfterMs }, { client, number, perform }) {

@@ -1,4 +1,4 @@
-/** Faults of API requests and watches. They act where a request reaches an API server, for every client. */
+/** Faults of API requests, watches and external calls. They act where a request reaches its server, for every client. */
 
 import * as v from 'valibot'
 import type { EventObject } from 'xstate'
@@ -10,8 +10,10 @@ import { listApiServers, listEtcdMembers } from '#cluster/topology/topology'
 import { rejectRequest } from '#control-plane/kube-apiserver/handlers/dispatch'
 import { newFailureStatus } from '#control-plane/kube-apiserver/statuses'
 import type { ApiRequest, ApiResponse } from '#protocol/api'
-import { reset, type StreamEndedEvent } from '#runtime/contract'
+import { type ExternalFailure, isExternalRequest } from '#protocol/external-system'
+import { reset, respond, type StreamEndedEvent } from '#runtime/contract'
 import {
+  CALL_FILTER_FIELDS,
   defineFault,
   describedField,
   type Exchange,
@@ -21,20 +23,20 @@ import {
   WATCH_FILTER_FIELDS,
   wholeNumberSchema,
 } from '../definition.ts'
-import { checkRequestFilter, describeRequests, matchesRequest } from '../targets.ts'
+import { checkRequestFilter, describeRequests, matchesRequest, type ServedRequest } from '../targets.ts'
 
 const COUNT_FIELDS = {
   skip: describedField(wholeNumberSchema(0), 'let this many matching requests pass first (default: 0)'),
   times: describedField(wholeNumberSchema(1), 'end after affecting this many requests (default: no limit)'),
 }
-const PER_REQUEST = { ...REQUEST_FILTER_FIELDS, ...COUNT_FIELDS }
+const PER_REQUEST = { ...REQUEST_FILTER_FIELDS, ...CALL_FILTER_FIELDS, ...COUNT_FIELDS }
 const codeSchema = describedField(wholeNumberSchema(400, 599), 'the HTTP status of the error')
 const DELAYED = { ...PER_REQUEST, delay: v.pipe(durationSchema, v.description('the delay, in virtual time')) }
 
 const FILTERED = { positional: [], check: checkRequestFilter, isAnnounced: true } as const
-const ANY_REQUEST = { type: 'api.request', matches: matchesRequest } as const
+const ANY_REQUEST = { types: ['api.request', 'external.request'], matches: matchesRequest } as const
 const WATCHES = {
-  type: 'api.request',
+  types: ['api.request'],
   matches: (filter: RequestFilter, request: ApiRequest) => request.verb === 'watch' && matchesRequest(filter, request),
   includesOpenStreams: true,
 } as const
@@ -57,34 +59,41 @@ const REASONS: Readonly<Record<number, string>> = {
 }
 
 function reject(
-  { request, client, number, faultId, perform }: Exchange<ApiRequest>,
+  { request, client, number, faultId, perform }: Exchange<ServedRequest>,
   kind: string,
   code: number,
 ): false {
+  const message = `injected by orrery fault ${faultId} (${kind})`
+  if (isExternalRequest(request)) {
+    const failure: ExternalFailure = { type: 'external.failure', code, reason: REASONS[code] ?? '', message }
+    perform([respond(client, number, failure)])
+    return false
+  }
   const reason = code === 409 && request.verb === 'create' ? 'AlreadyExists' : (REASONS[code] ?? '')
   const details = code === 429 ? { retryAfterSeconds: 1 } : undefined
-  const status = newFailureStatus(code, reason, `injected by orrery fault ${faultId} (${kind})`, details)
+  const status = newFailureStatus(code, reason, message, details)
   perform(rejectRequest(request, client, number, status))
   return false
 }
 
-function resetConnection({ client, number, perform }: Exchange<ApiRequest>): false {
+function resetConnection({ client, number, perform }: Exchange<ServedRequest>): false {
   perform([reset(client, number)])
   return false
 }
 
-function withhold(exchange: Exchange<ApiRequest>, delay?: number | string): false {
+function withhold(exchange: Exchange<ServedRequest>, delay?: number | string): false {
   exchange.withhold(delay === undefined ? undefined : toMilliseconds(delay))
   return false
 }
 
-function followResponses(exchange: Exchange<ApiRequest>): true {
+function followResponses(exchange: Exchange<ServedRequest>): true {
   exchange.followResponses()
   return true
 }
 
 /** Opening a watch changes nothing, so its client cannot tell a faulty request from a faulty response. */
-const isWatch = ({ request }: Exchange<ApiRequest>): boolean => request.verb === 'watch'
+const isWatch = ({ request }: Exchange<ServedRequest>): boolean =>
+  !isExternalRequest(request) && request.verb === 'watch'
 
 /** A held watch can still fail. Its held events are then lost. */
 const isFailure = (event: EventObject): boolean =>
@@ -99,12 +108,13 @@ function findRevision({ system, options }: ClusterHosts): number | undefined {
 }
 
 /** Random faults spare the script's own commands, which would otherwise fail the test. */
-const pickRequests = ({ pick }: RandomChoices) =>
-  ({
-    clients: 'components',
-    verb: pick('verb', ['create', 'update', 'patch'] as const),
-    times: pick('times', [1, 3, 10]),
-  }) as const
+function pickRequests({ pick, cluster }: RandomChoices) {
+  const { externalSystems } = cluster.options
+  const times = pick('times', [1, 3, 10])
+  if (externalSystems.length > 0 && pick('is external', [false, true]))
+    return { system: pick('system', externalSystems).name, times }
+  return { clients: 'components', verb: pick('verb', ['create', 'update', 'patch'] as const), times } as const
+}
 const pickWatches = ({ pick }: RandomChoices) =>
   ({ clients: 'components', resource: pick('resource', ['pods', 'nodes', 'services', 'replicasets.apps']) }) as const
 const pickDelay = (random: RandomChoices) => ({
@@ -196,7 +206,7 @@ export const REQUEST_FAULTS = {
         return revision === undefined ? [] : [{ target: 'lists', value: revision, apply: () => undefined }]
       },
       interceptor: {
-        type: 'api.request',
+        types: ['api.request'],
         matches: (filter, request: ApiRequest) => isListOfLatest(request) && matchesRequest(filter, request),
         onRequest(_, exchange) {
           const { request, value: revision } = exchange

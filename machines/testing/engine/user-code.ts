@@ -1,4 +1,4 @@
-/** Monitors of the user's controllers and webhook functions. They read the trace, and do not change the run. */
+/** Monitors of the user's controllers, webhook functions and external systems. They read the trace, and do not change the run. */
 import { formatObjectId } from '#api/assumptions/assumption'
 import type { ControllerContext, ControllerDefinition } from '#client/controller/definition'
 import { isConflict } from '#client/errors'
@@ -9,6 +9,7 @@ import type { WebhookCall, WebhookResult } from '#control-plane/kube-apiserver/w
 import type { ApiRequest } from '#protocol/api'
 import type { CacheDelta, InformerCacheChanged, RecordEventMessage, SyncFinished } from '#protocol/cache'
 import type { EtcdResponse, TxnReply } from '#protocol/etcd'
+import { isExternalRequest } from '#protocol/external-system'
 import type { Address } from '#runtime/contract'
 import type { ActorStepSnapshots, TraceRecord, TraceSink } from '#runtime/trace'
 import { RunEndedError } from './errors.ts'
@@ -150,12 +151,15 @@ interface FunctionUse {
 export class UserCodeMonitor {
   private readonly controllers: readonly ControllerDefinition[]
   private readonly webhooks: readonly string[]
+  /** Whether each external system has been called, by name. */
+  private readonly externalSystems: Map<string, boolean>
   /** The last error of each function that has ended at least once, or undefined once it has returned. */
   private readonly errors = new Map<string, string | undefined>()
   /** The names of the controllers, by the id of the machine that reconciles an object. */
   private readonly reconcilers: ReadonlyMap<string, string>
 
-  constructor({ controllers, webhooks }: ClusterOptions) {
+  constructor({ controllers, webhooks, externalSystems }: ClusterOptions) {
+    this.externalSystems = new Map(externalSystems.map(({ name }) => [name, false]))
     this.controllers = controllers
       .map(({ descriptor }) => descriptor)
       .filter((descriptor): descriptor is ControllerDefinition => 'mapToKeys' in descriptor)
@@ -168,6 +172,7 @@ export class UserCodeMonitor {
     if (this.controllers.length === 0 && this.webhooks.length === 0) return undefined
     const hotLoops = new HotLoopMonitor(this.controllers)
     return (record, snapshots) => {
+      if (isExternalRequest(record.event)) this.externalSystems.set(record.event.system, true)
       this.recordCall(record, snapshots)
       hotLoops.observe(record, snapshots)
     }
@@ -191,6 +196,9 @@ export class UserCodeMonitor {
           `the webhook ${name} was never called`,
           this.errors.has(formatCall(name)) ? undefined : 'check its rules',
         ),
+      ),
+      ...[...this.externalSystems].map(([name, wasCalled]) =>
+        toUse(`the external system ${name} was never called`, wasCalled ? undefined : 'call it in a reconcile'),
       ),
       ...[...this.errors].map(([subject, error]) => toUse(`every ${subject} threw`, error)),
     ]

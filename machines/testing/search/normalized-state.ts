@@ -6,6 +6,7 @@
 import { formatObjectId } from '#api/assumptions/assumption'
 import { getOwnProperty } from '#base/collections/own-property'
 import type { Cluster } from '#cluster/cluster'
+import { readExternalState } from '#cluster/external-systems/state'
 import { findLatestEtcdStore } from '#cluster/queries/objects'
 import { listEtcdMembers } from '#cluster/topology/topology'
 import { getLatestKeyVersion, isLiveKeyVersion } from '#control-plane/etcd/mvcc/versions'
@@ -19,9 +20,13 @@ const IGNORED_KEYS =
 const TOKEN_VOLUME_NAME = /^(kube-api-access-)[a-z0-9]{5}$/
 const ALWAYS_IGNORED_FIELDS = ['resourceVersion', 'generation', 'observedGeneration', 'managedFields']
 const TIMESTAMP = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?Z$/
+/** IPv4 addresses, UIDs and container IDs. */
+export const ALLOCATED_VALUE = /\d{1,3}(\.\d{1,3}){3}|[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|[0-9a-f]{64}/g
+/** The state of an external system is compared as an object of this kind. */
+export const EXTERNAL_SYSTEM_KIND = 'ExternalSystem'
 
 /**
- * Returns the cluster's objects as sorted, normalized JSON strings.
+ * Returns the cluster's objects and the states of its external systems as sorted, normalized JSON strings.
  *
  * @param ignoredFields Additional field names to omit, at any depth.
  * @param kinds The kinds of object to return. Default: all.
@@ -39,11 +44,48 @@ export function normalizeClusterState(
       objects.push(object as ApiObject)
   })
   const names = buildPlaceholders(objects)
-  return objects
-    .filter(({ kind }) => kinds?.includes(kind) ?? true)
-    .map((object) => normalizeObject(object, names, ignoredFields))
-    .sort()
+  const isSelected = (kind: string): boolean => kinds?.includes(kind) ?? true
+  const external = (isSelected(EXTERNAL_SYSTEM_KIND) ? options.externalSystems : []).map(({ name }) => {
+    const state = normalizeExternalState(readExternalState(system, options, name), names, ignoredFields)
+    return JSON.stringify({ kind: EXTERNAL_SYSTEM_KIND, metadata: { name }, state })
+  })
+  const stored = objects.filter(({ kind }) => isSelected(kind))
+  return [...stored.map((object) => normalizeObject(object, names, ignoredFields)), ...external].sort()
 }
+
+/**
+ * Lists are sorted, because their order follows that of the calls. Unlike in an object, no field is known to be
+ * irrelevant, and keys may hold UIDs: those that become equal are numbered, so that no entry is lost.
+ */
+function normalizeExternalState(
+  state: unknown,
+  names: ReadonlyMap<string, string>,
+  ignoredFields: readonly string[],
+): unknown {
+  const mask = (text: string): string =>
+    TIMESTAMP.test(text)
+      ? '<timestamp>'
+      : (names.get(text) ?? text.replace(ALLOCATED_VALUE, (value) => names.get(value) ?? '*'))
+  const normalize = (value: unknown): unknown => {
+    if (typeof value === 'string') return mask(value)
+    if (Array.isArray(value)) return value.map(normalize).sort(compareAsJson)
+    if (!isRecord(value)) return value
+    const entries = Object.entries(value)
+      .filter(([key, item]) => item !== undefined && !ignoredFields.includes(key))
+      .map(([key, item]) => [mask(key), normalize(item)] as const)
+      .sort(compareAsJson)
+    const counts = new Map<string, number>()
+    const numbered = entries.map(([key, item]) => {
+      const count = (counts.get(key) ?? 0) + 1
+      counts.set(key, count)
+      return [count === 1 ? key : `${key} (${count})`, item]
+    })
+    return Object.fromEntries(numbered)
+  }
+  return normalize(state)
+}
+
+export const compareAsJson = (a: unknown, b: unknown): number => (JSON.stringify(a) < JSON.stringify(b) ? -1 : 1)
 
 /** Generations depend on the run's history, but whether the status has caught up does not. */
 function markObservedGeneration(object: ApiObject): ApiObject {

@@ -1,5 +1,13 @@
 import { expect, test } from 'vitest'
-import { ApiError, type ControllerOptions, type CustomObject, createCluster, defineController } from '#machines/index'
+import {
+  ApiError,
+  type ControllerOptions,
+  type CustomObject,
+  createCluster,
+  defineController,
+  defineExternalSystem,
+  type ExternalSystem,
+} from '#machines/index'
 import { startSystemCoverage } from '#runtime/inspect/system-coverage'
 import { normalizeClusterState } from '#testing/search/normalized-state'
 
@@ -12,9 +20,9 @@ const configMap = (name: string, text = '') => ({
   data: { text },
 })
 
-function start(reconcile: ControllerOptions<Note>['reconcile']) {
+function start(reconcile: ControllerOptions<Note>['reconcile'], externalSystems: ExternalSystem[] = []) {
   const controller = defineController<Note>({ for: { group: 'example.com', kind: 'Note' }, owns: ['cm'], reconcile })
-  const cluster = createCluster({ nodes: 0, controllers: [controller] })
+  const cluster = createCluster({ nodes: 0, controllers: [controller], externalSystems })
   cluster.apply(note)
   cluster.run('10s')
   return cluster
@@ -69,19 +77,39 @@ test('errors are retried and reported, and requeueAfter polls', () => {
 })
 
 test('the object statechart handles lost and late responses, and is fully covered', () => {
-  const cluster = start((object, { client }) => void client.apply(configMap('a', object.spec.text)))
+  const printer = defineExternalSystem({ name: 'printer', state: null, latency: '2s', calls: { print: () => ({}) } })
+  const cluster = start(
+    (object, { client, external }) => {
+      client.apply(configMap('a', object.spec.text))
+      external(printer).print()
+    },
+    [printer],
+  )
   const coverage = startSystemCoverage(cluster.system)
   const actor = cluster.actor('note-controller/cp-1/default/a')
-  for (const type of actor.machine.events.filter((name) => /lost|after/.test(name))) {
-    cluster.faults.slowDisk('cp-1', '200ms')
-    cluster.apply({ ...note, spec: { text: type } })
-    cluster.runUntil(() => actor.getSnapshot().matches('waitingForResponse'))
-    actor.send({ type, reason: 'reset' })
+  const timeout = (state: string) => ({ type: `xstate.after.request timeout.note-reconciler.${state}` })
+  const events = [
+    ['waitingForResponse', { type: 'call.lost', reason: 'reset' }],
+    ['waitingForResponse', timeout('waitingForResponse')],
+    ['waitingForExternalSystem', { type: 'call.lost', reason: 'reset' }],
+    ['waitingForExternalSystem', timeout('waitingForExternalSystem')],
+    ['waitingForExternalSystem', { type: 'external.exception', error: new Error('no paper') }],
+    ['waitingForExternalSystem', { type: 'external.failure', message: 'injected' }],
+  ] as const
+  cluster.faults.slowDisk('cp-1', '200ms')
+  for (const [i, [state, event]] of events.entries()) {
+    cluster.apply({ ...note, spec: { text: String(i) } })
+    cluster.runUntil(() => actor.getSnapshot().matches(state))
+    actor.send(event)
     cluster.run('10s')
   }
   expect(cluster.events('note/a').map(({ message }) => message)).toEqual([
     'unexpected EOF',
     'context deadline exceeded',
+    'printer.print: unexpected EOF',
+    'printer.print: context deadline exceeded',
+    'no paper',
+    'printer.print: injected',
   ])
   cluster.kubectl.delete('note/a')
   cluster.run('1s')

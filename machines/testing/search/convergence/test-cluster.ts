@@ -11,7 +11,12 @@ import { buildMachineRegistry } from '#cluster/create'
 import { type ClusterOptions, resolveClusterOptions } from '#cluster/options/options'
 import { listClusterControllers } from '#cluster/topology/controllers'
 import { createProcessInputFactories } from '#cluster/topology/processes'
-import { createHostServiceUnit, planCloudHost, STATIC_POD_RESTART_POLICY } from '#cluster/topology/topology'
+import {
+  createHostServiceUnit,
+  planCloudHost,
+  planExternalHost,
+  STATIC_POD_RESTART_POLICY,
+} from '#cluster/topology/topology'
 import { buildControllerManagerInput } from '#control-plane/kube-controller-manager/process'
 import type { HostInput, HostUnitInput } from '#protocol/host'
 import { STORAGE_ADDRESS } from '#protocol/storage'
@@ -45,6 +50,7 @@ export function bootTestCluster(convergenceTest: ConvergenceTest, seed?: number)
     // A built-in controller is already registered; only its machines may have been replaced.
     controllers: registrations.filter((registration) => !isBuiltIn(registration)),
     machines: registrations.filter(isBuiltIn).flatMap(({ machines }) => machines),
+    externalSystems: convergenceTest.externalSystems ?? [],
     resources: convergenceTest.resources ?? [],
   })
   const { epochMs, latencies, diskMs, strict } = options
@@ -56,7 +62,8 @@ export function bootTestCluster(convergenceTest: ConvergenceTest, seed?: number)
     strict,
   })
   for (const [host, units] of buildControlPlaneUnits(options)) bootHost(system, host, units)
-  for (const { name, input } of planCloudHost(options)) bootHost(system, name, input.units)
+  for (const { name, input } of [...planCloudHost(options), ...planExternalHost(options)])
+    bootHost(system, name, input.units)
   const cluster = new Cluster(system, options)
   cluster.run(API_READY_MS)
   return cluster

@@ -14,7 +14,7 @@ export interface FaultCount {
 export interface FaultCoverage extends Coverage {
   /** Each seed is one message ordering. A pass proves nothing about the others. */
   readonly seeds: readonly number[]
-  /** The number of API writes without faults, by controller. */
+  /** The number of API writes and external calls without faults, by controller. */
   readonly writes: Readonly<Record<string, number>>
   readonly singles: FaultCount
   readonly singlesByKind: Readonly<Partial<Record<SystematicFaultKind, FaultCount>>>
@@ -114,6 +114,7 @@ const NEEDS: Readonly<Record<SystematicFaultKind, string>> = {
   'stale-cache': 'needs an informer that receives a change after a write',
   'missed-event': 'needs an informer that receives a change after a write',
   'stale-restart': 'needs a second API server to restart against (controlPlanes: 3)',
+  'fail-request': 'needs a call to an external system',
 }
 
 const describeGap = (property: string, message: string): Diagnostic =>

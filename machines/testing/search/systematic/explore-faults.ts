@@ -39,7 +39,7 @@ export interface ExploreFaultsOptions extends Omit<CheckScenarioOptions, 'seeds'
    * `kube-scheduler`. Default: your own controllers if there are any, otherwise every component that writes.
    */
   readonly controllers?: readonly string[] | undefined
-  /** Default: all five kinds. */
+  /** Default: all kinds; `fail-request` only if the cluster has external systems. */
   readonly faults?: readonly SystematicFaultKind[] | undefined
   /** The most faults in one run: 1, or 2 to try pairs after the single faults. Default 2. */
   readonly depth?: number | undefined
@@ -49,7 +49,7 @@ export interface ExploreFaultsOptions extends Omit<CheckScenarioOptions, 'seeds'
   readonly faultDuration?: Duration | undefined
   /** The number of message orderings to search, up to the first with a failure. Default 1. */
   readonly seeds?: number | undefined
-  /** Requires the kinds of object that the controllers write to end up as they do without faults. Default true. */
+  /** Requires the kinds of object that the controllers write, and the external systems, to end up as they do without faults. Default true. */
   readonly compareFinalState?: boolean | undefined
   /** Field names, at any depth, to leave out of that comparison. */
   readonly ignoredFields?: readonly string[] | undefined
@@ -64,7 +64,6 @@ const optionsSchema = closedObject({
       listOf(v.picklist(SYSTEMATIC_FAULT_KINDS)),
       v.transform((kinds) => [...new Set(kinds)]),
     ),
-    [...SYSTEMATIC_FAULT_KINDS],
   ),
   depth: v.optional(v.picklist([1, 2]), 2),
   budget: v.optional(wholeNumberSchema(1), 500),
@@ -79,7 +78,7 @@ const optionsSchema = closedObject({
   compareFinalState: v.optional(v.boolean(), true),
   ignoredFields: v.optional(v.array(v.string())),
 })
-type Options = v.InferOutput<typeof optionsSchema>
+type Options = v.InferOutput<typeof optionsSchema> & { readonly faults: readonly SystematicFaultKind[] }
 
 /**
  * Runs a scenario or convergence test without faults, then once for each fault at each API write of the chosen
@@ -102,7 +101,10 @@ export function createSystematicStrategy(
 ): SearchStrategy<FaultCoverage, WriteFindings> {
   if (typeof test !== 'object' || test === null || !('body' in test || 'isConverged' in test))
     throw new UsageError("exploreFaults takes a scenario or a convergence test: exploreFaults(scenario('…', {}, body))")
-  const options = parseOptions(optionsSchema, input)
+  const parsed = parseOptions(optionsSchema, input)
+  const { externalSystems = [] } = 'body' in test ? test.options : test
+  const defaultFaults = SYSTEMATIC_FAULT_KINDS.filter((kind) => kind !== 'fail-request' || externalSystems.length > 0)
+  const options = { ...parsed, faults: parsed.faults ?? defaultFaults }
   const { seeds = 1, seed: firstSeed = ('body' in test ? test.options.seed : undefined) ?? 1, ignoredFields } = options
   const createSubject = (seed: number): SearchSubject =>
     'body' in test

@@ -5,7 +5,7 @@ import type { ApiObject } from '#protocol/objects'
 import { type RunScenarioOptions, runScenario, type Scenario, type ScenarioResult } from '../../scenario/scenario.ts'
 import { CONVERGENCE_TIMEOUT, ConvergenceScript } from '../convergence/script.ts'
 import type { ConvergenceTest } from '../convergence/types.ts'
-import { normalizeClusterState } from '../normalized-state.ts'
+import { ALLOCATED_VALUE, compareAsJson, normalizeClusterState } from '../normalized-state.ts'
 
 export interface SearchSubject {
   readonly ownControllers: readonly string[]
@@ -57,8 +57,6 @@ const listPlacementNames = ({ metadata: { name, labels = {} } }: ApiObject): rea
   ...Object.entries(labels).flatMap(([key, value]) => (/\/zone(-id)?$/.test(key) ? [value] : [])),
 ]
 
-/** IPv4 addresses, UIDs and container IDs. */
-const ALLOCATED_VALUE = /\d{1,3}(\.\d{1,3}){3}|[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|[0-9a-f]{64}/g
 /** The fields of built-in kinds that depend on placement or on the run's history. */
 const HISTORY_FIELDS: ReadonlyMap<string, readonly string[]> = new Map([
   ['Pod', ['restartCount', 'lastState', 'message']],
@@ -77,7 +75,7 @@ function maskAllocations(text: string, placements: ReadonlySet<string>): string 
     if (dropped.includes(key)) return undefined
     if (typeof value === 'string') return placements.has(value) ? '*' : value
     const isUnordered = Array.isArray(value) && /^(endpoints|addresses|notReadyAddresses)$/.test(key)
-    return isUnordered ? value.toSorted((a, b) => (JSON.stringify(a) < JSON.stringify(b) ? -1 : 1)) : value
+    return isUnordered ? value.toSorted(compareAsJson) : value
   })
   return JSON.stringify(masked)
 }

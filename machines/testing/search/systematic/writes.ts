@@ -1,4 +1,4 @@
-/** Observes the API writes of a run, and lists the faults that can be injected at each. */
+/** Observes the API writes and external calls of a run, and lists the faults that can be injected at each. */
 import { findResourceByName } from '#api/schema/schema'
 import type { Cluster } from '#cluster/cluster'
 import { toMilliseconds } from '#cluster/time'
@@ -6,20 +6,23 @@ import type { RequestFilter } from '#faults/definition'
 import { type Fault, getTrigger, type RequestTrigger } from '#faults/kinds'
 import { chooseApiServerToFreeze } from '#faults/kinds/caches'
 import { API_ENDPOINTS, findSender, type RequestSender } from '#faults/senders'
-import { getRole, matchesRequest } from '#faults/targets'
+import { getRole, matchesRequest, type ServedRequest } from '#faults/targets'
 import type { ApiRequest, WatchEvents } from '#protocol/api'
 import type { ReflectorInput } from '#protocol/cache'
+import { isExternalRequest } from '#protocol/external-system'
 import type { ApiObject } from '#protocol/objects'
 import { type Address, getAddressHost } from '#runtime/contract'
 import type { TraceRecord } from '#runtime/trace'
+import { EXTERNAL_SYSTEM_KIND } from '../normalized-state.ts'
 
-/** The kinds of fault that `exploreFaults` injects at an API write. See docs/guides/systematic-faults.md. */
+/** The kinds of fault that `exploreFaults` injects at an API write or external call. See docs/guides/systematic-faults.md. */
 export const SYSTEMATIC_FAULT_KINDS = [
   'crash',
   'lose-response',
   'stale-cache',
   'missed-event',
   'stale-restart',
+  'fail-request',
 ] as const
 export type SystematicFaultKind = (typeof SYSTEMATIC_FAULT_KINDS)[number]
 
@@ -28,7 +31,7 @@ export const MUTATING_VERBS: ReadonlySet<string> = new Set(['create', 'update', 
 const AFTER_LAST_WRITE_MS = 2_000
 
 interface Write extends RequestSender {
-  readonly request: ApiRequest
+  readonly request: ServedRequest
   readonly atMs: number
   /** The API server to freeze for a `stale-restart`. */
   readonly apiserver: Address | undefined
@@ -56,7 +59,8 @@ export class WriteObserver {
     this.controllers = controllers
     cluster.system.observe((record, { process, after }) => {
       const { machine, event } = record
-      if (event.type === 'api.request' && API_ENDPOINTS.has(machine)) this.recordWrite(record)
+      const isApiRequest = event.type === 'api.request' && API_ENDPOINTS.has(machine)
+      if (isApiRequest || isExternalRequest(event)) this.recordWrite(record)
       if (machine !== 'reflector' || event.type !== 'watch.events' || after === undefined) return
       if ((event as WatchEvents).changes.length === 0) return
       const { subscribers } = after.context as ReflectorInput
@@ -65,10 +69,14 @@ export class WriteObserver {
     })
   }
 
-  /** The kinds of object that the chosen controllers have written, sorted. */
+  /** The kinds of object that the chosen controllers have written, and that of external systems, sorted. */
   get writtenKinds(): readonly string[] {
-    const resources = [...new Set(this.writes.map(({ request }) => request.resource))]
-    return resources.flatMap((resource) => findResourceByName(this.cluster.profile, resource)?.kind ?? []).sort()
+    const { profile, options } = this.cluster
+    const resources = new Set(
+      this.writes.flatMap(({ request }) => (isExternalRequest(request) ? [] : request.resource)),
+    )
+    const kinds = [...resources].flatMap((resource) => findResourceByName(profile, resource)?.kind ?? [])
+    return [...kinds, ...(options.externalSystems.length > 0 ? [EXTERNAL_SYSTEM_KIND] : [])].sort()
   }
 
   /** Lists the faults at the writes, by kind. With `first`, which has fired, lists only those that can follow it. */
@@ -89,6 +97,8 @@ export class WriteObserver {
     const { process, apiserver } = write
     if (kind === 'crash') return [{ kind, process, start }]
     if (kind === 'lose-response') return [{ kind, ...start.request, times: 1, start }]
+    if (kind === 'fail-request')
+      return isExternalRequest(write.request) ? [{ kind, ...start.request, times: 1, start }] : []
     if (kind !== 'stale-restart')
       return this.listActiveReflectors(write, duration).map((address) => ({ kind, address, duration, start }))
     if (apiserver === undefined) return []
@@ -112,8 +122,8 @@ export class WriteObserver {
   }
 
   private recordWrite({ event, from: client, at: atMs }: TraceRecord): void {
-    const request = event as ApiRequest
-    if (!MUTATING_VERBS.has(request.verb) || isBookkeeping(request)) return
+    const request = event as ServedRequest
+    if (!isExternalRequest(request) && (!MUTATING_VERBS.has(request.verb) || isBookkeeping(request))) return
     const process = this.cluster.system.internals.actors.get(client)?.incarnation.process
     if (getRole(process ?? client) !== 'kube-apiserver') this.lastWriteAtMs = atMs
     const sender = findSender(this.cluster, client, request) ?? this.findCrashedSender(request, atMs)
@@ -124,7 +134,7 @@ export class WriteObserver {
   }
 
   /** The sender of a write that has triggered a crash is gone by the time that the write is delivered. */
-  private findCrashedSender(request: ApiRequest, atMs: number): RequestSender | undefined {
+  private findCrashedSender(request: ServedRequest, atMs: number): RequestSender | undefined {
     for (const { fault, startedAtMs } of this.cluster.faults.list()) {
       const trigger = getTrigger(fault)
       if (fault.kind !== 'crash' || startedAtMs !== atMs || trigger?.controller === undefined) continue
@@ -143,11 +153,16 @@ const isBookkeeping = ({ resource, subresource, namespace }: ApiRequest): boolea
 
 /** Identifies the last of `writes` across runs. */
 function toTrigger({ controller, request }: Write, writes: readonly Write[]): RequestTrigger {
-  const { verb, resource, subresource = '', namespace, body } = request
-  const name = request.name ?? (body as Partial<ApiObject> | undefined)?.metadata?.name
-  const filter: RequestFilter = { verb, resource, subresource, ...(namespace && { namespace }), ...(name && { name }) }
+  const filter = toFilter(request)
   const nth = writes.filter((write) => write.controller === controller && matchesRequest(filter, write.request)).length
   return { controller, request: filter, nth }
+}
+
+function toFilter(request: ServedRequest): RequestFilter {
+  if (isExternalRequest(request)) return { system: request.system, call: request.call }
+  const { verb, resource, subresource = '', namespace, body } = request
+  const name = request.name ?? (body as Partial<ApiObject> | undefined)?.metadata?.name
+  return { verb, resource, subresource, ...(namespace && { namespace }), ...(name && { name }) }
 }
 
 interface FiredFault {

@@ -1,0 +1,35 @@
+/** Reads the external systems of a cluster. Their state can be read during an outage too. */
+import { toExternalSystemAddress } from '#protocol/external-system'
+import type { ActorSystem } from '#runtime/actor-system'
+import type { ClusterOptions } from '../options/options.ts'
+import { UsageError } from '../usage-error.ts'
+import { copyData } from './copy-data.ts'
+import { STATE_DISK_KEY } from './machine.ts'
+import type { ExternalSystem } from './types.ts'
+
+const findDisk = (system: ActorSystem, name: string) => system.internals.disks.get(toExternalSystemAddress(name))
+
+/**
+ * Systems are identified by name, because a module that defines one may be loaded more than once.
+ *
+ * @throws {UsageError} When the cluster does not have the system.
+ */
+export function requireExternalSystem(names: readonly string[], external: ExternalSystem<unknown, unknown>): void {
+  if (typeof external?.calls !== 'object') throw new UsageError('external takes the result of defineExternalSystem')
+  if (!names.includes(external.name))
+    throw new UsageError(`the cluster has no external system "${external.name}"; add it to the externalSystems option`)
+}
+
+/** Returns a copy of the present state. */
+export function readExternalState(system: ActorSystem, { externalSystems }: ClusterOptions, name: string): unknown {
+  const stored = findDisk(system, name)?.written.get(STATE_DISK_KEY)
+  const initialState = externalSystems.find((each) => each.name === name)?.initialState
+  return copyData(stored === undefined ? initialState : stored, 'state')
+}
+
+/** Returns the number of calls that have changed a state. */
+export function countExternalChanges(system: ActorSystem, { externalSystems }: ClusterOptions): number {
+  let count = 0
+  for (const { name } of externalSystems) count += findDisk(system, name)?.writeCount ?? 0
+  return count
+}

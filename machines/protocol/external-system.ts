@@ -1,0 +1,37 @@
+/** Messages between a controller and a system outside Kubernetes that the user has defined. */
+import type { EventObject } from 'xstate'
+import type { Address } from '#runtime/contract'
+import type { UserInfo } from './api.ts'
+
+/** The host that runs every external system. */
+export const EXTERNAL_SYSTEMS_HOST = 'external'
+export const toExternalSystemAddress = (name: string): Address => `external-${name}/${EXTERNAL_SYSTEMS_HOST}`
+
+export interface ExternalRequest {
+  readonly type: 'external.request'
+  /** The caller's identity. */
+  readonly user: UserInfo
+  readonly system: string
+  readonly call: string
+  readonly args: readonly unknown[]
+}
+export const isExternalRequest = (event: EventObject): event is ExternalRequest => event.type === 'external.request'
+
+/** The call returned. */
+export interface ExternalResult {
+  readonly type: 'external.result'
+  readonly result: unknown
+}
+/** The call threw, and did not change the state. */
+export interface ExternalException {
+  readonly type: 'external.exception'
+  readonly error: unknown
+}
+/** A fault rejected the call without executing it. */
+export interface ExternalFailure {
+  readonly type: 'external.failure'
+  readonly code: number
+  readonly reason: string
+  readonly message: string
+}
+export type ExternalResponse = ExternalResult | ExternalException | ExternalFailure

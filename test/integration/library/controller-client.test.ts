@@ -1,0 +1,113 @@
+import { expect, test } from 'vitest'
+import { ApiError, type ControllerClient, createCluster, defineController, type Pod } from '#machines/index'
+
+let action: (client: ControllerClient) => void
+let outcome: string | undefined
+const controller = defineController({
+  for: { group: 'example.com', kind: 'Task' },
+  reconcile(_, { client }) {
+    try {
+      action(client)
+      outcome = 'ok'
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error
+      outcome = error.reason
+    }
+  },
+})
+const labels = { app: 'web' }
+const spec = { containers: [{ name: 'web', image: 'nginx' }] }
+const booted = createCluster({ nodes: 1, controllers: [controller] })
+booted.apply([
+  {
+    apiVersion: 'apps/v1',
+    kind: 'ReplicaSet',
+    metadata: { name: 'web' },
+    spec: { selector: { matchLabels: labels }, template: { metadata: { labels }, spec } },
+  },
+  {
+    apiVersion: 'policy/v1',
+    kind: 'PodDisruptionBudget',
+    metadata: { name: 'web' },
+    spec: { minAvailable: 1, selector: { matchLabels: labels } },
+  },
+  { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'free' }, spec },
+  { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'unbound' }, spec: { ...spec, schedulerName: 'mine' } },
+])
+booted.run('30s')
+const replicaSet = booted.get('replicasets', 'default')[0]!
+const [free, unbound, web] = booted.get('pods', 'default') as [Pod, Pod, Pod]
+
+/** Runs the action in one reconcile, and stops as soon as it has ended. */
+function run(chosen: typeof action) {
+  action = chosen
+  outcome = undefined
+  const cluster = booted.fork()
+  cluster.apply({ apiVersion: 'example.com/v1', kind: 'Task', metadata: { name: 'a' } })
+  cluster.runUntil(() => outcome !== undefined, { within: '5s' })
+  return cluster
+}
+
+test.each<[string, typeof action]>([
+  ['Conflict', (client) => client.delete(free, { preconditions: { uid: 'another' } })],
+  ['Conflict', (client) => client.delete(free, { preconditions: { resourceVersion: '1' } })],
+  ['ok', (client) => client.delete(free, { preconditions: { uid: free.metadata.uid } })],
+  ['TooManyRequests', (client) => client.evict(web)],
+  ['Conflict', (client) => client.evict(free, { preconditions: { uid: 'another' } })],
+  ['NotFound', (client) => client.evict({ ...free, metadata: { name: 'gone' } })],
+  ['Conflict', (client) => client.bind(free, 'node-1')],
+  ['NotFound', (client) => client.getScale({ ...replicaSet, metadata: { name: 'gone' } })],
+  [
+    'Conflict',
+    (client) => {
+      const scale = client.getScale(replicaSet)
+      for (const replicas of [2, 3]) client.updateScale(replicaSet, { ...scale, spec: { replicas } })
+    },
+  ],
+])('%s: %s', (expected, chosen) => {
+  run(chosen)
+  expect(outcome).toBe(expected)
+})
+
+test.each([
+  ['Orphan', true],
+  ['Background', false],
+  ['Foreground', false],
+] as const)('the propagation policy %s', (propagationPolicy, isKept) => {
+  const cluster = run((client) => client.delete(replicaSet, { propagationPolicy }))
+  if (propagationPolicy === 'Foreground')
+    expect(cluster.object('replicasets', 'web')?.metadata.finalizers).toEqual(['foregroundDeletion'])
+  cluster.run('1m')
+  expect([cluster.exists('replicasets', 'web'), cluster.exists('pods', web.metadata.name)]).toEqual([false, isKept])
+})
+
+test.each(['delete', 'evict'] as const)('%s takes a grace period', (method) => {
+  const cluster = run((client) => {
+    client[method](free, { gracePeriodSeconds: 7 })
+    expect(client.get('pods', 'free')?.metadata.deletionGracePeriodSeconds).toBe(7)
+  })
+  cluster.runUntil((c) => !c.exists('pods', 'free'))
+})
+
+test('binds and scales', () => {
+  const cluster = run((client) => {
+    client.bind(unbound, 'node-1')
+    expect(client.getScale(replicaSet).status).toEqual({ replicas: 1, selector: 'app=web' })
+    expect(client.updateScale(replicaSet, { spec: { replicas: 2 } }).spec.replicas).toBe(2)
+  })
+  expect(cluster.pod('unbound').object?.spec.nodeName).toBe('node-1')
+  expect(cluster.object('replicasets', 'web')?.spec?.replicas).toBe(2)
+})
+
+test.each<[keyof ControllerClient, unknown[], string]>([
+  ['delete', [free, { propagation: 'Orphan' }], 'did you mean "propagationPolicy"'],
+  ['delete', [free, { propagationPolicy: 'orphan' }], 'did you mean "Orphan"'],
+  ['evict', [free, { preconditions: { UID: 'a' } }], 'preconditions.UID'],
+  ['evict', [replicaSet], 'only a Pod has the eviction subresource'],
+  ['create', [free, { dryRun: true }], 'client.create: unexpected argument {"dryRun":true}'],
+  ['patch', [free, {}, { type: 'json' }], 'client.patch: unexpected argument'],
+  ['get', ['pods', 'free', { namespace: 'default' }], 'the namespace must be a string'],
+  ['updateScale', [replicaSet, { replicas: 2 }], 'client.updateScale: spec'],
+])('%s rejects invalid arguments (%#)', (method, args, message) => {
+  expect(() => run((client) => Reflect.apply(client[method], client, args))).toThrow(message)
+})
