@@ -17,6 +17,7 @@ export * from './actor-definition.ts'
 export * from './address.ts'
 export { isAssertionError } from './assertion.ts'
 export * from './effects.ts'
+export { findNearestName } from './nearest.ts'
 export { deriveRandom, hashString, mixHashes } from './random.ts'
 export type { FailedActorStep } from './recovery.ts'
 

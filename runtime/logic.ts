@@ -4,7 +4,7 @@ import { type CompiledMachine, type CompiledSnapshot, compileMachine } from './c
 import type { Effect } from './contract.ts'
 import * as interpreter from './interpreter.ts'
 import { lintAndCompileMachine } from './lint.ts'
-import type { ResolvedStubs } from './xstate/stub.ts'
+import type { ActorStubs } from './xstate/stub.ts'
 
 /** An actor's immutable state: its active states, context and XState status. */
 export interface ActorSnapshot<Context = unknown> {
@@ -31,7 +31,7 @@ export interface MachineLogic {
   /** Whether the logic can be a parent or child in the sense of XState's `invoke` and `spawn`. */
   readonly supportsChildren?: true
   /** The stubs of an actor that is spawned with this logic, and of its descendants. */
-  readonly stubs?: ResolvedStubs | undefined
+  readonly stubs?: ActorStubs | undefined
   /** `start` and `step` append the definitions of the transitions that they take to `transitions`. */
   start(input: unknown, transitions?: object[], environment?: StepEnvironment): MachineStepResult
   step(

@@ -524,8 +524,8 @@ export class Cluster {
    * children go through the event queue. Promise, callback and observable actors are never started: they follow their
    * stub, or stay pending until the handle settles them.
    *
-   * @throws {UnsupportedActorError} When an actor has no logic, or a stub does not fit its kind of actor.
-   * @throws {UsageError} When the host is unknown or powered off, or a stub names no actor.
+   * @throws {UnsupportedActorError} When an actor has no logic, or a stub names no actor or does not fit it.
+   * @throws {UsageError} When the host is unknown or powered off.
    * @example
    * cluster.spawn(machine, { stubs: { fetchUser: { after: '200ms', output: (input) => ({ name: 'a' }) } } })
    */

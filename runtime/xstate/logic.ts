@@ -24,7 +24,7 @@ import {
   type XStateActorSnapshot,
   XStateStep,
 } from './step.ts'
-import { type ResolvedStubs, StubLogic } from './stub.ts'
+import { type ActorStubs, StubLogic } from './stub.ts'
 import { listDeclaredActors, UnsupportedActorError } from './validate.ts'
 
 /**
@@ -62,7 +62,7 @@ export interface RootOptions {
   /** The actor's own name, for a stub. */
   readonly id?: string | undefined
   readonly systemId?: string | undefined
-  readonly stubs?: ResolvedStubs | undefined
+  readonly stubs?: ActorStubs | undefined
 }
 
 /**

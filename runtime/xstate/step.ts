@@ -7,7 +7,7 @@ import { type Address, cancelTimer, type Effect, send, setTimer, spawn, stop } f
 import type { ActorSnapshot, StepEnvironment } from '../logic.ts'
 import { getAsyncKind, getStatechart } from './actor-kind.ts'
 import { ActorReference, type ReferenceResolver, withReferenceResolver } from './actor-reference.ts'
-import { assertStubFits, isThenable, type ResolvedStubs, StubLogic, USED_STUB_TOPIC } from './stub.ts'
+import { type ActorStubs, assertStubFits, isThenable, StubLogic, USED_STUB_TOPIC } from './stub.ts'
 import { type ActorNaming, listActorNames } from './validate.ts'
 
 /** An actor's place in its tree of invoked and spawned actors. */
@@ -22,7 +22,7 @@ export interface ActorIdentity {
   /** The names by which a stub or a handle selects the actor. */
   readonly names: readonly string[]
   /** The stubs of the whole tree. */
-  readonly stubs?: ResolvedStubs | undefined
+  readonly stubs?: ActorStubs | undefined
   /** What the actor runs, unless that is a machine. */
   readonly logic?: AnyActorLogic | undefined
 }

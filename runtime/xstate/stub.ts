@@ -3,17 +3,32 @@ import type { AnyActorLogic, AnyActorScope, AnyEventObject, EventObject, Snapsho
 import type { AsyncActorKind } from './actor-kind.ts'
 import { UnsupportedActorError } from './validate.ts'
 
-/** A stub after validation. See `ActorStub`. */
-export interface ResolvedStub {
-  readonly afterMs: number
-  readonly output?: unknown
-  readonly error?: unknown
-  readonly emit?: unknown
-  readonly repeat?: boolean | undefined
-  readonly receive?: ((event: never, input: never) => unknown) | undefined
-  readonly dynamic?: boolean | undefined
+type Value = string | number | boolean | bigint | object | null
+/** As untyped as an event's payload, because a stub may be for an actor at any depth. */
+type Input = AnyEventObject[string]
+
+/**
+ * What a promise, callback or observable actor does in place of its function. The stub's functions run again in forks
+ * and replays, so they must be synchronous and depend only on their arguments. One that throws rejects the actor.
+ */
+export interface ActorStub<Delay = number> {
+  /** The virtual time before the result, and before each emitted item or reply. A number is milliseconds. Default 0. */
+  readonly after?: Delay
+  /** The result of a promise. */
+  readonly output?: ((input: Input) => unknown) | Value
+  /** Rejects the actor, after any emitted items. A function may return undefined to let it succeed. */
+  readonly error?: ((input: Input) => unknown) | Value
+  /** The values of an observable, which then completes, or the events that a callback or event observable sends. */
+  readonly emit?: ((input: Input) => readonly unknown[]) | readonly unknown[]
+  /** Repeats `emit` until the actor is stopped. It needs `after`. Default false. */
+  readonly repeat?: boolean
+  /** Returns a callback's reply to an event that is sent to it, or undefined for none. */
+  readonly receive?: (event: AnyEventObject, input: Input) => AnyEventObject | undefined
+  /** Allows a name that appears only inside a function, as in `spawn(logic, { id })`. Default false. */
+  readonly dynamic?: boolean
 }
-export type ResolvedStubs = ReadonlyMap<string, ResolvedStub>
+
+export type ActorStubs = ReadonlyMap<string, ActorStub>
 
 /** The topic of the notes that name the stubs in use. */
 export const USED_STUB_TOPIC = 'used-stub'
@@ -31,13 +46,13 @@ const FIELDS_BY_KIND: Readonly<Record<AsyncActorKind, readonly string[]>> = {
 }
 
 /** @throws {UnsupportedActorError} When the stub has a field that this kind of actor would ignore. */
-export function assertStubFits(name: string, stub: ResolvedStub, kind: AsyncActorKind): void {
-  const fields = FIELDS_BY_KIND[kind]
-  for (const field of ['output', 'emit', 'repeat', 'receive'] as const)
-    if (stub[field] !== undefined && !fields.includes(field))
-      throw new UnsupportedActorError(
-        `stubs.${name}.${field}: does not apply to ${kind} actors. Choose from after, ${fields.join(', ')}`,
-      )
+export function assertStubFits(name: string, stub: ActorStub, kind: AsyncActorKind): void {
+  const fields = ['after', ...FIELDS_BY_KIND[kind], 'dynamic']
+  const unfit = Object.entries(stub).find(([field, value]) => value !== undefined && !fields.includes(field))?.[0]
+  if (unfit !== undefined)
+    throw new UnsupportedActorError(
+      `stubs.${name}.${unfit}: does not apply to ${kind} actors. Choose from ${fields.join(', ')}`,
+    )
 }
 
 export const isEventObject = (value: unknown): value is EventObject =>
@@ -61,16 +76,16 @@ type StubSnapshot = Snapshot<unknown> & { readonly input: unknown; readonly cont
 export class StubLogic implements AnyActorLogic {
   readonly name: string
   readonly kind: AsyncActorKind
-  private readonly stub: ResolvedStub | undefined
+  private readonly stub: ActorStub | undefined
 
-  constructor(name: string, kind: AsyncActorKind, stub: ResolvedStub | undefined) {
+  constructor(name: string, kind: AsyncActorKind, stub: ActorStub | undefined) {
     this.name = name
     this.kind = kind
     this.stub = stub
   }
 
   getInitialSnapshot(scope: AnyActorScope, input: unknown): StubSnapshot {
-    if (this.stub !== undefined) schedule(scope, { type: DUE, index: 0 }, this.stub.afterMs)
+    if (this.stub !== undefined) schedule(scope, { type: DUE, index: 0 }, this.stub.after)
     return { status: 'active', output: undefined, error: undefined, input }
   }
 
@@ -82,7 +97,7 @@ export class StubLogic implements AnyActorLogic {
     if (stub === undefined) return snapshot
     if (event.type === DUE) return this.advance(snapshot, stub, event.index, scope)
     const reply = this.evaluate(stub.receive, event, snapshot.input)
-    if (reply !== undefined) schedule(scope, { type: EMIT, value: reply }, stub.afterMs)
+    if (reply !== undefined) schedule(scope, { type: EMIT, value: reply }, stub.after)
     return snapshot
   }
 
@@ -91,12 +106,12 @@ export class StubLogic implements AnyActorLogic {
   }
 
   /** Emits the item at `index`, or ends after the last one. */
-  private advance(snapshot: StubSnapshot, stub: ResolvedStub, index: number, scope: AnyActorScope): StubSnapshot {
+  private advance(snapshot: StubSnapshot, stub: ActorStub, index: number, scope: AnyActorScope): StubSnapshot {
     const items = this.evaluate(stub.emit, snapshot.input) ?? []
     if (!Array.isArray(items)) throw new UnsupportedActorError(`stubs.${this.name}.emit: must return a list`)
     if (index < items.length) {
       const next = stub.repeat ? (index + 1) % items.length : index + 1
-      schedule(scope, { type: DUE, index: next }, next < items.length ? stub.afterMs : 0)
+      schedule(scope, { type: DUE, index: next }, next < items.length ? stub.after : 0)
       return this.emit(snapshot, items[index], scope)
     }
     const error = this.evaluate(stub.error, snapshot.input)
@@ -127,5 +142,5 @@ const resolve = (snapshot: StubSnapshot, output: unknown): StubSnapshot => ({
   input: undefined,
 })
 
-const schedule = ({ self, system }: AnyActorScope, event: AnyEventObject, delayMs: number): void =>
+const schedule = ({ self, system }: AnyActorScope, event: AnyEventObject, delayMs = 0): void =>
   system.scheduler.schedule(self, self, event, delayMs, undefined)

@@ -2,10 +2,8 @@
 import type { AnyActorLogic, AnyStateMachine } from 'xstate'
 import { ActorHandle, findActorHandle } from '#runtime/actor-handle'
 import type { ActorSystem } from '#runtime/actor-system'
-import { toActorReferences } from '#runtime/xstate/actor-reference'
-import { registerRootLogic } from '#runtime/xstate/logic'
-import { listDeclaredActors } from '#runtime/xstate/validate'
-import { assertStubsMatch, parseSpawnOptions, type SpawnOptions } from '../options/spawn-options.ts'
+import { spawnProcess } from '#runtime/xstate/spawn'
+import { parseSpawnOptions, type SpawnOptions } from '../options/spawn-options.ts'
 import { UsageError } from '../usage-error.ts'
 
 /** Selects running actors. All given fields must match. */
@@ -42,22 +40,16 @@ export function getActor<M extends AnyStateMachine>(system: ActorSystem, address
   return handle as unknown as ActorHandle<M>
 }
 
-/** Starts any XState logic as a process, in a recorded operation. See `Cluster.spawn`. */
 export function spawnActor<M extends AnyActorLogic>(
   system: ActorSystem,
   machine: M,
   options: SpawnOptions<M> = {},
 ): ActorHandle<M> {
-  const { host, id, systemId, input, stubs } = parseSpawnOptions(options)
+  const parsed = parseSpawnOptions(options)
+  const { host } = parsed
   requireHost(system, host)
   if (!system.isUp(host)) throw new UsageError(`spawn: ${host} is powered off`)
-  assertStubsMatch(stubs, [...listDeclaredActors(machine), { names: id === undefined ? [] : [id], logic: machine }])
-  const { id: machineId, key } = registerRootLogic(system.internals, machine, { id, systemId, stubs })
-  let address = `${id ?? machineId}/${host}`
-  if (id === undefined)
-    for (let number = 2; system.snapshot(address) !== undefined; number++) address = `${machineId}-${number}/${host}`
-  system.operate({ op: 'spawn', address, machine: key, input: toActorReferences(input) })
-  return new ActorHandle(system, machine, () => address)
+  return spawnProcess(system, machine, parsed)
 }
 
 /** Returns a handle to the actor that reconciles an object in the controller manager that became leader last. */

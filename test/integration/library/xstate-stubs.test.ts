@@ -16,7 +16,7 @@ import {
 } from 'xstate'
 import { createStatechartRunOverlay } from '#inspection/draw'
 import { recordTrace } from '#inspection/recorder'
-import { type ActorStub, createCluster } from '#machines/index'
+import { type ActorStub, createCluster, type Duration } from '#machines/index'
 import { replayRecording } from '#runtime/record'
 import { runScenario } from '#testing/index'
 
@@ -55,7 +55,7 @@ const watch = (work: AnyActorLogic): AnyStateMachine =>
   } as never) as unknown as AnyStateMachine
 const tick = { type: 'tick' }
 
-test.each<[string, AnyActorLogic, ActorStub, unknown[], unknown[]]>([
+test.each<[string, AnyActorLogic, ActorStub<Duration>, unknown[], unknown[]]>([
   ['output', promise, { after: '2s', output: (input) => input * 3 }, [], [['done', 6]]],
   ['falsy output', promise, { after: 0, output: false, error: () => undefined }, [['done', false]], []],
   ['error', promise, { after: '2s', error: new Error('no') }, [], [['error', 'Error: no']]],
@@ -134,7 +134,7 @@ test.each<[Record<string, unknown>, string]>([
   [{ wrok: {} }, 'stubs.wrok: the machine declares no such actor; did you mean "work"?'],
   [{ '0.(machine)': {} }, 'this actor runs as it is'],
   [{ work: { emit: [] } }, 'stubs.work.emit: does not apply to promise actors'],
-  [{ work: { ouput: 1 } }, 'did you mean "output"?'],
+  [{ work: { ouput: 1 } }, 'stubs.work.ouput: does not apply to promise actors. Choose from after, output'],
   [{ work: { after: 'soon' } }, 'stubs.work.after: expected a duration'],
   [{ work: { repeat: true, emit: [] } }, '"repeat" needs "emit" and "after"'],
   [{ work: { output: async () => 1 } }, 'gave a promise'],

@@ -1,0 +1,67 @@
+/** Starts a user's XState logic on any actor system. */
+import type { AnyActorLogic } from 'xstate'
+import { ActorHandle } from '../actor-handle.ts'
+import type { ActorSystem } from '../actor-system.ts'
+import { findNearestName } from '../nearest.ts'
+import { getAsyncKind } from './actor-kind.ts'
+import { toActorReferences } from './actor-reference.ts'
+import { registerRootLogic } from './logic.ts'
+import { type ActorStub, assertStubFits } from './stub.ts'
+import { type DeclaredActor, listDeclaredActors, UnsupportedActorError } from './validate.ts'
+
+export interface ProcessOptions {
+  readonly host: string
+  readonly id?: string | undefined
+  readonly systemId?: string | undefined
+  readonly input?: unknown
+  readonly stubs?: Readonly<Record<string, ActorStub>> | undefined
+}
+
+/**
+ * Starts a process on a running host, as a recorded operation.
+ *
+ * @throws {UnsupportedActorError} When an actor has no logic, or a stub is invalid or names no actor.
+ */
+export function spawnProcess<M extends AnyActorLogic>(
+  system: ActorSystem,
+  logic: M,
+  { host, id, systemId, input, stubs: stubsByName = {} }: ProcessOptions,
+): ActorHandle<M> {
+  const declared = [...listDeclaredActors(logic), { names: id === undefined ? [] : [id], logic }]
+  const stubs = new Map(Object.entries(stubsByName))
+  for (const [name, stub] of stubs) {
+    const problem = findInvalidField(stub) ?? checkAgainstActors(name, stub, declared)
+    if (problem !== undefined) throw new UnsupportedActorError(`stubs.${name}: ${problem}`)
+  }
+  const { id: machineId, key } = registerRootLogic(system.internals, logic, { id, systemId, stubs })
+  let address = `${id ?? machineId}/${host}`
+  if (id === undefined)
+    for (let number = 2; system.snapshot(address) !== undefined; number++) address = `${machineId}-${number}/${host}`
+  system.operate({ op: 'spawn', address, machine: key, input: toActorReferences(input) })
+  return new ActorHandle(system, logic, () => address)
+}
+
+function findInvalidField(stub: ActorStub): string | undefined {
+  if (typeof stub !== 'object' || stub === null) return 'expected an object, such as { after: 200, output: 1 }'
+  const { after = 0, emit = [], repeat, receive } = stub
+  if (!Number.isFinite(after) || after < 0) return '"after" must be a number of milliseconds'
+  if (typeof emit !== 'function' && !Array.isArray(emit)) return '"emit" must be a list or a function'
+  if (receive !== undefined && typeof receive !== 'function') return '"receive" must be a function'
+  if (repeat && (stub.emit === undefined || after === 0)) return '"repeat" needs "emit" and "after"'
+  return undefined
+}
+
+function checkAgainstActors(name: string, stub: ActorStub, declared: readonly DeclaredActor[]): string | undefined {
+  const stubbable = declared.flatMap(({ names, logic }) => {
+    const kind = getAsyncKind(logic)
+    return kind === undefined ? [] : names.map((actorName) => ({ actorName, kind }))
+  })
+  const matches = stubbable.filter(({ actorName }) => actorName === name)
+  for (const { kind } of matches) assertStubFits(name, stub, kind)
+  if (matches.length > 0 || stub.dynamic) return undefined
+  if (declared.some(({ names }) => names.includes(name)))
+    return 'this actor runs as it is. Only promise, callback and observable actors take stubs.'
+  const nearest = findNearestName(name, new Set(stubbable.map(({ actorName }) => actorName)))
+  const suggestion = nearest === undefined ? '.' : `; did you mean "${nearest}"?`
+  return `the machine declares no such actor${suggestion} If a function spawns it, as in assign or enqueueActions, add "dynamic: true" to the stub.`
+}
