@@ -94,7 +94,7 @@ import type { createNamespaceDeletionMachine } from './control-plane/kube-contro
 import type { createNodeIpamMachine } from './control-plane/kube-controller-manager/controllers/node-ipam/node-ipam.ts'
 import { nodeCidrWriterMachine } from './control-plane/kube-controller-manager/controllers/node-ipam/node-range.ts'
 import { nodeHealthMachine } from './control-plane/kube-controller-manager/controllers/node-lifecycle/node-health.ts'
-import { nodeLifecycleMachine } from './control-plane/kube-controller-manager/controllers/node-lifecycle/node-lifecycle.ts'
+import { nodeLifecycleControllerMachine } from './control-plane/kube-controller-manager/controllers/node-lifecycle/node-lifecycle.ts'
 import { persistentVolumeClaimMachine } from './control-plane/kube-controller-manager/controllers/persistentvolume-binder/claim.ts'
 import { persistentVolumeMachine } from './control-plane/kube-controller-manager/controllers/persistentvolume-binder/volume.ts'
 import { expandingClaimMachine } from './control-plane/kube-controller-manager/controllers/persistentvolume-expander/index.ts'
@@ -362,7 +362,7 @@ export {
   nodeCidrWriterMachine,
   nodeHealthMachine,
   nodeLeaseMachine,
-  nodeLifecycleMachine,
+  nodeLifecycleControllerMachine,
   nodeRouteControllerMachine,
   nodeStatusMachine,
   nodeTtlMachine,
@@ -483,7 +483,7 @@ export type MachinesById = {
   readonly 'namespace-deletion': typeof namespaceDeletionMachine
   readonly 'node-ipam-controller': typeof nodeIpamControllerMachine
   readonly 'node-range': typeof nodeCidrWriterMachine
-  readonly 'node-lifecycle-controller': typeof nodeLifecycleMachine
+  readonly 'node-lifecycle-controller': typeof nodeLifecycleControllerMachine
   readonly 'node-health': typeof nodeHealthMachine
   readonly 'persistentvolume-binder-controller': typeof persistentvolumeBinderControllerMachine
   readonly 'persistent-volume-claim': typeof persistentVolumeClaimMachine

@@ -9,6 +9,7 @@ export const COMMANDS: Readonly<Record<string, () => Promise<CommandUnknownOpts>
   schedule: async () => (await import('./schedule.ts')).scheduleCommand(),
   draw: async () => (await import('./draw.ts')).drawCommand(),
   check: async () => (await import('./check.ts')).checkCommand(),
+  conform: async () => (await import('./conform.ts')).conformCommand(),
   worker: async () => (await import('./worker.ts')).workerCommand(),
   replay: async () => (await import('./replay.ts')).replayCommand(),
   why: async () => (await import('./why.ts')).whyCommand(),

@@ -1,22 +1,37 @@
 /** Finds the machine named on the command line. */
 import { existsSync } from 'node:fs'
-import type { AnyStateMachine } from 'xstate'
+import { type AnyStateMachine, createMachine } from 'xstate'
+import { lifecycleMachines } from '#inspection/lifecycle/machines'
 import { builtInMachines } from '#machines/catalogue'
-import { InvalidInputError } from '../errors.ts'
+import { getErrorMessage, InvalidInputError } from '../errors.ts'
 import { isModulePath } from '../inspector/run-input.ts'
 import { importModule } from './load.ts'
+import { readTextFile } from './manifests.ts'
 
-/** @param name The id of a built-in machine, or `FILE[#export]`. */
+/** @param name The id of a built-in machine or lifecycle, `FILE[#export]`, or a JSON file with a configuration. */
 export async function loadMachine(name: string): Promise<AnyStateMachine> {
   const [file = '', exportName] = name.split('#')
   if (isModulePath(file)) return importMachine(file, exportName)
-  const machine = builtInMachines.find(({ id }) => id === name)
+  if (name.endsWith('.json')) return readMachineConfig(name)
+  const machines = [...builtInMachines, ...lifecycleMachines]
+  const machine = machines.find(({ id }) => id === name)
   if (machine !== undefined) return machine
-  const similar = builtInMachines.map(({ id }) => id).filter((id) => id.includes(name) || name.includes(id))
+  const similar = machines.map(({ id }) => id).filter((id) => id.includes(name) || name.includes(id))
   similar.sort((a, b) => Number(b.startsWith(name)) - Number(a.startsWith(name)))
   throw new InvalidInputError(
     `no machine "${name}"; ${similar.length === 0 ? 'orrery machines lists them' : `did you mean ${similar.join(', ')}?`}`,
   )
+}
+
+function readMachineConfig(file: string): AnyStateMachine {
+  const text = readTextFile(file)
+  try {
+    const config = JSON.parse(text)
+    if (config?.states === undefined) throw new Error('it has no states')
+    return createMachine(config)
+  } catch (error) {
+    throw new InvalidInputError(`${file}: not the configuration of an XState 5 machine: ${getErrorMessage(error)}`)
+  }
 }
 
 /** Checks the shape, because the module may use another copy of XState. */

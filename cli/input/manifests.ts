@@ -133,14 +133,18 @@ function listInputs(folder: string, root: string, visited: Set<string>): string[
 
 /** @throws {InvalidInputError} When the file is missing, a folder or unreadable. */
 export function readTextFile(file: string): string {
-  if (!existsSync(file)) throw new InvalidInputError(`${file}: no such file`)
-  if (statSync(file).isDirectory()) throw new InvalidInputError(`${file}: is a folder; expected a file`)
-  // A link to a device such as /dev/zero would be read without end.
-  if (!file.startsWith('/dev/') && !statSync(file).isFile() && !statSync(file).isFIFO())
-    throw new InvalidInputError(`${file}: is not a regular file`)
+  requireReadableFile(file)
   try {
     return readFileSync(file, 'utf8')
   } catch (error) {
     throw new InvalidInputError(`${file}: cannot be read: ${getErrorMessage(error)}`)
   }
+}
+
+export function requireReadableFile(file: string): void {
+  if (!existsSync(file)) throw new InvalidInputError(`${file}: no such file`)
+  if (statSync(file).isDirectory()) throw new InvalidInputError(`${file}: is a folder; expected a file`)
+  // A link to a device such as /dev/zero would be read without end.
+  if (!file.startsWith('/dev/') && !statSync(file).isFile() && !statSync(file).isFIFO())
+    throw new InvalidInputError(`${file}: is not a regular file`)
 }

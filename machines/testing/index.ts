@@ -49,3 +49,16 @@ export { type CheckScenarioOptions, checkScenario } from './search/seeds.ts'
 export { type FaultCount, type FaultCoverage, formatFaultCoverage } from './search/systematic/coverage.ts'
 export { type ExploreFaultsOptions, exploreFaults } from './search/systematic/explore-faults.ts'
 export type { SystematicFaultKind } from './search/systematic/writes.ts'
+export {
+  claimLifecycleMachine,
+  jobLifecycleMachine,
+  nodeLifecycleMachine,
+  podLifecycleMachine,
+} from '#inspection/lifecycle/machines'
+export {
+  type Lifecycle,
+  type LifecycleOptions,
+  type ObservedTransition,
+  observeLifecycle,
+} from '#inspection/lifecycle/observe'
+export type { StateFunction } from '#inspection/lifecycle/states'

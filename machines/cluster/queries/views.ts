@@ -3,7 +3,7 @@ import { findStatusCondition } from '#api/meta/conditions'
 import { parseTime } from '#base/time/time'
 import type { ApiObject, Deployment, Node, Pod } from '#protocol/objects'
 
-interface Condition {
+export interface Condition {
   readonly type: string
   readonly status: string
   readonly reason?: string

@@ -159,6 +159,11 @@ export class TestRun {
     )
   }
 
+  /** Calls `cleanup` when the run has ended, before its result is collected. */
+  onFinish(cleanup: () => void): void {
+    this.cleanups.push(cleanup)
+  }
+
   /** Calls `verify` now and at each observation of the cluster. It ends the run by throwing. */
   monitor(verify: () => void): void {
     const guarded = this.guard(verify)

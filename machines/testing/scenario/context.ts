@@ -1,11 +1,16 @@
 /** What the body of a scenario receives: the methods of its cluster, and the conditions. */
+import type { AnyStateMachine } from 'xstate'
 import { isUnavailable } from '#client/errors'
 import { Cluster } from '#cluster/cluster'
 import { assertSynchronousResult } from '#cluster/condition'
 import { KubectlError } from '#cluster/kubectl'
+import type { ResourceTypes } from '#cluster/queries/resource-types'
 import { resolveWait, type WaitOptions } from '#cluster/waiting'
+import type { LifecycleOptions } from '#inspection/lifecycle/observe'
+import type { ApiObject } from '#protocol/objects'
 import type { ClusterPredicate } from '../engine/properties.ts'
 import type { TestRun } from '../engine/run.ts'
+import { createConformsTo } from '../lifecycle/conforms-to.ts'
 
 type ClusterMethodName = {
   [K in keyof Cluster]: Cluster[K] extends (...args: never) => unknown ? K : never
@@ -32,6 +37,25 @@ export interface ScenarioContext extends Pick<Cluster, ClusterMethodName | 'kube
   eventually(name: string, condition: ClusterPredicate, options?: WaitOptions): void
   /** Requires `condition` to be true in at least one run, which shows that the scenario reaches the case it tests. */
   sometimes(name: string, condition: ClusterPredicate): void
+  /**
+   * Requires the objects of a resource to change state only as `machine` allows, for as long as an `always` holds. The
+   * test is inconclusive if none appears or changes its state. See docs/guides/lifecycles.md.
+   *
+   * @param resource Any name that kubectl accepts. Apply its CustomResourceDefinition first.
+   * @throws {UsageError} When the resource is unknown, the machine has parallel or history states, or etcd is external.
+   * @example
+   * conformsTo('pods', podLifecycleMachine)
+   */
+  conformsTo<R extends keyof ResourceTypes>(
+    resource: R,
+    machine: AnyStateMachine,
+    options?: LifecycleOptions<ResourceTypes[R]>,
+  ): void
+  conformsTo<T extends ApiObject = ApiObject>(
+    resource: string,
+    machine: AnyStateMachine,
+    options?: LifecycleOptions<T>,
+  ): void
 }
 
 const RETRIED_METHODS: readonly string[] = ['apply', 'load', 'exec', 'logs'] satisfies ClusterMethodName[]
@@ -54,6 +78,7 @@ export function createScenarioContext(run: TestRun): ScenarioContext {
     always: (name, condition) => run.always(name, condition),
     eventually: (name, condition, options) => run.eventually(name, condition, options),
     sometimes: (name, condition) => run.sometimes(name, condition),
+    conformsTo: createConformsTo(run),
   }
 }
 

@@ -31,7 +31,7 @@ export interface StatechartTransition {
   readonly source: string
   /** Empty for a targetless (internal) transition. */
   readonly targets: readonly string[]
-  /** The event type, `after 10 s`, `done` or `error: fetch`. Empty for an eventless transition. */
+  /** Its `meta.label`, or the event type, `after 10 s`, `done` or `error: fetch`. Empty for an eventless transition. */
   readonly trigger: string
   /** The guard's name; `else` for the unguarded fallback after guarded transitions. */
   readonly guard: string | undefined
@@ -51,7 +51,7 @@ export function describeStatechart(machine: AnyStateMachine): Statechart {
         id,
         source: getStatePath(transition.source),
         targets: (transition.target ?? []).map(getStatePath),
-        trigger: formatTrigger(transition),
+        trigger: typeof transition.meta?.label === 'string' ? transition.meta.label : formatTrigger(transition),
         guard: transition.guard === undefined ? (isFallback ? 'else' : undefined) : formatGuard(transition.guard),
         actions: formatActions(transition.actions),
         description: transition.description,

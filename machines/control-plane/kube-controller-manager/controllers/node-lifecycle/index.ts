@@ -2,7 +2,7 @@
 import type { ControllerDescriptor } from '#client/controller/definition'
 import { type ControllerRegistration, defineStandaloneController } from '#client/controller/registration'
 import { nodeHealthMachine } from './node-health.ts'
-import { LEASES_RESOURCE, nodeLifecycleMachine } from './node-lifecycle.ts'
+import { LEASES_RESOURCE, nodeLifecycleControllerMachine } from './node-lifecycle.ts'
 
 export const nodeLifecycleDescriptor: ControllerDescriptor = {
   name: 'node-lifecycle',
@@ -16,6 +16,6 @@ export const nodeLifecycleDescriptor: ControllerDescriptor = {
 }
 export const nodeLifecycleRegistration: ControllerRegistration = defineStandaloneController(
   nodeLifecycleDescriptor,
-  nodeLifecycleMachine,
+  nodeLifecycleControllerMachine,
   nodeHealthMachine,
 )

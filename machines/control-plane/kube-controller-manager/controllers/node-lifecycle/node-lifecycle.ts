@@ -42,7 +42,7 @@ const NODE_MONITOR_PERIOD_MS = 5_000
 
 const { update, effect, updateWithEffects, when } = createActionHelpers<Context, Events>()
 
-export const nodeLifecycleMachine = setup({
+export const nodeLifecycleControllerMachine = setup({
   types: { context: {} as Context, events: {} as Events, input: {} as ControllerInput },
   delays: { 'node monitor period': NODE_MONITOR_PERIOD_MS, 'request timeout': NODE_MONITOR_PERIOD_MS },
   guards: {

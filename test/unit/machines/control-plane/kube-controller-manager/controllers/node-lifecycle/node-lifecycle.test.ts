@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest'
 import { nodeLifecycleDescriptor } from '#control-plane/kube-controller-manager/controllers/node-lifecycle/index'
-import { nodeLifecycleMachine } from '#control-plane/kube-controller-manager/controllers/node-lifecycle/node-lifecycle'
+import { nodeLifecycleControllerMachine } from '#control-plane/kube-controller-manager/controllers/node-lifecycle/node-lifecycle'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import { cacheChangedEvent, cacheFilledEvent, controllerInput, makeCaches, makeNode, makePod } from '../fixtures.ts'
 
 const LEASES = 'leases.coordination.k8s.io'
 const leaseCacheResponse = { type: 'cache.response', resource: LEASES, cache: makeCaches({ [LEASES]: [] })[LEASES] }
-const start = () => startMachine(nodeLifecycleMachine, controllerInput, 'node-lifecycle-controller/cp-1')
+const start = () => startMachine(nodeLifecycleControllerMachine, controllerInput, 'node-lifecycle-controller/cp-1')
 const fetchingLeases = () =>
   start()
     .on(cacheFilledEvent('nodes', [makeNode('a'), makeNode('node-1', 'Unknown')]))
@@ -41,4 +41,4 @@ test('handles pod and zone events between passes', () => {
   expect(nodeLifecycleDescriptor.caches).toContainEqual({ resource: LEASES, only: 'deletions' })
 })
 
-expectFullCoverage(nodeLifecycleMachine)
+expectFullCoverage(nodeLifecycleControllerMachine)

@@ -1,0 +1,87 @@
+/** `orrery conform`: checks the watch log of a real cluster against a lifecycle. */
+import { Command } from '@commander-js/extra-typings'
+import type { AnyStateMachine } from 'xstate'
+import { formatRfc3339 } from '#base/time/time'
+import { StateTracker } from '#inspection/lifecycle/history'
+import type { StateFunction } from '#inspection/lifecycle/states'
+import { createDiagnostic, createRunResult, type Diagnostic, judge } from '#testing/engine/verdict'
+import { ConformanceChecker } from '#testing/lifecycle/conformance'
+import { InvalidInputError } from '../errors.ts'
+import { loadMachine } from '../input/machine.ts'
+import { createStateOption, importStateFunction, loadStateFunction } from '../input/state-function.ts'
+import { formatLogName, readWatchLog } from '../input/watch-log.ts'
+import { isModulePath } from '../inspector/run-input.ts'
+import { toSingleLine } from '../output/filter.ts'
+import { colorize, pluralize, printJson, printLine } from '../output/terminal.ts'
+import { formatRemarks, formatVerdict, getExitCode } from '../output/verdict.ts'
+
+export const conformCommand = () =>
+  new Command('conform')
+    .description("check that the objects in a real cluster's watch log follow a lifecycle")
+    .argument(
+      '<machine>',
+      'pod-lifecycle, node-lifecycle, job-lifecycle, claim-lifecycle, FILE.ts[#export] or FILE.json',
+    )
+    .argument('<file>', 'the output of kubectl get KIND --watch --output-watch-events -o json, or - for standard input')
+    .addOption(createStateOption())
+    .option('--json', 'print the verdict as JSON')
+    .action(async (name, file, flags) => {
+      const machine = await loadMachine(name)
+      const [path = ''] = name.split('#')
+      const state =
+        (await loadStateFunction(flags.state)) ?? (isModulePath(path) ? await importStateFunction(path) : undefined)
+      const verdict = await checkWatchLog(machine, file, state)
+      const exitCode = getExitCode(verdict)
+      process.exitCode = exitCode
+      if (flags.json) return printJson(verdict)
+      for (const line of formatRemarks(verdict)) printLine(line)
+      for (const { message, details } of verdict.failures)
+        printLine([`${colorize('red', 'FAIL')}  ${toSingleLine(message)}`, ...details.map(toSingleLine)].join('\n  '))
+      const { events, transitions } = verdict.coverage
+      const counts = `${pluralize(transitions, 'transition')} in ${pluralize(events, 'event')}`
+      printLine(`${formatVerdict(exitCode)}  ${counts}, checked against ${machine.id}`)
+    })
+
+/** Reports the first object that made each illegal transition. */
+async function checkWatchLog(machine: AnyStateMachine, file: string, state: StateFunction | undefined) {
+  const checker = new ConformanceChecker(machine, formatRfc3339)
+  const { property, warning } = checker
+  const violations = new Map<string, { readonly first: Diagnostic; readonly location: string; count: number }>()
+  const inconclusive: Diagnostic[] = []
+  const tracker = new StateTracker(state)
+  let events = 0
+  let kind: string | undefined
+  for await (const entry of readWatchLog(file)) {
+    const location = `${formatLogName(file)}:${entry.line}`
+    if ('gap' in entry) {
+      const message = `${location}: ${entry.gap}; transitions may be missing`
+      inconclusive.push(createDiagnostic({ kind: 'coverage', property: 'complete history', message }))
+      continue
+    }
+    const { object } = entry.version
+    events++
+    kind ??= object.kind
+    if (object.kind !== kind)
+      throw new InvalidInputError(`${location}: a ${object.kind} in a log of ${kind} objects; watch one kind per file`)
+    for (const change of tracker.add(entry.version)) {
+      const violation = checker.check(change)
+      if (violation === undefined) continue
+      const first = createDiagnostic({ ...violation.diagnostic, atMs: change.atMs ?? 0 })
+      const tally = violations.get(violation.summary) ?? { first, location, count: 0 }
+      violations.set(violation.summary, tally)
+      tally.count++
+    }
+  }
+  const failures = [...violations.values()].map(({ first, location, count }) => ({
+    ...first,
+    details: [...first.details, `At ${location}${count > 1 ? `, the first of ${count}` : ''}`],
+  }))
+  if (checker.checked === 0 && failures.length === 0) {
+    const reason = kind === undefined ? 'has no objects' : `shows no ${kind} that changed its state`
+    const message = `${formatLogName(file)} ${reason}, so nothing was checked`
+    inconclusive.push(createDiagnostic({ kind: 'coverage', property, message }))
+  }
+  const warnings = warning === undefined ? [] : [createDiagnostic(warning)]
+  const verdict = judge([createRunResult({ failures, inconclusive, warnings, conditions: 1 })])
+  return { ...verdict, coverage: { ...verdict.coverage, events, transitions: checker.checked } }
+}

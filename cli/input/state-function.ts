@@ -1,0 +1,42 @@
+/** The flag `--state` of the commands that read lifecycles. */
+import { Option } from '@commander-js/extra-typings'
+import { getOwnProperty } from '#base/collections/own-property'
+import type { StateFunction } from '#inspection/lifecycle/states'
+import { getErrorMessage, InvalidInputError } from '../errors.ts'
+import { isModulePath } from '../inspector/run-input.ts'
+import { importModule } from './load.ts'
+
+export const createStateOption = () =>
+  new Option(
+    '--state <field>',
+    "what names an object's state: a field such as status.health, or a module that exports the function `state`",
+  )
+
+export async function loadStateFunction(source: string | undefined): Promise<StateFunction | undefined> {
+  if (source === undefined) return undefined
+  if (!isModulePath(source)) return (object) => readField(object, source)
+  const state = await importStateFunction(source)
+  if (state === undefined) throw new InvalidInputError(`${source}: exports no function named state`)
+  return state
+}
+
+/** Returns the export `state` of a module, if that is a function. */
+export async function importStateFunction(file: string): Promise<StateFunction | undefined> {
+  const { state } = (await importModule(file)) as { state?: unknown }
+  if (typeof state !== 'function') return undefined
+  return (object) => {
+    try {
+      return state(object)
+    } catch (error) {
+      throw new InvalidInputError(`${file}: state threw for ${object.metadata.name}: ${getErrorMessage(error)}`)
+    }
+  }
+}
+
+function readField(object: unknown, path: string): string | undefined {
+  let value = object
+  for (const key of path.replace(/^\./, '').split('.')) value = getOwnProperty(Object(value), key)
+  if (value === undefined || value === null) return undefined
+  if (typeof value === 'object') throw new InvalidInputError(`--state ${path}: expected a string, number or boolean`)
+  return String(value)
+}

@@ -1,0 +1,122 @@
+/** Reads the output of `kubectl get --watch --output-watch-events -o json`, one event at a time. */
+import { closeSync, createReadStream, openSync, readSync, statSync } from 'node:fs'
+import { createInterface } from 'node:readline'
+import type { WatchEvent } from '#cluster/queries/watch'
+import type { ObjectVersion } from '#inspection/lifecycle/history'
+import { WatchEventReader } from '#inspection/lifecycle/watch-log'
+import { InvalidInputError } from '../errors.ts'
+import { toSingleLine } from '../output/filter.ts'
+import { requireReadableFile } from './manifests.ts'
+
+/** A version of an object, or the reason why versions may be missing at this point. */
+export type WatchLogEntry = { readonly line: number } & ({ readonly version: ObjectVersion } | { readonly gap: string })
+
+const WATCH_COMMAND = 'kubectl get KIND --watch --output-watch-events -o json'
+const EVENT_TYPES: readonly unknown[] = ['ADDED', 'MODIFIED', 'DELETED', 'BOOKMARK', 'ERROR']
+
+export const formatLogName = (file: string): string => (file === '-' ? 'standard input' : file)
+
+/** Whether the path is `-`, a pipe, an empty file, or a file that begins like a watch event. */
+export function isWatchLog(file: string): boolean {
+  const stats = statSync(file, { throwIfNoEntry: false })
+  if (file === '-' || stats?.isFIFO()) return true
+  if (!stats?.isFile()) return false
+  const descriptor = openSync(file, 'r')
+  const buffer = Buffer.alloc(256)
+  const start = buffer.toString('utf8', 0, readSync(descriptor, buffer))
+  closeSync(descriptor)
+  return /^\s*($|\{\s*"(type|object)"\s*:)/.test(start)
+}
+
+/**
+ * @param file A path, or `-` for standard input.
+ * @throws {InvalidInputError} When an event is truncated or malformed; gives its line.
+ */
+export async function* readWatchLog(file: string): AsyncGenerator<WatchLogEntry> {
+  const reader = new WatchEventReader()
+  for await (const { line, value } of readJsonValues(file)) {
+    const problem = findProblem(value)
+    if (problem !== undefined) throw createError(file, line, problem)
+    const { type, object } = value as { type: string; object: { message?: unknown } }
+    if (type === 'BOOKMARK') reader.endList()
+    else if (type === 'ERROR') {
+      reader.restart()
+      yield { line, gap: `the watch failed: ${toSingleLine(String(object.message ?? 'no reason given'))}` }
+    } else {
+      if (reader.isRelisted(value as WatchEvent)) {
+        reader.restart()
+        yield { line, gap: 'another watch begins' }
+      }
+      yield { line, version: reader.read(value as WatchEvent) }
+    }
+  }
+}
+
+const createError = (file: string, line: number, problem: string) =>
+  new InvalidInputError(`${formatLogName(file)}:${line}: ${problem}`)
+
+function findProblem(value: unknown): string | undefined {
+  const { type, object } = (value ?? {}) as Partial<WatchEvent>
+  if (!EVENT_TYPES.includes(type) || typeof object !== 'object' || object === null)
+    return `not a watch event with a type and an object; record the log with ${WATCH_COMMAND}`
+  if (['BOOKMARK', 'ERROR'].includes(type ?? '')) return undefined
+  const isObject = typeof object.kind === 'string' && typeof object.metadata?.name === 'string'
+  return isObject ? undefined : `the object of this ${type} event has no kind or no metadata.name`
+}
+
+/** A value takes one line, or is indented between a line `{` and a line `}`. */
+async function* readJsonValues(file: string): AsyncGenerator<{ line: number; value: unknown }> {
+  if (file !== '-') requireReadableFile(file)
+  const input = file === '-' ? process.stdin : createReadStream(file)
+  let lineNumber = 0
+  let pending: string[] = []
+  const parse = () => {
+    const lines = pending
+    const line = lineNumber - lines.length + 1
+    pending = []
+    try {
+      return { line, value: JSON.parse(lines.join('\n').trim()) as unknown }
+    } catch {
+      // The parser's message may quote a Secret.
+      throw describeSyntaxError(file, lines, line)
+    }
+  }
+  try {
+    for await (const text of createInterface({ input, crlfDelay: Infinity })) {
+      if (pending.length > 0 && text.startsWith('{')) parse()
+      lineNumber++
+      if (pending.length === 0 && text.trim() === '') continue
+      pending.push(text)
+      const isComplete = pending.length === 1 ? text.trim() !== '{' : text.startsWith('}')
+      if (isComplete) yield parse()
+    }
+    if (pending.length > 0) yield parse()
+  } finally {
+    input.destroy()
+  }
+}
+
+function describeSyntaxError(file: string, lines: readonly string[], firstLine: number): InvalidInputError {
+  const problem = 'truncated or malformed JSON'
+  if (lines.length === 1) return createError(file, firstLine, `${problem}; expected the output of ${WATCH_COMMAND}`)
+  const index = lines.findIndex((text, i) => !isIndentedLine(text.trim(), lines[i + 1]?.trim()))
+  const line = firstLine + (index < 0 ? lines.length - 1 : index)
+  return createError(file, line, `${problem} in the event that begins at line ${firstLine}`)
+}
+
+/** Whether a line of indented JSON is valid by itself, and has a comma if and only if a sibling follows. */
+function isIndentedLine(text: string, next = '}'): boolean {
+  const opens = /[[{]$/.test(text)
+  if (!opens && text.endsWith(',') === /^[\]}]/.test(next)) return false
+  const member = opens ? text + (text.endsWith('{') ? '}' : ']') : text.replace(/,$/, '')
+  return member === '}' || member === ']' || isJson(member) || isJson(`{${member}}`)
+}
+
+function isJson(text: string): boolean {
+  try {
+    JSON.parse(text)
+    return true
+  } catch {
+    return false
+  }
+}

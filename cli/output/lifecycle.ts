@@ -1,0 +1,8 @@
+/** Writes an observed lifecycle as an XState machine that `conformsTo` and `orrery conform` accept. */
+import type { ObservedLifecycle } from '#inspection/lifecycle/observe'
+import { filterJson } from './filter.ts'
+
+export function renderLifecycleMachine({ config }: ObservedLifecycle, format: 'json' | 'ts'): string {
+  const json = filterJson(config, 2)
+  return format === 'json' ? `${json}\n` : `import { createMachine } from 'xstate'\n\nexport default createMachine(${json})\n`
+}

@@ -1,0 +1,132 @@
+/**
+ * The lifecycles of four built-in kinds, as Kubernetes implements them. They allow whatever its own components can
+ * store, also under faults. They are specifications for `conformsTo`, and run in no component.
+ */
+import { type AnyStateMachine, createMachine } from 'xstate'
+
+/**
+ * A pod is bound once, and neither a terminal phase nor a deletion is undone.
+ * Upstream: `getPhase` and `generateAPIPodStatus` in pkg/kubelet/kubelet_pods.go.
+ */
+export const podLifecycleMachine = createMachine({
+  id: 'pod-lifecycle',
+  initial: 'Absent',
+  states: {
+    Absent: { on: { create: 'Active.Unscheduled', 'create with nodeName': 'Active.Bound.Starting' } },
+    Active: {
+      initial: 'Unscheduled',
+      states: {
+        Unscheduled: { description: 'Pending, without a node.', on: { bind: 'Bound' } },
+        Bound: {
+          initial: 'Starting',
+          states: {
+            Starting: { description: 'Pending, on a node.', on: { 'containers start': 'Running' } },
+            Running: { description: 'Ready or not.', on: { 'sandbox is recreated': 'Starting' } },
+          },
+          on: {
+            'containers succeed': '#pod-lifecycle.Finished.Succeeded',
+            'fail, evict or reject': '#pod-lifecycle.Finished.Failed',
+          },
+        },
+      },
+      on: { delete: 'Terminating', 'delete at once': 'Deleted' },
+    },
+    Terminating: {
+      on: { 'containers succeed': 'Finished.Succeeded', 'containers fail': 'Finished.Failed', remove: 'Deleted' },
+    },
+    Finished: { initial: 'Succeeded', states: { Succeeded: {}, Failed: {} }, on: { remove: 'Deleted' } },
+    Deleted: { type: 'final' },
+  },
+})
+
+/**
+ * A node never loses its Ready condition, and becomes Unknown only after it has registered.
+ * Upstream: `tryUpdateNodeHealth` in pkg/controller/nodelifecycle.
+ */
+export const nodeLifecycleMachine = createMachine({
+  id: 'node-lifecycle',
+  initial: 'Absent',
+  states: {
+    Absent: {
+      on: { register: 'Registered.NotReady', 'register as ready': 'Registered.Ready', create: 'Registered.NoStatus' },
+    },
+    Registered: {
+      initial: 'NoStatus',
+      states: {
+        NoStatus: { on: { 'report not ready': 'NotReady', 'report ready': 'Ready', 'no heartbeat': 'Unknown' } },
+        NotReady: { on: { 'report ready': 'Ready', 'no heartbeat': 'Unknown' } },
+        Ready: { on: { 'report not ready': 'NotReady', 'no heartbeat': 'Unknown' } },
+        Unknown: { on: { 'report not ready': 'NotReady', 'report ready': 'Ready' } },
+      },
+      on: { delete: 'Deleted' },
+    },
+    Deleted: { type: 'final' },
+  },
+})
+
+/**
+ * A Job's outcome is final once it is decided, even while its pods still terminate.
+ * Upstream: `syncJob` in pkg/controller/job.
+ */
+export const jobLifecycleMachine = createMachine({
+  id: 'job-lifecycle',
+  initial: 'Absent',
+  states: {
+    Absent: { on: { create: 'Present' } },
+    Present: {
+      initial: 'Undecided',
+      states: {
+        Undecided: {
+          initial: 'Pending',
+          states: {
+            Pending: { on: { start: 'Running', suspend: 'Suspended' } },
+            Running: { on: { suspend: 'Suspended' } },
+            Suspended: { on: { resume: 'Running' } },
+          },
+          on: {
+            succeed: 'SuccessCriteriaMet',
+            'succeed, no pod left': 'Complete',
+            fail: 'FailureTarget',
+            'fail, no pod left': 'Failed',
+          },
+        },
+        SuccessCriteriaMet: { on: { 'pods terminate': 'Complete' } },
+        FailureTarget: { on: { 'pods terminate': 'Failed' } },
+        Complete: {},
+        Failed: {},
+      },
+      on: { delete: 'Deleted' },
+    },
+    Deleted: { type: 'final' },
+  },
+})
+
+/**
+ * A PersistentVolumeClaim that was bound never becomes Pending again.
+ * Upstream: `syncUnboundClaim` and `syncBoundClaim` in pkg/controller/volume/persistentvolume.
+ */
+export const claimLifecycleMachine = createMachine({
+  id: 'claim-lifecycle',
+  initial: 'Absent',
+  states: {
+    Absent: { on: { create: 'Active' } },
+    Active: {
+      initial: 'Pending',
+      states: {
+        Pending: { on: { bind: 'Bound', 'restored without its volume': 'Lost' } },
+        Bound: { on: { 'volume disappears': 'Lost' } },
+        Lost: { on: { 'volume returns': 'Bound' } },
+      },
+      on: { delete: 'Terminating', 'delete without finalizers': 'Deleted' },
+    },
+    Terminating: { on: { 'finalizers are removed': 'Deleted' } },
+    Deleted: { type: 'final' },
+  },
+})
+
+export const lifecycleMachines: readonly AnyStateMachine[] = [
+  podLifecycleMachine,
+  nodeLifecycleMachine,
+  jobLifecycleMachine,
+  claimLifecycleMachine,
+]

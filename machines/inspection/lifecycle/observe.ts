@@ -1,0 +1,167 @@
+/** Derives a statechart from the changes of state that objects went through. */
+import * as v from 'valibot'
+import { type AnyStateMachine, createMachine } from 'xstate'
+import { functionSchema, stringOf } from '#base/schema'
+import { formatDuration, formatHumanDuration } from '#base/time/duration'
+import type { Cluster } from '#cluster/cluster'
+import { closedObject, parseOptions } from '#cluster/options/parse'
+import type { ResourceTypes } from '#cluster/queries/resource-types'
+import type { ApiObject } from '#protocol/objects'
+import { type StateChange, StateTracker } from './history.ts'
+import { ABSENT, DELETED, type StateFunction } from './states.ts'
+import { watchVersions } from './watch-cluster.ts'
+
+export interface LifecycleOptions<T = ApiObject> {
+  /** Names an object's state. Default: see docs/guides/lifecycles.md; for a custom resource, its phase or conditions. */
+  readonly state?: StateFunction<T> | undefined
+  /** Default: all namespaces. */
+  readonly namespace?: string | undefined
+}
+
+export const lifecycleOptionsSchema = closedObject({
+  state: v.optional(functionSchema<StateFunction>()),
+  namespace: v.optional(stringOf('the name of a namespace')),
+})
+
+/** The changes from one state to another that one writer made. */
+export interface ObservedTransition {
+  /** `Absent` for a creation. */
+  readonly from: string
+  readonly to: string
+  /** The component, user or field manager, if known. */
+  readonly writer: string | undefined
+  readonly count: number
+  /** The median time spent in `from` before this transition, in milliseconds, if known. */
+  readonly medianMs: number | undefined
+}
+
+/** The states and transitions seen so far. */
+export interface Lifecycle {
+  /** A machine that `conformsTo` and `drawStatechart` accept. Each event is named after its target. */
+  readonly machine: AnyStateMachine
+  /** In the order in which they first occurred. */
+  readonly transitions: readonly ObservedTransition[]
+}
+
+interface Edge {
+  readonly from: string
+  readonly to: string
+  readonly label: string
+}
+
+type Tally = Pick<ObservedTransition, 'from' | 'to' | 'writer'> & { count: number; readonly durationsMs: number[] }
+
+export class ObservedLifecycle implements Lifecycle {
+  readonly id: string
+  private readonly tallies = new Map<string, Tally>()
+  private readonly existingStates = new Set<string>()
+
+  constructor(kind: string) {
+    this.id = `${kind} lifecycle`
+  }
+
+  add(change: StateChange): void {
+    const { writer, afterMs } = change
+    const from = change.from?.[0]
+    const [to] = change.to
+    if (from === undefined) this.existingStates.add(to)
+    if (from === undefined || from === to) return
+    const key = JSON.stringify([from, to, writer])
+    const tally = this.tallies.get(key) ?? { from, to, writer, count: 0, durationsMs: [] }
+    this.tallies.set(key, tally)
+    tally.count++
+    if (afterMs !== undefined) tally.durationsMs.push(afterMs)
+  }
+
+  get transitions(): ObservedTransition[] {
+    return [...this.tallies.values()].map(({ durationsMs, ...transition }) => ({
+      ...transition,
+      medianMs: durationsMs.sort((a, b) => a - b)[Math.floor(durationsMs.length / 2)],
+    }))
+  }
+
+  get machine(): AnyStateMachine {
+    return createMachine(this.config)
+  }
+
+  /** The argument of `createMachine`, as JSON data. */
+  get config() {
+    const edges = this.listEdges()
+    const names = [...listReachable(ABSENT, edges)].sort((a, b) => Number(a === DELETED) - Number(b === DELETED))
+    const states = Object.fromEntries(names.map((name) => [name, toStateConfig(name, edges)]))
+    return { id: this.id, initial: ABSENT, states }
+  }
+
+  /** Adds as few edges as are needed to reach the states of the objects that already existed. */
+  private listEdges(): Edge[] {
+    const edges = this.transitions.map((each) => ({ from: each.from, to: each.to, label: formatLabel(each) }))
+    const countReachable = (state: string): number => listReachable(state, edges).size
+    for (const to of [...this.existingStates].sort((a, b) => countReachable(b) - countReachable(a)))
+      if (!listReachable(ABSENT, edges).has(to)) edges.push({ from: ABSENT, to, label: 'first seen here' })
+    return edges
+  }
+}
+
+function toStateConfig(name: string, edges: readonly Edge[]) {
+  const outgoing = edges.filter(({ from }) => from === name)
+  if (outgoing.length === 0) return name === DELETED ? { type: 'final' as const } : {}
+  const toTransition = (to: string) => ({
+    // XState reads a dot in a target as a step of a path, and `#` as the start of an id.
+    target: to.replaceAll(/[.#\\]/g, '\\$&'),
+    meta: { label: outgoing.flatMap((edge) => (edge.to === to ? edge.label : [])).join('; ') },
+  })
+  return { on: Object.fromEntries(outgoing.map(({ to }) => [to, toTransition(to)])) }
+}
+
+const formatLabel = ({ writer, count, medianMs }: ObservedTransition): string =>
+  [writer, `×${count}`, medianMs !== undefined && `after ${formatRoundedDuration(medianMs)}`].filter(Boolean).join(' ')
+
+/** Formats milliseconds as `4ms`, `1.6s`, `14s` or `5m10s`. A watch log has whole seconds, so 0 stands for less. */
+function formatRoundedDuration(ms: number): string {
+  if (ms === 0) return '<1s'
+  if (ms >= 10_000) return formatHumanDuration(Math.round(ms / 1_000) * 1_000)
+  return formatDuration(ms < 1_000 ? Math.ceil(ms) : Math.round(ms / 100) * 100)
+}
+
+/** In breadth-first order. */
+function listReachable(start: string, edges: readonly Edge[]): Set<string> {
+  const reachable = new Set([start])
+  for (const state of reachable) for (const { from, to } of edges) if (from === state) reachable.add(to)
+  return reachable
+}
+
+/**
+ * Observes the states that the objects of a resource go through from now on. It sees every stored revision, and does
+ * not affect the run. Forks of the cluster are not observed.
+ *
+ * @param resource Any name that kubectl accepts, such as `pods` or `pvc`.
+ * @throws {UsageError} When the API does not serve the resource, an option is invalid, or etcd is external.
+ * @example
+ * const lifecycle = observeLifecycle(cluster, 'pods')
+ * cluster.apply(manifests)
+ * cluster.waitForReady()
+ * const svg = await drawStatechart(lifecycle.machine)
+ */
+export function observeLifecycle<R extends keyof ResourceTypes>(
+  cluster: Cluster,
+  resource: R,
+  options?: LifecycleOptions<ResourceTypes[R]>,
+): Lifecycle
+export function observeLifecycle<T extends ApiObject = ApiObject>(
+  cluster: Cluster,
+  resource: string,
+  options?: LifecycleOptions<T>,
+): Lifecycle
+export function observeLifecycle(cluster: Cluster, resource: string, options: unknown = {}): Lifecycle {
+  const { state, namespace } = parseOptions(lifecycleOptionsSchema, options, 'observeLifecycle')
+  const resourceInfo = cluster.reader.resolve(resource)
+  const watch = watchVersions(cluster, resourceInfo, namespace)
+  const tracker = new StateTracker(state)
+  const lifecycle = new ObservedLifecycle(resourceInfo.kind)
+  const update = (): void => {
+    for (const change of watch.take().flatMap((version) => tracker.add(version))) lifecycle.add(change)
+  }
+  update()
+  cluster.addObserver(update)
+  return lifecycle
+}

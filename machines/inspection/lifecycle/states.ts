@@ -1,0 +1,97 @@
+/** Names the state that an API object is in. See docs/guides/lifecycles.md. */
+import { assertSynchronousResult } from '#cluster/condition'
+import { type Condition, getObjectCondition, hasTrueCondition } from '#cluster/queries/views'
+import { UsageError } from '#cluster/usage-error'
+import type { ApiObject, Job, Node, Pod } from '#protocol/objects'
+
+/** Returns the name of an object's state, or undefined if it has none yet. */
+export type StateFunction<T = ApiObject> = (object: T) => string | undefined
+
+/** The name of a state, followed by the coarser names that a machine may use for it. */
+export type StateNames = readonly [string, ...string[]]
+
+/** Before an object's creation. */
+export const ABSENT = 'Absent'
+/** The state of an object for which there is no other name, such as a custom resource before its first status. */
+export const NO_STATUS = 'NoStatus'
+export const DELETED = 'Deleted'
+
+interface ObjectWithStatus extends ApiObject {
+  readonly status?: { readonly phase?: unknown; readonly conditions?: readonly Condition[] | null }
+}
+
+/** @throws {UsageError} When `state` returns neither a string nor undefined. */
+export function getStateNames(object: ApiObject, state?: StateFunction): StateNames {
+  if (state === undefined) return getDefaultStateNames(object)
+  const name: unknown = state(object) ?? ''
+  assertSynchronousResult(name, 'the state function')
+  if (typeof name !== 'string')
+    throw new UsageError(`the state function must return a string or undefined, got ${typeof name}`)
+  return [name || NO_STATUS]
+}
+
+function getDefaultStateNames(object: ObjectWithStatus): StateNames {
+  switch (`${object.apiVersion}/${object.kind}`) {
+    case 'v1/Pod':
+      return getPodState(object as Pod)
+    case 'v1/Node':
+      return getNodeState(object as Node)
+    case 'batch/v1/Job':
+      return getJobState(object as Job)
+    case 'v1/PersistentVolumeClaim':
+      return object.metadata.deletionTimestamp ? ['Terminating', getGenericState(object)] : [getGenericState(object)]
+    default:
+      return [getGenericState(object)]
+  }
+}
+
+/** The phase, or else the conditions that are True, such as `Available+Progressing`. */
+function getGenericState({ status }: ObjectWithStatus): string {
+  if (typeof status?.phase === 'string' && status.phase !== '') return status.phase
+  const conditions = Array.isArray(status?.conditions) ? status.conditions.filter((each) => each?.type) : []
+  const trueConditions = conditions.filter((condition) => condition.status === 'True')
+  const names = (trueConditions.length > 0 ? trueConditions : conditions).map(formatCondition)
+  return names.sort().join('+') || NO_STATUS
+}
+
+function formatCondition({ type, status }: Condition): string {
+  if (status === 'True') return type
+  return status === 'False' ? `Not${type}` : `${type}Unknown`
+}
+
+function getPodState(pod: Pod): StateNames {
+  const phase = pod.status?.phase ?? 'Pending'
+  if (phase !== 'Pending' && phase !== 'Running') return [phase]
+  if (pod.metadata.deletionTimestamp) return ['Terminating', phase]
+  const containers = [...(pod.status?.initContainerStatuses ?? []), ...(pod.status?.containerStatuses ?? [])]
+  const isWaitingFor = (...reasons: string[]): boolean =>
+    containers.some(({ state }) => reasons.includes(state?.waiting?.reason ?? ''))
+  if (phase === 'Running') {
+    if (hasTrueCondition(pod, 'Ready')) return ['Ready', phase]
+    return [isWaitingFor('CrashLoopBackOff') ? 'CrashLoopBackOff' : 'NotReady', phase]
+  }
+  if (!pod.spec?.nodeName) {
+    const { reason } = getObjectCondition(pod, 'PodScheduled') ?? {}
+    return [reason === 'Unschedulable' || reason === 'SchedulingGated' ? reason : 'Created', 'Unscheduled', phase]
+  }
+  if (containers.length === 0) return ['Scheduled', 'Starting', phase]
+  if (isWaitingFor('ErrImagePull', 'ImagePullBackOff')) return ['ImagePullBackOff', 'Starting', phase]
+  const isInitializing = getObjectCondition(pod, 'Initialized')?.status === 'False'
+  return [isInitializing ? 'Initializing' : 'ContainerCreating', 'Starting', phase]
+}
+
+function getNodeState(node: Node): StateNames {
+  const status = getObjectCondition(node, 'Ready')?.status
+  if (status === undefined) return [NO_STATUS]
+  if (status === 'True') return node.spec?.unschedulable ? ['Cordoned', 'Ready'] : ['Ready']
+  return [status === 'False' ? 'NotReady' : 'Unknown']
+}
+
+function getJobState(job: Job): StateNames {
+  const findTrue = (...types: string[]) => types.find((type) => hasTrueCondition(job, type))
+  const outcome = findTrue('Failed', 'Complete')
+  if (outcome !== undefined) return [outcome]
+  const comingOutcome = findTrue('FailureTarget', 'SuccessCriteriaMet')
+  if (comingOutcome !== undefined) return [comingOutcome, 'Running']
+  return [findTrue('Suspended') ?? (job.status?.startTime ? 'Running' : 'Pending')]
+}

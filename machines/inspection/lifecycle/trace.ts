@@ -1,0 +1,22 @@
+/** Reads the versions of objects from a recorded run. */
+import { listChanges } from '../changes/changes.ts'
+import { parseRevision } from '../objects.ts'
+import type { ClusterTrace } from '../trace.ts'
+import type { ObjectVersion } from './history.ts'
+
+/** Lists the versions of a resource's objects, in the order of their revisions. */
+export function listTracedVersions(trace: ClusterTrace, resource: string): ObjectVersion[] {
+  const writers = new Map(listChanges(trace).map(({ revision, component }) => [revision, component || undefined]))
+  const histories = [...trace.objects].filter(([key]) => key.startsWith(`${resource}/`))
+  return histories
+    .flatMap(([, revisions]) => revisions.map((revision, i) => ({ revision, previous: revisions[i - 1] })))
+    .sort((a, b) => a.revision.revision - b.revision.revision)
+    .flatMap(({ revision, previous }): ObjectVersion | [] => {
+      const before = previous && parseRevision(previous)
+      const object = parseRevision(revision) ?? before
+      if (object === undefined) return []
+      if (revision.step === 0) return { type: 'existing', object }
+      const type = revision.json === undefined ? 'deleted' : before === undefined ? 'created' : 'updated'
+      return { type, object, atMs: trace.getTimeMs(revision.step), writer: writers.get(revision) }
+    })
+}

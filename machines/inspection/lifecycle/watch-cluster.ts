@@ -1,0 +1,62 @@
+/** Reads the versions of objects from a running cluster. */
+import type { ResourceInfo } from '#api/schema/schema'
+import type { Cluster } from '#cluster/cluster'
+import { usesExternalEtcd } from '#cluster/topology/topology'
+import { UsageError } from '#cluster/usage-error'
+import type { ApiRequest } from '#protocol/api'
+import type { TxnRequest } from '#protocol/etcd'
+import type { ApiObject } from '#protocol/objects'
+import { ObjectRecorder } from '../object-recorder.ts'
+import type { ObjectVersion } from './history.ts'
+
+export interface VersionWatch {
+  /** Returns every version stored since the previous call. The first call returns the existing objects. */
+  take(): ObjectVersion[]
+  stop(): void
+}
+
+/**
+ * Watches a resource without affecting the run. Faults do not affect the watch.
+ *
+ * @throws {UsageError} When etcd is external.
+ */
+export function watchVersions(cluster: Cluster, resource: ResourceInfo, namespace?: string): VersionWatch {
+  if (usesExternalEtcd(cluster.options)) throw new UsageError('lifecycles need the simulated etcd')
+  const { system } = cluster
+  const recorder = new ObjectRecorder(cluster)
+  const writers: string[] = []
+  const latest = new Map<string, ApiObject>()
+  const stop = system.observe(({ event, from }) => {
+    if (event.type !== 'etcd.Txn') return
+    const context = system.snapshot(from)?.context as { readonly request?: ApiRequest } | undefined
+    const writer = context?.request && formatWriter(context.request.user.name)
+    if (writer === undefined) return
+    if (!writers.includes(writer)) writers.push(writer)
+    recorder.addTransaction(event as TxnRequest, writers.indexOf(writer))
+  })
+  let hasListed = false
+  const take = (): ObjectVersion[] => {
+    const isList = !hasListed
+    hasListed = true
+    return recorder.takeWrites().flatMap((write): ObjectVersion | [] => {
+      if (write.resource.name !== resource.name) return []
+      const previous = latest.get(write.key)
+      const object = write.object ?? previous
+      const isSelected = namespace === undefined || (object?.metadata.namespace ?? namespace) === namespace
+      if (object === undefined || !isSelected) return []
+      if (write.object === undefined) latest.delete(write.key)
+      else latest.set(write.key, object)
+      if (isList) return { type: 'existing', object }
+      const type = write.object === undefined ? 'deleted' : previous === undefined ? 'created' : 'updated'
+      return { type, object, atMs: cluster.now, writer: writers[write.cause] }
+    })
+  }
+  return { take, stop }
+}
+
+/** Shortens a user name such as `system:serviceaccount:kube-system:job-controller` or `system:node:node-1`. */
+function formatWriter(user: string): string {
+  const parts = user.split(':')
+  if (parts[0] !== 'system') return user
+  return parts[1] === 'node' ? 'kubelet' : (parts.at(-1) ?? user)
+}

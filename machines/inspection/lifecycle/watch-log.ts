@@ -1,0 +1,103 @@
+/** Reads the versions of objects from the events of a watch on a real cluster. */
+import { formatObjectId } from '#api/assumptions/assumption'
+import { deepEqual } from '#base/collections/equality'
+import { parseTime } from '#base/time/time'
+import type { WatchEvent } from '#cluster/queries/watch'
+import type { ManagedFieldsEntry } from '#control-plane/kube-apiserver/managed-fields/entry'
+import type { Condition } from '#cluster/queries/views'
+import type { ApiObject } from '#protocol/objects'
+import type { ObjectVersion } from './history.ts'
+
+/** An event has neither a time nor a writer, so both are taken from what changed in the object. */
+export class WatchEventReader {
+  private readonly latest = new Map<string, ApiObject>()
+  /** A watch begins with an ADDED event for each existing object, which looks just like a creation. */
+  private isListing = true
+
+  /** Notes that the existing objects have all been listed. */
+  endList(): void {
+    this.isListing = false
+  }
+
+  /** Notes that the watch has ended, and that another may follow. */
+  restart(): void {
+    this.isListing = true
+    this.latest.clear()
+  }
+
+  /** Whether the event lists a known object again, as a new watch does. */
+  isRelisted({ type, object }: WatchEvent): boolean {
+    return type === 'ADDED' && this.findPrevious(object) !== undefined
+  }
+
+  read({ type, object }: WatchEvent): ObjectVersion {
+    const id = formatObjectId(object.kind, object.metadata)
+    const previous = this.findPrevious(object)
+    if (type !== 'ADDED') this.endList()
+    if (type === 'DELETED') {
+      this.latest.delete(id)
+      return { type: 'deleted', object }
+    }
+    this.latest.set(id, object)
+    if (previous !== undefined) return { type: 'updated', object, ...describeUpdate(previous, object) }
+    const atMs = findLatestTime([object.metadata.creationTimestamp])
+    if (type === 'ADDED' && !this.isListing)
+      return { type: 'created', object, atMs, writer: findOnlyManager(listManagers(object)) }
+    const times = [...listManagers(object).map(({ time }) => time), ...listConditions(object).map(getTransitionTime)]
+    const isUnchanged = (findLatestTime(times) ?? atMs) === atMs && !object.metadata.deletionTimestamp
+    return { type: 'existing', object, atMs: isUnchanged ? atMs : undefined }
+  }
+
+  private findPrevious({ kind, metadata }: ApiObject): ApiObject | undefined {
+    const previous = this.latest.get(formatObjectId(kind, metadata))
+    return previous?.metadata.uid === metadata.uid ? previous : undefined
+  }
+}
+
+function describeUpdate(previous: ApiObject, object: ApiObject): Pick<ObjectVersion, 'atMs' | 'writer'> {
+  const { deletionTimestamp, deletionGracePeriodSeconds } = object.metadata
+  if (deletionTimestamp && !previous.metadata.deletionTimestamp) {
+    const deadlineMs = findLatestTime([deletionTimestamp])
+    return { atMs: deadlineMs && deadlineMs - (deletionGracePeriodSeconds ?? 0) * 1_000 }
+  }
+  const managers = listManagers(object)
+  // A manager that only lost fields to another keeps its time.
+  const writers = listNew(managers, listManagers(previous), (entry) => [entry.manager, entry.subresource, entry.time])
+  const conditions = listNew(listConditions(object), listConditions(previous), (condition) => [
+    condition.type,
+    condition.lastTransitionTime,
+  ])
+  const atMs = findLatestTime(writers.map(({ time }) => time)) ?? findLatestTime(conditions.map(getTransitionTime))
+  if (writers.length > 0) return { atMs, writer: findOnlyManager(writers) }
+  // Times are in whole seconds, so a second write within one second leaves its entry's time as it was.
+  const newest = findLatestTime(managers.map(({ time }) => time))
+  const isBinding = getNodeName(object) !== getNodeName(previous)
+  const candidates = managers.filter(({ time }) => findLatestTime([time]) === newest)
+  const changed = listNew(candidates, listManagers(previous), (entry) => entry)
+  const statusOwners = deepEqual(getStatus(object), getStatus(previous))
+    ? []
+    : candidates.filter(({ fieldsV1 }) => fieldsV1?.['f:status'] !== undefined)
+  // A binding does not show in the managed fields.
+  const writer = isBinding ? undefined : findOnlyManager(changed.length > 0 ? changed : statusOwners)
+  return { atMs: writer === undefined ? atMs : newest, writer }
+}
+
+const listNew = <T>(items: readonly T[], previous: readonly T[], getKey: (item: T) => unknown): T[] =>
+  items.filter((item) => !previous.some((other) => deepEqual(getKey(other), getKey(item))))
+
+const findOnlyManager = ([first, ...others]: readonly ManagedFieldsEntry[]): string | undefined =>
+  others.every(({ manager }) => manager === first?.manager) ? first?.manager : undefined
+
+function findLatestTime(texts: readonly (string | null | undefined)[]): number | undefined {
+  const times = texts.map((text) => parseTime(String(text))).filter((time) => !Number.isNaN(time))
+  return times.length === 0 ? undefined : Math.max(...times)
+}
+
+/** A custom resource may have anything in place of a list. */
+const toList = <T>(value: unknown): T[] => (Array.isArray(value) ? value.filter(Boolean) : [])
+
+const getStatus = (object: ApiObject) => (object as { status?: { conditions?: unknown } }).status
+const getNodeName = (object: ApiObject) => (object as { spec?: { nodeName?: unknown } }).spec?.nodeName
+const getTransitionTime = ({ lastTransitionTime }: Condition) => lastTransitionTime
+const listConditions = (object: ApiObject) => toList<Condition>(getStatus(object)?.conditions)
+const listManagers = ({ metadata }: ApiObject) => toList<ManagedFieldsEntry>(metadata.managedFields)

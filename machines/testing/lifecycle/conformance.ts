@@ -1,0 +1,129 @@
+/** Checks changes of state against an XState machine. See docs/guides/lifecycles.md. */
+import type { AnyStateMachine, AnyStateNode, AnyTransitionDefinition } from 'xstate'
+import { UsageError } from '#cluster/usage-error'
+import type { StateChange } from '#inspection/lifecycle/history'
+import { ABSENT, NO_STATUS, type StateNames } from '#inspection/lifecycle/states'
+import { listStateNodes } from '#runtime/coverage'
+import type { DiagnosticInput } from '../engine/verdict.ts'
+
+/** A change that the machine does not allow. */
+export interface Violation {
+  /** Equal for all objects that make the same change, such as `went from Bound to Pending`. */
+  readonly summary: string
+  readonly diagnostic: DiagnosticInput
+}
+
+/** Reads a machine as a graph: a change is legal if any transition leads from the one state to the other. */
+export class ConformanceChecker {
+  /** The number of creations and transitions that were compared with the machine. */
+  checked = 0
+  readonly property: string
+  private readonly machine: AnyStateMachine
+  private readonly formatTime: (atMs: number) => string
+  /** The states without children, by key and by dotted path. */
+  private readonly states = new Map<string, AnyStateNode[]>()
+  /** The objects that have had a state. For them, `NoStatus` is a state like any other. */
+  private readonly started = new Set<string>()
+
+  /** @throws {UsageError} When `machine` is not a machine, or has parallel or history states. */
+  constructor(machine: AnyStateMachine, formatTime: (atMs: number) => string) {
+    if (machine?.root === undefined) throw new UsageError('a lifecycle must be the result of createMachine')
+    this.machine = machine
+    this.formatTime = formatTime
+    this.property = `conforms to ${machine.id}`
+    for (const node of listStateNodes(machine)) {
+      if (node.type === 'parallel' || node.type === 'history')
+        throw new UsageError(`${node.id} is a ${node.type} state, which a lifecycle cannot have; use plain states`)
+      if (node.type === 'compound') continue
+      for (const name of new Set([node.key, node.path.join('.')]))
+        this.states.set(name, [...(this.states.get(name) ?? []), node])
+    }
+  }
+
+  /** A remark if the machine has guards, which cannot be evaluated without events. */
+  get warning(): DiagnosticInput | undefined {
+    const { machine, property } = this
+    const transitions = listStateNodes(machine).flatMap((node) => [...listOwnTransitions(node).values()].flat())
+    if (transitions.every(({ guard }) => guard === undefined)) return undefined
+    return { kind: 'coverage', property, message: `the guards of ${machine.id} were not evaluated: each may be true` }
+  }
+
+  check(change: StateChange): Violation | undefined {
+    const { type, object, from, to } = change
+    if (type === 'existing' || type === 'created') this.started.delete(object)
+    const hasStarted = this.started.has(object)
+    const target = this.findState(to)
+    if (type === 'deleted') this.started.delete(object)
+    const isExempt = type === 'deleted' || (to[0] === NO_STATUS && !hasStarted)
+    if (target === undefined && isExempt) return undefined
+    if (type !== 'deleted') this.started.add(object)
+    if (from === undefined) return target === undefined ? this.describe(change, `is in state ${to[0]}`) : undefined
+    // An object that is deleted before it has a state has not entered the machine.
+    if (!hasStarted && type === 'deleted') return undefined
+    const source = this.findState(hasStarted ? from : [ABSENT])
+    // The change into an unknown state has been reported.
+    if (hasStarted && (source === undefined || source === target)) return undefined
+    this.checked++
+    const allowed = source === undefined ? [enter(this.machine.root)] : listSuccessors(source)
+    if (target !== undefined && allowed.includes(target)) return undefined
+    const summary = hasStarted
+      ? `went from ${formatState(from, source)} to ${formatState(to, target)}`
+      : `began in state ${formatState(to, target)}`
+    const names = allowed.map(({ key }) => key).join(', ') || 'no other state'
+    return this.describe(change, summary, hasStarted ? `After ${source?.key}: ${names}` : `At first: ${names}`)
+  }
+
+  /** @throws {UsageError} When the name is ambiguous. */
+  private findState(names: StateNames): AnyStateNode | undefined {
+    const name = names.find((candidate) => this.states.has(candidate))
+    const nodes = this.states.get(name ?? '') ?? []
+    if (nodes.length <= 1) return nodes[0]
+    const paths = nodes.map(({ path }) => path.join('.'))
+    if (paths.includes(name ?? '')) return nodes[paths.indexOf(name ?? '')]
+    throw new UsageError(`${this.machine.id} has several states named ${name}; rename one, or use ${paths.join(' or ')}`)
+  }
+
+  private describe({ object, to, writer, atMs }: StateChange, summary: string, allowed?: string): Violation {
+    const { machine, property } = this
+    const origin = [writer && `written by ${writer}`, atMs !== undefined && `at ${this.formatTime(atMs)}`]
+    const suffix = origin.some(Boolean) ? ` (${origin.filter(Boolean).join(' ')})` : ''
+    const keys = new Set([...this.states.values()].flat().map(({ key }) => key))
+    const isKnown = this.findState(to) !== undefined
+    const details = isKnown ? [allowed ?? ''] : [`It has no state ${to.join(' or ')}, only ${[...keys].join(', ')}`]
+    const message = `${object} ${summary}${suffix}, which ${machine.id} does not allow`
+    return { summary, diagnostic: { kind: 'always', property, object, message, details } }
+  }
+}
+
+const formatState = ([name]: StateNames, node: AnyStateNode | undefined): string => node?.key ?? name
+
+/** Returns the state without children in which the entry into a state ends. */
+function enter(node: AnyStateNode): AnyStateNode {
+  const [initial] = node.type === 'compound' ? node.initial.target : []
+  return initial === undefined ? node : enter(initial)
+}
+
+const listOwnTransitions = (node: AnyStateNode): Map<string, readonly AnyTransitionDefinition[]> =>
+  new Map<string, readonly AnyTransitionDefinition[]>([...node.transitions, ['', node.always ?? []]])
+
+/** As in XState, an unguarded transition hides the later and the inherited ones for the same event. */
+function listSuccessors(state: AnyStateNode): AnyStateNode[] {
+  // A final state at the top stops the machine.
+  if (state.type === 'final' && state.path.length === 1) return []
+  const successors = new Set<AnyStateNode>()
+  const handled = new Set<string>()
+  for (let node: AnyStateNode | undefined = state; node !== undefined; node = node.parent) {
+    for (const [event, transitions] of listOwnTransitions(node)) {
+      const canBeDone = state.type === 'final' && state.parent === node
+      if (event === `xstate.done.state.${node.id}` && !canBeDone) continue
+      if (transitions.length === 0 && event !== '') handled.add(event)
+      for (const { target = [], guard } of transitions) {
+        if (handled.has(event)) break
+        for (const each of target) successors.add(enter(each))
+        if (guard === undefined) handled.add(event)
+      }
+    }
+  }
+  successors.delete(state)
+  return [...successors]
+}

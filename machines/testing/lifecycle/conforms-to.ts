@@ -1,0 +1,39 @@
+/** The scenario condition `conformsTo`. */
+import type { AnyStateMachine } from 'xstate'
+import { formatDuration } from '#base/time/duration'
+import { parseOptions } from '#cluster/options/parse'
+import { StateTracker } from '#inspection/lifecycle/history'
+import { lifecycleOptionsSchema } from '#inspection/lifecycle/observe'
+import { watchVersions } from '#inspection/lifecycle/watch-cluster'
+import { RunEndedError } from '../engine/errors.ts'
+import type { TestRun } from '../engine/run.ts'
+import { ConformanceChecker } from './conformance.ts'
+
+/** Returns the function `conformsTo` of a run. It is an `always` condition over every stored revision. */
+export function createConformsTo(run: TestRun) {
+  let calls = 0
+  return (resource: string, machine: AnyStateMachine, options: unknown = {}): void => {
+    const { cluster } = run
+    const { state, namespace } = parseOptions(lifecycleOptionsSchema, options, 'conformsTo')
+    const resourceInfo = cluster.reader.resolve(resource)
+    const checker = new ConformanceChecker(machine, (atMs) => formatDuration(Math.round(atMs)))
+    const { property, warning } = checker
+    const tracker = new StateTracker(state)
+    const watch = watchVersions(cluster, resourceInfo, namespace)
+    const id = `${property} #${++calls}`
+    const scope = namespace === undefined ? '' : ` in namespace ${namespace}`
+    const message = `${property}: no ${resourceInfo.kind}${scope} appeared or changed its state, so nothing was checked`
+    if (warning !== undefined) run.report('warning', warning)
+    run.onFinish(() => {
+      watch.stop()
+      run.require(id, checker.checked > 0 ? undefined : { kind: 'coverage', property, message })
+    })
+    run.always(property, () => {
+      for (const change of watch.take().flatMap((version) => tracker.add(version))) {
+        const violation = checker.check(change)
+        if (violation !== undefined) throw new RunEndedError('failed', violation.diagnostic)
+      }
+      return true
+    })
+  }
+}
