@@ -150,6 +150,12 @@ import { networkClientMachine } from './node/workload/network/client.ts'
 import { trafficMachine } from './node/workload/network/traffic.ts'
 
 export { type MachineCatalogEntry, machineCatalog } from './catalogue.ts'
+export {
+  claimLifecycleMachine,
+  jobLifecycleMachine,
+  nodeLifecycleMachine,
+  podLifecycleMachine,
+} from './inspection/lifecycle/machines.ts'
 
 const getMachine = <M>(id: string): M => builtInMachines.find((machine) => machine.id === id) as M
 

@@ -50,12 +50,6 @@ export { type FaultCount, type FaultCoverage, formatFaultCoverage } from './sear
 export { type ExploreFaultsOptions, exploreFaults } from './search/systematic/explore-faults.ts'
 export type { SystematicFaultKind } from './search/systematic/writes.ts'
 export {
-  claimLifecycleMachine,
-  jobLifecycleMachine,
-  nodeLifecycleMachine,
-  podLifecycleMachine,
-} from '#inspection/lifecycle/machines'
-export {
   type Lifecycle,
   type LifecycleOptions,
   type ObservedTransition,

@@ -1,10 +1,14 @@
 /**
  * Runs every example scenario with random faults under many seeds. Failures are shrunk and printed with a replay command.
  */
+import { fileURLToPath } from 'node:url'
 import { createScenarioSetup, ScenarioRunner } from '#cli/input/run-scenario'
 import { formatFailure, formatRemarks, formatReplayCommands } from '#cli/output/verdict'
+import { podLifecycleMachine } from '#inspection/lifecycle/machines'
+import type { Scenario } from '#testing/scenario/scenario'
 import { runSearch } from '#testing/search/search'
 import { EXAMPLE_SCENARIOS, getScenarioPath, SOAK_OPTIONS } from '../integration/scenarios/fixtures.ts'
+import { lifecyclesScenario } from './lifecycles.ts'
 import { type SoakTotals, ThrottledLogger } from './outcome.ts'
 
 export interface ScenarioSoakOptions {
@@ -14,12 +18,32 @@ export interface ScenarioSoakOptions {
   readonly only: readonly string[] | undefined
 }
 
+const requirePodLifecycle = (scenario: Scenario): Scenario => ({
+  ...scenario,
+  body: (context) => {
+    context.conformsTo('pods', podLifecycleMachine)
+    return scenario.body(context)
+  },
+})
+
+const SOAKS = [
+  ...Object.entries(EXAMPLE_SCENARIOS).map(([name, scenario]) => ({
+    name,
+    scenario: { ...requirePodLifecycle(scenario), file: getScenarioPath(name) },
+    settings: SOAK_OPTIONS,
+  })),
+  {
+    name: 'lifecycles',
+    scenario: { ...lifecyclesScenario, file: fileURLToPath(new URL('lifecycles.ts', import.meta.url)) },
+    settings: { faults: 'all', every: '10s' } as const,
+  },
+]
+
 export function soakExampleScenarios(outcome: SoakTotals, { seeds, from, only }: ScenarioSoakOptions): void {
   const progress = new ThrottledLogger()
-  for (const [name, definition] of Object.entries(EXAMPLE_SCENARIOS)) {
+  for (const { name, scenario, settings } of SOAKS) {
     if (only !== undefined && !only.includes(name)) continue
-    const scenario = { ...definition, file: getScenarioPath(name) }
-    const options = { ...SOAK_OPTIONS, seeds, seed: from }
+    const options = { ...settings, seeds, seed: from }
     const runner = new ScenarioRunner(scenario, createScenarioSetup(scenario, {}, { kind: 'seeds', options }))
     const verdict = runner.withStrategy((search) => runSearch(search, (text) => progress.log(() => `${name}: ${text}`)))
     outcome.passed += verdict.coverage.runs - Number(!verdict.ok)

@@ -45,6 +45,12 @@ import { builtInMachines } from './catalogue.ts'
 ${[...imports].join('\n')}
 
 export { type MachineCatalogEntry, machineCatalog } from './catalogue.ts'
+export {
+  claimLifecycleMachine,
+  jobLifecycleMachine,
+  nodeLifecycleMachine,
+  podLifecycleMachine,
+} from './inspection/lifecycle/machines.ts'
 
 const getMachine = <M>(id: string): M => builtInMachines.find((machine) => machine.id === id) as M
 

@@ -8,6 +8,7 @@ export interface Condition {
   readonly status: string
   readonly reason?: string
   readonly message?: string
+  readonly lastTransitionTime?: string
 }
 
 /** Returns the status condition of the given type, or undefined if the object or condition is missing. */

@@ -1,0 +1,106 @@
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { conformCommand } from '#cli/commands/conform'
+import { drawCommand } from '#cli/commands/draw'
+import { createTempDirectory, runCliCommand } from '../helpers.ts'
+
+const directory = createTempDirectory()
+const write = (name: string, text: string): string => {
+  writeFileSync(join(directory, name), text)
+  return join(directory, name)
+}
+const at = (second: number) => `2026-01-01T00:00:${String(second).padStart(2, '0')}Z`
+const event = (type: string, phase?: string, { uid = 'a', name = 'logs', second = 0, manager = 'operator' } = {}) => ({
+  type,
+  object: {
+    apiVersion: 'example.com/v1',
+    kind: 'Bucket',
+    metadata: { name, namespace: 'shop', uid, creationTimestamp: at(0), managedFields: [{ manager, time: at(second) }] },
+    status: { phase, health: phase && `is ${phase}` },
+  },
+})
+const toLog = (events: readonly object[], indent = 0) =>
+  events.map((each) => `${JSON.stringify(each, undefined, indent)}\n`).join('')
+const MACHINE = write(
+  'bucket.json',
+  JSON.stringify({ id: 'bucket', initial: 'Pending', states: { Pending: { on: { provision: 'Ready' } }, Ready: {} } }),
+)
+const conform = (log: string, machine = MACHINE, ...flags: string[]) =>
+  runCliCommand(conformCommand(), machine, write('log.json', log), ...flags)
+const draw = (log: string, ...flags: string[]) =>
+  runCliCommand(drawCommand(), write('log.json', log), '--lifecycle', ...flags)
+
+const LEGAL = [event('ADDED', 'Pending'), event('MODIFIED', 'Ready', { second: 7 })]
+const BOOKMARK = { type: 'BOOKMARK', object: { kind: 'Bucket', metadata: { resourceVersion: '9' } } }
+const EXPIRED = { type: 'ERROR', object: { kind: 'Status', code: 410, message: 'too old resource version' } }
+
+test.each([
+  ['a legal history', LEGAL, 0, '1 transition in 2 events'],
+  ['a bookmark', [...LEGAL, BOOKMARK], 0, 'PASS'],
+  ['an object in mid-life', [event('ADDED', 'Ready', { name: 'old', uid: 'o' }), ...LEGAL], 0, 'PASS'],
+  ['a recreated name', [...LEGAL, event('DELETED', 'Ready'), event('ADDED', 'Pending', { uid: 'b' })], 0, 'PASS'],
+  ['an object without a status at first', [BOOKMARK, event('ADDED'), event('MODIFIED', 'Pending')], 0, 'PASS'],
+  ['a creation in a later state', [...LEGAL, event('ADDED', 'Ready', { uid: 'b' })], 1, 'began in state Ready'],
+  ['a status that is lost', [...LEGAL, event('MODIFIED')], 1, 'went from Ready to NoStatus'],
+  ['an unknown state at the start', [event('ADDED', 'Broken')], 1, 'is in state Broken'],
+  ['a phase named Deleted', [...LEGAL, event('MODIFIED', 'Deleted')], 1, 'went from Ready to Deleted'],
+  ['a failure before a gap', [...LEGAL, event('MODIFIED', 'Pending'), EXPIRED], 1, 'FAIL'],
+  ['an empty log', [], 2, 'has no objects'],
+  ['only the initial list', [event('ADDED', 'Ready')], 2, 'no Bucket that changed'],
+  ['a failed watch', [...LEGAL, EXPIRED, event('ADDED', 'Pending')], 2, ':3: the watch failed: too old'],
+  ['two watches', [...LEGAL, ...LEGAL], 2, ':3: another watch begins'],
+])('%s', async (_, events, code, text) => {
+  expect(await conform(toLog(events))).toMatchObject({ code, out: expect.stringContaining(text) })
+  expect(await conform(toLog(events, 4).replaceAll('\n', '\r\n'))).toMatchObject({ code })
+})
+
+test('an illegal transition names the object, the writer, the time and the line', async () => {
+  const { out } = await conform(toLog([...LEGAL, event('MODIFIED', 'Pending', { second: 9, manager: 'rogue' })]))
+  expect(out).toContain(`Bucket/shop/logs went from Ready to Pending (written by rogue at ${at(9)})`)
+  expect(out).toContain('log.json:3')
+})
+
+const INDENTED = toLog(LEGAL, 4).split('\n')
+const editLine = (line: number, text: string) => INDENTED.map((each, i) => (i + 1 === line ? text : each)).join('\n')
+
+test.each([
+  ['a truncated last line', toLog(LEGAL).slice(0, -9), ':2: truncated'],
+  ['a truncated line in the middle', `${toLog(LEGAL).slice(0, -9)}\n${toLog(LEGAL)}`, ':2: truncated'],
+  ['a truncated indented event', INDENTED.slice(0, 30).join('\n'), ':30: truncated'],
+  ['a malformed indented line', editLine(5, '  "kind": Bucket,'), ':5: truncated'],
+  ['a missing comma', editLine(5, '  "kind": "Bucket"'), ':5: truncated'],
+  ['objects without events', toLog([event('ADDED').object]), ':1: not a watch event'],
+  ['an object without a name', toLog([{ type: 'ADDED', object: {} }]), ':1: the object of this ADDED event'],
+])('%s is invalid input', async (_, log, text) => {
+  expect(await conform(log)).toMatchObject({ code: 2, out: '', err: expect.stringContaining(text) })
+})
+
+test('a field or a function names the state', async () => {
+  const source = `import { createMachine } from 'xstate'
+    export const state = (bucket) => bucket.status.health
+    export default createMachine({ initial: 'is Pending', states: { 'is Pending': { on: { a: 'is Ready' } }, 'is Ready': {} } })`
+  expect(await conform(toLog(LEGAL), write('health.ts', source))).toMatchObject({ code: 0 })
+  expect(await conform(toLog(LEGAL), MACHINE, '--state=status.health')).toMatchObject({ code: 1 })
+  expect(await conform(toLog(LEGAL), MACHINE, '--state=status.helth')).toMatchObject({ code: 2 })
+})
+
+test('a drawn edge has the writer, the count and the duration', async () => {
+  expect((await draw(toLog(LEGAL), 'buckets', '--format=mermaid')).out).toContain('operator ×1 after 7s')
+})
+
+test.each(['json', 'ts'])('the machine drawn as %s accepts its own history and no other', async (extension) => {
+  const machine = join(directory, `drawn.${extension}`)
+  const events = [...LEGAL, event('MODIFIED', '#v1.2'), event('DELETED', '#v1.2')]
+  await draw(toLog(events), 'bucket', '--out', machine)
+  expect(await conform(toLog(events), machine)).toMatchObject({ code: 0 })
+  expect(await conform(toLog([...LEGAL, event('MODIFIED', 'Pending')]), machine)).toMatchObject({ code: 1 })
+})
+
+test.each([
+  [LEGAL, 'pods', 'the log has no "pods"; use --lifecycle Bucket'],
+  [[event('ADDED', 'Ready')], 'buckets', 'never changed their state (Ready)'],
+  [[], 'buckets', 'has no buckets'],
+])('nothing to draw: case %#', async (events, kind, text) => {
+  expect(await draw(toLog(events), kind)).toMatchObject({ code: 2, err: expect.stringContaining(text) })
+})

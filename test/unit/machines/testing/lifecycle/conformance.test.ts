@@ -1,0 +1,175 @@
+import { describe, expect, test } from 'vitest'
+import { type AnyStateMachine, createMachine } from 'xstate'
+import { createCluster } from '#cluster/create'
+import { StateTracker } from '#inspection/lifecycle/history'
+import {
+  claimLifecycleMachine,
+  jobLifecycleMachine,
+  nodeLifecycleMachine,
+  podLifecycleMachine,
+} from '#inspection/lifecycle/machines'
+import { observeLifecycle } from '#inspection/lifecycle/observe'
+import { getStateNames } from '#inspection/lifecycle/states'
+import type { ApiObject } from '#protocol/objects'
+import { ConformanceChecker } from '#testing/lifecycle/conformance'
+import { runScenario, type ScenarioBody, scenario } from '#testing/scenario/scenario'
+
+/** Whether a machine allows an object to go from one state to another. */
+function allows(machine: AnyStateMachine, from: string, to: string): boolean {
+  const tracker = new StateTracker(({ apiVersion }) => apiVersion)
+  const checker = new ConformanceChecker(machine, String)
+  const inState = (apiVersion: string) => ({ apiVersion, kind: 'Thing', metadata: { name: 'a' } })
+  const changes = [
+    ...(from === 'Absent' ? [] : tracker.add({ type: 'existing', object: inState(from) })),
+    ...(to === 'Deleted'
+      ? tracker.add({ type: 'deleted', object: inState(from) })
+      : tracker.add({ type: from === 'Absent' ? 'created' : 'updated', object: inState(to) })),
+  ]
+  return changes.every((change) => checker.check(change) === undefined)
+}
+
+const NODE_STATES = 'NotReady Ready Unknown Deleted'
+const JOB_ENDINGS = 'SuccessCriteriaMet FailureTarget Complete Failed Deleted'
+
+test.each<[string, AnyStateMachine, Record<string, string>]>([
+  [
+    'pod',
+    podLifecycleMachine,
+    {
+      Absent: 'Unscheduled Starting',
+      Unscheduled: 'Starting Terminating Deleted',
+      Starting: 'Running Terminating Succeeded Failed Deleted',
+      Running: 'Starting Terminating Succeeded Failed Deleted',
+      Terminating: 'Succeeded Failed Deleted',
+      Succeeded: 'Deleted',
+      Failed: 'Deleted',
+    },
+  ],
+  [
+    'node',
+    nodeLifecycleMachine,
+    {
+      Absent: 'NoStatus NotReady Ready',
+      NoStatus: NODE_STATES,
+      NotReady: 'Ready Unknown Deleted',
+      Ready: 'NotReady Unknown Deleted',
+      Unknown: 'NotReady Ready Deleted',
+    },
+  ],
+  [
+    'job',
+    jobLifecycleMachine,
+    {
+      Absent: 'Pending',
+      Pending: `Running Suspended ${JOB_ENDINGS}`,
+      Running: `Suspended ${JOB_ENDINGS}`,
+      Suspended: `Running ${JOB_ENDINGS}`,
+      SuccessCriteriaMet: 'Complete Deleted',
+      FailureTarget: 'Failed Deleted',
+      Complete: 'Deleted',
+      Failed: 'Deleted',
+    },
+  ],
+  [
+    'claim',
+    claimLifecycleMachine,
+    {
+      Absent: 'Pending',
+      Pending: 'Bound Lost Terminating Deleted',
+      Bound: 'Lost Terminating Deleted',
+      Lost: 'Bound Terminating Deleted',
+      Terminating: 'Deleted',
+    },
+  ],
+])('the %s lifecycle allows exactly these transitions', (_, machine, expected) => {
+  const [, ...states] = Object.keys(expected)
+  const listAllowed = (from: string) =>
+    [...states, ...(from === 'Absent' ? [] : ['Deleted'])].filter((to) => to !== from && allows(machine, from, to))
+  expect(Object.fromEntries(Object.keys(expected).map((from) => [from, listAllowed(from).join(' ')]))).toEqual(expected)
+})
+
+test("a child's transition hides its parent's, and onDone needs a final child", () => {
+  const machine = createMachine({
+    initial: 'Up',
+    states: {
+      Up: {
+        initial: 'A',
+        states: { A: { on: { stop: 'B' } }, B: {}, C: { type: 'final' } },
+        on: { stop: 'Down' },
+        onDone: 'Done',
+      },
+      Down: {},
+      Done: {},
+    },
+  })
+  expect([allows(machine, 'A', 'Down'), allows(machine, 'B', 'Down')]).toEqual([false, true])
+  expect([allows(machine, 'B', 'Done'), allows(machine, 'C', 'Done')]).toEqual([false, true])
+})
+
+test.each([
+  [{ phase: 'Lit', conditions: [{ type: 'Ready', status: 'True' }] }, 'Lit'],
+  [{ conditions: ['Synced', 'Ready'].map((type) => ({ type, status: 'True' })) }, 'Ready+Synced'],
+  [{ conditions: [{ type: 'Ready', status: 'False' }] }, 'NotReady'],
+  [{ conditions: null }, 'NoStatus'],
+])('a custom resource with the status %j is %s', (status, name) => {
+  const object = { apiVersion: 'example.com/v1', kind: 'Pod', metadata: { name: 'a' }, status }
+  expect(getStateNames(object as ApiObject)).toEqual([name])
+})
+
+describe('in a cluster', () => {
+  const booted = createCluster({ nodes: 1 })
+  const POD = '{apiVersion: v1, kind: Pod, metadata: {name: web}, spec: {containers: [{name: web, image: nginx}]}}'
+  const judge = (body: ScenarioBody) =>
+    runScenario(scenario('lifecycle', {}, body), { cluster: booted.fork(), stableFor: '15s' })
+  const phases = (on: object) =>
+    createMachine({ id: 'phases', initial: 'Pending', states: { Pending: { on }, Running: {} } })
+
+  test('an observed machine accepts the same run, in which a name is used twice', () => {
+    const play = ({ apply, run, kubectl }: Pick<typeof booted, 'apply' | 'run' | 'kubectl'>) => {
+      apply(POD)
+      run('10s')
+      kubectl.delete('pod/web')
+      run('35s')
+      apply(POD)
+    }
+    let machine: AnyStateMachine = podLifecycleMachine
+    judge((context) => {
+      const lifecycle = observeLifecycle(context.cluster, 'pods', { namespace: 'default' })
+      play(context)
+      expect(lifecycle.transitions).toContainEqual(expect.objectContaining({ to: 'Created', count: 2 }))
+      expect(lifecycle.transitions).toContainEqual(expect.objectContaining({ to: 'Scheduled', writer: 'kube-scheduler' }))
+      machine = lifecycle.machine
+    })
+    expect(machine.id).toBe('Pod lifecycle')
+    const verdict = judge((context) => {
+      context.conformsTo('pods', machine, { namespace: 'default' })
+      context.conformsTo('pods', podLifecycleMachine)
+      context.conformsTo('pods', phases({ start: 'Running' }))
+      play(context)
+    })
+    expect(verdict).toMatchObject({ status: 'passed', coverage: { conditions: 3 } })
+  })
+
+  test('an illegal transition after the body fails, with its object and writer', () => {
+    const { failures } = judge(({ conformsTo, apply }) => {
+      conformsTo('pods', phases({}))
+      apply(POD)
+    })
+    const message = expect.stringMatching(/from Pending to Running \(written by kubelet at [\d.]+s\)/)
+    expect(failures).toMatchObject([{ object: 'Pod/default/web', message }])
+  })
+
+  test.each([
+    ['no object', 'jobs', {}],
+    ['no change', 'nodes', {}],
+    ['another namespace', 'pods', { namespace: 'shop' }],
+    ['no state', 'pods', { state: () => undefined }],
+  ])('%s is inconclusive', (_, resource, options) => {
+    const { status } = judge(({ conformsTo, apply }) => {
+      conformsTo('pods', podLifecycleMachine)
+      conformsTo(resource, resource === 'nodes' ? nodeLifecycleMachine : podLifecycleMachine, options)
+      apply(POD)
+    })
+    expect(status).toBe('inconclusive')
+  })
+})
