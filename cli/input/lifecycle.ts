@@ -34,7 +34,8 @@ export async function loadLifecycle(
     lifecycle ??= new ObservedLifecycle(version.object.kind)
     for (const change of tracker.add(version)) lifecycle.add(change)
   }
-  if (lifecycle === undefined) throw new InvalidInputError(`the history has no ${resource}, so there is nothing to draw`)
+  if (lifecycle === undefined)
+    throw new InvalidInputError(`the history has no ${resource}, so there is nothing to draw`)
   if (lifecycle.transitions.some(({ from, to }) => from !== ABSENT || to !== NO_STATUS)) return lifecycle
   const states = Object.keys(lifecycle.config.states).filter((name) => name !== ABSENT)
   const advice = states.includes(NO_STATUS) ? '. If neither a phase nor conditions show the state, use --state' : ''
@@ -47,8 +48,13 @@ function readTrace(resource: string, trace: ClusterTrace): ObjectVersion[] {
   const info =
     findResourceByAlias(profile, resource) ?? traced.find((each) => listAliases(each).includes(resource.toLowerCase()))
   if (info !== undefined) return listTracedVersions(trace, info.name)
-  const nearest = findNearestName(resource, [...traced, ...Object.values(profile.resources)].map(({ plural }) => plural))
-  throw new InvalidInputError(`unknown kind "${resource}", or the run has none of its objects; did you mean ${nearest}?`)
+  const nearest = findNearestName(
+    resource,
+    [...traced, ...Object.values(profile.resources)].map(({ plural }) => plural),
+  )
+  throw new InvalidInputError(
+    `unknown kind "${resource}", or the run has none of its objects; did you mean ${nearest}?`,
+  )
 }
 
 const listAliases = ({ name, plural, kind, shortNames = [] }: ResourceInfo): string[] => [
@@ -64,7 +70,8 @@ async function* readLogs(resource: string, files: readonly string[]): AsyncGener
   let hasMatched = false
   for (const file of files) {
     for await (const entry of readWatchLog(file)) {
-      if ('gap' in entry) printErrorLine(`${formatLogName(file)}:${entry.line}: ${entry.gap}; transitions may be missing`)
+      if ('gap' in entry)
+        printErrorLine(`${formatLogName(file)}:${entry.line}: ${entry.gap}; transitions may be missing`)
       else if (entry.version.object.kind === builtInKind || isNamedBy(resource, entry.version.object)) {
         hasMatched = true
         yield entry.version

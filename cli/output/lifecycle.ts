@@ -4,5 +4,7 @@ import { filterJson } from './filter.ts'
 
 export function renderLifecycleMachine({ config }: ObservedLifecycle, format: 'json' | 'ts'): string {
   const json = filterJson(config, 2)
-  return format === 'json' ? `${json}\n` : `import { createMachine } from 'xstate'\n\nexport default createMachine(${json})\n`
+  return format === 'json'
+    ? `${json}\n`
+    : `import { createMachine } from 'xstate'\n\nexport default createMachine(${json})\n`
 }

@@ -6,6 +6,13 @@
 
 export type { CheckSettings, ExperimentName, ManifestProperty, Suppression } from '#cluster/options/check-settings'
 export type { FaultProfile } from '#faults/random'
+export {
+  type Lifecycle,
+  type LifecycleOptions,
+  type ObservedTransition,
+  observeLifecycle,
+} from '#inspection/lifecycle/observe'
+export type { StateFunction } from '#inspection/lifecycle/states'
 export type { FindingCause } from './check/causes.ts'
 export { type CheckManifestsOptions, checkManifests } from './check/check-manifests.ts'
 export type * from './check/types.ts'
@@ -49,10 +56,3 @@ export { type CheckScenarioOptions, checkScenario } from './search/seeds.ts'
 export { type FaultCount, type FaultCoverage, formatFaultCoverage } from './search/systematic/coverage.ts'
 export { type ExploreFaultsOptions, exploreFaults } from './search/systematic/explore-faults.ts'
 export type { SystematicFaultKind } from './search/systematic/writes.ts'
-export {
-  type Lifecycle,
-  type LifecycleOptions,
-  type ObservedTransition,
-  observeLifecycle,
-} from '#inspection/lifecycle/observe'
-export type { StateFunction } from '#inspection/lifecycle/states'

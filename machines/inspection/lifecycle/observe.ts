@@ -104,14 +104,20 @@ export class ObservedLifecycle implements Lifecycle {
 
 function toStateConfig(name: string, edges: readonly Edge[]) {
   const outgoing = edges.filter(({ from }) => from === name)
-  if (outgoing.length === 0) return name === DELETED ? { type: 'final' as const } : {}
   const toTransition = (to: string) => ({
-    // XState reads a dot in a target as a step of a path, and `#` as the start of an id.
-    target: to.replaceAll(/[.#\\]/g, '\\$&'),
+    target: needsId(to) ? `#${toId(to)}` : to,
     meta: { label: outgoing.flatMap((edge) => (edge.to === to ? edge.label : [])).join('; ') },
   })
-  return { on: Object.fromEntries(outgoing.map(({ to }) => [to, toTransition(to)])) }
+  return {
+    ...(needsId(name) && { id: toId(name) }),
+    ...(outgoing.length > 0 && { on: Object.fromEntries(outgoing.map(({ to }) => [to, toTransition(to)])) }),
+    ...(outgoing.length === 0 && name === DELETED && { type: 'final' as const }),
+  }
 }
+
+/** XState reads a dot in a target as a step of a path, and `#` as the start of an id. */
+const needsId = (name: string): boolean => /[.#\\]/.test(name)
+const toId = (name: string): string => encodeURIComponent(name).replaceAll('.', '%2E')
 
 const formatLabel = ({ writer, count, medianMs }: ObservedTransition): string =>
   [writer, `×${count}`, medianMs !== undefined && `after ${formatRoundedDuration(medianMs)}`].filter(Boolean).join(' ')

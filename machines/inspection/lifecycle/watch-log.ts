@@ -2,9 +2,9 @@
 import { formatObjectId } from '#api/assumptions/assumption'
 import { deepEqual } from '#base/collections/equality'
 import { parseTime } from '#base/time/time'
+import type { Condition } from '#cluster/queries/views'
 import type { WatchEvent } from '#cluster/queries/watch'
 import type { ManagedFieldsEntry } from '#control-plane/kube-apiserver/managed-fields/entry'
-import type { Condition } from '#cluster/queries/views'
 import type { ApiObject } from '#protocol/objects'
 import type { ObjectVersion } from './history.ts'
 

@@ -80,7 +80,9 @@ export class ConformanceChecker {
     if (nodes.length <= 1) return nodes[0]
     const paths = nodes.map(({ path }) => path.join('.'))
     if (paths.includes(name ?? '')) return nodes[paths.indexOf(name ?? '')]
-    throw new UsageError(`${this.machine.id} has several states named ${name}; rename one, or use ${paths.join(' or ')}`)
+    throw new UsageError(
+      `${this.machine.id} has several states named ${name}; rename one, or use ${paths.join(' or ')}`,
+    )
   }
 
   private describe({ object, to, writer, atMs }: StateChange, summary: string, allowed?: string): Violation {

@@ -120,6 +120,37 @@ const PATHS: readonly Case[] = [
   },
 ]
 
+const BUCKET = {
+  'bucket.json': JSON.stringify({ initial: 'Empty', states: { Empty: { on: { fill: 'Full' } }, Full: {} } }),
+  'watch.json': [
+    { type: 'ADDED', status: { phase: 'Empty', level: 'Full' } },
+    { type: 'MODIFIED', status: { phase: 'Full', level: 'Empty' } },
+  ]
+    .map(({ type, status }) => JSON.stringify({ type, object: { kind: 'Bucket', metadata: { name: 'a' }, status } }))
+    .join('\n'),
+}
+
+const LIFECYCLES: readonly Case[] = [
+  { command: 'conform bucket.json watch.json', files: BUCKET, effect: prints(/^PASS {2}1 transition/) },
+  {
+    command: 'conform bucket.json watch.json',
+    files: BUCKET,
+    exitCode: 1,
+    flags: {
+      '--json': ({ json }) => expect(json.coverage.events).toBe(2),
+      '--state=status.level': ({ json }) => expect(json.failures[0].message).toContain('from Full to Empty'),
+    },
+  },
+  {
+    command: 'draw watch.json --format=json',
+    files: BUCKET,
+    flags: {
+      '--lifecycle=buckets': ({ json }) => expect(json.id).toBe('Bucket lifecycle'),
+      '--state=status.level': ({ json }) => expect(json.states.Full.on).toHaveProperty('Empty'),
+    },
+  },
+]
+
 const MACHINES: readonly Case[] = [
   { command: 'machines', effect: prints(/^replicaset +kube-controller-manager +\d+ states/m) },
   {
@@ -128,4 +159,4 @@ const MACHINES: readonly Case[] = [
   },
 ]
 
-export const DIAGRAM_CASES: readonly Case[] = [...DRAW, ...PATHS, ...MACHINES]
+export const DIAGRAM_CASES: readonly Case[] = [...DRAW, ...PATHS, ...LIFECYCLES, ...MACHINES]

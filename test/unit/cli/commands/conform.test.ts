@@ -16,7 +16,13 @@ const event = (type: string, phase?: string, { uid = 'a', name = 'logs', second 
   object: {
     apiVersion: 'example.com/v1',
     kind: 'Bucket',
-    metadata: { name, namespace: 'shop', uid, creationTimestamp: at(0), managedFields: [{ manager, time: at(second) }] },
+    metadata: {
+      name,
+      namespace: 'shop',
+      uid,
+      creationTimestamp: at(0),
+      managedFields: [{ manager, time: at(second) }],
+    },
     status: { phase, health: phase && `is ${phase}` },
   },
 })

@@ -122,7 +122,11 @@ describe('in a cluster', () => {
   const judge = (body: ScenarioBody) =>
     runScenario(scenario('lifecycle', {}, body), { cluster: booted.fork(), stableFor: '15s' })
   const phases = (on: object) =>
-    createMachine({ id: 'phases', initial: 'Pending', states: { Pending: { on }, Running: {} } })
+    createMachine({
+      id: 'phases',
+      initial: 'Pending',
+      states: { Pending: { on }, Running: { on: { exit: 'Succeeded' } }, Succeeded: {} },
+    })
 
   test('an observed machine accepts the same run, in which a name is used twice', () => {
     const play = ({ apply, run, kubectl }: Pick<typeof booted, 'apply' | 'run' | 'kubectl'>) => {
@@ -137,7 +141,9 @@ describe('in a cluster', () => {
       const lifecycle = observeLifecycle(context.cluster, 'pods', { namespace: 'default' })
       play(context)
       expect(lifecycle.transitions).toContainEqual(expect.objectContaining({ to: 'Created', count: 2 }))
-      expect(lifecycle.transitions).toContainEqual(expect.objectContaining({ to: 'Scheduled', writer: 'kube-scheduler' }))
+      expect(lifecycle.transitions).toContainEqual(
+        expect.objectContaining({ to: 'Scheduled', writer: 'kube-scheduler' }),
+      )
       machine = lifecycle.machine
     })
     expect(machine.id).toBe('Pod lifecycle')
