@@ -12,8 +12,11 @@ import { drawStatechart, STATECHART_FORMATS } from '#runtime/diagrams/statechart
 import { InvalidInputError } from '../errors.ts'
 import { applyManifestInput } from '../input/apply-manifests.ts'
 import { withConfig } from '../input/config.ts'
+import { loadLifecycle } from '../input/lifecycle.ts'
 import { loadMachine } from '../input/machine.ts'
 import { loadManifestPaths } from '../input/manifests.ts'
+import { createStateOption } from '../input/state-function.ts'
+import { isWatchLog } from '../input/watch-log.ts'
 import { runInputAndRecordTrace } from '../inspector/run-input.ts'
 import {
   CLUSTER_FLAG_NAMES,
@@ -25,12 +28,13 @@ import {
 } from '../options.ts'
 import { writeOutputFile } from '../output/files.ts'
 import { type OutputFormat } from '../output/filter.ts'
+import { renderLifecycleMachine } from '../output/lifecycle.ts'
 import { assertSafeOutputs } from '../output/overwrite.ts'
 import { renderStatechartHtml, renderStatechartReference } from '../output/statechart-pages.ts'
 import { printDocument } from '../output/terminal.ts'
 import { PACKAGE_ROOT } from '../package-root.ts'
 
-const FORMATS = [...STATECHART_FORMATS, 'html'] as const
+const FORMATS = [...STATECHART_FORMATS, 'html', 'ts'] as const
 type Format = (typeof FORMATS)[number]
 const EXTENSIONS: Record<Format, string> = {
   svg: '.svg',
@@ -39,6 +43,7 @@ const EXTENSIONS: Record<Format, string> = {
   plantuml: '.puml',
   json: '.json',
   html: '.html',
+  ts: '.ts',
 }
 
 const defineCommand = () =>
@@ -73,6 +78,14 @@ const defineCommand = () =>
         'detail',
       ]),
     )
+    .optionsGroup('Lifecycles:')
+    .addOption(
+      new Option(
+        '--lifecycle <kind>',
+        'draw the states that the objects of a kind went through, in a run or a watch log; json and ts are XState machines',
+      ).conflicts(['all', 'focus', 'depth', 'detail', 'overlay', 'sequence', 'architecture']),
+    )
+    .addOption(createStateOption())
     .optionsGroup('Runs:')
     .addOption(
       new Option('--sequence', 'draw the messages between components').conflicts([
@@ -114,6 +127,8 @@ type DrawFlags = ReturnType<ReturnType<typeof defineCommand>['opts']>
 export const drawCommand = () =>
   defineCommand().action(async (inputs, flags, command) => {
     rejectIgnoredFlags(command, flags)
+    if (flags.lifecycle !== undefined && inputs.some(isWatchLog))
+      rejectFlags(command, CLUSTER_FLAG_NAMES, 'does not apply to a watch log')
     if (flags.all && inputs.length > 0) throw new InvalidInputError('name one machine, or use --all, but not both')
     if (flags.all) return drawAllMachines(flags)
     assertSafeOutputs({ out: flags.out }, [...inputs, ...(flags.overlay ?? [])])
@@ -123,19 +138,21 @@ export const drawCommand = () =>
       throw new InvalidInputError(
         `cannot draw a ${extension} file; use ${Object.values(EXTENSIONS).join(', ')}, or --format`,
       )
-    const diagram =
-      flags.sequence || flags.architecture
-        ? await drawRun(inputs, format, flags)
-        : await drawMachine(await findMachine(inputs), format, flags)
+    const diagram = await drawInputs(inputs, format, flags)
     if (flags.out === undefined) printDocument(diagram, getSyntax(format))
     else writeOutputFile(flags.out, diagram, getSyntax(format))
   })
 
-function rejectIgnoredFlags(command: CommandUnknownOpts, { all, overlay, sequence, architecture }: DrawFlags): void {
+function rejectIgnoredFlags(
+  command: CommandUnknownOpts,
+  { all, lifecycle, overlay, sequence, architecture }: DrawFlags,
+): void {
   if (!all) rejectFlags(command, ['pages'], 'needs --all')
   if (!overlay) rejectFlags(command, ['actor'], 'needs --overlay')
-  const hasRun = overlay || sequence || architecture
-  if (!hasRun) rejectFlags(command, CLUSTER_FLAG_NAMES, 'needs a run: --overlay, --sequence or --architecture')
+  if (lifecycle === undefined) rejectFlags(command, ['state'], 'needs --lifecycle')
+  const hasRun = lifecycle !== undefined || overlay || sequence || architecture
+  if (!hasRun)
+    rejectFlags(command, CLUSTER_FLAG_NAMES, 'needs a run: --overlay, --lifecycle, --sequence or --architecture')
 }
 
 function getSyntax(format: Format): OutputFormat | 'html' {
@@ -146,7 +163,16 @@ function getSyntax(format: Format): OutputFormat | 'html' {
 const loadTrace = async (inputs: readonly string[], flags: DrawFlags) =>
   new ClusterTrace().append(await runInputAndRecordTrace(inputs, toClusterOptions(flags)))
 
+async function drawInputs(inputs: readonly string[], format: Format, flags: DrawFlags): Promise<string> {
+  if (flags.sequence || flags.architecture) return drawRun(inputs, format, flags)
+  if (flags.lifecycle === undefined) return drawMachine(await findMachine(inputs), format, flags)
+  const lifecycle = await loadLifecycle(flags.lifecycle, inputs, flags.state, () => loadTrace(inputs, flags))
+  if (format === 'json' || format === 'ts') return renderLifecycleMachine(lifecycle, format)
+  return drawMachine(lifecycle.machine, format, flags)
+}
+
 async function drawMachine(machine: AnyStateMachine, format: Format, flags: DrawFlags): Promise<string> {
+  if (format === 'ts') throw new InvalidInputError('the format ts needs --lifecycle')
   const overlay =
     flags.overlay && createStatechartRunOverlay(await loadTrace(flags.overlay, flags), machine.id, flags.actor)
   return format === 'html'
