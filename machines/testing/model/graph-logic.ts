@@ -6,38 +6,33 @@ import {
   createMachine,
   type EventObject,
 } from 'xstate'
+import { deepEqual } from '#base/collections/equality'
 import { UsageError } from '#cluster/usage-error'
 import { formatStateValue } from '#runtime/inspect/state'
 import { ACTOR_START_EVENT } from '#runtime/trace'
 import { type ModelGraph, serializeValue } from './search.ts'
-import { type ModelEvent, type ModelNode, toModelEvent } from './step.ts'
+import { type ModelEvent, type ModelNode, type Stimulus, toModelEvent } from './step.ts'
+import { hasFields, summarizeEvent } from './written-events.ts'
 
+interface Edge {
+  readonly key: string
+  readonly event: ModelEvent
+  readonly target: ModelNode
+}
 interface Vertex {
   readonly key: string
-  readonly edges: ReadonlyMap<string, { readonly event: ModelEvent; readonly target: ModelNode }>
+  readonly node: ModelNode
+  readonly edges: ReadonlyMap<string, Edge>
 }
 
 export function createGraphLogic(machine: AnyStateMachine, graph: ModelGraph) {
   const [root] = [...graph.keys()] as [ModelNode]
-  const snapshots = new Map<ModelNode, AnyMachineSnapshot>()
-  const vertices = new Map<AnyMachineSnapshot, Vertex>()
-  // Recorded payloads can contain whole caches, so they are numbered instead of serialized.
-  const eventKeys = new Map<EventObject, string>()
-  const serializeEvent = (event: EventObject): string => eventKeys.get(event) ?? serializeValue(event)
-  for (const [node, outgoing] of graph) {
-    const edges = outgoing.map(({ step: { stimulus }, target }) => {
-      const event = toModelEvent(stimulus)
-      if (stimulus.delivery) eventKeys.set(event, `${event.type} #${eventKeys.size}`)
-      return [serializeEvent(event), { event, target }] as const
-    })
-    // Nodes that differ only in pending timers can share a snapshot, so each gets a copy.
-    const snapshot = { ...node.snapshot }
-    if (outgoing.some(({ step }) => step.parent === undefined))
-      snapshot._nodes = [...snapshot._nodes, createStartState()]
-    snapshots.set(node, snapshot)
-    vertices.set(snapshot, { key: `${formatStateValue(snapshot.value)} #${vertices.size}`, edges: new Map(edges) })
-  }
-  const knownEvents = new Set([...vertices.values()].flatMap(({ edges }) => [...edges.keys()]))
+  const isRecorded = root.stimulus.delivery !== undefined
+  const { snapshots, vertices, eventKeys } = indexGraph(graph, isRecorded)
+  const getEventKey = (event: EventObject): string => eventKeys.get(event) ?? serializeValue(event)
+  const allEdges = [...vertices.values()].flatMap(({ edges }) => [...edges.values()])
+  const knownEvents = new Set(allEdges.map(({ key }) => key))
+  const isWritten = (event: EventObject): boolean => isRecorded && !eventKeys.has(event)
   const getVertex = (snapshot: AnyMachineSnapshot): Vertex => {
     const vertex = vertices.get(snapshot)
     if (vertex === undefined)
@@ -46,27 +41,115 @@ export function createGraphLogic(machine: AnyStateMachine, graph: ModelGraph) {
       )
     return vertex
   }
+  // `getPathsFromEvents` finds an edge by `serializeEvent`, which gets no state. It is the one serialized just before.
+  let current: Vertex | undefined
+  let lastTried: EventObject | undefined
   const logic: AnyStateMachine = Object.assign(Object.create(machine), {
     root: hideTimersAndActors(machine.root),
-    getInitialSnapshot: () => snapshots.get(root),
-    transition(snapshot: AnyMachineSnapshot, event: EventObject) {
-      const key = serializeEvent(event)
-      if (!knownEvents.has(key) && Object.keys(event).length > 1)
-        throw new UsageError(
-          `${machine.id}: this "${event.type}" event is not part of the model; pass it to createMachineModel in "events"`,
-        )
-      const edge = getVertex(snapshot).edges.get(key)
-      return edge === undefined ? snapshot : snapshots.get(edge.target)
+    getInitialSnapshot() {
+      current = undefined
+      return snapshots.get(root)
+    },
+    transition(snapshot: AnyMachineSnapshot | undefined, event: EventObject) {
+      if (snapshot === undefined) return undefined
+      const vertex = getVertex(snapshot)
+      lastTried = event
+      const edge = isWritten(event) ? findWrittenEdge(vertex, event) : vertex.edges.get(getEventKey(event))
+      if (edge !== undefined) return snapshots.get(edge.target)
+      // A test model's `getPathsFromEvents` drops the options. It rejects a step that has no target.
+      if (isWritten(event) && current !== vertex) return undefined
+      if (Object.keys(event).length === 1 || knownEvents.has(getEventKey(event))) return snapshot
+      if (isRecorded && allEdges.some((other) => hasFields(other.event, event))) return snapshot
+      throw new UsageError(
+        `${machine.id}: this "${event.type}" event is not part of the model; pass it to createMachineModel in "events"`,
+      )
     },
   })
   const options = {
     input: (root.stimulus.event as ModelEvent)['input'],
     events: (snapshot: AnyMachineSnapshot) => [...getVertex(snapshot).edges.values()].map(({ event }) => event),
-    serializeState: (snapshot: AnyMachineSnapshot) => getVertex(snapshot).key,
-    serializeEvent,
+    serializeState(snapshot: AnyMachineSnapshot, ...eventAndSource: unknown[]) {
+      // A traversal also passes the previous snapshot. The report of a failed test does not.
+      current = eventAndSource.length === 2 ? getVertex(snapshot) : undefined
+      return getVertex(snapshot).key
+    },
+    serializeEvent(event: EventObject) {
+      const wasTried = event === lastTried
+      lastTried = undefined
+      if (wasTried || current === undefined || !isWritten(event)) return getEventKey(event)
+      return (findWrittenEdge(current, event) ?? rejectWrittenEvent(machine, current, event)).key
+    },
   }
-  return { logic, options, root }
+  /** Returns the recorded event that led to the state of a path's step, whose own event may be hand-written. */
+  const findStimulus = ({ state }: { readonly state?: AnyMachineSnapshot }): Stimulus | undefined => {
+    const node = isRecorded ? state && vertices.get(state)?.node : undefined
+    return node === root ? undefined : node?.stimulus
+  }
+  // Without options, `getPathsFromEvents` then tells snapshots apart by their names instead of their whole contexts.
+  return { logic: isRecorded ? hideKey(logic, '__xstatenode') : logic, options, root, findStimulus }
 }
+
+function indexGraph(graph: ModelGraph, isRecorded: boolean) {
+  const snapshots = new Map<ModelNode, AnyMachineSnapshot>()
+  const vertices = new Map<AnyMachineSnapshot, Vertex>()
+  // Recorded payloads can contain whole caches, so they are numbered instead of serialized.
+  const eventKeys = new Map<EventObject, string>()
+  for (const [node, outgoing] of graph) {
+    const edges = outgoing.map(({ step: { stimulus }, target }): Edge => {
+      const event = toModelEvent(stimulus)
+      if (isRecorded) eventKeys.set(event, `${event.type} #${eventKeys.size}`)
+      return { key: eventKeys.get(event) ?? serializeValue(event), event, target }
+    })
+    // Nodes that differ only in pending timers can share a snapshot, so each gets a copy.
+    const copy = { ...node.snapshot }
+    if (outgoing.some(({ step }) => step.parent === undefined)) copy._nodes = [...copy._nodes, createStartState()]
+    const snapshot = isRecorded ? withTestName(copy, formatTestName(node, vertices.size)) : copy
+    snapshots.set(node, snapshot)
+    const key = `${formatStateValue(snapshot.value)} #${vertices.size}`
+    vertices.set(snapshot, { key, node, edges: new Map(edges.map((edge) => [edge.key, edge])) })
+  }
+  return { snapshots, vertices, eventKeys }
+}
+
+/** A model with recorded payloads is a tree, so the target of an edge holds its event. */
+function findWrittenEdge({ edges }: Vertex, written: EventObject): Edge | undefined {
+  const all = [...edges.values()]
+  const exact = all.find(({ target }) => deepEqual(target.stimulus.written, written))
+  return exact ?? all.find(({ event }) => hasFields(event, written))
+}
+
+function rejectWrittenEvent({ id }: AnyStateMachine, { node, edges }: Vertex, written: EventObject): never {
+  const known = [...new Set([...edges.values()].map(({ event }) => summarizeEvent(event)))].join(', ') || 'none'
+  throw new UsageError(
+    `${id}: event ${node.depth + 1}, ${summarizeEvent(written)}, is not in the model after ` +
+      `${formatStateValue(node.snapshot.value)}; it has ${known}. Pass the sequence to createMachineModel in "paths".`,
+  )
+}
+
+const MAX_EVENTS_IN_NAME = 3
+const MAX_STATE_LENGTH = 120
+
+/** Names the only path to a node. The number tells apart paths that differ in earlier events or in payloads. */
+function formatTestName(node: ModelNode, number: number): string {
+  const events: string[] = []
+  for (let step: ModelNode | undefined = node; step?.depth && events.length < MAX_EVENTS_IN_NAME; step = step.parent)
+    events.unshift(summarizeEvent(step.stimulus.event).replace(/^xstate\.after\.([^.]+)\..*/, 'after $1'))
+  if (node.depth > events.length) events.unshift(`${node.depth - events.length} earlier`)
+  const state = formatStateValue(node.snapshot.value)
+  const shown = state.length > MAX_STATE_LENGTH ? `${state.slice(0, MAX_STATE_LENGTH)}…` : state
+  return `#${number} reaches ${shown}: ${events.join(' → ') || 'start'}`
+}
+
+/**
+ * `createTestModel` has no option for names. It names a path by the JSON of the context and of every event, unless the
+ * last snapshot seems not to have a `machine`: then the name is the JSON of that snapshot.
+ */
+const withTestName = (snapshot: AnyMachineSnapshot, name: string): AnyMachineSnapshot =>
+  hideKey({ ...snapshot, toJSON: () => name }, 'machine')
+
+/** Hides a property from the `in` operator. It can still be read. */
+const hideKey = <T extends object>(object: T, hidden: string): T =>
+  new Proxy(object, { has: (target, key) => key !== hidden && key in target })
 
 /** `createTestModel` sends only events that an active state declares. This state declares the choice of another input. */
 const createStartState = (): AnyStateNode => createMachine({ on: { [ACTOR_START_EVENT]: { actions: 'start' } } }).root

@@ -3,10 +3,15 @@
  * the shortest known path to each state and transition, and tries other events at the end of each such path.
  */
 import type { EventObject } from 'xstate'
+import { deepEqual } from '#base/collections/equality'
+import { UsageError } from '#cluster/usage-error'
 import { listStateNodes } from '#runtime/coverage'
+import { formatStateValue } from '#runtime/inspect/state'
+import { ACTOR_START_EVENT } from '#runtime/trace'
 import type { RunSamples } from './record.ts'
 import { listBareEvents, listRuntimeStimuli, type ModelGraph, type SearchSettings, tryStep } from './search.ts'
 import { listHandledEventTypes, type ModelEvent, type ModelNode, type Stimulus, stepMachine } from './step.ts'
+import { hasFields, summarizeEvent } from './written-events.ts'
 
 const MAX_SAMPLES_PER_TYPE = 8
 
@@ -47,8 +52,12 @@ export class GuidedSearch {
     }
   }
 
-  /** Returns the kept paths as a tree. Starts with other inputs are edges from the first start. */
-  toGraph(): ModelGraph {
+  /**
+   * Returns the kept paths and the hand-written ones as a tree. Starts with other inputs are edges from the first start.
+   *
+   * @throws {UsageError} When the machine ignores a hand-written event, or throws on it.
+   */
+  toGraph(writtenPaths: readonly (readonly EventObject[])[]): ModelGraph {
     const root = this.shortest.get(this.settings.machine.root) as ModelNode
     const graph: ModelGraph = new Map([[root, []]])
     for (const end of [...this.shortest.values()].sort((a, b) => a.depth - b.depth)) {
@@ -61,7 +70,47 @@ export class GuidedSearch {
           .get(step.parent ?? root)
           ?.push({ step, target: step })
     }
+    for (const events of writtenPaths) events.reduce((node, event) => this.addWrittenEdge(graph, node, event), root)
     return graph
+  }
+
+  private addWrittenEdge(graph: ModelGraph, node: ModelNode, written: EventObject): ModelNode {
+    const edges = graph.get(node) ?? []
+    const known = edges.find(({ step }) => deepEqual(step.stimulus.written, written))
+    if (known !== undefined) return known.target
+    const step = this.stepWritten(
+      node,
+      written,
+      edges.map((edge) => edge.step.stimulus),
+    )
+    edges.push({ step, target: step })
+    graph.set(step, [])
+    return step
+  }
+
+  /** Prefers a sample that has all the written fields. Otherwise they replace those of a sample of the same type. */
+  private stepWritten(node: ModelNode, written: EventObject, kept: readonly Stimulus[]): ModelNode {
+    const { machine } = this.settings
+    const samples = [...kept, ...this.listStimuli(node, [written])].filter(({ event }) => event.type === written.type)
+    const recorded = samples.filter(({ event }) => event !== written)
+    const candidates = [
+      ...recorded.filter(({ event }) => hasFields(event, written)),
+      ...samples.map((sample) => ({ ...sample, event: { ...sample.event, ...written } })),
+    ]
+    const isStart = written.type === ACTOR_START_EVENT && node.depth === 0
+    const errors = new Map<string, string>()
+    for (const candidate of candidates) {
+      const stimulus = { ...candidate, written }
+      if (isStart) return { ...stepMachine(machine, undefined, stimulus), depth: 1 }
+      const step = tryStep({ ...this.settings, errors }, node, stimulus)
+      if (step !== undefined && step.transitions.length > 0) return step
+    }
+    const event = `event ${node.depth + 1}, ${summarizeEvent(written)}`
+    const handled = [...listHandledEventTypes(node.snapshot)].join(', ')
+    const problem = errors.size > 0 ? `throws: ${errors.get(written.type)}` : `ignores it; it handles ${handled}`
+    throw new UsageError(
+      `${machine.id}: paths: ${event}: in ${formatStateValue(node.snapshot.value)} the machine ${problem}`,
+    )
   }
 
   private findUnexpanded(): ModelNode | undefined {
@@ -110,7 +159,7 @@ export class GuidedSearch {
     return [...(this.samples.get(kind)?.values() ?? [])].slice(-MAX_SAMPLES_PER_TYPE)
   }
 
-  private listStimuli(node: ModelNode): Stimulus[] {
+  private listStimuli(node: ModelNode, userEvents = this.settings.events(node.snapshot)): Stimulus[] {
     const {
       snapshot,
       pending,
@@ -135,7 +184,7 @@ export class GuidedSearch {
     }
     for (const type of listHandledEventTypes(snapshot))
       stimuli.push(...this.getSamples(getMessageKind(node, type)).map((sample) => redeliver(sample)))
-    stimuli.push(...this.settings.events(snapshot).map((event) => redeliver({ event })))
+    stimuli.push(...userEvents.map((event) => redeliver({ event })))
     const bareEvents = this.triesBareEvents
       ? listBareEvents(
           snapshot,

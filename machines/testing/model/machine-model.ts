@@ -10,7 +10,7 @@ import { GuidedSearch } from './guided-search.ts'
 import { recordSamples, type SampleRun } from './record.ts'
 import { BUILT_IN_RUNS } from './runs/index.ts'
 import { getErrorMessage, type ModelGraph, type SearchSettings, searchExhaustively } from './search.ts'
-import { type ModelEvent, type ModelNode, stepMachine, toModelEvent } from './step.ts'
+import { type ModelEvent, type ModelNode, type Stimulus, stepMachine, toModelEvent } from './step.ts'
 
 /** An event of the machine, or one that XState sends for a timer or an invoked actor. */
 export type SampleEvent<M extends AnyStateMachine> =
@@ -25,6 +25,11 @@ export interface MachineModelOptions<M extends AnyStateMachine> {
   readonly events?: readonly SampleEvent<M>[] | ((snapshot: SnapshotFrom<M>) => readonly SampleEvent<M>[])
   /** Cluster runs to record input and events from. Default: the built-in runs for a built-in machine, otherwise none. */
   readonly runs?: readonly SampleRun[]
+  /**
+   * Hand-written event sequences to add to a model with recorded payloads, so that `getPathsFromEvents` can follow them.
+   * Omitted fields are taken from recorded events.
+   */
+  readonly paths?: readonly (readonly ModelEvent[])[]
   /** The most events on the way to any snapshot. Default 500. */
   readonly maxDepth?: number
   /** The most snapshots in the model. Default 2,000. */
@@ -78,8 +83,9 @@ export function createMachineModel<M extends AnyStateMachine>(
   options: MachineModelOptions<M> = {},
 ): MachineModel<M> {
   const settings = resolveSettings(machine, options)
-  const { graph, complete } = search(settings, options.input, options.runs)
-  const { logic, options: traversalOptions, root } = createGraphLogic(machine, graph)
+  const { graph, complete } = search(settings, options)
+  const { logic, options: traversalOptions, root, findStimulus } = createGraphLogic(machine, graph)
+  const replay = (variant: AnyStateMachine, path: ModelPath) => replayPath(variant, root, path, findStimulus)
   const steps = [root, ...[...graph.values()].flat().map(({ step }) => step)].sort((a, b) => a.depth - b.depth)
   return {
     logic: logic as M,
@@ -88,11 +94,11 @@ export function createMachineModel<M extends AnyStateMachine>(
     complete: complete && settings.errors.size === 0,
     errors: [...settings.errors].map(([event, message]) => ({ event, message })),
     getPathTo: (state) => findPathTo(machine, steps, state),
-    replay: (path, variant = machine) => replayPath(variant, root, path).at(-1)?.snapshot as SnapshotFrom<M>,
+    replay: (path, variant = machine) => replay(variant, path).at(-1)?.snapshot as SnapshotFrom<M>,
     getCoverage: (paths) =>
       measureCoverage(
         machine,
-        paths.flatMap((path) => replayPath(machine, root, path)),
+        paths.flatMap((path) => replay(machine, path)),
       ),
   }
 }
@@ -100,30 +106,36 @@ export function createMachineModel<M extends AnyStateMachine>(
 function resolveSettings<M extends AnyStateMachine>(machine: M, options: MachineModelOptions<M>): SearchSettings {
   if (typeof machine?.getStateNodeById !== 'function')
     throw new UsageError('a model needs an XState 5 machine; pass the result of createMachine')
-  const { input: _input, runs: _runs, events = [], maxDepth = 500, maxStates = 2_000, ...others } = options
+  const { input: _input, runs: _runs, paths = [], events = [], maxDepth = 500, maxStates = 2_000, ...others } = options
   const [unknown] = Object.keys(others)
   if (unknown !== undefined)
-    throw new UsageError(`unknown model option "${unknown}"; choose from input, events, runs, maxDepth, maxStates`)
+    throw new UsageError(
+      `unknown model option "${unknown}"; choose from input, events, runs, paths, maxDepth, maxStates`,
+    )
   for (const [name, value] of Object.entries({ maxDepth, maxStates }))
     if (!Number.isInteger(value) || value < 1) throw new UsageError(`${name}: ${value} is not a whole number from 1 up`)
-  if (
-    typeof events !== 'function' &&
-    !(Array.isArray(events) && events.every((event) => typeof event?.type === 'string'))
-  )
+  if (!Array.isArray(paths) || !paths.every(isEventList))
+    throw new UsageError('paths: expected lists of events, such as [[{ "type": "api.response", "code": 404 }]]')
+  if (typeof events !== 'function' && !isEventList(events))
     throw new UsageError('events: expected a list of events, such as [{ "type": "scale", "replicas": 2 }]')
   const getEvents = (typeof events === 'function' ? events : () => events) as SearchSettings['events']
   return { machine, events: getEvents, maxDepth, maxStates, errors: new Map() }
 }
 
-function search(
+const isEventList = (events: unknown): boolean =>
+  Array.isArray(events) && events.every((event) => typeof event?.type === 'string')
+
+function search<M extends AnyStateMachine>(
   settings: SearchSettings,
-  input: unknown,
-  runs: readonly SampleRun[] | undefined,
+  { input, runs, paths = [] }: MachineModelOptions<M>,
 ): { graph: ModelGraph; complete: boolean } {
   const { machine } = settings
   // `machine.provide` keeps the config, so a variant of a built-in machine gets the same payloads.
   const builtIn = machineCatalog.find((entry) => entry.machine.config === machine.config)
-  if (builtIn === undefined && runs === undefined) return searchExhaustively(settings, startMachine(machine, input))
+  if (builtIn === undefined && runs === undefined) {
+    if (paths.length > 0) throw new UsageError(`${machine.id}: "paths" is for recorded payloads; use "events"`)
+    return searchExhaustively(settings, startMachine(machine, input))
+  }
   if (input !== undefined)
     throw new UsageError(
       `${machine.id}: its input is recorded from cluster runs; remove "input", and start the machine in one of "runs"`,
@@ -138,7 +150,7 @@ function search(
   }
   if (!guided.hasStarted)
     throw new UsageError(`${machine.id}: no run started this machine; pass a run that does in "runs"`)
-  return { graph: guided.toGraph(), complete: false }
+  return { graph: guided.toGraph(paths), complete: false }
 }
 
 function startMachine(machine: AnyStateMachine, input: unknown): ModelNode {
@@ -165,10 +177,16 @@ function findPathTo(machine: AnyStateMachine, nodes: readonly ModelNode[], name:
   return { steps: [{ type: 'xstate.init' }, ...events].map((event) => ({ event })) }
 }
 
-function replayPath(machine: AnyStateMachine, root: ModelNode, { steps }: ModelPath): ModelNode[] {
+function replayPath(
+  machine: AnyStateMachine,
+  root: ModelNode,
+  { steps }: ModelPath,
+  findStimulus: (step: object) => Stimulus | undefined,
+): ModelNode[] {
   const nodes = [stepMachine(machine, undefined, root.stimulus)]
   for (const step of steps) {
-    const { $delivery: delivery, ...event } = step.event as ModelEvent
+    const completed = '$delivery' in step.event ? undefined : findStimulus(step)
+    const { $delivery: delivery, ...event } = completed ? toModelEvent(completed) : (step.event as ModelEvent)
     const isStart = delivery !== undefined && event.type === ACTOR_START_EVENT
     if (event.type !== 'xstate.init')
       nodes.push(stepMachine(machine, isStart ? undefined : nodes.at(-1), { event, delivery }))

@@ -25,6 +25,8 @@ export interface Stimulus {
   readonly cause?: string | undefined
   /** Whether the cause is a stream that stays open. */
   readonly staysOpen?: boolean
+  /** The hand-written event that this completes. */
+  readonly written?: EventObject
 }
 
 export const toModelEvent = ({ event, delivery }: Stimulus): ModelEvent => ({

@@ -41,6 +41,32 @@ describe('models of built-in machines', { timeout: 120_000 }, () => {
     expect(getPathsFromEvents(logic, events, options)[0]?.state).toBe(paths.at(-1)?.state)
   })
 
+  it.each(['deployment', 'kubelet', 'etcd'])('%s has short, distinct test names', (id) => {
+    const { logic, options } = getModel(id)
+    const names = createTestModel(logic, options)
+      .getShortestPaths()
+      .map(({ description }) => description)
+    expect(Math.max(...names.map(({ length }) => length))).toBeLessThan(300)
+    expect(new Set(names).size).toBe(names.length)
+  })
+
+  it('follows hand-written events, and rejects those that the model lacks', () => {
+    const respond = (code: number) => ({ type: 'api.response', code })
+    const { logic, options, replay } = getModel('leader-elector')
+    const [path] = getPathsFromEvents(logic, [respond(404)], options)
+    expect(JSON.stringify(path?.state)).toMatch(/reaches \S*creating\S*: api.response \(code 404\)/)
+    expect(replay(path as ModelPath).value).toEqual(path?.state.value)
+    expect(createTestModel(logic, options).getPathsFromEvents([respond(404)])[0]?.state).toBe(path?.state)
+    const events = [respond(404), respond(418)]
+    expect(() => getPathsFromEvents(logic, events, options)).toThrow('event 2, api.response (code 418), is not in')
+    expect(() => createTestModel(logic, options).getPathsFromEvents(events)).toThrow('Invalid transition')
+    const extended = createMachineModel(getMachine('leader-elector'), { paths: [events, [respond(404), respond(201)]] })
+    const leads = (code: number) =>
+      getPathsFromEvents(extended.logic, [respond(404), respond(code)], extended.options)[0]?.state.matches('leading')
+    expect([leads(418), leads(201)]).toEqual([false, true])
+    expect(() => createMachineModel(getMachine('leader-elector'), { paths: [[{ type: 'x' }]] })).toThrow('ignores it')
+  })
+
   it('evaluates the real guards', () => {
     const variant = getMachine('leader-elector').provide({ guards: { 'request succeeded': () => false } })
     const model = getModel('leader-elector')
