@@ -8,8 +8,10 @@ export type { StatechartOverlay } from '#runtime/diagrams/statechart/render-svg'
 export {
   createStatechartRunOverlay,
   type DrawSequenceOptions,
+  type DrawTimelineOptions,
   drawArchitecture,
   drawSequence,
+  drawTimeline,
 } from './inspection/draw.ts'
 export { recordTrace } from './inspection/recorder.ts'
 export type { ClusterTrace } from './inspection/trace.ts'

@@ -4,7 +4,14 @@ import { extname, join } from 'node:path'
 import { type CommandUnknownOpts, Option } from '@commander-js/extra-typings'
 import type { AnyStateMachine } from 'xstate'
 import { createCluster } from '#cluster/create'
-import { createStatechartRunOverlay, type DrawSequenceOptions, drawArchitecture, drawSequence } from '#inspection/draw'
+import {
+  createStatechartRunOverlay,
+  type DrawSequenceOptions,
+  type DrawTimelineOptions,
+  drawArchitecture,
+  drawSequence,
+  drawTimeline,
+} from '#inspection/draw'
 import { recordTrace } from '#inspection/recorder'
 import { ClusterTrace } from '#inspection/trace'
 import { builtInMachines as machines } from '#machines/catalogue'
@@ -26,16 +33,18 @@ import {
   rejectFlags,
   toClusterOptions,
 } from '../options.ts'
-import { writeOutputFile } from '../output/files.ts'
-import { type OutputFormat } from '../output/filter.ts'
+import { writeImageFile, writeOutputFile } from '../output/files.ts'
+import { filterDocument, type OutputFormat } from '../output/filter.ts'
 import { renderLifecycleMachine } from '../output/lifecycle.ts'
 import { assertSafeOutputs } from '../output/overwrite.ts'
+import { renderPng } from '../output/png.ts'
 import { renderStatechartHtml, renderStatechartReference } from '../output/statechart-pages.ts'
 import { printDocument } from '../output/terminal.ts'
 import { PACKAGE_ROOT } from '../package-root.ts'
 
-const FORMATS = [...STATECHART_FORMATS, 'html', 'ts'] as const
+const FORMATS = [...STATECHART_FORMATS, 'html', 'png', 'ts'] as const
 type Format = (typeof FORMATS)[number]
+type TextFormat = Exclude<Format, 'png'>
 const EXTENSIONS: Record<Format, string> = {
   svg: '.svg',
   mermaid: '.mmd',
@@ -44,11 +53,12 @@ const EXTENSIONS: Record<Format, string> = {
   json: '.json',
   html: '.html',
   ts: '.ts',
+  png: '.png',
 }
 
 const defineCommand = () =>
   createCommandWithClusterFlags('draw')
-    .description('draw the statechart of a machine, or the sequence or architecture diagram of a run')
+    .description('draw the statechart of a machine, or the timeline, sequence or architecture diagram of a run')
     .argument(
       '[inputs...]',
       'a machine id (see orrery machines) or FILE.ts[#export]; for a run: manifests, a scenario or a recording',
@@ -83,10 +93,17 @@ const defineCommand = () =>
       new Option(
         '--lifecycle <kind>',
         'draw the states that the objects of a kind went through, in a run or a watch log; json and ts are XState machines',
-      ).conflicts(['all', 'focus', 'depth', 'detail', 'overlay', 'sequence', 'architecture']),
+      ).conflicts(['all', 'focus', 'depth', 'detail', 'overlay', 'timeline', 'sequence', 'architecture']),
     )
     .addOption(createStateOption())
     .optionsGroup('Runs:')
+    .addOption(
+      new Option(
+        '--timeline',
+        'draw the states of nodes and pods over time, with faults and failed requests',
+      ).conflicts(['sequence', 'object', 'background', 'architecture', 'all', 'focus', 'depth', 'detail', 'overlay']),
+    )
+    .option('--pods-in <namespace>', 'with --timeline: the pods of one namespace (default: all but system pods)')
     .addOption(
       new Option('--sequence', 'draw the messages between components').conflicts([
         'all',
@@ -103,13 +120,11 @@ const defineCommand = () =>
       ).implies({ sequence: true }),
     )
     .addOption(
-      new Option('--since <time>', 'the start of the range, in virtual time since power-on')
-        .argParser(parseDurationFlag)
-        .implies({ sequence: true }),
+      new Option('--since <time>', 'the start of the range, in virtual time since power-on').argParser(
+        parseDurationFlag,
+      ),
     )
-    .addOption(
-      new Option('--until <time>', 'the end of the range').argParser(parseDurationFlag).implies({ sequence: true }),
-    )
+    .addOption(new Option('--until <time>', 'the end of the range').argParser(parseDurationFlag))
     .addOption(new Option('--background', 'include heartbeats, health checks and Raft').implies({ sequence: true }))
     .addOption(
       new Option('--architecture', 'draw which component calls which (default run: the example shop)').conflicts([
@@ -138,24 +153,41 @@ export const drawCommand = () =>
       throw new InvalidInputError(
         `cannot draw a ${extension} file; use ${Object.values(EXTENSIONS).join(', ')}, or --format`,
       )
-    const diagram = await drawInputs(inputs, format, flags)
-    if (flags.out === undefined) printDocument(diagram, getSyntax(format))
-    else writeOutputFile(flags.out, diagram, getSyntax(format))
+    await writeDiagram(flags.out, format, (textFormat) => drawInputs(inputs, textFormat, flags))
   })
 
 function rejectIgnoredFlags(
   command: CommandUnknownOpts,
-  { all, lifecycle, overlay, sequence, architecture }: DrawFlags,
+  { all, lifecycle, overlay, sequence, architecture, timeline }: DrawFlags,
 ): void {
+  if (!timeline) rejectFlags(command, ['podsIn'], 'needs --timeline')
+  if (!timeline && !sequence) rejectFlags(command, ['since', 'until'], 'needs --timeline or --sequence')
   if (!all) rejectFlags(command, ['pages'], 'needs --all')
   if (!overlay) rejectFlags(command, ['actor'], 'needs --overlay')
   if (lifecycle === undefined) rejectFlags(command, ['state'], 'needs --lifecycle')
-  const hasRun = lifecycle !== undefined || overlay || sequence || architecture
+  const hasRun = lifecycle !== undefined || overlay || sequence || architecture || timeline
   if (!hasRun)
-    rejectFlags(command, CLUSTER_FLAG_NAMES, 'needs a run: --overlay, --lifecycle, --sequence or --architecture')
+    rejectFlags(
+      command,
+      CLUSTER_FLAG_NAMES,
+      'needs a run: --overlay, --lifecycle, --timeline, --sequence or --architecture',
+    )
 }
 
-function getSyntax(format: Format): OutputFormat | 'html' {
+/** @param out Undefined for standard output. */
+async function writeDiagram(
+  out: string | undefined,
+  format: Format,
+  draw: (format: TextFormat) => Promise<string>,
+): Promise<void> {
+  if (format === 'png') {
+    if (out === undefined) throw new InvalidInputError('a PNG needs --out FILE')
+    writeImageFile(out, await renderPng(filterDocument(await draw('svg'), 'xml')))
+  } else if (out === undefined) printDocument(await draw(format), getSyntax(format))
+  else writeOutputFile(out, await draw(format), getSyntax(format))
+}
+
+function getSyntax(format: TextFormat): OutputFormat | 'html' {
   if (format === 'svg') return 'xml'
   return format === 'json' || format === 'html' ? format : 'text'
 }
@@ -163,15 +195,15 @@ function getSyntax(format: Format): OutputFormat | 'html' {
 const loadTrace = async (inputs: readonly string[], flags: DrawFlags) =>
   new ClusterTrace().append(await runInputAndRecordTrace(inputs, toClusterOptions(flags)))
 
-async function drawInputs(inputs: readonly string[], format: Format, flags: DrawFlags): Promise<string> {
-  if (flags.sequence || flags.architecture) return drawRun(inputs, format, flags)
+async function drawInputs(inputs: readonly string[], format: TextFormat, flags: DrawFlags): Promise<string> {
+  if (flags.sequence || flags.architecture || flags.timeline) return drawRun(inputs, format, flags)
   if (flags.lifecycle === undefined) return drawMachine(await findMachine(inputs), format, flags)
   const lifecycle = await loadLifecycle(flags.lifecycle, inputs, flags.state, () => loadTrace(inputs, flags))
   if (format === 'json' || format === 'ts') return renderLifecycleMachine(lifecycle, format)
   return drawMachine(lifecycle.machine, format, flags)
 }
 
-async function drawMachine(machine: AnyStateMachine, format: Format, flags: DrawFlags): Promise<string> {
+async function drawMachine(machine: AnyStateMachine, format: TextFormat, flags: DrawFlags): Promise<string> {
   if (format === 'ts') throw new InvalidInputError('the format ts needs --lifecycle')
   const overlay =
     flags.overlay && createStatechartRunOverlay(await loadTrace(flags.overlay, flags), machine.id, flags.actor)
@@ -189,24 +221,31 @@ async function drawAllMachines(flags: DrawFlags): Promise<void> {
       writeOutputFile(join(out, name), content, name.endsWith('.svg') ? 'xml' : 'text')
   else
     for (const machine of machines)
-      writeOutputFile(
-        join(out, machine.id + EXTENSIONS[format]),
-        await drawMachine(machine, format, flags),
-        getSyntax(format),
+      await writeDiagram(join(out, machine.id + EXTENSIONS[format]), format, (textFormat) =>
+        drawMachine(machine, textFormat, flags),
       )
 }
 
-async function drawRun(inputs: readonly string[], format: Format, flags: DrawFlags): Promise<string> {
+async function drawRun(inputs: readonly string[], format: TextFormat, flags: DrawFlags): Promise<string> {
   if (flags.architecture) {
-    if (format !== 'svg') throw new InvalidInputError('the architecture is drawn as svg only')
+    if (format !== 'svg') throw new InvalidInputError('the architecture is drawn as svg or png only')
     return drawArchitecture(inputs.length === 0 ? traceShopFromPowerOn(flags) : await loadTrace(inputs, flags), flags)
   }
   if (inputs.length === 0) throw new InvalidInputError('name the run to draw: manifests, a scenario or a recording')
+  const range = { fromMs: flags.since, toMs: flags.until }
+  if (flags.timeline) {
+    const options = {
+      ...range,
+      theme: flags.theme,
+      namespace: flags.podsIn,
+      format: format as DrawTimelineOptions['format'],
+    }
+    return drawTimeline(await loadTrace(inputs, flags), options)
+  }
   return drawSequence(await loadTrace(inputs, flags), {
     ...flags,
     format: format as DrawSequenceOptions['format'],
-    fromMs: flags.since,
-    toMs: flags.until,
+    ...range,
   })
 }
 
@@ -224,7 +263,7 @@ function traceShopFromPowerOn(flags: DrawFlags): ClusterTrace {
 async function findMachine([name, ...others]: readonly string[]): Promise<AnyStateMachine> {
   if (name === undefined || others.length > 0)
     throw new InvalidInputError(
-      'name one machine (orrery machines lists them), or use --all, --sequence or --architecture',
+      'name one machine (orrery machines lists them), or use --all, --timeline, --sequence or --architecture',
     )
   return loadMachine(name)
 }

@@ -13,6 +13,12 @@ export function writeOutputFile(file: string, content: string, format: OutputFor
   writeFileSync(file, format === 'html' ? content : filterDocument(content, format))
 }
 
+/** Writes a picture that was rendered from filtered text, and creates its folder. */
+export function writeImageFile(file: string, content: Uint8Array): void {
+  mkdirSync(dirname(file), { recursive: true })
+  writeFileSync(file, content)
+}
+
 /** Opens an empty file for unfiltered content. It gets mode 0600, even if it existed. Returns its descriptor. */
 export function openPrivateFile(file: string): number {
   const descriptor = openSync(file, 'w', 0o600)

@@ -4,8 +4,12 @@ import { renderSequenceMermaid, renderSequenceSvg } from '#runtime/diagrams/sequ
 import { layoutStatechartView } from '#runtime/diagrams/statechart/layout'
 import { renderStatechartSvg, type StatechartOverlay } from '#runtime/diagrams/statechart/render-svg'
 import type { DiagramTheme } from '#runtime/diagrams/svg'
+import { formatShortTime } from '#runtime/diagrams/text'
+import { renderTimelineSvg, type TimelineSvgOptions } from '#runtime/diagrams/timeline/render-svg'
 import { createArchitectureView } from './architecture.ts'
+import { listPodLanes } from './object-lanes.ts'
 import { type SequenceDiagramFilter, selectSequence } from './sequence.ts'
+import { selectTimeline, type TimelineFilter } from './timeline-diagram.ts'
 import type { ClusterTrace } from './trace.ts'
 
 export interface DrawSequenceOptions extends SequenceDiagramFilter {
@@ -32,6 +36,36 @@ export function drawSequence(
   if (format === 'mermaid') return renderSequenceMermaid(diagram)
   if (format === 'json') return `${JSON.stringify(diagram, undefined, 2)}\n`
   throw new DiagramOptionsError('a sequence diagram is drawn as svg, mermaid or json')
+}
+
+export interface DrawTimelineOptions extends TimelineFilter, TimelineSvgOptions {
+  /** Default `'svg'`. */
+  readonly format?: 'svg' | 'json' | undefined
+}
+
+/**
+ * Draws a lane per node and pod, coloured by state, with commands, faults, ready pods and failed requests. Quiet
+ * periods are shortened, and the pods or nodes of a large cluster are counted by state.
+ *
+ * @throws {DiagramOptionsError} When the format is unknown, or the range or the namespace contains nothing.
+ * @example
+ * drawTimeline(trace, { namespace: 'shop', fromMs: 60_000 })
+ */
+export function drawTimeline(trace: ClusterTrace, { format = 'svg', ...options }: DrawTimelineOptions = {}): string {
+  const { namespace } = options
+  const namespaces = namespace === undefined ? [] : [...new Set(listPodLanes(trace).map((pod) => pod.namespace))]
+  if (namespace !== undefined && !namespaces.includes(namespace))
+    throw new DiagramOptionsError(
+      `the run has no pod in namespace "${namespace}"; choose from ${namespaces.join(', ')}`,
+    )
+  const diagram = selectTimeline(trace, options)
+  if (diagram.sections.length === 0) {
+    const [first, last] = [0, trace.steps.length - 1].map((step) => formatShortTime(trace.getTimeMs(step)))
+    throw new DiagramOptionsError(`no node or pod exists in the time range; the run lasts from ${first} to ${last}`)
+  }
+  if (format === 'svg') return renderTimelineSvg(diagram, options)
+  if (format === 'json') return `${JSON.stringify(diagram, undefined, 2)}\n`
+  throw new DiagramOptionsError('a timeline is drawn as svg, png or json')
 }
 
 /** Draws the control plane and the nodes as SVG, with an arrow for each kind of request in the trace. */

@@ -80,7 +80,8 @@ export function renderSvgDocument(
   ].join('\n')
 }
 
-const round = (value: number): number => Math.round(value * 10) / 10
+/** Rounds a coordinate to a tenth of a pixel. */
+export const round = (value: number): number => Math.round(value * 10) / 10
 const formatPoint = ({ x, y }: Point): string => `${round(x)} ${round(y)}`
 
 export const renderRect = ({ x, y, width, height }: Box, className: string, radiusPx = 8): string =>

@@ -44,3 +44,23 @@ export const escapeXml = (text: string): string =>
     .replaceAll('<', '&lt;')
     .replaceAll('>', '&gt;')
     .replaceAll('"', '&quot;')
+
+/** Shortens text to `widthPx` with an ellipsis at one end. Returns `''` if fewer than three characters would remain. */
+export function truncateText(text: string, widthPx: number, side: 'start' | 'end' = 'end'): string {
+  if (measureText(text) <= widthPx) return text
+  for (let length = Math.min(text.length, Math.floor(widthPx / 2)); length >= 3; length--) {
+    const shortened = side === 'end' ? `${text.slice(0, length)}…` : `…${text.slice(-length)}`
+    if (measureText(shortened) <= widthPx) return shortened
+  }
+  return ''
+}
+
+/** Formats a virtual time or a duration, such as `4.5s`, `1m24s` or `2h05m`. */
+export function formatShortTime(ms: number): string {
+  const seconds = Math.round(ms / 1_000)
+  const pad = (value: number): string => String(Math.floor(value) % 60).padStart(2, '0')
+  if (seconds < 60) return `${Math.round(ms / 100) / 10}s`
+  return seconds < 3_600
+    ? `${Math.floor(seconds / 60)}m${pad(seconds)}s`
+    : `${Math.floor(seconds / 3_600)}h${pad(seconds / 60)}m`
+}

@@ -47,7 +47,8 @@ interface PodSummary {
   readonly lastRestart: string | undefined
 }
 
-function summarizePod(pod: Pod): PodSummary {
+/** Returns what the READY, STATUS and RESTARTS columns show. */
+export function summarizePod(pod: Pod): PodSummary {
   const { status } = pod
   const gated = status?.conditions?.some(({ type, reason }) => type === 'PodScheduled' && reason === 'SchedulingGated')
   const initialReason = gated === true ? 'SchedulingGated' : status?.reason || status?.phase || ''

@@ -87,6 +87,16 @@ const DRAW: readonly Case[] = [
     },
   },
   {
+    command: 'draw web.yaml --nodes=1 --format=json',
+    files: WEB,
+    flags: { '--timeline': ({ json }) => expect(json.sections[1].title).toBe('Deployment default/web') },
+  },
+  {
+    command: 'draw web.yaml --nodes=1 --format=json --timeline',
+    files: WEB,
+    flags: { '--pods-in=kube-system': ({ json }) => expect(json.sections[1].title).toContain('kube-system') },
+  },
+  {
     command: 'draw',
     flags: {
       '--architecture': prints(/^<svg.*kube-apiserver.*kubelet/s),

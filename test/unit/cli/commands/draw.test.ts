@@ -24,7 +24,10 @@ test.each([
   ['', 'name one machine'],
   ['pod', 'did you mean pod-'],
   ['etcd --focus nothing', 'choose one of'],
-  ['unit --out unit.png', 'cannot draw a .png file'],
+  ['unit --out unit.gif', 'cannot draw a .gif file'],
+  ['unit --format png', 'a PNG needs --out'],
+  [`${MANIFEST} --since 1s`, 'needs --timeline or --sequence'],
+  [`${MANIFEST} --timeline --format dot --nodes 1`, 'a timeline is drawn as svg, png or json'],
   ['test/integration/diagrams/player.ts#other', 'player.ts#playerMachine'],
   [`${MANIFEST} --object deploy/other`, 'the run has no object'],
 ])('draw %s is invalid input', async (line, message) => {
@@ -34,6 +37,8 @@ test.each([
 test('--out chooses the format by extension, and --all fills a folder', async () => {
   await runCliCommand(drawCommand(), 'unit', '--out', join(directory, 'unit.dot'))
   expect(readFileSync(join(directory, 'unit.dot'), 'utf8')).toMatch(/^digraph/)
+  await runCliCommand(drawCommand(), 'unit', '--out', join(directory, 'unit.png'))
+  expect(readFileSync(join(directory, 'unit.png')).toString('latin1', 1, 4)).toBe('PNG')
   await runCliCommand(drawCommand(), '--all', '--format', 'json', '--out', join(directory, 'all'))
   expect(readdirSync(join(directory, 'all'))).toHaveLength(machines.length)
 })

@@ -1,0 +1,155 @@
+/** The states of pods and nodes over time, as lanes of a timeline diagram. */
+import { isSystemWorkload } from '#addons/kubeadm/manifests'
+import { summarizePod } from '#api/printers/pod-row'
+import { getObjectCondition, isReady } from '#cluster/queries/views'
+import { type ApiObject, type Node, type Pod } from '#protocol/objects'
+import type { TimelineLane, TimelineSegment } from '#runtime/diagrams/timeline/types'
+import { parseRevision } from './objects.ts'
+import { type ClusterTrace, findLastAtMost, type ObjectRevision } from './trace.ts'
+
+type LaneState = Pick<TimelineSegment, 'label' | 'tone'>
+
+/** The life of one pod. A StatefulSet gives its successor the same `object`. */
+export interface PodLane extends TimelineLane {
+  readonly namespace: string
+  /** The top-level controller, such as `Deployment shop/web`, or `Pods in shop`. */
+  readonly workload: string
+  readonly isSystem: boolean
+  /** The hash of the pod's template, if its controller rolls out revisions. */
+  readonly revision: string | undefined
+  readonly images: string
+}
+
+const REVISION_LABELS = ['pod-template-hash', 'controller-revision-hash']
+const NORMAL_WAITING_REASONS = [undefined, 'ContainerCreating', 'PodInitializing']
+
+/** Lists every pod of a trace in the order of its first appearance. */
+export function listPodLanes(trace: ClusterTrace): PodLane[] {
+  return listHistories(trace, 'pods')
+    .flatMap(splitAtDeletions)
+    .sort((a, b) => (a[0]?.step ?? 0) - (b[0]?.step ?? 0))
+    .map((history) => {
+      const last = history.findLast(({ json }) => json !== undefined) as ObjectRevision
+      const pod = parseRevision(last) as Pod
+      const { name, namespace = '', labels = {} } = pod.metadata
+      let wasReady = false
+      const states = history.map((revision) => {
+        const version = parseRevision(revision) as Pod | undefined
+        wasReady ||= isReady(version)
+        return [revision.step, version && describePod(version, wasReady)] as const
+      })
+      return {
+        label: name,
+        detail: pod.spec.nodeName,
+        object: last.key,
+        segments: toSegments(trace, states),
+        namespace,
+        workload: nameWorkload(trace, pod),
+        isSystem: isSystemWorkload(pod),
+        revision: REVISION_LABELS.map((label) => labels[label]).find(Boolean),
+        images: pod.spec.containers.map(({ image = '' }) => image.split('/').at(-1)).join(', '),
+      }
+    })
+}
+
+/** Lists the nodes, and any other host that lost power. */
+export function listNodeLanes(trace: ClusterTrace): TimelineLane[] {
+  const powerByHost = new Map<string, { readonly step: number; readonly isUp: boolean }[]>()
+  for (const { step, hosts } of trace.topologies)
+    for (const { name, isUp } of hosts) {
+      const changes = powerByHost.get(name) ?? []
+      if (changes.at(-1)?.isUp !== isUp) powerByHost.set(name, [...changes, { step, isUp }])
+    }
+  const nodeNames = listHistories(trace, 'nodes').map(([first]) => first?.key.split('/')[2] ?? '')
+  const lostPower = [...powerByHost].filter(([, changes]) => changes.slice(1).some(({ isUp }) => !isUp))
+  return [
+    ...new Set([...lostPower.map(([name]) => name).filter((name) => !nodeNames.includes(name)), ...nodeNames]),
+  ].map((name) => {
+    const object = `nodes//${name}`
+    const revisions = trace.objects.get(object)
+    const power = powerByHost.get(name) ?? []
+    const steps = [...(revisions ?? []), ...power].map(({ step }) => step).sort((a, b) => a - b)
+    const describeAt = (step: number): LaneState | undefined => {
+      const isUp = findAt(power, step)?.isUp ?? true
+      if (revisions === undefined) return isUp ? { label: 'Up', tone: 'healthy' } : { label: 'Off', tone: 'failed' }
+      const revision = findAt(revisions, step)
+      const node = revision && (parseRevision(revision) as Node | undefined)
+      return node && describeNode(node, isUp)
+    }
+    const segments = toSegments(
+      trace,
+      steps.map((step) => [step, describeAt(step)]),
+    )
+    return { label: name, object: revisions && object, segments }
+  })
+}
+
+const findAt = <T extends { readonly step: number }>(items: readonly T[], step: number): T | undefined =>
+  items[findLastAtMost(items, step, (item) => item.step)]
+
+const listHistories = (trace: ClusterTrace, resource: string): ObjectRevision[][] =>
+  [...trace.objects].flatMap(([key, revisions]) => (key.startsWith(`${resource}/`) ? [revisions] : []))
+
+function splitAtDeletions(revisions: readonly ObjectRevision[]): ObjectRevision[][] {
+  const histories: ObjectRevision[][] = [[]]
+  for (const revision of revisions) {
+    histories.at(-1)?.push(revision)
+    if (revision.json === undefined) histories.push([])
+  }
+  return histories.filter(([first]) => first?.json !== undefined)
+}
+
+/** @param states The state from each step onwards; undefined while the object does not exist. */
+function toSegments(
+  trace: ClusterTrace,
+  states: readonly (readonly [step: number, state: LaneState | undefined])[],
+): TimelineSegment[] {
+  const changes = states.filter(([, state], i) => {
+    const previous = states[i - 1]?.[1]
+    return state?.label !== previous?.label || state?.tone !== previous?.tone
+  })
+  return changes.flatMap(([step, state], i) => {
+    const endStep = changes[i + 1]?.[0] ?? trace.steps.length - 1
+    return state === undefined
+      ? []
+      : { ...state, step, startMs: trace.getTimeMs(step), endMs: trace.getTimeMs(endStep) }
+  })
+}
+
+/** The label is the STATUS of `kubectl get pods`, except that `Running` is told apart by readiness. */
+function describePod(pod: Pod, wasReady: boolean): LaneState {
+  const { metadata, spec, status } = pod
+  const { phase, initContainerStatuses = [], containerStatuses = [] } = status ?? {}
+  const { reason: label } = summarizePod(pod)
+  if (metadata.deletionTimestamp !== undefined) return { label: 'Terminating', tone: 'ending' }
+  if (phase === 'Succeeded') return { label, tone: 'completed' }
+  if (getObjectCondition(pod, 'PodScheduled')?.reason === 'Unschedulable')
+    return { label: 'Unschedulable', tone: 'failed' }
+  if (spec.nodeName === undefined) return { label, tone: 'waiting' }
+  if (isReady(pod)) return { label: 'Ready', tone: 'healthy' }
+  const isFailing = [...initContainerStatuses, ...containerStatuses].some(
+    ({ state }) => !NORMAL_WAITING_REASONS.includes(state?.waiting?.reason) || Boolean(state?.terminated?.exitCode),
+  )
+  const tone = isFailing || wasReady || phase === 'Failed' ? 'failed' : 'starting'
+  return { label: label === 'Running' ? 'Not ready' : label, tone }
+}
+
+function describeNode(node: Node, isUp: boolean): LaneState {
+  if (!isReady(node)) return { label: isUp ? 'NotReady' : 'Off, NotReady', tone: 'failed' }
+  if (!isUp) return { label: 'Off, still Ready', tone: 'starting' }
+  const pressure = node.status?.conditions?.find(({ type, status }) => type !== 'Ready' && status === 'True')
+  if (pressure !== undefined) return { label: pressure.type, tone: 'starting' }
+  return node.spec?.unschedulable ? { label: 'Cordoned', tone: 'ending' } : { label: 'Ready', tone: 'healthy' }
+}
+
+/** Follows controller references upwards. A malformed cycle ends where it repeats. */
+function nameWorkload(trace: ClusterTrace, object: ApiObject, names: readonly string[] = []): string {
+  const { namespace = '', ownerReferences = [] } = object.metadata
+  const reference = ownerReferences.find(({ controller, kind }) => controller && kind !== 'Node')
+  if (reference === undefined) return names.at(-1) ?? `Pods in ${namespace}`
+  const name = `${reference.kind} ${namespace}/${reference.name}`
+  const resource = [...trace.resources.values()].find(({ kind }) => kind === reference.kind)
+  const [first] = trace.objects.get(`${resource?.name}/${namespace}/${reference.name}`) ?? []
+  const owner = first && parseRevision(first)
+  return owner === undefined || names.includes(name) ? name : nameWorkload(trace, owner, [...names, name])
+}

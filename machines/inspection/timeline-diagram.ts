@@ -1,0 +1,185 @@
+/** Selects what the timeline diagram of a run shows: nodes, workloads, requests, commands and faults. */
+import { groupBy } from '#base/collections/group-by'
+import type {
+  TimelineDiagram,
+  TimelineLane,
+  TimelineMark,
+  TimelinePlot,
+  TimelineSection,
+  TimelineSegment,
+  TimelineTone,
+} from '#runtime/diagrams/timeline/types'
+import { listNodeLanes, listPodLanes, type PodLane } from './object-lanes.ts'
+import type { ClusterTrace } from './trace.ts'
+
+export interface TimelineFilter {
+  /** Shows the pods of one namespace. Default: all but the pods of the cluster's own components. */
+  readonly namespace?: string | undefined
+  /** The range of virtual time, in milliseconds. Default: the whole trace. */
+  readonly fromMs?: number | undefined
+  readonly toMs?: number | undefined
+}
+
+/** Beyond these numbers, things are counted in a plot instead of getting a lane or section each. */
+const MAX_NODE_LANES = 10
+const MAX_POD_LANES = 40
+const MAX_WORKLOADS = 12
+/** The lanes that remain beside such a plot, for what has failed. */
+const MAX_EXAMPLE_LANES = 4
+const MAX_REQUEST_SAMPLES = 600
+const READY_TONES: readonly TimelineTone[] = ['superseded', 'healthy']
+const ALL_TONES: readonly TimelineTone[] = ['completed', ...READY_TONES, 'starting', 'waiting', 'ending', 'failed']
+
+export function selectTimeline(trace: ClusterTrace, filter: TimelineFilter = {}): TimelineDiagram {
+  const { namespace, fromMs = 0, toMs = Infinity } = filter
+  const startMs = Math.max(fromMs, trace.getTimeMs(0))
+  const endMs = Math.min(toMs, trace.getTimeMs(trace.steps.length - 1))
+  const clip = <Lane extends TimelineLane>(lanes: readonly Lane[]): Lane[] =>
+    lanes
+      .map((lane) => ({ ...lane, segments: clipSegments(lane.segments, startMs, endMs) }))
+      .filter(({ segments }) => segments.length > 0)
+  const nodes = clip(listNodeLanes(trace))
+  const pods = clip(
+    listPodLanes(trace).filter((pod) => (namespace === undefined ? !pod.isSystem : pod.namespace === namespace)),
+  )
+  const requests = startMs <= endMs ? plotRequests(trace, startMs, endMs) : []
+  const marks = listMarks(trace).filter(({ atMs }) => atMs >= startMs && atMs <= endMs)
+  const changesMs = [
+    ...[...nodes, ...pods].flatMap(({ segments }) => segments.flatMap((segment) => [segment.startMs, segment.endMs])),
+    ...requests.flatMap(listOutageBoundsMs),
+    ...marks.map(({ atMs }) => atMs),
+  ]
+  const sections = [
+    nodes.length > MAX_NODE_LANES
+      ? summarizeLanes('Nodes', 'nodes', nodes)
+      : { title: 'Nodes', plots: [], lanes: nodes },
+    { title: 'Requests per second', plots: requests, lanes: [] },
+    ...createWorkloadSections(pods),
+  ]
+  return {
+    startMs,
+    endMs,
+    changesMs: [...new Set(changesMs)].sort((a, b) => a - b),
+    marks,
+    sections: sections.filter(({ plots, lanes }) => plots.length + lanes.length > 0),
+  }
+}
+
+const clipSegments = (segments: readonly TimelineSegment[], fromMs: number, toMs: number): TimelineSegment[] =>
+  segments
+    .map((segment) => ({
+      ...segment,
+      startMs: Math.max(segment.startMs, fromMs),
+      endMs: Math.min(segment.endMs, toMs),
+    }))
+    .filter(({ startMs, endMs }) => startMs <= endMs)
+
+const listMarks = (trace: ClusterTrace): TimelineMark[] =>
+  trace.markers.flatMap(({ kind, step, text }) => {
+    if (kind !== 'command' && kind !== 'fault' && kind !== 'failure') return []
+    return { kind, step, atMs: trace.getTimeMs(step), label: text.split('\n')[0] ?? '' }
+  })
+
+const hasFailed = ({ segments }: TimelineLane): boolean => segments.some(({ tone }) => tone === 'failed')
+
+/** Workloads with a failure come first, and then those that changed most. The rest are counted together. */
+function createWorkloadSections(pods: readonly PodLane[]): TimelineSection[] {
+  const countChanges = (lanes: readonly PodLane[]): number =>
+    lanes.reduce((sum, { segments }) => sum + segments.length - 1, 0)
+  const workloads = groupBy(pods, ({ workload }) => workload)
+    .map(markRevisions)
+    .sort((a, b) => Number(b.some(hasFailed)) - Number(a.some(hasFailed)) || countChanges(b) - countChanges(a))
+  const others = workloads.length > MAX_WORKLOADS ? workloads.splice(MAX_WORKLOADS - 1) : []
+  let remainingLanes = MAX_POD_LANES
+  const sections = workloads.map((lives): TimelineSection => {
+    const title = lives[0]?.workload ?? ''
+    const lanes = groupBy(lives, ({ object }) => object).map(joinLives)
+    if (lanes.length > remainingLanes) return summarizeLanes(title, 'pods', lanes)
+    remainingLanes -= lanes.length
+    const wasReady = lanes.some(({ segments }) => segments.some(({ tone }) => READY_TONES.includes(tone)))
+    return { title, plots: wasReady && lanes.length > 1 ? [countLanes('Ready pods', lanes, READY_TONES)] : [], lanes }
+  })
+  return others.length === 0
+    ? sections
+    : [...sections, summarizeLanes(`${others.length} more workloads`, 'pods', others.flat())]
+}
+
+/** Tells the ready pods of a rollout apart. The latest revision is that of the newest pod. */
+function markRevisions(pods: readonly PodLane[]): PodLane[] {
+  const latest = pods.at(-1)?.revision
+  const hasSeveralImages = pods.some(({ revision, images }) => revision !== latest && images !== pods.at(-1)?.images)
+  return pods.map((pod) => ({
+    ...pod,
+    segments: pod.segments.map((segment) => {
+      if (segment.tone !== 'healthy') return segment
+      const label = hasSeveralImages ? `${segment.label}, ${pod.images}` : segment.label
+      return { ...segment, label, tone: pod.revision === latest ? 'healthy' : 'superseded' }
+    }),
+  }))
+}
+
+/** Puts the successive pods of one name in one lane. */
+function joinLives(lives: readonly [PodLane, ...PodLane[]]): TimelineLane {
+  const [{ label, object }] = lives
+  const nodes = new Set(lives.flatMap(({ detail }) => detail ?? []))
+  return { label, object, detail: [...nodes].join(', '), segments: lives.flatMap(({ segments }) => segments) }
+}
+
+const summarizeLanes = (title: string, noun: string, lanes: readonly TimelineLane[]): TimelineSection => ({
+  title,
+  plots: [countLanes(`${lanes.length} ${noun}, by state`, lanes, ALL_TONES)],
+  lanes: lanes.filter(hasFailed).slice(0, MAX_EXAMPLE_LANES),
+})
+
+function countLanes(label: string, lanes: readonly TimelineLane[], tones: readonly TimelineTone[]): TimelinePlot {
+  const deltas = lanes
+    .flatMap(({ segments }) => segments.filter(({ tone }) => tones.includes(tone)))
+    .flatMap(({ startMs, endMs, tone }) => [
+      { atMs: startMs, index: tones.indexOf(tone), delta: 1 },
+      { atMs: endMs, index: tones.indexOf(tone), delta: -1 },
+    ])
+    .sort((a, b) => a.atMs - b.atMs)
+  const counts = tones.map(() => 0)
+  const samples = groupBy(deltas, ({ atMs }) => atMs).map((simultaneous) => {
+    for (const { index, delta } of simultaneous) counts[index] = (counts[index] ?? 0) + delta
+    return [simultaneous[0].atMs, [...counts]] as const
+  })
+  return { label, tones, samples }
+}
+
+/** Plots the failed and successful requests of `cluster.traffic` to each host, at the time of their result. */
+function plotRequests(trace: ClusterTrace, startMs: number, endMs: number): TimelinePlot[] {
+  const intervalMs = 1_000 * Math.ceil((endMs - startMs + 1) / 1_000 / MAX_REQUEST_SAMPLES)
+  const counters = ['failed', 'succeeded']
+  const getHost = (step = -1): string => {
+    const context = trace.getDetails(step).patches?.[0]?.[1] as { input?: { request?: { host?: string } } } | undefined
+    return context?.input?.request?.host ?? ''
+  }
+  const generators = trace.actors.filter(({ machine }) => machine === 'traffic')
+  return groupBy(generators, ({ steps }) => getHost(steps[0])).flatMap((actors) => {
+    const rates = Array.from({ length: Math.floor((endMs - startMs) / intervalMs) + 1 }, () => counters.map(() => 0))
+    const totals = counters.map(() => 0)
+    for (const step of actors.flatMap(({ steps }) => steps)) {
+      const atMs = trace.getTimeMs(step)
+      const rate = atMs <= endMs ? rates[Math.floor((atMs - startMs) / intervalMs)] : undefined
+      const { patches = [] } = rate === undefined ? {} : trace.getDetails(step)
+      const index = counters.findIndex((counter) => patches.some(([path]) => path[0] === counter))
+      if (rate === undefined || index < 0) continue
+      rate[index] = (rate[index] ?? 0) + 1_000 / intervalMs
+      totals[index] = (totals[index] ?? 0) + 1
+    }
+    const [failed = 0, succeeded = 0] = totals
+    if (failed + succeeded === 0) return []
+    return {
+      label: `${failed} of ${failed + succeeded} failed: ${getHost(actors[0].steps[0])}`,
+      tones: ['failed', 'healthy'] as const,
+      samples: rates.map((values, i) => [startMs + i * intervalMs, values] as const),
+    }
+  })
+}
+
+function listOutageBoundsMs({ samples }: TimelinePlot): number[] {
+  const first = samples.findIndex(([, [failed]]) => failed !== 0)
+  const last = samples.findLastIndex(([, [failed]]) => failed !== 0)
+  return first < 0 ? [] : [samples[first], samples[last + 1]].flatMap((sample) => sample?.[0] ?? [])
+}

@@ -1,0 +1,229 @@
+/** Renders a timeline diagram. */
+import { type Box, type DiagramTheme, renderRect, renderSvgDocument, renderText, round } from '../svg.ts'
+import { escapeXml, formatShortTime, LINE_HEIGHT_PX, measureText, truncateText } from '../text.ts'
+import { TimeScale, type TimeSpan } from './scale.ts'
+import type { TimelineDiagram, TimelineLane, TimelineMark, TimelinePlot, TimelineTone } from './types.ts'
+
+export interface TimelineSvgOptions {
+  /** Default `'auto'`. */
+  readonly theme?: DiagramTheme | undefined
+  /** Default 1,200. */
+  readonly widthPx?: number | undefined
+}
+
+/** Each fill is legible on both themes, under dark text. Segments are labelled, so colour is never the only clue. */
+const TONES: Readonly<Record<TimelineTone, { readonly fill: string; readonly legend: string }>> = {
+  waiting: { fill: '#c3cad5', legend: 'waiting' },
+  starting: { fill: '#f6cd61', legend: 'starting or impaired' },
+  healthy: { fill: '#6fcf97', legend: 'ready' },
+  superseded: { fill: '#7db7f0', legend: 'ready, earlier revision' },
+  failed: { fill: '#f4796b', legend: 'failing' },
+  ending: { fill: '#c5a8e8', legend: 'terminating or cordoned' },
+  completed: { fill: '#a5d8d8', legend: 'completed' },
+}
+const SEGMENT_INK = '#10161f'
+const FAULT_COLOR = '#e5484d'
+const DEFAULT_WIDTH_PX = 1_200
+const MARGIN_PX = 12
+const LABEL_COLUMN_PX = 250
+const LANE_HEIGHT_PX = 22
+const PLOT_HEIGHT_PX = 44
+const TITLE_HEIGHT_PX = 30
+const MAX_MARK_ROWS = 5
+const MAX_MARK_LABEL_PX = 320
+const MIN_TICK_DISTANCE_PX = 56
+const TICK_INTERVALS_S = [0.1, 0.2, 0.5, 1, 2, 5, 10, 20, 30, 60, 120, 300, 600, 1_800, 3_600, 21_600, 86_400]
+
+/** Maps between times and horizontal positions in the SVG of the same width. */
+export const createTimelineScale = (diagram: TimelineDiagram, widthPx = DEFAULT_WIDTH_PX): TimeScale =>
+  new TimeScale(diagram, LABEL_COLUMN_PX, widthPx - 2 * MARGIN_PX)
+
+export function renderTimelineSvg(
+  diagram: TimelineDiagram,
+  { theme, widthPx = DEFAULT_WIDTH_PX }: TimelineSvgOptions = {},
+): string {
+  const scale = createTimelineScale(diagram, widthPx)
+  const marks = placeMarks(diagram.marks, scale, widthPx)
+  const axisY = MARGIN_PX + LINE_HEIGHT_PX * (1 + Math.max(-1, ...marks.map(({ row }) => row))) + 4
+  const rows: string[] = []
+  let y = axisY + LINE_HEIGHT_PX
+  for (const { title, plots, lanes } of diagram.sections) {
+    rows.push(renderText([title], { x: MARGIN_PX, y: y + 10 }, 'heading'))
+    y += TITLE_HEIGHT_PX
+    for (const plot of plots) {
+      rows.push(renderPlot(plot, scale, y, diagram.endMs))
+      y += PLOT_HEIGHT_PX + 6
+    }
+    for (const lane of lanes) {
+      rows.push(renderLane(lane, scale, y))
+      y += LANE_HEIGHT_PX
+    }
+  }
+  const elements = [
+    renderAxis(scale, axisY, y + 4),
+    ...rows,
+    ...marks.map((mark) => renderMark(mark, axisY, y + 4)),
+    renderLegend(diagram, scale, y + LINE_HEIGHT_PX + 14),
+  ]
+  return renderSvgDocument('Timeline', { width: widthPx, height: y + 2 * LINE_HEIGHT_PX + 24 }, elements, theme)
+}
+
+const renderFill = (box: Box, tone: TimelineTone): string =>
+  renderRect(box, tone, 2).replace('/>', ` fill="${TONES[tone].fill}"/>`)
+
+function renderLane({ label, detail = '', object, segments }: TimelineLane, scale: TimeScale, y: number): string {
+  const detailX = LABEL_COLUMN_PX - 8 - measureText(truncateText(detail, 80))
+  const parts = segments.map(({ startMs, endMs, step, label: state, tone }) => {
+    const x = scale.toX(startMs)
+    const width = Math.max(2, scale.toX(endMs) - x - 1)
+    const text = renderText([truncateText(state, width - 8)].filter(Boolean), { x: x + 4, y: y + 2 })
+    return [
+      `<g data-step="${step}"><title>${escapeXml(`${label}: ${state}, ${formatShortTime(startMs)} to ${formatShortTime(endMs)}`)}</title>`,
+      renderFill({ x, y: y + 1, width, height: LANE_HEIGHT_PX - 3 }, tone),
+      text.replace('<text', `<text style="fill:${SEGMENT_INK}"`),
+      '</g>',
+    ].join('')
+  })
+  return [
+    `<g${object === undefined ? '' : ` data-object="${escapeXml(object)}"`}>`,
+    renderText([truncateText(label, detailX - MARGIN_PX - 6, 'start')], { x: MARGIN_PX, y: y + 2 }),
+    renderText([truncateText(detail, 80)].filter(Boolean), { x: detailX, y: y + 2 }, 'muted'),
+    ...parts,
+    '</g>',
+  ].join('')
+}
+
+function renderPlot({ label, tones, samples }: TimelinePlot, scale: TimeScale, top: number, endMs: number): string {
+  const getHeight = (values: readonly number[], layers: number): number =>
+    values.slice(0, layers).reduce((a, b) => a + b, 0)
+  const peak = samples.reduce((most, [, values]) => Math.max(most, getHeight(values, tones.length)), 1)
+  const bottom = top + PLOT_HEIGHT_PX
+  const left = round(scale.toX(samples[0]?.[0] ?? endMs))
+  const areas = tones.map((tone, i) => {
+    const outline = samples.map(
+      ([atMs, values]) =>
+        `H${round(scale.toX(atMs))}V${round(bottom - (getHeight(values, i + 1) / peak) * PLOT_HEIGHT_PX)}`,
+    )
+    return `<path fill="${TONES[tone].fill}" d="M${left} ${bottom}${outline.join('')}H${round(scale.toX(endMs))}V${bottom}Z"/>`
+  })
+  const renderValue = (value: number, y: number): string =>
+    renderText([String(round(value))], { x: LABEL_COLUMN_PX - 8 - measureText(String(round(value))), y }, 'muted')
+  return [
+    renderText([truncateText(label, LABEL_COLUMN_PX - 60)], {
+      x: MARGIN_PX,
+      y: top + (PLOT_HEIGHT_PX - LINE_HEIGHT_PX) / 2,
+    }),
+    ...areas.reverse(),
+    `<path class="line" d="M${LABEL_COLUMN_PX} ${bottom}H${round(scale.toX(endMs))}"/>`,
+    renderValue(peak, top - 5),
+    renderValue(0, bottom - LINE_HEIGHT_PX + 2),
+  ].join('')
+}
+
+function listTicks({ startMs, endMs, left, right, isShortened }: TimeSpan): number[] {
+  if (isShortened) return []
+  const minIntervalMs = ((endMs - startMs) * MIN_TICK_DISTANCE_PX * 1.5) / (right - left)
+  const intervalMs = 1_000 * (TICK_INTERVALS_S.find((seconds) => seconds * 1_000 >= minIntervalMs) ?? Infinity)
+  const ticks: number[] = []
+  for (let i = Math.ceil(startMs / intervalMs); i * intervalMs < endMs; i++) ticks.push(i * intervalMs)
+  return ticks
+}
+
+/** The ends of the spans are labelled first, and round times wherever there is room left. */
+function renderAxis(scale: TimeScale, top: number, bottom: number): string {
+  const { spans } = scale
+  const candidates = [...spans.flatMap(({ startMs, endMs }) => [startMs, endMs]), ...spans.flatMap(listTicks)]
+  const ticks: number[] = []
+  for (const atMs of candidates)
+    if (ticks.every((other) => Math.abs(scale.toX(other) - scale.toX(atMs)) >= MIN_TICK_DISTANCE_PX)) ticks.push(atMs)
+  const gridTop = top + LINE_HEIGHT_PX + 2
+  return [
+    ...spans
+      .filter(({ isShortened }) => isShortened)
+      .map(({ startMs, endMs, left, right }) => {
+        const label = `≈ ${formatShortTime(endMs - startMs)}`
+        const lines = measureText(label) <= right - left ? [label] : []
+        return [
+          `<rect class="head" opacity="0.13" x="${round(left)}" y="${gridTop}" width="${round(right - left)}" height="${bottom - gridTop}"/>`,
+          renderText(lines, { x: (left + right) / 2, y: gridTop + 2 }, 'muted', 'middle'),
+        ].join('')
+      }),
+    ...ticks.map((atMs) => {
+      const x = round(scale.toX(atMs))
+      return [
+        `<path class="line" opacity="0.25" d="M${x} ${gridTop}V${bottom}"/>`,
+        ...[top, bottom].map((y) => renderText([formatShortTime(atMs)], { x, y }, 'muted', 'middle')),
+      ].join('')
+    }),
+  ].join('')
+}
+
+interface PlacedMark extends TimelineMark {
+  readonly x: number
+  /** The row of the label, from the top. -1 if there is no room for it. */
+  readonly row: number
+  readonly text: string
+  readonly textX: number
+}
+
+/** Gives each label the first row in which it fits. Failures and faults choose before commands. */
+function placeMarks(marks: readonly TimelineMark[], scale: TimeScale, widthPx: number): PlacedMark[] {
+  const priority = ['failure', 'fault', 'command']
+  const occupied = Array.from({ length: MAX_MARK_ROWS }, (): (readonly [number, number])[] => [])
+  return marks
+    .toSorted((a, b) => priority.indexOf(a.kind) - priority.indexOf(b.kind))
+    .map((mark) => {
+      const x = scale.toX(mark.atMs)
+      const text = truncateText(mark.label, MAX_MARK_LABEL_PX)
+      const width = measureText(text)
+      const textX = x + width + 8 > widthPx ? x - width - 5 : x + 5
+      const [from, to] = [textX - 8, textX + width + 8]
+      const row = occupied.findIndex((ranges) => ranges.every(([left, right]) => right <= from || left >= to))
+      occupied[row]?.push([from, to])
+      return { ...mark, x, row, text, textX }
+    })
+    .sort((a, b) => a.row - b.row)
+}
+
+function renderMark(
+  { kind, step, label, atMs, x, row, text, textX }: PlacedMark,
+  axisY: number,
+  bottom: number,
+): string {
+  const y = row < 0 ? axisY : MARGIN_PX + row * LINE_HEIGHT_PX
+  const style =
+    kind === 'command' ? '' : ` style="stroke:${FAULT_COLOR};stroke-width:${kind === 'failure' ? 2.5 : 1.5}"`
+  const textBox = { x: textX, y, width: measureText(text), height: LINE_HEIGHT_PX }
+  const labelSvg = renderText([text], textBox).replace(
+    '<text',
+    kind === 'command' ? '<text' : `<text style="fill:${FAULT_COLOR}"`,
+  )
+  return [
+    `<g class="${kind}" data-step="${step}"><title>${escapeXml(`${formatShortTime(atMs)} ${label}`)}</title>`,
+    // The line is interrupted by the times of the axis.
+    `<path class="line${kind === 'failure' ? '' : ' dashed'}"${style} d="M${round(x)} ${y + 2}V${axisY + 2}M${round(x)} ${axisY + LINE_HEIGHT_PX}V${bottom}"/>`,
+    row < 0 ? '' : renderRect(textBox, 'paper', 0) + labelSvg,
+    '</g>',
+  ].join('')
+}
+
+function renderLegend({ sections }: TimelineDiagram, { spans }: TimeScale, y: number): string {
+  const used = new Set(
+    sections.flatMap(({ plots, lanes }) => [
+      ...plots.flatMap(({ tones, samples }) => tones.filter((_, i) => samples.some(([, values]) => values[i]))),
+      ...lanes.flatMap(({ segments }) => segments.map(({ tone }) => tone)),
+    ]),
+  )
+  let x = MARGIN_PX
+  const entries = (Object.keys(TONES) as TimelineTone[])
+    .filter((tone) => used.has(tone))
+    .map((tone) => {
+      const { legend } = TONES[tone]
+      const entry =
+        renderFill({ x, y: y + 2, width: 12, height: 12 }, tone) + renderText([legend], { x: x + 16, y }, 'muted')
+      x += measureText(legend) + 30
+      return entry
+    })
+  const note = spans.some(({ isShortened }) => isShortened) ? ['≈ quiet period, shortened'] : []
+  return entries.join('') + renderText(note, { x, y }, 'muted')
+}

@@ -1,0 +1,55 @@
+/** A timeline diagram as plain data. Times are virtual, in milliseconds. */
+
+/** What a colour says about a state. `superseded` is healthy, but of an earlier revision. */
+export type TimelineTone = 'healthy' | 'superseded' | 'starting' | 'waiting' | 'failed' | 'ending' | 'completed'
+
+export interface TimelineSegment {
+  readonly startMs: number
+  readonly endMs: number
+  /** Identifies the beginning of the segment to the caller; the SVG has it as `data-step`. */
+  readonly step: number
+  readonly label: string
+  readonly tone: TimelineTone
+}
+
+/** The successive states of one thing. */
+export interface TimelineLane {
+  readonly label: string
+  /** Shown beside the label, such as the node of a pod. */
+  readonly detail?: string | undefined
+  /** Identifies the lane to the caller; the SVG has it as `data-object`. */
+  readonly object?: string | undefined
+  readonly segments: readonly TimelineSegment[]
+}
+
+/** Quantities over time, stacked by tone. */
+export interface TimelinePlot {
+  readonly label: string
+  /** From the bottom up. */
+  readonly tones: readonly TimelineTone[]
+  /** Each sample has one value per tone, and lasts until the next. */
+  readonly samples: readonly (readonly [atMs: number, values: readonly number[]])[]
+}
+
+export interface TimelineSection {
+  readonly title: string
+  readonly plots: readonly TimelinePlot[]
+  readonly lanes: readonly TimelineLane[]
+}
+
+/** An instant, drawn as a line across all sections. */
+export interface TimelineMark {
+  readonly atMs: number
+  readonly step: number
+  readonly kind: 'command' | 'fault' | 'failure'
+  readonly label: string
+}
+
+export interface TimelineDiagram {
+  readonly startMs: number
+  readonly endMs: number
+  /** The times at which something changed, in ascending order. A long period without one is drawn shorter. */
+  readonly changesMs: readonly number[]
+  readonly marks: readonly TimelineMark[]
+  readonly sections: readonly TimelineSection[]
+}

@@ -1,0 +1,91 @@
+import { expect, test } from 'vitest'
+import type { Cluster } from '#cluster/cluster'
+import { createCluster } from '#cluster/create'
+import { drawTimeline } from '#inspection/draw'
+import { recordTrace } from '#inspection/recorder'
+import { selectTimeline } from '#inspection/timeline-diagram'
+import { TimeScale } from '#runtime/diagrams/timeline/scale'
+import type { TimelineDiagram, TimelineLane } from '#runtime/diagrams/timeline/types'
+import { web } from '../../../docs/examples/timeline/web.ts'
+
+const deployed = createCluster({ nodes: 3 })
+deployed.apply(web)
+deployed.waitForReady({ stableFor: '5s' })
+
+function trace(script: (cluster: Cluster) => void, cluster = deployed.fork()) {
+  return recordTrace(cluster, () => script(cluster))
+}
+const listStates = (lane: TimelineLane | undefined) => lane?.segments.map(({ label, tone }) => `${label}/${tone}`)
+const findSection = ({ sections }: TimelineDiagram, title: string) => sections.find((each) => each.title === title)
+
+test('a rolling update shows both revisions, and never fewer than three ready pods', () => {
+  const diagram = selectTimeline(
+    trace((cluster) => {
+      cluster.kubectl.setImage('deployment/web', { web: 'nginx:1.28' })
+      cluster.run('30s')
+    }),
+  )
+  expect(diagram.sections.map(({ title }) => title)).toEqual(['Nodes', 'Deployment default/web'])
+  const { lanes = [], plots = [] } = diagram.sections[1] ?? {}
+  expect(lanes).toHaveLength(6)
+  expect(listStates(lanes[0])).toEqual(['Ready, nginx:1.27/superseded', 'Terminating/ending'])
+  expect(listStates(lanes[5])).toEqual([
+    'Pending/waiting',
+    'Pending/starting',
+    'ContainerCreating/starting',
+    'Not ready/starting',
+    'Ready, nginx:1.28/healthy',
+  ])
+  const counts = plots[0]?.samples.slice(0, -1).map(([, values]) => values.join('+'))
+  expect(counts).toEqual(['3+0', '3+1', '2+1', '2+2', '1+2', '1+3', '0+3'])
+})
+
+test('the loss of a node shows the fault, the time until it is noticed, and the failed requests', () => {
+  let summary = ''
+  const recorded = trace((cluster) => {
+    const traffic = cluster.traffic('http://web', { perSecond: 1 })
+    cluster.faults.powerOff('node-2')
+    cluster.run('70s')
+    summary = `${traffic.failed} of ${traffic.failed + traffic.succeeded} failed: web`
+  })
+  const diagram = selectTimeline(recorded)
+  expect(diagram.marks).toMatchObject([{ kind: 'fault', label: 'power off node-2' }])
+  expect(listStates(diagram.sections[0]?.lanes[1])).toEqual([
+    'Ready/healthy',
+    'Off, still Ready/starting',
+    'Off, NotReady/failed',
+  ])
+  expect(summary).toMatch(/^[1-9]/)
+  expect(findSection(diagram, 'Requests per second')?.plots).toMatchObject([{ label: summary }])
+  const pod = findSection(diagram, 'Deployment default/web')?.lanes.find(({ detail }) => detail === 'node-2')
+  expect(listStates(pod)).toEqual(['Ready/healthy', 'Not ready/failed'])
+  const late = selectTimeline(recorded, { fromMs: diagram.endMs - 1_000 })
+  expect([late.marks, listStates(late.sections[0]?.lanes[1])]).toEqual([[], ['Off, NotReady/failed']])
+  expect(() => drawTimeline(recorded, { fromMs: 1e9 })).toThrow('the run lasts from')
+  expect(() => drawTimeline(recorded, { namespace: 'shop' })).toThrow('no pod in namespace "shop"; choose from')
+})
+
+test('a large cluster is counted by state', () => {
+  const recorded = trace(
+    (cluster) => {
+      cluster.apply(web.replace('replicas: 3', 'replicas: 41'))
+      cluster.run('10s')
+    },
+    createCluster({ nodes: 0, fakeNodes: 11 }),
+  )
+  expect(selectTimeline(recorded).sections).toMatchObject([
+    { plots: [{ label: '11 nodes, by state' }], lanes: [] },
+    { plots: [{ label: '41 pods, by state' }], lanes: [] },
+  ])
+  expect(drawTimeline(recorded)).not.toContain('NaN')
+})
+
+test('the scale shortens a quiet period, and can be inverted', () => {
+  const scale = new TimeScale(
+    { startMs: 0, endMs: 610_000, changesMs: [5_000, 605_000], marks: [], sections: [] },
+    0,
+    120,
+  )
+  expect([5_000, 305_000, 605_000, 1e9].map((atMs) => scale.toX(atMs))).toEqual([50, 60, 70, 120])
+  expect([25, 60].map((x) => scale.toMs(x))).toEqual([2_500, 305_000])
+})
