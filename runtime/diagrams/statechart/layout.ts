@@ -3,9 +3,10 @@ import type { ElkExtendedEdge, ElkNode, ElkShape } from 'elkjs'
 import { layoutWithElk } from '../elk.ts'
 import type { Box, Point, Size } from '../svg.ts'
 import { LINE_HEIGHT_PX, measureText, wrapText } from '../text.ts'
-import type { Statechart } from './model.ts'
+import { isWithinState, type Statechart } from './model.ts'
 import {
   createStatechartView,
+  isReachable,
   type StatechartView,
   type StatechartViewEdge,
   type StatechartViewNode,
@@ -29,15 +30,24 @@ const SCREEN_WIDTH_PX = 1_440
 /** Nested states are expanded by default only while the view stays within these limits. */
 const MAX_EXPANDED_STATES = 13
 const MAX_EXPANDED_EDGES = 24
+const MAX_OPENED_STATES = 24
+const MAX_OPENED_EDGES = 36
+/** Once a region is open, the next ones are opened only up to this height. */
+const MAX_STACKED_HEIGHT_PX = 1_200
+const REGIONS_PER_ROW = 4
 const PADDING_PX = 12
 const HEADER_HEIGHT_PX = 32
 
-const SPACIOUS = { textWidthPx: 190, placement: 'NETWORK_SIMPLEX', direction: 'DOWN' }
+const SPACIOUS = { textWidthPx: 190, placement: 'NETWORK_SIMPLEX', direction: 'DOWN', stacksRegions: false }
 /** Tried in order when a view is wider than the screen. */
 const NARROWER_STYLES = [
   { ...SPACIOUS, textWidthPx: 110 },
   { ...SPACIOUS, textWidthPx: 110, placement: 'SIMPLE' },
   { ...SPACIOUS, direction: 'RIGHT' },
+]
+const OPENED_STYLES = [
+  { ...SPACIOUS, stacksRegions: true },
+  { ...SPACIOUS, textWidthPx: 110, stacksRegions: true },
 ]
 type LayoutStyle = typeof SPACIOUS & {
   /** The ids of the groups that keep a column free for their title, because edges would cross it. */
@@ -45,7 +55,8 @@ type LayoutStyle = typeof SPACIOUS & {
 }
 
 /**
- * Lays out one view. Without `depth`, a small machine is drawn whole and a large one a level at a time.
+ * Lays out one view. Without `depth`, a small machine is drawn whole. A large one is drawn a level at a time, with its
+ * main states opened as far as they fit.
  *
  * @throws {DiagramOptionsError} When `focus` or `depth` is invalid.
  */
@@ -53,21 +64,68 @@ export async function layoutStatechart(
   statechart: Statechart,
   options: StatechartViewOptions = {},
 ): Promise<StatechartLayout> {
-  const shallowest = createStatechartView(statechart, { ...options, depth: options.depth ?? 1 })
-  for (const depth of options.depth === undefined ? [Infinity, 2] : []) {
+  if (options.depth !== undefined) return layoutNarrowest(createStatechartView(statechart, options))
+  for (const depth of [Infinity, 2]) {
     const view = createStatechartView(statechart, { ...options, depth })
-    const stateCount = view.nodes.filter(({ id }) => id.startsWith('state:')).length
-    if (stateCount > MAX_EXPANDED_STATES || view.edges.length > MAX_EXPANDED_EDGES) continue
+    if (countStates(view) > MAX_EXPANDED_STATES || view.edges.length > MAX_EXPANDED_EDGES) continue
     const layout = await layoutStatechartView(view, SPACIOUS)
-    if (layout.width <= SCREEN_WIDTH_PX) return layout
+    if (layout.width <= SCREEN_WIDTH_PX) return openMainStates(statechart, { ...options, depth }, layout)
   }
-  let narrowest = await layoutStatechartView(shallowest)
-  for (const style of NARROWER_STYLES) {
+  const shallowest = { ...options, depth: 1 }
+  return openMainStates(statechart, shallowest, await layoutNarrowest(createStatechartView(statechart, shallowest)))
+}
+
+const countStates = ({ nodes }: StatechartView): number => nodes.filter(({ id }) => id.startsWith('state:')).length
+
+async function layoutNarrowest(view: StatechartView, styles = NARROWER_STYLES): Promise<StatechartLayout> {
+  let narrowest = await layoutStatechartView(view)
+  for (const style of styles) {
     if (narrowest.width <= SCREEN_WIDTH_PX) break
-    const layout = await layoutStatechartView(shallowest, style)
+    const layout = await layoutStatechartView(view, style)
     if (layout.width < narrowest.width) narrowest = layout
   }
   return narrowest
+}
+
+/** Opens one main state after another, until one does not fit. */
+async function openMainStates(
+  statechart: Statechart,
+  options: StatechartViewOptions,
+  layout: StatechartLayout,
+  opened: readonly string[] = [],
+): Promise<StatechartLayout> {
+  const main = layout.nodes.find((node) => node.kind === 'collapsed' && isMainState(statechart, layout, node))
+  if (main?.state === undefined) return layout
+  const { path } = main.state
+  const view = createStatechartView(statechart, options, [...opened, path])
+  if (countStates(view) > MAX_OPENED_STATES || view.edges.length > MAX_OPENED_EDGES) return layout
+  const larger = await layoutNarrowest(view, OPENED_STYLES)
+  const hasOpenRegion = layout.nodes.some(({ kind, parent }) => kind === 'group' && parent === main.parent)
+  const isTooTall = hasOpenRegion && main.isRegion && larger.height > MAX_STACKED_HEIGHT_PX
+  return larger.width > SCREEN_WIDTH_PX || isTooTall
+    ? layout
+    : openMainStates(statechart, options, larger, [...opened, path])
+}
+
+/**
+ * A picture says little without a state that contains most of the others, such as the scheduler's cycle, or without a
+ * parallel state that is left only for good and its regions, such as the roles of an etcd member.
+ */
+function isMainState(
+  { states, transitions }: Statechart,
+  { focus }: StatechartView,
+  { state, isRegion }: StatechartViewNode,
+): boolean {
+  const countWithin = (ancestor: string): number => states.filter(({ path }) => isWithinState(path, ancestor)).length
+  const isFinal = (target: string): boolean => states.some(({ path, type }) => path === target && type === 'final')
+  const isLongLived = (path = ''): boolean =>
+    transitions
+      .filter(({ source }) => isWithinState(source, path))
+      .every(({ targets }) => targets.every((target) => isWithinState(target, path) || isFinal(target)))
+  if (isRegion) return isLongLived(state?.parent)
+  return (
+    (state?.type === 'parallel' && isLongLived(state.path)) || 2 * countWithin(state?.path ?? '') > countWithin(focus)
+  )
 }
 
 /** Lays out any nested graph of boxes and labelled arrows. */
@@ -109,24 +167,23 @@ export async function layoutStatechartView(
   return { ...view, width: graph.width ?? 0, height: graph.height ?? 0, nodes: positioned, edges: routed }
 }
 
-/** Within a cycle, states are drawn downwards in the order of their declaration, so an edge to an earlier one points up. */
+/**
+ * The initial state is drawn at the top, so an edge to it points up. Within a cycle, the other states are drawn
+ * downwards in the order of their declaration.
+ */
 function isBackEdge({ nodes, edges }: StatechartView, { source, target }: StatechartViewEdge): boolean {
-  const getOrder = (id: string): number =>
-    edges.some((edge) => edge.target === id && edge.source.startsWith('initial:'))
-      ? -1
-      : nodes.findIndex((node) => node.id === id)
-  const getParent = (id: string) => nodes.find((node) => node.id === id)?.parent
-  if (getParent(source) !== getParent(target) || getOrder(target) >= getOrder(source)) return false
-  const reachable = new Set([target])
-  for (const id of reachable) for (const edge of edges) if (edge.source === id) reachable.add(edge.target)
-  return reachable.has(source)
+  const isInitial = (id: string) => edges.some((edge) => edge.target === id && edge.source.startsWith('initial:'))
+  const getOrder = (id: string): number => nodes.findIndex((node) => node.id === id)
+  const getParent = (id: string) => nodes[getOrder(id)]?.parent
+  if (getParent(source) !== getParent(target) || source.startsWith('initial:') || isInitial(source)) return false
+  return isInitial(target) || (getOrder(target) < getOrder(source) && isReachable(edges, target, source))
 }
 
 const toBox = ({ x = 0, y = 0, width = 0, height = 0 }: ElkShape): Box => ({ x, y, width, height })
 
 function toElkGraph(
   { nodes, edges }: StatechartView,
-  { placement, direction, titleColumns = [] }: LayoutStyle,
+  { placement, direction, stacksRegions, titleColumns = [] }: LayoutStyle,
 ): ElkNode {
   const layoutOptions = {
     'elk.direction': direction,
@@ -157,9 +214,43 @@ function toElkGraph(
     id: 'view',
     layoutOptions: { ...layoutOptions, 'elk.algorithm': 'layered', 'elk.hierarchyHandling': 'INCLUDE_CHILDREN' },
     children: createChildren(undefined),
-    edges: edges.map(toElkEdge),
+    edges: [...edges, ...listRankingEdges(nodes, edges), ...(stacksRegions ? listStackingEdges(nodes) : [])].map(
+      toElkEdge,
+    ),
   }
 }
+
+const createInvisibleEdge = (source: string, target: string): StatechartViewEdge => ({
+  source,
+  target,
+  labels: [],
+  transitions: [],
+})
+
+/** Puts each initial state above the siblings that it does not lead to. */
+const listRankingEdges = (
+  nodes: readonly StatechartViewNode[],
+  edges: readonly StatechartViewEdge[],
+): StatechartViewEdge[] =>
+  nodes.flatMap(({ id, parent }) => {
+    const initial = edges.find(({ source }) => source === `initial:${parent}`)?.target
+    const isDetached = initial !== undefined && id.startsWith('state:') && !isReachable(edges, initial, id)
+    return isDetached ? createInvisibleEdge(initial, id) : []
+  })
+
+/** Puts each open region below the previous one, and then the collapsed ones in rows. */
+const listStackingEdges = (nodes: readonly StatechartViewNode[]): StatechartViewEdge[] =>
+  nodes.flatMap(({ id }) => {
+    const regions = nodes.filter(({ parent, isRegion }) => parent === id && isRegion)
+    const open = regions.filter(({ kind }) => kind === 'group')
+    const collapsed = regions.filter(({ kind }) => kind !== 'group')
+    return regions.flatMap((region) => {
+      const above = open.includes(region)
+        ? open[open.indexOf(region) - 1]
+        : (collapsed[collapsed.indexOf(region) - REGIONS_PER_ROW] ?? open.at(-1))
+      return above === undefined ? [] : createInvisibleEdge(above.id, region.id)
+    })
+  })
 
 function toElkEdge({ source, target, labels }: StatechartViewEdge, index: number): ElkExtendedEdge {
   const label = {

@@ -85,14 +85,19 @@ export const listFocusableStates = (statechart: Statechart): StatechartState[] =
 /**
  * Projects a statechart onto one view. Without `depth`, all levels are included.
  *
+ * @param opened The paths of the states whose children are drawn even beyond `depth`.
  * @throws {DiagramOptionsError} When `focus` or `depth` is invalid.
  */
-export function createStatechartView(statechart: Statechart, options: StatechartViewOptions = {}): StatechartView {
+export function createStatechartView(
+  statechart: Statechart,
+  options: StatechartViewOptions = {},
+  opened: readonly string[] = [],
+): StatechartView {
   const { depth = Infinity, detail = false } = options
   if (depth < 1 || Math.floor(depth) !== depth)
     throw new DiagramOptionsError(`depth must be a positive integer, got ${depth}`)
   const focus = resolveFocusState(statechart, options.focus)
-  const states = createStateNodes(statechart, focus, undefined, depth, detail)
+  const states = createStateNodes(statechart, focus, undefined, { depth, detail, opened })
   const connections = statechart.transitions.flatMap((transition) =>
     transition.targets.flatMap((target) => connect(statechart, states, transition, target, detail) ?? []),
   )
@@ -106,8 +111,9 @@ export function createStatechartView(statechart: Statechart, options: Statechart
           new Set(group.map(({ transition }) => transition.source)).size >= MIN_SHARED_SOURCES &&
           connections.some((other) => other.target.id === group[0].target.id && !group.includes(other)),
       )
-  const arrows = connections.filter((connection) => !shared.some((group) => group.includes(connection)))
   const markers = states.filter(({ kind, state }) => kind === 'group' && state?.initial !== undefined)
+  const declared = connections.filter((connection) => !shared.some((group) => group.includes(connection)))
+  const arrows = [...markers.flatMap((group) => listInheritedExits(group, states, declared)), ...declared]
   const nodes = new Set([
     ...states.flatMap((node) => (markers.includes(node) ? [node, createPseudostate('initial', node, '')] : [node])),
     ...groupBy(
@@ -153,6 +159,35 @@ export function createStatechartView(statechart: Statechart, options: Statechart
       ...listParentNotes(statechart, focus, states, detail),
     ],
   }
+}
+
+/**
+ * An initial state that is left only by the transitions of its parent would look like a dead end. It gets a copy of
+ * those that begin a way back to it.
+ */
+function listInheritedExits(
+  group: StatechartViewNode,
+  nodes: readonly StatechartViewNode[],
+  arrows: readonly Connection[],
+): Connection[] {
+  const initial = nodes.find(({ state }) => state?.path === group.state?.initial)
+  if (initial?.kind !== 'state' || arrows.some(({ source }) => source === initial)) return []
+  const ends = arrows.map(({ source, target }) => ({ source: source.id, target: target.id }))
+  return arrows
+    .filter(({ source, target }) => source.id === `any:${group.id}` && target !== initial)
+    .filter(({ target }) => isReachable(ends, target.id, initial.id))
+    .map((arrow) => ({ ...arrow, source: initial }))
+}
+
+/** Returns whether edges lead from one node to another. */
+export function isReachable(
+  edges: readonly Pick<StatechartViewEdge, 'source' | 'target'>[],
+  from: string,
+  to: string,
+): boolean {
+  const reachable = new Set([from])
+  for (const id of reachable) for (const { source, target } of edges) if (source === id) reachable.add(target)
+  return reachable.has(to)
 }
 
 function listHistoryDefaults(
@@ -226,9 +261,9 @@ function createStateNodes(
   statechart: Statechart,
   state: StatechartState,
   parent: StatechartViewNode | undefined,
-  depth: number,
-  detail: boolean,
+  selection: { readonly depth: number; readonly detail: boolean; readonly opened: readonly string[] },
 ): StatechartViewNode[] {
+  const { depth, detail, opened } = selection
   const children = listChildStates(statechart, state.path)
   const name = parent === undefined && state.path !== '' ? `${statechart.id}: ${state.path}` : state.name
   const title = state.type === 'parallel' ? `${name} (parallel)` : name
@@ -241,9 +276,12 @@ function createStateNodes(
     body: [],
   }
   if (state.type === 'history') return [{ ...base, kind: 'history', title: state.history === 'deep' ? 'H*' : 'H' }]
-  if (children.length > 0 && depth > 0) {
+  if (children.length > 0 && (depth > 0 || opened.includes(state.path))) {
     const group: StatechartViewNode = { ...base, kind: 'group' }
-    return [group, ...children.flatMap((child) => createStateNodes(statechart, child, group, depth - 1, detail))]
+    return [
+      group,
+      ...children.flatMap((child) => createStateNodes(statechart, child, group, { ...selection, depth: depth - 1 })),
+    ]
   }
   const behaviour = describeBehaviour(state, detail)
   if (children.length > 0) {

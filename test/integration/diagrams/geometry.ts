@@ -44,6 +44,14 @@ export function findGeometryDefects({ title, width, height, nodes, edges }: Stat
     ] as const)
       if (!point || !node || !overlaps(node, { x: point.x - 2, y: point.y - 2, width: 4, height: 4 }))
         report('is detached')
+    const initial = source.startsWith('initial:') ? findNode(target) : undefined
+    const isBefore = (node: Box): boolean => initial !== undefined && node.y + node.height < initial.y
+    const isHorizontal = points[0]?.y === points[1]?.y
+    if (
+      !isHorizontal &&
+      nodes.some((node) => node.state && node.parent === initial?.parent && node.kind !== 'reference' && isBefore(node))
+    )
+      report('does not start at the top')
     if (labelBox && !contains(canvas, labelBox)) report('has a clipped label')
     for (const node of nodes) {
       const isRelated = node.kind === 'group' && (isInside(source, node.id) || isInside(target, node.id))
