@@ -1,18 +1,18 @@
-/** `orrery machines`: lists the state machines, one per line. */
+/** `orrery machines`: lists the state machines by component. */
 import { Command } from '@commander-js/extra-typings'
 import { type MachineCatalogEntry, machineCatalog } from '#machines/catalogue'
 import { listStateNodes, listTransitions } from '#runtime/coverage'
+import { wrapText } from '#runtime/diagrams/text'
+import { type ComponentMachines, groupMachines } from '../output/machine-groups.ts'
 import { colorize, printJson, printLine } from '../output/terminal.ts'
 
 export const machinesCommand = () =>
   new Command('machines')
-    .description('list all state machines')
+    .description('list all state machines, by component')
     .option('--json', 'print the list as JSON')
     .action(({ json }) => {
       if (json === true) printJson(machineCatalog.map(summarizeMachine))
-      else
-        for (const entry of machineCatalog)
-          printLine(formatMachineSummary(summarizeMachine(entry), entry.machine.root.description))
+      else printLine(groupMachines().map(formatComponent).join('\n\n'))
     })
 
 /** A state machine with its number of states (excluding the root) and transitions. */
@@ -32,5 +32,20 @@ const summarizeMachine = ({ machine, component, source }: MachineCatalogEntry): 
   source,
 })
 
-const formatMachineSummary = ({ id, component, states, transitions }: MachineSummary, description = ''): string =>
-  `${colorize('bold', id.padEnd(34))}${component.padEnd(26)}${String(states).padStart(3)} states ${String(transitions).padStart(3)} transitions  ${colorize('dim', description)}`.trimEnd()
+const MAX_LINE_WIDTH_PX = 640
+
+function formatMachine(entry: MachineCatalogEntry): string {
+  const { id, states, transitions } = summarizeMachine(entry)
+  const size = `${String(states).padStart(3)} states ${String(transitions).padStart(3)} transitions`
+  return `  ${id.padEnd(34)}${size}  ${colorize('dim', entry.machine.root.description ?? '')}`.trimEnd()
+}
+
+const formatComponent = ({ component, entries, instances }: ComponentMachines): string =>
+  [
+    colorize('bold', component),
+    ...entries.map(formatMachine),
+    ...instances.flatMap(({ generic, ids }) => [
+      `  ${ids.length} × the generic ${generic.id}:`,
+      ...wrapText(ids.join(', '), MAX_LINE_WIDTH_PX).map((line) => colorize('dim', `    ${line}`)),
+    ]),
+  ].join('\n')

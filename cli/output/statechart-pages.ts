@@ -1,10 +1,11 @@
 /** Pages that show all views of a statechart, with tables of its states and transitions. */
 import type { AnyStateMachine } from 'xstate'
-import { machineCatalog } from '#machines/catalogue'
+import type { MachineCatalogEntry } from '#machines/catalogue'
 import { type DrawStatechartOptions, layoutAllStatechartViews } from '#runtime/diagrams/statechart/draw'
 import { describeStatechart, type Statechart } from '#runtime/diagrams/statechart/model'
 import { renderStatechartSvg } from '#runtime/diagrams/statechart/render-svg'
 import { escapeXml } from '#runtime/diagrams/text'
+import { GENERIC_MACHINES, groupMachines, listInstances } from './machine-groups.ts'
 
 const createTables = ({ states, transitions }: Statechart) => [
   {
@@ -60,37 +61,54 @@ export async function renderStatechartHtml(
  */
 export async function renderStatechartReference(layOut = layoutAllStatechartViews): Promise<Map<string, string>> {
   const files = new Map<string, string>()
-  const index = new Map<string, string[]>()
-  const renderRow = (cells: string[]) =>
-    `| ${cells.map((cell) => cell.replaceAll('|', '\\|').replaceAll('\n', ' ')).join(' | ')} |`
-  for (const { machine, component, source } of machineCatalog) {
-    const {
-      id,
-      root: { description },
-    } = machine
-    const statechart = describeStatechart(machine)
+  const addPage = async (statechart: Statechart, introduction: readonly (string | undefined)[]): Promise<void> => {
+    const { id } = statechart
     const linkTo = (path: string) => `${id}${path && `.${path}`}.svg`
     const layouts = await layOut(statechart)
     for (const layout of layouts) files.set(linkTo(layout.focus), renderStatechartSvg(layout, { linkTo }))
     const blocks = [
       `# ${id}`,
-      description,
-      `Component: ${component}. Source: [${source}](../../../${source}).`,
+      ...introduction,
       ...layouts.flatMap(({ focus, title }) => [focus && `## ${focus}`, `![${title}](${linkTo(focus)})`]),
       ...createTables(statechart).flatMap(({ title, columns, rows }) => [
         `## ${title}`,
-        [columns, columns.map(() => '---'), ...rows].map(renderRow).join('\n'),
+        [columns, columns.map(() => '---'), ...rows].map(renderMarkdownRow).join('\n'),
       ]),
     ]
     files.set(`${id}.md`, `${blocks.filter(Boolean).join('\n\n')}\n`)
-    index.set(component, [
-      ...(index.get(component) ?? []),
-      `- [${id}](${id}.md)${description ? `: ${description}` : ''}`,
+  }
+  const groups = groupMachines()
+  for (const { machine, component, source } of groups.flatMap(({ entries }) => entries))
+    await addPage(describeStatechart(machine), [
+      machine.root.description,
+      `Component: ${component}. ${formatSource(source)}`,
+    ])
+  for (const generic of GENERIC_MACHINES) {
+    const { id, description, source } = generic
+    const instances = listInstances(generic)
+    const { states, transitions } = describeStatechart((instances[0] as MachineCatalogEntry).machine)
+    const renamed = states.map((state) => (state.path === '' ? { ...state, name: id, description } : state))
+    await addPage({ id, states: renamed, transitions }, [
+      description,
+      `[${instances.length} machines](README.md) are instances of it. ${formatSource(source)}`,
     ])
   }
-  const sections = [...index].map(([component, items]) => `\n## ${component}\n\n${items.join('\n')}\n`)
+  const sections = groups.map(({ component, entries, instances }) =>
+    [
+      `\n## ${component}\n`,
+      ...entries.map(
+        ({ machine: { id, root } }) => `- [${id}](${id}.md)${root.description ? `: ${root.description}` : ''}`,
+      ),
+      ...instances.map(({ generic: { id }, ids }) => `- Instances of the generic [${id}](${id}.md): ${ids.join(', ')}`),
+      '',
+    ].join('\n'),
+  )
   return files.set(
     'README.md',
     `# Statecharts\n\nGenerated from the machines by \`npm run docs\`.\n${sections.join('')}`,
   )
 }
+
+const formatSource = (source: string): string => `Source: [${source}](../../../${source}).`
+const renderMarkdownRow = (cells: string[]): string =>
+  `| ${cells.map((cell) => cell.replaceAll('|', '\\|').replaceAll('\n', ' ')).join(' | ')} |`

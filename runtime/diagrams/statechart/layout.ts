@@ -30,8 +30,8 @@ const SCREEN_WIDTH_PX = 1_440
 /** Nested states are expanded by default only while the view stays within these limits. */
 const MAX_EXPANDED_STATES = 13
 const MAX_EXPANDED_EDGES = 24
-const MAX_OPENED_STATES = 24
-const MAX_OPENED_EDGES = 36
+const MAX_OPENED_STATES = 26
+const MAX_OPENED_EDGES = 44
 /** Once a region is open, the next ones are opened only up to this height. */
 const MAX_STACKED_HEIGHT_PX = 1_200
 const REGIONS_PER_ROW = 4

@@ -61,6 +61,15 @@ test('depth, focus and detail select what is drawn', async () => {
   await expect(drawStatechart(playerMachine, { depth: 0 })).rejects.toThrow('positive integer')
 })
 
+test.each([
+  ['etcd', 'serving.role.leader'],
+  ['node-health', 'known.health.unreachable'],
+  ['scheduler', 'loop.scheduling.filtering'],
+])('the overview of %s shows %s', async (id, path) => {
+  const machine = machines.find((each) => each.id === id) ?? playerMachine
+  expect(await drawStatechart(machine)).toContain(`data-state="${path}"`)
+})
+
 test('an overlay highlights active states with their ancestors, and taken transitions', async () => {
   const svg = await drawStatechart(playerMachine, {
     overlay: { activeStates: ['on.sound.muted'], takenTransitions: [0] },

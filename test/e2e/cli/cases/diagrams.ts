@@ -162,7 +162,7 @@ const LIFECYCLES: readonly Case[] = [
 ]
 
 const MACHINES: readonly Case[] = [
-  { command: 'machines', effect: prints(/^replicaset +kube-controller-manager +\d+ states/m) },
+  { command: 'machines', effect: prints(/^kube-controller-manager$.*^ {2}replicaset +\d+ states/ms) },
   {
     command: 'machines',
     flags: { '--json': ({ json }) => expect(json).toContainEqual(expect.objectContaining({ id: 'replicaset' })) },

@@ -1,14 +1,28 @@
 import { existsSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { machinesCommand } from '#cli/commands/machines'
+import { GENERIC_MACHINES, listInstances } from '#cli/output/machine-groups'
 import { machineCatalog } from '#machines/catalogue'
+import { describeStatechart } from '#runtime/diagrams/statechart/model'
 import { runCliCommand } from '../helpers.ts'
 
-test('prints one line per machine', async () => {
+test('names every machine under its component, and folds the generic ones', async () => {
   const { out, code } = await runCliCommand(machinesCommand())
   expect(code).toBe(0)
-  expect(out.trimEnd().split('\n')).toHaveLength(machineCatalog.length)
-  expect(out).toMatch(/^pod-worker +kubelet +\d+ states +\d+ transitions/m)
+  const sections = new Map(out.split('\n\n').map((section) => [section.split('\n')[0], section.split(/[\s,]+/)]))
+  expect(machineCatalog.filter(({ machine, component }) => !sections.get(component)?.includes(machine.id))).toEqual([])
+  expect(out).toMatch(/^ {2}pod-worker +\d+ states +\d+ transitions/m)
+  expect(out).toMatch(/^ {2}\d+ × the generic work-queue:$/m)
+  expect(out).not.toMatch(/deployment-controller +\d+ states/)
+})
+
+test.each(GENERIC_MACHINES)('the instances of the generic $id have the same states', (generic) => {
+  const shapes = listInstances(generic).map(({ machine }) =>
+    describeStatechart(machine)
+      .states.map(({ path }) => path)
+      .join(),
+  )
+  expect(new Set(shapes).size).toBe(1)
 })
 
 test('--json prints five valid fields per machine', async () => {
