@@ -120,6 +120,7 @@ export const reflectorMachine = setup({
   },
 }).createMachine({
   id: 'reflector',
+  description: "Keeps an informer's cache current by listing and then watching one resource.",
   context: initialContext((input: ReflectorInput) => ({
     cache: createInformerCache(input.resource, input.indexes),
     deltas: [],

@@ -99,6 +99,7 @@ export const eventRecorderMachine = setup({
   },
 }).createMachine({
   id: 'event-recorder',
+  description: 'Writes the Events of a component, and combines repeated ones.',
   context: initialContext((input: EventRecorderInput) => ({
     ...input,
     queue: emptyFifo<QueuedEvent>(),

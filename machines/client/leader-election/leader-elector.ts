@@ -106,6 +106,7 @@ export const leaderElectorMachine = setup({
   },
 }).createMachine({
   id: 'leader-elector',
+  description: 'Acquires and renews the Lease that makes one replica of a component the leader.',
   context: initialContext((input: LeaderElectorInput) => ({ observedRecord: NO_OBSERVED_LEASE, tries: 0, ...input })),
   initial: 'acquiring',
   states: {

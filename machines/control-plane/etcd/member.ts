@@ -18,6 +18,7 @@ import { watchServerState } from './states/watches.ts'
 
 export const etcdMachine = etcdSetup.createMachine({
   id: 'etcd',
+  description: 'One etcd member: a Raft node, its write-ahead log and the multi-version store.',
   context: initialContext(createEtcdMemberContext),
   initial: 'starting',
   states: {

@@ -13,6 +13,7 @@ import { NO_WATCHERS } from './watch-cache/watchers.ts'
 
 export const kubeApiserverMachine = kubeApiserverSetup.createMachine({
   id: 'kube-apiserver',
+  description: 'Fills the watch cache from etcd, serves watches, and starts an actor for each other request.',
   context: initialContext(
     (input: ApiserverInput): ApiserverContext => ({
       flags: DEFAULT_APISERVER_FLAGS,

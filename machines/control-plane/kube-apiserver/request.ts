@@ -31,6 +31,7 @@ export const apiWriteRequestMachine = setup({
   actions: { ...writeRequestActions, ...webhookActions },
 }).createMachine({
   id: 'api-request',
+  description: 'Takes one write through authentication, authorization, admission and validation to etcd.',
   context: initialContext(
     // The fields are listed explicitly because a spread is slower and this runs for every request.
     (input: WriteRequestInput): WriteRequestContext => ({

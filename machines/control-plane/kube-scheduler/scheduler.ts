@@ -12,6 +12,7 @@ import { schedulerSetup } from './states/setup.ts'
 
 export const schedulerMachine = schedulerSetup.createMachine({
   id: 'scheduler',
+  description: 'Takes one pod at a time from its queue through filtering, scoring and, if no node fits, preemption.',
   context: initialContext((input: SchedulerInput, { at }) => createSchedulerContext(input, at)),
   type: 'parallel',
   on: {

@@ -268,6 +268,7 @@ export const kubeletMachine = setup({
   },
 }).createMachine({
   id: 'kubelet',
+  description: 'Registers the node, and starts a worker for each pod that is bound to it.',
   context: initialContext((input, { at, seed, disk }) => ({
     input,
     parts: createKubeletDependencies(input, at),

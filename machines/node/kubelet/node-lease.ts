@@ -114,6 +114,7 @@ export const nodeLeaseMachine = setup({
   },
 }).createMachine({
   id: 'node-lease',
+  description: "Renews the node's Lease, which is its heartbeat.",
   context: initialContext((input) => ({
     lease: undefined,
     renewals: 0,

@@ -180,6 +180,7 @@ export const nodeStatusMachine = setup({
   },
 }).createMachine({
   id: 'node-status',
+  description: "Reports the node's conditions and capacity.",
   context: initialContext((input, { at }) => ({
     ...input,
     images: [],

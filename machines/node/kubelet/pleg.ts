@@ -77,6 +77,7 @@ export const plegMachine = setup({
   },
 }).createMachine({
   id: 'pleg',
+  description: 'Lists the containers periodically, and tells the pod workers what changed.',
   context: initialContext((input) => ({ ...input, pending: EMPTY_PENDING_RELIST, sandboxes: [] })),
   initial: 'connecting',
   on: {

@@ -11,6 +11,7 @@ import { createPodWorkerContext } from './pod/worker.ts'
 
 export const podWorkerMachine = podWorkerSetup.createMachine({
   id: 'pod-worker',
+  description: 'Runs one pod on its node, from admission to removal.',
   context: initialContext(createPodWorkerContext),
   initial: 'admitting',
   on: {

@@ -165,6 +165,7 @@ export const probeWorkerMachine = setup({
   },
 }).createMachine({
   id: 'probe-worker',
+  description: 'Runs one liveness, readiness or startup probe of one container.',
   context: initialContext((input, { at }) => ({ ...input, ...INITIAL_PROBE_STATE, tickedAt: at, podIP: '' })),
   initial: 'starting',
   on: { 'container.statusUpdated': { actions: 'store container status' } },

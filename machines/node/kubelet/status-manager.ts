@@ -149,6 +149,7 @@ export const statusManagerMachine = setup({
   },
 }).createMachine({
   id: 'status-manager',
+  description: 'Writes the status of pods to the API server.',
   context: initialContext((input) => ({
     ...input,
     latest: SortedMap.of<SetPodStatusRequest>(),

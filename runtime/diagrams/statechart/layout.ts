@@ -234,7 +234,9 @@ const listRankingEdges = (
 ): StatechartViewEdge[] =>
   nodes.flatMap(({ id, parent }) => {
     const initial = edges.find(({ source }) => source === `initial:${parent}`)?.target
-    const isDetached = initial !== undefined && id.startsWith('state:') && !isReachable(edges, initial, id)
+    if (initial === undefined || !id.startsWith('state:')) return []
+    const inward = edges.filter(({ target }) => nodes.some((node) => node.id === target && node.parent === parent))
+    const isDetached = !isReachable(inward, initial, id)
     return isDetached ? createInvisibleEdge(initial, id) : []
   })
 

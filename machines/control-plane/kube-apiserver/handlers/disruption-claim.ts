@@ -147,6 +147,7 @@ export const evictionPdbCheckMachine = setup({
   },
 }).createMachine({
   id: 'disruption-claim',
+  description: "Takes one allowed disruption from a pod's PodDisruptionBudget before its eviction.",
   context: initialContext((input: EvictionPdbCheckInput) => ({
     ...input,
     client: '',

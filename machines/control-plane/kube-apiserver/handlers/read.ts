@@ -164,6 +164,7 @@ export const apiReadRequestMachine = setup({
   },
 }).createMachine({
   id: 'api-read',
+  description: 'Serves one get or list, from the watch cache or from etcd.',
   context: initialContext((input: ReadHandlerInput): Context => ({ requiredRevision: 0, memberIndex: 0, ...input })),
   entry: 'simulate processing time',
   initial: 'reading',

@@ -114,6 +114,7 @@ export const quotaEvaluatorMachine = setup({
   },
 }).createMachine({
   id: 'quota-evaluator',
+  description: 'Charges new objects to the ResourceQuotas of their namespace.',
   context: initialContext((input: QuotaEvaluatorInput) => ({
     ...input,
     waiting: [],

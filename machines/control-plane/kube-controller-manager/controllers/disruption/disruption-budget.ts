@@ -98,6 +98,7 @@ export const disruptionBudgetMachine = setup({
   },
 }).createMachine({
   id: 'disruption-budget',
+  description: 'Computes how many disruptions one PodDisruptionBudget allows.',
   context: initialContext((input: ObjectReconcilerInput) => ({
     ...input,
     view: undefined,

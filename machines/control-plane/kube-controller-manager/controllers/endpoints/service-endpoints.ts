@@ -109,6 +109,7 @@ export const serviceEndpointsMachine = setup({
   },
 }).createMachine({
   id: 'service-endpoints',
+  description: 'Maintains the Endpoints of one Service.',
   context: initialContext((input: ObjectReconcilerInput) => ({
     ...input,
     service: undefined,

@@ -152,6 +152,7 @@ export const serviceEndpointSlicesMachine = setup({
   },
 }).createMachine({
   id: 'service-slices',
+  description: 'Maintains the EndpointSlices of one Service.',
   context: initialContext((input: ObjectReconcilerInput) => ({
     ...input,
     sliceSelector: {

@@ -9,6 +9,7 @@ import type { GcAttemptInput } from './messages.ts'
 
 export const garbageCollectionAttemptMachine = garbageCollectionAttemptSetup.createMachine({
   id: 'garbage-attempt',
+  description: 'Deletes one object whose owners are gone, or deals with the dependents of one that is being deleted.',
   context: initialContext((input: GcAttemptInput) => ({
     ...input,
     latest: undefined,

@@ -22,6 +22,7 @@ export const createNamespaceDeletionMachine = (kinds: readonly DiscoveredResourc
     actions: createNamespaceDeletionActions(kinds),
   }).createMachine({
     id: 'namespace-deletion',
+    description: 'Deletes the contents of one terminating namespace, and then finalizes it.',
     context: initialContext((input: ObjectReconcilerInput) => shallowMerge(EMPTY_SYNC_STATE, input)),
     initial: 'idle',
     states: {

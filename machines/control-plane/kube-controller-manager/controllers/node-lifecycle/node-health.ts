@@ -11,6 +11,7 @@ import { nodeTaintsRegion } from './states/taints.ts'
 
 export const nodeHealthMachine = nodeHealthSetup.createMachine({
   id: 'node-health',
+  description: "Tracks one node's health, taints it, and marks its pods as not ready.",
   context: initialContext((input: NodeHealthInput) => ({
     noExecuteAction: 'keep' as const,
     pendingTaintChange: undefined,

@@ -79,6 +79,7 @@ export const nodeLifecycleControllerMachine = setup({
   },
 }).createMachine({
   id: 'node-lifecycle-controller',
+  description: 'Checks the heartbeats of all nodes, and limits the rate at which they are tainted.',
   context: initialContext((input: ControllerInput) => ({
     ...input,
     syncedResources: [],

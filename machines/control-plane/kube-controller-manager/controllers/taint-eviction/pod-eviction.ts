@@ -83,6 +83,7 @@ export const podEvictionMachine = setup({
   },
 }).createMachine({
   id: 'pod-eviction',
+  description: 'Deletes one pod when it no longer tolerates the NoExecute taints of its node.',
   context: initialContext((input: PodEvictionInput) => ({
     ...input,
     livePod: undefined,
