@@ -6,8 +6,10 @@
 import { fileURLToPath } from 'node:url'
 import v132 from '#api/versions/v1.32/index'
 import type { Cluster } from '#cluster/cluster'
+import type { RecordedTrace } from '#inspection/trace'
 import { attachManifestSource } from '#manifests/source-position'
 import type { ApiObject } from '#protocol/objects'
+import { Simulation } from '#runtime/simulation/simulation'
 import type { HelmOptions } from './input/helm.ts'
 import { loadManifestPaths } from './input/manifests.ts'
 import { traceCluster, writeTraceReport } from './inspector/report.ts'
@@ -41,11 +43,18 @@ export async function loadManifests(
 }
 
 /**
- * Writes the inspector as one self-contained HTML file, showing the cluster's run so far. Secrets are redacted.
+ * Writes the inspector as one self-contained HTML file, showing a cluster's run so far or the result of `recordTrace`.
+ * Secrets are redacted.
  *
  * @example
  * await writeReport(cluster, 'orrery-results/rollout.html')
  */
-export async function writeReport(cluster: Cluster, file: string, { title = 'Cluster' } = {}): Promise<void> {
-  await writeTraceReport(file, title, traceCluster(cluster))
+export async function writeReport(
+  source: Cluster | RecordedTrace,
+  file: string,
+  { title }: { readonly title?: string } = {},
+): Promise<void> {
+  if (source instanceof Simulation) throw new TypeError('writeReport: pass recordTrace(simulation, () => { … })')
+  const chunk = 'chunk' in source ? source.chunk : traceCluster(source)
+  await writeTraceReport(file, title ?? (chunk.isCluster ? 'Cluster' : 'Simulation'), chunk)
 }

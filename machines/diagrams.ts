@@ -14,4 +14,4 @@ export {
   drawTimeline,
 } from './inspection/draw.ts'
 export { recordTrace } from './inspection/recorder.ts'
-export type { ClusterTrace } from './inspection/trace.ts'
+export type { ClusterTrace, RecordedTrace } from './inspection/trace.ts'

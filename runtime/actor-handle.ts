@@ -174,7 +174,7 @@ export class ActorHandle<M extends AnyActorLogic = AnyStateMachine> {
   }
 
   #toMachineSnapshot(snapshot: ActorSnapshot | undefined): HandleSnapshot<M> {
-    this.#lastSeen = snapshot ?? this.#lastSeen
+    this.#lastSeen = snapshot ?? this.#system.finalSnapshot(this.id) ?? this.#lastSeen
     if (isXStateSnapshot(snapshot)) {
       const { context, children } = snapshot.xstate
       const bound = mapActorReferences(

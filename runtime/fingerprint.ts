@@ -29,6 +29,9 @@ export const DEFAULT_STATE_FINGERPRINT_RULES: StateFingerprintRules = {
   },
 }
 
+/** The rules for users' machines, in which the name of a field says nothing about its meaning. */
+export const EXACT_FINGERPRINT_RULES: StateFingerprintRules = { names: undefined, classifyField: () => 'plain' }
+
 interface Placeholder {
   readonly kind: 'revision' | 'timestamp' | 'name'
   readonly value: string | number
@@ -43,6 +46,7 @@ interface Shape {
 export class StateFingerprinter {
   private readonly rules: StateFingerprintRules
   private readonly shapeCache = new WeakMap<object, Shape>()
+  private identityCount = 0
 
   constructor(rules: StateFingerprintRules = DEFAULT_STATE_FINGERPRINT_RULES) {
     this.rules = rules
@@ -65,7 +69,7 @@ export class StateFingerprinter {
   }
 
   private shape(field: string, value: unknown): Shape {
-    if (typeof value === 'object' && value !== null) return this.cachedShape(value)
+    if ((typeof value === 'object' && value !== null) || typeof value === 'function') return this.cachedShape(value)
     const kind = this.rules.classifyField(field, value)
     if (kind !== 'plain' && (typeof value === 'string' || typeof value === 'number'))
       return { hash: 11, check: 12, placeholders: [{ kind, value }] }
@@ -85,13 +89,15 @@ export class StateFingerprinter {
   private cachedShape(value: object): Shape {
     const cached = this.shapeCache.get(value)
     if (cached !== undefined) return cached
-    const shape = this.objectShape(value)
+    // An object that refers to itself, or whose state cannot be read, equals only itself.
+    const identity = leafShape(`\u0000${this.identityCount++}`)
+    this.shapeCache.set(value, identity)
+    const shape = isOpaque(value) ? identity : this.objectShape(value)
     this.shapeCache.set(value, shape)
     return shape
   }
 
   private objectShape(value: object): Shape {
-    if ('view' in value && typeof value.view === 'string') return this.stringShape(value.view)
     const parts = canonicalEntries(value).map(([key, part]) => [this.stringShape(key), this.shape(key, part)] as const)
     const start = Array.isArray(value) ? 21 : 22
     return {
@@ -104,8 +110,22 @@ export class StateFingerprinter {
 
 function canonicalEntries(value: object): readonly (readonly [string, unknown])[] {
   if (value instanceof SortedMap) return value.entries()
+  if (value instanceof Date) return [['', value.getTime()]]
+  if (isCollection(value)) return Array.from(value, (part) => ['', part])
   const entries = Object.entries(value).filter(([, part]) => part !== undefined)
-  return Array.isArray(value) ? entries.map(([, part]) => ['', part]) : entries.sort(([a], [b]) => (a < b ? -1 : 1))
+  if (value instanceof Error) entries.push(['message', value.message])
+  return entries.sort(([a], [b]) => (a < b ? -1 : 1))
+}
+
+const isCollection = (value: object): value is Iterable<unknown> =>
+  Array.isArray(value) || value instanceof Map || value instanceof Set
+
+/** Closures, and class instances without public fields, keep their state out of sight. */
+function isOpaque(value: object): boolean {
+  if (typeof value === 'function') return true
+  const isPlain = [Object.prototype, null].includes(Object.getPrototypeOf(value))
+  const isReadable = isPlain || isCollection(value) || value instanceof Date || value instanceof Error
+  return !isReadable && Object.keys(value).length === 0
 }
 
 const leafShape = (text: string): Shape => ({ hash: hashString(text), check: hashString(`~${text}`), placeholders: [] })

@@ -9,9 +9,10 @@ import { CLOUD_HOST } from '#protocol/cloud'
 import type { TxnRequest } from '#protocol/etcd'
 import type { KubectlFinished, KubectlInput } from '#protocol/kubectl'
 import type { Event } from '#protocol/objects'
-import { ActorSystem, type ExternalOperation } from '#runtime/actor-system'
+import type { ActorSystem, ExternalOperation } from '#runtime/actor-system'
 import { type Effect, getAddressHost } from '#runtime/contract'
 import { describeStatechart, listActiveStatePaths, listTransitionDefinitions } from '#runtime/diagrams/statechart/model'
+import { Simulation } from '#runtime/simulation/simulation'
 import { ACTOR_START_EVENT, type ActorStepSnapshots, type TraceRecord } from '#runtime/trace'
 import { abbreviateValue, diffActorContexts } from './abbreviate.ts'
 import { findAction } from './actions.ts'
@@ -29,6 +30,7 @@ import { SecretRedactor } from './redact.ts'
 import { readSystemTopology, readTopology } from './topology.ts'
 import {
   ClusterTrace,
+  type RecordedTrace,
   type TimelineMarker,
   type TraceChunk,
   type TracedActor,
@@ -40,7 +42,7 @@ import {
 export type RecordedCluster = ClusterWithProfile & { readonly assumptions: readonly SimulatorAssumption[] }
 
 /**
- * Records what a cluster does while `run` executes, for diagrams and reports.
+ * Records what a cluster or a simulation does while `run` executes, for diagrams and reports.
  *
  * @example
  * const trace = recordTrace(cluster, () => {
@@ -48,11 +50,12 @@ export type RecordedCluster = ClusterWithProfile & { readonly assumptions: reado
  *   cluster.waitForReady()
  * })
  */
-export function recordTrace(cluster: RecordedCluster, run: () => void): ClusterTrace {
-  const recorder = new TraceRecorder(cluster)
+export function recordTrace(source: RecordedCluster | Simulation, run: () => void): RecordedTrace {
+  const recorder = new TraceRecorder(source)
   try {
     run()
-    return new ClusterTrace().append(recorder.takeChunk())
+    const chunk = recorder.takeChunk()
+    return Object.assign(new ClusterTrace().append(chunk), { chunk })
   } finally {
     recorder.stop()
   }
@@ -75,7 +78,7 @@ const createChunkLists = (): ChunkLists => ({
   resources: [],
 })
 
-/** Records a cluster or an actor system from its current state until {@link TraceRecorder.stop}. It does not affect the run. */
+/** Records a cluster or a simulation from its current state until {@link TraceRecorder.stop}. It does not affect the run. */
 export class TraceRecorder {
   readonly stop: () => void
   private readonly system: ActorSystem
@@ -98,8 +101,9 @@ export class TraceRecorder {
   private notes: unknown
   private lastAddress = ''
 
-  constructor(source: RecordedCluster | ActorSystem) {
-    const [system, cluster] = source instanceof ActorSystem ? [source] : [source.system, source]
+  constructor(source: RecordedCluster | Simulation) {
+    const { system } = source
+    const cluster = source instanceof Simulation ? undefined : source
     this.system = system
     this.cluster = cluster
     this.objects = cluster && new ObjectRecorder(cluster)

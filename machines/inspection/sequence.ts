@@ -82,8 +82,10 @@ function toActorMessages(trace: ClusterTrace, id: number): SequenceMessage[] {
     const isFault = trace.markers[findLastAtMost(trace.markers, id, ({ step }) => step)]?.kind === 'fault'
     return isFault ? [toRow(OUTSIDE_LANE, OUTSIDE_LANE, label)] : []
   }
-  if (receiver.firstStep === id) return []
-  const [from, to] = [trace.actors[sender]?.address ?? OUTSIDE_LANE, receiver.address]
+  // The steps before the first marker only list the actors that were already running.
+  if (id < (trace.markers[0]?.step ?? 0)) return []
+  const to = receiver.address
+  const from = receiver.firstStep === id ? to : (trace.actors[sender]?.address ?? OUTSIDE_LANE)
   const previous = trace.getStates(actor, id - 1)
   const entered = states.filter((state) => !previous.includes(state))
   if (entered.length === 0) return [toRow(from, to, label)]

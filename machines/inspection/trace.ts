@@ -142,6 +142,11 @@ export function findLastAtMost<T>(items: readonly T[], limit: number, getKey: (i
   return low - 1
 }
 
+/** A finished trace, with the data from which a report is written. */
+export interface RecordedTrace extends ClusterTrace {
+  readonly chunk: TraceChunk
+}
+
 /** A run, assembled from chunks and indexed by actor and by object. */
 export class ClusterTrace {
   seed = 0

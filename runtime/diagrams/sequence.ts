@@ -55,6 +55,8 @@ export function renderSequenceSvg(
   const getLabelX = ({ from, to, label }: SequenceMessage): number =>
     from === to ? Math.max(TIME_COLUMN_PX, getX(from) - measureText(label) / 2) : Math.min(getX(from), getX(to)) + 10
   const current = messages.findLast(({ step }) => step <= (options.currentStep ?? -1))
+  // In a path from a search, the clock stands still.
+  const hasTimes = messages.some(({ atMs }) => atMs > 0)
   const note = omitted > 0 ? describeOmitted(omitted) : ''
   const elements = [
     ...lanes.map((lane) => `<path class="line dashed" opacity="0.4" d="M${getX(lane)} ${headerPx}V${bottom}"/>`),
@@ -63,7 +65,7 @@ export function renderSequenceSvg(
       const label = { x: getLabelX(message), y: y - 19, width: measureText(message.label), height: LINE_HEIGHT_PX }
       return [
         `<g${message === current ? ' class="taken"' : ''} data-step="${message.step}">`,
-        renderText([formatSeconds(message.atMs)], { x: 10, y: y - 9 }, 'muted'),
+        renderText(hasTimes ? [formatSeconds(message.atMs)] : [], { x: 10, y: y - 9 }, 'muted'),
         ...(message.from === message.to
           ? renderNote(message.label, label.x, y)
           : [

@@ -1,110 +1,208 @@
-/** Breadth-first state-space exploration of a small actor system, which yields shortest counterexamples. */
-
-import type { ActorSystem, ExternalOperation } from '../actor-system.ts'
-import type { StateFingerprinter } from '../fingerprint.ts'
-import {
-  type ExplorationChoice,
-  type ExplorationTiming,
-  forkSystemWithExplorationChoice,
-  listEnabledExplorationChoices,
-} from './choices.ts'
+/** Breadth-first search of the states of a simulation, which yields shortest counterexamples. */
+import type { ActorSystem } from '../actor-system.ts'
+import { EXACT_FINGERPRINT_RULES, StateFingerprinter } from '../fingerprint.ts'
+import { applyFault, assertValidFault, findFaultObstacle, formatFault, type SimulationFault } from '../simulation/faults.ts'
+import type { Simulation, SimulationStep } from '../simulation/simulation.ts'
+import { applyExplorationChoice, type ExplorationChoice, formatExplorationChoice, listEnabledExplorationChoices } from './choices.ts'
+import { freezeContexts } from './freeze.ts'
 import { fingerprintSystem } from './system-fingerprint.ts'
+import type { ExplorationOptions, ExplorationProperties, ExplorationResult } from './types.ts'
 
-export interface ExplorationOptions {
-  readonly timing: ExplorationTiming
-  /** Returns the faults that may be injected in a state. Bound them, or the search may not terminate. */
-  readonly faults?: (system: ActorSystem) => readonly ExternalOperation[]
-  /** Checked in every state. Returns a message if the invariant is violated. */
-  readonly invariant?: (system: ActorSystem) => string | undefined
-  /** Returns true for states whose successors should not be explored. */
-  readonly isOutOfBounds?: (system: ActorSystem) => boolean
-  /** Determines which states count as equal. Defaults to the runtime's own rules. */
-  readonly fingerprinter?: StateFingerprinter
-  /** The number of states at which the search stops. Default 1,000,000. */
-  readonly limit?: number
-}
-
-export interface ExplorationResult {
-  readonly states: number
-  readonly steps: number
-  /** The number of states with no successor. */
-  readonly terminalStates: number
-  /** Whether every state that the chosen timing and bounds allow was explored without a violation. */
-  readonly exhausted: boolean
-  /** Whether the search was exhausted under every ordering. It is never true with `timing: 'ordered'`. */
-  readonly complete: boolean
-  readonly violation: Counterexample | undefined
-}
-/** An invariant violation, with a shortest path to it and the violating state. */
-export interface Counterexample {
-  readonly message: string
-  readonly path: readonly ExplorationChoice[]
-  readonly system: ActorSystem
-}
-
-interface FrontierEntry {
-  readonly system: ActorSystem
-  readonly path: Path | undefined
-}
+/** The last step of a path, linked to the steps before it. */
 interface Path {
-  readonly choice: ExplorationChoice
+  readonly step: SimulationStep
+  /** Whether the step is a message that was held or dropped. */
+  readonly isUndelivered: boolean
   readonly before: Path | undefined
 }
+interface State {
+  readonly system: ActorSystem
+  readonly path: Path | undefined
+  readonly faultCount: number
+}
+interface Violation {
+  readonly property: string
+  readonly reason: string
+  readonly path: Path | undefined
+}
+
+const OPTION_NAMES = ['always', 'atEnd', 'faults', 'maxFaults', 'limit', 'timing']
 
 /**
- * Explores every interleaving that `timing` allows from `start`, stopping at the first invariant violation. `start` is not modified.
+ * Tries every order of messages, timers and faults from a simulation's present state, and stops at the first
+ * violation. The simulation does not advance. Contexts are frozen, because the states share them.
  *
+ * @throws {TypeError} When an option or a fault is invalid.
  * @example
- * const { violation } = exploreStateSpace(system, { timing: 'any', invariant: checkSingleLeader })
- * violation?.path.map(formatChoice)
+ * const result = exploreStateSpace(simulation, {
+ *   always: { 'at most one leader': () => nodes.filter((node) => node.getSnapshot().matches('leading')).length <= 1 },
+ *   faults: [{ op: 'partition', from: 'a', to: 'b' }],
+ * })
+ * assert(result.ok, result.report)
  */
-export function exploreStateSpace(start: ActorSystem, options: ExplorationOptions): ExplorationResult {
-  const { timing, limit = 1_000_000 } = options
-  const visited = new Set([fingerprintSystem(start, timing, options.fingerprinter)])
-  let frontier: FrontierEntry[] = [{ system: start, path: undefined }]
-  let [steps, ends] = [0, 0]
-  const toResult = (violation: Counterexample | undefined, exhausted: boolean): ExplorationResult => ({
-    states: visited.size,
-    steps,
-    terminalStates: ends,
-    exhausted,
-    complete: exhausted && timing === 'any',
-    violation,
-  })
-  while (frontier.length > 0) {
-    const next: FrontierEntry[] = []
-    for (const { system, path } of frontier) {
-      const message = options.invariant?.(system)
-      if (message !== undefined) return toResult({ message, path: toChoiceList(path), system }, false)
-      const choices = listExplorationChoicesWithFaults(system, options)
-      if (choices.length === 0) ends++
-      for (const choice of choices) {
-        const after = forkSystemWithExplorationChoice(system, choice, timing)
-        steps++
-        const hash = fingerprintSystem(after, timing, options.fingerprinter)
-        if (visited.has(hash)) continue
-        visited.add(hash)
-        next.push({ system: after, path: { choice, before: path } })
-      }
-      if (visited.size >= limit) return toResult(undefined, false)
-    }
-    frontier = next
+export function exploreStateSpace(simulation: Simulation, options: ExplorationOptions): ExplorationResult {
+  assertValidOptions(simulation, options)
+  return new StateSpaceSearch(simulation, options).run()
+}
+
+function assertValidOptions({ system }: Simulation, options: ExplorationOptions): void {
+  const { always = {}, atEnd = {}, faults = [], maxFaults = 1, limit = 1, timing = 'any' } = options
+  const check = (isValid: boolean, message: string): void => {
+    if (!isValid) throw new TypeError(`exploreStateSpace: ${message}`)
   }
-  return toResult(undefined, true)
+  for (const name of Object.keys(options))
+    check(OPTION_NAMES.includes(name), `there is no option "${name}"; the options are ${OPTION_NAMES.join(', ')}`)
+  for (const [name, properties] of Object.entries({ always, atEnd })) {
+    const isValid = typeof properties === 'object' && Object.values(properties).every((value) => typeof value === 'function')
+    check(isValid, `"${name}" takes functions by name, such as { 'one leader': () => … }`)
+  }
+  check(Number.isInteger(maxFaults) && maxFaults >= 0, `"maxFaults" must be a whole number, got ${maxFaults}`)
+  check(limit >= 1, `"limit" must be 1 or more, got ${limit}`)
+  check(timing === 'any' || timing === 'ordered', `"timing" must be "any" or "ordered", got "${timing}"`)
+  for (const fault of faults) assertValidFault(system, fault)
 }
 
-/** Lists the enabled choices and faults, or none if the state is out of bounds. */
-export function listExplorationChoicesWithFaults(
-  system: ActorSystem,
-  { timing, faults, isOutOfBounds }: ExplorationOptions,
-): readonly ExplorationChoice[] {
-  if (isOutOfBounds?.(system) === true) return []
-  const faultChoices = (faults?.(system) ?? []).map((operation): ExplorationChoice => ({ kind: 'fault', operation }))
-  return [...listEnabledExplorationChoices(system, timing), ...faultChoices]
+/** The search behind {@link exploreStateSpace}. */
+export class StateSpaceSearch {
+  private readonly simulation: Simulation
+  private readonly options: Required<ExplorationOptions>
+  private readonly fingerprinter: StateFingerprinter
+  private readonly visited = new Set<string>()
+  private readonly frozen = new WeakSet<object>()
+  private readonly injected = new Set<SimulationFault>()
+  private steps = 0
+  private terminalStates = 0
+  private hasDelivered = false
+
+  /** @param fingerprinter Decides which states are the same. By default, only those with equal data. */
+  constructor(simulation: Simulation, options: ExplorationOptions, fingerprinter = new StateFingerprinter(EXACT_FINGERPRINT_RULES)) {
+    const { always = {}, atEnd = {}, faults = [], maxFaults = 1, limit = 100_000, timing = 'any' } = options
+    this.simulation = simulation
+    this.options = { always, atEnd, faults, maxFaults, limit, timing }
+    this.fingerprinter = fingerprinter
+  }
+
+  run(): ExplorationResult {
+    let frontier: State[] = []
+    this.enqueue({ system: this.simulation.system.fork(), path: undefined, faultCount: 0 }, frontier)
+    while (frontier.length > 0) {
+      const next: State[] = []
+      for (const state of frontier) {
+        const violation = this.expand(state, next)
+        if (violation !== undefined) return this.fail(violation)
+        if (this.visited.size > this.options.limit)
+          return this.conclude(`the search stopped at its limit of ${this.options.limit} states; raise "limit", or bound the machines' counters and retries`)
+      }
+      frontier = next
+    }
+    return this.conclude(this.findDoubt())
+  }
+
+  private enqueue(state: State, frontier: State[]): void {
+    const key = fingerprintSystem(state.system, this.options.timing, this.fingerprinter) + state.faultCount
+    if (this.visited.has(key)) return
+    this.visited.add(key)
+    freezeContexts(state.system, this.frozen)
+    frontier.push(state)
+  }
+
+  /** Checks a state, and adds its unvisited successors to `frontier`. */
+  private expand(state: State, frontier: State[]): Violation | undefined {
+    const { always, atEnd, faults, maxFaults, timing } = this.options
+    const choices = listEnabledExplorationChoices(state.system, timing)
+    const isTerminal = choices.length === 0
+    if (isTerminal) this.terminalStates++
+    let violation = this.check(state, always) ?? (isTerminal ? this.check(state, atEnd) : undefined)
+    for (const choice of choices) violation ??= this.advance(state, choice, frontier)
+    for (const fault of state.faultCount < maxFaults ? faults : []) {
+      if (findFaultObstacle(state.system, fault) !== undefined) continue
+      this.injected.add(fault)
+      violation ??= this.advance(state, fault, frontier)
+    }
+    return violation
+  }
+
+  private advance(state: State, move: ExplorationChoice | SimulationFault, frontier: State[]): Violation | undefined {
+    const system = state.system.fork()
+    const isFault = 'op' in move
+    const step = isFault ? move : formatExplorationChoice(move)
+    this.steps++
+    try {
+      if (isFault) applyFault(system, move)
+      else applyExplorationChoice(system, move, this.options.timing)
+    } catch (error) {
+      const path = { step, isUndelivered: false, before: state.path }
+      return { property: 'no machine throws', reason: describeError(error), path }
+    }
+    const isDelivered = system.counts.delivered > state.system.counts.delivered
+    this.hasDelivered ||= isDelivered
+    const isMessage = !isFault && move.kind === 'deliver' && move.item.kind !== 'check'
+    const path = { step, isUndelivered: isMessage && !isDelivered, before: state.path }
+    this.enqueue({ system, path, faultCount: state.faultCount + Number(isFault) }, frontier)
+    return undefined
+  }
+
+  /** Evaluates properties while the user's simulation shows the state, so that its handles read that state too. */
+  private check({ system, path }: State, properties: ExplorationProperties): Violation | undefined {
+    const { internals } = this.simulation.system
+    const original = { ...internals }
+    Object.assign(internals, system.internals)
+    try {
+      for (const [property, holds] of Object.entries(properties)) {
+        const reason = findFailureReason(() => holds(this.simulation))
+        if (reason !== undefined) return { property, reason, path }
+      }
+      return undefined
+    } finally {
+      Object.assign(internals, original)
+    }
+  }
+
+  /** Returns why a search that ran out of states without a violation is not a pass. */
+  private findDoubt(): string | undefined {
+    const { always, atEnd, faults, timing } = this.options
+    const hasEndProperties = Object.keys(atEnd).length > 0
+    const unused = faults.find((fault) => !this.injected.has(fault))
+    if (Object.keys(always).length === 0 && !hasEndProperties) return 'there is no property; give "always" or "atEnd"'
+    if (!this.hasDelivered) return 'no actor received an event; send the first one before the search'
+    if (hasEndProperties && this.terminalStates === 0) return 'no run ends, so "atEnd" was never checked'
+    if (unused !== undefined) return `"${formatFault(unused)}" was never injected; check the faults and "maxFaults"`
+    return timing === 'any' ? undefined : 'only events that are due at the same time were reordered'
+  }
+
+  private get counts() {
+    return { states: this.visited.size, steps: this.steps, terminalStates: this.terminalStates }
+  }
+
+  private conclude(doubt: string | undefined): ExplorationResult {
+    const { counts, options } = this
+    if (doubt !== undefined) return { status: 'inconclusive', ok: false, ...counts, report: `INCONCLUSIVE  ${doubt}` }
+    const names = Object.keys({ ...options.always, ...options.atEnd }).join('; ')
+    return { status: 'passed', ok: true, ...counts, report: `PASS  ${names} (all ${counts.states} states)` }
+  }
+
+  private fail({ property, reason, path }: Violation): ExplorationResult {
+    const nodes: Path[] = []
+    for (let node = path; node !== undefined; node = node.before) nodes.push(node)
+    nodes.reverse()
+    const lines = nodes.map(({ step, isUndelivered }, index) => {
+      const text = typeof step === 'string' ? step : `fault: ${formatFault(step)}`
+      return `  ${index + 1}. ${text}${isUndelivered ? ' (not delivered)' : ''}`
+    })
+    const report = [`FAIL  ${property}: ${reason}`, ...lines].join('\n')
+    const counterexample = { property, steps: nodes.map(({ step }) => step) }
+    return { status: 'failed', ok: false, ...this.counts, report, counterexample }
+  }
 }
 
-function toChoiceList(path: Path | undefined): ExplorationChoice[] {
-  const choices: ExplorationChoice[] = []
-  for (let node = path; node !== undefined; node = node.before) choices.unshift(node.choice)
-  return choices
+/** Only `true` satisfies a property. */
+function findFailureReason(evaluate: () => unknown): string | undefined {
+  try {
+    const value = evaluate()
+    return value === true ? undefined : `returned ${String(value)}`
+  } catch (error) {
+    return `threw ${describeError(error)}`
+  }
 }
+
+const describeError = (error: unknown): string => (error instanceof Error ? error.message : String(error))

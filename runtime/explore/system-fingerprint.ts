@@ -9,7 +9,9 @@ import type { ActorMonitor, ActorSystemState } from '../actor-system/state.ts'
 import type { ActorSystem } from '../actor-system.ts'
 import type { CompiledSnapshot } from '../compile/compile.ts'
 import { StateFingerprinter } from '../fingerprint.ts'
+import type { ActorSnapshot } from '../logic.ts'
 import { isLostToConnectionReset } from '../network.ts'
+import { isXStateSnapshot } from '../xstate/step.ts'
 import { type ExplorationTiming, isStaleQueueItem } from './choices.ts'
 
 /** Hashes the state of an actor system into 16 hexadecimal digits, to detect states that were already explored. */
@@ -44,7 +46,8 @@ function normalizeActors(state: ActorSystemState, timing: ExplorationTiming): re
       incarnation.logic.id,
       value,
       status,
-      getHistoryValue(snapshot),
+      getHistoryValue(isXStateSnapshot(snapshot) ? snapshot.xstate : snapshot),
+      normalizeXStateSnapshot(snapshot),
       context,
       timerKeys,
       channels.all,
@@ -54,7 +57,11 @@ function normalizeActors(state: ActorSystemState, timing: ExplorationTiming): re
   })
 }
 
-/** Returns the recorded history states, the only machine state besides the state value and context. */
+/** Returns what else a user's machine keeps, such as its output and children. */
+const normalizeXStateSnapshot = (snapshot: ActorSnapshot): unknown =>
+  isXStateSnapshot(snapshot) && { ...snapshot.xstate, machine: undefined, _nodes: undefined, historyValue: undefined }
+
+/** Returns the recorded history states. */
 function getHistoryValue(snapshot: object): unknown {
   const { configuration, historyValue } = snapshot as Partial<CompiledSnapshot> & Partial<InterpretedSnapshot>
   if (configuration !== undefined) return configuration.key
@@ -123,6 +130,10 @@ function normalizeEnvironment(state: ActorSystemState, timing: ExplorationTiming
     heldStreams: sortEntries(heldStreams).map(([address, items]) => [address, items.map(normalizeItem)]),
     pending: pendingChoices.map(({ address, key, options }) => [address, key, options]),
     disks: sortEntries(disks).map(([process, { written, synced, unsynced }]) => [process, written, synced, unsynced]),
+    // The handle of a stopped actor still shows its last context.
+    stopped: sortEntries(state.finalSnapshots).flatMap(([address, snapshot]) =>
+      isXStateSnapshot(snapshot) && !state.actors.has(address) ? [[address, snapshot.context]] : [],
+    ),
     streams: normalizeStreams(state),
     outside: [...state.externalChannels.values()].map(({ number, from, to, kind }) => ({ number, from, to, kind })),
     monitors: sortEntries(monitors).map(([address, watchers]) => [address, listLiveWatchers(state, watchers)]),

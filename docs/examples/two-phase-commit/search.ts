@@ -1,0 +1,17 @@
+// search.ts
+import { exploreStateSpace } from 'kube-orrery/runtime'
+import { coordinator } from './machines.ts'
+import { startTransaction } from './transaction.ts'
+
+export function search(coordinatorMachine = coordinator) {
+  const { simulation, states } = startTransaction(coordinatorMachine)
+  return exploreStateSpace(simulation, {
+    always: { 'participants agree': () => !(states().includes('committed') && states().includes('aborted')) },
+    faults: [
+      { op: 'crash', process: 'coordinator/c' },
+      { op: 'reset', from: 'c', to: 'a' },
+      { op: 'reset', from: 'c', to: 'b' },
+    ],
+    maxFaults: 1,
+  })
+}
