@@ -110,12 +110,15 @@ export class StateFingerprinter {
 
 function canonicalEntries(value: object): readonly (readonly [string, unknown])[] {
   if (value instanceof SortedMap) return value.entries()
-  if (value instanceof Date) return [['', value.getTime()]]
+  if (isDate(value)) return [['', value.getTime()]]
   if (isCollection(value)) return Array.from(value, (part) => ['', part])
   const entries = Object.entries(value).filter(([, part]) => part !== undefined)
   if (value instanceof Error) entries.push(['message', value.message])
   return entries.sort(([a], [b]) => (a < b ? -1 : 1))
 }
+
+const isDate = (value: object): value is { getTime(): number } =>
+  Object.prototype.toString.call(value) === '[object Date]'
 
 const isCollection = (value: object): value is Iterable<unknown> =>
   Array.isArray(value) || value instanceof Map || value instanceof Set
@@ -124,7 +127,7 @@ const isCollection = (value: object): value is Iterable<unknown> =>
 function isOpaque(value: object): boolean {
   if (typeof value === 'function') return true
   const isPlain = [Object.prototype, null].includes(Object.getPrototypeOf(value))
-  const isReadable = isPlain || isCollection(value) || value instanceof Date || value instanceof Error
+  const isReadable = isPlain || isCollection(value) || isDate(value) || value instanceof Error
   return !isReadable && Object.keys(value).length === 0
 }
 

@@ -2,13 +2,13 @@
 import type { EventObject } from 'xstate'
 import type { EventQueueItem } from '../actor-system/queue-item.ts'
 import type { PendingNondeterministicChoice } from '../actor-system/state.ts'
-import type { ActorSystem, ExternalOperation } from '../actor-system.ts'
+import type { ActorSystem } from '../actor-system.ts'
+import { isLostToConnectionReset } from '../network.ts'
 
-/** One possible next step: delivering a queued item, resolving a `choose` effect or injecting a fault. */
+/** One possible next step: delivering a queued item or resolving a `choose` effect. */
 export type ExplorationChoice =
   | { readonly kind: 'deliver'; readonly item: EventQueueItem }
   | { readonly kind: 'option'; readonly pending: PendingNondeterministicChoice; readonly option: string }
-  | { readonly kind: 'fault'; readonly operation: ExternalOperation }
 
 /**
  * How time constrains exploration. With `ordered`, events run in time order and only ties branch. With `any`,
@@ -48,8 +48,7 @@ export function applyExplorationChoice(
   choice: ExplorationChoice,
   timing: ExplorationTiming,
 ): void {
-  if (choice.kind === 'fault') system.operate(choice.operation)
-  else if (choice.kind === 'option') system.resolveChoice(choice.pending, choice.option)
+  if (choice.kind === 'option') system.resolveChoice(choice.pending, choice.option)
   else {
     system.internals.eventQueue.remove(choice.item)
     system.perform(timing === 'any' ? { ...choice.item, due: Math.min(choice.item.due, system.now) } : choice.item)
@@ -59,7 +58,6 @@ export function applyExplorationChoice(
 /** Describes a choice, such as `client/a → server/b: ping`. The text is the same in every fork. */
 export function formatExplorationChoice(choice: ExplorationChoice): string {
   if (choice.kind === 'option') return `${choice.pending.address} chooses ${choice.pending.key}: ${choice.option}`
-  if (choice.kind === 'fault') return Object.values(choice.operation).join(' ')
   const { kind, from, to, event, key: text } = choice.item
   if (kind === 'check') return `health check of ${text}`
   if (from !== to) return `${from} → ${to}: ${event.type}`
@@ -81,8 +79,10 @@ function listDeliverableItems(system: ActorSystem, items: readonly EventQueueIte
 }
 
 /** Returns whether an item can no longer have any effect, such as a cancelled timer. */
-export function isStaleQueueItem(system: ActorSystem, { kind, to, seq, key }: EventQueueItem): boolean {
-  const { actors, disks } = system.internals
+export function isStaleQueueItem(system: ActorSystem, item: EventQueueItem): boolean {
+  const { kind, to, seq, key, link } = item
+  const { actors, disks, network } = system.internals
+  if (link !== '' && isLostToConnectionReset(network, item)) return true
   const actor = actors.get(to)
   if (kind === 'timer') return actor?.timers.some((timer) => timer.seq === seq) !== true
   return kind === 'synced' && actor === undefined && (disks.get(key)?.unsynced.length ?? 0) === 0

@@ -1,9 +1,20 @@
 /** Breadth-first search of the states of a simulation, which yields shortest counterexamples. */
 import type { ActorSystem } from '../actor-system.ts'
 import { EXACT_FINGERPRINT_RULES, StateFingerprinter } from '../fingerprint.ts'
-import { applyFault, assertValidFault, findFaultObstacle, formatFault, type SimulationFault } from '../simulation/faults.ts'
+import {
+  applyFault,
+  assertValidFault,
+  findFaultObstacle,
+  formatFault,
+  type SimulationFault,
+} from '../simulation/faults.ts'
 import type { Simulation, SimulationStep } from '../simulation/simulation.ts'
-import { applyExplorationChoice, type ExplorationChoice, formatExplorationChoice, listEnabledExplorationChoices } from './choices.ts'
+import {
+  type ExplorationChoice,
+  forkSystemWithExplorationChoice,
+  formatExplorationChoice,
+  listEnabledExplorationChoices,
+} from './choices.ts'
 import { freezeContexts } from './freeze.ts'
 import { fingerprintSystem } from './system-fingerprint.ts'
 import type { ExplorationOptions, ExplorationProperties, ExplorationResult } from './types.ts'
@@ -19,6 +30,8 @@ interface State {
   readonly system: ActorSystem
   readonly path: Path | undefined
   readonly faultCount: number
+  /** False if the state was reached before, with more faults. */
+  readonly isNew: boolean
 }
 interface Violation {
   readonly property: string
@@ -53,7 +66,8 @@ function assertValidOptions({ system }: Simulation, options: ExplorationOptions)
   for (const name of Object.keys(options))
     check(OPTION_NAMES.includes(name), `there is no option "${name}"; the options are ${OPTION_NAMES.join(', ')}`)
   for (const [name, properties] of Object.entries({ always, atEnd })) {
-    const isValid = typeof properties === 'object' && Object.values(properties).every((value) => typeof value === 'function')
+    const isValid =
+      typeof properties === 'object' && Object.values(properties).every((value) => typeof value === 'function')
     check(isValid, `"${name}" takes functions by name, such as { 'one leader': () => … }`)
   }
   check(Number.isInteger(maxFaults) && maxFaults >= 0, `"maxFaults" must be a whole number, got ${maxFaults}`)
@@ -67,7 +81,8 @@ export class StateSpaceSearch {
   private readonly simulation: Simulation
   private readonly options: Required<ExplorationOptions>
   private readonly fingerprinter: StateFingerprinter
-  private readonly visited = new Set<string>()
+  /** The fewest faults with which each state was reached. With more, it has no further successors. */
+  private readonly visited = new Map<string, number>()
   private readonly frozen = new WeakSet<object>()
   private readonly injected = new Set<SimulationFault>()
   private steps = 0
@@ -75,7 +90,11 @@ export class StateSpaceSearch {
   private hasDelivered = false
 
   /** @param fingerprinter Decides which states are the same. By default, only those with equal data. */
-  constructor(simulation: Simulation, options: ExplorationOptions, fingerprinter = new StateFingerprinter(EXACT_FINGERPRINT_RULES)) {
+  constructor(
+    simulation: Simulation,
+    options: ExplorationOptions,
+    fingerprinter = new StateFingerprinter(EXACT_FINGERPRINT_RULES),
+  ) {
     const { always = {}, atEnd = {}, faults = [], maxFaults = 1, limit = 100_000, timing = 'any' } = options
     this.simulation = simulation
     this.options = { always, atEnd, faults, maxFaults, limit, timing }
@@ -91,19 +110,22 @@ export class StateSpaceSearch {
         const violation = this.expand(state, next)
         if (violation !== undefined) return this.fail(violation)
         if (this.visited.size > this.options.limit)
-          return this.conclude(`the search stopped at its limit of ${this.options.limit} states; raise "limit", or bound the machines' counters and retries`)
+          return this.conclude(
+            `the search stopped at its limit of ${this.options.limit} states; raise "limit", or bound the machines' counters and retries`,
+          )
       }
       frontier = next
     }
     return this.conclude(this.findDoubt())
   }
 
-  private enqueue(state: State, frontier: State[]): void {
-    const key = fingerprintSystem(state.system, this.options.timing, this.fingerprinter) + state.faultCount
-    if (this.visited.has(key)) return
-    this.visited.add(key)
+  private enqueue(state: Omit<State, 'isNew'>, frontier: State[]): void {
+    const key = fingerprintSystem(state.system, this.options.timing, this.fingerprinter)
+    const fewestFaults = this.visited.get(key) ?? Infinity
+    if (fewestFaults <= state.faultCount) return
+    this.visited.set(key, state.faultCount)
     freezeContexts(state.system, this.frozen)
-    frontier.push(state)
+    frontier.push({ ...state, isNew: fewestFaults === Infinity })
   }
 
   /** Checks a state, and adds its unvisited successors to `frontier`. */
@@ -111,7 +133,7 @@ export class StateSpaceSearch {
     const { always, atEnd, faults, maxFaults, timing } = this.options
     const choices = listEnabledExplorationChoices(state.system, timing)
     const isTerminal = choices.length === 0
-    if (isTerminal) this.terminalStates++
+    if (isTerminal && state.isNew) this.terminalStates++
     let violation = this.check(state, always) ?? (isTerminal ? this.check(state, atEnd) : undefined)
     for (const choice of choices) violation ??= this.advance(state, choice, frontier)
     for (const fault of state.faultCount < maxFaults ? faults : []) {
@@ -123,13 +145,13 @@ export class StateSpaceSearch {
   }
 
   private advance(state: State, move: ExplorationChoice | SimulationFault, frontier: State[]): Violation | undefined {
-    const system = state.system.fork()
+    let system: ActorSystem
     const isFault = 'op' in move
     const step = isFault ? move : formatExplorationChoice(move)
     this.steps++
     try {
+      system = isFault ? state.system.fork() : forkSystemWithExplorationChoice(state.system, move, this.options.timing)
       if (isFault) applyFault(system, move)
-      else applyExplorationChoice(system, move, this.options.timing)
     } catch (error) {
       const path = { step, isUndelivered: false, before: state.path }
       return { property: 'no machine throws', reason: describeError(error), path }

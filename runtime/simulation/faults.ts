@@ -38,12 +38,16 @@ const REQUIRED_FIELDS: Readonly<Record<SimulationFault['op'], readonly string[]>
 
 /** Returns how each process was last started, by address. */
 const listSpawns = ({ recordedOperations }: ActorSystem): ReadonlyMap<Address, SpawnOperation> =>
-  new Map(recordedOperations.flatMap(({ operation }) => (operation.op === 'spawn' ? [[operation.address, operation]] : [])))
+  new Map(
+    recordedOperations.flatMap(({ operation }) => (operation.op === 'spawn' ? [[operation.address, operation]] : [])),
+  )
 
 /** @throws {TypeError} When the fault is unknown, or names a process or host that the system has never had. */
 export function assertValidFault(system: ActorSystem, fault: SimulationFault): void {
   if (!Object.hasOwn(REQUIRED_FIELDS, fault?.op))
-    throw new TypeError(`${JSON.stringify(fault)} is not a fault; "op" is one of ${Object.keys(REQUIRED_FIELDS).join(', ')}`)
+    throw new TypeError(
+      `${JSON.stringify(fault)} is not a fault; "op" is one of ${Object.keys(REQUIRED_FIELDS).join(', ')}`,
+    )
   for (const field of REQUIRED_FIELDS[fault.op]) {
     const names = field === 'process' ? [...listSpawns(system).keys()] : system.hosts
     const name = Reflect.get(fault, field)

@@ -3,7 +3,12 @@ import type { AnyActorRef, AnyStateMachine, InputFrom } from 'xstate'
 import { ActorHandle, findActorHandle } from '../actor-handle.ts'
 import { ActorSystem } from '../actor-system.ts'
 import type { Address } from '../address.ts'
-import { applyExplorationChoice, type ExplorationTiming, formatExplorationChoice, listEnabledExplorationChoices } from '../explore/choices.ts'
+import {
+  applyExplorationChoice,
+  type ExplorationTiming,
+  formatExplorationChoice,
+  listEnabledExplorationChoices,
+} from '../explore/choices.ts'
 import { ReplayDivergedError } from '../record.ts'
 import { toActorReferences } from '../xstate/actor-reference.ts'
 import { registerMachine } from '../xstate/logic.ts'
@@ -100,7 +105,10 @@ export class Simulation {
     const matching = [...logics.values()].filter((logic) => logic.machine.config === machine.config)
     if (matching.length === 0) throw new Error(`the machine "${machine.id}" was never started in this simulation`)
     const running = [...actors].filter(([, { incarnation }]) => matching.includes(incarnation.logic))
-    return running.map(([address]) => address).sort().map((address) => this.actor<M>(address))
+    return running
+      .map(([address]) => address)
+      .sort()
+      .map((address) => this.actor<M>(address))
   }
 
   /**

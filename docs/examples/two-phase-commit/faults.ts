@@ -6,7 +6,7 @@ const { simulation, states } = startTransaction()
 simulation.inject({ op: 'reset', from: 'c', to: 'a' }) // loses the first prepare to each participant
 simulation.inject({ op: 'reset', from: 'c', to: 'b' })
 simulation.run(500)
-assert.deepEqual(states(), [{ working: 'unprepared' }, { working: 'unprepared' }])
+assert.deepEqual(states(), [{ undecided: 'unprepared' }, { undecided: 'unprepared' }])
 
 simulation.run(1000) // the coordinator retries
 assert.deepEqual(states(), ['committed', 'committed'])

@@ -5,9 +5,9 @@ type Request = { type: 'prepare'; coordinator: AnyActorRef } | { type: 'commit' 
 
 export const participant = setup({ types: { events: {} as Request } }).createMachine({
   id: 'participant',
-  initial: 'working',
+  initial: 'undecided',
   states: {
-    working: {
+    undecided: {
       initial: 'unprepared',
       states: { unprepared: { after: { 5000: '#participant.aborted' } }, prepared: {} },
       on: {

@@ -5,14 +5,18 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { type Browser, chromium, type Locator, type Page } from 'playwright-core'
 import { afterAll, beforeAll, expect, type TestContext, test } from 'vitest'
+import { createMachine } from 'xstate'
 import { checkCommand } from '#cli/commands/check'
 import { LiveInspector } from '#cli/inspector/live'
 import { renderLivePage, renderPlaygroundPage } from '#cli/inspector/page'
 import { startInspectorServer } from '#cli/inspector/server'
 import { createSampleManifest, WALKTHROUGHS } from '#cli/inspector/walkthroughs'
+import { writeReport } from '#cli/node'
 import { LiveClock } from '#cli/serve/live-clock'
 import { createCluster } from '#cluster/create'
+import { recordTrace } from '#inspection/recorder'
 import { builtInMachines as machines } from '#machines/catalogue'
+import { createSimulation } from '#runtime/index'
 import { CHROMIUM } from '#test/support/chromium'
 import { skipUnlessInstalled } from '#test/support/prerequisites'
 import { createTempDirectory, runCliCommand } from '#test/unit/cli/helpers'
@@ -221,4 +225,21 @@ test('the report of a manifest check opens at its findings, and the plot leads i
   await expectText(getRegion(page, 'Findings')).toMatch(/single\.yaml:\d.*0 of 1 replicas were ready/)
   await getRegion(page, 'Plot').getByRole('img').click()
   await expectText(page.getByRole('alert')).toContain('drain: Deployment/default/web')
+})
+
+test('a report without Kubernetes opens on the sequence, and has no panels for hosts or objects', async (context) => {
+  const simulation = createSimulation()
+  const states = { off: { after: { 100: 'on' } }, on: {} }
+  simulation.spawn(createMachine({ id: 'lamp', initial: 'off', states }), { host: 'hall' })
+  const file = join(directory, 'lamp.html')
+  await writeReport(
+    recordTrace(simulation, () => simulation.run(200)),
+    file,
+  )
+  const page = await openPage(context, pathToFileURL(file).href)
+  await expectText(page.locator('.sequence')).toContain('after 100 → on')
+  expect(await page.locator('nav button').allTextContents()).toEqual(['Sequence', 'Actor', 'Statecharts'])
+  expect(await page.getByLabel('Object').isVisible()).toBe(false)
+  await page.getByTitle('lamp/hall').click()
+  await expectText(page.locator('.details')).toContain('after 100')
 })

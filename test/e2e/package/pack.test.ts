@@ -26,6 +26,17 @@ test('the installed CLI lists the machines', () => {
   expect(machines.map(({ id }) => id)).toContain('pod-worker')
 })
 
+test.for(['dist/runtime/index.js', 'dist/browser/runtime.js'])('%s loads no Kubernetes code', (entry) => {
+  const options = { absWorkingDir: installed, packages: 'external', format: 'esm' } as const
+  const { metafile } = buildSync({ ...options, entryPoints: [entry], bundle: true, write: false, metafile: true })
+  const packages = Object.values(metafile.inputs).flatMap(({ imports }) => imports.filter(({ external }) => external))
+  expect(packages.filter(({ path }) => !/^(xstate|rxjs)$/.test(path))).toEqual([])
+  // Whole files count, because Node.js and browsers load them without tree shaking.
+  const files = Object.keys(metafile.inputs).map((file) => readFileSync(join(installed, file), 'utf8'))
+  expect(files.join('').match(/\/\/#region (machines|cli)\/.*|apiVersion|resourceVersion/g)).toBeNull()
+  expect(files.join('').length).toBeLessThan(300_000)
+})
+
 test('the installed CLI runs the bundled example', () => {
   const shop = join(installed, 'docs/examples/shop')
   const printed = run(executable, ['run', shop, '--json'], folder)
@@ -149,7 +160,7 @@ test.each(['kube-orrery', 'runtime'])('the browser bundle "%s" is self-contained
   const file = join(installed, `dist/browser/${name}.js`)
   expect(existsSync(file)).toBe(true)
   const bundle = (await import(/* @vite-ignore */ pathToFileURL(file).href)) as Record<string, unknown>
-  expect(bundle[name === 'runtime' ? 'ActorSystem' : 'createCluster']).toBeTypeOf('function')
+  expect(bundle[name === 'runtime' ? 'createSimulation' : 'createCluster']).toBeTypeOf('function')
 })
 
 test('the API report is up to date', () => {
@@ -253,12 +264,12 @@ describe('scenarios', () => {
 `
 
 const PROGRAM = `import { createCluster } from 'kube-orrery'
-import { formatTraceRecord } from 'kube-orrery/runtime'
+import { createSimulation } from 'kube-orrery/runtime'
 import 'kube-orrery/machines'
 import 'kube-orrery/testing'
 import 'kube-orrery/controller'
 const cluster = createCluster({ nodes: 1 })
-const name: string = cluster.get('nodes')[0]?.metadata.name ?? typeof formatTraceRecord
+const name: string = cluster.get('nodes')[0]?.metadata.name ?? typeof createSimulation
 // @ts-expect-error Internal members are not published.
 void cluster.reader
 console.log(name)

@@ -133,7 +133,7 @@ test('treats undefined fields as absent, and distinguishes null and values of di
   ).toBe(8)
 })
 
-test('hashes a SortedMap in key order, and a view only by its name', () => {
+test('hashes a SortedMap in key order', () => {
   const map = SortedMap.of([
     ['b', 2],
     ['a', 1],
@@ -146,8 +146,6 @@ test('hashes a SortedMap in key order, and a view only by its name', () => {
       ]),
     ]),
   )
-  expect(fingerprint([{ view: 'pods@5', objects: [1] }])).toBe(fingerprint([{ view: 'pods@5', objects: [2] }]))
-  expect(fingerprint([{ view: 'pods@5' }])).not.toBe(fingerprint([{ view: 'pods@6' }]))
 })
 
 test('a fingerprint has 16 hexadecimal digits', () => {

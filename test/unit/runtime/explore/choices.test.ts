@@ -83,11 +83,10 @@ describe('enabled choices', () => {
     expect(enabledLabels(written, 'any')).toEqual(['one/a: disk.synced (s)'])
   })
 
-  test('have labels for health checks and faults', () => {
+  test('have labels for health checks', () => {
     const harness = createHarness()
     harness.system.operate({ op: 'partition', from: 'a', to: 'b' })
     expect(enabledLabels(harness, 'any')).toEqual(['health check of a>b'])
-    expect(formatExplorationChoice({ kind: 'fault', operation: { op: 'heal', from: 'a', to: 'b' } })).toBe('heal a b')
   })
 })
 
@@ -106,16 +105,6 @@ describe('applying a choice', () => {
     const choice = findChoice(harness, 'any', 'one/a: tick (x)')
     expect(forkSystemWithExplorationChoice(harness.system, choice, 'any').now).toBe(0)
     expect(forkSystemWithExplorationChoice(harness.system, choice, 'ordered').now).toBe(500)
-  })
-
-  test('can inject a fault', () => {
-    const harness = createHarness()
-    const after = forkSystemWithExplorationChoice(
-      harness.system,
-      { kind: 'fault', operation: { op: 'crash', process: 'far/b' } },
-      'any',
-    )
-    expect([after.snapshot('far/b'), harness.isRunning('far/b')]).toEqual([undefined, true])
   })
 
   test('queues the message if the actor is busy', () => {

@@ -3,6 +3,7 @@ import type { ActorSystem } from '#runtime/actor-system'
 import type { CompositionalModel, ModelAction } from '#runtime/explore/compositional-model'
 import { checkModel } from '#runtime/explore/model-checker'
 import { exploreStateSpace } from '#runtime/explore/search'
+import { Simulation } from '#runtime/simulation/simulation'
 import {
   createGossipModel,
   createGossipSystem,
@@ -15,9 +16,11 @@ import {
 
 describe('checkModel', () => {
   test('finds the same numbers of states, steps and terminal states as exploring the whole system', () => {
-    const whole = exploreStateSpace(createGossipSystem(GOSSIP_ADDRESSES), { timing: 'any' })
+    const whole = exploreStateSpace(new Simulation(createGossipSystem(GOSSIP_ADDRESSES)), {
+      always: { true: () => true },
+    })
     const { states, steps, terminalStates, complete } = checkModel(createGossipModel())
-    expect(whole.complete).toBe(true)
+    expect(whole.ok).toBe(true)
     expect({ states, steps, terminalStates, complete }).toEqual({
       states: whole.states,
       steps: whole.steps,

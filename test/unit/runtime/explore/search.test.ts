@@ -1,90 +1,208 @@
 import { describe, expect, test } from 'vitest'
+import { type AnyStateMachine, assign, createMachine } from 'xstate'
 import type { ActorSystem } from '#runtime/actor-system'
-import { deriveRandom } from '#runtime/contract'
-import { formatExplorationChoice } from '#runtime/explore/choices'
-import { findShortestPaths } from '#runtime/explore/graph'
-import { exploreStateSpace } from '#runtime/explore/search'
+import { exploreStateSpace, StateSpaceSearch } from '#runtime/explore/search'
+import type { ExplorationOptions } from '#runtime/explore/types'
+import { StateFingerprinter } from '#runtime/fingerprint'
+import { createSimulation, Simulation } from '#runtime/simulation/simulation'
 import * as referenceModels from '#test/support/systems/reference-models'
 import { countReachableStates } from '#test/support/systems/reference-models'
 import { createCounterSystem, createLeaseSystem, createRequestSystem } from '#test/support/systems/sample-systems'
 
-const getContext = <C>(system: ActorSystem, address: string): C | undefined =>
-  system.snapshot(address)?.context as C | undefined
-const getState = (system: ActorSystem, address: string): unknown => system.snapshot(address)?.value
+const getContext = <C>({ system }: Simulation, address: string) => system.snapshot(address)?.context as C | undefined
+const getState = ({ system }: Simulation, address: string): unknown => system.snapshot(address)?.value
+const ANYTHING = { always: { anything: () => true } }
 
-describe('a request with a timeout and a retry, under any timing', () => {
-  const result = exploreStateSpace(createRequestSystem(), { timing: 'any' })
+/** The reference models do not number calls, so this search compares states up to their call IDs. */
+const search = (system: ActorSystem, options: ExplorationOptions) =>
+  new StateSpaceSearch(new Simulation(system), options, new StateFingerprinter()).run()
 
+describe('a request with a timeout and a retry', () => {
   test('has as many states as the hand-written reference model', () => {
-    expect(result).toMatchObject({
-      complete: true,
-      states: countReachableStates(referenceModels.requestReferenceModel).states,
-      terminalStates: countReachableStates(referenceModels.requestReferenceModel).terminalStates,
-    })
-    expect(result.states).toBe(15)
+    const { states, terminalStates } = countReachableStates(referenceModels.requestReferenceModel)
+    expect(search(createRequestSystem(), ANYTHING)).toMatchObject({ status: 'passed', states, terminalStates })
+    expect(states).toBe(15)
   })
 
   test('is not covered completely by a search in time order', () => {
-    const ordered = exploreStateSpace(createRequestSystem(), { timing: 'ordered' })
-    expect(ordered).toMatchObject({ exhausted: true, complete: false })
-    expect(ordered.states).toBeLessThan(result.states)
+    const ordered = search(createRequestSystem(), { ...ANYTHING, timing: 'ordered' })
+    expect(ordered).toMatchObject({ status: 'inconclusive', ok: false })
+    expect(ordered.states).toBeLessThan(15)
   })
 
   test('can fail on the client although the server responded to both attempts', () => {
-    const both = exploreStateSpace(createRequestSystem(), {
-      timing: 'any',
-      invariant: (system) =>
-        getState(system, 'asker/a') === 'failed' && getContext<{ answers: number }>(system, 'server/b')?.answers === 2
-          ? 'response in vain'
-          : undefined,
-    })
-    expect(both.violation?.path.map(formatExplorationChoice)).toEqual([
+    const isInVain = (s: Simulation) =>
+      getState(s, 'asker/a') === 'failed' && getContext<{ answers: number }>(s, 'server/b')?.answers === 2
+    expect(search(createRequestSystem(), { always: { useful: (s) => !isInVain(s) } }).counterexample?.steps).toEqual([
       'asker/a → server/b: request',
       'asker/a: xstate.after.timeout.asker.waiting',
       'asker/a → server/b: request',
       'asker/a: xstate.after.timeout.asker.waiting',
     ])
   })
+})
 
-  test('has the same number of states under @xstate/graph', () => {
-    expect(findShortestPaths(createRequestSystem(), { timing: 'any' })).toHaveLength(result.states)
+test('two contenders for a lease have as many states as the reference model and never both lead', () => {
+  const oneLeads = (s: Simulation) => ['a', 'b'].some((host) => getState(s, `contender/${host}`) !== 'leading')
+  expect(search(createLeaseSystem(), { always: { oneLeads } })).toMatchObject({
+    status: 'passed',
+    states: countReachableStates(referenceModels.leaseReferenceModel).states,
+    terminalStates: 0,
   })
 })
 
-describe('two contenders for a lease', () => {
-  const bothLead = (system: ActorSystem): string | undefined =>
-    getState(system, 'contender/a') === 'leading' && getState(system, 'contender/b') === 'leading'
-      ? 'two lead'
-      : undefined
-  const result = exploreStateSpace(createLeaseSystem(), { timing: 'any', invariant: bothLead })
-
-  test('have as many states as the hand-written reference model and never both lead', () => {
-    expect(result.violation).toBeUndefined()
-    expect(result).toMatchObject({
-      complete: true,
-      states: countReachableStates(referenceModels.leaseReferenceModel).states,
-      terminalStates: 0,
+test.for([0, 1])(
+  'a counter loses no acknowledged increment in a power loss that keeps %d writes',
+  (survivingWrites) => {
+    const isDurable = (s: Simulation) =>
+      (getContext<{ acknowledged: number }>(s, 'incrementer/a')?.acknowledged ?? 0) <=
+      Number(s.system.internals.disks.get('counter/b')?.synced.get('count') ?? 0)
+    const faults = [{ op: 'powerOff', host: 'b', survivingWrites }] as const
+    expect(search(createCounterSystem(), { always: { isDurable }, faults })).toMatchObject({
+      status: 'passed',
+      states: countReachableStates(referenceModels.createCounterReferenceModel(survivingWrites === 1)).states,
     })
-  })
-})
+  },
+)
 
-describe('a persistent counter with at most one power loss', () => {
-  const checkDurability = (system: ActorSystem): string | undefined => {
-    const durable = (system.internals.disks.get('counter/b')?.synced.get('count') as number | undefined) ?? 0
-    const acknowledged = getContext<{ acknowledged: number }>(system, 'incrementer/a')?.acknowledged ?? 0
-    return acknowledged > durable ? `${acknowledged} were acknowledged, ${durable} are safe` : undefined
+function start(machine: AnyStateMachine) {
+  const simulation = createSimulation()
+  return { simulation, actor: simulation.spawn(machine, { id: 'it', host: 'a' }) }
+}
+const once = createMachine({ initial: 'before', states: { before: { after: { 1: 'after' } }, after: {} } })
+const blink = createMachine({ initial: 'on', states: { on: { after: { 1: 'off' } }, off: { after: { 1: 'on' } } } })
+
+/** Stores one of two values, depending on which timer fires, and is otherwise in the same state. */
+const createRace = (first: unknown, second: unknown) =>
+  createMachine({
+    context: { value: undefined as unknown },
+    initial: 'racing',
+    states: {
+      racing: {
+        after: {
+          1: { target: 'over', actions: assign({ value: () => first }) },
+          2: { target: 'over', actions: assign({ value: () => second }) },
+        },
+      },
+      over: {},
+    },
+  })
+class Hidden {
+  readonly #value: number
+  constructor(value: number) {
+    this.#value = value
   }
-  const writeSurvives = deriveRandom(42, 'power loss', 'counter/b', 1) % 2 === 1
-  const powerFaults = (system: ActorSystem) => (system.isUp('b') ? [{ op: 'powerOff', host: 'b' } as const] : [])
+  get value(): number {
+    return this.#value
+  }
+}
+const createClosure = (value: number) => () => value
+function createCycle(value: number): object {
+  const node = { value, self: {} }
+  return Object.assign(node, { self: node })
+}
 
-  test('never loses an acknowledged increment', () => {
-    const result = exploreStateSpace(createCounterSystem(), {
-      timing: 'any',
-      invariant: checkDurability,
-      faults: powerFaults,
+describe('states are not merged when they differ only in', () => {
+  test.for<[string, unknown, unknown]>([
+    ['a Set', new Set([1]), new Set([2])],
+    ['a Map', new Map([['a', 1]]), new Map([['a', 2]])],
+    ['a Date', new Date(1), new Date(2)],
+    ['an Error', new Error('a'), new Error('b')],
+    ['a field called number', { number: 1 }, { number: 2 }],
+    ['a field beside one called view', { view: 'v', leader: 1 }, { view: 'v', leader: 2 }],
+    ['the position of undefined', [undefined, 1], [1, undefined]],
+    ['a private field', new Hidden(1), new Hidden(2)],
+    ['a closure', createClosure(1), createClosure(2)],
+    ['a cyclic object', createCycle(1), createCycle(2)],
+  ])('%s', ([, first, second]) => {
+    const { simulation } = start(createRace(first, second))
+    expect(exploreStateSpace(simulation, ANYTHING)).toMatchObject({ states: 3, terminalStates: 2 })
+  })
+
+  test('a history state', () => {
+    const inner = { first: { after: { 1: 'second' } }, second: {}, history: { type: 'history' } } as const
+    const machine = createMachine({
+      initial: 'here',
+      states: { here: { initial: 'first', states: inner, after: { 2: 'away' } }, away: {} },
     })
-    expect(result.violation).toBeUndefined()
-    expect(result.complete).toBe(true)
-    expect(result.states).toBe(countReachableStates(referenceModels.createCounterReferenceModel(writeSurvives)).states)
+    expect(exploreStateSpace(start(machine).simulation, ANYTHING).terminalStates).toBe(2)
+  })
+
+  test('the output', () => {
+    const machine = createMachine({
+      initial: 'racing',
+      states: {
+        racing: { after: { 1: 'over', 2: 'over' } },
+        over: { type: 'final', output: ({ event }) => event.type },
+      },
+      output: ({ event }) => event.output,
+    })
+    expect(exploreStateSpace(start(machine).simulation, ANYTHING).terminalStates).toBe(2)
+  })
+})
+
+describe('a search', () => {
+  test('shows each state to the handles of the simulation, and leaves the simulation as it was', () => {
+    const { simulation, actor } = start(once)
+    const result = exploreStateSpace(simulation, { always: { early: () => actor.getSnapshot().matches('before') } })
+    expect(result.counterexample).toEqual({ property: 'early', steps: ['it/a: xstate.after.1.(machine).before'] })
+    expect(actor.getSnapshot().value).toBe('before')
+    simulation.run(1)
+    expect(actor.getSnapshot().value).toBe('after')
+  })
+
+  test.for<[string, () => unknown]>([
+    ['returned undefined', () => undefined],
+    ['returned [object Promise]', async () => true],
+    ['threw no', () => expect.fail('no')],
+  ])('fails when a property %s', ([reason, holds]) => {
+    const { report } = exploreStateSpace(start(once).simulation, { always: { p: holds as () => boolean } })
+    expect(report).toBe(`FAIL  p: ${reason}`)
+  })
+
+  test.for<[string, () => unknown, (value: never) => unknown]>([
+    ['an array', () => [], (value: number[]) => value.push(1)],
+    ['a Set', () => new Set(), (value: Set<number>) => value.add(1)],
+  ])('fails when a machine mutates %s in its context', ([, create, mutate]) => {
+    const machine = createMachine({
+      context: () => ({ value: create() }),
+      after: { 1: { actions: ({ context }) => mutate(context.value as never) } },
+    })
+    const { counterexample } = exploreStateSpace(start(machine).simulation, ANYTHING)
+    expect(counterexample).toMatchObject({ property: 'no machine throws', steps: { length: 1 } })
+  })
+
+  test('injects at most maxFaults faults, and checks atEnd whether or not they were all used', () => {
+    const { simulation, actor } = start(once)
+    const atEnd = { ends: () => actor.getSnapshot().matches('after') }
+    const faults = [{ op: 'restart', process: actor.id }] as const
+    expect(exploreStateSpace(simulation, { atEnd, faults, maxFaults: 2 }).status).toBe('passed')
+    const { report } = exploreStateSpace(simulation, { atEnd, faults: [{ op: 'crash', process: actor.id }] })
+    expect(report).toBe('FAIL  ends: returned false\n  1. fault: crash it/a')
+  })
+
+  test('passes with a limit equal to the number of states, and is inconclusive with a lower one', () => {
+    const getStatus = (limit: number) => exploreStateSpace(start(blink).simulation, { ...ANYTHING, limit }).status
+    expect([1, 2].map(getStatus)).toEqual(['inconclusive', 'passed'])
+  })
+
+  test.for<[string, AnyStateMachine, ExplorationOptions]>([
+    ['there is no property', once, { always: {} }],
+    ['no actor received an event', createMachine({}), ANYTHING],
+    ['no run ends', blink, { atEnd: ANYTHING.always }],
+    ['"resume it/a" was never injected', once, { ...ANYTHING, faults: [{ op: 'resume', process: 'it/a' }] }],
+  ])('is inconclusive when %s', ([reason, machine, options]) => {
+    const result = exploreStateSpace(start(machine).simulation, options)
+    expect(result).toMatchObject({ status: 'inconclusive', ok: false, report: expect.stringContaining(reason) })
+  })
+
+  test.for<[string, object]>([
+    ['there is no option "invariant"', { invariant: () => true }],
+    ['"always" takes functions by name', { always: () => true }],
+    ['"limit" must be 1 or more', { limit: Number.NaN }],
+    ['"process" is "ti/a", but must be one of it/a', { faults: [{ op: 'crash', process: 'ti/a' }] }],
+    ['is not a fault', { faults: [{ kind: 'crash' }] }],
+  ])('rejects its options when %s', ([message, options]) => {
+    expect(() => exploreStateSpace(start(once).simulation, options)).toThrow(message)
   })
 })

@@ -18,7 +18,6 @@ import {
   formatExplorationChoice,
   listEnabledExplorationChoices,
 } from '#runtime/explore/choices'
-import { listExplorationChoicesWithFaults } from '#runtime/explore/search'
 import { fingerprintSystem } from '#runtime/explore/system-fingerprint'
 import { createCompiledLogic, createInterpretedLogic } from '#runtime/logic'
 import { counterMachine, incrementerMachine } from '#test/support/systems/counter'
@@ -77,7 +76,7 @@ describe('systems with equal fingerprints', () => {
         let system = createSystem()
         for (let step = 0; step < 25; step++) {
           const mayInjectFault = deriveRandom(walk, 'fault', step) % 8 === 0
-          const choices = listExplorationChoicesWithFaults(system, mayInjectFault ? { timing, faults } : { timing })
+          const choices = [...listEnabledExplorationChoices(system, timing), ...(mayInjectFault ? faults(system) : [])]
           const labels = listEnabledExplorationChoices(system, timing).map(formatExplorationChoice).sort()
           const hash = fingerprintSystem(system, timing)
           const other = visited.get(hash)
@@ -89,7 +88,8 @@ describe('systems with equal fingerprints', () => {
           visited.set(hash, { system, labels })
           const choice = choices[deriveRandom(walk, 'choice', step) % Math.max(1, choices.length)]
           if (choice === undefined) break
-          system = forkSystemWithExplorationChoice(system, choice, timing)
+          system = 'op' in choice ? system.fork() : forkSystemWithExplorationChoice(system, choice, timing)
+          if ('op' in choice) system.operate(choice)
         }
       }
       expect(revisits).toBeGreaterThan(timing === 'any' ? 100 : 20)
