@@ -50,3 +50,4 @@ export {
   type WithHandles,
 } from './simulation/simulation.ts'
 export type { SortedMap } from './sorted-map.ts'
+export type { ActorStub } from './xstate/stub.ts'

@@ -9,6 +9,7 @@ import {
   type SimulationFault,
 } from '../simulation/faults.ts'
 import type { Simulation, SimulationStep } from '../simulation/simulation.ts'
+import { findUnstubbedActor } from '../xstate/pending.ts'
 import {
   type ExplorationChoice,
   forkSystemWithExplorationChoice,
@@ -88,6 +89,7 @@ export class StateSpaceSearch {
   private steps = 0
   private terminalStates = 0
   private hasDelivered = false
+  private unstubbed: string | undefined
 
   /** @param fingerprinter Decides which states are the same. By default, only those with equal data. */
   constructor(
@@ -124,6 +126,7 @@ export class StateSpaceSearch {
     const fewestFaults = this.visited.get(key) ?? Infinity
     if (fewestFaults <= state.faultCount) return
     this.visited.set(key, state.faultCount)
+    this.unstubbed ??= findUnstubbedActor(state.system)
     freezeContexts(state.system, this.frozen)
     frontier.push({ ...state, isNew: fewestFaults === Infinity })
   }
@@ -186,6 +189,7 @@ export class StateSpaceSearch {
     const hasEndProperties = Object.keys(atEnd).length > 0
     const unused = faults.find((fault) => !this.injected.has(fault))
     if (Object.keys(always).length === 0 && !hasEndProperties) return 'there is no property; give "always" or "atEnd"'
+    if (this.unstubbed !== undefined) return `the actor "${this.unstubbed}" never answers; give it a stub`
     if (!this.hasDelivered) return 'no actor received an event; send the first one before the search'
     if (hasEndProperties && this.terminalStates === 0) return 'no run ends, so "atEnd" was never checked'
     if (unused !== undefined) return `"${formatFault(unused)}" was never injected; check the faults and "maxFaults"`

@@ -1,6 +1,6 @@
 /** The public face of an actor system without Kubernetes. */
-import type { AnyActorRef, AnyStateMachine, InputFrom } from 'xstate'
-import { ActorHandle, findActorHandle } from '../actor-handle.ts'
+import type { AnyActorLogic, AnyActorRef, AnyStateMachine, InputFrom } from 'xstate'
+import { type ActorHandle, findActorHandle } from '../actor-handle.ts'
 import { ActorSystem } from '../actor-system.ts'
 import type { Address } from '../address.ts'
 import {
@@ -10,8 +10,8 @@ import {
   listEnabledExplorationChoices,
 } from '../explore/choices.ts'
 import { ReplayDivergedError } from '../record.ts'
-import { toActorReferences } from '../xstate/actor-reference.ts'
-import { registerMachine } from '../xstate/logic.ts'
+import { spawnProcess } from '../xstate/spawn.ts'
+import type { ActorStub } from '../xstate/stub.ts'
 import { applyFault, assertValidFault, findFaultObstacle, formatFault, type SimulationFault } from './faults.ts'
 
 /** One step of a path: a delivery or timer, such as `client/a → server/b: ping`, or a fault. Paths are JSON. */
@@ -25,13 +25,17 @@ export type WithHandles<T> = T extends AnyActorRef
     : T
 
 /** Where and how `Simulation.spawn` starts a machine. */
-export interface SimulationSpawnOptions<M extends AnyStateMachine> {
+export interface SimulationSpawnOptions<M extends AnyActorLogic> {
   /** The host is created on first use. Default `localhost`. */
   readonly host?: string
   /** The address is `<id>/<host>`. Default: the machine's id, numbered if that address is in use. */
   readonly id?: string
   /** JSON data, which may contain handles of other actors. */
   readonly input?: WithHandles<InputFrom<M>>
+  /** The name by which its children find it with `system.get`. */
+  readonly systemId?: string
+  /** What its promise, callback and observable actors do, by name. Without a stub, such an actor stays pending. */
+  readonly stubs?: Readonly<Record<string, ActorStub>>
 }
 
 /**
@@ -70,9 +74,9 @@ export class Simulation {
    *
    * @throws {Error} When the host is powered off, or the address is invalid or in use.
    */
-  spawn<M extends AnyStateMachine>(machine: M, options: SimulationSpawnOptions<M> = {}): ActorHandle<M> {
+  spawn<M extends AnyActorLogic>(machine: M, options: SimulationSpawnOptions<M> = {}): ActorHandle<M> {
     const { system } = this
-    const { host = 'localhost', id, input } = options
+    const { host = 'localhost', id } = options
     if (!/^[^/>\s]+$/.test(host)) throw new TypeError(`spawn: "${host}" is not a host name; use one like "node-1"`)
     if (!system.hosts.includes(host)) {
       system.addHost(host)
@@ -80,16 +84,11 @@ export class Simulation {
     }
     if (!system.isUp(host)) throw new Error(`spawn: ${host} is powered off`)
     if (id?.includes('/')) throw new Error(`spawn: the id "${id}" must not contain a slash`)
-    const machineId = registerMachine(system.internals, machine)
-    let address = `${id ?? machineId}/${host}`
-    if (id === undefined)
-      for (let number = 2; system.snapshot(address) !== undefined; number++) address = `${machineId}-${number}/${host}`
-    system.operate({ op: 'spawn', address, machine: machineId, input: toActorReferences(input) })
-    return new ActorHandle(system, machine, () => address)
+    return spawnProcess(system, machine, { ...options, host })
   }
 
   /** @throws {Error} When no actor is running at the address. */
-  actor<M extends AnyStateMachine = AnyStateMachine>(address: Address): ActorHandle<M> {
+  actor<M extends AnyActorLogic = AnyStateMachine>(address: Address): ActorHandle<M> {
     const handle = findActorHandle(this.system, address)
     if (handle !== undefined) return handle as unknown as ActorHandle<M>
     throw new Error(`no actor is running at "${address}"; the actors are ${this.system.addresses.join(', ')}`)

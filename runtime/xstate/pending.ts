@@ -23,6 +23,16 @@ export function listPendingActors(system: ActorSystem, address: Address): Pendin
   return [{ names, address, kind: logic.kind, input: Reflect.get(snapshot.xstate, 'input') }]
 }
 
+/** Returns the name of a pending actor that has no stub, so that only the test can settle it. */
+export function findUnstubbedActor(system: ActorSystem): string | undefined {
+  for (const { snapshot } of system.internals.actors.values()) {
+    if (!isXStateSnapshot(snapshot) || snapshot.xstate.status !== 'active') continue
+    const { logic, stubs } = snapshot.identity
+    if (logic instanceof StubLogic && !stubs?.has(logic.name)) return logic.name
+  }
+  return undefined
+}
+
 /** @throws {Error} Unless exactly one pending actor at or below `root` has this name or address. */
 export function findPendingActor(system: ActorSystem, root: Address, name: string): PendingActor {
   const pending = listPendingActors(system, root)

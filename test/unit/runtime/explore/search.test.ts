@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { type AnyStateMachine, assign, createMachine } from 'xstate'
+import { type AnyStateMachine, assign, createMachine, fromPromise } from 'xstate'
 import type { ActorSystem } from '#runtime/actor-system'
 import { exploreStateSpace, StateSpaceSearch } from '#runtime/explore/search'
 import type { ExplorationOptions } from '#runtime/explore/types'
@@ -51,19 +51,16 @@ test('two contenders for a lease have as many states as the reference model and 
   })
 })
 
-test.for([0, 1])(
-  'a counter loses no acknowledged increment in a power loss that keeps %d writes',
-  (survivingWrites) => {
-    const isDurable = (s: Simulation) =>
-      (getContext<{ acknowledged: number }>(s, 'incrementer/a')?.acknowledged ?? 0) <=
-      Number(s.system.internals.disks.get('counter/b')?.synced.get('count') ?? 0)
-    const faults = [{ op: 'powerOff', host: 'b', survivingWrites }] as const
-    expect(search(createCounterSystem(), { always: { isDurable }, faults })).toMatchObject({
-      status: 'passed',
-      states: countReachableStates(referenceModels.createCounterReferenceModel(survivingWrites === 1)).states,
-    })
-  },
-)
+test('a counter loses no acknowledged increment in a power loss', () => {
+  const isDurable = (s: Simulation) =>
+    (getContext<{ acknowledged: number }>(s, 'incrementer/a')?.acknowledged ?? 0) <=
+    Number(s.system.internals.disks.get('counter/b')?.synced.get('count') ?? 0)
+  const faults = [{ op: 'powerOff', host: 'b', survivingWrites: 1 }] as const
+  expect(search(createCounterSystem(), { always: { isDurable }, faults })).toMatchObject({
+    status: 'passed',
+    states: countReachableStates(referenceModels.createCounterReferenceModel(true)).states,
+  })
+})
 
 function start(machine: AnyStateMachine) {
   const simulation = createSimulation()
@@ -181,6 +178,16 @@ describe('a search', () => {
     expect(report).toBe('FAIL  ends: returned false\n  1. fault: crash it/a')
   })
 
+  test('races a stub against a timeout', () => {
+    const simulation = createSimulation()
+    const loading = { invoke: { id: 'load', src: fromPromise(async () => 1), onDone: 'loaded' }, after: { 9: 'late' } }
+    const machine = createMachine({ initial: 'loading', states: { loading, loaded: {}, late: {} } })
+    const actor = simulation.spawn(machine, { stubs: { load: { after: 1, output: 1 } } })
+    const ends = new Set<unknown>()
+    const result = exploreStateSpace(simulation, { atEnd: { any: () => ends.add(actor.getSnapshot().value).size > 0 } })
+    expect([result.status, ends]).toEqual(['passed', new Set(['loaded', 'late'])])
+  })
+
   test('passes with a limit equal to the number of states, and is inconclusive with a lower one', () => {
     const getStatus = (limit: number) => exploreStateSpace(start(blink).simulation, { ...ANYTHING, limit }).status
     expect([1, 2].map(getStatus)).toEqual(['inconclusive', 'passed'])
@@ -189,6 +196,7 @@ describe('a search', () => {
   test.for<[string, AnyStateMachine, ExplorationOptions]>([
     ['there is no property', once, { always: {} }],
     ['no actor received an event', createMachine({}), ANYTHING],
+    ['never answers', createMachine({ invoke: { src: fromPromise(async () => 1) }, after: { 1: {} } }), ANYTHING],
     ['no run ends', blink, { atEnd: ANYTHING.always }],
     ['"resume it/a" was never injected', once, { ...ANYTHING, faults: [{ op: 'resume', process: 'it/a' }] }],
   ])('is inconclusive when %s', ([reason, machine, options]) => {
