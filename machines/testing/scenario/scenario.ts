@@ -126,6 +126,9 @@ const startsAtRequest = (fault: Fault): boolean => getTrigger(fault) !== undefin
 
 const COMMENTS_AND_STRINGS = /\/\/.*|\/\*[\s\S]*?\*\/|(['"`])(?:\\[\s\S]|(?!\1)[^\\])*\1/g
 
-/** An assertion that holds leaves no trace, so the source is the only evidence of one. */
+/**
+ * An assertion that holds leaves no trace, so the source is the only evidence of one. The CLI's loader renames the
+ * imports of node:assert/strict to `_strict`.
+ */
 const containsAssertion = (body: ScenarioBody): boolean =>
-  /assert|\b(expect|throw)\b/i.test(String(body).replace(COMMENTS_AND_STRINGS, ''))
+  /assert|\b(expect|throw|_strict)\b/i.test(String(body).replace(COMMENTS_AND_STRINGS, ''))

@@ -46,7 +46,7 @@ export interface EtcdFaultProfile {
   /** Faults start within this initial part of the active phase. Default: `activeMs`. */
   readonly faultsMs?: number
 }
-export const DEFAULT_ETCD_FAULT_PROFILE: EtcdFaultProfile = {
+const DEFAULT_ETCD_FAULT_PROFILE: EtcdFaultProfile = {
   faultKinds: ETCD_FAULT_KINDS,
   requestKinds: ETCD_REQUEST_KINDS,
   requests: 60,
