@@ -85,6 +85,8 @@ export interface ActorDefinition<P extends ActorProtocol, Path extends readonly 
   readonly role: string
   /** Returns `role/host`, followed by the other segments of the path. */
   at(...path: Path): ActorAddress<P>
+  /** Returns this role with the path of another address, then `segments`: `role/node-1/web` for `worker/node-1/web`. */
+  beside(address: Address, ...segments: readonly (string | number)[]): ActorAddress<P>
   /** Returns whether an address has this role. */
   matches(address: Address): boolean
 }
@@ -108,12 +110,27 @@ export function defineActor<P extends ActorProtocol, Path extends readonly (stri
   const prefix = `${role}/`
   return {
     role,
-    at: (...path) => prefix + path.join('/'),
+    // `join` yields a flat string, which is smaller and faster to look up than a concatenation.
+    at: (...path) => [role, ...path].join('/'),
+    beside: (address, ...segments) => [role, address.slice(address.indexOf('/') + 1), ...segments].join('/'),
     matches: (address) => address.startsWith(prefix),
   }
 }
 
 /** Declares a kind of actor whose addresses extend that of its parent: `under(parent, key)` is `parent/key`. */
 export const defineChildActor = <P extends ActorProtocol>() => ({
-  under: (parent: Address, key: string | number): ActorAddress<P> => `${parent}/${key}`,
+  under: (parent: Address, key: string | number): ActorAddress<P> => [parent, key].join('/'),
 })
+
+/** An actor that is started later, as plain data. */
+export interface ActorSpec {
+  readonly address: Address
+  readonly machine: string
+  readonly input: unknown
+}
+/** Returns an {@link ActorSpec}, after the same compile-time checks as `spawn`. */
+export const describeActor = <Machine extends string, Input>(
+  address: SpawnAddress<Machine, Input>,
+  machine: NoInfer<Machine>,
+  input: NoInfer<Input>,
+): ActorSpec => ({ address, machine, input })

@@ -6,14 +6,16 @@
  * error as a 503 response.
  */
 import { setup } from 'xstate'
-import type { ApiRequest, ApiResponse } from '#protocol/api'
+import type { ApiClientProtocol, ApiRequest, ApiResponse, ApiServerAddress } from '#protocol/api'
 import {
   type Address,
   type CallLostEvent,
   call,
   createActionHelpers,
+  defineActor,
   type Effect,
   initialContext,
+  type ProtocolEvent,
   respond,
   setTimer,
 } from '#runtime/contract'
@@ -22,8 +24,17 @@ import { emptyFifo, type Fifo, popFifo, pushFifo } from './util/fifo.ts'
 import { createTokenBucket, type RateLimit, reserveToken, type TokenBucket } from './util/token-bucket.ts'
 
 export interface ApiClientInput extends RateLimit {
-  readonly apiserver: Address
+  readonly apiserver: ApiServerAddress
 }
+
+export interface RateLimitedClientProtocol extends ApiClientProtocol {
+  readonly machine: 'api-client'
+  readonly input: ApiClientInput
+}
+export const rateLimitedClientActor = defineActor<RateLimitedClientProtocol, [host: string, controller: string]>(
+  'api-client',
+)
+
 interface Caller {
   readonly from: Address
   readonly call: number
@@ -40,9 +51,9 @@ interface ApiClientContext extends ApiClientInput {
 interface TokenAvailable {
   readonly type: 'token.available'
 }
-type ApiClientEvent = ApiRequest | ApiResponse | CallLostEvent | TokenAvailable
+type ApiClientEvent = ProtocolEvent<RateLimitedClientProtocol> | ApiResponse | CallLostEvent | TokenAvailable
 
-const { updateWithEffects, when } = createActionHelpers<ApiClientContext, ApiClientEvent>()
+const { updateWithEffects, when } = createActionHelpers<ApiClientContext, ApiClientEvent, RateLimitedClientProtocol>()
 
 export const apiClientMachine = setup({
   types: { context: {} as ApiClientContext, events: {} as ApiClientEvent, input: {} as ApiClientInput },

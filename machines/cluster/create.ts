@@ -10,7 +10,9 @@ import { respondToRequestAfterException } from '#control-plane/kube-apiserver/ha
 import { createWebhookCallMachine } from '#control-plane/kube-apiserver/webhooks/call'
 import { emitInspectionEvents, type InspectionObserver } from '#inspection/xstate-events'
 import { builtInMachines as machines } from '#machines/catalogue'
+import { hostActor } from '#protocol/host'
 import { ActorSystem, type ActorSystemOptions } from '#runtime/actor-system'
+import { describeActor } from '#runtime/contract'
 import { createLazyCompiledLogic, type MachineLogic } from '#runtime/logic'
 import { replayRecording } from '#runtime/record'
 import type { TraceSink } from '#runtime/trace'
@@ -136,7 +138,7 @@ function bootCluster(options: ClusterOptions, sink?: TraceSink, beforeBoot?: (sy
     for (const member of listEtcdMembers(options)) system.bindExternal(member, () => undefined)
   beforeBoot?.(system)
   const hosts = planClusterHosts(options, createProcessInputFactories(options))
-  for (const { name, input } of hosts) system.addHost(name, { address: `host/${name}`, machine: 'host', input })
+  for (const { name, input } of hosts) system.addHost(name, describeActor(hostActor.at(name), 'host', input))
   const dumpedNodes = getNodesFromClusterDump(options.objects)
   for (const { name } of hosts) if (!dumpedNodes.has(name)) system.boot(name)
   // Nodes from a dump boot only after its objects have been restored.

@@ -4,17 +4,18 @@ import { type ApiProfile, findResourceByAlias } from '#api/schema/schema'
 import { isUnavailable } from '#client/errors'
 import { getKubectlMachineId } from '#machines/kubectl/commands'
 import { REQUEST_TIMEOUT_FAILURE, toApiFailure, toConnectionFailure } from '#machines/kubectl/output'
-import type { ApiRequest, ApiResponse, Status } from '#protocol/api'
-import type {
-  KubectlCommand,
-  KubectlFailure,
-  KubectlFinished,
-  KubectlInput,
-  KubectlTarget,
-  ManifestObject,
+import type { ApiRequest, ApiResponse, ApiServerAddress, Status } from '#protocol/api'
+import {
+  type KubectlCommand,
+  type KubectlFailure,
+  type KubectlFinished,
+  type KubectlInput,
+  type KubectlTarget,
+  kubectlActor,
+  type ManifestObject,
 } from '#protocol/kubectl'
 import type { ActorSystem } from '#runtime/actor-system'
-import type { Address, CallLostEvent } from '#runtime/contract'
+import { type Address, type CallLostEvent, describeActor } from '#runtime/contract'
 import type { ClusterClock } from './clock.ts'
 import { type Duration, toMilliseconds } from './time.ts'
 import { UsageError } from './usage-error.ts'
@@ -80,7 +81,7 @@ const REQUEST_LIMIT_MS = 3_600_000
  */
 export class Kubectl {
   private readonly system: ActorSystem
-  private readonly apiserver: Address
+  private readonly apiserver: ApiServerAddress
   private readonly profile: () => ApiProfile
   private readonly results = new Map<number, KubectlResult>()
   private readonly clock: ClusterClock
@@ -91,7 +92,13 @@ export class Kubectl {
    * @param profile Returns the resources that the API currently serves.
    * @internal
    */
-  constructor(system: ActorSystem, apiserver: Address, profile: () => ApiProfile, clock: ClusterClock, count = 0) {
+  constructor(
+    system: ActorSystem,
+    apiserver: ApiServerAddress,
+    profile: () => ApiProfile,
+    clock: ClusterClock,
+    count = 0,
+  ) {
     this.system = system
     this.apiserver = apiserver
     this.profile = profile
@@ -274,9 +281,7 @@ export class Kubectl {
     const input: KubectlInput = { apiserver: this.apiserver, user: ADMIN_USER, command, notify: SHELL_ADDRESS }
     this.system.operate({
       op: 'spawn',
-      address: `kubectl/workstation/${commandId}`,
-      machine: getKubectlMachineId(command),
-      input,
+      ...describeActor(kubectlActor.at('workstation', commandId), getKubectlMachineId(command), input),
     })
     return commandId
   }

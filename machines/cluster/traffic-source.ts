@@ -8,8 +8,10 @@ import { createClusterResolverConfig, readResolverConfig } from '#node/workload/
 import type { TrafficInput } from '#node/workload/network/traffic'
 import type { ResolverConfig } from '#node/workload/network/types'
 import { CLOUD_API_ADDRESS } from '#protocol/cloud'
+import { nodeNetworkActor } from '#protocol/cni'
 import type { ApiObject, Node, Pod, Service } from '#protocol/objects'
 import { OUTSIDE_CLIENT_HOST, ROUTER_ADDRESS } from '#protocol/packet'
+import { containerActor } from '#protocol/workload'
 import type { ActorSystem } from '#runtime/actor-system'
 import { getAddressHost } from '#runtime/contract'
 import { isReady } from './queries/views.ts'
@@ -55,7 +57,7 @@ export function resolveTrafficSource(
   const inside = { clientHost: getAddressHost(ROUTER_ADDRESS), resolver }
   if (from === undefined) {
     const firstHops = cluster.system.hosts
-      .map((host) => `netfilter/${host}`)
+      .map((host) => nodeNetworkActor.at(host))
       .filter((address) => cluster.system.snapshot(address) !== undefined)
     if (firstHops.length === 0)
       throw new UsageError('no node is running to send requests from; fake nodes have no network')
@@ -68,7 +70,7 @@ export function resolveTrafficSource(
   if (object === undefined)
     throw new UsageError(`cannot send requests from ${from}: not found; check the name and the namespace option`)
   if (object.kind === 'Node')
-    return { ...inside, sources: [{ ip: getNodeIp(object as Node) ?? '', firstHop: `netfilter/${name}` }] }
+    return { ...inside, sources: [{ ip: getNodeIp(object as Node) ?? '', firstHop: nodeNetworkActor.at(name) }] }
   for (const pod of cluster.get('pods', namespace) as readonly Pod[]) {
     const source = isPodOf(object, pod) ? findPodSource(cluster.system, pod) : undefined
     if (source !== undefined) return { ...inside, ...source }
@@ -86,15 +88,16 @@ function isPodOf({ kind, metadata }: ApiObject, pod: Pod): boolean {
 }
 
 function findPodSource(system: ActorSystem, { metadata, spec }: Pod): Omit<TrafficSource, 'clientHost'> | undefined {
+  const node = spec.nodeName ?? ''
   const container = system.addresses
-    .filter((address) => address.startsWith(`container/${spec.nodeName}/`))
+    .filter((address) => address.startsWith(containerActor.at(node, '')))
     .map((address) => system.snapshot(address)?.context as ContainerContext)
     .find(({ network }) => network?.pod === `${metadata.namespace}/${metadata.name}`)
   if (container?.network === undefined) return undefined
   const { ip, sandbox } = container.network
   return {
     sandbox,
-    sources: [{ ip, firstHop: `netfilter/${spec.nodeName}` }],
+    sources: [{ ip, firstHop: nodeNetworkActor.at(node) }],
     resolver: readResolverConfig(container.shell.files),
   }
 }

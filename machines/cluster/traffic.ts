@@ -2,9 +2,9 @@
 
 import { parseUrl } from '#base/net/url'
 import type { TrafficOutage } from '#node/workload/network/outages'
-import type { TrafficContext, TrafficInput } from '#node/workload/network/traffic'
+import { type TrafficContext, type TrafficInput, trafficActor } from '#node/workload/network/traffic'
 import type { RequestResult } from '#node/workload/network/types'
-import { type Address, deriveRandom } from '#runtime/contract'
+import { type Address, deriveRandom, describeActor } from '#runtime/contract'
 import type { ClusterClock } from './clock.ts'
 import { type Duration, toMilliseconds } from './time.ts'
 import { resolveTrafficSource, type TrafficCluster } from './traffic-source.ts'
@@ -130,9 +130,9 @@ export function startTraffic(cluster: TrafficCluster, url: string, options: Traf
     firstId: deriveRandom(system.seed, `traffic at ${system.now}`) >>> 11,
   }
   let number = 1
-  while (system.snapshot(`traffic/${clientHost}/${number}`) !== undefined) number++
-  const address = `traffic/${clientHost}/${number}`
-  system.operate({ op: 'spawn', address, machine: 'traffic', input })
+  while (system.snapshot(trafficActor.at(clientHost, number)) !== undefined) number++
+  const address = trafficActor.at(clientHost, number)
+  system.operate({ op: 'spawn', ...describeActor(address, 'traffic', input) })
   return new Traffic(cluster, address)
 }
 

@@ -2,6 +2,7 @@
 import { toControllerUser } from '#client/controller/service-account'
 import { listClusterControllers } from '#cluster/topology/controllers'
 import type { ClusterHosts } from '#cluster/topology/node-membership'
+import { unitActor } from '#protocol/host'
 import { type Address, getAddressHost } from '#runtime/contract'
 import { getRole, type ServedRequest } from './targets.ts'
 
@@ -21,7 +22,7 @@ export function findSender(cluster: ClusterHosts, client: Address, request: Serv
   if (process === undefined) return undefined
   const role = getRole(process)
   // A process that no init system restarts, such as kubectl, plays the part of a user.
-  if (API_ENDPOINTS.has(role) || system.snapshot(`unit/${getAddressHost(process)}/${role}`) === undefined)
+  if (API_ENDPOINTS.has(role) || system.snapshot(unitActor.at(getAddressHost(process), role)) === undefined)
     return undefined
   const controller = role === 'kube-controller-manager' ? findControllerName(cluster, client, request) : role
   return controller === undefined ? undefined : { process, controller }

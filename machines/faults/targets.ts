@@ -1,7 +1,7 @@
 /** Checks the names in a fault, and matches requests. */
 import { findResourceByAlias, findResourceByName, type ResourceInfo } from '#api/schema/schema'
 import { findNearestName } from '#base/collections/nearest'
-import type { ChildActorSpec, LeaderElectedProcessInput } from '#client/leader-election/leader-elected-process'
+import type { LeaderElectedProcessInput } from '#client/leader-election/leader-elected-process'
 import { findServedCustomResources } from '#cluster/queries/objects'
 import { type ClusterHosts, listWorkers } from '#cluster/topology/node-membership'
 import { listApiServers } from '#cluster/topology/topology'
@@ -10,7 +10,7 @@ import { getServedResources } from '#control-plane/kube-apiserver/served-resourc
 import type { ApiRequest } from '#protocol/api'
 import { type ExternalRequest, isExternalRequest } from '#protocol/external-system'
 import type { HostInput } from '#protocol/host'
-import type { Address } from '#runtime/contract'
+import type { ActorSpec, Address } from '#runtime/contract'
 import { REQUEST_FILTER_FIELDS, type RequestFilter } from './definition.ts'
 
 /** A request that a `RequestFilter` can select. */
@@ -60,7 +60,7 @@ export function requireProcess(cluster: ClusterHosts, process: Address): void {
 }
 
 /** Lists the actors that the processes that are down will start. Only leader-elected processes declare theirs. */
-export const listPlannedActors = (cluster: ClusterHosts): readonly ChildActorSpec[] =>
+export const listPlannedActors = (cluster: ClusterHosts): readonly ActorSpec[] =>
   cluster.system.hosts
     .flatMap((host) => listUnits(cluster, host))
     .filter(({ address }) => !isRunning(cluster, address))

@@ -1,19 +1,14 @@
 /** A host boots, then keeps its init system units running until it loses power. */
 
 import { setup } from 'xstate'
-import type { HostInput, HostUnitInput } from '#protocol/host'
-import {
-  DEFAULT_SHUTDOWN_GRACE_PERIODS,
-  getEvictionManagerAddress,
-  type HostUsageChanged,
-  type NodeShutdownAllowed,
-  type NodeShutdownRequest,
-  type UsageRequest,
-} from '#protocol/node-pressure'
+import { type HostInput, type HostProtocol, type HostUnitInput, unitActor } from '#protocol/host'
+import { evictionManagerActor, kubeletActor } from '#protocol/kubelet'
+import { DEFAULT_SHUTDOWN_GRACE_PERIODS, type HostUsageChanged } from '#protocol/node-pressure'
 import {
   createActionHelpers,
   getAddressHost,
   initialContext,
+  type ProtocolEvent,
   type SendRefusedEvent,
   send,
   setHostPower,
@@ -25,8 +20,8 @@ interface HostContext extends HostInput {
   readonly usage: HostUsageChanged['usage'] | undefined
   readonly inhibitDelayMs: number
 }
-type Events = HostUsageChanged | UsageRequest | NodeShutdownRequest | NodeShutdownAllowed | SendRefusedEvent
-const { update, effect, updateWithEffects, when, delay } = createActionHelpers<HostContext, Events>()
+type Events = ProtocolEvent<HostProtocol> | SendRefusedEvent
+const { update, effect, updateWithEffects, when, delay } = createActionHelpers<HostContext, Events, HostProtocol>()
 
 export const hostMachine = setup({
   types: { context: {} as HostContext, events: {} as Events, input: {} as HostInput },
@@ -41,11 +36,11 @@ export const hostMachine = setup({
     'report usage': effect(({ usage }, _, { self }) =>
       usage === undefined
         ? []
-        : [send(getEvictionManagerAddress(getAddressHost(self)), { type: 'usage.hostChanged', usage })],
+        : [send(evictionManagerActor.at(getAddressHost(self)), { type: 'usage.hostChanged', usage })],
     ),
     'announce shutdown': updateWithEffects('node.shutdown', (_, event, { self }) => [
       { inhibitDelayMs: (event.periods ?? DEFAULT_SHUTDOWN_GRACE_PERIODS).totalMs },
-      send(`kubelet/${getAddressHost(self)}`, event),
+      send(kubeletActor.at(getAddressHost(self)), event),
     ]),
     'power off': effect((_, __, { self }) => setHostPower(getAddressHost(self), 'off')),
     'start units': effect(({ units }, _, { self, seed }) =>
@@ -90,6 +85,6 @@ export const hostMachine = setup({
 const withBootSeed = (unit: HostUnitInput, bootSeed: number): HostUnitInput =>
   unit.machine === 'kubelet' ? { ...unit, input: { ...(unit.input as object), bootSeed } } : unit
 
-/** For example, `unit/node-1/kubelet` supervises `kubelet/node-1`. */
-const getUnitAddress = (self: string, { address }: HostUnitInput): string =>
-  `unit/${self.slice('host/'.length)}/${address.slice(0, address.indexOf('/'))}`
+/** For example, unitActor.at('node-1', 'kubelet') supervises kubeletActor.at('node-1'). */
+const getUnitAddress = (self: string, { address }: HostUnitInput) =>
+  unitActor.beside(self, address.slice(0, address.indexOf('/')))

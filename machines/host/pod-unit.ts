@@ -3,18 +3,13 @@
  * the process does. The process keeps its `role/host` address, so replicas on one node share it.
  */
 import { setup } from 'xstate'
-import type {
-  AttachUnitRequest,
-  HostUnitInput,
-  StartUnitRequest,
-  StopUnitRequest,
-  UnitProcessEvent,
-} from '#protocol/host'
+import type { HostUnitInput, UnitProcessEvent, UnitProtocol } from '#protocol/host'
 import {
   createActionHelpers,
   initialContext,
   monitor,
   type PeerLostEvent,
+  type ProtocolEvent,
   pushToStream,
   type StreamClosedEvent,
   spawnProcess,
@@ -27,8 +22,8 @@ interface Context extends HostUnitInput {
   /** Whether a fault keeps the process down. */
   readonly isDisabled: boolean
 }
-type Events = AttachUnitRequest | StreamClosedEvent | PeerLostEvent | StartUnitRequest | StopUnitRequest
-const { update, effect, updateWithEffects, when } = createActionHelpers<Context, Events>()
+type Events = ProtocolEvent<UnitProtocol> | StreamClosedEvent | PeerLostEvent
+const { update, effect, updateWithEffects, when } = createActionHelpers<Context, Events, UnitProtocol>()
 
 const shouldRun = ({ containers, isDisabled }: Context): boolean => containers.length > 0 && !isDisabled
 const notifyContainers = ({ containers }: Context, event: UnitProcessEvent) =>

@@ -1,7 +1,7 @@
 /** Returns the ID of the machine that runs a kubectl command. */
-import type { KubectlCommand } from '#protocol/kubectl'
+import type { KubectlCommand, KubectlProtocol } from '#protocol/kubectl'
 
-export function getKubectlMachineId({ command }: KubectlCommand): string {
+export function getKubectlMachineId({ command }: KubectlCommand): KubectlProtocol['machine'] {
   switch (command) {
     case 'apply':
       return 'kubectl-apply'

@@ -2,6 +2,8 @@
  * Messages exchanged with an API server. A request is a call that returns `api.response`; a watch is a stream of
  * `watch.events`. Simulated clients and a real kubectl (through the HTTP gateway) use the same messages.
  */
+
+import type { ActorAddress, Exchange } from '#runtime/contract'
 import type { SortedMap } from '#runtime/sorted-map'
 import type { HttpResponse } from './network.ts'
 import type { ApiObject, ResourceName } from './objects.ts'
@@ -168,3 +170,14 @@ export interface ApiHealthResponse {
   readonly type: 'api.healthResponse'
   readonly ok: boolean
 }
+
+/** Serves requests, but no watches: an API server, or a rate-limited client in front of one. */
+export interface ApiClientProtocol {
+  readonly calls: Exchange<ApiRequest, ApiResponse>
+}
+export type ApiClientAddress = ActorAddress<ApiClientProtocol>
+/** An API server, or the load balancer in front of several. */
+export interface ApiServerProtocol extends ApiClientProtocol {
+  readonly streams: Exchange<ApiRequest, WatchEvents | WatchFailed>
+}
+export type ApiServerAddress = ActorAddress<ApiServerProtocol>

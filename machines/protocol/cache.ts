@@ -1,8 +1,8 @@
 /** Messages within one client process: informer cache updates, syncs, leader election and Event recording. */
 
-import type { Address } from '#runtime/contract'
+import { type ActorAddress, defineActor, defineChildActor, type Exchange, type Recipient } from '#runtime/contract'
 import type { SortedMap } from '#runtime/sorted-map'
-import type { UserInfo } from './api.ts'
+import type { ApiClientAddress, ApiServerAddress, UserInfo } from './api.ts'
 import type { ApiObject, ObjectReference, ObjectTypeByResource, ResourceName } from './objects.ts'
 
 /**
@@ -60,7 +60,7 @@ export interface InformerCacheResponse {
 
 /** Input of the `reflector` machine. */
 export interface ReflectorInput {
-  readonly apiserver: Address
+  readonly apiserver: ApiServerAddress
   readonly user: UserInfo
   readonly resource: ResourceName
   readonly namespace?: string
@@ -70,7 +70,7 @@ export interface ReflectorInput {
   readonly subscribers: readonly CacheSubscriber[]
 }
 export interface CacheSubscriber {
-  readonly to: Address
+  readonly to: Recipient<InformerCacheChanged>
   /**
    * Limits which changes the subscriber receives.
    *
@@ -96,11 +96,11 @@ export interface CacheSubscriber {
 
 /** Input of every `<name>-controller` machine. */
 export interface ControllerInput {
-  readonly apiserver: Address
+  readonly apiserver: ApiClientAddress
   readonly user: UserInfo
-  readonly recorder: Address
+  readonly recorder: EventRecorderAddress
   /** Address prefix of the process's reflectors, which are at `<reflectors>/<resource>`. */
-  readonly reflectors: Address
+  readonly reflectors: string
   /** The controller's own settings, as plain data. Its object actors receive them too. */
   readonly config?: unknown
 }
@@ -114,7 +114,7 @@ export interface InformerInput extends ControllerInput {
 /** Input that a controller passes to the actor that reconciles one object. */
 export interface ObjectReconcilerInput extends ControllerInput {
   readonly key: string
-  readonly supervisor: Address
+  readonly supervisor: Recipient<SyncFinished>
 }
 
 /** Makes an object actor reconcile its object against the given informer caches. */
@@ -135,15 +135,15 @@ export interface SyncFinished {
 
 /** Input of the `leader-elector` machine. */
 export interface LeaderElectorInput {
-  readonly apiserver: Address
+  readonly apiserver: ApiServerAddress
   readonly user: UserInfo
   /** Name of the Lease in kube-system. */
   readonly lease: string
   /** The holder identity; `<host>_<uuid>` upstream. */
   readonly identity: string
   /** The actor that receives `leadership.gained` and `leadership.lost`. */
-  readonly notify: Address
-  readonly recorder: Address
+  readonly notify: Recipient<LeadershipGained | LeadershipLost>
+  readonly recorder: EventRecorderAddress
 }
 export interface LeadershipGained {
   readonly type: 'leadership.gained'
@@ -154,7 +154,7 @@ export interface LeadershipLost {
 
 /** Input of the `event-recorder` machine. */
 export interface EventRecorderInput {
-  readonly apiserver: Address
+  readonly apiserver: ApiClientAddress
   readonly user: UserInfo
   /** `source.component`: `deployment-controller`, `kubelet`. */
   readonly component: string
@@ -174,3 +174,52 @@ export interface RecordEventMessage {
   readonly action?: string
   readonly related?: ObjectReference
 }
+
+export interface ReflectorProtocol {
+  readonly machine: 'reflector'
+  readonly input: ReflectorInput
+  readonly calls: Exchange<InformerCacheRequest, InformerCacheResponse>
+}
+export const reflectorActor = defineActor<ReflectorProtocol, [host: string, process: string, resource: string]>(
+  'reflector',
+)
+
+/** Returns the common prefix of the addresses of a process's reflectors. See {@link getSharedReflectorAddress}. */
+export const getReflectorPrefix = (host: string, process: string): string =>
+  [reflectorActor.role, host, process].join('/')
+export const getSharedReflectorAddress = (prefix: string, resource: ResourceName): ActorAddress<ReflectorProtocol> =>
+  [prefix, resource].join('/')
+
+export interface EventRecorderProtocol {
+  readonly machine: 'event-recorder'
+  readonly input: EventRecorderInput
+  readonly events: RecordEventMessage
+}
+export const eventRecorderActor = defineActor<EventRecorderProtocol, [host: string, component: string]>(
+  'event-recorder',
+)
+
+export type EventRecorderAddress = ActorAddress<EventRecorderProtocol>
+
+export interface LeaderElectorProtocol {
+  readonly machine: 'leader-elector'
+  readonly input: LeaderElectorInput
+}
+export const leaderElectorActor = defineActor<LeaderElectorProtocol, [host: string, lease: string]>('leader-elector')
+
+/** A controller's supervisor. Its machine id, such as `deployment-controller`, is also its role. */
+export interface ControllerProtocol {
+  readonly machine: string
+  readonly input: ControllerInput
+  readonly events: InformerCacheChanged
+}
+export const getControllerAddress = (machine: string, host: string): ActorAddress<ControllerProtocol> =>
+  [machine, host].join('/')
+
+/** The actor of one object, under its controller's address. Each controller has its own machine for it. */
+export interface ObjectReconcilerProtocol {
+  readonly machine: string
+  readonly input: ObjectReconcilerInput
+  readonly events: SyncRequested
+}
+export const objectReconcilerActor = defineChildActor<ObjectReconcilerProtocol>()

@@ -1,14 +1,11 @@
 /** The cloud provider interface, and the messages of the simulated cloud API (k8s.io/cloud-provider). */
 
-import type { Address } from '#runtime/contract'
+import { defineActor, type Exchange } from '#runtime/contract'
 import type { core } from './objects.ts'
-import { type CloudDisks, STORAGE_ADDRESS } from './storage.ts'
+import { type CloudDisks, STORAGE_ADDRESS, type StorageProtocol } from './storage.ts'
 
 /** The host that runs the cloud's own services. It belongs to no zone. */
 export const CLOUD_HOST = 'cloud'
-export const CLOUD_API_ADDRESS: Address = 'cloud-api/cloud'
-/** The block storage service. The cloud API forwards disk calls to it and notifies it of changed instances. */
-export const CLOUD_DISKS_ADDRESS: Address = STORAGE_ADDRESS
 
 /** A kubelet with `--cloud-provider=external` registers with this taint, which the cloud node controller removes. */
 export const UNINITIALIZED_TAINT: core.Taint = {
@@ -167,3 +164,18 @@ export interface CloudInstanceChangedEvent {
   readonly type: 'cloud.instanceChanged'
   readonly instance: CloudInstance
 }
+
+/** A service of the cloud provider. */
+export interface CloudServiceProtocol {
+  readonly events: CloudInstanceChangedEvent
+  readonly calls: Exchange<CloudRequest, CloudResponse | CloudErrorResponse>
+}
+
+export const CLOUD_API_ADDRESS = defineActor<CloudServiceProtocol>('cloud-api').at('cloud')
+export interface StorageSystemProtocol extends Pick<StorageProtocol, 'streams'>, Pick<CloudServiceProtocol, 'calls'> {
+  readonly machine: 'storage-system'
+  readonly input: Record<string, never>
+  readonly events: StorageProtocol['events'] | CloudServiceProtocol['events']
+}
+/** The block storage service. The cloud API forwards disk calls to it and notifies it of changed instances. */
+export const CLOUD_DISKS_ADDRESS = defineActor<StorageSystemProtocol>('storage').beside(STORAGE_ADDRESS)

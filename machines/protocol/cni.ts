@@ -1,6 +1,12 @@
 /** Messages between Calico, the container runtime and the node's netfilter tables. */
+
+import { defineActor } from '#runtime/contract'
 import type { SortedMap } from '#runtime/sorted-map'
+import type { ApiServerAddress } from './api.ts'
+import type { InformerCacheChanged } from './cache.ts'
+import type { RuntimeAddress } from './container-runtimes.ts'
 import type { ApiObject, networking, Pod } from './objects.ts'
+import type { ConnectionClosed, Packet, RoutesWritten, SocketBound } from './packet.ts'
 
 export type NetworkPolicyObject = ApiObject & { readonly spec?: networking.NetworkPolicySpec }
 
@@ -25,3 +31,24 @@ export interface CniAddressesAssigned {
   readonly type: 'cni.assigned'
   readonly ipByPodUid: Readonly<Record<string, string>>
 }
+
+export interface CalicoNodeInput {
+  readonly node: string
+  readonly apiserver: ApiServerAddress
+  readonly runtime: RuntimeAddress
+  /** The IP pool. */
+  readonly clusterCIDR: string
+}
+
+export interface CalicoNodeProtocol {
+  readonly machine: 'calico-node'
+  readonly input: CalicoNodeInput
+  readonly events: InformerCacheChanged | CniAddressesAssigned
+}
+export const calicoNodeActor = defineActor<CalicoNodeProtocol>('calico-node')
+
+/** A node's network stack, as the programs on the node see it. kube-proxy's `netfilter` machine implements it. */
+export interface NodeNetworkProtocol {
+  readonly events: Packet | ConnectionClosed | NetworkPolicyWritten | RoutesWritten | SocketBound
+}
+export const nodeNetworkActor = defineActor<NodeNetworkProtocol>('netfilter')

@@ -1,5 +1,19 @@
 /** The container runtimes, as their CRI clients see them. A runtime's address is `<name>/<node>`. */
-import type { Address } from '#runtime/contract'
+import type { ActorAddress, Exchange } from '#runtime/contract'
+import type { CriErrorResponse, CriEvents, CriRequest, CriResponse, GetContainerEvents } from './cri.ts'
+import type { PodLookupRequest, PodLookupResponse } from './network.ts'
+import type { RemoteVolumeChanged } from './storage.ts'
+import type {
+  CniConfigured,
+  ContainerExited,
+  ContainerStarted,
+  ImageBehaviour,
+  LogRequest,
+  LogResponse,
+  SandboxReady,
+  SandboxStopped,
+  VolumeChanged,
+} from './workload.ts'
 
 export const CONTAINER_RUNTIME_NAMES = ['containerd', 'cri-o', 'docker'] as const
 /** `docker` is Docker Engine behind cri-dockerd. */
@@ -18,6 +32,36 @@ export const isContainerRuntimeName = (name: string): boolean => Object.hasOwn(C
 export const parseRuntimeName = (text = ''): ContainerRuntimeName =>
   CONTAINER_RUNTIME_NAMES.find((name) => text.startsWith(name)) ?? 'containerd'
 
-/** @param reported The Node's `containerRuntimeVersion`, or the `containerID` of a container on it. */
-export const getRuntimeAddress = (node: string, reported: string | undefined): Address =>
-  `${parseRuntimeName(reported)}/${node}`
+/** Input of the `containerd` machine. */
+export interface ContainerdInput {
+  readonly node: string
+  readonly nodeIP: string
+  /** The node's pod CIDR. If absent, a later `cni.configured` event provides it. */
+  readonly podCIDR?: string
+  /** Image behaviours, most specific first. They take precedence over the built-in images and the default. */
+  readonly images: readonly ImageBehaviour[]
+}
+
+/** One machine plays every container runtime. */
+export interface ContainerRuntimeProtocol {
+  readonly machine: 'containerd'
+  readonly input: ContainerdInput
+  readonly events:
+    | CniConfigured
+    | ContainerStarted
+    | ContainerExited
+    | SandboxReady
+    | SandboxStopped
+    | VolumeChanged
+    | RemoteVolumeChanged
+  readonly calls:
+    | Exchange<CriRequest, CriResponse | CriErrorResponse>
+    | Exchange<LogRequest, LogResponse>
+    | Exchange<PodLookupRequest, PodLookupResponse>
+  readonly streams: Exchange<GetContainerEvents, CriEvents>
+}
+
+export type RuntimeAddress = ActorAddress<ContainerRuntimeProtocol>
+/** Returns the address of a node's runtime, given its name or the `containerRuntimeVersion` that the node reports. */
+export const getRuntimeAddress = (node: string, reported: string | undefined): RuntimeAddress =>
+  [parseRuntimeName(reported), node].join('/')

@@ -2,7 +2,9 @@
  * Requests and replies of the etcd v3 API. A request is a call that returns `etcd.response` or `etcd.failed`; a watch
  * is a stream of `etcd.watchResponse`. Keys are strings and values are opaque.
  */
-import type { EtcdAdminReply, EtcdAdminRequest } from './etcd-admin.ts'
+
+import type { ActorAddress, Exchange } from '#runtime/contract'
+import type { EtcdAdminReply, EtcdAdminRequest, EtcdSnapshotChunk, EtcdSnapshotRequest } from './etcd-admin.ts'
 
 /** The keys in [key, rangeEnd). Without `rangeEnd` it is the single key; with `'\0'`, every key from `key` on. */
 export interface KeyRange {
@@ -201,3 +203,11 @@ export interface EtcdWatchResponse {
   readonly canceled?: string
   readonly compactRevision?: number
 }
+
+/** An etcd member as its clients see it. */
+export interface EtcdProtocol {
+  readonly events: WatchProgressRequest
+  readonly calls: Exchange<EtcdRequest, EtcdResponse | EtcdErrorResponse>
+  readonly streams: Exchange<EtcdWatchRequest, EtcdWatchResponse> | Exchange<EtcdSnapshotRequest, EtcdSnapshotChunk>
+}
+export type EtcdAddress = ActorAddress<EtcdProtocol>

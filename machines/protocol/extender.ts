@@ -3,7 +3,8 @@
  * An extender is an external HTTP service at the address `extender/workstation/<url>`, implemented by a gateway in live
  * mode or by a custom machine.
  */
-import type { Address } from '#runtime/contract'
+import { type Callee, defineActor, type Exchange, type Recipient } from '#runtime/contract'
+import type { ApiServerAddress, UserInfo } from './api.ts'
 import type { Pod } from './objects.ts'
 
 /** An HTTP POST of a JSON body to a scheduler extender. */
@@ -25,7 +26,7 @@ export interface ExtenderResponse {
  * Converts a URL to an actor address: `https://example.com:8888/scheduler` becomes
  * `extender/workstation/example.com:8888/scheduler`.
  */
-export const toExtenderAddress = (urlPrefix: string): Address =>
+export const toExtenderAddress = (urlPrefix: string): Callee<ExtenderRequest> =>
   `extender/workstation/${urlPrefix.replace(/^https?:\/\//, '').replace(/\/+$/, '')}`
 
 /** Calls a Permit plugin to check whether the pod may be bound to its reserved node. */
@@ -34,7 +35,7 @@ export interface PermitRequest {
   readonly pod: Pod
   readonly node: string
   /** The actor that receives `permit.allowed` or `permit.rejected` after a `wait` verdict. */
-  readonly waiter: Address
+  readonly waiter: Recipient<PermitAllowed | PermitRejected>
 }
 export interface PermitResponse {
   readonly type: 'permit.response'
@@ -53,3 +54,17 @@ export interface PermitRejected {
   readonly plugin: string
   readonly message: string
 }
+
+/** The input of a custom Permit plugin machine. */
+export interface PermitPluginInput {
+  readonly apiserver: ApiServerAddress
+  readonly user: UserInfo
+}
+
+/** A user's Permit plugin. */
+export interface PermitPluginProtocol {
+  readonly machine: string
+  readonly input: PermitPluginInput
+  readonly calls: Exchange<PermitRequest, PermitResponse>
+}
+export const permitPluginActor = defineActor<PermitPluginProtocol, [host: string, name: string]>('permit-plugin')

@@ -1,12 +1,9 @@
 /** Messages to a host's init system. */
-import type { Address } from '#runtime/contract'
+import { type ActorSpec, defineActor, type Exchange } from '#runtime/contract'
+import type { HostUsageChanged, NodeShutdownAllowed, NodeShutdownRequest, UsageRequest } from './node-pressure.ts'
 
 /** A process that the host's init system keeps running, like a systemd unit. */
-export interface HostUnitInput {
-  /** The address of the process, such as `kubelet/node-1`. */
-  readonly address: Address
-  readonly machine: string
-  readonly input: unknown
+export interface HostUnitInput extends ActorSpec {
   readonly restart: UnitRestartPolicy
   /** A system pod runs the process, so the kubelet starts and restarts it and `restart` does not apply. */
   readonly runsInPod?: boolean
@@ -45,3 +42,19 @@ export interface AttachUnitRequest {
 export type UnitProcessEvent =
   | { readonly type: 'process.started' }
   | { readonly type: 'process.exited'; readonly exitCode: number }
+
+export interface HostProtocol {
+  readonly machine: 'host'
+  readonly input: HostInput
+  readonly events: HostUsageChanged | UsageRequest | NodeShutdownRequest | NodeShutdownAllowed
+}
+export const hostActor = defineActor<HostProtocol>('host')
+
+/** Keeps a process running. Only a `pod-unit` serves `unit.attach`. */
+export interface UnitProtocol {
+  readonly machine: 'unit' | 'pod-unit'
+  readonly input: HostUnitInput
+  readonly events: StartUnitRequest | StopUnitRequest
+  readonly streams: Exchange<AttachUnitRequest, UnitProcessEvent>
+}
+export const unitActor = defineActor<UnitProtocol, [host: string, processRole: string]>('unit')

@@ -1,6 +1,6 @@
 /** The commands of the simulated kubectl, and their results. */
-import type { Address } from '#runtime/contract'
-import type { Status, UserInfo } from './api.ts'
+import { defineActor, type Recipient } from '#runtime/contract'
+import type { ApiServerAddress, Status, UserInfo } from './api.ts'
 import type { ApiObject, ResourceName } from './objects.ts'
 
 /** The object that a kubectl command acts on, such as `deployments.apps web` in a namespace. */
@@ -41,11 +41,11 @@ export interface ManifestObject {
 
 /** Input of the `kubectl` machine. */
 export interface KubectlInput {
-  readonly apiserver: Address
+  readonly apiserver: ApiServerAddress
   readonly user: UserInfo
   readonly command: KubectlCommand
   /** The actor that receives `kubectl.finished`. */
-  readonly notify: Address
+  readonly notify: Recipient<KubectlFinished>
 }
 /** Reports the exit code and output lines of a kubectl command. */
 export interface KubectlFinished {
@@ -74,3 +74,16 @@ export interface KubectlFailure {
   /** For `apply` and `create`: the position of the object in the command. */
   readonly objectIndex?: number
 }
+
+/** One command. The machine depends on the command. */
+export interface KubectlProtocol {
+  readonly machine:
+    | 'kubectl-apply'
+    | 'kubectl-create'
+    | 'kubectl-get'
+    | 'kubectl-wait'
+    | 'kubectl-drain'
+    | 'kubectl-change'
+  readonly input: KubectlInput
+}
+export const kubectlActor = defineActor<KubectlProtocol, [host: string, commandId: number]>('kubectl')

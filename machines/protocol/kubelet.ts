@@ -1,16 +1,30 @@
 /** The inputs of the kubelet's actors and the messages between them. */
 
-import type { Address } from '#runtime/contract'
+import { type ActorAddress, defineActor, type Exchange, type Recipient } from '#runtime/contract'
 import type { SortedMap } from '#runtime/sorted-map'
-import type { UserInfo } from './api.ts'
+import type { ApiServerAddress, UserInfo } from './api.ts'
+import type { EventRecorderAddress, InformerCacheChanged } from './cache.ts'
+import type { RuntimeAddress } from './container-runtimes.ts'
 import type { ContainerStatus, Image, PodSandboxStatus } from './cri.ts'
+import type { HttpRequest, HttpResponse } from './network.ts'
+import type {
+  ActivePodsRequest,
+  ActivePodsResponse,
+  ContainerUsageChanged,
+  HostUsageChanged,
+  KillPodRequest,
+  NodePressureChanged,
+  NodeShutdownRequest,
+} from './node-pressure.ts'
 import type { ApiObject, core, Pod } from './objects.ts'
+import type { StaticPodManifestChanged } from './static-pods.ts'
+import type { VolumeMounted } from './storage.ts'
 
 /** Input of the `kubelet` machine, the root actor of the kubelet process. */
 export interface KubeletInput {
   readonly node: string
-  readonly apiserver: Address
-  readonly runtime: Address
+  readonly apiserver: ApiServerAddress
+  readonly runtime: RuntimeAddress
   readonly hostIP: string
   /**
    * Node capacity, such as `{ cpu: '4', memory: '8Gi', pods: '110', 'ephemeral-storage': '100Gi' }`, including extended
@@ -36,14 +50,14 @@ export interface KubeletInput {
 export interface KubeletDependencies {
   readonly node: string
   readonly user: UserInfo
-  readonly kubelet: Address
-  readonly apiserver: Address
-  readonly runtime: Address
-  readonly statusManager: Address
-  readonly recorder: Address
-  readonly imagePuller: Address
-  readonly containerDeletor: Address
-  readonly pleg: Address
+  readonly kubelet: ActorAddress<KubeletProtocol>
+  readonly apiserver: ApiServerAddress
+  readonly runtime: RuntimeAddress
+  readonly statusManager: ActorAddress<StatusManagerProtocol>
+  readonly recorder: EventRecorderAddress
+  readonly imagePuller: ActorAddress<ImagePullerProtocol>
+  readonly containerDeletor: ActorAddress<ContainerDeletorProtocol>
+  readonly pleg: ActorAddress<PlegProtocol>
   readonly hostIP: string
   readonly capacity: Readonly<Record<string, string>>
   /** The node's cgroup version. Defaults to 2. */
@@ -166,7 +180,7 @@ export interface ContainerCleanupRequest {
 /** Input of the `container-killer` machine. */
 export interface ContainerKillerInput {
   readonly parts: KubeletDependencies
-  readonly worker: Address
+  readonly worker: ActorAddress<PodWorkerProtocol>
   readonly pod: Pod
   readonly name: string
   readonly containerId: string
@@ -187,7 +201,7 @@ export type ProbeResult = 'success' | 'failure' | 'unknown'
 /** Input of the `probe-worker` machine. */
 export interface ProbeWorkerInput {
   readonly parts: KubeletDependencies
-  readonly worker: Address
+  readonly worker: ActorAddress<PodWorkerProtocol>
   readonly pod: Pod
   readonly container: core.Container
   readonly kind: ProbeKind
@@ -230,3 +244,120 @@ export interface RemovePodStatusRequest {
   readonly type: 'status.remove'
   readonly key: string
 }
+
+export interface ContainerDeletorInput {
+  readonly runtime: RuntimeAddress
+}
+
+export interface EvictionManagerInput {
+  readonly parts: KubeletDependencies
+}
+
+export interface ImagePullerInput {
+  readonly runtime: RuntimeAddress
+  /** The node status actor, which is notified after each successful pull. */
+  readonly nodeStatus: Recipient<NodeImagesChangedEvent>
+}
+
+export interface PlegInput {
+  readonly kubelet: ActorAddress<KubeletProtocol>
+  readonly runtime: RuntimeAddress
+  readonly since: number
+}
+
+export interface StatusManagerInput {
+  readonly apiserver: ApiServerAddress
+  readonly user: UserInfo
+}
+
+export interface NodeImagesChangedEvent {
+  readonly type: 'images.changed'
+}
+
+export interface KubeletProtocol {
+  readonly machine: 'kubelet'
+  readonly input: KubeletInput
+  readonly events:
+    | InformerCacheChanged
+    | RuntimePodsListed
+    | RuntimeReadiness
+    | PodStopped
+    | PodTerminated
+    | StaticPodManifestChanged
+    | ActivePodsRequest
+    | NodePressureChanged
+    | NodeShutdownRequest
+  readonly calls: Exchange<HttpRequest, HttpResponse>
+}
+export const kubeletActor = defineActor<KubeletProtocol>('kubelet')
+
+export interface PodWorkerProtocol {
+  readonly machine: 'pod-worker'
+  readonly input: PodWorkerInput
+  readonly events:
+    | PodUpdated
+    | PodRemoved
+    | KillPodRequest
+    | ServicesChanged
+    | InformerCacheChanged
+    | PodRelisted
+    | ProbeResultUpdate
+    | ContainerKilled
+    | VolumeMounted
+}
+export const podWorkerActor = defineActor<PodWorkerProtocol, [node: string, podKey: string]>('pod-worker')
+
+export interface ProbeWorkerProtocol {
+  readonly machine: 'probe-worker'
+  readonly input: ProbeWorkerInput
+  readonly events: ContainerStatusUpdated
+}
+export const probeWorkerActor = defineActor<
+  ProbeWorkerProtocol,
+  [node: string, podKey: string, container: string, kind: ProbeKind]
+>('probe-worker')
+
+export interface ContainerKillerProtocol {
+  readonly machine: 'container-killer'
+  readonly input: ContainerKillerInput
+  readonly events: ContainerKilled
+}
+export const containerKillerActor = defineActor<
+  ContainerKillerProtocol,
+  [node: string, podKey: string, container: string]
+>('container-killer')
+
+export interface ContainerDeletorProtocol {
+  readonly machine: 'container-deletor'
+  readonly input: ContainerDeletorInput
+  readonly events: ContainerCleanupRequest
+}
+export const containerDeletorActor = defineActor<ContainerDeletorProtocol>('container-deletor')
+
+export interface EvictionManagerProtocol {
+  readonly machine: 'eviction-manager'
+  readonly input: EvictionManagerInput
+  readonly events: ContainerUsageChanged | HostUsageChanged | ActivePodsResponse
+}
+export const evictionManagerActor = defineActor<EvictionManagerProtocol>('eviction-manager')
+
+export interface ImagePullerProtocol {
+  readonly machine: 'image-puller'
+  readonly input: ImagePullerInput
+  readonly calls: Exchange<ImagePullRequest, ImagePulled | ImagePullFailed>
+}
+export const imagePullerActor = defineActor<ImagePullerProtocol>('image-puller')
+
+export interface PlegProtocol {
+  readonly machine: 'pleg'
+  readonly input: PlegInput
+  readonly events: AwaitRelistRequest
+}
+export const plegActor = defineActor<PlegProtocol>('pleg')
+
+export interface StatusManagerProtocol {
+  readonly machine: 'status-manager'
+  readonly input: StatusManagerInput
+  readonly events: SetPodStatusRequest | RemovePodStatusRequest | PodStatusObserved
+}
+export const statusManagerActor = defineActor<StatusManagerProtocol>('status-manager')

@@ -1,17 +1,18 @@
 /** Messages between the node, lease and pod stage actors of the kwok controller. */
-import type { Address } from '#runtime/contract'
-import type { UserInfo } from './api.ts'
+import { defineActor } from '#runtime/contract'
+import type { ApiServerAddress, UserInfo } from './api.ts'
+import type { InformerCacheChanged } from './cache.ts'
 import type { Node, Pod } from './objects.ts'
 
 /** The API client settings shared by all kwok actors. Requests are not rate-limited. */
 export interface KwokClient {
-  readonly apiserver: Address
+  readonly apiserver: ApiServerAddress
   readonly user: UserInfo
 }
 /** Input of the `kwok` machine. */
 export interface KwokInput {
   readonly host: string
-  readonly apiserver: Address
+  readonly apiserver: ApiServerAddress
   /** `--node-ip`, `--node-name` and `--node-port`: the address that every fake node reports. */
   readonly nodeIP: string
   readonly nodeName: string
@@ -67,3 +68,10 @@ export interface KwokStageFinished {
   /** A `failed` stage is not retried; kwok waits for the pod's next change. */
   readonly outcome: 'done' | 'failed' | 'retry'
 }
+
+export interface KwokProtocol {
+  readonly machine: 'kwok'
+  readonly input: KwokInput
+  readonly events: InformerCacheChanged
+}
+export const kwokActor = defineActor<KwokProtocol>('kwok')

@@ -1,17 +1,6 @@
 /** Messages between containers, the logging agents and the log store. */
-import type { Address } from '#runtime/contract'
+import { defineActor, type Exchange } from '#runtime/contract'
 import type { LogLine } from './workload.ts'
-
-export const LOG_STORE_ADDRESS: Address = 'log-store/logging'
-
-/** Opens a stream to a container, like `tail -f` on its log: one `log.response`, then `log.appended` events. */
-export interface FollowLogRequest {
-  readonly type: 'log.follow'
-}
-export interface LogAppended {
-  readonly type: 'log.appended'
-  readonly lines: readonly LogLine[]
-}
 
 /** The container that wrote a log. */
 export interface LogSource {
@@ -34,3 +23,16 @@ export interface PushLogsRequest {
 export interface LogsStored {
   readonly type: 'logs.stored'
 }
+
+export interface LogStoreInput {
+  /** Retention: older records are deleted. */
+  readonly maxRecords: number
+}
+
+export interface LogStoreProtocol {
+  readonly machine: 'log-store'
+  readonly input: LogStoreInput
+  readonly calls: Exchange<PushLogsRequest, LogsStored>
+}
+
+export const LOG_STORE_ADDRESS = defineActor<LogStoreProtocol>('log-store').at('logging')

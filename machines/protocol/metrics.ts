@@ -1,5 +1,7 @@
 /** Types of the resource metrics API (metrics.k8s.io/v1beta1), which metrics-server serves if it is installed. */
-import type { Address } from '#runtime/contract'
+import { defineActor, type Exchange } from '#runtime/contract'
+import type { ApiRequest, ApiResponse, ApiServerAddress } from './api.ts'
+import type { InformerCacheChanged } from './cache.ts'
 import type { ApiObject } from './objects.ts'
 import type { ImageBehaviour } from './workload.ts'
 
@@ -19,7 +21,15 @@ export interface NodeMetrics extends MetricsObject {
 
 /** Input of the `metrics-server` machine. */
 export interface MetricsServerInput {
-  readonly apiserver: Address
+  readonly apiserver: ApiServerAddress
   /** The image behaviours that define each container's CPU and memory usage. */
   readonly images: readonly ImageBehaviour[]
 }
+
+export interface MetricsServerProtocol {
+  readonly machine: 'metrics-server'
+  readonly input: MetricsServerInput
+  readonly events: InformerCacheChanged
+  readonly calls: Exchange<ApiRequest, ApiResponse>
+}
+export const metricsServerActor = defineActor<MetricsServerProtocol>('metrics-server')

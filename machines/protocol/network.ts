@@ -1,5 +1,5 @@
 /** DNS records, connection headers, and direct HTTP calls to an actor. The data path is in `packet.ts`. */
-import type { Address } from '#runtime/contract'
+import type { Callee } from '#runtime/contract'
 
 export type DnsRecordType = 'A' | 'AAAA' | 'SRV' | 'CNAME' | 'PTR' | 'TXT'
 export interface DnsQuery {
@@ -42,7 +42,7 @@ export interface PodLookupRequest {
 }
 export interface PodLookupResponse {
   readonly type: 'pod.lookupResponse'
-  readonly containers: readonly Address[]
+  readonly containers: readonly Callee<HttpRequest>[]
 }
 
 export interface HttpRequest {

@@ -1,8 +1,5 @@
 /** Messages about resource usage, eviction and graceful node shutdown. */
-import type { Address } from '#runtime/contract'
 import type { Pod } from './objects.ts'
-
-export const getEvictionManagerAddress = (node: string): Address => `eviction-manager/${node}`
 
 /** Usage that was declared or that a script caused. It never includes a guess. */
 export interface MemoryAndDiskUsage {

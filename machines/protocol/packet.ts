@@ -3,12 +3,10 @@
  * client: client → `netfilter/<source node>` → `netfilter/<destination node>` → listener. A client outside the cluster
  * starts at the router. Packets are ordinary messages, so latency, partitions and power loss apply to them.
  */
-import { type Address, type Effect, send } from '#runtime/contract'
+import { defineActor, type Effect, type Recipient, send } from '#runtime/contract'
 import type { PortMapping } from './cri/sandboxes.ts'
 import type { Connection, DnsRecordType, DnsResponse } from './network.ts'
 
-/** The default gateway of all hosts. */
-export const ROUTER_ADDRESS: Address = 'router/network'
 /** The host of clients outside the cluster. */
 export const OUTSIDE_CLIENT_HOST = 'workstation'
 /** The cluster IP of the `kube-dns` Service. */
@@ -23,7 +21,7 @@ export type PacketPayload =
 /** A request in transit. NAT rewrites `sourceIp`, `destinationIp` and `port`. */
 export interface Packet extends Connection {
   readonly type: 'packet'
-  readonly client: Address
+  readonly client: Recipient<PacketReply>
   /** Identifies the request within its client. */
   readonly id: number
   /** Identifies the connection within its client, like a source port. Keep-alive requests share it. */
@@ -34,9 +32,9 @@ export interface Packet extends Connection {
   /** The hops passed so far. */
   readonly hops: readonly NetworkHop[]
   /** The actors that the client sends `connection.closed` to. A hop that keeps connection state adds itself. */
-  readonly trackedBy: readonly Address[]
+  readonly trackedBy: readonly Recipient<ConnectionClosed>[]
   /** The other processes in the destination's network namespace, which may listen on the port. */
-  readonly otherListeners: readonly Address[]
+  readonly otherListeners: readonly Recipient<Packet>[]
 }
 
 /** A stage of the data path. `service` is kube-proxy's rules. */
@@ -104,7 +102,7 @@ export interface SocketBound {
 /** Packets for `cidr` are sent to the actor `via`. The longest prefix wins. */
 export interface NetworkRoute {
   readonly cidr: string
-  readonly via: Address
+  readonly via: Recipient<Packet>
 }
 /** Replaces the routes of `owner`, in one node (`netfilter/<node>`) or in the router, which shares them with all nodes. */
 export interface RoutesWritten {
@@ -114,7 +112,12 @@ export interface RoutesWritten {
 }
 
 /** Creates the first packet of a connection that carries one request. */
-export const createPacket = (client: Address, id: number, header: Connection, payload: PacketPayload): Packet => ({
+export const createPacket = (
+  client: Recipient<PacketReply>,
+  id: number,
+  header: Connection,
+  payload: PacketPayload,
+): Packet => ({
   type: 'packet',
   protocol: header.protocol,
   sourceIp: header.sourceIp,
@@ -139,10 +142,12 @@ export const replyToPacket = (packet: Packet, outcome: PacketOutcome): Effect =>
   send(packet.client, { type: 'packet.reply', packet, outcome } satisfies PacketReply)
 
 /** Sends a packet to another host, and tells the client what to report if the packet is lost on the way. */
-export const forwardPacket = (packet: Packet, to: Address, hop: NetworkHopKind, reasonIfLost: string): Effect[] => [
-  replyToPacket(packet, { kind: 'pending', hop, reason: reasonIfLost }),
-  send(to, packet),
-]
+export const forwardPacket = (
+  packet: Packet,
+  to: Recipient<Packet>,
+  hop: NetworkHopKind,
+  reasonIfLost: string,
+): Effect[] => [replyToPacket(packet, { kind: 'pending', hop, reason: reasonIfLost }), send(to, packet)]
 
 /** Offers a packet to the next process in the network namespace, or refuses it if none is left. */
 export function offerPacketToNextListener(packet: Packet): Effect {
@@ -151,3 +156,18 @@ export function offerPacketToNextListener(packet: Packet): Effect {
   const reason = `nothing listens on ${packet.destinationIp}:${packet.port}`
   return replyToPacket(packet, { kind: 'refused', hop: 'container', reason })
 }
+
+export interface RouterInput {
+  /** The pod and Service CIDRs, which clients outside the cluster cannot reach. */
+  readonly internalCIDRs: readonly string[]
+  readonly staticRoutes: readonly NetworkRoute[]
+}
+
+export interface RouterProtocol {
+  readonly machine: 'router'
+  readonly input: RouterInput
+  readonly events: RoutesWritten | Packet
+}
+const routerActor = defineActor<RouterProtocol>('router')
+
+export const ROUTER_ADDRESS = routerActor.at('network')

@@ -2,10 +2,11 @@
  * Messages between etcd members, named as in etcd's raft library (raftpb). They are one-way and may be lost with the
  * connection; the sender retransmits when needed.
  */
-import type { Address } from '#runtime/contract'
+import type { ActorAddress, Address, Exchange } from '#runtime/contract'
 import type {
   CompactRequest,
   DeleteRangeRequest,
+  EtcdProtocol,
   LeaseGrantRequest,
   LeaseRevokeRequest,
   PutRequest,
@@ -226,3 +227,13 @@ export type RaftMessageWithTerm =
   | MsgReadIndexResp
   | MsgTimeoutNow
 export type RaftMessage = RaftMessageWithTerm | MsgProp | MsgReadIndex | MemberRemovedMessage
+
+/** An etcd member as its peers see it. */
+export interface EtcdPeerProtocol extends Pick<EtcdProtocol, 'streams'> {
+  readonly events: EtcdProtocol['events'] | RaftMessage
+  readonly calls:
+    | EtcdProtocol['calls']
+    | Exchange<RaftProbeRequest, RaftProbeResponse>
+    | Exchange<RaftMembersRequest, RaftMembersResponse>
+}
+export type EtcdPeerAddress = ActorAddress<EtcdPeerProtocol>

@@ -1,11 +1,8 @@
 /** The messages between CSI drivers, nodes and the storage system that holds the data of remote volumes. */
-import type { Address } from '#runtime/contract'
+import { defineActor, type Exchange } from '#runtime/contract'
 import type { SortedMap } from '#runtime/sorted-map'
 import type { VolumeSource } from './cri/containers.ts'
 import type { VolumeChanged, VolumeFile } from './workload.ts'
-
-/** The storage system. It is part of the network, so it outlives every node. */
-export const STORAGE_ADDRESS: Address = 'storage/network'
 
 /** A cloud's zonal disks and their CSI driver. */
 export interface CloudDisks {
@@ -83,3 +80,11 @@ export interface VolumeInUseChanged {
   readonly type: 'volume.inUse'
   readonly volume: string | undefined
 }
+
+/** The storage system, as the nodes that mount its volumes see it. */
+export interface StorageProtocol {
+  readonly events: StorageWrite
+  readonly streams: Exchange<StorageConnectRequest, StorageUpdated>
+}
+
+export const STORAGE_ADDRESS = defineActor<StorageProtocol>('storage').at('network')

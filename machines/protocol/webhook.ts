@@ -1,5 +1,5 @@
 /** Admission and conversion webhooks: the functions that implement them, and the messages for real HTTPS servers. */
-import type { Address } from '#runtime/contract'
+import type { Callee } from '#runtime/contract'
 import type { Status } from './api.ts'
 import type { ApiObject } from './objects.ts'
 
@@ -59,7 +59,7 @@ export interface WebhookFunctions {
 }
 
 /** Forwards calls to real HTTPS servers. The address is bound only while a cluster is served. */
-export const WEBHOOK_GATEWAY_ADDRESS: Address = 'webhook-gateway/workstation'
+export const WEBHOOK_GATEWAY_ADDRESS: Callee<WebhookHttpRequest> = 'webhook-gateway/workstation'
 
 /** An HTTPS POST of a JSON body. */
 export interface WebhookHttpRequest {

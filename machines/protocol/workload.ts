@@ -18,11 +18,14 @@ import {
   stringSchema,
   wholeNumber,
 } from '#base/schema'
-import type { Address } from '#runtime/contract'
+import { type Address, defineActor, type Exchange, type Recipient } from '#runtime/contract'
 import type { SortedMap } from '#runtime/sorted-map'
-import type { ContainerConfig, ContainerResources, Mount } from './cri.ts'
+import type { ProbeRequest, ProbeResponse } from './cri/commands.ts'
+import type { ContainerConfig, ContainerResources, CriErrorResponse, CriResponse, Mount } from './cri.ts'
+import type { HttpRequest, HttpResponse } from './network.ts'
+import type { UsageRequest } from './node-pressure.ts'
 import type { ApiObject } from './objects.ts'
-import type { SocketBound } from './packet.ts'
+import type { Packet, SocketBound } from './packet.ts'
 
 const exitCodeSchema = wholeNumber(0, 255)
 const httpStatusSchema = wholeNumber(100, 599)
@@ -188,7 +191,7 @@ export interface PodNetwork {
 export interface ContainerInput {
   /** Without it, the container receives no packets. */
   readonly network?: PodNetwork
-  readonly runtime: Address
+  readonly runtime: ContainerOwnerAddress
   /** The runtime has no live restore, so it stops the container when it shuts down. */
   readonly stopsWithRuntime?: boolean
   readonly id: string
@@ -313,7 +316,7 @@ export interface LogLine {
 export interface PodSandboxInput {
   /** Attaches the pod's IP address and host ports to the node. A pod on the host network has none. */
   readonly socket?: SocketBound
-  readonly runtime: Address
+  readonly runtime: ContainerOwnerAddress
   readonly id: string
 }
 export interface SandboxReady {
@@ -338,3 +341,48 @@ export interface CniConfigured {
   /** With Calico, the parts of `podCIDR` that this node owns. */
   readonly ipamBlocks?: readonly string[]
 }
+
+export interface ContainerProtocol {
+  readonly machine: 'container'
+  readonly input: ContainerInput
+  readonly events:
+    | ContainerStartRequest
+    | ContainerStopRequest
+    | ContainerDeleteRequest
+    | ContainerLimitsChanged
+    | VolumeMountsRefreshed
+    | VolumeChanged
+    | UsageRequest
+    | Packet
+  readonly calls:
+    | Exchange<ContainerExecRequest | ContainerTerminalInput, CriResponse | CriErrorResponse>
+    | Exchange<ContainerInspectRequest, ContainerInspectResponse>
+    | Exchange<LogRequest, LogResponse>
+    | Exchange<ProbeRequest, ProbeResponse>
+    | Exchange<HttpRequest, HttpResponse>
+  readonly streams: Exchange<FollowLogRequest, LogAppended | LogResponse>
+}
+export const containerActor = defineActor<ContainerProtocol, [node: string, id: string]>('container')
+
+/** Opens a stream to a container, like `tail -f` on its log: one `log.response`, then `log.appended` events. */
+export interface FollowLogRequest {
+  readonly type: 'log.follow'
+}
+
+export interface LogAppended {
+  readonly type: 'log.appended'
+  readonly lines: readonly LogLine[]
+}
+
+export interface PodSandboxProtocol {
+  readonly machine: 'pod-sandbox'
+  readonly input: PodSandboxInput
+  readonly events: SandboxStopRequest
+  readonly calls: Exchange<SandboxInspectRequest, SandboxReady>
+}
+export const podSandboxActor = defineActor<PodSandboxProtocol, [node: string, id: string]>('pod-sandbox')
+
+/** The container runtime, as its containers and sandboxes see it. */
+export type ContainerOwnerAddress = Recipient<
+  ContainerStarted | ContainerExited | VolumeChanged | SandboxReady | SandboxStopped
+>

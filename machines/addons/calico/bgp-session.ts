@@ -1,11 +1,27 @@
 /** The receiving side of a BGP session (RFC 4271) with graceful restart (RFC 4724), with Calico's timers for BIRD. */
 import { setup } from 'xstate'
-import { createActionHelpers, initialContext, openStream, type StreamEndedEvent, send } from '#runtime/contract'
+import type { InformerCacheChanged } from '#protocol/cache'
+import {
+  createActionHelpers,
+  defineActor,
+  type Exchange,
+  initialContext,
+  openStream,
+  type StreamEndedEvent,
+  send,
+} from '#runtime/contract'
 
 export interface BgpSessionInput {
   readonly node: string
   readonly peer: string
 }
+
+export interface BgpSessionProtocol {
+  readonly machine: 'bgp-session'
+  readonly input: BgpSessionInput
+}
+export const bgpSessionActor = defineActor<BgpSessionProtocol, [node: string, peer: string]>('bgp-session')
+
 /** Opens a stream of `bgp.update` events. */
 export interface BgpOpen {
   readonly type: 'bgp.open'
@@ -23,10 +39,10 @@ export const bgpSessionMachine = setup({
   types: { context: {} as BgpSessionInput, events: {} as Events, input: {} as BgpSessionInput },
   delays: { 'connect retry time': 5_000, 'graceful restart time': 120_000 },
   actions: {
-    'connect to peer': effect(({ peer }) => openStream(`bird/${peer}`, { type: 'bgp.open' } satisfies BgpOpen)),
-    'import routes': effect('bgp.update', ({ node }, event) => send(`bird/${node}`, event)),
+    'connect to peer': effect(({ peer }) => openStream(birdActor.at(peer), { type: 'bgp.open' } satisfies BgpOpen)),
+    'import routes': effect('bgp.update', ({ node }, event) => send(birdActor.at(node), event)),
     'withdraw stale routes': effect(({ node, peer }) =>
-      send(`bird/${node}`, { type: 'bgp.update', peer, prefixes: [] } satisfies BgpUpdate),
+      send(birdActor.at(node), { type: 'bgp.update', peer, prefixes: [] } satisfies BgpUpdate),
     ),
   },
 }).createMachine({
@@ -55,3 +71,15 @@ export const bgpSessionMachine = setup({
     },
   },
 })
+
+export interface BirdInput {
+  readonly node: string
+}
+
+export interface BirdProtocol {
+  readonly machine: 'bird'
+  readonly input: BirdInput
+  readonly events: InformerCacheChanged | BgpUpdate
+  readonly streams: Exchange<BgpOpen, BgpUpdate>
+}
+export const birdActor = defineActor<BirdProtocol>('bird')

@@ -1,12 +1,14 @@
 /** BIRD, Calico's routing daemon, in a node-to-node mesh without encapsulation. Every node that owns a block is a peer. */
 import { setup } from 'xstate'
 import type { InformerCacheChanged } from '#protocol/cache'
+import { nodeNetworkActor } from '#protocol/cni'
 import type { RoutesWritten } from '#protocol/packet'
 import {
   type ActionResult,
   createActionHelpers,
   type Effect,
   initialContext,
+  type ProtocolEvent,
   pushToStream,
   type SendRefusedEvent,
   type StreamClosedEvent,
@@ -15,12 +17,16 @@ import {
   stop,
 } from '#runtime/contract'
 import { SortedMap } from '#runtime/sorted-map'
-import type { BgpOpen, BgpSessionInput, BgpUpdate } from './bgp-session.ts'
+import {
+  type BgpSessionInput,
+  type BgpUpdate,
+  type BirdInput,
+  type BirdProtocol,
+  bgpSessionActor,
+  birdActor,
+} from './bgp-session.ts'
 import { listBlocks, listNodeBlocks } from './blocks.ts'
 
-export interface BirdInput {
-  readonly node: string
-}
 interface BirdContext extends BirdInput {
   readonly peers: readonly string[]
   /** Prefixes by node. This node's own are absent until the informer has synced. */
@@ -28,14 +34,14 @@ interface BirdContext extends BirdInput {
   /** The sessions that peers have opened. */
   readonly streams: readonly number[]
 }
-type Events = InformerCacheChanged | BgpOpen | BgpUpdate | StreamClosedEvent | SendRefusedEvent
-const { update, effect, updateWithEffects } = createActionHelpers<BirdContext, Events>()
+type Events = ProtocolEvent<BirdProtocol> | StreamClosedEvent | SendRefusedEvent
+const { update, effect, updateWithEffects } = createActionHelpers<BirdContext, Events, BirdProtocol>()
 
 const writeRoutes = (node: string, peer: string, prefixes: readonly string[]): Effect =>
-  send(`netfilter/${node}`, {
+  send(nodeNetworkActor.at(node), {
     type: 'routes.written',
-    owner: `bird/${peer}`,
-    routes: prefixes.map((cidr) => ({ cidr, via: `netfilter/${peer}` })),
+    owner: birdActor.at(peer),
+    routes: prefixes.map((cidr) => ({ cidr, via: nodeNetworkActor.at(peer) })),
   } satisfies RoutesWritten)
 
 const advertise = (
@@ -70,9 +76,9 @@ function reconcileSessions(
     { peers: [...desired], prefixes: removed.reduce((rest, peer) => rest.delete(peer), prefixes) },
     [
       ...added.map((peer) =>
-        spawn(`bgp-session/${node}/${peer}`, 'bgp-session', { node, peer } satisfies BgpSessionInput),
+        spawn(bgpSessionActor.at(node, peer), 'bgp-session', { node, peer } satisfies BgpSessionInput),
       ),
-      ...removed.flatMap((peer) => [stop(`bgp-session/${node}/${peer}`), writeRoutes(node, peer, [])]),
+      ...removed.flatMap((peer) => [stop(bgpSessionActor.at(node, peer)), writeRoutes(node, peer, [])]),
     ],
   ]
 }

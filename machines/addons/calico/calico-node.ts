@@ -11,13 +11,12 @@ import {
   toObjectRequestTarget,
 } from '#client/requests'
 import type { ApiRequest, ApiResponse, UserInfo } from '#protocol/api'
-import type { InformerCacheChanged, InformerCaches, ReflectorInput } from '#protocol/cache'
-import type { CniAddressesAssigned } from '#protocol/cni'
+import { type InformerCacheChanged, type InformerCaches, type ReflectorInput, reflectorActor } from '#protocol/cache'
+import type { CalicoNodeInput, CalicoNodeProtocol, CniAddressesAssigned } from '#protocol/cni'
 import type { Pod } from '#protocol/objects'
 import type { CniConfigured } from '#protocol/workload'
 import {
   type ActionResult,
-  type Address,
   type CallLostEvent,
   call,
   closeChannel,
@@ -25,30 +24,25 @@ import {
   type Effects,
   type EventDeliveryMetadata,
   initialContext,
+  type ProtocolEvent,
+  type Recipient,
   type SendRefusedEvent,
   send,
   spawn,
 } from '#runtime/contract'
-import type { BirdInput } from './bird.ts'
+import { type BirdInput, birdActor } from './bgp-session.ts'
 import { BLOCK_SIZE, buildUnclaimedBlock, IPAM_BLOCKS, listNodeBlocks } from './blocks.ts'
-import type { FelixInput } from './felix.ts'
+import { type FelixInput, felixActor } from './felix.ts'
 import { POD_IP_ANNOTATION, usesPodNetwork } from './workload-endpoints.ts'
 
-export interface CalicoNodeInput {
-  readonly node: string
-  readonly apiserver: Address
-  readonly runtime: Address
-  /** The IP pool. */
-  readonly clusterCIDR: string
-}
 interface CalicoNodeContext extends CalicoNodeInput, Pick<CniAddressesAssigned, 'ipByPodUid'> {
   readonly caches: InformerCaches
   /** The blocks that the runtime was last told about, joined by commas. */
   readonly configuredBlocks: string
   readonly pendingRequests: number
 }
-type Events = InformerCacheChanged | CniAddressesAssigned | ApiResponse | CallLostEvent | SendRefusedEvent
-const { update, effect, updateWithEffects, when } = createActionHelpers<CalicoNodeContext, Events>()
+type Events = ProtocolEvent<CalicoNodeProtocol> | ApiResponse | CallLostEvent | SendRefusedEvent
+const { update, effect, updateWithEffects, when } = createActionHelpers<CalicoNodeContext, Events, CalicoNodeProtocol>()
 
 const USER: UserInfo = {
   name: 'system:serviceaccount:kube-system:calico-node',
@@ -58,9 +52,13 @@ const USER: UserInfo = {
 const SPARE_ADDRESSES = 8
 
 function spawnChildren({ node, apiserver }: CalicoNodeContext, _: unknown, { self }: EventDeliveryMetadata): Effects {
-  const [felix, bird] = [`felix/${node}`, `bird/${node}`]
-  const watch = (resource: string, subscribers: readonly Address[], options: Partial<ReflectorInput> = {}) =>
-    spawn(`reflector/${node}/calico-node/${resource}`, 'reflector', {
+  const [felix, bird] = [felixActor.at(node), birdActor.at(node)]
+  const watch = (
+    resource: string,
+    subscribers: readonly Recipient<InformerCacheChanged>[],
+    options: Partial<ReflectorInput> = {},
+  ) =>
+    spawn(reflectorActor.at(node, 'calico-node', resource), 'reflector', {
       apiserver,
       user: USER,
       resource,

@@ -1,21 +1,36 @@
 /** Felix, Calico's policy agent, programs a node's netfilter tables from NetworkPolicies, Namespaces and Pods. */
 import { setup } from 'xstate'
 import type { CacheDelta, InformerCacheChanged } from '#protocol/cache'
-import type { NetworkPolicyTable, NetworkPolicyWritten } from '#protocol/cni'
+import { type NetworkPolicyTable, type NetworkPolicyWritten, nodeNetworkActor } from '#protocol/cni'
 import type { Pod } from '#protocol/objects'
-import { createActionHelpers, initialContext, type SendRefusedEvent, send } from '#runtime/contract'
+import {
+  createActionHelpers,
+  defineActor,
+  initialContext,
+  type ProtocolEvent,
+  type SendRefusedEvent,
+  send,
+} from '#runtime/contract'
 import { SortedMap } from '#runtime/sorted-map'
 import { indexPodByIp } from './workload-endpoints.ts'
 
 export interface FelixInput {
   readonly node: string
 }
+
+export interface FelixProtocol {
+  readonly machine: 'felix'
+  readonly input: FelixInput
+  readonly events: InformerCacheChanged
+}
+export const felixActor = defineActor<FelixProtocol>('felix')
+
 interface FelixContext extends FelixInput {
   /** A part is absent until its informer has synced. */
   readonly table: Partial<NetworkPolicyTable>
 }
-type Events = InformerCacheChanged | SendRefusedEvent
-const { update, effect, when } = createActionHelpers<FelixContext, Events>()
+type Events = ProtocolEvent<FelixProtocol> | SendRefusedEvent
+const { update, effect, when } = createActionHelpers<FelixContext, Events, FelixProtocol>()
 
 function updateTable(
   { table }: FelixContext,
@@ -36,7 +51,7 @@ export const felixMachine = setup({
   actions: {
     'update policy table': update('cache.changed', updateTable),
     'write policy rules': effect(({ node, table }, _, { at }) =>
-      send(`netfilter/${node}`, {
+      send(nodeNetworkActor.at(node), {
         type: 'policy.written',
         view: `policy@${at}`,
         policy: table as NetworkPolicyTable,

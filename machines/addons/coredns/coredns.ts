@@ -5,37 +5,27 @@
  * `lameduck` period after SIGTERM.
  */
 import { setup } from 'xstate'
-import type { InformerCacheChanged, ReflectorInput } from '#protocol/cache'
+import { type ReflectorInput, reflectorActor } from '#protocol/cache'
+import type { CorednsInput, CorednsProtocol } from '#protocol/dns'
 import type { DnsResponse } from '#protocol/network'
 import { offerPacketToNextListener, type Packet, replyToPacket } from '#protocol/packet'
 import {
-  type Address,
   createActionHelpers,
   type Effect,
   type EventDeliveryMetadata,
   initialContext,
+  type ProtocolEvent,
   spawn,
 } from '#runtime/contract'
 import { createEmptyDnsZone, type DnsZone, resolveRecursively } from './resolve.ts'
 import { applyDnsZoneChanges } from './zone.ts'
 
-/** The input of the `coredns` machine. */
-export interface CorednsInput {
-  readonly host: string
-  readonly apiserver: Address
-  /** The cluster domain, for example `cluster.local`. */
-  readonly domain: string
-}
-/** Requests a graceful shutdown, like SIGTERM. */
-export interface CorednsStopEvent {
-  readonly type: 'coredns.stop'
-}
 interface Context extends CorednsInput {
   readonly zone: DnsZone
   readonly filled: readonly string[]
 }
-type Events = InformerCacheChanged | Packet | CorednsStopEvent
-const { update, effect, when } = createActionHelpers<Context, Events>()
+type Events = ProtocolEvent<CorednsProtocol>
+const { update, effect, when } = createActionHelpers<Context, Events, CorednsProtocol>()
 
 const RESOURCES = ['services', 'endpointslices.discovery.k8s.io'] as const
 const SERVFAIL_RESPONSE: DnsResponse = { type: 'dns.response', code: 'SERVFAIL', answers: [] }
@@ -62,7 +52,7 @@ function spawnReflectors({ host, apiserver }: Context, _: unknown, { self }: Eve
       indexes: [],
       subscribers: [{ to: self }],
     }
-    return spawn(`reflector/${host}/coredns/${resource}`, 'reflector', input)
+    return spawn(reflectorActor.at(host, 'coredns', resource), 'reflector', input)
   })
 }
 

@@ -6,9 +6,16 @@ import { finishSync } from '#client/controller/sync'
 import { getErrorReason, isSuccessResponse, REQUEST_TIMEOUT_MS } from '#client/requests'
 import type { ApiResponse } from '#protocol/api'
 import type { InformerCaches, ObjectReconcilerInput, RecordEventMessage, SyncRequested } from '#protocol/cache'
-import { CLOUD_API_ADDRESS, type CloudCall, type CloudErrorResponse, type CloudResponse } from '#protocol/cloud'
+import {
+  CLOUD_API_ADDRESS,
+  CLOUD_DISKS_ADDRESS,
+  type CloudCall,
+  type CloudErrorResponse,
+  type CloudRequest,
+  type CloudResponse,
+} from '#protocol/cloud'
 import type { ApiObject } from '#protocol/objects'
-import { type DiskCallArguments, STORAGE_ADDRESS } from '#protocol/storage'
+import type { DiskCallArguments } from '#protocol/storage'
 import { type CallLostEvent, call, closeChannel, createActionHelpers, initialContext, send } from '#runtime/contract'
 import { DRIVER_CALL_MS, findCloudDisks } from './drivers.ts'
 
@@ -53,13 +60,17 @@ const queueUpdates = (
 
 function callDriver(context: SidecarContext) {
   const { driver, origin, request, args } = context.operation as DriverOperation
-  const event = { type: 'cloud.request', ...request, args: { durationMs: DRIVER_CALL_MS, ...args } }
+  const event = {
+    type: 'cloud.request',
+    ...request,
+    args: { durationMs: DRIVER_CALL_MS, ...args },
+  } as CloudRequest
   if (findCloudDisks(context, driver) !== undefined) return call(CLOUD_API_ADDRESS, event)
-  if (origin === undefined) return call(STORAGE_ADDRESS, event)
+  if (origin === undefined) return call(CLOUD_DISKS_ADDRESS, event)
   const [{ kind, metadata }, field] = origin
   return [
     recordSimulatorAssumption({ feature: 'csi-driver', object: formatObjectId(kind, metadata), field, detail: driver }),
-    call(STORAGE_ADDRESS, event),
+    call(CLOUD_DISKS_ADDRESS, event),
   ]
 }
 

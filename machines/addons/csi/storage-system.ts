@@ -1,6 +1,6 @@
 /** The storage behind every CSI driver and NFS server: it attaches disks and keeps the files of remote volumes. */
 import { setup } from 'xstate'
-import type { CloudInstanceChangedEvent, CloudRequest } from '#protocol/cloud'
+import type { CloudInstanceChangedEvent, CloudRequest, StorageSystemProtocol } from '#protocol/cloud'
 import type { DiskCallArguments, StorageConnectRequest, StorageUpdated, StorageWrite } from '#protocol/storage'
 import type { VolumeFile } from '#protocol/workload'
 import {
@@ -51,7 +51,7 @@ type Events =
   | StorageConnectRequest
   | StorageWrite
   | StreamClosedEvent
-const { update, effect, updateWithEffects, when } = createActionHelpers<Context, Events>()
+const { update, effect, updateWithEffects, when } = createActionHelpers<Context, Events, StorageSystemProtocol>()
 
 const EMPTY_VOLUME: Volume = { files: SortedMap.of(), revision: 0, fencedNodes: [] }
 

@@ -3,15 +3,18 @@
  * (real flannel writes /etc/cni/net.d, which containerd watches). It announces the CIDR to the other nodes.
  */
 import { setup } from 'xstate'
-import type { UserInfo } from '#protocol/api'
-import type { InformerCacheChanged, ReflectorInput } from '#protocol/cache'
+import type { ApiServerAddress, UserInfo } from '#protocol/api'
+import { type InformerCacheChanged, type ReflectorInput, reflectorActor } from '#protocol/cache'
+import { nodeNetworkActor } from '#protocol/cni'
+import type { RuntimeAddress } from '#protocol/container-runtimes'
 import type { Node } from '#protocol/objects'
 import { ROUTER_ADDRESS, type RoutesWritten } from '#protocol/packet'
 import type { CniConfigured } from '#protocol/workload'
 import {
-  type Address,
   createActionHelpers,
+  defineActor,
   initialContext,
+  type ProtocolEvent,
   type SendRefusedEvent,
   send,
   spawn,
@@ -19,14 +22,22 @@ import {
 
 export interface FlanneldInput {
   readonly node: string
-  readonly apiserver: Address
-  readonly runtime: Address
+  readonly apiserver: ApiServerAddress
+  readonly runtime: RuntimeAddress
 }
+
+export interface FlanneldProtocol {
+  readonly machine: 'flanneld'
+  readonly input: FlanneldInput
+  readonly events: InformerCacheChanged
+}
+export const flanneldActor = defineActor<FlanneldProtocol>('flanneld')
+
 interface FlanneldContext extends FlanneldInput {
   readonly podCIDR: string
 }
-type Events = InformerCacheChanged | SendRefusedEvent
-const { update, effect, when } = createActionHelpers<FlanneldContext, Events>()
+type Events = ProtocolEvent<FlanneldProtocol> | SendRefusedEvent
+const { update, effect, when } = createActionHelpers<FlanneldContext, Events, FlanneldProtocol>()
 
 const FLANNEL_USER: UserInfo = {
   name: 'system:serviceaccount:kube-flannel:flannel',
@@ -44,7 +55,7 @@ export const flanneldMachine = setup({
   },
   actions: {
     'watch the node': effect(({ node, apiserver }, _, { self }) =>
-      spawn(`reflector/${node}/flanneld/nodes`, 'reflector', {
+      spawn(reflectorActor.at(node, 'flanneld', 'nodes'), 'reflector', {
         apiserver,
         user: FLANNEL_USER,
         resource: 'nodes',
@@ -58,7 +69,7 @@ export const flanneldMachine = setup({
       send(ROUTER_ADDRESS, {
         type: 'routes.written',
         owner: self,
-        routes: [{ cidr: podCIDR, via: `netfilter/${node}` }],
+        routes: [{ cidr: podCIDR, via: nodeNetworkActor.at(node) }],
       } satisfies RoutesWritten),
     ),
     'configure the network': effect(({ runtime, podCIDR }) =>

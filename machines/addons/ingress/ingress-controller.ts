@@ -3,12 +3,12 @@ import { setup } from 'xstate'
 import { formatObjectId, recordSimulatorAssumption } from '#api/assumptions/assumption'
 import { deepEqual } from '#base/collections/equality'
 import { buildUpdateRequest, toObjectRequestTarget } from '#client/requests'
-import type { ApiResponse, UserInfo } from '#protocol/api'
-import type { InformerCacheChanged, ReflectorInput } from '#protocol/cache'
+import type { ApiResponse, ApiServerAddress, UserInfo } from '#protocol/api'
+import { type InformerCacheChanged, type ReflectorInput, reflectorActor } from '#protocol/cache'
+import { nodeNetworkActor } from '#protocol/cni'
 import type { Packet, PacketReply, SocketBound } from '#protocol/packet'
 import type { PodNetwork } from '#protocol/workload'
 import {
-  type Address,
   type CallLostEvent,
   call,
   closeChannel,
@@ -16,6 +16,7 @@ import {
   getAddressHost,
   initialContext,
   type PeerLostEvent,
+  type ProtocolEvent,
   send,
   spawn,
 } from '#runtime/contract'
@@ -25,19 +26,25 @@ import { handleUpstreamExit, handleUpstreamReply, type IngressProxy, proxyPacket
 import { hasOwnClass, INGRESSES, type Ingress, listIngresses } from './routing.ts'
 
 export interface IngressControllerInput {
-  readonly apiserver: Address
+  readonly apiserver: ApiServerAddress
   readonly network: PodNetwork
 }
+
+/** A container starts it, beside its own address. */
+export interface IngressControllerProtocol {
+  readonly machine: 'ingress-controller'
+  readonly input: IngressControllerInput
+  readonly events: InformerCacheChanged | Packet | PacketReply
+}
+
 type Context = IngressControllerInput & IngressProxy
 type Events =
-  | InformerCacheChanged
-  | Packet
-  | PacketReply
+  | ProtocolEvent<IngressControllerProtocol>
   | ApiResponse
   | CallLostEvent
   | PeerLostEvent
   | { readonly type: 'upstream.timeout'; readonly id: number }
-const { update, effect, updateWithEffects, when } = createActionHelpers<Context, Events>()
+const { update, effect, updateWithEffects, when } = createActionHelpers<Context, Events, IngressControllerProtocol>()
 
 const RESOURCES = [INGRESSES, 'services', 'endpointslices.discovery.k8s.io']
 const USER: UserInfo = {
@@ -91,7 +98,7 @@ export const ingressControllerMachine = setup({
   actions: {
     'start reflectors': effect(({ apiserver, self }) =>
       RESOURCES.map((resource) =>
-        spawn(`${self.replace(/^[^/]*/, 'reflector')}/${resource}`, 'reflector', {
+        spawn(reflectorActor.beside(self, resource), 'reflector', {
           apiserver,
           user: USER,
           resource,
@@ -105,7 +112,7 @@ export const ingressControllerMachine = setup({
     })),
     'report unmodelled fields': effect('cache.changed', reportUnmodelledFields),
     'listen on ports 80 and 443': effect(({ network: { ip }, self }) =>
-      send(`netfilter/${getAddressHost(self)}`, {
+      send(nodeNetworkActor.at(getAddressHost(self)), {
         type: 'socket.bound',
         ip,
         ports: [80, 443],

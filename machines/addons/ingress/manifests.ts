@@ -1,8 +1,7 @@
 /** The objects that the `ingress` option installs. They use the names of ingress-nginx, which NetworkPolicies often select. */
 import { buildCreateRequest, toObjectRequestTarget } from '#client/requests'
-import type { ApiRequest } from '#protocol/api'
+import type { ApiRequest, ApiServerAddress } from '#protocol/api'
 import type { ImageBehaviour } from '#protocol/workload'
-import type { Address } from '#runtime/contract'
 import { INGRESS_CLASS } from './routing.ts'
 
 export const INGRESS_NAMESPACE = 'ingress-nginx'
@@ -11,7 +10,7 @@ const IMAGE = 'orrery.dev/ingress-controller:1'
 const HEALTH_PORT = 10_254
 const RBAC = 'rbac.authorization.k8s.io'
 
-export const createIngressControllerImage = (apiserver: Address): ImageBehaviour => ({
+export const createIngressControllerImage = (apiserver: ApiServerAddress): ImageBehaviour => ({
   image: IMAGE,
   pullMs: 100,
   readyAfterMs: 500,

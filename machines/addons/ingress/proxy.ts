@@ -1,5 +1,6 @@
 /** Proxies requests to pod IPs, with the default timeouts and retries of ingress-nginx. */
 import type { InformerCaches } from '#protocol/cache'
+import { nodeNetworkActor } from '#protocol/cni'
 import type { Endpoint } from '#protocol/network'
 import {
   addPacketHop,
@@ -93,7 +94,7 @@ function sendUpstream(
   return [
     { lastId: id, requests: requests.set(String(id), { packet, endpoints, cause }) },
     [
-      send(`netfilter/${getAddressHost(self)}`, { ...upstream, hops: packet.hops }),
+      send(nodeNetworkActor.at(getAddressHost(self)), { ...upstream, hops: packet.hops }),
       startTimeout(id, CONNECT_TIMEOUT_MS),
     ],
   ]

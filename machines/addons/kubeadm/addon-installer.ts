@@ -3,24 +3,31 @@
 import { setup } from 'xstate'
 import { recordSimulatorAssumption, type SimulationGapOccurrence } from '#api/assumptions/assumption'
 import { getErrorReason, isSuccessResponse, REQUEST_TIMEOUT_MS } from '#client/requests'
-import type { ApiRequest, ApiResponse } from '#protocol/api'
+import type { ApiRequest, ApiResponse, ApiServerAddress } from '#protocol/api'
 import {
-  type Address,
   type CallLostEvent,
   call,
   closeChannel,
   createActionHelpers,
+  defineActor,
   initialContext,
   syncDisk,
   writeDisk,
 } from '#runtime/contract'
 
 export interface AddonInstallerInput {
-  readonly apiserver: Address
+  readonly apiserver: ApiServerAddress
   readonly requests: readonly ApiRequest[]
   /** Recorded, with the server's message, when an object is rejected. */
   readonly rejection?: SimulationGapOccurrence
 }
+
+export interface AddonInstallerProtocol {
+  readonly machine: 'addon-installer'
+  readonly input: AddonInstallerInput
+}
+export const addonInstallerActor = defineActor<AddonInstallerProtocol>('addon-installer')
+
 type Events = ApiResponse | CallLostEvent
 const { update, effect, when } = createActionHelpers<AddonInstallerInput, Events>()
 

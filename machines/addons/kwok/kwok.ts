@@ -5,8 +5,8 @@
 import { setup } from 'xstate'
 import { generateUid } from '#api/meta/names'
 import type { UserInfo } from '#protocol/api'
-import type { CacheDelta, InformerCacheChanged, ReflectorInput } from '#protocol/cache'
-import type { FakeNodeChanged, FakeNodeReleased, KwokInput } from '#protocol/kwok'
+import { type CacheDelta, type InformerCacheChanged, type ReflectorInput, reflectorActor } from '#protocol/cache'
+import type { FakeNodeChanged, FakeNodeReleased, KwokInput, KwokProtocol } from '#protocol/kwok'
 import type { Node } from '#protocol/objects'
 import {
   type Address,
@@ -14,13 +14,15 @@ import {
   type Effect,
   type EventDeliveryMetadata,
   initialContext,
+  type ProtocolEvent,
+  type Recipient,
   send,
   spawn,
   stop,
 } from '#runtime/contract'
 import { SortedMap } from '#runtime/sorted-map'
-import type { KwokNodeInput } from './node.ts'
-import type { KwokPodsInput } from './pods.ts'
+import { type KwokNodeInput, kwokNodeActor } from './node.ts'
+import { type KwokPodsInput, kwokPodsActor } from './pods.ts'
 
 /** The value of `--manage-nodes-with-annotation-selector`. */
 const [ANNOTATION, FAKE] = ['kwok.x-k8s.io/node', 'fake']
@@ -34,8 +36,8 @@ interface KwokContext extends KwokInput {
   readonly identity: string
   readonly managed: SortedMap<true>
 }
-type KwokEvent = InformerCacheChanged
-const { effect, updateWithEffects } = createActionHelpers<KwokContext, KwokEvent>()
+type KwokEvent = ProtocolEvent<KwokProtocol>
+const { effect, updateWithEffects } = createActionHelpers<KwokContext, KwokEvent, KwokProtocol>()
 
 export const kwokMachine = setup({
   types: { context: {} as KwokContext, events: {} as KwokEvent, input: {} as KwokInput },
@@ -66,14 +68,18 @@ export const kwokMachine = setup({
   },
 })
 
-const getPodControllerAddress = ({ host }: KwokContext): Address => `kwok-pods/${host}`
-const getNodeActorAddress = ({ host }: KwokContext, node: string): Address => `kwok-node/${host}/${node}`
-const getReflectorAddress = ({ host }: KwokContext, resource: string): Address => `reflector/${host}/kwok/${resource}`
+const getPodControllerAddress = ({ host }: KwokContext) => kwokPodsActor.at(host)
+const getNodeActorAddress = ({ host }: KwokContext, node: string) => kwokNodeActor.at(host, node)
+const getReflectorAddress = ({ host }: KwokContext, resource: string) => reflectorActor.at(host, 'kwok', resource)
 
 /** kwok watches all bound pods and ignores those on unmanaged nodes. Its API clients have no rate limit. */
 function spawnChildActors(context: KwokContext, self: Address): readonly Effect[] {
   const { apiserver, cidr, host } = context
-  const reflector = (resource: string, subscribers: readonly Address[], rest: Partial<ReflectorInput>): Effect =>
+  const reflector = (
+    resource: string,
+    subscribers: readonly Recipient<InformerCacheChanged>[],
+    rest: Partial<ReflectorInput>,
+  ): Effect =>
     spawn(getReflectorAddress(context, resource), 'reflector', {
       apiserver,
       user: USER,

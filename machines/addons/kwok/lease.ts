@@ -14,31 +14,40 @@ import {
   REQUEST_TIMEOUT_MS,
 } from '#client/requests'
 import type { ApiResponse } from '#protocol/api'
-import type { InformerCacheRequest, InformerCacheResponse } from '#protocol/cache'
+import type { InformerCacheRequest, InformerCacheResponse, ReflectorProtocol } from '#protocol/cache'
 import type { FakeNodeLeaseAcquired, FakeNodeLeaseLost, KwokClient } from '#protocol/kwok'
 import type { Lease } from '#protocol/objects'
 import {
-  type Address,
+  type ActorAddress,
   type CallLostEvent,
   call,
   closeChannel,
   createActionHelpers,
+  defineActor,
   deriveRandom,
   initialContext,
+  type Recipient,
   send,
 } from '#runtime/contract'
 
 export interface KwokLeaseInput extends KwokClient {
   /** The address of the Lease reflector. */
-  readonly leases: Address
+  readonly leases: ActorAddress<ReflectorProtocol>
   /** The holder identity of this kwok instance: `<host>_<uuid>`. */
   readonly identity: string
   readonly node: string
   /** The UID of the Node that owns the Lease. */
   readonly uid: string
   /** The address of the node actor. */
-  readonly parent: Address
+  readonly parent: Recipient<FakeNodeLeaseAcquired | FakeNodeLeaseLost>
 }
+
+export interface KwokLeaseProtocol {
+  readonly machine: 'kwok-lease'
+  readonly input: KwokLeaseInput
+}
+export const kwokLeaseActor = defineActor<KwokLeaseProtocol, [host: string, node: string]>('kwok-lease')
+
 interface KwokLeaseContext extends KwokLeaseInput {
   readonly lease: Lease | undefined
   /** True if the node actor was notified that this instance holds the Lease. */

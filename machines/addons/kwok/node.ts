@@ -5,6 +5,7 @@
 import { setup } from 'xstate'
 import { buildPatchRequest, isSuccessResponse, REQUEST_TIMEOUT_MS, toObjectRequestTarget } from '#client/requests'
 import type { ApiResponse } from '#protocol/api'
+import type { ReflectorProtocol } from '#protocol/cache'
 import type {
   FakeNodeChanged,
   FakeNodeLeaseAcquired,
@@ -16,16 +17,20 @@ import type {
 } from '#protocol/kwok'
 import type { Node } from '#protocol/objects'
 import {
+  type ActorAddress,
   type Address,
   type CallLostEvent,
   call,
   closeChannel,
   createActionHelpers,
+  defineActor,
   initialContext,
+  type ProtocolEvent,
+  type Recipient,
   send,
   spawn,
 } from '#runtime/contract'
-import type { KwokLeaseInput } from './lease.ts'
+import { type KwokLeaseInput, kwokLeaseActor } from './lease.ts'
 import { computeKwokBackoffMs, shouldRetryKwokRequest } from './retry.ts'
 import { buildKwokNodeStageStatus, computeNodeHeartbeatDelayMs, matchKwokNodeStage } from './stages.ts'
 
@@ -33,16 +38,24 @@ export interface KwokNodeInput extends KwokClient {
   readonly kwok: KwokInput
   readonly node: Node
   readonly identity: string
-  readonly leases: Address
+  readonly leases: ActorAddress<ReflectorProtocol>
   /** The address of the pod controller. */
-  readonly pods: Address
+  readonly pods: Recipient<FakeNodeManaged | FakeNodeReleased>
 }
+
+export interface KwokNodeProtocol {
+  readonly machine: 'kwok-node'
+  readonly input: KwokNodeInput
+  readonly events: FakeNodeChanged | FakeNodeLeaseAcquired | FakeNodeLeaseLost
+}
+export const kwokNodeActor = defineActor<KwokNodeProtocol, [host: string, node: string]>('kwok-node')
+
 interface KwokNodeContext extends KwokNodeInput {
   readonly retries: number
 }
-type KwokNodeEvent = FakeNodeChanged | FakeNodeLeaseAcquired | FakeNodeLeaseLost | ApiResponse | CallLostEvent
+type KwokNodeEvent = ProtocolEvent<KwokNodeProtocol> | ApiResponse | CallLostEvent
 
-const { update, effect, when, delay } = createActionHelpers<KwokNodeContext, KwokNodeEvent>()
+const { update, effect, when, delay } = createActionHelpers<KwokNodeContext, KwokNodeEvent, KwokNodeProtocol>()
 
 export const kwokNodeMachine = setup({
   types: { context: {} as KwokNodeContext, events: {} as KwokNodeEvent, input: {} as KwokNodeInput },
@@ -158,7 +171,7 @@ export const kwokNodeMachine = setup({
   },
 })
 
-const getLeaseActorAddress = (self: Address): Address => self.replace('kwok-node/', 'kwok-lease/')
+const getLeaseActorAddress = (self: Address) => kwokLeaseActor.beside(self)
 
 function createLeaseInput({ apiserver, user, leases, identity, node }: KwokNodeContext, self: Address): KwokLeaseInput {
   const { name, uid = '' } = node.metadata

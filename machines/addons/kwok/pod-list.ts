@@ -4,12 +4,27 @@ import { buildListRequest, isSuccessResponse, REQUEST_TIMEOUT_MS } from '#client
 import type { ApiResponse } from '#protocol/api'
 import type { FakePodsListed, KwokClient } from '#protocol/kwok'
 import type { Pod } from '#protocol/objects'
-import { type Address, type CallLostEvent, call, createActionHelpers, initialContext, send } from '#runtime/contract'
+import {
+  type CallLostEvent,
+  call,
+  createActionHelpers,
+  defineActor,
+  initialContext,
+  type Recipient,
+  send,
+} from '#runtime/contract'
 
 export interface KwokPodListInput extends KwokClient {
   readonly node: string
-  readonly parent: Address
+  readonly parent: Recipient<FakePodsListed>
 }
+
+export interface KwokPodListProtocol {
+  readonly machine: 'kwok-pod-list'
+  readonly input: KwokPodListInput
+}
+export const kwokPodListActor = defineActor<KwokPodListProtocol, [host: string, node: string]>('kwok-pod-list')
+
 type KwokPodListEvent = ApiResponse | CallLostEvent
 const { effect, when } = createActionHelpers<KwokPodListInput, KwokPodListEvent>()
 

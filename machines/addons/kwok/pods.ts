@@ -7,15 +7,18 @@ import type { InformerCacheChanged } from '#protocol/cache'
 import type { FakeNodeManaged, FakeNodeReleased, FakePodsListed, KwokClient, KwokStageFinished } from '#protocol/kwok'
 import type { Pod } from '#protocol/objects'
 import {
+  type ActorAddress,
   type Address,
   createActionHelpers,
+  defineActor,
   type Effect,
   initialContext,
+  type ProtocolEvent,
   send,
   setTimer,
   spawn,
 } from '#runtime/contract'
-import type { KwokPodListInput } from './pod-list.ts'
+import { type KwokPodListInput, kwokPodListActor } from './pod-list.ts'
 import { computeKwokBackoffMs } from './retry.ts'
 import {
   createKwokPodStageQueue,
@@ -26,16 +29,25 @@ import {
   removePodFromKwokStageQueue,
   requeueKwokPodStage,
 } from './stage-queue.ts'
+import { type KwokStageWorkerProtocol, kwokStageWorkerActor } from './stage-worker.ts'
 
 export interface KwokPodsInput extends KwokClient {
   readonly host: string
   /** The pod CIDR for nodes that have none (`--cidr`). */
   readonly cidr: string
 }
+
+export interface KwokPodsProtocol {
+  readonly machine: 'kwok-pods'
+  readonly input: KwokPodsInput
+  readonly events: InformerCacheChanged | FakeNodeManaged | FakeNodeReleased | FakePodsListed | KwokStageFinished
+}
+export const kwokPodsActor = defineActor<KwokPodsProtocol>('kwok-pods')
+
 interface KwokPodsContext extends KwokClient, KwokPodStageQueue {
   readonly host: string
   /** The addresses of the idle workers. */
-  readonly free: readonly Address[]
+  readonly free: readonly ActorAddress<KwokStageWorkerProtocol>[]
 }
 /** Retries a failed stage with the pod as it was originally observed. */
 interface StageRetryEvent {
@@ -43,19 +55,17 @@ interface StageRetryEvent {
   readonly key: string
   readonly job: QueuedKwokPodStage
 }
-type KwokPodsEvent =
-  | InformerCacheChanged
-  | FakeNodeManaged
-  | FakeNodeReleased
-  | FakePodsListed
-  | KwokStageFinished
-  | StageRetryEvent
+type KwokPodsEvent = ProtocolEvent<KwokPodsProtocol> | StageRetryEvent
 
 /** The number of workers corresponds to kwok's `podPlayStageParallelism`. */
 const WORKER_IDS = [1, 2, 3, 4]
-const getWorkerAddress = (host: string, id: number): Address => `kwok-player/${host}/${id}`
+const getWorkerAddress = (host: string, id: number) => kwokStageWorkerActor.at(host, id)
 
-const { update, effect, updateWithEffects, when } = createActionHelpers<KwokPodsContext, KwokPodsEvent>()
+const { update, effect, updateWithEffects, when } = createActionHelpers<
+  KwokPodsContext,
+  KwokPodsEvent,
+  KwokPodsProtocol
+>()
 
 export const kwokPodsMachine = setup({
   types: { context: {} as KwokPodsContext, events: {} as KwokPodsEvent, input: {} as KwokPodsInput },
@@ -147,7 +157,7 @@ export const kwokPodsMachine = setup({
 
 function spawnPodLister({ apiserver, user, host }: KwokPodsContext, node: string, self: Address): Effect {
   const input: KwokPodListInput = { apiserver, user, node, parent: self }
-  return spawn(`kwok-pod-list/${host}/${node}`, 'kwok-pod-list', input)
+  return spawn(kwokPodListActor.at(host, node), 'kwok-pod-list', input)
 }
 
 function dispatchStages(context: KwokPodsContext, at: number): readonly [Partial<KwokPodsContext>, readonly Effect[]] {

@@ -9,7 +9,14 @@ import {
 } from '#client/requests'
 import type { ApiResponse } from '#protocol/api'
 import type { KwokClient } from '#protocol/kwok'
-import { type CallLostEvent, call, closeChannel, createActionHelpers, initialContext } from '#runtime/contract'
+import {
+  type CallLostEvent,
+  call,
+  closeChannel,
+  createActionHelpers,
+  defineActor,
+  initialContext,
+} from '#runtime/contract'
 import { SortedMap } from '#runtime/sorted-map'
 import { createFakeNode, type FakeNodeCapacity, formatFakeNodeName, KWOKCTL_SCALE_LABEL } from './fake-node.ts'
 
@@ -19,6 +26,13 @@ export interface KwokctlScaleInput extends KwokClient {
   readonly replicas: number
   readonly capacity: FakeNodeCapacity
 }
+
+export interface KwokctlScaleProtocol {
+  readonly machine: 'kwokctl-scale'
+  readonly input: KwokctlScaleInput
+}
+export const kwokctlScaleActor = defineActor<KwokctlScaleProtocol>('kwokctl')
+
 interface KwokctlScaleContext extends KwokctlScaleInput {
   /** The nodes that existed at the last list, by name. */
   readonly existingNodes: SortedMap<unknown>

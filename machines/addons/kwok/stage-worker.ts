@@ -12,27 +12,37 @@ import {
 import type { ApiResponse } from '#protocol/api'
 import type { KwokClient, KwokStageDue, KwokStageFinished } from '#protocol/kwok'
 import {
-  type Address,
   type CallLostEvent,
   call,
   closeChannel,
   createActionHelpers,
+  defineActor,
   initialContext,
+  type ProtocolEvent,
+  type Recipient,
   send,
 } from '#runtime/contract'
 import { shouldRetryKwokRequest } from './retry.ts'
 
 export interface KwokStageWorkerInput extends KwokClient {
-  readonly parent: Address
+  readonly parent: Recipient<KwokStageFinished>
 }
+
+export interface KwokStageWorkerProtocol {
+  readonly machine: 'kwok-player'
+  readonly input: KwokStageWorkerInput
+  readonly events: KwokStageDue
+}
+export const kwokStageWorkerActor = defineActor<KwokStageWorkerProtocol, [host: string, id: number]>('kwok-player')
+
 interface StageWorkerContext extends KwokStageWorkerInput {
   readonly due: KwokStageDue | undefined
 }
-type StageWorkerEvent = KwokStageDue | ApiResponse | CallLostEvent
+type StageWorkerEvent = ProtocolEvent<KwokStageWorkerProtocol> | ApiResponse | CallLostEvent
 
 const REMOVE_FINALIZERS_PATCH = [{ op: 'remove', path: '/metadata/finalizers' }]
 
-const { update, effect, when } = createActionHelpers<StageWorkerContext, StageWorkerEvent>()
+const { update, effect, when } = createActionHelpers<StageWorkerContext, StageWorkerEvent, KwokStageWorkerProtocol>()
 
 export const kwokStageWorkerMachine = setup({
   types: { context: {} as StageWorkerContext, events: {} as StageWorkerEvent, input: {} as KwokStageWorkerInput },

@@ -12,24 +12,32 @@ import {
   REQUEST_TIMEOUT_MS,
   toObjectRequestTarget,
 } from '#client/requests'
-import type { ApiResponse, UserInfo } from '#protocol/api'
+import type { ApiResponse, ApiServerAddress, UserInfo } from '#protocol/api'
 import type { ApiObject, StorageClass } from '#protocol/objects'
 import {
   type CallLostEvent,
   call,
   closeChannel,
   createActionHelpers,
+  defineActor,
   initialContext,
   writeDisk,
 } from '#runtime/contract'
 import { LOCAL_PATH_PROVISIONER_NAME } from './local-volume.ts'
 
 export interface DefaultStorageClassInput {
-  readonly apiserver: string
+  readonly apiserver: ApiServerAddress
   readonly user: UserInfo
   /** A cloud's CSIDriver and StorageClasses. Default: the local-path class `standard`. */
   readonly objects?: readonly ApiObject[] | undefined
 }
+
+export interface DefaultStorageClassProtocol {
+  readonly machine: 'default-storage-class'
+  readonly input: DefaultStorageClassInput
+}
+export const defaultStorageClassActor = defineActor<DefaultStorageClassProtocol>('default-storage-class')
+
 interface Context extends DefaultStorageClassInput {
   readonly objects: readonly ApiObject[]
   readonly isInstalled: boolean

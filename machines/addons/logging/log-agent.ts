@@ -1,8 +1,8 @@
 /** Ships the container logs of one node to the log store, like Fluent Bit's `tail` input with file system buffering. */
 import { setup } from 'xstate'
 import type { ContainerStatus, CriErrorResponse, CriResponse } from '#protocol/cri'
-import { LOG_STORE_ADDRESS, type LogAppended, type LogsStored, type PushLogsRequest } from '#protocol/logging'
-import type { LogRequest, LogResponse } from '#protocol/workload'
+import { LOG_STORE_ADDRESS, type LogsStored, type PushLogsRequest } from '#protocol/logging'
+import type { LogAppended, LogRequest, LogResponse } from '#protocol/workload'
 import {
   type CallLostEvent,
   call,

@@ -1,18 +1,14 @@
 /** A log backend outside the cluster, like Loki or Elasticsearch. */
 import { setup } from 'xstate'
-import type { LogRecord, LogsStored, PushLogsRequest } from '#protocol/logging'
+import type { LogRecord, LogStoreInput, LogStoreProtocol, LogsStored, PushLogsRequest } from '#protocol/logging'
 import { type ActionResult, createActionHelpers, initialContext, respond, syncDisk, writeDisk } from '#runtime/contract'
 import { SortedMap } from '#runtime/sorted-map'
 
-export interface LogStoreInput {
-  /** Retention: older records are deleted. */
-  readonly maxRecords: number
-}
 export interface LogStoreContext extends LogStoreInput {
   /** Keyed by time, node and offset, so a record that is pushed twice is stored once. */
   readonly records: SortedMap<LogRecord>
 }
-const { effect, updateWithEffects } = createActionHelpers<LogStoreContext, PushLogsRequest>()
+const { effect, updateWithEffects } = createActionHelpers<LogStoreContext, PushLogsRequest, LogStoreProtocol>()
 
 const pad = (value: number): string => String(Math.floor(value)).padStart(15, '0')
 

@@ -1,14 +1,23 @@
 /** The logging agent's read positions and buffer. Both are on the node's disk, so a restart loses and repeats nothing. */
+
+import type { RuntimeAddress } from '#protocol/container-runtimes'
 import type { ContainerStatus } from '#protocol/cri'
 import type { LogRecord, LogSource } from '#protocol/logging'
-import type { LogLine } from '#protocol/workload'
-import { type ActionResult, type Address, openStream } from '#runtime/contract'
+import { containerActor, type LogLine } from '#protocol/workload'
+import { type ActionResult, defineActor, openStream } from '#runtime/contract'
 import { SortedMap } from '#runtime/sorted-map'
 
 export interface LogAgentInput {
   readonly node: string
-  readonly runtime: Address
+  readonly runtime: RuntimeAddress
 }
+
+export interface LogAgentProtocol {
+  readonly machine: 'log-agent'
+  readonly input: LogAgentInput
+}
+export const logAgentActor = defineActor<LogAgentProtocol>('log-agent')
+
 /** The time of the last line read, and the number of lines read with that time. Unlike an index, it survives rotation. */
 interface Position {
   readonly at: number
@@ -46,7 +55,7 @@ export function followContainers(
     { files: SortedMap.of(entries), opened: ids },
     ids
       .filter((id) => !opened.includes(id))
-      .map((id) => openStream(`container/${node}/${id}`, { type: 'log.follow' }, id)),
+      .map((id) => openStream(containerActor.at(node, id), { type: 'log.follow' }, id)),
   ]
 }
 

@@ -3,11 +3,10 @@
  * (github.com/kubernetes-sigs/metrics-server). `kubectl top` and autoscalers depend on it.
  */
 import { setup } from 'xstate'
-import type { ApiRequest } from '#protocol/api'
-import type { InformerCacheChanged, InformerCaches, ReflectorInput } from '#protocol/cache'
+import { type InformerCaches, type ReflectorInput, reflectorActor } from '#protocol/cache'
 import { getRuntimeAddress } from '#protocol/container-runtimes'
 import type { ContainerStatus, CriErrorResponse, CriResponse } from '#protocol/cri'
-import type { MetricsServerInput } from '#protocol/metrics'
+import type { MetricsServerInput, MetricsServerProtocol } from '#protocol/metrics'
 import type { Node, Pod } from '#protocol/objects'
 import {
   type CallLostEvent,
@@ -16,6 +15,7 @@ import {
   createActionHelpers,
   getAddressHost,
   initialContext,
+  type ProtocolEvent,
   respond,
   spawn,
 } from '#runtime/contract'
@@ -43,8 +43,8 @@ interface Context extends MetricsServerInput {
   readonly last: MetricsScrape | undefined
   readonly before: MetricsScrape | undefined
 }
-type Events = InformerCacheChanged | CriResponse | CriErrorResponse | CallLostEvent | ApiRequest
-const { update, effect, when, delay } = createActionHelpers<Context, Events>()
+type Events = ProtocolEvent<MetricsServerProtocol> | CriResponse | CriErrorResponse | CallLostEvent
+const { update, effect, when, delay } = createActionHelpers<Context, Events, MetricsServerProtocol>()
 
 const RESOURCES = ['nodes', 'pods', ...RESOURCES_WITH_LOAD_ANNOTATION] as const
 const USER = {
@@ -85,7 +85,7 @@ export const metricsServerMachine = setup({
     'start the reflectors': effect(({ apiserver }, _, { self }) =>
       RESOURCES.map((resource) => {
         const input: ReflectorInput = { apiserver, user: USER, resource, indexes: [], subscribers: [{ to: self }] }
-        return spawn(`reflector/${getAddressHost(self)}/metrics-server/${resource}`, 'reflector', input)
+        return spawn(reflectorActor.at(getAddressHost(self), 'metrics-server', resource), 'reflector', input)
       }),
     ),
     'store cache': update('cache.changed', ({ view }, { resource, cache }) => ({

@@ -8,25 +8,29 @@ import { findNextHop, type RouteTable } from '#base/net/route-table'
 import { EXTERNAL_HOST_IP, respondAsExternalHost } from '#protocol/external-hosts'
 import {
   forwardPacket,
-  type NetworkRoute,
   OUTSIDE_CLIENT_HOST,
   type Packet,
+  type RouterInput,
+  type RouterProtocol,
   type RoutesWritten,
   replyToPacket,
 } from '#protocol/packet'
-import { createActionHelpers, type Effects, getAddressHost, initialContext, send, writeDisk } from '#runtime/contract'
+import {
+  createActionHelpers,
+  type Effects,
+  getAddressHost,
+  initialContext,
+  type ProtocolEvent,
+  send,
+  writeDisk,
+} from '#runtime/contract'
 import { SortedMap } from '#runtime/sorted-map'
 
-export interface RouterInput {
-  /** The pod and Service CIDRs, which clients outside the cluster cannot reach. */
-  readonly internalCIDRs: readonly string[]
-  readonly staticRoutes: readonly NetworkRoute[]
-}
 interface RouterContext extends Pick<RouterInput, 'internalCIDRs'> {
   readonly routes: RouteTable
 }
-type Events = RoutesWritten | Packet
-const { effect, updateWithEffects } = createActionHelpers<RouterContext, Events>()
+type Events = ProtocolEvent<RouterProtocol>
+const { effect, updateWithEffects } = createActionHelpers<RouterContext, Events, RouterProtocol>()
 
 function routePacket({ routes, internalCIDRs }: RouterContext, packet: Packet): Effects {
   const { destinationIp, payload } = packet

@@ -12,9 +12,9 @@ import type {
   CacheDelta,
   InformerCache,
   InformerCacheChanged,
-  InformerCacheRequest,
   InformerCacheResponse,
   ReflectorInput,
+  ReflectorProtocol,
 } from '#protocol/cache'
 import {
   type CallLostEvent,
@@ -25,6 +25,7 @@ import {
   type Effect,
   initialContext,
   openStream,
+  type ProtocolEvent,
   respond,
   type StreamEndedEvent,
   send,
@@ -56,14 +57,20 @@ interface ReflectorContext extends ReflectorInput {
   readonly hasReceivedEvents: boolean
   readonly backOff: ReflectorBackoff
 }
-type ReflectorEvent = ApiResponse | WatchEvents | WatchFailed | CallLostEvent | StreamEndedEvent | InformerCacheRequest
+type ReflectorEvent =
+  | ProtocolEvent<ReflectorProtocol>
+  | ApiResponse
+  | WatchEvents
+  | WatchFailed
+  | CallLostEvent
+  | StreamEndedEvent
 
 /** Watch timeouts are between this value and twice this value (`Reflector.minWatchTimeout`). */
 const MIN_WATCH_TIMEOUT_SECONDS = 300
 /** A watch that ends sooner than this without any events is an error ("very short watch"). */
 const VERY_SHORT_WATCH_MS = 1_000
 
-const { update, effect, when, delay } = createActionHelpers<ReflectorContext, ReflectorEvent>()
+const { update, effect, when, delay } = createActionHelpers<ReflectorContext, ReflectorEvent, ReflectorProtocol>()
 
 export const reflectorMachine = setup({
   types: { context: {} as ReflectorContext, events: {} as ReflectorEvent, input: {} as ReflectorInput },

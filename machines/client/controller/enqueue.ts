@@ -1,6 +1,6 @@
 /** Enqueues the keys affected by cache changes and dispatches them to object actors. */
 
-import type { CacheDelta, ObjectReconcilerInput } from '#protocol/cache'
+import { type CacheDelta, type ObjectReconcilerInput, objectReconcilerActor } from '#protocol/cache'
 import type { ResourceName } from '#protocol/objects'
 import { type Address, type Effect, send, setTimer, spawn } from '#runtime/contract'
 import { SortedMap } from '#runtime/sorted-map'
@@ -108,7 +108,7 @@ export function dispatchQueuedKeys(
     const next = getNextWorkQueueKey(queue)
     if (next === undefined) break
     const key = next[0]
-    const address = [self, key].join('/')
+    const address = objectReconcilerActor.under(self, key)
     queue = next[1]
     if (!alive.has(key)) {
       alive = alive.set(key, true)

@@ -4,7 +4,7 @@
  */
 import { setup } from 'xstate'
 import type { ApiRequest, ApiResponse } from '#protocol/api'
-import type { EventRecorderInput, RecordEventMessage } from '#protocol/cache'
+import type { EventRecorderInput, EventRecorderProtocol, RecordEventMessage } from '#protocol/cache'
 import type { Event } from '#protocol/objects'
 import {
   type CallLostEvent,
@@ -13,6 +13,7 @@ import {
   createActionHelpers,
   deriveRandom,
   initialContext,
+  type ProtocolEvent,
 } from '#runtime/contract'
 import {
   buildCreateRequest,
@@ -45,7 +46,7 @@ interface QueuedEvent {
   readonly occurrence: RecordEventMessage
   readonly at: number
 }
-type EventRecorderEvent = RecordEventMessage | ApiResponse | CallLostEvent
+type EventRecorderEvent = ProtocolEvent<EventRecorderProtocol> | ApiResponse | CallLostEvent
 
 /** New Events are dropped when this many are queued (`maxQueuedEvents`). */
 const MAX_QUEUED_EVENTS = 1_000
@@ -54,7 +55,8 @@ const RETRY_INTERVAL_MS = 10_000
 
 const { update, updateWithEffects, effect, when, delay } = createActionHelpers<
   EventRecorderContext,
-  EventRecorderEvent
+  EventRecorderEvent,
+  EventRecorderProtocol
 >()
 
 export const eventRecorderMachine = setup({

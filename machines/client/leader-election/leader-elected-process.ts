@@ -4,32 +4,50 @@
  */
 import { setup } from 'xstate'
 import { generateUid } from '#api/meta/names'
-import type { UserInfo } from '#protocol/api'
-import type { LeaderElectorInput, LeadershipGained, LeadershipLost } from '#protocol/cache'
-import { type Address, createActionHelpers, getAddressHost, initialContext, spawn } from '#runtime/contract'
+import type { ApiServerAddress, UserInfo } from '#protocol/api'
+import {
+  type EventRecorderAddress,
+  type LeaderElectorInput,
+  type LeadershipGained,
+  type LeadershipLost,
+  leaderElectorActor,
+} from '#protocol/cache'
+import {
+  type ActorSpec,
+  type Address,
+  createActionHelpers,
+  defineActor,
+  getAddressHost,
+  initialContext,
+  type ProtocolEvent,
+  spawn,
+} from '#runtime/contract'
 
-/**
- * An actor to spawn in a process, such as `{ address: 'reflector/cp-1/kube-scheduler/pods', machine: 'reflector', input
- * }`.
- */
-export interface ChildActorSpec {
-  readonly address: Address
-  readonly machine: string
-  readonly input: unknown
-}
 export interface LeaderElectedProcessInput {
   /** Name of the Lease in kube-system. */
   readonly lease: string
-  readonly apiserver: Address
+  readonly apiserver: ApiServerAddress
   readonly user: UserInfo
   /** The recorder for the LeaderElection Event. It must be one of the `always` actors. */
-  readonly recorder: Address
-  readonly always: readonly ChildActorSpec[]
-  readonly leading: readonly ChildActorSpec[]
+  readonly recorder: EventRecorderAddress
+  readonly always: readonly ActorSpec[]
+  readonly leading: readonly ActorSpec[]
 }
-type LeadershipEvent = LeadershipGained | LeadershipLost
 
-const { effect } = createActionHelpers<LeaderElectedProcessInput, LeadershipEvent>()
+/** Several components run this machine, each under its own role. */
+export interface LeaderElectedProcessProtocol {
+  readonly machine: 'leading-process'
+  readonly input: LeaderElectedProcessInput
+  readonly events: LeadershipGained | LeadershipLost
+}
+
+export const kubeSchedulerActor = defineActor<LeaderElectedProcessProtocol>('kube-scheduler')
+export const kubeControllerManagerActor = defineActor<LeaderElectedProcessProtocol>('kube-controller-manager')
+export const cloudControllerManagerActor = defineActor<LeaderElectedProcessProtocol>('cloud-controller-manager')
+
+type LeadershipEvent = ProtocolEvent<LeaderElectedProcessProtocol>
+
+const { effect } = createActionHelpers<LeaderElectedProcessInput, LeadershipEvent, LeaderElectedProcessProtocol>()
 
 export const leaderElectedProcessMachine = setup({
   types: {
@@ -49,7 +67,7 @@ export const leaderElectedProcessMachine = setup({
         identity: generateIdentity(self, seed),
         notify: self,
       }
-      return spawn(`leader-elector/${getAddressHost(self)}/${lease}`, 'leader-elector', input)
+      return spawn(leaderElectorActor.at(getAddressHost(self), lease), 'leader-elector', input)
     }),
     'start leader-only actors': effect(({ leading }) => spawnAll(leading)),
   },
@@ -65,7 +83,7 @@ export const leaderElectedProcessMachine = setup({
   },
 })
 
-const spawnAll = (actors: readonly ChildActorSpec[]) =>
+const spawnAll = (actors: readonly ActorSpec[]) =>
   actors.map(({ address, machine, input }) => spawn(address, machine, input))
 
 /** Returns `<hostname>_<uuid>`, unique to each incarnation of the process. */

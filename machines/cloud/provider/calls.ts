@@ -9,10 +9,9 @@ import {
   IMPLEMENTED_ELSEWHERE,
 } from '#protocol/cloud'
 import type { core } from '#protocol/objects'
-import { ROUTER_ADDRESS, type RoutesWritten } from '#protocol/packet'
+import { ROUTER_ADDRESS } from '#protocol/packet'
 import { type Effect, send, spawn, stop } from '#runtime/contract'
 import type { SortedMap } from '#runtime/sorted-map'
-import type { LoadBalancerConfigured } from './load-balancer.ts'
 import { getLoadBalancerAddress } from './messages.ts'
 import type { LoadBalancerSpec } from './targets.ts'
 
@@ -96,7 +95,7 @@ function announceIngress(key: string, ingress: readonly core.LoadBalancerIngress
     ...(ip ? [`${ip}/32`] : []),
     ...(hostname ? [hostname] : []),
   ])
-  return send<RoutesWritten>(ROUTER_ADDRESS, {
+  return send(ROUTER_ADDRESS, {
     type: 'routes.written',
     owner: via,
     routes: destinations.map((cidr) => ({ cidr, via })),
@@ -109,7 +108,7 @@ const resolveNodes = (cloud: CloudResources, names: readonly string[]): LoadBala
 export const spawnLoadBalancer = (key: string, spec: LoadBalancerSpec): Effect =>
   spawn(getLoadBalancerAddress(key), 'cloud-load-balancer', spec)
 const configureLoadBalancer = (key: string, spec: LoadBalancerSpec): Effect =>
-  send<LoadBalancerConfigured>(getLoadBalancerAddress(key), { type: 'loadBalancer.configured', spec })
+  send(getLoadBalancerAddress(key), { type: 'loadBalancer.configured', spec })
 
 function ensureLoadBalancer(
   provider: CloudProvider,

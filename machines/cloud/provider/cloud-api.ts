@@ -7,9 +7,7 @@ import {
   type CloudError,
   type CloudErrorResponse,
   type CloudInstance,
-  type CloudInstanceChangedEvent,
   type CloudProvider,
-  type CloudRequest,
   type CloudResponse,
 } from '#protocol/cloud'
 import {
@@ -20,6 +18,7 @@ import {
   createActionHelpers,
   type EventDeliveryMetadata,
   initialContext,
+  type ProtocolEvent,
   type RespondEffect,
   respond,
   send,
@@ -30,15 +29,9 @@ import {
 } from '#runtime/contract'
 import { SortedMap } from '#runtime/sorted-map'
 import { type CloudResources, executeCloudCall, spawnLoadBalancer } from './calls.ts'
-import type { CloudInstanceInput, ZoneStatusChanged } from './instance.ts'
-import { type CloudCommand, getInstanceAddress } from './messages.ts'
+import { type CloudApiInput, type CloudApiProtocol, type CloudInstanceInput, getInstanceAddress } from './messages.ts'
 import { type CloudProviderName, cloudProviders } from './providers.ts'
 
-export interface CloudApiInput extends Pick<CloudInstanceInput, 'spot' | 'apiserver'> {
-  readonly provider: string
-  readonly throttlingError: string
-  readonly initialInstances: readonly CloudInstance[]
-}
 export interface CloudApiContext extends Omit<CloudApiInput, 'initialInstances'> {
   readonly resources: CloudResources
   readonly failedZones: readonly string[]
@@ -48,16 +41,9 @@ interface SlowCallFinished {
   readonly type: 'call.finished'
   readonly response: RespondEffect
 }
-type Events =
-  | CloudRequest
-  | CloudCommand
-  | CloudInstanceChangedEvent
-  | SlowCallFinished
-  | CloudResponse
-  | CloudErrorResponse
-  | CallLostEvent
+type Events = ProtocolEvent<CloudApiProtocol> | SlowCallFinished | CloudResponse | CloudErrorResponse | CallLostEvent
 
-const { update, updateWithEffects, effect, when } = createActionHelpers<CloudApiContext, Events>()
+const { update, updateWithEffects, effect, when } = createActionHelpers<CloudApiContext, Events, CloudApiProtocol>()
 
 const respondWithError = (caller: Pick<EventDeliveryMetadata, 'from' | 'call'>, { error, retryAfterMs }: CloudError) =>
   respond<CloudErrorResponse>(caller.from, caller.call, {
@@ -90,9 +76,7 @@ function setZoneStatus(
     .filter((instance) => instance.zone === zone && instance.state !== 'deleted')
   return [
     { failedZones: isZoneDown ? [...others, zone] : others },
-    instances.map(({ name }) =>
-      send<ZoneStatusChanged>(getInstanceAddress(name), { type: 'zone.changed', isZoneDown }),
-    ),
+    instances.map(({ name }) => send(getInstanceAddress(name), { type: 'zone.changed', isZoneDown })),
   ]
 }
 

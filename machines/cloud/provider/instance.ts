@@ -2,42 +2,35 @@
 
 import { setup } from 'xstate'
 import { toControllerUser } from '#client/controller/service-account'
+import { CLOUD_API_ADDRESS, type CloudInstance } from '#protocol/cloud'
+import type { KubectlInput, KubectlProtocol } from '#protocol/kubectl'
+import { kubeletActor } from '#protocol/kubelet'
 import {
-  CLOUD_API_ADDRESS,
-  type CloudInstance,
-  type CloudInstanceChangedEvent,
-  type CloudProvider,
-} from '#protocol/cloud'
-import type { KubectlInput } from '#protocol/kubectl'
-import type { NodeShutdownRequest } from '#protocol/node-pressure'
-import { type Address, createActionHelpers, initialContext, send, setHostPower, spawn, stop } from '#runtime/contract'
-import type { InstanceCommand } from './messages.ts'
+  createActionHelpers,
+  defineActor,
+  initialContext,
+  type ProtocolEvent,
+  send,
+  setHostPower,
+  spawn,
+  stop,
+} from '#runtime/contract'
+import type { CloudInstanceInput, CloudInstanceProtocol } from './messages.ts'
 
-export interface CloudInstanceInput {
-  readonly instance: CloudInstance
-  readonly isZoneDown: boolean
-  readonly spot: CloudProvider['spot']
-  /** The API server that an interrupted node is drained through. */
-  readonly apiserver: Address
-}
-
-export interface ZoneStatusChanged {
-  readonly type: 'zone.changed'
-  readonly isZoneDown: boolean
-}
-type Events = InstanceCommand | ZoneStatusChanged
+type Events = ProtocolEvent<CloudInstanceProtocol>
 
 const LAUNCH_TIME_MS = 30_000
 
-const { update, effect, when, delay } = createActionHelpers<CloudInstanceInput, Events>()
+const { update, effect, when, delay } = createActionHelpers<CloudInstanceInput, Events, CloudInstanceProtocol>()
 const reportState = (state: CloudInstance['state']) =>
   effect(({ instance }) =>
-    send<CloudInstanceChangedEvent>(CLOUD_API_ADDRESS, {
+    send(CLOUD_API_ADDRESS, {
       type: 'cloud.instanceChanged',
       instance: { ...instance, state },
     }),
   )
-const getDrainAddress = ({ name }: CloudInstance): Address => `termination-handler/cloud/${name}`
+const terminationHandlerActor = defineActor<KubectlProtocol, [host: string, instance: string]>('termination-handler')
+const getDrainAddress = ({ name }: CloudInstance) => terminationHandlerActor.beside(CLOUD_API_ADDRESS, name)
 
 export const cloudInstanceMachine = setup({
   types: { context: {} as CloudInstanceInput, events: {} as Events, input: {} as CloudInstanceInput },
@@ -60,7 +53,7 @@ export const cloudInstanceMachine = setup({
       if (spot?.onNotice === undefined) return []
       if (spot.onNotice === 'shutdown') {
         const periods = { totalMs: spot.noticeMs, criticalPodsMs: spot.noticeMs / 2 }
-        return send<NodeShutdownRequest>(`kubelet/${instance.name}`, { type: 'node.shutdown', periods })
+        return send(kubeletActor.at(instance.name), { type: 'node.shutdown', periods })
       }
       const user = toControllerUser('node-termination-handler')
       const input: KubectlInput = { apiserver, user, command: { command: 'drain', node: instance.name }, notify: self }

@@ -1,7 +1,9 @@
 /** A cloud load balancer. It knows nothing about pods or Node conditions: only its own health checks count. */
 import { setup } from 'xstate'
-import { createPacket, type Packet, type PacketPayload, type PacketReply } from '#protocol/packet'
-import { createActionHelpers, initialContext, send } from '#runtime/contract'
+import { nodeNetworkActor } from '#protocol/cni'
+import { createPacket, type PacketPayload } from '#protocol/packet'
+import { createActionHelpers, initialContext, type ProtocolEvent, send } from '#runtime/contract'
+import type { CloudLoadBalancerProtocol } from './messages.ts'
 import { balancePacket, type LoadBalancerSpec, type LoadBalancerTarget, recordHealthCheck } from './targets.ts'
 
 export interface CloudLoadBalancerContext {
@@ -9,13 +11,13 @@ export interface CloudLoadBalancerContext {
   readonly targets: readonly LoadBalancerTarget[]
   readonly probeCount: number
 }
-export interface LoadBalancerConfigured {
-  readonly type: 'loadBalancer.configured'
-  readonly spec: LoadBalancerSpec
-}
-type Events = LoadBalancerConfigured | Packet | PacketReply
+type Events = ProtocolEvent<CloudLoadBalancerProtocol>
 
-const { update, updateWithEffects, effect, when, delay } = createActionHelpers<CloudLoadBalancerContext, Events>()
+const { update, updateWithEffects, effect, when, delay } = createActionHelpers<
+  CloudLoadBalancerContext,
+  Events,
+  CloudLoadBalancerProtocol
+>()
 
 function registerTargets({ nodes }: LoadBalancerSpec, previous: readonly LoadBalancerTarget[]): LoadBalancerTarget[] {
   const byName = new Map(previous.map((target) => [target.name, target]))
@@ -51,7 +53,7 @@ export const cloudLoadBalancerMachine = setup({
       const probes = targets.map(({ name, ip, probe }) => {
         const payload: PacketPayload = path === undefined ? { kind: 'connect' } : { kind: 'http', host: ip, path }
         const header = { protocol: 'TCP', sourceIp: spec.privateIP, destinationIp: ip, port } as const
-        return send(`netfilter/${name}`, createPacket(self, probe, header, payload))
+        return send(nodeNetworkActor.at(name), createPacket(self, probe, header, payload))
       })
       return [{ targets, probeCount: probeCount + targets.length }, probes]
     }),

@@ -1,9 +1,11 @@
 /** Messages that change the simulated cloud from outside: new instances and faults. */
-import type { CloudInstance } from '#protocol/cloud'
-import type { Address } from '#runtime/contract'
 
-export const getInstanceAddress = (name: string): Address => `cloud-instance/cloud/${name}`
-export const getLoadBalancerAddress = (serviceKey: string): Address => `cloud-load-balancer/cloud/${serviceKey}`
+import type { ApiServerAddress } from '#protocol/api'
+import { CLOUD_API_ADDRESS, type CloudInstance, type CloudProvider, type CloudServiceProtocol } from '#protocol/cloud'
+import type { KubectlFinished } from '#protocol/kubectl'
+import type { Packet, PacketReply } from '#protocol/packet'
+import { defineActor } from '#runtime/contract'
+import type { LoadBalancerSpec } from './targets.ts'
 
 export interface InstanceCommand {
   readonly type: 'instance.stop' | 'instance.start' | 'instance.delete' | 'instance.interrupt'
@@ -35,3 +37,57 @@ export function formatCloudCommand(event: { readonly type: string }): string | u
       return undefined
   }
 }
+
+export interface CloudInstanceInput {
+  readonly instance: CloudInstance
+  readonly isZoneDown: boolean
+  readonly spot: CloudProvider['spot']
+  /** The API server that an interrupted node is drained through. */
+  readonly apiserver: ApiServerAddress
+}
+
+export interface ZoneStatusChanged {
+  readonly type: 'zone.changed'
+  readonly isZoneDown: boolean
+}
+
+export interface CloudApiInput extends Pick<CloudInstanceInput, 'spot' | 'apiserver'> {
+  readonly provider: string
+  readonly throttlingError: string
+  readonly initialInstances: readonly CloudInstance[]
+}
+
+export interface LoadBalancerConfigured {
+  readonly type: 'loadBalancer.configured'
+  readonly spec: LoadBalancerSpec
+}
+
+export interface CloudApiProtocol extends Pick<CloudServiceProtocol, 'calls'> {
+  readonly machine: 'cloud-api'
+  readonly input: CloudApiInput
+  readonly events: CloudServiceProtocol['events'] | CloudCommand
+}
+const cloudApiActor = defineActor<CloudApiProtocol>('cloud-api')
+
+export interface CloudInstanceProtocol {
+  readonly machine: 'cloud-instance'
+  readonly input: CloudInstanceInput
+  /** The result of a drain is ignored: the instance is reclaimed either way. */
+  readonly events: InstanceCommand | ZoneStatusChanged | KubectlFinished
+}
+const cloudInstanceActor = defineActor<CloudInstanceProtocol, [host: string, name: string]>('cloud-instance')
+
+export interface CloudLoadBalancerProtocol {
+  readonly machine: 'cloud-load-balancer'
+  readonly input: LoadBalancerSpec
+  readonly events: LoadBalancerConfigured | Packet | PacketReply
+}
+const cloudLoadBalancerActor = defineActor<CloudLoadBalancerProtocol, [host: string, serviceKey: string]>(
+  'cloud-load-balancer',
+)
+
+/** The cloud API, typed with the commands that only tests and faults send. */
+export const CLOUD_CONTROL_ADDRESS = cloudApiActor.beside(CLOUD_API_ADDRESS)
+export const getInstanceAddress = (name: string) => cloudInstanceActor.beside(CLOUD_API_ADDRESS, name)
+export const getLoadBalancerAddress = (serviceKey: string) =>
+  cloudLoadBalancerActor.beside(CLOUD_API_ADDRESS, serviceKey)

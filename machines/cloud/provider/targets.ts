@@ -1,6 +1,7 @@
 /** The health of a load balancer's targets, and the choice of a target for a connection. */
 import { isIpInCidr } from '#base/net/ranges'
 import type { LoadBalancerConfiguration, LoadBalancerHealthCheck } from '#protocol/cloud'
+import { nodeNetworkActor } from '#protocol/cni'
 import type { core } from '#protocol/objects'
 import { addPacketHop, forwardPacket, OUTSIDE_CLIENT_HOST, type Packet, replyToPacket } from '#protocol/packet'
 import { deriveRandom, type Effects, getAddressHost } from '#runtime/contract'
@@ -69,7 +70,7 @@ export function balancePacket(
   }
   return forwardPacket(
     forwarded,
-    `netfilter/${target.name}`,
+    nodeNetworkActor.at(target.name),
     'load-balancer',
     `${target.name} is unreachable, but the load balancer still sends traffic to it`,
   )

@@ -57,8 +57,8 @@ export const createObjectMachine = (reconciler: Reconciler) =>
       'store caches': update('sync.requested', (_, { view }, { at }) => ({ caches: view, startedAt: at })),
       'run reconcile': update((context) => ({ progress: runReconcile(reconciler, context.key, context) })),
       'record events': effect(({ progress, recorder }) => progress.events.map((event) => send(recorder, event))),
-      'send request': effect(({ apiserver, user, progress }) =>
-        call(apiserver, { type: 'api.request', user, ...progress.request }),
+      'send request': effect(({ apiserver, user, progress: { request } }) =>
+        request === undefined || 'system' in request ? [] : call(apiserver, { type: 'api.request', user, ...request }),
       ),
       'send call': effect(({ user, progress }) => {
         const request = findExternalCall(progress)

@@ -2,9 +2,9 @@
 import { listCloudRoutes } from '#cloud/provider/calls'
 import type { CloudApiContext } from '#cloud/provider/cloud-api'
 import type { CloudLoadBalancerContext } from '#cloud/provider/load-balancer'
-import { getLoadBalancerAddress } from '#cloud/provider/messages'
+import { CLOUD_CONTROL_ADDRESS, getLoadBalancerAddress } from '#cloud/provider/messages'
 import type { LoadBalancerTarget } from '#cloud/provider/targets'
-import { CLOUD_API_ADDRESS, type CloudInstance, type CloudRoute } from '#protocol/cloud'
+import type { CloudInstance, CloudRoute } from '#protocol/cloud'
 import type { ActorSystem } from '#runtime/actor-system'
 
 export interface CloudLoadBalancerView {
@@ -23,7 +23,7 @@ export interface CloudView {
 }
 
 export function readCloud(system: ActorSystem): CloudView {
-  const resources = (system.snapshot(CLOUD_API_ADDRESS)?.context as CloudApiContext | undefined)?.resources
+  const resources = (system.snapshot(CLOUD_CONTROL_ADDRESS)?.context as CloudApiContext | undefined)?.resources
   if (resources === undefined) return { instances: [], loadBalancers: [], routes: [] }
   const loadBalancers = resources.loadBalancers.entries().map(([service, { configuration }]) => {
     const context = system.snapshot(getLoadBalancerAddress(service))?.context as CloudLoadBalancerContext | undefined

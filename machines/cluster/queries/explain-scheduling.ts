@@ -15,6 +15,7 @@ import {
   SCHEDULER_WATCHED_RESOURCES,
   type SchedulerContext,
 } from '#control-plane/kube-scheduler/scheduling-cycle'
+import { schedulerActor } from '#control-plane/kube-scheduler/states/events'
 import type { ApiObject, Pod } from '#protocol/objects'
 import type { ActorSystem } from '#runtime/actor-system'
 import type { Address } from '#runtime/contract'
@@ -66,7 +67,7 @@ export function parsePodReference(subject: string): { readonly namespace: string
 /** Returns the leading scheduler's state or, without a leader, the state that a new scheduler would build. */
 function getSchedulerState(cluster: ClusterView): SchedulingDecisionInput {
   for (const host of listControlPlaneHosts(cluster.options)) {
-    const context = getSchedulerContext(cluster.system, `scheduler/${host}`)
+    const context = getSchedulerContext(cluster.system, schedulerActor.at(host))
     if (
       context !== undefined &&
       SCHEDULER_WATCHED_RESOURCES.every((resource) => context.syncedResources.includes(resource))

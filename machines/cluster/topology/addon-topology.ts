@@ -1,5 +1,5 @@
 /** Adds logging, system pods and static pods to the planned hosts of a cluster. */
-import type { AddonInstallerInput } from '#addons/kubeadm/addon-installer'
+import { type AddonInstallerInput, addonInstallerActor } from '#addons/kubeadm/addon-installer'
 import {
   buildAddonObjects,
   buildControlPlanePod,
@@ -7,17 +7,21 @@ import {
   SYSTEM_COMPONENTS,
   SYSTEM_IMAGES,
 } from '#addons/kubeadm/manifests'
-import type { LogStoreInput } from '#addons/logging/log-store'
-import type { LogAgentInput } from '#addons/logging/tail'
-import type { RouterInput } from '#addons/router/router'
+import { type LogAgentInput, logAgentActor } from '#addons/logging/tail'
 import { getOwnProperty } from '#base/collections/own-property'
 import { buildCreateRequest, toObjectRequestTarget } from '#client/requests'
-import type { ContainerdInput } from '#node/container-runtime/containerd/context'
+import { kubeApiserverActor } from '#control-plane/kube-apiserver/setup'
+import type { NetfilterConfig } from '#node/kube-proxy/config'
+import type { KubeProxyInput } from '#node/kube-proxy/kube-proxy'
+import { netfilterActor } from '#node/kube-proxy/netfilter'
+import { type ContainerdInput, getRuntimeAddress } from '#protocol/container-runtimes'
+import { type CorednsInput, corednsActor } from '#protocol/dns'
 import type { HostInput, HostUnitInput } from '#protocol/host'
 import type { KubeletInput } from '#protocol/kubelet'
-import { LOG_STORE_ADDRESS } from '#protocol/logging'
+import { LOG_STORE_ADDRESS, type LogStoreInput } from '#protocol/logging'
 import type { Pod } from '#protocol/objects'
-import { getAddressHost } from '#runtime/contract'
+import type { RouterInput } from '#protocol/packet'
+import { getAddressHost, type SpawnAddress } from '#runtime/contract'
 import { type ClusterOptions, InvalidOptionsError } from '../options/options.ts'
 import { listDumpedStaticPods, parseStaticPod, toStaticPod } from './static-pods.ts'
 
@@ -27,16 +31,20 @@ interface Host {
 }
 type Units = readonly HostUnitInput[]
 interface Processes {
-  coredns(host: string): unknown
-  kubeProxy(host: string): unknown
+  coredns(host: string): CorednsInput
+  kubeProxy(host: string): KubeProxyInput & Pick<NetfilterConfig, 'clusterCIDR' | 'serviceCIDR'>
 }
 
 const LOG_STORE: LogStoreInput = { maxRecords: 100_000 }
 const KUBEADM_USER = { name: 'kubernetes-super-admin', groups: ['system:masters', 'system:authenticated'] }
 const CONTROL_PLANE_CAPACITY = { cpu: '4', memory: '8Gi', pods: '110', 'ephemeral-storage': '100Gi' }
 
-const createUnit = (machine: string, host: string, input: unknown): HostUnitInput => ({
-  address: `${machine}/${host}`,
+const createUnit = <Machine extends string, Input>(
+  address: SpawnAddress<Machine, Input>,
+  machine: NoInfer<Machine>,
+  input: NoInfer<Input>,
+): HostUnitInput => ({
+  address,
   machine,
   input,
   restart: { firstMs: 1_000, baseMs: 1_000, maxMs: 1_000, resetMs: 0 },
@@ -67,19 +75,22 @@ export function withAddons(hosts: readonly Host[], options: ClusterOptions, proc
   })
   if (!options.logging) return planned
   const name = getAddressHost(LOG_STORE_ADDRESS)
-  return [...planned, { name, input: { bootMs: options.bootMs, units: [createUnit('log-store', name, LOG_STORE)] } }]
+  return [
+    ...planned,
+    { name, input: { bootMs: options.bootMs, units: [createUnit(LOG_STORE_ADDRESS, 'log-store', LOG_STORE)] } },
+  ]
 }
 
 const withoutStandaloneDns = (units: Units): Units =>
   changeInput<RouterInput>(
     units.filter((unit) => getRole(unit) !== 'coredns'),
     'router',
-    ({ staticRoutes }) => ({ staticRoutes: staticRoutes.filter(({ via }) => !via.startsWith('coredns/')) }),
+    ({ staticRoutes }) => ({ staticRoutes: staticRoutes.filter(({ via }) => !corednsActor.matches(via)) }),
   )
 
 function withNodeAddons(base: Units, node: string, options: ClusterOptions, processes: Processes): Units {
-  const agent: LogAgentInput = { node, runtime: `${options.runtime}/${node}` }
-  const units = options.logging ? [...base, createUnit('log-agent', node, agent)] : base
+  const agent: LogAgentInput = { node, runtime: getRuntimeAddress(node, options.runtime) }
+  const units = options.logging ? [...base, createUnit(logAgentActor.at(node), 'log-agent', agent)] : base
   return addStaticPods(options.systemPods ? withSystemPods(units, node, options, processes) : units, [
     ...listDumpedStaticPods(options.objects).filter(({ spec }) => spec.nodeName === node),
     ...(getOwnProperty(options.staticPods, node) ?? []).map((manifest) => parseStaticPod(manifest, node)),
@@ -87,12 +98,12 @@ function withNodeAddons(base: Units, node: string, options: ClusterOptions, proc
 }
 
 function withSystemPods(base: Units, node: string, { runtime }: ClusterOptions, processes: Processes): Units {
-  const proxy = processes.kubeProxy(node) as { readonly settings?: object }
+  const proxy = processes.kubeProxy(node)
   const units = [
     // The kernel's network stack must exist before the first container, which starts before kube-proxy.
-    createUnit('netfilter', node, { ...proxy, ...proxy.settings }),
+    createUnit(netfilterActor.at(node), 'netfilter', { ...proxy, ...proxy.settings }),
     ...changeInput<ContainerdInput>(base, runtime, ({ images }) => ({ images: [...SYSTEM_IMAGES, ...images] })),
-    createUnit('coredns', node, processes.coredns(node)),
+    createUnit(corednsActor.at(node), 'coredns', processes.coredns(node)),
   ].map((unit) => (SYSTEM_COMPONENTS.some(({ role }) => role === getRole(unit)) ? { ...unit, runsInPod: true } : unit))
   return hasRole(units, 'kube-apiserver') ? toControlPlaneNode(units, node) : units
 }
@@ -111,6 +122,6 @@ function toControlPlaneNode(base: Units, node: string): Units {
   const requests = components
     .flatMap(buildAddonObjects)
     .map(([resource, object]) => buildCreateRequest(KUBEADM_USER, toObjectRequestTarget(resource, object), object))
-  const installer: AddonInstallerInput = { apiserver: `kube-apiserver/${node}`, requests }
-  return [...units, createUnit('addon-installer', node, installer)]
+  const installer: AddonInstallerInput = { apiserver: kubeApiserverActor.at(node), requests }
+  return [...units, createUnit(addonInstallerActor.at(node), 'addon-installer', installer)]
 }

@@ -3,10 +3,11 @@
 import type { ControllerRegistration } from '#client/controller/registration'
 import { toControllerUser } from '#client/controller/service-account'
 import type { LeaderElectedProcessInput } from '#client/leader-election/leader-elected-process'
-import type { CloudApiInput } from '#cloud/provider/cloud-api'
+import type { CloudApiInput } from '#cloud/provider/messages'
+import { kubeApiserverActor } from '#control-plane/kube-apiserver/setup'
 import { buildControllerManagerInput } from '#control-plane/kube-controller-manager/process'
+import type { ApiServerAddress } from '#protocol/api'
 import type { CloudProvider } from '#protocol/cloud'
-import type { Address } from '#runtime/contract'
 import type { ClusterOptions } from '../options/options.ts'
 import { getCloudInstance } from './node-placement.ts'
 
@@ -19,7 +20,7 @@ export const buildCloudControllerManagerInput = (
 ): LeaderElectedProcessInput =>
   buildControllerManagerInput(
     host,
-    `kube-apiserver/${host}`,
+    kubeApiserverActor.at(host),
     controllers.map(({ descriptor }) => descriptor),
     { rate: controllerRate, process: PROCESS },
   )
@@ -27,7 +28,7 @@ export const buildCloudControllerManagerInput = (
 export const buildCloudApiInput = (
   { name, spot, throttlingError = 'rate limit exceeded' }: CloudProvider,
   hosts: readonly string[],
-  apiserver: Address,
+  apiserver: ApiServerAddress,
   options: ClusterOptions,
 ): CloudApiInput => ({
   provider: name,

@@ -1,10 +1,10 @@
 /** Adds and removes workers during a run. The membership is kept in the actor system, so it forks and replays. */
 
 import { isNotFound } from '#client/errors'
-import type { CloudCommand } from '#cloud/provider/messages'
-import { CLOUD_API_ADDRESS } from '#protocol/cloud'
-import type { HostInput } from '#protocol/host'
+import { CLOUD_CONTROL_ADDRESS, type CloudCommand } from '#cloud/provider/messages'
+import { type HostInput, hostActor } from '#protocol/host'
 import type { ActorSystem } from '#runtime/actor-system'
+import { describeActor } from '#runtime/contract'
 import type { Kubectl } from '../kubectl.ts'
 import { listZones } from '../options/cloud-options.ts'
 import { MAX_NODE_POOL_SIZE, type NodePool } from '../options/node-options.ts'
@@ -74,7 +74,7 @@ const requireZone = ({ options }: ClusterHosts, zone: string): string =>
 
 /** Does nothing in a cluster without a cloud. */
 export function sendCloudCommand({ system, options }: ClusterHosts, command: CloudCommand): void {
-  if (options.cloud !== undefined) system.send(CLOUD_API_ADDRESS, command)
+  if (options.cloud !== undefined) system.send(CLOUD_CONTROL_ADDRESS, command)
 }
 
 function chooseZone(cluster: ClusterHosts, pool: NodePool): string | undefined {
@@ -103,7 +103,7 @@ export function addWorker(cluster: ClusterHosts, request: AddNodeOptions): strin
   const grown = { ...options, nodes, nodePools: [{ ...pool, size: 1, ...(zone && { zones: [zone] }) }] }
   const plan = planClusterHosts(grown, createProcessInputFactories(grown)).find((host) => host.name === name)
   const input: JoinedHostInput = { ...(plan as HostBootPlan).input, placement: { pool, zone } }
-  system.operate({ op: 'addHost', host: name, boot: { address: `host/${name}`, machine: 'host', input } })
+  system.operate({ op: 'addHost', host: name, boot: describeActor(hostActor.at(name), 'host', input) })
   if (options.cloud === undefined) system.operate({ op: 'powerOn', host: name })
   else
     sendCloudCommand(cluster, {

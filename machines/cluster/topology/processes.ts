@@ -1,13 +1,12 @@
 /** Builds the input that each process's machine starts with. */
 
 import { createIngressControllerImage } from '#addons/ingress/manifests'
-import type { KwokctlScaleInput } from '#addons/kwok/scale'
-import type { DefaultStorageClassInput } from '#addons/local-path-provisioner/default-class'
 import { createMetricsApiResources } from '#addons/metrics-server/kinds'
 import type { CustomResourceOptions } from '#api/schema/custom-resource'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import { getOwnProperty } from '#base/collections/own-property'
 import { spawnCrdControllers } from '#control-plane/apiextensions/index'
+import { kubeApiserverActor } from '#control-plane/kube-apiserver/setup'
 import { buildControllerManagerInput } from '#control-plane/kube-controller-manager/process'
 import {
   createSchedulerActorSpecs,
@@ -15,10 +14,9 @@ import {
   SCHEDULER_USER,
 } from '#control-plane/kube-scheduler/process'
 import type { UserInfo } from '#protocol/api'
+import { getRuntimeAddress } from '#protocol/container-runtimes'
 import type { KubeletInput } from '#protocol/kubelet'
-import type { KwokInput } from '#protocol/kwok'
-import type { MetricsServerInput } from '#protocol/metrics'
-import type { Address } from '#runtime/contract'
+import type { EtcdPeerAddress } from '#protocol/raft'
 import type { ClusterOptions } from '../options/options.ts'
 import { resolveSchedulerConfiguration } from '../options/scheduler-options.ts'
 import { getHostIp } from './addresses.ts'
@@ -34,13 +32,13 @@ import {
 } from './topology.ts'
 
 export const createProcessInputFactories = (options: ClusterOptions): ProcessInputFactories => ({
-  etcd: (host: string, members: readonly Address[]) => ({
+  etcd: (host, members) => ({
     name: host,
     members,
   }),
-  apiserver: (host: string, members: readonly Address[]) => createApiserverInput(host, members, options),
-  scheduler: (host: string) => {
-    const apiserver = `kube-apiserver/${host}`
+  apiserver: (host, members) => createApiserverInput(host, members, options),
+  scheduler: (host) => {
+    const apiserver = kubeApiserverActor.at(host)
     const { always, leading } = createSchedulerActorSpecs(
       host,
       apiserver,
@@ -56,40 +54,39 @@ export const createProcessInputFactories = (options: ClusterOptions): ProcessInp
       leading,
     }
   },
-  controllerManager: (host: string) => {
+  controllerManager: (host) => {
     const members = listClusterControllers(options).map(({ descriptor }) => descriptor)
     const flags = {
       ...getCsiControllerFlags(options),
       'pod-garbage-collector': { terminatedThreshold: options.terminatedPodThreshold },
     }
-    return buildControllerManagerInput(host, `kube-apiserver/${host}`, members, { rate: options.controllerRate, flags })
+    return buildControllerManagerInput(host, kubeApiserverActor.at(host), members, {
+      rate: options.controllerRate,
+      flags,
+    })
   },
-  loadBalancer: (backends: readonly Address[]) => ({ backends }),
-  kubelet: (host: string) => withNodePlacement(createKubeletInput(host, options), options),
-  containerd: (host: string) => ({
+  loadBalancer: (backends) => ({ backends }),
+  kubelet: (host) => withNodePlacement(createKubeletInput(host, options), options),
+  containerd: (host) => ({
     node: host,
     nodeIP: getHostIp(host, options.objects),
     images: options.ingress
       ? [createIngressControllerImage(getControlPlaneEndpoint(options)), ...options.images]
       : options.images,
   }),
-  cni: (host: string) => ({
-    ...(options.cni === 'calico' ? { clusterCIDR: '10.244.0.0/16' } : {}),
-    node: host,
-    apiserver: getControlPlaneEndpoint(options),
-    runtime: `${options.runtime}/${host}`,
-  }),
-  coredns: (host: string) => ({ host, apiserver: getControlPlaneEndpoint(options), domain: 'cluster.local' }),
-  metricsServer: (host: string): MetricsServerInput => ({
-    apiserver: `kube-apiserver/${host}`,
+  flanneld: (host) => createCniInput(host, options),
+  calicoNode: (host) => ({ clusterCIDR: '10.244.0.0/16', ...createCniInput(host, options) }),
+  coredns: (host) => ({ host, apiserver: getControlPlaneEndpoint(options), domain: 'cluster.local' }),
+  metricsServer: (host) => ({
+    apiserver: kubeApiserverActor.at(host),
     images: options.images,
   }),
-  defaultClass: (host: string): DefaultStorageClassInput => ({
-    apiserver: `kube-apiserver/${host}`,
+  defaultClass: (host) => ({
+    apiserver: kubeApiserverActor.at(host),
     user: ADMIN_USER,
     objects: getCloudStorageObjects(options),
   }),
-  kubeProxy: (host: string) => ({
+  kubeProxy: (host) => ({
     node: host,
     nodeIP: getHostIp(host, options.objects),
     apiserver: getControlPlaneEndpoint(options),
@@ -99,7 +96,7 @@ export const createProcessInputFactories = (options: ClusterOptions): ProcessInp
     serviceCIDR: '10.96.0.0/16',
   }),
   // These values are the flags of kwok's upstream Deployment. All fake nodes share the kwok host's IP address.
-  kwok: (host: string): KwokInput => ({
+  kwok: (host) => ({
     host,
     apiserver: getControlPlaneEndpoint(options),
     nodeIP: getHostIp(host),
@@ -107,7 +104,7 @@ export const createProcessInputFactories = (options: ClusterOptions): ProcessInp
     nodePort: 10_247,
     cidr: '10.0.0.1/24',
   }),
-  kwokctlScale: (): KwokctlScaleInput => ({
+  kwokctlScale: () => ({
     apiserver: getControlPlaneEndpoint(options),
     user: ADMIN_USER,
     name: FAKE_NODE_PREFIX,
@@ -116,7 +113,7 @@ export const createProcessInputFactories = (options: ClusterOptions): ProcessInp
   }),
 })
 
-const createApiserverInput = (host: string, members: readonly Address[], options: ClusterOptions) => ({
+const createApiserverInput = (host: string, members: readonly EtcdPeerAddress[], options: ClusterOptions) => ({
   etcd: members,
   customResources: options.metricsServer
     ? withMetricsResources(listStoredCustomResources(options))
@@ -127,7 +124,13 @@ const createApiserverInput = (host: string, members: readonly Address[], options
     serviceCidr: options.serviceCidr,
     waitsForNewCrds: !options.apiOnly,
   },
-  extensions: spawnCrdControllers(`kube-apiserver/${host}`),
+  extensions: spawnCrdControllers(kubeApiserverActor.at(host)),
+})
+
+const createCniInput = (node: string, options: ClusterOptions) => ({
+  node,
+  apiserver: getControlPlaneEndpoint(options),
+  runtime: getRuntimeAddress(node, options.runtime),
 })
 
 /** Memoized so that all API servers get the same list and share the values cached for it. */
@@ -145,7 +148,7 @@ function createKubeletInput(host: string, options: ClusterOptions): KubeletInput
   return {
     node: host,
     apiserver: getControlPlaneEndpoint(options),
-    runtime: `${options.runtime}/${host}`,
+    runtime: getRuntimeAddress(host, options.runtime),
     hostIP: getHostIp(host, options.objects),
     capacity: capacity ?? allocatable ?? options.capacity,
     ...(allocatable === undefined ? {} : { allocatable }),

@@ -1,5 +1,6 @@
 /** Puts objects straight into etcd before anything else runs, as `etcdutl snapshot restore` would have. */
 import type { EventObject } from 'xstate'
+import { etcdMemberActor } from '#control-plane/etcd/context'
 import { notifyStorageWriteListeners } from '#control-plane/kube-apiserver/storage/write-listeners'
 import type { PutRequest, TxnRequest } from '#protocol/etcd'
 import type { ActorSystem } from '#runtime/actor-system'
@@ -7,7 +8,7 @@ import type { EtcdRestoreEntry } from './dump.ts'
 
 /** The address of the external client that writes the objects. */
 const ETCDCTL_ADDRESS = 'etcdctl/cp-1'
-const ETCD_ADDRESS = 'etcd/cp-1'
+const ETCD_ADDRESS = etcdMemberActor.at('cp-1')
 /** Stays below etcd's default `--max-txn-ops` of 128. */
 const MAX_PUTS_PER_TXN = 100
 const [RETRY_INTERVAL_MS, REQUEST_TIMEOUT_MS, RESTORE_TIMEOUT_MS] = [50, 10_000, 60_000]

@@ -10,6 +10,7 @@ import { readManifests } from '#manifests/manifests'
 import { formatManifestProblem } from '#manifests/problems'
 import { toApiObject } from '#manifests/typed-objects'
 import type { KubeletContext } from '#node/kubelet/kubelet'
+import { kubeletActor } from '#protocol/kubelet'
 import { type ApiObject, objectKey, type Pod } from '#protocol/objects'
 import { getMirroredUid, POD_SOURCE_ANNOTATION, type StaticPodManifestChanged } from '#protocol/static-pods'
 import type { ActorSystem } from '#runtime/actor-system'
@@ -106,11 +107,11 @@ export class StaticPodManifests {
   }
 
   private notify(node: string, event: StaticPodManifestChanged): void {
-    this.system.send(`kubelet/${node}`, event)
+    this.system.send(kubeletActor.at(node), event)
   }
 
   private getKubelet(node: string): KubeletContext {
-    const snapshot = this.system.snapshot(`kubelet/${node}`)
+    const snapshot = this.system.snapshot(kubeletActor.at(node))
     if (snapshot === undefined)
       throw new UsageError(`staticPods: no kubelet is running on "${node}"; check the name, or start the kubelet first`)
     return snapshot.context as KubeletContext

@@ -3,15 +3,41 @@
  * and a scheduler and controller manager that use the local API server. Other clients use the control plane endpoint.
  */
 
+import { type FlanneldInput, flanneldActor } from '#addons/flannel/flanneld'
 import { buildIngressInstallRequests } from '#addons/ingress/manifests'
-import type { RouterInput } from '#addons/router/router'
+import type { AddonInstallerProtocol } from '#addons/kubeadm/addon-installer'
+import { type KwokctlScaleInput, kwokctlScaleActor } from '#addons/kwok/scale'
+import { type DefaultStorageClassInput, defaultStorageClassActor } from '#addons/local-path-provisioner/default-class'
+import {
+  cloudControllerManagerActor,
+  kubeControllerManagerActor,
+  kubeSchedulerActor,
+  type LeaderElectedProcessInput,
+} from '#client/leader-election/leader-elected-process'
 import { listSupportedCloudControllers } from '#cloud/cloud-controller-manager/index'
-import { CLOUD_API_ADDRESS, CLOUD_HOST } from '#protocol/cloud'
+import { CLOUD_CONTROL_ADDRESS } from '#cloud/provider/messages'
+import { type LoadBalancerInput, loadBalancerActor } from '#control-plane/apiserver-load-balancer/load-balancer'
+import { type EtcdMemberInput, type EtcdMemberProtocol, etcdMemberActor } from '#control-plane/etcd/context'
+import {
+  type ApiserverInput,
+  type KubeApiserverProtocol,
+  kubeApiserverActor,
+} from '#control-plane/kube-apiserver/setup'
+import type { NetfilterConfig } from '#node/kube-proxy/config'
+import { type KubeProxyInput, kubeProxyActor } from '#node/kube-proxy/kube-proxy'
+import type { ApiServerAddress } from '#protocol/api'
+import { CLOUD_DISKS_ADDRESS, CLOUD_HOST } from '#protocol/cloud'
+import { type CalicoNodeInput, calicoNodeActor } from '#protocol/cni'
+import { type ContainerdInput, getRuntimeAddress } from '#protocol/container-runtimes'
+import { type CorednsInput, corednsActor } from '#protocol/dns'
 import { EXTERNAL_SYSTEMS_HOST, toExternalSystemAddress } from '#protocol/external-system'
 import type { HostInput, HostUnitInput, UnitRestartPolicy } from '#protocol/host'
-import { CLUSTER_DNS_IP, ROUTER_ADDRESS } from '#protocol/packet'
-import { STORAGE_ADDRESS } from '#protocol/storage'
-import { type Address, getAddressHost } from '#runtime/contract'
+import { type KubeletInput, kubeletActor } from '#protocol/kubelet'
+import { type KwokInput, kwokActor } from '#protocol/kwok'
+import { type MetricsServerInput, metricsServerActor } from '#protocol/metrics'
+import { CLUSTER_DNS_IP, ROUTER_ADDRESS, type RouterInput } from '#protocol/packet'
+import type { EtcdPeerAddress } from '#protocol/raft'
+import { type ActorAddress, type Address, defineActor, getAddressHost, type SpawnAddress } from '#runtime/contract'
 import { getCloudProvider } from '../options/cloud-options.ts'
 import type { ClusterOptions } from '../options/options.ts'
 import { withAddons } from './addon-topology.ts'
@@ -27,8 +53,8 @@ export interface HostBootPlan {
 
 /** The name prefix of nodes simulated by kwok. */
 export const FAKE_NODE_PREFIX = 'kwok-node'
-export const METRICS_SERVER_ADDRESS: Address = 'metrics-server/cp-1'
-export const LOAD_BALANCER_ADDRESS: Address = 'load-balancer/lb'
+export const METRICS_SERVER_ADDRESS = metricsServerActor.at('cp-1')
+export const LOAD_BALANCER_ADDRESS = loadBalancerActor.at('lb')
 
 /** A static pod is restarted almost immediately the first time, then with the kubelet's crash-loop backoff. */
 export const STATIC_POD_RESTART_POLICY: UnitRestartPolicy = {
@@ -62,26 +88,29 @@ export function listWorkerHosts({
 export const listFakeNodeNames = ({ fakeNodes }: ClusterOptions): string[] =>
   Array.from({ length: fakeNodes }, (_, i) => `${FAKE_NODE_PREFIX}-${i}`)
 /** Returns the etcd member addresses. Members of an external etcd are on placeholder hosts: `etcd-1` and so on. */
-export const listEtcdMembers = ({ etcd }: ClusterOptions): Address[] =>
-  typeof etcd === 'number' ? generateNames('etcd/cp', etcd) : generateNames('etcd/etcd', etcd.length)
+export const listEtcdMembers = ({ etcd }: ClusterOptions): ActorAddress<EtcdMemberProtocol>[] =>
+  (typeof etcd === 'number' ? generateNames('cp', etcd) : generateNames('etcd', etcd.length)).map((host) =>
+    etcdMemberActor.at(host),
+  )
 export const usesExternalEtcd = ({ etcd }: ClusterOptions): boolean => typeof etcd !== 'number'
 
 /** Builds the machine input of each kind of process. Implemented in `processes.ts`. */
 export interface ProcessInputFactories {
-  etcd(host: string, members: readonly Address[]): unknown
-  apiserver(host: string, members: readonly Address[]): unknown
-  scheduler(host: string): unknown
-  controllerManager(host: string): unknown
-  loadBalancer(backends: readonly Address[]): unknown
-  kubelet(host: string): unknown
-  containerd(host: string): unknown
-  cni(host: string): unknown
-  kubeProxy(host: string): unknown
-  coredns(host: string): unknown
-  metricsServer(host: string): unknown
-  defaultClass(host: string): unknown
-  kwok(host: string): unknown
-  kwokctlScale(): unknown
+  etcd(host: string, members: readonly EtcdPeerAddress[]): EtcdMemberInput
+  apiserver(host: string, members: readonly EtcdPeerAddress[]): ApiserverInput
+  scheduler(host: string): LeaderElectedProcessInput
+  controllerManager(host: string): LeaderElectedProcessInput
+  loadBalancer(backends: readonly Address[]): LoadBalancerInput
+  kubelet(host: string): KubeletInput
+  containerd(host: string): ContainerdInput
+  flanneld(host: string): FlanneldInput
+  calicoNode(host: string): CalicoNodeInput
+  kubeProxy(host: string): KubeProxyInput & Pick<NetfilterConfig, 'clusterCIDR' | 'serviceCIDR'>
+  coredns(host: string): CorednsInput
+  metricsServer(host: string): MetricsServerInput
+  defaultClass(host: string): DefaultStorageClassInput
+  kwok(host: string): KwokInput
+  kwokctlScale(): KwokctlScaleInput
 }
 
 /** Returns all hosts of a cluster in boot order. */
@@ -103,7 +132,7 @@ export function planClusterHosts(options: ClusterOptions, processes: ProcessInpu
     ...(options.fakeNodes === 0 ? [] : [plan('kwok', createKwokUnits('kwok', processes))]),
     plan('network', [
       ...createNetworkUnits(processes),
-      createHostServiceUnit(STORAGE_ADDRESS, 'storage-system', {}, STATIC_POD_RESTART_POLICY),
+      createHostServiceUnit(CLOUD_DISKS_ADDRESS, 'storage-system', {}, STATIC_POD_RESTART_POLICY),
     ]),
     ...planCloudHost(options),
     ...planExternalHost(options),
@@ -118,11 +147,11 @@ const keepApiUnits = ({ name, input }: HostBootPlan): HostBootPlan => ({
   input: { ...input, units: input.units.filter(({ machine }) => API_MACHINES.has(machine)) },
 })
 
-export const listApiServers = (options: ClusterOptions): Address[] =>
-  listControlPlaneHosts(options).map((host) => `kube-apiserver/${host}`)
+export const listApiServers = (options: ClusterOptions): ActorAddress<KubeApiserverProtocol>[] =>
+  listControlPlaneHosts(options).map((host) => kubeApiserverActor.at(host))
 
 /** Returns the address at which nodes and users reach the API: the only API server, or else the load balancer. */
-export function getControlPlaneEndpoint(options: ClusterOptions): Address {
+export function getControlPlaneEndpoint(options: ClusterOptions): ApiServerAddress {
   const [only, ...others] = listApiServers(options)
   return only === undefined || others.length > 0 ? LOAD_BALANCER_ADDRESS : only
 }
@@ -133,26 +162,26 @@ function createControlPlaneUnits(
   processes: ProcessInputFactories,
 ): HostUnitInput[] {
   const members = listEtcdMembers(options)
-  const local = members.filter((member) => member === `etcd/${host}`)
-  const others = members.filter((member) => member !== `etcd/${host}`)
+  const local = members.filter((member) => member === etcdMemberActor.at(host))
+  const others = members.filter((member) => member !== etcdMemberActor.at(host))
   return [
     ...(options.systemPods ? createWorkerUnits(host, options, processes) : []),
     ...local.map((member) =>
       createHostServiceUnit(member, 'etcd', processes.etcd(host, members), STATIC_POD_RESTART_POLICY),
     ),
     createHostServiceUnit(
-      `kube-apiserver/${host}`,
+      kubeApiserverActor.at(host),
       'kube-apiserver',
       processes.apiserver(host, [...local, ...others]),
       STATIC_POD_RESTART_POLICY,
     ),
     createHostServiceUnit(
-      `kube-scheduler/${host}`,
+      kubeSchedulerActor.at(host),
       'leading-process',
       processes.scheduler(host),
       STATIC_POD_RESTART_POLICY,
     ),
-    ...(options.metricsServer && METRICS_SERVER_ADDRESS === `metrics-server/${host}`
+    ...(options.metricsServer && METRICS_SERVER_ADDRESS === metricsServerActor.at(host)
       ? [
           createHostServiceUnit(
             METRICS_SERVER_ADDRESS,
@@ -165,7 +194,7 @@ function createControlPlaneUnits(
     ...(host === 'cp-1' && needsDefaultStorageClass(options)
       ? [
           createHostServiceUnit(
-            `default-storage-class/${host}`,
+            defaultStorageClassActor.at(host),
             'default-storage-class',
             processes.defaultClass(host),
             STATIC_POD_RESTART_POLICY,
@@ -174,7 +203,7 @@ function createControlPlaneUnits(
       : []),
     ...createCloudControllerManagerUnits(host, options),
     createHostServiceUnit(
-      `kube-controller-manager/${host}`,
+      kubeControllerManagerActor.at(host),
       'leading-process',
       processes.controllerManager(host),
       STATIC_POD_RESTART_POLICY,
@@ -187,32 +216,32 @@ const needsDefaultStorageClass = (options: ClusterOptions): boolean =>
   (options.localVolumes || getCloudStorageObjects(options) !== undefined) &&
   getNodesFromClusterDump(options.objects).size === 0
 
-const CNI_DAEMONS = { flannel: 'flanneld', calico: 'calico-node' }
-
 const createWorkerUnits = (
   host: string,
   options: ClusterOptions,
   processes: ProcessInputFactories,
 ): HostUnitInput[] => [
   createHostServiceUnit(
-    `${options.runtime}/${host}`,
+    getRuntimeAddress(host, options.runtime),
     'containerd',
     processes.containerd(host),
     CONTAINERD_RESTART_POLICY,
   ),
-  createHostServiceUnit(`kubelet/${host}`, 'kubelet', processes.kubelet(host), KUBELET_RESTART_POLICY),
-  createHostServiceUnit(
-    `${CNI_DAEMONS[options.cni]}/${host}`,
-    CNI_DAEMONS[options.cni],
-    processes.cni(host),
-    STATIC_POD_RESTART_POLICY,
-  ),
-  createHostServiceUnit(`kube-proxy/${host}`, 'kube-proxy', processes.kubeProxy(host), STATIC_POD_RESTART_POLICY),
+  createHostServiceUnit(kubeletActor.at(host), 'kubelet', processes.kubelet(host), KUBELET_RESTART_POLICY),
+  options.cni === 'calico'
+    ? createHostServiceUnit(
+        calicoNodeActor.at(host),
+        'calico-node',
+        processes.calicoNode(host),
+        STATIC_POD_RESTART_POLICY,
+      )
+    : createHostServiceUnit(flanneldActor.at(host), 'flanneld', processes.flanneld(host), STATIC_POD_RESTART_POLICY),
+  createHostServiceUnit(kubeProxyActor.at(host), 'kube-proxy', processes.kubeProxy(host), STATIC_POD_RESTART_POLICY),
 ]
 
 /** CoreDNS runs beside the router so that, like a replicated Deployment, it survives the loss of any one node. */
 function createNetworkUnits(processes: ProcessInputFactories): HostUnitInput[] {
-  const coredns = 'coredns/network'
+  const coredns = corednsActor.at('network')
   const router: RouterInput = {
     internalCIDRs: ['10.244.0.0/16', '10.96.0.0/16'],
     staticRoutes: [{ cidr: `${CLUSTER_DNS_IP}/32`, via: coredns }],
@@ -228,7 +257,7 @@ export function planCloudHost(options: ClusterOptions): HostBootPlan[] {
   if (provider === undefined) return []
   const instances = [...listControlPlaneHosts(options), ...listWorkerHosts(options)]
   const input = buildCloudApiInput(provider, instances, getControlPlaneEndpoint(options), options)
-  const units = [createHostServiceUnit(CLOUD_API_ADDRESS, 'cloud-api', input, STATIC_POD_RESTART_POLICY)]
+  const units = [createHostServiceUnit(CLOUD_CONTROL_ADDRESS, 'cloud-api', input, STATIC_POD_RESTART_POLICY)]
   return [{ name: CLOUD_HOST, input: { bootMs: options.bootMs, units } }]
 }
 
@@ -244,30 +273,37 @@ function createCloudControllerManagerUnits(host: string, options: ClusterOptions
   if (provider === undefined) return []
   const input = buildCloudControllerManagerInput(host, listSupportedCloudControllers(provider), options)
   return [
-    createHostServiceUnit(`cloud-controller-manager/${host}`, 'leading-process', input, STATIC_POD_RESTART_POLICY),
+    createHostServiceUnit(cloudControllerManagerActor.at(host), 'leading-process', input, STATIC_POD_RESTART_POLICY),
   ]
 }
+
+const ingressInstallerActor = defineActor<AddonInstallerProtocol>('ingress-installer')
 
 function createIngressInstallerUnit(options: ClusterOptions): HostUnitInput {
   const requests = buildIngressInstallRequests(options.cloud === undefined ? 'NodePort' : 'LoadBalancer')
   const input = { apiserver: getControlPlaneEndpoint(options), requests }
-  return createHostServiceUnit('ingress-installer/workstation', 'addon-installer', input, STATIC_POD_RESTART_POLICY)
+  return createHostServiceUnit(
+    ingressInstallerActor.at('workstation'),
+    'addon-installer',
+    input,
+    STATIC_POD_RESTART_POLICY,
+  )
 }
 
 /** The kwok host runs kwokctl, which creates the fake nodes, and kwok, which simulates them. */
 const createKwokUnits = (host: string, processes: ProcessInputFactories): HostUnitInput[] => [
-  createHostServiceUnit(`kwok/${host}`, 'kwok', processes.kwok(host), STATIC_POD_RESTART_POLICY),
-  createHostServiceUnit(`kwokctl/${host}`, 'kwokctl-scale', processes.kwokctlScale(), STATIC_POD_RESTART_POLICY),
+  createHostServiceUnit(kwokActor.at(host), 'kwok', processes.kwok(host), STATIC_POD_RESTART_POLICY),
+  createHostServiceUnit(
+    kwokctlScaleActor.at(host),
+    'kwokctl-scale',
+    processes.kwokctlScale(),
+    STATIC_POD_RESTART_POLICY,
+  ),
 ]
 
-export const createHostServiceUnit = (
-  address: Address,
-  machine: string,
-  input: unknown,
+export const createHostServiceUnit = <Machine extends string, Input>(
+  address: SpawnAddress<Machine, Input>,
+  machine: NoInfer<Machine>,
+  input: NoInfer<Input>,
   restart: UnitRestartPolicy,
-): HostUnitInput => ({
-  address,
-  machine,
-  input,
-  restart,
-})
+): HostUnitInput => ({ address, machine, input, restart })

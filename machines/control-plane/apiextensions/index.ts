@@ -10,8 +10,14 @@ import {
   defineQueueController,
   defineStandaloneController,
 } from '#client/controller/registration'
-import type { UserInfo } from '#protocol/api'
-import type { ControllerInput, ReflectorInput } from '#protocol/cache'
+import type { ApiServerAddress, UserInfo } from '#protocol/api'
+import {
+  type ControllerInput,
+  getControllerAddress,
+  getReflectorPrefix,
+  getSharedReflectorAddress,
+  type ReflectorInput,
+} from '#protocol/cache'
 import { type Address, getAddressHost, type SpawnEffect, spawn } from '#runtime/contract'
 import { crdFinalizerMachine, needsCrdCleanup } from './crd-finalizer.ts'
 import { crdEstablishingController, crdEstablishingMachine } from './establishing.ts'
@@ -44,11 +50,13 @@ const CONTROLLER_NAMES = crdControllers.map(({ descriptor }) => `${descriptor.na
 const LOOPBACK_USER: UserInfo = { name: 'system:apiserver', groups: ['system:masters'] }
 
 /** Returns the effects that spawn one API server's CRD controllers and their shared reflector. */
-export function spawnCrdControllers(server: Address): readonly SpawnEffect[] {
+export function spawnCrdControllers(server: ApiServerAddress): readonly SpawnEffect[] {
   const host = getAddressHost(server)
-  const reflectors = `reflector/${host}/kube-apiserver`
-  const input: ControllerInput = { apiserver: server, user: LOOPBACK_USER, recorder: server, reflectors }
-  const subscribers = CONTROLLER_NAMES.map((name) => ({ to: `${name}/${host}` }))
+  const reflectors = getReflectorPrefix(host, 'kube-apiserver')
+  // These controllers record no Events, so their recorder is a placeholder.
+  const recorder: Address = server
+  const input: ControllerInput = { apiserver: server, user: LOOPBACK_USER, recorder, reflectors }
+  const subscribers = CONTROLLER_NAMES.map((name) => ({ to: getControllerAddress(name, host) }))
   const reflectorInput: ReflectorInput = {
     apiserver: server,
     user: LOOPBACK_USER,
@@ -57,7 +65,7 @@ export function spawnCrdControllers(server: Address): readonly SpawnEffect[] {
     subscribers,
   }
   return [
-    ...CONTROLLER_NAMES.map((name) => spawn(`${name}/${host}`, name, input)),
-    spawn(`${reflectors}/${CRD_RESOURCE}`, 'reflector', reflectorInput),
+    ...CONTROLLER_NAMES.map((name) => spawn(getControllerAddress(name, host), name, input)),
+    spawn(getSharedReflectorAddress(reflectors, CRD_RESOURCE), 'reflector', reflectorInput),
   ]
 }

@@ -4,7 +4,14 @@
  * event.
  */
 import { setup } from 'xstate'
-import type { ApiHealthResponse, ApiRequest, ApiResponse, WatchEvents, WatchFailed } from '#protocol/api'
+import type {
+  ApiHealthResponse,
+  ApiRequest,
+  ApiResponse,
+  ApiServerProtocol,
+  WatchEvents,
+  WatchFailed,
+} from '#protocol/api'
 import {
   type Address,
   type CallEffect,
@@ -12,12 +19,14 @@ import {
   call,
   closeChannel,
   createActionHelpers,
+  defineActor,
   type Effect,
   endStream,
   getAddressHost,
   initialContext,
   type OpenStreamEffect,
   openStream,
+  type ProtocolEvent,
   pushToStream,
   reset,
   respond,
@@ -38,6 +47,14 @@ import {
 export interface LoadBalancerInput {
   readonly backends: readonly Address[]
 }
+
+export interface LoadBalancerProtocol extends ApiServerProtocol {
+  readonly machine: 'load-balancer'
+  readonly input: LoadBalancerInput
+  readonly events: AssignClients
+}
+export const loadBalancerActor = defineActor<LoadBalancerProtocol>('load-balancer')
+
 /** A request or watch in flight. If its connection is refused, it is redispatched to another server once. */
 interface ProxiedRequest {
   readonly client: Address
@@ -60,8 +77,7 @@ export interface AssignClients {
   readonly backend: Address
 }
 type Events =
-  | AssignClients
-  | ApiRequest
+  | ProtocolEvent<LoadBalancerProtocol>
   | ApiResponse
   | ApiHealthResponse
   | WatchEvents
@@ -69,7 +85,7 @@ type Events =
   | CallLostEvent
   | StreamEndedEvent
   | StreamClosedEvent
-const { update, effect, updateWithEffects, when } = createActionHelpers<Context, Events>()
+const { update, effect, updateWithEffects, when } = createActionHelpers<Context, Events, LoadBalancerProtocol>()
 
 /** HAProxy's `timeout connect` as recommended by kubeadm. */
 const CONNECT_TIMEOUT_MS = 5_000

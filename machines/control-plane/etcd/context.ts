@@ -2,9 +2,16 @@
 
 import type { EtcdErrorResponse, RangeRequest, TxnRequest } from '#protocol/etcd'
 import type { EtcdHealthRequest, MemberAddRequest, MemberListRequest, MemberRemoveRequest } from '#protocol/etcd-admin'
-import type { HardState, MemberId, RaftEntry, RaftMessage, RaftProposal, RaftSnapshot } from '#protocol/raft'
-import type { Address, EventDeliveryMetadata } from '#runtime/contract'
-import { deriveRandom } from '#runtime/contract'
+import type {
+  EtcdPeerProtocol,
+  HardState,
+  MemberId,
+  RaftEntry,
+  RaftMessage,
+  RaftProposal,
+  RaftSnapshot,
+} from '#protocol/raft'
+import { type Address, defineActor, deriveRandom, type EventDeliveryMetadata } from '#runtime/contract'
 import { SortedMap } from '#runtime/sorted-map'
 import {
   applyInitialEtcdMember,
@@ -53,6 +60,12 @@ export interface EtcdMemberInput {
    */
   readonly initialElectionTickAdvance?: boolean
 }
+
+export interface EtcdMemberProtocol extends EtcdPeerProtocol {
+  readonly machine: 'etcd'
+  readonly input: EtcdMemberInput
+}
+export const etcdMemberActor = defineActor<EtcdMemberProtocol>('etcd')
 
 export interface OutboundRaftMessage {
   readonly to: MemberId

@@ -13,7 +13,15 @@ import { formatRfc3339 } from '#base/time/time'
 import { createReconcilerMachine } from '#client/controller/reconciler'
 import { defineQueueController } from '#client/controller/registration'
 import { buildUpdateRequest, toObjectRequestTarget } from '#client/requests'
-import type { ControllerInput, InformerCaches, ReflectorInput } from '#protocol/cache'
+import type { ApiServerAddress } from '#protocol/api'
+import {
+  type ControllerInput,
+  getControllerAddress,
+  getReflectorPrefix,
+  getSharedReflectorAddress,
+  type InformerCaches,
+  type ReflectorInput,
+} from '#protocol/cache'
 import type { ApiObject, Endpoints, Service } from '#protocol/objects'
 import { type Address, getAddressHost, type SpawnEffect, spawn } from '#runtime/contract'
 import type { SortedMap } from '#runtime/sorted-map'
@@ -88,14 +96,19 @@ export const apiServiceRegistration = defineQueueController(
 )
 
 /** Returns the effects that spawn one API server's controller and its reflectors. */
-export function spawnApiServiceController(apiserver: Address): readonly SpawnEffect[] {
+export function spawnApiServiceController(apiserver: ApiServerAddress): readonly SpawnEffect[] {
   const host = getAddressHost(apiserver)
-  const [to, reflectors] = [`api-service-controller/${host}`, `reflector/${host}/kube-apiserver`]
+  const [to, reflectors] = [
+    getControllerAddress('api-service-controller', host),
+    getReflectorPrefix(host, 'kube-apiserver'),
+  ]
+  // The controller records no Events, so its recorder is a placeholder.
+  const recorder: Address = apiserver
   const client = { apiserver, user: { name: 'system:apiserver', groups: ['system:masters'] } }
   return [
-    spawn(to, 'api-service-controller', { ...client, recorder: apiserver, reflectors } satisfies ControllerInput),
+    spawn(to, 'api-service-controller', { ...client, recorder, reflectors } satisfies ControllerInput),
     ...RESOURCES.map((resource) =>
-      spawn(`${reflectors}/${resource}`, 'reflector', {
+      spawn(getSharedReflectorAddress(reflectors, resource), 'reflector', {
         ...client,
         resource,
         indexes: [],

@@ -3,28 +3,36 @@
  * such as rbac/bootstrap-roles, priority-and-fairness-config-producer and bootstrap-controller.
  */
 import { setup } from 'xstate'
-import type { EtcdErrorResponse, EtcdResponse, TxnRequest } from '#protocol/etcd'
+import type { EtcdAddress, EtcdErrorResponse, EtcdResponse, TxnRequest } from '#protocol/etcd'
 import {
   type Address,
   type CallLostEvent,
   call,
   closeChannel,
   createActionHelpers,
+  defineActor,
   getAddressHost,
   initialContext,
 } from '#runtime/contract'
 import { computeBootstrapWrites } from './bootstrap/writes.ts'
-import type { CacheRevisionReached, CacheRevisionRequest } from './messages.ts'
+import type { CacheRevisionReached, CacheRevisionRequest, LocalApiServerAddress } from './messages.ts'
 import { isTxnSuccessful } from './storage/etcd-requests.ts'
 
 export interface ApiserverBootstrapInput {
-  readonly server: Address
+  readonly server: LocalApiServerAddress
   /** All etcd members, starting with the one on this host. */
-  readonly etcd: readonly Address[]
+  readonly etcd: readonly EtcdAddress[]
   /** This server's endpoint address in the `kubernetes` Service. */
   readonly ip: string
   readonly serviceCidr?: string
 }
+
+export interface ApiserverBootstrapProtocol {
+  readonly machine: 'apiserver-bootstrap'
+  readonly input: ApiserverBootstrapInput
+}
+export const apiserverBootstrapActor = defineActor<ApiserverBootstrapProtocol>('apiserver-bootstrap')
+
 interface Context extends ApiserverBootstrapInput {
   readonly member: number
   /** The revision that the watch cache must reach to include other servers' writes. */

@@ -1,4 +1,7 @@
 /** Messages between an API server and its request handlers. */
+
+import type { ApiHealthRequest, ApiHealthResponse, ApiServerProtocol } from '#protocol/api'
+import type { ActorAddress, Exchange } from '#runtime/contract'
 import type { WatchCache } from './watch-cache/watch-cache.ts'
 
 /** A call that completes when the watch cache reaches `revision`. */
@@ -20,3 +23,13 @@ export interface WatchCacheWaitCanceled {
   readonly type: 'cache.cancelWait'
   readonly revision: number
 }
+
+/** An API server, as the actors in its process see it. */
+export interface LocalApiServerProtocol extends Pick<ApiServerProtocol, 'streams'> {
+  readonly events: WatchCacheWaitCanceled | EventTtlLeaseGranted
+  readonly calls:
+    | ApiServerProtocol['calls']
+    | Exchange<ApiHealthRequest, ApiHealthResponse>
+    | Exchange<CacheRevisionRequest, CacheRevisionReached>
+}
+export type LocalApiServerAddress = ActorAddress<LocalApiServerProtocol>

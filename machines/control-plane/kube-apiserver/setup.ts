@@ -1,8 +1,7 @@
 /** Context, guards, actions and delays of the kube-apiserver machine. */
 
 import { setup } from 'xstate'
-import type { ApiHealthRequest, ApiRequest } from '#protocol/api'
-import type { EtcdErrorResponse, EtcdResponse, EtcdWatchResponse, RangeReply } from '#protocol/etcd'
+import type { EtcdAddress, EtcdErrorResponse, EtcdResponse, EtcdWatchResponse, RangeReply } from '#protocol/etcd'
 import {
   type Address,
   type CallLostEvent,
@@ -10,9 +9,11 @@ import {
   cancelTimer,
   closeChannel,
   createActionHelpers,
+  defineActor,
   endStream,
   getAddressHost,
   openStream,
+  type ProtocolEvent,
   respond,
   type SpawnEffect,
   type StreamClosedEvent,
@@ -23,7 +24,7 @@ import {
 import { SortedMap } from '#runtime/sorted-map'
 import { hasRemoteApiServices, spawnApiServiceController } from './api-service-availability.ts'
 import { recordSimulationGapsInWatchCache, recordSimulationGapsInWatchEvents } from './assumptions.ts'
-import type { ApiserverBootstrapInput } from './bootstrap.ts'
+import { type ApiserverBootstrapInput, apiserverBootstrapActor } from './bootstrap.ts'
 import type { ApiserverFlags } from './flags.ts'
 import {
   canServeFromCache,
@@ -47,7 +48,7 @@ import {
   spawnWebhookHandler,
   spawnWriteHandler,
 } from './handlers/request-delegation.ts'
-import type { CacheRevisionRequest, EventTtlLeaseGranted, WatchCacheWaitCanceled } from './messages.ts'
+import type { LocalApiServerProtocol } from './messages.ts'
 import {
   type CustomResourceList,
   findServedResource,
@@ -55,7 +56,7 @@ import {
   getServedResources,
 } from './served-resources.ts'
 import { newServiceUnavailable, newStorageInitializingError } from './statuses.ts'
-import type { EtcdCompactorInput } from './storage/compactor.ts'
+import { type EtcdCompactorInput, etcdCompactorActor } from './storage/compactor.ts'
 import { ALL_ETCD_KEYS, ETCD_HEALTH_REQUEST } from './storage/etcd-requests.ts'
 import { openWatch } from './watch-cache/open-watch.ts'
 import {
@@ -78,7 +79,7 @@ import { needsWebhookHandler } from './webhooks/routing.ts'
 export interface ApiserverInput {
   readonly flags?: ApiserverFlags
   /** All etcd members, starting with the one on this host. */
-  readonly etcd: readonly Address[]
+  readonly etcd: readonly EtcdAddress[]
   /** Custom resources to serve from startup. */
   readonly customResources: CustomResourceList
   /** This server's endpoint address in the `kubernetes` Service. */
@@ -86,6 +87,13 @@ export interface ApiserverInput {
   /** The apiextensions-apiserver controllers, spawned when the first CRD appears. */
   readonly extensions: readonly SpawnEffect[]
 }
+
+export interface KubeApiserverProtocol extends LocalApiServerProtocol {
+  readonly machine: 'kube-apiserver'
+  readonly input: ApiserverInput
+}
+export const kubeApiserverActor = defineActor<KubeApiserverProtocol>('kube-apiserver')
+
 export interface ApiserverContext extends Required<ApiserverInput>, ApiRequestDispatchState {
   /** The custom resources passed at startup. `customResources` also includes those defined by CRDs. */
   readonly initialCustomResources: CustomResourceList
@@ -105,11 +113,7 @@ export interface WatchExpiredEvent {
   readonly stream: number
 }
 type Events =
-  | ApiRequest
-  | ApiHealthRequest
-  | CacheRevisionRequest
-  | WatchCacheWaitCanceled
-  | EventTtlLeaseGranted
+  | ProtocolEvent<KubeApiserverProtocol>
   | WatchBookmarksDueEvent
   | WatchExpiredEvent
   | EtcdResponse
@@ -118,7 +122,11 @@ type Events =
   | CallLostEvent
   | StreamEndedEvent
   | StreamClosedEvent
-const { update, effect, updateWithEffects, when } = createActionHelpers<ApiserverContext, Events>()
+const { update, effect, updateWithEffects, when } = createActionHelpers<
+  ApiserverContext,
+  Events,
+  KubeApiserverProtocol
+>()
 
 const UNCHANGED = [{}, []] as const
 const getEtcdMember = ({ etcd, member: index }: ApiserverContext): Address => etcd[index] as Address
@@ -199,13 +207,13 @@ export const kubeApiserverSetup = setup({
         : [{ apiServiceControllerStarted: true }, spawnApiServiceController(self)],
     ),
     'start bootstrap and compactor': effect(({ ip, etcd, flags }, _, { self }) => [
-      spawn(`apiserver-bootstrap/${getAddressHost(self)}`, 'apiserver-bootstrap', {
+      spawn(apiserverBootstrapActor.at(getAddressHost(self)), 'apiserver-bootstrap', {
         server: self,
         etcd,
         ip,
         serviceCidr: flags.serviceCidr,
       } satisfies ApiserverBootstrapInput),
-      spawn(`etcd-compactor/${getAddressHost(self)}`, 'etcd-compactor', { etcd } satisfies EtcdCompactorInput),
+      spawn(etcdCompactorActor.at(getAddressHost(self)), 'etcd-compactor', { etcd } satisfies EtcdCompactorInput),
     ]),
     'update cache and notify watchers': updateWithEffects(
       'etcd.watchResponse',

@@ -3,21 +3,26 @@
  * event recorder and rate-limited client.
  */
 
+import { rateLimitedClientActor } from '#client/api-client'
 import type { ControllerDescriptor, InformerSubscription } from '#client/controller/definition'
 import { toControllerUser } from '#client/controller/service-account'
-import type { ChildActorSpec, LeaderElectedProcessInput } from '#client/leader-election/leader-elected-process'
+import type { LeaderElectedProcessInput } from '#client/leader-election/leader-elected-process'
 import type { RateLimit } from '#client/util/token-bucket'
-import type { UserInfo } from '#protocol/api'
-import type {
-  CacheIndexName,
-  CacheSubscriber,
-  EventRecorderInput,
-  InformerInput,
-  ReflectorInput,
+import type { ApiServerAddress, UserInfo } from '#protocol/api'
+import {
+  type CacheIndexName,
+  type CacheSubscriber,
+  type EventRecorderInput,
+  eventRecorderActor,
+  getControllerAddress,
+  getReflectorPrefix,
+  type InformerInput,
+  type ReflectorInput,
+  reflectorActor,
 } from '#protocol/cache'
 import type { ResourceName } from '#protocol/objects'
-import type { Address } from '#runtime/contract'
-import type { ControllerServiceAccountsInput } from './service-accounts.ts'
+import { type ActorSpec, type Address, describeActor } from '#runtime/contract'
+import { controllerAccountsActor } from './service-accounts.ts'
 
 const CONTROLLER_MANAGER_USER: UserInfo = {
   name: 'system:kube-controller-manager',
@@ -39,7 +44,7 @@ export interface ControllerManagerOptions {
 /** Builds the input of the `leading-process` machine that runs kube-controller-manager on `host`. */
 export function buildControllerManagerInput(
   host: string,
-  apiserver: Address,
+  apiserver: ApiServerAddress,
   controllers: readonly ControllerDescriptor[],
   options: ControllerManagerOptions = { rate: CONTROLLER_CLIENT_RATE_LIMIT },
 ): LeaderElectedProcessInput {
@@ -57,11 +62,8 @@ export function buildControllerManagerInput(
   }
 }
 
-const describeAccountsActor = (host: string, apiserver: Address): ChildActorSpec => ({
-  address: `controller-accounts/${host}`,
-  machine: 'controller-accounts',
-  input: { apiserver, user: CONTROLLER_MANAGER_USER } satisfies ControllerServiceAccountsInput,
-})
+const describeAccountsActor = (host: string, apiserver: ApiServerAddress): ActorSpec =>
+  describeActor(controllerAccountsActor.at(host), 'controller-accounts', { apiserver, user: CONTROLLER_MANAGER_USER })
 
 /**
  * Returns the actors that run while the process is the leader. Controllers come first, so that they exist before
@@ -69,10 +71,10 @@ const describeAccountsActor = (host: string, apiserver: Address): ChildActorSpec
  */
 export const describeControllerManagerActors = (
   host: string,
-  apiserver: Address,
+  apiserver: ApiServerAddress,
   controllers: readonly ControllerDescriptor[],
   options: ControllerManagerOptions = { rate: CONTROLLER_CLIENT_RATE_LIMIT },
-): readonly ChildActorSpec[] => [
+): readonly ActorSpec[] => [
   ...dedupeByAddress(
     controllers.flatMap((controller) => describeControllerActors(host, apiserver, controller, options)),
   ),
@@ -80,16 +82,16 @@ export const describeControllerManagerActors = (
 ]
 
 /** Controllers with the same component name share an event recorder. */
-const dedupeByAddress = (actors: readonly ChildActorSpec[]): readonly ChildActorSpec[] => [
+const dedupeByAddress = (actors: readonly ActorSpec[]): readonly ActorSpec[] => [
   ...new Map(actors.map((part) => [part.address, part])).values(),
 ]
 
 function describeControllerActors(
   host: string,
-  apiserver: Address,
+  apiserver: ApiServerAddress,
   controller: ControllerDescriptor,
   { rate, flags, process: manager = KUBE_CONTROLLER_MANAGER }: ControllerManagerOptions,
-): readonly ChildActorSpec[] {
+): readonly ActorSpec[] {
   const {
     name,
     component = `${name}-controller`,
@@ -97,36 +99,36 @@ function describeControllerActors(
     usesProcessCredentials,
   } = controller
   const user = usesProcessCredentials === true ? manager.user : toControllerUser(account)
-  const client = rate === 'unlimited' ? apiserver : `api-client/${host}/${name}-controller`
+  const client = rateLimitedClientActor.at(host, `${name}-controller`)
   const input: InformerInput = {
-    apiserver: client,
+    apiserver: rate === 'unlimited' ? apiserver : client,
     user,
     recorder: getRecorderAddress(host, component),
-    reflectors: `reflector/${host}/${manager.name}`,
+    reflectors: getReflectorPrefix(host, manager.name),
     informers: { apiserver, user: manager.user },
     ...flags?.[name],
   }
   return [
     describeRecorder(host, apiserver, component, user),
-    ...(rate === 'unlimited' ? [] : [{ address: client, machine: 'api-client', input: { ...rate, apiserver } }]),
-    { address: `${name}-controller/${host}`, machine: `${name}-controller`, input },
+    ...(rate === 'unlimited' ? [] : [describeActor(client, 'api-client', { ...rate, apiserver })]),
+    describeActor(getControllerAddress(`${name}-controller`, host), `${name}-controller`, input),
   ]
 }
 
-const getRecorderAddress = (host: string, component: string): Address => `event-recorder/${host}/${component}`
+const getRecorderAddress = (host: string, component: string) => eventRecorderActor.at(host, component)
 
-function describeRecorder(host: string, apiserver: Address, component: string, user: UserInfo): ChildActorSpec {
+function describeRecorder(host: string, apiserver: ApiServerAddress, component: string, user: UserInfo): ActorSpec {
   const input: EventRecorderInput = { apiserver, user, component }
-  return { address: getRecorderAddress(host, component), machine: 'event-recorder', input }
+  return describeActor(getRecorderAddress(host, component), 'event-recorder', input)
 }
 
 /** Returns one reflector per resource, with the indexes of all its subscribers. */
 function describeReflectors(
   host: string,
-  apiserver: Address,
+  apiserver: ApiServerAddress,
   controllers: readonly ControllerDescriptor[],
   { process: manager = KUBE_CONTROLLER_MANAGER }: ControllerManagerOptions,
-): readonly ChildActorSpec[] {
+): readonly ActorSpec[] {
   const subscriptionsByResource = new Map<
     ResourceName,
     { readonly to: Address; readonly need: InformerSubscription }[]
@@ -134,7 +136,10 @@ function describeReflectors(
   for (const { name, caches } of controllers)
     for (const need of caches) {
       const others = subscriptionsByResource.get(need.resource) ?? []
-      subscriptionsByResource.set(need.resource, [...others, { to: `${name}-controller/${host}`, need }])
+      subscriptionsByResource.set(need.resource, [
+        ...others,
+        { to: getControllerAddress(`${name}-controller`, host), need },
+      ])
     }
   return [...subscriptionsByResource].map(([resource, subscriptions]) => {
     const indexes = [...new Set<CacheIndexName>(subscriptions.flatMap(({ need }) => need.indexes ?? []))].sort()
@@ -142,6 +147,6 @@ function describeReflectors(
       ({ to, need: { only } }): CacheSubscriber => (only === undefined ? { to } : { to, only }),
     )
     const input: ReflectorInput = { apiserver, user: manager.user, resource, indexes, subscribers }
-    return { address: `reflector/${host}/${manager.name}/${resource}`, machine: 'reflector', input }
+    return describeActor(reflectorActor.at(host, manager.name, resource), 'reflector', input)
   })
 }

@@ -5,13 +5,13 @@
  */
 import { setup } from 'xstate'
 import { buildCreateRequest, getErrorReason, isSuccessResponse } from '#client/requests'
-import type { ApiResponse, UserInfo } from '#protocol/api'
+import type { ApiResponse, ApiServerAddress, UserInfo } from '#protocol/api'
 import {
-  type Address,
   type CallLostEvent,
   call,
   closeChannel,
   createActionHelpers,
+  defineActor,
   initialContext,
 } from '#runtime/contract'
 
@@ -54,9 +54,16 @@ const SERVICE_ACCOUNT_NAMES = [
 const NAMESPACE = 'kube-system'
 
 export interface ControllerServiceAccountsInput {
-  readonly apiserver: Address
+  readonly apiserver: ApiServerAddress
   readonly user: UserInfo
 }
+
+export interface ControllerAccountsProtocol {
+  readonly machine: 'controller-accounts'
+  readonly input: ControllerServiceAccountsInput
+}
+export const controllerAccountsActor = defineActor<ControllerAccountsProtocol>('controller-accounts')
+
 interface Context extends ControllerServiceAccountsInput {
   readonly pending: readonly string[]
 }

@@ -1,17 +1,13 @@
 /** Lists the actors of a kube-scheduler process. The `leading-process` machine starts them. */
 
-import type { UserInfo } from '#protocol/api'
-import type { EventRecorderInput, ReflectorInput } from '#protocol/cache'
+import type { ApiServerAddress, UserInfo } from '#protocol/api'
+import { type EventRecorderInput, eventRecorderActor, type ReflectorInput, reflectorActor } from '#protocol/cache'
+import { permitPluginActor } from '#protocol/extender'
 import type { ResourceName } from '#protocol/objects'
-import { type Address, getAddressHost } from '#runtime/contract'
-import { getPermitPluginAddress } from './framework/permits.ts'
+import { type ActorSpec, type Address, describeActor, getAddressHost } from '#runtime/contract'
 import { SCHEDULER_WATCHED_RESOURCES, type SchedulerInput } from './scheduling-cycle.ts'
+import { schedulerActor } from './states/events.ts'
 
-interface ActorSpec {
-  readonly address: Address
-  readonly machine: string
-  readonly input: unknown
-}
 export interface SchedulerProcessActors {
   /** The actors that run for the lifetime of the process. */
   readonly always: readonly ActorSpec[]
@@ -21,12 +17,6 @@ export interface SchedulerProcessActors {
 /** The configurable scheduler settings. `parseSchedulerConfiguration` reads them from a KubeSchedulerConfiguration. */
 export type SchedulerSettings = Pick<SchedulerInput, 'profile' | 'profiles' | 'client' | 'backOff' | 'extenders'>
 
-/** The input of a custom Permit plugin machine. */
-export interface PermitPluginInput {
-  readonly apiserver: Address
-  readonly user: UserInfo
-}
-
 export const SCHEDULER_USER: UserInfo = {
   name: 'system:kube-scheduler',
   groups: ['system:authenticated'],
@@ -35,11 +25,11 @@ export const SCHEDULER_USER: UserInfo = {
 /** @param permitPlugins The machine ids of custom Permit plugins. */
 export function createSchedulerActorSpecs(
   host: string,
-  apiserver: Address,
+  apiserver: ApiServerAddress,
   settings: SchedulerSettings = {},
   permitPlugins: readonly string[] = [],
 ): SchedulerProcessActors {
-  const scheduler = `scheduler/${host}`
+  const scheduler = schedulerActor.at(host)
   const input: SchedulerInput = {
     apiserver,
     user: SCHEDULER_USER,
@@ -49,27 +39,25 @@ export function createSchedulerActorSpecs(
   return {
     always: [createRecorderSpec(host, apiserver)],
     leading: [
-      ...permitPlugins.map((machine) => ({
-        address: getPermitPluginAddress(host, machine),
-        machine,
-        input: { apiserver, user: SCHEDULER_USER } satisfies PermitPluginInput,
-      })),
-      { address: scheduler, machine: 'scheduler', input },
+      ...permitPlugins.map((machine) =>
+        describeActor(permitPluginActor.at(host, machine), machine, { apiserver, user: SCHEDULER_USER }),
+      ),
+      describeActor(scheduler, 'scheduler', input),
       ...SCHEDULER_WATCHED_RESOURCES.map((resource) => createReflectorSpec(resource, apiserver, scheduler)),
     ],
   }
 }
 
-function createRecorderSpec(host: string, apiserver: Address): ActorSpec {
+function createRecorderSpec(host: string, apiserver: ApiServerAddress): ActorSpec {
   const component = 'default-scheduler'
   const instance = `${component}-${host}`
   const input: EventRecorderInput = { apiserver, user: SCHEDULER_USER, component, instance }
-  return { address: getSchedulerRecorderAddress(host), machine: 'event-recorder', input }
+  return describeActor(getSchedulerRecorderAddress(host), 'event-recorder', input)
 }
 
-export const getSchedulerRecorderAddress = (host: string): Address => `event-recorder/${host}/kube-scheduler`
+export const getSchedulerRecorderAddress = (host: string) => eventRecorderActor.at(host, 'kube-scheduler')
 
-function createReflectorSpec(resource: ResourceName, apiserver: Address, scheduler: Address): ActorSpec {
+function createReflectorSpec(resource: ResourceName, apiserver: ApiServerAddress, scheduler: Address): ActorSpec {
   const input: ReflectorInput = {
     apiserver,
     user: SCHEDULER_USER,
@@ -79,5 +67,5 @@ function createReflectorSpec(resource: ResourceName, apiserver: Address, schedul
     // Terminal pods use no resources, so the scheduler treats them as deleted.
     ...(resource === 'pods' ? { fieldSelector: 'status.phase!=Succeeded,status.phase!=Failed' } : {}),
   }
-  return { address: `reflector/${getAddressHost(scheduler)}/kube-scheduler/${resource}`, machine: 'reflector', input }
+  return describeActor(reflectorActor.at(getAddressHost(scheduler), 'kube-scheduler', resource), 'reflector', input)
 }

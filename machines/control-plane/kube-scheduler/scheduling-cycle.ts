@@ -1,9 +1,10 @@
 /** The scheduler's context and the phases of a scheduling cycle, from starting an attempt to requeueing the pod. */
 
 import { getOwnProperty } from '#base/collections/own-property'
-import type { UserInfo } from '#protocol/api'
+import type { ApiServerAddress, UserInfo } from '#protocol/api'
+import type { EventRecorderAddress } from '#protocol/cache'
 import type { Pod, ResourceName } from '#protocol/objects'
-import { type Address, deriveRandom } from '#runtime/contract'
+import { deriveRandom } from '#runtime/contract'
 import { EMPTY_SCHEDULER_CACHE, type SchedulerCache, type SchedulerSnapshot } from './cache/cache.ts'
 import type { ExistingNodeInfo } from './cache/node-info.ts'
 import { type PodInfo, toPodInfo } from './cache/pod-info.ts'
@@ -45,9 +46,9 @@ export interface PendingPermit {
 }
 
 export interface SchedulerInput {
-  readonly apiserver: Address
+  readonly apiserver: ApiServerAddress
   readonly user: UserInfo
-  readonly recorder: Address
+  readonly recorder: EventRecorderAddress
   /** Overrides for the default profile. */
   readonly profile?: Partial<SchedulerProfile>
   /** All scheduling profiles. Defaults to the default profile only. */
@@ -96,9 +97,9 @@ export interface SchedulingAttempt {
 const NO_SCORES: SchedulingAttempt['extenderScores'] = {}
 
 export interface SchedulerContext {
-  readonly apiserver: Address
+  readonly apiserver: ApiServerAddress
   readonly user: UserInfo
-  readonly recorder: Address
+  readonly recorder: EventRecorderAddress
   readonly profiles: readonly SchedulerProfile[]
   readonly extenders: readonly SchedulerExtender[]
   readonly startedAt: number

@@ -1,4 +1,6 @@
 /** Faults that give a component an outdated or repeated view of the cluster. */
+
+import { kubeControllerManagerActor } from '#client/leader-election/leader-elected-process'
 import type { ClusterHosts } from '#cluster/topology/node-membership'
 import { LOAD_BALANCER_ADDRESS, listApiServers, listControlPlaneHosts } from '#cluster/topology/topology'
 import { UsageError } from '#cluster/usage-error'
@@ -200,7 +202,7 @@ export const CACHE_FAULTS = {
         return true
       },
       pickRandom: ({ cluster, pick }) => ({
-        process: `kube-controller-manager/${pick('host', listControlPlaneHosts(cluster.options))}`,
+        process: kubeControllerManagerActor.at(pick('host', listControlPlaneHosts(cluster.options))),
       }),
     },
   ),

@@ -7,6 +7,8 @@ import { durationSchema } from '#cluster/options/parse'
 import { type Duration, isDuration, toMilliseconds } from '#cluster/time'
 import type { ClusterHosts } from '#cluster/topology/node-membership'
 import { UsageError } from '#cluster/usage-error'
+import { hostActor } from '#protocol/host'
+import { kubeletActor } from '#protocol/kubelet'
 import {
   DEFAULT_SHUTDOWN_GRACE_PERIODS,
   type HostUsageChanged,
@@ -38,7 +40,7 @@ export const planPowerLoss = (host: string): FaultEffect => ({
   target: `power ${host}`,
   apply: operate({ op: 'powerOff', host }),
   revert: afterLastFault((cluster) => powerOn(cluster, host)),
-  keptBy: { address: `host/${host}`, restore: operate({ op: 'powerOff', host }) },
+  keptBy: { address: hostActor.at(host), restore: operate({ op: 'powerOff', host }) },
 })
 
 interface GracePeriods {
@@ -76,7 +78,7 @@ function definePressure(
     (host: string, bytes: number) =>
     ({ system }: ClusterHosts): void => {
       const event: HostUsageChanged = { type: 'usage.hostChanged', usage: { [field]: bytes } }
-      system.send(`host/${host}`, event)
+      system.send(hostActor.at(host), event)
     }
   return defineFault(
     { ...HOST, quantity: quantitySchema },
@@ -87,13 +89,13 @@ function definePressure(
       describe: ({ host, quantity }) => `consume ${quantity} of ${resource} on ${host}`,
       check({ host }, cluster) {
         const nodes = cluster.system.hosts.filter((name) =>
-          listUnitProcesses(cluster, name).includes(`kubelet/${name}`),
+          listUnitProcesses(cluster, name).includes(kubeletActor.at(name)),
         )
         requireName('node with a kubelet', host, nodes)
       },
       plan({ host, quantity }) {
         const apply = setUsage(host, parseQuantityValue(quantity))
-        const keptBy = { address: `host/${host}`, restore: apply }
+        const keptBy = { address: hostActor.at(host), restore: apply }
         return [{ target: `${resource} ${host}`, apply, revert: toPreviousValue(setUsage(host, 0)), keptBy }]
       },
       findRandomObstacle: findWorkerObstacle,
@@ -142,7 +144,7 @@ export const HOST_FAULTS = {
           if (context.system.isUp(host)) context.system.operate({ op: 'powerOff', host })
           powerOn(context, host)
         }
-        return [{ ...planPowerLoss(host), apply: ({ system }) => system.send(`host/${host}`, event), revert }]
+        return [{ ...planPowerLoss(host), apply: ({ system }) => system.send(hostActor.at(host), event), revert }]
       },
       findRandomObstacle: findWorkerObstacle,
       pickRandom: ({ pick, workers }) => ({ host: pick('worker', workers) }),

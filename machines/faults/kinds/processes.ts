@@ -1,6 +1,8 @@
 /** Faults of single processes. */
 import type { ClusterHosts } from '#cluster/topology/node-membership'
 import { UsageError } from '#cluster/usage-error'
+import { unitActor } from '#protocol/host'
+import { kubeletActor } from '#protocol/kubelet'
 import { type Address, getAddressHost } from '#runtime/contract'
 import {
   afterLastFault,
@@ -36,7 +38,7 @@ const checkProcess = ({ process }: ProcessFault, cluster: ClusterHosts): void =>
 const checkUnit = ({ process }: ProcessFault, cluster: ClusterHosts): void =>
   requireName('process', process, listAllUnitProcesses(cluster))
 
-const getUnitAddress = (process: Address): Address => `unit/${getAddressHost(process)}/${getRole(process)}`
+const getUnitAddress = (process: Address) => unitActor.at(getAddressHost(process), getRole(process))
 const sendToUnit =
   (process: Address, type: 'unit.stop' | 'unit.start') =>
   ({ system }: ClusterHosts): void =>
@@ -136,6 +138,6 @@ export const PROCESS_FAULTS = {
     check: checkProcess,
     plan: ({ process }) => [{ target: `data ${process}`, apply: operate({ op: 'loseDisk', process }) }],
     findRandomObstacle: findWorkerObstacle,
-    pickRandom: ({ pick, workers }) => ({ process: `kubelet/${pick('worker', workers)}` }),
+    pickRandom: ({ pick, workers }) => ({ process: kubeletActor.at(pick('worker', workers)) }),
   }),
 }

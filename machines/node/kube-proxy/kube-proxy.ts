@@ -6,7 +6,8 @@
  */
 
 import { setup } from 'xstate'
-import type { InformerCacheChanged, ReflectorInput } from '#protocol/cache'
+import type { ApiServerAddress } from '#protocol/api'
+import { type InformerCacheChanged, type ReflectorInput, reflectorActor } from '#protocol/cache'
 import type { EndpointSlice, Node } from '#protocol/objects'
 import { offerPacketToNextListener, type Packet, replyToPacket, type SocketBound } from '#protocol/packet'
 import {
@@ -15,9 +16,11 @@ import {
   type CallLostEvent,
   call,
   createActionHelpers,
+  defineActor,
   type Effect,
   type EventDeliveryMetadata,
   initialContext,
+  type ProtocolEvent,
   send,
   spawn,
   spawnProcess,
@@ -38,7 +41,7 @@ import {
   listHealthCheckPorts,
   PROXY_HEALTH_PORT,
 } from './health-check.ts'
-import type { NetfilterCheckResponse, ProxyRulesWrittenEvent } from './netfilter.ts'
+import { type NetfilterCheckResponse, netfilterActor, type ProxyRulesWrittenEvent } from './netfilter.ts'
 import { EMPTY_PROXY_RULES, type ProxyRules } from './rules.ts'
 import {
   createProxySyncTokenBucket,
@@ -51,13 +54,21 @@ import {
 export interface KubeProxyInput {
   readonly node: string
   readonly nodeIP: string
-  readonly apiserver: Address
+  readonly apiserver: ApiServerAddress
   readonly mode: KubeProxyMode
   /** `clusterCIDR` defaults to 10.244.0.0/16 and `serviceCIDR` to 10.96.0.0/12. */
   readonly clusterCIDR?: string
   readonly serviceCIDR?: string
   readonly settings?: KubeProxySettings & { readonly ipvsScheduler?: IpvsScheduler }
 }
+
+export interface KubeProxyProtocol {
+  readonly machine: 'kube-proxy'
+  readonly input: KubeProxyInput
+  readonly events: InformerCacheChanged | Packet
+}
+export const kubeProxyActor = defineActor<KubeProxyProtocol>('kube-proxy')
+
 interface KubeProxyContext extends KubeProxyInput {
   readonly tracker: ProxyChangeTracker
   readonly syncedResources: readonly string[]
@@ -72,18 +83,22 @@ interface KubeProxyContext extends KubeProxyInput {
   readonly nodeEligible: boolean
   readonly tokens: ProxySyncTokenBucket
 }
-type Events = InformerCacheChanged | NetfilterCheckResponse | CallLostEvent | Packet
-const { update, effect, updateWithEffects, when, delay } = createActionHelpers<KubeProxyContext, Events>()
+type Events = ProtocolEvent<KubeProxyProtocol> | NetfilterCheckResponse | CallLostEvent
+const { update, effect, updateWithEffects, when, delay } = createActionHelpers<
+  KubeProxyContext,
+  Events,
+  KubeProxyProtocol
+>()
 
 const WATCHED_RESOURCES = ['services', 'endpointslices.discovery.k8s.io'] as const
 /** Time that iptables-restore takes for a small table. */
 const RULE_WRITE_MS = 30
 
-const getNetfilterAddress = ({ node }: KubeProxyContext): Address => `netfilter/${node}`
+const getNetfilterAddress = ({ node }: KubeProxyContext) => netfilterActor.at(node)
 const getTopology = ({ node, zone }: KubeProxyContext): ProxyNodeTopology => ({ node, zone })
 
 const spawnReflector = ({ node, apiserver }: KubeProxyContext, self: Address, resource: string): Effect =>
-  spawn(`reflector/${node}/kube-proxy/${resource}`, 'reflector', {
+  spawn(reflectorActor.at(node, 'kube-proxy', resource), 'reflector', {
     apiserver,
     user: { name: 'system:kube-proxy', groups: ['system:authenticated'] },
     resource,

@@ -5,15 +5,19 @@
 
 import { setup } from 'xstate'
 import { getIndexedIp, parseCidr } from '#base/net/ipv4'
-import type { NetworkPolicyWritten } from '#protocol/cni'
+import { type NodeNetworkProtocol, nodeNetworkActor } from '#protocol/cni'
+import { ROUTER_ADDRESS, type RoutesWritten } from '#protocol/packet'
 import {
-  type ConnectionClosed,
-  type Packet,
-  ROUTER_ADDRESS,
-  type RoutesWritten,
-  type SocketBound,
-} from '#protocol/packet'
-import { createActionHelpers, initialContext, monitor, type PeerLostEvent, respond, send } from '#runtime/contract'
+  createActionHelpers,
+  defineActor,
+  type Exchange,
+  initialContext,
+  monitor,
+  type PeerLostEvent,
+  type ProtocolEvent,
+  respond,
+  send,
+} from '#runtime/contract'
 import { SortedMap } from '#runtime/sorted-map'
 import { EMPTY_BALANCER_STATE } from './balancer.ts'
 import type { NetfilterConfig } from './config.ts'
@@ -36,16 +40,8 @@ export interface NetfilterCheckRequest {
 export interface NetfilterCheckResponse {
   readonly type: 'tables.found'
 }
-type Events =
-  | ProxyRulesWrittenEvent
-  | NetfilterCheckRequest
-  | Packet
-  | ConnectionClosed
-  | NetworkPolicyWritten
-  | RoutesWritten
-  | SocketBound
-  | PeerLostEvent
-const { update, effect, updateWithEffects } = createActionHelpers<NodeNetwork, Events>()
+type Events = ProtocolEvent<NetfilterProtocol> | PeerLostEvent
+const { update, effect, updateWithEffects } = createActionHelpers<NodeNetwork, Events, NetfilterProtocol>()
 
 /** The pod bridge has the first address of the node's pod CIDR. */
 const listBridgeIps = ({ routes }: RoutesWritten, self: string): readonly string[] =>
@@ -117,3 +113,11 @@ export const netfilterMachine = setup({
     programmed: { on: { 'rules.written': { actions: 'replace proxy rules' } } },
   },
 })
+
+export interface NetfilterProtocol {
+  readonly machine: 'netfilter'
+  readonly input: NetfilterConfig
+  readonly events: NodeNetworkProtocol['events'] | ProxyRulesWrittenEvent
+  readonly calls: Exchange<NetfilterCheckRequest, NetfilterCheckResponse>
+}
+export const netfilterActor = defineActor<NetfilterProtocol>(nodeNetworkActor.role)

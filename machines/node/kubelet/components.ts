@@ -1,11 +1,21 @@
 /** Addresses and inputs of the actors that make up a kubelet process. */
 
 import type { UserInfo } from '#protocol/api'
-import type { EventRecorderInput, ReflectorInput } from '#protocol/cache'
-import type { KubeletDependencies, KubeletInput } from '#protocol/kubelet'
-import { getEvictionManagerAddress } from '#protocol/node-pressure'
-import type { Address } from '#runtime/contract'
+import { type EventRecorderInput, eventRecorderActor, type ReflectorInput, reflectorActor } from '#protocol/cache'
+import {
+  containerDeletorActor,
+  evictionManagerActor,
+  imagePullerActor,
+  type KubeletDependencies,
+  type KubeletInput,
+  kubeletActor,
+  plegActor,
+  statusManagerActor,
+} from '#protocol/kubelet'
+import { type SpawnEffect, spawn } from '#runtime/contract'
 import { getNodeCapacity } from './node/node-object.ts'
+import { nodeStatusActor } from './node-status.ts'
+import { runtimeHealthActor } from './runtime-health.ts'
 
 export const createNodeUser = (node: string): UserInfo => ({
   name: `system:node:${node}`,
@@ -17,44 +27,42 @@ export function createKubeletDependencies(input: KubeletInput, startedAt: number
   return {
     node,
     user: createNodeUser(node),
-    kubelet: `kubelet/${node}`,
+    kubelet: kubeletActor.at(node),
     apiserver,
     runtime,
-    statusManager: `status-manager/${node}`,
-    recorder: `event-recorder/${node}/kubelet`,
-    imagePuller: `image-puller/${node}`,
-    containerDeletor: `container-deletor/${node}`,
-    pleg: `pleg/${node}`,
+    statusManager: statusManagerActor.at(node),
+    recorder: eventRecorderActor.at(node, 'kubelet'),
+    imagePuller: imagePullerActor.at(node),
+    containerDeletor: containerDeletorActor.at(node),
+    pleg: plegActor.at(node),
     hostIP,
     capacity: getNodeCapacity(input),
     cgroups: input.cgroups ?? 2,
     startedAt,
   }
 }
-export const getNodeStatusAddress = (node: string): Address => `node-status/${node}`
 
-type ComponentSpec = readonly [address: Address, machine: string, input: unknown]
 /** Returns the actors to spawn when the kubelet process starts. */
-export function getInitialKubeletComponents(parts: KubeletDependencies): ComponentSpec[] {
+export function spawnKubeletComponents(parts: KubeletDependencies): SpawnEffect[] {
   const { node, user, apiserver, runtime, kubelet, startedAt } = parts
   const recorderInput: EventRecorderInput = { apiserver, user, component: 'kubelet', host: node }
   return [
-    [parts.recorder, 'event-recorder', recorderInput],
-    [parts.statusManager, 'status-manager', { apiserver, user }],
-    [parts.imagePuller, 'image-puller', { runtime, nodeStatus: getNodeStatusAddress(node) }],
-    [parts.containerDeletor, 'container-deletor', { runtime }],
-    [parts.pleg, 'pleg', { kubelet, runtime, since: startedAt }],
-    [getEvictionManagerAddress(node), 'eviction-manager', { parts }],
-    [`runtime-health/${node}`, 'runtime-health', { kubelet, runtime }],
-    createKubeletReflectorSpec(parts, 'nodes', `metadata.name=${node}`),
-    createKubeletReflectorSpec(parts, 'services'),
+    spawn(parts.recorder, 'event-recorder', recorderInput),
+    spawn(parts.statusManager, 'status-manager', { apiserver, user }),
+    spawn(parts.imagePuller, 'image-puller', { runtime, nodeStatus: nodeStatusActor.at(node) }),
+    spawn(parts.containerDeletor, 'container-deletor', { runtime }),
+    spawn(parts.pleg, 'pleg', { kubelet, runtime, since: startedAt }),
+    spawn(evictionManagerActor.at(node), 'eviction-manager', { parts }),
+    spawn(runtimeHealthActor.at(node), 'runtime-health', { kubelet, runtime }),
+    spawnKubeletReflector(parts, 'nodes', `metadata.name=${node}`),
+    spawnKubeletReflector(parts, 'services'),
   ]
 }
-export const createKubeletReflectorSpec = (
+export const spawnKubeletReflector = (
   { node, user, apiserver, kubelet }: KubeletDependencies,
   resource: string,
   fieldSelector?: string,
-): ComponentSpec => {
+): SpawnEffect => {
   const input: ReflectorInput = {
     apiserver,
     user,
@@ -63,5 +71,5 @@ export const createKubeletReflectorSpec = (
     indexes: [],
     subscribers: [{ to: kubelet }],
   }
-  return [`reflector/${node}/kubelet/${resource}`, 'reflector', input]
+  return spawn(reflectorActor.at(node, 'kubelet', resource), 'reflector', input)
 }

@@ -1,25 +1,22 @@
 /** Removes exited containers and stopped sandboxes that are no longer needed (pkg/kubelet/pod_container_deletor.go). */
 import { setup } from 'xstate'
 import type { CriErrorResponse, CriRequest, CriResponse } from '#protocol/cri'
-import type { ContainerCleanupRequest } from '#protocol/kubelet'
+import type { ContainerCleanupRequest, ContainerDeletorInput, ContainerDeletorProtocol } from '#protocol/kubelet'
 import {
-  type Address,
   type CallLostEvent,
   call,
   closeChannel,
   createActionHelpers,
   initialContext,
+  type ProtocolEvent,
 } from '#runtime/contract'
 
-interface ContainerDeletorInput {
-  readonly runtime: Address
-}
 interface ContainerDeletorContext extends ContainerDeletorInput {
   readonly queue: readonly CriRequest[]
 }
-type Events = ContainerCleanupRequest | CriResponse | CriErrorResponse | CallLostEvent
+type Events = ProtocolEvent<ContainerDeletorProtocol> | CriResponse | CriErrorResponse | CallLostEvent
 
-const { update, effect, when } = createActionHelpers<ContainerDeletorContext, Events>()
+const { update, effect, when } = createActionHelpers<ContainerDeletorContext, Events, ContainerDeletorProtocol>()
 
 export const containerDeletorMachine = setup({
   types: { context: {} as ContainerDeletorContext, events: {} as Events, input: {} as ContainerDeletorInput },

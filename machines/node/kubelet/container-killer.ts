@@ -4,19 +4,27 @@
  */
 import { setup } from 'xstate'
 import type { CriErrorResponse, CriResponse, ExecResult, ProbeResponse } from '#protocol/cri'
-import type { ContainerKilled, ContainerKillerInput } from '#protocol/kubelet'
+import type { ContainerKilled, ContainerKillerInput, ContainerKillerProtocol } from '#protocol/kubelet'
 import { toObjectReference } from '#protocol/objects'
-import { type CallLostEvent, call, closeChannel, createActionHelpers, initialContext, send } from '#runtime/contract'
+import {
+  type CallLostEvent,
+  call,
+  closeChannel,
+  createActionHelpers,
+  initialContext,
+  type ProtocolEvent,
+  send,
+} from '#runtime/contract'
 import { getContainerByName, getContainerFieldPath } from './pod/runtime-state.ts'
 import { getLifecycleHookError, runLifecycleHook } from './pod/start-container.ts'
 
 interface ContainerKillerContext extends ContainerKillerInput {
   readonly startedAt: number
 }
-type Events = ContainerKilled | CriResponse | CriErrorResponse | ProbeResponse | CallLostEvent
+type Events = ProtocolEvent<ContainerKillerProtocol> | CriResponse | CriErrorResponse | ProbeResponse | CallLostEvent
 
 const MIN_GRACE_PERIOD_SECONDS = 2
-const { update, effect, when, delay } = createActionHelpers<ContainerKillerContext, Events>()
+const { update, effect, when, delay } = createActionHelpers<ContainerKillerContext, Events, ContainerKillerProtocol>()
 
 const getPreStopHook = ({ pod, name }: ContainerKillerContext) => getContainerByName(pod, name)?.lifecycle?.preStop
 /** Only whole elapsed seconds are subtracted from the grace period. */

@@ -3,18 +3,15 @@
  * (pkg/kubelet/eviction). The real manager checks every 10 s. The simulation skips checks that cannot find anything new.
  */
 import { setup } from 'xstate'
-import type { KubeletDependencies } from '#protocol/kubelet'
+import type { EvictionManagerInput, EvictionManagerProtocol } from '#protocol/kubelet'
 import {
-  type ActivePodsResponse,
-  type ContainerUsageChanged,
-  type HostUsageChanged,
   type MemoryAndDiskUsage,
   NO_MEMORY_OR_DISK_USAGE,
   type NodePressureChanged,
   type NodePressureCondition,
 } from '#protocol/node-pressure'
 import { type Pod, toObjectReference } from '#protocol/objects'
-import { type ActionResult, createActionHelpers, initialContext, send } from '#runtime/contract'
+import { type ActionResult, createActionHelpers, initialContext, type ProtocolEvent, send } from '#runtime/contract'
 import { SortedMap } from '#runtime/sorted-map'
 import {
   findMetThresholds,
@@ -33,9 +30,6 @@ import { findExceededStorageLimit, reportOverfullTmpfsVolumes } from './eviction
 import { isCriticalPod, requestPodKill } from './node/kill-pod.ts'
 import { recordNodeWarning } from './node/node-events.ts'
 
-export interface EvictionManagerInput {
-  readonly parts: KubeletDependencies
-}
 interface EvictionManagerContext extends EvictionManagerInput {
   /** Keyed by pod UID. */
   readonly stats: SortedMap<PodStats>
@@ -49,14 +43,18 @@ interface EvictionManagerContext extends EvictionManagerInput {
   /** The UIDs of the pods that the last check evicted. */
   readonly evicted: readonly string[]
 }
-type Events = ContainerUsageChanged | HostUsageChanged | ActivePodsResponse
+type Events = ProtocolEvent<EvictionManagerProtocol>
 type Result = ActionResult<EvictionManagerContext>
 
 const MONITORING_INTERVAL_MS = 10_000
 /** The kubelet's `evictionPressureTransitionPeriod`. */
 const PRESSURE_TRANSITION_MS = 300_000
 
-const { update, effect, updateWithEffects, when, delay } = createActionHelpers<EvictionManagerContext, Events>()
+const { update, effect, updateWithEffects, when, delay } = createActionHelpers<
+  EvictionManagerContext,
+  Events,
+  EvictionManagerProtocol
+>()
 
 const getUid = ({ metadata }: Pod): string => metadata.uid ?? ''
 

@@ -1,23 +1,20 @@
 /** Pulls the node's images one at a time (`serializeImagePulls`, pkg/kubelet/images/puller.go). */
 import { setup } from 'xstate'
+import type { RuntimeAddress } from '#protocol/container-runtimes'
 import type { CriErrorResponse, CriResponse, Image } from '#protocol/cri'
-import type { ImagePulled, ImagePullFailed, ImagePullRequest } from '#protocol/kubelet'
+import type { ImagePulled, ImagePullerInput, ImagePullerProtocol, ImagePullFailed } from '#protocol/kubelet'
 import {
   type Address,
   type CallLostEvent,
   call,
   createActionHelpers,
   initialContext,
+  type ProtocolEvent,
   respond,
   send,
 } from '#runtime/contract'
 import { formatGrpcError, toCriError } from './pod/sync-pod.ts'
 
-export interface ImagePullerInput {
-  readonly runtime: Address
-  /** The node status actor, which is notified after each successful pull. */
-  readonly nodeStatus: Address
-}
 interface ImagePullerContext extends ImagePullerInput {
   readonly queue: readonly QueuedPull[]
   readonly pullStartedAt: number
@@ -27,9 +24,13 @@ interface QueuedPull {
   readonly from: Address
   readonly call: number
 }
-type Events = ImagePullRequest | CriResponse | CriErrorResponse | CallLostEvent
+type Events = ProtocolEvent<ImagePullerProtocol> | CriResponse | CriErrorResponse | CallLostEvent
 
-const { update, effect, updateWithEffects, when } = createActionHelpers<ImagePullerContext, Events>()
+const { update, effect, updateWithEffects, when } = createActionHelpers<
+  ImagePullerContext,
+  Events,
+  ImagePullerProtocol
+>()
 
 const completePull = ({ queue }: ImagePullerContext, event: ImagePulled | ImagePullFailed) => {
   const [pull, ...rest] = queue as readonly [QueuedPull, ...QueuedPull[]]
@@ -76,7 +77,7 @@ export const imagePullerMachine = setup({
 })
 
 /** Formats a pull error. Like upstream's remote image service, it omits the uninformative gRPC code `Unknown`. */
-function formatPullError(event: { readonly type: string }, runtime: Address): string {
+function formatPullError(event: { readonly type: string }, runtime: RuntimeAddress): string {
   const { code, error } = toCriError(event, runtime)
   return code === 'Unknown' ? error : formatGrpcError({ code, error })
 }

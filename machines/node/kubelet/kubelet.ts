@@ -13,43 +13,29 @@ import {
   REQUEST_TIMEOUT_MS,
 } from '#client/requests'
 import type { ApiResponse } from '#protocol/api'
-import type { InformerCache, InformerCacheChanged } from '#protocol/cache'
-import type {
-  KubeletDependencies,
-  KubeletInput,
-  NodeMarkedUnknown,
-  PodStopped,
-  PodTerminated,
-  RuntimePodsListed,
-  RuntimeReadiness,
-} from '#protocol/kubelet'
-import type { HttpRequest } from '#protocol/network'
-import {
-  type ActivePodsRequest,
-  DEFAULT_SHUTDOWN_GRACE_PERIODS,
-  type NodePressureChanged,
-  type NodeShutdownRequest,
-} from '#protocol/node-pressure'
+import type { InformerCache } from '#protocol/cache'
+import { hostActor } from '#protocol/host'
+import type { KubeletDependencies, KubeletInput, KubeletProtocol, NodeMarkedUnknown } from '#protocol/kubelet'
+import { DEFAULT_SHUTDOWN_GRACE_PERIODS, type UsageRequest } from '#protocol/node-pressure'
 import type { core, Node } from '#protocol/objects'
-import type { StaticPodManifestChanged } from '#protocol/static-pods'
+import { containerActor } from '#protocol/workload'
 import {
   type CallLostEvent,
   call,
   closeChannel,
   createActionHelpers,
   initialContext,
+  type ProtocolEvent,
+  type Recipient,
   respond,
   send,
   spawn,
 } from '#runtime/contract'
-import {
-  createKubeletDependencies,
-  createKubeletReflectorSpec,
-  getInitialKubeletComponents,
-  getNodeStatusAddress,
-} from './components.ts'
+import { createKubeletDependencies, spawnKubeletComponents, spawnKubeletReflector } from './components.ts'
 import { recordNodeEvent, recordNodeStatusEvent, recordNodeWarning } from './node/node-events.ts'
 import { buildInitialNode, INITIAL_NODE_NOT_READY_MESSAGE } from './node/node-object.ts'
+import { nodeLeaseActor } from './node-lease.ts'
+import { nodeStatusActor } from './node-status.ts'
 import {
   EMPTY_POD_MANAGER_STATE,
   handlePodTerminated,
@@ -62,6 +48,7 @@ import {
   storeRuntimePods,
 } from './pod-manager.ts'
 import { handleKubeletHttpRequest } from './server.ts'
+import { shutdownManagerActor } from './shutdown-manager.ts'
 import {
   handleApiPodDeltas,
   loadStaticPods,
@@ -82,26 +69,17 @@ export interface KubeletContext {
   readonly problems: readonly string[]
   readonly registrationFailures: number
 }
-type Events =
-  | ApiResponse
-  | CallLostEvent
-  | InformerCacheChanged
-  | RuntimePodsListed
-  | RuntimeReadiness
-  | PodStopped
-  | StaticPodManifestChanged
-  | StaticPodDue
-  | HttpRequest
-  | ActivePodsRequest
-  | NodePressureChanged
-  | NodeShutdownRequest
-  | PodTerminated
+type Events = ProtocolEvent<KubeletProtocol> | ApiResponse | CallLostEvent | StaticPodDue
 
 const INITIAL_BACKOFF_MS = 100
 const MAX_BACKOFF_MS = 7_000
 const CGROUP_V1_WARNING = 'cgroup v1 support is in maintenance mode, please migrate to cgroup v2'
 
-const { update, effect, updateWithEffects, when, delay } = createActionHelpers<KubeletContext, Events>()
+const { update, effect, updateWithEffects, when, delay } = createActionHelpers<
+  KubeletContext,
+  Events,
+  KubeletProtocol
+>()
 
 /** The machine's own IDs do not depend on `seed`, which changes when the kubelet restarts. */
 const generateMachineIds = (seed: number, { node, bootSeed = seed }: KubeletInput) => ({
@@ -136,9 +114,7 @@ export const kubeletMachine = setup({
     'pods changed': when('cache.changed', (_, { resource }) => resource === 'pods'),
   },
   actions: {
-    'start kubelet components': effect(({ parts }) =>
-      getInitialKubeletComponents(parts).map(([address, machine, input]) => spawn(address, machine, input)),
-    ),
+    'start kubelet components': effect(({ parts }) => spawnKubeletComponents(parts)),
     'record startup events': effect(({ input, parts: { recorder, node } }) => [
       recordNodeEvent(recorder, node, 'Starting', 'Starting kubelet.'),
       ...(input.cgroups === 1 ? [recordNodeWarning(recorder, node, 'CgroupV1', CGROUP_V1_WARNING)] : []),
@@ -171,13 +147,13 @@ export const kubeletMachine = setup({
     })),
     'cancel request': effect(() => closeChannel('node')),
     'start lease and status updates': effect(({ input, parts, node, problems, pods }, _, { seed }) => [
-      spawn(`node-lease/${parts.node}`, 'node-lease', {
+      spawn(nodeLeaseActor.at(parts.node), 'node-lease', {
         apiserver: parts.apiserver,
         user: parts.user,
         node: parts.node,
         uid: node.metadata.uid ?? '',
       }),
-      spawn(getNodeStatusAddress(parts.node), 'node-status', {
+      spawn(nodeStatusActor.at(parts.node), 'node-status', {
         kubelet: input,
         user: parts.user,
         recorder: parts.recorder,
@@ -191,20 +167,17 @@ export const kubeletMachine = setup({
     ]),
     'store runtime errors': update('runtime.readiness', (_, { problems }) => ({ problems })),
     'request node status update': effect('cache.changed', ({ parts }, { cache }) =>
-      send(getNodeStatusAddress(parts.node), {
+      send(nodeStatusActor.at(parts.node), {
         type: 'node.markedUnknown',
         conditions: getCachedNodeConditions(cache, parts.node),
       } satisfies NodeMarkedUnknown),
     ),
     'forward runtime readiness': effect('runtime.readiness', ({ parts }, event) =>
-      send(getNodeStatusAddress(parts.node), event),
+      send(nodeStatusActor.at(parts.node), event),
     ),
 
     'store runtime pods': update('runtime.listed', ({ pods }, event) => ({ pods: storeRuntimePods(pods, event) })),
-    'watch pods': effect(({ parts }) => {
-      const [address, machine, input] = createKubeletReflectorSpec(parts, 'pods', `spec.nodeName=${parts.node}`)
-      return spawn(address, machine, input)
-    }),
+    'watch pods': effect(({ parts }) => spawnKubeletReflector(parts, 'pods', `spec.nodeName=${parts.node}`)),
     'store services': updateWithEffects('cache.changed', ({ pods, parts }, event) => {
       const [nextPods, effects] = handleServiceChanges(pods, event, parts)
       return [{ pods: nextPods }, effects]
@@ -223,9 +196,9 @@ export const kubeletMachine = setup({
     }),
     'request usage reports': effect('runtime.listed', ({ parts: { node } }, { containers }) =>
       [
-        `host/${node}`,
-        ...containers.filter(({ state }) => state === 'RUNNING').map(({ id }) => `container/${node}/${id}`),
-      ].map((address) => send(address, { type: 'usage.request' })),
+        hostActor.at(node),
+        ...containers.filter(({ state }) => state === 'RUNNING').map(({ id }) => containerActor.at(node, id)),
+      ].map((address: Recipient<UsageRequest>) => send(address, { type: 'usage.request' })),
     ),
     'respond to HTTP request': effect('http.request', (_, { path }, { from, call }) =>
       respond(from, call, handleKubeletHttpRequest(path)),
@@ -235,14 +208,14 @@ export const kubeletMachine = setup({
     ),
     'store and forward pressure': updateWithEffects('node.pressureChanged', ({ pods, parts }, event) => [
       { pods: { ...pods, pressure: event.pressure } },
-      send(getNodeStatusAddress(parts.node), event),
+      send(nodeStatusActor.at(parts.node), event),
     ]),
     'begin graceful shutdown': updateWithEffects('node.shutdown', ({ pods, parts: { node, recorder } }, event) => [
       { pods: { ...pods, isShuttingDown: true } },
       [
         recordNodeEvent(recorder, node, 'Shutdown', 'Shutdown manager detected shutdown event'),
-        send(getNodeStatusAddress(node), event),
-        spawn(`shutdown-manager/${node}`, 'shutdown-manager', {
+        send(nodeStatusActor.at(node), event),
+        spawn(shutdownManagerActor.at(node), 'shutdown-manager', {
           node,
           pods: listActivePods(pods),
           ...(event.periods ?? DEFAULT_SHUTDOWN_GRACE_PERIODS),
@@ -250,7 +223,7 @@ export const kubeletMachine = setup({
       ],
     ]),
     'notify shutdown manager': effect('pod.stopped', ({ pods, parts }, event) =>
-      pods.isShuttingDown ? [send(`shutdown-manager/${parts.node}`, event)] : [],
+      pods.isShuttingDown ? [send(shutdownManagerActor.at(parts.node), event)] : [],
     ),
     'release pod resources': update('pod.stopped', ({ pods }, { key, uid }) => ({
       pods: releasePodResources(pods, key, uid),

@@ -12,26 +12,33 @@ import {
   isSuccessResponse,
   type ObjectRequestTarget,
 } from '#client/requests'
-import type { ApiResponse, UserInfo } from '#protocol/api'
+import type { ApiResponse, ApiServerAddress, UserInfo } from '#protocol/api'
 import type { Lease } from '#protocol/objects'
 import {
-  type Address,
   type CallLostEvent,
   call,
   closeChannel,
   createActionHelpers,
+  defineActor,
   deriveRandom,
   initialContext,
 } from '#runtime/contract'
 import { NODE_HEARTBEAT_TIMEOUT_MS } from './node/heartbeat.ts'
 
 export interface NodeLeaseInput {
-  readonly apiserver: Address
+  readonly apiserver: ApiServerAddress
   readonly user: UserInfo
   readonly node: string
   /** UID of the Node that owns the Lease. */
   readonly uid: string
 }
+
+export interface NodeLeaseProtocol {
+  readonly machine: 'node-lease'
+  readonly input: NodeLeaseInput
+}
+export const nodeLeaseActor = defineActor<NodeLeaseProtocol>('node-lease')
+
 interface NodeLeaseContext extends NodeLeaseInput {
   readonly lease: Lease | undefined
   readonly renewals: number

@@ -7,18 +7,20 @@ import { setup } from 'xstate'
 import { deepEqual } from '#base/collections/equality'
 import { buildPatchRequest, isSuccessResponse, type ObjectRequestTarget } from '#client/requests'
 import type { ApiResponse, UserInfo } from '#protocol/api'
+import type { EventRecorderAddress } from '#protocol/cache'
 import type { CriErrorResponse, CriResponse, Image } from '#protocol/cri'
-import type { KubeletInput, NodeMarkedUnknown, RuntimeReadiness } from '#protocol/kubelet'
+import type { KubeletInput, NodeImagesChangedEvent, NodeMarkedUnknown, RuntimeReadiness } from '#protocol/kubelet'
 import type { NodePressureChanged, NodePressureCondition, NodeShutdownRequest } from '#protocol/node-pressure'
 import type { core } from '#protocol/objects'
 import type { VolumeInUseChanged } from '#protocol/storage'
 import {
-  type Address,
   type CallLostEvent,
   call,
   closeChannel,
   createActionHelpers,
+  defineActor,
   initialContext,
+  type ProtocolEvent,
   setTimer,
 } from '#runtime/contract'
 import { SortedMap } from '#runtime/sorted-map'
@@ -30,7 +32,7 @@ import { getNextNodeStatusTick, getNodeStatusTickAt, type NodeStatusTick } from 
 export interface NodeStatusInput {
   readonly kubelet: KubeletInput
   readonly user: UserInfo
-  readonly recorder: Address
+  readonly recorder: EventRecorderAddress
   readonly ids: NodeSystemIds
   /** The Node's conditions at registration. */
   readonly conditions: readonly core.NodeCondition[]
@@ -41,9 +43,21 @@ export interface NodeStatusInput {
   /** Start time of the kubelet, in ms since the epoch. */
   readonly since: number
 }
-export interface NodeImagesChangedEvent {
-  readonly type: 'images.changed'
+
+export interface NodeStatusProtocol {
+  readonly machine: 'node-status'
+  readonly input: NodeStatusInput
+  readonly events:
+    | NodeMarkedUnknown
+    | RuntimeReadiness
+    | VolumeInUseChanged
+    | { readonly type: 'volumes.reconstructed' }
+    | NodePressureChanged
+    | NodeShutdownRequest
+    | NodeImagesChangedEvent
 }
+export const nodeStatusActor = defineActor<NodeStatusProtocol>('node-status')
+
 /** Signals a refresh of the image garbage collector's cache (every 30 s), which supplies the Node's `status.images`. */
 export interface NodeImageListRefreshEvent {
   readonly type: 'images.outdated'
@@ -64,13 +78,7 @@ interface NodeStatusContext extends NodeStatusInput {
   readonly reportedAt: number
 }
 type Events =
-  | NodeMarkedUnknown
-  | RuntimeReadiness
-  | VolumeInUseChanged
-  | { readonly type: 'volumes.reconstructed' }
-  | NodePressureChanged
-  | NodeShutdownRequest
-  | NodeImagesChangedEvent
+  | ProtocolEvent<NodeStatusProtocol>
   | NodeImageListRefreshEvent
   | ApiResponse
   | CriResponse
@@ -85,7 +93,11 @@ const VOLUME_RECONSTRUCTION_MS = 5_000
 /** Upstream's `nodeStatusUpdateRetry`. */
 const MAX_UPDATE_ATTEMPTS = 5
 
-const { update, effect, updateWithEffects, when, delay } = createActionHelpers<NodeStatusContext, Events>()
+const { update, effect, updateWithEffects, when, delay } = createActionHelpers<
+  NodeStatusContext,
+  Events,
+  NodeStatusProtocol
+>()
 
 const toNodeStatusTarget = (name: string): ObjectRequestTarget => ({ resource: 'nodes', name, subresource: 'status' })
 const getListedImages = (reply: unknown): readonly Image[] => (reply as { images: readonly Image[] }).images

@@ -5,15 +5,15 @@
  */
 import { setup } from 'xstate'
 import type { ContainerStatus, CriErrorResponse, CriEvents, CriResponse, PodSandboxStatus } from '#protocol/cri'
-import type { AwaitRelistRequest, RuntimePodsListed } from '#protocol/kubelet'
+import type { PlegInput, PlegProtocol, RuntimePodsListed } from '#protocol/kubelet'
 import {
-  type Address,
   type CallLostEvent,
   call,
   createActionHelpers,
   getAddressHost,
   initialContext,
   openStream,
+  type ProtocolEvent,
   type StreamEndedEvent,
   send,
 } from '#runtime/contract'
@@ -26,18 +26,19 @@ import {
 } from './relist.ts'
 import { getDelayToNextKubeletTickMs } from './ticks.ts'
 
-export interface PlegInput {
-  readonly kubelet: Address
-  readonly runtime: Address
-  readonly since: number
-}
 interface PlegContext extends PlegInput {
   readonly pending: PendingPlegRelist
   readonly sandboxes: readonly PodSandboxStatus[]
 }
-type Events = CriResponse | CriErrorResponse | CriEvents | AwaitRelistRequest | CallLostEvent | StreamEndedEvent
+type Events =
+  | ProtocolEvent<PlegProtocol>
+  | CriResponse
+  | CriErrorResponse
+  | CriEvents
+  | CallLostEvent
+  | StreamEndedEvent
 
-const { update, effect, updateWithEffects, when, delay } = createActionHelpers<PlegContext, Events>()
+const { update, effect, updateWithEffects, when, delay } = createActionHelpers<PlegContext, Events, PlegProtocol>()
 
 export const plegMachine = setup({
   types: { context: {} as PlegContext, events: {} as Events, input: {} as PlegInput },

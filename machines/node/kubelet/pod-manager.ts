@@ -6,7 +6,13 @@
 import { deepEqual } from '#base/collections/equality'
 import type { CacheDelta, InformerCacheChanged } from '#protocol/cache'
 import type { ContainerStatus, PodSandboxMetadata, PodSandboxStatus } from '#protocol/cri'
-import type { KubeletDependencies, PodRuntimeState, PodWorkerInput, RuntimePodsListed } from '#protocol/kubelet'
+import {
+  type KubeletDependencies,
+  type PodRuntimeState,
+  type PodWorkerInput,
+  podWorkerActor,
+  type RuntimePodsListed,
+} from '#protocol/kubelet'
 import type { NodePressureCondition } from '#protocol/node-pressure'
 import { type ApiObject, type Node, objectKey, type Pod } from '#protocol/objects'
 import { type Effect, send, spawn } from '#runtime/contract'
@@ -130,7 +136,7 @@ function handlePodDelta(
   ]
 }
 
-const getWorkerAddress = ({ node }: KubeletDependencies, key: string): string => `pod-worker/${node}/${key}`
+const getWorkerAddress = ({ node }: KubeletDependencies, key: string) => podWorkerActor.at(node, key)
 
 const SHUTDOWN_REJECTION = { reason: 'NodeShutdown', message: 'Pod was rejected as the node is shutting down.' }
 

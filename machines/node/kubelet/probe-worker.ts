@@ -4,8 +4,9 @@
  */
 import { setup } from 'xstate'
 import type { CriErrorResponse, CriResponse, ProbeResponse } from '#protocol/cri'
-import type { ContainerStatusUpdated, ProbeResultUpdate, ProbeWorkerInput } from '#protocol/kubelet'
+import type { ProbeResultUpdate, ProbeWorkerInput, ProbeWorkerProtocol } from '#protocol/kubelet'
 import { toObjectReference } from '#protocol/objects'
+import { containerActor } from '#protocol/workload'
 import {
   type CallLostEvent,
   closeChannel,
@@ -13,6 +14,7 @@ import {
   deriveRandom,
   getAddressHost,
   initialContext,
+  type ProtocolEvent,
   send,
 } from '#runtime/contract'
 import { getContainerFieldPath } from './pod/runtime-state.ts'
@@ -44,9 +46,13 @@ import {
 interface ProbeWorkerContext extends ProbeWorkerInput, ProbeState {
   readonly podIP: string
 }
-type Events = ContainerStatusUpdated | CriResponse | CriErrorResponse | ProbeResponse | CallLostEvent
+type Events = ProtocolEvent<ProbeWorkerProtocol> | CriResponse | CriErrorResponse | ProbeResponse | CallLostEvent
 
-const { update, effect, updateWithEffects, when, delay } = createActionHelpers<ProbeWorkerContext, Events>()
+const { update, effect, updateWithEffects, when, delay } = createActionHelpers<
+  ProbeWorkerContext,
+  Events,
+  ProbeWorkerProtocol
+>()
 
 const getProbeTarget = (context: ProbeWorkerContext): ProbeTarget => ({
   probe: getProbeSpec(context),
@@ -141,7 +147,7 @@ export const probeWorkerMachine = setup({
     probe: effect((context, _, { self }) =>
       sendProbeRequest(getProbeTarget(context), context.containerId, {
         runtime: context.parts.runtime,
-        container: `container/${getAddressHost(self)}/${context.containerId}`,
+        container: containerActor.at(getAddressHost(self), context.containerId),
       }),
     ),
     'cancel request': effect(() => closeChannel('probe')),

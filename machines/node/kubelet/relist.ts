@@ -1,15 +1,15 @@
 /** Container changes since the last PLEG relist, and the pod workers waiting for the next one. */
 
 import type { ContainerEvent } from '#protocol/cri'
-import type { PodRelisted, PodRuntimeState } from '#protocol/kubelet'
-import { type Address, getAddressHost } from '#runtime/contract'
+import { type PodRelisted, type PodRuntimeState, type PodWorkerProtocol, podWorkerActor } from '#protocol/kubelet'
+import { type ActorAddress, getAddressHost } from '#runtime/contract'
 import { SortedMap } from '#runtime/sorted-map'
 import { EMPTY_POD_RUNTIME_STATE, mergePodRuntimeState } from './pod/runtime-state.ts'
 
 export interface PendingPlegRelist {
   /** Changed sandboxes and containers, keyed by the pod's `namespace/name`. */
   readonly changed: SortedMap<PodRuntimeState>
-  readonly waiting: readonly Address[]
+  readonly waiting: readonly ActorAddress<PodWorkerProtocol>[]
 }
 export const EMPTY_PENDING_RELIST: PendingPlegRelist = { changed: SortedMap.of(), waiting: [] }
 
@@ -33,7 +33,10 @@ const toRuntimePod = ({ container, sandbox }: ContainerEvent): PodRuntimeState =
   sandboxes: sandbox === undefined ? [] : [sandbox],
 })
 
-export const addPlegRelistWaiter = ({ changed, waiting }: PendingPlegRelist, worker: Address): PendingPlegRelist => ({
+export const addPlegRelistWaiter = (
+  { changed, waiting }: PendingPlegRelist,
+  worker: ActorAddress<PodWorkerProtocol>,
+): PendingPlegRelist => ({
   changed,
   waiting: waiting.includes(worker) ? waiting : [...waiting, worker],
 })
@@ -42,15 +45,15 @@ export const addPlegRelistWaiter = ({ changed, waiting }: PendingPlegRelist, wor
 export function buildRelistNotifications(
   { changed, waiting }: PendingPlegRelist,
   node: string,
-): (readonly [Address, PodRelisted])[] {
+): (readonly [ActorAddress<PodWorkerProtocol>, PodRelisted])[] {
   const withChanges = changed
     .entries()
-    .map(([key, runtimePod]) => [`pod-worker/${node}/${key}`, { type: 'pod.relisted', changed: runtimePod }] as const)
+    .map(([key, runtimePod]) => [podWorkerActor.at(node, key), { type: 'pod.relisted', changed: runtimePod }] as const)
   const withoutChanges = waiting
     .filter((worker) => !changed.has(getPodKeyFromWorkerAddress(worker)))
     .map((worker) => [worker, { type: 'pod.relisted', changed: EMPTY_POD_RUNTIME_STATE }] as const)
   return [...withChanges, ...withoutChanges]
 }
-/** `pod-worker/node-1/default/web` → `default/web` */
-export const getPodKeyFromWorkerAddress = (worker: Address): string =>
-  worker.slice(`pod-worker/${getAddressHost(worker)}/`.length)
+/** podWorkerActor.at('node-1', 'default', 'web') → `default/web` */
+export const getPodKeyFromWorkerAddress = (worker: ActorAddress<PodWorkerProtocol>): string =>
+  worker.slice(podWorkerActor.at(getAddressHost(worker), '').length)

@@ -4,14 +4,16 @@
  * lost.
  */
 import { setup } from 'xstate'
+import type { RuntimeAddress } from '#protocol/container-runtimes'
 import type { CriErrorResponse, CriResponse, RuntimeCondition } from '#protocol/cri'
-import type { RuntimeReadiness } from '#protocol/kubelet'
+import type { KubeletProtocol, RuntimeReadiness } from '#protocol/kubelet'
 import {
-  type Address,
+  type ActorAddress,
   type CallLostEvent,
   call,
   closeChannel,
   createActionHelpers,
+  defineActor,
   initialContext,
   monitor,
   type PeerLostEvent,
@@ -19,9 +21,16 @@ import {
 } from '#runtime/contract'
 
 export interface RuntimeHealthInput {
-  readonly kubelet: Address
-  readonly runtime: Address
+  readonly kubelet: ActorAddress<KubeletProtocol>
+  readonly runtime: RuntimeAddress
 }
+
+export interface RuntimeHealthProtocol {
+  readonly machine: 'runtime-health'
+  readonly input: RuntimeHealthInput
+}
+export const runtimeHealthActor = defineActor<RuntimeHealthProtocol>('runtime-health')
+
 interface RuntimeHealthContext extends RuntimeHealthInput {
   readonly lastSeenAt: number
   readonly problems: readonly string[]

@@ -1,9 +1,10 @@
 /** Delays a host's shutdown while its pods terminate, critical pods last (pkg/kubelet/nodeshutdown). */
 import { setup } from 'xstate'
+import { hostActor } from '#protocol/host'
 import type { PodStopped } from '#protocol/kubelet'
 import type { NodeShutdownAllowed, ShutdownGracePeriods } from '#protocol/node-pressure'
 import type { Pod } from '#protocol/objects'
-import { createActionHelpers, type Effect, initialContext, send } from '#runtime/contract'
+import { createActionHelpers, defineActor, type Effect, initialContext, send } from '#runtime/contract'
 import { hasCriticalPriority, requestPodKill } from './node/kill-pod.ts'
 
 export interface ShutdownManagerInput extends ShutdownGracePeriods {
@@ -11,6 +12,14 @@ export interface ShutdownManagerInput extends ShutdownGracePeriods {
   /** The pods that are still running. */
   readonly pods: readonly Pod[]
 }
+
+export interface ShutdownManagerProtocol {
+  readonly machine: 'shutdown-manager'
+  readonly input: ShutdownManagerInput
+  readonly events: PodStopped
+}
+export const shutdownManagerActor = defineActor<ShutdownManagerProtocol>('shutdown-manager')
+
 const { update, effect, when, delay } = createActionHelpers<ShutdownManagerInput, PodStopped>()
 
 const killPods = (node: string, pods: readonly Pod[], periodMs: number): Effect[] =>
@@ -48,7 +57,7 @@ export const shutdownManagerMachine = setup({
       pods: pods.filter(({ metadata }) => metadata.uid !== uid),
     })),
     'release inhibitor lock': effect(({ node }) =>
-      send(`host/${node}`, { type: 'node.shutdownAllowed' } satisfies NodeShutdownAllowed),
+      send(hostActor.at(node), { type: 'node.shutdownAllowed' } satisfies NodeShutdownAllowed),
     ),
   },
 }).createMachine({

@@ -13,26 +13,22 @@ import {
   keyToObjectRequestTarget,
   REQUEST_TIMEOUT_MS,
 } from '#client/requests'
-import type { ApiResponse, UserInfo } from '#protocol/api'
-import type { PodStatusObserved, RemovePodStatusRequest, SetPodStatusRequest } from '#protocol/kubelet'
+import type { ApiResponse } from '#protocol/api'
+import type { SetPodStatusRequest, StatusManagerInput, StatusManagerProtocol } from '#protocol/kubelet'
 import { objectKey, type Pod } from '#protocol/objects'
 import { getMirroredUid, isStaticPod } from '#protocol/static-pods'
 import {
-  type Address,
   type CallLostEvent,
   call,
   closeChannel,
   createActionHelpers,
   initialContext,
+  type ProtocolEvent,
 } from '#runtime/contract'
 import { SortedMap } from '#runtime/sorted-map'
 import { createPodStatusPatch, mergePodStatus } from './status/merge.ts'
 import { isPodPhaseTerminal } from './status/phase.ts'
 
-export interface StatusManagerInput {
-  readonly apiserver: Address
-  readonly user: UserInfo
-}
 interface StatusManagerContext extends StatusManagerInput {
   /** The latest status of each pod, written or not. Kept until the Pod object is deleted. */
   readonly latest: SortedMap<SetPodStatusRequest>
@@ -51,10 +47,10 @@ interface StatusManagerContext extends StatusManagerInput {
   readonly pod: Pod | undefined
   readonly patch: unknown
 }
-type Events = SetPodStatusRequest | RemovePodStatusRequest | PodStatusObserved | ApiResponse | CallLostEvent
+type Events = ProtocolEvent<StatusManagerProtocol> | ApiResponse | CallLostEvent
 
 const SYNC_PERIOD_MS = 10_000
-const { update, effect, when } = createActionHelpers<StatusManagerContext, Events>()
+const { update, effect, when } = createActionHelpers<StatusManagerContext, Events, StatusManagerProtocol>()
 
 const canBeDeleted = ({ pod, sending }: StatusManagerContext): boolean =>
   pod?.metadata.deletionTimestamp !== undefined && sending?.finished === true && isPodPhaseTerminal(pod.status?.phase)

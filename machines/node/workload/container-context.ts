@@ -2,12 +2,8 @@
 
 import { deepEqual } from '#base/collections/equality'
 import type { ExecResult } from '#protocol/cri'
-import {
-  type ContainerUsage,
-  type ContainerUsageChanged,
-  getEvictionManagerAddress,
-  NO_MEMORY_OR_DISK_USAGE,
-} from '#protocol/node-pressure'
+import { evictionManagerActor } from '#protocol/kubelet'
+import { type ContainerUsage, type ContainerUsageChanged, NO_MEMORY_OR_DISK_USAGE } from '#protocol/node-pressure'
 import type {
   ContainerExitStatus,
   ContainerInput,
@@ -339,5 +335,5 @@ export function reportContainerUsage({ runtime, podUid, config, usage }: Contain
     container: config.metadata.name,
     usage,
   }
-  return [send(getEvictionManagerAddress(getAddressHost(runtime)), event)]
+  return [send(evictionManagerActor.at(getAddressHost(runtime)), event)]
 }

@@ -7,27 +7,14 @@
  */
 
 import { setup } from 'xstate'
-import type { ProbeRequest } from '#protocol/cri'
-import type { UnitProcessEvent } from '#protocol/host'
-import type { FollowLogRequest } from '#protocol/logging'
-import type { HttpRequest } from '#protocol/network'
-import type { UsageRequest } from '#protocol/node-pressure'
-import { offerPacketToNextListener, type Packet } from '#protocol/packet'
+import { type UnitProcessEvent, unitActor } from '#protocol/host'
+import { offerPacketToNextListener } from '#protocol/packet'
 import type {
-  ContainerDeleteRequest,
-  ContainerExecRequest,
   ContainerExited,
   ContainerInput,
-  ContainerInspectRequest,
   ContainerInspectResponse,
-  ContainerLimitsChanged,
+  ContainerProtocol,
   ContainerStarted,
-  ContainerStartRequest,
-  ContainerStopRequest,
-  ContainerTerminalInput,
-  LogRequest,
-  VolumeChanged,
-  VolumeMountsRefreshed,
 } from '#protocol/workload'
 import { DAEMON_SHUTDOWN_GRACE_MS } from '#protocol/workload'
 import {
@@ -40,6 +27,7 @@ import {
   monitor,
   openStream,
   type PeerLostEvent,
+  type ProtocolEvent,
   respond,
   send,
 } from '#runtime/contract'
@@ -79,30 +67,20 @@ type ScriptDue = { readonly type: 'script.due' }
 type ProgramExited = { readonly type: 'program.exited' }
 type ExecExpired = { readonly type: 'exec.expired'; readonly pid: number; readonly timeoutMs: number }
 type ContainerEvent =
-  | ContainerStartRequest
-  | ContainerStopRequest
-  | ContainerDeleteRequest
-  | ContainerExecRequest
-  | ContainerTerminalInput
-  | ContainerInspectRequest
-  | ContainerLimitsChanged
-  | LogRequest
-  | FollowLogRequest
+  | ProtocolEvent<ContainerProtocol>
   | LogDue
   | UnitProcessEvent
   | PeerLostEvent
-  | VolumeMountsRefreshed
-  | VolumeChanged
-  | ProbeRequest
-  | HttpRequest
-  | Packet
   | RequestFinished
   | ResponseDue
   | ScriptDue
   | ProgramExited
   | ExecExpired
-  | UsageRequest
-const { update, effect, updateWithEffects, when, delay } = createActionHelpers<ContainerContext, ContainerEvent>()
+const { update, effect, updateWithEffects, when, delay } = createActionHelpers<
+  ContainerContext,
+  ContainerEvent,
+  ContainerProtocol
+>()
 
 /** The time from StartContainer until the program starts, measured in recordings of runc. */
 const RUNC_START_MS = 80
@@ -227,7 +205,7 @@ export const containerMachine = setup({
     ),
     'use shutdown grace period': update(() => ({ graceMs: DAEMON_SHUTDOWN_GRACE_MS })),
     'start component': effect(({ program }, _, { self }) =>
-      openStream(`unit/${getAddressHost(self)}/${program.role}`, { type: 'unit.attach' }, 'unit'),
+      openStream(unitActor.at(getAddressHost(self), program.role ?? ''), { type: 'unit.attach' }, 'unit'),
     ),
     'stop component': effect(({ program }) => (program.role === undefined ? [] : closeChannel('unit'))),
     'record component exit': update('process.exited', (context, { exitCode }, { at }) => ({

@@ -1,6 +1,5 @@
 /** Streams a container's log to the logging agent. */
-import type { LogAppended } from '#protocol/logging'
-import type { ImageBehaviour, LogLine } from '#protocol/workload'
+import type { ImageBehaviour, LogAppended, LogLine } from '#protocol/workload'
 import { type Effect, pushToStream, setTimer } from '#runtime/contract'
 
 interface FollowedContainer {

@@ -2,6 +2,7 @@
 
 import { formatDuration } from '#base/time/duration'
 import type { ProbeRequest, ProbeResponse } from '#protocol/cri'
+import { corednsActor } from '#protocol/dns'
 import { EXTERNAL_HOST_IP } from '#protocol/external-hosts'
 import type { HttpResponse } from '#protocol/network'
 import {
@@ -167,7 +168,7 @@ export function handleContainerPacket(
 ): ActionResult<ContainerContext> {
   const { payload, port } = received
   if (payload.kind === 'dns' && context.program.role === 'coredns')
-    return [{}, send(`coredns/${getAddressHost(self)}`, received)]
+    return [{}, send(corednsActor.at(getAddressHost(self)), received)]
   if (payload.kind === 'dns') return [{}, offerPacketToNextListener(received)]
   const [change, response, effects] = handleConnection(context, port, payload.kind === 'http' ? payload.path : '/', at)
   return [change, [...effects, ...respondToPacket(context, received, response)]]

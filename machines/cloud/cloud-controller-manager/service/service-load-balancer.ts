@@ -4,15 +4,26 @@ import { semanticEqual } from '#base/collections/equality'
 import { finishSync, recordEvent } from '#client/controller/sync'
 import { buildPatchRequest, isSuccessResponse, REQUEST_TIMEOUT_MS, toObjectRequestTarget } from '#client/requests'
 import type { ApiResponse } from '#protocol/api'
-import type { ObjectReconcilerInput, SyncRequested } from '#protocol/cache'
+import type { ObjectReconcilerInput, SyncFinished, SyncRequested } from '#protocol/cache'
 import { IMPLEMENTED_ELSEWHERE } from '#protocol/cloud'
 import type { core, Service } from '#protocol/objects'
-import { call, closeChannel, createActionHelpers, type Effects, initialContext, send } from '#runtime/contract'
+import {
+  call,
+  closeChannel,
+  createActionHelpers,
+  type Effects,
+  initialContext,
+  type Recipient,
+  send,
+} from '#runtime/contract'
 import { type CloudCallOutcome, callCloud, getCallErrorMessage } from '../requests.ts'
 import { type HostsListed, type HostsRequested, recordNoAvailableNodes } from './messages.ts'
 import { CLEANUP_FINALIZER, hasCleanupFinalizer, needsCleanup, wantsLoadBalancer } from './predicates.ts'
 
-interface Context extends ObjectReconcilerInput {
+export interface ServiceLoadBalancerInput extends ObjectReconcilerInput {
+  readonly supervisor: Recipient<SyncFinished | HostsRequested>
+}
+interface Context extends ServiceLoadBalancerInput {
   /** The Service in the informer cache. */
   readonly cached: Service | undefined
   /** The Service that the load balancer belongs to. It outlives the cached one until the load balancer is deleted. */
@@ -47,7 +58,7 @@ const FAILED = { target: '#service-load-balancer.idle', actions: 'report failed 
 const ORPHAN_DELETION_FAILED = { target: 'idle', actions: 'report failed deletion' } as const
 
 export const serviceLoadBalancerMachine = setup({
-  types: { context: {} as Context, events: {} as Events, input: {} as ObjectReconcilerInput },
+  types: { context: {} as Context, events: {} as Events, input: {} as ServiceLoadBalancerInput },
   delays: { 'request timeout': REQUEST_TIMEOUT_MS },
   guards: {
     'load balancer is orphaned': when(
@@ -80,7 +91,7 @@ export const serviceLoadBalancerMachine = setup({
         : patchService(context, { metadata: { finalizers: [CLEANUP_FINALIZER] } }),
     ),
     'request hosts': startStep('ensure load balancer', (context) =>
-      send<HostsRequested>(context.supervisor, {
+      send(context.supervisor, {
         type: 'hosts.requested',
         key: context.key,
         service: getService(context),
@@ -133,7 +144,7 @@ export const serviceLoadBalancerMachine = setup({
 }).createMachine({
   id: 'service-load-balancer',
   description: 'Creates, updates and deletes the cloud load balancer of one Service.',
-  context: initialContext((input: ObjectReconcilerInput) => ({
+  context: initialContext((input: ServiceLoadBalancerInput) => ({
     ...input,
     cached: undefined,
     service: undefined,

@@ -1,6 +1,6 @@
 /** Conversions between a member's raft ID, actor address, URLs and numeric API ID. */
 
-import type { MemberId } from '#protocol/raft'
+import type { EtcdPeerAddress, MemberId } from '#protocol/raft'
 import type { Address } from '#runtime/contract'
 import { hashString } from '#runtime/contract'
 
@@ -8,7 +8,7 @@ import { hashString } from '#runtime/contract'
 export const createMemberId = (address: Address, addedAtMs: number): MemberId =>
   `${address}#${Math.floor(addedAtMs / 1_000)}`
 
-export function getMemberAddress(id: MemberId): Address {
+export function getMemberAddress(id: MemberId): EtcdPeerAddress {
   const end = id.indexOf('#')
   return end < 0 ? id : id.slice(0, end)
 }

@@ -1,35 +1,16 @@
 /** The events an etcd member receives from clients, peers, timers and the runtime. */
 
-import type {
-  EtcdErrorResponse,
-  EtcdRequest,
-  EtcdResponse,
-  EtcdWatchRequest,
-  WatchProgressRequest,
-} from '#protocol/etcd'
-import type { EtcdSnapshotRequest } from '#protocol/etcd-admin'
-import type {
-  RaftMembersRequest,
-  RaftMembersResponse,
-  RaftMessage,
-  RaftProbeRequest,
-  RaftProbeResponse,
-} from '#protocol/raft'
-import { createActionHelpers, type RuntimeEvent } from '#runtime/contract'
-import type { EtcdMemberContext } from '../context.ts'
+import type { EtcdErrorResponse, EtcdResponse } from '#protocol/etcd'
+import type { RaftMembersResponse, RaftProbeResponse } from '#protocol/raft'
+import { createActionHelpers, type ProtocolEvent, type RuntimeEvent } from '#runtime/contract'
+import type { EtcdMemberContext, EtcdMemberProtocol } from '../context.ts'
 
 interface TimerEvent {
   readonly type: 'election.due' | 'heartbeat.due' | 'lease.due' | 'request.overdue' | 'progress.due'
 }
 export type EtcdMemberEvent =
-  | EtcdRequest
-  | EtcdWatchRequest
-  | WatchProgressRequest
-  | EtcdSnapshotRequest
-  | RaftMessage
-  | RaftProbeRequest
+  | ProtocolEvent<EtcdMemberProtocol>
   | RaftProbeResponse
-  | RaftMembersRequest
   | RaftMembersResponse
   | EtcdResponse
   | EtcdErrorResponse
@@ -39,5 +20,6 @@ export type EtcdEventByType<T> = Extract<EtcdMemberEvent, { type: T }>
 
 export const { update, effect, updateWithEffects, when, delay } = createActionHelpers<
   EtcdMemberContext,
-  EtcdMemberEvent
+  EtcdMemberEvent,
+  EtcdMemberProtocol
 >()

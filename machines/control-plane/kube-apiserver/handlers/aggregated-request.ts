@@ -3,7 +3,7 @@
  * pkg/apiserver/handler_proxy.go).
  */
 import { setup } from 'xstate'
-import type { ApiRequest, ApiResponse, Status } from '#protocol/api'
+import type { ApiClientAddress, ApiRequest, ApiResponse, Status } from '#protocol/api'
 import { type Address, type CallLostEvent, call, createActionHelpers, initialContext, respond } from '#runtime/contract'
 import { newReadTimeoutError, newServiceUnavailable, toErrorResponse } from '../statuses.ts'
 
@@ -11,7 +11,7 @@ export interface AggregatedRequestInput {
   readonly request: ApiRequest
   readonly client: Address
   readonly call: number
-  readonly servedBy: Address
+  readonly servedBy: ApiClientAddress
 }
 type Events = ApiResponse | CallLostEvent
 const { effect } = createActionHelpers<AggregatedRequestInput, Events>()

@@ -6,6 +6,7 @@ import type { ApiRequest, ApiResponse } from '#protocol/api'
 import type { ApiObject } from '#protocol/objects'
 import { type Address, type CallLostEvent, call, createActionHelpers, initialContext, respond } from '#runtime/contract'
 import type { SortedMap } from '#runtime/sorted-map'
+import type { LocalApiServerAddress } from '../messages.ts'
 import { type CustomResourceList, findRequestedResource } from '../served-resources.ts'
 import { newInternalError, newWriteTimeoutError, toErrorResponse } from '../statuses.ts'
 import { buildListResult, selectCachedObjects } from '../watch-cache/reads.ts'
@@ -20,7 +21,7 @@ export interface DeleteCollectionInput {
   readonly request: ApiRequest
   readonly client: Address
   readonly call: number
-  readonly server: Address
+  readonly server: LocalApiServerAddress
   readonly customResources: CustomResourceList
   readonly cache: WatchCache
 }
@@ -28,7 +29,7 @@ interface Context {
   readonly request: ApiRequest
   readonly client: Address
   readonly call: number
-  readonly server: Address
+  readonly server: LocalApiServerAddress
   readonly revision: number
   readonly objects: SortedMap<ApiObject>
   /** The objects still to be deleted, in order. */

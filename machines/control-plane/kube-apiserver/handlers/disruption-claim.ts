@@ -22,10 +22,14 @@ import {
   call,
   closeChannel,
   createActionHelpers,
+  defineActor,
   deriveRandom,
+  type Exchange,
   initialContext,
+  type ProtocolEvent,
   respond,
 } from '#runtime/contract'
+import type { LocalApiServerAddress } from '../messages.ts'
 import {
   canEvictUnhealthyPod,
   checkDisruptionBudget,
@@ -35,8 +39,18 @@ import {
 import { newWriteTimeoutError } from '../statuses.ts'
 
 export interface EvictionPdbCheckInput {
-  readonly server: Address
+  readonly server: LocalApiServerAddress
 }
+
+export interface DisruptionClaimProtocol {
+  readonly machine: 'disruption-claim'
+  readonly input: EvictionPdbCheckInput
+  readonly calls: Exchange<DisruptionBudgetRequest, DisruptionBudgetResponse>
+}
+export const disruptionClaimActor = defineActor<DisruptionClaimProtocol, [host: string, call: number]>(
+  'disruption-claim',
+)
+
 /** Requests permission to evict a pod. The reply is a `disruption.response`. */
 export interface DisruptionBudgetRequest {
   readonly type: 'disruption.request'
@@ -62,7 +76,7 @@ export interface EvictionPdbCheckContext extends EvictionPdbCheckInput {
   /** Number of attempts to update the budget. */
   readonly attempts: number
 }
-type Events = DisruptionBudgetRequest | ApiResponse | CallLostEvent
+type Events = ProtocolEvent<DisruptionClaimProtocol> | ApiResponse | CallLostEvent
 
 /** The identity that the API server uses for requests to itself. */
 const LOOPBACK_USER: UserInfo = { name: 'system:apiserver', groups: ['system:masters', 'system:authenticated'] }
@@ -71,7 +85,7 @@ const MAX_ATTEMPTS = 20
 const RETRY_DELAY_MS = 500
 const JITTER_MS = 50
 
-const { update, effect, when, delay } = createActionHelpers<EvictionPdbCheckContext, Events>()
+const { update, effect, when, delay } = createActionHelpers<EvictionPdbCheckContext, Events, DisruptionClaimProtocol>()
 
 export const evictionPdbCheckMachine = setup({
   types: { context: {} as EvictionPdbCheckContext, events: {} as Events, input: {} as EvictionPdbCheckInput },

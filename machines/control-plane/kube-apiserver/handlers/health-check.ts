@@ -5,16 +5,31 @@
  */
 import { setup } from 'xstate'
 import type { ApiHealthResponse } from '#protocol/api'
-import type { EtcdErrorResponse, EtcdResponse } from '#protocol/etcd'
-import { type Address, type CallLostEvent, call, createActionHelpers, initialContext, respond } from '#runtime/contract'
+import type { EtcdAddress, EtcdErrorResponse, EtcdResponse } from '#protocol/etcd'
+import {
+  type Address,
+  type CallLostEvent,
+  call,
+  createActionHelpers,
+  defineActor,
+  initialContext,
+  respond,
+} from '#runtime/contract'
 import { ETCD_HEALTH_REQUEST } from '../storage/etcd-requests.ts'
 
 export interface ApiHealthCheckInput {
   readonly client: Address
   readonly call: number
   /** The etcd member that the server is connected to. */
-  readonly member: Address
+  readonly member: EtcdAddress
 }
+
+export interface ApiHealthCheckProtocol {
+  readonly machine: 'api-health-check'
+  readonly input: ApiHealthCheckInput
+}
+export const apiHealthCheckActor = defineActor<ApiHealthCheckProtocol, [host: string, call: number]>('health-check')
+
 type Events = EtcdResponse | EtcdErrorResponse | CallLostEvent
 const { effect } = createActionHelpers<ApiHealthCheckInput, Events>()
 

@@ -4,7 +4,7 @@
  */
 import { setup } from 'xstate'
 import type { ApiRequest, ApiResponse, Status } from '#protocol/api'
-import type { EtcdErrorResponse, EtcdResponse, RangeReply } from '#protocol/etcd'
+import type { EtcdAddress, EtcdErrorResponse, EtcdResponse, RangeReply } from '#protocol/etcd'
 import {
   type Address,
   busy,
@@ -16,7 +16,7 @@ import {
   send,
 } from '#runtime/contract'
 import { READ_REQUEST_LATENCY_MS } from '../latencies.ts'
-import type { CacheRevisionReached } from '../messages.ts'
+import type { CacheRevisionReached, LocalApiServerAddress } from '../messages.ts'
 import { type CustomResourceList, findRequestedResource } from '../served-resources.ts'
 import {
   newNotFoundForRequest,
@@ -51,8 +51,8 @@ export interface ReadHandlerInput {
   readonly request: ApiRequest
   readonly client: Address
   readonly call: number
-  readonly server: Address
-  readonly etcd: readonly Address[]
+  readonly server: LocalApiServerAddress
+  readonly etcd: readonly EtcdAddress[]
   readonly customResources: CustomResourceList
   /** The watch cache's revision when the request arrived. */
   readonly revision: number

@@ -1,9 +1,19 @@
 /** Builds the addresses and inputs of the actors that handle individual requests. */
 
 import type { ApiRequest } from '#protocol/api'
-import { type Address, type CallEffect, call, getAddressHost, type SpawnEffect, spawn } from '#runtime/contract'
+import type { EtcdAddress } from '#protocol/etcd'
+import {
+  type Address,
+  type CallEffect,
+  call,
+  defineActor,
+  getAddressHost,
+  type SpawnEffect,
+  spawn,
+} from '#runtime/contract'
 import type { SortedMap } from '#runtime/sorted-map'
 import type { ApiserverFlags } from '../flags.ts'
+import type { LocalApiServerAddress } from '../messages.ts'
 import { isConnectRequest } from '../pod-subresources/connect-validation.ts'
 import type { ExecHandlerInput } from '../pod-subresources/exec-handler.ts'
 import { type PodExecOptions, resolveExecLocation } from '../pod-subresources/exec-location.ts'
@@ -12,7 +22,7 @@ import type { ContainerLocation } from '../pod-subresources/log-location.ts'
 import type { PodProxyHandlerInput } from '../pod-subresources/proxy-handler.ts'
 import { type PodProxyOptions, type PodProxyTarget, resolveProxyTarget } from '../pod-subresources/proxy-location.ts'
 import { needsQuotaCheck } from '../quota/claims.ts'
-import type { QuotaEvaluatorInput } from '../quota/evaluator.ts'
+import { type QuotaEvaluatorInput, quotaEvaluatorActor } from '../quota/evaluator.ts'
 import type { WriteRequestInput } from '../request/context.ts'
 import { type CustomResourceList, findServedResource } from '../served-resources.ts'
 import type { WatchCache } from '../watch-cache/watch-cache.ts'
@@ -20,14 +30,14 @@ import type { WebhookHandlerInput } from '../webhooks/types.ts'
 import type { AggregatedRequestInput } from './aggregated-request.ts'
 import type { DeleteCollectionInput } from './collection-deletion.ts'
 import { normalizeBindingRequest } from './dispatch.ts'
-import type { DisruptionBudgetRequest, EvictionPdbCheckInput } from './disruption-claim.ts'
-import type { ApiHealthCheckInput } from './health-check.ts'
+import { type DisruptionBudgetRequest, disruptionClaimActor, type EvictionPdbCheckInput } from './disruption-claim.ts'
+import { type ApiHealthCheckInput, apiHealthCheckActor } from './health-check.ts'
 import type { ReadHandlerInput } from './read.ts'
 
 /** The part of the API server's context that request handlers need. */
 export interface ApiRequestDispatchState {
   readonly flags: ApiserverFlags
-  readonly etcd: readonly Address[]
+  readonly etcd: readonly EtcdAddress[]
   readonly member: number
   readonly customResources: CustomResourceList
   readonly cache: WatchCache
@@ -53,10 +63,33 @@ interface CallInfo {
   readonly call: number
 }
 
-export const getHandlerAddress = ({ self, call }: CallInfo): Address =>
-  ['request', getAddressHost(self), call].join('/')
-/** Whether the actor handles a single request. Its input and its context then have `client` and `call`. */
-export const isRequestActor = (address: Address): boolean => address.startsWith('request/')
+/** The input of each machine that handles one request. */
+interface RequestHandlerInputs {
+  readonly 'api-request': WriteRequestInput
+  readonly 'api-read': ReadHandlerInput
+  readonly 'api-log-reader': PodLogHandlerInput
+  readonly 'api-command-runner': ExecHandlerInput
+  readonly 'api-pod-request': PodProxyHandlerInput
+  readonly 'api-aggregated-request': AggregatedRequestInput
+  readonly 'api-collection-deletion': DeleteCollectionInput
+  readonly 'api-connect-admission': WebhookHandlerInput
+  readonly 'api-converting-read': WebhookHandlerInput
+}
+interface RequestHandlerProtocol {
+  readonly machine: keyof RequestHandlerInputs
+  readonly input: RequestHandlerInputs[keyof RequestHandlerInputs]
+}
+const requestHandlerActor = defineActor<RequestHandlerProtocol, [host: string, call: number]>('request')
+
+export const getHandlerAddress = ({ self, call }: CallInfo) => requestHandlerActor.at(getAddressHost(self), call)
+export const isRequestActor = requestHandlerActor.matches
+
+const spawnHandler = <Machine extends keyof RequestHandlerInputs>(
+  callInfo: CallInfo,
+  machine: Machine,
+  input: RequestHandlerInputs[Machine],
+): SpawnEffect => spawn(getHandlerAddress(callInfo), machine, input)
+
 /** Returns the etcd members, starting with the one that the server is connected to. */
 const getOrderedEtcdMembers = ({ etcd, member }: ApiRequestDispatchState): readonly Address[] =>
   member === 0 ? etcd : [...etcd.slice(member), ...etcd.slice(0, member)]
@@ -75,11 +108,11 @@ export function spawnReadHandler(
     customResources: server.customResources,
     revision: server.cache.revision,
   }
-  return spawn(getHandlerAddress(callInfo), 'api-read', input)
+  return spawnHandler(callInfo, 'api-read', input)
 }
 
-export const spawnHealthCheck = (member: Address, { self, from: client, call }: CallInfo): SpawnEffect =>
-  spawn(`health-check/${getAddressHost(self)}/${call}`, 'api-health-check', {
+export const spawnHealthCheck = (member: EtcdAddress, { self, from: client, call }: CallInfo): SpawnEffect =>
+  spawn(apiHealthCheckActor.at(getAddressHost(self), call), 'api-health-check', {
     client,
     call,
     member,
@@ -95,7 +128,7 @@ export function spawnLogHandler(server: ApiRequestDispatchState, request: ApiReq
     customResources,
     cache,
   }
-  return spawn(getHandlerAddress(callInfo), 'api-log-reader', input)
+  return spawnHandler(callInfo, 'api-log-reader', input)
 }
 
 /** `checkApiRequest` has already verified that the container can be located. */
@@ -107,7 +140,7 @@ export function spawnExecHandler(
   const location = resolveExecLocation(cache, request) as ContainerLocation
   const pod = `${request.namespace}/${request.name}`
   const input: ExecHandlerInput = { client, call, pod, location, options: request.body as PodExecOptions }
-  return spawn(getHandlerAddress({ from: client, call, self }), 'api-command-runner', input)
+  return spawnHandler({ from: client, call, self }, 'api-command-runner', input)
 }
 
 /** The call ID seeds the choice among a Service's endpoints. */
@@ -119,7 +152,7 @@ export function spawnPodProxyHandler(
   const location = resolveProxyTarget(cache, request, call) as PodProxyTarget
   const { path } = request.body as PodProxyOptions
   const input: PodProxyHandlerInput = { client, call, location, path }
-  return spawn(getHandlerAddress({ from: client, call, self }), 'api-pod-request', input)
+  return spawnHandler({ from: client, call, self }, 'api-pod-request', input)
 }
 
 export function spawnAggregatorProxy(
@@ -129,7 +162,7 @@ export function spawnAggregatorProxy(
 ): SpawnEffect {
   const servedBy = findServedResource(customResources, request.resource)?.servedBy ?? ''
   const input: AggregatedRequestInput = { request, client: callInfo.from, call: callInfo.call, servedBy }
-  return spawn(getHandlerAddress(callInfo), 'api-aggregated-request', input)
+  return spawnHandler(callInfo, 'api-aggregated-request', input)
 }
 
 export function spawnWebhookHandler(
@@ -139,11 +172,7 @@ export function spawnWebhookHandler(
 ): SpawnEffect {
   const { from: client, call, self: server } = callInfo
   const input: WebhookHandlerInput = { request, client, call, server, customResources, cache, flags }
-  return spawn(
-    getHandlerAddress(callInfo),
-    isConnectRequest(request) ? 'api-connect-admission' : 'api-converting-read',
-    input,
-  )
+  return spawnHandler(callInfo, isConnectRequest(request) ? 'api-connect-admission' : 'api-converting-read', input)
 }
 
 export function spawnDeleteCollectionHandler(
@@ -159,7 +188,7 @@ export function spawnDeleteCollectionHandler(
     customResources,
     cache,
   }
-  return spawn(getHandlerAddress(callInfo), 'api-collection-deletion', input)
+  return spawnHandler(callInfo, 'api-collection-deletion', input)
 }
 
 /**
@@ -192,7 +221,7 @@ export function spawnWriteHandler(
     lease: lease?.id,
     flags: server.flags,
   }
-  const actor = spawn(getHandlerAddress(callInfo), 'api-request', input)
+  const actor = spawnHandler(callInfo, 'api-request', input)
   return [
     {
       generateNameCounts: prefix === undefined ? generateNameCounts : generateNameCounts.set(prefix, ordinal + 1),
@@ -206,20 +235,18 @@ export function spawnWriteHandler(
   ]
 }
 
-function spawnQuotaEvaluator(server: Address, namespace: string): SpawnEffect {
+function spawnQuotaEvaluator(server: LocalApiServerAddress, namespace: string): SpawnEffect {
   const input: QuotaEvaluatorInput = { server, namespace }
-  return spawn(getQuotaEvaluatorAddress(server, namespace), 'quota-evaluator', input)
+  return spawn(quotaEvaluatorActor.beside(server, namespace), 'quota-evaluator', input)
 }
-export const getQuotaEvaluatorAddress = (server: Address, namespace: string): Address =>
-  `quota-evaluator/${getAddressHost(server)}/${namespace}`
 
 /** Spawns and calls the actor that checks an eviction against PodDisruptionBudgets. */
 export function startDisruptionBudgetCheck(
   request: Address,
-  server: Address,
+  server: LocalApiServerAddress,
   claim: DisruptionBudgetRequest,
 ): readonly [SpawnEffect, CallEffect] {
-  const claimAddress = request.replace(/^request\//, 'disruption-claim/')
+  const claimAddress = disruptionClaimActor.beside(request)
   const input: EvictionPdbCheckInput = { server }
   return [spawn(claimAddress, 'disruption-claim', input), call(claimAddress, claim, 'budget')]
 }

@@ -4,7 +4,7 @@
  */
 import { setup } from 'xstate'
 import type { ApiRequest, ApiResponse, Status } from '#protocol/api'
-import type { EtcdErrorResponse, EtcdResponse } from '#protocol/etcd'
+import type { EtcdAddress, EtcdErrorResponse, EtcdResponse } from '#protocol/etcd'
 import type { Node, Pod } from '#protocol/objects'
 import type { LogResponse } from '#protocol/workload'
 import {
@@ -39,7 +39,7 @@ export interface PodLogHandlerInput {
   readonly request: ApiRequest
   readonly client: Address
   readonly call: number
-  readonly etcd: readonly Address[]
+  readonly etcd: readonly EtcdAddress[]
   readonly customResources: CustomResourceList
   readonly cache: WatchCache
 }

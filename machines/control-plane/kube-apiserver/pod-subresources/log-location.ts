@@ -3,7 +3,7 @@
  * `validateContainerLogStatus`).
  */
 import type { ApiRequest, Status } from '#protocol/api'
-import { getRuntimeAddress } from '#protocol/container-runtimes'
+import { getRuntimeAddress, type RuntimeAddress } from '#protocol/container-runtimes'
 import type { core, Node, Pod } from '#protocol/objects'
 import { newInvalidStatus, type StatusCauses } from '../registry/validation.ts'
 import { newBadRequest, newInternalError, newNotFound, withUnavailableBackend } from '../statuses.ts'
@@ -22,7 +22,7 @@ export interface ContainerLocation {
   readonly node: string
   readonly nodeIP: string
   /** The address of the node's container runtime. */
-  readonly runtime: string
+  readonly runtime: RuntimeAddress
   readonly container: string
   readonly containerId: string
 }

@@ -5,7 +5,15 @@
 import { setup } from 'xstate'
 import type { ApiResponse } from '#protocol/api'
 import type { HttpRequest, HttpResponse, PodLookupRequest, PodLookupResponse } from '#protocol/network'
-import { type Address, type CallLostEvent, call, createActionHelpers, initialContext, respond } from '#runtime/contract'
+import {
+  type Address,
+  type Callee,
+  type CallLostEvent,
+  call,
+  createActionHelpers,
+  initialContext,
+  respond,
+} from '#runtime/contract'
 import { newFailureStatus, toErrorResponse } from '../statuses.ts'
 import type { PodProxyTarget } from './proxy-location.ts'
 
@@ -17,7 +25,7 @@ export interface PodProxyHandlerInput {
 }
 interface Context extends PodProxyHandlerInput {
   /** The pod's containers that have not yet refused the connection, or the kubelet. */
-  readonly containers: readonly Address[]
+  readonly containers: readonly Callee<HttpRequest>[]
 }
 type Events = PodLookupResponse | HttpResponse | CallLostEvent
 const { update, effect, when } = createActionHelpers<Context, Events>()

@@ -4,7 +4,8 @@
  */
 
 import type { ApiRequest, Status } from '#protocol/api'
-import { getRuntimeAddress } from '#protocol/container-runtimes'
+import { getRuntimeAddress, type RuntimeAddress } from '#protocol/container-runtimes'
+import { kubeletActor } from '#protocol/kubelet'
 import type { Endpoints, Node, Pod, Service } from '#protocol/objects'
 import { deriveRandom } from '#runtime/contract'
 import { newBadRequest, newFailureStatus, newNotFound } from '../statuses.ts'
@@ -12,7 +13,7 @@ import { getResourceCache, type WatchCache } from '../watch-cache/watch-cache.ts
 
 export interface PodProxyTarget {
   /** The container runtime of the pod's node. Undefined if the address is outside the cluster. */
-  readonly runtime: string | undefined
+  readonly runtime: RuntimeAddress | undefined
   /** Set instead of `runtime` if the target is a kubelet. */
   readonly kubelet?: string
   readonly ip: string
@@ -44,7 +45,7 @@ function resolveKubelet(cache: WatchCache, name: string, port: number): PodProxy
   const node = getResourceCache(cache, 'nodes').objects.get(name) as Node | undefined
   if (node === undefined) return newNotFound('nodes', name)
   const ip = node.status?.addresses?.[0]?.address ?? name
-  return { runtime: undefined, ip, port, ...(port === KUBELET_PORT ? { kubelet: `kubelet/${name}` } : {}) }
+  return { runtime: undefined, ip, port, ...(port === KUBELET_PORT ? { kubelet: kubeletActor.at(name) } : {}) }
 }
 
 function findRuntime(cache: WatchCache, nodeName: string | undefined): string | undefined {

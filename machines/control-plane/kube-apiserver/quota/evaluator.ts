@@ -14,19 +14,21 @@ import {
 } from '#client/requests'
 import type { ApiResponse, Status, UserInfo } from '#protocol/api'
 import {
-  type Address,
   type CallLostEvent,
   call,
   closeChannel,
   createActionHelpers,
+  defineActor,
   type Effect,
+  type Exchange,
   type FailedActorStep,
   initialContext,
+  type ProtocolEvent,
   respond,
   spawn,
   stop,
 } from '#runtime/contract'
-import type { CacheRevisionReached } from '../messages.ts'
+import type { CacheRevisionReached, LocalApiServerAddress } from '../messages.ts'
 import { newWriteTimeoutError } from '../statuses.ts'
 import {
   checkQuotas,
@@ -38,9 +40,19 @@ import {
 } from './claims.ts'
 
 export interface QuotaEvaluatorInput {
-  readonly server: Address
+  readonly server: LocalApiServerAddress
   readonly namespace: string
 }
+
+export interface QuotaEvaluatorProtocol {
+  readonly machine: 'quota-evaluator'
+  readonly input: QuotaEvaluatorInput
+  readonly calls: Exchange<QuotaCheckRequest, QuotaCheckResponse>
+}
+export const quotaEvaluatorActor = defineActor<QuotaEvaluatorProtocol, [host: string, namespace: string]>(
+  'quota-evaluator',
+)
+
 interface Context extends QuotaEvaluatorInput {
   readonly waiting: readonly PendingQuotaCheck[]
   /** The batch being evaluated. */
@@ -54,13 +66,13 @@ interface Context extends QuotaEvaluatorInput {
   readonly lastError: Status | undefined
   readonly retries: number
 }
-type Events = QuotaCheckRequest | CacheRevisionReached | ApiResponse | CallLostEvent
+type Events = ProtocolEvent<QuotaEvaluatorProtocol> | CacheRevisionReached | ApiResponse | CallLostEvent
 
 /** The identity that the API server uses for requests to itself. */
 const LOOPBACK_USER: UserInfo = { name: 'system:apiserver', groups: ['system:masters', 'system:authenticated'] }
 const MAX_RETRIES = 3
 
-const { update, effect, when } = createActionHelpers<Context, Events>()
+const { update, effect, when } = createActionHelpers<Context, Events, QuotaEvaluatorProtocol>()
 
 export const quotaEvaluatorMachine = setup({
   types: { context: {} as Context, events: {} as Events, input: {} as QuotaEvaluatorInput },
@@ -212,6 +224,9 @@ export function recoverQuotaEvaluator(step: FailedActorStep, rejection: Status):
   return [
     ...callers.map((caller) => respondToClaim({ ...caller, rejection })),
     stop(step.self),
-    spawn(step.self, step.machine, { server, namespace } satisfies QuotaEvaluatorInput),
+    spawn(quotaEvaluatorActor.beside(step.self), 'quota-evaluator', {
+      server,
+      namespace,
+    } satisfies QuotaEvaluatorInput),
   ]
 }

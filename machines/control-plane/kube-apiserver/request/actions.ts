@@ -7,10 +7,11 @@ import { type Address, busy, call, respond, send } from '#runtime/contract'
 import { BUILT_IN_MUTATING_PLUGINS, runMutatingAdmission, runValidatingAdmission } from '../admission/index.ts'
 import { newAuthorizationFailure } from '../auth/authorization.ts'
 import type { DisruptionBudgetRequest } from '../handlers/disruption-claim.ts'
-import { getQuotaEvaluatorAddress, startDisruptionBudgetCheck } from '../handlers/request-delegation.ts'
+import { startDisruptionBudgetCheck } from '../handlers/request-delegation.ts'
 import { buildDeleteResponse, buildSuccessResponse } from '../handlers/responses.ts'
 import { WRITE_REQUEST_LATENCY_MS } from '../latencies.ts'
 import type { QuotaCheckRequest } from '../quota/claims.ts'
+import { quotaEvaluatorActor } from '../quota/evaluator.ts'
 import type { EtcdObjectReadRequest, RegistryWriteOutcome } from '../registry/attempt.ts'
 import { computeWriteOutcome, prepareWriteForAdmission } from '../registry/index.ts'
 import {
@@ -101,7 +102,7 @@ export const writeRequestActions = {
   }),
   'request quota': effect((context) =>
     call(
-      getQuotaEvaluatorAddress(context.server, context.request.namespace ?? ''),
+      quotaEvaluatorActor.beside(context.server, context.request.namespace ?? ''),
       buildQuotaCheckRequest(context) as QuotaCheckRequest,
       'quota',
     ),

@@ -3,13 +3,14 @@
 import { getDeletionWarnings } from '#api/warnings/deletion'
 import { getWarningsForObject } from '#api/warnings/index'
 import type { ApiRequest, ApiResponse, Status } from '#protocol/api'
-import type { EtcdResponse } from '#protocol/etcd'
+import type { EtcdAddress, EtcdResponse } from '#protocol/etcd'
 import { type ApiObject, type Pod, toNamespacedKey } from '#protocol/objects'
 import type { Address } from '#runtime/contract'
 import { getPodSecurityWarnings } from '../admission/pod-security/index.ts'
 import type { ApiserverFlags } from '../flags.ts'
 import type { DisruptionBudgetRequest, DisruptionBudgetResponse } from '../handlers/disruption-claim.ts'
 import { buildDeleteResponse, buildSuccessResponse } from '../handlers/responses.ts'
+import type { LocalApiServerAddress } from '../messages.ts'
 import { needsQuotaCheck, type QuotaCheckRequest } from '../quota/claims.ts'
 import type {
   EtcdLookupResults,
@@ -41,9 +42,9 @@ export interface WriteRequestInput {
   readonly request: ApiRequest
   readonly client: Address
   readonly call: number
-  readonly server: Address
+  readonly server: LocalApiServerAddress
   /** The etcd members, starting with the one that the server is connected to. */
-  readonly etcd: readonly Address[]
+  readonly etcd: readonly EtcdAddress[]
   readonly customResources: CustomResourceList
   readonly cache: WatchCache
   /** The API server's seed, so that generated names and UIDs do not depend on the call ID. */

@@ -3,12 +3,26 @@
  * through the version of `compact_rev_key` (apiserver/pkg/storage/etcd3/compact.go).
  */
 import { setup } from 'xstate'
-import type { EtcdErrorResponse, EtcdResponse, RangeReply, TxnReply, TxnRequest } from '#protocol/etcd'
-import { type Address, type CallLostEvent, call, createActionHelpers, initialContext } from '#runtime/contract'
+import type { EtcdAddress, EtcdErrorResponse, EtcdResponse, RangeReply, TxnReply, TxnRequest } from '#protocol/etcd'
+import {
+  type Address,
+  type CallLostEvent,
+  call,
+  createActionHelpers,
+  defineActor,
+  initialContext,
+} from '#runtime/contract'
 
 export interface EtcdCompactorInput {
-  readonly etcd: readonly Address[]
+  readonly etcd: readonly EtcdAddress[]
 }
+
+export interface EtcdCompactorProtocol {
+  readonly machine: 'etcd-compactor'
+  readonly input: EtcdCompactorInput
+}
+export const etcdCompactorActor = defineActor<EtcdCompactorProtocol>('etcd-compactor')
+
 interface Context extends EtcdCompactorInput {
   readonly member: number
   /** The last observed version of `compact_rev_key`, and the etcd revision at that time. */

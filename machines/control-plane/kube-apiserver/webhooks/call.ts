@@ -9,15 +9,33 @@ import {
   type WebhookHttpRequest,
   type WebhookHttpResponse,
 } from '#protocol/webhook'
-import { type Address, type CallLostEvent, call, createActionHelpers, initialContext, send } from '#runtime/contract'
+import {
+  type Address,
+  type CallLostEvent,
+  call,
+  createActionHelpers,
+  defineActor,
+  initialContext,
+  type Recipient,
+  send,
+} from '#runtime/contract'
 import { answerReview, hasWebhookFunction } from './functions.ts'
 import type { WebhookCall, WebhookResult, WebhookReview, WebhookTarget } from './types.ts'
 
 export interface WebhookCallInput extends WebhookCall {
   readonly target: WebhookTarget
-  readonly caller: Address
+  readonly caller: Recipient<WebhookResult>
   readonly index: number
 }
+
+export interface WebhookCallProtocol {
+  readonly machine: 'webhook-call'
+  readonly input: WebhookCallInput
+}
+export const webhookCallActor = defineActor<WebhookCallProtocol, [host: string, call: number, index: number]>(
+  'webhook-call',
+)
+
 type Events = WebhookHttpResponse | PodLookupResponse | CallLostEvent
 const { effect, when, delay } = createActionHelpers<WebhookCallInput, Events>()
 

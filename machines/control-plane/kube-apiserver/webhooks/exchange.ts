@@ -6,7 +6,7 @@ import type { Endpoints, Pod, Service } from '#protocol/objects'
 import { deriveRandom, type EventDeliveryMetadata, type SpawnEffect, spawn } from '#runtime/contract'
 import { resolveServiceEndpoint } from '../pod-subresources/proxy-location.ts'
 import { getResourceCache, type WatchCache } from '../watch-cache/watch-cache.ts'
-import type { WebhookCallInput } from './call.ts'
+import { type WebhookCallInput, webhookCallActor } from './call.ts'
 import type { Webhook, WebhookExchange, WebhookResult, WebhookTarget } from './types.ts'
 
 export interface WebhookProgress {
@@ -45,7 +45,7 @@ export function advanceWebhookExchange<C extends WebhookCaller>(
     next = exchange.next(remaining.splice(0, next.value.length))
   if (next.done) return [{ ...next.value, webhookProgress: { ...NO_WEBHOOK_CALLS, startedCount } }, []]
   const spawns = next.value.map((call, i) =>
-    spawn(`${self.replace(/^[^/]*/, 'webhook-call')}/${startedCount + i}`, 'webhook-call', {
+    spawn(webhookCallActor.beside(self, startedCount + i), 'webhook-call', {
       ...call,
       target: resolveWebhookTarget(cache, call.webhook, deriveRandom(seed, 'webhook', startedCount + i)),
       caller: self,

@@ -2,10 +2,12 @@
 
 import type { RuleWithOperations } from '#api/validation/admissionregistration/match-rules'
 import type { ApiRequest } from '#protocol/api'
+import type { RuntimeAddress } from '#protocol/container-runtimes'
 import type { ApiObject, LabelSelector } from '#protocol/objects'
 import type { AdmissionRequest } from '#protocol/webhook'
 import type { Address } from '#runtime/contract'
 import type { ApiserverFlags } from '../flags.ts'
+import type { LocalApiServerAddress } from '../messages.ts'
 import type { CustomResourceList } from '../served-resources.ts'
 import type { WatchCache } from '../watch-cache/watch-cache.ts'
 
@@ -64,7 +66,7 @@ export interface WebhookTarget {
   /** Why the webhook's Service cannot be reached. */
   readonly dialError?: string
   /** The container runtime of the endpoint's node. */
-  readonly runtime?: Address | undefined
+  readonly runtime?: RuntimeAddress | undefined
   readonly ip?: string
   /** The runtime cannot find such a pod by its IP, so the pod's status decides. */
   readonly usesHostNetwork?: boolean
@@ -90,7 +92,7 @@ export interface WebhookHandlerInput {
   readonly request: ApiRequest
   readonly client: Address
   readonly call: number
-  readonly server: Address
+  readonly server: LocalApiServerAddress
   readonly cache: WatchCache
   readonly customResources: CustomResourceList
   readonly flags: ApiserverFlags

@@ -8,7 +8,7 @@ import { addUnschedulablePod, deleteQueuedPod } from '../queue/queue.ts'
 import { reserveRateLimitToken } from '../rate-limiter.ts'
 import { type SchedulerContext, type SchedulingAttempt } from '../scheduling-cycle.ts'
 import { assumePodVolumes, computeVolumeBindingUpdates, revertAssumedPodVolumes } from '../volumes/volume-binder.ts'
-import type { BindingCycleInput, BindingFinishedEvent } from './types.ts'
+import { type BindingCycleInput, type BindingFinishedEvent, bindingCycleActor } from './types.ts'
 
 /** Assumes the pod on its node and its volumes as bound (the Reserve phase). */
 export function reserveSelectedNode({ cache, attempt }: SchedulerContext): Partial<SchedulerContext> {
@@ -37,7 +37,7 @@ export function startBindingCycle(
   const { key, pod, node, writes, profile, permits } = attempt as SchedulingAttempt
   const binder = findBindingExtender(extenders, pod.pod)
   const [waitMs, limiter] = binder === undefined ? reserveRateLimitToken(client, at) : [0, client]
-  const address = `binding-cycle/${getAddressHost(self)}/${key}`
+  const address = bindingCycleActor.at(getAddressHost(self), key)
   const input: BindingCycleInput = {
     pod: pod.pod,
     key,

@@ -1,22 +1,33 @@
 /** The input, context and events of the binding cycle machine. */
 
-import type { ApiResponse, UserInfo } from '#protocol/api'
+import type { ApiResponse, ApiServerAddress, UserInfo } from '#protocol/api'
+import type { EventRecorderAddress } from '#protocol/cache'
 import type { ExtenderResponse, PermitAllowed, PermitRejected } from '#protocol/extender'
 import type { Pod } from '#protocol/objects'
-import { type Address, type CallLostEvent, createActionHelpers } from '#runtime/contract'
+import {
+  type ActorAddress,
+  type CallLostEvent,
+  createActionHelpers,
+  defineActor,
+  type Exchange,
+  type ProtocolEvent,
+} from '#runtime/contract'
 import type { SchedulerExtender } from '../extenders/extender.ts'
 import type { SchedulingFailure } from '../report.ts'
 import type { PendingPermit } from '../scheduling-cycle.ts'
-import type { VolumeBindingUpdates, VolumeStatusResponse } from '../volumes/volume-binder.ts'
+import type { VolumeBindingUpdates, VolumeStatusRequest, VolumeStatusResponse } from '../volumes/volume-binder.ts'
 
 export interface BindingCycleInput {
   readonly pod: Pod
   readonly key: string
   readonly node: string
-  readonly scheduler: Address
-  readonly apiserver: Address
+  readonly scheduler: ActorAddress<{
+    events: BindingFinishedEvent
+    calls: Exchange<VolumeStatusRequest, VolumeStatusResponse>
+  }>
+  readonly apiserver: ApiServerAddress
   readonly user: UserInfo
-  readonly recorder: Address
+  readonly recorder: EventRecorderAddress
   /** How long the client rate limiter delays the Binding request. */
   readonly waitMs: number
   /** The PV and PVC updates that must complete before the pod is bound. Defaults to none. */
@@ -28,6 +39,14 @@ export interface BindingCycleInput {
   /** The extender that binds the pod instead of DefaultBinder, if any. */
   readonly binder?: SchedulerExtender | undefined
 }
+
+export interface BindingCycleProtocol {
+  readonly machine: 'binding-cycle'
+  readonly input: BindingCycleInput
+  readonly events: PermitAllowed | PermitRejected
+}
+export const bindingCycleActor = defineActor<BindingCycleProtocol, [host: string, podKey: string]>('binding-cycle')
+
 /** Reports the result of a binding cycle to the scheduler. */
 export interface BindingFinishedEvent {
   readonly type: 'binding.finished'
@@ -48,11 +67,14 @@ export interface BindingCycleContext extends Required<Omit<BindingCycleInput, 'b
   readonly rejectedBy: readonly string[]
 }
 export type BindingCycleEvent =
+  | ProtocolEvent<BindingCycleProtocol>
   | ApiResponse
   | CallLostEvent
   | VolumeStatusResponse
   | ExtenderResponse
-  | PermitAllowed
-  | PermitRejected
 
-export const { update, effect, when, delay } = createActionHelpers<BindingCycleContext, BindingCycleEvent>()
+export const { update, effect, when, delay } = createActionHelpers<
+  BindingCycleContext,
+  BindingCycleEvent,
+  BindingCycleProtocol
+>()

@@ -5,7 +5,15 @@
 import { setup } from 'xstate'
 import { type ExtenderResponse, toExtenderAddress } from '#protocol/extender'
 import type { Pod } from '#protocol/objects'
-import { type Address, type CallLostEvent, call, createActionHelpers, initialContext, send } from '#runtime/contract'
+import {
+  type CallLostEvent,
+  call,
+  createActionHelpers,
+  defineActor,
+  initialContext,
+  type Recipient,
+  send,
+} from '#runtime/contract'
 import {
   applyExtenderResponse,
   buildExtenderRequest,
@@ -19,8 +27,15 @@ export interface ExtenderCallsInput {
   readonly extenders: readonly SchedulerExtender[]
   /** The phase, and the nodes or victims to send to the extenders. */
   readonly round: ExtenderPhaseState
-  readonly scheduler: Address
+  readonly scheduler: Recipient<ExtenderCallsFinishedEvent>
 }
+
+export interface ExtenderRoundProtocol {
+  readonly machine: 'extender-round'
+  readonly input: ExtenderCallsInput
+}
+export const extenderRoundActor = defineActor<ExtenderRoundProtocol>('extender-round')
+
 /** Reports the combined result of the extenders to the scheduler. */
 export interface ExtenderCallsFinishedEvent {
   readonly type: 'extenders.finished'

@@ -14,7 +14,7 @@ import {
   type ExtenderPreemptState,
   getExtendersForPhase,
 } from './extender.ts'
-import type { ExtenderCallsFinishedEvent, ExtenderCallsInput } from './extender-round.ts'
+import { type ExtenderCallsFinishedEvent, type ExtenderCallsInput, extenderRoundActor } from './extender-round.ts'
 
 export const hasExtendersForPhase = (
   { extenders, attempt }: SchedulerContext,
@@ -35,7 +35,7 @@ export function startExtenderCalls(
     extenders: getExtendersForPhase(round.phase, extenders, pod),
     scheduler: self,
   }
-  return [spawn(`extender-round/${getAddressHost(self)}`, 'extender-round', input)]
+  return [spawn(extenderRoundActor.at(getAddressHost(self)), 'extender-round', input)]
 }
 
 export const getFeasibleNodes = ({ filtered }: SchedulingAttempt) => (filtered?.feasible ?? []).map(({ node }) => node)

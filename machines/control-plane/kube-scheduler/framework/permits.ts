@@ -4,8 +4,9 @@
  */
 
 import { formatDuration } from '#base/time/duration'
-import type { PermitRequest, PermitResponse } from '#protocol/extender'
+import { type PermitRequest, type PermitResponse, permitPluginActor } from '#protocol/extender'
 import { type Address, call, type Effect, getAddressHost } from '#runtime/contract'
+import { bindingCycleActor } from '../binding/types.ts'
 import { forgetAssumedPod } from '../cache/cache.ts'
 import { EXTENDER_PLUGIN_NAME } from '../extenders/extender.ts'
 import type { PendingPermit, SchedulerContext, SchedulingAttempt } from '../scheduling-cycle.ts'
@@ -14,19 +15,17 @@ import { revertAssumedPodVolumes } from '../volumes/volume-binder.ts'
 /** maxTimeout in framework/runtime. */
 const MAX_PERMIT_TIMEOUT_MS = 900_000
 
-export const getPermitPluginAddress = (host: string, name: string): Address => `permit-plugin/${host}/${name}`
-
 /** Returns the profile's Permit plugins that have not been called yet. */
 export const getRemainingPermitPlugins = ({ profile, permitPluginsRun }: SchedulingAttempt): readonly string[] =>
   profile.plugins.permit.map(({ name }) => name).slice(permitPluginsRun)
 
 export function callNextPermitPlugin({ attempt }: SchedulerContext, self: Address): readonly Effect[] {
   const { key, pod, node } = attempt as SchedulingAttempt
-  const waiter = `binding-cycle/${getAddressHost(self)}/${key}`
+  const waiter = bindingCycleActor.at(getAddressHost(self), key)
   const request: PermitRequest = { type: 'permit.request', pod: pod.pod, node: node as string, waiter }
   return getRemainingPermitPlugins(attempt as SchedulingAttempt)
     .slice(0, 1)
-    .map((name) => call(getPermitPluginAddress(getAddressHost(self), name), request, 'permit'))
+    .map((name) => call(permitPluginActor.at(getAddressHost(self), name), request, 'permit'))
 }
 
 export function recordPermitResponse(

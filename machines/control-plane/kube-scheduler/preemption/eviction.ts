@@ -10,9 +10,18 @@ import {
   REQUEST_TIMEOUT_MS,
   toObjectRequestTarget,
 } from '#client/requests'
-import type { ApiResponse, UserInfo } from '#protocol/api'
+import type { ApiResponse, ApiServerAddress, UserInfo } from '#protocol/api'
+import type { EventRecorderAddress } from '#protocol/cache'
 import type { Pod } from '#protocol/objects'
-import { type Address, type CallLostEvent, call, createActionHelpers, initialContext, send } from '#runtime/contract'
+import {
+  type CallLostEvent,
+  call,
+  createActionHelpers,
+  defineActor,
+  initialContext,
+  type Recipient,
+  send,
+} from '#runtime/contract'
 import { buildDisruptionTargetPatch, createPreemptedEvent, hasPreemptionCondition } from '../report.ts'
 
 export interface VictimEvictionInput {
@@ -21,13 +30,20 @@ export interface VictimEvictionInput {
   /** The higher-priority pod that the victim makes room for. */
   readonly preemptor: Pod
   readonly node: string
-  readonly scheduler: Address
-  readonly apiserver: Address
+  readonly scheduler: Recipient<VictimEvictionFinishedEvent>
+  readonly apiserver: ApiServerAddress
   readonly user: UserInfo
-  readonly recorder: Address
+  readonly recorder: EventRecorderAddress
   /** The times at which the rate limiter allows the status patch and the deletion. */
   readonly sendTimes: readonly [number, number]
 }
+
+export interface VictimEvictionProtocol {
+  readonly machine: 'eviction'
+  readonly input: VictimEvictionInput
+}
+export const victimEvictionActor = defineActor<VictimEvictionProtocol, [host: string, podKey: string]>('eviction')
+
 /** Reports the result of an eviction to the scheduler. */
 export interface VictimEvictionFinishedEvent {
   readonly type: 'eviction.finished'

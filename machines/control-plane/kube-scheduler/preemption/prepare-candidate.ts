@@ -4,7 +4,7 @@ import { reserveRateLimitToken } from '../rate-limiter.ts'
 import type { SchedulerContext, SchedulingAttempt } from '../scheduling-cycle.ts'
 import { createUnschedulableFailure } from '../scheduling-cycle.ts'
 import { getLowerPriorityNominatedPods, type PreemptionCandidate } from './dry-run.ts'
-import type { VictimEvictionFinishedEvent, VictimEvictionInput } from './eviction.ts'
+import { type VictimEvictionFinishedEvent, type VictimEvictionInput, victimEvictionActor } from './eviction.ts'
 
 /** Picks one of the lowest-cost preemption candidates at random. */
 export function selectPreemptionCandidate(attempt: SchedulingAttempt, seed: number): SchedulingAttempt {
@@ -48,7 +48,7 @@ export function startVictimEvictions(
       recorder,
       sendTimes,
     }
-    effects.push(spawn(`eviction/${getAddressHost(self)}/${key}`, 'eviction', input))
+    effects.push(spawn(victimEvictionActor.at(getAddressHost(self), key), 'eviction', input))
   }
   return [{ client: limiter }, effects]
 }

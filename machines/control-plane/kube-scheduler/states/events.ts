@@ -3,24 +3,35 @@
 import type { ApiResponse } from '#protocol/api'
 import type { InformerCacheChanged } from '#protocol/cache'
 import type { PermitResponse } from '#protocol/extender'
-import { type CallLostEvent, createActionHelpers } from '#runtime/contract'
+import {
+  type CallLostEvent,
+  createActionHelpers,
+  defineActor,
+  type Exchange,
+  type ProtocolEvent,
+} from '#runtime/contract'
 import type { BindingFinishedEvent } from '../binding/types.ts'
 import type { ExtenderCallsFinishedEvent } from '../extenders/extender-round.ts'
 import type { VictimEvictionFinishedEvent } from '../preemption/eviction.ts'
-import type { SchedulerContext } from '../scheduling-cycle.ts'
-import type { VolumeStatusRequest } from '../volumes/volume-binder.ts'
+import type { SchedulerContext, SchedulerInput } from '../scheduling-cycle.ts'
+import type { VolumeStatusRequest, VolumeStatusResponse } from '../volumes/volume-binder.ts'
 
-export type SchedulerMachineEvent =
-  | InformerCacheChanged
-  | BindingFinishedEvent
-  | VictimEvictionFinishedEvent
-  | ExtenderCallsFinishedEvent
-  | VolumeStatusRequest
-  | PermitResponse
-  | ApiResponse
-  | CallLostEvent
+export type SchedulerMachineEvent = ProtocolEvent<SchedulerProtocol> | PermitResponse | ApiResponse | CallLostEvent
 
 export const { update, effect, updateWithEffects, when, delay } = createActionHelpers<
   SchedulerContext,
-  SchedulerMachineEvent
+  SchedulerMachineEvent,
+  SchedulerProtocol
 >()
+
+export interface SchedulerProtocol {
+  readonly machine: 'scheduler'
+  readonly input: SchedulerInput
+  readonly events:
+    | InformerCacheChanged
+    | BindingFinishedEvent
+    | VictimEvictionFinishedEvent
+    | ExtenderCallsFinishedEvent
+  readonly calls: Exchange<VolumeStatusRequest, VolumeStatusResponse>
+}
+export const schedulerActor = defineActor<SchedulerProtocol>('scheduler')

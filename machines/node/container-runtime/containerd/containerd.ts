@@ -7,20 +7,9 @@
  */
 
 import { setup } from 'xstate'
+import type { ContainerdInput, ContainerRuntimeProtocol } from '#protocol/container-runtimes'
 import type { CriErrorResponse, CriRequest, CriResponse } from '#protocol/cri'
-import type { PodLookupRequest } from '#protocol/network'
-import type { RemoteVolumeChanged } from '#protocol/storage'
-import type {
-  CniConfigured,
-  ContainerExited,
-  ContainerInspectResponse,
-  ContainerStarted,
-  LogRequest,
-  LogResponse,
-  SandboxReady,
-  SandboxStopped,
-  VolumeChanged,
-} from '#protocol/workload'
+import type { ContainerInspectResponse, LogResponse } from '#protocol/workload'
 import {
   type ActionResult,
   type CallLostEvent,
@@ -29,6 +18,7 @@ import {
   type EventDeliveryMetadata,
   initialContext,
   type PeerLostEvent,
+  type ProtocolEvent,
   type SendRefusedEvent,
   type StreamClosedEvent,
 } from '#runtime/contract'
@@ -43,7 +33,7 @@ import {
   stopContainer,
   updateContainerResources,
 } from './containers.ts'
-import { type ContainerdContext, type ContainerdInput, failCriCall } from './context.ts'
+import { type ContainerdContext, failCriCall } from './context.ts'
 import type { ImagePullFinishedEvent } from './image-pull.ts'
 import { handleImagePullFinished, pullImage, removeImage } from './pulls.ts'
 import {
@@ -82,27 +72,22 @@ import { applyRemoteVolumeChange, propagateVolumeChange } from './volumes.ts'
 
 type ContainerPrepared = { readonly type: 'container.prepared'; readonly id: string }
 type Events =
-  | CriRequest
+  | ProtocolEvent<ContainerRuntimeProtocol>
   | CriResponse
   | CriErrorResponse
-  | CniConfigured
   | ContainerPrepared
-  | ContainerStarted
-  | ContainerExited
   | ContainerInspectResponse
-  | SandboxReady
-  | SandboxStopped
   | ImagePullFinishedEvent
-  | VolumeChanged
-  | RemoteVolumeChanged
-  | LogRequest
   | LogResponse
-  | PodLookupRequest
   | CallLostEvent
   | PeerLostEvent
   | SendRefusedEvent
   | StreamClosedEvent
-const { update, effect, updateWithEffects, when } = createActionHelpers<ContainerdContext, Events>()
+const { update, effect, updateWithEffects, when } = createActionHelpers<
+  ContainerdContext,
+  Events,
+  ContainerRuntimeProtocol
+>()
 
 type Request<C extends CriRequest['call']> = Extract<CriRequest, { readonly call: C }>
 const isCriCall = (call: CriRequest['call']) => when('cri.request', (_, request) => request.call === call)

@@ -265,7 +265,7 @@ export function stopContainer(
   const record = runtime.containers.get(id)
   if (record === undefined || record.exit !== undefined || record.startedAt === 0)
     return [{}, respondToCriCall(delivery)]
-  const stopEvent = { type: 'container.stop', graceMs: timeoutSeconds * 1_000 }
+  const stopEvent = { type: 'container.stop', graceMs: timeoutSeconds * 1_000 } as const
   return [
     { waiting: addPendingCriCaller(runtime, `stop ${id}`, delivery) },
     send(getContainerAddress(runtime, id), stopEvent),

@@ -2,20 +2,11 @@
 
 import type { ContainerRuntimeName } from '#protocol/container-runtimes'
 import type { ContainerEvent, CriErrorResponse, CriReply } from '#protocol/cri'
-import type { ImageBehaviour } from '#protocol/workload'
+import { containerActor, type ImageBehaviour, podSandboxActor } from '#protocol/workload'
 import { type Address, type Effect, type EventDeliveryMetadata, pushToStream, respond } from '#runtime/contract'
 import type { SortedMap } from '#runtime/sorted-map'
 import type { ContainerdRecords } from './records.ts'
 
-/** Input of the `containerd` machine. */
-export interface ContainerdInput {
-  readonly node: string
-  readonly nodeIP: string
-  /** The node's pod CIDR. If absent, a later `cni.configured` event provides it. */
-  readonly podCIDR?: string
-  /** Image behaviours, most specific first. They take precedence over the built-in images and the default. */
-  readonly images: readonly ImageBehaviour[]
-}
 export interface CriCaller {
   readonly from: Address
   readonly call: number
@@ -56,5 +47,5 @@ const NO_CALLERS: readonly CriCaller[] = []
 export const publishContainerEvent = ({ streams }: ContainerdContext, event: ContainerEvent): readonly Effect[] =>
   streams.map((stream) => pushToStream(stream, { type: 'cri.events', events: [event] }))
 
-export const getContainerAddress = ({ node }: ContainerdContext, id: string): Address => `container/${node}/${id}`
-export const getSandboxAddress = ({ node }: ContainerdContext, id: string): Address => `pod-sandbox/${node}/${id}`
+export const getContainerAddress = ({ node }: ContainerdContext, id: string) => containerActor.at(node, id)
+export const getSandboxAddress = ({ node }: ContainerdContext, id: string) => podSandboxActor.at(node, id)

@@ -4,18 +4,27 @@
  */
 import { setup } from 'xstate'
 import type { ImagePullOutcome } from '#protocol/workload'
-import { type Address, createActionHelpers, initialContext, send } from '#runtime/contract'
+import { createActionHelpers, defineActor, initialContext, type Recipient, send } from '#runtime/contract'
 import { REGISTRY_RESPONSE_MS } from './timings.ts'
 
 /** Input of the `image-pull` machine. */
 export interface ImagePullInput {
-  readonly runtime: Address
+  readonly runtime: Recipient<ImagePullFinishedEvent>
   readonly image: string
   readonly outcome: ImagePullOutcome
   /** Number of earlier pulls of this image on the node. A flaky registry fails the first two. */
   readonly attempt: number
   readonly loadMs: number
 }
+
+export interface ImagePullProtocol {
+  readonly machine: 'image-pull'
+  readonly input: ImagePullInput
+}
+export const imagePullActor = defineActor<ImagePullProtocol, [node: string, image: string, attempt: number]>(
+  'image-pull',
+)
+
 export interface ImagePullFinishedEvent {
   readonly type: 'pull.finished'
   readonly image: string

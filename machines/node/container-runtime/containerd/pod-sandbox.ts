@@ -3,21 +3,24 @@
  * survives a containerd restart.
  */
 import { setup } from 'xstate'
-import type {
-  PodSandboxInput,
-  SandboxInspectRequest,
-  SandboxReady,
-  SandboxStopped,
-  SandboxStopRequest,
-} from '#protocol/workload'
-import { createActionHelpers, deriveRandom, getAddressHost, initialContext, respond, send } from '#runtime/contract'
+import { nodeNetworkActor } from '#protocol/cni'
+import type { PodSandboxInput, PodSandboxProtocol, SandboxReady, SandboxStopped } from '#protocol/workload'
+import {
+  createActionHelpers,
+  deriveRandom,
+  getAddressHost,
+  initialContext,
+  type ProtocolEvent,
+  respond,
+  send,
+} from '#runtime/contract'
 import { SANDBOX_SETUP_JITTER_MS, SANDBOX_SETUP_MS, SANDBOX_STOP_MS } from './timings.ts'
 
 interface PodSandboxContext extends PodSandboxInput {
   readonly setUpMs: number
 }
-type Events = SandboxStopRequest | SandboxInspectRequest
-const { effect, delay } = createActionHelpers<PodSandboxContext, Events>()
+type Events = ProtocolEvent<PodSandboxProtocol>
+const { effect, delay } = createActionHelpers<PodSandboxContext, Events, PodSandboxProtocol>()
 
 const createReadyEvent = (id: string): SandboxReady => ({ type: 'sandbox.ready', id })
 
@@ -29,7 +32,7 @@ export const podSandboxMachine = setup({
   },
   actions: {
     'attach pod IP': effect(({ runtime, socket }) =>
-      socket === undefined ? [] : send(`netfilter/${getAddressHost(runtime)}`, socket),
+      socket === undefined ? [] : send(nodeNetworkActor.at(getAddressHost(runtime)), socket),
     ),
     'report sandbox ready': effect(({ runtime, id }) => send(runtime, createReadyEvent(id))),
     'report sandbox stopped': effect(({ runtime, id }) =>

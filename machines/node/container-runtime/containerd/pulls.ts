@@ -13,7 +13,7 @@ import {
   getPendingCriCallers,
   respondToCriCall,
 } from './context.ts'
-import type { ImagePullFinishedEvent, ImagePullInput } from './image-pull.ts'
+import { type ImagePullFinishedEvent, type ImagePullInput, imagePullActor } from './image-pull.ts'
 import { persistImageRecord, withDiskSync } from './records.ts'
 import { IMAGE_PULL_OVERHEAD_MS } from './timings.ts'
 
@@ -37,7 +37,7 @@ export function pullImage(
     loadMs: runtime.images.has(full) ? Math.min(durationMs, IMAGE_PULL_OVERHEAD_MS) : durationMs,
   }
   const pulls = runtime.pulls.set(full, attempt + 1)
-  return [{ waiting, pulls }, spawn(`image-pull/${runtime.node}/${full}/${attempt}`, 'image-pull', input)]
+  return [{ waiting, pulls }, spawn(imagePullActor.at(runtime.node, full, attempt), 'image-pull', input)]
 }
 
 export function handleImagePullFinished(

@@ -1,18 +1,12 @@
 /** Recovery after a containerd restart: the on-disk records are checked against the live containers and sandboxes. */
 
-import { parseRuntimeName } from '#protocol/container-runtimes'
+import { type ContainerdInput, parseRuntimeName } from '#protocol/container-runtimes'
 import { type ContainerInspectResponse, DAEMON_SHUTDOWN_GRACE_MS } from '#protocol/workload'
 import { type ActionResult, call, type Effect, type EventDeliveryMetadata, monitor, send } from '#runtime/contract'
 import { SortedMap } from '#runtime/sorted-map'
 import { RUNTIME_PROFILES } from '../profiles.ts'
 import { handleContainerExit, handleContainerLost } from './containers.ts'
-import {
-  type ContainerdContext,
-  type ContainerdInput,
-  type CriCaller,
-  getContainerAddress,
-  getSandboxAddress,
-} from './context.ts'
+import { type ContainerdContext, type CriCaller, getContainerAddress, getSandboxAddress } from './context.ts'
 import { loadContainerdRecords, persistContainerRecord } from './records.ts'
 import { handleSandboxExit, handleSandboxReady } from './sandboxes.ts'
 
@@ -49,8 +43,10 @@ function getInspectionTargets({ containers, sandboxes }: ContainerdContext): rea
 
 export function inspectContainersAndSandboxes(runtime: ContainerdContext): readonly Effect[] {
   return getInspectionTargets(runtime).map(({ kind, id }) => {
-    const address = kind === 'container' ? getContainerAddress(runtime, id) : getSandboxAddress(runtime, id)
-    return call(address, { type: `${kind}.inspect` }, `inspect ${kind} ${id}`)
+    const channel = `inspect ${kind} ${id}`
+    return kind === 'container'
+      ? call(getContainerAddress(runtime, id), { type: 'container.inspect' }, channel)
+      : call(getSandboxAddress(runtime, id), { type: 'sandbox.inspect' }, channel)
   })
 }
 

@@ -1,4 +1,6 @@
 /** What the eviction manager and the shutdown manager share. */
+
+import { podWorkerActor } from '#protocol/kubelet'
 import type { KillPodRequest } from '#protocol/node-pressure'
 import { objectKey, type Pod } from '#protocol/objects'
 import { type Effect, send } from '#runtime/contract'
@@ -12,7 +14,7 @@ export const isCriticalPod = (pod: Pod): boolean =>
   hasCriticalPriority(pod) || pod.metadata.annotations?.['kubernetes.io/config.source'] === 'file'
 
 export const requestPodKill = (node: string, pod: Pod, options: Omit<KillPodRequest, 'type' | 'uid'>): Effect =>
-  send(`pod-worker/${node}/${objectKey(pod)}`, {
+  send(podWorkerActor.at(node, objectKey(pod)), {
     type: 'pod.kill',
     uid: pod.metadata.uid ?? '',
     ...options,

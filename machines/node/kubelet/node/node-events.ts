@@ -1,12 +1,13 @@
 /** Events about the Node. Their object reference uses the node name as its UID. */
 
+import type { EventRecorderAddress } from '#protocol/cache'
 import type { ObjectReference } from '#protocol/objects'
-import { type Address, send } from '#runtime/contract'
+import { send } from '#runtime/contract'
 
 const toNodeReference = (name: string): ObjectReference => ({ apiVersion: 'v1', kind: 'Node', name, uid: name })
 
 /** Records an Event such as `Node node-1 status is now: NodeReady`. */
-export const recordNodeStatusEvent = (recorder: Address, node: string, reason: string) =>
+export const recordNodeStatusEvent = (recorder: EventRecorderAddress, node: string, reason: string) =>
   send(recorder, {
     type: 'event.record',
     involvedObject: toNodeReference(node),
@@ -14,7 +15,7 @@ export const recordNodeStatusEvent = (recorder: Address, node: string, reason: s
     reason,
     message: `Node ${node} status is now: ${reason}`,
   })
-export const recordNodeEvent = (recorder: Address, node: string, reason: string, message: string) =>
+export const recordNodeEvent = (recorder: EventRecorderAddress, node: string, reason: string, message: string) =>
   send(recorder, { type: 'event.record', involvedObject: toNodeReference(node), kind: 'Normal', reason, message })
-export const recordNodeWarning = (recorder: Address, node: string, reason: string, message: string) =>
+export const recordNodeWarning = (recorder: EventRecorderAddress, node: string, reason: string, message: string) =>
   send(recorder, { type: 'event.record', involvedObject: toNodeReference(node), kind: 'Warning', reason, message })

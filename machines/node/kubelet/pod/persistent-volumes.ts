@@ -2,9 +2,9 @@
 import { getOwnProperty } from '#base/collections/own-property'
 import type { ContainerConfig } from '#protocol/cri'
 import { type ActionResult, type Address, type Effect, send, spawn } from '#runtime/contract'
-import type { PodVolumeInput } from '../volume-manager/pod-volume.ts'
+import { type PodVolumeInput, podVolumeActor } from '../volume-manager/pod-volume.ts'
 import { listManagedVolumes, toHostPathSource } from '../volume-manager/volumes.ts'
-import { getPodActorAddress, type PodWorkerContext } from './worker.ts'
+import type { PodWorkerContext } from './worker.ts'
 
 type Context = PodWorkerContext
 
@@ -14,7 +14,7 @@ export function startPodVolumes({ parts, pod, mountedVolumes }: Context, self: A
   return [
     { mountedVolumes: {} },
     listManagedVolumes(pod).map((volume) =>
-      spawn(getPodActorAddress(self, 'pod-volume', volume.name), 'pod-volume', {
+      spawn(podVolumeActor.beside(self, volume.name), 'pod-volume', {
         parts,
         worker: self,
         pod,
@@ -30,9 +30,7 @@ export const arePodVolumesMounted = ({ pod, mountedVolumes = {} }: Context): boo
 export const unmountPodVolumes = ({ pod, mountedVolumes }: Context, self: Address): Effect[] =>
   mountedVolumes === undefined
     ? []
-    : listManagedVolumes(pod).map(({ name }) =>
-        send(getPodActorAddress(self, 'pod-volume', name), { type: 'volume.unmount' }),
-      )
+    : listManagedVolumes(pod).map(({ name }) => send(podVolumeActor.beside(self, name), { type: 'volume.unmount' }))
 
 /** Points the container's mounts at the data that outlives the pod. */
 export function withVolumeSources({ pod, mountedVolumes }: Context, config: ContainerConfig): ContainerConfig {

@@ -2,10 +2,12 @@
 
 import { getOwnProperty } from '#base/collections/own-property'
 import { formatDuration } from '#base/time/duration'
-import type { CriResponse, ExecResult, Image, ProbeResponse } from '#protocol/cri'
+import type { RuntimeAddress } from '#protocol/container-runtimes'
+import type { CriResponse, ExecResult, ExecSync, Image, ProbeRequest, ProbeResponse } from '#protocol/cri'
 import type { ImagePulled } from '#protocol/kubelet'
 import type { core } from '#protocol/objects'
 import { isStaticPod } from '#protocol/static-pods'
+import { containerActor } from '#protocol/workload'
 import { type ActionResult, type Address, call, type Effect, getAddressHost } from '#runtime/contract'
 import { increaseBackoff, isInBackoffSince, isInBackoffSinceUpdate } from './backoff.ts'
 import { formatPodWithUid, generateContainerConfig, verifyRunAsNonRoot } from './container-config.ts'
@@ -254,11 +256,11 @@ export function runLifecycleHook(
   hook: core.LifecycleHandler,
   container: core.Container,
   containerId: string,
-  addresses: { readonly runtime: Address; readonly self: Address },
+  addresses: { readonly runtime: RuntimeAddress; readonly self: Address },
 ): Effect[] {
   const { exec, httpGet } = hook
   if (exec !== undefined) {
-    const request = {
+    const request: ExecSync = {
       type: 'cri.request',
       call: 'ExecSync',
       containerId,
@@ -270,8 +272,8 @@ export function runLifecycleHook(
   if (httpGet === undefined) return []
   const { path = '/', scheme = 'HTTP' } = httpGet
   const port = resolveContainerPort(httpGet.port, container)
-  const request = { type: 'probe.request', kind: 'http', port, path, scheme: scheme as 'HTTP' }
-  return [call(`container/${getAddressHost(addresses.self)}/${containerId}`, request, 'runtime')]
+  const request: ProbeRequest = { type: 'probe.request', kind: 'http', port, path, scheme: scheme as 'HTTP' }
+  return [call(containerActor.at(getAddressHost(addresses.self), containerId), request, 'runtime')]
 }
 /** Resolves a port number or name. A string that matches no named port is parsed as a number. */
 export function resolveContainerPort(port: string | number, { ports = [] }: core.Container): number {

@@ -2,14 +2,17 @@
 
 import { getOwnProperty } from '#base/collections/own-property'
 import { buildGetRequest } from '#client/requests'
-import { CONTAINER_RUNTIMES, parseRuntimeName } from '#protocol/container-runtimes'
+import { CONTAINER_RUNTIMES, parseRuntimeName, type RuntimeAddress } from '#protocol/container-runtimes'
 import type { CriErrorResponse, CriRequest, RunPodSandboxResponse } from '#protocol/cri'
-import type {
-  ContainerKillerInput,
-  ContainerStatusUpdated,
-  PodRelisted,
-  ProbeResultUpdate,
-  ProbeWorkerInput,
+import {
+  type ContainerCleanupRequest,
+  type ContainerKillerInput,
+  type ContainerStatusUpdated,
+  containerKillerActor,
+  type PodRelisted,
+  type ProbeResultUpdate,
+  type ProbeWorkerInput,
+  probeWorkerActor,
 } from '#protocol/kubelet'
 import type { core } from '#protocol/objects'
 import { type ActionResult, type Address, call, deriveRandom, type Effect, send, spawn } from '#runtime/contract'
@@ -42,7 +45,6 @@ import { buildTokenRequest, getTokenKey, getTokenRefreshTime, listPodTokenProjec
 import {
   calculateEffectiveGracePeriod,
   computeCurrentPodStatus,
-  getPodActorAddress,
   type PodWorkerContext,
   recordPodEvent,
   setPodStatus,
@@ -58,7 +60,7 @@ export function handlePodRelisted(context: Context, { changed, isFullList }: Pod
   const obsoleteIds = getContainersToDeleteInPod(runtimeState)
   const { syncRequested, removed } = context
   if (obsoleteIds.length === 0) return [{ runtimeState, syncRequested: syncRequested || hasChanges }, []]
-  const event = { type: 'cleanup.request', containers: obsoleteIds, sandboxes: [] }
+  const event: ContainerCleanupRequest = { type: 'cleanup.request', containers: obsoleteIds, sandboxes: [] }
   return [
     { runtimeState, syncRequested: syncRequested || hasChanges, removed: [...removed, ...obsoleteIds] },
     [send(context.parts.containerDeletor, event)],
@@ -104,7 +106,7 @@ export const spawnProbeWorkers = ({ pod, parts }: Context, self: Address): Effec
   getInitAndRegularContainers(pod).flatMap((container) =>
     getProbeKinds(container).map((kind) => {
       const input: ProbeWorkerInput = { parts, worker: self, pod, container, kind }
-      return spawn(getPodActorAddress(self, 'probe-worker', container.name, kind), 'probe-worker', input)
+      return spawn(probeWorkerActor.beside(self, container.name, kind), 'probe-worker', input)
     }),
   )
 
@@ -122,7 +124,7 @@ function notifyProbeWorkers(
     const triggerReadiness =
       trigger && containerStatus !== undefined && needsImmediateReadinessProbe(container, containerStatus, probes)
     return getProbeKinds(container).map((kind) =>
-      send(getPodActorAddress(self, 'probe-worker', container.name, kind), {
+      send(probeWorkerActor.beside(self, container.name, kind), {
         type: 'container.statusUpdated',
         status: containerStatus,
         podIP: status.podIP ?? '',
@@ -188,7 +190,7 @@ export function spawnContainerKillers(context: Context, kills: readonly Containe
     }
     return [
       recordPodEvent(context, 'Normal', 'Killing', message === '' ? `Stopping container ${name}` : message, name),
-      spawn(getPodActorAddress(self, 'container-killer', name), 'container-killer', input),
+      spawn(containerKillerActor.beside(self, name), 'container-killer', input),
     ]
   })
 }
@@ -234,7 +236,7 @@ export const formatGrpcError = ({ code, error }: Pick<CriErrorResponse, 'code' |
 /** Converts a CRI failure, lost connection or timeout into a gRPC code and message. */
 export function toCriError(
   event: { readonly type: string },
-  runtime: Address,
+  runtime: RuntimeAddress,
 ): Pick<CriErrorResponse, 'code' | 'error'> {
   if (event.type === 'cri.failed') return event as CriErrorResponse
   if (event.type !== 'call.lost') return { code: 'DeadlineExceeded', error: 'context deadline exceeded' }

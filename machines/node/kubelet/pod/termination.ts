@@ -1,14 +1,13 @@
 /** The steps of pod termination (`SyncTerminatingPod` and `SyncTerminatedPod` in kubelet.go). */
 
 import type { ContainerStatus } from '#protocol/cri'
-import type { PodStopped, PodTerminated } from '#protocol/kubelet'
+import { type PodStopped, type PodTerminated, probeWorkerActor } from '#protocol/kubelet'
 import { type ActionResult, type Address, type Effect, send, stop } from '#runtime/contract'
 import { buildTerminatedPodStatus } from '../status/pod-status.ts'
 import { getInitAndRegularContainers, mergePodRuntimeState } from './runtime-state.ts'
 import { callContainerRuntime, PROBE_KINDS } from './sync-pod.ts'
 import {
   computeCurrentPodStatus,
-  getPodActorAddress,
   getWorkerPodKey,
   type PodWorkerContext,
   recordPodEvent,
@@ -85,7 +84,7 @@ export const stopProbeWorkers = (
     ? getInitAndRegularContainers(context.pod).flatMap((container) =>
         kinds
           .filter((kind) => container[`${kind}Probe`] !== undefined)
-          .map((kind) => stop(getPodActorAddress(self, 'probe-worker', container.name, kind))),
+          .map((kind) => stop(probeWorkerActor.beside(self, container.name, kind))),
       )
     : []
 

@@ -3,8 +3,8 @@
  * rewrites the files. The periodic sync runs only when it has something to write.
  */
 import { deepEqual } from '#base/collections/equality'
-import type { InformerCacheChanged, ReflectorInput } from '#protocol/cache'
-import type { VolumeMountsRefreshed } from '#protocol/workload'
+import { type InformerCacheChanged, type ReflectorInput, reflectorActor } from '#protocol/cache'
+import { containerActor, type VolumeMountsRefreshed } from '#protocol/workload'
 import {
   type ActionResult,
   type Address,
@@ -21,14 +21,14 @@ import { getContainerByName } from './runtime-state.ts'
 import { getDownwardApiContext } from './start-container.ts'
 import { getVolumeMountError } from './sync-pod.ts'
 import { getTokenKey, getTokenRefreshTime, listPodTokenProjections } from './tokens.ts'
-import { getPodActorAddress, type PodWorkerContext, recordPodEvent } from './worker.ts'
+import { type PodWorkerContext, recordPodEvent } from './worker.ts'
 
 type Context = PodWorkerContext
 
 /** The kubelet's `syncFrequency`. Pod workers add up to 50% of jitter. */
 const SYNC_FREQUENCY_MS = 60_000
 
-const getReflectorAddress = (self: Address, key: string): Address => getPodActorAddress(self, 'reflector', key)
+const getReflectorAddress = (self: Address, key: string) => reflectorActor.beside(self, key)
 
 const watchVolumeSources = ({ pod, parts: { apiserver, user } }: Context, self: Address): Effect[] =>
   getVolumeSourceKeys(pod).map((key) => {
@@ -101,6 +101,6 @@ function refreshRunningContainers(context: Context): Effect[] {
       ({ files, subPath }) => files !== undefined && subPath === undefined,
     )
     const event: VolumeMountsRefreshed = { type: 'mounts.renewed', mounts }
-    return mounts.length === 0 ? [] : [send(`container/${parts.node}/${id}`, event)]
+    return mounts.length === 0 ? [] : [send(containerActor.at(parts.node, id), event)]
   })
 }

@@ -15,7 +15,7 @@ import type {
   SetPodStatusRequest,
 } from '#protocol/kubelet'
 import { type core, objectKey, type Pod, toObjectReference } from '#protocol/objects'
-import { type Address, type Effect, getAddressHost, send } from '#runtime/contract'
+import { type Effect, send } from '#runtime/contract'
 import type { ContainerStartErrors, ProbeResults } from '../status/container-statuses.ts'
 import { isPodPhaseTerminal } from '../status/phase.ts'
 import { generateApiPodStatus, type PodStatusInputs } from '../status/pod-status.ts'
@@ -125,10 +125,6 @@ export function createPodWorkerContext({
     mountedVolumes: undefined,
   }
 }
-
-/** Derives the address of a per-pod actor: `pod-worker/node-1/default/web` → `<role>/node-1/default/web/<segments>`. */
-export const getPodActorAddress = (self: Address, role: string, ...segments: readonly string[]): Address =>
-  [`${role}/${getAddressHost(self)}`, ...self.split('/').slice(2), ...segments].join('/')
 
 /** Returns whether the pod must terminate, in which case no further sync starts. */
 export const shouldPodTerminate = ({ pod, removedFromApi, completed, killRequest }: PodWorkerContext): boolean =>

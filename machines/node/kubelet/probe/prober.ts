@@ -1,9 +1,11 @@
 /** Builds probe requests and evaluates their responses (pkg/kubelet/prober/prober.go, pkg/probe). */
 
 import { formatDuration } from '#base/time/duration'
+import type { RuntimeAddress } from '#protocol/container-runtimes'
 import type { CriErrorResponse, CriRequest, CriResponse, ExecResult, ProbeRequest, ProbeResponse } from '#protocol/cri'
 import type { core } from '#protocol/objects'
-import { type Address, call, type Effect } from '#runtime/contract'
+import type { ContainerProtocol } from '#protocol/workload'
+import { type ActorAddress, call, type Effect } from '#runtime/contract'
 import { resolveContainerPort } from '../pod/start-container.ts'
 import { formatGrpcError } from '../pod/sync-pod.ts'
 
@@ -26,7 +28,7 @@ export const getProbePeriodMs = ({ periodSeconds = 10 }: core.Probe): number => 
 export function sendProbeRequest(
   { probe, container }: ProbeTarget,
   containerId: string,
-  to: { readonly runtime: Address; readonly container: Address },
+  to: { readonly runtime: RuntimeAddress; readonly container: ActorAddress<ContainerProtocol> },
 ): Effect {
   const { exec, httpGet, tcpSocket, grpc, timeoutSeconds = 1 } = probe
   if (exec !== undefined) {

@@ -12,7 +12,15 @@ import type { ApiResponse } from '#protocol/api'
 import type { KubeletDependencies } from '#protocol/kubelet'
 import type { ApiObject, Pod } from '#protocol/objects'
 import { getMirroredUid, MIRROR_POD_ANNOTATION } from '#protocol/static-pods'
-import { type CallLostEvent, call, closeChannel, createActionHelpers, initialContext } from '#runtime/contract'
+import {
+  type CallLostEvent,
+  call,
+  closeChannel,
+  createActionHelpers,
+  defineActor,
+  initialContext,
+  type ProtocolEvent,
+} from '#runtime/contract'
 
 interface PodPair {
   readonly pod: Pod | undefined
@@ -21,14 +29,22 @@ interface PodPair {
 export interface MirrorPodInput extends PodPair {
   readonly parts: Pick<KubeletDependencies, 'node' | 'user' | 'apiserver'>
 }
+
+export interface MirrorPodProtocol {
+  readonly machine: 'mirror-pod'
+  readonly input: MirrorPodInput
+  readonly events: MirrorPodChanged
+}
+export const mirrorPodActor = defineActor<MirrorPodProtocol, [node: string, podKey: string]>('mirror-pod')
+
 export interface MirrorPodChanged extends PodPair {
   readonly type: 'mirror.changed'
 }
 interface Context extends MirrorPodInput {
   readonly attempts: number
 }
-type Events = MirrorPodChanged | ApiResponse | CallLostEvent
-const { update, effect, when, delay } = createActionHelpers<Context, Events>()
+type Events = ProtocolEvent<MirrorPodProtocol> | ApiResponse | CallLostEvent
+const { update, effect, when, delay } = createActionHelpers<Context, Events, MirrorPodProtocol>()
 
 function buildMirrorPod({ metadata: { uid = '', ...metadata }, status: _, ...pod }: Pod, node: ApiObject): Pod {
   const owner = {

@@ -17,7 +17,7 @@ import {
 } from '#runtime/contract'
 import { SortedMap } from '#runtime/sorted-map'
 import { handlePodDeltas, type PodManagerState } from '../pod-manager.ts'
-import type { MirrorPodChanged, MirrorPodInput } from './mirror-pod.ts'
+import { type MirrorPodChanged, type MirrorPodInput, mirrorPodActor } from './mirror-pod.ts'
 
 interface StaticPodEntry {
   /** The content of the file. */
@@ -119,9 +119,10 @@ export function handleApiPodDeltas(kubelet: Kubelet, deltas: readonly CacheDelta
 }
 
 function handleMirrorDelta(kubelet: Kubelet, { key, current }: CacheDelta): Result {
-  const [sources, effects] = updateEntry(kubelet, key, { mirror: current as Pod | undefined })
-  if (current === undefined) return [sources, effects]
-  return [sources, [...effects, send(kubelet.parts.statusManager, { type: 'status.observed', key, pod: current })]]
+  const mirror = current as Pod | undefined
+  const [sources, effects] = updateEntry(kubelet, key, { mirror })
+  if (mirror === undefined) return [sources, effects]
+  return [sources, [...effects, send(kubelet.parts.statusManager, { type: 'status.observed', key, pod: mirror })]]
 }
 
 /** Changes an entry and informs its `mirror-pod` actor, which exists while there is a pod or a mirror. */
@@ -129,7 +130,7 @@ function updateEntry({ pods, staticPods, parts }: Kubelet, key: string, change: 
   const previous = staticPods.get(key) ?? {}
   const entry = { ...previous, ...change }
   const { started: pod, mirror } = entry
-  const address = `mirror-pod/${parts.node}/${key}`
+  const address = mirrorPodActor.at(parts.node, key)
   const sources = {
     pods,
     staticPods: staticPods.update(key, () => ((pod ?? mirror ?? entry.manifest) ? entry : undefined)),

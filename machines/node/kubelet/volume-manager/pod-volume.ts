@@ -19,31 +19,43 @@ import {
   toObjectRequestTarget,
 } from '#client/requests'
 import type { ApiResponse } from '#protocol/api'
-import type { InformerCacheResponse } from '#protocol/cache'
+import { type InformerCacheResponse, reflectorActor } from '#protocol/cache'
 import type { VolumeSource } from '#protocol/cri/containers'
-import type { KubeletDependencies } from '#protocol/kubelet'
+import type { KubeletDependencies, PodWorkerProtocol } from '#protocol/kubelet'
 import type { CsiDriver, core, Node, PersistentVolume, PersistentVolumeClaim, Pod } from '#protocol/objects'
 import type { VolumeInUseChanged, VolumeMounted } from '#protocol/storage'
 import {
-  type Address,
+  type ActorAddress,
   type CallLostEvent,
   call,
   closeChannel,
   createActionHelpers,
+  defineActor,
   initialContext,
+  type ProtocolEvent,
   send,
   spawnProcess,
 } from '#runtime/contract'
-import { getNodeStatusAddress } from '../components.ts'
+import { nodeStatusActor } from '../node-status.ts'
 import type { FilesystemStatus, RemoteFilesystemInput } from './remote-filesystem.ts'
 import { formatClaimError, getClaimName, getVolumeSource, validateClaim, validateMount } from './volumes.ts'
 
 export interface PodVolumeInput {
   readonly parts: KubeletDependencies
-  readonly worker: Address
+  readonly worker: ActorAddress<PodWorkerProtocol>
   readonly pod: Pod
   readonly volume: core.Volume
 }
+
+export interface PodVolumeProtocol {
+  readonly machine: 'pod-volume'
+  readonly input: PodVolumeInput
+  readonly events: { readonly type: 'volume.unmount' }
+}
+export const podVolumeActor = defineActor<PodVolumeProtocol, [node: string, podKey: string, volume: string]>(
+  'pod-volume',
+)
+
 interface Context extends PodVolumeInput {
   readonly claim?: PersistentVolumeClaim
   readonly persistentVolume?: PersistentVolume
@@ -51,13 +63,8 @@ interface Context extends PodVolumeInput {
   readonly attachedName?: string | undefined
   readonly source?: VolumeSource
 }
-type Events =
-  | ApiResponse
-  | CallLostEvent
-  | InformerCacheResponse
-  | FilesystemStatus
-  | { readonly type: 'volume.unmount' }
-const { update, effect, when } = createActionHelpers<Context, Events>()
+type Events = ProtocolEvent<PodVolumeProtocol> | ApiResponse | CallLostEvent | InformerCacheResponse | FilesystemStatus
+const { update, effect, when } = createActionHelpers<Context, Events, PodVolumeProtocol>()
 
 const get = ({ parts }: Context, target: ObjectRequestTarget) =>
   call(parts.apiserver, buildGetRequest(parts.user, target))
@@ -70,7 +77,7 @@ const recordFailedMount = ({ parts, pod }: Context, message = '') =>
 const setInUse = ({ parts, attachedName }: Context, volume: string | undefined) =>
   attachedName === undefined
     ? []
-    : send(getNodeStatusAddress(parts.node), { type: 'volume.inUse', volume } satisfies VolumeInUseChanged)
+    : send(nodeStatusActor.at(parts.node), { type: 'volume.inUse', volume } satisfies VolumeInUseChanged)
 
 const getClaimError = ({ pod, volume }: Context, reply: ApiResponse): string | undefined =>
   isSuccessResponse(reply)
@@ -160,7 +167,7 @@ const podVolumeSetup = setup({
     'report volume in use': effect((context) => setInUse(context, context.attachedName)),
     'report volume unused': effect((context) => setInUse(context, undefined)),
     'read node from cache': effect(({ parts }) =>
-      call(`reflector/${parts.node}/kubelet/nodes`, { type: 'cache.request' }),
+      call(reflectorActor.at(parts.node, 'kubelet', 'nodes'), { type: 'cache.request' }),
     ),
     'locate data': update(({ parts, volume, persistentVolume }) => ({
       source: getVolumeSource(parts.node, volume, persistentVolume),

@@ -3,14 +3,18 @@
  * mount in the kernel, it survives a kubelet restart but not a reboot.
  */
 import { setup } from 'xstate'
+import type { RuntimeAddress } from '#protocol/container-runtimes'
 import { type RemoteVolumeChanged, STORAGE_ADDRESS, type StorageUpdated, type StorageWrite } from '#protocol/storage'
 import type { VolumeChanged, VolumeFile } from '#protocol/workload'
 import {
   type ActionResult,
   type Address,
   createActionHelpers,
+  defineActor,
+  type Exchange,
   initialContext,
   openStream,
+  type ProtocolEvent,
   respond,
   type SendRefusedEvent,
   type StreamEndedEvent,
@@ -22,8 +26,19 @@ import { SortedMap } from '#runtime/sorted-map'
 export interface RemoteFilesystemInput {
   /** The `VolumeSource.id`. */
   readonly volume: string
-  readonly runtime: Address
+  readonly runtime: RuntimeAddress
 }
+
+export interface RemoteFilesystemProtocol {
+  readonly machine: 'remote-filesystem'
+  readonly input: RemoteFilesystemInput
+  readonly events: { readonly type: 'filesystem.unmount' } | VolumeChanged
+  readonly calls: Exchange<{ readonly type: 'filesystem.mount' }, FilesystemStatus>
+}
+export const remoteFilesystemActor = defineActor<RemoteFilesystemProtocol, [node: string, volumeId: string]>(
+  'remote-filesystem',
+)
+
 /** The response to the call `filesystem.mount`. */
 export interface FilesystemStatus {
   readonly type: 'filesystem.status'
@@ -40,14 +55,12 @@ interface Context extends RemoteFilesystemInput {
   readonly users: readonly Address[] | undefined
 }
 type Events =
-  | { readonly type: 'filesystem.mount' }
-  | { readonly type: 'filesystem.unmount' }
+  | ProtocolEvent<RemoteFilesystemProtocol>
   | { readonly type: 'runtime.retry' }
-  | VolumeChanged
   | StorageUpdated
   | StreamEndedEvent
   | SendRefusedEvent
-const { update, effect, updateWithEffects, when } = createActionHelpers<Context, Events>()
+const { update, effect, updateWithEffects, when } = createActionHelpers<Context, Events, RemoteFilesystemProtocol>()
 
 const RETRY_MS = 1_000
 

@@ -5,6 +5,7 @@ import { checkEphemeralClaimOwner } from '#api/storage/pod-claims'
 import type { VolumeSource } from '#protocol/cri/containers'
 import type { core, Node, PersistentVolume, PersistentVolumeClaim, Pod } from '#protocol/objects'
 import { checkHostPathType } from '../pod/host-paths.ts'
+import { remoteFilesystemActor } from './remote-filesystem.ts'
 
 /** Returns the PVC and NFS volumes that the pod's containers use. The kubelet ignores unused volumes. */
 export const listManagedVolumes = ({ spec }: Pod): readonly core.Volume[] =>
@@ -43,7 +44,7 @@ export function getVolumeSource(
   const id = nfs
     ? `nfs:${nfs.server}:${trimPath(nfs.path)}${suffix}`
     : ((persistentVolume && getUniqueVolumeName(persistentVolume)) ?? `pv:${persistentVolume?.metadata.name}`)
-  return { id, readOnly, filesystem: `remote-filesystem/${node}/${id}` }
+  return { id, readOnly, filesystem: remoteFilesystemActor.at(node, id) }
 }
 
 /** Formats an error that prevents the kubelet from resolving a claim to a volume. */

@@ -8,13 +8,14 @@ import {
   type EventDeliveryMetadata,
   getAddressHost,
   monitor,
+  type Recipient,
   send,
 } from '#runtime/contract'
 import { isLoopback, listDnsSearchNames, resolveLocally } from './resolver.ts'
 import type { RequestFailure, RequestFinished, RequestResult, RequestStarted } from './types.ts'
 
 export interface NetworkClientContext {
-  readonly owner: Address
+  readonly owner: Recipient<RequestFinished>
   readonly current: RequestStarted
   readonly startedAt: number
   /** The resolved address, or `''`. */

@@ -1,7 +1,7 @@
 /** The client end of the data path, shared by programs in containers, probes and `cluster.traffic`. */
 import { setup } from 'xstate'
-import type { PacketOutcome, PacketReply } from '#protocol/packet'
-import { createActionHelpers, initialContext, monitor, type PeerLostEvent } from '#runtime/contract'
+import type { PacketOutcome } from '#protocol/packet'
+import { createActionHelpers, initialContext, monitor, type PeerLostEvent, type ProtocolEvent } from '#runtime/contract'
 import {
   closeConnection,
   finishRequest,
@@ -14,10 +14,14 @@ import {
   startRequest,
   storeDnsAnswer,
 } from './client-context.ts'
-import type { RequestStarted } from './types.ts'
+import type { NetworkClientProtocol, RequestStarted } from './types.ts'
 
-type Events = RequestStarted | PacketReply | PeerLostEvent | { readonly type: 'client.close' }
-const { update, effect, updateWithEffects, when, delay } = createActionHelpers<NetworkClientContext, Events>()
+type Events = ProtocolEvent<NetworkClientProtocol> | PeerLostEvent
+const { update, effect, updateWithEffects, when, delay } = createActionHelpers<
+  NetworkClientContext,
+  Events,
+  NetworkClientProtocol
+>()
 
 /** The defaults of resolv.conf(5) and of `tcp_syn_retries`. */
 const DNS_TIMEOUT_MS = 5_000

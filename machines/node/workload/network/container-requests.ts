@@ -1,18 +1,20 @@
 /** Runs a `network-client` actor for each shell process that waits for the network. */
+
+import { nodeNetworkActor } from '#protocol/cni'
 import type { ContainerInput } from '#protocol/workload'
-import { type Address, type Effect, getAddressHost, hashString, send, spawn } from '#runtime/contract'
+import { type Effect, getAddressHost, hashString, send, spawn } from '#runtime/contract'
 import type { ShellState } from '../shell/process.ts'
-import type { NetworkRequest, RequestStarted } from './types.ts'
+import { type NetworkClientAddress, type NetworkRequest, networkClientActor, type RequestStarted } from './types.ts'
 
 type Container = Pick<ContainerInput, 'id' | 'runtime' | 'network'>
 
-export const getNetfilterAddress = ({ runtime }: Container): Address => `netfilter/${getAddressHost(runtime)}`
-export const getClientAddress = ({ runtime, id }: Container, name: number | string): Address =>
-  `network-client/${getAddressHost(runtime)}/${id}/${name}`
+export const getNetfilterAddress = ({ runtime }: Container) => nodeNetworkActor.at(getAddressHost(runtime))
+export const getClientAddress = ({ runtime, id }: Container, name: number | string) =>
+  networkClientActor.at(getAddressHost(runtime), id, name)
 
 export function spawnNetworkClient(
   container: Container,
-  address: Address,
+  address: NetworkClientAddress,
   request: NetworkRequest,
   ip = container.network?.ip ?? '',
 ): Effect {

@@ -5,15 +5,26 @@ import {
   type ActionResult,
   type Address,
   createActionHelpers,
+  defineActor,
+  defineChildActor,
   type EventDeliveryMetadata,
   initialContext,
   monitor,
   type PeerLostEvent,
+  type ProtocolEvent,
   send,
   spawn,
 } from '#runtime/contract'
 import { addFailureToOutages, type TrafficOutage } from './outages.ts'
-import type { NetworkRequest, RequestFinished, RequestResult, RequestSource, RequestStarted } from './types.ts'
+import type {
+  NetworkClientAddress,
+  NetworkClientProtocol,
+  NetworkRequest,
+  RequestFinished,
+  RequestResult,
+  RequestSource,
+  RequestStarted,
+} from './types.ts'
 
 export interface TrafficInput {
   readonly request: NetworkRequest
@@ -29,6 +40,16 @@ export interface TrafficInput {
   /** Seeds the choice of endpoints. */
   readonly firstId: number
 }
+
+export interface TrafficProtocol {
+  readonly machine: 'traffic'
+  readonly input: TrafficInput
+  readonly events: RequestFinished | { readonly type: 'traffic.stop' } | { readonly type: 'traffic.delete' }
+}
+export const trafficActor = defineActor<TrafficProtocol, [host: string, number: number]>('traffic')
+
+const requestClientActor = defineChildActor<NetworkClientProtocol>()
+
 export interface TrafficContext {
   readonly input: TrafficInput
   readonly sent: number
@@ -37,13 +58,13 @@ export interface TrafficContext {
   readonly outages: readonly TrafficOutage[]
   readonly servers: Readonly<Record<string, number>>
   readonly last: RequestResult | undefined
-  readonly idleClients: readonly Address[]
+  readonly idleClients: readonly NetworkClientAddress[]
   readonly sourceIndex: number
   /** The number of sources that have failed in a row. */
   readonly failovers: number
 }
-type Events = RequestFinished | PeerLostEvent | { readonly type: 'traffic.stop' } | { readonly type: 'traffic.delete' }
-const { effect, updateWithEffects, when, delay } = createActionHelpers<TrafficContext, Events>()
+type Events = ProtocolEvent<TrafficProtocol> | PeerLostEvent
+const { effect, updateWithEffects, when, delay } = createActionHelpers<TrafficContext, Events, TrafficProtocol>()
 
 const createRequest = ({ sources, request }: TrafficInput, sourceIndex: number, id: number): RequestStarted => ({
   type: 'request.start',
@@ -61,7 +82,7 @@ function sendRequest(
   const client = idleClients.at(-1)
   return [
     { sent: sent + 1, idleClients: idleClients.slice(0, -1) },
-    client === undefined ? spawn(`${self}/${sent}`, 'network-client', event) : send(client, event),
+    client === undefined ? spawn(requestClientActor.under(self, sent), 'network-client', event) : send(client, event),
   ]
 }
 

@@ -1,7 +1,7 @@
 /** The requests that a `network-client` actor performs, and their results. */
 import type { DnsRecord, DnsRecordType } from '#protocol/network'
-import type { NetworkHop, NetworkHopKind, PacketPayload } from '#protocol/packet'
-import type { Address } from '#runtime/contract'
+import type { NetworkHop, NetworkHopKind, Packet, PacketPayload, PacketReply } from '#protocol/packet'
+import { type ActorAddress, defineActor, type Recipient } from '#runtime/contract'
 
 /** The contents of `/etc/resolv.conf` and `/etc/hosts`. */
 export interface ResolverConfig {
@@ -13,7 +13,7 @@ export interface ResolverConfig {
 }
 export interface RequestSource {
   readonly ip: string
-  readonly firstHop: Address
+  readonly firstHop: Recipient<Packet>
 }
 export interface NetworkRequest {
   readonly host: string
@@ -75,3 +75,15 @@ export interface RequestFinished {
   readonly source: RequestSource
   readonly result: RequestResult
 }
+
+export interface NetworkClientProtocol {
+  readonly machine: 'network-client'
+  readonly input: RequestStarted
+  readonly events: RequestStarted | PacketReply | { readonly type: 'client.close' }
+}
+export const networkClientActor = defineActor<
+  NetworkClientProtocol,
+  [node: string, containerId: string, name: string | number]
+>('network-client')
+
+export type NetworkClientAddress = ActorAddress<NetworkClientProtocol>

@@ -1,4 +1,6 @@
 /** Experiments that change one workload. */
+
+import { kubeControllerManagerActor } from '#client/leader-election/leader-elected-process'
 import { KubectlError } from '#cluster/kubectl'
 import { getContainerStatuses, type Workload } from '#cluster/queries/workloads'
 import { listControlPlaneHosts } from '#cluster/topology/topology'
@@ -220,7 +222,7 @@ export const totalPodLoss: Experiment = {
   disrupt(run) {
     // The pods are lost at once, so that none is replaced while another still serves.
     for (const host of listControlPlaneHosts(run.cluster.options))
-      run.cluster.faults.inject({ kind: 'pause', process: `kube-controller-manager/${host}`, duration: DELETION_MS })
+      run.cluster.faults.inject({ kind: 'pause', process: kubeControllerManagerActor.at(host), duration: DELETION_MS })
     deletePods(run, Infinity, { gracePeriodSeconds: 1 })
   },
   // No number of replicas survives the loss of all, but the loss of a single pod is likely.

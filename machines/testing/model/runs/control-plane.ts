@@ -1,6 +1,7 @@
 /** Sample runs for the API server, the scheduler and etcd. */
 import { setup } from 'xstate'
 import type { Cluster } from '#cluster/cluster'
+import { etcdMemberActor } from '#control-plane/etcd/context'
 import type { EtcdMembersReply } from '#protocol/etcd-admin'
 import { type ExtenderRequest, type PermitRequest, toExtenderAddress } from '#protocol/extender'
 import { createActionHelpers, respond } from '#runtime/contract'
@@ -122,7 +123,7 @@ export function runControlPlaneChanges(cluster: Cluster): void {
   for (const { id } of reply.members.slice(0, 2))
     for (const address of addresses) callActor(cluster, address, { type: 'etcd.MoveLeader', targetId: id })
   cluster.run('6s')
-  const learner = 'etcd/node-1'
+  const learner = etcdMemberActor.at('node-1')
   callActor(cluster, 'etcd/cp-1', { type: 'etcd.MemberAdd', peerUrls: ['http://node-1:2380'], isLearner: true })
   const input = { name: 'node-1', members: [...addresses, learner], initialClusterState: 'existing' }
   cluster.system.operate({ op: 'spawn', address: learner, machine: 'etcd', input })

@@ -5,7 +5,10 @@
  */
 
 import type { ControllerRegistration } from '#client/controller/registration'
-import type { ChildActorSpec, LeaderElectedProcessInput } from '#client/leader-election/leader-elected-process'
+import {
+  kubeControllerManagerActor,
+  type LeaderElectedProcessInput,
+} from '#client/leader-election/leader-elected-process'
 import { Cluster } from '#cluster/cluster'
 import { buildMachineRegistry } from '#cluster/create'
 import { type ClusterOptions, resolveClusterOptions } from '#cluster/options/options'
@@ -17,18 +20,21 @@ import {
   planExternalHost,
   STATIC_POD_RESTART_POLICY,
 } from '#cluster/topology/topology'
+import { etcdMemberActor } from '#control-plane/etcd/context'
+import { kubeApiserverActor } from '#control-plane/kube-apiserver/setup'
 import { buildControllerManagerInput } from '#control-plane/kube-controller-manager/process'
-import type { HostInput, HostUnitInput } from '#protocol/host'
-import { STORAGE_ADDRESS } from '#protocol/storage'
+import { reflectorActor } from '#protocol/cache'
+import { CLOUD_DISKS_ADDRESS } from '#protocol/cloud'
+import { type HostInput, type HostUnitInput, hostActor } from '#protocol/host'
 import { ActorSystem } from '#runtime/actor-system'
-import type { Address } from '#runtime/contract'
+import { type ActorSpec, type Address, describeActor } from '#runtime/contract'
 import type { ConvergenceTest } from './types.ts'
 
-export const CONTROLLER_MANAGER_ADDRESS: Address = 'kube-controller-manager/manager'
+export const CONTROLLER_MANAGER_ADDRESS = kubeControllerManagerActor.at('manager')
 /** The API server that the controller manager writes to. */
-export const PRIMARY_APISERVER: Address = 'kube-apiserver/cp-1'
+export const PRIMARY_APISERVER = kubeApiserverActor.at('cp-1')
 /** The second API server, used for user requests and stale reads. */
-export const SECONDARY_APISERVER: Address = 'kube-apiserver/cp-2'
+export const SECONDARY_APISERVER = kubeApiserverActor.at('cp-2')
 /** The API server that the reflectors read from. With `both`, reflectors alternate between the two. */
 export type ReflectorApiServerChoice = 'primary' | 'secondary' | 'both'
 
@@ -71,11 +77,16 @@ export function bootTestCluster(convergenceTest: ConvergenceTest, seed?: number)
 
 function buildControlPlaneUnits(options: ClusterOptions): readonly (readonly [string, readonly HostUnitInput[]])[] {
   const processes = createProcessInputFactories(options)
-  const members = ['etcd/cp-1']
-  const etcd = createHostServiceUnit('etcd/cp-1', 'etcd', processes.etcd('cp-1', members), STATIC_POD_RESTART_POLICY)
+  const members = [etcdMemberActor.at('cp-1')]
+  const etcd = createHostServiceUnit(
+    etcdMemberActor.at('cp-1'),
+    'etcd',
+    processes.etcd('cp-1', members),
+    STATIC_POD_RESTART_POLICY,
+  )
   const server = (host: string): HostUnitInput =>
     createHostServiceUnit(
-      `kube-apiserver/${host}`,
+      kubeApiserverActor.at(host),
       'kube-apiserver',
       processes.apiserver(host, members),
       STATIC_POD_RESTART_POLICY,
@@ -83,13 +94,13 @@ function buildControlPlaneUnits(options: ClusterOptions): readonly (readonly [st
   return [
     ['cp-1', [etcd, server('cp-1')]],
     ['cp-2', [server('cp-2')]],
-    ['network', [createHostServiceUnit(STORAGE_ADDRESS, 'storage-system', {}, STATIC_POD_RESTART_POLICY)]],
+    ['network', [createHostServiceUnit(CLOUD_DISKS_ADDRESS, 'storage-system', {}, STATIC_POD_RESTART_POLICY)]],
   ]
 }
 
 function bootHost(system: ActorSystem, name: string, units: readonly HostUnitInput[]): void {
   const input: HostInput = { bootMs: BOOT_MS, units }
-  system.addHost(name, { address: `host/${name}`, machine: 'host', input })
+  system.addHost(name, describeActor(hostActor.at(name), 'host', input))
   system.boot(name)
 }
 
@@ -120,7 +131,7 @@ function configureReflectors(
 ): LeaderElectedProcessInput {
   let count = 0
   const parts = input.leading.filter(({ machine }) => machine !== 'controller-accounts')
-  const leading = parts.map((part): ChildActorSpec => {
+  const leading = parts.map((part): ActorSpec => {
     if (part.machine !== 'reflector') return part
     const usesSecondary = reads === 'secondary' || (reads === 'both' && count++ % 2 === 1)
     return usesSecondary ? { ...part, input: { ...(part.input as object), apiserver: SECONDARY_APISERVER } } : part
@@ -134,4 +145,4 @@ export const listReflectorAddresses = ({ controller, dependencies = [] }: Conver
     ...new Set(
       [controller, ...dependencies].flatMap(({ descriptor }) => descriptor.caches.map(({ resource }) => resource)),
     ),
-  ].map((resource) => `reflector/manager/kube-controller-manager/${resource}`)
+  ].map((resource) => reflectorActor.at('manager', 'kube-controller-manager', resource))

@@ -10,22 +10,23 @@ import {
   REQUEST_TIMEOUT_MS,
 } from '#client/requests'
 import type { ApiResponse } from '#protocol/api'
-import type { ControllerInput, InformerCacheResponse } from '#protocol/cache'
+import { type ControllerInput, getSharedReflectorAddress, type InformerCacheResponse } from '#protocol/cache'
 import type { VolumeAttachment } from '#protocol/objects'
 import {
-  type Address,
   type CallLostEvent,
   call,
   createActionHelpers,
+  defineChildActor,
   deriveRandom,
   initialContext,
+  type Recipient,
   send,
 } from '#runtime/contract'
 import type { AttachedVolume, OperationFinished, OperationKind } from './actual-state.ts'
 import type { VolumeToAttach } from './desired-state.ts'
 
 export interface OperationInput extends ControllerInput {
-  readonly supervisor: Address
+  readonly supervisor: Recipient<OperationFinished>
   readonly kind: OperationKind
   readonly attachment: AttachedVolume
   /** The PersistentVolume and its pods. Undefined for a detach. */
@@ -34,6 +35,13 @@ export interface OperationInput extends ControllerInput {
   readonly name: string
   readonly exists: boolean
 }
+
+export interface AttachDetachOperationProtocol {
+  readonly machine: 'attach-detach-operation'
+  readonly input: OperationInput
+}
+export const attachDetachOperationActor = defineChildActor<AttachDetachOperationProtocol>()
+
 interface Context extends OperationInput {
   readonly pollIntervalMs: number
   readonly error: string | undefined
@@ -94,7 +102,7 @@ export const attachDetachOperationMachine = setup({
   actions: {
     'create or delete VolumeAttachment': effect((context) => call(context.apiserver, buildRequest(context))),
     'read VolumeAttachment from cache': effect(({ reflectors }) =>
-      call(`${reflectors}/${VOLUME_ATTACHMENTS}`, { type: 'cache.request' }),
+      call(getSharedReflectorAddress(reflectors, VOLUME_ATTACHMENTS), { type: 'cache.request' }),
     ),
     'increase poll interval': update(({ pollIntervalMs }) => ({
       pollIntervalMs: Math.min(pollIntervalMs * POLL.factor, POLL.maxMs),

@@ -10,7 +10,7 @@ import { buildPatchRequest } from '#client/requests'
 import { type ActionResult, type Address, call, type Effect, setTimer, spawn } from '#runtime/contract'
 import { type AttachDetachContext, type AttachedVolume, type OperationKind, toOperationKey } from './actual-state.ts'
 import { formatMultiAttachError, getVolumesToAttach, toAttachmentKey, type VolumeToAttach } from './desired-state.ts'
-import { attachDetachOperationMachine, type OperationInput } from './operation.ts'
+import { attachDetachOperationActor, type OperationInput } from './operation.ts'
 
 const MAX_WAIT_FOR_UNMOUNT_MS = 360_000
 /** The default of `--attach-detach-reconcile-sync-period`. */
@@ -85,7 +85,7 @@ function startOperation(pass: Pass, kind: OperationKind, attachment: AttachedVol
     name,
     exists,
   }
-  pass.effects.push(spawn(`${self}/${key}`, attachDetachOperationMachine.id, input))
+  pass.effects.push(spawn(attachDetachOperationActor.under(self, key), 'attach-detach-operation', input))
 }
 
 /** Keeps a volume that pods need, or returns undefined once it is found to be detached (`VerifyVolumesAreAttached`). */

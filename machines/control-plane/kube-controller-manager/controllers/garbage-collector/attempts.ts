@@ -20,7 +20,7 @@ import {
   ORPHAN_KEY_PREFIX,
 } from './context.ts'
 import { type GcObjectIdentity, getBlockingDependents, type OwnershipGraph } from './graph.ts'
-import type { GcAttemptInput } from './messages.ts'
+import { type GcAttemptInput, gcAttemptActor } from './messages.ts'
 
 const WORKERS = 20
 
@@ -49,7 +49,7 @@ export function dispatchGcAttempts(context: GarbageCollectorContext, self: Addre
     queue = rest
     const input = buildAttemptInput(context, key, self)
     if (input === undefined) queue = forgetWorkQueueKey(markWorkQueueKeyDone(queue, key), key)
-    else effects.push(spawn(`${self}/${key.replace(' ', '-')}`, 'garbage-attempt', input))
+    else effects.push(spawn(gcAttemptActor.under(self, key.replace(' ', '-')), 'garbage-attempt', input))
   }
   return [{ queue }, effects]
 }

@@ -7,7 +7,7 @@
  */
 
 import { type DiscoveredResource, mergeDiscoveredResources } from '#client/discovery'
-import type { InformerInput, ReflectorInput } from '#protocol/cache'
+import { type InformerInput, type ReflectorInput, reflectorActor } from '#protocol/cache'
 import type { ResourceName } from '#protocol/objects'
 import {
   type Address,
@@ -59,8 +59,8 @@ export function resyncResourceMonitors(
   return [{ monitored }, [...starts, ...stops]]
 }
 
-const getReflectorAddress = (self: Address, resource: ResourceName): Address =>
-  `reflector/${getAddressHost(self)}/garbage-collector/${resource}`
+const getReflectorAddress = (self: Address, resource: ResourceName) =>
+  reflectorActor.at(getAddressHost(self), 'garbage-collector', resource)
 const without = (
   kinds: readonly DiscoveredResource[],
   others: readonly DiscoveredResource[],

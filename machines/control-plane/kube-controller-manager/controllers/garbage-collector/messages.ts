@@ -2,11 +2,11 @@
 
 import type { DiscoveredResource } from '#client/discovery'
 import type { ControllerInput } from '#protocol/cache'
-import type { Address } from '#runtime/contract'
+import { defineChildActor, type Recipient } from '#runtime/contract'
 import type { GcObjectIdentity } from './graph.ts'
 
 export interface GcAttemptInput extends ControllerInput {
-  readonly collector: Address
+  readonly collector: Recipient<GcAttemptFinishedEvent>
   readonly task: 'delete' | 'orphan'
   readonly item: GcObjectIdentity
   readonly isDeletingDependents: boolean
@@ -21,6 +21,13 @@ export interface GcAttemptInput extends ControllerInput {
   readonly absent: readonly string[]
   readonly customResources: readonly DiscoveredResource[]
 }
+
+export interface GcAttemptProtocol {
+  readonly machine: 'garbage-attempt'
+  readonly input: GcAttemptInput
+}
+export const gcAttemptActor = defineChildActor<GcAttemptProtocol>()
+
 /**
  * The result of an attempt: `done`, `failed` (retry), `absent` (the object does not exist) or `blocked` (its dependents
  * must be deleted first).

@@ -2,7 +2,7 @@
 
 import type { DiscoveredResource } from '#client/discovery'
 import { buildGetRequest, buildListRequest } from '#client/requests'
-import type { InformerCacheRequest } from '#protocol/cache'
+import { getSharedReflectorAddress, type InformerCacheRequest } from '#protocol/cache'
 import type { autoscalingV1 } from '#protocol/objects'
 import { call, createActionHelpers, send } from '#runtime/contract'
 import { evaluateHpa } from './evaluate.ts'
@@ -98,7 +98,7 @@ export const hpaMetricActions = {
     const request: InformerCacheRequest = { type: 'cache.request' }
     return [
       { pendingCaches: resources.length },
-      resources.map((resource) => call(`${reflectors}/${resource}`, request, resource)),
+      resources.map((resource) => call(getSharedReflectorAddress(reflectors, resource), request, resource)),
     ]
   }),
   'store cache': update('cache.response', ({ caches, pendingCaches }, { resource, cache }) => ({

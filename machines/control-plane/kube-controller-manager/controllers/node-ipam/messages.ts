@@ -1,13 +1,20 @@
 /** Messages between the CIDR allocator and the actors that patch nodes. */
 
 import type { ControllerInput } from '#protocol/cache'
-import type { Address } from '#runtime/contract'
+import { defineChildActor, type Recipient } from '#runtime/contract'
 
 export interface NodeCidrWriterInput extends ControllerInput {
   readonly node: string
   readonly cidr: string
-  readonly allocator: Address
+  readonly allocator: Recipient<CidrAssignedEvent | CidrAssignmentFailedEvent>
 }
+
+export interface NodeRangeProtocol {
+  readonly machine: 'node-range'
+  readonly input: NodeCidrWriterInput
+}
+export const nodeRangeActor = defineChildActor<NodeRangeProtocol>()
+
 /** The pod CIDR was written to the node's spec. */
 export interface CidrAssignedEvent {
   readonly type: 'range.assigned'

@@ -19,7 +19,12 @@ import {
 } from '#runtime/contract'
 import { SortedMap } from '#runtime/sorted-map'
 import { allocateNextCidr, type CidrSet, createCidrSet, occupyCidr, releaseCidr } from './cidr-set.ts'
-import type { CidrAssignedEvent, CidrAssignmentFailedEvent, NodeCidrWriterInput } from './messages.ts'
+import {
+  type CidrAssignedEvent,
+  type CidrAssignmentFailedEvent,
+  type NodeCidrWriterInput,
+  nodeRangeActor,
+} from './messages.ts'
 
 export interface ClusterCidrConfig {
   /** The cluster's pod CIDR (`--cluster-cidr`). */
@@ -144,7 +149,7 @@ function handleNodeDeletion({ set, nodes, cidrByNode, failures }: Context, key: 
     cidrByNode: cidrByNode.delete(key),
     failures: failures.delete(key),
   }
-  return [change, [stop(`${self}/${key}`)]]
+  return [change, [stop(nodeRangeActor.under(self, key))]]
 }
 
 function handleNodeUpdate(context: Context, key: string, node: Node, self: Address): Decision {
@@ -183,7 +188,7 @@ function spawnCidrWriter(
   self: Address,
 ): Effect {
   const input: NodeCidrWriterInput = { apiserver, user, recorder, reflectors, node, cidr, allocator: self }
-  return spawn(`${self}/${node}`, 'node-range', input)
+  return spawn(nodeRangeActor.under(self, node), 'node-range', input)
 }
 
 function releaseAndRetry(context: Context, node: string): Decision {

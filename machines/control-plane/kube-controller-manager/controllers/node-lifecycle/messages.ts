@@ -2,12 +2,20 @@
 
 import type { ControllerInput } from '#protocol/cache'
 import type { Node, Pod } from '#protocol/objects'
-import type { Address } from '#runtime/contract'
+import { defineChildActor, type Recipient } from '#runtime/contract'
 
 export interface NodeHealthInput extends ControllerInput {
   readonly node: Node
-  readonly monitor: Address
+  readonly monitor: Recipient<MarkPodsNotReadyFailedEvent>
 }
+
+export interface NodeHealthProtocol {
+  readonly machine: 'node-health'
+  readonly input: NodeHealthInput
+  readonly events: NodeMonitorMessage
+}
+export const nodeHealthActor = defineChildActor<NodeHealthProtocol>()
+
 /** Some pods of the node could not be marked as not ready. The monitor retries in its next pass (`nodesToRetry`). */
 export interface MarkPodsNotReadyFailedEvent {
   readonly type: 'pods.markFailed'

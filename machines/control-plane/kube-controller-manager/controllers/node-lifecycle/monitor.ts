@@ -21,7 +21,7 @@ import { SortedMap } from '#runtime/sorted-map'
 import { getNodeReadyStatus } from './conditions.ts'
 import { isHeartbeatOverdue, type NodeHeartbeat, observeNodeHeartbeat } from './heartbeats.ts'
 import { getBetaLabelUpdates } from './labels.ts'
-import type { NodeHealthInput, NodeMonitorMessage } from './messages.ts'
+import { type NodeHealthInput, type NodeMonitorMessage, nodeHealthActor } from './messages.ts'
 import {
   computeNextTaints,
   getNoExecuteTaintKey,
@@ -71,7 +71,7 @@ export function monitorNodeHealth(
 ): Decision {
   const effects: Effect[] = []
   const notify = (node: string, event: NodeMonitorMessage): void => {
-    effects.push(send(`${self}/${node}`, event))
+    effects.push(send(nodeHealthActor.under(self, node), event))
   }
   let { heartbeats, zones } = context
   const counts = new Map<string, NodeReadinessCounts>()
@@ -188,7 +188,7 @@ function processZoneQueue(
     const node = nodes.get(name)
     return node === undefined
       ? []
-      : [send(`${self}/${name}`, { type: 'taint.allowed', node } satisfies NodeMonitorMessage)]
+      : [send(nodeHealthActor.under(self, name), { type: 'taint.allowed', node } satisfies NodeMonitorMessage)]
   })
   return [updated, waitMs === undefined ? messages : [...messages, setTimer(`zone ${key}`, waitMs, due)]]
 }
@@ -218,7 +218,7 @@ export function handleNodeChanges(
     const isNew = previous?.metadata.uid !== current?.metadata.uid
     if (previous !== undefined && isNew) next = removeNode(next, previous, key)
     if (current === undefined) continue
-    const address = `${self}/${key}`
+    const address = nodeHealthActor.under(self, key)
     if (isNew) effects.push(stop(address), spawn(address, 'node-health', buildNodeHealthInput(next, self, current)))
     else if (isRelevantNodeChange(previous, current, at))
       effects.push(send(address, { type: 'node.changed', node: current } satisfies NodeMonitorMessage))
@@ -273,6 +273,8 @@ export function handleNewlyScheduledPods(
     if (current === undefined || name === undefined || name === previous?.spec.nodeName) return []
     if (!isPodReady(current) || !heartbeats.has(name)) return []
     if (!isNotReady(nodes.get(name) as Node)) return []
-    return [send(`${self}/${name}`, { type: 'pod.markNotReady', pod: current } satisfies NodeMonitorMessage)]
+    return [
+      send(nodeHealthActor.under(self, name), { type: 'pod.markNotReady', pod: current } satisfies NodeMonitorMessage),
+    ]
   })
 }

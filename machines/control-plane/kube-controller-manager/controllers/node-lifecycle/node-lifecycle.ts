@@ -3,12 +3,13 @@
  * zone. Each node's `node-health` actor performs the resulting writes.
  */
 import { setup } from 'xstate'
-import type {
-  ControllerInput,
-  InformerCache,
-  InformerCacheChanged,
-  InformerCacheRequest,
-  InformerCacheResponse,
+import {
+  type ControllerInput,
+  getSharedReflectorAddress,
+  type InformerCache,
+  type InformerCacheChanged,
+  type InformerCacheRequest,
+  type InformerCacheResponse,
 } from '#protocol/cache'
 import type { Lease, Node, Pod } from '#protocol/objects'
 import { type CallLostEvent, call, closeChannel, createActionHelpers, initialContext } from '#runtime/contract'
@@ -64,7 +65,9 @@ export const nodeLifecycleControllerMachine = setup({
       handleNewlyScheduledPods(context, deltas, self),
     ),
     'request Lease cache': effect(({ reflectors }) =>
-      call(`${reflectors}/${LEASES_RESOURCE}`, { type: 'cache.request' } satisfies InformerCacheRequest),
+      call(getSharedReflectorAddress(reflectors, LEASES_RESOURCE), {
+        type: 'cache.request',
+      } satisfies InformerCacheRequest),
     ),
     'monitor node health': updateWithEffects('cache.response', (context, { cache }, pass) =>
       monitorNodeHealth(context, cache as InformerCache<Lease>, pass),

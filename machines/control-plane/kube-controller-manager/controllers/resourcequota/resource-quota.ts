@@ -7,12 +7,13 @@ import type { ResourceQuota } from '#api/quota/usage'
 import { finishSync } from '#client/controller/sync'
 import { buildUpdateRequest, isSuccessResponse, REQUEST_TIMEOUT_MS, toObjectRequestTarget } from '#client/requests'
 import type { ApiResponse } from '#protocol/api'
-import type {
-  InformerCache,
-  InformerCacheRequest,
-  InformerCacheResponse,
-  ObjectReconcilerInput,
-  SyncRequested,
+import {
+  getSharedReflectorAddress,
+  type InformerCache,
+  type InformerCacheRequest,
+  type InformerCacheResponse,
+  type ObjectReconcilerInput,
+  type SyncRequested,
 } from '#protocol/cache'
 import type { ResourceName } from '#protocol/objects'
 import { type CallLostEvent, call, closeChannel, createActionHelpers, initialContext } from '#runtime/contract'
@@ -48,7 +49,11 @@ export const resourceQuotaMachine = setup({
       return { quota, pendingResources: quota === undefined ? [] : getResourcesLimitedByQuota(quota) }
     }),
     'request latest cache': effect(({ reflectors, pendingResources }) =>
-      call(`${reflectors}/${pendingResources[0]}`, { type: 'cache.request' } satisfies InformerCacheRequest, 'cache'),
+      call(
+        getSharedReflectorAddress(reflectors, pendingResources[0] ?? ''),
+        { type: 'cache.request' } satisfies InformerCacheRequest,
+        'cache',
+      ),
     ),
     'store cache': update('cache.response', ({ cachesByResource, pendingResources }, { resource, cache }) => ({
       cachesByResource: { ...cachesByResource, [resource]: cache },

@@ -13,7 +13,7 @@ import {
   keyToObjectRequestTarget,
   toObjectRequestTarget,
 } from '#client/requests'
-import type { InformerCacheRequest } from '#protocol/cache'
+import { getSharedReflectorAddress, type InformerCacheRequest } from '#protocol/cache'
 import type { StatefulSet } from '#protocol/objects'
 import { call, closeChannel, createActionHelpers } from '#runtime/contract'
 import { failStatefulPodTask, handlePodOrPvcOperationResponse, startNextStatefulPodBatch } from './batch.ts'
@@ -148,7 +148,9 @@ export const statefulSetActions = {
   }),
   'count status conflict': update(({ conflicts }) => ({ conflicts: conflicts + 1 })),
   'request stateful set cache': effect(({ reflectors }) =>
-    call(`${reflectors}/${STATEFUL_SETS}`, { type: 'cache.request' } satisfies InformerCacheRequest),
+    call(getSharedReflectorAddress(reflectors, STATEFUL_SETS), {
+      type: 'cache.request',
+    } satisfies InformerCacheRequest),
   ),
   'store latest stateful set': update('cache.response', ({ key }, { cache }) => ({
     set: cache.objects.get(key) as StatefulSet,

@@ -1,7 +1,7 @@
 /** Messages between the taint eviction controller and its per-pod eviction actors. */
 
 import type { ControllerInput } from '#protocol/cache'
-import type { Address } from '#runtime/contract'
+import { defineChildActor, type Recipient } from '#runtime/contract'
 
 export interface PodEvictionInput extends ControllerInput {
   /** The pod's key, `namespace/name`. */
@@ -9,8 +9,16 @@ export interface PodEvictionInput extends ControllerInput {
   readonly uid: string
   /** How long the pod tolerates the taints. */
   readonly afterMs: number
-  readonly controller: Address
+  readonly controller: Recipient<TaintEvictionEndedEvent>
 }
+
+export interface PodEvictionProtocol {
+  readonly machine: 'pod-eviction'
+  readonly input: PodEvictionInput
+  readonly events: TolerationEndedEvent | EvictionCancelledEvent
+}
+export const podEvictionActor = defineChildActor<PodEvictionProtocol>()
+
 /** The pod no longer tolerates its node's taints and must be evicted immediately. */
 export interface TolerationEndedEvent {
   readonly type: 'toleration.ended'

@@ -12,13 +12,16 @@ import {
 import type { ApiResponse } from '#protocol/api'
 import type { RecordEventMessage } from '#protocol/cache'
 import type { Pod } from '#protocol/objects'
-import { type CallLostEvent, call, closeChannel, createActionHelpers, initialContext, send } from '#runtime/contract'
-import type {
-  EvictionCancelledEvent,
-  PodEvictionInput,
-  TaintEvictionEndedEvent,
-  TolerationEndedEvent,
-} from './messages.ts'
+import {
+  type CallLostEvent,
+  call,
+  closeChannel,
+  createActionHelpers,
+  initialContext,
+  type ProtocolEvent,
+  send,
+} from '#runtime/contract'
+import type { PodEvictionInput, PodEvictionProtocol, TaintEvictionEndedEvent } from './messages.ts'
 
 interface Context extends PodEvictionInput {
   readonly livePod: Pod | undefined
@@ -26,7 +29,7 @@ interface Context extends PodEvictionInput {
   /** A cancellation arrived after the eviction had started, usually because the pod was deleted. */
   readonly isCancelled: boolean
 }
-type Events = TolerationEndedEvent | EvictionCancelledEvent | ApiResponse | CallLostEvent
+type Events = ProtocolEvent<PodEvictionProtocol> | ApiResponse | CallLostEvent
 
 const MAX_ATTEMPTS = 5
 const RETRY_MS = 10
@@ -37,7 +40,7 @@ const DISRUPTION_CONDITION = {
   message: 'Taint manager: deleting due to NoExecute taint',
 }
 
-const { update, effect, when, delay } = createActionHelpers<Context, Events>()
+const { update, effect, when, delay } = createActionHelpers<Context, Events, PodEvictionProtocol>()
 
 export const podEvictionMachine = setup({
   types: { context: {} as Context, events: {} as Events, input: {} as PodEvictionInput },

@@ -8,11 +8,12 @@ import type { CacheDelta, ControllerInput, InformerCache, InformerCacheChanged }
 import { type core, type Node, objectKey, type Pod } from '#protocol/objects'
 import { type Address, createActionHelpers, type Effect, initialContext, send, spawn } from '#runtime/contract'
 import { SortedMap } from '#runtime/sorted-map'
-import type {
-  EvictionCancelledEvent,
-  PodEvictionInput,
-  TaintEvictionEndedEvent,
-  TolerationEndedEvent,
+import {
+  type EvictionCancelledEvent,
+  type PodEvictionInput,
+  podEvictionActor,
+  type TaintEvictionEndedEvent,
+  type TolerationEndedEvent,
 } from './messages.ts'
 import { getMinTolerationTimeMs, NO_EXECUTE } from './toleration-time.ts'
 
@@ -176,13 +177,13 @@ function processPodOnNode(context: Context, pod: Pod, taints: readonly core.Tain
   const { apiserver, user, recorder, reflectors } = context
   const uid = pod.metadata.uid ?? ''
   const input: PodEvictionInput = { apiserver, user, recorder, reflectors, pod: key, uid, afterMs, controller: self }
-  return [{ evictions: evictions.set(key, uid) }, [spawn(`${self}/${key}`, 'pod-eviction', input)]]
+  return [{ evictions: evictions.set(key, uid) }, [spawn(podEvictionActor.under(self, key), 'pod-eviction', input)]]
 }
 
 const cancelEviction = (self: Address, pod: string): Effect =>
-  send(`${self}/${pod}`, { type: 'eviction.cancelled' } satisfies EvictionCancelledEvent)
+  send(podEvictionActor.under(self, pod), { type: 'eviction.cancelled' } satisfies EvictionCancelledEvent)
 const evictImmediately = (self: Address, pod: string): Effect =>
-  send(`${self}/${pod}`, { type: 'toleration.ended' } satisfies TolerationEndedEvent)
+  send(podEvictionActor.under(self, pod), { type: 'toleration.ended' } satisfies TolerationEndedEvent)
 
 /** Removes the finished eviction and evaluates any pod that was recreated with the same name. */
 function handleEvictionEnded(context: Context, key: string, uid: string, self: Address): Decision {

@@ -2,7 +2,7 @@
 
 import { getOwnProperty } from '#base/collections/own-property'
 import type { ContainerStatus, ExecResult, ProbeResponse, RunPodSandboxResponse } from '#protocol/cri'
-import type { ImagePullFailed } from '#protocol/kubelet'
+import { containerKillerActor, type ImagePullFailed } from '#protocol/kubelet'
 import { closeChannel, send, setTimer } from '#runtime/contract'
 import { buildRejectedPodStatus } from '../../status/pod-status.ts'
 import { startPodVolumes, unmountPodVolumes } from '../persistent-volumes.ts'
@@ -66,13 +66,7 @@ import {
   syncTerminatedPod,
 } from '../termination.ts'
 import { handleVolumeSourceChange, stopWatchingVolumeSources, updateVolumeContents } from '../volume-updates.ts'
-import {
-  getDelayToActiveDeadlineMs,
-  getPodActorAddress,
-  POD_DEADLINE_EXCEEDED,
-  recordPodEvent,
-  setPodStatus,
-} from '../worker.ts'
+import { getDelayToActiveDeadlineMs, POD_DEADLINE_EXCEEDED, recordPodEvent, setPodStatus } from '../worker.ts'
 import { effect, update, updateWithEffects } from './events.ts'
 
 export const podWorkerActions = {
@@ -103,7 +97,7 @@ export const podWorkerActions = {
     { killing: killing.filter(({ name }) => name !== event.name) },
     killing
       .filter(({ name }) => name !== event.name)
-      .map(({ name }) => send(getPodActorAddress(self, 'container-killer', name), event)),
+      .map(({ name }) => send(containerKillerActor.beside(self, name), event)),
   ]),
   'request PLEG relist': effect(({ parts }) => send(parts.pleg, { type: 'relist.awaited' })),
   'cancel request': effect(() => closeChannel('api')),

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { createKubeletDependencies, createNodeUser, getInitialKubeletComponents } from '#node/kubelet/components'
+import { createKubeletDependencies, createNodeUser, spawnKubeletComponents } from '#node/kubelet/components'
 
 const INPUT = {
   node: 'n',
@@ -17,5 +17,5 @@ test('a kubelet authenticates as system:node:<name>', () => {
 test('all kubelet components have addresses on the same node', () => {
   const parts = createKubeletDependencies(INPUT, 5)
   expect(parts).toMatchObject({ kubelet: 'kubelet/n', recorder: 'event-recorder/n/kubelet', startedAt: 5 })
-  expect(getInitialKubeletComponents(parts).map(([address]) => address.split('/')[1])).toEqual(Array(9).fill('n'))
+  expect(spawnKubeletComponents(parts).map(({ address }) => address.split('/')[1])).toEqual(Array(9).fill('n'))
 })

@@ -2,8 +2,8 @@
 
 import type { ApiResponse } from '#protocol/api'
 import type { Pod } from '#protocol/objects'
-import { type CallLostEvent, createActionHelpers } from '#runtime/contract'
-import type { NodeHealthInput, NodeMonitorMessage } from '../messages.ts'
+import { type CallLostEvent, createActionHelpers, type ProtocolEvent } from '#runtime/contract'
+import type { NodeHealthInput, NodeHealthProtocol } from '../messages.ts'
 import type { NoExecuteTaintAction, TaintChange } from '../taints.ts'
 
 export interface NodeHealthContext extends NodeHealthInput {
@@ -19,7 +19,7 @@ export interface NodeHealthContext extends NodeHealthInput {
   /** At least one pod could not be marked as not ready. */
   readonly podUpdateFailed: boolean
 }
-export type NodeHealthEvent = NodeMonitorMessage | ApiResponse | CallLostEvent
+export type NodeHealthEvent = ProtocolEvent<NodeHealthProtocol> | ApiResponse | CallLostEvent
 
 /** Each kind of request has its own channel, so that they can run concurrently. */
 export const NODE_STATUS_REQUEST_CHANNEL = 'status'
@@ -29,5 +29,6 @@ export const POD_REQUEST_CHANNEL = 'pod'
 
 export const { update, effect, updateWithEffects, when, delay } = createActionHelpers<
   NodeHealthContext,
-  NodeHealthEvent
+  NodeHealthEvent,
+  NodeHealthProtocol
 >()

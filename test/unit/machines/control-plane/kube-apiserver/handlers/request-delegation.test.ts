@@ -2,7 +2,6 @@ import { expect, test } from 'vitest'
 import { DEFAULT_APISERVER_FLAGS } from '#control-plane/kube-apiserver/flags'
 import {
   type ApiRequestDispatchState,
-  getQuotaEvaluatorAddress,
   spawnDeleteCollectionHandler,
   spawnReadHandler,
   spawnWriteHandler,
@@ -75,10 +74,7 @@ test('spawns one quota evaluator per namespace, on the first request that can co
   const cache = makeWatchCache({ 'resourcequotas/default/q': { metadata: { name: 'q', namespace: 'default' } } })
   const createRequest: ApiRequest = { ...get, verb: 'create', namespace: 'default', body: {} }
   const [change, spawned] = spawnWriteHandler({ ...server, cache }, createRequest, callInfo, 7, 0)
-  expect(spawned.map(({ address }) => address)).toEqual([
-    getQuotaEvaluatorAddress('kube-apiserver/cp-1', 'default'),
-    'request/cp-1/5',
-  ])
+  expect(spawned.map(({ address }) => address)).toEqual(['quota-evaluator/cp-1/default', 'request/cp-1/5'])
   const [, later] = spawnWriteHandler(
     { ...server, cache, evaluators: change.evaluators as SortedMap<true> },
     createRequest,

@@ -3,11 +3,11 @@ import {
   calculateEffectiveGracePeriod,
   createPodWorkerContext,
   getDelayToActiveDeadlineMs,
-  getPodActorAddress,
   hasRelistedSinceLastSync,
   setPodStatus,
   shouldPodTerminate,
 } from '#node/kubelet/pod/worker'
+import { probeWorkerActor } from '#protocol/kubelet'
 import { createPod, createPodWorkerInput, POD_WORKER_ADDRESS, START_TIME_MS } from '../fixtures.ts'
 
 const createContext = (workerPod = createPod(), overrides = {}) => ({
@@ -16,7 +16,7 @@ const createContext = (workerPod = createPod(), overrides = {}) => ({
 })
 
 test('derives per-pod actor addresses from the worker address', () => {
-  expect(getPodActorAddress(POD_WORKER_ADDRESS, 'probe-worker', 'c', 'liveness')).toBe(
+  expect(probeWorkerActor.beside(POD_WORKER_ADDRESS, 'c', 'liveness')).toBe(
     'probe-worker/node-1/default/web/c/liveness',
   )
 })

@@ -1,6 +1,6 @@
 /** Fixtures and helpers for containerd tests. */
 import { containerdMachine } from '#node/container-runtime/containerd/containerd'
-import type { ContainerdInput } from '#node/container-runtime/containerd/context'
+import type { ContainerdInput } from '#protocol/container-runtimes'
 import type { ContainerConfig, PodSandboxConfig } from '#protocol/cri'
 import type { ContainerExitStatus } from '#protocol/workload'
 import { SortedMap } from '#runtime/sorted-map'
