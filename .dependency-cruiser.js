@@ -27,7 +27,7 @@ const COMPONENT_EXCEPTIONS = {
 }
 
 /** The npm packages that the simulation may use. Each must be deterministic and run in browsers. */
-const RUNTIME_PACKAGES = ['xstate', '@xstate/graph', 'elkjs', 'fastest-levenshtein', 'rxjs']
+const RUNTIME_PACKAGES = ['xstate', 'elkjs', 'fastest-levenshtein', 'rxjs']
 const MACHINE_PACKAGES = [
   'xstate',
   '@bufbuild/protobuf',

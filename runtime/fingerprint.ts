@@ -2,7 +2,7 @@
  * Hashes simulation state so that equivalent states get the same fingerprint. Random names (UIDs, generated names, call
  * IDs) are compared up to consistent renaming, revisions by their order, and timestamps by their age.
  *
- * Each immutable object is traversed once. Its shape is cached as a hash with placeholders, and only the placeholders
+ * Each large immutable object is traversed once. Its shape is cached as a hash with placeholders, and only the placeholders
  * are evaluated again.
  */
 import { hashString, mixHashes } from './contract.ts'
@@ -39,13 +39,20 @@ interface Placeholder {
 interface Shape {
   readonly hash: number
   readonly check: number
+  /** The number of values in the object, at all depths. */
+  readonly size: number
   readonly placeholders: readonly Placeholder[]
 }
 
-/** Computes state fingerprints under one set of rules, caching the shape of each object. */
+/** Caching a smaller object costs more than hashing it again, because most are temporary. */
+const MIN_CACHED_SIZE = 24
+
+/** Computes state fingerprints under one set of rules, caching the shape of each large object. */
 export class StateFingerprinter {
   private readonly rules: StateFingerprintRules
   private readonly shapeCache = new WeakMap<object, Shape>()
+  /** The objects that are being traversed. */
+  private readonly ancestors: object[] = []
   private identityCount = 0
 
   constructor(rules: StateFingerprintRules = DEFAULT_STATE_FINGERPRINT_RULES) {
@@ -72,7 +79,7 @@ export class StateFingerprinter {
     if ((typeof value === 'object' && value !== null) || typeof value === 'function') return this.cachedShape(value)
     const kind = this.rules.classifyField(field, value)
     if (kind !== 'plain' && (typeof value === 'string' || typeof value === 'number'))
-      return { hash: 11, check: 12, placeholders: [{ kind, value }] }
+      return { hash: 11, check: 12, size: 1, placeholders: [{ kind, value }] }
     if (typeof value === 'string') return this.stringShape(value)
     return leafShape(`${typeof value} ${String(value)}`)
   }
@@ -83,38 +90,50 @@ export class StateFingerprinter {
     const matches = value.match(names)
     if (matches === null) return leafShape(value)
     const { hash, check } = leafShape(value.replace(names, '\u0000'))
-    return { hash, check, placeholders: matches.map((name) => ({ kind: 'name', value: name })) }
+    return { hash, check, size: 1, placeholders: matches.map((name) => ({ kind: 'name', value: name })) }
   }
 
   private cachedShape(value: object): Shape {
     const cached = this.shapeCache.get(value)
     if (cached !== undefined) return cached
     // An object that refers to itself, or whose state cannot be read, equals only itself.
-    const identity = leafShape(`\u0000${this.identityCount++}`)
-    this.shapeCache.set(value, identity)
-    const shape = isOpaque(value) ? identity : this.objectShape(value)
-    this.shapeCache.set(value, shape)
+    const needsIdentity = this.ancestors.includes(value) || isOpaque(value)
+    const shape = needsIdentity ? leafShape(`\u0000${this.identityCount++}`) : this.objectShape(value)
+    if (needsIdentity || shape.size >= MIN_CACHED_SIZE) this.shapeCache.set(value, shape)
     return shape
   }
 
   private objectShape(value: object): Shape {
-    const parts = canonicalEntries(value).map(([key, part]) => [this.stringShape(key), this.shape(key, part)] as const)
-    const start = Array.isArray(value) ? 21 : 22
-    return {
-      hash: parts.reduce((sum, [key, part]) => mixHashes(mixHashes(sum, key.hash), part.hash), start),
-      check: parts.reduce((sum, [key, part]) => mixHashes(mixHashes(sum ^ 0x9e3779b1, key.check), part.check), start),
-      placeholders: parts.flatMap(([key, part]) => [...key.placeholders, ...part.placeholders]),
+    const placeholders: Placeholder[] = []
+    let hash = Array.isArray(value) ? 21 : 22
+    let check = hash
+    let size = 1
+    this.ancestors.push(value)
+    for (const [field, item] of canonicalEntries(value)) {
+      const key = this.stringShape(field)
+      const part = this.shape(field, item)
+      hash = mixHashes(mixHashes(hash, key.hash), part.hash)
+      check = mixHashes(mixHashes(check ^ 0x9e3779b1, key.check), part.check)
+      size += part.size
+      for (const placeholder of key.placeholders) placeholders.push(placeholder)
+      for (const placeholder of part.placeholders) placeholders.push(placeholder)
     }
+    this.ancestors.pop()
+    return { hash, check, size, placeholders }
   }
 }
 
 function canonicalEntries(value: object): readonly (readonly [string, unknown])[] {
   if (value instanceof SortedMap) return value.entries()
   if (isDate(value)) return [['', value.getTime()]]
-  if (isCollection(value)) return Array.from(value, (part) => ['', part])
-  const entries = Object.entries(value).filter(([, part]) => part !== undefined)
-  if (value instanceof Error) entries.push(['message', value.message])
-  return entries.sort(([a], [b]) => (a < b ? -1 : 1))
+  if (isCollection(value)) return [...value].map((part) => ['', part])
+  const keys = value instanceof Error ? [...Object.keys(value), 'message'] : Object.keys(value)
+  const entries: [string, unknown][] = []
+  for (const key of keys.sort()) {
+    const part: unknown = Reflect.get(value, key)
+    if (part !== undefined) entries.push([key, part])
+  }
+  return entries
 }
 
 const isDate = (value: object): value is { getTime(): number } =>
@@ -131,7 +150,18 @@ function isOpaque(value: object): boolean {
   return !isReadable && Object.keys(value).length === 0
 }
 
-const leafShape = (text: string): Shape => ({ hash: hashString(text), check: hashString(`~${text}`), placeholders: [] })
+/** Hashes a string twice in one pass: with FNV-1a, and with another multiplier. */
+function leafShape(text: string): Shape {
+  let hash = 0x811c9dc5
+  let check = 0x1b873593
+  for (let i = 0; i < text.length; i++) {
+    const code = text.charCodeAt(i)
+    hash = Math.imul(hash ^ code, 0x01000193)
+    check = Math.imul(check ^ (check >>> 15) ^ code, 0x5bd1e995)
+  }
+  return { hash, check, size: 1, placeholders: NO_PLACEHOLDERS }
+}
+const NO_PLACEHOLDERS: readonly Placeholder[] = []
 const toHex = (n: number): string => (n >>> 0).toString(16).padStart(8, '0')
 
 /** Replaces names with their order of first appearance, revisions with their rank, and timestamps with their age. */

@@ -2,6 +2,7 @@
 
 import type { ApiObject } from '#protocol/objects'
 import { SortedMap } from '#runtime/sorted-map'
+import { ActorReference } from '#runtime/xstate/actor-reference'
 import { REDACTED } from './redact.ts'
 import type { ActorContextPatch } from './trace.ts'
 
@@ -27,6 +28,7 @@ export function abbreviateValue(value: unknown, depth = 3): unknown {
     const { namespace, name, generateName = '', resourceVersion } = value.metadata
     return `<${value.kind} ${namespace ? `${namespace}/` : ''}${name ?? generateName}${resourceVersion ? ` @${resourceVersion}` : ''}>`
   }
+  if (value instanceof ActorReference) return `<actor ${value.actorAddress}>`
   if (value instanceof Set || value instanceof Map) return abbreviateValue([...value], depth)
   if (Array.isArray(value)) {
     const items = value.slice(0, depth > 0 ? MAX_ENTRIES : 0).map((item) => abbreviateValue(item, depth - 1))

@@ -64,7 +64,7 @@ export function renderSequenceSvg(
       const y = getY(row)
       const label = { x: getLabelX(message), y: y - 19, width: measureText(message.label), height: LINE_HEIGHT_PX }
       return [
-        `<g${message === current ? ' class="taken"' : ''} data-step="${message.step}">`,
+        `<g${message === current ? ` class="taken${message.from === message.to ? ' active' : ''}"` : ''} data-step="${message.step}">`,
         renderText(hasTimes ? [formatSeconds(message.atMs)] : [], { x: 10, y: y - 9 }, 'muted'),
         ...(message.from === message.to
           ? renderNote(message.label, label.x, y)

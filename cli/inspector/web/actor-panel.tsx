@@ -17,7 +17,7 @@ export function ActorPanel(props: PanelProps) {
   const actor = trace.actors[id]
   const statechart = trace.statecharts.get(actor?.machine ?? '')
   if (actor === undefined || statechart === undefined)
-    return <p class="empty">Select an actor in the tree or on the cluster map.</p>
+    return <p class="empty">Select an actor in the tree{trace.isCluster && ' or on the cluster map'}.</p>
   const focus =
     listFocusableStates(statechart).findLast(({ path }) => isWithinState(selection.focus ?? '', path))?.path ?? ''
   const isInView = statechart.transitions.map(

@@ -30,7 +30,7 @@ test.for(['dist/runtime/index.js', 'dist/browser/runtime.js'])('%s loads no Kube
   const options = { absWorkingDir: installed, packages: 'external', format: 'esm' } as const
   const { metafile } = buildSync({ ...options, entryPoints: [entry], bundle: true, write: false, metafile: true })
   const packages = Object.values(metafile.inputs).flatMap(({ imports }) => imports.filter(({ external }) => external))
-  expect(packages.filter(({ path }) => !/^(xstate|rxjs)$/.test(path))).toEqual([])
+  expect(packages.filter(({ path }) => !/^(xstate|rxjs|fastest-levenshtein)($|\/)/.test(path))).toEqual([])
   // Whole files count, because Node.js and browsers load them without tree shaking.
   const files = Object.keys(metafile.inputs).map((file) => readFileSync(join(installed, file), 'utf8'))
   expect(files.join('').match(/\/\/#region (machines|cli)\/.*|apiVersion|resourceVersion/g)).toBeNull()

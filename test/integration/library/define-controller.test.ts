@@ -8,7 +8,7 @@ import {
   defineExternalSystem,
   type ExternalSystem,
 } from '#machines/index'
-import { startSystemCoverage } from '#runtime/inspect/system-coverage'
+import { startSystemCoverage } from '#test/support/system-coverage'
 import { normalizeClusterState } from '#testing/search/normalized-state'
 
 type Note = CustomObject<{ text: string }, { copies: number }>

@@ -1,6 +1,5 @@
 import { describe, expect, test } from 'vitest'
 import type { ActorSystem } from '#runtime/actor-system'
-import { createSeededDriver } from '#runtime/drivers/seeded'
 import { type SimulationDriver, timeOrderedDriver } from '#runtime/drivers/time-ordered'
 import { formatTraceRecord } from '#runtime/inspect/log'
 import {
@@ -11,6 +10,7 @@ import {
   replayRecording,
 } from '#runtime/record'
 import { createCounterSystem, createLeaseSystem, createRequestSystem } from '#test/support/systems/sample-systems'
+import { createSeededDriver } from '#test/support/systems/seeded-driver'
 
 function captureLog(system: ActorSystem): string[] {
   const lines: string[] = []

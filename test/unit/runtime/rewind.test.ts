@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest'
 import type { ActorSystem } from '#runtime/actor-system'
-import { createSeededDriver } from '#runtime/drivers/seeded'
 import { formatTraceRecord } from '#runtime/inspect/log'
 import { type RewindOptions, SimulationRewinder } from '#runtime/rewind'
 import { createLeaseSystem } from '#test/support/systems/sample-systems'
+import { createSeededDriver } from '#test/support/systems/seeded-driver'
 
 function captureLog(system: ActorSystem): string[] {
   const lines: string[] = []

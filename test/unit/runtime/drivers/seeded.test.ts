@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest'
 import { choose, send, setTimer, spawn } from '#runtime/contract'
-import { createSeededDriver } from '#runtime/drivers/seeded'
 import { RuntimeHarness } from '#test/support/systems/runtime-harness'
 import { createLeaseSystem } from '#test/support/systems/sample-systems'
+import { createSeededDriver } from '#test/support/systems/seeded-driver'
 
 const HELLO = { type: 'hello' }
 const EVENT_TYPES = ['hello', 'news', 'tick'] as const

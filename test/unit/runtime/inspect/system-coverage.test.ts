@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { startSystemCoverage } from '#runtime/inspect/system-coverage'
+import { startSystemCoverage } from '#test/support/system-coverage'
 import { leaseContenderMachine, leaseKeeperMachine } from '#test/support/systems/lease'
 import { countingServerMachine, retryingClientMachine } from '#test/support/systems/request'
 import { createTestSystem } from '#test/support/systems/sample-systems'

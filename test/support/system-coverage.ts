@@ -1,7 +1,7 @@
 /** State and transition coverage of all machines in a run. */
 
-import type { ActorSystem } from '../actor-system.ts'
-import { type CoverageReport, MachineCoverage } from '../coverage.ts'
+import type { ActorSystem } from '../../runtime/actor-system.ts'
+import { type CoverageReport, MachineCoverage } from '../../runtime/coverage.ts'
 
 export interface SystemCoverage {
   /** The coverage by machine ID, including machines that never started. */
