@@ -26,15 +26,35 @@ test('the installed CLI lists the machines', () => {
   expect(machines.map(({ id }) => id)).toContain('pod-worker')
 })
 
-test.for(['dist/runtime/index.js', 'dist/browser/runtime.js'])('%s loads no Kubernetes code', (entry) => {
+/** Lists the files and packages that an entry loads. Whole files count, because an import does no tree shaking. */
+function readImportGraph(entry: string) {
   const options = { absWorkingDir: installed, packages: 'external', format: 'esm' } as const
-  const { metafile } = buildSync({ ...options, entryPoints: [entry], bundle: true, write: false, metafile: true })
-  const packages = Object.values(metafile.inputs).flatMap(({ imports }) => imports.filter(({ external }) => external))
-  expect(packages.filter(({ path }) => !/^(xstate|rxjs|fastest-levenshtein)($|\/)/.test(path))).toEqual([])
-  // Whole files count, because Node.js and browsers load them without tree shaking.
-  const files = Object.keys(metafile.inputs).map((file) => readFileSync(join(installed, file), 'utf8'))
-  expect(files.join('').match(/\/\/#region (machines|cli)\/.*|apiVersion|resourceVersion/g)).toBeNull()
-  expect(files.join('').length).toBeLessThan(300_000)
+  const { inputs } = buildSync({
+    ...options,
+    entryPoints: [entry],
+    bundle: true,
+    write: false,
+    metafile: true,
+  }).metafile
+  const imports = Object.values(inputs).flatMap((input) => input.imports.filter(({ external }) => external))
+  const packages = [...new Set(imports.map(({ path }) => path.split('/')[0]))].sort()
+  return { files: Object.keys(inputs).map((file) => join(installed, file)), packages }
+}
+
+test('kube-orrery/runtime loads no Kubernetes code', () => {
+  const listSourceFolders = (entry: string) => {
+    const maps = readImportGraph(entry)
+      .files.map((file) => `${file}.map`)
+      .filter(existsSync)
+    const sources: string[] = maps.flatMap((map) => JSON.parse(readFileSync(map, 'utf8')).sources)
+    return new Set(sources.map((source) => source.split('/').find((part) => part !== '..')))
+  }
+  expect(listSourceFolders('dist/runtime/index.js')).toEqual(new Set(['runtime']))
+  expect(listSourceFolders('dist/machines/diagrams.js')).toContain('machines')
+  expect(readImportGraph('dist/runtime/index.js').packages).toEqual(['fastest-levenshtein', 'rxjs', 'xstate'])
+  const browser = readImportGraph('dist/browser/runtime.js').files.map((file) => readFileSync(file, 'utf8'))
+  expect(browser.join('')).not.toMatch(/apiVersion|resourceVersion/)
+  expect(browser.join('').length).toBeLessThan(250_000)
 })
 
 test('the installed CLI runs the bundled example', () => {
