@@ -35,7 +35,7 @@ export const USED_STUB_TOPIC = 'used-stub'
 
 const DUE = 'stub.due'
 export const RESOLVE = 'stub.resolve'
-export const REJECT = 'stub.reject'
+const REJECT = 'stub.reject'
 export const EMIT = 'stub.emit'
 
 const FIELDS_BY_KIND: Readonly<Record<AsyncActorKind, readonly string[]>> = {
