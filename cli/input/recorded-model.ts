@@ -1,8 +1,10 @@
 /** Finds the model of a recording in a test file, and runs the recorded path again. */
+import type { Fault } from '#faults/kinds'
 import { RunEndedError } from '#testing/engine/errors'
+import { followEvents, listEventKeys } from '#testing/model/path'
 import { ModelRunner } from '#testing/model/run-model'
 import { listCaseNames } from '#testing/model/test-model'
-import { listEventKeys, type ModelPlan, planModelTest } from '#testing/model/test-plan'
+import { type ModelPlan, planModelTest } from '#testing/model/test-plan'
 import { getErrorMessage, InvalidInputError } from '../errors.ts'
 import { interceptExit } from './intercept-exit.ts'
 import { loadTestFile } from './load.ts'
@@ -17,20 +19,25 @@ export interface RecordedModelPath {
   readonly testCase: { readonly name: string; readonly index: number }
   /** The serialized events. */
   readonly events: readonly string[]
+  /** The generated faults, if a fault search made the run. */
+  readonly faults?: readonly Fault[]
 }
 
 /** @throws {InvalidInputError} When `file` lacks the model or the path, or the model's own code is faulty. */
 export async function replayModelPath(recorded: RecordedModelPath, file: string) {
   try {
     const plan = await findModel(recorded, file)
-    const path = plan.follow(recorded.events)
+    const path = followEvents(
+      plan,
+      recorded.events.map((key) => ({ key })),
+    )
     const taken = listEventKeys(path)
     const refused = recorded.events.find((key, i) => key !== taken[i])
     if (refused !== undefined)
       throw new Error(`the model "${recorded.name}" no longer takes the recorded event ${refused}. Run the test again.`)
     const message = 'the model called process.exit before it was judged'
     const { verdict, outcome } = await interceptExit(
-      () => new ModelRunner(plan).replayPath(path),
+      () => new ModelRunner(plan).replayPath(path, recorded.faults),
       () => new RunEndedError('inconclusive', { kind: 'coverage', property: 'process.exit', message }),
     )
     if (outcome.cluster === undefined) throw new Error(`the model "${recorded.name}" has no simulated cluster`)

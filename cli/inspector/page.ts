@@ -8,7 +8,7 @@ import type { TraceChunk } from '#inspection/trace'
 import { escapeXml } from '#runtime/diagrams/text'
 import { filterJson, filterText } from '../output/filter.ts'
 import { PACKAGE_ROOT } from '../package-root.ts'
-import type { CheckSummary, InspectorPageConfig } from './protocol.ts'
+import type { CheckSummary, InspectorPageConfig, ModelSummary } from './protocol.ts'
 
 const builtAssets = new Map<string, string>()
 
@@ -53,10 +53,11 @@ export const renderReportPage = (
   title: string,
   { details, markers, ...rest }: TraceChunk,
   check?: CheckSummary,
+  model?: ModelSummary,
 ): Promise<string> => {
   // The recorder has redacted the trace, but a failure message can quote a Secret from before the trace begins.
   const index = { ...rest, markers: markers.map((marker) => ({ ...marker, text: filterText(marker.text) })) }
-  return renderPage({ source: 'report', title, check }, `${JSON.stringify(index)}\n${details.join('\n')}`)
+  return renderPage({ source: 'report', title, check, model }, `${JSON.stringify(index)}\n${details.join('\n')}`)
 }
 
 export const renderLivePage = (title: string): Promise<string> => renderPage({ source: 'live', title })

@@ -2,12 +2,15 @@
 
 import type { FaultMenu } from '#inspection/live-session'
 import type { TraceChunk } from '#inspection/trace'
+import type { Statechart } from '#runtime/diagrams/statechart/model'
+import type { StatechartOverlay } from '#runtime/diagrams/statechart/render-svg'
 import type { Finding, ManifestCheckReport, TimeSeries } from '#testing/check/types'
 
 export interface InspectorPageConfig {
   readonly source: 'report' | 'live' | 'playground'
   readonly title: string
   readonly check?: CheckSummary | undefined
+  readonly model?: ModelSummary | undefined
 }
 
 /** The result of a manifest check. Runs are identified by their index. */
@@ -71,3 +74,9 @@ export interface WalkthroughCommand {
 }
 
 export type WorkerMessage = TraceUpdate | { readonly error: string | undefined }
+
+/** The model of a failed model test, with its failing path. */
+export interface ModelSummary {
+  readonly statechart: Statechart
+  readonly overlay: StatechartOverlay
+}

@@ -11,6 +11,7 @@ import { createClusterForReplay, type RunRecording } from '../input/recording-se
 import { writeOutputFile } from '../output/files.ts'
 import { ProgressLine, printErrorLine, printLine } from '../output/terminal.ts'
 import { renderReportPage } from './page.ts'
+import type { ModelSummary } from './protocol.ts'
 
 /**
  * Replays a recording under a trace recorder, so that the original run pays nothing for the trace.
@@ -32,8 +33,13 @@ export function traceCluster(finished: Cluster, failure?: RunRecording['failure'
   return traceReplay(cluster, { ...recording, ...(failure && { failure }) })
 }
 
-export async function writeTraceReport(file: string, title: string, trace: TraceChunk): Promise<void> {
-  writeOutputFile(file, await renderReportPage(title, trace), 'html')
+export async function writeTraceReport(
+  file: string,
+  title: string,
+  trace: TraceChunk,
+  model?: ModelSummary,
+): Promise<void> {
+  writeOutputFile(file, await renderReportPage(title, trace, undefined, model), 'html')
 }
 
 function traceReplay(cluster: Cluster, recording: RunRecording): TraceChunk {

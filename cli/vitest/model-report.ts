@@ -1,10 +1,12 @@
 /** Turns the verdicts of a model into the outcomes of its test cases. */
 import { relative } from 'node:path'
 import type { RunnerTask } from 'vitest'
+import type { AnyStateMachine } from 'xstate'
+import { describeStatechart } from '#runtime/diagrams/statechart/model'
 import type { Diagnostic } from '#testing/engine/verdict'
+import { listEventKeys } from '#testing/model/path'
 import type { JudgedPaths } from '#testing/model/run-model'
 import type { PathOutcome } from '#testing/model/run-path'
-import { listEventKeys } from '#testing/model/test-plan'
 import { recordCluster } from '../input/config.ts'
 import { type RunRecording, recordModelPath, toRecordedFailure } from '../input/recording-setup.ts'
 import { formatRemarks } from '../output/verdict.ts'
@@ -14,7 +16,8 @@ import { assertVerdict } from './report.ts'
 export type AssertModelVerdict = (judged: JudgedPaths, task: RunnerTask | undefined) => Promise<void>
 
 /** The cases of a model share their steps, so each assumption is shown once, and each failure gets one report. */
-export function createModelAssertion(name: string): AssertModelVerdict {
+export function createModelAssertion(machine: AnyStateMachine): AssertModelVerdict {
+  const name = machine.id
   const shownAssumptions = new Set<string>()
   const reports = new Map<PathOutcome | undefined, string>()
   return async ({ verdict, failed }, task) => {
@@ -24,10 +27,11 @@ export function createModelAssertion(name: string): AssertModelVerdict {
     for (const each of assumptions) shownAssumptions.add(JSON.stringify(each))
     try {
       await assertVerdict(name, { ...verdict, assumptions }, (failure) => {
-        const { cluster, error, path } = failed as PathOutcome
-        return cluster === undefined
-          ? { error }
-          : { error, cluster, recording: record(name, { cluster, path }, failure, task) }
+        const outcome = failed as PathOutcome
+        const { cluster, error } = outcome
+        if (cluster === undefined) return { error }
+        const model = { statechart: describeStatechart(machine), overlay: failure.overlay }
+        return { error, cluster, model, recording: record(name, { ...outcome, cluster }, failure, task) }
       })
     } catch (error) {
       if (failed !== undefined) reports.set(failed, (error as Error).message)
@@ -39,7 +43,7 @@ export function createModelAssertion(name: string): AssertModelVerdict {
 /** Only vitest tells which file has the model. Without it, a replay repeats the operations but cannot judge them. */
 function record(
   name: string,
-  { cluster, path }: Required<Pick<PathOutcome, 'cluster' | 'path'>>,
+  { cluster, path, result, faults }: PathOutcome & Required<Pick<PathOutcome, 'cluster'>>,
   failure: Diagnostic,
   task: RunnerTask | undefined,
 ): RunRecording {
@@ -47,7 +51,8 @@ function record(
   const namesakes = listCases(task.file).filter((other) => other.name === task.name)
   const testCase = { name: task.name, index: namesakes.indexOf(task) }
   const file = relative(process.cwd(), task.file.filepath)
-  return recordModelPath(cluster, { kind: 'model', file, name, testCase, events: listEventKeys(path) }, failure)
+  const run = { events: listEventKeys(path), ...(faults && { faults: result.faults }) }
+  return recordModelPath(cluster, { kind: 'model', file, name, testCase, ...run }, failure)
 }
 
 const listCases = (task: RunnerTask): RunnerTask[] => ('tasks' in task ? task.tasks.flatMap(listCases) : [task])

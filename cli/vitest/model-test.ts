@@ -14,7 +14,7 @@ export function testModelWithReports<M extends AnyStateMachine, S>(options: Test
     onTestFailed?.(filterTestErrors)
     // This module loads much of the command line, which other users of the entry point do not need.
     const { createModelAssertion } = await import('./model-report.ts')
-    assertModelVerdict ??= createModelAssertion(options.machine.id)
+    assertModelVerdict ??= createModelAssertion(options.machine)
     try {
       await assertModelVerdict(await judge(), task)
     } catch (error) {

@@ -3,13 +3,17 @@ import { stripVTControlCharacters } from 'node:util'
 import type { FinishedRun } from '#testing/engine/run'
 import type { Diagnostic, Verdict } from '#testing/engine/verdict'
 import type { RunRecording } from '../input/recording-setup.ts'
+import type { ModelSummary } from '../inspector/protocol.ts'
 import { traceCluster, writeTraceReport } from '../inspector/report.ts'
 import { formatAssumptionSummary } from '../output/assumptions.ts'
 import { filterText } from '../output/filter.ts'
 import { getResultPath } from '../output/results.ts'
 import { formatFailure, formatRemarks, formatReplayCommands } from '../output/verdict.ts'
 
-type RecordedRun = Pick<FinishedRun, 'cluster' | 'error'> & { readonly recording: RunRecording }
+type RecordedRun = Pick<FinishedRun, 'cluster' | 'error'> & {
+  readonly recording: RunRecording
+  readonly model?: ModelSummary
+}
 
 /**
  * Prints the assumptions and warnings, and throws unless the test has passed.
@@ -39,9 +43,9 @@ export async function assertVerdict<F extends Diagnostic>(
 }
 
 /** Writes the recording and the report, and returns the lines that name them. */
-async function saveResults(name: string, { cluster, recording }: RecordedRun): Promise<string[]> {
+async function saveResults(name: string, { cluster, recording, model }: RecordedRun): Promise<string[]> {
   const report = getResultPath(name, recording, 'html')
-  await writeTraceReport(report, name, traceCluster(cluster, recording.failure))
+  await writeTraceReport(report, name, traceCluster(cluster, recording.failure), model)
   const [replay] = formatReplayCommands(recording)
   return [replay, `  Inspect: ${report}`]
 }

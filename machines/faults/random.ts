@@ -44,16 +44,21 @@ export const listApplicableFaultKinds = (cluster: ClusterHosts): readonly FaultK
  * Returns random faults between now and `untilMs`, in order, without changing the cluster. Each has a numeric `start`
  * and `duration`, which is 0 for an instantaneous fault. At most one is active at a time, so that a quorum survives.
  *
+ * @param scheduleSeed Default: the cluster's seed.
  * @throws {UsageError} When a kind is unknown or does not apply to the cluster, or a time is not positive and finite.
  * @example
  * const profile = { kinds: DEFAULT_RANDOM_FAULT_KINDS, everyMs: 20_000, untilMs: 120_000 }
  * for (const fault of generateRandomFaults(cluster, profile)) cluster.faults.inject(fault, { owner: 'generated' })
  */
-export function generateRandomFaults(cluster: Cluster, profile: FaultProfile): readonly Fault[] {
+export function generateRandomFaults(
+  cluster: Cluster,
+  profile: FaultProfile,
+  scheduleSeed = cluster.system.seed,
+): readonly Fault[] {
   checkProfile(cluster, profile)
   const { kinds, everyMs, untilMs } = profile
   if (kinds.length === 0) return []
-  const seed = deriveRandom(cluster.system.seed, 'weather')
+  const seed = deriveRandom(scheduleSeed, 'weather')
   const getFraction = (label: string): number => deriveRandom(seed, label) / 2 ** 32
   const faults: Fault[] = []
   let start = Math.ceil(Math.max(cluster.now, everyMs * (0.5 + getFraction('first'))))

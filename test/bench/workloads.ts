@@ -9,6 +9,7 @@ import type { Duration } from '#cluster/time'
 import type { ApiObject, Pod } from '#protocol/objects'
 import { measureFaultRuns } from './fault-search.ts'
 import { generateApplication, measureManifestCheck } from './manifest-check.ts'
+import { measureRandomPaths } from './random-paths.ts'
 import { measureServeStartup } from './serve-startup.ts'
 
 /** The client rate limit and the number of concurrent clients with which the real control plane was measured. */
@@ -30,6 +31,7 @@ export const WORKLOADS = new Map<string, () => number | Promise<number> | [elaps
   ['idle-100', () => measureIdle({ nodes: 100 }, '30m')],
   ['fork', measureForks],
   ['faults-500', () => measureFaultRuns(500)],
+  ['model-200', () => measureRandomPaths(200, 10)],
   ['check-shop', () => measureManifestCheck('docs/examples/shop')],
   ['check-12-services', () => measureManifestCheck('-', generateApplication(12))],
   ['pods-150000', () => measureRollout(createLargeCluster({ fakeNodes: 5_000 }), 150_000)],

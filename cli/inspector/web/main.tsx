@@ -10,6 +10,7 @@ import { ActorTree } from './actor-tree.tsx'
 import { ClusterMap } from './cluster-map.tsx'
 import { Controls, Walkthroughs } from './controls.tsx'
 import { FindingsPanel } from './findings-panel.tsx'
+import { listModelViews } from './model-panel.tsx'
 import { ObjectsPanel } from './objects-panel.tsx'
 import { SequencePanel, WhyPanel } from './sequence-panel.tsx'
 import { createSource, type TraceSource } from './sources.ts'
@@ -64,9 +65,9 @@ function App({ config, source }: { config: InspectorPageConfig; source: TraceSou
 
   const failure = trace.markers.find(({ kind }) => kind === 'failure')
   const requested = /^\d+$/.test(selection.step ?? '') ? Number(selection.step) : (failure?.step ?? Infinity)
-  const props = { trace, step: Math.min(requested, trace.steps.length - 1), selection, select }
-  const views = trace.isCluster ? VIEWS : SIMULATION_VIEWS
-  const [view, , Panel] = views.find(([id]) => id === selection.view) ?? views[0]
+  const props = { trace, step: Math.min(requested, trace.steps.length - 1), selection, select, model: config.model }
+  const views = [...listModelViews(config), ...(trace.isCluster ? VIEWS : SIMULATION_VIEWS)]
+  const [view, , Panel] = views.find(([id]) => id === selection.view) ?? (views[0] as (typeof views)[number])
   const { check } = config
   const showsFindings = check !== undefined && view !== selection.view
   const header = (

@@ -5,34 +5,49 @@ import { isAuthoringError } from './errors.ts'
 import type { FinishedRun } from './run.ts'
 import { getDiagnosticKey, type RunResult } from './verdict.ts'
 
-/**
- * Returns a smaller list for which `stillFails` is true. It removes ever smaller chunks until no single item can be
- * removed (delta debugging), and then simplifies each remaining item.
- *
- * @param simplify Returns the next simpler form of an item, or undefined if there is none.
- */
+/** Yields each candidate, is told whether it still fails, and returns the smallest that does. */
+export type Shrinking<T> = Generator<readonly T[], readonly T[], boolean>
+
+/** Lists simpler forms of an item, simplest first. The first that still fails is simplified further. */
+type Simplify<T> = (item: T) => Iterable<T>
+
+/** Returns a smaller list for which `stillFails` is true. See `shrinkStepwise`. */
 export function shrinkList<T>(
   original: readonly T[],
   stillFails: (candidate: readonly T[]) => boolean,
-  simplify: (item: T) => T | undefined = () => undefined,
+  simplify?: Simplify<T>,
 ): readonly T[] {
+  const shrinking = shrinkStepwise(original, simplify)
+  let next = shrinking.next()
+  while (!next.done) next = shrinking.next(stillFails(next.value))
+  return next.value
+}
+
+/**
+ * Removes ever smaller chunks until no single item can be removed (delta debugging), and then simplifies each remaining
+ * item. The caller runs the candidates, so it may be asynchronous.
+ */
+export function* shrinkStepwise<T>(original: readonly T[], simplify: Simplify<T> = () => []): Shrinking<T> {
   let items = original
-  const accept = (candidate: readonly T[]): boolean => {
-    if (!stillFails(candidate)) return false
-    items = candidate
-    return true
+  function* tryFirst(candidates: Iterable<readonly T[]>): Generator<readonly T[], boolean, boolean> {
+    for (const candidate of candidates) {
+      if (!(yield candidate)) continue
+      items = candidate
+      return true
+    }
+    return false
+  }
+  function* listSimplified(index: number): Generator<readonly T[]> {
+    for (const simpler of simplify(items[index] as T)) yield items.with(index, simpler)
   }
   for (let size = items.length; size > 0; ) {
     const { length } = items
     for (let start = Math.floor((length - 1) / size) * size; start >= 0; start -= size)
-      accept(items.toSpliced(start, size))
+      yield* tryFirst([items.toSpliced(start, size)])
     const mayShrinkFurther = items.length < length && items.length > 0
     size = size > 1 ? Math.min(items.length, Math.ceil(size / 2)) : Number(mayShrinkFurther)
   }
-  for (let i = 0; i < items.length; i++) {
-    let simpler = simplify(items[i] as T)
-    while (simpler !== undefined && accept(items.with(i, simpler))) simpler = simplify(simpler)
-  }
+  for (let i = 0; i < items.length; ) if (!(yield* tryFirst(listSimplified(i)))) i++
   return items
 }
 
@@ -67,8 +82,8 @@ export function shrinkFaults<R extends Pick<FinishedRun, 'result'>>(
 
 const MIN_DURATION_MS = 1_000
 
-function halveDuration(fault: Fault): Fault | undefined {
+function halveDuration(fault: Fault): Fault[] {
   const durationMs = toMilliseconds(fault.duration ?? 0)
-  if (durationMs <= MIN_DURATION_MS) return undefined
-  return { ...fault, duration: Math.max(MIN_DURATION_MS, Math.floor(durationMs / 2_000) * 1_000) }
+  if (durationMs <= MIN_DURATION_MS) return []
+  return [{ ...fault, duration: Math.max(MIN_DURATION_MS, Math.floor(durationMs / 2_000) * 1_000) }]
 }

@@ -1,6 +1,8 @@
 /** The states and transitions that a set of model steps covers. */
 import type { AnyStateMachine } from 'xstate'
 import { formatStatePath, listStateNodes, listTransitions } from '#runtime/coverage'
+import { listTransitionDefinitions } from '#runtime/diagrams/statechart/model'
+import type { StatechartOverlay } from '#runtime/diagrams/statechart/render-svg'
 import type { ModelNode } from './step.ts'
 
 /** How many states or transitions were reached, and the names of the others. */
@@ -25,6 +27,22 @@ export function measureCoverage(machine: AnyStateMachine, steps: readonly ModelN
   return {
     states: count(states.slice(1).map((state) => ({ definition: state, text: formatStatePath(state) }))),
     transitions: count(states.flatMap(listTransitions)),
+  }
+}
+
+/** Returns the `overlay` of `drawStatechart` that highlights the states and transitions that were reached. */
+export function toCoverageOverlay(machine: AnyStateMachine, { states, transitions }: ModelCoverage): StatechartOverlay {
+  const nodes = listStateNodes(machine)
+  const definitions: readonly object[] = listTransitionDefinitions(machine)
+  return {
+    activeStates: nodes
+      .slice(1)
+      .filter((node) => !states.unreached.includes(formatStatePath(node)))
+      .map(({ path }) => path.map((key) => key.replaceAll('.', '\\.')).join('.')),
+    takenTransitions: nodes
+      .flatMap(listTransitions)
+      .filter(({ text }) => !transitions.unreached.includes(text))
+      .map(({ definition }) => definitions.indexOf(definition)),
   }
 }
 

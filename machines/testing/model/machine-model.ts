@@ -103,7 +103,10 @@ export function createMachineModel<M extends AnyStateMachine>(
   }
 }
 
-function resolveSettings<M extends AnyStateMachine>(machine: M, options: MachineModelOptions<M>): SearchSettings {
+export function resolveSettings<M extends AnyStateMachine>(
+  machine: M,
+  options: MachineModelOptions<M>,
+): SearchSettings {
   if (typeof machine?.getStateNodeById !== 'function')
     throw new UsageError('a model needs an XState 5 machine; pass the result of createMachine')
   const { input: _input, runs: _runs, paths = [], events = [], maxDepth = 500, maxStates = 2_000, ...others } = options
@@ -153,7 +156,7 @@ function search<M extends AnyStateMachine>(
   return { graph: guided.toGraph(paths), complete: false }
 }
 
-function startMachine(machine: AnyStateMachine, input: unknown): ModelNode {
+export function startMachine(machine: AnyStateMachine, input: unknown): ModelNode {
   const event = { type: ACTOR_START_EVENT, input }
   try {
     return stepMachine(machine, undefined, { event })

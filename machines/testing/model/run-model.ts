@@ -2,10 +2,12 @@
 import type { AnyStateMachine, EventObject } from 'xstate'
 import type { ClusterOptions } from '#cluster/options/options'
 import { UsageError } from '#cluster/usage-error'
+import type { Fault } from '#faults/kinds'
+import type { StatechartOverlay } from '#runtime/diagrams/statechart/render-svg'
 import type { Recording } from '#runtime/record'
 import { isAuthoringError } from '../engine/errors.ts'
 import { NameTracker, type NameUse } from '../engine/names.ts'
-import { isSameFailure, shrinkList } from '../engine/shrink.ts'
+import { isSameFailure } from '../engine/shrink.ts'
 import {
   type Coverage,
   createDiagnostic,
@@ -16,21 +18,29 @@ import {
   type RunResult,
   type Verdict,
 } from '../engine/verdict.ts'
-import type { ModelCoverage } from './coverage.ts'
-import { findCluster, findRealClock, type PathOutcome, runPath } from './run-path.ts'
+import { type ModelCoverage, toCoverageOverlay } from './coverage.ts'
+import { getPathKey, type PlannedPath, type PlannedStep } from './path.ts'
+import { createPathOverlay, formatPathChart } from './path-chart.ts'
 import {
-  listEventKeys,
-  type ModelPlan,
-  type ModelTest,
-  type PlannedPath,
-  type PlannedStep,
-  planModelTest,
-} from './test-plan.ts'
+  combineSearches,
+  listEarlierFaults,
+  PathSearch,
+  type PathSearchResult,
+  type SystemFactory,
+} from './path-faults.ts'
+import { findCluster, findRealClock, type PathOutcome, requireSynchronous, runPath } from './run-path.ts'
+import { shrinkPath } from './shrink-path.ts'
+import { hasFaults, type ModelTest } from './test-options.ts'
+import { type ModelPlan, planModelTest } from './test-plan.ts'
 
-/** A shrunk path on which the system differs from the model. Its `details` begin with the steps. */
+/** A shrunk path on which the system differs from the model. Its `details` begin with the steps, and end with the statechart. */
 export interface ModelFailure extends Diagnostic {
   /** The events up to and including the failing step. */
   readonly events: readonly EventObject[]
+  /** The generated faults that the failure needs. */
+  readonly faults: readonly Fault[]
+  /** The option of `drawStatechart` that highlights the path and the state in which it fails. */
+  readonly overlay: StatechartOverlay
   /** The operations of the run, if the system has a simulated cluster. */
   readonly recording?: Recording<ClusterOptions>
 }
@@ -38,6 +48,8 @@ export interface ModelFailure extends Diagnostic {
 /** `states` and `transitions` count only the steps that passed. */
 export interface ModelTestCoverage extends Coverage, ModelCoverage {
   readonly paths: number
+  /** The option of `drawStatechart` that highlights these states and transitions. */
+  readonly overlay: StatechartOverlay
 }
 
 /** The result of `runModel`. */
@@ -64,19 +76,24 @@ export async function runModel<M extends AnyStateMachine, S>(test: ModelTest<M, 
   return (await new ModelRunner(planModelTest(test)).judgeModel()).verdict
 }
 
-const getPathKey = (path: PlannedPath): string => listEventKeys(path).join('\n')
 const hasFailed = ({ result }: PathOutcome): boolean => result.failures.length > 0
 
-/** Runs each path at most once. Its methods must not be called concurrently. */
+/** The most runs that shrink one failure, and the most of its candidates that are shortcuts. */
+const MAX_SHRINK_RUNS = 2_000
+const MAX_SHORTCUTS = { withoutFaults: 200, withFaults: 20 }
+
+/** Runs each path at most once, and then under faults. Its methods must not be called concurrently. */
 export class ModelRunner {
   private readonly plan: ModelPlan
   private readonly passed = new Set<PlannedStep>()
   /** The run that ended in each step: at the end of its path, or earlier because it did not pass. */
   private readonly outcomes = new Map<PlannedStep, PathOutcome>()
-  /** The runs of the shrinker, by path. They count neither as coverage nor for names. */
-  private readonly candidates = new Map<string, PathOutcome | undefined>()
   /** A fork of the system after the setup, and after each step at which paths diverge. */
   private readonly checkpoints = new Map<PlannedStep, unknown>()
+  private readonly searches = new Map<PlannedPath, PathSearchResult>()
+  private readonly shrunk = new Map<PathOutcome, PathOutcome>()
+  private systems: SystemFactory | undefined
+  private readonly teardowns: unknown[] = []
   /** A run in real time is too slow, and too unrepeatable, to shrink. */
   private isRealTime = false
 
@@ -87,39 +104,126 @@ export class ModelRunner {
   /** Runs the paths that have not run yet, and judges the whole model. */
   async judgeModel(): Promise<JudgedPaths> {
     const outcomes = await this.runAll()
-    const judged = await this.conclude(outcomes, judge(requireNames(outcomes), { inconclusive: this.plan.gaps }))
+    const { paths, gaps, warnings } = this.plan
+    const searches = await this.searchFaults(paths, outcomes)
+    const remarks = combineSearches(searches)
+    const verdict = judge([...requireNames(outcomes), ...searches.flatMap(({ results }) => results)], {
+      inconclusive: [...gaps, ...(remarks.inconclusive ?? [])],
+      warnings: [...warnings, ...(remarks.warnings ?? [])],
+    })
+    const judged = await this.conclude(outcomes, searches, verdict)
     this.checkpoints.clear()
     return judged
   }
 
-  /** Judges one path, but not its names, which may match on another one. */
+  /** Judges one path, but not its names and whether a fault fires, which may happen on another one. */
   async judgePath(path: PlannedPath): Promise<JudgedPaths> {
     const outcome = await this.run(path)
-    return this.conclude([outcome], judge([outcome.result]))
+    const searches = await this.searchFaults([path], [outcome])
+    const verdict = judge([outcome.result, ...searches.flatMap(({ results }) => results)])
+    return this.conclude([outcome], searches, verdict)
   }
 
-  /** Judges one path as it is, without shrinking. The other paths run only if one of its names has not matched. */
-  async replayPath(path: PlannedPath): Promise<{ readonly verdict: Verdict; readonly outcome: PathOutcome }> {
-    const outcome = await this.run(path)
-    const suspects = new Set(hasFailed(outcome) ? [] : findUnmatchedNames([outcome]).map(getDiagnosticKey))
-    const unmatched = suspects.size === 0 ? [] : findUnmatchedNames([outcome, ...(await this.runAll())])
+  /**
+   * Judges one path as it is, without shrinking. The other paths run only if one of its names has not matched.
+   *
+   * @param faults The `result.faults` of a run of the fault search.
+   */
+  async replayPath(
+    path: PlannedPath,
+    faults?: readonly Fault[],
+  ): Promise<{ readonly verdict: Verdict; readonly outcome: PathOutcome }> {
+    const plain = await this.run(path)
+    const outcome =
+      faults === undefined || hasFailed(plain) ? plain : await this.withSearch(path, (search) => search.run(faults))
+    const suspects = new Set(hasFailed(outcome) ? [] : findUnmatchedNames([plain]).map(getDiagnosticKey))
+    const unmatched = suspects.size === 0 ? [] : findUnmatchedNames([plain, ...(await this.runAll())])
     const inconclusive = unmatched.filter((name) => suspects.has(getDiagnosticKey(name)))
-    return { verdict: judge([outcome.result], { inconclusive }), outcome }
+    if (!hasFailed(outcome) && outcome.result.faults.length < (faults?.length ?? 0)) inconclusive.push(FAULT_MISSED)
+    const verdict = judge([outcome.result], { inconclusive })
+    return {
+      verdict: { ...verdict, failures: this.listFailures(outcome).map(({ recording, ...failure }) => failure) },
+      outcome,
+    }
   }
 
   /** Replaces the verdict's failures with shrunk ones, and extends its coverage. */
-  private async conclude(outcomes: readonly PathOutcome[], verdict: Verdict): Promise<JudgedPaths> {
-    const { paths, model } = this.plan
-    const shrunk = new Map<string, PathOutcome>()
-    for (const outcome of outcomes.filter(hasFailed)) {
-      const smallest = await this.shrink(outcome)
-      shrunk.set(getPathKey(smallest.path), smallest)
+  private async conclude(
+    outcomes: readonly PathOutcome[],
+    searches: readonly PathSearchResult[],
+    verdict: Verdict,
+  ): Promise<JudgedPaths> {
+    const { plan } = this
+    const all = [...outcomes.filter(hasFailed), ...searches.flatMap(({ failed }) => failed)].sort(byLength)
+    // Many random paths fail for one reason, so only the shortest is shrunk.
+    const originals = plan.test.paths === 'random' ? keepFirst(all, getFailureKey) : all
+    for (const outcome of originals) if (!this.shrunk.has(outcome)) this.shrunk.set(outcome, await this.shrink(outcome))
+    const smallest = originals.map((outcome) => this.shrunk.get(outcome) as PathOutcome)
+    const failed = keepFirst(smallest, (each) => getPathKey(each.path) + getFailureKey(each)).sort(byLength)
+    const passed = outcomes.map(({ path }) => path.filter((step) => this.passed.has(step)))
+    const covered = plan.getCoverage(passed.filter((path) => path.length > 0))
+    const overlay = toCoverageOverlay(plan.test.machine, covered)
+    const coverage = { ...verdict.coverage, ...covered, overlay, paths: plan.paths.length }
+    const failures = failed.flatMap((outcome) => this.listFailures(outcome))
+    return { verdict: { ...verdict, failures, coverage }, failed: failed[0] }
+  }
+
+  private listFailures({ path, result, cluster, faults = [] }: PathOutcome): ModelFailure[] {
+    const { plan } = this
+    const { paths, seed = 1 } = plan.test
+    const origin = paths === 'random' ? [`Found by random paths with seed ${seed}.`] : []
+    return result.failures.map((failure) => ({
+      ...failure,
+      details: [...failure.details, ...origin, ...formatPathChart(plan, path)],
+      events: path.slice(1).map(({ event }) => event),
+      faults,
+      overlay: createPathOverlay(plan, path),
+      ...(cluster !== undefined && { recording: cluster.recording }),
+    }))
+  }
+
+  /** Searches the paths up to the first with a failure, if all have passed without faults. */
+  private async searchFaults(
+    paths: readonly PlannedPath[],
+    outcomes: readonly PathOutcome[],
+  ): Promise<PathSearchResult[]> {
+    const hasPassed = outcomes.every(({ result }) => result.failures.length + result.inconclusive.length === 0)
+    const searches: PathSearchResult[] = []
+    for (const path of hasFaults(this.plan.test) && hasPassed ? paths : []) {
+      const found = this.searches.get(path) ?? (await this.withSearch(path, (search) => search.search()))
+      this.searches.set(path, found)
+      searches.push(found)
+      if (found.failed.length > 0) break
     }
-    const failed = [...shrunk.values()].sort((a, b) => a.path.length - b.path.length)
-    const passed = outcomes.map(({ path }) => ({ steps: path.filter((step) => this.passed.has(step)) }))
-    const covered = model.getCoverage(passed.filter(({ steps }) => steps.length > 0))
-    const coverage = { ...verdict.coverage, ...covered, paths: paths.length }
-    return { verdict: { ...verdict, failures: failed.flatMap(listFailures), coverage }, failed: failed[0] }
+    return searches
+  }
+
+  private async withSearch<T>(path: PlannedPath, use: (search: PathSearch, systems: SystemFactory) => T): Promise<T> {
+    const { test, paths } = this.plan
+    if (!hasFaults(test))
+      throw new UsageError('the recording has faults, but the model no longer does. Run the test again.')
+    if (this.systems === undefined)
+      throw new UsageError('faults: setup must return a simulated cluster, or an object with a "cluster" field')
+    try {
+      return use(new PathSearch(test, path, this.systems, Math.max(0, paths.indexOf(path))), this.systems)
+    } finally {
+      await Promise.all(this.teardowns.splice(0))
+    }
+  }
+
+  private async setUp(): Promise<unknown> {
+    const { test } = this.plan
+    const system = await test.setup()
+    const cluster = findCluster(system)
+    if (this.systems !== undefined || cluster === undefined || !hasFaults(test)) return system
+    const origin = (await forkSystem(system)) as { fork(): unknown } | undefined
+    this.systems = {
+      cluster: cluster.fork(),
+      create: () =>
+        requireSynchronous(origin?.fork() ?? test.setup(), origin ? 'fork' : 'the setup of a system without fork'),
+      release: (used) => void this.teardowns.push(test.teardown?.(used)),
+    }
+    return system
   }
 
   private async runAll(): Promise<PathOutcome[]> {
@@ -147,7 +251,7 @@ export class ModelRunner {
     const { test } = this.plan
     // The last step always runs, so that the run has checked something.
     const last = path.slice(0, -1).findLastIndex((step) => this.checkpoints.has(step))
-    const system = await (last < 0 ? test.setup() : forkSystem(this.checkpoints.get(path[last] as PlannedStep)))
+    const system = await (last < 0 ? this.setUp() : forkSystem(this.checkpoints.get(path[last] as PlannedStep)))
     this.isRealTime = findCluster(system) === undefined && findRealClock(system) !== undefined
     try {
       return await runPath(test, system, path, last + 1, (step) => onPassed(step, system))
@@ -156,26 +260,59 @@ export class ModelRunner {
     }
   }
 
-  /** `shrinkList` is synchronous, so it starts again after each candidate that had to be run. */
   private async shrink(failed: PathOutcome): Promise<PathOutcome> {
     if (this.isRealTime) return failed
-    for (;;) {
-      let smallest = failed
-      let untried: PlannedPath | undefined
-      shrinkList(listEventKeys(failed.path), (keys) => {
-        const path = this.plan.follow(keys)
-        if (untried !== undefined || path.every((step) => this.passed.has(step))) return false
-        if (!this.candidates.has(getPathKey(path))) untried = path
-        const candidate = this.candidates.get(getPathKey(path))
-        if (candidate === undefined || !isSameFailure(candidate.result, failed.result)) return false
-        if (candidate.path.length < smallest.path.length) smallest = candidate
-        return true
-      })
-      if (untried === undefined) return smallest
-      this.candidates.set(getPathKey(untried), await this.execute(untried).catch(ignoreAuthoringError))
+    const hasRunWithFaults = failed.faults !== undefined
+    const tried = new Map<string, PathOutcome | undefined>([[getPathKey(failed.path), failed]])
+    const shrinking = shrinkPath(
+      this.plan,
+      failed.path,
+      MAX_SHORTCUTS[hasRunWithFaults ? 'withFaults' : 'withoutFaults'],
+    )
+    let smallest = failed
+    for (let next = shrinking.next(); !next.done && tried.size <= MAX_SHRINK_RUNS; ) {
+      const key = getPathKey(next.value)
+      // A path that no walk has taken may have an event without an action, and would fail for that reason.
+      const hasActions = next.value.slice(1).every(({ event }) => Object.hasOwn(this.plan.test.events, event.type))
+      if (hasActions && !tried.has(key)) {
+        const attempt = hasRunWithFaults ? this.tryWithFaults(next.value, smallest) : this.tryPath(next.value)
+        const outcome = await attempt.catch(ignoreAuthoringError)
+        tried.set(key, outcome && isSameFailure(outcome.result, failed.result) ? outcome : undefined)
+      }
+      smallest = tried.get(key) ?? smallest
+      next = shrinking.next(tried.get(key)?.path)
     }
+    return smallest
+  }
+
+  private async tryPath(path: PlannedPath): Promise<PathOutcome | undefined> {
+    return path.every((step) => this.passed.has(step)) ? undefined : this.execute(path)
+  }
+
+  private tryWithFaults(path: PlannedPath, failed: PathOutcome): Promise<PathOutcome | undefined> {
+    return this.withSearch(path, (search, { cluster }) => {
+      for (const faults of listEarlierFaults(failed.result.faults, cluster.now)) {
+        const outcome = search.run(faults)
+        if (isSameFailure(outcome.result, failed.result)) return outcome
+      }
+      return undefined
+    })
   }
 }
+
+const byLength = (a: PathOutcome, b: PathOutcome): number => a.path.length - b.path.length
+const getFailureKey = ({ result }: PathOutcome): string => getDiagnosticKey(result.failures[0] as Diagnostic)
+
+function keepFirst<T>(items: readonly T[], getKey: (item: T) => string): T[] {
+  const keys = items.map(getKey)
+  return items.filter((_, i) => keys.indexOf(keys[i] as string) === i)
+}
+
+const FAULT_MISSED = createDiagnostic({
+  kind: 'coverage',
+  property: 'faults',
+  message: 'a recorded fault did not fire, so the failure was not tried again. Run the test.',
+})
 
 function ignoreAuthoringError(error: unknown): undefined {
   if (!isAuthoringError(error)) throw error
@@ -203,10 +340,3 @@ function requireNames(outcomes: readonly PathOutcome[]): RunResult[] {
 
 const findUnmatchedNames = (outcomes: readonly PathOutcome[]): Diagnostic[] =>
   judge(requireNames(outcomes)).inconclusive.filter(({ kind }) => kind === 'name')
-
-const listFailures = ({ path, result, cluster }: PathOutcome): ModelFailure[] =>
-  result.failures.map((failure) => ({
-    ...failure,
-    events: path.slice(1).map(({ event }) => event),
-    ...(cluster !== undefined && { recording: cluster.recording }),
-  }))

@@ -4,20 +4,16 @@ import { evaluateClusterPredicate } from '#cluster/condition'
 import { diagnoseWorkloads } from '#cluster/queries/readiness'
 import { UsageError } from '#cluster/usage-error'
 import { MIN_WINDOW_MS, resolveWait, type WaitOptions } from '#cluster/waiting'
+import type { Fault } from '#faults/kinds'
 import { formatStateValue } from '#runtime/inspect/state'
 import { describeAssertion, isAuthoringError, RunEndedError } from '../engine/errors.ts'
 import type { NameTracker, NameUse } from '../engine/names.ts'
 import { describeTimeout } from '../engine/properties.ts'
 import { TestRun } from '../engine/run.ts'
 import { createDiagnostic, createRunResult, type Diagnostic, type RunResult } from '../engine/verdict.ts'
+import { formatModelEvent, listActiveKeys, type PlannedPath, type PlannedStep } from './path.ts'
 import type { ModelClock } from './target.ts'
-import {
-  formatModelEvent,
-  listActiveKeys,
-  type ParsedModelTest,
-  type PlannedPath,
-  type PlannedStep,
-} from './test-plan.ts'
+import type { ParsedModelTest } from './test-options.ts'
 
 /** A path that has run. */
 export interface PathOutcome {
@@ -29,6 +25,8 @@ export interface PathOutcome {
   readonly cluster?: Cluster
   /** The names that the run used. They are judged over all paths. */
   readonly names?: NameTracker
+  /** In a run of a fault search: the faults that fired, at their actual times. `result.faults` repeats them. */
+  readonly faults?: readonly Fault[]
 }
 
 export function findCluster(system: unknown): Cluster | undefined {
@@ -71,15 +69,20 @@ export async function runPath(
   while (end < path.length && !run.hasEnded) {
     const step = path[end++] as PlannedStep
     try {
-      await runStep(test, system, step, run)
+      const calls = runStep(test, system, step, run)
+      for (let next = calls.next(); !next.done; ) next = calls.next(await next.value)
       if (!run.hasEnded) await onPassed(step)
     } catch (error) {
       run.end(error)
     }
   }
+  return toOutcome(run, path.slice(0, end))
+}
+
+/** Finishes a run that has taken these steps. */
+export function toOutcome(run: PathRun, path: PlannedPath): PathOutcome {
   const finished = run.finish()
-  const steps = path.slice(0, end)
-  return { ...finished, path: steps, result: addSteps(finished.result, steps) }
+  return { ...finished, path, result: addSteps(finished.result, path) }
 }
 
 function addSteps(result: RunResult, path: PlannedPath): RunResult {
@@ -90,21 +93,45 @@ function addSteps(result: RunResult, path: PlannedPath): RunResult {
   return { ...result, failures: result.failures.map(add), inconclusive: result.inconclusive.map(add) }
 }
 
-async function runStep(test: ParsedModelTest, system: unknown, step: PlannedStep, run: PathRun): Promise<void> {
+/** Yields the result of each call that may be asynchronous, and receives its value. */
+type Calls = Generator<unknown, void, unknown>
+
+/** @throws {UsageError} When a call returns a promise. */
+export function runSynchronously(calls: Calls): void {
+  for (let next = calls.next(); !next.done; )
+    next = calls.next(requireSynchronous(next.value, 'actions and assertions'))
+}
+
+/** @throws {UsageError} When `result` is a promise. */
+export function requireSynchronous(result: unknown, subject: string): unknown {
+  const promise = result as Partial<PromiseLike<unknown>> | undefined
+  if (typeof promise?.then !== 'function') return result
+  promise.then(undefined, () => undefined)
+  throw new UsageError(`with faults, ${subject} must not be async. A simulated cluster needs no await.`)
+}
+
+export function* runStep(
+  test: ParsedModelTest,
+  system: unknown,
+  step: PlannedStep,
+  run: PathRun,
+  afterAction?: () => void,
+): Calls {
   const { event, state } = step
   const selectActive = <T>(table: Readonly<Record<string, T>>): (readonly [string, T])[] =>
     listActiveKeys(state).flatMap((key) => (Object.hasOwn(table, key) ? [[key, table[key] as T] as const] : []))
-  await test.events[event.type]?.(system, event, state)
+  yield test.events[event.type]?.(system, event, state)
   if (run.hasEnded) return
+  afterAction?.()
   const conditions = selectActive(test.states).map(([key, { condition, within, stableFor }]) => ({
     key,
     evaluate: () => condition(system, state),
     wait: { within: within ?? test.within, stableFor: stableFor ?? test.stableFor },
   }))
-  if (conditions.length > 0) await run.awaitConditions(conditions)
+  if (conditions.length > 0) yield run.awaitConditions(conditions)
   for (const [key, assertion] of selectActive(test.assertions)) {
     run.countCheck('assertions')
-    if ((await assertion(system, state)) === false)
+    if ((yield assertion(system, state)) === false)
       throw new UsageError(
         `assertions: "${key}" returned false, but an assertion fails by throwing. A condition belongs in "states".`,
       )
@@ -125,7 +152,7 @@ function toTruthValue(key: string, result: unknown): boolean | undefined {
 const explainResult = (result: unknown): string[] =>
   result === undefined ? [`The condition returned undefined, which is not true. ${ASSERTION_HINT}`] : []
 
-class SimulatedRun extends TestRun implements PathRun {
+export class SimulatedRun extends TestRun implements PathRun {
   private unfinishedCondition: string | undefined
 
   awaitConditions(conditions: readonly StateCondition[]): void {

@@ -62,6 +62,23 @@ export const serializeValue = (value: unknown): string =>
     item instanceof Map || item instanceof Set ? [...item] : typeof item === 'bigint' ? `${item}n` : item,
   )
 
+/** Lists the distinct events to try in a snapshot. The types in `generatedTypes` are never sent without a payload. */
+export function listStimuli(
+  settings: SearchSettings,
+  node: ModelNode,
+  generatedTypes: readonly string[] = [],
+): Stimulus[] {
+  if (node.snapshot.status !== 'active') return []
+  const stimuli = [...settings.events(node.snapshot).map((event) => ({ event })), ...listRuntimeStimuli(node)]
+  const bare = listBareEvents(node.snapshot, [
+    ...stimuli.map(({ event }) => event),
+    ...generatedTypes.map((type) => ({ type })),
+  ])
+  // A path identifies an edge by its event, so a timer replaces an equal sample.
+  const all = [...bare.map((event) => ({ event })), ...stimuli]
+  return [...new Map(all.map((stimulus) => [serializeValue(stimulus.event), stimulus])).values()]
+}
+
 /** Visits every snapshot within the bounds, breadth first. `complete` is false if a bound excluded any. */
 export function searchExhaustively(
   settings: SearchSettings,
@@ -71,20 +88,7 @@ export function searchExhaustively(
   const nodesByKey = new Map([[serializeNode(root), root]])
   let complete = true
   for (const [node, edges] of graph) {
-    if (node.snapshot.status !== 'active') continue
-    const stimuli = [...settings.events(node.snapshot).map((event) => ({ event })), ...listRuntimeStimuli(node)]
-    const bareEvents = listBareEvents(
-      node.snapshot,
-      stimuli.map(({ event }) => event),
-    )
-    // A path identifies an edge by its event, so a timer replaces an equal sample.
-    const distinct = new Map(
-      [...bareEvents.map((event) => ({ event })), ...stimuli].map((stimulus) => [
-        serializeValue(stimulus.event),
-        stimulus,
-      ]),
-    )
-    for (const stimulus of distinct.values()) {
+    for (const stimulus of listStimuli(settings, node)) {
       const step = tryStep(settings, node, stimulus)
       if (step === undefined || step.transitions.length === 0) continue
       const key = serializeNode(step)

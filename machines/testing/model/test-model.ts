@@ -3,8 +3,10 @@ import type { AnyStateMachine } from 'xstate'
 import { UsageError } from '#cluster/usage-error'
 import { formatDiagnostics } from '../engine/verdict.ts'
 import { formatModelCoverage } from './coverage.ts'
+import { formatPath, type PlannedPath } from './path.ts'
 import { type JudgedPaths, ModelRunner } from './run-model.ts'
-import { formatPath, type ModelPlan, type ModelTest, planModelTest } from './test-plan.ts'
+import type { ModelTest } from './test-options.ts'
+import { type ModelPlan, planModelTest } from './test-plan.ts'
 
 /** Registers a test case, like `test` of vitest. */
 export type RegisterTest = (name: string, body: () => Promise<void>, timeoutMs: number) => unknown
@@ -28,7 +30,7 @@ export type ModelReporter = (judge: () => Promise<JudgedPaths>, context: CaseCon
 
 /**
  * Registers one test case per path of a model, and a last one that judges the whole model: its coverage, its names and
- * its shortest failing path. In Node.js, a failure on a simulated cluster has a replay command and an inspector report.
+ * its shortest failing path. Random paths have only that one. In Node.js, a failure on a simulated cluster has a replay command and an inspector report.
  *
  * @throws {UsageError} When an option is invalid, an event has no action, a state has neither a condition nor an
  *   assertion, or the model is unbounded.
@@ -61,14 +63,19 @@ export function registerModelCases<M extends AnyStateMachine, S>(
     test(name, body, Math.min(limitMs, MAX_TIMEOUT_MS))
   }
   const names = listCaseNames(plan)
-  for (const [i, path] of plan.paths.entries()) register(names[i] as string, () => runner.judgePath(path), timeoutMs)
+  for (const [i, path] of listCasePaths(plan).entries())
+    register(names[i] as string, () => runner.judgePath(path), timeoutMs)
   register(names.at(-1) as string, () => runner.judgeModel(), timeoutMs * plan.paths.length)
 }
 
+const listCasePaths = ({ test, paths }: ModelPlan): readonly PlannedPath[] => (test.paths === 'random' ? [] : paths)
+
 /** Lists the name of each path's case, followed by that of the summary. */
-export function listCaseNames({ test, model, paths, coverage }: ModelPlan): string[] {
-  const summary = `${paths.length} paths cover ${formatModelCoverage(coverage)}${model.complete ? '' : ' (bounded)'}`
-  return [...paths.map(formatPath), summary].map((name) => `${test.machine.id}: ${name}`)
+export function listCaseNames(plan: ModelPlan): string[] {
+  const { test, paths, coverage, isBounded } = plan
+  const noun = test.paths === 'random' ? `random paths (seed ${test.seed ?? 1})` : 'paths'
+  const summary = `${paths.length} ${noun} cover ${formatModelCoverage(coverage)}${isBounded ? ' (bounded)' : ''}`
+  return [...listCasePaths(plan).map(formatPath), summary].map((name) => `${test.machine.id}: ${name}`)
 }
 
 /** The longest delay that JavaScript timers accept. */

@@ -1,174 +1,80 @@
 /** Validates a model test and generates its paths. */
-import { getAdjacencyMap, getShortestPaths, getSimplePaths } from '@xstate/graph'
-import * as v from 'valibot'
-import type { AnyMachineSnapshot, AnyStateMachine, EventFromLogic, EventObject, SnapshotFrom } from 'xstate'
-import { expecting, listOf, mapOf, oneOf, stringSchema, wholeNumber } from '#base/schema'
-import { closedObject, parseOptions } from '#cluster/options/parse'
+import type { AnyStateMachine } from 'xstate'
 import { UsageError } from '#cluster/usage-error'
-import { type WaitOptions, waitEntries } from '#cluster/waiting'
 import { formatStatePath, listStateNodes, listTransitions } from '#runtime/coverage'
 import { createDiagnostic, type Diagnostic } from '../engine/verdict.ts'
 import type { ModelCoverage } from './coverage.ts'
-import { createMachineModel, type MachineModel, type MachineModelOptions } from './machine-model.ts'
-import { serializeValue } from './search.ts'
+import { enumeratePaths } from './enumerated-paths.ts'
+import { createMachineModel, resolveSettings, startMachine } from './machine-model.ts'
+import { listActiveKeys, type PathSource, type PlannedPath, type PlannedStep } from './path.ts'
+import { generateRandomPaths } from './random-paths.ts'
+import { type ModelTest, type ParsedModelTest, parseModelTest } from './test-options.ts'
 
-/** Only `true` is true. It must not advance time, and may be async only if the system has no simulated cluster. */
-export type ModelCondition<M extends AnyStateMachine, S> = (
-  system: S,
-  snapshot: SnapshotFrom<M>,
-) => boolean | undefined | PromiseLike<boolean | undefined>
-
-/**
- * A model, and how it maps to the system under test `S`: a cluster, an object with a `cluster` field, or anything else.
- * `within` and `stableFor` apply to the conditions. See docs/guides/model-based-testing.md.
- */
-export interface ModelTest<M extends AnyStateMachine, S> extends WaitOptions {
-  readonly machine: M
-  /** Creates the system in the model's initial state: once if it has a `fork` method, otherwise for each path. */
-  readonly setup: () => S | PromiseLike<S>
-  /** Releases the system, or its fork, at the end of each path. */
-  readonly teardown?: (system: S) => unknown
-  /** The action for each event type, which may be async. `next` is the model's snapshot after the event. */
-  readonly events: {
-    readonly [E in EventFromLogic<M> as E['type']]?: (system: S, event: E, next: SnapshotFrom<M>) => unknown
-  } & { readonly [type: `xstate.${string}`]: (system: S, event: EventObject, next: SnapshotFrom<M>) => unknown }
-  /**
-   * Conditions by state path (`running.ready`), or `*` for every state. After each step, those of the active states must
-   * become true and stay true, like a scenario's `eventually`.
-   */
-  readonly states?: Readonly<
-    Record<string, ModelCondition<M, S> | (WaitOptions & { readonly condition: ModelCondition<M, S> })>
-  >
-  /** Functions that fail by throwing, with the same keys. They run once after the conditions, and may be async. */
-  readonly assertions?: Readonly<Record<string, (system: S, snapshot: SnapshotFrom<M>) => unknown>>
-  /** The states, with their children, and the event types that need not be reached. Any other is inconclusive. */
-  readonly allowUnreached?: readonly string[]
-  /** Covers every transition from every snapshot (default), only every snapshot, or every path without a cycle. */
-  readonly paths?: 'transitions' | 'shortest' | 'simple'
-  /** The model's input, sample events and bounds. */
-  readonly traversal?: Omit<MachineModelOptions<M>, 'runs'>
-}
-
-type Callback = (...args: unknown[]) => unknown
-const callback = v.custom<Callback>((value) => typeof value === 'function', expecting('a function'))
-const conditionWithOptions = closedObject({ condition: callback, ...waitEntries })
-const bareCondition = v.pipe(
-  callback,
-  v.transform((condition): v.InferOutput<typeof conditionWithOptions> => ({ condition })),
-)
-
-const modelTestSchema = closedObject({
-  machine: v.custom<AnyStateMachine>(() => true),
-  setup: callback,
-  teardown: v.optional(callback),
-  events: mapOf(callback),
-  states: v.optional(mapOf(v.lazy((input) => (typeof input === 'object' ? conditionWithOptions : bareCondition))), {}),
-  assertions: v.optional(mapOf(callback), {}),
-  ...waitEntries,
-  allowUnreached: v.optional(listOf(stringSchema), []),
-  paths: v.optional(oneOf(['transitions', 'shortest', 'simple']), 'transitions'),
-  traversal: v.optional(v.custom<MachineModelOptions<AnyStateMachine>>(() => true)),
-  test: v.optional(callback),
-  timeoutMs: v.optional(wholeNumber(0)),
-})
-export type ParsedModelTest = v.InferOutput<typeof modelTestSchema>
-
-/** A step in the tree of paths. Paths with a common prefix share its steps. */
-export interface PlannedStep {
-  /** Identifies the event, with its payload, as text. */
-  readonly key: string
-  readonly event: EventObject
-  readonly state: AnyMachineSnapshot
-  readonly next: Map<string, PlannedStep>
-}
-/** The first step is the initial state. */
-export type PlannedPath = readonly PlannedStep[]
-type Edge = Pick<PlannedStep, 'event' | 'state'>
-type Edges = ReadonlyMap<AnyMachineSnapshot, Readonly<Record<string, Edge>>>
-
-export interface ModelPlan {
+export interface ModelPlan extends PathSource {
   readonly test: ParsedModelTest
-  readonly model: MachineModel<AnyStateMachine>
-  /** The paths that are not a prefix of another, shortest first. */
-  readonly paths: readonly PlannedPath[]
   /** What the paths cover if they pass. */
   readonly coverage: ModelCoverage
   /** The states and events that no path tests, unless the test allows it. */
   readonly gaps: readonly Diagnostic[]
-  /** Returns the path of these events, planned or not. An event that the model cannot take at its turn is left out. */
-  follow(keys: readonly string[]): PlannedPath
+  readonly warnings: readonly Diagnostic[]
 }
+
+type Reject = (problem: string | undefined) => void
 
 /** @throws {UsageError} When the test is invalid. */
 export function planModelTest<M extends AnyStateMachine, S>(input: ModelTest<M, S>): ModelPlan {
-  const source = input?.machine?.id === undefined ? 'model' : `model "${input.machine.id}"`
-  const test = parseOptions(modelTestSchema, input, source)
-  const model = createMachineModel(test.machine, test.traversal)
-  const reject = (problem: string | undefined): void => {
-    if (problem !== undefined) throw new UsageError(`${source}: ${problem}`)
+  const name = input?.machine?.id === undefined ? 'model' : `model "${input.machine.id}"`
+  const test = parseModelTest(input, name)
+  const reject: Reject = (problem) => {
+    if (problem !== undefined) throw new UsageError(`${name}: ${problem}`)
   }
-  reject(findModelProblem(test, model) ?? findUnknownState(test))
-  const adjacency = Object.values(getAdjacencyMap(model.logic, model.options))
-  const edges: Edges = new Map(adjacency.map(({ state, transitions }) => [state, transitions]))
-  const paths = mergePrefixes(generatePaths(model, edges, test.paths), model.options.serializeEvent)
+  const source = test.paths === 'random' ? planWalks(test, reject) : planEnumeration(test, test.paths, reject)
+  const { paths, takenEvents } = source
   const steps = [...new Set(paths.flat())]
-  const taken = new Set([...edges.values()].flatMap(Object.values).map(({ event }: Edge) => event.type))
-  reject(findMappingProblem(test, steps, taken))
-  const coverage = model.getCoverage(paths.map((path) => ({ steps: path })))
-  const gaps = [...findUntestedStates(test, steps, coverage), ...findUntestedEvents(test, taken, coverage)]
-  return { test, model, paths, coverage, gaps, follow: (keys) => followEvents(steps[0] as PlannedStep, edges, keys) }
+  reject(findUnknownState(test) ?? findMappingProblem(test, steps, takenEvents))
+  const coverage = source.getCoverage(paths)
+  const gaps = [...findUntestedStates(test, steps, coverage), ...findUntestedEvents(test, takenEvents, coverage)]
+  return { ...source, test, coverage, gaps, warnings: findUntakenTransitions(test, coverage) }
 }
 
-function generatePaths(
-  { logic, options }: ModelPlan['model'],
-  edges: Edges,
-  kind: ParsedModelTest['paths'],
-): (readonly Edge[])[] {
-  if (kind === 'simple') return getSimplePaths(logic, options).map(({ steps }) => steps)
-  const shortest = getShortestPaths(logic, options)
-  if (kind === 'shortest') return shortest.map(({ steps }) => steps)
-  return shortest.flatMap(({ state, steps }) => [
-    steps,
-    ...Object.values(edges.get(state) ?? {}).map((edge) => [...steps, edge]),
-  ])
+function planEnumeration(
+  test: ParsedModelTest,
+  kind: Parameters<typeof enumeratePaths>[1],
+  reject: Reject,
+): PathSource {
+  const { machine, traversal } = test
+  const model = createMachineModel(machine, traversal)
+  for (const { event, message } of model.errors)
+    reject(describeException(event, message, 'a sample to traversal.events'))
+  if (!model.complete && traversal?.maxDepth === undefined && traversal?.maxStates === undefined)
+    reject("it has too many snapshots; limit its context with guards, set traversal.maxDepth, or use paths: 'random'")
+  return enumeratePaths(model, kind)
 }
 
-function mergePrefixes(paths: readonly (readonly Edge[])[], toKey: (event: EventObject) => string): PlannedPath[] {
-  const roots = new Map<string, PlannedStep>()
-  const pathsByEnd = new Map<PlannedStep['next'], PlannedPath>()
-  for (const steps of paths) {
-    let siblings = roots
-    const path = steps.map(({ event, state }) => {
-      const key = toKey(event)
-      const step = siblings.get(key) ?? { key, event, state, next: new Map() }
-      siblings.set(key, step)
-      siblings = step.next
-      return step
-    })
-    pathsByEnd.set(siblings, path)
-  }
-  return [...pathsByEnd].flatMap(([next, path]) => (next.size === 0 ? [path] : [])).sort((a, b) => a.length - b.length)
+function planWalks(test: ParsedModelTest, reject: Reject): PathSource {
+  const { machine, traversal = {}, count = 100, length = 10, seed = 1, payloads = {} } = test
+  const settings = resolveSettings(machine, traversal)
+  for (const option of ['maxDepth', 'maxStates', 'runs'] as const)
+    if (traversal[option] !== undefined)
+      reject(`traversal.${option} does not apply to random paths; set count and length`)
+  for (const type of Object.keys(payloads))
+    if (!Object.hasOwn(test.events, type))
+      reject(`payloads: there is no action for "${type}"; choose from ${Object.keys(test.events).join(', ')}`)
+  const arbitraries = new Map(Object.entries(payloads))
+  const root = startMachine(machine, traversal.input)
+  const source = generateRandomPaths(settings, root, { count, length, seed, arbitraries })
+  for (const [event, message] of settings.errors) reject(describeException(event, message, 'an arbitrary to payloads'))
+  return source
 }
 
-function followEvents(root: PlannedStep, edges: Edges, keys: readonly string[]): PlannedPath {
-  const path = [root]
-  for (const key of keys) {
-    const { state, next } = path.at(-1) as PlannedStep
-    const outgoing = edges.get(state) ?? {}
-    if (Object.hasOwn(outgoing, key)) path.push(next.get(key) ?? { ...(outgoing[key] as Edge), key, next: new Map() })
-  }
-  return path
-}
+const describeException = (event: string, message: string, remedy: string): string =>
+  `the machine threw on "${event}": ${message}. If the event needs a payload, add ${remedy}.`
 
-function findModelProblem(
-  { traversal }: ParsedModelTest,
-  { errors: [error], complete }: ModelPlan['model'],
-): string | undefined {
-  if (error !== undefined)
-    return `the machine threw on "${error.event}": ${error.message}. If the event needs a payload, add a sample to traversal.events.`
-  if (!complete && traversal?.maxDepth === undefined && traversal?.maxStates === undefined)
-    return 'it has too many snapshots; limit its context with guards, or set traversal.maxDepth'
-  return undefined
+/** A guard may make a transition impossible, which a sample of the paths cannot show, so this is only a warning. */
+function findUntakenTransitions({ paths }: ParsedModelTest, { transitions }: ModelCoverage): Diagnostic[] {
+  if (paths !== 'random' || transitions.unreached.length === 0) return []
+  const message = 'no random path takes these transitions. Raise count or length, or check the guards and payloads.'
+  return [createDiagnostic({ kind: 'coverage', property: 'transitions', message, details: transitions.unreached })]
 }
 
 function findUnknownState({
@@ -219,7 +125,7 @@ function findUntestedStates(test: ParsedModelTest, steps: PlannedPath, { states 
     .filter((node) => node.parent !== undefined && !isAllowed(node))
     .map(formatStatePath)
     .filter(isUntested)
-    .map((name) => describeGap(`state ${name}`, `no path stops in the state "${name}"`))
+    .map((name) => describeGap(test, `state ${name}`, `no path stops in the state "${name}"`))
 }
 
 /** An event whose guard never passes, usually for lack of a payload, is a gap unless an unreached state stands for it. */
@@ -229,14 +135,14 @@ function findUntestedEvents(test: ParsedModelTest, taken: ReadonlySet<string>, c
   return Object.keys(test.events)
     .filter((type) => !taken.has(type) && !test.allowUnreached.includes(type))
     .filter((type) => findTransitions(test, type).some(joinsReachedStates))
-    .map((type) => describeGap(`event ${type}`, `the model never takes the event "${type}"`))
+    .map((type) => describeGap(test, `event ${type}`, `no path takes the event "${type}"`))
 }
 
-const describeGap = (property: string, problem: string): Diagnostic =>
+const describeGap = ({ paths }: ParsedModelTest, property: string, problem: string): Diagnostic =>
   createDiagnostic({
     kind: 'coverage',
     property,
-    message: `${problem}, so it was not tested. Check the guards, traversal.events and the bounds, or add it to allowUnreached.`,
+    message: `${problem}, so it was not tested. Check the guards, ${paths === 'random' ? 'payloads, count and length' : 'traversal.events and the bounds'}, or add it to allowUnreached.`,
   })
 
 const findTransitions = ({ machine }: ParsedModelTest, type: string) =>
@@ -246,25 +152,3 @@ const findTransitions = ({ machine }: ParsedModelTest, type: string) =>
 
 const isChecked = ({ states, assertions }: ParsedModelTest, key: string): boolean =>
   Object.hasOwn(states, key) || Object.hasOwn(assertions, key)
-
-/** Lists the paths of the active states in document order, followed by `*`. */
-export const listActiveKeys = ({ _nodes }: AnyMachineSnapshot): string[] => [
-  ..._nodes
-    .filter(({ parent }) => parent)
-    .sort((a, b) => a.order - b.order)
-    .map(formatStatePath),
-  '*',
-]
-
-/** Lists the keys that `ModelPlan.follow` turns into this path again. */
-export const listEventKeys = (path: PlannedPath): string[] => path.slice(1).map(({ key }) => key)
-
-/** Formats an event as its type and payload. Recorded payloads are too large to show. */
-export const formatModelEvent = ({ type, ...payload }: EventObject): string =>
-  Object.keys(payload).length === 0 || '$delivery' in payload ? type : `${type} ${serializeValue(payload)}`
-
-export const formatPath = (path: PlannedPath): string =>
-  path
-    .slice(1)
-    .map(({ event }) => formatModelEvent(event))
-    .join(' → ') || 'initial state'

@@ -11,6 +11,7 @@ import type { RunOptions } from '../engine/run.ts'
 import { createDiagnostic } from '../engine/verdict.ts'
 import { runScenario, type Scenario } from '../scenario/scenario.ts'
 import { runSearch, type SearchStrategy, type SearchVerdict } from './search.ts'
+import type { SearchSubject } from './systematic/subject.ts'
 
 /** The options correspond to the flags of `orrery check`. */
 export interface CheckScenarioOptions extends WaitOptions, Pick<RunOptions, 'settles' | 'linearizable'> {
@@ -54,26 +55,33 @@ export const checkScenarioEntries = {
 export const checkScenario = (scenario: Scenario, options: CheckScenarioOptions = {}): SearchVerdict =>
   runSearch(createSeedStrategy(scenario, options))
 
-export function createSeedStrategy(scenario: Scenario, options: CheckScenarioOptions): SearchStrategy {
-  const { faultProfile: profile = {} } = scenario
+export function createSeedStrategy(test: Scenario | SearchSubject, options: CheckScenarioOptions): SearchStrategy {
+  const scenario = 'body' in test ? test : undefined
+  const run: SearchSubject['run'] = (each) => ('body' in test ? runScenario(test, each) : test.run(each))
+  const profile = scenario?.faultProfile ?? {}
   const parsed = parseOptions(closedObject(checkScenarioEntries), options)
-  const { seeds = 20, seed: firstSeed = scenario.options.seed ?? 1, faults, every, until, ...runOptions } = parsed
+  const { seeds = 20, seed: firstSeed = scenario?.options.seed ?? 1, faults, every, until, ...runOptions } = parsed
   const selection = faults ?? profile.kinds ?? DEFAULT_RANDOM_FAULT_KINDS
   const hasFaults = selection !== 'none' && selection.length > 0
-  const generateFaults = (cluster: Cluster): readonly Fault[] =>
+  const generateFaults = (cluster: Cluster, seed: number): readonly Fault[] =>
     hasFaults
-      ? generateRandomFaults(cluster, {
-          kinds: selection === 'all' ? listApplicableFaultKinds(cluster) : selection,
-          everyMs: toMilliseconds(every ?? profile.everyMs ?? '30s'),
-          untilMs: toMilliseconds(until ?? profile.untilMs ?? '5m'),
-        })
+      ? generateRandomFaults(
+          cluster,
+          {
+            kinds: selection === 'all' ? listApplicableFaultKinds(cluster) : selection,
+            everyMs: toMilliseconds(every ?? profile.everyMs ?? '30s'),
+            untilMs: toMilliseconds(until ?? profile.untilMs ?? '5m'),
+          },
+          seed,
+        )
       : []
-  const areFaultsRequested = [faults, every, until, scenario.faultProfile].some((each) => each !== undefined)
+  const areFaultsRequested = [faults, every, until, scenario?.faultProfile].some((each) => each !== undefined)
   return {
     stopsAtFailure: true,
     planJobs: (results) =>
       results.length > 0 ? [] : Array.from({ length: seeds }, (_, i) => ({ seed: firstSeed + i })),
-    run: (job) => runScenario(scenario, { ...runOptions, seed: job.seed, faults: job.faults ?? generateFaults }),
+    run: ({ seed, faults: given }) =>
+      run({ ...runOptions, seed, faults: given ?? ((cluster) => generateFaults(cluster, seed)) }),
     groupFailures: (failed) => failed.slice(0, 1).map((first) => [first]),
     summarize(results) {
       const isUntested = hasFaults && results.every(({ result }) => result.faults.length + result.failures.length === 0)

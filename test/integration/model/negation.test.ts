@@ -14,8 +14,10 @@ import {
   createRolloutModel,
   type ModelTest,
 } from '#testing/index'
+import { listActiveKeys, type PlannedPath } from '#testing/model/path'
 import { runPath } from '#testing/model/run-path'
-import { listActiveKeys, type ParsedModelTest, type PlannedPath, planModelTest } from '#testing/model/test-plan'
+import type { ParsedModelTest } from '#testing/model/test-options'
+import { planModelTest } from '#testing/model/test-plan'
 
 type System = { fork(): System }
 type Condition = ParsedModelTest['states'][string]['condition']

@@ -1,5 +1,5 @@
 /** A model's failure under vitest: its message, its report and its replay. */
-import { existsSync, writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { replayCommand } from '#cli/commands/replay'
@@ -50,7 +50,13 @@ test('a failure keeps its diff, has a report, and is replayed with the present c
   const message = error?.message ?? ''
   expect(message).toMatch(/note \(seed 5, at .*1\. create: present.*Replay: .*Inspect: /s)
   expect(summary?.message).toBe(message)
-  expect(existsSync(/Inspect: (.*)/.exec(message)?.[1] ?? '')).toBe(true)
+  expect(message).toMatch(/● create → present\n +present {2}\(step 1 ✗\)/)
+  const page = readFileSync(/Inspect: (.*)/.exec(message)?.[1] ?? '', 'utf8')
+  const config = JSON.parse(/data-config="(.*?)"/.exec(page)?.[1]?.replaceAll(/&quot;|&#34;/g, '"') ?? '')
+  expect(config.model).toMatchObject({
+    statechart: { id: 'note' },
+    overlay: { activeStates: ['present'], takenTransitions: [0] },
+  })
 
   const replay = () => runCliCommand(replayCommand(), ...(/orrery replay (.*)/.exec(message)?.[1]?.split(' ') ?? []))
   const repeated = await replay()
@@ -60,4 +66,46 @@ test('a failure keeps its diff, has a report, and is replayed with the present c
   expect(await replay()).toMatchObject({ code: 0, out: expect.stringContaining('diverged') })
   writeModels({ value: 'right', absent: 'noet' })
   expect(await replay()).toMatchObject({ code: 2, out: expect.stringContaining('noet never existed') })
+})
+
+/** The controller marks a large Note as copied before it copies it, unless it is fixed. */
+const writeRandomModel = (isFixed: boolean): void =>
+  writeFileSync(
+    file,
+    `import fc from 'fast-check'
+import { createCluster, defineController } from 'kube-orrery'
+import { testModel } from 'kube-orrery/vitest'
+import { assign, createMachine } from 'xstate'
+const controller = defineController({ for: { group: 'a.test', kind: 'Note' }, reconcile(note, { client }) {
+  const { size } = note.spec
+  if (note.status?.size === size) return
+  const copy = () => client.apply({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'note' }, data: { size } })
+  if (${isFixed} || Number(size) < 2) copy()
+  client.updateStatus({ ...note, status: { size } })
+  copy()
+} })
+testModel({
+  machine: createMachine({ id: 'note', context: {}, on: { write: { actions: assign(({ event }) => ({ size: String(event.size) })) } } }),
+  paths: 'random', count: 1, length: 3, payloads: { write: fc.record({ size: fc.bigInt(0n, 99n) }) },
+  systematic: true, faults: ['crash'], depth: 1, compareFinalState: false,
+  setup: () => createCluster({ nodes: 0, controllers: [controller] }),
+  events: { write: (c, _, { context: spec }) => c.apply({ apiVersion: 'a.test/v1', kind: 'Note', metadata: { name: 'note' }, spec }) },
+  states: { '*': (c, { context }) => c.object('configmaps', 'note')?.data.size === context.size },
+  within: '40s', stableFor: 0,
+})`,
+  )
+
+test('a random path under faults is shrunk, and replayed with its payloads and faults', async () => {
+  writeRandomModel(false)
+  const [error, ...others] = await runCases()
+  expect(others).toEqual([])
+  const failure = /0\. setup.*\n +1\. write \{"size":"2n"\}.*\n +Found by[^]*crash kube-controller-manager/
+  expect(error?.message).toMatch(failure)
+  const replay = () =>
+    runCliCommand(replayCommand(), ...(/orrery replay (.*)/.exec(error?.message ?? '')?.[1]?.split(' ') ?? []))
+  const repeated = await replay()
+  expect(repeated).toMatchObject({ code: 1, out: expect.stringMatching(failure) })
+  expect(repeated.out).not.toContain('diverged')
+  writeRandomModel(true)
+  expect(await replay()).toMatchObject({ code: 0 })
 })

@@ -5,7 +5,7 @@ import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import type { ClusterOptions } from '#cluster/options/options'
 import type { Lease } from '#protocol/objects'
-import type { ModelTest } from '../test-plan.ts'
+import type { ModelTest } from '../test-options.ts'
 
 const machine = createMachine({
   id: 'leader-election',

@@ -6,7 +6,7 @@ import type { ClusterOptions } from '#cluster/options/options'
 import { isReady } from '#cluster/queries/views'
 import type { Pod } from '#protocol/objects'
 import { buildWorkload } from '../manifests.ts'
-import type { ModelTest } from '../test-plan.ts'
+import type { ModelTest } from '../test-options.ts'
 
 const machine = createMachine({
   id: 'node-failure',

@@ -5,7 +5,7 @@ import { createCluster } from '#cluster/create'
 import type { ClusterOptions } from '#cluster/options/options'
 import { getObjectCondition } from '#cluster/queries/views'
 import { buildPod } from '../manifests.ts'
-import type { ModelTest } from '../test-plan.ts'
+import type { ModelTest } from '../test-options.ts'
 
 const machine = createMachine({
   id: 'pod-lifecycle',

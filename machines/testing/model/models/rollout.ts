@@ -5,7 +5,7 @@ import type { ClusterOptions } from '#cluster/options/options'
 import type { Deployment, ReplicaSet } from '#protocol/objects'
 import { buildTemplate, buildWorkload } from '../manifests.ts'
 import { createSimulatedTarget, type ModelTarget } from '../target.ts'
-import type { ModelTest } from '../test-plan.ts'
+import type { ModelTest } from '../test-options.ts'
 
 const machine = createMachine({
   id: 'rollout',

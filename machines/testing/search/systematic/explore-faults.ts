@@ -56,7 +56,7 @@ export interface ExploreFaultsOptions extends Omit<CheckScenarioOptions, 'seeds'
 }
 
 const listOf = <S extends v.GenericSchema>(item: S) => v.pipe(v.array(item), v.minLength(1, 'must not be empty'))
-const optionsSchema = closedObject({
+export const exploreFaultsEntries = {
   ...v.omit(v.object(checkScenarioEntries), ['every', 'until']).entries,
   controllers: v.optional(listOf(nameSchema)),
   faults: v.optional(
@@ -77,7 +77,8 @@ const optionsSchema = closedObject({
   ),
   compareFinalState: v.optional(v.boolean(), true),
   ignoredFields: v.optional(v.array(v.string())),
-})
+}
+const optionsSchema = closedObject(exploreFaultsEntries)
 type Options = v.InferOutput<typeof optionsSchema> & { readonly faults: readonly SystematicFaultKind[] }
 
 /**
@@ -96,20 +97,24 @@ export const exploreFaults = (
 ): SearchVerdict<FaultCoverage> => runSearch(createSystematicStrategy(test, options))
 
 export function createSystematicStrategy(
-  test: Scenario | ConvergenceTest,
+  test: Scenario | ConvergenceTest | SearchSubject,
   input: ExploreFaultsOptions,
 ): SearchStrategy<FaultCoverage, WriteFindings> {
-  if (typeof test !== 'object' || test === null || !('body' in test || 'isConverged' in test))
+  if (
+    typeof test !== 'object' ||
+    test === null ||
+    !('body' in test || 'isConverged' in test || 'ownControllers' in test)
+  )
     throw new UsageError("exploreFaults takes a scenario or a convergence test: exploreFaults(scenario('…', {}, body))")
   const parsed = parseOptions(optionsSchema, input)
   const { externalSystems = [] } = 'body' in test ? test.options : test
   const defaultFaults = SYSTEMATIC_FAULT_KINDS.filter((kind) => kind !== 'fail-request' || externalSystems.length > 0)
   const options = { ...parsed, faults: parsed.faults ?? defaultFaults }
   const { seeds = 1, seed: firstSeed = ('body' in test ? test.options.seed : undefined) ?? 1, ignoredFields } = options
-  const createSubject = (seed: number): SearchSubject =>
-    'body' in test
-      ? createScenarioSubject(test, seed, ignoredFields)
-      : createConvergenceSubject(test, seed, ignoredFields)
+  const createSubject = (seed: number): SearchSubject => {
+    if ('body' in test) return createScenarioSubject(test, seed, ignoredFields)
+    return 'isConverged' in test ? createConvergenceSubject(test, seed, ignoredFields) : test
+  }
   let ordering: Ordering | undefined
   return {
     stopsAtFailure: false,

@@ -2,15 +2,17 @@
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import type { ApiObject } from '#protocol/objects'
-import { type RunScenarioOptions, runScenario, type Scenario, type ScenarioResult } from '../../scenario/scenario.ts'
+import type { FinishedRun } from '../../engine/run.ts'
+import { type RunScenarioOptions, runScenario, type Scenario } from '../../scenario/scenario.ts'
 import { CONVERGENCE_TIMEOUT, ConvergenceScript } from '../convergence/script.ts'
 import type { ConvergenceTest } from '../convergence/types.ts'
 import { ALLOCATED_VALUE, compareAsJson, normalizeClusterState } from '../normalized-state.ts'
 
 export interface SearchSubject {
   readonly ownControllers: readonly string[]
+  readonly externalSystems?: Cluster['options']['externalSystems']
   /** Runs the subject on a fork of its booted cluster. */
-  run(options: RunScenarioOptions): ScenarioResult
+  run(options: RunScenarioOptions): FinishedRun
   normalize(cluster: Cluster, kinds: readonly string[]): readonly string[]
 }
 
@@ -20,10 +22,24 @@ export function createScenarioSubject(
   ignoredFields: readonly string[] = [],
 ): SearchSubject {
   const booted = createCluster({ ...scenario.options, seed })
+  return createClusterSubject(
+    booted,
+    (options) => runScenario(scenario, { ...options, cluster: booted.fork() }),
+    ignoredFields,
+  )
+}
+
+/** @param run Runs the subject on a cluster that starts out like `booted`. */
+export function createClusterSubject(
+  booted: Cluster,
+  run: SearchSubject['run'],
+  ignoredFields: readonly string[] = [],
+): SearchSubject {
   const placements = new Set(booted.get('nodes').flatMap(listPlacementNames))
   return {
     ownControllers: booted.options.controllers.map(({ descriptor }) => descriptor.name),
-    run: (options) => runScenario(scenario, { ...options, cluster: booted.fork() }),
+    externalSystems: booted.options.externalSystems,
+    run,
     normalize: (cluster, kinds) =>
       normalizeClusterState(cluster, ignoredFields, kinds)
         .map((text) => maskAllocations(text, placements))

@@ -1,0 +1,31 @@
+/** Generates the paths of a finite model with `@xstate/graph`. */
+import { getAdjacencyMap, getShortestPaths, getSimplePaths } from '@xstate/graph'
+import type { AnyStateMachine } from 'xstate'
+import type { MachineModel } from './machine-model.ts'
+import { type ModelEdge, mergePrefixes, type PathSource } from './path.ts'
+
+export function enumeratePaths(
+  model: MachineModel<AnyStateMachine>,
+  kind: 'transitions' | 'shortest' | 'simple',
+): PathSource {
+  const { logic, options } = model
+  const toEdge = ({ event, state }: Pick<ModelEdge, 'event' | 'state'>): ModelEdge => ({
+    key: options.serializeEvent(event),
+    event,
+    state,
+  })
+  const adjacency = Object.values(getAdjacencyMap(logic, options))
+  const edges = new Map(adjacency.map(({ state, transitions }) => [state, Object.values(transitions).map(toEdge)]))
+  const paths = (kind === 'simple' ? getSimplePaths : getShortestPaths)(logic, options).flatMap(({ state, steps }) => {
+    const path = steps.map(toEdge)
+    const extensions = kind === 'transitions' ? (edges.get(state) ?? []) : []
+    return [path, ...extensions.map((edge) => [...path, edge])]
+  })
+  return {
+    paths: mergePrefixes(paths),
+    takenEvents: new Set([...edges.values()].flat().map(({ event }) => event.type)),
+    isBounded: !model.complete,
+    findEdge: ({ state }, choice) => edges.get(state)?.find(({ key }) => key === choice.key),
+    getCoverage: (covered) => model.getCoverage(covered.map((steps) => ({ steps }))),
+  }
+}

@@ -1,0 +1,54 @@
+/** Shows a failing path in the statechart of its model. */
+import type { AnyStateNode } from 'xstate'
+import { formatStatePath, listStateNodes, listTransitions } from '#runtime/coverage'
+import {
+  describeStatechart,
+  formatTransitionLabel,
+  listActiveStatePaths,
+  listTransitionDefinitions,
+} from '#runtime/diagrams/statechart/model'
+import type { StatechartOverlay } from '#runtime/diagrams/statechart/render-svg'
+import { toCoverageOverlay } from './coverage.ts'
+import { listActiveKeys, type PlannedPath, type PlannedStep } from './path.ts'
+import type { ModelPlan } from './test-plan.ts'
+
+/** Highlights the transitions of a path, and the states in which it ends. */
+export const createPathOverlay = (plan: ModelPlan, path: PlannedPath): StatechartOverlay => ({
+  ...toCoverageOverlay(plan.test.machine, plan.getCoverage([path])),
+  activeStates: listActiveStatePaths((path.at(-1) as PlannedStep).state.value),
+})
+
+/** A longer outline has only the states and transitions of the path. */
+const MAX_LINES = 30
+
+/** Formats the statechart as an outline, with the numbers of the steps that ended in each state. */
+export function formatPathChart(plan: ModelPlan, path: PlannedPath): string[] {
+  const { machine } = plan.test
+  const { states, transitions } = plan.getCoverage([path])
+  const definitions: readonly object[] = listTransitionDefinitions(machine)
+  const statechart = describeStatechart(machine)
+  const describeState = (node: AnyStateNode) => {
+    const name = formatStatePath(node)
+    const steps = path.flatMap(({ state }, i) => (listActiveKeys(state).includes(name) ? [i] : []))
+    const failure = steps.at(-1) === path.length - 1 ? ' ✗' : ''
+    const text = steps.length === 0 ? node.key : `${node.key}  (step ${steps.join(', ')}${failure})`
+    return { depth: node.path.length, text, isOnPath: !states.unreached.includes(name) }
+  }
+  const describeTransitions = (node: AnyStateNode) =>
+    listTransitions(node).map(({ definition, text, targets }) => {
+      const transition = statechart.transitions[definitions.indexOf(definition)]
+      const label = (transition && formatTransitionLabel(transition, false)) || 'always'
+      const target = targets.length === 0 ? '' : ` → ${targets.map(formatStatePath).join(', ')}`
+      const isOnPath = !transitions.unreached.includes(text)
+      return { depth: node.path.length + 1, text: `${isOnPath ? '●' : '○'} ${label}${target}`, isOnPath }
+    })
+  const lines = listStateNodes(machine).flatMap((node) => [
+    ...(node.parent === undefined ? [] : [describeState(node)]),
+    ...describeTransitions(node),
+  ])
+  const isWhole = lines.length <= MAX_LINES
+  return [
+    `Statechart${isWhole ? '' : ' along the path'} (● taken, ✗ failed):`,
+    ...lines.filter(({ isOnPath }) => isWhole || isOnPath).map(({ depth, text }) => '  '.repeat(depth) + text),
+  ]
+}

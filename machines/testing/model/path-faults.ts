@@ -1,0 +1,210 @@
+/** Makes a path of a model the subject of a fault search. */
+import type { Cluster } from '#cluster/cluster'
+import { acceptsWrites } from '#cluster/queries/write-probe'
+import { toMilliseconds } from '#cluster/time'
+import { DEFAULT_WITHIN } from '#cluster/waiting'
+import { type Fault, getTrigger } from '#faults/kinds'
+import type { TestRun } from '../engine/run.ts'
+import { type Diagnostic, getDiagnosticKey, type RunResult, type TestDiagnostics } from '../engine/verdict.ts'
+import type { RunScenarioOptions } from '../scenario/scenario.ts'
+import { runSearch, type SearchStrategy } from '../search/search.ts'
+import { type CheckScenarioOptions, createSeedStrategy } from '../search/seeds.ts'
+import { createSystematicStrategy, type ExploreFaultsOptions } from '../search/systematic/explore-faults.ts'
+import { createClusterSubject } from '../search/systematic/subject.ts'
+import type { PlannedPath } from './path.ts'
+import { findCluster, type PathOutcome, runStep, runSynchronously, SimulatedRun, toOutcome } from './run-path.ts'
+import type { ParsedModelTest } from './test-options.ts'
+
+/** Creates the system under test for each run of a search, which is synchronous. */
+export interface SystemFactory {
+  /** The cluster of a system that has just been set up. It never runs. */
+  readonly cluster: Cluster
+  create(): unknown
+  release(system: unknown): void
+}
+
+/** What a search has found on one path. */
+export interface PathSearchResult extends TestDiagnostics {
+  readonly results: readonly RunResult[]
+  /** The shrunk runs that failed. */
+  readonly failed: readonly PathOutcome[]
+}
+
+/** Each event of a path gets this much of the schedule of random faults. */
+const SCHEDULE_PER_STEP_MS = 60_000
+/** Lets a fault take effect before the action that coincides with it. */
+const FAULT_LEAD_MS = 100
+const PROBE_INTERVAL_MS = 1_000
+const DEFAULT_SEEDS = 10
+
+/** The search of one path. */
+export class PathSearch {
+  private readonly test: ParsedModelTest
+  private readonly path: PlannedPath
+  private readonly systems: SystemFactory
+  private readonly strategy: SearchStrategy
+
+  /** @param index The number of the path. Each path gets other schedules. */
+  constructor(test: ParsedModelTest, path: PlannedPath, systems: SystemFactory, index = 0) {
+    this.test = test
+    this.path = path
+    this.systems = systems
+    const { cluster } = systems
+    const { faults, within, stableFor, every, seeds = DEFAULT_SEEDS, seed = 1 } = test
+    const { controllers, depth, budget, faultDuration, compareFinalState, ignoredFields } = test
+    const { until = cluster.now + Math.max(1, path.length - 1) * SCHEDULE_PER_STEP_MS } = test
+    const subject = createClusterSubject(cluster, (options) => this.play(options), ignoredFields)
+    const systematic = { controllers, depth, budget, faultDuration, compareFinalState, within, stableFor }
+    this.strategy = test.systematic
+      ? createSystematicStrategy(subject, {
+          ...systematic,
+          faults: (faults === 'all' ? undefined : faults) as ExploreFaultsOptions['faults'],
+          seed: cluster.system.seed,
+        })
+      : createSeedStrategy(subject, { faults, every, until, seeds, seed: seed + index * seeds } as CheckScenarioOptions)
+  }
+
+  search(): PathSearchResult {
+    const { strategy } = this
+    let summary: Omit<PathSearchResult, 'failed'> = { results: [] }
+    const { failures } = runSearch({
+      ...strategy,
+      summarize(results) {
+        const own = strategy.summarize(results)
+        summary = { ...own, results: results.map(({ result }) => result) }
+        return own
+      },
+    })
+    const failed = failures.map(({ faults, recording, originalFaultCount, runs, ...failure }) => {
+      const outcome = this.run(faults)
+      return { ...outcome, result: { ...outcome.result, failures: [failure] } }
+    })
+    return { ...summary, failed }
+  }
+
+  /** Runs the path once, with the `result.faults` of an earlier run. */
+  run(faults: readonly Fault[]): PathOutcome {
+    // The strategies return what `play` has returned, with fields of their own.
+    return this.strategy.run({ seed: this.systems.cluster.system.seed, faults }) as Omit<
+      PathOutcome,
+      'path'
+    > as PathOutcome
+  }
+
+  private play({ faults = [], before, after }: RunScenarioOptions): PathOutcome & { readonly cluster: Cluster } {
+    const { test, path, systems } = this
+    const system = systems.create()
+    try {
+      const cluster = findCluster(system) as Cluster
+      const run = new SimulatedRun(cluster)
+      before?.(run)
+      const schedule = new StepSchedule(run, typeof faults === 'function' ? faults(cluster) : faults)
+      let end = 0
+      for (const [i, step] of path.entries()) {
+        if (run.hasEnded) break
+        end++
+        // The initial state has no action, and gets faults only if the path has no event.
+        const slot = path.length === 1 ? 0 : i - 1
+        run.execute(() => {
+          const afterAction = schedule.begin(slot)
+          runSynchronously(runStep(test, system, step, run, afterAction))
+        })
+      }
+      run.execute(() => after?.(run))
+      const { result, ...outcome } = toOutcome(run, path.slice(0, end))
+      const scheduled = result.faults.map((fault) => schedule.findOriginal(fault))
+      return { ...outcome, cluster, faults: result.faults, result: { ...result, faults: scheduled } }
+    } finally {
+      systems.release(system)
+    }
+  }
+}
+
+/**
+ * Deals a schedule of faults out to the steps of a path. Its clock stands still while a step's conditions are decided,
+ * as in a scenario's closing phase, so a fault stays with its step when other faults are removed.
+ */
+class StepSchedule {
+  private readonly run: TestRun
+  private readonly originMs: number
+  private readonly timed: readonly Fault[]
+  private readonly originals = new Map<Fault['start'], Fault>()
+
+  constructor(run: TestRun, faults: readonly Fault[]) {
+    this.run = run
+    this.originMs = run.cluster.now
+    this.timed = faults.filter((fault) => getTrigger(fault) === undefined)
+    run.inject(faults.filter((fault) => getTrigger(fault) !== undefined))
+  }
+
+  /** Starts the first fault of a slot, so that the action overlaps it. The returned function runs the others. */
+  begin(slot: number): () => void {
+    const { cluster } = this.run
+    const isInSlot = (fault: Fault): boolean =>
+      Math.floor((getStartMs(fault) - this.originMs) / SCHEDULE_PER_STEP_MS) === slot
+    const [first, ...others] = this.timed.filter(isInSlot)
+    if (first === undefined) return () => undefined
+    this.start(first, 0)
+    // An action that cannot reach the API would fail for no fault of the system.
+    const wait = { every: PROBE_INTERVAL_MS, withinMs: toMilliseconds(DEFAULT_WITHIN) }
+    cluster.clock.advance(() => acceptsWrites(cluster.system, cluster.options), wait)
+    return () => {
+      let previous = first
+      for (const fault of others) {
+        this.start(fault, getStartMs(fault) - getStartMs(previous))
+        previous = fault
+      }
+      cluster.clock.advance(() => cluster.faults.list().every(isOverOrScripted))
+    }
+  }
+
+  findOriginal(fault: Fault): Fault {
+    return this.originals.get(fault.start) ?? fault
+  }
+
+  private start(fault: Fault, delayMs: number): void {
+    const { run } = this
+    const start = Math.ceil(run.cluster.now + delayMs)
+    this.originals.set(start, fault)
+    run.inject([{ ...fault, start }])
+    run.cluster.run(start - run.cluster.now + FAULT_LEAD_MS)
+  }
+}
+
+const getStartMs = ({ start }: Fault): number => Number(start)
+
+const isOverOrScripted = ({ owner, status, endsAtMs }: ReturnType<Cluster['faults']['list']>[number]): boolean =>
+  owner !== 'generated' || status !== 'active' || endsAtMs === undefined
+
+const MAX_MOVES = 10
+
+/** Lists the faults as they are, and then ever earlier, because a shorter path has fewer steps and requests. */
+export function* listEarlierFaults(faults: readonly Fault[], originMs: number): Generator<readonly Fault[]> {
+  const moveEarlier = (fault: Fault): Fault => {
+    const trigger = getTrigger(fault)
+    const nth = trigger?.nth ?? 1
+    if (trigger !== undefined) return nth > 1 ? { ...fault, start: { ...trigger, nth: nth - 1 } } : fault
+    const start = getStartMs(fault) - SCHEDULE_PER_STEP_MS
+    return start >= originMs ? { ...fault, start } : fault
+  }
+  let moved = faults
+  for (let i = 0; i < MAX_MOVES; i++) {
+    yield moved
+    const previous = moved
+    moved = previous.map(moveEarlier)
+    if (moved.every((fault, index) => fault === previous[index])) return
+  }
+}
+
+/** A path need not give every fault and controller an opportunity, but some path must. */
+export function combineSearches(searches: readonly PathSearchResult[]): TestDiagnostics {
+  const hasFired = searches.some(({ results }) => results.some(({ faults }) => faults.length > 0))
+  const isOnEveryPath = (gap: Diagnostic): boolean =>
+    searches.every(({ inconclusive = [] }) => inconclusive.map(getDiagnosticKey).includes(getDiagnosticKey(gap)))
+  return {
+    inconclusive: searches
+      .flatMap(({ inconclusive = [] }) => inconclusive)
+      .filter((gap) => !hasFired || isOnEveryPath(gap)),
+    warnings: searches.flatMap(({ warnings = [] }) => warnings),
+  }
+}

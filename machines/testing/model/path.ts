@@ -1,0 +1,99 @@
+/** The paths of a model test, and what every way of generating them provides. */
+import type { AnyMachineSnapshot, EventObject } from 'xstate'
+import { formatStatePath } from '#runtime/coverage'
+import type { ModelCoverage } from './coverage.ts'
+import type { DrawnEvent } from './payloads.ts'
+import { serializeValue } from './search.ts'
+
+/** An event that a path is asked to take. */
+export interface EventChoice {
+  /** Identifies the event, with its payload, as text. */
+  readonly key: string
+  /** Set if the payload comes from an arbitrary. */
+  readonly drawn?: DrawnEvent | undefined
+}
+
+/** An event, and the snapshot to which it leads. */
+export interface ModelEdge extends EventChoice {
+  readonly event: EventObject
+  readonly state: AnyMachineSnapshot
+}
+
+/** A step in the tree of paths. Paths with a common prefix share its steps. */
+export interface PlannedStep extends ModelEdge {
+  readonly next: Map<string, PlannedStep>
+}
+/** The first step is the initial state. */
+export type PlannedPath = readonly PlannedStep[]
+
+export interface PathSource {
+  /** The paths that are not a prefix of another, shortest first. */
+  readonly paths: readonly PlannedPath[]
+  /** The types of the events that the model is known to take. */
+  readonly takenEvents: ReadonlySet<string>
+  /** Whether a bound of the traversal has excluded snapshots. */
+  readonly isBounded: boolean
+  /** Returns undefined if the model cannot take the event in that snapshot. */
+  findEdge(from: ModelEdge, choice: EventChoice): ModelEdge | undefined
+  /** Lists some of the events to try in a snapshot, if the paths are only a sample of the model. */
+  listChoices?(from: ModelEdge): readonly EventChoice[]
+  getCoverage(paths: readonly PlannedPath[]): ModelCoverage
+}
+
+export function mergePrefixes(paths: readonly (readonly ModelEdge[])[]): PlannedPath[] {
+  const roots = new Map<string, PlannedStep>()
+  const pathsByEnd = new Map<PlannedStep['next'], PlannedPath>()
+  for (const edges of paths) {
+    let siblings = roots
+    const path = edges.map((edge) => {
+      const step = siblings.get(edge.key) ?? { ...edge, next: new Map() }
+      siblings.set(edge.key, step)
+      siblings = step.next
+      return step
+    })
+    pathsByEnd.set(siblings, path)
+  }
+  return [...pathsByEnd].flatMap(([next, path]) => (next.size === 0 ? [path] : [])).sort((a, b) => a.length - b.length)
+}
+
+/** Returns the step that an event leads to, planned or not, or undefined if the model cannot take it. */
+export function takeEvent(source: PathSource, from: PlannedStep, choice: EventChoice): PlannedStep | undefined {
+  const planned = from.next.get(choice.key)
+  if (planned !== undefined) return planned
+  const edge = source.findEdge(from, choice)
+  return edge && { ...edge, next: new Map() }
+}
+
+/** Returns the path of these events. An event that the model cannot take at its turn is left out. */
+export function followEvents(source: PathSource, choices: readonly EventChoice[]): PlannedPath {
+  const path = (source.paths[0] as PlannedPath).slice(0, 1)
+  for (const choice of choices) {
+    const step = takeEvent(source, path.at(-1) as PlannedStep, choice)
+    if (step !== undefined) path.push(step)
+  }
+  return path
+}
+
+/** Lists the paths of the active states in document order, followed by `*`. */
+export const listActiveKeys = ({ _nodes }: AnyMachineSnapshot): string[] => [
+  ..._nodes
+    .filter(({ parent }) => parent)
+    .sort((a, b) => a.order - b.order)
+    .map(formatStatePath),
+  '*',
+]
+
+/** Lists the keys that `followEvents` turns into this path again. */
+export const listEventKeys = (path: readonly ModelEdge[]): string[] => path.slice(1).map(({ key }) => key)
+
+export const getPathKey = (path: readonly ModelEdge[]): string => listEventKeys(path).join('\n')
+
+/** Formats an event as its type and payload. Recorded payloads are too large to show. */
+export const formatModelEvent = ({ type, ...payload }: EventObject): string =>
+  Object.keys(payload).length === 0 || '$delivery' in payload ? type : `${type} ${serializeValue(payload)}`
+
+export const formatPath = (path: PlannedPath): string =>
+  path
+    .slice(1)
+    .map(({ event }) => formatModelEvent(event))
+    .join(' → ') || 'initial state'

@@ -1,0 +1,119 @@
+/** Draws and shrinks event payloads with fast-check's arbitraries, without importing fast-check. */
+import type { EventObject } from 'xstate'
+import { UsageError } from '#cluster/usage-error'
+import { deriveRandom } from '#runtime/contract'
+import { serializeValue } from './search.ts'
+
+interface GeneratedValue<T> {
+  readonly value: T
+  readonly context: unknown
+}
+
+/** The part of fast-check's `Arbitrary` that a model uses. */
+export interface PayloadArbitrary<T> {
+  generate(random: never, biasFactor: number | undefined): GeneratedValue<T>
+  shrink(value: never, context: unknown): Iterable<GeneratedValue<T>>
+}
+
+/** An event whose payload comes from an arbitrary. */
+export interface DrawnEvent {
+  /** The event as JSON. If JSON cannot express it, this is followed by the way to draw it again. */
+  readonly key: string
+  readonly event: EventObject
+  /** Yields the events with a simpler payload, simplest first. */
+  shrink(): Iterable<DrawnEvent>
+}
+
+/** One value in this many is small or at the edge of its range. */
+const BIAS_FACTOR = 3
+
+/** @throws {UsageError} When the arbitrary does not generate objects. */
+export function drawEvent(type: string, arbitrary: PayloadArbitrary<unknown>, seed: number): DrawnEvent {
+  /** @param origin The seed, followed by the index of each shrink. */
+  const toDrawnEvent = ({ value, context }: GeneratedValue<unknown>, origin: readonly number[]): DrawnEvent => {
+    if (typeof value !== 'object' || value === null || Array.isArray(value))
+      throw new UsageError(
+        `payloads: "${type}" must generate the fields of the event, as fc.record({ replicas: fc.nat(5) }) does`,
+      )
+    const event = Object.assign({ type }, { ...value, type })
+    return {
+      key: isJsonData(event) ? serializeValue(event) : `${serializeValue(event)} @${origin.join(':')}`,
+      event,
+      *shrink() {
+        let index = 0
+        for (const simpler of arbitrary.shrink(value as never, context))
+          yield toDrawnEvent(simpler, [...origin, index++])
+      },
+    }
+  }
+  return toDrawnEvent(arbitrary.generate(new SeededRandom(seed) as never, BIAS_FACTOR), [seed])
+}
+
+/** Returns the event of a recorded key, or undefined if the arbitraries cannot have drawn it. */
+export function restoreEvent(
+  key: string,
+  arbitraries: ReadonlyMap<string, PayloadArbitrary<unknown>>,
+): EventObject | undefined {
+  const [, json = key, origin] = /^(.*) @([\d:]+)$/s.exec(key) ?? []
+  const event = JSON.parse(json) as EventObject
+  const arbitrary = arbitraries.get(event.type)
+  if (arbitrary === undefined) return undefined
+  if (origin === undefined) return event
+  const [seed = 0, ...indices] = origin.split(':').map(Number)
+  let drawn: DrawnEvent | undefined = drawEvent(event.type, arbitrary, seed)
+  for (const index of indices) drawn = drawn && getNth(drawn.shrink(), index)
+  return drawn?.key === key ? drawn.event : undefined
+}
+
+function getNth<T>(items: Iterable<T>, index: number): T | undefined {
+  let position = 0
+  for (const item of items) if (position++ === index) return item
+  return undefined
+}
+
+function isJsonData(value: unknown): boolean {
+  if (typeof value === 'number') return Number.isFinite(value) && !Object.is(value, -0)
+  if (typeof value !== 'object' || value === null) return value === null || ['string', 'boolean'].includes(typeof value)
+  if (Array.isArray(value)) return [...value].every(isJsonData)
+  return [null, Object.prototype].includes(Object.getPrototypeOf(value)) && Object.values(value).every(isJsonData)
+}
+
+/** Implements fast-check's `Random`. The bounds of a range are inclusive. */
+class SeededRandom {
+  private readonly seed: number
+  private count: number
+
+  constructor(seed: number, count = 0) {
+    this.seed = seed
+    this.count = count
+  }
+
+  clone(): SeededRandom {
+    return new SeededRandom(this.seed, this.count)
+  }
+
+  nextBigInt(min: bigint, max: bigint): bigint {
+    const size = max - min + 1n
+    let bits = 0n
+    // An extra word makes the bias of the remainder negligible.
+    for (let rest = size << 32n; rest > 0n; rest >>= 32n)
+      bits = (bits << 32n) | BigInt(deriveRandom(this.seed, this.count++))
+    return min + (bits % size)
+  }
+
+  nextInt(min = -0x8000_0000, max = 0x7fff_ffff): number {
+    return Number(this.nextBigInt(BigInt(min), BigInt(max)))
+  }
+
+  next(bits: number): number {
+    return this.nextInt(0, 2 ** bits - 1)
+  }
+
+  nextBoolean(): boolean {
+    return this.next(1) === 1
+  }
+
+  nextDouble(): number {
+    return this.next(53) / 2 ** 53
+  }
+}

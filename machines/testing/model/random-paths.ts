@@ -1,0 +1,191 @@
+/** Generates seeded walks through a model. Only the snapshots beside a walk are computed, so it may be infinite. */
+import type { AnyMachineSnapshot } from 'xstate'
+import { deriveRandom } from '#runtime/contract'
+import { listTransitions } from '#runtime/coverage'
+import { measureCoverage } from './coverage.ts'
+import { type EventChoice, getPathKey, type ModelEdge, mergePrefixes, type PathSource } from './path.ts'
+import { type DrawnEvent, drawEvent, type PayloadArbitrary, restoreEvent } from './payloads.ts'
+import { listStimuli, type SearchSettings, serializeValue, tryStep } from './search.ts'
+import type { ModelNode, Stimulus } from './step.ts'
+
+export interface WalkOptions {
+  readonly count: number
+  readonly length: number
+  readonly seed: number
+  readonly arbitraries: ReadonlyMap<string, PayloadArbitrary<unknown>>
+}
+
+type Walk = readonly ModelEdge[]
+
+/** A walk that repeats another is replaced, up to this many attempts per requested walk. */
+const ATTEMPTS_PER_WALK = 5
+/** The most payloads that a step draws for one event type, in search of one that a guard accepts. */
+const MAX_DRAWS = 20
+/** The number of new payloads per event type with which the shrinker looks for a shorter path. */
+const SHRINK_DRAWS = 3
+
+/** Exceptions of the machine are collected in `settings.errors`. */
+export function generateRandomPaths(settings: SearchSettings, root: ModelNode, options: WalkOptions): PathSource {
+  const model = new LazyModel(settings, root, options.arbitraries)
+  const walker = new Walker(model, options)
+  const walks = new Map<string, Walk>()
+  for (let i = 0; walks.size < options.count && i < options.count * ATTEMPTS_PER_WALK; i++) {
+    const walk = walker.walk(i % 2 === 1)
+    walks.set(getPathKey(walk), walk)
+  }
+  const paths = mergePrefixes([...walks.values()])
+  return {
+    paths,
+    takenEvents: new Set(paths.flat().map(({ event }) => event.type)),
+    isBounded: false,
+    findEdge: (from, choice) => model.findEdge(from, choice),
+    listChoices: (from) => [
+      ...model.listFixedEdges(from),
+      ...[...options.arbitraries].flatMap(([type, arbitrary]) =>
+        Array.from({ length: SHRINK_DRAWS }, (_, i) =>
+          toChoice(drawEvent(type, arbitrary, deriveRandom(options.seed, 'shrink', i))),
+        ),
+      ),
+    ],
+    getCoverage: (covered) =>
+      measureCoverage(
+        settings.machine,
+        covered.flat().map((step) => model.getNode(step)),
+      ),
+  }
+}
+
+const toChoice = (drawn: DrawnEvent): EventChoice => ({ key: drawn.key, drawn })
+
+/** Computes the edges of a machine on demand. */
+class LazyModel {
+  readonly root: ModelEdge
+  private readonly settings: SearchSettings
+  private readonly arbitraries: WalkOptions['arbitraries']
+  private readonly nodes = new WeakMap<AnyMachineSnapshot, ModelNode>()
+
+  constructor(settings: SearchSettings, root: ModelNode, arbitraries: WalkOptions['arbitraries']) {
+    this.settings = settings
+    this.arbitraries = arbitraries
+    this.root = { ...this.toEdge(root, { key: '' }), event: { type: 'xstate.init' } }
+  }
+
+  getNode({ state }: ModelEdge): ModelNode {
+    return this.nodes.get(state) as ModelNode
+  }
+
+  /** Lists the edges of the sample events, the timers, and the event types that have no arbitrary. */
+  listFixedEdges(from: ModelEdge): ModelEdge[] {
+    return listStimuli(this.settings, this.getNode(from), [...this.arbitraries.keys()]).flatMap(
+      (stimulus) => this.step(from, stimulus, { key: serializeValue(stimulus.event) }) ?? [],
+    )
+  }
+
+  findEdge(from: ModelEdge, choice: EventChoice): ModelEdge | undefined {
+    const { key, drawn } = choice
+    const event = drawn?.event ?? restoreEvent(key, this.arbitraries)
+    const edge = event && this.step(from, { event }, choice)
+    return drawn === undefined ? (this.listFixedEdges(from).find((fixed) => fixed.key === key) ?? edge) : edge
+  }
+
+  private step(from: ModelEdge, stimulus: Stimulus, choice: EventChoice): ModelEdge | undefined {
+    const node = from.state.status === 'active' ? tryStep(this.settings, this.getNode(from), stimulus) : undefined
+    return node === undefined || node.transitions.length === 0 ? undefined : this.toEdge(node, choice)
+  }
+
+  private toEdge(node: ModelNode, { key, drawn }: EventChoice): ModelEdge {
+    // A transition that changes nothing may return the same snapshot.
+    const state = { ...node.snapshot }
+    this.nodes.set(state, node)
+    return { key, drawn, event: node.stimulus.event, state }
+  }
+}
+
+/** Chooses walks so that they cover the transitions that earlier ones have not. */
+class Walker {
+  private readonly model: LazyModel
+  private readonly options: WalkOptions
+  private readonly covered: Set<object>
+  /** The shortest known walk that ends with each transition, including those that were seen but not chosen. */
+  private readonly shortest = new Map<object, Walk>()
+  private randomCount = 0
+
+  constructor(model: LazyModel, options: WalkOptions) {
+    this.model = model
+    this.options = options
+    this.covered = new Set(model.getNode(model.root).transitions)
+  }
+
+  /** @param isDirected Whether to begin with the way to a state that has an uncovered transition, if one is known. */
+  walk(isDirected: boolean): Walk {
+    const walk = [...(this.findPrefix(isDirected) ?? [this.model.root])]
+    for (const edge of walk) this.cover(edge)
+    while (walk.length <= this.options.length) {
+      const edge = this.chooseEdge(walk)
+      if (edge === undefined) break
+      walk.push(edge)
+      this.cover(edge)
+    }
+    return walk
+  }
+
+  private findPrefix(isDirected: boolean): Walk | undefined {
+    const known = [...this.shortest]
+    const unchosen = known.find(([transition]) => !this.covered.has(transition))
+    if (unchosen !== undefined || !isDirected) return unchosen?.[1]
+    const isPromising = (walk: Walk): boolean =>
+      walk.length <= this.options.length && this.listUncoveredEvents(walk.at(-1) as ModelEdge).length > 0
+    return this.pick(known.map(([, walk]) => walk).filter(isPromising))
+  }
+
+  private chooseEdge(walk: Walk): ModelEdge | undefined {
+    const from = walk.at(-1) as ModelEdge
+    const drawn = [...this.options.arbitraries].flatMap(
+      ([type, arbitrary]) => this.drawEdge(from, type, arbitrary) ?? [],
+    )
+    const edges = [...this.model.listFixedEdges(from), ...drawn]
+    for (const edge of edges)
+      for (const transition of this.model.getNode(edge).transitions)
+        if (walk.length + 1 < (this.shortest.get(transition)?.length ?? Infinity))
+          this.shortest.set(transition, [...walk, edge])
+    return this.pick(edges.filter((edge) => this.isNew(edge))) ?? this.pick(edges)
+  }
+
+  private drawEdge(from: ModelEdge, type: string, arbitrary: PayloadArbitrary<unknown>): ModelEdge | undefined {
+    const handlesType = ({ transitions }: AnyMachineSnapshot['_nodes'][number]): boolean =>
+      [...transitions.keys()].some((key) => key === type || key.endsWith('*'))
+    if (!from.state._nodes.some(handlesType)) return undefined
+    const mayCoverMore = this.listUncoveredEvents(from).includes(type)
+    let first: ModelEdge | undefined
+    for (let i = 0; i < MAX_DRAWS; i++) {
+      const edge = this.model.findEdge(from, toChoice(drawEvent(type, arbitrary, this.nextRandom())))
+      if (edge !== undefined && (!mayCoverMore || this.isNew(edge))) return edge
+      first ??= edge
+    }
+    return first
+  }
+
+  /** Lists the event type of each uncovered transition of the active states. */
+  private listUncoveredEvents({ state }: ModelEdge): string[] {
+    return state._nodes
+      .flatMap(listTransitions)
+      .filter(({ definition }) => !this.covered.has(definition))
+      .map(({ event }) => event)
+  }
+
+  private isNew(edge: ModelEdge): boolean {
+    return this.model.getNode(edge).transitions.some((transition) => !this.covered.has(transition))
+  }
+
+  private cover(edge: ModelEdge): void {
+    for (const transition of this.model.getNode(edge).transitions) this.covered.add(transition)
+  }
+
+  private pick<T>(items: readonly T[]): T | undefined {
+    return items[this.nextRandom() % items.length]
+  }
+
+  private nextRandom(): number {
+    return deriveRandom(this.options.seed, 'walk', this.randomCount++)
+  }
+}

@@ -1,0 +1,58 @@
+/** Proposes the smaller paths to try after a failure. Each is a path of the model. */
+import { type Shrinking, shrinkStepwise } from '../engine/shrink.ts'
+import { type EventChoice, followEvents, type PathSource, type PlannedPath, takeEvent } from './path.ts'
+
+/** The most paths that the search for a shortcut computes. */
+const MAX_SEARCHED_PATHS = 5_000
+
+/**
+ * Yields candidates. The answer to each is the part of it that fails in the same way, or undefined.
+ *
+ * @param maxShortcuts The most paths to try that are not made by removing events.
+ */
+export function* shrinkPath(
+  source: PathSource,
+  failed: PlannedPath,
+  maxShortcuts: number,
+): Generator<PlannedPath, void, PlannedPath | undefined> {
+  let smallest = failed
+  let remainingShortcuts = maxShortcuts
+  for (let length = Infinity; smallest.length < length; ) {
+    length = smallest.length
+    const shrinking: Shrinking<EventChoice> = shrinkStepwise<EventChoice>(smallest.slice(1), simplifyPayload)
+    for (let next = shrinking.next(); !next.done; ) {
+      const candidate = followEvents(source, next.value)
+      const failing = candidate.length <= smallest.length ? yield candidate : undefined
+      smallest = failing ?? smallest
+      next = shrinking.next(failing !== undefined)
+    }
+    if (smallest.length < length) continue
+    for (const shortcut of listShortcuts(source, smallest, [...smallest.slice(1), ...failed.slice(1)])) {
+      if (remainingShortcuts-- <= 0) return
+      smallest = (yield shortcut) ?? smallest
+      if (smallest.length < length) break
+    }
+  }
+}
+
+function* simplifyPayload(choice: EventChoice): Generator<EventChoice> {
+  for (const drawn of choice.drawn?.shrink() ?? []) yield { key: drawn.key, drawn }
+}
+
+/** Removing events cannot replace a detour. This lists shorter paths that end in the same state or event, shortest first. */
+function* listShortcuts(source: PathSource, path: PlannedPath, known: readonly EventChoice[]): Generator<PlannedPath> {
+  const last = path.at(-1)
+  if (source.listChoices === undefined || last === undefined) return
+  const queue = [path.slice(0, 1)]
+  for (const prefix of queue) {
+    const from = prefix.at(-1)
+    if (from === undefined || prefix.length + 1 >= path.length || queue.length > MAX_SEARCHED_PATHS) return
+    const choices = new Map([...known, ...source.listChoices(from)].map((choice) => [choice.key, choice]))
+    for (const choice of choices.values()) {
+      const step = takeEvent(source, from, choice)
+      if (step === undefined) continue
+      queue.push([...prefix, step])
+      if (step.event.type === last.event.type || step.state.matches(last.state.value)) yield [...prefix, step]
+    }
+  }
+}

@@ -1,0 +1,146 @@
+/** The options of a model test. */
+import * as v from 'valibot'
+import type { AnyStateMachine, EventFromLogic, EventObject, SnapshotFrom } from 'xstate'
+import { booleanSchema, expecting, listOf, mapOf, oneOf, stringSchema, wholeNumber } from '#base/schema'
+import { closedObject, parseOptions } from '#cluster/options/parse'
+import { UsageError } from '#cluster/usage-error'
+import { type WaitOptions, waitEntries } from '#cluster/waiting'
+import { type CheckScenarioOptions, checkScenarioEntries } from '../search/seeds.ts'
+import { type ExploreFaultsOptions, exploreFaultsEntries } from '../search/systematic/explore-faults.ts'
+import type { MachineModelOptions } from './machine-model.ts'
+import type { PayloadArbitrary } from './payloads.ts'
+
+/** Only `true` is true. It must not advance time, and may be async only if the system has no simulated cluster. */
+export type ModelCondition<M extends AnyStateMachine, S> = (
+  system: S,
+  snapshot: SnapshotFrom<M>,
+) => boolean | undefined | PromiseLike<boolean | undefined>
+
+/** The members of the union `E` that can have the type `T`. */
+type EventOfType<E, T> = E extends EventObject ? (T extends E['type'] ? E : never) : never
+type EventType<M extends AnyStateMachine> = EventFromLogic<M>['type']
+type Payload<E> = E extends EventObject ? Omit<E, 'type'> : never
+
+const SYSTEMATIC_OPTIONS = [
+  'controllers',
+  'depth',
+  'budget',
+  'faultDuration',
+  'compareFinalState',
+  'ignoredFields',
+] as const
+
+/**
+ * A model, and how it maps to the system under test `S`: a cluster, an object with a `cluster` field, or anything else.
+ * `within` and `stableFor` apply to the conditions. The options for faults apply to each path. See
+ * docs/guides/model-based-testing.md.
+ */
+export interface ModelTest<M extends AnyStateMachine, S>
+  extends WaitOptions,
+    Pick<CheckScenarioOptions, 'every'>,
+    Pick<ExploreFaultsOptions, (typeof SYSTEMATIC_OPTIONS)[number]> {
+  readonly machine: M
+  /** Creates the system in the model's initial state: once if it has a `fork` method, otherwise for each path. */
+  readonly setup: () => S | PromiseLike<S>
+  /** Releases the system, or its fork, at the end of each path. */
+  readonly teardown?: (system: S) => unknown
+  /** The action for each event type, which may be async. `next` is the model's snapshot after the event. */
+  readonly events: {
+    readonly [T in EventType<M>]?: (
+      system: S,
+      event: EventOfType<EventFromLogic<M>, T>,
+      next: SnapshotFrom<M>,
+    ) => unknown
+  } & { readonly [type: `xstate.${string}`]: (system: S, event: EventObject, next: SnapshotFrom<M>) => unknown }
+  /**
+   * Conditions by state path (`running.ready`), or `*` for every state. After each step, those of the active states must
+   * become true and stay true, like a scenario's `eventually`.
+   */
+  readonly states?: Readonly<
+    Record<string, ModelCondition<M, S> | (WaitOptions & { readonly condition: ModelCondition<M, S> })>
+  >
+  /** Functions that fail by throwing, with the same keys. They run once after the conditions, and may be async. */
+  readonly assertions?: Readonly<Record<string, (system: S, snapshot: SnapshotFrom<M>) => unknown>>
+  /** The states, with their children, and the event types that need not be reached. Any other is inconclusive. */
+  readonly allowUnreached?: readonly string[]
+  /**
+   * Covers every transition from every snapshot (default), only every snapshot, or every path without a cycle.
+   * `'random'` takes seeded walks instead, so the model may be infinite.
+   */
+  readonly paths?: 'transitions' | 'shortest' | 'simple' | 'random'
+  /** The model's input, sample events and bounds. Random paths take only `input` and `events`. */
+  readonly traversal?: Omit<MachineModelOptions<M>, 'runs'>
+  /** The number of random paths. A small model may have fewer. Default 100. */
+  readonly count?: number
+  /** The most events in a random path. Default 10. */
+  readonly length?: number
+  /** For random paths: a fast-check arbitrary for the fields of each event type, such as `fc.record({ to: fc.nat() })`. */
+  readonly payloads?: { readonly [T in EventType<M>]?: PayloadArbitrary<Payload<EventOfType<EventFromLogic<M>, T>>> }
+  /** The seed of the random paths and random faults. The cluster has its own. Default 1. */
+  readonly seed?: number
+  /**
+   * The kinds of fault under which each path runs again: those of `checkScenario`, or with `systematic` those of
+   * `exploreFaults`. Actions, assertions and `fork` must then be synchronous. Default: none, or all if `systematic`.
+   */
+  readonly faults?: CheckScenarioOptions['faults'] | ExploreFaultsOptions['faults']
+  /** Injects the faults at each API write of a path, as `exploreFaults` does, instead of at random. Default false. */
+  readonly systematic?: boolean
+  /** The number of schedules of random faults for each path. Default 10. */
+  readonly seeds?: number
+  /** The end of a schedule of random faults, of which each event gets one minute. Default: the end of the path. */
+  readonly until?: CheckScenarioOptions['until']
+}
+
+type Callback = (...args: unknown[]) => unknown
+const callback = v.custom<Callback>((value) => typeof value === 'function', expecting('a function'))
+const conditionWithOptions = closedObject({ condition: callback, ...waitEntries })
+const bareCondition = v.pipe(
+  callback,
+  v.transform((condition): v.InferOutput<typeof conditionWithOptions> => ({ condition })),
+)
+const arbitrary = v.custom<PayloadArbitrary<unknown>>(
+  (value) => ['generate', 'shrink'].every((method) => typeof Object(value)[method] === 'function'),
+  expecting('a fast-check arbitrary'),
+)
+
+const modelTestSchema = closedObject({
+  machine: v.custom<AnyStateMachine>(() => true),
+  setup: callback,
+  teardown: v.optional(callback),
+  events: mapOf(callback),
+  states: v.optional(mapOf(v.lazy((input) => (typeof input === 'object' ? conditionWithOptions : bareCondition))), {}),
+  assertions: v.optional(mapOf(callback), {}),
+  allowUnreached: v.optional(listOf(stringSchema), []),
+  paths: v.optional(oneOf(['transitions', 'shortest', 'simple', 'random']), 'transitions'),
+  traversal: v.optional(v.custom<MachineModelOptions<AnyStateMachine>>(() => true)),
+  count: v.optional(wholeNumber(1)),
+  length: v.optional(wholeNumber(1)),
+  payloads: v.optional(mapOf(arbitrary)),
+  ...v.omit(v.object(checkScenarioEntries), ['settles', 'linearizable']).entries,
+  ...v.pick(v.object(exploreFaultsEntries), SYSTEMATIC_OPTIONS).entries,
+  systematic: v.optional(booleanSchema),
+  test: v.optional(callback),
+  timeoutMs: v.optional(wholeNumber(0)),
+})
+export type ParsedModelTest = v.InferOutput<typeof modelTestSchema>
+
+/** @throws {UsageError} When an option is invalid, or would have no effect. */
+export function parseModelTest(input: object, source: string): ParsedModelTest {
+  const test = parseOptions(modelTestSchema, input, source)
+  const requireFor = (options: readonly string[], isMet: boolean, need: string): void => {
+    const given = options.find((option) => Reflect.get(input, option) !== undefined)
+    if (given !== undefined && !isMet) throw new UsageError(`${source}: ${given} needs ${need}`)
+  }
+  const isRandom = test.paths === 'random'
+  const hasRandomFaults = hasFaults(test) && !test.systematic
+  requireFor(['count', 'length', 'payloads'], isRandom, "paths: 'random'")
+  requireFor(['seed'], isRandom || hasRandomFaults, "paths: 'random' or random faults")
+  // `faults: 'none'` turns a search off without removing its options.
+  if (test.faults === 'none') return test
+  requireFor(['seeds', 'every', 'until'], hasRandomFaults, 'random faults: set faults, without systematic')
+  requireFor(SYSTEMATIC_OPTIONS, test.systematic === true, 'systematic: true')
+  return test
+}
+
+export const hasFaults = ({ faults, systematic = false }: ParsedModelTest): boolean =>
+  faults === undefined ? systematic : faults !== 'none' && faults.length > 0

@@ -1,0 +1,81 @@
+/** The paths of a model under faults. */
+import { expect, test } from 'vitest'
+import { createMachine } from 'xstate'
+import type { Cluster } from '#cluster/cluster'
+import { type CustomObject, createCluster, defineController, scenario } from '#machines/index'
+import { exploreFaults, formatDiagnostics, runModel } from '#testing/index'
+
+/** The controller forgets the previous ConfigMap before it deletes it. */
+const controller = defineController<CustomObject<{ version: string }, { published: string }>>({
+  for: { group: 'example.com', kind: 'Site' },
+  reconcile(site, { client }) {
+    const name = `site-${site.spec.version}`
+    const previous = site.status?.published
+    if (previous === name) return
+    client.apply({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name } })
+    client.updateStatus({ ...site, status: { published: name } })
+    if (previous !== undefined) client.delete('configmaps', previous)
+  },
+})
+const options = { nodes: 0, controllers: [controller] }
+const booted = createCluster(options)
+const publish = (version: string) => (cluster: Cluster) =>
+  cluster.apply({ apiVersion: 'example.com/v1', kind: 'Site', metadata: { name: 'blog' }, spec: { version } })
+const hasOnly =
+  (...versions: string[]) =>
+  (cluster: Cluster) =>
+    ['v1', 'v2'].every((version) => cluster.exists('configmaps', `site-${version}`) === versions.includes(version))
+
+const model = {
+  machine: createMachine({
+    initial: 'absent',
+    states: { absent: { on: { create: 'v1', wait: 'idle' } }, v1: { on: { upgrade: 'v2' } }, v2: {}, idle: {} },
+  }),
+  setup: () => booted.fork(),
+  events: { create: publish('v1'), upgrade: publish('v2'), wait: () => undefined },
+  states: { absent: hasOnly(), idle: hasOnly(), v1: hasOnly('v1'), v2: hasOnly('v2') },
+  within: '2m',
+  stableFor: '2s',
+}
+const search = { faults: ['crash'], depth: 1 } as const
+
+test('finds a bug that neither the model nor the faults find alone', async () => {
+  const creation = scenario('create', options, ({ cluster, eventually }) => {
+    publish('v1')(cluster)
+    eventually('published', hasOnly('v1'))
+  })
+  expect((await runModel(model)).status).toBe('passed')
+  expect(exploreFaults(creation, search).status).toBe('passed')
+  expect((await runModel({ ...model, ...search, systematic: true })).failures).toMatchObject([
+    { property: 'v2', events: [{ type: 'create' }, { type: 'upgrade' }], faults: [{ kind: 'crash' }] },
+  ])
+})
+
+test('needs a fault on some path, not on each', async () => {
+  const creation = { ...model, ...search, systematic: true, traversal: { maxDepth: 1 }, allowUnreached: ['v2'] }
+  expect(await runModel(creation)).toMatchObject({ status: 'passed', coverage: { faults: 2 } })
+  expect(await runModel({ ...creation, controllers: ['stie'] })).toMatchObject({
+    status: 'inconclusive',
+    inconclusive: [{ message: expect.stringContaining('Did you mean site?') }],
+  })
+  expect((await runModel({ ...model, faults: ['crash'], seeds: 1, until: 1 })).status).toBe('inconclusive')
+})
+
+test('random faults do not fail a correct system, even if they stop the API', async () => {
+  const verdict = await runModel({ ...model, faults: ['crash', 'power', 'pause'], seeds: 2 })
+  expect(verdict.ok, formatDiagnostics(verdict)).toBe(true)
+  expect(verdict.coverage.faults).toBeGreaterThanOrEqual(4)
+})
+
+test('random faults overlap the actions of late steps, and are shrunk', async () => {
+  const upgrade = (cluster: Cluster): void => {
+    if (!cluster.faults.list().some(({ status }) => status === 'active')) publish('v2')(cluster)
+  }
+  const { failures } = await runModel({ ...model, events: { ...model.events, upgrade }, faults: ['delay'], seeds: 2 })
+  expect(failures).toMatchObject([{ property: 'v2', faults: [{ kind: 'delay' }] }])
+})
+
+test('rejects an async action', async () => {
+  const events = { ...model.events, wait: async () => undefined }
+  await expect(runModel({ ...model, events, faults: ['crash'] })).rejects.toThrow('must not be async')
+})
