@@ -6,7 +6,7 @@ import type { FinishedRun } from './run.ts'
 import { getDiagnosticKey, type RunResult } from './verdict.ts'
 
 /** Yields each candidate, is told whether it still fails, and returns the smallest that does. */
-export type Shrinking<T> = Generator<readonly T[], readonly T[], boolean>
+type Shrinking<T> = Generator<readonly T[], readonly T[], boolean>
 
 /** Lists simpler forms of an item, simplest first. The first that still fails is simplified further. */
 type Simplify<T> = (item: T) => Iterable<T>

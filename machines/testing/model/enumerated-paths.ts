@@ -4,18 +4,22 @@ import type { AnyStateMachine } from 'xstate'
 import type { MachineModel } from './machine-model.ts'
 import { type ModelEdge, mergePrefixes, type PathSource } from './path.ts'
 
+type Step = Pick<ModelEdge, 'event' | 'state'>
+
 export function enumeratePaths(
   model: MachineModel<AnyStateMachine>,
   kind: 'transitions' | 'shortest' | 'simple',
 ): PathSource {
   const { logic, options } = model
-  const toEdge = ({ event, state }: Pick<ModelEdge, 'event' | 'state'>): ModelEdge => ({
+  const toEdge = ({ event, state }: Step): ModelEdge => ({
     key: options.serializeEvent(event),
     event,
     state,
   })
   const adjacency = Object.values(getAdjacencyMap(logic, options))
-  const edges = new Map(adjacency.map(({ state, transitions }) => [state, Object.values(transitions).map(toEdge)]))
+  const edges = new Map(
+    adjacency.map(({ state, transitions }) => [state, Object.values<Step>(transitions).map(toEdge)]),
+  )
   const paths = (kind === 'simple' ? getSimplePaths : getShortestPaths)(logic, options).flatMap(({ state, steps }) => {
     const path = steps.map(toEdge)
     const extensions = kind === 'transitions' ? (edges.get(state) ?? []) : []

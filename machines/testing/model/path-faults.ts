@@ -35,6 +35,8 @@ const SCHEDULE_PER_STEP_MS = 60_000
 /** Lets a fault take effect before the action that coincides with it. */
 const FAULT_LEAD_MS = 100
 const PROBE_INTERVAL_MS = 1_000
+/** A restarted API server serves custom resources later than built-in ones. */
+const API_STARTUP_MS = 10_000
 const DEFAULT_SEEDS = 10
 
 /** The search of one path. */
@@ -145,9 +147,7 @@ class StepSchedule {
     const [first, ...others] = this.timed.filter(isInSlot)
     if (first === undefined) return () => undefined
     this.start(first, 0)
-    // An action that cannot reach the API would fail for no fault of the system.
-    const wait = { every: PROBE_INTERVAL_MS, withinMs: toMilliseconds(DEFAULT_WITHIN) }
-    cluster.clock.advance(() => acceptsWrites(cluster.system, cluster.options), wait)
+    awaitApi(cluster)
     return () => {
       let previous = first
       for (const fault of others) {
@@ -169,6 +169,14 @@ class StepSchedule {
     run.inject([{ ...fault, start }])
     run.cluster.run(start - run.cluster.now + FAULT_LEAD_MS)
   }
+}
+
+/** An action that cannot reach the API would fail through no fault of the system under test. */
+function awaitApi(cluster: Cluster): void {
+  const isAvailable = (): boolean => acceptsWrites(cluster.system, cluster.options)
+  if (isAvailable()) return
+  cluster.clock.advance(isAvailable, { every: PROBE_INTERVAL_MS, withinMs: toMilliseconds(DEFAULT_WITHIN) })
+  cluster.run(API_STARTUP_MS)
 }
 
 const getStartMs = ({ start }: Fault): number => Number(start)

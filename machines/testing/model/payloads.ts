@@ -13,6 +13,7 @@ interface GeneratedValue<T> {
 export interface PayloadArbitrary<T> {
   generate(random: never, biasFactor: number | undefined): GeneratedValue<T>
   shrink(value: never, context: unknown): Iterable<GeneratedValue<T>>
+  canShrinkWithoutContext(value: unknown): boolean
 }
 
 /** An event whose payload comes from an arbitrary. */
@@ -41,8 +42,11 @@ export function drawEvent(type: string, arbitrary: PayloadArbitrary<unknown>, se
       event,
       *shrink() {
         let index = 0
-        for (const simpler of arbitrary.shrink(value as never, context))
-          yield toDrawnEvent(simpler, [...origin, index++])
+        // The context skips the values that have passed, but they may fail now that other events have changed.
+        const contexts = arbitrary.canShrinkWithoutContext(value) ? new Set([context, undefined]) : [context]
+        for (const each of contexts)
+          for (const simpler of arbitrary.shrink(value as never, each))
+            yield toDrawnEvent(simpler, [...origin, index++])
       },
     }
   }

@@ -5,7 +5,7 @@ import { listTransitions } from '#runtime/coverage'
 import { measureCoverage } from './coverage.ts'
 import { type EventChoice, getPathKey, type ModelEdge, mergePrefixes, type PathSource } from './path.ts'
 import { type DrawnEvent, drawEvent, type PayloadArbitrary, restoreEvent } from './payloads.ts'
-import { listStimuli, type SearchSettings, serializeValue, tryStep } from './search.ts'
+import { listStimuli, type SearchSettings, serializeNode, serializeValue, tryStep } from './search.ts'
 import type { ModelNode, Stimulus } from './step.ts'
 
 export interface WalkOptions {
@@ -108,6 +108,8 @@ class Walker {
   private readonly covered: Set<object>
   /** The shortest known walk that ends with each transition, including those that were seen but not chosen. */
   private readonly shortest = new Map<object, Walk>()
+  /** The shortest known walk to each snapshot that a walk has visited. */
+  private readonly routes = new Map<string, Walk>()
   private randomCount = 0
 
   constructor(model: LazyModel, options: WalkOptions) {
@@ -119,12 +121,13 @@ class Walker {
   /** @param isDirected Whether to begin with the way to a state that has an uncovered transition, if one is known. */
   walk(isDirected: boolean): Walk {
     const walk = [...(this.findPrefix(isDirected) ?? [this.model.root])]
-    for (const edge of walk) this.cover(edge)
-    while (walk.length <= this.options.length) {
-      const edge = this.chooseEdge(walk)
+    let route: Walk = []
+    for (let i = 0; i <= this.options.length; i++) {
+      const edge = walk[i] ?? this.chooseEdge(route)
       if (edge === undefined) break
-      walk.push(edge)
+      walk[i] = edge
       this.cover(edge)
+      route = this.findRoute(route, edge)
     }
     return walk
   }
@@ -138,17 +141,26 @@ class Walker {
     return this.pick(known.map(([, walk]) => walk).filter(isPromising))
   }
 
-  private chooseEdge(walk: Walk): ModelEdge | undefined {
-    const from = walk.at(-1) as ModelEdge
+  private chooseEdge(route: Walk): ModelEdge | undefined {
+    const from = route.at(-1) as ModelEdge
     const drawn = [...this.options.arbitraries].flatMap(
       ([type, arbitrary]) => this.drawEdge(from, type, arbitrary) ?? [],
     )
     const edges = [...this.model.listFixedEdges(from), ...drawn]
     for (const edge of edges)
       for (const transition of this.model.getNode(edge).transitions)
-        if (walk.length + 1 < (this.shortest.get(transition)?.length ?? Infinity))
-          this.shortest.set(transition, [...walk, edge])
+        if (route.length + 1 < (this.shortest.get(transition)?.length ?? Infinity))
+          this.shortest.set(transition, [...route, edge])
     return this.pick(edges.filter((edge) => this.isNew(edge))) ?? this.pick(edges)
+  }
+
+  /** Extends a route by an edge, unless a shorter one leads to the same snapshot. */
+  private findRoute(previous: Walk, edge: ModelEdge): Walk {
+    const key = serializeNode(this.model.getNode(edge))
+    const known = this.routes.get(key)
+    const route = known !== undefined && known.length <= previous.length + 1 ? known : [...previous, edge]
+    this.routes.set(key, route)
+    return route
   }
 
   private drawEdge(from: ModelEdge, type: string, arbitrary: PayloadArbitrary<unknown>): ModelEdge | undefined {

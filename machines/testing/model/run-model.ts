@@ -78,8 +78,8 @@ export async function runModel<M extends AnyStateMachine, S>(test: ModelTest<M, 
 
 const hasFailed = ({ result }: PathOutcome): boolean => result.failures.length > 0
 
-/** The most runs that shrink one failure, and the most of its candidates that are shortcuts. */
-const MAX_SHRINK_RUNS = 2_000
+/** The most candidates for shrinking one failure, and how many of them may be shortcuts. */
+const MAX_CANDIDATES = 5_000
 const MAX_SHORTCUTS = { withoutFaults: 200, withFaults: 20 }
 
 /** Runs each path at most once, and then under faults. Its methods must not be called concurrently. */
@@ -270,7 +270,7 @@ export class ModelRunner {
       MAX_SHORTCUTS[hasRunWithFaults ? 'withFaults' : 'withoutFaults'],
     )
     let smallest = failed
-    for (let next = shrinking.next(); !next.done && tried.size <= MAX_SHRINK_RUNS; ) {
+    for (let next = shrinking.next(), i = 0; !next.done && i < MAX_CANDIDATES; i++) {
       const key = getPathKey(next.value)
       // A path that no walk has taken may have an event without an action, and would fail for that reason.
       const hasActions = next.value.slice(1).every(({ event }) => Object.hasOwn(this.plan.test.events, event.type))

@@ -106,7 +106,8 @@ export function searchExhaustively(
   return { graph, complete }
 }
 
-function serializeNode({ snapshot: { value, context, historyValue }, pending }: ModelNode): string {
+/** Equal for nodes that have the same future. */
+export function serializeNode({ snapshot: { value, context, historyValue }, pending }: ModelNode): string {
   const history = Object.values<readonly AnyState[]>(historyValue).map((states) => states.map(({ id }) => id))
   return serializeValue([
     value,

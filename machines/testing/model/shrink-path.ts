@@ -1,6 +1,6 @@
 /** Proposes the smaller paths to try after a failure. Each is a path of the model. */
-import { type Shrinking, shrinkStepwise } from '../engine/shrink.ts'
-import { type EventChoice, followEvents, type PathSource, type PlannedPath, takeEvent } from './path.ts'
+import { shrinkStepwise } from '../engine/shrink.ts'
+import { type EventChoice, followEvents, getPathKey, type PathSource, type PlannedPath, takeEvent } from './path.ts'
 
 /** The most paths that the search for a shortcut computes. */
 const MAX_SEARCHED_PATHS = 5_000
@@ -17,20 +17,20 @@ export function* shrinkPath(
 ): Generator<PlannedPath, void, PlannedPath | undefined> {
   let smallest = failed
   let remainingShortcuts = maxShortcuts
-  for (let length = Infinity; smallest.length < length; ) {
-    length = smallest.length
-    const shrinking: Shrinking<EventChoice> = shrinkStepwise<EventChoice>(smallest.slice(1), simplifyPayload)
+  for (let key: string | undefined; key !== getPathKey(smallest); ) {
+    key = getPathKey(smallest)
+    const shrinking = shrinkStepwise<EventChoice>(smallest.slice(1), simplifyPayload)
     for (let next = shrinking.next(); !next.done; ) {
       const candidate = followEvents(source, next.value)
       const failing = candidate.length <= smallest.length ? yield candidate : undefined
       smallest = failing ?? smallest
       next = shrinking.next(failing !== undefined)
     }
-    if (smallest.length < length) continue
+    if (key !== getPathKey(smallest)) continue
     for (const shortcut of listShortcuts(source, smallest, [...smallest.slice(1), ...failed.slice(1)])) {
       if (remainingShortcuts-- <= 0) return
       smallest = (yield shortcut) ?? smallest
-      if (smallest.length < length) break
+      if (key !== getPathKey(smallest)) break
     }
   }
 }

@@ -14,7 +14,7 @@ const controller = defineController<CustomObject<{ version: string }, { publishe
     if (previous === name) return
     client.apply({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name } })
     client.updateStatus({ ...site, status: { published: name } })
-    if (previous !== undefined) client.delete('configmaps', previous)
+    if (previous !== undefined) client.delete({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: previous } })
   },
 })
 const options = { nodes: 0, controllers: [controller] }
@@ -36,7 +36,7 @@ const model = {
   states: { absent: hasOnly(), idle: hasOnly(), v1: hasOnly('v1'), v2: hasOnly('v2') },
   within: '2m',
   stableFor: '2s',
-}
+} as const
 const search = { faults: ['crash'], depth: 1 } as const
 
 test('finds a bug that neither the model nor the faults find alone', async () => {

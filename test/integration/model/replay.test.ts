@@ -1,5 +1,6 @@
 /** A model's failure under vitest: its message, its report and its replay. */
 import { readFileSync, writeFileSync } from 'node:fs'
+import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { replayCommand } from '#cli/commands/replay'
@@ -72,7 +73,7 @@ test('a failure keeps its diff, has a report, and is replayed with the present c
 const writeRandomModel = (isFixed: boolean): void =>
   writeFileSync(
     file,
-    `import fc from 'fast-check'
+    `import fc from '${createRequire(import.meta.url).resolve('fast-check')}'
 import { createCluster, defineController } from 'kube-orrery'
 import { testModel } from 'kube-orrery/vitest'
 import { assign, createMachine } from 'xstate'

@@ -40,13 +40,13 @@ test.each<Partial<ClusterOptions>>([{ localVolumes: true }, { cloud: 'aws', zone
     })
     const subject = createScenarioSubject(deploy, 42)
     const runWithout = (node: string, delayMs: number) => {
-      const { cluster, failures } = subject.run({
+      const { cluster, result } = subject.run({
         before: ({ cluster: c }) => {
           c.run(delayMs)
           c.kubectl.cordon(node)
         },
       })
-      expect(failures).toEqual([])
+      expect(result.failures).toEqual([])
       return subject.normalize(cluster, KINDS)
     }
     expect(diffClusterStates(runWithout('node-1', 0), runWithout('node-2', 7_000))).toEqual([])
