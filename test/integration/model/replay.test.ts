@@ -87,7 +87,7 @@ const controller = defineController({ for: { group: 'a.test', kind: 'Note' }, re
 } })
 testModel({
   machine: createMachine({ id: 'note', context: {}, on: { write: { actions: assign(({ event }) => ({ size: String(event.size) })) } } }),
-  paths: 'random', count: 1, length: 3, payloads: { write: fc.record({ size: fc.bigInt(0n, 99n) }) },
+  paths: 'random', count: 1, length: 3, seed: 2, payloads: { write: fc.record({ size: fc.bigInt(0n, 99n) }) },
   systematic: true, faults: ['crash'], depth: 1, compareFinalState: false,
   setup: () => createCluster({ nodes: 0, controllers: [controller] }),
   events: { write: (c, _, { context: spec }) => c.apply({ apiVersion: 'a.test/v1', kind: 'Note', metadata: { name: 'note' }, spec }) },
