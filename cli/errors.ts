@@ -7,6 +7,7 @@ import { KubectlError } from '#cluster/kubectl'
 import { InvalidOptionsError } from '#cluster/options/options'
 import { InvalidManifestError } from '#cluster/read-manifests'
 import { UsageError } from '#cluster/usage-error'
+import { SchedulerPluginError } from '#control-plane/kube-scheduler/plugins/custom'
 import { MachineCrashedError } from '#runtime/actor-system'
 import { DiagramOptionsError } from '#runtime/diagrams/errors'
 import { saveResultFile } from './output/results.ts'
@@ -30,6 +31,8 @@ export function normalizeInputError(error: unknown): unknown {
     error instanceof DiagramOptionsError
   )
     return new InvalidInputError(error.message)
+  const cause = error instanceof MachineCrashedError ? error.cause : error
+  if (cause instanceof SchedulerPluginError) return new InvalidInputError(cause.message)
   // The operating system refused a path or a port that the user chose.
   if (error instanceof Error && 'syscall' in error) return new InvalidInputError(error.message)
   return error

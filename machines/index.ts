@@ -41,6 +41,7 @@ export type { RequestOptions, Traffic, TrafficOptions } from './cluster/traffic.
 export { UsageError } from './cluster/usage-error.ts'
 export type { WaitOptions } from './cluster/waiting.ts'
 export type { SchedulingExplanation } from './control-plane/kube-scheduler/explain.ts'
+export type { CustomSchedulerPlugin, SchedulerNodeInfo } from './control-plane/kube-scheduler/plugins/custom.ts'
 export type { FaultInjector } from './faults/injector.ts'
 export type { Fault, FaultKind } from './faults/kinds.ts'
 export type { FaultHandle } from './faults/schedule.ts'

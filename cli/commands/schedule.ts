@@ -4,6 +4,8 @@ import { parse } from 'yaml'
 import { applyDefaults } from '#api/defaults/defaults'
 import { findResourceByAlias } from '#api/schema/schema'
 import v132 from '#api/versions/v1.32/index'
+import { resolveClusterOptions } from '#cluster/options/options'
+import { resolveSchedulerConfiguration } from '#cluster/options/scheduler-options'
 import { buildSchedulerCache } from '#control-plane/kube-scheduler/cache/dump'
 import { parseSchedulerConfiguration } from '#control-plane/kube-scheduler/configuration/configuration'
 import { formatConfigProblem } from '#control-plane/kube-scheduler/configuration/field-reader'
@@ -13,6 +15,7 @@ import { toSchedulerSimulatorAnnotations } from '#control-plane/kube-scheduler/s
 import type { ManifestObject } from '#protocol/kubectl'
 import type { ApiObject, Pod } from '#protocol/objects'
 import { getErrorMessage, InvalidInputError } from '../errors.ts'
+import { activateConfig, findDefaultConfigFile, withConfig } from '../input/config.ts'
 import { loadManifestPaths, readTextFile } from '../input/manifests.ts'
 import { formatSchedulingExplanation } from '../output/scheduling-explanation.ts'
 import { printJson, printLine } from '../output/terminal.ts'
@@ -22,13 +25,14 @@ export const scheduleCommand = () =>
     .description('explain which node a pod would be scheduled on, and why other nodes are rejected')
     .requiredOption('--cluster <dump>', 'a cluster dump (kubectl get nodes,pods,… -A -o yaml) or manifests')
     .requiredOption('--pod <manifest>', 'the pods to schedule; each is evaluated independently')
-    .option('--config <file>', 'a KubeSchedulerConfiguration')
+    .option('--config <file>', 'a KubeSchedulerConfiguration, or a TypeScript config file with schedulerPlugins')
+    .option('--no-config', 'do not search for a config file, or run one')
     .option('--json', 'print the result of every plugin as JSON')
     .addOption(
       new Option('--annotations', 'print the results as kube-scheduler-simulator annotations').conflicts('json'),
     )
-    .action((flags) => {
-      const profiles = flags.config === undefined ? [DEFAULT_SCHEDULER_PROFILE] : loadSchedulerProfiles(flags.config)
+    .action(async (flags) => {
+      const profiles = await loadSchedulerProfiles(flags.config)
       const explanations = explainSchedulingFromFiles(flags.cluster, flags.pod, profiles)
       if (flags.json === true) printJson(explanations)
       else if (flags.annotations === true)
@@ -81,8 +85,18 @@ function withPriority(pod: Pod, cluster: readonly ManifestObject[]): Pod {
   return { ...pod, spec: { ...pod.spec, priority, preemptionPolicy } }
 }
 
-function loadSchedulerProfiles(file: string): readonly SchedulerProfile[] {
-  const { configuration, problems } = parseSchedulerConfiguration(readYaml(file))
+/** A KubeSchedulerConfiguration replaces that of the default config file, whose plugins it may name. */
+async function loadSchedulerProfiles(file: string | false | undefined): Promise<readonly SchedulerProfile[]> {
+  const isModule = typeof file === 'string' && /\.[cm]?[jt]s$/.test(file)
+  if (file !== false) await activateConfig(isModule ? file : findDefaultConfigFile())
+  const options = resolveClusterOptions(withConfig({}))
+  if (isModule || typeof file !== 'string') return resolveSchedulerConfiguration(options).profiles
+  const permitPlugins = options.permitPlugins.map(({ id }) => id)
+  const { configuration, problems } = parseSchedulerConfiguration(
+    readYaml(file),
+    permitPlugins,
+    options.schedulerPlugins,
+  )
   if (configuration === undefined)
     throw new InvalidInputError(problems.map((problem) => `${file}: ${formatConfigProblem(problem)}`).join('\n'))
   return configuration.profiles

@@ -13,6 +13,7 @@ const CODE_OPTIONS: readonly (keyof ClusterOptions)[] = [
   'controllers',
   'externalSystems',
   'webhooks',
+  'schedulerPlugins',
   'permitPlugins',
 ]
 

@@ -6,6 +6,7 @@ import {
   type SchedulerConfiguration,
 } from '#control-plane/kube-scheduler/configuration/configuration'
 import { formatConfigProblem } from '#control-plane/kube-scheduler/configuration/field-reader'
+import { EXTENSION_POINTS_BY_PLUGIN } from '#control-plane/kube-scheduler/framework/profile'
 import { InvalidOptionsError } from './invalid-options-error.ts'
 import type { ClusterOptions } from './schema.ts'
 
@@ -18,11 +19,19 @@ export function resolveSchedulerConfiguration({
   schedulerConfiguration,
   schedulerRate: rate,
   permitPlugins,
+  schedulerPlugins,
 }: ClusterOptions): SchedulerConfiguration {
+  const taken = new Set([...Object.keys(EXTENSION_POINTS_BY_PLUGIN), ...permitPlugins.map(({ id }) => id)])
+  for (const [i, { name }] of schedulerPlugins.entries()) {
+    if (taken.has(name))
+      throw InvalidOptionsError.at(['schedulerPlugins', i, 'name'], `there is already a plugin named "${name}"`)
+    taken.add(name)
+  }
   const source = schedulerConfiguration === undefined ? EMPTY_CONFIGURATION : parseConfiguration(schedulerConfiguration)
   const { configuration, problems } = parseSchedulerConfiguration(
     source,
     permitPlugins.map(({ id }) => id),
+    schedulerPlugins,
   )
   if (configuration === undefined)
     throw InvalidOptionsError.at(PATH, problems.map(formatConfigProblem).join('\nschedulerConfiguration: '))

@@ -26,6 +26,7 @@ import { type CloudProviderName, cloudProviders } from '#cloud/provider/provider
 import { OPTIONAL_ADMISSION_PLUGINS } from '#control-plane/kube-apiserver/admission/index'
 import { DEFAULT_APISERVER_FLAGS } from '#control-plane/kube-apiserver/flags'
 import { CONTROLLER_CLIENT_RATE_LIMIT } from '#control-plane/kube-controller-manager/process'
+import type { CustomSchedulerPlugin } from '#control-plane/kube-scheduler/plugins/custom'
 import { IPVS_SCHEDULERS, KUBE_PROXY_MODES, kubeProxySettingsSchema } from '#node/kube-proxy/config'
 import type { CloudProvider } from '#protocol/cloud'
 import { CONTAINER_RUNTIME_NAMES } from '#protocol/container-runtimes'
@@ -134,6 +135,21 @@ const externalSystemsSchema = v.pipe(
   ),
   v.check((systems) => hasUniqueNames(systems), 'two systems have the same name'),
 )
+
+const schedulerPluginSchema = v.pipe(
+  closedObject({
+    name: stringOf('a name such as "MyPlugin"', (name) => /^[a-z][\w./-]*$/i.test(name)),
+    filter: v.optional(functionSchema()),
+    score: v.optional(functionSchema()),
+    normalizeScore: v.optional(functionSchema()),
+    weight: v.optional(wholeNumber(1, 1e9)),
+  }),
+  v.check(({ filter, score }) => (filter ?? score) !== undefined, 'needs filter or score'),
+  v.check(
+    ({ score, normalizeScore, weight }) => score !== undefined || (normalizeScore ?? weight) === undefined,
+    'normalizeScore and weight need score',
+  ),
+) as v.GenericSchema<CustomSchedulerPlugin>
 
 type WebhookFunction<Kind extends keyof WebhookFunctions> = NonNullable<WebhookFunctions[Kind]>[string]
 const webhooksSchema: v.GenericSchema<WebhookFunctions> = closedObject({
@@ -279,6 +295,8 @@ export const clusterOptionsSchema = closedObject({
   externalSystems: v.optional(externalSystemsSchema, []),
   /** Functions that answer for admission webhooks, by webhook name, and for conversion webhooks, by CRD name. */
   webhooks: v.optional(webhooksSchema),
+  /** Filter and Score plugins. Each profile runs them after the default ones, unless it disables them. Default: none. */
+  schedulerPlugins: v.optional(listOf(schedulerPluginSchema), []),
   /**
    * Custom scheduler Permit plugins: machines that respond to `permit.request`. Enable them by id in a profile of
    * `schedulerConfiguration`.

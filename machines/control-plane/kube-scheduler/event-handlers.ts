@@ -13,13 +13,13 @@ import {
 } from './cache/cache.ts'
 import { toPodInfo } from './cache/pod-info.ts'
 import { applyStorageChange } from './cache/storage.ts'
-import { EXTENDER_PLUGIN_NAME } from './extenders/extender.ts'
 import type { SchedulerProfile } from './framework/profile.ts'
 import { schedulingGatesPlugin } from './plugins/scheduling-gates.ts'
 import type { PodDisruptionBudget } from './preemption/disruption-budgets.ts'
 import {
   classifyAssignedPodUpdate,
   classifyNodeUpdate,
+  classifyOtherUpdate,
   classifyPendingPodUpdate,
   classifyStorageChange,
   PLUGINS_BY_SCHEDULING_EVENT,
@@ -27,7 +27,7 @@ import {
   type SchedulingEventType,
   STORAGE_KIND_BY_RESOURCE,
 } from './queue/cluster-events.ts'
-import { isPodWorthRequeuing } from './queue/hints.ts'
+import { isOutOfTreePlugin, isPodWorthRequeuing } from './queue/hints.ts'
 import { addNominatedPod, deleteNominatedPod, type PodNominations, updateNominatedPod } from './queue/nominations.ts'
 import {
   addPodToQueue,
@@ -74,7 +74,9 @@ function handleNodeChange(
       at,
     )
   const events: readonly SchedulingEventType[] =
-    previous === undefined ? ['NodeAdd'] : classifyNodeUpdate(previous, current)
+    previous === undefined
+      ? ['NodeAdd']
+      : [...classifyNodeUpdate(previous, current), ...classifyOtherUpdate(previous, current)]
   const next = { ...state, cache: upsertCachedNode(state.cache, current) }
   return moveAllToActiveOrBackoffQueue(
     next,
@@ -119,7 +121,9 @@ function handleAssignedPodChange(
   if (current !== undefined) {
     const next = { ...state, cache: upsertCachedPod(state.cache, current) }
     const events: readonly SchedulingEventType[] =
-      previous === undefined ? ['AssignedPodAdd'] : classifyAssignedPodUpdate(previous, current)
+      previous === undefined
+        ? ['AssignedPodAdd']
+        : [...classifyAssignedPodUpdate(previous, current), ...classifyOtherUpdate(previous, current)]
     return moveAllToActiveOrBackoffQueue(
       next,
       events.map((event) => ({ event, previous, current })),
@@ -183,7 +187,7 @@ function handlePendingPodUpdate(
 ): SchedulerHandlerState {
   const updatedQueue = updateQueuedPod(state.queue, current)
   const queued = updatedQueue.pods.get(key) as QueuedPod
-  const events = classifyPendingPodUpdate(previous, current).map(
+  const events = [...classifyPendingPodUpdate(previous, current), ...classifyOtherUpdate(previous, current)].map(
     (event): SchedulingEvent => ({ event, previous, current }),
   )
   if (queued.subQueue === 'inFlight') return { ...recordInFlightEvents(state, events), queue: updatedQueue }
@@ -217,7 +221,8 @@ export function moveAllToActiveOrBackoffQueue(
   const { cache } = state
   let { queue } = state
   for (const { event, previous, current } of events) {
-    for (const key of listPodsRejectedByPlugins(queue, [...PLUGINS_BY_SCHEDULING_EVENT[event], EXTENDER_PLUGIN_NAME])) {
+    const outOfTree = queue.rejectedBy.keys().filter(isOutOfTreePlugin)
+    for (const key of listPodsRejectedByPlugins(queue, [...PLUGINS_BY_SCHEDULING_EVENT[event], ...outOfTree])) {
       const queued = queue.pods.get(key)
       if (
         queued !== undefined &&

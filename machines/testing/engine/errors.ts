@@ -5,6 +5,7 @@ import { StorageUnavailableError } from '#cluster/queries/object-reader'
 import { diagnoseWorkloads } from '#cluster/queries/readiness'
 import { InvalidManifestError } from '#cluster/read-manifests'
 import { UsageError } from '#cluster/usage-error'
+import { SchedulerPluginError } from '#control-plane/kube-scheduler/plugins/custom'
 import { builtInMachines } from '#machines/catalogue'
 import { MachineCrashedError } from '#runtime/actor-system'
 import { isAssertionError } from '#runtime/contract'
@@ -53,6 +54,13 @@ function describeError(error: unknown, cluster: Cluster): DiagnosticInput {
   }
   if (error instanceof KubectlError)
     return { kind: 'command', property: `kubectl${formatLocation(error)}`, message: error.message }
+  const pluginError = error instanceof MachineCrashedError ? error.cause : error
+  if (pluginError instanceof SchedulerPluginError)
+    return {
+      kind: 'invariant',
+      property: `the plugin ${pluginError.plugin} does not crash`,
+      message: pluginError.message,
+    }
   if (error instanceof MachineCrashedError) {
     const kind = isBuiltInMachine(error.machine, cluster) ? 'internal' : 'invariant'
     return { kind, property: `${error.machine} does not crash`, message: error.message }

@@ -5,11 +5,12 @@
 
 import { getOwnProperty } from '#base/collections/own-property'
 import { DEFAULT_PLUGIN_ARGS, type SchedulerPluginArgs, type SchedulerProfile } from '../framework/profile.ts'
+import type { CustomSchedulerPlugin } from '../plugins/custom.ts'
 import type { SchedulerInput } from '../scheduling-cycle.ts'
 import { parseExtenders, withExtenderIgnoredResources } from './extenders.ts'
 import { type ConfigFieldProblem, ConfigFieldReader } from './field-reader.ts'
 import { PLUGIN_ARGS_PARSERS } from './plugin-args.ts'
-import { parseProfilePlugins } from './plugin-sets.ts'
+import { type OutOfTreePlugins, parseProfilePlugins } from './plugin-sets.ts'
 
 export type SchedulerConfiguration = Required<Pick<SchedulerInput, 'profiles' | 'client' | 'backOff' | 'extenders'>>
 export type SchedulerConfigurationResult =
@@ -28,13 +29,14 @@ const KIND = 'KubeSchedulerConfiguration'
 export function parseSchedulerConfiguration(
   document: unknown,
   permitPlugins: readonly string[] = [],
+  customPlugins: readonly CustomSchedulerPlugin[] = [],
 ): SchedulerConfigurationResult {
   const problems: ConfigFieldProblem[] = []
-  const configuration = parseRoot(new ConfigFieldReader(document, problems), permitPlugins)
+  const configuration = parseRoot(new ConfigFieldReader(document, problems), { permitPlugins, customPlugins })
   return problems.length === 0 ? { configuration, problems: [] } : { configuration: undefined, problems }
 }
 
-function parseRoot(field: ConfigFieldReader, permitPlugins: readonly string[]): SchedulerConfiguration {
+function parseRoot(field: ConfigFieldReader, outOfTree: OutOfTreePlugins): SchedulerConfiguration {
   field.rejectUnknownFields('apiVersion', 'kind', ...FIELDS)
   if (field.get('apiVersion').value !== API_VERSION || field.get('kind').value !== KIND)
     field.reportError(`expected apiVersion ${API_VERSION} and kind ${KIND}`)
@@ -42,9 +44,7 @@ function parseRoot(field: ConfigFieldReader, permitPlugins: readonly string[]): 
     .get('parallelism')
     .integerInRange(1, Number.MAX_SAFE_INTEGER, 'should be an integer value greater than zero', 16)
   const extenders = parseExtenders(field.get('extenders'))
-  const profiles = parseProfiles(field, permitPlugins).map((profile) =>
-    withExtenderIgnoredResources(profile, extenders),
-  )
+  const profiles = parseProfiles(field, outOfTree).map((profile) => withExtenderIgnoredResources(profile, extenders))
   return {
     profiles,
     client: parseClientConnection(field.get('clientConnection')),
@@ -81,13 +81,13 @@ function parseBackoff(field: ConfigFieldReader): SchedulerConfiguration['backOff
 }
 
 /** Parses the profiles, or returns the default profile if the field is absent. */
-function parseProfiles(field: ConfigFieldReader, permitPlugins: readonly string[]): readonly SchedulerProfile[] {
+function parseProfiles(field: ConfigFieldReader, outOfTree: OutOfTreePlugins): readonly SchedulerProfile[] {
   const percentage = parsePercentage(field.get('percentageOfNodesToScore'), 0)
   const profiles = field.get('profiles')
   const items = profiles.items()
   if (Array.isArray(profiles.value) && items.length === 0) profiles.reportError('Required value')
   const profileFields = profiles.isPresent ? items : [profiles]
-  const parsed = profileFields.map((profile) => parseProfile(profile, percentage, profileFields.length, permitPlugins))
+  const parsed = profileFields.map((profile) => parseProfile(profile, percentage, profileFields.length, outOfTree))
   const seen = new Map<string, number>()
   parsed.forEach(({ schedulerName, plugins }, i) => {
     const [first, profileField] = [seen.get(schedulerName), profileFields[i] as ConfigFieldReader]
@@ -104,7 +104,7 @@ function parseProfile(
   field: ConfigFieldReader,
   percentage: number,
   profiles: number,
-  permitPlugins: readonly string[],
+  outOfTree: OutOfTreePlugins,
 ): SchedulerProfile {
   field.rejectUnknownFields('schedulerName', 'percentageOfNodesToScore', 'plugins', 'pluginConfig')
   const name = field.get('schedulerName')
@@ -114,8 +114,9 @@ function parseProfile(
   return {
     schedulerName,
     percentageOfNodesToScore: parsePercentage(field.get('percentageOfNodesToScore'), percentage),
-    plugins: parseProfilePlugins(field.get('plugins'), permitPlugins),
+    plugins: parseProfilePlugins(field.get('plugins'), outOfTree),
     args: parsePluginConfig(field.get('pluginConfig')),
+    ...(outOfTree.customPlugins.length > 0 && { customPlugins: outOfTree.customPlugins }),
   }
 }
 const parsePercentage = (field: ConfigFieldReader, fallback: number): number =>

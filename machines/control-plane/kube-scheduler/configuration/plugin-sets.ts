@@ -12,6 +12,7 @@ import {
   type SchedulerExtensionPoint,
   type SchedulerProfile,
 } from '../framework/profile.ts'
+import type { CustomSchedulerPlugin } from '../plugins/custom.ts'
 import type { ConfigFieldReader } from './field-reader.ts'
 
 interface PluginSet {
@@ -19,17 +20,29 @@ interface PluginSet {
   readonly disabled: readonly string[]
 }
 
-/** @param permitPlugins The names of custom Permit plugins. */
+export interface OutOfTreePlugins {
+  /** The names of the Permit plugins, which a profile must enable. */
+  readonly permitPlugins: readonly string[]
+  /** The Filter and Score plugins, which follow the default plugins unless a profile disables them. */
+  readonly customPlugins: readonly CustomSchedulerPlugin[]
+}
+
+const CUSTOM_EXTENSION_POINTS = ['filter', 'score'] as const
+
 export function parseProfilePlugins(
   field: ConfigFieldReader,
-  permitPlugins: readonly string[] = [],
+  { permitPlugins, customPlugins }: OutOfTreePlugins,
 ): SchedulerProfile['plugins'] {
   field.rejectUnknownFields('multiPoint', ...SCHEDULER_EXTENSION_POINTS)
   const registry: PluginRegistry = {
     ...EXTENSION_POINTS_BY_PLUGIN,
     ...Object.fromEntries(permitPlugins.map((name) => [name, ['permit']])),
+    ...Object.fromEntries(
+      customPlugins.map((plugin) => [plugin.name, CUSTOM_EXTENSION_POINTS.filter((point) => plugin[point])]),
+    ),
   }
-  const multiPoint = mergePlugins(DEFAULT_SCHEDULER_PLUGINS, parsePluginSet(field.get('multiPoint'), registry))
+  const defaults = [...DEFAULT_SCHEDULER_PLUGINS, ...customPlugins.map(({ name, weight = 1 }) => ({ name, weight }))]
+  const multiPoint = mergePlugins(defaults, parsePluginSet(field.get('multiPoint'), registry))
   const parsed = SCHEDULER_EXTENSION_POINTS.map((point) => {
     return [
       point,

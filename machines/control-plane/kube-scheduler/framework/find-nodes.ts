@@ -53,21 +53,18 @@ export function runPreFilterPlugins(
 ): PreFilterResult {
   if (lastPreFilter?.pod === pod && lastPreFilter.snapshot === snapshot && lastPreFilter.profile === profile)
     return lastPreFilter.result
-  const result = computePreFilterResult(pod, snapshot, getFrameworkForProfile(profile).preFilter)
+  const result = computePreFilterResult(pod, snapshot, profile)
   lastPreFilter = { pod, snapshot, profile, result }
   return result
 }
 
-function computePreFilterResult(
-  pod: PodInfo,
-  snapshot: SchedulerSnapshot,
-  plugins: readonly SchedulerPlugin[],
-): PreFilterResult {
+function computePreFilterResult(pod: PodInfo, snapshot: SchedulerSnapshot, profile: SchedulerProfile): PreFilterResult {
   const states: Record<string, unknown> = {}
+  for (const { name } of profile.customPlugins ?? []) states[name] = snapshot
   const active: string[] = []
   let nodes: readonly string[] | undefined
   const narrowedBy: string[] = []
-  for (const plugin of plugins) {
+  for (const plugin of getFrameworkForProfile(profile).preFilter) {
     const result = plugin.preFilter?.(pod, snapshot)
     if (result === undefined || 'skip' in result) continue
     active.push(plugin.name)

@@ -1,6 +1,7 @@
 /** Scheduling profiles: the plugins enabled at each extension point, with their order, weights and arguments. */
 
 import { getOwnProperty } from '#base/collections/own-property'
+import type { CustomSchedulerPlugin } from '../plugins/custom.ts'
 import { DEFAULT_INTER_POD_AFFINITY_ARGS, type InterPodAffinityArgs } from '../plugins/inter-pod-affinity.ts'
 import type { NodeAffinityArgs } from '../plugins/node-affinity.ts'
 import type { BalancedAllocationArgs } from '../plugins/node-resources-balanced-allocation.ts'
@@ -53,6 +54,8 @@ export interface SchedulerProfile {
   /** The enabled plugins in order, by extension point. */
   readonly plugins: Readonly<Record<SchedulerExtensionPoint, readonly EnabledPlugin[]>>
   readonly args: SchedulerPluginArgs
+  /** The user's plugins, which `plugins` may name. */
+  readonly customPlugins?: readonly CustomSchedulerPlugin[]
 }
 
 /** The default MultiPoint plugins (default_plugins.go). */

@@ -1,5 +1,6 @@
-/** Instantiates the in-tree plugins for a scheduling profile. */
+/** Instantiates the plugins of a scheduling profile. */
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
+import { createCustomPlugin } from '../plugins/custom.ts'
 import { imageLocalityPlugin } from '../plugins/image-locality.ts'
 import { createInterPodAffinityPlugin } from '../plugins/inter-pod-affinity.ts'
 import { createNodeAffinityPlugin } from '../plugins/node-affinity.ts'
@@ -37,8 +38,9 @@ export const getFrameworkForProfile: (profile: SchedulerProfile) => SchedulerFra
   createFramework(profile),
 )
 
-function createFramework({ plugins, args }: SchedulerProfile): SchedulerFramework {
-  const pluginsByName = new Map(createInTreePlugins(args).map((plugin) => [plugin.name, plugin]))
+function createFramework({ plugins, args, customPlugins = [] }: SchedulerProfile): SchedulerFramework {
+  const available: readonly SchedulerPlugin[] = [...createInTreePlugins(args), ...customPlugins.map(createCustomPlugin)]
+  const pluginsByName = new Map(available.map((plugin) => [plugin.name, plugin]))
   const getPluginsAt = (point: SchedulerExtensionPoint): readonly SchedulerPlugin[] =>
     plugins[point].flatMap(({ name }) => {
       const plugin = pluginsByName.get(name)

@@ -23,6 +23,7 @@ export type SchedulingEventType =
   | 'UnschedulablePodUpdatePodScaleDown'
   | 'UnschedulablePodUpdatePodTolerations'
   | 'UnschedulablePodUpdatePodSchedulingGatesEliminated'
+  | 'AnnotationOrConditionUpdate'
   | `${StorageKind}${'Add' | 'Delete' | 'Update'}`
 
 type StorageKind =
@@ -91,6 +92,7 @@ export const PLUGINS_BY_SCHEDULING_EVENT: Readonly<Record<SchedulingEventType, r
   UnschedulablePodUpdatePodScaleDown: ['NodeResourcesFit'],
   UnschedulablePodUpdatePodTolerations: ['NodeUnschedulable', 'PodTopologySpread', 'TaintToleration'],
   UnschedulablePodUpdatePodSchedulingGatesEliminated: ['SchedulingGates'],
+  AnnotationOrConditionUpdate: NO_PLUGINS,
   PersistentVolumeAdd: ['VolumeBinding', 'VolumeZone'],
   PersistentVolumeUpdate: ['VolumeBinding', 'VolumeZone'],
   PersistentVolumeDelete: NO_PLUGINS,
@@ -155,6 +157,16 @@ export function classifyPendingPodUpdate(previous: Pod, current: Pod): readonly 
 /** Lists the scheduling events of an update to a pod that is bound to a node. */
 export const classifyAssignedPodUpdate = (previous: Pod, current: Pod): readonly SchedulingEventType[] =>
   listPodChanges(previous, current).map((change) => `AssignedPodUpdatePod${change}` as const)
+
+/** Lists the event of a change to a pod or node that only out-of-tree plugins can depend on. Heartbeats do not count. */
+export function classifyOtherUpdate(previous: Pod | Node, current: Pod | Node): readonly SchedulingEventType[] {
+  const hasChanged =
+    differ(previous.metadata.annotations, current.metadata.annotations) ||
+    (current.kind === 'Node' && differ(getConditionStatuses(previous), getConditionStatuses(current)))
+  return hasChanged ? ['AnnotationOrConditionUpdate'] : []
+}
+const getConditionStatuses = ({ status }: Pod | Node) =>
+  Object.fromEntries((status?.conditions ?? []).map((condition) => [condition.type, condition.status]))
 
 function listPodChanges(previous: Pod, current: Pod): readonly ('Label' | 'ScaleDown' | 'Tolerations')[] {
   return [

@@ -5,12 +5,15 @@
 import type { Node, Pod } from '#protocol/objects'
 import type { SchedulerSnapshot } from '../cache/cache.ts'
 import { type PodInfo, toPodInfo } from '../cache/pod-info.ts'
-import { EXTENDER_PLUGIN_NAME } from '../extenders/extender.ts'
+import { EXTENSION_POINTS_BY_PLUGIN } from '../framework/profile.ts'
 import { PLUGINS_BY_SCHEDULING_EVENT, type SchedulingEvent } from './cluster-events.ts'
 import { nodeQueueingHints } from './node-hints.ts'
 import { podQueueingHints } from './pod-hints.ts'
 import type { QueuedPod } from './queue.ts'
 import { storageQueueingHints } from './storage-hints.ts'
+
+/** An extender or a custom plugin registers for no particular events, so every event may help (`EventsToRegister`). */
+export const isOutOfTreePlugin = (name: string): boolean => !Object.hasOwn(EXTENSION_POINTS_BY_PLUGIN, name)
 
 export function isPodWorthRequeuing(
   { pod, rejectedBy }: QueuedPod,
@@ -21,7 +24,7 @@ export function isPodWorthRequeuing(
   const registeredPlugins = PLUGINS_BY_SCHEDULING_EVENT[change.event]
   return rejectedBy.some(
     (plugin) =>
-      plugin === EXTENDER_PLUGIN_NAME ||
+      isOutOfTreePlugin(plugin) ||
       (registeredPlugins.includes(plugin) && runQueueingHint(plugin, pendingPod, change, snapshot)),
   )
 }

@@ -128,6 +128,9 @@ const SCHEDULING = {
     profiles: [{ pluginConfig: [{ name: 'NodeResourcesFit', args: { scoringStrategy: { type: 'MostAllocated' } } }] }],
   }),
 }
+const PLUGIN_CONFIG = `export default { schedulerPlugins: [
+  { name: 'SmallOnly', filter: (_, { node }) => (node.metadata.name === 'small' ? undefined : 'too large') },
+] }`
 const SCHEDULE_POD = 'schedule --cluster=nodes.yaml --pod=pod.yaml'
 
 const SCHEDULE: readonly Case[] = [
@@ -147,6 +150,17 @@ const SCHEDULE: readonly Case[] = [
       '--annotations': ({ json }) => expect(Object.keys(json[0]).join()).toContain('kube-scheduler-simulator'),
       '--config=packing.yaml': prints(/selected-node": "small"/),
     },
+  },
+  {
+    command: SCHEDULE_POD,
+    files: { ...SCHEDULING, 'plugins.ts': PLUGIN_CONFIG },
+    flags: { '--config=plugins.ts': prints(/scheduled on small.*SmallOnly: too large/s) },
+  },
+  {
+    command: SCHEDULE_POD,
+    files: { ...SCHEDULING, 'orrery.config.ts': PLUGIN_CONFIG },
+    flags: { '--no-config': prints('scheduled on large') },
+    control: ['--no-config'],
   },
 ]
 
