@@ -3,7 +3,6 @@ import { INGRESS_CONTROLLER_NAME, INGRESS_NAMESPACE } from '#addons/ingress/mani
 import { findWorkloadOwner } from '#api/assumptions/origin'
 import { parseIpv4 } from '#base/net/ipv4'
 import type { ParsedUrl } from '#base/net/url'
-import type { ContainerContext } from '#node/workload/container-context'
 import { createClusterResolverConfig, readResolverConfig } from '#node/workload/network/resolver'
 import type { TrafficInput } from '#node/workload/network/traffic'
 import type { ResolverConfig } from '#node/workload/network/types'
@@ -14,6 +13,7 @@ import { OUTSIDE_CLIENT_HOST, ROUTER_ADDRESS } from '#protocol/packet'
 import { containerActor } from '#protocol/workload'
 import type { ActorSystem } from '#runtime/actor-system'
 import { getAddressHost } from '#runtime/contract'
+import { readContext } from './queries/actor-context.ts'
 import { isReady } from './queries/views.ts'
 import { UsageError } from './usage-error.ts'
 
@@ -91,7 +91,7 @@ function findPodSource(system: ActorSystem, { metadata, spec }: Pod): Omit<Traff
   const node = spec.nodeName ?? ''
   const container = system.addresses
     .filter((address) => address.startsWith(containerActor.at(node, '')))
-    .map((address) => system.snapshot(address)?.context as ContainerContext)
+    .flatMap((address) => readContext<'container'>(system, address) ?? [])
     .find(({ network }) => network?.pod === `${metadata.namespace}/${metadata.name}`)
   if (container?.network === undefined) return undefined
   const { ip, sandbox } = container.network

@@ -2,10 +2,16 @@
 
 import { parseUrl } from '#base/net/url'
 import type { TrafficOutage } from '#node/workload/network/outages'
-import { type TrafficContext, type TrafficInput, trafficActor } from '#node/workload/network/traffic'
+import {
+  type TrafficContext,
+  type TrafficInput,
+  type TrafficProtocol,
+  trafficActor,
+} from '#node/workload/network/traffic'
 import type { RequestResult } from '#node/workload/network/types'
-import { type Address, deriveRandom, describeActor } from '#runtime/contract'
+import { type ActorAddress, deriveRandom, describeActor } from '#runtime/contract'
 import type { ClusterClock } from './clock.ts'
+import { readContext } from './queries/actor-context.ts'
 import { type Duration, toMilliseconds } from './time.ts'
 import { resolveTrafficSource, type TrafficCluster } from './traffic-source.ts'
 import { UsageError } from './usage-error.ts'
@@ -37,10 +43,10 @@ const TRAFFIC_OPTIONS = [...REQUEST_OPTIONS, 'perSecond', 'requests', 'keepAlive
 /** The live counters of the requests started by `cluster.traffic`. */
 export class Traffic {
   /** The address of the actor that sends the requests. */
-  readonly address: Address
+  readonly address: ActorAddress<TrafficProtocol>
   readonly #cluster: Pick<TrafficCluster, 'system'>
 
-  constructor(cluster: Pick<TrafficCluster, 'system'>, address: Address) {
+  constructor(cluster: Pick<TrafficCluster, 'system'>, address: ActorAddress<TrafficProtocol>) {
     this.#cluster = cluster
     this.address = address
   }
@@ -82,12 +88,12 @@ export class Traffic {
   }
 
   private get context(): TrafficContext {
-    const snapshot = this.#cluster.system.snapshot(this.address)
-    if (snapshot === undefined)
+    const context = readContext(this.#cluster.system, this.address)
+    if (context === undefined)
       throw new UsageError(
         `${this.address} does not exist in this cluster; start the traffic before the fork or the time that you rewind to`,
       )
-    return snapshot.context as TrafficContext
+    return context
   }
 }
 

@@ -149,7 +149,7 @@ export interface CloudRequest<Args = unknown> {
   /** A node name, a Service's `namespace/name`, a CIDR or a disk. */
   readonly target: string
   /** The zone that serves the call, if it is zonal. The call fails during an outage of that zone. */
-  readonly zone?: string
+  readonly zone?: string | undefined
   readonly args?: Args
 }
 export interface CloudResponse<Result = unknown> {

@@ -18,7 +18,7 @@ import {
   stringSchema,
   wholeNumber,
 } from '#base/schema'
-import { type Address, defineActor, type Exchange, type Recipient } from '#runtime/contract'
+import { type ActorAddress, type Address, defineActor, type Exchange } from '#runtime/contract'
 import type { SortedMap } from '#runtime/sorted-map'
 import type { ProbeRequest, ProbeResponse } from './cri/commands.ts'
 import type { ContainerConfig, ContainerResources, CriErrorResponse, CriResponse, Mount } from './cri.ts'
@@ -383,6 +383,7 @@ export interface PodSandboxProtocol {
 export const podSandboxActor = defineActor<PodSandboxProtocol, [node: string, id: string]>('pod-sandbox')
 
 /** The container runtime, as its containers and sandboxes see it. */
-export type ContainerOwnerAddress = Recipient<
-  ContainerStarted | ContainerExited | VolumeChanged | SandboxReady | SandboxStopped
->
+export type ContainerOwnerAddress = ActorAddress<{
+  readonly machine: 'containerd'
+  readonly events: ContainerStarted | ContainerExited | VolumeChanged | SandboxReady | SandboxStopped
+}>

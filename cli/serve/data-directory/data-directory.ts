@@ -3,10 +3,10 @@ import { randomBytes, X509Certificate } from 'node:crypto'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster, waitForApiServer } from '#cluster/create'
 import { type ClusterOptions, resolveClusterOptions } from '#cluster/options/options'
+import { readContext } from '#cluster/queries/actor-context'
 import { getNodesFromClusterDump } from '#cluster/topology/dump'
 import { listEtcdMembers, listWorkerHosts, usesExternalEtcd } from '#cluster/topology/topology'
 import { EMPTY_ETCD_REPLICATED_STATE } from '#control-plane/etcd/apply'
-import type { EtcdMemberContext } from '#control-plane/etcd/context'
 import type { HostState } from '#runtime/actor-system/state'
 import { type Address, deriveRandom } from '#runtime/contract'
 import type { Disk } from '#runtime/disk'
@@ -158,7 +158,7 @@ export class DataDirectory {
     const members = listEtcdMembers(options)
     const followEtcd = (): void => {
       for (const member of members) {
-        const replica = (system.snapshot(member)?.context as EtcdMemberContext | undefined)?.replica
+        const replica = readContext(system, member)?.replica
         if (replica !== undefined && replica.store.revision > this.etcd.store.revision) this.etcd = replica
       }
     }

@@ -60,11 +60,11 @@ const queueUpdates = (
 
 function callDriver(context: SidecarContext) {
   const { driver, origin, request, args } = context.operation as DriverOperation
-  const event = {
+  const event: CloudRequest = {
     type: 'cloud.request',
     ...request,
     args: { durationMs: DRIVER_CALL_MS, ...args },
-  } as CloudRequest
+  }
   if (findCloudDisks(context, driver) !== undefined) return call(CLOUD_API_ADDRESS, event)
   if (origin === undefined) return call(CLOUD_DISKS_ADDRESS, event)
   const [{ kind, metadata }, field] = origin

@@ -1,11 +1,10 @@
 /** Reads the resources of the simulated cloud, for `cluster.cloud`. */
 import { listCloudRoutes } from '#cloud/provider/calls'
-import type { CloudApiContext } from '#cloud/provider/cloud-api'
-import type { CloudLoadBalancerContext } from '#cloud/provider/load-balancer'
 import { CLOUD_CONTROL_ADDRESS, getLoadBalancerAddress } from '#cloud/provider/messages'
 import type { LoadBalancerTarget } from '#cloud/provider/targets'
 import type { CloudInstance, CloudRoute } from '#protocol/cloud'
 import type { ActorSystem } from '#runtime/actor-system'
+import { readContext } from './actor-context.ts'
 
 export interface CloudLoadBalancerView {
   /** The Service's `namespace/name`. A leaked load balancer outlives its Service. */
@@ -23,10 +22,10 @@ export interface CloudView {
 }
 
 export function readCloud(system: ActorSystem): CloudView {
-  const resources = (system.snapshot(CLOUD_CONTROL_ADDRESS)?.context as CloudApiContext | undefined)?.resources
+  const resources = readContext(system, CLOUD_CONTROL_ADDRESS)?.resources
   if (resources === undefined) return { instances: [], loadBalancers: [], routes: [] }
   const loadBalancers = resources.loadBalancers.entries().map(([service, { configuration }]) => {
-    const context = system.snapshot(getLoadBalancerAddress(service))?.context as CloudLoadBalancerContext | undefined
+    const context = readContext(system, getLoadBalancerAddress(service))
     const nodes = Object.fromEntries(context?.targets.map(({ name, health }) => [name, health]) ?? [])
     return { service, address: configuration.ingress[0]?.ip ?? configuration.ingress[0]?.hostname ?? '', nodes }
   })

@@ -10,26 +10,23 @@ import {
   type SchedulingDecisionInput,
   type SchedulingExplanation,
 } from '#control-plane/kube-scheduler/explain'
-import {
-  getInFlightPod,
-  SCHEDULER_WATCHED_RESOURCES,
-  type SchedulerContext,
-} from '#control-plane/kube-scheduler/scheduling-cycle'
-import { schedulerActor } from '#control-plane/kube-scheduler/states/events'
+import { getInFlightPod, SCHEDULER_WATCHED_RESOURCES } from '#control-plane/kube-scheduler/scheduling-cycle'
+import { type SchedulerProtocol, schedulerActor } from '#control-plane/kube-scheduler/states/events'
 import type { ApiObject, Pod } from '#protocol/objects'
 import type { ActorSystem } from '#runtime/actor-system'
-import type { Address } from '#runtime/contract'
+import type { ActorAddress } from '#runtime/contract'
 import { formatStateValue } from '#runtime/inspect/state'
 import type { TraceRecord } from '#runtime/trace'
 import type { ClusterOptions } from '../options/options.ts'
 import { resolveSchedulerConfiguration } from '../options/scheduler-options.ts'
 import { listControlPlaneHosts } from '../topology/topology.ts'
+import { readContext } from './actor-context.ts'
 
 /** One attempt of the scheduler to place a pod. */
 export interface PodSchedulingAttempt {
   /** Virtual time in milliseconds since power-on. */
   readonly at: number
-  readonly scheduler: Address
+  readonly scheduler: ActorAddress<SchedulerProtocol>
   /** The filter and score results of every scheduler plugin. */
   readonly explanation: SchedulingExplanation
   /** The selected node, or undefined if the pod was unschedulable. */
@@ -67,7 +64,7 @@ export function parsePodReference(subject: string): { readonly namespace: string
 /** Returns the leading scheduler's state or, without a leader, the state that a new scheduler would build. */
 function getSchedulerState(cluster: ClusterView): SchedulingDecisionInput {
   for (const host of listControlPlaneHosts(cluster.options)) {
-    const context = getSchedulerContext(cluster.system, schedulerActor.at(host))
+    const context = readContext(cluster.system, schedulerActor.at(host))
     if (
       context !== undefined &&
       SCHEDULER_WATCHED_RESOURCES.every((resource) => context.syncedResources.includes(resource))
@@ -83,9 +80,6 @@ function getSchedulerState(cluster: ClusterView): SchedulingDecisionInput {
     nextNode: 0,
   }
 }
-
-const getSchedulerContext = (system: ActorSystem, address: Address): SchedulerContext | undefined =>
-  system.snapshot(address)?.context as SchedulerContext | undefined
 
 /** Observes the schedulers of an actor system and records the inputs of each scheduling attempt for selected pods. */
 export class SchedulingAttemptRecorder {
@@ -111,7 +105,7 @@ export class SchedulingAttemptRecorder {
     if (machine !== 'scheduler' || before === undefined || after === undefined) return
     if (!isAttemptState(formatStateValue(before)) || isAttemptState(formatStateValue(after))) return
     // Trace records are emitted before the step is committed, so this snapshot is the input of the decision.
-    const schedulerState = getSchedulerContext(this.system, to)
+    const schedulerState = readContext(this.system, to)
     const pod = schedulerState && getInFlightPod(schedulerState.queue, schedulerState.attempt)
     if (schedulerState === undefined || pod === undefined || !this.shouldRecord(pod.key)) return
     this.recorded.push({ at, scheduler: to, schedulerState, pod: pod.pod, node: findSelectedNode(effects) })
@@ -124,7 +118,7 @@ function findSelectedNode(effects: TraceRecord['effects']): string | undefined {
 }
 interface RecordedAttempt {
   readonly at: number
-  readonly scheduler: Address
+  readonly scheduler: ActorAddress<SchedulerProtocol>
   readonly schedulerState: SchedulingDecisionInput
   readonly pod: Pod
   readonly node: string | undefined

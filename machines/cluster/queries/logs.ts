@@ -1,11 +1,11 @@
 /** Queries the log store. */
-import type { LogStoreContext } from '#addons/logging/log-store'
 import { matchesWildcard } from '#node/workload/wildcard'
 import { LOG_STORE_ADDRESS, type LogRecord, type LogSource } from '#protocol/logging'
 import type { ActorSystem } from '#runtime/actor-system'
 import { getAddressHost } from '#runtime/contract'
 import { type Duration, toMilliseconds } from '../time.ts'
 import { UsageError } from '../usage-error.ts'
+import { readContext } from './actor-context.ts'
 
 /** Selects log lines. All given fields must match. Names may contain `*` and `?`. */
 export interface LogQuery {
@@ -40,7 +40,7 @@ export function queryLogs(system: ActorSystem, query: LogQuery): readonly LogEnt
   const host = getAddressHost(LOG_STORE_ADDRESS)
   if (!system.hosts.includes(host))
     throw new UsageError('logs: the cluster has no log store; set the option `logging` or pass --logging')
-  const store = system.snapshot(LOG_STORE_ADDRESS)?.context as LogStoreContext | undefined
+  const store = readContext(system, LOG_STORE_ADDRESS)
   if (store === undefined) throw new UsageError(`logs: ${LOG_STORE_ADDRESS} is not running`)
   const { contains = '', since, tail = Infinity } = query
   const earliest = since === undefined ? 0 : system.clock(host) - toMilliseconds(since)

@@ -1,24 +1,30 @@
 /** Reads a cluster's objects directly from the most up-to-date etcd member, without API requests. */
 
 import type { ResourceInfo } from '#api/schema/schema'
-import type { EtcdMemberContext } from '#control-plane/etcd/context'
+import type { EtcdMemberContext, EtcdMemberProtocol } from '#control-plane/etcd/context'
 import type { MvccStore } from '#control-plane/etcd/mvcc/store'
 import { getKeyAtRevision } from '#control-plane/etcd/mvcc/versions'
 import { getLogTerm } from '#control-plane/etcd/raft/log'
 import type { CustomResourceList } from '#control-plane/kube-apiserver/served-resources'
+import type { KubeApiserverProtocol } from '#control-plane/kube-apiserver/setup'
 import { ETCD_REGISTRY_PREFIX, getStoragePrefix, toEtcdKey } from '#control-plane/kube-apiserver/storage/etcd-keys'
 import { withResourceVersion } from '#control-plane/kube-apiserver/storage/versioner'
 import { getResourceCache, type WatchCache } from '#control-plane/kube-apiserver/watch-cache/watch-cache'
 import { getPrefixRangeEnd } from '#protocol/etcd'
 import type { ApiObject } from '#protocol/objects'
 import type { ActorSystem } from '#runtime/actor-system'
+import type { ActorAddress } from '#runtime/contract'
 import { SortedMap } from '#runtime/sorted-map'
+import { readContext, readFinalContext } from './actor-context.ts'
 
 /** Returns the store with the highest revision among the running etcd members, if any. */
-export function findLatestEtcdStore(system: ActorSystem, members: readonly string[]): MvccStore | undefined {
+export function findLatestEtcdStore(
+  system: ActorSystem,
+  members: readonly ActorAddress<EtcdMemberProtocol>[],
+): MvccStore | undefined {
   let newest: MvccStore | undefined
   for (const member of members) {
-    const context = system.snapshot(member)?.context as { readonly replica: { readonly store: MvccStore } } | undefined
+    const context = readContext(system, member)
     if (context !== undefined && context.replica.store.revision > (newest?.revision ?? 0))
       newest = context.replica.store
   }
@@ -26,12 +32,15 @@ export function findLatestEtcdStore(system: ActorSystem, members: readonly strin
 }
 
 /** Like `findLatestEtcdStore`, but a member that is down or still catching up counts with the store that it last had. */
-export function findCommittedEtcdStore(system: ActorSystem, members: readonly string[]): MvccStore | undefined {
+export function findCommittedEtcdStore(
+  system: ActorSystem,
+  members: readonly ActorAddress<EtcdMemberProtocol>[],
+): MvccStore | undefined {
   let newest = findLatestEtcdStore(system, members)
   for (const member of members) {
-    const store = (system.finalSnapshot(member)?.context as EtcdMemberContext | undefined)?.replica.store
+    const store = readFinalContext(system, member)?.replica.store
     if (store === undefined || store.revision <= (newest?.revision ?? 0)) continue
-    if (!hasCaughtUp(system.snapshot(member)?.context as EtcdMemberContext | undefined)) newest = store
+    if (!hasCaughtUp(readContext(system, member))) newest = store
   }
   return newest
 }
@@ -43,9 +52,12 @@ const hasCaughtUp = (member: EtcdMemberContext | undefined): boolean =>
 /**
  * Returns the most up-to-date API server watch cache, or undefined until one has synced. Used with an external etcd.
  */
-export function findLatestWatchCache(system: ActorSystem, apiservers: readonly string[]): WatchCache | undefined {
+export function findLatestWatchCache(
+  system: ActorSystem,
+  apiservers: readonly ActorAddress<KubeApiserverProtocol>[],
+): WatchCache | undefined {
   const caches = apiservers.flatMap((address) => {
-    const context = system.snapshot(address)?.context as { readonly cache: WatchCache } | undefined
+    const context = readContext(system, address)
     return context === undefined || context.cache.revision === 0 ? [] : [context.cache]
   })
   return caches.sort((a, b) => b.revision - a.revision)[0]
@@ -54,12 +66,12 @@ export function findLatestWatchCache(system: ActorSystem, apiservers: readonly s
 /** Returns the custom resources of the most up-to-date API server, running or not, or undefined if none has started. */
 export function findServedCustomResources(
   system: ActorSystem,
-  apiservers: readonly string[],
+  apiservers: readonly ActorAddress<KubeApiserverProtocol>[],
 ): CustomResourceList | undefined {
   let newest: Pick<ApiServerState, 'cache' | 'customResources'> | undefined
   for (const address of apiservers) {
-    const running = system.snapshot(address)?.context as ApiServerState | undefined
-    const context = running?.cache.revision ? running : (system.finalSnapshot(address)?.context as typeof running)
+    const running = readContext(system, address)
+    const context = running?.cache.revision ? running : readFinalContext(system, address)
     if (context !== undefined && context.cache.revision >= (newest?.cache.revision ?? 0)) newest = context
   }
   return newest?.customResources

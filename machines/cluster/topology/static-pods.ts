@@ -14,6 +14,7 @@ import { kubeletActor } from '#protocol/kubelet'
 import { type ApiObject, objectKey, type Pod } from '#protocol/objects'
 import { getMirroredUid, POD_SOURCE_ANNOTATION, type StaticPodManifestChanged } from '#protocol/static-pods'
 import type { ActorSystem } from '#runtime/actor-system'
+import { readContext } from '../queries/actor-context.ts'
 import type { Manifest, UntypedManifest } from '../queries/resource-types.ts'
 import { UsageError } from '../usage-error.ts'
 import { flattenManifestLists } from './dump.ts'
@@ -111,9 +112,9 @@ export class StaticPodManifests {
   }
 
   private getKubelet(node: string): KubeletContext {
-    const snapshot = this.system.snapshot(kubeletActor.at(node))
-    if (snapshot === undefined)
+    const context = readContext(this.system, kubeletActor.at(node))
+    if (context === undefined)
       throw new UsageError(`staticPods: no kubelet is running on "${node}"; check the name, or start the kubelet first`)
-    return snapshot.context as KubeletContext
+    return context
   }
 }

@@ -1,13 +1,14 @@
 /** Faults that give a component an outdated or repeated view of the cluster. */
 
 import { kubeControllerManagerActor } from '#client/leader-election/leader-elected-process'
+import { readContext } from '#cluster/queries/actor-context'
 import type { ClusterHosts } from '#cluster/topology/node-membership'
 import { LOAD_BALANCER_ADDRESS, listApiServers, listControlPlaneHosts } from '#cluster/topology/topology'
 import { UsageError } from '#cluster/usage-error'
 import type { AssignClients } from '#control-plane/apiserver-load-balancer/load-balancer'
 import { newFailureStatus } from '#control-plane/kube-apiserver/statuses'
 import type { WatchFailed } from '#protocol/api'
-import type { InformerCache, InformerCacheChanged, ReflectorInput } from '#protocol/cache'
+import type { InformerCacheChanged } from '#protocol/cache'
 import { type Address, getAddressHost } from '#runtime/contract'
 import {
   afterLastFault,
@@ -44,10 +45,10 @@ const holdWatches = (address: Address) =>
   }) satisfies FaultEffect
 
 const listInformers = (cluster: ClusterHosts) =>
-  listReflectors(cluster).map((address) => ({
-    address,
-    ...(cluster.system.snapshot(address)?.context as ReflectorInput & { readonly cache: InformerCache }),
-  }))
+  listReflectors(cluster).flatMap((address) => {
+    const context = readContext<'reflector'>(cluster.system, address)
+    return context === undefined ? [] : { address, ...context }
+  })
 
 const withHost = (process: Address, host: string): Address => `${getRole(process)}/${host}`
 

@@ -1,8 +1,8 @@
 /** Checks an etcd request history: each key must be linearizable, and each watch complete and ordered. */
 
 import type { Cluster } from '#cluster/cluster'
+import { readContext } from '#cluster/queries/actor-context'
 import { listEtcdMembers } from '#cluster/topology/topology'
-import type { EtcdMemberContext } from '#control-plane/etcd/context'
 import { type EtcdPerKeyOperation, splitEtcdHistoryByKey } from '#control-plane/etcd/history/key-operations'
 import { EtcdHistoryRecorder } from '#control-plane/etcd/history/recorder'
 import { createKeyRegisterModel } from '#control-plane/etcd/history/register'
@@ -32,9 +32,7 @@ export function createClusterHistoryRecorder(cluster: Cluster): EtcdHistoryRecor
 
 /** Lists the proposals that a member has not applied, and those on their way to the leader. */
 function listPendingProposals({ system, options }: Cluster): RaftProposal[] {
-  const members = listEtcdMembers(options).flatMap(
-    (member) => (system.snapshot(member)?.context as EtcdMemberContext | undefined) ?? [],
-  )
+  const members = listEtcdMembers(options).flatMap((member) => readContext(system, member) ?? [])
   const entries = members.flatMap(({ log, applied }) => getLogEntries(log, applied + 1, log.last.index - applied))
   const unsent = members.flatMap(({ outbox, writing }) => [...outbox, ...(writing?.held ?? [])])
   const messages = [

@@ -5,6 +5,7 @@
 
 import { findResourceByKind } from '#api/schema/schema'
 import { toControllerUser } from '#client/controller/service-account'
+import { readContext } from '#cluster/queries/actor-context'
 import { findLatestEtcdStore, getStoredObject, listStoredObjects } from '#cluster/queries/objects'
 import {
   getRequestedResourceOrThrow,
@@ -13,7 +14,7 @@ import {
 } from '#control-plane/kube-apiserver/request/context'
 import { getServedResources } from '#control-plane/kube-apiserver/served-resources'
 import { isTxnSuccessful } from '#control-plane/kube-apiserver/storage/etcd-requests'
-import type { ContainerdRecords, SandboxRecord } from '#node/container-runtime/containerd/records'
+import type { SandboxRecord } from '#node/container-runtime/containerd/records'
 import type { RequestOptions } from '#protocol/api'
 import type { EtcdResponse } from '#protocol/etcd'
 import type { ActorTransitionToCheck } from '#protocol/invariants'
@@ -80,7 +81,7 @@ export class ObjectInvariants {
   }
 
   private checkContainerStart(address: Address, { runtime, id }: ContainerInput): Violation | undefined {
-    const records = this.system.snapshot(runtime)?.context as ContainerdRecords | undefined
+    const records = readContext(this.system, runtime)
     const sandbox = records?.sandboxes.get(records.containers.get(id)?.sandbox ?? '')
     if (sandbox === undefined) return undefined
     const started = { address, sandbox }

@@ -66,7 +66,7 @@ const syncActions = {
 
 const claimActions = {
   'allow adoption': update(() => ({ mayAdopt: true })),
-  'adopt or release next object': effect((context) => {
+  'patch ownerReferences': effect((context) => {
     const claim = requireNextClaim(context)
     const target = toObjectRequestTarget(getOwnershipChangeResource(claim), claim.object)
     return call(
@@ -74,7 +74,7 @@ const claimActions = {
       buildPatchRequest(context.user, target, 'strategic', buildOwnershipPatch(requireDaemonSet(context), claim)),
     )
   }),
-  'record ownership change': update('api.response', (context, reply) => ({
+  'record adoption or release': update('api.response', (context, reply) => ({
     ...applyOwnershipChange(context, requireNextClaim(context), isSuccessResponse(reply)),
     claims: context.claims.slice(1),
   })),

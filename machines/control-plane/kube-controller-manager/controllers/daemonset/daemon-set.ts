@@ -5,6 +5,7 @@
  */
 import { setup } from 'xstate'
 import { shallowMerge } from '#base/collections/shallow-merge'
+import { createClaimingState } from '#client/controller/claiming'
 import { NO_EXPECTATIONS } from '#client/controller/expectations'
 import { REQUEST_TIMEOUT_MS } from '#client/requests'
 import type { ObjectReconcilerInput } from '#protocol/cache'
@@ -54,43 +55,13 @@ export const daemonSetMachine = setup({
         { target: 'claimingPodsAndRevisions' },
       ],
     },
-    claimingPodsAndRevisions: {
-      description:
-        'Updates ownerReferences so that the DaemonSet owns the pods and ControllerRevisions that match its selector.',
-      initial: 'checkingOwnership',
-      states: {
-        checkingOwnership: {
-          always: [
-            { guard: 'adoption needs live check', target: 'checkingCanAdopt' },
-            { guard: 'objects to adopt or release', target: 'adoptingOrReleasing' },
-            { target: 'done' },
-          ],
-        },
-        checkingCanAdopt: {
-          description: 'Reads the live DaemonSet, because the cache may be stale and a deleted owner must not adopt.',
-          entry: 'get live daemonset',
-          on: {
-            'api.response': { guard: 'daemonset can adopt', target: 'adoptingOrReleasing', actions: 'allow adoption' },
-          },
-          after: onRequestTimeout,
-        },
-        adoptingOrReleasing: {
-          description:
-            'Adopts an orphan that matches the selector, or releases an owned object that no longer matches.',
-          entry: 'adopt or release next object',
-          on: {
-            'api.response': {
-              guard: 'ownership patch completed',
-              target: 'checkingOwnership',
-              actions: 'record ownership change',
-            },
-          },
-          after: onRequestTimeout,
-        },
-        done: { type: 'final' },
-      },
+    claimingPodsAndRevisions: createClaimingState({
+      owner: 'DaemonSet',
+      dependents: 'pods and ControllerRevisions',
+      getLiveOwner: 'get live daemonset',
+      onRequestTimeout,
       onDone: 'syncingRevision',
-    },
+    }),
     syncingRevision: {
       description: 'Makes the pod template the latest ControllerRevision.',
       initial: 'checkingRevision',

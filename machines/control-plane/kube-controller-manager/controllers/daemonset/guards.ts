@@ -1,9 +1,9 @@
 /** Guards of the DaemonSet machine. */
 
 import { semanticEqual } from '#base/collections/equality'
+import { createClaimingGuards } from '#client/controller/claiming'
 import { areExpectationsSatisfied } from '#client/controller/expectations'
 import type { ControllerRevision } from '#client/controller/history'
-import { canAdopt, isOwnershipPatchDone } from '#client/controller/ref-manager'
 import { getErrorReason, isSuccessResponse } from '#client/requests'
 import type { DaemonSet } from '#protocol/objects'
 import { createActionHelpers } from '#runtime/contract'
@@ -15,16 +15,7 @@ const { when } = createActionHelpers<DaemonSetSyncContext, DaemonSetSyncEvent>()
 export const daemonSetGuards = {
   'daemonset not found': when(({ set }) => set === undefined),
   'daemonset is being deleted': when((context) => requireDaemonSet(context).metadata.deletionTimestamp !== undefined),
-  'objects to adopt or release': when(({ claims }) => claims.length > 0),
-  'adoption needs live check': when(({ claims, mayAdopt }) => claims[0]?.action === 'adopt' && !mayAdopt),
-  'daemonset can adopt': when(
-    'api.response',
-    (context, { object }) => object !== undefined && canAdopt(requireDaemonSet(context), object),
-  ),
-  'ownership patch completed': when(
-    'api.response',
-    ({ claims }, { code }) => claims[0] !== undefined && isOwnershipPatchDone(claims[0], code),
-  ),
+  ...createClaimingGuards(requireDaemonSet),
   'template has no revision': when(
     (context) => findCurrentRevision(requireDaemonSet(context), context.revisions) === undefined,
   ),

@@ -1,7 +1,7 @@
 /** Guards of the Deployment state machine. */
 
 import { semanticEqual } from '#base/collections/equality'
-import { canAdopt, isOwnershipPatchDone } from '#client/controller/ref-manager'
+import { createClaimingGuards } from '#client/controller/claiming'
 import { getErrorReason, isSuccessResponse } from '#client/requests'
 import { toNamespacedKey } from '#protocol/objects'
 import { createActionHelpers } from '#runtime/contract'
@@ -36,16 +36,7 @@ export const deploymentGuards = {
     const { metadata, status } = requireDeployment(context)
     return (status?.observedGeneration ?? 0) >= (metadata.generation ?? 0)
   }),
-  'adoption needs live check': when(({ claims, mayAdopt }) => claims[0]?.action === 'adopt' && !mayAdopt),
-  'replica sets to adopt or release': when(({ claims }) => claims.length > 0),
-  'deployment can adopt': when(
-    'api.response',
-    (context, { object }) => object !== undefined && canAdopt(requireDeployment(context), object),
-  ),
-  'adoption or release is done': when(
-    'api.response',
-    ({ claims }, { code }) => claims[0] !== undefined && isOwnershipPatchDone(claims[0], code),
-  ),
+  ...createClaimingGuards(requireDeployment),
   'deployment is being deleted': when(isBeingDeleted),
   'deployment is paused': when(isPaused),
   'annotation written and deployment is paused or being deleted': when(

@@ -1,7 +1,7 @@
 /** Guards of the Job state machine. */
 
 import { semanticEqual } from '#base/collections/equality'
-import { canAdopt, isOwnershipPatchDone } from '#client/controller/ref-manager'
+import { createClaimingGuards } from '#client/controller/claiming'
 import { isSuccessResponse } from '#client/requests'
 import { createActionHelpers } from '#runtime/contract'
 import { isJobFinished } from './outcome.ts'
@@ -17,16 +17,7 @@ export const jobGuards = {
   'job is managed externally': when(
     (context) => (requireJob(context).spec.managedBy ?? JOB_CONTROLLER_NAME) !== JOB_CONTROLLER_NAME,
   ),
-  'adoption needs live check': when(({ claims, mayAdopt }) => claims[0]?.action === 'adopt' && !mayAdopt),
-  'pods to adopt or release': when(({ claims }) => claims.length > 0),
-  'job can adopt': when(
-    'api.response',
-    (context, { object }) => object !== undefined && canAdopt(requireJob(context), object),
-  ),
-  'adoption or release is done': when(
-    'api.response',
-    ({ claims }, { code }) => claims[0] !== undefined && isOwnershipPatchDone(claims[0], code),
-  ),
+  ...createClaimingGuards(requireJob),
   'success or failure criteria met': when(({ outcome }) => outcome !== undefined),
   'expectations pending or job being deleted': when((context) => !shouldManageJobPods(context)),
   'too many pods': when(({ plan }) => plan.surplus.length > 0),

@@ -5,6 +5,7 @@
  */
 import { setup } from 'xstate'
 import { shallowMerge } from '#base/collections/shallow-merge'
+import { createClaimingState } from '#client/controller/claiming'
 import { REQUEST_TIMEOUT_MS } from '#client/requests'
 import type { ObjectReconcilerInput } from '#protocol/cache'
 import { initialContext } from '#runtime/contract'
@@ -49,42 +50,13 @@ export const jobMachine = setup({
         { target: 'claimingPods' },
       ],
     },
-    claimingPods: {
-      description: 'Updates ownerReferences so that the Job owns the pods that match its selector.',
-      initial: 'checkingOwnership',
-      states: {
-        checkingOwnership: {
-          always: [
-            { guard: 'adoption needs live check', target: 'checkingCanAdopt' },
-            { guard: 'pods to adopt or release', target: 'adoptingOrReleasing' },
-            { target: 'done' },
-          ],
-        },
-        checkingCanAdopt: {
-          description: 'The cache may be stale, and a deleted Job must not adopt pods.',
-          entry: 'get live job',
-          on: {
-            'api.response': [{ guard: 'job can adopt', target: 'adoptingOrReleasing', actions: 'allow adoption' }],
-          },
-          after: onRequestTimeout,
-        },
-        adoptingOrReleasing: {
-          entry: 'patch ownerReferences',
-          on: {
-            'api.response': [
-              {
-                guard: 'adoption or release is done',
-                target: 'checkingOwnership',
-                actions: 'record adoption or release',
-              },
-            ],
-          },
-          after: onRequestTimeout,
-        },
-        done: { type: 'final' },
-      },
+    claimingPods: createClaimingState({
+      owner: 'Job',
+      dependents: 'pods',
+      getLiveOwner: 'get live job',
+      onRequestTimeout,
       onDone: 'managingPods',
-    },
+    }),
     managingPods: {
       description: 'Creates or deletes pods according to parallelism, the remaining completions and the outcome.',
       initial: 'planning',

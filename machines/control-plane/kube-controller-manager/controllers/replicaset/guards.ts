@@ -1,7 +1,7 @@
 /** Guards of the ReplicaSet state machine. */
 
+import { createClaimingGuards } from '#client/controller/claiming'
 import { areExpectationsSatisfied } from '#client/controller/expectations'
-import { canAdopt, isOwnershipPatchDone } from '#client/controller/ref-manager'
 import { isSuccessResponse } from '#client/requests'
 import { createActionHelpers } from '#runtime/contract'
 import { computeReplicaDiff } from './observed-state.ts'
@@ -12,16 +12,7 @@ const { when } = createActionHelpers<ReplicaSetSyncContext, ReplicaSetSyncEvent>
 
 export const replicaSetGuards = {
   'replica set not found': when(({ replicaSet }) => replicaSet === undefined),
-  'pods to adopt or release': when(({ claims }) => claims.length > 0),
-  'adoption needs live check': when(({ claims, mayAdopt }) => claims[0]?.action === 'adopt' && !mayAdopt),
-  'replica set can adopt': when(
-    'api.response',
-    (context, { object }) => object !== undefined && canAdopt(requireReplicaSet(context), object),
-  ),
-  'adoption or release is done': when(
-    'api.response',
-    ({ claims }, { code }) => claims[0] !== undefined && isOwnershipPatchDone(claims[0], code),
-  ),
+  ...createClaimingGuards(requireReplicaSet),
   'expectations not satisfied': when(({ expectations }) => !areExpectationsSatisfied(expectations)),
   'replica set is being deleted': when(
     (context) => requireReplicaSet(context).metadata.deletionTimestamp !== undefined,

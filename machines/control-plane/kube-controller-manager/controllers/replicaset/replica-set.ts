@@ -4,6 +4,7 @@
  * `spec.replicas`, and writes a status with the counts from before that scaling.
  */
 import { setup } from 'xstate'
+import { createClaimingState } from '#client/controller/claiming'
 import { NO_EXPECTATIONS } from '#client/controller/expectations'
 import { REQUEST_TIMEOUT_MS } from '#client/requests'
 import type { ObjectReconcilerInput } from '#protocol/cache'
@@ -49,46 +50,13 @@ export function createReplicaSetMachine(kind: ReplicaControllerKind) {
         entry: 'clear sync state',
       },
       startingSync: { always: [{ guard: 'replica set not found', target: 'deleted' }, { target: 'claimingPods' }] },
-      claimingPods: {
-        description: 'Updates ownerReferences so that the object owns the pods that match its selector.',
-        initial: 'checkingOwnership',
-        states: {
-          checkingOwnership: {
-            always: [
-              { guard: 'adoption needs live check', target: 'checkingCanAdopt' },
-              { guard: 'pods to adopt or release', target: 'adoptingOrReleasing' },
-              { target: 'done' },
-            ],
-          },
-          checkingCanAdopt: {
-            description: 'The cache may be stale, and a deleted ReplicaSet must not adopt pods.',
-            entry: 'get live replica set',
-            on: {
-              'api.response': {
-                guard: 'replica set can adopt',
-                target: 'adoptingOrReleasing',
-                actions: 'allow adoption',
-              },
-            },
-            after: onRequestTimeout,
-          },
-          adoptingOrReleasing: {
-            description:
-              'Adopts an orphaned pod that matches the selector, or releases an owned one that no longer matches.',
-            entry: 'patch ownerReferences',
-            on: {
-              'api.response': {
-                guard: 'adoption or release is done',
-                target: 'checkingOwnership',
-                actions: 'record adoption or release',
-              },
-            },
-            after: onRequestTimeout,
-          },
-          done: { type: 'final' },
-        },
+      claimingPods: createClaimingState({
+        owner: 'object',
+        dependents: 'pods',
+        getLiveOwner: 'get live replica set',
+        onRequestTimeout,
         onDone: 'managingReplicas',
-      },
+      }),
       managingReplicas: {
         description: 'Creates or deletes pods to match spec.replicas.',
         initial: 'countingPods',

@@ -1,12 +1,17 @@
 /** Guards of the StatefulSet state machine. */
 
+import { createClaimingGuards } from '#client/controller/claiming'
 import { type ControllerRevision, isEqualRevision } from '#client/controller/history'
-import { canAdopt, isOwnershipPatchDone } from '#client/controller/ref-manager'
 import { getErrorReason, isSuccessResponse } from '#client/requests'
 import { createActionHelpers } from '#runtime/contract'
 import { isStatefulPodBatchDone } from './batch.ts'
 import { isStatefulSetStatusUpToDate } from './status.ts'
-import { requireUpdateRevisionChoice, type StatefulSetSyncContext, type StatefulSetSyncEvent } from './sync.ts'
+import {
+  requireStatefulSet,
+  requireUpdateRevisionChoice,
+  type StatefulSetSyncContext,
+  type StatefulSetSyncEvent,
+} from './sync.ts'
 
 const { when } = createActionHelpers<StatefulSetSyncContext, StatefulSetSyncEvent>()
 /** The maximum number of attempts when a status update conflicts (`retry.DefaultRetry`). */
@@ -14,16 +19,7 @@ const MAX_STATUS_UPDATE_ATTEMPTS = 5
 
 export const statefulSetGuards = {
   'stateful set not found': when(({ set }) => set === undefined),
-  'objects to adopt or release': when(({ claims }) => claims.length > 0),
-  'adoption needs live check': when(({ claims, mayAdopt }) => claims[0]?.action === 'adopt' && !mayAdopt),
-  'stateful set can adopt': when(
-    'api.response',
-    ({ set }, { object }) => set !== undefined && object !== undefined && canAdopt(set, object),
-  ),
-  'adoption or release is done': when(
-    'api.response',
-    ({ claims }, { code }) => claims[0] !== undefined && isOwnershipPatchDone(claims[0], code),
-  ),
+  ...createClaimingGuards(requireStatefulSet),
   'template matches latest revision': when((context) => requireUpdateRevisionChoice(context).action === 'kept'),
   'template matches older revision': when((context) => requireUpdateRevisionChoice(context).action === 'renumbered'),
   'revision already exists': when('api.response', (_, reply) => getErrorReason(reply) === 'AlreadyExists'),

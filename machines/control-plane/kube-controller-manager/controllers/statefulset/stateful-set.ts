@@ -7,6 +7,7 @@
  */
 import { setup } from 'xstate'
 import { shallowMerge } from '#base/collections/shallow-merge'
+import { createClaimingState } from '#client/controller/claiming'
 import { REQUEST_TIMEOUT_MS } from '#client/requests'
 import type { ObjectReconcilerInput } from '#protocol/cache'
 import { initialContext } from '#runtime/contract'
@@ -51,47 +52,13 @@ export const statefulSetMachine = setup({
     startingSync: {
       always: [{ guard: 'stateful set not found', target: 'deleted' }, { target: 'claimingPodsAndRevisions' }],
     },
-    claimingPodsAndRevisions: {
-      description:
-        'Updates ownerReferences so that the StatefulSet owns the pods and ControllerRevisions that match its selector.',
-      initial: 'checkingOwnership',
-      states: {
-        checkingOwnership: {
-          always: [
-            { guard: 'adoption needs live check', target: 'checkingCanAdopt' },
-            { guard: 'objects to adopt or release', target: 'adoptingOrReleasing' },
-            { target: 'done' },
-          ],
-        },
-        checkingCanAdopt: {
-          description: 'The cache may be stale, and a deleted StatefulSet must not adopt objects.',
-          entry: 'get live stateful set',
-          on: {
-            'api.response': {
-              guard: 'stateful set can adopt',
-              target: 'adoptingOrReleasing',
-              actions: 'allow adoption',
-            },
-          },
-          after: onRequestTimeout,
-        },
-        adoptingOrReleasing: {
-          description:
-            'Adopts an orphaned pod or ControllerRevision that matches the selector, or releases a pod that no longer matches.',
-          entry: 'patch ownerReferences',
-          on: {
-            'api.response': {
-              guard: 'adoption or release is done',
-              target: 'checkingOwnership',
-              actions: 'record adoption or release',
-            },
-          },
-          after: onRequestTimeout,
-        },
-        done: { type: 'final' },
-      },
+    claimingPodsAndRevisions: createClaimingState({
+      owner: 'StatefulSet',
+      dependents: 'pods and ControllerRevisions',
+      getLiveOwner: 'get live stateful set',
+      onRequestTimeout,
       onDone: 'syncingRevision',
-    },
+    }),
     syncingRevision: {
       description: 'Makes the pod template the latest ControllerRevision.',
       initial: 'choosingRevision',

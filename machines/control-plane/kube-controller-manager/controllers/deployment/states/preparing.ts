@@ -1,4 +1,6 @@
 /** States that every sync passes through before it scales a ReplicaSet. */
+
+import { createClaimingState } from '#client/controller/claiming'
 import { deploymentSetup, failSyncOnRequestTimeout } from './setup.ts'
 
 export const preparingState = deploymentSetup.createStateConfig({
@@ -32,42 +34,13 @@ export const preparingState = deploymentSetup.createStateConfig({
       },
       onDone: { target: '#deployment.idle', actions: 'finish sync' },
     },
-    claimingReplicaSets: {
-      description: 'Updates ownerReferences so that the Deployment owns the ReplicaSets that match its selector.',
-      initial: 'checkingOwnership',
-      states: {
-        checkingOwnership: {
-          always: [
-            { guard: 'adoption needs live check', target: 'checkingCanAdopt' },
-            { guard: 'replica sets to adopt or release', target: 'adoptingOrReleasing' },
-            { target: 'done' },
-          ],
-        },
-        checkingCanAdopt: {
-          description: 'The cache may be stale, and a deleted Deployment must not adopt ReplicaSets.',
-          entry: 'get live deployment',
-          on: {
-            'api.response': { guard: 'deployment can adopt', target: 'adoptingOrReleasing', actions: 'allow adoption' },
-          },
-          after: failSyncOnRequestTimeout,
-        },
-        adoptingOrReleasing: {
-          description:
-            'Adopts an orphaned ReplicaSet that matches the selector, or releases an owned one that no longer matches.',
-          entry: 'patch ownerReferences',
-          on: {
-            'api.response': {
-              guard: 'adoption or release is done',
-              target: 'checkingOwnership',
-              actions: 'record adoption or release',
-            },
-          },
-          after: failSyncOnRequestTimeout,
-        },
-        done: { type: 'final' },
-      },
+    claimingReplicaSets: createClaimingState({
+      owner: 'Deployment',
+      dependents: 'ReplicaSets',
+      getLiveOwner: 'get live deployment',
+      onRequestTimeout: failSyncOnRequestTimeout,
       onDone: 'checkingPausedCondition',
-    },
+    }),
     checkingPausedCondition: {
       always: [
         { guard: 'deployment is being deleted', target: 'syncingRevision' },

@@ -1,0 +1,44 @@
+/** Reads the context of a built-in actor. A context is private to its component, so protocols do not name it. */
+
+import type { ContextFrom } from 'xstate'
+import type { LogStoreContext } from '#addons/logging/log-store'
+import type { reflectorMachine } from '#client/cache/reflector'
+import type { CloudApiContext } from '#cloud/provider/cloud-api'
+import type { CloudLoadBalancerContext } from '#cloud/provider/load-balancer'
+import type { EtcdMemberContext } from '#control-plane/etcd/context'
+import type { kubeApiserverMachine } from '#control-plane/kube-apiserver/apiserver'
+import type { SchedulerContext } from '#control-plane/kube-scheduler/scheduling-cycle'
+import type { ContainerdContext } from '#node/container-runtime/containerd/context'
+import type { NodeNetwork } from '#node/kube-proxy/forward'
+import type { KubeletContext } from '#node/kubelet/kubelet'
+import type { ContainerContext } from '#node/workload/container-context'
+import type { TrafficContext } from '#node/workload/network/traffic'
+import type { ActorSystem } from '#runtime/actor-system'
+import type { SpawnAddress } from '#runtime/contract'
+
+interface ContextByMachine {
+  readonly 'cloud-api': CloudApiContext
+  readonly 'cloud-load-balancer': CloudLoadBalancerContext
+  readonly container: ContainerContext
+  readonly containerd: ContainerdContext
+  readonly etcd: EtcdMemberContext
+  readonly 'kube-apiserver': ContextFrom<typeof kubeApiserverMachine>
+  readonly kubelet: KubeletContext
+  readonly 'log-store': LogStoreContext
+  readonly netfilter: NodeNetwork
+  readonly reflector: ContextFrom<typeof reflectorMachine>
+  readonly scheduler: SchedulerContext
+  readonly traffic: TrafficContext
+}
+
+/** Returns the context of the actor at `address`, or undefined if none is running. */
+export const readContext = <Machine extends keyof ContextByMachine>(
+  system: ActorSystem,
+  address: SpawnAddress<Machine, never>,
+) => system.snapshot(address)?.context as ContextByMachine[Machine] | undefined
+
+/** Returns the context with which the process at `address` last terminated, if it ever has. */
+export const readFinalContext = <Machine extends keyof ContextByMachine>(
+  system: ActorSystem,
+  address: SpawnAddress<Machine, never>,
+) => system.finalSnapshot(address)?.context as ContextByMachine[Machine] | undefined
