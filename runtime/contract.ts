@@ -98,6 +98,8 @@ export interface EventDeliveryMetadata<Self extends Address = Address, Call exte
   /** The contents of the process's disk. Set only while the root actor of the process starts. */
   readonly disk: SortedMap<unknown> | undefined
 }
+/** The metadata of a request that is answered with `Response`. */
+export type RequestDelivery<Response> = EventDeliveryMetadata<Address, CallId<Response>>
 /** The metadata of an actor of the protocol `P`, whose `call` allows only the responses to a request of type `Type`. */
 export type ProtocolDelivery<P extends ActorProtocol, Type extends string = string> = [P] extends [never]
   ? EventDeliveryMetadata

@@ -1,6 +1,6 @@
 /** The effects that a machine can request from the runtime, as plain data, and a creator function for each. */
 import type { AnyEventObject, EventObject } from 'xstate'
-import type { Callee, CallId, Recipient, SpawnAddress, StreamSource } from './actor-definition.ts'
+import type { ActorSpec, Callee, CallId, Recipient, SpawnAddress, StreamSource } from './actor-definition.ts'
 import type { Address } from './address.ts'
 
 /** A one-way message. See {@link send}. */
@@ -254,6 +254,16 @@ export const spawnProcess = <Machine extends string, Input>(
   input,
   process: true,
 })
+
+/** Starts an actor from its {@link ActorSpec}, in a new process if `process` is true. */
+export const spawnFromSpec = ({ address, machine, input }: ActorSpec, { process = false } = {}): SpawnEffect => ({
+  do: 'spawn',
+  address,
+  machine,
+  input,
+  process,
+})
+
 /** Stops the actor at `address`, if it exists. */
 export const stop = (address: Address): StopActorEffect => ({ do: 'stop', address })
 /** Requests a `peer.lost` event when the actor at `address` terminates or becomes unreachable. */

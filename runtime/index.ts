@@ -5,6 +5,16 @@
  * @module kube-orrery/runtime
  */
 
+export {
+  type ActorAddress,
+  type ActorDefinition,
+  type ActorProtocol,
+  type CallId,
+  defineActor,
+  type Exchange,
+  type ProtocolEvent,
+  type Recipient,
+} from './actor-definition.ts'
 export type { ActorHandle } from './actor-handle.ts'
 export { MachineCrashedError } from './actor-system.ts'
 export {

@@ -9,6 +9,7 @@ import { setup } from 'xstate'
 import type { ApiClientProtocol, ApiRequest, ApiResponse, ApiServerAddress } from '#protocol/api'
 import {
   type Address,
+  type CallId,
   type CallLostEvent,
   call,
   createActionHelpers,
@@ -37,7 +38,7 @@ export const rateLimitedClientActor = defineActor<RateLimitedClientProtocol, [ho
 
 interface Caller {
   readonly from: Address
-  readonly call: number
+  readonly call: CallId<ApiResponse>
 }
 interface ApiClientContext extends ApiClientInput {
   readonly bucket: TokenBucket

@@ -5,6 +5,7 @@
 import { setup } from 'xstate'
 import type { HostUnitInput, UnitProcessEvent, UnitProtocol } from '#protocol/host'
 import {
+  type CallId,
   createActionHelpers,
   initialContext,
   monitor,
@@ -12,13 +13,13 @@ import {
   type ProtocolEvent,
   pushToStream,
   type StreamClosedEvent,
-  spawnProcess,
+  spawnFromSpec,
   stop,
 } from '#runtime/contract'
 
 interface Context extends HostUnitInput {
   /** The streams of the attached containers. */
-  readonly containers: readonly number[]
+  readonly containers: readonly CallId<UnitProcessEvent>[]
   /** Whether a fault keeps the process down. */
   readonly isDisabled: boolean
 }
@@ -42,10 +43,7 @@ export const podUnitMachine = setup({
     })),
     'disable the process': update(() => ({ isDisabled: true })),
     'enable the process': update(() => ({ isDisabled: false })),
-    'start the process': effect(({ address, machine, input }) => [
-      spawnProcess(address, machine, input),
-      monitor(address),
-    ]),
+    'start the process': effect((unit) => [spawnFromSpec(unit, { process: true }), monitor(unit.address)]),
     'stop the process': effect(({ address }) => stop(address)),
     'report process start': effect((context) => notifyContainers(context, { type: 'process.started' })),
     'report process exit': updateWithEffects((context, event) => {

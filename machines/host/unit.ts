@@ -1,7 +1,14 @@
 /** Supervises one process and restarts it whenever it exits, like a systemd unit or a static pod. */
 import { setup } from 'xstate'
 import type { HostUnitInput, StartUnitRequest, StopUnitRequest } from '#protocol/host'
-import { createActionHelpers, initialContext, monitor, type PeerLostEvent, spawnProcess, stop } from '#runtime/contract'
+import {
+  createActionHelpers,
+  initialContext,
+  monitor,
+  type PeerLostEvent,
+  spawnFromSpec,
+  stop,
+} from '#runtime/contract'
 import { computeRestartDelayMs, getEffectiveRestartCount } from './restart.ts'
 
 interface Context extends HostUnitInput {
@@ -15,10 +22,7 @@ export const hostServiceUnitMachine = setup({
   types: { context: {} as Context, events: {} as Events, input: {} as HostUnitInput },
   delays: { 'restart delay': delay(({ restart, restarts }) => computeRestartDelayMs(restart, restarts)) },
   actions: {
-    'start the process': effect(({ address, machine, input }) => [
-      spawnProcess(address, machine, input),
-      monitor(address),
-    ]),
+    'start the process': effect((unit) => [spawnFromSpec(unit, { process: true }), monitor(unit.address)]),
     'record start time': update((_, __, { at }) => ({ startedAt: at })),
     'reset backoff after stable run': update(({ restart, restarts, startedAt }, _, { at }) => ({
       restarts: getEffectiveRestartCount(restart, restarts, at - startedAt),

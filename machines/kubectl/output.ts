@@ -1,7 +1,7 @@
 /** Output, exit codes and errors shared by all kubectl commands. */
 
 import type { ApiResponse, Status } from '#protocol/api'
-import type { KubectlFailure, KubectlFinished, KubectlInput } from '#protocol/kubectl'
+import type { KubectlFailure, KubectlInput } from '#protocol/kubectl'
 import { type CallLostEvent, type SendEffect, send } from '#runtime/contract'
 
 /** A kubectl command's input and what it has printed so far. */
@@ -11,7 +11,7 @@ export interface KubectlContext extends KubectlInput {
 }
 
 export const exitKubectl = ({ notify, lines, failures }: KubectlContext, code: number): SendEffect =>
-  send(notify, { type: 'kubectl.finished', code, lines, ...(failures && { failures }) } satisfies KubectlFinished)
+  send(notify, { type: 'kubectl.finished', code, lines, ...(failures && { failures }) })
 
 export const appendOutputLine = ({ lines }: KubectlContext, line: string): { readonly lines: readonly string[] } => ({
   lines: [...lines, line],

@@ -181,3 +181,9 @@ export interface ApiServerProtocol extends ApiClientProtocol {
   readonly streams: Exchange<ApiRequest, WatchEvents | WatchFailed>
 }
 export type ApiServerAddress = ActorAddress<ApiServerProtocol>
+
+/** An API server behind a load balancer, which probes its health. */
+export interface ApiBackendProtocol extends Pick<ApiServerProtocol, 'streams'> {
+  readonly calls: ApiServerProtocol['calls'] | Exchange<ApiHealthRequest, ApiHealthResponse>
+}
+export type ApiBackendAddress = ActorAddress<ApiBackendProtocol>

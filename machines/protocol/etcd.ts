@@ -163,6 +163,8 @@ export interface EtcdErrorResponse {
   readonly error: string
 }
 
+export type EtcdCallResponse = EtcdResponse | EtcdErrorResponse
+
 /** Opens a watch stream. Without `startRevision`, the watch starts at the next revision. */
 export interface EtcdWatchRequest extends KeyRange {
   readonly type: 'etcd.Watch'
@@ -207,7 +209,7 @@ export interface EtcdWatchResponse {
 /** An etcd member as its clients see it. */
 export interface EtcdProtocol {
   readonly events: WatchProgressRequest
-  readonly calls: Exchange<EtcdRequest, EtcdResponse | EtcdErrorResponse>
+  readonly calls: Exchange<EtcdRequest, EtcdCallResponse>
   readonly streams: Exchange<EtcdWatchRequest, EtcdWatchResponse> | Exchange<EtcdSnapshotRequest, EtcdSnapshotChunk>
 }
 export type EtcdAddress = ActorAddress<EtcdProtocol>

@@ -1,11 +1,12 @@
 /** Messages between a controller and a system outside Kubernetes that the user has defined. */
 import type { EventObject } from 'xstate'
-import type { Address } from '#runtime/contract'
+import type { ActorAddress, Exchange } from '#runtime/contract'
 import type { UserInfo } from './api.ts'
 
 /** The host that runs every external system. */
 export const EXTERNAL_SYSTEMS_HOST = 'external'
-export const toExternalSystemAddress = (name: string): Address => `external-${name}/${EXTERNAL_SYSTEMS_HOST}`
+export const toExternalSystemAddress = (name: string): ActorAddress<ExternalSystemProtocol> =>
+  `external-${name}/${EXTERNAL_SYSTEMS_HOST}`
 
 export interface ExternalRequest {
   readonly type: 'external.request'
@@ -35,3 +36,10 @@ export interface ExternalFailure {
   readonly message: string
 }
 export type ExternalResponse = ExternalResult | ExternalException | ExternalFailure
+
+/** Each external system has its own machine, whose id is also its role. */
+export interface ExternalSystemProtocol {
+  readonly machine: string
+  readonly input: unknown
+  readonly calls: Exchange<ExternalRequest, ExternalResponse>
+}

@@ -139,7 +139,7 @@ export const addPacketHop = (packet: Packet, hop: NetworkHopKind, detail: string
 })
 
 export const replyToPacket = (packet: Packet, outcome: PacketOutcome): Effect =>
-  send(packet.client, { type: 'packet.reply', packet, outcome } satisfies PacketReply)
+  send(packet.client, { type: 'packet.reply', packet, outcome })
 
 /** Sends a packet to another host, and tells the client what to report if the packet is lost on the way. */
 export const forwardPacket = (

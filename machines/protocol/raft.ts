@@ -2,7 +2,7 @@
  * Messages between etcd members, named as in etcd's raft library (raftpb). They are one-way and may be lost with the
  * connection; the sender retransmits when needed.
  */
-import type { ActorAddress, Address, Exchange } from '#runtime/contract'
+import { type ActorAddress, type Address, defineActor, type Exchange } from '#runtime/contract'
 import type {
   CompactRequest,
   DeleteRangeRequest,
@@ -236,4 +236,5 @@ export interface EtcdPeerProtocol extends Pick<EtcdProtocol, 'streams'> {
     | Exchange<RaftProbeRequest, RaftProbeResponse>
     | Exchange<RaftMembersRequest, RaftMembersResponse>
 }
+export const etcdPeerActor = defineActor<EtcdPeerProtocol>('etcd')
 export type EtcdPeerAddress = ActorAddress<EtcdPeerProtocol>

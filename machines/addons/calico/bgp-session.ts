@@ -39,10 +39,10 @@ export const bgpSessionMachine = setup({
   types: { context: {} as BgpSessionInput, events: {} as Events, input: {} as BgpSessionInput },
   delays: { 'connect retry time': 5_000, 'graceful restart time': 120_000 },
   actions: {
-    'connect to peer': effect(({ peer }) => openStream(birdActor.at(peer), { type: 'bgp.open' } satisfies BgpOpen)),
+    'connect to peer': effect(({ peer }) => openStream(birdActor.at(peer), { type: 'bgp.open' })),
     'import routes': effect('bgp.update', ({ node }, event) => send(birdActor.at(node), event)),
     'withdraw stale routes': effect(({ node, peer }) =>
-      send(birdActor.at(node), { type: 'bgp.update', peer, prefixes: [] } satisfies BgpUpdate),
+      send(birdActor.at(node), { type: 'bgp.update', peer, prefixes: [] }),
     ),
   },
 }).createMachine({

@@ -2,9 +2,9 @@
 import { setup } from 'xstate'
 import type { InformerCacheChanged } from '#protocol/cache'
 import { nodeNetworkActor } from '#protocol/cni'
-import type { RoutesWritten } from '#protocol/packet'
 import {
   type ActionResult,
+  type CallId,
   createActionHelpers,
   type Effect,
   initialContext,
@@ -17,14 +17,7 @@ import {
   stop,
 } from '#runtime/contract'
 import { SortedMap } from '#runtime/sorted-map'
-import {
-  type BgpSessionInput,
-  type BgpUpdate,
-  type BirdInput,
-  type BirdProtocol,
-  bgpSessionActor,
-  birdActor,
-} from './bgp-session.ts'
+import { type BgpUpdate, type BirdInput, type BirdProtocol, bgpSessionActor, birdActor } from './bgp-session.ts'
 import { listBlocks, listNodeBlocks } from './blocks.ts'
 
 interface BirdContext extends BirdInput {
@@ -32,7 +25,7 @@ interface BirdContext extends BirdInput {
   /** Prefixes by node. This node's own are absent until the informer has synced. */
   readonly prefixes: SortedMap<readonly string[]>
   /** The sessions that peers have opened. */
-  readonly streams: readonly number[]
+  readonly streams: readonly CallId<BgpUpdate>[]
 }
 type Events = ProtocolEvent<BirdProtocol> | StreamClosedEvent | SendRefusedEvent
 const { update, effect, updateWithEffects } = createActionHelpers<BirdContext, Events, BirdProtocol>()
@@ -42,16 +35,14 @@ const writeRoutes = (node: string, peer: string, prefixes: readonly string[]): E
     type: 'routes.written',
     owner: birdActor.at(peer),
     routes: prefixes.map((cidr) => ({ cidr, via: nodeNetworkActor.at(peer) })),
-  } satisfies RoutesWritten)
+  })
 
 const advertise = (
-  streams: readonly number[],
+  streams: readonly CallId<BgpUpdate>[],
   peer: string,
   prefixes: readonly string[] | undefined,
 ): readonly Effect[] =>
-  prefixes === undefined
-    ? []
-    : streams.map((stream) => pushToStream(stream, { type: 'bgp.update', peer, prefixes } satisfies BgpUpdate))
+  prefixes === undefined ? [] : streams.map((stream) => pushToStream(stream, { type: 'bgp.update', peer, prefixes }))
 
 function advertiseOwnBlocks(
   { node, prefixes, streams }: BirdContext,
@@ -75,9 +66,7 @@ function reconcileSessions(
   return [
     { peers: [...desired], prefixes: removed.reduce((rest, peer) => rest.delete(peer), prefixes) },
     [
-      ...added.map((peer) =>
-        spawn(bgpSessionActor.at(node, peer), 'bgp-session', { node, peer } satisfies BgpSessionInput),
-      ),
+      ...added.map((peer) => spawn(bgpSessionActor.at(node, peer), 'bgp-session', { node, peer })),
       ...removed.flatMap((peer) => [stop(bgpSessionActor.at(node, peer)), writeRoutes(node, peer, [])]),
     ],
   ]

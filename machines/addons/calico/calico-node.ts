@@ -14,7 +14,6 @@ import type { ApiRequest, ApiResponse, UserInfo } from '#protocol/api'
 import { type InformerCacheChanged, type InformerCaches, type ReflectorInput, reflectorActor } from '#protocol/cache'
 import type { CalicoNodeInput, CalicoNodeProtocol, CniAddressesAssigned } from '#protocol/cni'
 import type { Pod } from '#protocol/objects'
-import type { CniConfigured } from '#protocol/workload'
 import {
   type ActionResult,
   type CallLostEvent,
@@ -30,9 +29,9 @@ import {
   send,
   spawn,
 } from '#runtime/contract'
-import { type BirdInput, birdActor } from './bgp-session.ts'
+import { birdActor } from './bgp-session.ts'
 import { BLOCK_SIZE, buildUnclaimedBlock, IPAM_BLOCKS, listNodeBlocks } from './blocks.ts'
-import { type FelixInput, felixActor } from './felix.ts'
+import { felixActor } from './felix.ts'
 import { POD_IP_ANNOTATION, usesPodNetwork } from './workload-endpoints.ts'
 
 interface CalicoNodeContext extends CalicoNodeInput, Pick<CniAddressesAssigned, 'ipByPodUid'> {
@@ -65,10 +64,10 @@ function spawnChildren({ node, apiserver }: CalicoNodeContext, _: unknown, { sel
       indexes: [],
       subscribers: subscribers.map((to) => ({ to })),
       ...options,
-    } satisfies ReflectorInput)
+    })
   return [
-    spawn(felix, 'felix', { node } satisfies FelixInput),
-    spawn(bird, 'bird', { node } satisfies BirdInput),
+    spawn(felix, 'felix', { node }),
+    spawn(bird, 'bird', { node }),
     watch('nodes', [self], { fieldSelector: `metadata.name=${node}` }),
     watch(IPAM_BLOCKS, [self, bird]),
     watch('pods', [self, felix], { indexes: ['node'] }),
@@ -120,7 +119,7 @@ function configureRuntime({
   if (ipamBlocks.join() === configuredBlocks) return [{}, []]
   return [
     { configuredBlocks: ipamBlocks.join() },
-    send(runtime, { type: 'cni.configured', podCIDR: clusterCIDR, ipamBlocks } satisfies CniConfigured),
+    send(runtime, { type: 'cni.configured', podCIDR: clusterCIDR, ipamBlocks }),
   ]
 }
 

@@ -1,7 +1,7 @@
 /** Felix, Calico's policy agent, programs a node's netfilter tables from NetworkPolicies, Namespaces and Pods. */
 import { setup } from 'xstate'
 import type { CacheDelta, InformerCacheChanged } from '#protocol/cache'
-import { type NetworkPolicyTable, type NetworkPolicyWritten, nodeNetworkActor } from '#protocol/cni'
+import { type NetworkPolicyTable, nodeNetworkActor } from '#protocol/cni'
 import type { Pod } from '#protocol/objects'
 import {
   createActionHelpers,
@@ -55,7 +55,7 @@ export const felixMachine = setup({
         type: 'policy.written',
         view: `policy@${at}`,
         policy: table as NetworkPolicyTable,
-      } satisfies NetworkPolicyWritten),
+      }),
     ),
   },
 }).createMachine({

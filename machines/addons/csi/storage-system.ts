@@ -1,11 +1,18 @@
 /** The storage behind every CSI driver and NFS server: it attaches disks and keeps the files of remote volumes. */
 import { setup } from 'xstate'
-import type { CloudInstanceChangedEvent, CloudRequest, StorageSystemProtocol } from '#protocol/cloud'
+import type {
+  CloudErrorResponse,
+  CloudInstanceChangedEvent,
+  CloudRequest,
+  CloudResponse,
+  StorageSystemProtocol,
+} from '#protocol/cloud'
 import type { DiskCallArguments, StorageConnectRequest, StorageUpdated, StorageWrite } from '#protocol/storage'
 import type { VolumeFile } from '#protocol/workload'
 import {
   type ActionResult,
   type Address,
+  type CallId,
   createActionHelpers,
   getAddressHost,
   initialContext,
@@ -35,14 +42,18 @@ interface DurableState {
   readonly attachments: SortedMap<Attachment>
 }
 interface Context extends DurableState {
-  readonly clients: readonly { readonly stream: number; readonly address: Address; readonly volume: string }[]
+  readonly clients: readonly {
+    readonly stream: CallId<StorageUpdated>
+    readonly address: Address
+    readonly volume: string
+  }[]
 }
 type DiskRequest = CloudRequest<DiskCallArguments>
 interface DiskCallDue {
   readonly type: 'call.due'
   readonly request: DiskRequest
   readonly from: Address
-  readonly call: number
+  readonly call: CallId<CloudResponse | CloudErrorResponse>
 }
 type Events =
   | DiskRequest
@@ -128,7 +139,7 @@ export const storageSystemMachine = setup({
       } satisfies DiskCallDue),
     ),
     'reject disk call': effect('call.due', (context, { request, from, call }) =>
-      respond(from, call, { type: 'cloud.error', error: validateDiskCall(context, request) }),
+      respond(from, call, { type: 'cloud.error', error: validateDiskCall(context, request) ?? '' }),
     ),
     'complete disk call': updateWithEffects('call.due', (context, { request, from, call }) => [
       applyDiskCall(context, request),

@@ -4,12 +4,11 @@
  */
 import { setup } from 'xstate'
 import type { ApiServerAddress, UserInfo } from '#protocol/api'
-import { type InformerCacheChanged, type ReflectorInput, reflectorActor } from '#protocol/cache'
+import { type InformerCacheChanged, reflectorActor } from '#protocol/cache'
 import { nodeNetworkActor } from '#protocol/cni'
 import type { RuntimeAddress } from '#protocol/container-runtimes'
 import type { Node } from '#protocol/objects'
-import { ROUTER_ADDRESS, type RoutesWritten } from '#protocol/packet'
-import type { CniConfigured } from '#protocol/workload'
+import { ROUTER_ADDRESS } from '#protocol/packet'
 import {
   createActionHelpers,
   defineActor,
@@ -62,7 +61,7 @@ export const flanneldMachine = setup({
         fieldSelector: `metadata.name=${node}`,
         indexes: [],
         subscribers: [{ to: self }],
-      } satisfies ReflectorInput),
+      }),
     ),
     'store pod CIDR': update('cache.changed', ({ node }, event) => ({ podCIDR: getPodCidr(node, event) })),
     'announce pod CIDR': effect(({ node, podCIDR }, _, { self }) =>
@@ -70,11 +69,9 @@ export const flanneldMachine = setup({
         type: 'routes.written',
         owner: self,
         routes: [{ cidr: podCIDR, via: nodeNetworkActor.at(node) }],
-      } satisfies RoutesWritten),
+      }),
     ),
-    'configure the network': effect(({ runtime, podCIDR }) =>
-      send(runtime, { type: 'cni.configured', podCIDR } satisfies CniConfigured),
-    ),
+    'configure the network': effect(({ runtime, podCIDR }) => send(runtime, { type: 'cni.configured', podCIDR })),
   },
 }).createMachine({
   id: 'flanneld',

@@ -4,9 +4,9 @@ import { formatObjectId, recordSimulatorAssumption } from '#api/assumptions/assu
 import { deepEqual } from '#base/collections/equality'
 import { buildUpdateRequest, toObjectRequestTarget } from '#client/requests'
 import type { ApiResponse, ApiServerAddress, UserInfo } from '#protocol/api'
-import { type InformerCacheChanged, type ReflectorInput, reflectorActor } from '#protocol/cache'
+import { type InformerCacheChanged, reflectorActor } from '#protocol/cache'
 import { nodeNetworkActor } from '#protocol/cni'
-import type { Packet, PacketReply, SocketBound } from '#protocol/packet'
+import type { Packet, PacketReply } from '#protocol/packet'
 import type { PodNetwork } from '#protocol/workload'
 import {
   type CallLostEvent,
@@ -104,7 +104,7 @@ export const ingressControllerMachine = setup({
           resource,
           indexes: [],
           subscribers: [{ to: self }],
-        } satisfies ReflectorInput),
+        }),
       ),
     ),
     'store cache': update('cache.changed', ({ caches }, { resource, cache }) => ({
@@ -117,7 +117,7 @@ export const ingressControllerMachine = setup({
         ip,
         ports: [80, 443],
         anyPort: false,
-      } satisfies SocketBound),
+      }),
     ),
     'proxy request': updateWithEffects('packet', proxyPacket),
     'relay upstream reply': updateWithEffects('packet.reply', handleUpstreamReply),

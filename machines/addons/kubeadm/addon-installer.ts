@@ -1,32 +1,19 @@
 /** Creates the objects of the add-ons, like `kubeadm init phase addon`. It does so once: deleted objects stay deleted. */
 
 import { setup } from 'xstate'
-import { recordSimulatorAssumption, type SimulationGapOccurrence } from '#api/assumptions/assumption'
+import { recordSimulatorAssumption } from '#api/assumptions/assumption'
 import { getErrorReason, isSuccessResponse, REQUEST_TIMEOUT_MS } from '#client/requests'
-import type { ApiRequest, ApiResponse, ApiServerAddress } from '#protocol/api'
+import type { AddonInstallerInput } from '#protocol/addon-installer'
+import type { ApiRequest, ApiResponse } from '#protocol/api'
 import {
   type CallLostEvent,
   call,
   closeChannel,
   createActionHelpers,
-  defineActor,
   initialContext,
   syncDisk,
   writeDisk,
 } from '#runtime/contract'
-
-export interface AddonInstallerInput {
-  readonly apiserver: ApiServerAddress
-  readonly requests: readonly ApiRequest[]
-  /** Recorded, with the server's message, when an object is rejected. */
-  readonly rejection?: SimulationGapOccurrence
-}
-
-export interface AddonInstallerProtocol {
-  readonly machine: 'addon-installer'
-  readonly input: AddonInstallerInput
-}
-export const addonInstallerActor = defineActor<AddonInstallerProtocol>('addon-installer')
 
 type Events = ApiResponse | CallLostEvent
 const { update, effect, when } = createActionHelpers<AddonInstallerInput, Events>()

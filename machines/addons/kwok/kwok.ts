@@ -6,7 +6,7 @@ import { setup } from 'xstate'
 import { generateUid } from '#api/meta/names'
 import type { UserInfo } from '#protocol/api'
 import { type CacheDelta, type InformerCacheChanged, type ReflectorInput, reflectorActor } from '#protocol/cache'
-import type { FakeNodeChanged, FakeNodeReleased, KwokInput, KwokProtocol } from '#protocol/kwok'
+import type { FakeNodeChanged, KwokInput, KwokProtocol } from '#protocol/kwok'
 import type { Node } from '#protocol/objects'
 import {
   type Address,
@@ -87,7 +87,7 @@ function spawnChildActors(context: KwokContext, self: Address): readonly Effect[
       indexes: [],
       subscribers: subscribers.map((to) => ({ to })),
       ...rest,
-    } satisfies ReflectorInput)
+    })
   const pods: KwokPodsInput = { apiserver, user: USER, host, cidr }
   return [
     spawn(getPodControllerAddress(context), 'kwok-pods', pods),
@@ -139,5 +139,5 @@ function spawnNodeActor(context: KwokContext, node: Node): Effect {
 /** Stopping the node actor also stops its lease actor. The garbage collector deletes the Lease, which the Node owns. */
 const releaseNode = (context: KwokContext, node: string): readonly Effect[] => [
   stop(getNodeActorAddress(context, node)),
-  send(getPodControllerAddress(context), { type: 'fakeNode.released', node } satisfies FakeNodeReleased),
+  send(getPodControllerAddress(context), { type: 'fakeNode.released', node }),
 ]

@@ -14,7 +14,7 @@ import {
   REQUEST_TIMEOUT_MS,
 } from '#client/requests'
 import type { ApiResponse } from '#protocol/api'
-import type { InformerCacheRequest, InformerCacheResponse, ReflectorProtocol } from '#protocol/cache'
+import type { InformerCacheResponse, ReflectorProtocol } from '#protocol/cache'
 import type { FakeNodeLeaseAcquired, FakeNodeLeaseLost, KwokClient } from '#protocol/kwok'
 import type { Lease } from '#protocol/objects'
 import {
@@ -86,9 +86,7 @@ export const kwokLeaseMachine = setup({
     'lease namespace not found': when('api.response', (_, reply) => getErrorReason(reply) === 'NotFound'),
   },
   actions: {
-    'read lease informer cache': effect(({ leases }) =>
-      call(leases, { type: 'cache.request' } satisfies InformerCacheRequest, 'cache'),
-    ),
+    'read lease informer cache': effect(({ leases }) => call(leases, { type: 'cache.request' }, 'cache')),
     'store cached lease': update('cache.response', ({ node }, { cache }) => ({
       lease: cache.objects.get(`${NAMESPACE}/${node}`) as Lease | undefined,
     })),
@@ -109,12 +107,10 @@ export const kwokLeaseMachine = setup({
     'store written lease': update('api.response', (_, { object }) => ({ lease: object as Lease })),
     'increment renewal count': update(({ renewals }) => ({ renewals: renewals + 1 })),
     'cancel pending request': effect(() => closeChannel('lease')),
-    'report lease acquired': effect(({ parent }) =>
-      send(parent, { type: 'fakeLease.acquired' } satisfies FakeNodeLeaseAcquired),
-    ),
+    'report lease acquired': effect(({ parent }) => send(parent, { type: 'fakeLease.acquired' })),
     'mark lease as acquired': update(() => ({ acquisitionReported: true })),
     'report lease lost': effect(({ parent, acquisitionReported }) =>
-      acquisitionReported ? send(parent, { type: 'fakeLease.lost' } satisfies FakeNodeLeaseLost) : [],
+      acquisitionReported ? send(parent, { type: 'fakeLease.lost' }) : [],
     ),
     'mark lease as lost': update(() => ({ acquisitionReported: false })),
   },

@@ -85,7 +85,7 @@ export const kwokNodeMachine = setup({
     ),
     'report node managed': effect(({ pods, node, kwok }) => send(pods, createNodeManagedEvent(node, kwok))),
     'report node released': effect(({ pods, node }) =>
-      send(pods, { type: 'fakeNode.released', node: node.metadata.name } satisfies FakeNodeReleased),
+      send(pods, { type: 'fakeNode.released', node: node.metadata.name }),
     ),
     'patch node status': effect(({ apiserver, user, node, kwok }, _, { at }) => {
       const stage = matchKwokNodeStage(node) ?? 'node-heartbeat-with-lease'

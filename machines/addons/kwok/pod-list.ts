@@ -39,7 +39,7 @@ export const kwokPodListMachine = setup({
       call(apiserver, buildListRequest(user, { resource: 'pods' }, { fieldSelector: `spec.nodeName=${node}` })),
     ),
     'send pods to pod controller': effect('api.response', ({ parent }, { list }) =>
-      send(parent, { type: 'fakePods.listed', pods: (list?.objects.values() ?? []) as Pod[] } satisfies FakePodsListed),
+      send(parent, { type: 'fakePods.listed', pods: (list?.objects.values() ?? []) as Pod[] }),
     ),
   },
 }).createMachine({

@@ -161,7 +161,7 @@ function spawnPodLister({ apiserver, user, host }: KwokPodsContext, node: string
 }
 
 function dispatchStages(context: KwokPodsContext, at: number): readonly [Partial<KwokPodsContext>, readonly Effect[]] {
-  let [jobs, free]: [KwokPodStageQueue, readonly Address[]] = [context, context.free]
+  let [jobs, free]: [KwokPodStageQueue, KwokPodsContext['free']] = [context, context.free]
   const effects: Effect[] = []
   for (let [worker] = free; worker !== undefined; [worker] = free) {
     const next = dequeueKwokPodStage(jobs, at)

@@ -146,4 +146,4 @@ const reportOutcome = (context: StageWorkerContext, result: KwokStageFinished['o
     type: 'stage.finished',
     key: requireStage(context).key,
     outcome: result,
-  } satisfies KwokStageFinished)
+  })

@@ -1,8 +1,8 @@
 /** Ships the container logs of one node to the log store, like Fluent Bit's `tail` input with file system buffering. */
 import { setup } from 'xstate'
 import type { ContainerStatus, CriErrorResponse, CriResponse } from '#protocol/cri'
-import { LOG_STORE_ADDRESS, type LogsStored, type PushLogsRequest } from '#protocol/logging'
-import type { LogAppended, LogRequest, LogResponse } from '#protocol/workload'
+import { LOG_STORE_ADDRESS, type LogsStored } from '#protocol/logging'
+import type { LogAppended, LogResponse } from '#protocol/workload'
 import {
   type CallLostEvent,
   call,
@@ -53,7 +53,7 @@ export const logAgentMachine = setup({
       followContainers(context, (reply as { readonly containers: readonly ContainerStatus[] }).containers),
     ),
     'read log of exited container': effect('stream.ended', ({ runtime }, { channel }) =>
-      call(runtime, { type: 'log.request', containerId: channel } satisfies LogRequest, channel),
+      call(runtime, { type: 'log.request', containerId: channel }, channel),
     ),
     'buffer unread lines': update('log.response', (context, { lines }, { channel }) =>
       bufferLines(context, channel, selectUnreadLines(context, channel, lines)),
@@ -67,7 +67,7 @@ export const logAgentMachine = setup({
     ]),
     'push records': updateWithEffects(({ buffer, offset }) => [
       { pushedOffset: offset + buffer.length },
-      call(LOG_STORE_ADDRESS, { type: 'logs.push', records: buffer, offset } satisfies PushLogsRequest, 'push'),
+      call(LOG_STORE_ADDRESS, { type: 'logs.push', records: buffer, offset }, 'push'),
     ]),
     'drop pushed records': update(({ buffer, offset, pushedOffset }) =>
       pushedOffset > offset ? { buffer: buffer.slice(pushedOffset - offset), offset: pushedOffset } : {},

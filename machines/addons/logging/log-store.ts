@@ -1,6 +1,6 @@
 /** A log backend outside the cluster, like Loki or Elasticsearch. */
 import { setup } from 'xstate'
-import type { LogRecord, LogStoreInput, LogStoreProtocol, LogsStored, PushLogsRequest } from '#protocol/logging'
+import type { LogRecord, LogStoreInput, LogStoreProtocol, PushLogsRequest } from '#protocol/logging'
 import { type ActionResult, createActionHelpers, initialContext, respond, syncDisk, writeDisk } from '#runtime/contract'
 import { SortedMap } from '#runtime/sorted-map'
 
@@ -32,9 +32,7 @@ export const logStoreMachine = setup({
   types: { context: {} as LogStoreContext, events: {} as PushLogsRequest, input: {} as LogStoreInput },
   actions: {
     'store records': updateWithEffects('logs.push', storeRecords),
-    'acknowledge push': effect((_, __, { from, call }) =>
-      respond(from, call, { type: 'logs.stored' } satisfies LogsStored),
-    ),
+    'acknowledge push': effect((_, __, { from, call }) => respond(from, call, { type: 'logs.stored' })),
   },
 }).createMachine({
   id: 'log-store',

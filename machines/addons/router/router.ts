@@ -5,6 +5,7 @@
 import { setup } from 'xstate'
 import { isIpInCidr } from '#base/net/ranges'
 import { findNextHop, type RouteTable } from '#base/net/route-table'
+import { nodeNetworkActor } from '#protocol/cni'
 import { EXTERNAL_HOST_IP, respondAsExternalHost } from '#protocol/external-hosts'
 import {
   forwardPacket,
@@ -47,9 +48,9 @@ function routePacket({ routes, internalCIDRs }: RouterContext, packet: Packet): 
 
 function distributeRoutes({ routes: table }: RouterContext): Effects {
   const routes = table.values().flat()
-  const nodes = new Set(routes.map(({ via }) => via).filter((via) => via.startsWith('netfilter/')))
+  const nodes = new Set(routes.map(({ via }) => via).filter((via) => nodeNetworkActor.matches(via)))
   const event: RoutesWritten = { type: 'routes.written', owner: 'router', routes }
-  return [...nodes].map((node) => send(node, event))
+  return [...nodes].map((node) => send(nodeNetworkActor.beside(node), event))
 }
 
 export const routerMachine = setup({

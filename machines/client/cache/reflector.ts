@@ -12,7 +12,6 @@ import type {
   CacheDelta,
   InformerCache,
   InformerCacheChanged,
-  InformerCacheResponse,
   ReflectorInput,
   ReflectorProtocol,
 } from '#protocol/cache'
@@ -122,7 +121,7 @@ export const reflectorMachine = setup({
     'clear deltas': update(() => ({ deltas: [], hasSynced: true })),
     'increase backoff': update(({ backOff }, _, { at }) => ({ backOff: advanceReflectorBackoff(backOff, at) })),
     'respond with cache': effect('cache.request', ({ resource, cache }, _, { from, call }) =>
-      respond(from, call, { type: 'cache.response', resource, cache } satisfies InformerCacheResponse),
+      respond(from, call, { type: 'cache.response', resource, cache }),
     ),
   },
 }).createMachine({

@@ -15,7 +15,7 @@ export const finishSync = (
     key,
     outcome,
     ...(requeueAfterMs === undefined ? {} : { requeueAfterMs }),
-  } satisfies SyncFinished)
+  })
 
 /** Builds the message that makes an event recorder write an Event about `object`. */
 export const buildEvent = (

@@ -21,6 +21,7 @@ import {
   initialContext,
   type ProtocolEvent,
   spawn,
+  spawnFromSpec,
 } from '#runtime/contract'
 
 export interface LeaderElectedProcessInput {
@@ -83,8 +84,7 @@ export const leaderElectedProcessMachine = setup({
   },
 })
 
-const spawnAll = (actors: readonly ActorSpec[]) =>
-  actors.map(({ address, machine, input }) => spawn(address, machine, input))
+const spawnAll = (actors: readonly ActorSpec[]) => actors.map((actor) => spawnFromSpec(actor))
 
 /** Returns `<hostname>_<uuid>`, unique to each incarnation of the process. */
 const generateIdentity = (self: Address, seed: number): string =>

@@ -7,7 +7,7 @@
  */
 import { setup } from 'xstate'
 import type { ApiResponse } from '#protocol/api'
-import type { LeaderElectorInput, LeadershipGained, LeadershipLost, RecordEventMessage } from '#protocol/cache'
+import type { LeaderElectorInput, RecordEventMessage } from '#protocol/cache'
 import { type Lease, toObjectReference } from '#protocol/objects'
 import {
   type CallLostEvent,
@@ -95,14 +95,12 @@ export const leaderElectorMachine = setup({
     'count attempt': update(({ tries }) => ({ tries: tries + 1 })),
     'cancel request': effect(() => closeChannel('')),
     'report leadership gained': effect(({ notify, recorder, identity, observedRecord }) => [
-      send(notify, { type: 'leadership.gained' } satisfies LeadershipGained),
+      send(notify, { type: 'leadership.gained' }),
       ...(observedRecord.lease === undefined
         ? []
         : [send(recorder, buildBecameLeaderEvent(observedRecord.lease, identity))]),
     ]),
-    'report leadership lost': effect(({ notify }) =>
-      send(notify, { type: 'leadership.lost' } satisfies LeadershipLost),
-    ),
+    'report leadership lost': effect(({ notify }) => send(notify, { type: 'leadership.lost' })),
   },
 }).createMachine({
   id: 'leader-elector',

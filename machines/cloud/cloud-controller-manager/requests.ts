@@ -2,20 +2,14 @@
 import type { EventObject } from 'xstate'
 import { TRANSPORT_ERROR_MESSAGES } from '#client/controller/sync'
 import type { ApiResponse } from '#protocol/api'
-import {
-  CLOUD_API_ADDRESS,
-  type CloudCall,
-  type CloudErrorResponse,
-  type CloudRequest,
-  type CloudResponse,
-} from '#protocol/cloud'
+import { CLOUD_API_ADDRESS, type CloudCall, type CloudErrorResponse, type CloudResponse } from '#protocol/cloud'
 import { type CallEffect, type CallLostEvent, call } from '#runtime/contract'
 
 export type CloudCallOutcome = CloudResponse | CloudErrorResponse | CallLostEvent
 
 /** As upstream, a cloud call has no deadline: it ends with a response or a broken connection. */
 export const callCloud = (name: CloudCall, target: string, args?: unknown, channel = ''): CallEffect =>
-  call(CLOUD_API_ADDRESS, { type: 'cloud.request', call: name, target, args } satisfies CloudRequest, channel)
+  call(CLOUD_API_ADDRESS, { type: 'cloud.request', call: name, target, args }, channel)
 
 /** Returns the error text of a failed call. Any other event is taken to be the request timeout. */
 export function getCallErrorMessage(event: EventObject): string {

@@ -13,12 +13,13 @@ import {
 import {
   type ActionResult,
   type Address,
+  type CallId,
   type CallLostEvent,
   call,
   createActionHelpers,
-  type EventDeliveryMetadata,
   initialContext,
   type ProtocolEvent,
+  type RequestDelivery,
   type RespondEffect,
   respond,
   send,
@@ -29,7 +30,7 @@ import {
 } from '#runtime/contract'
 import { SortedMap } from '#runtime/sorted-map'
 import { type CloudResources, executeCloudCall, spawnLoadBalancer } from './calls.ts'
-import { type CloudApiInput, type CloudApiProtocol, type CloudInstanceInput, getInstanceAddress } from './messages.ts'
+import { type CloudApiInput, type CloudApiProtocol, getInstanceAddress } from './messages.ts'
 import { type CloudProviderName, cloudProviders } from './providers.ts'
 
 export interface CloudApiContext extends Omit<CloudApiInput, 'initialInstances'> {
@@ -45,8 +46,11 @@ type Events = ProtocolEvent<CloudApiProtocol> | SlowCallFinished | CloudResponse
 
 const { update, updateWithEffects, effect, when } = createActionHelpers<CloudApiContext, Events, CloudApiProtocol>()
 
-const respondWithError = (caller: Pick<EventDeliveryMetadata, 'from' | 'call'>, { error, retryAfterMs }: CloudError) =>
-  respond<CloudErrorResponse>(caller.from, caller.call, {
+const respondWithError = (
+  caller: Pick<RequestDelivery<CloudErrorResponse>, 'from' | 'call'>,
+  { error, retryAfterMs }: CloudError,
+) =>
+  respond(caller.from, caller.call, {
     type: 'cloud.error',
     error,
     ...(retryAfterMs !== undefined && { retryAfterMs }),
@@ -58,7 +62,7 @@ const spawnInstance = ({ spot, apiserver, failedZones }: CloudApiContext, instan
     spot,
     apiserver,
     isZoneDown: failedZones.includes(instance.zone),
-  } satisfies CloudInstanceInput)
+  })
 
 const withInstance = (resources: CloudResources, instance: CloudInstance): CloudResources => ({
   ...resources,
@@ -84,7 +88,7 @@ function setZoneStatus(
 const saveResources = (resources: CloudResources) => [writeDisk('resources', resources), syncDisk()]
 
 /** The channel of a forwarded call names its caller, so no state is needed to relay the response. */
-function parseCaller(channel: string): { from: Address; call: number } {
+function parseCaller(channel: string): { from: Address; call: CallId<CloudResponse | CloudErrorResponse> } {
   const [id, from = ''] = channel.split(' ')
   return { from, call: Number(id) }
 }
@@ -124,7 +128,8 @@ export const cloudApiMachine = setup({
     ),
     'relay response': effect((_, response, { channel }) => {
       const caller = parseCaller(channel)
-      return respond(caller.from, caller.call, response)
+      const isResponse = response.type === 'cloud.response' || response.type === 'cloud.error'
+      return isResponse ? respond(caller.from, caller.call, response) : []
     }),
     'report block storage unavailable': effect((_, __, { channel }) =>
       respondWithError(parseCaller(channel), { error: 'block storage is unavailable' }),

@@ -1,9 +1,10 @@
 /** The statechart of an external system. */
 import { setup } from 'xstate'
 import { getOwnProperty } from '#base/collections/own-property'
-import type { ExternalRequest, ExternalResponse } from '#protocol/external-system'
+import type { ExternalRequest, ExternalResponse, ExternalSystemProtocol } from '#protocol/external-system'
 import {
   type Address,
+  type CallId,
   createActionHelpers,
   initialContext,
   respond,
@@ -33,11 +34,11 @@ interface Context {
 interface ResponseDue {
   readonly type: 'response.due'
   readonly client: Address
-  readonly call: number
+  readonly call: CallId<ExternalResponse>
   readonly response: ExternalResponse
 }
 type Events = ExternalRequest | ResponseDue
-const { effect, update, updateWithEffects, when } = createActionHelpers<Context, Events>()
+const { effect, update, updateWithEffects, when } = createActionHelpers<Context, Events, ExternalSystemProtocol>()
 
 function executeCall({ name, calls }: Definition, state: unknown, request: ExternalRequest) {
   const label = `${name}.${request.call}`

@@ -105,7 +105,7 @@ export class SchedulingAttemptRecorder {
     if (machine !== 'scheduler' || before === undefined || after === undefined) return
     if (!isAttemptState(formatStateValue(before)) || isAttemptState(formatStateValue(after))) return
     // Trace records are emitted before the step is committed, so this snapshot is the input of the decision.
-    const schedulerState = readContext(this.system, to)
+    const schedulerState = readContext<'scheduler'>(this.system, to)
     const pod = schedulerState && getInFlightPod(schedulerState.queue, schedulerState.attempt)
     if (schedulerState === undefined || pod === undefined || !this.shouldRecord(pod.key)) return
     this.recorded.push({ at, scheduler: to, schedulerState, pod: pod.pod, node: findSelectedNode(effects) })

@@ -1,5 +1,4 @@
 /** Adds logging, system pods and static pods to the planned hosts of a cluster. */
-import { type AddonInstallerInput, addonInstallerActor } from '#addons/kubeadm/addon-installer'
 import {
   buildAddonObjects,
   buildControlPlanePod,
@@ -14,6 +13,7 @@ import { kubeApiserverActor } from '#control-plane/kube-apiserver/setup'
 import type { NetfilterConfig } from '#node/kube-proxy/config'
 import type { KubeProxyInput } from '#node/kube-proxy/kube-proxy'
 import { netfilterActor } from '#node/kube-proxy/netfilter'
+import { type AddonInstallerInput, addonInstallerActor } from '#protocol/addon-installer'
 import { type ContainerdInput, getRuntimeAddress } from '#protocol/container-runtimes'
 import { type CorednsInput, corednsActor } from '#protocol/dns'
 import type { HostInput, HostUnitInput } from '#protocol/host'

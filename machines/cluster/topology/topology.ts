@@ -5,7 +5,6 @@
 
 import { type FlanneldInput, flanneldActor } from '#addons/flannel/flanneld'
 import { buildIngressInstallRequests } from '#addons/ingress/manifests'
-import type { AddonInstallerProtocol } from '#addons/kubeadm/addon-installer'
 import { type KwokctlScaleInput, kwokctlScaleActor } from '#addons/kwok/scale'
 import { type DefaultStorageClassInput, defaultStorageClassActor } from '#addons/local-path-provisioner/default-class'
 import {
@@ -25,6 +24,7 @@ import {
 } from '#control-plane/kube-apiserver/setup'
 import type { NetfilterConfig } from '#node/kube-proxy/config'
 import { type KubeProxyInput, kubeProxyActor } from '#node/kube-proxy/kube-proxy'
+import type { AddonInstallerProtocol } from '#protocol/addon-installer'
 import type { ApiServerAddress } from '#protocol/api'
 import { CLOUD_DISKS_ADDRESS, CLOUD_HOST } from '#protocol/cloud'
 import { type CalicoNodeInput, calicoNodeActor } from '#protocol/cni'

@@ -1,12 +1,13 @@
 /** Tracks backend health and assigns clients to backends, like HAProxy with `rise 2`, `fall 3` and `roundrobin`. */
-import type { Address } from '#runtime/contract'
+
+import type { ApiBackendAddress } from '#protocol/api'
 import { SortedMap } from '#runtime/sorted-map'
 
 /** The consecutive successful probes that mark a backend up, and the failed probes that mark it down. */
 const [RISE, FALL] = [2, 3]
 
 export interface LoadBalancerBackend {
-  readonly address: Address
+  readonly address: ApiBackendAddress
   readonly up: boolean
   /** The number of consecutive probes whose result contradicts `up`. */
   readonly contraryProbes: number
@@ -16,21 +17,21 @@ export interface BackendPool {
   /** The round-robin index for the next new connection. */
   readonly next: number
   /** The backend of each client host. A client keeps one connection until it breaks. */
-  readonly backendByClient: SortedMap<Address>
+  readonly backendByClient: SortedMap<ApiBackendAddress>
 }
 
 /** Creates a pool in which every backend is initially up. */
-export const createBackendPool = (addresses: readonly Address[]): BackendPool => ({
+export const createBackendPool = (addresses: readonly ApiBackendAddress[]): BackendPool => ({
   servers: addresses.map((address) => ({ address, up: true, contraryProbes: 0 })),
   next: 0,
   backendByClient: SortedMap.of(),
 })
 
 export const isAnyBackendUp = ({ servers }: BackendPool): boolean => servers.some(({ up }) => up)
-const isUp = ({ servers }: BackendPool, address: Address): boolean =>
+const isUp = ({ servers }: BackendPool, address: ApiBackendAddress): boolean =>
   servers.some((backend) => backend.address === address && backend.up)
 
-export function recordBackendProbe(backends: BackendPool, address: Address, ok: boolean): BackendPool {
+export function recordBackendProbe(backends: BackendPool, address: ApiBackendAddress, ok: boolean): BackendPool {
   const servers = backends.servers.map((backend) =>
     backend.address === address ? applyProbeResult(backend, ok) : backend,
   )
@@ -51,8 +52,8 @@ function applyProbeResult(backend: LoadBalancerBackend, ok: boolean): LoadBalanc
 export function selectBackend(
   backends: BackendPool,
   client: string,
-  excluded?: Address,
-): readonly [BackendPool, address: Address | undefined, isNew: boolean] {
+  excluded?: ApiBackendAddress,
+): readonly [BackendPool, address: ApiBackendAddress | undefined, isNew: boolean] {
   const current = backends.backendByClient.get(client)
   if (current !== undefined && current !== excluded && isUp(backends, current)) return [backends, current, false]
   const { servers, next } = backends

@@ -5,6 +5,7 @@
  */
 import { setup } from 'xstate'
 import type {
+  ApiBackendAddress,
   ApiHealthResponse,
   ApiRequest,
   ApiResponse,
@@ -45,7 +46,7 @@ import {
 } from './backends.ts'
 
 export interface LoadBalancerInput {
-  readonly backends: readonly Address[]
+  readonly backends: readonly ApiBackendAddress[]
 }
 
 export interface LoadBalancerProtocol extends ApiServerProtocol {
@@ -59,7 +60,7 @@ export const loadBalancerActor = defineActor<LoadBalancerProtocol>('load-balance
 interface ProxiedRequest {
   readonly client: Address
   readonly request: ApiRequest
-  readonly backend: Address
+  readonly backend: ApiBackendAddress
   readonly isRetry: boolean
 }
 interface Context {
@@ -74,7 +75,7 @@ interface Context {
 export interface AssignClients {
   readonly type: 'clients.assign'
   readonly hosts: readonly string[]
-  readonly backend: Address
+  readonly backend: ApiBackendAddress
 }
 type Events =
   | ProtocolEvent<LoadBalancerProtocol>
@@ -122,7 +123,7 @@ export const loadBalancerMachine = setup({
       const proxied = calls.get(channel)
       return proxied === undefined
         ? [{}, []]
-        : [{ calls: calls.delete(channel) }, respond(proxied.client, Number(channel), response)]
+        : [{ calls: calls.delete(channel) }, respond<ApiResponse>(proxied.client, Number(channel), response)]
     }),
     'forward watch event': effect((_, event, { channel }) => pushToStream(Number(channel), event)),
     'reset client request': updateWithEffects('call.lost', ({ backends, calls }, { channel }) => {

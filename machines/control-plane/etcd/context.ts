@@ -1,17 +1,19 @@
 /** The context of an etcd member, and its initialization by bootstrap or from disk. */
 
-import type { EtcdErrorResponse, RangeRequest, TxnRequest } from '#protocol/etcd'
+import type { EtcdCallResponse, EtcdErrorResponse, RangeRequest, TxnRequest } from '#protocol/etcd'
 import type { EtcdHealthRequest, MemberAddRequest, MemberListRequest, MemberRemoveRequest } from '#protocol/etcd-admin'
-import type {
-  EtcdPeerProtocol,
-  HardState,
-  MemberId,
-  RaftEntry,
-  RaftMessage,
-  RaftProposal,
-  RaftSnapshot,
+import {
+  type EtcdPeerAddress,
+  type EtcdPeerProtocol,
+  etcdPeerActor,
+  type HardState,
+  type MemberId,
+  type RaftEntry,
+  type RaftMessage,
+  type RaftProposal,
+  type RaftSnapshot,
 } from '#protocol/raft'
-import { type Address, defineActor, deriveRandom, type EventDeliveryMetadata } from '#runtime/contract'
+import { type Address, type CallId, defineActor, deriveRandom, type EventDeliveryMetadata } from '#runtime/contract'
 import { SortedMap } from '#runtime/sorted-map'
 import {
   applyInitialEtcdMember,
@@ -44,7 +46,7 @@ import type { FollowerProgress } from './raft/progress.ts'
 export interface EtcdMemberInput {
   readonly name: string
   /** The addresses of all configured members, including this one. */
-  readonly members: readonly Address[]
+  readonly members: readonly EtcdPeerAddress[]
   /**
    * `--initial-cluster-state`, used when the disk is empty. With `existing`, the member gets its ID from its peers and
    * joins. With `new`, it bootstraps unless its peers report that it already did. If omitted, it bootstraps without
@@ -65,7 +67,7 @@ export interface EtcdMemberProtocol extends EtcdPeerProtocol {
   readonly machine: 'etcd'
   readonly input: EtcdMemberInput
 }
-export const etcdMemberActor = defineActor<EtcdMemberProtocol>('etcd')
+export const etcdMemberActor = defineActor<EtcdMemberProtocol>(etcdPeerActor.role)
 
 export interface OutboundRaftMessage {
   readonly to: MemberId
@@ -74,7 +76,7 @@ export interface OutboundRaftMessage {
 /** A caller that awaits a response, and when its request arrived. */
 export interface PendingEtcdRequest {
   readonly from: Address
-  readonly call: number
+  readonly call: CallId<EtcdCallResponse>
   readonly since: number
   /** An error to return when the entry is applied, instead of the entry's result. */
   readonly failure?: EtcdErrorResponse

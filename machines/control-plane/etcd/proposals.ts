@@ -3,9 +3,16 @@
  * apply.go).
  */
 
-import type { EtcdErrorResponse, EtcdRequest, EtcdWatchEvent } from '#protocol/etcd'
+import type { EtcdCallResponse, EtcdErrorResponse, EtcdRequest, EtcdWatchEvent } from '#protocol/etcd'
 import type { MsgProp, RaftProposal, RaftWriteRequest } from '#protocol/raft'
-import { deriveRandom, type Effect, type EventDeliveryMetadata, respond, setTimer } from '#runtime/contract'
+import {
+  deriveRandom,
+  type Effect,
+  type EventDeliveryMetadata,
+  type RequestDelivery,
+  respond,
+  setTimer,
+} from '#runtime/contract'
 import { toSortableKey } from '#runtime/sorted-map'
 import {
   applyInitialEtcdMember,
@@ -57,7 +64,7 @@ export const isTooLargeForRaftLog = (request: EtcdRequest): boolean =>
 export const rejectInvalidRequest = (
   _: EtcdMemberContext,
   request: EtcdRequest,
-  { from, call }: EventDeliveryMetadata,
+  { from, call }: RequestDelivery<EtcdCallResponse>,
 ): Effect => respond(from, call, validateEtcdRequest(request) as EtcdErrorResponse)
 
 /** Queues a write as a raft proposal. Without a leader, it waits until one is elected or the request times out. */

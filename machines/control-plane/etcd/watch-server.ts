@@ -1,7 +1,15 @@
 /** Serves watch streams (mvcc's `watchableStore` and v3rpc/watch.go). */
 
 import type { EtcdWatchEvent, EtcdWatchRequest, EtcdWatchResponse, WatchProgressRequest } from '#protocol/etcd'
-import { type Effect, type EventDeliveryMetadata, endStream, pushToStream, setTimer } from '#runtime/contract'
+import {
+  type CallId,
+  type Effect,
+  type EventDeliveryMetadata,
+  endStream,
+  pushToStream,
+  type RequestDelivery,
+  setTimer,
+} from '#runtime/contract'
 import { toSortableKey } from '#runtime/sorted-map'
 import type { EtcdContextUpdate, EtcdMemberContext } from './context.ts'
 import { fragmentWatchResponse } from './mvcc/fragments.ts'
@@ -57,7 +65,7 @@ const buildWatchResponse = (
 export const cancelEmptyRangeWatch = (
   context: EtcdMemberContext,
   _: EtcdWatchRequest,
-  { call }: EventDeliveryMetadata,
+  { call }: RequestDelivery<EtcdWatchResponse>,
 ): readonly Effect[] => [
   pushToStream(call, buildWatchResponse(context, { created: true, canceled: 'mvcc: watcher range is empty' })),
   endStream(call),
@@ -69,7 +77,7 @@ export const rejectWatch = (_: EtcdMemberContext, __: unknown, { call }: EventDe
 export const openSyncedWatch = (
   context: EtcdMemberContext,
   request: EtcdWatchRequest,
-  delivery: EventDeliveryMetadata,
+  delivery: RequestDelivery<EtcdWatchResponse>,
 ) => {
   const watcher = buildWatcher(context, request, delivery)
   const timer = watcher.progressNotify ? [progressTimer(context)] : []
@@ -79,7 +87,7 @@ export const openSyncedWatch = (
 export const openUnsyncedWatch = (
   context: EtcdMemberContext,
   request: EtcdWatchRequest,
-  delivery: EventDeliveryMetadata,
+  delivery: RequestDelivery<EtcdWatchResponse>,
 ) => {
   const watcher = buildWatcher(context, request, delivery)
   const timer = watcher.progressNotify ? [progressTimer(context)] : []
@@ -88,7 +96,7 @@ export const openUnsyncedWatch = (
 }
 export const closeWatch = (
   { watchers }: EtcdMemberContext,
-  { stream }: { readonly stream: number },
+  { stream }: { readonly stream: CallId<EtcdWatchResponse> },
 ): EtcdContextUpdate => ({
   watchers: removeWatcher(watchers, stream),
 })

@@ -15,12 +15,10 @@ import { defineQueueController } from '#client/controller/registration'
 import { buildUpdateRequest, toObjectRequestTarget } from '#client/requests'
 import type { ApiServerAddress } from '#protocol/api'
 import {
-  type ControllerInput,
   getControllerAddress,
   getReflectorPrefix,
   getSharedReflectorAddress,
   type InformerCaches,
-  type ReflectorInput,
 } from '#protocol/cache'
 import type { ApiObject, Endpoints, Service } from '#protocol/objects'
 import { type Address, getAddressHost, type SpawnEffect, spawn } from '#runtime/contract'
@@ -106,14 +104,14 @@ export function spawnApiServiceController(apiserver: ApiServerAddress): readonly
   const recorder: Address = apiserver
   const client = { apiserver, user: { name: 'system:apiserver', groups: ['system:masters'] } }
   return [
-    spawn(to, 'api-service-controller', { ...client, recorder, reflectors } satisfies ControllerInput),
+    spawn(to, 'api-service-controller', { ...client, recorder, reflectors }),
     ...RESOURCES.map((resource) =>
       spawn(getSharedReflectorAddress(reflectors, resource), 'reflector', {
         ...client,
         resource,
         indexes: [],
         subscribers: [{ to }],
-      } satisfies ReflectorInput),
+      }),
     ),
   ]
 }

@@ -5,7 +5,6 @@
 import { setup } from 'xstate'
 import type { EtcdAddress, EtcdErrorResponse, EtcdResponse, TxnRequest } from '#protocol/etcd'
 import {
-  type Address,
   type CallLostEvent,
   call,
   closeChannel,
@@ -15,7 +14,7 @@ import {
   initialContext,
 } from '#runtime/contract'
 import { computeBootstrapWrites } from './bootstrap/writes.ts'
-import type { CacheRevisionReached, CacheRevisionRequest, LocalApiServerAddress } from './messages.ts'
+import type { CacheRevisionReached, LocalApiServerAddress } from './messages.ts'
 import { isTxnSuccessful } from './storage/etcd-requests.ts'
 
 export interface ApiserverBootstrapInput {
@@ -43,7 +42,7 @@ interface Context extends ApiserverBootstrapInput {
 type Events = CacheRevisionReached | EtcdResponse | EtcdErrorResponse | CallLostEvent
 const { update, effect, when } = createActionHelpers<Context, Events>()
 
-const getEtcdMember = ({ etcd: members, member }: Context): Address => members[member % members.length] as Address
+const getEtcdMember = ({ etcd: members, member }: Context) => members[member % members.length] as EtcdAddress
 
 export const apiserverBootstrapMachine = setup({
   types: { context: {} as Context, events: {} as Events, input: {} as ApiserverBootstrapInput },
@@ -54,7 +53,7 @@ export const apiserverBootstrapMachine = setup({
   },
   actions: {
     'request cache snapshot': effect(({ server, revision }) =>
-      call(server, { type: 'cache.waitForRevision', revision } satisfies CacheRevisionRequest, 'cache'),
+      call(server, { type: 'cache.waitForRevision', revision }, 'cache'),
     ),
     'compute bootstrap writes': update(
       'cache.revisionReached',

@@ -1,6 +1,6 @@
 /** Messages between an API server and its request handlers. */
 
-import type { ApiHealthRequest, ApiHealthResponse, ApiServerProtocol } from '#protocol/api'
+import type { ApiBackendProtocol } from '#protocol/api'
 import type { ActorAddress, Exchange } from '#runtime/contract'
 import type { WatchCache } from './watch-cache/watch-cache.ts'
 
@@ -25,11 +25,8 @@ export interface WatchCacheWaitCanceled {
 }
 
 /** An API server, as the actors in its process see it. */
-export interface LocalApiServerProtocol extends Pick<ApiServerProtocol, 'streams'> {
+export interface LocalApiServerProtocol extends Pick<ApiBackendProtocol, 'streams'> {
   readonly events: WatchCacheWaitCanceled | EventTtlLeaseGranted
-  readonly calls:
-    | ApiServerProtocol['calls']
-    | Exchange<ApiHealthRequest, ApiHealthResponse>
-    | Exchange<CacheRevisionRequest, CacheRevisionReached>
+  readonly calls: ApiBackendProtocol['calls'] | Exchange<CacheRevisionRequest, CacheRevisionReached>
 }
 export type LocalApiServerAddress = ActorAddress<LocalApiServerProtocol>

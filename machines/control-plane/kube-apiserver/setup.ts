@@ -3,7 +3,6 @@
 import { setup } from 'xstate'
 import type { EtcdAddress, EtcdErrorResponse, EtcdResponse, EtcdWatchResponse, RangeReply } from '#protocol/etcd'
 import {
-  type Address,
   type CallLostEvent,
   call,
   cancelTimer,
@@ -24,7 +23,7 @@ import {
 import { SortedMap } from '#runtime/sorted-map'
 import { hasRemoteApiServices, spawnApiServiceController } from './api-service-availability.ts'
 import { recordSimulationGapsInWatchCache, recordSimulationGapsInWatchEvents } from './assumptions.ts'
-import { type ApiserverBootstrapInput, apiserverBootstrapActor } from './bootstrap.ts'
+import { apiserverBootstrapActor } from './bootstrap.ts'
 import type { ApiserverFlags } from './flags.ts'
 import {
   canServeFromCache,
@@ -56,7 +55,7 @@ import {
   getServedResources,
 } from './served-resources.ts'
 import { newServiceUnavailable, newStorageInitializingError } from './statuses.ts'
-import { type EtcdCompactorInput, etcdCompactorActor } from './storage/compactor.ts'
+import { etcdCompactorActor } from './storage/compactor.ts'
 import { ALL_ETCD_KEYS, ETCD_HEALTH_REQUEST } from './storage/etcd-requests.ts'
 import { openWatch } from './watch-cache/open-watch.ts'
 import {
@@ -129,7 +128,7 @@ const { update, effect, updateWithEffects, when } = createActionHelpers<
 >()
 
 const UNCHANGED = [{}, []] as const
-const getEtcdMember = ({ etcd, member: index }: ApiserverContext): Address => etcd[index] as Address
+const getEtcdMember = ({ etcd, member: index }: ApiserverContext) => etcd[index] as EtcdAddress
 
 export const kubeApiserverSetup = setup({
   types: { context: {} as ApiserverContext, events: {} as Events, input: {} as ApiserverInput },
@@ -212,8 +211,8 @@ export const kubeApiserverSetup = setup({
         etcd,
         ip,
         serviceCidr: flags.serviceCidr,
-      } satisfies ApiserverBootstrapInput),
-      spawn(etcdCompactorActor.at(getAddressHost(self)), 'etcd-compactor', { etcd } satisfies EtcdCompactorInput),
+      }),
+      spawn(etcdCompactorActor.at(getAddressHost(self)), 'etcd-compactor', { etcd }),
     ]),
     'update cache and notify watchers': updateWithEffects(
       'etcd.watchResponse',

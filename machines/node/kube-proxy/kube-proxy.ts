@@ -7,7 +7,7 @@
 
 import { setup } from 'xstate'
 import type { ApiServerAddress } from '#protocol/api'
-import { type InformerCacheChanged, type ReflectorInput, reflectorActor } from '#protocol/cache'
+import { type InformerCacheChanged, reflectorActor } from '#protocol/cache'
 import type { EndpointSlice, Node } from '#protocol/objects'
 import { offerPacketToNextListener, type Packet, replyToPacket, type SocketBound } from '#protocol/packet'
 import {
@@ -32,7 +32,7 @@ import {
   syncProxyRules,
   trackProxyChanges,
 } from './change-tracker.ts'
-import type { IpvsScheduler, KubeProxyMode, KubeProxySettings, NetfilterConfig } from './config.ts'
+import type { IpvsScheduler, KubeProxyMode, KubeProxySettings } from './config.ts'
 import type { ProxyNodeTopology } from './endpoints.ts'
 import {
   getHealthCheckResponse,
@@ -105,7 +105,7 @@ const spawnReflector = ({ node, apiserver }: KubeProxyContext, self: Address, re
     ...(resource === 'nodes' ? { fieldSelector: `metadata.name=${node}` } : {}),
     indexes: [],
     subscribers: [{ to: self }],
-  } satisfies ReflectorInput)
+  })
 
 function trackNode(context: KubeProxyContext, { cache }: InformerCacheChanged): Partial<KubeProxyContext> {
   const node = cache.objects.get(context.node) as Node | undefined
@@ -173,7 +173,7 @@ export const kubeProxyMachine = setup({
         nodeIP,
         clusterCIDR,
         serviceCIDR,
-      } satisfies NetfilterConfig)
+      })
     }),
     'start the reflectors': effect((context, _, { self }) =>
       WATCHED_RESOURCES.map((resource) => spawnReflector(context, self, resource)),

@@ -58,7 +58,7 @@ export const netfilterMachine = setup({
         type: 'routes.written',
         owner: self,
         routes: [{ cidr: `${nodeIP}/32`, via: self }],
-      } satisfies RoutesWritten),
+      }),
     ),
     'forward packet': updateWithEffects('packet', handlePacket),
     'replace routes': update('routes.written', ({ routes }, event, { self }) => ({

@@ -4,7 +4,7 @@
  */
 import { setup } from 'xstate'
 import type { CriErrorResponse, CriResponse, ExecResult, ProbeResponse } from '#protocol/cri'
-import type { ContainerKilled, ContainerKillerInput, ContainerKillerProtocol } from '#protocol/kubelet'
+import type { ContainerKillerInput, ContainerKillerProtocol } from '#protocol/kubelet'
 import { toObjectReference } from '#protocol/objects'
 import {
   type CallLostEvent,
@@ -77,9 +77,7 @@ export const containerKillerMachine = setup({
       const { parts, containerId } = context
       return call(parts.runtime, { type: 'cri.request', call: 'StopContainer', containerId, timeoutSeconds }, 'runtime')
     }),
-    'notify pod worker': effect(({ worker, name }) =>
-      send(worker, { type: 'container.killed', name } satisfies ContainerKilled),
-    ),
+    'notify pod worker': effect(({ worker, name }) => send(worker, { type: 'container.killed', name })),
   },
 }).createMachine({
   id: 'container-killer',

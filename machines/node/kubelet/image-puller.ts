@@ -5,6 +5,7 @@ import type { CriErrorResponse, CriResponse, Image } from '#protocol/cri'
 import type { ImagePulled, ImagePullerInput, ImagePullerProtocol, ImagePullFailed } from '#protocol/kubelet'
 import {
   type Address,
+  type CallId,
   type CallLostEvent,
   call,
   createActionHelpers,
@@ -22,7 +23,7 @@ interface ImagePullerContext extends ImagePullerInput {
 interface QueuedPull {
   readonly image: string
   readonly from: Address
-  readonly call: number
+  readonly call: CallId<ImagePulled | ImagePullFailed>
 }
 type Events = ProtocolEvent<ImagePullerProtocol> | CriResponse | CriErrorResponse | CallLostEvent
 

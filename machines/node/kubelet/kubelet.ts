@@ -16,7 +16,7 @@ import type { ApiResponse } from '#protocol/api'
 import type { InformerCache } from '#protocol/cache'
 import { hostActor } from '#protocol/host'
 import type { KubeletDependencies, KubeletInput, KubeletProtocol, NodeMarkedUnknown } from '#protocol/kubelet'
-import { DEFAULT_SHUTDOWN_GRACE_PERIODS, type UsageRequest } from '#protocol/node-pressure'
+import { type ActivePodsResponse, DEFAULT_SHUTDOWN_GRACE_PERIODS, type UsageRequest } from '#protocol/node-pressure'
 import type { core, Node } from '#protocol/objects'
 import { containerActor } from '#protocol/workload'
 import {
@@ -204,7 +204,7 @@ export const kubeletMachine = setup({
       respond(from, call, handleKubeletHttpRequest(path)),
     ),
     'send active pods': effect(({ pods }, _, { from }) =>
-      send(from, { type: 'activePods.response', pods: listActivePods(pods) }),
+      send<ActivePodsResponse>(from, { type: 'activePods.response', pods: listActivePods(pods) }),
     ),
     'store and forward pressure': updateWithEffects('node.pressureChanged', ({ pods, parts }, event) => [
       { pods: { ...pods, pressure: event.pressure } },

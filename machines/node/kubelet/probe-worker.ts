@@ -75,7 +75,7 @@ const recordUnhealthyEvent = ({ parts, pod, container, kind }: ProbeWorkerContex
     message: `${PROBE_KIND_LABELS[kind]} probe ${result === 'error' ? 'errored' : 'failed'}: ${output}`,
   })
 const sendResult = ({ worker, kind }: ProbeWorkerContext, containerId: string, result: ProbeResultUpdate['result']) =>
-  send(worker, { type: 'probe.result', containerId, kind, result } satisfies ProbeResultUpdate)
+  send(worker, { type: 'probe.result', containerId, kind, result })
 
 export const probeWorkerMachine = setup({
   types: { context: {} as ProbeWorkerContext, events: {} as Events, input: {} as ProbeWorkerInput },

@@ -6,7 +6,7 @@
 import { setup } from 'xstate'
 import type { RuntimeAddress } from '#protocol/container-runtimes'
 import type { CriErrorResponse, CriResponse, RuntimeCondition } from '#protocol/cri'
-import type { KubeletProtocol, RuntimeReadiness } from '#protocol/kubelet'
+import type { KubeletProtocol } from '#protocol/kubelet'
 import {
   type ActorAddress,
   type CallLostEvent,
@@ -52,7 +52,7 @@ function getRuntimeErrors(event: CriResponse): readonly string[] {
   return [`${summary}: ${failing.type}=false reason:${failing.reason} message:${failing.message}`]
 }
 const sendReadiness = ({ kubelet }: RuntimeHealthContext, problems: readonly string[]) =>
-  send(kubelet, { type: 'runtime.readiness', problems } satisfies RuntimeReadiness)
+  send(kubelet, { type: 'runtime.readiness', problems })
 
 export const runtimeHealthMachine = setup({
   types: { context: {} as RuntimeHealthContext, events: {} as Events, input: {} as RuntimeHealthInput },

@@ -2,7 +2,7 @@
 import { setup } from 'xstate'
 import { hostActor } from '#protocol/host'
 import type { PodStopped } from '#protocol/kubelet'
-import type { NodeShutdownAllowed, ShutdownGracePeriods } from '#protocol/node-pressure'
+import type { ShutdownGracePeriods } from '#protocol/node-pressure'
 import type { Pod } from '#protocol/objects'
 import { createActionHelpers, defineActor, type Effect, initialContext, send } from '#runtime/contract'
 import { hasCriticalPriority, requestPodKill } from './node/kill-pod.ts'
@@ -56,9 +56,7 @@ export const shutdownManagerMachine = setup({
     'remove stopped pod': update('pod.stopped', ({ pods }, { uid }) => ({
       pods: pods.filter(({ metadata }) => metadata.uid !== uid),
     })),
-    'release inhibitor lock': effect(({ node }) =>
-      send(hostActor.at(node), { type: 'node.shutdownAllowed' } satisfies NodeShutdownAllowed),
-    ),
+    'release inhibitor lock': effect(({ node }) => send(hostActor.at(node), { type: 'node.shutdownAllowed' })),
   },
 }).createMachine({
   id: 'shutdown-manager',

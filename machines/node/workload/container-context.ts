@@ -1,19 +1,24 @@
 /** The context of the container machine and the pure functions that update it. */
 
 import { deepEqual } from '#base/collections/equality'
-import type { ExecResult } from '#protocol/cri'
+import type { CriErrorResponse, CriResponse, ExecResult } from '#protocol/cri'
+import type { ProbeResponse } from '#protocol/cri/commands'
 import { evictionManagerActor } from '#protocol/kubelet'
+import type { HttpResponse } from '#protocol/network'
 import { type ContainerUsage, type ContainerUsageChanged, NO_MEMORY_OR_DISK_USAGE } from '#protocol/node-pressure'
 import type {
   ContainerExitStatus,
   ContainerInput,
+  LogAppended,
   LogLine,
+  LogResponse,
   VolumeChanged,
   VolumeMountsRefreshed,
 } from '#protocol/workload'
 import {
   type ActionResult,
   type Address,
+  type CallId,
   cancelTimer,
   type Effect,
   getAddressHost,
@@ -55,7 +60,7 @@ import { isUsageZero, measureContainerUsage } from './usage.ts'
 
 export interface PendingContainerCaller {
   readonly from: Address
-  readonly call: number
+  readonly call: CallId<CriResponse | CriErrorResponse | ProbeResponse | HttpResponse>
 }
 export interface ContainerContext extends Omit<ContainerInput, 'behaviours' | 'volumes'> {
   readonly program: ContainerProgram
@@ -73,7 +78,7 @@ export interface ContainerContext extends Omit<ContainerInput, 'behaviours' | 'v
   readonly probes: Readonly<Record<Address, PendingContainerCaller>>
   readonly log: readonly LogLine[]
   /** The stream on which the logging agent follows the log. */
-  readonly logStream?: number | undefined
+  readonly logStream?: CallId<LogAppended | LogResponse> | undefined
   readonly exit: ContainerExitStatus | undefined
 }
 
@@ -277,9 +282,7 @@ function reportVolumeChanges(
     if (!byVolume.has(volume)) byVolume.set(volume, [])
     byVolume.get(volume)?.push({ path, file })
   }
-  return [...byVolume].map(([volume, files]) =>
-    send(runtime, { type: 'volume.changed', volume, files } satisfies VolumeChanged),
-  )
+  return [...byVolume].map(([volume, files]) => send(runtime, { type: 'volume.changed', volume, files }))
 }
 
 export const signalContainer = (

@@ -9,13 +9,7 @@
 import { setup } from 'xstate'
 import { type UnitProcessEvent, unitActor } from '#protocol/host'
 import { offerPacketToNextListener } from '#protocol/packet'
-import type {
-  ContainerExited,
-  ContainerInput,
-  ContainerInspectResponse,
-  ContainerProtocol,
-  ContainerStarted,
-} from '#protocol/workload'
+import type { ContainerInput, ContainerInspectResponse, ContainerProtocol } from '#protocol/workload'
 import { DAEMON_SHUTDOWN_GRACE_MS } from '#protocol/workload'
 import {
   cancelTimer,
@@ -89,7 +83,7 @@ const toCaller = ({ from, call }: EventDeliveryMetadata): PendingContainerCaller
 
 function reportExit({ id, runtime, exit }: ContainerContext) {
   if (exit === undefined) throw new Error(`Invariant violated: exited container ${id} has no exit status`)
-  return send(runtime, { type: 'container.exited', id, ...exit } satisfies ContainerExited)
+  return send(runtime, { type: 'container.exited', id, ...exit })
 }
 
 function createInspectResponse({ id, startedAt, exit }: ContainerContext): ContainerInspectResponse {
@@ -128,7 +122,7 @@ export const containerMachine = setup({
     'start main process': updateWithEffects((context, _, { at }) => startMainProcess(context, at)),
     'record StartError': update((context, _, { at }) => ({ exit: createStartErrorStatus(context, at) })),
     'report container started': effect(({ id, runtime, startedAt }) =>
-      send(runtime, { type: 'container.started', id, at: startedAt } satisfies ContainerStarted),
+      send(runtime, { type: 'container.started', id, at: startedAt }),
     ),
     'report container exited': effect(reportExit),
     'resume script': updateWithEffects((context, _, { at }) => resumeContainerScript(context, at)),

@@ -1,9 +1,9 @@
 /** Streams a container's log to the logging agent. */
-import type { ImageBehaviour, LogAppended, LogLine } from '#protocol/workload'
-import { type Effect, pushToStream, setTimer } from '#runtime/contract'
+import type { ImageBehaviour, LogAppended, LogLine, LogResponse } from '#protocol/workload'
+import { type CallId, type Effect, pushToStream, setTimer } from '#runtime/contract'
 
 interface FollowedContainer {
-  readonly logStream?: number | undefined
+  readonly logStream?: CallId<LogAppended | LogResponse> | undefined
   readonly startedAt: number
   readonly program: { readonly behaviour: ImageBehaviour }
 }
@@ -13,9 +13,7 @@ export interface LogDue {
 }
 
 export const pushLogLines = ({ logStream }: FollowedContainer, lines: readonly LogLine[]): readonly Effect[] =>
-  logStream === undefined || lines.length === 0
-    ? []
-    : [pushToStream(logStream, { type: 'log.appended', lines } satisfies LogAppended)]
+  logStream === undefined || lines.length === 0 ? [] : [pushToStream(logStream, { type: 'log.appended', lines })]
 
 /** Sends the whole log. An image behaviour's lines are computed on demand, so a timer repeats this at the next one. */
 export function pushWholeLog(

@@ -3,9 +3,10 @@ import { guessPlural } from '#api/meta/plural'
 import { findResourceByKind } from '#api/schema/schema'
 import v132 from '#api/versions/v1.32/index'
 import { buildCreateRequest } from '#client/requests'
+import { addonInstallerActor } from '#protocol/addon-installer'
 import type { ApiRequest } from '#protocol/api'
 import type { ApiObject } from '#protocol/objects'
-import { type Address, type Effect, spawn } from '#runtime/contract'
+import { type Address, defineActor, type Effect, spawn } from '#runtime/contract'
 import type { ContainerContext } from './container-context.ts'
 
 /** The profile states that the objects get created, so RBAC does not apply. */
@@ -13,14 +14,17 @@ const PROGRAM_USER = { name: 'container-profile', groups: ['system:masters', 'sy
 
 export function spawnProgramActors({ program, network, config }: ContainerContext, self: Address): Effect[] {
   const { actor, creates } = program.behaviour
-  const start = (machine: string, input: object) => spawn(self.replace('container', machine), machine, input)
-  const effects = actor === undefined ? [] : [start(actor.machine, { ...actor.input, network })]
+  const effects = actor === undefined ? [] : [spawnProfileActor(self, actor.machine, { ...actor.input, network })]
   const { apiserver, origin, labels } = config
   if (creates === undefined || apiserver === undefined || origin === undefined) return effects
   const requests = creates.map((object) => toCreateRequest(object, labels['io.kubernetes.pod.namespace']))
-  const rejection = { feature: 'invalid-profile', object: origin.object, field: origin.field }
-  return [...effects, start('addon-installer', { apiserver, requests, rejection })]
+  const rejection = { feature: 'invalid-profile', object: origin.object, field: origin.field } as const
+  return [...effects, spawn(addonInstallerActor.beside(self), 'addon-installer', { apiserver, requests, rejection })]
 }
+
+/** A profile can name any machine, so neither it nor its input is known here. */
+const spawnProfileActor = (container: Address, machine: string, input: object) =>
+  spawn(defineActor<{ machine: string; input: object }>(machine).beside(container), machine, input)
 
 function toCreateRequest(object: ApiObject, podNamespace: string | undefined): ApiRequest {
   const { apiVersion = '', kind = '', metadata } = object

@@ -1,13 +1,14 @@
 /** Lease renewal and expiry, which only the leader performs (etcdserver's lease functions). */
 
 import type {
+  EtcdCallResponse,
   EtcdErrorResponse,
   EtcdReply,
   EtcdResponse,
   LeaseKeepAliveRequest,
   LeaseTimeToLiveRequest,
 } from '#protocol/etcd'
-import { call, type Effect, type EventDeliveryMetadata, respond } from '#runtime/contract'
+import { call, type Effect, type EventDeliveryMetadata, type RequestDelivery, respond } from '#runtime/contract'
 import { toSortableKey } from '#runtime/sorted-map'
 import type { EtcdContextUpdate, EtcdMemberContext } from '../context.ts'
 import { ERR_TIMEOUT } from '../errors.ts'
@@ -43,7 +44,7 @@ export const startLeaseExpiryChecks = (
 export function handleLeaseKeepAlive(
   context: EtcdMemberContext,
   { id }: LeaseKeepAliveRequest,
-  { at, from, call: callId }: EventDeliveryMetadata,
+  { at, from, call: callId }: RequestDelivery<EtcdCallResponse>,
 ) {
   const lease = lookupLease(context.replica.leases, id)
   const isExpired = lease === undefined || getRemainingTtlSeconds(context.lessor, id, at) < 0
@@ -54,7 +55,7 @@ export function handleLeaseKeepAlive(
 export function handleLeaseTimeToLive(
   context: EtcdMemberContext,
   request: LeaseTimeToLiveRequest,
-  { at, from, call: callId }: EventDeliveryMetadata,
+  { at, from, call: callId }: RequestDelivery<EtcdCallResponse>,
 ) {
   const { id, keys = false } = request
   const lease = lookupLease(context.replica.leases, id)
@@ -68,7 +69,7 @@ export function handleLeaseTimeToLive(
 export const listEtcdLeases = (
   context: EtcdMemberContext,
   _: unknown,
-  { from, call: callId }: EventDeliveryMetadata,
+  { from, call: callId }: RequestDelivery<EtcdCallResponse>,
 ): Effect =>
   respond(from, callId, buildResponse(context, { leases: context.replica.leases.values().map(({ id }) => id) }))
 
@@ -96,7 +97,7 @@ export function forwardRequestToLeader(
 export const rejectWithoutLeader = (
   _: EtcdMemberContext,
   __: unknown,
-  { from, call: callId }: EventDeliveryMetadata,
+  { from, call: callId }: RequestDelivery<EtcdCallResponse>,
 ): Effect => respond(from, callId, ERR_TIMEOUT)
 
 export const relayLeaderResponse = (

@@ -1,6 +1,6 @@
 /** Maintenance and health requests, served from a member's local state (v3rpc/maintenance.go, etcdhttp/health.go). */
 
-import type { EtcdErrorResponse, EtcdReply, KeyValue } from '#protocol/etcd'
+import type { EtcdCallResponse, EtcdErrorResponse, EtcdReply, KeyValue } from '#protocol/etcd'
 import type {
   EtcdAlarm,
   EtcdHealthReply,
@@ -9,7 +9,14 @@ import type {
   EtcdStatusReply,
   HashKvRequest,
 } from '#protocol/etcd-admin'
-import { type Effect, type EventDeliveryMetadata, endStream, pushToStream, respond } from '#runtime/contract'
+import {
+  type Effect,
+  type EventDeliveryMetadata,
+  endStream,
+  pushToStream,
+  type RequestDelivery,
+  respond,
+} from '#runtime/contract'
 import type { EtcdContextUpdate, EtcdMemberContext } from '../context.ts'
 import * as errors from '../errors.ts'
 import { toNumericMemberId } from '../membership/identity.ts'
@@ -24,8 +31,11 @@ const buildResponse = ({ replica }: EtcdMemberContext, reply: EtcdReply) => ({
   revision: replica.store.revision,
   reply,
 })
-const respondWith = (context: EtcdMemberContext, { from, call }: EventDeliveryMetadata, reply: EtcdReply): Effect =>
-  respond(from, call, buildResponse(context, reply))
+const respondWith = (
+  context: EtcdMemberContext,
+  { from, call }: RequestDelivery<EtcdCallResponse>,
+  reply: EtcdReply,
+): Effect => respond(from, call, buildResponse(context, reply))
 
 export const handleEtcdStatusRequest = (
   context: EtcdMemberContext,
@@ -63,7 +73,7 @@ function checkHashRevision(
 export function handleHashKvRequest(
   context: EtcdMemberContext,
   request: HashKvRequest,
-  delivery: EventDeliveryMetadata,
+  delivery: RequestDelivery<EtcdCallResponse>,
 ): Effect {
   const { store } = context.replica
   const failure = checkHashRevision(context, request)
@@ -87,7 +97,7 @@ const KEYS_PER_CHUNK = 1_000
 export function streamEtcdSnapshot(
   { replica: { store } }: EtcdMemberContext,
   _: unknown,
-  { call }: EventDeliveryMetadata,
+  { call }: RequestDelivery<EtcdSnapshotChunk>,
 ): readonly Effect[] {
   const histories: KeyHistory[] = store.keys.values()
   const chunks: Effect[] = []
@@ -95,9 +105,7 @@ export function streamEtcdSnapshot(
   for (let offset = 0; offset < histories.length; offset += KEYS_PER_CHUNK) {
     const changes = histories.slice(offset, offset + KEYS_PER_CHUNK).flatMap(listVersions)
     const remaining = Math.max(0, histories.length - offset - KEYS_PER_CHUNK)
-    chunks.push(
-      pushToStream(call, { type: 'etcd.snapshotPart', revision, remaining, changes } satisfies EtcdSnapshotChunk),
-    )
+    chunks.push(pushToStream(call, { type: 'etcd.snapshotPart', revision, remaining, changes }))
   }
   const digest = hashStoreAtRevision(store, revision)
   const last: EtcdSnapshotChunk = { type: 'etcd.snapshotPart', revision, remaining: 0, changes: [], digest }

@@ -1,6 +1,6 @@
 /** Conversions between a member's raft ID, actor address, URLs and numeric API ID. */
 
-import type { EtcdPeerAddress, MemberId } from '#protocol/raft'
+import { type EtcdPeerAddress, etcdPeerActor, type MemberId } from '#protocol/raft'
 import type { Address } from '#runtime/contract'
 import { hashString } from '#runtime/contract'
 
@@ -26,7 +26,7 @@ export const getClientUrl = (id: MemberId): string => `http://${getMemberName(id
 /** Returns the actor address for a peer URL, or undefined if the URL is invalid (`types.NewURLs`). */
 export function peerUrlToAddress(url: string): Address | undefined {
   const match = /^https?:\/\/([^/:]+):\d+$/.exec(url)
-  return match === null ? undefined : `etcd/${match[1]}`
+  return match === null ? undefined : etcdPeerActor.at(match[1] ?? '')
 }
 export const areValidPeerUrls = (urls: readonly string[]): boolean =>
   urls.length > 0 && urls.every((url) => peerUrlToAddress(url) !== undefined)

@@ -4,7 +4,14 @@
  */
 
 import type { RaftMember, RaftMembersResponse } from '#protocol/raft'
-import { call, type Effect, type EventDeliveryMetadata, respond, writeDisk } from '#runtime/contract'
+import {
+  call,
+  type Effect,
+  type EventDeliveryMetadata,
+  type RequestDelivery,
+  respond,
+  writeDisk,
+} from '#runtime/contract'
 import type { EtcdContextUpdate, EtcdMemberContext } from '../context.ts'
 import { getPeerUrl } from './identity.ts'
 
@@ -58,14 +65,14 @@ export function adoptMemberId(
 export const respondWithMembers = (
   { replica }: EtcdMemberContext,
   _: unknown,
-  { from, call: callId }: EventDeliveryMetadata,
+  { from, call: callId }: RequestDelivery<RaftMembersResponse>,
 ): Effect =>
   respond(from, callId, {
     type: 'raft.membersResponse',
     members: replica.membership.members,
-  } satisfies RaftMembersResponse)
+  })
 export const respondWithNoMembers = (
   _: EtcdMemberContext,
   __: unknown,
-  { from, call: callId }: EventDeliveryMetadata,
-): Effect => respond(from, callId, { type: 'raft.membersResponse', members: [] } satisfies RaftMembersResponse)
+  { from, call: callId }: RequestDelivery<RaftMembersResponse>,
+): Effect => respond(from, callId, { type: 'raft.membersResponse', members: [] })

@@ -3,10 +3,17 @@
  * methods, `applyConfChange`, `raft.switchToConfig`).
  */
 
-import type { EtcdErrorResponse } from '#protocol/etcd'
+import type { EtcdCallResponse, EtcdErrorResponse } from '#protocol/etcd'
 import type { MemberAddRequest, MemberPromoteRequest, MemberRemoveRequest } from '#protocol/etcd-admin'
 import type { MemberId, MembershipChange, RaftProbeResponse } from '#protocol/raft'
-import { call, type Effect, type EventDeliveryMetadata, respond, setTimer } from '#runtime/contract'
+import {
+  call,
+  type Effect,
+  type EventDeliveryMetadata,
+  type RequestDelivery,
+  respond,
+  setTimer,
+} from '#runtime/contract'
 import type { EtcdReplicatedState } from '../apply.ts'
 import { deriveRaftConfig, type EtcdContextUpdate, type EtcdMemberContext, isRaftLeader } from '../context.ts'
 import * as errors from '../errors.ts'
@@ -46,12 +53,12 @@ export function checkLearnerPromotion(
 export const rejectMembershipChange = (
   context: EtcdMemberContext,
   request: MembershipChange,
-  { from, call: callId }: EventDeliveryMetadata,
+  { from, call: callId }: RequestDelivery<EtcdCallResponse>,
 ): Effect => respond(from, callId, validateMembershipRequest(context, request) as EtcdErrorResponse)
 export const rejectLearnerPromotion = (
   context: EtcdMemberContext,
   request: MemberPromoteRequest,
-  delivery: EventDeliveryMetadata,
+  delivery: RequestDelivery<EtcdCallResponse>,
 ): Effect => respond(delivery.from, delivery.call, checkLearnerPromotion(context, request) as EtcdErrorResponse)
 
 export const queueMembershipChange = (
@@ -73,8 +80,8 @@ export const probePeers = ({ voters, id }: EtcdMemberContext): readonly [EtcdCon
 export const respondToPeerProbe = (
   { startedAt }: EtcdMemberContext,
   _: unknown,
-  { from, call: callId, at }: EventDeliveryMetadata,
-): Effect => respond(from, callId, { type: 'raft.probeResponse', uptimeMs: at - startedAt } satisfies RaftProbeResponse)
+  { from, call: callId, at }: RequestDelivery<RaftProbeResponse>,
+): Effect => respond(from, callId, { type: 'raft.probeResponse', uptimeMs: at - startedAt })
 
 /** Records the connection's age, taken as the shorter of the two members' uptimes. */
 export function recordPeerProbeSuccess(

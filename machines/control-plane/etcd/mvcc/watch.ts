@@ -3,14 +3,15 @@
  * `/` (the common case), and in a list for other ranges.
  */
 
-import { type EtcdWatchEvent, type EtcdWatchRequest, getPrefixRangeEnd } from '#protocol/etcd'
+import { type EtcdWatchEvent, type EtcdWatchRequest, type EtcdWatchResponse, getPrefixRangeEnd } from '#protocol/etcd'
+import type { CallId } from '#runtime/contract'
 import { SortedMap, toSortableKey } from '#runtime/sorted-map'
 import { type EtcdKeyBounds, type MvccKeyChange, toEtcdKeyBounds } from './store.ts'
 import { isLiveKeyVersion } from './versions.ts'
 
 export interface EtcdWatcher {
   /** The ID of the watcher's stream. */
-  readonly stream: number
+  readonly stream: CallId<EtcdWatchResponse>
   readonly owner: string
   readonly key: string
   readonly bounds: EtcdKeyBounds

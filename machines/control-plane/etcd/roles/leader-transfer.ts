@@ -1,7 +1,8 @@
 /** Leadership transfer, which changes the leader without an election timeout (`EtcdServer.MoveLeader`). */
 
+import type { EtcdCallResponse } from '#protocol/etcd'
 import type { MoveLeaderRequest } from '#protocol/etcd-admin'
-import { type Effect, type EventDeliveryMetadata, respond } from '#runtime/contract'
+import { type Effect, type EventDeliveryMetadata, type RequestDelivery, respond } from '#runtime/contract'
 import { toSortableKey } from '#runtime/sorted-map'
 import type { EtcdContextUpdate, EtcdMemberContext } from '../context.ts'
 import * as errors from '../errors.ts'
@@ -75,15 +76,18 @@ const buildResponse = ({ store }: EtcdMemberContext['replica']) => ({
 export const respondAlreadyLeader = (
   { replica }: EtcdMemberContext,
   _: MoveLeaderRequest,
-  { from, call }: EventDeliveryMetadata,
+  { from, call }: RequestDelivery<EtcdCallResponse>,
 ): Effect => respond(from, call, buildResponse(replica))
 export const rejectLeaderTransferee = (
   _: EtcdMemberContext,
   __: unknown,
-  { from, call }: EventDeliveryMetadata,
+  { from, call }: RequestDelivery<EtcdCallResponse>,
 ): Effect => respond(from, call, errors.ERR_BAD_LEADER_TRANSFEREE)
-export const respondNotLeader = (_: EtcdMemberContext, __: unknown, { from, call }: EventDeliveryMetadata): Effect =>
-  respond(from, call, errors.ERR_NOT_LEADER)
+export const respondNotLeader = (
+  _: EtcdMemberContext,
+  __: unknown,
+  { from, call }: RequestDelivery<EtcdCallResponse>,
+): Effect => respond(from, call, errors.ERR_NOT_LEADER)
 
 /** Fails the queued proposals of a leader that is transferring leadership or was removed. */
 export function dropRaftProposals(context: EtcdMemberContext): readonly [EtcdContextUpdate, readonly Effect[]] {

@@ -4,10 +4,10 @@
  * store.
  */
 
-import type { EtcdErrorResponse, RangeRequest, TxnRequest } from '#protocol/etcd'
+import type { EtcdCallResponse, EtcdErrorResponse, RangeRequest, TxnRequest } from '#protocol/etcd'
 import type { EtcdHealthRequest, MemberListRequest } from '#protocol/etcd-admin'
 import type { MemberId, MsgReadIndex, MsgReadIndexResp } from '#protocol/raft'
-import { type Effect, type EventDeliveryMetadata, respond } from '#runtime/contract'
+import { type Effect, type EventDeliveryMetadata, type RequestDelivery, respond } from '#runtime/contract'
 import { executeReadRequest } from '../apply.ts'
 import {
   type EtcdContextUpdate,
@@ -37,7 +37,7 @@ type ReadRequest = RangeRequest | TxnRequest | MemberListRequest
 export function serveLocalRead(
   { replica }: EtcdMemberContext,
   request: ReadRequest,
-  { from, call }: EventDeliveryMetadata,
+  { from, call }: RequestDelivery<EtcdCallResponse>,
 ): Effect {
   return respond(from, call, executeReadRequest(replica, request))
 }

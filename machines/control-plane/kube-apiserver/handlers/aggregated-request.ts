@@ -4,13 +4,21 @@
  */
 import { setup } from 'xstate'
 import type { ApiClientAddress, ApiRequest, ApiResponse, Status } from '#protocol/api'
-import { type Address, type CallLostEvent, call, createActionHelpers, initialContext, respond } from '#runtime/contract'
+import {
+  type Address,
+  type CallId,
+  type CallLostEvent,
+  call,
+  createActionHelpers,
+  initialContext,
+  respond,
+} from '#runtime/contract'
 import { newReadTimeoutError, newServiceUnavailable, toErrorResponse } from '../statuses.ts'
 
 export interface AggregatedRequestInput {
   readonly request: ApiRequest
   readonly client: Address
-  readonly call: number
+  readonly call: CallId<ApiResponse>
   readonly servedBy: ApiClientAddress
 }
 type Events = ApiResponse | CallLostEvent

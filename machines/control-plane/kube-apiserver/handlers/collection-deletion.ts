@@ -4,7 +4,15 @@
 import { setup } from 'xstate'
 import type { ApiRequest, ApiResponse } from '#protocol/api'
 import type { ApiObject } from '#protocol/objects'
-import { type Address, type CallLostEvent, call, createActionHelpers, initialContext, respond } from '#runtime/contract'
+import {
+  type Address,
+  type CallId,
+  type CallLostEvent,
+  call,
+  createActionHelpers,
+  initialContext,
+  respond,
+} from '#runtime/contract'
 import type { SortedMap } from '#runtime/sorted-map'
 import type { LocalApiServerAddress } from '../messages.ts'
 import { type CustomResourceList, findRequestedResource } from '../served-resources.ts'
@@ -20,7 +28,7 @@ import { getResourceCache, type WatchCache } from '../watch-cache/watch-cache.ts
 export interface DeleteCollectionInput {
   readonly request: ApiRequest
   readonly client: Address
-  readonly call: number
+  readonly call: CallId<ApiResponse>
   readonly server: LocalApiServerAddress
   readonly customResources: CustomResourceList
   readonly cache: WatchCache
@@ -28,7 +36,7 @@ export interface DeleteCollectionInput {
 interface Context {
   readonly request: ApiRequest
   readonly client: Address
-  readonly call: number
+  readonly call: CallId<ApiResponse>
   readonly server: LocalApiServerAddress
   readonly revision: number
   readonly objects: SortedMap<ApiObject>

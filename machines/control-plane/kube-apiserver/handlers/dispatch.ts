@@ -1,8 +1,8 @@
 /** Decides whether a request is rejected, served from the watch cache, or delegated to a handler actor. */
 
 import type { ResourceInfo } from '#api/schema/schema'
-import type { ApiRequest, ApiResponse, Status } from '#protocol/api'
-import { type Address, type Effect, endStream, pushToStream, respond } from '#runtime/contract'
+import type { ApiRequest, ApiResponse, Status, WatchFailed } from '#protocol/api'
+import { type Address, type CallId, type Effect, endStream, pushToStream, respond } from '#runtime/contract'
 import { isAuthenticated, isRequestAuthorized, newAuthorizationFailure } from '../auth/authorization.ts'
 import { handleReviewRequest, isReviewResource } from '../auth/reviews.ts'
 import { isConnectRequest, validateConnectRequest } from '../pod-subresources/connect-validation.ts'
@@ -113,7 +113,12 @@ export function rejectInvalidRequest(
 }
 
 /** Rejects a watch with an ERROR event and the end of its stream, and any other request with an error response. */
-export function rejectRequest({ verb }: ApiRequest, from: Address, callId: number, status: Status): readonly Effect[] {
+export function rejectRequest(
+  { verb }: ApiRequest,
+  from: Address,
+  callId: CallId<ApiResponse | WatchFailed>,
+  status: Status,
+): readonly Effect[] {
   return verb === 'watch'
     ? [pushToStream(callId, { type: 'watch.failed', status }), endStream(callId)]
     : [respond(from, callId, toErrorResponse(status))]

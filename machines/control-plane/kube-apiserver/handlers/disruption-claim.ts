@@ -18,6 +18,7 @@ import type { ApiResponse, Status, UserInfo } from '#protocol/api'
 import type { Pod, PodDisruptionBudget } from '#protocol/objects'
 import {
   type Address,
+  type CallId,
   type CallLostEvent,
   call,
   closeChannel,
@@ -47,9 +48,10 @@ export interface DisruptionClaimProtocol {
   readonly input: EvictionPdbCheckInput
   readonly calls: Exchange<DisruptionBudgetRequest, DisruptionBudgetResponse>
 }
-export const disruptionClaimActor = defineActor<DisruptionClaimProtocol, [host: string, call: number]>(
-  'disruption-claim',
-)
+export const disruptionClaimActor = defineActor<
+  DisruptionClaimProtocol,
+  [host: string, call: CallId<DisruptionBudgetResponse>]
+>('disruption-claim')
 
 /** Requests permission to evict a pod. The reply is a `disruption.response`. */
 export interface DisruptionBudgetRequest {
@@ -68,7 +70,7 @@ export interface DisruptionBudgetResponse {
 }
 export interface EvictionPdbCheckContext extends EvictionPdbCheckInput {
   readonly client: Address
-  readonly call: number
+  readonly call: CallId<DisruptionBudgetResponse>
   readonly pod: Pod | undefined
   readonly dryRun: boolean
   /** The budgets that select the pod. */
@@ -249,4 +251,4 @@ export const evictionPdbCheckMachine = setup({
 const respondWithDecision = (
   { client, call: callId }: EvictionPdbCheckContext,
   decision: Omit<DisruptionBudgetResponse, 'type'>,
-) => respond(client, callId, { type: 'disruption.response', ...decision } satisfies DisruptionBudgetResponse)
+) => respond(client, callId, { type: 'disruption.response', ...decision })

@@ -8,6 +8,7 @@ import type { ApiHealthResponse } from '#protocol/api'
 import type { EtcdAddress, EtcdErrorResponse, EtcdResponse } from '#protocol/etcd'
 import {
   type Address,
+  type CallId,
   type CallLostEvent,
   call,
   createActionHelpers,
@@ -19,7 +20,7 @@ import { ETCD_HEALTH_REQUEST } from '../storage/etcd-requests.ts'
 
 export interface ApiHealthCheckInput {
   readonly client: Address
-  readonly call: number
+  readonly call: CallId<ApiHealthResponse>
   /** The etcd member that the server is connected to. */
   readonly member: EtcdAddress
 }
@@ -28,13 +29,15 @@ export interface ApiHealthCheckProtocol {
   readonly machine: 'api-health-check'
   readonly input: ApiHealthCheckInput
 }
-export const apiHealthCheckActor = defineActor<ApiHealthCheckProtocol, [host: string, call: number]>('health-check')
+export const apiHealthCheckActor = defineActor<ApiHealthCheckProtocol, [host: string, call: CallId<ApiHealthResponse>]>(
+  'health-check',
+)
 
 type Events = EtcdResponse | EtcdErrorResponse | CallLostEvent
 const { effect } = createActionHelpers<ApiHealthCheckInput, Events>()
 
 const respondWithHealth = ({ client, call: callId }: ApiHealthCheckInput, ok: boolean) =>
-  respond(client, callId, { type: 'api.healthResponse', ok } satisfies ApiHealthResponse)
+  respond(client, callId, { type: 'api.healthResponse', ok })
 
 export const apiHealthCheckMachine = setup({
   types: { context: {} as ApiHealthCheckInput, events: {} as Events, input: {} as ApiHealthCheckInput },

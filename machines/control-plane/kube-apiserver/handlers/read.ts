@@ -8,6 +8,7 @@ import type { EtcdAddress, EtcdErrorResponse, EtcdResponse, RangeReply } from '#
 import {
   type Address,
   busy,
+  type CallId,
   type CallLostEvent,
   call,
   createActionHelpers,
@@ -50,7 +51,7 @@ import { buildSuccessResponse } from './responses.ts'
 export interface ReadHandlerInput {
   readonly request: ApiRequest
   readonly client: Address
-  readonly call: number
+  readonly call: CallId<ApiResponse>
   readonly server: LocalApiServerAddress
   readonly etcd: readonly EtcdAddress[]
   readonly customResources: CustomResourceList
@@ -76,8 +77,8 @@ const requirePredicate = (context: Context): SelectionPredicate => {
     throw new Error('Invariant violated: a read handler was started with an invalid selector')
   return predicate
 }
-const getEtcdMember = ({ etcd: endpoints, memberIndex }: Context): Address =>
-  endpoints[memberIndex % endpoints.length] as Address
+const getEtcdMember = ({ etcd: endpoints, memberIndex }: Context) =>
+  endpoints[memberIndex % endpoints.length] as EtcdAddress
 const respondToClient = ({ client, call: callId }: Context, response: ApiResponse) => respond(client, callId, response)
 const respondWithError = (context: Context, status: Status) => respondToClient(context, toErrorResponse(status))
 

@@ -1,7 +1,7 @@
 /** An exception while handling a request fails only that request. Upstream: `WithPanicRecovery` in apiserver/pkg/server/filters. */
 
-import type { ApiRequest, Status } from '#protocol/api'
-import { type Address, type Effect, type FailedActorStep, respond, send, stop } from '#runtime/contract'
+import type { ApiRequest, ApiResponse, Status } from '#protocol/api'
+import { type Address, type CallId, type Effect, type FailedActorStep, respond, send, stop } from '#runtime/contract'
 import { recoverQuotaEvaluator } from '../quota/evaluator.ts'
 import { newFailureStatus, toErrorResponse } from '../statuses.ts'
 import type { WebhookCallInput } from '../webhooks/call.ts'
@@ -23,7 +23,7 @@ export function respondToRequestAfterException(step: FailedActorStep): readonly 
   if (step.machine === 'disruption-claim') return recoverDisruptionClaim(step, status)
   if (step.machine === 'webhook-call') return recoverWebhookCall(step)
   if (!isRequestActor(step.self)) return undefined
-  const { client, call } = step.context as { readonly client: Address; readonly call: number }
+  const { client, call } = step.context as { readonly client: Address; readonly call: CallId<ApiResponse> }
   return [respond(client, call, toErrorResponse(status)), stop(step.self)]
 }
 

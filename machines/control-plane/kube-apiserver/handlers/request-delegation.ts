@@ -31,7 +31,7 @@ import type { AggregatedRequestInput } from './aggregated-request.ts'
 import type { DeleteCollectionInput } from './collection-deletion.ts'
 import { normalizeBindingRequest } from './dispatch.ts'
 import { type DisruptionBudgetRequest, disruptionClaimActor, type EvictionPdbCheckInput } from './disruption-claim.ts'
-import { type ApiHealthCheckInput, apiHealthCheckActor } from './health-check.ts'
+import { apiHealthCheckActor } from './health-check.ts'
 import type { ReadHandlerInput } from './read.ts'
 
 /** The part of the API server's context that request handlers need. */
@@ -116,7 +116,7 @@ export const spawnHealthCheck = (member: EtcdAddress, { self, from: client, call
     client,
     call,
     member,
-  } satisfies ApiHealthCheckInput)
+  })
 
 export function spawnLogHandler(server: ApiRequestDispatchState, request: ApiRequest, callInfo: CallInfo): SpawnEffect {
   const { customResources, cache } = server

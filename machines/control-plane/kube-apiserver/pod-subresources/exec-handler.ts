@@ -5,14 +5,22 @@
 import { setup } from 'xstate'
 import type { ApiResponse, PodExecResult, Status } from '#protocol/api'
 import type { CriErrorResponse, CriResponse, ExecInput, ExecResult, ExecSync } from '#protocol/cri'
-import { type Address, type CallLostEvent, call, createActionHelpers, initialContext, respond } from '#runtime/contract'
+import {
+  type Address,
+  type CallId,
+  type CallLostEvent,
+  call,
+  createActionHelpers,
+  initialContext,
+  respond,
+} from '#runtime/contract'
 import { newFailureStatus, withUnavailableBackend } from '../statuses.ts'
 import type { PodExecOptions } from './exec-location.ts'
 import type { ContainerLocation } from './log-location.ts'
 
 export interface ExecHandlerInput {
   readonly client: Address
-  readonly call: number
+  readonly call: CallId<ApiResponse>
   readonly pod: string
   readonly location: ContainerLocation
   readonly options: PodExecOptions
@@ -28,7 +36,7 @@ function buildCriRequest({ location: { containerId }, options }: ExecHandlerInpu
 }
 
 const respondWithResult = ({ client, call: callId }: ExecHandlerInput, executed: PodExecResult) =>
-  respond(client, callId, { type: 'api.response', code: 200, execResult: executed } satisfies ApiResponse)
+  respond(client, callId, { type: 'api.response', code: 200, execResult: executed })
 const newExecError = (reason: string) => newFailureStatus(500, 'InternalError', `Internal error occurred: ${reason}`)
 const toErrorResult = (failure: Status): PodExecResult => ({ stdout: '', stderr: '', failure })
 

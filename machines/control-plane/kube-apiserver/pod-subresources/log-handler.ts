@@ -10,6 +10,7 @@ import type { LogResponse } from '#protocol/workload'
 import {
   type Address,
   busy,
+  type CallId,
   type CallLostEvent,
   call,
   createActionHelpers,
@@ -38,7 +39,7 @@ import {
 export interface PodLogHandlerInput {
   readonly request: ApiRequest
   readonly client: Address
-  readonly call: number
+  readonly call: CallId<ApiResponse>
   readonly etcd: readonly EtcdAddress[]
   readonly customResources: CustomResourceList
   readonly cache: WatchCache
@@ -53,8 +54,8 @@ const { update, effect, when } = createActionHelpers<Context, Events>()
 
 const respondToClient = ({ client, call: callId }: Context, response: ApiResponse) => respond(client, callId, response)
 const respondWithError = (context: Context, status: Status) => respondToClient(context, toErrorResponse(status))
-const getEtcdMember = ({ etcd: endpoints, memberIndex }: Context): Address =>
-  endpoints[memberIndex % endpoints.length] as Address
+const getEtcdMember = ({ etcd: endpoints, memberIndex }: Context) =>
+  endpoints[memberIndex % endpoints.length] as EtcdAddress
 const getLocation = ({ location }: Context): ContainerLocation => location as ContainerLocation
 const isContainerLocation = (result: LogLocationResult): result is ContainerLocation =>
   typeof result === 'object' && 'containerId' in result

@@ -4,10 +4,12 @@
  */
 import { setup } from 'xstate'
 import type { ApiResponse } from '#protocol/api'
-import type { HttpRequest, HttpResponse, PodLookupRequest, PodLookupResponse } from '#protocol/network'
+import type { RuntimeAddress } from '#protocol/container-runtimes'
+import type { HttpRequest, HttpResponse, PodLookupResponse } from '#protocol/network'
 import {
   type Address,
   type Callee,
+  type CallId,
   type CallLostEvent,
   call,
   createActionHelpers,
@@ -19,7 +21,7 @@ import type { PodProxyTarget } from './proxy-location.ts'
 
 export interface PodProxyHandlerInput {
   readonly client: Address
-  readonly call: number
+  readonly call: CallId<ApiResponse>
   readonly location: PodProxyTarget
   readonly path: string
 }
@@ -48,16 +50,16 @@ export const podProxyHandlerMachine = setup({
     'connection refused': when('http.response', (_, { status }) => status === 0),
   },
   actions: {
-    'look up pod by IP': effect(({ location: { runtime = '', ip } }) =>
-      call(runtime, { type: 'pod.lookupRequest', ip } satisfies PodLookupRequest, POD_CHANNEL),
+    'look up pod by IP': effect(({ location: { runtime, ip } }) =>
+      call(runtime as RuntimeAddress, { type: 'pod.lookupRequest', ip }, POD_CHANNEL),
     ),
     'store pod containers': update('pod.lookupResponse', (_, { containers }) => ({ containers })),
     'skip container': update(({ containers }) => ({ containers: containers.slice(1) })),
     'send HTTP request': effect(({ containers, location: { port }, path }) =>
-      call(containers[0] as Address, { type: 'http.request', port, path } satisfies HttpRequest, POD_CHANNEL),
+      call(containers[0] as Callee<HttpRequest>, { type: 'http.request', port, path }, POD_CHANNEL),
     ),
     'relay response': effect('http.response', ({ client, call: callId }, response) =>
-      respond(client, callId, { type: 'api.response', code: response.status, response } satisfies ApiResponse),
+      respond(client, callId, { type: 'api.response', code: response.status, response }),
     ),
     'respond with connection refused': effect((context) =>
       respondWithDialError(context, 'connect: connection refused'),

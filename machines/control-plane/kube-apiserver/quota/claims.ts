@@ -8,7 +8,7 @@ import { areResourceListsEqual } from '#api/quota/resource-list'
 import type { ResourceQuota } from '#api/quota/usage'
 import type { ApiRequest, Status } from '#protocol/api'
 import type { ApiObject, ResourceName } from '#protocol/objects'
-import type { Address } from '#runtime/contract'
+import type { Address, CallId } from '#runtime/contract'
 import type { SortedMap } from '#runtime/sorted-map'
 import { isApplyRequest } from '../registry/field-managers.ts'
 import { newForbidden } from '../statuses.ts'
@@ -26,7 +26,7 @@ export interface QuotaCheckResponse {
 }
 export interface PendingQuotaCheck {
   readonly from: Address
-  readonly call: number
+  readonly call: CallId<QuotaCheckResponse>
   readonly request: QuotaCheckRequest
   readonly rejection?: Status
 }

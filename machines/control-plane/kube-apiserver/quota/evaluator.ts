@@ -213,7 +213,7 @@ const respondToClaim = ({ from, call: callId, rejection }: Omit<PendingQuotaChec
   respond(from, callId, {
     type: 'quota.response',
     ...(rejection === undefined ? {} : { rejection }),
-  } satisfies QuotaCheckResponse)
+  })
 
 /** Rejects the requests held by an evaluator that threw, and replaces it. Undefined if it threw while starting. */
 export function recoverQuotaEvaluator(step: FailedActorStep, rejection: Status): readonly Effect[] | undefined {
@@ -227,6 +227,6 @@ export function recoverQuotaEvaluator(step: FailedActorStep, rejection: Status):
     spawn(quotaEvaluatorActor.beside(step.self), 'quota-evaluator', {
       server,
       namespace,
-    } satisfies QuotaEvaluatorInput),
+    }),
   ]
 }

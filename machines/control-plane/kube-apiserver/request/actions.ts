@@ -1,9 +1,9 @@
 /** Actions of the write request machine. */
 
 import type { ApiResponse, Status } from '#protocol/api'
-import type { LeaseReply } from '#protocol/etcd'
+import type { EtcdAddress, LeaseReply } from '#protocol/etcd'
 import type { ApiObject } from '#protocol/objects'
-import { type Address, busy, call, respond, send } from '#runtime/contract'
+import { busy, call, respond, send } from '#runtime/contract'
 import { BUILT_IN_MUTATING_PLUGINS, runMutatingAdmission, runValidatingAdmission } from '../admission/index.ts'
 import { newAuthorizationFailure } from '../auth/authorization.ts'
 import type { DisruptionBudgetRequest } from '../handlers/disruption-claim.ts'
@@ -231,5 +231,5 @@ const respondToClient = ({ client, call: callId }: WriteRequestContext, response
   respond(client, callId, response)
 const respondWithError = (context: WriteRequestContext, status: Status) =>
   respondToClient(context, toErrorResponse(status))
-const getEtcdMember = ({ etcd: members, memberIndex }: WriteRequestContext): Address =>
-  members[memberIndex % members.length] as Address
+const getEtcdMember = ({ etcd: members, memberIndex }: WriteRequestContext) =>
+  members[memberIndex % members.length] as EtcdAddress

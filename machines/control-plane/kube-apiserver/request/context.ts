@@ -5,7 +5,7 @@ import { getWarningsForObject } from '#api/warnings/index'
 import type { ApiRequest, ApiResponse, Status } from '#protocol/api'
 import type { EtcdAddress, EtcdResponse } from '#protocol/etcd'
 import { type ApiObject, type Pod, toNamespacedKey } from '#protocol/objects'
-import type { Address } from '#runtime/contract'
+import type { Address, CallId } from '#runtime/contract'
 import { getPodSecurityWarnings } from '../admission/pod-security/index.ts'
 import type { ApiserverFlags } from '../flags.ts'
 import type { DisruptionBudgetRequest, DisruptionBudgetResponse } from '../handlers/disruption-claim.ts'
@@ -41,7 +41,7 @@ export interface WriteRequestInput {
   readonly flags: ApiserverFlags
   readonly request: ApiRequest
   readonly client: Address
-  readonly call: number
+  readonly call: CallId<ApiResponse>
   readonly server: LocalApiServerAddress
   /** The etcd members, starting with the one that the server is connected to. */
   readonly etcd: readonly EtcdAddress[]

@@ -4,14 +4,7 @@
  */
 import { setup } from 'xstate'
 import type { EtcdAddress, EtcdErrorResponse, EtcdResponse, RangeReply, TxnReply, TxnRequest } from '#protocol/etcd'
-import {
-  type Address,
-  type CallLostEvent,
-  call,
-  createActionHelpers,
-  defineActor,
-  initialContext,
-} from '#runtime/contract'
+import { type CallLostEvent, call, createActionHelpers, defineActor, initialContext } from '#runtime/contract'
 
 export interface EtcdCompactorInput {
   readonly etcd: readonly EtcdAddress[]
@@ -44,7 +37,7 @@ const buildCompactionCompareAndSwapTxn = (version: number, revision: number): Tx
   failure: [{ type: 'etcd.Range', key: COMPACT_REV_KEY }],
 })
 
-const getEtcdMember = ({ etcd, member: index }: Context): Address => etcd[index % etcd.length] as Address
+const getEtcdMember = ({ etcd, member: index }: Context) => etcd[index % etcd.length] as EtcdAddress
 
 export const etcdCompactorMachine = setup({
   types: { context: {} as Context, events: {} as Events, input: {} as EtcdCompactorInput },

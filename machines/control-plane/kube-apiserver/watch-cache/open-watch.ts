@@ -1,9 +1,9 @@
 /** Starts a watch from a revision in the cache's history or from the current state (`Watch` in storage/cacher). */
 
 import { CRD_RESOURCE } from '#api/crd/crd'
-import type { ApiRequest, WatchChange, WatchEvents } from '#protocol/api'
+import type { ApiRequest, WatchChange, WatchEvents, WatchFailed } from '#protocol/api'
 import type { ApiObject } from '#protocol/objects'
-import { deriveRandom, type Effect, endStream, pushToStream, setTimer } from '#runtime/contract'
+import { type CallId, deriveRandom, type Effect, endStream, pushToStream, setTimer } from '#runtime/contract'
 import { type CustomResourceList, findRequestedResource } from '../served-resources.ts'
 import { newResourceExpired } from '../statuses.ts'
 import { parseRequestedRevision, selectCachedObjects } from './reads.ts'
@@ -24,7 +24,7 @@ export function openWatch(
   watchers: IndexedWatchers,
   customResources: CustomResourceList,
   request: ApiRequest,
-  stream: number,
+  stream: CallId<WatchEvents | WatchFailed>,
   seed: number,
 ): readonly [IndexedWatchers, readonly Effect[]] {
   const { resource, options } = request

@@ -1,14 +1,15 @@
 /** Deferred responses: readers waiting for a revision, and watchers that are due a bookmark. */
 
 import type { ResourceName } from '#protocol/objects'
-import { type Address, type Effect, respond, setTimer } from '#runtime/contract'
+import { type Address, type CallId, type Effect, respond, setTimer } from '#runtime/contract'
 import { type SortedMap, toSortableKey } from '#runtime/sorted-map'
+import type { CacheRevisionReached } from '../messages.ts'
 import type { WatchCache } from './watch-cache.ts'
 import { hasBookmarkWatchers, type IndexedWatchers } from './watchers.ts'
 
 export interface WatchCacheRevisionWaiter {
   readonly client: Address
-  readonly call: number
+  readonly call: CallId<CacheRevisionReached>
 }
 /** Returns a key that sorts waiters by the revision they wait for. */
 export const toRevisionWaiterKey = (revision: number, reader: Address): string => `${toSortableKey(revision)} ${reader}`

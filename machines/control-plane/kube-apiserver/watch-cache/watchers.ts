@@ -5,14 +5,14 @@
 
 import type { WatchChange, WatchEvents } from '#protocol/api'
 import { type ApiObject, type ResourceName, toNamespacedKey } from '#protocol/objects'
-import { type Effect, pushToStream } from '#runtime/contract'
+import { type CallId, type Effect, pushToStream } from '#runtime/contract'
 import { SortedMap, toSortableKey } from '#runtime/sorted-map'
 import { withoutResourceVersion, withResourceVersion } from '../storage/versioner.ts'
 import { matchesAllObjects, matchesSelectionPredicate, type SelectionPredicate } from './selection-predicate.ts'
 import { getBoundNodeName, type WatchCacheEvent } from './watch-cache.ts'
 
 export interface CacheWatcher {
-  readonly stream: number
+  readonly stream: CallId<WatchEvents>
   readonly selection: SelectionPredicate
   readonly bookmarks: boolean
   /** Only events after this revision are sent. It can be ahead of this server's cache. */

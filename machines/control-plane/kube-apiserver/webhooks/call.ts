@@ -2,15 +2,10 @@
 import { setup } from 'xstate'
 import { recordSimulatorAssumption } from '#api/assumptions/assumption'
 import { generateUid } from '#api/meta/names'
-import type { PodLookupRequest, PodLookupResponse } from '#protocol/network'
+import type { RuntimeAddress } from '#protocol/container-runtimes'
+import type { PodLookupResponse } from '#protocol/network'
+import { WEBHOOK_GATEWAY_ADDRESS, type WebhookFunctions, type WebhookHttpResponse } from '#protocol/webhook'
 import {
-  WEBHOOK_GATEWAY_ADDRESS,
-  type WebhookFunctions,
-  type WebhookHttpRequest,
-  type WebhookHttpResponse,
-} from '#protocol/webhook'
-import {
-  type Address,
   type CallLostEvent,
   call,
   createActionHelpers,
@@ -50,13 +45,13 @@ const report = (
     body,
     error,
     ...(isFunctionError && { isFunctionError }),
-  } satisfies WebhookResult)
+  })
 const reportPostError = (context: WebhookCallInput, reason: string | undefined) =>
   report(context, { error: `Post "${context.target.url}": ${reason}` })
 
 const transportActions = {
   'connect to node': effect(({ target }) =>
-    call(target.runtime as Address, { type: 'pod.lookupRequest', ip: target.ip ?? '' } satisfies PodLookupRequest),
+    call(target.runtime as RuntimeAddress, { type: 'pod.lookupRequest', ip: target.ip ?? '' }),
   ),
   'send review to gateway': effect(({ target: { url }, webhook: { clientConfig, timeoutSeconds }, review }) =>
     call(WEBHOOK_GATEWAY_ADDRESS, {
@@ -65,7 +60,7 @@ const transportActions = {
       caBundle: clientConfig.caBundle,
       timeoutMs: timeoutSeconds * 1_000,
       body: review,
-    } satisfies WebhookHttpRequest),
+    }),
   ),
   'report response': effect('webhook.response', report),
   'report dial error': effect((context) => reportPostError(context, context.target.dialError)),

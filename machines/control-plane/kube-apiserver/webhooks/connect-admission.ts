@@ -92,9 +92,7 @@ export const apiConnectAdmissionMachine = setup({
       advanceWebhookExchange(context, admit(context, delivery), delivery),
     ),
     'store webhook result': update('webhook.result', storeWebhookResult),
-    'forward request': effect(({ server, request }) =>
-      call(server, { ...request, isFromWebhookHandler: true } satisfies ApiRequest),
-    ),
+    'forward request': effect(({ server, request }) => call(server, { ...request, isFromWebhookHandler: true })),
     'relay response': effect('api.response', respondToClient),
     'respond with rejection': effect((context) =>
       respondToClient(context, toErrorResponse(context.rejection as Status)),

@@ -15,7 +15,7 @@ import {
 } from '#runtime/contract'
 import { SortedMap } from '#runtime/sorted-map'
 import { rejectRequest } from '../handlers/dispatch.ts'
-import type { CacheRevisionReached, CacheRevisionRequest } from '../messages.ts'
+import type { CacheRevisionReached } from '../messages.ts'
 import { toScale } from '../registry/subresources/scale.ts'
 import { getServedResources } from '../served-resources.ts'
 import { newInternalError, newServiceUnavailable, toErrorResponse, withUnavailableBackend } from '../statuses.ts'
@@ -87,7 +87,7 @@ export const apiConvertingReadMachine = setup({
     ),
     'queue message': update(({ queue }, message) => ({ queue: [...queue, message as Message] })),
     'request watch cache': effect(({ server }) =>
-      call(server, { type: 'cache.waitForRevision', revision: 0 } satisfies CacheRevisionRequest, 'cache'),
+      call(server, { type: 'cache.waitForRevision', revision: 0 }, 'cache'),
     ),
     'store watch cache': update('cache.revisionReached', (_, { cache }) => ({ cache })),
     'call conversion webhook': updateWithEffects((context, _, delivery) =>

@@ -6,7 +6,7 @@ import type { Endpoints, Pod, Service } from '#protocol/objects'
 import { deriveRandom, type EventDeliveryMetadata, type SpawnEffect, spawn } from '#runtime/contract'
 import { resolveServiceEndpoint } from '../pod-subresources/proxy-location.ts'
 import { getResourceCache, type WatchCache } from '../watch-cache/watch-cache.ts'
-import { type WebhookCallInput, webhookCallActor } from './call.ts'
+import { webhookCallActor } from './call.ts'
 import type { Webhook, WebhookExchange, WebhookResult, WebhookTarget } from './types.ts'
 
 export interface WebhookProgress {
@@ -50,7 +50,7 @@ export function advanceWebhookExchange<C extends WebhookCaller>(
       target: resolveWebhookTarget(cache, call.webhook, deriveRandom(seed, 'webhook', startedCount + i)),
       caller: self,
       index: results.length + i,
-    } satisfies WebhookCallInput),
+    }),
   )
   const progress = { results, pendingCount: spawns.length, startedCount: startedCount + spawns.length }
   return [{ webhookProgress: progress } as Partial<C>, spawns]

@@ -1,11 +1,11 @@
 /** Webhook configurations as they are stored, and the data of one call. */
 
 import type { RuleWithOperations } from '#api/validation/admissionregistration/match-rules'
-import type { ApiRequest } from '#protocol/api'
+import type { ApiRequest, ApiResponse, WatchEvents, WatchFailed } from '#protocol/api'
 import type { RuntimeAddress } from '#protocol/container-runtimes'
 import type { ApiObject, LabelSelector } from '#protocol/objects'
 import type { AdmissionRequest } from '#protocol/webhook'
-import type { Address } from '#runtime/contract'
+import type { Address, CallId } from '#runtime/contract'
 import type { ApiserverFlags } from '../flags.ts'
 import type { LocalApiServerAddress } from '../messages.ts'
 import type { CustomResourceList } from '../served-resources.ts'
@@ -91,7 +91,7 @@ export interface WebhookResult {
 export interface WebhookHandlerInput {
   readonly request: ApiRequest
   readonly client: Address
-  readonly call: number
+  readonly call: CallId<ApiResponse | WatchEvents | WatchFailed>
   readonly server: LocalApiServerAddress
   readonly cache: WatchCache
   readonly customResources: CustomResourceList

@@ -78,7 +78,7 @@ export const schedulerExtenderCallsMachine = setup({
       advanceToNextExtender(context, `Post "${getCurrentUrl(context)}": context deadline exceeded`),
     ),
     'report result to scheduler': effect(({ scheduler, round, error }) =>
-      send(scheduler, { type: 'extenders.finished', round, error } satisfies ExtenderCallsFinishedEvent),
+      send(scheduler, { type: 'extenders.finished', round, error }),
     ),
   },
 }).createMachine({

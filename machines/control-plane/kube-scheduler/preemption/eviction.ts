@@ -84,7 +84,7 @@ export const preemptionVictimEvictionMachine = setup({
       send(recorder, createPreemptedEvent(victim, preemptor, node)),
     ),
     'report result to scheduler': effect(({ scheduler, key, error }) =>
-      send(scheduler, { type: 'eviction.finished', key, error } satisfies VictimEvictionFinishedEvent),
+      send(scheduler, { type: 'eviction.finished', key, error }),
     ),
   },
 }).createMachine({

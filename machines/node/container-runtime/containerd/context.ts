@@ -1,16 +1,27 @@
 /** containerd's in-memory state and its helpers for responding to CRI calls. */
 
 import type { ContainerRuntimeName } from '#protocol/container-runtimes'
-import type { ContainerEvent, CriErrorResponse, CriReply } from '#protocol/cri'
-import { containerActor, type ImageBehaviour, podSandboxActor } from '#protocol/workload'
-import { type Address, type Effect, type EventDeliveryMetadata, pushToStream, respond } from '#runtime/contract'
+import type { ContainerEvent, CriErrorResponse, CriEvents, CriReply, CriResponse } from '#protocol/cri'
+import { containerActor, type ImageBehaviour, type LogResponse, podSandboxActor } from '#protocol/workload'
+import {
+  type Address,
+  type CallId,
+  type Effect,
+  type EventDeliveryMetadata,
+  pushToStream,
+  respond,
+} from '#runtime/contract'
 import type { SortedMap } from '#runtime/sorted-map'
 import type { ContainerdRecords } from './records.ts'
 
-export interface CriCaller {
+export interface CriCaller<Response = CriResponse | CriErrorResponse> {
   readonly from: Address
-  readonly call: number
+  readonly call: CallId<Response>
 }
+
+/** The key under which a caller waits tells whether it asked for a log. */
+export type PendingCriCaller = CriCaller<CriResponse | CriErrorResponse | LogResponse>
+
 export interface ContainerdContext extends ContainerdRecords {
   /** Which runtime this is; taken from the address. */
   readonly name: ContainerRuntimeName
@@ -21,10 +32,10 @@ export interface ContainerdContext extends ContainerdRecords {
   readonly ipamBlocks: readonly string[] | undefined
   readonly behaviours: readonly ImageBehaviour[]
   /** Pending CRI callers, keyed by operation, such as `run <sandbox>`, `start <container>` or `pull <image>`. */
-  readonly waiting: SortedMap<readonly CriCaller[]>
+  readonly waiting: SortedMap<readonly PendingCriCaller[]>
   readonly pulls: SortedMap<number>
   /** IDs of the open GetContainerEvents streams. */
-  readonly streams: readonly number[]
+  readonly streams: readonly CallId<CriEvents>[]
   /** Number of containers and sandboxes that have not yet responded during recovery. */
   readonly pendingInspections: number
 }
@@ -39,10 +50,10 @@ export const addPendingCriCaller = (
   { waiting }: ContainerdContext,
   operation: string,
   { from, call }: EventDeliveryMetadata,
-): SortedMap<readonly CriCaller[]> => waiting.update(operation, (callers = []) => [...callers, { from, call }])
-export const getPendingCriCallers = ({ waiting }: ContainerdContext, operation: string): readonly CriCaller[] =>
+): SortedMap<readonly PendingCriCaller[]> => waiting.update(operation, (callers = []) => [...callers, { from, call }])
+export const getPendingCriCallers = ({ waiting }: ContainerdContext, operation: string): readonly PendingCriCaller[] =>
   waiting.get(operation) ?? NO_CALLERS
-const NO_CALLERS: readonly CriCaller[] = []
+const NO_CALLERS: readonly PendingCriCaller[] = []
 
 export const publishContainerEvent = ({ streams }: ContainerdContext, event: ContainerEvent): readonly Effect[] =>
   streams.map((stream) => pushToStream(stream, { type: 'cri.events', events: [event] }))

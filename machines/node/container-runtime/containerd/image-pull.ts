@@ -38,7 +38,7 @@ const FLAKY_FAILURES = 2
 const resolveOutcome = ({ outcome, attempt }: ImagePullInput): ImagePullFinishedEvent['outcome'] =>
   outcome !== 'flaky' ? outcome : attempt < FLAKY_FAILURES ? 'missing' : 'available'
 const sendPullFinished = (pull: ImagePullInput, outcome: ImagePullFinishedEvent['outcome']) =>
-  send(pull.runtime, { type: 'pull.finished', image: pull.image, outcome } satisfies ImagePullFinishedEvent)
+  send(pull.runtime, { type: 'pull.finished', image: pull.image, outcome })
 
 export const imagePullMachine = setup({
   types: { context: {} as ImagePullInput, events: {} as NoEvent, input: {} as ImagePullInput },

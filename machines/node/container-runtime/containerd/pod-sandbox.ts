@@ -4,7 +4,7 @@
  */
 import { setup } from 'xstate'
 import { nodeNetworkActor } from '#protocol/cni'
-import type { PodSandboxInput, PodSandboxProtocol, SandboxReady, SandboxStopped } from '#protocol/workload'
+import type { PodSandboxInput, PodSandboxProtocol, SandboxReady } from '#protocol/workload'
 import {
   createActionHelpers,
   deriveRandom,
@@ -35,9 +35,7 @@ export const podSandboxMachine = setup({
       socket === undefined ? [] : send(nodeNetworkActor.at(getAddressHost(runtime)), socket),
     ),
     'report sandbox ready': effect(({ runtime, id }) => send(runtime, createReadyEvent(id))),
-    'report sandbox stopped': effect(({ runtime, id }) =>
-      send(runtime, { type: 'sandbox.stopped', id } satisfies SandboxStopped),
-    ),
+    'report sandbox stopped': effect(({ runtime, id }) => send(runtime, { type: 'sandbox.stopped', id })),
     'respond that sandbox is ready': effect('sandbox.inspect', ({ id }, _, { from, call }) =>
       respond(from, call, createReadyEvent(id)),
     ),

@@ -10,7 +10,14 @@ import type {
 } from '#protocol/cri'
 import type { PodLookupRequest, PodLookupResponse } from '#protocol/network'
 import type { ContainerExecRequest, ContainerTerminalInput, LogRequest, LogResponse } from '#protocol/workload'
-import { type ActionResult, call, type Effect, type EventDeliveryMetadata, respond } from '#runtime/contract'
+import {
+  type ActionResult,
+  call,
+  type Effect,
+  type EventDeliveryMetadata,
+  type RequestDelivery,
+  respond,
+} from '#runtime/contract'
 import { findImage } from '../images.ts'
 import { RUNTIME_PROFILES, resolveShortImageName } from '../profiles.ts'
 import { formatContainerNotFoundError } from './containers.ts'
@@ -124,7 +131,7 @@ function forwardExecRequest(
 export function handleContainerLogRequest(
   runtime: ContainerdContext,
   { containerId: id }: LogRequest,
-  delivery: EventDeliveryMetadata,
+  delivery: RequestDelivery<LogResponse>,
 ): ActionResult<ContainerdContext> {
   const record = runtime.containers.get(id)
   if (record !== undefined && record.exit === undefined) {
@@ -137,7 +144,7 @@ export function handleContainerLogRequest(
   }
   const lines = record?.exit?.log ?? []
   const failure = record === undefined ? { error: `unable to retrieve container logs for ${runtime.name}://${id}` } : {}
-  return [{}, respond(delivery.from, delivery.call, { type: 'log.response', lines, ...failure } satisfies LogResponse)]
+  return [{}, respond(delivery.from, delivery.call, { type: 'log.response', lines, ...failure })]
 }
 
 /** Forwards a container's response to the original caller. */
@@ -156,7 +163,7 @@ export function handleLostContainerCall(runtime: ContainerdContext, channel: str
   const message = `failed to exec in container: failed to load task: no running task found: task ${id} not found: not found`
   const effects = getPendingCriCallers(runtime, channel).map((caller) =>
     channel.startsWith('log ')
-      ? respond(caller.from, caller.call, { type: 'log.response', lines: [] } satisfies LogResponse)
+      ? respond(caller.from, caller.call, { type: 'log.response', lines: [] })
       : failCriCall(caller, 'NotFound', message),
   )
   return [{ waiting: runtime.waiting.delete(channel) }, effects]
@@ -166,7 +173,7 @@ export function handleLostContainerCall(runtime: ContainerdContext, channel: str
 export function lookUpContainersByPodIP(
   runtime: ContainerdContext,
   { ip }: PodLookupRequest,
-  { from, call: callId }: EventDeliveryMetadata,
+  { from, call: callId }: RequestDelivery<PodLookupResponse>,
 ): Effect {
   const sandbox = runtime.sandboxes.get(runtime.allocations.byAddress.get(ip) ?? '')
   const running = (sandbox?.containers ?? []).filter((id) => {
@@ -176,5 +183,5 @@ export function lookUpContainersByPodIP(
   return respond(from, callId, {
     type: 'pod.lookupResponse',
     containers: running.map((id) => getContainerAddress(runtime, id)),
-  } satisfies PodLookupResponse)
+  })
 }

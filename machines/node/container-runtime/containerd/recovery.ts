@@ -6,7 +6,7 @@ import { type ActionResult, call, type Effect, type EventDeliveryMetadata, monit
 import { SortedMap } from '#runtime/sorted-map'
 import { RUNTIME_PROFILES } from '../profiles.ts'
 import { handleContainerExit, handleContainerLost } from './containers.ts'
-import { type ContainerdContext, type CriCaller, getContainerAddress, getSandboxAddress } from './context.ts'
+import { type ContainerdContext, getContainerAddress, getSandboxAddress, type PendingCriCaller } from './context.ts'
 import { loadContainerdRecords, persistContainerRecord } from './records.ts'
 import { handleSandboxExit, handleSandboxReady } from './sandboxes.ts'
 
@@ -22,7 +22,7 @@ export function createContainerdContext(
     podCIDR: podCIDR ?? (disk?.get('cni') as string | undefined),
     ipamBlocks: disk?.get('cni-blocks') as readonly string[] | undefined,
     behaviours: images,
-    waiting: SortedMap.of<readonly CriCaller[]>(),
+    waiting: SortedMap.of<readonly PendingCriCaller[]>(),
     pulls: SortedMap.of<number>(),
     streams: [],
     pendingInspections: 0,

@@ -1,6 +1,6 @@
 /** containerd's sandbox lifecycle: `RunPodSandbox`, `StopPodSandbox` and `RemovePodSandbox`. */
 
-import { type CniAddressesAssigned, calicoNodeActor } from '#protocol/cni'
+import { calicoNodeActor } from '#protocol/cni'
 import type { ContainerEvent, RemovePodSandbox, RunPodSandbox, StopPodSandbox } from '#protocol/cri'
 import type { CniConfigured, PodSandboxInput } from '#protocol/workload'
 import {
@@ -53,7 +53,7 @@ function reportAddressesToCalico(
   if (ipamBlocks === undefined) return []
   const attached = sandboxes.values().filter(({ state, config }) => state !== 'NOTREADY' && !config.hostNetwork)
   const ipByPodUid = Object.fromEntries(attached.map(({ config, ips }) => [config.metadata.uid, ips[0] ?? '']))
-  return [send(calicoNodeActor.at(node), { type: 'cni.assigned', ipByPodUid } satisfies CniAddressesAssigned)]
+  return [send(calicoNodeActor.at(node), { type: 'cni.assigned', ipByPodUid })]
 }
 
 export function runPodSandbox(

@@ -56,7 +56,10 @@ export function propagateVolumeChange(
   if (mount?.source === undefined) return [change, effects]
   return [
     change,
-    [...effects, mount.source.filesystem === undefined ? syncDisk() : send(mount.source.filesystem, event)],
+    [
+      ...effects,
+      mount.source.filesystem === undefined ? syncDisk() : send<VolumeChanged>(mount.source.filesystem, event),
+    ],
   ]
 }
 

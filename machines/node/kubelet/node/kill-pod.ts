@@ -18,4 +18,4 @@ export const requestPodKill = (node: string, pod: Pod, options: Omit<KillPodRequ
     type: 'pod.kill',
     uid: pod.metadata.uid ?? '',
     ...options,
-  } satisfies KillPodRequest)
+  })

@@ -2,7 +2,7 @@
 import { getOwnProperty } from '#base/collections/own-property'
 import type { ContainerConfig } from '#protocol/cri'
 import { type ActionResult, type Address, type Effect, send, spawn } from '#runtime/contract'
-import { type PodVolumeInput, podVolumeActor } from '../volume-manager/pod-volume.ts'
+import { podVolumeActor } from '../volume-manager/pod-volume.ts'
 import { listManagedVolumes, toHostPathSource } from '../volume-manager/volumes.ts'
 import type { PodWorkerContext } from './worker.ts'
 
@@ -19,7 +19,7 @@ export function startPodVolumes({ parts, pod, mountedVolumes }: Context, self: A
         worker: self,
         pod,
         volume,
-      } satisfies PodVolumeInput),
+      }),
     ),
   ]
 }

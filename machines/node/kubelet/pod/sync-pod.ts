@@ -7,7 +7,6 @@ import type { CriErrorResponse, CriRequest, RunPodSandboxResponse } from '#proto
 import {
   type ContainerCleanupRequest,
   type ContainerKillerInput,
-  type ContainerStatusUpdated,
   containerKillerActor,
   type PodRelisted,
   type ProbeResultUpdate,
@@ -130,7 +129,7 @@ function notifyProbeWorkers(
         podIP: status.podIP ?? '',
         trigger: triggerReadiness && kind === 'readiness',
         deleting: isPodBeingDeleted(pod),
-      } satisfies ContainerStatusUpdated),
+      }),
     )
   })
 }

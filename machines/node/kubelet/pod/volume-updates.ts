@@ -3,7 +3,7 @@
  * rewrites the files. The periodic sync runs only when it has something to write.
  */
 import { deepEqual } from '#base/collections/equality'
-import { type InformerCacheChanged, type ReflectorInput, reflectorActor } from '#protocol/cache'
+import { type InformerCacheChanged, reflectorActor } from '#protocol/cache'
 import { containerActor, type VolumeMountsRefreshed } from '#protocol/workload'
 import {
   type ActionResult,
@@ -41,7 +41,7 @@ const watchVolumeSources = ({ pod, parts: { apiserver, user } }: Context, self: 
       fieldSelector: `metadata.name=${name}`,
       indexes: [],
       subscribers: [{ to: self }],
-    } satisfies ReflectorInput)
+    })
   })
 
 export const stopWatchingVolumeSources = ({ pod, volumeFiles }: Context, self: Address): Effect[] =>

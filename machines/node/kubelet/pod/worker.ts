@@ -150,7 +150,7 @@ export const recordPodEvent = (
     kind,
     reason,
     message,
-  } satisfies RecordEventMessage)
+  })
 
 /** Computes the pod's status from the worker's context. `terminal` means that no container will run again. */
 export const computeCurrentPodStatus = (

@@ -17,7 +17,7 @@ import {
 } from '#runtime/contract'
 import { SortedMap } from '#runtime/sorted-map'
 import { handlePodDeltas, type PodManagerState } from '../pod-manager.ts'
-import { type MirrorPodChanged, type MirrorPodInput, mirrorPodActor } from './mirror-pod.ts'
+import { mirrorPodActor } from './mirror-pod.ts'
 
 interface StaticPodEntry {
   /** The content of the file. */
@@ -137,8 +137,8 @@ function updateEntry({ pods, staticPods, parts }: Kubelet, key: string, change: 
   }
   if ((pod ?? mirror) === undefined) return [sources, [stop(address)]]
   if ((previous.started ?? previous.mirror) === undefined)
-    return [sources, [spawn(address, 'mirror-pod', { parts, pod, mirror } satisfies MirrorPodInput)]]
-  return [sources, [send(address, { type: 'mirror.changed', pod, mirror } satisfies MirrorPodChanged)]]
+    return [sources, [spawn(address, 'mirror-pod', { parts, pod, mirror })]]
+  return [sources, [send(address, { type: 'mirror.changed', pod, mirror })]]
 }
 
 function applyEach<T>(kubelet: Kubelet, items: readonly T[], apply: (kubelet: Kubelet, item: T) => Result): Result {

@@ -37,7 +37,7 @@ import {
   spawnProcess,
 } from '#runtime/contract'
 import { nodeStatusActor } from '../node-status.ts'
-import type { FilesystemStatus, RemoteFilesystemInput } from './remote-filesystem.ts'
+import type { FilesystemStatus, RemoteFilesystemInput, RemoteFilesystemProtocol } from './remote-filesystem.ts'
 import { formatClaimError, getClaimName, getVolumeSource, validateClaim, validateMount } from './volumes.ts'
 
 export interface PodVolumeInput {
@@ -65,6 +65,9 @@ interface Context extends PodVolumeInput {
 }
 type Events = ProtocolEvent<PodVolumeProtocol> | ApiResponse | CallLostEvent | InformerCacheResponse | FilesystemStatus
 const { update, effect, when } = createActionHelpers<Context, Events, PodVolumeProtocol>()
+
+const getFilesystemAddress = (source: Context['source']): ActorAddress<RemoteFilesystemProtocol> =>
+  source?.filesystem ?? ''
 
 const get = ({ parts }: Context, target: ObjectRequestTarget) =>
   call(parts.apiserver, buildGetRequest(parts.user, target))
@@ -172,16 +175,16 @@ const podVolumeSetup = setup({
     'locate data': update(({ parts, volume, persistentVolume }) => ({
       source: getVolumeSource(parts.node, volume, persistentVolume),
     })),
-    'mount file system': effect(({ source }) => call(source?.filesystem ?? '', { type: 'filesystem.mount' })),
+    'mount file system': effect(({ source }) => call(getFilesystemAddress(source), { type: 'filesystem.mount' })),
     'start file system': effect(({ parts: { runtime }, source }) => ({
-      ...spawnProcess(source?.filesystem ?? '', 'remote-filesystem', {
+      ...spawnProcess(getFilesystemAddress(source), 'remote-filesystem', {
         volume: source?.id ?? '',
         runtime,
       } satisfies RemoteFilesystemInput),
       unlessRunning: true,
     })),
     'unmount file system': effect(({ source }) =>
-      source?.filesystem ? send(source.filesystem, { type: 'filesystem.unmount' }) : [],
+      source?.filesystem ? send(getFilesystemAddress(source), { type: 'filesystem.unmount' }) : [],
     ),
     'notify pod worker': effect(({ worker, volume: { name }, source }) =>
       send(worker, { type: 'volume.mounted', name, source } satisfies VolumeMounted),

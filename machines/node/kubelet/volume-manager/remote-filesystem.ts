@@ -4,7 +4,7 @@
  */
 import { setup } from 'xstate'
 import type { RuntimeAddress } from '#protocol/container-runtimes'
-import { type RemoteVolumeChanged, STORAGE_ADDRESS, type StorageUpdated, type StorageWrite } from '#protocol/storage'
+import { STORAGE_ADDRESS, type StorageUpdated } from '#protocol/storage'
 import type { VolumeChanged, VolumeFile } from '#protocol/workload'
 import {
   type ActionResult,
@@ -68,7 +68,7 @@ const applyChanges = (files: Context['files'], changes: readonly FileChange[]) =
   changes.reduce((all, { path, file }) => all.update(path, () => file), files)
 
 const notifyRuntime = ({ runtime, volume }: Context, files: readonly FileChange[], isFullList: boolean) =>
-  send(runtime, { type: 'volume.changedRemotely', volume, files, isFullList } satisfies RemoteVolumeChanged)
+  send(runtime, { type: 'volume.changedRemotely', volume, files, isFullList })
 
 function mergeContents(context: Context, { contents, acknowledged }: StorageUpdated): ActionResult<Context> {
   const dirty = acknowledged === context.sequence ? SortedMap.of<FileChange>() : context.dirty
@@ -79,9 +79,7 @@ function mergeContents(context: Context, { contents, acknowledged }: StorageUpda
 }
 
 const respondWithStatus = (isConnected: boolean) =>
-  effect((_, __, { from, call }) =>
-    respond(from, call, { type: 'filesystem.status', isConnected } satisfies FilesystemStatus),
-  )
+  effect((_, __, { from, call }) => respond(from, call, { type: 'filesystem.status', isConnected }))
 
 export const remoteFilesystemMachine = setup({
   types: { context: {} as Context, events: {} as Events, input: {} as RemoteFilesystemInput },
@@ -109,7 +107,7 @@ export const remoteFilesystemMachine = setup({
             volume,
             files: dirty.values(),
             sequence,
-          } satisfies StorageWrite),
+          }),
     ),
     'merge stored contents': updateWithEffects('storage.updated', mergeContents),
     'send all files to runtime': effect((context) =>

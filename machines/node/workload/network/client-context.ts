@@ -1,6 +1,6 @@
 /** The context of the `network-client` machine and the pure functions that update it. */
 import type { Connection, DnsRecord } from '#protocol/network'
-import { type ConnectionClosed, createPacket, type Packet, type PacketReply } from '#protocol/packet'
+import { createPacket, type Packet, type PacketReply } from '#protocol/packet'
 import {
   type ActionResult,
   type Address,
@@ -118,9 +118,7 @@ export function isCurrentReply({ packetId, reply }: Context, { packet, outcome }
 }
 
 export const closeConnection = (packet: Packet | undefined): Effect[] =>
-  packet?.trackedBy.map((hop) =>
-    send(hop, { type: 'connection.closed', connection: packet.connection } satisfies ConnectionClosed),
-  ) ?? []
+  packet?.trackedBy.map((hop) => send(hop, { type: 'connection.closed', connection: packet.connection })) ?? []
 
 function describeFailure(context: Context): RequestFailure | undefined {
   const { reply, current, ip, records } = context
@@ -169,7 +167,7 @@ export function finishRequest(
     id: current.id,
     source: current.source,
     result,
-  } satisfies RequestFinished)
+  })
   if (current.request.keepAlive === true && response !== undefined)
     return [{ peer: from }, from === context.peer ? report : [report, monitor(from)]]
   return [{ connection: 0 }, [report, ...closeConnection(reply?.packet)]]

@@ -4,7 +4,7 @@ import { nodeNetworkActor } from '#protocol/cni'
 import type { ContainerInput } from '#protocol/workload'
 import { type Effect, getAddressHost, hashString, send, spawn } from '#runtime/contract'
 import type { ShellState } from '../shell/process.ts'
-import { type NetworkClientAddress, type NetworkRequest, networkClientActor, type RequestStarted } from './types.ts'
+import { type NetworkClientAddress, type NetworkRequest, networkClientActor } from './types.ts'
 
 type Container = Pick<ContainerInput, 'id' | 'runtime' | 'network'>
 
@@ -24,7 +24,7 @@ export function spawnNetworkClient(
     id: hashString(address) >>> 10,
     source,
     request,
-  } satisfies RequestStarted)
+  })
 }
 
 export const listNetworkWaits = ({ processes }: ShellState) =>

@@ -95,7 +95,10 @@ function failOver(
   const { input } = context
   const step = source.firstHop === input.sources[context.sourceIndex]?.firstHop ? 1 : 0
   const sourceIndex = (context.sourceIndex + step) % input.sources.length
-  return [{ sourceIndex, failovers: context.failovers + step }, send(from, createRequest(input, sourceIndex, id))]
+  return [
+    { sourceIndex, failovers: context.failovers + step },
+    send<RequestStarted>(from, createRequest(input, sourceIndex, id)),
+  ]
 }
 
 function countResult(

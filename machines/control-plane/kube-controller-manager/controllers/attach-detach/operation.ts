@@ -140,7 +140,7 @@ export const attachDetachOperationMachine = setup({
         kind,
         attachment,
         succeeded: error === undefined,
-      } satisfies OperationFinished),
+      }),
     ),
   },
 }).createMachine({

@@ -13,7 +13,7 @@ import {
   keyToObjectRequestTarget,
   toObjectRequestTarget,
 } from '#client/requests'
-import type { InformerCacheRequest } from '#protocol/cache'
+import { getSharedReflectorAddress } from '#protocol/cache'
 import type { ReplicaSet } from '#protocol/objects'
 import { call, closeChannel, createActionHelpers } from '#runtime/contract'
 import { findReplicaSetsToCleanUp } from './history.ts'
@@ -210,7 +210,7 @@ export const deploymentActions = {
     ]
   }),
   'request pod cache': effect(({ reflectors }) =>
-    call(`${reflectors}/pods`, { type: 'cache.request' } satisfies InformerCacheRequest),
+    call(getSharedReflectorAddress(reflectors, 'pods'), { type: 'cache.request' }),
   ),
   'record whether old pods are running': update('cache.response', (context, { cache }) => ({
     oldPodsRunning: areOldPodsRunning(requireDeployment(context), getOldReplicaSets(context), cache),

@@ -300,4 +300,4 @@ const reportOutcome = (
     uid: item.uid,
     outcome,
     absent: foundAbsent,
-  } satisfies GcAttemptFinishedEvent)
+  })

@@ -17,7 +17,7 @@ export const jobGuards = {
   'job is managed externally': when(
     (context) => (requireJob(context).spec.managedBy ?? JOB_CONTROLLER_NAME) !== JOB_CONTROLLER_NAME,
   ),
-  ...createClaimingGuards(requireJob),
+  ...createClaimingGuards<JobSyncContext>(requireJob),
   'success or failure criteria met': when(({ outcome }) => outcome !== undefined),
   'expectations pending or job being deleted': when((context) => !shouldManageJobPods(context)),
   'too many pods': when(({ plan }) => plan.surplus.length > 0),

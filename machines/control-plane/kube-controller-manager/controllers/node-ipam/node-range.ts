@@ -3,7 +3,7 @@ import { setup } from 'xstate'
 import { buildPatchRequest, isSuccessResponse, REQUEST_TIMEOUT_MS } from '#client/requests'
 import type { ApiResponse } from '#protocol/api'
 import { type CallLostEvent, call, closeChannel, createActionHelpers, initialContext, send } from '#runtime/contract'
-import type { CidrAssignedEvent, CidrAssignmentFailedEvent, NodeCidrWriterInput } from './messages.ts'
+import type { NodeCidrWriterInput } from './messages.ts'
 
 interface Context extends NodeCidrWriterInput {
   readonly tries: number
@@ -31,14 +31,12 @@ export const nodeCidrWriterMachine = setup({
     ),
     'count attempt': update(({ tries }) => ({ tries: tries + 1 })),
     'cancel request': effect(() => closeChannel('')),
-    'report CIDR assigned': effect(({ allocator, node }) =>
-      send(allocator, { type: 'range.assigned', node } satisfies CidrAssignedEvent),
-    ),
+    'report CIDR assigned': effect(({ allocator, node }) => send(allocator, { type: 'range.assigned', node })),
     'report patch rejected': effect(({ allocator, node, cidr }) =>
-      send(allocator, { type: 'range.refused', node, cidr, outcomeUnknown: false } satisfies CidrAssignmentFailedEvent),
+      send(allocator, { type: 'range.refused', node, cidr, outcomeUnknown: false }),
     ),
     'report unknown outcome': effect(({ allocator, node, cidr }) =>
-      send(allocator, { type: 'range.refused', node, cidr, outcomeUnknown: true } satisfies CidrAssignmentFailedEvent),
+      send(allocator, { type: 'range.refused', node, cidr, outcomeUnknown: true }),
     ),
   },
 }).createMachine({

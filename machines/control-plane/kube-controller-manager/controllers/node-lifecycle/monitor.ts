@@ -186,9 +186,7 @@ function processZoneQueue(
   const due: ZoneTaintRateLimitElapsedEvent = { type: 'zone.due', zone: key }
   const messages = names.flatMap((name) => {
     const node = nodes.get(name)
-    return node === undefined
-      ? []
-      : [send(nodeHealthActor.under(self, name), { type: 'taint.allowed', node } satisfies NodeMonitorMessage)]
+    return node === undefined ? [] : [send(nodeHealthActor.under(self, name), { type: 'taint.allowed', node })]
   })
   return [updated, waitMs === undefined ? messages : [...messages, setTimer(`zone ${key}`, waitMs, due)]]
 }
@@ -221,7 +219,7 @@ export function handleNodeChanges(
     const address = nodeHealthActor.under(self, key)
     if (isNew) effects.push(stop(address), spawn(address, 'node-health', buildNodeHealthInput(next, self, current)))
     else if (isRelevantNodeChange(previous, current, at))
-      effects.push(send(address, { type: 'node.changed', node: current } satisfies NodeMonitorMessage))
+      effects.push(send(address, { type: 'node.changed', node: current }))
     next = {
       ...next,
       nodes: next.nodes.set(key, current),
@@ -273,8 +271,6 @@ export function handleNewlyScheduledPods(
     if (current === undefined || name === undefined || name === previous?.spec.nodeName) return []
     if (!isPodReady(current) || !heartbeats.has(name)) return []
     if (!isNotReady(nodes.get(name) as Node)) return []
-    return [
-      send(nodeHealthActor.under(self, name), { type: 'pod.markNotReady', pod: current } satisfies NodeMonitorMessage),
-    ]
+    return [send(nodeHealthActor.under(self, name), { type: 'pod.markNotReady', pod: current })]
   })
 }

@@ -8,7 +8,6 @@ import {
   getSharedReflectorAddress,
   type InformerCache,
   type InformerCacheChanged,
-  type InformerCacheRequest,
   type InformerCacheResponse,
 } from '#protocol/cache'
 import type { Lease, Node, Pod } from '#protocol/objects'
@@ -67,7 +66,7 @@ export const nodeLifecycleControllerMachine = setup({
     'request Lease cache': effect(({ reflectors }) =>
       call(getSharedReflectorAddress(reflectors, LEASES_RESOURCE), {
         type: 'cache.request',
-      } satisfies InformerCacheRequest),
+      }),
     ),
     'monitor node health': updateWithEffects('cache.response', (context, { cache }, pass) =>
       monitorNodeHealth(context, cache as InformerCache<Lease>, pass),

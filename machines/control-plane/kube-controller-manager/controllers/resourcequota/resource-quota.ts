@@ -10,7 +10,6 @@ import type { ApiResponse } from '#protocol/api'
 import {
   getSharedReflectorAddress,
   type InformerCache,
-  type InformerCacheRequest,
   type InformerCacheResponse,
   type ObjectReconcilerInput,
   type SyncRequested,
@@ -49,11 +48,7 @@ export const resourceQuotaMachine = setup({
       return { quota, pendingResources: quota === undefined ? [] : getResourcesLimitedByQuota(quota) }
     }),
     'request latest cache': effect(({ reflectors, pendingResources }) =>
-      call(
-        getSharedReflectorAddress(reflectors, pendingResources[0] ?? ''),
-        { type: 'cache.request' } satisfies InformerCacheRequest,
-        'cache',
-      ),
+      call(getSharedReflectorAddress(reflectors, pendingResources[0] ?? ''), { type: 'cache.request' }, 'cache'),
     ),
     'store cache': update('cache.response', ({ cachesByResource, pendingResources }, { resource, cache }) => ({
       cachesByResource: { ...cachesByResource, [resource]: cache },

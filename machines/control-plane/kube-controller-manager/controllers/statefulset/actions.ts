@@ -13,7 +13,7 @@ import {
   keyToObjectRequestTarget,
   toObjectRequestTarget,
 } from '#client/requests'
-import { getSharedReflectorAddress, type InformerCacheRequest } from '#protocol/cache'
+import { getSharedReflectorAddress } from '#protocol/cache'
 import type { StatefulSet } from '#protocol/objects'
 import { call, closeChannel, createActionHelpers } from '#runtime/contract'
 import { failStatefulPodTask, handlePodOrPvcOperationResponse, startNextStatefulPodBatch } from './batch.ts'
@@ -150,7 +150,7 @@ export const statefulSetActions = {
   'request stateful set cache': effect(({ reflectors }) =>
     call(getSharedReflectorAddress(reflectors, STATEFUL_SETS), {
       type: 'cache.request',
-    } satisfies InformerCacheRequest),
+    }),
   ),
   'store latest stateful set': update('cache.response', ({ key }, { cache }) => ({
     set: cache.objects.get(key) as StatefulSet,

@@ -10,7 +10,6 @@ import {
   REQUEST_TIMEOUT_MS,
 } from '#client/requests'
 import type { ApiResponse } from '#protocol/api'
-import type { RecordEventMessage } from '#protocol/cache'
 import type { Pod } from '#protocol/objects'
 import {
   type CallLostEvent,
@@ -21,7 +20,7 @@ import {
   type ProtocolEvent,
   send,
 } from '#runtime/contract'
-import type { PodEvictionInput, PodEvictionProtocol, TaintEvictionEndedEvent } from './messages.ts'
+import type { PodEvictionInput, PodEvictionProtocol } from './messages.ts'
 
 interface Context extends PodEvictionInput {
   readonly livePod: Pod | undefined
@@ -81,7 +80,7 @@ export const podEvictionMachine = setup({
     'mark eviction cancelled': update(() => ({ isCancelled: true })),
     'cancel request': effect(() => closeChannel('')),
     'report eviction ended': effect(({ controller, pod, uid }) =>
-      send(controller, { type: 'eviction.ended', pod, uid } satisfies TaintEvictionEndedEvent),
+      send(controller, { type: 'eviction.ended', pod, uid }),
     ),
   },
 }).createMachine({
@@ -178,5 +177,5 @@ function recordEvictionEvent({ recorder, pod }: Context, message: string) {
     kind: 'Normal',
     reason,
     message,
-  } satisfies RecordEventMessage)
+  })
 }

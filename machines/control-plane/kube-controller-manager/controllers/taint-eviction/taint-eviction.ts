@@ -8,13 +8,7 @@ import type { CacheDelta, ControllerInput, InformerCache, InformerCacheChanged }
 import { type core, type Node, objectKey, type Pod } from '#protocol/objects'
 import { type Address, createActionHelpers, type Effect, initialContext, send, spawn } from '#runtime/contract'
 import { SortedMap } from '#runtime/sorted-map'
-import {
-  type EvictionCancelledEvent,
-  type PodEvictionInput,
-  podEvictionActor,
-  type TaintEvictionEndedEvent,
-  type TolerationEndedEvent,
-} from './messages.ts'
+import { type PodEvictionInput, podEvictionActor, type TaintEvictionEndedEvent } from './messages.ts'
 import { getMinTolerationTimeMs, NO_EXECUTE } from './toleration-time.ts'
 
 interface Context extends ControllerInput {
@@ -181,9 +175,9 @@ function processPodOnNode(context: Context, pod: Pod, taints: readonly core.Tain
 }
 
 const cancelEviction = (self: Address, pod: string): Effect =>
-  send(podEvictionActor.under(self, pod), { type: 'eviction.cancelled' } satisfies EvictionCancelledEvent)
+  send(podEvictionActor.under(self, pod), { type: 'eviction.cancelled' })
 const evictImmediately = (self: Address, pod: string): Effect =>
-  send(podEvictionActor.under(self, pod), { type: 'toleration.ended' } satisfies TolerationEndedEvent)
+  send(podEvictionActor.under(self, pod), { type: 'toleration.ended' })
 
 /** Removes the finished eviction and evaluates any pod that was recreated with the same name. */
 function handleEvictionEnded(context: Context, key: string, uid: string, self: Address): Decision {

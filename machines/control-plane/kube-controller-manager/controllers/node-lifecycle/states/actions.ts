@@ -2,12 +2,10 @@
 
 import { recordEvent } from '#client/controller/sync'
 import { buildGetRequest, buildPatchRequest, buildUpdateRequest, toObjectRequestTarget } from '#client/requests'
-import type { RecordEventMessage } from '#protocol/cache'
 import type { Node, Pod } from '#protocol/objects'
 import { call, closeChannel, send } from '#runtime/contract'
 import { markNodeConditionsUnknown } from '../conditions.ts'
 import { getBetaLabelUpdates } from '../labels.ts'
-import type { MarkPodsNotReadyFailedEvent } from '../messages.ts'
 import { filterReadyPods, markPodNotReady } from '../pods.ts'
 import { applyTaintChange, computeNextTaintChange } from '../taints.ts'
 import {
@@ -51,7 +49,7 @@ export const nodeHealthActions = {
   'flag failed pod update': update(() => ({ podUpdateFailed: true })),
   'request pod update retry': updateWithEffects(({ monitor, node }) => [
     { podUpdateFailed: false },
-    [send(monitor, { type: 'pods.markFailed', node: node.metadata.name } satisfies MarkPodsNotReadyFailedEvent)],
+    [send(monitor, { type: 'pods.markFailed', node: node.metadata.name })],
   ]),
   'queue pod': update('pod.markNotReady', ({ pods }, { pod }) => ({ pods: [...pods, pod] })),
   'set node conditions to Unknown': effect(({ apiserver, user, node }, _, { at }) =>
@@ -134,7 +132,7 @@ function recordNodeEvent({ recorder, node }: NodeHealthContext, reason: string, 
     kind: 'Normal',
     reason,
     message,
-  } satisfies RecordEventMessage)
+  })
 }
 
 /** Replaces the whole taint list, conditional on the resourceVersion (`PatchNodeTaints`). */

@@ -1,0 +1,18 @@
+/** The address and input of the actor that creates the objects of an add-on or a container profile. */
+
+import { defineActor } from '#runtime/contract'
+import type { ApiRequest, ApiServerAddress } from './api.ts'
+
+export interface AddonInstallerInput {
+  readonly apiserver: ApiServerAddress
+  readonly requests: readonly ApiRequest[]
+  /** Recorded, with the server's message, when an object is rejected. */
+  readonly rejection?: { readonly feature: 'invalid-profile'; readonly object: string; readonly field: string }
+}
+
+export interface AddonInstallerProtocol {
+  readonly machine: 'addon-installer'
+  readonly input: AddonInstallerInput
+}
+
+export const addonInstallerActor = defineActor<AddonInstallerProtocol>('addon-installer')

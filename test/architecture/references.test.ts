@@ -1,0 +1,53 @@
+/** Keeps actors wired by typed references. A plain string compiles everywhere, so the compiler cannot. */
+import { expect, test } from 'vitest'
+import { builtInMachines } from '#machines/catalogue'
+import { listFiles, readText } from './files.ts'
+
+const sources = [...listFiles('machines'), ...listFiles('cli')]
+  .filter((path) => path.endsWith('.ts') && !path.endsWith('.generated.ts'))
+  .map((path) => ({ path, code: readText(path).replace(/\/\*[\s\S]*?\*\/|^\s*\/\/.*/gm, '') }))
+
+const findAll = (pattern: RegExp): string[] =>
+  sources.flatMap(({ path, code }) => [...code.matchAll(pattern)].map(([match]) => `${path}: ${match}`))
+const captureAll = (pattern: RegExp): string[] =>
+  sources.flatMap(({ code }) => [...code.matchAll(pattern)].map(([, captured = '']) => captured))
+
+const roles = captureAll(/defineActor<[^(]*>\(\s*'([a-z-]+)'/g)
+
+test('no address is built from a template', () => {
+  expect(roles).toContain('kubelet')
+  const template = new RegExp(`\`(${roles.join('|')})/[\\w/-]*\\$\\{[^\`]*\``, 'g')
+  // The key of a record on containerd's disk.
+  expect(findAll(template).filter((match) => !match.includes('containerd/records.ts'))).toEqual([])
+  expect(findAll(/`\$\{(self|reflectors|supervisor)\}\/[^`]*`|\bself\.replace\(/g)).toEqual([])
+})
+
+test('no effect is addressed with a literal', () => {
+  expect(findAll(/(?<![.\w])(spawn|spawnProcess|describeActor|send|call|openStream)\(\s*['`][^'`]*\/.*/g)).toEqual([])
+})
+
+test('every spawn names its machine, which the compiler compares with the address', () => {
+  const computedMachine = /(?<![.\w])(?:spawn|spawnProcess)\(\s*(?:[^,()]|\((?:[^()]|\([^()]*\))*\))+,\s*[^'\s][^,]*/g
+  expect(findAll(computedMachine).map((match) => match.slice(0, match.indexOf(':')))).toEqual([
+    // Controllers, which all have one protocol.
+    'machines/client/controller/enqueue.ts',
+    'machines/control-plane/apiextensions/index.ts',
+    // The request handlers, whose inputs are typed by machine.
+    'machines/control-plane/kube-apiserver/handlers/request-delegation.ts',
+    // The machine of a user's container profile.
+    'machines/node/workload/program-actors.ts',
+  ])
+})
+
+test('no field for a well-known peer is an untyped address', () => {
+  const peers = 'apiserver|recorder|runtime|kubelet|etcd|worker|supervisor|parent|notify'
+  expect(findAll(new RegExp(`readonly (${peers})\\??: (readonly )?Address\\b`, 'g'))).toEqual([])
+})
+
+test('every machine that a protocol names exists', () => {
+  const declared = captureAll(/readonly machine:((?:\s*\|?\s*'[a-z-]+')+)/g).flatMap(
+    (ids) => ids.match(/[a-z-]+/g) ?? [],
+  )
+  expect(declared).toContain('kubectl-drain')
+  expect(declared.filter((id) => !builtInMachines.some((machine) => machine.id === id))).toEqual([])
+})
