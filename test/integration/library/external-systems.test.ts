@@ -1,6 +1,8 @@
 import assert from 'node:assert'
 import { expect, expectTypeOf, test } from 'vitest'
 import { generateRandomFaults } from '#faults/random'
+import { recordTrace } from '#inspection/recorder'
+import { selectSequence } from '#inspection/sequence'
 import {
   type Cluster,
   type ControllerOptions,
@@ -79,6 +81,19 @@ test('a call happens once, and its state forks, rewinds, replays and outlasts an
   expect(listBuckets(cluster)).toEqual(['one'])
   cluster.run('2m')
   expect(listBuckets(cluster)).toEqual(['one', 'two'])
+})
+
+test('a trace has the statechart of the system, and a sequence diagram its calls', () => {
+  chosen = createOnce
+  const cluster = booted.fork()
+  const trace = recordTrace(cluster, () => {
+    cluster.apply(bucket())
+    cluster.run('1s')
+  })
+  expect(trace.actors.map(({ machine }) => machine)).toContain('external-storage')
+  expect(selectSequence(trace, { object: 'bucket/one' }).messages).toContainEqual(
+    expect.objectContaining({ from: 'bucket-controller', to: 'external-storage', label: 'call create' }),
+  )
 })
 
 test('states, arguments and results are typed', () => {
