@@ -1,5 +1,7 @@
 /** Writes the CLI reference, the config file's JSON Schema and the machines' entry point. Part of `npm run docs`. */
 import { writeFileSync } from 'node:fs'
+import { lifecycleMachines } from '#inspection/lifecycle/machines'
+import { drawStatechart } from '#runtime/diagrams/statechart/draw'
 import { renderCliReference } from './cli-reference.ts'
 import { CONFIG_SCHEMA_PATH, renderConfigSchema } from './config-schema.ts'
 import { renderMachineExports } from './machine-exports.ts'
@@ -7,3 +9,5 @@ import { renderMachineExports } from './machine-exports.ts'
 writeFileSync('machines/machines.ts', await renderMachineExports())
 writeFileSync('docs/reference/cli.md', await renderCliReference())
 writeFileSync(CONFIG_SCHEMA_PATH, renderConfigSchema())
+for (const machine of lifecycleMachines)
+  writeFileSync(`docs/guides/pictures/${machine.id}.svg`, await drawStatechart(machine, { depth: Infinity }))

@@ -10,7 +10,7 @@ export interface ObjectVersion {
   readonly object: ApiObject
   /** The time of the write, in milliseconds, if known. */
   readonly atMs?: number | undefined
-  /** The component or field manager that wrote it, if known. */
+  /** The component or field manager that wrote it, if known. An `existing` version has one only if it is the first. */
   readonly writer?: string | undefined
 }
 

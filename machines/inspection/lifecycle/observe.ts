@@ -62,7 +62,7 @@ export class ObservedLifecycle implements Lifecycle {
 
   add(change: StateChange): void {
     const { writer, afterMs } = change
-    const from = change.from?.[0]
+    const from = change.from?.[0] ?? (writer === undefined ? undefined : ABSENT)
     const [to] = change.to
     if (from === undefined) this.existingStates.add(to)
     if (from === undefined || from === to) return

@@ -45,7 +45,7 @@ export class WatchEventReader {
       return { type: 'created', object, atMs, writer: findOnlyManager(listManagers(object)) }
     const times = [...listManagers(object).map(({ time }) => time), ...listConditions(object).map(getTransitionTime)]
     const isUnchanged = (findLatestTime(times) ?? atMs) === atMs && !object.metadata.deletionTimestamp
-    return { type: 'existing', object, atMs: isUnchanged ? atMs : undefined }
+    return isUnchanged ? { type: 'existing', object, atMs, writer: findCreator(object) } : { type: 'existing', object }
   }
 
   private findPrevious({ kind, metadata }: ApiObject): ApiObject | undefined {
@@ -80,6 +80,13 @@ function describeUpdate(previous: ApiObject, object: ApiObject): Pick<ObjectVers
   // A binding does not show in the managed fields.
   const writer = isBinding ? undefined : findOnlyManager(changed.length > 0 ? changed : statusOwners)
   return { atMs: writer === undefined ? atMs : newest, writer }
+}
+
+/** Returns the creator of an object whose managed fields show that it is still as it was created. */
+function findCreator(object: ApiObject): string | undefined {
+  const [entry, ...others] = listManagers(object)
+  const hasWrittenStatus = entry?.fieldsV1 === undefined || 'f:status' in entry.fieldsV1
+  return others.length > 0 || hasWrittenStatus || listConditions(object).length > 0 ? undefined : entry.manager
 }
 
 const listNew = <T>(items: readonly T[], previous: readonly T[], getKey: (item: T) => unknown): T[] =>

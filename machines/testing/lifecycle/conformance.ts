@@ -70,7 +70,11 @@ export class ConformanceChecker {
       ? `went from ${formatState(from, source)} to ${formatState(to, target)}`
       : `began in state ${formatState(to, target)}`
     const names = allowed.map(({ key }) => key).join(', ') || 'no other state'
-    return this.describe(change, summary, hasStarted ? `After ${source?.key}: ${names}` : `At first: ${names}`)
+    return this.describe(
+      change,
+      summary,
+      hasStarted ? `Allowed after ${source?.key}: ${names}` : `Allowed at first: ${names}`,
+    )
   }
 
   /** @throws {UsageError} When the name is ambiguous. */

@@ -95,6 +95,13 @@ test('a drawn edge has the writer, the count and the duration', async () => {
   expect((await draw(toLog(LEGAL), 'buckets', '--format=mermaid')).out).toContain('operator ×1 after 7s')
 })
 
+test('a listed object that is still as it was created counts as a creation', async () => {
+  const { type, object } = event('ADDED', 'Pending')
+  const managedFields = [{ manager: 'helm', time: at(0), fieldsV1: { 'f:spec': {} } }]
+  const added = { type, object: { ...object, metadata: { ...object.metadata, managedFields } } }
+  expect((await draw(toLog([added, ...LEGAL.slice(1)]), 'buckets', '--format=mermaid')).out).toContain('helm ×1')
+})
+
 test.each(['json', 'ts'])('the machine drawn as %s accepts its own history and no other', async (extension) => {
   const machine = join(directory, `drawn.${extension}`)
   const events = [...LEGAL, event('MODIFIED', '#v1.2'), event('DELETED', '#v1.2')]

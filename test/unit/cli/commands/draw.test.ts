@@ -15,6 +15,7 @@ test.each([
   ['test/integration/diagrams/player.ts --format html --depth 1', /href="#view-on".*id="view-on".*<h2>Transitions/s],
   [`deployment --overlay ${MANIFEST}`, /active" data-state="idle".*class="taken"/s],
   [`${MANIFEST} --object deploy/web --format mermaid`, /^sequenceDiagram.*create pods\/binding/s],
+  [`${MANIFEST} --lifecycle po --format dot`, /replicaset-controller ×\d.*kube-scheduler ×\d after \d+ms/s],
   ['--architecture', /Control plane.*Nodes.*>CRI</s],
 ])('draw %s', async (line, expected) => {
   expect(await draw(line)).toMatchObject({ code: 0, out: expect.stringMatching(expected) })
@@ -23,6 +24,7 @@ test.each([
 test.each([
   ['', 'name one machine'],
   ['pod', 'did you mean pod-'],
+  [`${MANIFEST} --lifecycle pdos`, 'did you mean pods?'],
   ['etcd --focus nothing', 'choose one of'],
   ['unit --out unit.gif', 'cannot draw a .gif file'],
   ['unit --format png', 'a PNG needs --out'],
