@@ -8,11 +8,15 @@ import type { ManagedFieldsEntry } from '#control-plane/kube-apiserver/managed-f
 import type { ApiObject } from '#protocol/objects'
 import type { ObjectVersion } from './history.ts'
 
+/** Creations can be stored out of order, but a request lasts at most this long. */
+const REQUEST_TIMEOUT_MS = 60_000
+
 /** An event has neither a time nor a writer, so both are taken from what changed in the object. */
 export class WatchEventReader {
   private readonly latest = new Map<string, ApiObject>()
   /** A watch begins with an ADDED event for each existing object, which looks just like a creation. */
   private isListing = true
+  private latestCreationMs = -Infinity
 
   /** Notes that the existing objects have all been listed. */
   endList(): void {
@@ -41,7 +45,10 @@ export class WatchEventReader {
     this.latest.set(id, object)
     if (previous !== undefined) return { type: 'updated', object, ...describeUpdate(previous, object) }
     const atMs = findLatestTime([object.metadata.creationTimestamp])
-    if (type === 'ADDED' && !this.isListing)
+    // An old object is ADDED when it begins to match the watch's selector.
+    const isOld = atMs !== undefined && atMs < this.latestCreationMs - REQUEST_TIMEOUT_MS
+    this.latestCreationMs = Math.max(this.latestCreationMs, atMs ?? -Infinity)
+    if (type === 'ADDED' && !this.isListing && !isOld)
       return { type: 'created', object, atMs, writer: findOnlyManager(listManagers(object)) }
     const times = [...listManagers(object).map(({ time }) => time), ...listConditions(object).map(getTransitionTime)]
     const isUnchanged = (findLatestTime(times) ?? atMs) === atMs && !object.metadata.deletionTimestamp

@@ -39,12 +39,14 @@ const draw = (log: string, ...flags: string[]) =>
 
 const LEGAL = [event('ADDED', 'Pending'), event('MODIFIED', 'Ready', { second: 7 })]
 const BOOKMARK = { type: 'BOOKMARK', object: { kind: 'Bucket', metadata: { resourceVersion: '9' } } }
+const OLD = { ...event('ADDED', 'Ready').object, metadata: { name: 'old', creationTimestamp: '2025-01-01T00:00:00Z' } }
 const EXPIRED = { type: 'ERROR', object: { kind: 'Status', code: 410, message: 'too old resource version' } }
 
 test.each([
   ['a legal history', LEGAL, 0, '1 transition in 2 events'],
   ['a bookmark', [...LEGAL, BOOKMARK], 0, 'PASS'],
   ['an object in mid-life', [event('ADDED', 'Ready', { name: 'old', uid: 'o' }), ...LEGAL], 0, 'PASS'],
+  ['an old object that enters the selection', [...LEGAL, { type: 'ADDED', object: OLD }], 0, 'PASS'],
   ['a recreated name', [...LEGAL, event('DELETED', 'Ready'), event('ADDED', 'Pending', { uid: 'b' })], 0, 'PASS'],
   ['an object without a status at first', [BOOKMARK, event('ADDED'), event('MODIFIED', 'Pending')], 0, 'PASS'],
   ['a creation in a later state', [...LEGAL, event('ADDED', 'Ready', { uid: 'b' })], 1, 'began in state Ready'],
