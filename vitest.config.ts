@@ -15,6 +15,7 @@ const MOCKING = ['test/unit/**/handlers/recovery.test.ts']
 /** The longest files would take `npm test` over its time budget. CI and `npm run soak` set `ORRERY_SLOW_TESTS`. */
 const SLOW = [
   'test/integration/scenarios/negation.test.ts',
+  'test/integration/explanations/seeds.test.ts',
   'test/e2e/cli/invocations.test.ts',
   'test/e2e/package/safety.test.ts',
   'test/reference/{controllers/controllers,node/node,etcd/etcd}.test.ts',

@@ -45,6 +45,8 @@ export type { CustomSchedulerPlugin, SchedulerNodeInfo } from './control-plane/k
 export type { FaultInjector } from './faults/injector.ts'
 export type { Fault, FaultKind } from './faults/kinds.ts'
 export type { FaultHandle } from './faults/schedule.ts'
+export type { Explanation, ExplanationLine } from './inspection/changes/types.ts'
+export { formatExplanation } from './inspection/explanations/format.ts'
 export type { TrafficOutage } from './node/workload/network/outages.ts'
 export type { RequestFailure, RequestResult } from './node/workload/network/types.ts'
 export type { Status } from './protocol/api.ts'

@@ -1,6 +1,7 @@
 /** The result of a manifest check as text. */
 import { stringify } from 'yaml'
 import { groupBy } from '#base/collections/group-by'
+import { formatExplanation } from '#inspection/explanations/format'
 import type { Finding, ManifestCheckReport, Measurement } from '#testing/check/types'
 import { colorize, pluralize } from '../output/terminal.ts'
 
@@ -26,11 +27,12 @@ export const formatSubject = ({ object, file, line }: Finding): string =>
   file === undefined ? object : `${object} (${file}${line === undefined ? '' : `:${line}`})`
 
 export function formatFindingDetails(finding: Finding, verifiedLabel = 'verified'): string[] {
-  const { message, experiments, evidence, assumption, fix, patch, seed, replay, inspect } = finding
+  const { message, experiments, evidence, explanation, assumption, fix, patch, seed, replay, inspect } = finding
   return [
     message,
     ...addLabel('Seen in', [`${experiments.join(', ')} (seed ${seed})`]),
     ...addLabel('Evidence', evidence),
+    ...addLabel('Why', explanation === undefined ? [] : [formatExplanation(explanation)]),
     ...addLabel('Assumes', assumption === undefined ? [] : [assumption]),
     ...addLabel('Fix', [fix]),
     ...addLabel(

@@ -4,6 +4,7 @@ import type { ClusterOptions } from '#cluster/options/options'
 import { attachManifestSource } from '#manifests/source-position'
 import type { Recording } from '#runtime/record'
 import { ManifestCheck } from '#testing/check/check-manifests'
+import type { ExplanationJob } from '#testing/check/explain'
 import { judgeFinding } from '#testing/check/report'
 import type { ExperimentJob, ExperimentResult, VerificationJob } from '#testing/check/types'
 import type { Diagnostic } from '#testing/engine/verdict'
@@ -11,7 +12,7 @@ import { trackRunForCrashReport } from '../errors.ts'
 import { omitConfigCode, restoreConfigCode, withConfig } from '../input/config.ts'
 import type { ManifestInput } from '../input/manifests.ts'
 import { type RecordedTest, type RunRecording, toRecordedFailure } from '../input/recording-setup.ts'
-import { encodeReplayToken } from '../input/token.ts'
+import { decodeReplayToken, encodeReplayToken } from '../input/token.ts'
 
 export interface ManifestJobSetup {
   readonly input: ManifestInput
@@ -63,6 +64,8 @@ export function createManifestJobs({ input, overrides, settings }: ManifestJobSe
       return { ...result, token: isNeeded ? encodeReplayToken(record(check, recording, { ...test, job })) : undefined }
     },
     verify: (job: VerificationJob) => check.verify(job),
+    explain: (job: ExplanationJob & { readonly token: string }) =>
+      check.explain(job, decodeReplayToken(job.token) as RunRecording),
   }
 }
 

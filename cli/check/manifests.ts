@@ -2,6 +2,7 @@
 
 import { type CheckSettings, type ResolvedCheckSettings, resolveCheckSettings } from '#cluster/options/check-settings'
 import { formatSimulatorAssumptions } from '#cluster/queries/assumptions'
+import { addExplanations, planExplanations } from '#testing/check/explain'
 import {
   buildManifestReport,
   formatExperimentJob,
@@ -76,7 +77,15 @@ async function runExperiments(runner: JobRunner, setup: ManifestJobSetup, { stri
     ({ violation }) => `verifying a patch for ${violation.object}`,
   )
   const report = buildManifestReport(results, verified, setup.settings, { complete: !runner.isInterrupted, strict })
-  return { report: applyStrictMode(report, { strict }), results }
+  const explanations = await batch.runAll(
+    'explain',
+    planExplanations(report).map((each) => ({
+      ...each,
+      token: results.find(({ job }) => job === each.job)?.token ?? '',
+    })),
+    ({ job }) => `explaining ${formatExperimentJob(job)}`,
+  )
+  return { report: applyStrictMode(addExplanations(report, explanations), { strict }), results }
 }
 
 const decodeRecording = (run: RecordedExperiment | undefined) => decodeReplayToken(run?.token ?? '') as RunRecording

@@ -3,6 +3,7 @@
 import { Command } from '@commander-js/extra-typings'
 import type { Cluster } from '#cluster/cluster'
 import { ClusterTimeline } from '#inspection/timeline'
+import { explainVerdict } from '#testing/engine/explain'
 import { createDiagnostic, createRunResult, judge, type Verdict } from '#testing/engine/verdict'
 import { activateConfig } from '../input/config.ts'
 import { repeatRecordedTest } from '../input/recorded-test.ts'
@@ -49,9 +50,10 @@ export const replayCommand = () =>
       timeline.stop()
       log?.close()
       const { count } = cluster.system.counts
-      const verdict = applyStrictMode(repeated?.verdict ?? judgeOperations(cluster, original, test !== undefined), {
-        strict,
-      })
+      const judged = repeated
+        ? explainVerdict(cluster, repeated.verdict)
+        : judgeOperations(cluster, original, test !== undefined)
+      const verdict = applyStrictMode(judged, { strict })
       const hasVerdict = (test !== undefined && repeated?.checked !== false) || !verdict.ok
       const name = recording.failure?.name ?? original.failure?.name ?? 'replay'
       process.exitCode = getExitCode(verdict)

@@ -7,6 +7,7 @@ import type { WorkloadStatus } from '#cluster/queries/readiness'
 import { ClusterTimeline } from '#inspection/timeline'
 import { LOG_STORE_ADDRESS } from '#protocol/logging'
 import { MachineCrashedError } from '#runtime/actor-system'
+import { explainVerdict } from '#testing/engine/explain'
 import { judge, type RunResult, type Verdict } from '#testing/engine/verdict'
 import { InvalidInputError, trackRunForCrashReport } from '../errors.ts'
 import { getConfiguredProfile, recordCluster, withConfig } from '../input/config.ts'
@@ -189,7 +190,7 @@ function observeRun(cluster: Cluster, flags: RunFlags): RunObserver {
 
 function reportRun({ cluster, recording, workloads, summary, checked, ...run }: JudgedRun, flags: RunFlags): RunReport {
   const { count } = cluster.system.counts
-  const verdict = applyStrictMode(run.verdict, flags)
+  const verdict = applyStrictMode(explainVerdict(cluster, run.verdict), flags)
   const exitCode = getExitCode(verdict)
   const logs = cluster.state(LOG_STORE_ADDRESS) === undefined ? undefined : cluster.searchLogs()
   if (flags.json !== true) {

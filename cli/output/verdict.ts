@@ -1,6 +1,7 @@
 /** How every command and the vitest integration show a verdict, and the exit code that it leads to. */
 
 import { describeFault, type Fault } from '#faults/kinds'
+import { formatExplanation } from '#inspection/explanations/format'
 import type { Coverage, Diagnostic, Verdict } from '#testing/engine/verdict'
 import type { Counterexample } from '#testing/search/search'
 import { EXIT_CODES, INTERNAL_ERROR_ADVICE } from '../errors.ts'
@@ -40,11 +41,12 @@ const indent = (text: string): string => text.trimEnd().replace(/^(?=.)/gm, '  '
 
 /** What failed, when and why, followed by the faults that a shrunk failure needs. */
 export function formatFailure(name: string, failure: Diagnostic & Partial<Counterexample>): string[] {
-  const { seed, atMs, kind, faults = [], originalFaultCount = 0, runs = 1 } = failure
+  const { seed, atMs, kind, explanation, faults = [], originalFaultCount = 0, runs = 1 } = failure
   const origin = runs > 1 ? `Found in ${runs} runs; reduced` : 'Reduced'
   return [
     `${colorize('red', 'FAIL')}  ${name} (seed ${seed}, at ${formatVirtualTime(atMs)})`,
     ...toRecordedFailure(name, failure).messages.map(indent),
+    ...(explanation === undefined ? [] : formatExplanation(explanation).split('\n').map(indent)),
     ...(kind === 'internal' ? [indent(INTERNAL_ERROR_ADVICE)] : []),
     ...(originalFaultCount > 0 ? [`  ${origin} to ${faults.length} of ${pluralize(originalFaultCount, 'fault')}`] : []),
     ...faults.map(formatFault),

@@ -7,6 +7,7 @@ import { UsageError } from '#cluster/usage-error'
 import { resolveWait, type WaitOptions, waitEntries } from '#cluster/waiting'
 import type { ApiObject } from '#protocol/objects'
 import { ActorHandle } from '#runtime/actor-handle'
+import { explainFailure } from '#testing/engine/explain'
 import type { ClusterPredicate } from '#testing/engine/properties'
 import { runTest, type TestRun } from '#testing/engine/run'
 import { createDiagnostic, type Diagnostic, judge } from '#testing/engine/verdict'
@@ -51,7 +52,7 @@ function reportFailure(cluster: Cluster, name: string | undefined, diagnostic: D
   const isInTestRun = isInScenario || cluster.queryListener !== undefined
   if (isInTestRun) return diagnostic.message
   const failure = toRecordedFailure(name ?? 'expectation', diagnostic)
-  const lines = formatFailure(failure.name, diagnostic)
+  const lines = formatFailure(failure.name, explainFailure(cluster, diagnostic))
   if (!containsCode(cluster.options) && !hasSpawnedMachines(cluster.recording))
     lines.push(`  Replay:  ${saveRecordingForReplay({ ...cluster.recording, failure })}`)
   if (name === undefined) return lines.join('\n')

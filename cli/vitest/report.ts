@@ -1,5 +1,6 @@
 /** Turns a verdict into the outcome of a test case. The caller filters the error. It does not import vitest. */
 import { stripVTControlCharacters } from 'node:util'
+import { explainFailure } from '#testing/engine/explain'
 import type { FinishedRun } from '#testing/engine/run'
 import type { Diagnostic, Verdict } from '#testing/engine/verdict'
 import type { RunRecording } from '../input/recording-setup.ts'
@@ -36,7 +37,7 @@ export async function assertVerdict<F extends Diagnostic>(
   const { error } = run
   const lines =
     'cluster' in run
-      ? [...formatFailure(name, failure), ...reasons, ...(await saveResults(name, run))]
+      ? [...formatFailure(name, explainFailure(run.cluster, failure)), ...reasons, ...(await saveResults(name, run))]
       : [`FAIL  ${name}`, ...[failure.message, ...failure.details].map((line) => `  ${line}`), ...reasons]
   const message = lines.join('\n')
   throw failure.kind === 'assertion' && error instanceof Error ? withMessage(error, message) : new Error(message)

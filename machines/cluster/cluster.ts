@@ -10,6 +10,10 @@ import type { deploymentMachine } from '#control-plane/kube-controller-manager/c
 import type { statefulSetMachine } from '#control-plane/kube-controller-manager/controllers/statefulset/stateful-set'
 import type { SchedulingExplanation } from '#control-plane/kube-scheduler/explain'
 import { FaultInjector, type FaultNameListener } from '#faults/injector'
+import type { Explanation } from '#inspection/changes/types'
+import { explainObject } from '#inspection/explanations/explain'
+import { traceRecording } from '#inspection/replay'
+import type { ClusterTrace } from '#inspection/trace'
 import type { RequestResult } from '#node/workload/network/types'
 import type { ManifestObject } from '#protocol/kubectl'
 import type { ApiObject, DaemonSet, Deployment, Event, Pod, ReplicaSet, StatefulSet } from '#protocol/objects'
@@ -211,9 +215,14 @@ export class Cluster {
    * @internal
    */
   rewindToStart(): Cluster {
+    return this.withSystem(this.forkOrigin())
+  }
+
+  /** The copy also knows the machines that were spawned since. */
+  private forkOrigin(): ActorSystem {
     const start = (this.origin ?? this.system).fork()
     start.internals.logics = this.system.internals.logics
-    return this.withSystem(start)
+    return start
   }
 
   private withSystem(system: ActorSystem): Cluster {
@@ -627,6 +636,28 @@ export class Cluster {
    */
   explain(subject: string): SchedulingExplanation {
     return explainPodScheduling(this, subject)
+  }
+
+  /**
+   * Explains in at most twelve lines what keeps an object from its goal or, if nothing does, how it reached its state.
+   * It replays the run on a copy, so it takes somewhat longer than the run did.
+   *
+   * @param subject `deployment/web`, with a namespace `shop/deployment/web`, or the address of an actor.
+   * @throws {UsageError} When the run has no such object; names the nearest one.
+   * @example
+   * console.log(formatExplanation(cluster.why('deployment/web')))
+   */
+  why(subject: string): Explanation {
+    return explainObject(this.traceRun(), subject)
+  }
+
+  /**
+   * Replays the run, or another one with the same start, and returns its trace.
+   *
+   * @internal
+   */
+  traceRun(recording: Recording = this.recording): ClusterTrace {
+    return traceRecording(new Cluster(this.forkOrigin(), this.options), recording)
   }
 
   /** Edits the static pod manifests of the nodes. */

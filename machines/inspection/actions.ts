@@ -2,6 +2,7 @@
 import type { EventObject } from 'xstate'
 import type { ApiRequest, ApiResponse } from '#protocol/api'
 import type { RecordEventMessage } from '#protocol/cache'
+import type { ExternalException, ExternalFailure, ExternalRequest } from '#protocol/external-system'
 import type {
   ContainerKillerInput,
   ImagePulled,
@@ -54,8 +55,19 @@ export function findAction(
     case 'api-request':
       return findRejection(record, (context as { request: ApiRequest }).request)
     default:
-      return undefined
+      return findExternalCall(record)
   }
+}
+
+function findExternalCall(record: TraceRecord): Action | undefined {
+  const { event } = record
+  if (event.type === 'external.failure' || event.type === 'external.exception') {
+    const { message, error } = event as Partial<Pick<ExternalFailure, 'message'> & Pick<ExternalException, 'error'>>
+    const detail = message ?? (error as Partial<Error> | undefined)?.message
+    return { type: 'call', key: '', label: 'external call failed', detail: detail && String(detail), isFailure: true }
+  }
+  const request = findSentEvent<ExternalRequest>(record, 'external.request')
+  return request && { type: 'call', key: '', label: `${request.system}.${request.call}` }
 }
 
 function findContainerAction(record: TraceRecord, { config }: ContainerInput, key: string): Action | undefined {
@@ -88,17 +100,23 @@ function findPullAction({ event }: TraceRecord, pod: Pod): Action | undefined {
   return { type: 'pull', key: getPodKey(pod), label: 'pull image', detail: (event as ImagePulled).image.repoTags[0] }
 }
 
+/** A rejected body may be malformed. */
+const findOwnerUid = (owners: ApiObject['metadata']['ownerReferences']): string | undefined =>
+  Array.isArray(owners) ? owners.find((owner) => owner?.controller)?.uid : undefined
+
 function findRejection(record: TraceRecord, request: ApiRequest): Action | undefined {
   const response = findSentEvent<ApiResponse>(record, 'api.response')
   if (response === undefined || response.code < 400 || ROUTINE_ERROR_CODES.has(response.code)) return undefined
   if (!WRITE_VERBS.has(request.verb)) return undefined
   const metadata = (request.body as Partial<ApiObject> | null | undefined)?.metadata
-  const name = request.name ?? metadata?.name ?? `${metadata?.generateName ?? ''}*`
+  const name = request.name || metadata?.name || `${metadata?.generateName ?? ''}*`
   return {
     type: 'rejection',
     key: `${request.resource}/${request.namespace ?? ''}/${name}`,
     label: `${request.subresource === 'eviction' ? 'evict' : request.verb} rejected`,
-    detail: response.status?.message,
+    // A message about a rejected Secret may quote a value that the redactor has never seen.
+    detail: request.resource === 'secrets' ? response.status?.reason : response.status?.message,
+    ownerUid: request.verb === 'create' ? findOwnerUid(metadata?.ownerReferences) : undefined,
     isFailure: true,
   }
 }

@@ -2,6 +2,7 @@
 
 import type { EventObject } from 'xstate'
 import type { SimulatorAssumption } from '#api/assumptions/assumption'
+import type { ResourceInfo } from '#api/schema/schema'
 import { deepEqual } from '#base/collections/equality'
 import { formatSimulationGapOccurrence } from '#cluster/queries/assumptions'
 import { usesExternalEtcd } from '#cluster/topology/topology'
@@ -86,6 +87,7 @@ export class TraceRecorder {
   private readonly cluster: RecordedCluster | undefined
   private readonly objects: ObjectRecorder | undefined
   private readonly causes: CauseTracker | undefined
+  private readonly hasPayloads: boolean
   private readonly redactor = new SecretRedactor()
   private readonly actors: TracedActor[] = []
   private readonly actorIds = new Map<string, number>()
@@ -101,9 +103,11 @@ export class TraceRecorder {
   private notes: unknown
   private lastAddress = ''
 
-  constructor(source: RecordedCluster | Simulation) {
+  /** @param options.payloads Whether to record contexts, timers and events other than API requests. Default true. */
+  constructor(source: RecordedCluster | Simulation, { payloads = true } = {}) {
     const { system } = source
     const cluster = source instanceof Simulation ? undefined : source
+    this.hasPayloads = payloads
     this.system = system
     this.cluster = cluster
     this.objects = cluster && new ObjectRecorder(cluster)
@@ -114,7 +118,12 @@ export class TraceRecorder {
       const actor = this.addActor(address, incarnation.logic.id, incarnation.parent ?? '', incarnation.process)
       this.addStep(
         { actor, label: 'already running', states: listActiveStatePaths(snapshot.value) },
-        { patches: diffActorContexts(undefined, snapshot.context), timers: timers.map(({ key, due }) => [key, due]) },
+        payloads
+          ? {
+              patches: diffActorContexts(undefined, snapshot.context),
+              timers: timers.map(({ key, due }) => [key, due]),
+            }
+          : {},
       )
     }
     const lacksObjects = cluster !== undefined && usesExternalEtcd(cluster.options)
@@ -148,8 +157,8 @@ export class TraceRecorder {
   }
 
   private recordDelivery(record: TraceRecord, snapshots: ActorStepSnapshots): void {
-    const { before, after, call = 0, process = record.to, transitions = [] } = snapshots
-    const { to, from, event, machine, effects } = record
+    const { after, call = 0, process = record.to, transitions = [] } = snapshots
+    const { to, from, event, machine } = record
     this.catchUp()
     const isStart = event.type === ACTOR_START_EVENT
     const actor = isStart ? this.addActor(to, machine, from, process) : (this.actorIds.get(to) ?? -1)
@@ -167,11 +176,7 @@ export class TraceRecorder {
         isRequest: call > 0,
         isBackground: isBackground ?? (from !== to && this.backgroundSteps[cause] === true),
       },
-      {
-        event: isStart ? undefined : abbreviateValue(event),
-        patches: after === undefined ? [] : diffActorContexts(before?.context, after.context),
-        timers: listTimerChanges(effects, record.at),
-      },
+      this.hasPayloads ? toStepDetails(record, snapshots) : toRequestDetails(record),
     )
     this.stepsByDelivery.set(record.n, step)
     this.lastAddress = to
@@ -187,6 +192,7 @@ export class TraceRecorder {
   private recordAction(record: TraceRecord, context: unknown, step: number): void {
     const action = findAction(record, context, (uid) => this.objects?.findPodKey(uid))
     if (action === undefined) return
+    this.addResource(this.cluster?.profile.resources.find(({ name }) => action.key.startsWith(`${name}/`)))
     const detail = action.detail && this.redactor.redactText(action.detail)
     this.pending.actions.push({ ...action, step, detail })
   }
@@ -248,8 +254,7 @@ export class TraceRecorder {
       .takeWrites()
       .map((write) => ({ ...write, redacted: write.object && this.redactor.redactObject(write.object) }))
     for (const { resource, object, redacted, ...revision } of writes) {
-      if (!this.resourceNames.has(resource.name)) this.pending.resources.push(resource)
-      this.resourceNames.add(resource.name)
+      this.addResource(resource)
       this.pending.revisions.push({ ...revision, step, ...(redacted && { json: this.redactor.stringify(redacted) }) })
       if (resource.name !== 'events' || object === undefined || step === 0) continue
       const { type, involvedObject, reason, message } = object as Event
@@ -263,6 +268,12 @@ export class TraceRecorder {
     if (deepEqual(topology, this.topology)) return
     this.topology = topology
     this.pending.topologies.push({ step, ...topology })
+  }
+
+  private addResource(resource: ResourceInfo | undefined): void {
+    if (resource === undefined || this.resourceNames.has(resource.name)) return
+    this.resourceNames.add(resource.name)
+    this.pending.resources.push(resource)
   }
 
   private addActor(address: string, machine: string, parentAddress: string, process: string): number {
@@ -312,6 +323,15 @@ export class TraceRecorder {
     this.pending.markers.push({ ...marker, text: this.redactor.redactText(marker.text) })
   }
 }
+
+const toStepDetails = ({ event, effects, at }: TraceRecord, { before, after }: ActorStepSnapshots) => ({
+  event: event.type === ACTOR_START_EVENT ? undefined : abbreviateValue(event),
+  patches: after === undefined ? [] : diffActorContexts(before?.context, after.context),
+  timers: listTimerChanges(effects, at),
+})
+
+const toRequestDetails = ({ event }: TraceRecord): TraceStepDetails =>
+  event.type === 'api.request' ? { event: abbreviateValue(event, 1) } : {}
 
 const listTimerChanges = (effects: readonly Effect[], nowMs: number) =>
   effects.flatMap((effect): NonNullable<TraceStepDetails['timers']> => {

@@ -74,10 +74,12 @@ export interface TimelineMarker {
 /** A step that matters to a user although it changes no API object. */
 export interface TracedAction {
   readonly step: number
-  readonly type: 'start' | 'kill' | 'exit' | 'probe' | 'pull' | 'rejection'
-  /** The key of the object that it is about, as in {@link ObjectRevision}. */
+  readonly type: 'start' | 'kill' | 'exit' | 'probe' | 'pull' | 'rejection' | 'call'
+  /** The key of the object that it is about, as in {@link ObjectRevision}. Empty for a call of an external system. */
   readonly key: string
   readonly container?: string
+  /** The UID of the controller of an object that could not be created. */
+  readonly ownerUid?: string | undefined
   readonly label: string
   /** An error message, or the name of an image. */
   readonly detail?: string | undefined

@@ -1,5 +1,6 @@
 /** Derives the changes of a run from its messages. */
 import { formatHumanDuration } from '#base/time/duration'
+import { getControllerOf } from '#client/controller/owner-references'
 import type { ApiRequest } from '#protocol/api'
 import { type Pod, toNamespacedKey } from '#protocol/objects'
 import { parseRevision } from '../objects.ts'
@@ -21,7 +22,7 @@ const MISSING_HEARTBEAT = 'no heartbeat for 50s'
 const TIMER_REASONS = new Map<string, (waitMs: number) => string>([
   ['after toleration seconds', (ms) => `its toleration of ${Math.round(ms / 1_000)}s expired`],
   ['after grace period', (ms) => `the grace period of ${formatHumanDuration(ms)} expired`],
-  ['key.due', (ms) => `its timer of ${formatHumanDuration(ms)} expired`],
+  ['key.due', (ms) => `requeued after ${formatHumanDuration(ms)}`],
 ])
 const MIN_REPORTED_WAIT_MS = 1_000
 
@@ -34,6 +35,11 @@ export function listChanges(trace: ClusterTrace): readonly Change[] {
   return builder.update()
 }
 
+/** Returns the nearest change among a step and its causes. */
+export function findOrigin(trace: ClusterTrace, step: number): Change | undefined {
+  return listChanges(trace)[builders.get(trace)?.origins[step] ?? -1]
+}
+
 /** For example `Pod shop/web-1`. */
 export function formatObjectKey(trace: ClusterTrace, key: string): string {
   const [resource = '', namespace, name = ''] = key.split('/')
@@ -44,7 +50,7 @@ class ChangeListBuilder {
   private readonly trace: ClusterTrace
   private changes: Change[] = []
   /** For each step, the nearest change among its causes. */
-  private readonly origins: number[] = []
+  readonly origins: number[] = []
   /** For each step, the last reported timer between that change and the step. */
   private readonly timers: number[] = []
   /** By the step at which etcd received the write. */
@@ -114,7 +120,10 @@ class ChangeListBuilder {
     }
     if (change.isBackground) return
     this.landmarks.set(`${topic} ${key}${container === undefined ? '' : ` ${container}`}`, id)
-    const uid = topic === 'delete' && revision !== undefined && readObject(this.trace, revision)?.metadata.uid
+    const uid =
+      (topic === 'delete' || topic === 'removal') &&
+      revision !== undefined &&
+      readObject(this.trace, revision)?.metadata.uid
     if (uid) this.landmarks.set(`delete ${uid}`, id)
   }
 
@@ -122,7 +131,7 @@ class ChangeListBuilder {
   private findLandmark({ component, key, container, topic, revision }: UnlinkedChange): number | undefined {
     if (topic === 'probe') return this.landmarks.get(`start ${key} ${container}`)
     // A busy pod worker learns of a deletion first, and acts on it after its next relist.
-    if (topic === 'kill') return this.findDeletion(key)
+    if (topic === 'kill') return this.findDeletion(key) ?? this.findFailedProbe(`${key} ${container}`)
     if (revision === undefined) return undefined
     const getPod = () => readObject(this.trace, revision) as Pod | undefined
     switch (component) {
@@ -147,6 +156,12 @@ class ChangeListBuilder {
     return deletion > (this.landmarks.get(`create ${key}`) ?? -1) ? deletion : undefined
   }
 
+  private findFailedProbe(container: string): number | undefined {
+    const probe = this.changes[this.landmarks.get(`probe ${container}`) ?? -1]
+    const isCurrent = probe !== undefined && probe.id > (this.landmarks.get(`start ${container}`) ?? -1)
+    return isCurrent && probe.isFailure && probe.label !== 'readiness probe failed' ? probe.id : undefined
+  }
+
   /** The monitor's pass sets and removes NoExecute taints. The others follow from a watch event. */
   private findTaintCause(key: string, revision: ObjectRevision): number | undefined {
     const origin = this.changes[this.origins[revision.cause] ?? -1]
@@ -169,15 +184,24 @@ export function readObject(trace: ClusterTrace, revision: ObjectRevision) {
   return previous && parseRevision(previous)
 }
 
+const MAX_COMMAND_WORDS = 6
+
+function shortenCommand(text: string): string {
+  const words = text.split(' ')
+  if (words[0] !== 'kubectl' || words.length <= MAX_COMMAND_WORDS + 1) return text
+  return `${words.slice(0, MAX_COMMAND_WORDS).join(' ')} and ${words.length - MAX_COMMAND_WORDS} more`
+}
+
 function toIntervention(trace: ClusterTrace, { kind, step, text, outage }: TimelineMarker): UnlinkedChange[] {
   if (kind !== 'command' && kind !== 'fault') return []
-  const sentence = outage === undefined ? `${kind === 'fault' ? 'fault: ' : ''}${text}` : formatOutage(outage)
+  const sentence =
+    outage === undefined ? `${kind === 'fault' ? 'fault: ' : ''}${shortenCommand(text)}` : formatOutage(outage)
   const subject = { key: '', subject: '' }
   return [{ ...locate(trace, step, step), ...subject, kind, topic: kind, label: text, sentence, isBackground: false }]
 }
 
 function toAction(trace: ClusterTrace, action: TracedAction): UnlinkedChange {
-  const { step, type, key, container, label, detail, isFailure = false } = action
+  const { step, type, key, container, ownerUid, label, detail, isFailure = false } = action
   const location = locate(trace, step, type === 'rejection' ? findDecisionStep(trace, step) : step)
   const subject = key === '' ? '' : formatObjectKey(trace, key)
   const component = type === 'start' || type === 'exit' ? 'kubelet' : location.component
@@ -187,6 +211,7 @@ function toAction(trace: ClusterTrace, action: TracedAction): UnlinkedChange {
     exit: `container ${container} of ${subject} ended with ${label}`,
     probe: `the ${label} for container ${container} of ${subject}`,
     pull: `kubelet ${isFailure ? 'could not pull' : 'pulled'} an image for ${subject}`,
+    call: isFailure ? `an external call of ${component} failed` : `${component} called ${label}`,
     rejection: `${component} could not ${label.split(' ')[0]} ${subject}`,
   }
   return {
@@ -198,6 +223,7 @@ function toAction(trace: ClusterTrace, action: TracedAction): UnlinkedChange {
     subject,
     label,
     sentence: sentences[type],
+    ownerUid,
     ...(container !== undefined && { container }),
     ...(detail && { reason: detail }),
     ...(isFailure && { isFailure }),
@@ -214,6 +240,7 @@ function toWrite(trace: ClusterTrace, revision: ObjectRevision, previous: Object
   const description = isRenewal
     ? ROUTINE_WRITE
     : describeWrite(previous && parseRevision(previous), parseRevision(revision))
+  const object = isRoutineResource ? undefined : parseRevision(revision)
   const isEviction = description.label === 'delete' && isEvictionRequest(trace, revision.cause, location.decisionStep)
   const { label, predicate } = isEviction ? { label: 'evict', predicate: `evicted ${OBJECT}` } : description
   const isHeartbeatMissing = trace.steps[location.decisionStep]?.label === 'heartbeat.stopped'
@@ -227,7 +254,9 @@ function toWrite(trace: ClusterTrace, revision: ObjectRevision, previous: Object
     subject,
     label,
     sentence: `${location.component} ${predicate.replace(OBJECT, () => subject)}`,
+    ownerUid: object && getControllerOf(object)?.uid,
     ...(reason && { reason }),
+    ...(description.isFailure && { isFailure: true }),
     // The writer is unknown if its request was in flight when the trace began.
     isBackground: isRoutineResource || description.topic === 'routine' || location.component === 'etcd',
   }
@@ -258,14 +287,16 @@ function findDecisionStep(trace: ClusterTrace, writeStep: number): number {
   return earliest
 }
 
-const COMPONENT_NAMES = new Map([['scheduler', 'kube-scheduler']])
+/** The `patch` and `request` methods of the simulated kubectl send no User-Agent. */
+function getClientName(trace: ClusterTrace, step: number): string {
+  const { userAgent = 'kubectl' } = (trace.getDetails(step).event ?? {}) as Partial<ApiRequest>
+  return userAgent.split(/[/ ]/)[0] || 'external client'
+}
 
 function locate(trace: ClusterTrace, step: number, decisionStep: number) {
   const { actor = -1, sender = -1, isRequest } = trace.steps[decisionStep] ?? {}
   const { component = '', host = '' } = trace.actors[actor] ?? {}
-  const writer =
-    isRequest && sender < 0
-      ? { component: 'external client', host: '' }
-      : { component: COMPONENT_NAMES.get(component) ?? component, host }
+  const isExternal = isRequest && sender < 0
+  const writer = isExternal ? { component: getClientName(trace, decisionStep), host: '' } : { component, host }
   return { step, atMs: trace.getTimeMs(step), decisionStep, ...writer }
 }

@@ -7,8 +7,9 @@ export interface WriteDescription {
   /** The predicate of a sentence about the writer, in which {@link OBJECT} stands for the object. */
   readonly predicate: string
   readonly reason?: string | undefined
-  /** `status` only reports on earlier changes, and `routine` says nothing new. */
-  readonly topic: 'create' | 'delete' | 'spec' | 'metadata' | 'status' | 'readiness' | 'routine'
+  readonly isFailure?: boolean
+  /** `removal` completes a `delete`, `status` only reports on earlier changes, and `routine` says nothing new. */
+  readonly topic: 'create' | 'delete' | 'removal' | 'spec' | 'metadata' | 'status' | 'readiness' | 'routine'
 }
 
 export const OBJECT = '{object}'
@@ -43,7 +44,12 @@ interface CommonObject extends Pick<ApiObject, 'kind' | 'metadata'> {
 
 type Describer = (before: CommonObject, after: CommonObject) => WriteDescription | undefined
 
-const describe = (topic: WriteDescription['topic'], label: string, predicate: string, reason?: string) => ({
+const describe = (
+  topic: WriteDescription['topic'],
+  label: string,
+  predicate: string,
+  reason?: string,
+): WriteDescription => ({
   topic,
   label,
   predicate,
@@ -131,7 +137,8 @@ function describeCondition({ type, status, reason, message }: Condition): WriteD
   const isProblem = (status === 'True') === NEGATIVE_CONDITIONS.test(type)
   const label = `${type}=${status}`
   const topic = type === 'Ready' ? 'readiness' : 'status'
-  return describe(topic, label, `set ${OBJECT} to ${label}`, isProblem ? message || reason : undefined)
+  const description = describe(topic, label, `set ${OBJECT} to ${label}`)
+  return isProblem ? { ...description, reason: message || reason, isFailure: true } : description
 }
 
 const describePhase: Describer = (before, { status }) => {
@@ -172,7 +179,8 @@ const describeStatus: Describer = (before, after) => {
   if (countReadyPods(before) !== countReadyPods(after)) {
     const desired = after.spec?.replicas ?? after.status?.desiredNumberScheduled
     const label = `${countReadyPods(after)}${desired === undefined ? '' : `/${desired}`} ready`
-    return describe('readiness', label, `reported ${OBJECT} as ${label}`)
+    const isFailure = countReadyPods(after) < Math.min(countReadyPods(before), desired ?? Infinity)
+    return { ...describe('readiness', label, `reported ${OBJECT} as ${label}`), isFailure }
   }
   const [condition] = after.kind === 'Pod' ? [] : listChangedConditions(before, after)
   return describePhase(before, after) ?? (condition && describeCondition(condition))
@@ -246,7 +254,7 @@ export function describeWrite(before: ApiObject | undefined, after: ApiObject | 
   if (after === undefined)
     return before.metadata.deletionTimestamp === undefined
       ? describe('delete', 'delete', `deleted ${OBJECT}`)
-      : describe('delete', 'remove', `completed the deletion of ${OBJECT}`)
+      : describe('removal', 'remove', `completed the deletion of ${OBJECT}`)
   for (const describer of DESCRIBERS) {
     const description = describer(before as CommonObject, after as CommonObject)
     if (description !== undefined) return description

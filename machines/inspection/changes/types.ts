@@ -23,6 +23,8 @@ export interface Change {
   readonly revision?: ObjectRevision
   /** The object's key in the trace, such as `pods/shop/web-1`. Empty for a command or fault. */
   readonly key: string
+  /** The UID of the object's controller. */
+  readonly ownerUid?: string | undefined
   /** The name of the container that an action is about. */
   readonly container?: string
   /** The object, such as `Pod shop/web-1`. Empty for a command or fault. */
@@ -31,7 +33,7 @@ export interface Change {
   readonly label: string
   /** For example `kube-scheduler bound Pod shop/web-1 to node-2`, without the reason. */
   readonly sentence: string
-  /** Whether it is an action that went wrong, such as a failed probe or a rejected request. */
+  /** Whether it is a setback, such as a failed probe, a rejected request or a loss of readiness. */
   readonly isFailure?: boolean
   /** Why it happened at that time, such as `no heartbeat for 50s`, if the cause alone does not say. */
   readonly reason?: string
@@ -54,6 +56,8 @@ export interface ExplanationLine {
   readonly atMs: number
   /** The step of the trace that the line describes. */
   readonly step: number
+  /** The `id` of the change that the line describes. Absent for a line about the present state. */
+  readonly change?: number
   /** A sentence in Kubernetes terms, without the time. */
   readonly text: string
 }

@@ -17,12 +17,15 @@ import type { Manifests } from '#cluster/queries/resource-types'
 import { readApplication } from '#cluster/read-manifests'
 import { getNodesFromClusterDump } from '#cluster/topology/dump'
 import { UsageError } from '#cluster/usage-error'
+import type { Explanation } from '#inspection/changes/types'
 import type { LocatedManifest } from '#manifests/problems'
 import { findManifestSource } from '#manifests/source-position'
 import type { ApiObject } from '#protocol/objects'
+import { explainObjectIds, tryTraceRun } from '../engine/explain.ts'
 import { type Baseline, createBaseline } from './baseline.ts'
 import { getExperiment, planExperiments, runExperiment } from './experiments/index.ts'
 import { BROKEN_IMAGE } from './experiments/releases.ts'
+import { addExplanations, type ExplanationJob, planExplanations } from './explain.ts'
 import { getId } from './objects.ts'
 import { listCustomObjects } from './operators.ts'
 import { buildManifestReport, getCauseKey, getSubject, planVerifications } from './report.ts'
@@ -105,6 +108,16 @@ export class ManifestCheck {
     return verification.violation.patches?.find((patch) => this.passesWith(patch, verification)) ?? null
   }
 
+  /** Replays the `recording` of a run, and returns an explanation or null for each of its findings. */
+  explain({ job, findings }: ExplanationJob, recording: ExperimentResult['recording']): (Explanation | null)[] {
+    const trace = tryTraceRun(this.baseline.cluster, { ...recording, setting: this.clusterOptions })
+    return findings.map(({ property, object, workload = object }) => {
+      // A drain that does not complete is stuck on its node, although the workload is healthy.
+      const node = property === 'completes' && getExperiment(job)?.targetsNodes ? [`Node/${job.target}`] : []
+      return (trace && explainObjectIds(trace, [...node, workload, object])) ?? null
+    })
+  }
+
   private locate(violation: Violation): Violation {
     const { manifests } = this.baseline
     const source =
@@ -167,5 +180,9 @@ export function checkManifests(manifests: Manifests, options: CheckManifestsOpti
   const check = new ManifestCheck(manifests, options)
   const results = check.jobs.map((job) => check.run(job))
   const verified = planVerifications(results, check.settings).map((job) => check.verify(job))
-  return buildManifestReport(results, verified, check.settings)
+  const report = buildManifestReport(results, verified, check.settings)
+  const explanations = planExplanations(report).map((each) =>
+    check.explain(each, (results.find(({ job }) => job === each.job) as ExperimentResult).recording),
+  )
+  return addExplanations(report, explanations)
 }

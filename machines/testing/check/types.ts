@@ -1,5 +1,7 @@
 /** The options, jobs and results of `checkManifests`. Jobs and results are JSON data. */
+
 import type { ExperimentName, ManifestProperty } from '#cluster/options/check-settings'
+import type { Explanation } from '#inspection/changes/types'
 import type { Recording } from '#runtime/record'
 import type { Coverage, RunResult, Verdict } from '../engine/verdict.ts'
 import type { FindingCause } from './causes.ts'
@@ -102,6 +104,8 @@ export interface Finding extends Omit<Violation, 'patches'> {
   /** Whether the experiment passed when it was run again with `patch`. */
   readonly verified: boolean
   readonly patch?: SuggestedPatch
+  /** How the experiment led there, if the object was stuck or lost readiness. */
+  readonly explanation?: Explanation
   readonly job: ExperimentJob
   readonly seed: number
   /** How to repeat the run: a command from the CLI, or an expression from the library. */

@@ -2,6 +2,8 @@
 import type { SimulatorAssumption } from '#api/assumptions/assumption'
 import { mergeSimulatorAssumptions } from '#cluster/queries/assumptions'
 import { describeFault, type Fault } from '#faults/kinds'
+import type { Explanation } from '#inspection/changes/types'
+import { formatExplanation } from '#inspection/explanations/format'
 
 /** `inconclusive` means that nothing failed, but something that the test names was not checked. */
 export type VerdictStatus = 'passed' | 'failed' | 'inconclusive'
@@ -43,6 +45,8 @@ export interface Diagnostic {
   readonly message: string
   /** Further lines, such as the unready workloads. */
   readonly details: readonly string[]
+  /** How the object got there. Only a reported failure has one; after `runScenario`, call `cluster.why`. */
+  readonly explanation?: Explanation
 }
 
 /** Something that must happen in at least one run of a test, such as a name that matches. */
@@ -197,6 +201,9 @@ export const formatDiagnostics = ({ failures, inconclusive, warnings }: Verdict)
 
 /** The failure of a search also has the faults that it needs. */
 function formatDiagnostic(label: string, diagnostic: Diagnostic & { readonly faults?: readonly Fault[] }): string {
-  const { message, details, faults = [] } = diagnostic
-  return [`${label}  ${message}`, ...details, ...faults.map((fault) => `Fault: ${describeFault(fault)}`)].join('\n  ')
+  const { message, details, explanation, faults = [] } = diagnostic
+  const why = explanation === undefined ? [] : formatExplanation(explanation).split('\n')
+  return [`${label}  ${message}`, ...details, ...why, ...faults.map((fault) => `Fault: ${describeFault(fault)}`)].join(
+    '\n  ',
+  )
 }

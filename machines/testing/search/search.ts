@@ -2,6 +2,7 @@
 import type { ClusterOptions } from '#cluster/options/options'
 import type { Fault } from '#faults/kinds'
 import type { Recording } from '#runtime/record'
+import { explainFailure } from '../engine/explain.ts'
 import type { FinishedRun } from '../engine/run.ts'
 import { isSameFailure, shrinkFaults } from '../engine/shrink.ts'
 import {
@@ -128,7 +129,8 @@ function shrinkFailure<F>(
     return { ...toCounterexample({ ...failure, details }, repeated), ...original }
   }
   const smallest = shrinkFaults(repeated, rerun)
-  return { ...toCounterexample(smallest.result.failures[0] as Diagnostic, smallest), ...original }
+  const failure = explainFailure(smallest.cluster, smallest.result.failures[0] as Diagnostic)
+  return { ...toCounterexample(failure, smallest), ...original }
 }
 
 const UNREPEATABLE =

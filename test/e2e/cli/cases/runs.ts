@@ -106,7 +106,8 @@ const WHY: readonly Case[] = [
     command: 'why node-lease/node-1 web.yaml --nodes=1',
     files: WEB,
     flags: {
-      '--json': ({ json }) => expect(json.at(-1)).toMatchObject({ to: 'node-lease/node-1' }),
+      '--json': ({ json }) => expect(json).toBeTypeOf('object'),
+      '--messages': ({ json }) => expect(json.at(-1)).toMatchObject({ to: 'node-lease/node-1' }),
       '--for=150s': ({ json }) => expect(toMinutes(json.at(-1).at)).toBe(2),
     },
   },
@@ -114,7 +115,7 @@ const WHY: readonly Case[] = [
     command: 'why deployment/web',
     files: WEB,
     prepare: recordRun(),
-    flags: { '--replay=run.token': prints('deployment-controller/cp-1') },
+    flags: { '--replay=run.token': prints('deployment-controller created ReplicaSet') },
   },
 ]
 

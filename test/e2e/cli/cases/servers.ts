@@ -58,7 +58,7 @@ const SERVE: readonly Case[] = [
         await invocation.workspace.connect('admin.conf').create('recorded')
         await invocation.stop('SIGINT')
         const { stdout } = await invocation.workspace.run('why configmap/recorded --replay=run.json')
-        expect(stdout).toContain('api.request')
+        expect(stdout).toContain('created the ConfigMap')
       },
     },
   },

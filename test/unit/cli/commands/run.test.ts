@@ -186,8 +186,10 @@ describe('a run', () => {
       '1',
       '--for',
       '20s',
+      '--messages',
     )
     expect(code).toBe(0)
+    expect(out).toMatch(/^.*kubectl\/workstation/)
     expect(out).toMatch(/deployment-controller\/cp-1\/default\/web/)
     const actor = await runCliCommand(
       whyCommand() as never,
@@ -197,6 +199,7 @@ describe('a run', () => {
       '1',
       '--for',
       '5s',
+      '--messages',
       '--json',
     )
     expect((JSON.parse(actor.out) as { to: string }[]).at(-1)?.to).toBe('kubelet/node-1')
@@ -204,8 +207,8 @@ describe('a run', () => {
 })
 
 test.each([
-  ['lamp/web', /expected an actor address or kind\/name, such as pod\/web-1/],
-  ['pod/none', /no changes found in this run; check the name/],
+  ['lamp/web', /no object of the kind "lamp"; did you mean \w+\/web/],
+  ['pod/none', /no such object; did you mean pod\/web-/],
 ])('why rejects the subject %s with an explanation', async (subject, message) => {
   expect(await runCliCommand(whyCommand() as never, subject, web, '--nodes', '1', '--for', '1s')).toMatchObject({
     code: 2,

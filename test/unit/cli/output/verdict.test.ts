@@ -206,7 +206,6 @@ test.each<[string, Parameters<typeof orrery>]>([
   ['neither a manifest', ['draw', '--sequence', write('list.log', '[1,2]')]],
   ['/dev/null', ['draw', 'unit', '--out=/dev/null/out']],
   ['config.yaml: ', ['schedule', '--cluster', web, '--pod', web, '--config', write('config.yaml', 'a: *b')]],
-  ['does not run scenarios', ['why', 'pod/a', idle]],
 ])('invalid input exits with 2 and no stack trace: %s', async (message, args) => {
   const { code, err } = await orrery(...args)
   expect(err).toContain(message)

@@ -1,0 +1,238 @@
+/** Why something is not happening: a rollout, a drain, a deletion or the endpoints of a Service. */
+import { matchesLabelSelector } from '#api/selectors/selector'
+import { getPodClaims } from '#api/storage/pod-claims'
+import { findNearestName } from '#base/collections/nearest'
+import { getObjectCondition, isReady, toDeploymentView } from '#cluster/queries/views'
+import { assessWorkloadReadiness, getController, WORKLOAD_RESOURCES, type Workload } from '#cluster/queries/workloads'
+import type { ApiObject, Deployment, Node, ObjectTypeByResource, Pod, Service } from '#protocol/objects'
+import type { Change } from '../changes/types.ts'
+import { type Blocker, mergeBlockers, type TraceMoment } from './moment.ts'
+import { findBindingBlocker, findNodeOutage, findPodBlocker, formatLabels } from './pods.ts'
+
+export interface Diagnosis extends Blocker {
+  readonly question: string
+}
+
+const CONTROLLER_MANAGER = 'kube-controller-manager'
+/** Deletions can wait for each other in a cycle. */
+const MAX_DELETION_DEPTH = 4
+
+const ask = (question: string, blocker: Blocker | undefined): Diagnosis | undefined =>
+  blocker && { question, ...blocker }
+const isTerminating = ({ metadata }: ApiObject): boolean => metadata.deletionTimestamp !== undefined
+const isIntent = ({ topic }: Change): boolean => topic === 'spec' || topic === 'create'
+
+/** Returns undefined if the object is not waiting for anything. */
+export function diagnose(moment: TraceMoment, object: ApiObject): Diagnosis | undefined {
+  const name = moment.getName(object)
+  const [resource = ''] = moment.getKey(object).split('/')
+  if (isTerminating(object)) return ask(`Why was ${name} deleted?`, findDeletionBlocker(moment, object))
+  switch (resource) {
+    case 'pods': {
+      const phase = (object as Pod).status?.phase ?? 'Pending'
+      return ask(`Why is ${name} ${phase === 'Running' ? 'not ready' : phase}?`, findPodBlocker(moment, object as Pod))
+    }
+    case 'nodes':
+      return diagnoseNode(moment, object as Node)
+    case 'services':
+      return ask(`Why does ${name} have no ready endpoints?`, findServiceBlocker(moment, object as Service))
+    case 'persistentvolumeclaims': {
+      const claim = object as ObjectTypeByResource['persistentvolumeclaims']
+      return ask(`Why is ${name} not bound?`, findBindingBlocker(moment, claim))
+    }
+    default:
+      return WORKLOAD_RESOURCES.includes(resource) ? diagnoseWorkload(moment, object) : diagnoseOther(moment, object)
+  }
+}
+
+function diagnoseWorkload(moment: TraceMoment, object: ApiObject): Diagnosis | undefined {
+  const { trace, step } = moment
+  const name = moment.getName(object)
+  const objects = WORKLOAD_RESOURCES.flatMap((resource) => moment.list(resource, object.metadata.namespace))
+  const workloads = assessWorkloadReadiness(objects, trace.epochMs + trace.getTimeMs(step))
+  const workload = workloads.find((each) => each.object === object) as Workload
+  const deployment = object.kind === 'Deployment' ? (object as Deployment) : undefined
+  if (deployment?.spec.paused && !toDeploymentView(deployment).rolledOut) {
+    const changes = [moment.findChange(object, ({ label }) => label === 'pause'), moment.findChange(object, isIntent)]
+    return { question: `Why is ${name} not rolled out?`, changes, notes: [`${name} is paused`] }
+  }
+  if (workload.problem === undefined) return undefined
+  const goal = object.kind === 'Job' ? 'complete' : 'ready'
+  return { question: `Why is ${name} not ${goal} (${workload.problem})?`, ...findWorkloadBlocker(moment, workload) }
+}
+
+function findWorkloadBlocker(moment: TraceMoment, { object, members, pods }: Workload): Blocker {
+  const intent = moment.findChange(object, isIntent)
+  const report = moment.findChange(object, ({ topic, isFailure }) => topic === 'readiness' || isFailure === true)
+  const setback = report?.isFailure && report.id > (intent?.id ?? -1) ? report : undefined
+  const controllers = members.filter(({ kind }) => kind !== 'Pod')
+  const rejection = findRejectedCreation(moment, controllers)
+  const candidates = [...pods.filter((pod) => !isTerminating(pod)).toReversed(), ...pods.filter(isTerminating)]
+  const podBlocker = findFirst(candidates, (pod) => findPodBlocker(moment, pod))
+  const outage = moment.blameControlPlane(CONTROLLER_MANAGER)
+  const hasFailed = getObjectCondition(object, 'Failed')?.status === 'True'
+  if (rejection !== undefined) return { changes: [rejection], notes: [] }
+  if (podBlocker !== undefined) {
+    const isDecline = setback?.topic === 'readiness' || hasFailed
+    return mergeBlockers(podBlocker, outage, { changes: isDecline ? [setback] : [] })
+  }
+  const note =
+    outage === undefined
+      ? moment.describeEvent(controllers)
+      : `${CONTROLLER_MANAGER} cannot act on ${moment.getName(object)}`
+  return mergeBlockers({ changes: [setback ?? intent], notes: [note] }, outage)
+}
+
+function findFirst<T, R>(items: readonly T[], find: (item: T) => R | undefined): R | undefined {
+  for (const item of items) {
+    const result = find(item)
+    if (result !== undefined) return result
+  }
+  return undefined
+}
+
+/** Finds the latest request for a pod of one of the controllers, if it was rejected. */
+function findRejectedCreation(moment: TraceMoment, controllers: readonly ApiObject[]): Change | undefined {
+  const owners = new Set(controllers.map(({ metadata }) => metadata.uid))
+  const latest = moment.changes.findLast(
+    ({ topic, ownerUid }) => (topic === 'rejection' || topic === 'create') && owners.has(ownerUid ?? ''),
+  )
+  return latest?.topic === 'rejection' ? latest : undefined
+}
+
+function diagnoseNode(moment: TraceMoment, node: Node): Diagnosis | undefined {
+  const { name = '' } = node.metadata
+  const outage = findNodeOutage(moment, name)
+  const drain = node.spec?.unschedulable ? findDrainBlocker(moment, node) : undefined
+  if (drain !== undefined) return ask(`Why is Node ${name} not drained?`, drain)
+  if (!isReady(node)) return ask(`Why is Node ${name} not ready?`, outage)
+  const notes = [`Node ${name} is reported as Ready until its missing heartbeat or runtime is noticed`]
+  return ask(`Why is Node ${name} still ready?`, outage && mergeBlockers(outage, { notes }))
+}
+
+/** A drain waits for the pods that it has tried to evict since it cordoned the node. */
+function findDrainBlocker(moment: TraceMoment, node: Node): Blocker | undefined {
+  const cordon = moment.findChange(node, ({ label }) => label === 'cordon')
+  const pods = moment.list('pods').filter(({ spec }) => spec.nodeName === node.metadata.name)
+  const refused = findFirst(pods, (pod) => {
+    const attempt = moment.findChange(pod, ({ topic }) => topic === 'rejection' || topic === 'delete')
+    if (attempt?.label !== 'evict rejected' || attempt.id < (cordon?.id ?? -1)) return undefined
+    return mergeBlockers({ changes: [cordon, attempt] }, ...listBudgetBlockers(moment, pod))
+  })
+  const evicted = pods.filter((pod) => moment.findDeletion(pod)?.label === 'evict')
+  return refused ?? findFirst(evicted, (pod) => mergeBlockers({ changes: [cordon] }, findPodBlocker(moment, pod)))
+}
+
+function listBudgetBlockers(moment: TraceMoment, { metadata }: Pod): Partial<Blocker>[] {
+  return moment
+    .list('poddisruptionbudgets.policy', metadata.namespace)
+    .filter(({ spec }) => matchesLabelSelector(spec?.selector, metadata.labels))
+    .flatMap((budget) => {
+      const { disruptionsAllowed = 0, currentHealthy = 0, desiredHealthy = 0 } = budget.status ?? {}
+      const counts = `it needs ${desiredHealthy} healthy pods and has ${currentHealthy}`
+      const covered = moment
+        .list('pods', metadata.namespace)
+        .filter((pod) => matchesLabelSelector(budget.spec?.selector, pod.metadata.labels))
+      const unhealthy = findFirst(covered, (pod) => findPodBlocker(moment, pod))
+      const note = `${moment.getName(budget)} allows ${disruptionsAllowed} disruptions: ${counts}`
+      return [{ notes: [note] }, { notes: unhealthy?.notes ?? [] }]
+    })
+}
+
+function findServiceBlocker(moment: TraceMoment, service: Service): Blocker | undefined {
+  const { name: serviceName, namespace } = service.metadata
+  const { selector, type, ports = [] } = service.spec ?? {}
+  const name = moment.getName(service)
+  const slices = moment
+    .list('endpointslices.discovery.k8s.io', namespace)
+    .filter(({ metadata }) => metadata.labels?.['kubernetes.io/service-name'] === serviceName)
+  const serving = slices.filter(({ endpoints }) => endpoints?.some(({ conditions }) => conditions?.ready !== false))
+  const unserved = ports.find(
+    (port) => !serving.some((slice) => slice.ports?.some((each) => (each.name ?? '') === (port.name ?? ''))),
+  )
+  if (type === 'ExternalName' || (serving.length > 0 && unserved === undefined)) return undefined
+  const intent = { changes: [moment.findChange(service, isIntent)] }
+  if (selector === undefined)
+    return mergeBlockers(intent, { notes: [`${name} has no selector, and no EndpointSlice has addresses for it`] })
+  const all = moment.list('pods', namespace)
+  const pods = all.filter(({ metadata }) => matchesLabelSelector({ matchLabels: selector }, metadata.labels))
+  const loss = { changes: slices.map((slice) => moment.findChange(slice, ({ topic }) => topic === 'readiness')) }
+  const history = loss.changes.some((change) => change !== undefined) ? loss : intent
+  if (pods.length === 0) return mergeBlockers(history, { notes: [describeSelectorMiss(name, selector, all)] })
+  const portNames = pods
+    .flatMap(({ spec }) => spec.containers.flatMap((each) => each.ports ?? []))
+    .map((each) => each.name)
+  const targetPort = unserved?.targetPort
+  if (typeof targetPort === 'string' && !portNames.includes(targetPort)) {
+    const nearest = findNearestName(
+      targetPort,
+      portNames.filter((each) => each !== undefined),
+    )
+    const hint = nearest === undefined ? '' : `; the nearest is ${nearest}`
+    return mergeBlockers(intent, { notes: [`no pod of ${name} has a port named ${targetPort}, its targetPort${hint}`] })
+  }
+  const podBlocker = pods.some(isReady) ? undefined : findFirst(pods.toReversed(), (pod) => findPodBlocker(moment, pod))
+  if (podBlocker === undefined) return mergeBlockers(history, moment.blameControlPlane(CONTROLLER_MANAGER))
+  return mergeBlockers(podBlocker, { notes: [`none of the pods that ${name} selects is ready`] })
+}
+
+function describeSelectorMiss(name: string, selector: Readonly<Record<string, string>>, pods: readonly Pod[]): string {
+  const candidates = pods.map(({ metadata: { labels = {} } }) => {
+    const shared = Object.entries(labels).filter(([key]) => Object.hasOwn(selector, key))
+    return formatLabels(shared.length > 0 ? Object.fromEntries(shared) : labels)
+  })
+  const nearest = findNearestName(formatLabels(selector), candidates.filter(Boolean))
+  const hint = nearest === undefined ? '' : `; the nearest labels are ${nearest}`
+  return `the selector ${formatLabels(selector)} of ${name} matches no pod${hint}`
+}
+
+function findDeletionBlocker(moment: TraceMoment, object: ApiObject, depth = 0): Blocker | undefined {
+  if (object.kind === 'Pod') return findPodBlocker(moment, object as Pod)
+  const deletion = { changes: [moment.findDeletion(object)] }
+  const prefix = `${moment.getName(object)} is still Terminating`
+  const outage = moment.blameControlPlane(CONTROLLER_MANAGER)
+  const { relation, objects } = listAwaitedObjects(moment, object)
+  const awaited = objects.find(isTerminating) ?? objects[0]
+  if (awaited === undefined) {
+    const { finalizers = [] } = object.metadata
+    const reason = finalizers.length === 0 ? '' : `: it waits for the finalizer ${finalizers.join(', ')}`
+    return mergeBlockers(deletion, outage, { notes: [`${prefix}${reason}`, moment.describeEvent([object])] })
+  }
+  const canDescend = isTerminating(awaited) && depth < MAX_DELETION_DEPTH
+  const notes = [`${prefix}: ${relation} ${moment.getName(awaited)}`]
+  return mergeBlockers(deletion, outage, { notes }, canDescend ? findDeletionBlocker(moment, awaited, depth + 1) : {})
+}
+
+/** Lists the objects that a built-in finalizer waits for. */
+function listAwaitedObjects(moment: TraceMoment, { kind, metadata }: ApiObject) {
+  const { name, namespace, uid, finalizers = [] } = metadata
+  if (kind === 'Namespace') return { relation: 'it contains', objects: moment.listAll(name) }
+  if (finalizers.includes('kubernetes.io/pvc-protection')) {
+    const usesClaim = (pod: Pod) => pod.spec.nodeName && getPodClaims(pod).some((claim) => claim.name === name)
+    return { relation: 'it is in use by', objects: moment.list('pods', namespace).filter(usesClaim) }
+  }
+  if (finalizers.includes('kubernetes.io/pv-protection')) {
+    const claims = moment.list('persistentvolumeclaims').filter(({ spec }) => spec?.volumeName === name)
+    return { relation: 'it is bound to', objects: claims }
+  }
+  const dependents = finalizers.includes('foregroundDeletion') ? moment.listAll(namespace) : []
+  return {
+    relation: 'it waits for its dependent',
+    objects: dependents.filter((each) => getController(each)?.uid === uid),
+  }
+}
+
+/** For any other kind, including custom resources: a false Ready condition, or a Warning since its last change. */
+function diagnoseOther(moment: TraceMoment, object: ApiObject): Diagnosis | undefined {
+  const name = moment.getName(object)
+  const latest = moment.findChange(object)
+  const revision = Number(object.metadata.resourceVersion)
+  const warning = moment.describeEvent(
+    [object],
+    ({ type, metadata }) => type === 'Warning' && Number(metadata.resourceVersion) > revision,
+  )
+  const readiness = moment.findChange(object, ({ topic }) => topic === 'readiness')
+  if (readiness?.isFailure) return { question: `Why is ${name} not ready?`, changes: [readiness], notes: [warning] }
+  if (warning === undefined) return undefined
+  return { question: `Why is ${name} not making progress?`, changes: [latest], notes: [warning] }
+}

@@ -1,0 +1,206 @@
+/** Answers why something happened to an object, or why it is not happening. */
+import { findOrigin, formatObjectKey } from '../changes/changes.ts'
+import type { Change, Explanation, ExplanationLine } from '../changes/types.ts'
+import { type ClusterTrace, findLastAtMost } from '../trace.ts'
+import { type Diagnosis, diagnose } from './blockers.ts'
+import { TraceMoment } from './moment.ts'
+import { resolveObjectKey } from './subject.ts'
+
+const MAX_LINES = 12
+const MAX_LINE_LENGTH = 400
+
+/**
+ * Explains the state of an object at a step: what keeps it from its goal or, if nothing does, how it got there.
+ *
+ * @param reference `deployment/web`, `shop/deployment/web`, an object key or the address of an actor.
+ * @param step Default: the last one.
+ * @throws {UsageError} When the run has no such object; names the nearest one.
+ */
+export function explainObject(trace: ClusterTrace, reference: string, step = Infinity): Explanation {
+  const moment = new TraceMoment(trace, step)
+  const actor = trace.findActor(reference, moment.step)
+  if (actor >= 0) return render(moment, '', diagnoseActor(moment, actor))
+  const key = resolveObjectKey(trace, reference)
+  const object = moment.read(key)
+  return render(moment, key, (object && diagnose(moment, object)) ?? describeHistory(moment, key))
+}
+
+/** Explains one change by its causes. */
+export function explainChange(trace: ClusterTrace, change: Change): Explanation {
+  const diagnosis = { question: askAbout(change), changes: [change], notes: [] }
+  return render(new TraceMoment(trace, change.step), change.key, diagnosis)
+}
+
+/**
+ * Explains what is wrong with the first of the objects that has a problem at the end of the trace. If all have
+ * recovered, explains the latest time that one of them lost readiness.
+ */
+export function explainProblem(trace: ClusterTrace, keys: readonly string[]): Explanation | undefined {
+  const moment = new TraceMoment(trace, Infinity)
+  for (const key of keys) {
+    const object = moment.read(key)
+    const diagnosis = object === undefined ? describeHistory(moment, key) : diagnose(moment, object)
+    if (diagnosis !== undefined) return render(moment, key, diagnosis)
+  }
+  const setback = moment.changes.findLast(
+    ({ key, topic, isFailure }) => topic === 'readiness' && isFailure && keys.includes(key),
+  )
+  return setback && explainChange(trace, setback)
+}
+
+function askAbout({ key, topic, subject, label, isFailure }: Change): string {
+  if (subject === '') return `Why did this happen: ${label}?`
+  if (topic === 'create') return `Why was ${subject} created?`
+  if (topic === 'delete' || topic === 'removal') return `Why was ${subject} deleted?`
+  if (topic !== 'readiness') return `Why did ${subject} change (${label})?`
+  if (label.startsWith('Ready=')) return `Why ${isFailure ? 'was' : 'is'} ${subject} ${isFailure ? 'not ' : ''}ready?`
+  if (/^endpoints(lices\.|\/)|^services\//.test(key)) return `Why does ${subject} have ${label}?`
+  return isFailure ? `Why did ${subject} drop to ${label}?` : `Why is ${subject} ${label}?`
+}
+
+function describeHistory(moment: TraceMoment, key: string): Diagnosis {
+  const name = formatObjectKey(moment.trace, key)
+  const object = moment.read(key)
+  const result = object === undefined ? findEnd(moment, key) : findResult(moment, key)
+  if (result !== undefined)
+    return {
+      question: askAbout({ ...result, subject: name }),
+      changes: [result, findLastEffect(moment, result)],
+      notes: [],
+    }
+  const note = object === undefined ? 'does not exist yet' : 'existed when the run began, and has not changed since'
+  return { question: `What happened to ${name}?`, changes: [], notes: [`${name} ${note}`] }
+}
+
+/** A new spec is only the beginning of its story, which ends with the last thing that it caused. */
+function findLastEffect({ changes }: TraceMoment, change: Change): Change | undefined {
+  if (change.topic !== 'spec' && change.topic !== 'create') return undefined
+  const effects = new Set([change.id])
+  for (const { id, cause } of changes.slice(change.id)) if (effects.has(cause)) effects.add(id)
+  return changes.findLast((each) => effects.has(each.id) && !each.isBackground && rankLink(each, changes) > 1)
+}
+
+const findEnd = (moment: TraceMoment, key: string): Change | undefined =>
+  moment.findDeletion(key) ?? moment.findChange(key, ({ topic }) => topic === 'removal')
+
+/** Finds the latest change that matters. What happens to a Service shows in its EndpointSlices. */
+function findResult(moment: TraceMoment, key: string): Change | undefined {
+  const uid = key.startsWith('services/') ? moment.read(key)?.metadata.uid : undefined
+  const endpoints = uid && moment.changes.findLast(({ ownerUid, topic }) => ownerUid === uid && topic === 'readiness')
+  const hasReadiness = moment.findChange(key, ({ topic }) => topic === 'readiness') !== undefined
+  const isOutcome = ({ kind, topic, label }: Change) =>
+    kind === 'write' && topic !== 'metadata' && !(hasReadiness && topic === 'status' && !FINAL_LABELS.has(label))
+  const own = moment.findChange(key, isOutcome) ?? moment.findChange(key)
+  return endpoints && endpoints.id > (own?.id ?? -1) ? endpoints : own
+}
+const FINAL_LABELS = new Set(['Succeeded', 'Failed'])
+
+/** Returns the step at which an actor last changed its state, or else its first step. */
+export function findLastTransition(trace: ClusterTrace, actor: number, step = Infinity): number {
+  const steps = trace.actors[actor]?.steps ?? []
+  const getStates = (i: number) => trace.steps[steps[i] ?? -1]?.states.join()
+  let index = Math.max(0, findLastAtMost(steps, step, Number))
+  while (index > 0 && getStates(index) === getStates(index - 1)) index--
+  return steps[index] ?? -1
+}
+
+export const listLeafStates = (paths: readonly string[]): string[] =>
+  paths.filter((path) => !paths.some((other) => other.startsWith(`${path}.`)))
+
+function diagnoseActor(moment: TraceMoment, actor: number): Diagnosis {
+  const { trace } = moment
+  const { address = '', process = '', host, stoppedAt = Infinity } = trace.actors[actor] ?? {}
+  const outages = moment.findOutages([process.split('/')[0] ?? ''], host)
+  if (stoppedAt <= moment.step) {
+    const changes = outages.length > 0 ? outages : [findOrigin(trace, stoppedAt)]
+    return { question: `Why is ${address} not running?`, changes, notes: [`${address} has stopped`] }
+  }
+  const step = findLastTransition(trace, actor, moment.step)
+  const { states = [], label } = trace.steps[step] ?? {}
+  const state = listLeafStates(states).join(', ')
+  const changes = [...outages, findOrigin(trace, step)]
+  return {
+    question: `Why is ${address} in the state ${state}?`,
+    changes,
+    notes: [`its last transition was on: ${label}`],
+  }
+}
+
+/** Which links of a chain go first when it is too long. Those of rank 0 are never shown. */
+function rankLink({ kind, topic, isFailure, component, cause }: Change, all: readonly Change[]): number {
+  if (kind === 'command' || kind === 'fault') return 4
+  if (topic === 'status' || topic === 'metadata' || topic === 'routine') return isFailure ? 2 : 0
+  if (isFailure) return 3
+  const repeatsCommand = component === 'kubectl' && all[cause]?.kind === 'command'
+  return kind === 'action' || topic === 'removal' || repeatsCommand ? 1 : 2
+}
+
+interface Link {
+  readonly change: Change
+  readonly rank: number
+  /** How often the same thing happened along the chain. */
+  readonly count: number
+}
+
+function listLinks({ changes: all }: TraceMoment, results: readonly Change[]): Link[] {
+  const chain = new Set<Change>()
+  for (const result of results)
+    for (let change: Change | undefined = result; change && !chain.has(change); change = all[change.cause])
+      chain.add(change)
+  const links = new Map<string, Link>()
+  for (const change of [...chain].sort((a, b) => a.id - b.id)) {
+    const rank = results.includes(change) ? 5 : rankLink(change, all)
+    // A loop, such as that of a crashing container, is shown by its last round.
+    const id = change.kind === 'action' ? change.sentence : String(change.id)
+    const earlier = links.get(id)
+    links.delete(id)
+    links.set(id, { change, rank: Math.max(rank, earlier?.rank ?? 0), count: (earlier?.count ?? 0) + 1 })
+  }
+  return [...links.values()].filter(({ rank }) => rank > 0)
+}
+
+/** How many links at the start of a chain are kept in preference to those in the middle. */
+const OPENING_LINKS = 3
+
+function shorten(links: readonly Link[], limit: number): ExplanationLine[] {
+  const toLine = ({ change: { id, atMs, step, sentence, reason }, count }: Link): ExplanationLine => ({
+    atMs,
+    step,
+    change: id,
+    text: `${sentence}${count > 1 ? ` (${count} times)` : ''}${reason === undefined ? '' : `: ${reason}`}`,
+  })
+  const minor = links.filter(({ rank }) => rank === 1).slice(0, Math.max(0, links.length - limit))
+  const major = links.filter((link) => !minor.includes(link))
+  if (major.length <= limit) return major.map(toLine)
+  const omitted = [...major.slice(OPENING_LINKS), ...major.slice(0, OPENING_LINKS).reverse()]
+    .sort((a, b) => Math.max(a.rank, 3) - Math.max(b.rank, 3))
+    .slice(0, major.length - limit + 1)
+  const gap = major.find((link) => omitted.includes(link))
+  return major.flatMap((link) => {
+    if (link === gap) return { ...toLine(link), text: `… ${omitted.length} more changes` }
+    return omitted.includes(link) ? [] : toLine(link)
+  })
+}
+
+function render(moment: TraceMoment, key: string, { question, changes, notes }: Diagnosis): Explanation {
+  const { trace, step } = moment
+  const present = [...new Set(notes.filter((note) => note !== undefined))]
+    .slice(0, MAX_LINES / 2)
+    .map((text) => ({ atMs: trace.getTimeMs(step), step, text }))
+  const links = listLinks(
+    moment,
+    changes.filter((change) => change !== undefined),
+  )
+  const lines = [...shorten(links, MAX_LINES - present.length), ...present]
+  return { question, lines: lines.map((line) => ({ ...line, text: abbreviate(trace, key, line.text) })) }
+}
+
+/** Calls the subject of the question `the pod`, and fits a message on one line. */
+function abbreviate(trace: ClusterTrace, key: string, text: string): string {
+  const name = formatObjectKey(trace, key)
+  const [kind = ''] = name.split(' ')
+  const noun = `the ${kind === 'Pod' || kind === 'Node' ? kind.toLowerCase() : kind}`
+  const replaceName = (match: string): string => (match === name ? noun : match)
+  const line = text.replaceAll(/\s+/g, ' ').replaceAll(/\b[A-Z]\w* [a-z0-9][\w./*-]*/g, replaceName)
+  return line.length > MAX_LINE_LENGTH ? `${line.slice(0, MAX_LINE_LENGTH - 1)}…` : line
+}

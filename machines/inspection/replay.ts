@@ -1,0 +1,42 @@
+/** Traces a run after the fact, so that the run itself pays nothing. */
+import { MachineCrashedError } from '#runtime/actor-system'
+import { isAssertionError } from '#runtime/contract'
+import { timeOrderedDriver } from '#runtime/drivers/time-ordered'
+import { type Recording, replayRecording } from '#runtime/record'
+import { type RecordedCluster, TraceRecorder } from './recorder.ts'
+import { ClusterTrace } from './trace.ts'
+
+/** Without the contexts of actors a step is small, so an explanation can look further back than the inspector. */
+const MAX_EXPLAINED_STEPS = 2_000_000
+
+/**
+ * Replays a recording, and returns a trace without the contexts of actors.
+ *
+ * @param cluster As it was when the recording began.
+ * @throws {ReplayDivergedError} When the run departs from the recording, because the user's code is not deterministic.
+ */
+export function traceRecording(cluster: RecordedCluster, recording: Recording): ClusterTrace {
+  const { system } = cluster
+  const startRecorder = () => new TraceRecorder(cluster, { payloads: false })
+  const isNearEnd = () => recording.end.count - system.counts.count <= MAX_EXPLAINED_STEPS
+  const isRecordedFailure = (error: unknown) => error instanceof MachineCrashedError || isAssertionError(error)
+  let recorder = isNearEnd() ? startRecorder() : undefined
+  try {
+    replayRecording(system, recording, undefined, () => {
+      if (recorder === undefined && isNearEnd()) recorder = startRecorder()
+      try {
+        return system.now <= recording.end.at && timeOrderedDriver(system)
+      } catch (error) {
+        // The script may have caught the error and gone on.
+        if (isRecordedFailure(error)) return true
+        throw error
+      }
+    })
+  } catch (error) {
+    if (!isRecordedFailure(error)) throw error
+  }
+  recorder ??= startRecorder()
+  recorder.mark('note', 'Run ends')
+  recorder.stop()
+  return new ClusterTrace().append(recorder.takeChunk())
+}

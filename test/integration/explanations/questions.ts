@@ -1,0 +1,357 @@
+/** Questions whose root cause is known, because the script creates it. */
+import type { Cluster } from '#cluster/cluster'
+import type { Pod } from '#protocol/objects'
+
+export interface Question {
+  /** Runs on a cluster with two nodes, and returns the subject of the question. */
+  readonly script: (cluster: Cluster) => string
+  readonly question: RegExp
+  /** Each must match a line, in this order. */
+  readonly lines: readonly RegExp[]
+  /** No line may match it. */
+  readonly never?: RegExp
+}
+
+interface WebOptions {
+  readonly name?: string
+  readonly replicas?: number
+  /** Fields of the pod's spec and of its container, in YAML flow style with a trailing comma. */
+  readonly pod?: string
+  readonly container?: string
+  readonly behaviour?: string
+}
+
+export const web = ({ name = 'web', replicas = 1, pod = '', container = '', behaviour }: WebOptions = {}): string => `
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: ${name} }
+spec:
+  replicas: ${replicas}
+  selector: { matchLabels: { app: ${name} } }
+  template:
+    metadata: { labels: { app: ${name} }, annotations: { ${behaviour ? `orrery.dev/behaviour: '${behaviour}'` : ''} } }
+    spec: { ${pod} containers: [{ ${container} name: web, image: 'nginx:1', ports: [{ name: http, containerPort: 80 }] }] }
+---`
+
+const object = (apiVersion: string, kind: string, metadata: string, rest = ''): string =>
+  `\n{ apiVersion: ${apiVersion}, kind: ${kind}, metadata: { ${metadata} }, ${rest} }\n---`
+const service = (app = 'web', targetPort = 'http'): string =>
+  object(
+    'v1',
+    'Service',
+    'name: web',
+    `spec: { selector: { app: ${app} }, ports: [{ port: 80, targetPort: ${targetPort} }] }`,
+  )
+const claim = (className: string): string =>
+  object(
+    'v1',
+    'PersistentVolumeClaim',
+    'name: data',
+    `spec: { storageClassName: '${className}', accessModes: [ReadWriteOnce], resources: { requests: { storage: 1Gi } } }`,
+  )
+const VOLUME = object(
+  'v1',
+  'PersistentVolume',
+  'name: disk',
+  'spec: { capacity: { storage: 1Gi }, accessModes: [ReadWriteOnce], hostPath: { path: /data } }',
+)
+const USES_CLAIM = 'volumes: [{ name: data, persistentVolumeClaim: { claimName: data } }],'
+const BROKEN_WEBHOOK = object(
+  'admissionregistration.k8s.io/v1',
+  'ValidatingWebhookConfiguration',
+  'name: policy',
+  `webhooks: [{ name: policy.example.com, admissionReviewVersions: [v1], sideEffects: None,
+    clientConfig: { service: { name: missing, namespace: default } },
+    rules: [{ operations: [CREATE], apiGroups: [''], apiVersions: [v1], resources: [pods] }] }]`,
+)
+
+const findPod = (cluster: Cluster) => cluster.get('pods', 'default')[0] as Pod
+const podOf = (cluster: Cluster): string => `pod/${findPod(cluster).metadata.name}`
+const nodeOf = (cluster: Cluster): string => findPod(cluster).spec.nodeName as string
+
+function deploy(cluster: Cluster, manifests: string): Cluster {
+  cluster.apply(manifests)
+  cluster.run('20s')
+  return cluster
+}
+const askAboutPod =
+  (options: WebOptions, others = '') =>
+  (cluster: Cluster) =>
+    podOf(deploy(cluster, others + web(options)))
+const askAbout = (subject: string, manifests: string) => (cluster: Cluster) => deploy(cluster, manifests) && subject
+
+/** Deploys the manifests, acts, and lets some time pass. The action may return the subject. */
+const after =
+  (manifests: string, act: (cluster: Cluster) => unknown, subject?: string, duration: number = 20_000) =>
+  (cluster: Cluster): string => {
+    const pod = deploy(cluster, manifests).get('pods', 'default').length > 0 ? podOf(cluster) : ''
+    act(cluster)
+    cluster.run(duration)
+    return subject ?? pod
+  }
+const remove = (reference: string) => (cluster: Cluster) => cluster.kubectl.delete(reference, { wait: false })
+
+export const QUESTIONS: Readonly<Record<string, Question>> = {
+  'a Deployment that became ready beside another': {
+    script: askAbout('deployment/web', web({ name: 'other', replicas: 3 }) + web({ replicas: 3 })),
+    question: /^Why is Deployment default\/web 3\/3 ready\?$/,
+    lines: [
+      /^kubectl apply/,
+      /created ReplicaSet default\/web-/,
+      /created Pod/,
+      /bound Pod/,
+      /Ready=True/,
+      /3\/3 ready$/,
+    ],
+    never: /default\/other/,
+  },
+  'a long rollout': {
+    script: after(
+      web({ replicas: 3 }),
+      (c) => c.kubectl.setImage('deployment/web', { web: 'nginx:2' }),
+      'deploy/web',
+      40_000,
+    ),
+    question: /3\/3 ready/,
+    lines: [/^kubectl set image/, /created ReplicaSet/, /more changes$/, /the Deployment as 3\/3 ready$/],
+  },
+  'a pod on a node that lost power': {
+    script: after(web(), (c) => c.faults.powerOff(nodeOf(c)), undefined, 400_000),
+    question: /^Why was Pod default\/web-\S+ deleted\?$/,
+    lines: [
+      /^node-\d lost power$/,
+      /^node-lifecycle-controller set Node node-\d to Ready=Unknown: no heartbeat for 50s$/,
+      /added the taint node.kubernetes.io\/unreachable:NoExecute/,
+      /^taint-eviction-controller deleted the pod: its toleration of 300s expired$/,
+      /still Terminating: the kubelet on node-\d cannot confirm/,
+    ],
+  },
+  'a partitioned node, after an unrelated fault': {
+    script: after(
+      web(),
+      (c) => [c.faults.partition('node-2', 'cp-1'), c.run('10s'), c.faults.crash('kubelet/node-1')],
+      'node/node-2',
+      60_000,
+    ),
+    question: /^Why is Node node-2 not ready\?$/,
+    lines: [/^node-2 was partitioned from cp-1$/, /Ready=Unknown: no heartbeat/],
+    never: /crash/,
+  },
+  'a pod that the garbage collector deleted': {
+    script: after(web(), remove('deployment/web')),
+    question: /deleted\?$/,
+    lines: [
+      /^kubectl delete/,
+      /garbage-collector-controller deleted ReplicaSet/,
+      /collector-controller deleted the pod$/,
+    ],
+  },
+  'a pod that requests too much': {
+    script: askAboutPod({ container: 'resources: { requests: { cpu: 64 } },' }),
+    question: /Pending\?$/,
+    lines: [/^kubectl apply/, /finds no node for the pod: .*2 Insufficient cpu/, /asks for cpu=64/],
+  },
+  'a pod on cordoned nodes': {
+    script(c) {
+      for (const node of ['node-1', 'node-2']) c.kubectl.cordon(node)
+      return askAboutPod({})(c)
+    },
+    question: /Pending\?$/,
+    lines: [/^kubectl cordon node-1/, /^kubectl cordon node-2/, /2 node\(s\) were unschedulable/],
+  },
+  'a pod without a toleration': {
+    script(c) {
+      const spec = { taints: [{ key: 'gpu', effect: 'NoSchedule' }] }
+      for (const node of ['node-1', 'node-2']) c.kubectl.patch(`node/${node}`, { spec })
+      return askAboutPod({})(c)
+    },
+    question: /Pending\?$/,
+    lines: [/added the taint gpu:NoSchedule to Node node-1/, /untolerated taint \{gpu/],
+  },
+  'a pod with a node selector': {
+    script: askAboutPod({ pod: 'nodeSelector: { disk: ssd },' }),
+    question: /Pending\?$/,
+    lines: [/node affinity\/selector/, /asks for a node with disk=ssd/],
+  },
+  'a third replica with anti-affinity': {
+    script: askAbout(
+      'deployment/web',
+      web({
+        replicas: 3,
+        pod: `affinity: { podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: [
+          { topologyKey: kubernetes.io/hostname, labelSelector: { matchLabels: { app: web } } }] } },`,
+      }),
+    ),
+    question: /not ready \(2\/3 available\)/,
+    lines: [/^kubectl apply/, /anti-affinity rules/, /asks for pod anti-affinity by kubernetes.io\/hostname/],
+  },
+  'a pod with an unbound claim': {
+    script: askAboutPod({ pod: USES_CLAIM }, claim('fast')),
+    question: /Pending\?$/,
+    lines: [/unbound immediate PersistentVolumeClaims/, /there is no StorageClass fast/],
+  },
+  'a pod with a scheduling gate': {
+    script: askAboutPod({ pod: 'schedulingGates: [{ name: example.com/approval }],' }),
+    question: /Pending\?$/,
+    lines: [/scheduling gate example.com\/approval/],
+  },
+  'an image that cannot be pulled': {
+    script: after(web(), (c) => c.kubectl.setImage('deployment/web', { web: 'missing:1' }), 'deployment/web'),
+    question: /rollout incomplete/,
+    lines: [
+      /^kubectl set image/,
+      /could not pull an image .*missing:1/,
+      /cannot start: (ErrImagePull|ImagePullBackOff)/,
+    ],
+  },
+  'a missing Secret in the environment': {
+    script: askAboutPod({ container: 'envFrom: [{ secretRef: { name: token } }],' }),
+    question: /Pending\?$/,
+    lines: [/CreateContainerConfigError: secret "token" not found/],
+  },
+  'a mounted Secret that was deleted': {
+    script: after(
+      object('v1', 'Secret', 'name: token') +
+        web({
+          pod: 'volumes: [{ name: t, secret: { secretName: token } }],',
+          container: 'volumeMounts: [{ name: t, mountPath: /t }],',
+        }),
+      (c) => [c.kubectl.delete('secret/token'), c.kubectl.rolloutRestart('deployment/web')],
+      'deployment/web',
+    ),
+    question: /rollout incomplete/,
+    lines: [
+      /^kubectl deleted Secret default\/token/,
+      /^kubectl rollout restart/,
+      /FailedMount: .*secret "token" not found/,
+    ],
+  },
+  'a crash loop': {
+    script: after(web({ behaviour: 'exitAfter: 10ms; exitCode: 3' }), () => undefined, 'deployment/web', 60_000),
+    question: /not ready/,
+    lines: [/^kubectl apply/, /ended with exit 3 \(\d times\)/, /has restarted \d times/],
+  },
+  'a failing liveness probe': {
+    script: after(
+      web({
+        behaviour: 'readyAfter: 10m',
+        container:
+          'livenessProbe: { httpGet: { port: 80 }, periodSeconds: 1 }, readinessProbe: { httpGet: { port: 80 } },',
+      }),
+      () => undefined,
+    ),
+    question: /not ready/,
+    lines: [/^kubectl apply/, /liveness probe failed .*connection refused/, /has restarted \d times/],
+  },
+  'a readiness probe that never passes': {
+    script: askAboutPod({ behaviour: 'serves: 80', container: 'readinessProbe: { httpGet: { port: 81 } },' }),
+    question: /not ready\?$/,
+    lines: [/started container web/, /runs but is not ready/, /Readiness probe failed: .*:81.*connection refused/],
+  },
+  'a rollout over quota': {
+    script: after(
+      object('v1', 'ResourceQuota', 'name: small', 'spec: { hard: { pods: 1 } }') + web(),
+      (c) => c.kubectl.setImage('deployment/web', { web: 'nginx:2' }),
+      'deployment/web',
+    ),
+    question: /rollout incomplete/,
+    lines: [/^kubectl set image/, /^replicaset-controller could not create Pod .*exceeded quota: small/],
+  },
+  'a webhook that is down': {
+    script: (c) => askAbout('deployment/web', web())(deploy(c, BROKEN_WEBHOOK)),
+    question: /0\/1 available/,
+    lines: [/^kubectl apply Deployment/, /could not create Pod .*failed calling webhook "policy.example.com"/],
+  },
+  'a paused rollout': {
+    script: after(
+      web(),
+      (c) => [
+        c.kubectl.patch('deployment/web', { spec: { paused: true } }),
+        c.kubectl.setImage('deployment/web', { web: 'nginx:2' }),
+      ],
+      'deployment/web',
+    ),
+    question: /not rolled out\?$/,
+    lines: [/paused the Deployment/, /^kubectl set image/, /the Deployment is paused/],
+  },
+  'a drain against a budget': {
+    script(c) {
+      const budget = 'spec: { minAvailable: 1, selector: { matchLabels: { app: web } } }'
+      const node = nodeOf(deploy(c, web() + object('policy/v1', 'PodDisruptionBudget', 'name: web', budget)))
+      c.kubectl.attempt({ command: 'drain', node, timeoutMs: 20_000 })
+      return `node/${node}`
+    },
+    question: /not drained\?$/,
+    lines: [/^kubectl drain/, /^kubectl could not evict Pod/, /PodDisruptionBudget default\/web allows 0 disruptions/],
+  },
+  'a finalizer': {
+    script: after(
+      object('v1', 'ConfigMap', 'name: kept, finalizers: [example.com/backup]'),
+      remove('cm/kept'),
+      'cm/kept',
+    ),
+    question: /deleted\?$/,
+    lines: [/^kubectl delete/, /still Terminating: it waits for the finalizer example.com\/backup/],
+  },
+  'a namespace that holds an object with a finalizer': {
+    script: after(
+      object('v1', 'Namespace', 'name: shop') +
+        object('v1', 'ConfigMap', 'name: kept, namespace: shop, finalizers: [example.com/backup]'),
+      remove('namespace/shop'),
+      'namespace/shop',
+    ),
+    question: /deleted\?$/,
+    lines: [/^kubectl delete/, /it contains ConfigMap shop\/kept/, /finalizer example.com\/backup/],
+  },
+  'a claim in use': {
+    script: after(VOLUME + claim('') + web({ pod: USES_CLAIM }), remove('pvc/data'), 'pvc/data'),
+    question: /deleted\?$/,
+    lines: [/^kubectl delete/, /still Terminating: it is in use by Pod default\/web-/],
+  },
+  'a Service with a misspelled selector': {
+    script: askAbout('service/web', web() + service('wbe')),
+    question: /no ready endpoints\?$/,
+    lines: [/^kubectl apply/, /selector app=wbe of the Service matches no pod; the nearest labels are app=web$/],
+  },
+  'a Service with a misspelled port': {
+    script: askAbout('service/web', web() + service('web', 'htpp')),
+    question: /no ready endpoints\?$/,
+    lines: [/port named htpp.*the nearest is http$/],
+  },
+  'a Service with unready pods': {
+    script: askAbout('service/web', web({ pod: 'nodeSelector: { disk: ssd },' }) + service()),
+    question: /no ready endpoints\?$/,
+    lines: [/disk=ssd/, /none of the pods that the Service selects is ready/],
+  },
+  'a Service whose Deployment was scaled to zero': {
+    script: after(web() + service(), (c) => c.kubectl.scale('deployment/web', 0), 'service/web'),
+    question: /no ready endpoints\?$/,
+    lines: [/^kubectl scale .*--replicas=0/, /deleted Pod/, /0 ready endpoints/],
+  },
+  'a stopped scheduler': {
+    script(c) {
+      c.faults.stop('kube-scheduler/cp-1')
+      return askAbout('deployment/web', web())(c)
+    },
+    question: /not ready/,
+    lines: [/^kube-scheduler on cp-1 was stopped$/, /has not tried to schedule it/],
+  },
+  'a paused controller manager': {
+    script: after(
+      web(),
+      (c) => [c.faults.pause('kube-controller-manager/cp-1'), c.kubectl.scale('deploy/web', 2)],
+      'deploy/web',
+    ),
+    question: /1\/2 available/,
+    lines: [
+      /^kube-controller-manager on cp-1 was paused$/,
+      /scaled the Deployment to 2/,
+      /cannot act on the Deployment/,
+    ],
+  },
+  'a stopped kubelet': {
+    script: after(web(), (c) => c.faults.stop('kubelet/node-1'), 'kubelet/node-1'),
+    question: /^Why is kubelet\/node-1 not running\?$/,
+    lines: [/^kubelet on node-1 was stopped$/],
+  },
+}

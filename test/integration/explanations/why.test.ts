@@ -1,0 +1,151 @@
+import { describe, expect, test } from 'vitest'
+import { defineController } from '#cluster/controller-runtime/define-controller'
+import { createCluster } from '#cluster/create'
+import { defineExternalSystem } from '#cluster/external-systems/define-external-system'
+import { listChanges } from '#inspection/changes/changes'
+import { explainChange, explainObject } from '#inspection/explanations/explain'
+import { formatExplanation } from '#inspection/explanations/format'
+import { TraceRecorder } from '#inspection/recorder'
+import { ClusterTrace } from '#inspection/trace'
+import { checkManifests } from '#testing/check/check-manifests'
+import { formatDiagnostics } from '#testing/engine/verdict'
+import { runScenario, scenario } from '#testing/scenario/scenario'
+import { checkScenario } from '#testing/search/seeds'
+import { forkCluster, testQuestions } from './ask.ts'
+import { web } from './questions.ts'
+
+describe('why names the root cause of', () => testQuestions(1))
+
+describe('with many Deployments on one slow disk', () => {
+  const names = ['a', 'b', 'c', 'd', 'e', 'f', 'g', 'h']
+  const cluster = forkCluster()
+  const recorder = new TraceRecorder(cluster)
+  const [growing, whole] = [new ClusterTrace(), new ClusterTrace()]
+  const runAndList = (): void => {
+    cluster.run('4s')
+    const chunk = recorder.takeChunk()
+    whole.append(chunk)
+    listChanges(growing.append(chunk))
+  }
+  cluster.faults.slowDisk('cp-1', '20ms')
+  cluster.apply(names.map((name) => web({ name, replicas: 3 })).join(''))
+  for (let i = 0; i < 4; i++) runAndList()
+  recorder.stop()
+  const changes = listChanges(whole)
+  const getApp = (key = ''): string | undefined => key.split('/')[2]?.split('-')[0]
+
+  test('no change is caused by another Deployment, and no binding by another pod', () => {
+    const own = changes.filter(
+      ({ key, isBackground, component }) =>
+        !isBackground && component !== 'kubectl' && names.includes(getApp(key) ?? ''),
+    )
+    const bindings = own.filter(({ label }) => label.startsWith('bind'))
+    expect(bindings).toHaveLength(24)
+    expect(bindings.filter(({ key, cause }) => changes[cause]?.key !== key)).toEqual([])
+    const strays = own.filter(({ key, cause }) => getApp(changes[cause]?.key) !== getApp(key))
+    expect(strays.map(({ sentence, cause }) => `${sentence} <- ${changes[cause]?.sentence}`)).toEqual([])
+  })
+  test('a growing trace has the same changes', () => expect(listChanges(growing)).toEqual(changes))
+  test('an earlier step or a change has its own explanation', () => {
+    const binding = changes.find(({ label }) => label.startsWith('bind')) as (typeof changes)[0]
+    expect(explainChange(whole, binding).lines.at(-1)?.text).toMatch(/^kube-scheduler bound the pod to node-\d$/)
+    expect(explainObject(whole, binding.key, binding.step).question).toMatch(/Pending\?$/)
+    expect(explainObject(whole, binding.key, 0).lines[0]?.text).toBe('the pod does not exist yet')
+  })
+})
+
+describe('the subject of a question', () => {
+  const cluster = forkCluster()
+  cluster.apply(web())
+  cluster.run('1s')
+  const trace = cluster.traceRun()
+  test.each([
+    ['deployment/wbe', 'deployment/wbe: the run has no such object; did you mean deployment/web?'],
+    ['deploymnet/web', 'the run has no object of the kind "deploymnet"; did you mean deployment/web?'],
+    ['pod/web', 'did you mean pod/web-'],
+    ['web', 'expected kind/name or namespace/kind/name; did you mean deployment/web?'],
+  ])('%s is rejected', (subject, message) => expect(() => explainObject(trace, subject)).toThrow(message))
+  test('may never have changed', () => {
+    expect(formatExplanation(explainObject(trace, 'ns/default'))).toMatch(/has not changed since$/)
+  })
+})
+
+test('a custom resource is explained with its external calls, and without the values of Secrets', () => {
+  const bucket = {
+    group: 'example.com',
+    version: 'v1',
+    kind: 'Bucket',
+    plural: 'buckets',
+    namespaced: true,
+    subresources: ['status'],
+  } as const
+  const storage = defineExternalSystem({
+    name: 'storage',
+    state: {},
+    calls: { create: (state) => ({ state, result: 1 }) },
+  })
+  const controller = defineController({
+    for: bucket,
+    reconcile(object, { client, external }) {
+      if ('status' in object) return
+      external(storage).create()
+      const conditions = [{ type: 'Ready', status: 'False', message: 'the key hunter2-key is wrong' }]
+      client.updateStatus({ ...object, status: { conditions } })
+    },
+  })
+  const cluster = createCluster({
+    nodes: 1,
+    resources: [bucket],
+    controllers: [controller],
+    externalSystems: [storage],
+  })
+  cluster.apply(`
+{ apiVersion: v1, kind: Secret, metadata: { name: key }, stringData: { key: hunter2-key } }
+---
+{ apiVersion: example.com/v1, kind: Bucket, metadata: { name: logs } }`)
+  cluster.run('10s')
+  const { question, lines } = cluster.why('bucket/logs')
+  expect(question).toBe('Why is Bucket default/logs not ready?')
+  expect(lines.slice(-2).map(({ text }) => text)).toEqual([
+    'bucket-controller called storage.create',
+    'bucket-controller set the Bucket to Ready=False: the key <redacted> is wrong',
+  ])
+})
+
+describe('reports', () => {
+  const outage = scenario('web stays available', { nodes: 1 }, ({ apply, run, always, cluster }) => {
+    apply(web())
+    run('10s')
+    always('available', (c) => c.deployment('web').available)
+    cluster.kubectl.delete(`pod/${cluster.get('pods', 'default')[0]?.metadata.name}`, { wait: false })
+  })
+  test('a search explains its failure, and a single run does not pay for that', () => {
+    expect(formatDiagnostics(checkScenario(outage, { seeds: 1, faults: 'none' }))).toMatch(
+      /Why is Deployment default\/web not ready.*\n.*kubectl delete pods\/web-/,
+    )
+    expect(runScenario(outage).failures[0]).not.toHaveProperty('explanation')
+  })
+  test('a drain that times out is explained by its budget', () => {
+    const drain = scenario('drain', { nodes: 1 }, ({ apply, run, cluster }) => {
+      apply(
+        `${web()}\n{ apiVersion: policy/v1, kind: PodDisruptionBudget, metadata: { name: web }, spec: { minAvailable: 1, selector: {} } }`,
+      )
+      run('10s')
+      cluster.kubectl.drain('node-1', { timeout: '6s' })
+    })
+    expect(formatDiagnostics(checkScenario(drain, { seeds: 1, faults: 'none' }))).toMatch(
+      /not drained[^]*allows 0 disruptions/,
+    )
+  })
+  test('a finding explains an outage that has ended', () => {
+    const { findings } = checkManifests(web(), {
+      experiments: ['drain'],
+      verify: false,
+      cluster: { nodes: 2, zones: 1 },
+    })
+    const explanation = findings.find(({ cause }) => cause === 'single-replica')?.explanation
+    expect(explanation && formatExplanation(explanation)).toMatch(
+      /drop to 0\/1 ready\?\n.*kubectl drain[^]*evicted Pod/,
+    )
+  })
+})
