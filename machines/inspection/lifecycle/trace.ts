@@ -3,10 +3,11 @@ import { listChanges } from '../changes/changes.ts'
 import { parseRevision } from '../objects.ts'
 import type { ClusterTrace } from '../trace.ts'
 import type { ObjectVersion } from './history.ts'
+import { findFieldManager } from './watch-log.ts'
 
 /** Lists the versions of a resource's objects, in the order of their revisions. */
 export function listTracedVersions(trace: ClusterTrace, resource: string): ObjectVersion[] {
-  const writers = new Map(listChanges(trace).map(({ revision, component }) => [revision, component || undefined]))
+  const changes = new Map(listChanges(trace).map((change) => [change.revision, change]))
   const histories = [...trace.objects].filter(([key]) => key.startsWith(`${resource}/`))
   return histories
     .flatMap(([, revisions]) => revisions.map((revision, i) => ({ revision, previous: revisions[i - 1] })))
@@ -17,6 +18,9 @@ export function listTracedVersions(trace: ClusterTrace, resource: string): Objec
       if (object === undefined) return []
       if (revision.step === 0) return { type: 'existing', object }
       const type = revision.json === undefined ? 'deleted' : before === undefined ? 'created' : 'updated'
-      return { type, object, atMs: trace.getTimeMs(revision.step), writer: writers.get(revision) }
+      const { component, host } = changes.get(revision) ?? {}
+      // Only its field manager tells one client of a served cluster from another.
+      const manager = host === '' ? findFieldManager(before, object) : undefined
+      return { type, object, atMs: trace.getTimeMs(revision.step), writer: manager ?? (component || undefined) }
     })
 }

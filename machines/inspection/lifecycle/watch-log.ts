@@ -61,6 +61,10 @@ export class WatchEventReader {
   }
 }
 
+/** Returns the field manager that wrote a version, if the managed fields show it. */
+export const findFieldManager = (previous: ApiObject | undefined, object: ApiObject): string | undefined =>
+  previous === undefined ? findOnlyManager(listManagers(object)) : describeUpdate(previous, object).writer
+
 function describeUpdate(previous: ApiObject, object: ApiObject): Pick<ObjectVersion, 'atMs' | 'writer'> {
   const { deletionTimestamp, deletionGracePeriodSeconds } = object.metadata
   if (deletionTimestamp && !previous.metadata.deletionTimestamp) {
