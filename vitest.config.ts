@@ -21,6 +21,7 @@ const SLOW = [
   'test/reference/{controllers/controllers,node/node,etcd/etcd}.test.ts',
   'test/integration/{convergence/convergence,equivalence/machines}.test.ts',
   'test/integration/manifest-check/{causes,distinctions}.test.ts',
+  'test/integration/model/faults.test.ts',
   'test/unit/machines/control-plane/etcd/model-check.test.ts',
 ]
 
