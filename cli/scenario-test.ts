@@ -67,7 +67,7 @@ export async function runScenarioTest(
   const verdict = around(() => runner.withStrategy((search) => runSearch(search)))
   await assertVerdict(scenario.name, verdict, (failure) => {
     const job = { seed: failure.seed, faults: failure.faults }
-    const run = around(() => runner.run(job))
+    const run = around(() => runner.runWithScript(job))
     return { ...run, recording: runner.record(run.cluster.recording, job, failure) }
   })
 }

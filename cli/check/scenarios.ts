@@ -50,8 +50,9 @@ export async function checkScenarios(
   const exitCode = combineExitCodes(exitCodes)
   process.exitCode = exitCode
   const worst = exitCodes.indexOf(exitCode)
-  const { scenario, token } = outcomes[worst] as ScenarioOutcome
-  if (token !== undefined) await writeRequestedReport(flags, scenario, readRecording(token), scenarios[worst]?.file)
+  const { scenario, token, status } = outcomes[worst] as ScenarioOutcome
+  if (token !== undefined)
+    await writeRequestedReport(flags, scenario, readRecording(token), scenarios[worst]?.file, status)
 }
 
 const toExitCode = (outcome: ScenarioOutcome): number =>

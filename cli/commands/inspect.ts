@@ -46,7 +46,7 @@ export const inspectCommand = () =>
       const title = paths.filter((path) => path.length < 100).join(' ') || 'orrery inspect'
       const { url } = paths.some((path) => isModulePath(path) || isRecordingArgument(path))
         ? await startInspectorServer(
-            await renderReportPage(title, await runInputAndRecordTrace(paths, options, flags)),
+            await renderReportPage(title, await runInputAndRecordTrace(paths, options, flags, { hasScript: true })),
             flags.port,
           )
         : await inspectLiveCluster(title, paths, options, flags)

@@ -70,7 +70,7 @@ export const replayCommand = () =>
         const lines = formatVerdictLines(name, verdict, verdict.status === 'failed' ? undefined : conclusion)
         for (const line of lines) printLine(line)
       }
-      await writeRequestedReport({ report, json }, name, recording, scenario)
+      await writeRequestedReport({ report, json }, name, recording, scenario, hasVerdict ? verdict.status : undefined)
     })
 
 /** Judges a replay that repeated only the operations. It cannot confirm a test, nor repeat a recorded failure. */

@@ -72,7 +72,14 @@ export const runCommand = () =>
       const { test } = recording
       const title = paths.length > 0 ? paths.join(' ') : 'cluster dump'
       // This process made the recording, so its scenario file is one that the user named.
-      await writeRequestedReport(flags, title, recording, test?.kind === 'scenario' ? test.file : undefined)
+      const file = test?.kind === 'scenario' ? test.file : undefined
+      await writeRequestedReport(
+        flags,
+        title,
+        recording,
+        file,
+        outcome.ok && !outcome.checked ? undefined : outcome.status,
+      )
     })
 
 type RunFlags = ReadinessWaitFlags &

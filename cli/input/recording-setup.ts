@@ -88,13 +88,19 @@ export interface RunRecording extends Recording<RecordedClusterSetup> {
   /** Absent if the run checked nothing, as under `orrery serve`. */
   readonly test?: RecordedTest
   /** Why the run did not pass. The inspector marks it; a replay does not trust it. */
-  readonly failure?: { readonly name: string; readonly messages: readonly string[]; readonly internal: boolean }
+  readonly failure?: {
+    readonly name: string
+    readonly messages: readonly string[]
+    readonly internal: boolean
+    readonly object?: string
+  }
 }
 
-export const toRecordedFailure = (name: string, { kind, property, message, details }: Diagnostic) => ({
+export const toRecordedFailure = (name: string, { kind, property, object, message, details }: Diagnostic) => ({
   name,
   messages: [message, ...(kind === 'assertion' ? [`Failed ${property}`] : []), ...details],
   internal: kind === 'internal',
+  ...(object !== null && { object }),
 })
 
 export const isScenarioReference = (setting: RecordedClusterSetup): setting is ScenarioReference =>

@@ -79,6 +79,6 @@ function isComplete(recording: Partial<RunRecording>): recording is RunRecording
     Array.isArray(operations) &&
     (failure === undefined ||
       (Array.isArray(failure?.messages) &&
-        [failure.name, ...failure.messages].every((field) => typeof field === 'string')))
+        [failure.name, failure.object ?? '', ...failure.messages].every((field) => typeof field === 'string')))
   )
 }

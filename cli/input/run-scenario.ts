@@ -11,6 +11,8 @@ import type { SearchJob, SearchStrategy } from '#testing/search/search'
 import { createSeedStrategy } from '#testing/search/seeds'
 import { createSystematicStrategy } from '#testing/search/systematic/explore-faults'
 import { getErrorMessage, InvalidInputError, JobError, trackRunForCrashReport } from '../errors.ts'
+import type { ScriptStep } from '../inspector/protocol.ts'
+import { recordScript } from '../inspector/script.ts'
 import { applyManifestInput } from './apply-manifests.ts'
 import { omitConfigCode, restoreConfigCode, withConfig } from './config.ts'
 import { interceptExit } from './intercept-exit.ts'
@@ -30,6 +32,7 @@ export class ScenarioRunner {
   private readonly setup: ScenarioSetup
   private readonly scenario: Scenario
   private search: SearchStrategy | undefined
+  private onScriptedRun: ((run: TestRun) => void) | undefined
 
   /** @param onRun Called at the start of each run, to add observers. */
   constructor(loaded: LoadedScenario, setup: ScenarioSetup, onRun?: (run: TestRun) => void) {
@@ -46,6 +49,7 @@ export class ScenarioRunner {
       guard: (run, script) => {
         trackRunForCrashReport(() => this.record(run.cluster.recording))
         onRun?.(run)
+        this.onScriptedRun?.(run)
         interceptExit(
           () => guard(run, script),
           () => endByExit(run),
@@ -78,6 +82,17 @@ export class ScenarioRunner {
     const { runAfterMs, stableFor } = strategy
     const after = ({ cluster }: TestRun): void => cluster.run(runAfterMs ?? 0)
     return this.locateErrors(() => runScenario(this.scenario, { seed: job?.seed, stableFor, after }))
+  }
+
+  /** Like `run`, but also lists the scenario's calls with their source lines, for a report. */
+  runWithScript(job?: SearchJob): FinishedRun & { readonly script: readonly ScriptStep[] } {
+    let listSteps = (): ScriptStep[] => []
+    this.onScriptedRun = (run) => (listSteps = recordScript(run))
+    try {
+      return { ...this.run(job), script: listSteps() }
+    } finally {
+      this.onScriptedRun = undefined
+    }
   }
 
   /** Returns a recording from which `orrery replay` can run the job again. */

@@ -4,11 +4,11 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { gzipSync } from 'node:zlib'
-import type { TraceChunk } from '#inspection/trace'
+import type { TimelineMarker } from '#inspection/trace'
 import { escapeXml } from '#runtime/diagrams/text'
 import { filterJson, filterText } from '../output/filter.ts'
 import { PACKAGE_ROOT } from '../package-root.ts'
-import type { CheckSummary, InspectorPageConfig, ModelSummary } from './protocol.ts'
+import type { CheckSummary, InspectorPageConfig, ModelSummary, ReportTrace } from './protocol.ts'
 
 const builtAssets = new Map<string, string>()
 
@@ -48,16 +48,25 @@ async function renderPage(config: InspectorPageConfig, payload = ''): Promise<st
 `
 }
 
+const filterMarker = ({ text, verdict, ...marker }: TimelineMarker): TimelineMarker => ({
+  ...marker,
+  text: filterText(text),
+  ...(verdict && { verdict: { ...verdict, name: filterText(verdict.name) } }),
+})
+
 /** The first line of the payload is the index. Each further line holds a step's details and is parsed on demand. */
 export const renderReportPage = (
   title: string,
-  { details, markers, ...rest }: TraceChunk,
+  { details, markers, script, ...rest }: ReportTrace,
   check?: CheckSummary,
   model?: ModelSummary,
 ): Promise<string> => {
   // The recorder has redacted the trace, but a failure message can quote a Secret from before the trace begins.
-  const index = { ...rest, markers: markers.map((marker) => ({ ...marker, text: filterText(marker.text) })) }
-  return renderPage({ source: 'report', title, check, model }, `${JSON.stringify(index)}\n${details.join('\n')}`)
+  const index = { ...rest, markers: markers.map(filterMarker) }
+  return renderPage(
+    { source: 'report', title, check, model, script },
+    `${JSON.stringify(index)}\n${details.join('\n')}`,
+  )
 }
 
 export const renderLivePage = (title: string): Promise<string> => renderPage({ source: 'live', title })

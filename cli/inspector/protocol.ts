@@ -11,6 +11,22 @@ export interface InspectorPageConfig {
   readonly title: string
   readonly check?: CheckSummary | undefined
   readonly model?: ModelSummary | undefined
+  readonly script?: readonly ScriptStep[] | undefined
+}
+
+/** The content of a report. */
+export interface ReportTrace extends TraceChunk, Pick<InspectorPageConfig, 'script'> {}
+
+/** One call that a scenario made. */
+export interface ScriptStep {
+  readonly kind: 'command' | 'fault' | 'wait' | 'condition'
+  /** The virtual times of the call and of its return. */
+  readonly startMs: number
+  readonly endMs: number
+  /** The file, relative to the working directory, and the line. */
+  readonly location: string
+  /** The text of that line. */
+  readonly source: string
 }
 
 /** The result of a manifest check. Runs are identified by their index. */
@@ -38,7 +54,7 @@ export interface CheckSummary extends Pick<ManifestCheckReport, 'status' | 'expe
 /** What the inspector shows. It is kept in the URL's fragment. */
 export interface InspectorSelection {
   readonly view?: string | undefined
-  /** The step index. Absent: follow the end of the trace. */
+  /** The step index. Absent: the end of a live trace, or where a report opens. */
   readonly step?: string | undefined
   /** An actor's address. */
   readonly actor?: string | undefined
@@ -51,8 +67,12 @@ export interface InspectorSelection {
   readonly machine?: string | undefined
   /** The plotted run of a manifest check. */
   readonly run?: string | undefined
-  /** The step whose causes are listed. */
+  /** The step that Why explains. It takes precedence over `object`. */
   readonly why?: string | undefined
+  /** The step at which Why explains `object`, while the user visits the lines of the answer. */
+  readonly askedAt?: string | undefined
+  /** `message` to step and play by message. Default: by change. */
+  readonly by?: string | undefined
 }
 
 export interface TraceUpdate {

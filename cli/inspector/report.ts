@@ -1,28 +1,41 @@
 /** Turns recordings into inspector reports. */
 
+import { Console } from 'node:console'
+import { Writable } from 'node:stream'
+import { isDeepStrictEqual } from 'node:util'
 import { Option } from '@commander-js/extra-typings'
 import type { Cluster } from '#cluster/cluster'
 import { MAX_TRACE_STEPS } from '#inspection/live-session'
 import { TraceRecorder } from '#inspection/recorder'
 import type { TraceChunk } from '#inspection/trace'
+import type { VerdictStatus } from '#testing/engine/verdict'
 import type { Scenario } from '#testing/scenario/scenario'
 import { replayRecording } from '../input/recording.ts'
-import { createClusterForReplay, type RunRecording } from '../input/recording-setup.ts'
+import { createClusterForReplay, findScenario, type RunRecording } from '../input/recording-setup.ts'
+import { ScenarioRunner } from '../input/run-scenario.ts'
 import { writeOutputFile } from '../output/files.ts'
 import { ProgressLine, printErrorLine, printLine } from '../output/terminal.ts'
 import { renderReportPage } from './page.ts'
-import type { ModelSummary } from './protocol.ts'
+import type { ModelSummary, ReportTrace, ScriptStep } from './protocol.ts'
+
+/** The verdict on the test that a recorded run belongs to. */
+export interface TestOutcome {
+  readonly name: string
+  readonly status: VerdictStatus
+}
 
 /**
  * Replays a recording under a trace recorder, so that the original run pays nothing for the trace.
  *
  * @param scenarioFile The scenario file named on the command line, if the recording needs its machines.
+ * @param outcome Default: failed if the recording has a failure, and otherwise unknown.
  */
 export async function replayRecordingToTrace(
   recording: RunRecording,
   scenarioFile?: string | Scenario,
+  outcome?: TestOutcome,
 ): Promise<TraceChunk> {
-  return traceReplay(await createClusterForReplay(recording.setting, scenarioFile), recording)
+  return traceReplay(await createClusterForReplay(recording.setting, scenarioFile), recording, outcome)
 }
 
 /** Traces the run that led to a cluster's present state. */
@@ -36,13 +49,13 @@ export function traceCluster(finished: Cluster, failure?: RunRecording['failure'
 export async function writeTraceReport(
   file: string,
   title: string,
-  trace: TraceChunk,
+  trace: ReportTrace,
   model?: ModelSummary,
 ): Promise<void> {
   writeOutputFile(file, await renderReportPage(title, trace, undefined, model), 'html')
 }
 
-function traceReplay(cluster: Cluster, recording: RunRecording): TraceChunk {
+function traceReplay(cluster: Cluster, recording: RunRecording, outcome?: TestOutcome): TraceChunk {
   const { end, failure } = recording
   const progress = new ProgressLine()
   const isNearEnd = () => end.count - cluster.system.counts.count <= MAX_TRACE_STEPS
@@ -58,23 +71,55 @@ function traceReplay(cluster: Cluster, recording: RunRecording): TraceChunk {
   })
   progress.done()
   recorder ??= new TraceRecorder(cluster)
-  if (failure === undefined) recorder.mark('note', 'Run ends')
-  else recorder.mark('failure', [`FAIL  ${failure.name}`, ...failure.messages].join('\n  '))
+  if (failure === undefined) recorder.mark('note', 'Run ends', outcome)
+  else {
+    const status = outcome?.status === 'inconclusive' ? 'inconclusive' : 'failed'
+    recorder.mark('failure', failure.messages.join('\n'), { status, name: failure.name, object: failure.object })
+  }
   return recorder.takeChunk()
+}
+
+/** Runs the scenario of a recording again to list its calls. A scenario that now behaves differently has none. */
+export async function listScriptSteps(
+  { test, end }: RunRecording,
+  scenarioFile: string | undefined,
+): Promise<readonly ScriptStep[] | undefined> {
+  if (test?.kind !== 'scenario' || scenarioFile === undefined) return undefined
+  const runner = new ScenarioRunner(await findScenario(test, scenarioFile), test.setup)
+  const { cluster, script } = withoutConsoleOutput(() => runner.runWithScript(test.job))
+  return isDeepStrictEqual(cluster.recording.end, end) ? script : undefined
+}
+
+/** The user has already seen what the scenario logs. */
+function withoutConsoleOutput<T>(action: () => T): T {
+  const { console } = globalThis
+  globalThis.console = new Console(new Writable({ write: (_chunk, _encoding, done) => done() }))
+  try {
+    return action()
+  } finally {
+    globalThis.console = console
+  }
 }
 
 export const createReportOption = () =>
   new Option('--report <file>', 'write an inspector report: one HTML file that opens at the failure')
 
-/** Writes the report if `--report` was given. */
+/**
+ * Writes the report if `--report` was given.
+ *
+ * @param status Undefined if the run checked nothing.
+ */
 export async function writeRequestedReport(
   { report, json }: { readonly report?: string | undefined; readonly json?: boolean | undefined },
   title: string,
   recording: RunRecording,
-  scenarioFile?: string,
+  scenarioFile: string | undefined,
+  status: VerdictStatus | undefined,
 ): Promise<void> {
   if (report === undefined) return
-  await writeTraceReport(report, title, await replayRecordingToTrace(recording, scenarioFile))
+  const name = recording.test?.kind === 'scenario' ? recording.test.name : title
+  const trace = await replayRecordingToTrace(recording, scenarioFile, status && { name, status })
+  await writeTraceReport(report, title, { ...trace, script: await listScriptSteps(recording, scenarioFile) })
   if (!json) printLine(`  Inspect: ${report} (${title})`)
 }
 

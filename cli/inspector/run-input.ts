@@ -3,7 +3,7 @@
 import { statSync } from 'node:fs'
 import { createCluster } from '#cluster/create'
 import type { ClusterOptions } from '#cluster/options/options'
-import type { TraceChunk } from '#inspection/trace'
+import { judge } from '#testing/engine/verdict'
 import { InvalidInputError } from '../errors.ts'
 import { getConfiguredProfile, withConfig } from '../input/config.ts'
 import { loadInputFiles } from '../input/load.ts'
@@ -12,7 +12,8 @@ import { readRecording } from '../input/recording.ts'
 import { createScenarioSetup, ScenarioRunner } from '../input/run-scenario.ts'
 import { printErrorLine } from '../output/terminal.ts'
 import { runReadinessTest } from '../until.ts'
-import { replayRecordingToTrace } from './report.ts'
+import type { ReportTrace } from './protocol.ts'
+import { listScriptSteps, replayRecordingToTrace } from './report.ts'
 
 export const isModulePath = (path: string): boolean => /\.[cm]?[jt]s$/.test(path)
 
@@ -25,19 +26,26 @@ export function isRecordingArgument(argument: string): boolean {
   return isToken(text) || /^\s*\{\s*"version"/.test(text)
 }
 
-/** Runs the input to its end and returns the trace. */
+/**
+ * Runs the input to its end and returns the trace.
+ *
+ * @param report.hasScript Whether to list a scenario's calls too.
+ */
 export async function runInputAndRecordTrace(
   paths: readonly string[],
   options: Partial<ClusterOptions>,
   flags: InputFlags = {},
-): Promise<TraceChunk> {
+  { hasScript = false } = {},
+): Promise<ReportTrace> {
   const [first = '', scenarioFile] = paths
   if (isRecordingArgument(first)) {
     if (Object.keys(options).length > 0 || !paths.slice(1).every(isModulePath))
       throw new InvalidInputError(
         'a recording has its own cluster options and manifests; add only its scenario file, if it needs one',
       )
-    return replayRecordingToTrace(readRecording(first), scenarioFile)
+    const recording = readRecording(first)
+    const script = hasScript ? await listScriptSteps(recording, scenarioFile) : undefined
+    return { ...(await replayRecordingToTrace(recording, scenarioFile)), script }
   }
   const {
     scenarios: [scenario, ...others],
@@ -46,8 +54,14 @@ export async function runInputAndRecordTrace(
   if (scenario !== undefined) {
     if (others.length > 0) printErrorLine(`Using the first of ${others.length + 1} scenarios: ${scenario.name}`)
     const runner = new ScenarioRunner(scenario, createScenarioSetup(scenario, options, { kind: 'once' }))
-    const { result, cluster } = runner.run()
-    return replayRecordingToTrace(runner.record(cluster.recording, undefined, result.failures[0]), scenario.file)
+    const { result, cluster, script } = hasScript ? runner.runWithScript() : { ...runner.run(), script: undefined }
+    const { status, failures, inconclusive } = judge([result], { isSample: true })
+    const recording = runner.record(
+      cluster.recording,
+      undefined,
+      failures[0] ?? (hasScript ? inconclusive[0] : undefined),
+    )
+    return { ...(await replayRecordingToTrace(recording, scenario.file, { name: scenario.name, status })), script }
   }
   const cluster = createCluster(withConfig(options))
   runReadinessTest(cluster, input, {})

@@ -141,9 +141,9 @@ export class TraceRecorder {
   }
 
   /** Puts a marker on the timeline at the current virtual time. */
-  mark(kind: TimelineMarker['kind'], text: string): void {
+  mark(kind: TimelineMarker['kind'], text: string, verdict?: TimelineMarker['verdict']): void {
     this.catchUp()
-    this.addMarker({ kind, text, step: this.addStep({ label: kind }) })
+    this.addMarker({ kind, text, step: this.addStep({ label: kind }), ...(verdict && { verdict }) })
   }
 
   /** Returns everything recorded since the previous call. */

@@ -183,3 +183,28 @@ function listOutageBoundsMs({ samples }: TimelinePlot): number[] {
   const last = samples.findLastIndex(([, [failed]]) => failed !== 0)
   return first < 0 ? [] : [samples[first], samples[last + 1]].flatMap((sample) => sample?.[0] ?? [])
 }
+
+/** A measurement of one object over time, as a manifest check reports it. Failed requests are cumulative. */
+interface MeasuredSeries {
+  readonly object: string
+  readonly metric: 'readyReplicas' | 'failedRequests'
+  readonly points: readonly (readonly [atMs: number, value: number])[]
+}
+
+/** Returns the timeline of a run that was measured but not traced. What changed comes first. */
+export function plotTimeSeries(series: readonly MeasuredSeries[]): TimelineDiagram {
+  const varies = ({ points }: MeasuredSeries): boolean => points.some(([, value]) => value !== points[0]?.[1])
+  const changesMs = series.flatMap(({ points }) => points.map(([atMs]) => atMs)).sort((a, b) => a - b)
+  const [startMs = 0] = changesMs
+  const lastMs = changesMs.at(-1) ?? 0
+  const toPlot = ({ metric, points }: MeasuredSeries): TimelinePlot => ({
+    label: metric === 'readyReplicas' ? 'Ready replicas' : 'Failed requests so far',
+    tones: [metric === 'readyReplicas' ? 'healthy' : 'failed'],
+    samples: points.map(([atMs, value]) => [atMs, [value]]),
+  })
+  const sections = series
+    .toSorted((a, b) => Number(varies(b)) - Number(varies(a)))
+    .map((each) => ({ title: each.object, plots: [toPlot(each)], lanes: [] }))
+  // The last value needs some width.
+  return { startMs, endMs: lastMs + 1_000, changesMs, marks: [], sections }
+}

@@ -67,6 +67,14 @@ export interface TimelineMarker {
   readonly text: string
   /** The step to explain when asked why, if it is not `step`. */
   readonly cause?: number
+  /** Set on the last marker of a test's run. */
+  readonly verdict?: {
+    readonly status: 'passed' | 'failed' | 'inconclusive'
+    /** The name of the test. */
+    readonly name: string
+    /** The object that the failure is about, as `Kind/namespace/name` or `Kind/name`. */
+    readonly object?: string | undefined
+  }
   /** What a fault takes out of service or restores. */
   readonly outage?: Outage
 }

@@ -1,9 +1,11 @@
 import { useMemo, useState } from 'preact/hooks'
 import { getActorState } from '#inspection/actor-state'
+import { listFieldChanges } from '#inspection/field-changes'
 import { formatTimerName } from '#inspection/labels'
 import { findLastAtMost } from '#inspection/trace'
 import { formatTransitionLabel, isWithinState } from '#runtime/diagrams/statechart/model'
 import { listFocusableStates } from '#runtime/diagrams/statechart/view'
+import { FieldDiff } from './field-diff.tsx'
 import { usePaging } from './paged.tsx'
 import { formatTime, type PanelProps } from './state.ts'
 import { StatechartView } from './statechart-view.tsx'
@@ -16,8 +18,7 @@ export function ActorPanel(props: PanelProps) {
   const id = trace.findActor(selection.actor ?? '', step)
   const actor = trace.actors[id]
   const statechart = trace.statecharts.get(actor?.machine ?? '')
-  if (actor === undefined || statechart === undefined)
-    return <p class="empty">Select an actor in the tree{trace.isCluster && ' or on the cluster map'}.</p>
+  if (actor === undefined || statechart === undefined) return <p class="empty">Select an actor in the tree.</p>
   const focus =
     listFocusableStates(statechart).findLast(({ path }) => isWithinState(selection.focus ?? '', path))?.path ?? ''
   const isInView = statechart.transitions.map(
@@ -91,18 +92,11 @@ function ActorDetails({ trace, step, select, id }: PanelProps & { id: number }) 
     const message = trace.steps[i]
     if (message?.actor === id || message?.sender === id) messages.push({ ...message, step: i })
   }
-  const preview = (value: unknown) => JSON.stringify(value)?.replace(/(?<=^.{70}).+/, '…') ?? 'unset'
   return (
     <>
       <h2>Changed by the last event</h2>
       <JsonTree name="event" value={trace.getDetails(latest).event ?? trace.steps[latest]?.label} />
-      {changes.map(({ path, before, after }) => (
-        <button class="row" title="Show why" onClick={() => select({ why: String(latest) })}>
-          <code class="wrap">
-            {path}: <span class="muted">{preview(before)}</span> → <ins>{preview(after)}</ins>
-          </code>
-        </button>
-      ))}
+      <FieldDiff changes={changes.flatMap(({ path, before, after }) => listFieldChanges(before, after, path))} />
       <h2>Timers</h2>
       {step < (trace.actors[id]?.stoppedAt ?? 0) && timers.length > 0 ? (
         timers.map(({ key, dueMs }) => (

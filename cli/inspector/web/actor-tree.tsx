@@ -53,7 +53,6 @@ export function ActorTree({ trace, step, selection, select }: PanelProps) {
   return (
     <aside class="tree" aria-label="Actors">
       <input
-        id="search"
         type="search"
         aria-label="Search actors"
         placeholder={`Search ${actors.length} actors  ( / )`}

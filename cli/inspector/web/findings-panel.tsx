@@ -1,7 +1,9 @@
 /** The result of a manifest check: the table of experiments, the findings, and the plot of the selected run. */
+import { useMemo } from 'preact/hooks'
+import { plotTimeSeries } from '#inspection/timeline-diagram'
 import type { CheckSummary } from '../protocol.ts'
-import { RunPlot } from './run-plot.tsx'
 import type { PanelProps } from './state.ts'
+import { TimelineView, TraceTimeline } from './timeline-view.tsx'
 
 type Props = PanelProps & { readonly check: CheckSummary }
 
@@ -56,12 +58,12 @@ function ExperimentTable({ check: { experiments, workloads, runs }, select }: Pr
 }
 
 export function FindingsPanel(props: Props) {
-  const { check, selection, select, trace } = props
+  const { check, selection, select } = props
   const index = Number(selection.run) in check.runs ? Number(selection.run) : check.tracedRun
   const run = check.runs[index] as CheckSummary['runs'][number]
-  const seek = (atMs: number) => select({ view: 'cluster', step: String(trace.findStepAt(atMs)) })
+  const plots = useMemo(() => plotTimeSeries(run.series), [run])
   return (
-    <main class="findings">
+    <div class="findings column grow">
       <div class="toolbar">
         <h3 data-status={VERDICT_STATUSES[check.status]}>{VERDICT_LABELS[check.status]}</h3>
         {check.summary}
@@ -102,24 +104,32 @@ export function FindingsPanel(props: Props) {
             <pre>{line}</pre>
           ))}
         </section>
-        <section class="scroll padded" aria-label="Plot">
-          <h2>Ready replicas and failed requests</h2>
-          <select aria-label="Run" value={index} onChange={(event) => select({ run: event.currentTarget.value })}>
+        <section class="scroll padded" aria-label="Run">
+          <h2>Timeline</h2>
+          <select
+            aria-label="Experiment"
+            value={index}
+            onChange={(event) => select({ run: event.currentTarget.value })}
+          >
             {check.runs.map(({ label }, i) => (
               <option value={i}>{label}</option>
             ))}
           </select>
           <p class="muted">
             {index === check.tracedRun
-              ? 'The other views show this run. Click the plot to open the cluster at that time.'
+              ? 'The other views show this run. Click the timeline to see why.'
               : 'The other views show another run. To trace a finding, add --report to its replay command.'}
           </p>
           {run.notes.map((note) => (
             <div>{note}</div>
           ))}
-          <RunPlot series={run.series} onSeek={index === check.tracedRun ? seek : undefined} />
+          {index === check.tracedRun ? (
+            <TraceTimeline {...props} select={(changes) => select({ ...changes, view: 'story' })} />
+          ) : (
+            <TimelineView diagram={plots} />
+          )}
         </section>
       </div>
-    </main>
+    </div>
   )
 }

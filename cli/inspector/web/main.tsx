@@ -1,43 +1,73 @@
 /** The inspector's entry point and page layout. */
 
 import { render } from 'preact'
-import { useEffect, useState } from 'preact/hooks'
+import { useEffect, useMemo, useState } from 'preact/hooks'
 import type { FaultMenu } from '#inspection/live-session'
+import { findOpeningStep } from '#inspection/story'
 import { ClusterTrace } from '#inspection/trace'
-import type { InspectorPageConfig, InspectorSelection } from '../protocol.ts'
+import type { InspectorPageConfig } from '../protocol.ts'
 import { ActorPanel } from './actor-panel.tsx'
 import { ActorTree } from './actor-tree.tsx'
 import { ClusterMap } from './cluster-map.tsx'
 import { Controls, Walkthroughs } from './controls.tsx'
 import { FindingsPanel } from './findings-panel.tsx'
-import { listModelViews } from './model-panel.tsx'
+import { ModelPanel } from './model-panel.tsx'
 import { ObjectsPanel } from './objects-panel.tsx'
-import { SequencePanel, WhyPanel } from './sequence-panel.tsx'
+import { Playback } from './playback.tsx'
+import { SequencePanel } from './sequence-panel.tsx'
 import { createSource, type TraceSource } from './sources.ts'
-import { useSelection } from './state.ts'
+import { type PanelProps, useSelection } from './state.ts'
 import { StatechartGallery } from './statechart-view.tsx'
-import { Timeline } from './timeline.tsx'
+import { StoryPanel, VerdictBanner } from './story-panel.tsx'
+import { findQuestion, WhyPanel } from './why-panel.tsx'
 
-const VIEWS = [
-  ['cluster', 'Cluster', ClusterMap],
-  ['actor', 'Actor', ActorPanel],
-  ['objects', 'Objects', ObjectsPanel],
-  ['sequence', 'Sequence', SequencePanel],
-  ['statecharts', 'Statecharts', StatechartGallery],
-] as const
-/** A trace without Kubernetes has no nodes, pods or objects to show. */
-const SIMULATION_VIEWS = [
-  ['sequence', 'Sequence', SequencePanel],
-  ['actor', 'Actor', ActorPanel],
-  ['statecharts', 'Statecharts', StatechartGallery],
-] as const
+const VIEW_LABELS = {
+  findings: 'Findings',
+  model: 'Model',
+  story: 'Story',
+  cluster: 'Cluster',
+  objects: 'Objects',
+  sequence: 'Sequence',
+  actor: 'Actor',
+  statecharts: 'Statecharts',
+}
+type View = keyof typeof VIEW_LABELS
+
+/** The first view is the default. */
+function listViews({ check, model, source }: InspectorPageConfig, trace: ClusterTrace): readonly [View, ...View[]] {
+  if (!trace.isCluster) return ['sequence', 'actor', 'statecharts']
+  const details = ['objects', 'sequence', 'actor', 'statecharts'] as const
+  if (source !== 'report') return ['cluster', 'story', ...details]
+  if (model !== undefined) return ['model', 'story', 'cluster', ...details]
+  return check === undefined ? ['story', 'cluster', ...details] : ['findings', 'story', 'cluster', ...details]
+}
+
+function Panel({ view, config, ...props }: PanelProps & { view: View; config: InspectorPageConfig }) {
+  switch (view) {
+    case 'findings':
+      return config.check ? <FindingsPanel {...props} check={config.check} /> : null
+    case 'model':
+      return config.model ? <ModelPanel {...props} {...config.model} /> : null
+    case 'story':
+      return <StoryPanel {...props} script={config.script ?? []} />
+    case 'cluster':
+      return <ClusterMap {...props} />
+    case 'objects':
+      return <ObjectsPanel {...props} />
+    case 'sequence':
+      return <SequencePanel {...props} />
+    case 'actor':
+      return <ActorPanel {...props} />
+    case 'statecharts':
+      return <StatechartGallery {...props} />
+  }
+}
 
 function App({ config, source }: { config: InspectorPageConfig; source: TraceSource }) {
-  const [selection, setSelection] = useSelection()
+  const { selection, select, replaceSelection } = useSelection()
   const [faults, setFaults] = useState<FaultMenu>()
   const [{ trace, speed }, setData] = useState<{ trace?: ClusterTrace; speed?: number | undefined }>({})
   const [error, setError] = useState('')
-  const select = (changes: InspectorSelection) => setSelection((current) => ({ ...current, ...changes }))
   useEffect(() => {
     let current = new ClusterTrace()
     source
@@ -49,13 +79,15 @@ function App({ config, source }: { config: InspectorPageConfig; source: TraceSou
           }
           current.append(chunk)
         }
-        if (update.selection) setSelection(update.selection)
+        if (update.selection) replaceSelection(update.selection)
         const hasSteps = update.chunks.some(({ steps }) => steps.length > 0)
         setFaults((menu) => (JSON.stringify(menu) === JSON.stringify(update.faults) ? menu : update.faults))
         setData((data) => (hasSteps || data.speed !== update.speed ? { trace: current, speed: update.speed } : data))
       })
       .catch((failure: Error) => setError(failure.message))
   }, [])
+  const isLive = source.send !== undefined
+  const openingStep = useMemo(() => (trace === undefined || isLive ? Infinity : findOpeningStep(trace)), [trace])
   if (trace === undefined)
     return (
       <p class="empty" role={error ? 'alert' : 'status'}>
@@ -63,61 +95,46 @@ function App({ config, source }: { config: InspectorPageConfig; source: TraceSou
       </p>
     )
 
-  const failure = trace.markers.find(({ kind }) => kind === 'failure')
-  const requested = /^\d+$/.test(selection.step ?? '') ? Number(selection.step) : (failure?.step ?? Infinity)
-  const props = { trace, step: Math.min(requested, trace.steps.length - 1), selection, select, model: config.model }
-  const views = [...listModelViews(config), ...(trace.isCluster ? VIEWS : SIMULATION_VIEWS)]
-  const [view, , Panel] = views.find(([id]) => id === selection.view) ?? (views[0] as (typeof views)[number])
-  const { check } = config
-  const showsFindings = check !== undefined && view !== selection.view
-  const header = (
-    <header>
-      <h1>kube-orrery</h1>
-      <nav aria-label="Views">
-        {check && (
-          <button aria-current={showsFindings} onClick={() => select({ view: 'findings' })}>
-            Findings
-          </button>
-        )}
-        {views.map(([id, label]) => (
-          <button aria-current={id === view && !showsFindings} onClick={() => select({ view: id, focus: undefined })}>
-            {label}
-          </button>
-        ))}
-      </nav>
-      <span class="muted clip">
-        {config.title} · seed {trace.seed}
-      </span>
-      <span class="badge">{config.source}</span>
-    </header>
-  )
-  if (showsFindings)
-    return (
-      <>
-        {header}
-        <FindingsPanel {...props} check={check} />
-      </>
-    )
+  const requested = /^\d+$/.test(selection.step ?? '') ? Number(selection.step) : openingStep
+  const step = Math.min(requested, trace.steps.length - 1)
+  const views = listViews(config, trace)
+  const view = views.find((id) => id === selection.view) ?? views[0]
+  const props = { trace, step, selection, select }
+  const question = ['findings', 'model', 'story', 'statecharts'].includes(view) ? undefined : findQuestion(props)
   return (
     <>
-      {header}
-      {(error || failure) && (
+      <header>
+        <h1>kube-orrery</h1>
+        <nav aria-label="Views">
+          {views.map((id) => (
+            <button aria-current={id === view} onClick={() => select({ view: id, focus: undefined })}>
+              {VIEW_LABELS[id]}
+            </button>
+          ))}
+        </nav>
+        <span class="muted clip">
+          {config.title} · seed {trace.seed}
+        </span>
+        <span class="badge">{config.source}</span>
+      </header>
+      {error && (
         <pre class="banner" role="alert">
-          {error || failure?.text}
+          {error}
         </pre>
       )}
+      {view !== 'findings' && <VerdictBanner {...props} hasDetails={view === views[0] || view === 'story'} />}
       <div class="workspace">
-        <ActorTree {...props} />
-        <main>
-          <Panel {...props} />
+        {(view === 'actor' || !trace.isCluster) && <ActorTree {...props} />}
+        <main class={`view-${view}`}>
+          <Panel {...props} view={view} config={config} />
         </main>
         <aside class="side">
           {config.source === 'playground' && <Walkthroughs source={source} />}
-          {selection.why !== undefined && <WhyPanel {...props} />}
-          {source.send && <Controls {...props} source={source} speed={speed} faults={faults} />}
+          {question && <WhyPanel {...props} question={question} />}
+          {isLive && <Controls {...props} source={source} speed={speed} faults={faults} />}
         </aside>
       </div>
-      <Timeline {...props} isLive={source.send !== undefined} />
+      {view !== 'findings' && <Playback {...props} isLive={isLive} />}
     </>
   )
 }

@@ -1,147 +1,159 @@
-import { diffLines } from 'diff'
-import { useMemo, useState } from 'preact/hooks'
+import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { stringify } from 'yaml'
-import { getObjectTable, parseRevision } from '#inspection/objects'
+import { formatObjectKey, listChanges } from '#inspection/changes/changes'
+import { listFieldChanges } from '#inspection/field-changes'
+import { parseRevision } from '#inspection/objects'
+import { buildOwnershipTree, type OwnershipNode, summarizeObject } from '#inspection/ownership'
 import { findLastAtMost, type ObjectRevision } from '#inspection/trace'
+import { FieldDiff } from './field-diff.tsx'
 import { usePaging } from './paged.tsx'
 import { formatTime, type PanelProps } from './state.ts'
 
-/** The objects of one resource as `kubectl get` prints them, and the revisions of the selected object. */
+/** The objects by namespace and owner, and the revisions of the selected object. */
 export function ObjectsPanel(props: PanelProps) {
-  const { trace, step, selection, select } = props
-  const { resource = 'pods', object = '' } = selection
-  const [query, setQuery] = useState('')
-  const table = getObjectTable(trace, resource, step)
-  const [rows, more] = usePaging(
-    table.rows.filter(({ key, cells }) => `${key} ${Object.values(cells)}`.toLowerCase().includes(query.toLowerCase())),
-    100,
-  )
-  const isNamespaced = rows.some(({ namespace }) => namespace !== '')
+  const { object } = props.selection
+  const revisions = props.trace.objects.get(object ?? '')
   return (
-    <>
-      <div class="toolbar">
-        <select
-          aria-label="Resource"
-          value={resource}
-          onChange={(event) => select({ resource: event.currentTarget.value, object: undefined })}
-        >
-          {[...new Set([resource, ...trace.resources.keys()])].sort().map((name) => (
-            <option key={name}>{name}</option>
-          ))}
-        </select>
-        <input
-          type="search"
-          aria-label="Filter objects"
-          placeholder="Filter"
-          onInput={(event) => setQuery(event.currentTarget.value)}
-        />
-      </div>
-      <div class={trace.objects.has(object) ? 'scroll short' : 'scroll'}>
-        <table>
-          <thead>
-            <tr>
-              {isNamespaced && <th>Namespace</th>}
-              {table.columns.map((name) => (
-                <th>{name}</th>
-              ))}
-            </tr>
-          </thead>
-          <tbody>
-            {rows.map(({ key, namespace, cells }) => (
-              <tr key={key} aria-current={key === object} onClick={() => select({ object: key })}>
-                {isNamespaced && <td>{namespace}</td>}
-                {table.columns.map((name, i) => (
-                  <td>{i === 0 ? <button class="link">{cells[name]}</button> : cells[name]}</td>
-                ))}
-              </tr>
-            ))}
-          </tbody>
-        </table>
-        {rows.length === 0 && (
+    <div class="split">
+      <ObjectTree {...props} />
+      <div class="column grow">
+        {object !== undefined && revisions !== undefined ? (
+          <ObjectHistory {...props} object={object} revisions={revisions} />
+        ) : (
           <p class="empty">
-            No {query && 'matching '}
-            {resource} at this time.
+            {object === undefined ? 'Select an object to see its history.' : `This run has no object ${object}.`}
           </p>
         )}
-        {more}
       </div>
-      {trace.objects.has(object) && <ObjectHistory {...props} revisions={trace.objects.get(object) ?? []} />}
-    </>
+    </div>
   )
 }
 
-/** Omits `managedFields`, as kubectl does. */
-function toYaml(revision: ObjectRevision | undefined): string {
+const someNode = (node: OwnershipNode, matches: (node: OwnershipNode) => boolean): boolean =>
+  matches(node) || node.children.some((child) => someNode(child, matches))
+
+function ObjectTree({ trace, step, selection, select }: PanelProps) {
+  const [query, setQuery] = useState('')
+  const [toggled, setToggled] = useState<Readonly<Record<string, boolean>>>({})
+  const groups = useMemo(() => buildOwnershipTree(trace, step), [trace, step])
+  const terms = query.toLowerCase().split(' ').filter(Boolean)
+  const matches = ({ kind, key }: OwnershipNode) => terms.every((term) => `${kind} ${key}`.toLowerCase().includes(term))
+  const isOpen = (node: OwnershipNode) =>
+    terms.length > 0 || (toggled[node.key] ?? (!node.isFolded || someNode(node, ({ key }) => key === selection.object)))
+  const flatten = (nodes: readonly OwnershipNode[], depth: number): { node: OwnershipNode; depth: number }[] =>
+    nodes
+      .filter((node) => someNode(node, matches))
+      .flatMap((node) => [{ node, depth }, ...(isOpen(node) ? flatten(node.children, depth + 1) : [])])
+  const [rows, more] = usePaging(flatten(groups, 0), 150)
+  const list = useRef<HTMLDivElement>(null)
+  useLayoutEffect(() => {
+    list.current?.querySelector('[aria-current=true]')?.scrollIntoView({ block: 'nearest' })
+  }, [selection.object])
+  return (
+    <section class="tree objects" aria-label="Objects">
+      <input
+        type="search"
+        aria-label="Filter objects"
+        placeholder="Filter by kind, namespace or name  ( / )"
+        onInput={(event) => setQuery(event.currentTarget.value)}
+      />
+      <div ref={list} class="scroll">
+        {rows.map(({ node, depth }) => {
+          const { key, kind, name, revision } = node
+          const status = revision && summarizeObject(trace, revision, step)
+          return (
+            <div key={key} class="branch" data-depth={depth} style={{ paddingLeft: `${depth * 12}px` }}>
+              <button
+                class="twisty"
+                disabled={node.children.length === 0}
+                aria-label={`Children of ${kind} ${name}`}
+                aria-expanded={isOpen(node)}
+                onClick={() => setToggled({ ...toggled, [key]: !isOpen(node) })}
+              >
+                {isOpen(node) ? '▾' : '▸'}
+              </button>
+              {status === undefined ? (
+                <b>{name}</b>
+              ) : (
+                <button
+                  class="row"
+                  title={`${kind} ${name}`}
+                  aria-current={key === selection.object}
+                  onClick={() => select({ object: key })}
+                >
+                  <span class="clip">
+                    <span class="muted">{kind}</span> {name}
+                  </span>{' '}
+                  <span class={status.isHealthy ? 'muted' : 'bad'}>{status.text}</span>
+                </button>
+              )}
+            </div>
+          )
+        })}
+        {rows.length === 0 && <p class="empty">No object matches at this time.</p>}
+        {more}
+      </div>
+    </section>
+  )
+}
+
+/** Omits `managedFields`, as kubectl does, and the version, which every revision changes. */
+function readFields(revision: ObjectRevision | undefined) {
   const object = revision && parseRevision(revision)
-  return object === undefined
-    ? ''
-    : stringify({ ...object, metadata: { ...object.metadata, managedFields: undefined } }, { sortMapEntries: true })
+  return object && { ...object, metadata: { ...object.metadata, managedFields: undefined, resourceVersion: undefined } }
 }
 
-const CONTEXT_LINES = 3
+const REVISIONS_AROUND = 100
 
-function foldUnchanged(text: string): string {
-  const lines = text.split('\n')
-  return lines.length <= 3 * CONTEXT_LINES
-    ? text
-    : [...lines.slice(0, CONTEXT_LINES), '⋯', ...lines.slice(-CONTEXT_LINES - 1)].join('\n')
-}
-
-function ObjectHistory({
-  trace,
-  step,
-  selection,
-  select,
-  revisions,
-}: PanelProps & { revisions: readonly ObjectRevision[] }) {
-  const [showDiff, setShowDiff] = useState(true)
+function ObjectHistory(props: PanelProps & { object: string; revisions: readonly ObjectRevision[] }) {
+  const { trace, step, select, object, revisions } = props
+  const [showsDiff, setShowsDiff] = useState(true)
   const index = findLastAtMost(revisions, step, (revision) => revision.step)
-  const current = revisions[index]
-  const parts = useMemo(() => diffLines(toYaml(revisions[index - 1]), toYaml(current)), [current])
-  const findWriter = ({ cause }: ObjectRevision): string => {
-    for (const id of trace.walkCauses(cause)) {
-      const component = trace.actors[trace.steps[id]?.actor ?? -1]?.component ?? ''
-      if (!['etcd', 'kube-apiserver', 'load-balancer'].includes(component)) return component
-    }
-    return cause < 0 ? 'before the trace' : ''
-  }
+  const [before, after] = [readFields(revisions[index - 1]), readFields(revisions[index])]
+  const changes = useMemo(
+    () => new Map(listChanges(trace).flatMap((change) => (change.key === object ? [[change.revision, change]] : []))),
+    [trace, object, revisions.length],
+  )
+  const list = useRef<HTMLElement>(null)
+  useLayoutEffect(() => {
+    list.current?.querySelector('[aria-current=true]')?.scrollIntoView({ block: 'nearest' })
+  }, [object, index])
   return (
     <>
       <div class="toolbar">
-        <b class="clip">{selection.object?.replace('//', '/')}</b>
-        <button aria-pressed={showDiff} onClick={() => setShowDiff(true)}>
+        <b class="clip">{formatObjectKey(trace, object)}</b>
+        <button aria-pressed={showsDiff} onClick={() => setShowsDiff(true)}>
           Diff
         </button>
-        <button aria-pressed={!showDiff} onClick={() => setShowDiff(false)}>
+        <button aria-pressed={!showsDiff} onClick={() => setShowsDiff(false)}>
           YAML
         </button>
         <button onClick={() => select({ view: 'sequence' })}>Show sequence</button>
       </div>
-      <div class="split">
-        <pre class="scroll padded yaml" tabIndex={0}>
-          {current?.json === undefined && <span class="muted">The object does not exist at this time.</span>}
-          {showDiff && index > 0
-            ? parts.map(({ added, removed, value }) =>
-                added ? <ins>{value}</ins> : removed ? <del>{value}</del> : foldUnchanged(value),
-              )
-            : toYaml(current)}
-        </pre>
-        <section class="scroll padded details" aria-label="Revisions">
-          <h2>Revisions</h2>
-          {revisions.slice(Math.max(0, index - 100), index + 100).map((revision) => (
-            <button
-              key={revision.revision}
-              class="row"
-              aria-current={revision === current}
-              onClick={() => select({ step: String(revision.step), why: String(revision.cause) })}
-            >
-              <time>{formatTime(trace.getTimeMs(revision.step))}</time>
-              <span class="clip">{findWriter(revision)}</span>
-              <span class="muted">{revision.json === undefined ? 'deleted' : revision.revision}</span>
-            </button>
-          ))}
-        </section>
-      </div>
+      <section ref={list} class="scroll short revisions" aria-label="Revisions">
+        {revisions.slice(Math.max(0, index - REVISIONS_AROUND), index + REVISIONS_AROUND).map((revision) => (
+          <button
+            key={revision.revision}
+            class="row"
+            title={`resourceVersion ${revision.revision}`}
+            aria-current={revision === revisions[index]}
+            onClick={() => select({ step: String(revision.step), why: String(revision.step) })}
+          >
+            <time>{formatTime(trace.getTimeMs(revision.step))}</time>
+            <span class="clip">{changes.get(revision)?.label ?? 'before the trace'}</span>
+            <span class="muted">{changes.get(revision)?.component}</span>
+          </button>
+        ))}
+      </section>
+      <section class="scroll padded" aria-label="Revision" tabIndex={0}>
+        {after === undefined ? (
+          <p class="empty">The object {index < 0 ? 'does not exist yet' : 'has been deleted'}.</p>
+        ) : showsDiff && before !== undefined ? (
+          <FieldDiff changes={listFieldChanges(before, after)} />
+        ) : (
+          <pre>{stringify(after, { sortMapEntries: true })}</pre>
+        )}
+      </section>
     </>
   )
 }

@@ -1,8 +1,7 @@
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { selectSequence } from '#inspection/sequence'
 import { renderSequenceSvg } from '#runtime/diagrams/sequence'
-import { usePaging } from './paged.tsx'
-import { formatTime, type PanelProps, showActor } from './state.ts'
+import type { PanelProps } from './state.ts'
 
 const PAGE_SIZE = 60
 const WORKLOAD_KEY = /^((deployments|statefulsets|daemonsets)\.apps|(cron)?jobs\.batch|services|nodes)\//
@@ -75,56 +74,5 @@ export function SequencePanel({ trace, step, selection, select }: PanelProps) {
         dangerouslySetInnerHTML={{ __html: renderSequenceSvg({ lanes, messages, omitted: 0 }, { currentStep: step }) }}
       />
     </>
-  )
-}
-
-/** The chain of causes of a step, newest first. */
-export function WhyPanel({ trace, step, selection, select }: PanelProps) {
-  const [showAll, setShowAll] = useState(false)
-  const chain = [...trace.walkCauses(Number(selection.why))].map((id) => {
-    const { actor = -1, sender = -1, label = '' } = trace.steps[id] ?? {}
-    return { id, label, actor: trace.actors[actor], sender: trace.actors[sender] }
-  })
-  const [causes, more] = usePaging(
-    chain.filter(({ actor, sender, label }, i) => {
-      const isTimer = actor === sender && label !== chain[i - 1]?.label
-      const isBetweenComponents = actor?.component !== sender?.component && actor?.component !== 'load-balancer'
-      return showAll || i === 0 || i === chain.length - 1 || isTimer || isBetweenComponents
-    }),
-    40,
-  )
-  return (
-    <section aria-label="Why">
-      <h2>
-        Why: latest cause first{' '}
-        <button class="link" onClick={() => select({ why: undefined })}>
-          Close
-        </button>
-      </h2>
-      <label>
-        <input type="checkbox" onChange={(event) => setShowAll(event.currentTarget.checked)} /> Steps within components
-      </label>
-      {chain.length === 0 && <p class="muted">This happened before the trace started.</p>}
-      {causes.map(({ id, label, actor, sender }) => (
-        <button
-          key={id}
-          class="row cause"
-          aria-current={id === step}
-          onClick={() => select({ step: String(id), ...(actor && showActor(actor.address)) })}
-        >
-          <span class="wrap">
-            {label}
-            <br />
-            <span class="muted">
-              {formatTime(trace.getTimeMs(id))} ·{' '}
-              {sender && sender.component !== actor?.component
-                ? `${sender.component} → ${actor?.component}`
-                : actor?.address}
-            </span>
-          </span>
-        </button>
-      ))}
-      {more}
-    </section>
   )
 }

@@ -16,6 +16,17 @@ const readSelection = (): InspectorSelection => Object.fromEntries(new URLSearch
 /** Browsers limit the rate of history updates, and playback changes the step many times a second. */
 const URL_UPDATE_DELAY_MS = 100
 
+/** Why follows the selection, so another object or actor replaces the previous question. */
+function mergeSelection(current: InspectorSelection, changes: InspectorSelection): InspectorSelection {
+  const hasNewSubject = 'object' in changes || 'actor' in changes
+  return {
+    ...current,
+    ...(hasNewSubject && { why: undefined }),
+    ...((hasNewSubject || 'step' in changes) && { askedAt: undefined }),
+    ...changes,
+  }
+}
+
 /** Keeps the selection in the URL. Every change except moving in time is an entry in the browser's history. */
 export function useSelection() {
   const [selection, setSelection] = useState(readSelection)
@@ -33,15 +44,12 @@ export function useSelection() {
     }, URL_UPDATE_DELAY_MS)
     return () => clearTimeout(timer)
   }, [selection])
-  return [selection, setSelection] as const
+  const select = (changes: InspectorSelection) => setSelection((current) => mergeSelection(current, changes))
+  return { selection, select, replaceSelection: setSelection }
 }
 
 export const showActor = (actor: string): InspectorSelection => ({ view: 'actor', actor, focus: undefined })
-export const showObject = (object: string): InspectorSelection => ({
-  view: 'objects',
-  resource: object.split('/')[0],
-  object,
-})
+export const showObject = (object: string): InspectorSelection => ({ view: 'objects', object })
 
 /** Formats virtual time, for example `7.005s` or `6m19.157s`. */
 export function formatTime(ms: number): string {

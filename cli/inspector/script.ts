@@ -1,0 +1,119 @@
+/** Records the calls of a scenario with their source lines. Stack traces are slow, so only a report asks for them. */
+import { readFileSync } from 'node:fs'
+import { isAbsolute, join, relative, sep } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import type { TestRun } from '#testing/engine/run'
+import { PACKAGE_ROOT } from '../package-root.ts'
+import type { ScriptStep } from './protocol.ts'
+
+const MAX_STEPS = 500
+const MAX_FRAMES = 40
+const MAX_SOURCE_LENGTH = 200
+const OWN_FOLDERS = ['cli', 'machines', 'runtime', 'dist'].map((folder) => join(PACKAGE_ROOT, folder, sep))
+const FRAME = /^\s*at (?:.*? \()?(?:async )?(.+?):(\d+):\d+\)?$/
+
+interface Call {
+  kind: ScriptStep['kind']
+  readonly startMs: number
+  endMs: number
+  readonly file: string
+  readonly line: number
+}
+
+/**
+ * Observes the commands, faults, waits and conditions of a run.
+ *
+ * @returns A function that lists them, once the run has ended.
+ */
+export function recordScript(run: TestRun): () => ScriptStep[] {
+  const { cluster } = run
+  const calls: Call[] = []
+  let depth = 0
+  let outer: Call | undefined
+  const begin = (kind: Call['kind']): Call | undefined => {
+    const caller = calls.length < MAX_STEPS ? findCaller() : undefined
+    if (caller === undefined) return undefined
+    const last = calls.at(-1)
+    // One call of the scenario can make several, as `apply` does.
+    const continuesLast = last?.file === caller.file && last.line === caller.line
+    if (continuesLast && (kind === 'wait' || last.kind === kind)) return last
+    const call = { kind, startMs: cluster.now, endMs: cluster.now, ...caller }
+    calls.push(call)
+    return call
+  }
+  const observe = (target: object, kind: Call['kind'], names: readonly string[]): void =>
+    wrapMethods(target, names, (invoke) => {
+      if (depth === 0) outer = begin(kind)
+      // The context's commands are retried within a wait.
+      else if (kind === 'command' && outer?.kind === 'wait') outer.kind = kind
+      depth++
+      try {
+        return invoke()
+      } finally {
+        depth--
+        if (outer !== undefined) outer.endMs = cluster.now
+      }
+    })
+  const faultMethods = Object.getOwnPropertyNames(Object.getPrototypeOf(cluster.faults))
+  observe(cluster.kubectl, 'command', ['start', 'run', 'attempt', 'request'])
+  observe(
+    cluster.faults,
+    'fault',
+    faultMethods.filter((name) => name !== 'constructor' && name !== 'list'),
+  )
+  observe(cluster.clock, 'wait', ['run', 'advance'])
+  observe(run, 'condition', ['always', 'eventually', 'sometimes'])
+  return () =>
+    calls.map(({ file, line, ...call }) => ({
+      ...call,
+      location: `${relative(process.cwd(), file)}:${line}`,
+      source: readStatement(file, line),
+    }))
+}
+
+function wrapMethods(target: object, names: readonly string[], around: (invoke: () => unknown) => unknown): void {
+  for (const name of names) {
+    const method: unknown = Reflect.get(target, name)
+    if (typeof method !== 'function') continue
+    const value = (...args: unknown[]) => around(() => method.apply(target, args))
+    Object.defineProperty(target, name, { value, configurable: true })
+  }
+}
+
+/**
+ * Finds the innermost frame of the user's code. It reads the text of the stack, because loaders apply their source maps
+ * only to that. The engine's own calls, such as those of the closing phase, have no such frame above `runTest`.
+ */
+function findCaller(): Pick<Call, 'file' | 'line'> | undefined {
+  const { stackTraceLimit } = Error
+  Error.stackTraceLimit = MAX_FRAMES
+  const { stack = '' } = new Error('caller')
+  Error.stackTraceLimit = stackTraceLimit
+  for (const frame of stack.split('\n')) {
+    const [, location = '', line] = FRAME.exec(frame) ?? []
+    const file = location.startsWith('file:') ? fileURLToPath(location) : location
+    const isOwn = OWN_FOLDERS.some((folder) => file.startsWith(folder))
+    if (isOwn && /\bat runTest\b/.test(frame)) return undefined
+    if (!isOwn && isAbsolute(file) && !file.includes(`${sep}node_modules${sep}`)) return { file, line: Number(line) }
+  }
+  return undefined
+}
+
+/** Returns a line, together with the more deeply indented lines that continue it. */
+function readStatement(file: string, line: number): string {
+  let lines: string[]
+  try {
+    lines = readFileSync(file, 'utf8')
+      .split('\n')
+      .slice(line - 1)
+  } catch {
+    return '(source not available)'
+  }
+  const [first = '', ...rest] = lines
+  const end = rest.findIndex((text) => text.search(/\S/) <= first.search(/\S/))
+  const continuation = rest.slice(0, Math.max(0, end))
+  const closing = continuation.length > 0 && /^\s*[)\]}`]/.test(rest[end] ?? '') ? [rest[end]] : []
+  const text = [first, ...continuation, ...closing].join(' ').replaceAll(/\s+/g, ' ').trim()
+  // The report's filter redacts whole values, so the text is cut only between words.
+  return text.length > MAX_SOURCE_LENGTH ? `${text.slice(0, text.lastIndexOf(' ', MAX_SOURCE_LENGTH) + 1)}…` : text
+}

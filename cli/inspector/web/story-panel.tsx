@@ -1,0 +1,131 @@
+/** The first screen: the verdict, the scenario's steps, the explanation and the timeline diagram. */
+import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
+import { type ClusterTrace, findLastAtMost, type TimelineMarker } from '#inspection/trace'
+import { formatShortTime } from '#runtime/diagrams/text'
+import type { ScriptStep } from '../protocol.ts'
+import type { PanelProps } from './state.ts'
+import { TraceTimeline } from './timeline-view.tsx'
+import { findQuestion, WhyPanel } from './why-panel.tsx'
+
+const VISIBLE_ROWS = 200
+const STORY_MARKERS = new Set<TimelineMarker['kind']>(['command', 'fault', 'failure', 'note'])
+
+interface StoryRow {
+  readonly step: number
+  readonly kind: string
+  readonly text: string
+  readonly cause?: number
+  readonly call?: ScriptStep
+}
+
+export function VerdictBanner({ trace, select, hasDetails }: PanelProps & { hasDetails: boolean }) {
+  const marker = trace.markers.findLast(({ verdict }) => verdict !== undefined)
+  if (marker?.verdict === undefined) return null
+  const status = { passed: 'PASS', failed: 'FAIL', inconclusive: 'INCONCLUSIVE' }[marker.verdict.status]
+  const [message, ...details] = marker.text.split('\n')
+  return (
+    <section class="verdict" role={status === 'PASS' ? 'status' : 'alert'} data-status={status}>
+      <div>
+        <strong>{status}</strong> <b class="clip">{marker.verdict.name}</b>{' '}
+        <span class={hasDetails ? 'wrap grow' : 'clip'}>{status !== 'PASS' && message}</span>
+        {status === 'FAIL' && (
+          <button class="link" onClick={() => select({ view: 'story', step: String(marker.step), object: undefined })}>
+            at {formatShortTime(trace.getTimeMs(marker.step))}
+          </button>
+        )}
+      </div>
+      {hasDetails && details.length > 0 && <pre tabIndex={0}>{details.join('\n')}</pre>}
+    </section>
+  )
+}
+
+export function StoryPanel({ script, ...props }: PanelProps & { script: readonly ScriptStep[] }) {
+  return (
+    <>
+      <div class="story">
+        <StepList {...props} script={script} />
+        <div class="scroll padded">
+          <WhyPanel {...props} question={findQuestion(props) ?? { about: 'run' }} />
+        </div>
+      </div>
+      <section class="scroll" aria-label="Timeline" tabIndex={0}>
+        <TraceTimeline {...props} />
+      </section>
+    </>
+  )
+}
+
+/** Lists the scenario's calls, and what else was done to the cluster, such as generated faults. */
+function listSteps(trace: ClusterTrace, script: readonly ScriptStep[]): StoryRow[] {
+  const markers = new Set(trace.markers.filter(({ kind }) => STORY_MARKERS.has(kind)))
+  let previousStep = 0
+  const calls = script.map((call): StoryRow => {
+    const isWithinCall = ({ kind, step }: TimelineMarker) =>
+      kind === call.kind && trace.getTimeMs(step) >= call.startMs && trace.getTimeMs(step) <= call.endMs
+    const [marker] = [...markers].filter(isWithinCall)
+    if (marker !== undefined) markers.delete(marker)
+    // Several steps have the same time, and a call must not appear to come after its successor.
+    const firstStepAtStart = Math.min(trace.findStepAt(call.startMs - 1e-6) + 1, trace.findStepAt(call.startMs))
+    previousStep = Math.max(previousStep, marker?.step ?? firstStepAtStart)
+    return { step: previousStep, kind: call.kind, text: call.source, call }
+  })
+  const others = [...markers].map((marker) => ({ ...marker, text: marker.text.split('\n')[0] ?? '' }))
+  return [...calls, ...others].sort((a, b) => a.step - b.step)
+}
+
+function StepList({ trace, step, select, script }: PanelProps & { script: readonly ScriptStep[] }) {
+  const [showsEvents, setShowsEvents] = useState(false)
+  const [query, setQuery] = useState('')
+  const steps = useMemo(() => listSteps(trace, script), [trace, trace.markers.length])
+  const matches = ({ kind, text }: StoryRow) => `${kind} ${text}`.toLowerCase().includes(query.toLowerCase())
+  const rows: readonly StoryRow[] = showsEvents ? trace.markers.filter(matches) : steps
+  const index = findLastAtMost(rows, step, (row) => row.step)
+  const start = Math.max(0, index - VISIBLE_ROWS / 2)
+  const list = useRef<HTMLDivElement>(null)
+  useLayoutEffect(() => {
+    list.current?.querySelector('[aria-current=true]')?.scrollIntoView({ block: 'nearest' })
+  }, [index, showsEvents])
+  return (
+    <section class="column steps" aria-label="Steps">
+      <div class="toolbar">
+        <button aria-pressed={!showsEvents} onClick={() => setShowsEvents(false)}>
+          Steps
+        </button>
+        <button aria-pressed={showsEvents} onClick={() => setShowsEvents(true)}>
+          Events
+        </button>
+        {showsEvents && (
+          <input
+            type="search"
+            aria-label="Filter events"
+            placeholder="Filter"
+            value={query}
+            onInput={(event) => setQuery(event.currentTarget.value)}
+          />
+        )}
+      </div>
+      <div ref={list} class="scroll">
+        {rows.slice(start, start + VISIBLE_ROWS).map(({ step: target, kind, text, cause, call }, i) => (
+          <button
+            key={start + i}
+            class="row"
+            aria-current={start + i === index}
+            onClick={() => select({ step: String(target), object: undefined, why: cause?.toString() })}
+          >
+            <time>{formatShortTime(call?.startMs ?? trace.getTimeMs(target))}</time>
+            <span class={`kind ${kind}`}>{kind}</span>
+            <span class="wrap">
+              {call ? <code>{text}</code> : text}
+              {call && (
+                <small class="muted">
+                  {call.location}
+                  {kind === 'wait' && ` · ${formatShortTime(call.endMs - call.startMs)}`}
+                </small>
+              )}
+            </span>
+          </button>
+        ))}
+      </div>
+    </section>
+  )
+}

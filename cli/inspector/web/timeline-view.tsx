@@ -1,0 +1,67 @@
+import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
+import { selectTimeline } from '#inspection/timeline-diagram'
+import { createTimelineScale, renderTimelineSvg } from '#runtime/diagrams/timeline/render-svg'
+import type { TimelineDiagram } from '#runtime/diagrams/timeline/types'
+import type { PanelProps } from './state.ts'
+
+const MIN_WIDTH_PX = 460
+
+interface TimelineClick {
+  /** Absent for a click on the labels. */
+  readonly atMs: number | undefined
+  readonly step: string | undefined
+  readonly object: string | undefined
+}
+
+interface TimelineViewProps {
+  readonly diagram: TimelineDiagram
+  readonly nowMs?: number
+  readonly object?: string | undefined
+  readonly onClick?: (click: TimelineClick) => void
+}
+
+/** A timeline diagram as wide as its container. The playhead and the selection are overlays, so a seek draws nothing. */
+export function TimelineView({ diagram, nowMs, object, onClick }: TimelineViewProps) {
+  const container = useRef<HTMLDivElement>(null)
+  const [widthPx, setWidthPx] = useState(0)
+  const [selectedLane, setSelectedLane] = useState<{ top: number; height: number }>()
+  useLayoutEffect(() => {
+    const element = container.current as HTMLDivElement
+    const observer = new ResizeObserver(() => setWidthPx(Math.max(MIN_WIDTH_PX, element.clientWidth)))
+    observer.observe(element)
+    return () => observer.disconnect()
+  }, [])
+  const isDrawn = widthPx > 0 && diagram.sections.length > 0
+  const svg = useMemo(() => (isDrawn ? renderTimelineSvg(diagram, { widthPx }) : ''), [diagram, widthPx])
+  const scale = useMemo(() => createTimelineScale(diagram, widthPx), [diagram, widthPx])
+  useLayoutEffect(() => {
+    const lane = container.current?.querySelector<SVGGElement>(`[data-object="${CSS.escape(object ?? '')}"]`)
+    const box = lane?.getBBox()
+    setSelectedLane(box && { top: box.y - 3, height: box.height + 6 })
+  }, [svg, object])
+  const handleClick = ({ target, offsetX }: MouseEvent) => {
+    const read = (name: string) => (target as Element).closest(`[${name}]`)?.getAttribute(name) ?? undefined
+    const atMs = offsetX < scale.toX(diagram.startMs) ? undefined : scale.toMs(offsetX)
+    onClick?.({ atMs, step: read('data-step'), object: read('data-object') })
+  }
+  return (
+    <div ref={container} class="timeline" style={{ cursor: onClick ? undefined : 'auto' }}>
+      {diagram.sections.length === 0 && <p class="empty">This run has no nodes or pods to show.</p>}
+      <div onClick={handleClick} dangerouslySetInnerHTML={{ __html: svg }} />
+      {selectedLane && <div class="selected-lane" style={selectedLane} />}
+      {isDrawn && nowMs !== undefined && <div class="playhead" style={{ left: scale.toX(nowMs) }} />}
+    </div>
+  )
+}
+
+/** The timeline of the trace. A segment selects its object at the step at which it entered that state. */
+export function TraceTimeline({ trace, step, selection, select }: PanelProps) {
+  const diagram = useMemo(() => selectTimeline(trace), [trace, trace.steps.length])
+  const handleClick = ({ atMs, object, step: clickedStep }: TimelineClick) => {
+    const target = clickedStep ?? String(atMs === undefined ? step : trace.findStepAt(atMs))
+    select({ step: target, object })
+  }
+  return (
+    <TimelineView diagram={diagram} nowMs={trace.getTimeMs(step)} object={selection.object} onClick={handleClick} />
+  )
+}

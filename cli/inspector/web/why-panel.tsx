@@ -1,0 +1,128 @@
+/** The short explanation of the selection, with the messages behind it one click below. */
+import { useMemo, useState } from 'preact/hooks'
+import { listChanges } from '#inspection/changes/changes'
+import type { Explanation } from '#inspection/changes/types'
+import { explainObject } from '#inspection/explanations/explain'
+import { explainRun, explainStep } from '#inspection/story'
+import type { ClusterTrace } from '#inspection/trace'
+import { formatShortTime } from '#runtime/diagrams/text'
+import type { InspectorSelection } from '../protocol.ts'
+import { usePaging } from './paged.tsx'
+import { type PanelProps, showActor, showObject } from './state.ts'
+
+type Question =
+  | { readonly about: 'run' }
+  | { readonly about: 'step'; readonly step: number }
+  | { readonly about: 'object'; readonly reference: string }
+
+/** Returns undefined if nothing is selected. The actor view has its own button for the question. */
+export function findQuestion({ trace, selection: { why, view, object } }: PanelProps): Question | undefined {
+  if (why !== undefined) return { about: 'step', step: Number(why) }
+  if (view === 'actor') return undefined
+  return object !== undefined && trace.objects.has(object) ? { about: 'object', reference: object } : undefined
+}
+
+function explain(trace: ClusterTrace, question: Question, step: number): Explanation | undefined {
+  if (!trace.isCluster) return undefined
+  if (question.about === 'run') return explainRun(trace, step)
+  return question.about === 'step' ? explainStep(trace, question.step) : explainObject(trace, question.reference, step)
+}
+
+export function WhyPanel({ question, ...props }: PanelProps & { question: Question }) {
+  const { trace, step, selection, select } = props
+  const askedAt = Number(selection.askedAt ?? step)
+  const explanation = useMemo(() => explain(trace, question, askedAt), [trace, JSON.stringify(question), askedAt])
+  const { lines = [] } = explanation ?? {}
+  const changes = trace.isCluster ? listChanges(trace) : []
+  const result = changes[lines.findLast((line) => line.change !== undefined)?.change ?? -1]
+  const lastMessage = question.about === 'step' ? question.step : (result?.revision?.cause ?? result?.step)
+  const object = question.about === 'object' ? question.reference : result?.key
+  // The question stays while the user visits the steps of its answer.
+  const visit = (target: number, more?: InspectorSelection) =>
+    select({ ...more, step: String(target), askedAt: String(askedAt) })
+  return (
+    <section class="why" aria-label="Why">
+      <h3>
+        <span class="wrap">{explanation?.question ?? 'Why'}</span>
+        {object && trace.objects.has(object) && selection.view !== 'objects' && (
+          <button class="link" onClick={() => select(showObject(object))}>
+            Show object
+          </button>
+        )}
+        {question.about !== 'run' && selection.view !== 'objects' && (
+          <button class="link" onClick={() => select({ object: undefined })}>
+            Close
+          </button>
+        )}
+      </h3>
+      {lines.map(({ atMs, step: target, text, change = -1 }) => {
+        const { kind, isFailure } = changes[change] ?? {}
+        const isOrigin = kind === 'command' || kind === 'fault'
+        return (
+          <button class="row" aria-current={target === step && change >= 0} onClick={() => visit(target)}>
+            <time>{formatShortTime(atMs)}</time>
+            <span class={`wrap ${isOrigin ? `origin ${kind}` : isFailure ? 'warning' : ''}`}>{text}</span>
+          </button>
+        )
+      })}
+      {lastMessage === undefined && lines.length === 0 && (
+        <p class="muted">No object has changed yet. Select a pod or node on the timeline to see how it got there.</p>
+      )}
+      {lastMessage !== undefined && (
+        <Messages
+          {...props}
+          last={lastMessage}
+          isOpenAtFirst={explanation === undefined}
+          onVisit={(target, actor) => visit(target, { ...showActor(actor), why: String(lastMessage) })}
+        />
+      )}
+    </section>
+  )
+}
+
+interface MessagesProps extends PanelProps {
+  readonly last: number
+  readonly isOpenAtFirst: boolean
+  readonly onVisit: (step: number, actor: string) => void
+}
+
+/** The chain of messages that ends in a step, newest first. */
+function Messages({ trace, step, last, isOpenAtFirst, onVisit }: MessagesProps) {
+  const [isOpen, setOpen] = useState(isOpenAtFirst)
+  const [showsAll, setShowsAll] = useState(false)
+  const chain = (isOpen ? [...trace.walkCauses(last)] : []).map((id) => {
+    const { actor = -1, sender = -1, label = '' } = trace.steps[id] ?? {}
+    return { id, label, actor: trace.actors[actor], sender: trace.actors[sender] }
+  })
+  const [messages, more] = usePaging(
+    chain.filter(({ actor, sender, label }, i) => {
+      const isTimer = actor === sender && label !== chain[i - 1]?.label
+      const isBetweenComponents = actor?.component !== sender?.component && actor?.component !== 'load-balancer'
+      return showsAll || i === 0 || i === chain.length - 1 || isTimer || isBetweenComponents
+    }),
+    40,
+  )
+  return (
+    <details open={isOpen} onToggle={(event) => setOpen(event.currentTarget.open)}>
+      <summary>Messages, latest first</summary>
+      <label>
+        <input type="checkbox" onChange={(event) => setShowsAll(event.currentTarget.checked)} /> Steps within components
+      </label>
+      {chain.length === 0 && isOpen && <p class="muted">This happened before the trace started.</p>}
+      {messages.map(({ id, label, actor, sender }) => (
+        <button key={id} class="row" aria-current={id === step} onClick={() => onVisit(id, actor?.address ?? '')}>
+          <time>{formatShortTime(trace.getTimeMs(id))}</time>
+          <span class="wrap">
+            {label}{' '}
+            <span class="muted">
+              {sender && sender.component !== actor?.component
+                ? `${sender.component} → ${actor?.component}`
+                : actor?.address}
+            </span>
+          </span>
+        </button>
+      ))}
+      {more}
+    </details>
+  )
+}

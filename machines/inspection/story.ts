@@ -1,0 +1,54 @@
+/** What the inspector shows of a run before the user has selected anything. */
+import { findOrigin, listChanges } from './changes/changes.ts'
+import type { Change, Explanation } from './changes/types.ts'
+import { explainChange, explainProblem } from './explanations/explain.ts'
+import { findKeyOfObjectId } from './explanations/subject.ts'
+import { isSystemKey } from './ownership.ts'
+import type { ClusterTrace } from './trace.ts'
+
+const WORKLOAD_RESOURCES = ['deployments.apps', 'statefulsets.apps', 'daemonsets.apps', 'jobs.batch', 'pods']
+
+const isUserChange = ({ isBackground, key }: Change): boolean => !isBackground && !isSystemKey(key)
+
+/** Returns the step of the failure or, in a run without one, the step at which the most objects had lost readiness. */
+export function findOpeningStep(trace: ClusterTrace): number {
+  const last = trace.steps.length - 1
+  const failure = trace.markers.find(({ kind }) => kind === 'failure')
+  if (failure !== undefined || !trace.isCluster) return failure?.step ?? last
+  const changes = listChanges(trace).filter(isUserChange)
+  const unready = new Set<string>()
+  let worst: { readonly step: number; readonly count: number } | undefined
+  for (const { key, topic, isFailure, step } of changes) {
+    if (topic === 'readiness' && isFailure) unready.add(key)
+    else if (topic === 'readiness' || topic === 'delete' || topic === 'removal') unready.delete(key)
+    if (unready.size > (worst?.count ?? 0)) worst = { step, count: unready.size }
+  }
+  return worst?.step ?? changes.findLast(({ topic }) => topic === 'readiness')?.step ?? last
+}
+
+/** Explains the change that took effect at a step or, if there is none, the nearest one among the step's causes. */
+export function explainStep(trace: ClusterTrace, step: number): Explanation | undefined {
+  const own = listChanges(trace).filter((change) => change.step === step)
+  const change = own.find(({ isBackground }) => !isBackground) ?? own[0] ?? findOrigin(trace, step)
+  return change && explainChange(trace, change)
+}
+
+/** Explains the failure at its step, and the latest change at any other. */
+export function explainRun(trace: ClusterTrace, step: number): Explanation | undefined {
+  const failure = trace.markers.find(({ kind }) => kind === 'failure')
+  const problem =
+    failure?.step === step ? explainProblem(trace, listSuspects(trace, failure.verdict?.object)) : undefined
+  if (problem !== undefined) return problem
+  const latest = listChanges(trace).findLast((change) => change.step <= step && !change.isBackground)
+  return latest && explainChange(trace, latest)
+}
+
+/** Lists the object that a failure names, and then the others that may have a problem. */
+function listSuspects(trace: ClusterTrace, objectId = ''): string[] {
+  const named = findKeyOfObjectId(trace, objectId)
+  if (named !== undefined) return [named]
+  return [...WORKLOAD_RESOURCES, 'nodes']
+    .flatMap((resource) => trace.listObjects(resource, Infinity))
+    .map(({ key }) => key)
+    .filter((key) => !isSystemKey(key))
+}
