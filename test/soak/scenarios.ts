@@ -26,10 +26,16 @@ const requirePodLifecycle = (scenario: Scenario): Scenario => ({
   },
 })
 
+/** A lifecycle of pods would check nothing in these. */
+const WITHOUT_PODS = ['lost-leader']
+
 const SOAKS = [
   ...Object.entries(EXAMPLE_SCENARIOS).map(([name, scenario]) => ({
     name,
-    scenario: { ...requirePodLifecycle(scenario), file: getScenarioPath(name) },
+    scenario: {
+      ...(WITHOUT_PODS.includes(name) ? scenario : requirePodLifecycle(scenario)),
+      file: getScenarioPath(name),
+    },
     settings: SOAK_OPTIONS,
   })),
   {
