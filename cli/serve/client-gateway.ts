@@ -5,6 +5,7 @@
 
 import type { EventObject } from 'xstate'
 import { isRequestWithheld } from '#faults/schedule'
+import type { ApiServerAddress } from '#protocol/api'
 import type { ActorSystem } from '#runtime/actor-system'
 import type { Address } from '#runtime/contract'
 import { ServiceAccountTokenSigner } from './token-signer.ts'
@@ -21,7 +22,7 @@ export class ExternalClientGateway {
   /** Called when a client gets a response while other calls or streams, such as watches, are open. */
   onWatchableResponse: () => void = () => undefined
   private readonly system: ActorSystem
-  private readonly apiserver: Address
+  private readonly apiserver: ApiServerAddress
   private readonly handlers = new Map<number, EventHandler>()
   /** Called whenever an external client sends or receives a message. */
   private readonly onActivity: () => void

@@ -27,13 +27,19 @@ test('no effect is addressed with a literal', () => {
 })
 
 test('every spawn names its machine, which the compiler compares with the address', () => {
-  const computedMachine = /(?<![.\w])(?:spawn|spawnProcess)\(\s*(?:[^,()]|\((?:[^()]|\([^()]*\))*\))+,\s*[^'\s][^,]*/g
-  expect(findAll(computedMachine).map((match) => match.slice(0, match.indexOf(':')))).toEqual([
+  const computedMachine = /(?<![.\w])(?:spawn|spawnProcess)\(\s*(?:[^,():]|\((?:[^()]|\([^()]*\))*\))+,\s*[^'\s][^,]*/g
+  expect(
+    findAll(computedMachine)
+      .map((match) => match.slice(0, match.indexOf(':')))
+      .sort(),
+  ).toEqual([
     // Controllers, which all have one protocol.
     'machines/client/controller/enqueue.ts',
     'machines/control-plane/apiextensions/index.ts',
     // The request handlers, whose inputs are typed by machine.
     'machines/control-plane/kube-apiserver/handlers/request-delegation.ts',
+    // Either kind of unit.
+    'machines/host/host.ts',
     // The machine of a user's container profile.
     'machines/node/workload/program-actors.ts',
   ])

@@ -7,7 +7,7 @@ import { type Fault, getTrigger, type RequestTrigger } from '#faults/kinds'
 import { chooseApiServerToFreeze } from '#faults/kinds/caches'
 import { API_ENDPOINTS, findSender, type RequestSender } from '#faults/senders'
 import { getRole, matchesRequest, type ServedRequest } from '#faults/targets'
-import type { ApiRequest, WatchEvents } from '#protocol/api'
+import type { ApiRequest, ApiServerAddress, WatchEvents } from '#protocol/api'
 import type { ReflectorInput } from '#protocol/cache'
 import { isExternalRequest } from '#protocol/external-system'
 import type { ApiObject } from '#protocol/objects'
@@ -34,7 +34,7 @@ interface Write extends RequestSender {
   readonly request: ServedRequest
   readonly atMs: number
   /** The API server to freeze for a `stale-restart`. */
-  readonly apiserver: Address | undefined
+  readonly apiserver: ApiServerAddress | undefined
 }
 interface InformerActivity {
   readonly process: Address | undefined
