@@ -27,7 +27,8 @@ test('no effect is addressed with a literal', () => {
 })
 
 test('every spawn names its machine, which the compiler compares with the address', () => {
-  const computedMachine = /(?<![.\w])(?:spawn|spawnProcess)\(\s*(?:[^,():]|\((?:[^()]|\([^()]*\))*\))+,\s*[^'\s][^,]*/g
+  const computedMachine =
+    /(?<![.\w])(?:spawn|spawnProcess)\((?!system,)\s*(?:[^,()]|\((?:[^()]|\([^()]*\))*\))+,\s*[^'\s][^,]*/g
   expect(
     findAll(computedMachine)
       .map((match) => match.slice(0, match.indexOf(':')))
