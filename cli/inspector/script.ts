@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs'
 import { isAbsolute, join, relative, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import type { TestRun } from '#testing/engine/run'
+import { filterText } from '../output/filter.ts'
 import { PACKAGE_ROOT } from '../package-root.ts'
 import type { ScriptStep } from './protocol.ts'
 
@@ -67,7 +68,7 @@ export function recordScript(run: TestRun): () => ScriptStep[] {
     calls.map(({ file, line, ...call }) => ({
       ...call,
       location: `${relative(process.cwd(), file)}:${line}`,
-      source: readStatement(file, line),
+      source: readLine(file, line),
     }))
 }
 
@@ -99,21 +100,12 @@ function findCaller(): Pick<Call, 'file' | 'line'> | undefined {
   return undefined
 }
 
-/** Returns a line, together with the more deeply indented lines that continue it. */
-function readStatement(file: string, line: number): string {
-  let lines: string[]
+/** Reads one line only: the following ones may be a manifest, with Secret values in a form that the filter misses. */
+function readLine(file: string, line: number): string {
   try {
-    lines = readFileSync(file, 'utf8')
-      .split('\n')
-      .slice(line - 1)
+    const text = filterText(readFileSync(file, 'utf8').split('\n')[line - 1] ?? '').trim()
+    return text.length > MAX_SOURCE_LENGTH ? `${text.slice(0, MAX_SOURCE_LENGTH)}…` : text
   } catch {
     return '(source not available)'
   }
-  const [first = '', ...rest] = lines
-  const end = rest.findIndex((text) => text.search(/\S/) <= first.search(/\S/))
-  const continuation = rest.slice(0, Math.max(0, end))
-  const closing = continuation.length > 0 && /^\s*[)\]}`]/.test(rest[end] ?? '') ? [rest[end]] : []
-  const text = [first, ...continuation, ...closing].join(' ').replaceAll(/\s+/g, ' ').trim()
-  // The report's filter redacts whole values, so the text is cut only between words.
-  return text.length > MAX_SOURCE_LENGTH ? `${text.slice(0, text.lastIndexOf(' ', MAX_SOURCE_LENGTH) + 1)}…` : text
 }

@@ -99,7 +99,11 @@ function splitAtDeletions(revisions: readonly ObjectRevision[]): ObjectRevision[
   return histories.filter(([first]) => first?.json !== undefined)
 }
 
-/** @param states The state from each step onwards; undefined while the object does not exist. */
+/**
+ * A state that lasts to the end of the trace ends at infinity.
+ *
+ * @param states The state from each step onwards; undefined while the object does not exist.
+ */
 function toSegments(
   trace: ClusterTrace,
   states: readonly (readonly [step: number, state: LaneState | undefined])[],
@@ -109,10 +113,9 @@ function toSegments(
     return state?.label !== previous?.label || state?.tone !== previous?.tone
   })
   return changes.flatMap(([step, state], i) => {
-    const endStep = changes[i + 1]?.[0] ?? trace.steps.length - 1
-    return state === undefined
-      ? []
-      : { ...state, step, startMs: trace.getTimeMs(step), endMs: trace.getTimeMs(endStep) }
+    const endStep = changes[i + 1]?.[0]
+    const endMs = endStep === undefined ? Infinity : trace.getTimeMs(endStep)
+    return state === undefined ? [] : { ...state, step, startMs: trace.getTimeMs(step), endMs }
   })
 }
 

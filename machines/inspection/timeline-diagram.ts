@@ -27,21 +27,23 @@ const MAX_WORKLOADS = 12
 /** The lanes that remain beside such a plot, for what has failed. */
 const MAX_EXAMPLE_LANES = 4
 const MAX_REQUEST_SAMPLES = 600
+const [MIN_FINAL_STATE_MS, MAX_FINAL_STATE_MS] = [1_000, 7_000]
 const READY_TONES: readonly TimelineTone[] = ['superseded', 'healthy']
 const ALL_TONES: readonly TimelineTone[] = ['completed', ...READY_TONES, 'starting', 'waiting', 'ending', 'failed']
 
 export function selectTimeline(trace: ClusterTrace, filter: TimelineFilter = {}): TimelineDiagram {
   const { namespace, fromMs = 0, toMs = Infinity } = filter
   const startMs = Math.max(fromMs, trace.getTimeMs(0))
-  const endMs = Math.min(toMs, trace.getTimeMs(trace.steps.length - 1))
+  const allNodes = listNodeLanes(trace)
+  const allPods = listPodLanes(trace).filter((pod) =>
+    namespace === undefined ? !pod.isSystem : pod.namespace === namespace,
+  )
+  const endMs = Math.min(toMs, findEndMs(trace, [...allNodes, ...allPods]))
   const clip = <Lane extends TimelineLane>(lanes: readonly Lane[]): Lane[] =>
     lanes
       .map((lane) => ({ ...lane, segments: clipSegments(lane.segments, startMs, endMs) }))
       .filter(({ segments }) => segments.length > 0)
-  const nodes = clip(listNodeLanes(trace))
-  const pods = clip(
-    listPodLanes(trace).filter((pod) => (namespace === undefined ? !pod.isSystem : pod.namespace === namespace)),
-  )
+  const [nodes, pods] = [clip(allNodes), clip(allPods)]
   const requests = startMs <= endMs ? plotRequests(trace, startMs, endMs) : []
   const marks = listMarks(trace).filter(({ atMs }) => atMs >= startMs && atMs <= endMs)
   const changesMs = [
@@ -63,6 +65,16 @@ export function selectTimeline(trace: ClusterTrace, filter: TimelineFilter = {})
     marks,
     sections: sections.filter(({ plots, lanes }) => plots.length + lanes.length > 0),
   }
+}
+
+/** A failure ends a run at once, so the states that caused it are drawn a little beyond it, where they can be read. */
+function findEndMs(trace: ClusterTrace, lanes: readonly TimelineLane[]): number {
+  const lastMs = trace.getTimeMs(trace.steps.length - 1)
+  const changesMs = lanes.flatMap(({ segments }) => segments.map(({ startMs }) => startMs))
+  const isCutShort =
+    trace.markers.some(({ kind }) => kind === 'failure') && changesMs.some((atMs) => lastMs - atMs < MIN_FINAL_STATE_MS)
+  const busyMs = 1_000 * new Set(changesMs.map((atMs) => Math.floor(atMs / 1_000))).size
+  return isCutShort ? lastMs + Math.min(MAX_FINAL_STATE_MS, MIN_FINAL_STATE_MS + busyMs / 4) : lastMs
 }
 
 const clipSegments = (segments: readonly TimelineSegment[], fromMs: number, toMs: number): TimelineSegment[] =>
@@ -169,7 +181,8 @@ function plotRequests(trace: ClusterTrace, startMs: number, endMs: number): Time
       totals[index] = (totals[index] ?? 0) + 1
     }
     const [failed = 0, succeeded = 0] = totals
-    if (failed + succeeded === 0) return []
+    // A single request, such as the one that starts a client, has no rate.
+    if (failed + succeeded <= 1) return []
     return {
       label: `${failed} of ${failed + succeeded} failed: ${getHost(actors[0].steps[0])}`,
       tones: ['failed', 'healthy'] as const,

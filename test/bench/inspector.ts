@@ -9,12 +9,18 @@ import { createSampleManifest } from '#cli/inspector/walkthroughs'
 import { CHROMIUM } from '../support/chromium.ts'
 
 const RUNS = 3
-const VIEWS = { cluster: '.card', 'actor&actor=etcd/cp-1': '.canvas svg', objects: 'table', sequence: '.sequence svg' }
+const VIEWS = {
+  story: '.timeline svg',
+  cluster: '.view-cluster > *',
+  'actor&actor=etcd/cp-1': '.canvas svg',
+  objects: '.objects .row',
+  sequence: '.sequence svg',
+}
 
 /** Moves the scrubber, and resolves with the time until the next frame has been painted. */
 const createSeekScript = (fraction: number): string => `new Promise((resolve) => {
   const [slider, start] = [document.querySelector('[type=range]'), performance.now()]
-  slider.value = Number(slider.min) + ${fraction} * (slider.max - slider.min)
+  slider.value = ${fraction} * slider.max
   slider.dispatchEvent(new Event('input'))
   requestAnimationFrame(() => setTimeout(() => resolve(performance.now() - start)))
 })`
@@ -32,7 +38,9 @@ async function measureReport(...command: string[]) {
     const page = await browser.newPage({ bypassCSP: true, viewport: { width: 1_440, height: 900 } })
     await page.goto(pathToFileURL(report).href)
     loads.push(
-      Number(await (await page.waitForFunction(`document.querySelector('.card') && performance.now()`)).jsonValue()),
+      Number(
+        await (await page.waitForFunction(`document.querySelector('.timeline svg') && performance.now()`)).jsonValue(),
+      ),
     )
     const first = seeks.length
     for (const [view, selector] of Object.entries(VIEWS)) {

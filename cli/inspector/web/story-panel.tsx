@@ -114,15 +114,15 @@ function StepList({ trace, step, select, script }: PanelProps & { script: readon
           >
             <time>{formatShortTime(call?.startMs ?? trace.getTimeMs(target))}</time>
             <span class={`kind ${kind}`}>{kind}</span>
-            <span class="wrap">
+            <span class="wrap" title={text}>
               {call ? <code>{text}</code> : text}
-              {call && (
-                <small class="muted">
-                  {call.location}
-                  {kind === 'wait' && ` · ${formatShortTime(call.endMs - call.startMs)}`}
-                </small>
-              )}
+              {call?.kind === 'wait' && <span class="muted"> {formatShortTime(call.endMs - call.startMs)}</span>}
             </span>
+            {call && (
+              <small class="muted clip" title={call.location}>
+                {call.location.split(/[\\/]/).at(-1)}
+              </small>
+            )}
           </button>
         ))}
       </div>

@@ -24,7 +24,7 @@ interface TimelineViewProps {
 export function TimelineView({ diagram, nowMs, object, onClick }: TimelineViewProps) {
   const container = useRef<HTMLDivElement>(null)
   const [widthPx, setWidthPx] = useState(0)
-  const [selectedLane, setSelectedLane] = useState<{ top: number; height: number }>()
+  const [selectedLane, setSelectedLane] = useState<{ top: string; height: string }>()
   useLayoutEffect(() => {
     const element = container.current as HTMLDivElement
     const observer = new ResizeObserver(() => setWidthPx(Math.max(MIN_WIDTH_PX, element.clientWidth)))
@@ -37,7 +37,7 @@ export function TimelineView({ diagram, nowMs, object, onClick }: TimelineViewPr
   useLayoutEffect(() => {
     const lane = container.current?.querySelector<SVGGElement>(`[data-object="${CSS.escape(object ?? '')}"]`)
     const box = lane?.getBBox()
-    setSelectedLane(box && { top: box.y - 3, height: box.height + 6 })
+    setSelectedLane(box && { top: `${box.y - 3}px`, height: `${box.height + 6}px` })
   }, [svg, object])
   const handleClick = ({ target, offsetX }: MouseEvent) => {
     const read = (name: string) => (target as Element).closest(`[${name}]`)?.getAttribute(name) ?? undefined
@@ -49,7 +49,7 @@ export function TimelineView({ diagram, nowMs, object, onClick }: TimelineViewPr
       {diagram.sections.length === 0 && <p class="empty">This run has no nodes or pods to show.</p>}
       <div onClick={handleClick} dangerouslySetInnerHTML={{ __html: svg }} />
       {selectedLane && <div class="selected-lane" style={selectedLane} />}
-      {isDrawn && nowMs !== undefined && <div class="playhead" style={{ left: scale.toX(nowMs) }} />}
+      {isDrawn && nowMs !== undefined && <div class="playhead" style={{ left: `${scale.toX(nowMs)}px` }} />}
     </div>
   )
 }

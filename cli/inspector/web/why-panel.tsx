@@ -34,9 +34,12 @@ export function WhyPanel({ question, ...props }: PanelProps & { question: Questi
   const explanation = useMemo(() => explain(trace, question, askedAt), [trace, JSON.stringify(question), askedAt])
   const { lines = [] } = explanation ?? {}
   const changes = trace.isCluster ? listChanges(trace) : []
-  const result = changes[lines.findLast((line) => line.change !== undefined)?.change ?? -1]
+  const links = lines.flatMap(({ change = -1 }) => changes[change] ?? [])
+  const result = links.at(-1)
   const lastMessage = question.about === 'step' ? question.step : (result?.revision?.cause ?? result?.step)
-  const object = question.about === 'object' ? question.reference : result?.key
+  const object =
+    question.about === 'object' ? question.reference : links.findLast(({ key }) => trace.objects.has(key))?.key
+  const hasFault = links.some(({ kind }) => kind === 'fault')
   // The question stays while the user visits the steps of its answer.
   const visit = (target: number, more?: InspectorSelection) =>
     select({ ...more, step: String(target), askedAt: String(askedAt) })
@@ -44,7 +47,7 @@ export function WhyPanel({ question, ...props }: PanelProps & { question: Questi
     <section class="why" aria-label="Why">
       <h3>
         <span class="wrap">{explanation?.question ?? 'Why'}</span>
-        {object && trace.objects.has(object) && selection.view !== 'objects' && (
+        {object && selection.view !== 'objects' && (
           <button class="link" onClick={() => select(showObject(object))}>
             Show object
           </button>
@@ -56,12 +59,12 @@ export function WhyPanel({ question, ...props }: PanelProps & { question: Questi
         )}
       </h3>
       {lines.map(({ atMs, step: target, text, change = -1 }) => {
-        const { kind, isFailure } = changes[change] ?? {}
-        const isOrigin = kind === 'command' || kind === 'fault'
+        const { kind = '', isFailure } = changes[change] ?? {}
+        const isBlocker = !hasFault && (change < 0 || (kind === 'action' && isFailure))
         return (
           <button class="row" aria-current={target === step && change >= 0} onClick={() => visit(target)}>
             <time>{formatShortTime(atMs)}</time>
-            <span class={`wrap ${isOrigin ? `origin ${kind}` : isFailure ? 'warning' : ''}`}>{text}</span>
+            <span class={`wrap ${kind} ${kind === 'fault' || isBlocker ? 'root-cause' : ''}`}>{text}</span>
           </button>
         )
       })}
@@ -73,7 +76,7 @@ export function WhyPanel({ question, ...props }: PanelProps & { question: Questi
           {...props}
           last={lastMessage}
           isOpenAtFirst={explanation === undefined}
-          onVisit={(target, actor) => visit(target, { ...showActor(actor), why: String(lastMessage) })}
+          onVisit={(target, actor) => visit(target, { ...(actor && showActor(actor)), why: String(lastMessage) })}
         />
       )}
     </section>

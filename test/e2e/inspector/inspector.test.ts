@@ -3,8 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { get } from 'node:http'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { type Browser, chromium, type Locator, type Page } from 'playwright-core'
-import { afterAll, beforeAll, expect, type TestContext, test } from 'vitest'
+import { afterAll, beforeAll, expect, test } from 'vitest'
 import { createMachine } from 'xstate'
 import { checkCommand } from '#cli/commands/check'
 import { LiveInspector } from '#cli/inspector/live'
@@ -17,15 +16,13 @@ import { createCluster } from '#cluster/create'
 import { recordTrace } from '#inspection/recorder'
 import { builtInMachines as machines } from '#machines/catalogue'
 import { createSimulation } from '#runtime/index'
-import { CHROMIUM } from '#test/support/chromium'
-import { skipUnlessInstalled } from '#test/support/prerequisites'
 import { createTempDirectory, runCliCommand } from '#test/unit/cli/helpers'
+import { click, closeBrowser, expectText, getRegion, openPage, poll } from './pages.ts'
 
 const directory = createTempDirectory()
 const report = join(directory, 'report.html')
 const reportUrl = pathToFileURL(report).href
 const MARKUP = '</script><img src=x>'
-let browser: Browser | undefined
 
 function writeFile(name: string, content: string): string {
   writeFileSync(join(directory, name), content)
@@ -51,58 +48,41 @@ beforeAll(async () => {
     await runCliCommand(checkCommand(), scenario, manifest, '--faults=none', '--seeds=1', '--report', report),
   ).toMatchObject({ code: 1, err: '' })
 })
-afterAll(() => browser?.close())
-
-/** Opens a page. Any exception or Content Security Policy violation in it fails the test. */
-async function openPage(context: TestContext, url: string): Promise<Page> {
-  skipUnlessInstalled(context, 'Chromium', CHROMIUM !== undefined)
-  browser ??= await chromium.launch({ executablePath: CHROMIUM as string })
-  const page = await browser.newPage({ viewport: { width: 1_440, height: 900 }, offline: url.startsWith('file:') })
-  const errors: string[] = []
-  page.on('pageerror', ({ message }) => errors.push(message))
-  page.on('console', (message) => message.text().includes('Content Security') && errors.push(message.text()))
-  context.onTestFinished(async () => {
-    await page.close()
-    expect(errors).toEqual([])
-  })
-  await page.goto(url)
-  return page
-}
-
-const poll = <T>(read: () => T) => expect.poll(read, { timeout: 30_000 })
-const expectText = (locator: Locator) => poll(() => locator.textContent())
-const click = (page: Page, name: string) => page.getByRole('button', { name, exact: true }).click()
-const getRegion = (page: Page, name: string) => page.locator(`section[aria-label="${name}"]`)
+afterAll(closeBrowser)
 
 test('a report opens at the failure, and the cluster map follows the timeline', async (context) => {
   const page = await openPage(context, reportUrl)
-  await expectText(page.getByRole('alert')).toContain(`FAIL  outage ${MARKUP}`)
-  await expectText(page.locator('footer [aria-current=true]')).toContain('stays available')
+  await expectText(page.getByRole('alert')).toContain(`FAIL outage ${MARKUP}`)
+  await expectText(getRegion(page, 'Steps').locator('[aria-current=true]')).toContain('stays available')
+  await expectText(getRegion(page, 'Steps')).toMatch(/cluster\.faults\.powerOff\('node-2'\)outage\.mjs:5/)
+  await expectText(getRegion(page, 'Why')).toContain('node-2 lost power')
+  await click(page, 'Cluster')
   await expectText(getRegion(page, 'cp-1')).toMatch(/etcd leader.*kube-scheduler leader/)
   await expectText(getRegion(page, 'node-2')).toContain('powered offNotReady')
-  await page.getByRole('button', { name: 'power off node-2' }).click()
+  await page.keyboard.press('[')
   await expectText(getRegion(page, 'node-2')).toContain('powered offReady')
   await page.keyboard.press('ArrowLeft')
   await expectText(getRegion(page, 'node-2')).not.toContain('powered off')
   await page.getByRole('slider').press('Home')
   await expectText(page.locator('main')).not.toContain('web-')
+  await page.getByLabel('Playback rate').selectOption('60')
   await click(page, 'Play')
   await expectText(page.locator('main')).toContain('Running')
 })
 
 test('the actor panel highlights, steps, zooms and drills down, and survives a reload', async (context) => {
-  const page = await openPage(context, reportUrl)
+  const page = await openPage(context, `${reportUrl}#view=actor&by=message`)
   await page.getByLabel('Search actors').fill('deployment-controller web')
   await page.locator('.tree .row').press('Enter')
   await page.locator('.canvas .active').first().waitFor()
   await expectText(page.locator('.details')).toContain('key: "default/web"')
   await click(page, 'Previous transition')
-  const position = await page.locator('footer .tree').textContent()
+  const position = await page.getByRole('slider').inputValue()
   await click(page, 'Previous transition')
-  await expectText(page.locator('footer .tree')).not.toBe(position)
+  await poll(() => page.getByRole('slider').inputValue()).not.toBe(position)
   await page.locator('.canvas .taken').first().waitFor()
   await click(page, 'Next transition')
-  await expectText(page.locator('footer .tree')).toBe(position)
+  await poll(() => page.getByRole('slider').inputValue()).toBe(position)
   const getWidth = async () => (await page.locator('.canvas svg').boundingBox())?.width ?? 0
   const width = await getWidth()
   await click(page, 'Zoom in')
@@ -111,23 +91,23 @@ test('the actor panel highlights, steps, zooms and drills down, and survives a r
   await poll(() => page.url()).toContain('focus=rolling')
   await page.reload()
   await expectText(page.locator('.canvas')).toContain('deployment: rolling')
-  await expectText(page.locator('footer .tree')).toBe(position)
+  await poll(() => page.getByRole('slider').inputValue()).toBe(position)
 })
 
 test('an object has escaped YAML, a diff per revision, causes and a sequence diagram', async (context) => {
   const page = await openPage(context, `${reportUrl}#view=objects`)
-  await page.getByLabel('Resource').selectOption('deployments.apps')
-  await click(page, 'web')
+  await page.getByTitle('Deployment web').click()
   await getRegion(page, 'Revisions').getByRole('button').last().click()
-  await poll(() => page.locator('.yaml ins').allTextContents()).toContainEqual(
-    expect.stringContaining('availableReplicas: 1'),
-  )
+  await poll(() =>
+    page.locator('.field', { hasText: 'status.availableReplicas' }).locator('del, ins').allTextContents(),
+  ).toEqual(['2', '1'])
   await expectText(getRegion(page, 'Why')).toContain('node-lifecycle-controller')
   await click(page, 'YAML')
-  await expectText(page.locator('.yaml')).toContain(MARKUP)
+  await expectText(getRegion(page, 'Revision')).toContain(MARKUP)
   expect(await page.locator('img').count()).toBe(0)
   await click(page, 'Show sequence')
   await page.locator('.sequence').getByText('StartContainer').first().click()
+  await getRegion(page, 'Why').getByText('Messages').click()
   await expectText(getRegion(page, 'Why')).toMatch(/StartContainer.*pods\/binding/)
 })
 
@@ -217,13 +197,14 @@ test('the playground runs its walkthroughs and lists every statechart, with no s
   expect(await page.getByLabel('Machine').locator('option').count()).toBe(machines.length)
 })
 
-test('the report of a manifest check opens at its findings, and the plot leads into the trace', async (context) => {
+test('the report of a manifest check opens at its findings, and the timeline leads into the trace', async (context) => {
   const manifest = writeFile('single.yaml', createSampleManifest(1))
   const file = join(directory, 'findings.html')
   await runCliCommand(checkCommand(), manifest, '--experiment=drain', '--no-verify', '--report', file)
   const page = await openPage(context, pathToFileURL(file).href)
   await expectText(getRegion(page, 'Findings')).toMatch(/single\.yaml:\d.*0 of 1 replicas were ready/)
-  await getRegion(page, 'Plot').getByRole('img').click()
+  await getRegion(page, 'Run').locator('[data-object^=pods] [data-step]').last().click()
+  await expectText(getRegion(page, 'Why')).toContain('kubectl drain')
   await expectText(page.getByRole('alert')).toContain('drain: Deployment/default/web')
 })
 

@@ -1,0 +1,34 @@
+/** Opens and reads the inspector's pages in Chromium. */
+import { type Browser, type BrowserContextOptions, chromium, type Locator, type Page } from 'playwright-core'
+import { expect, type TestContext } from 'vitest'
+import { CHROMIUM } from '#test/support/chromium'
+import { skipUnlessInstalled } from '#test/support/prerequisites'
+
+let browser: Browser | undefined
+
+export async function closeBrowser(): Promise<void> {
+  await browser?.close()
+  browser = undefined
+}
+
+/** Opens a page. Any exception or Content Security Policy violation in it fails the test. */
+export async function openPage(context: TestContext, url: string, options?: BrowserContextOptions): Promise<Page> {
+  skipUnlessInstalled(context, 'Chromium', CHROMIUM !== undefined)
+  browser ??= await chromium.launch({ executablePath: CHROMIUM as string })
+  const viewport = { width: 1_440, height: 900 }
+  const page = await browser.newPage({ viewport, offline: url.startsWith('file:'), ...options })
+  const errors: string[] = []
+  page.on('pageerror', ({ message }) => errors.push(message))
+  page.on('console', (message) => message.text().includes('Content Security') && errors.push(message.text()))
+  context.onTestFinished(async () => {
+    await page.close()
+    expect(errors).toEqual([])
+  })
+  await page.goto(url)
+  return page
+}
+
+export const poll = <T>(read: () => T) => expect.poll(read, { timeout: 30_000 })
+export const expectText = (locator: Locator) => poll(() => locator.textContent())
+export const click = (page: Page, name: string) => page.getByRole('button', { name, exact: true }).click()
+export const getRegion = (page: Page, name: string) => page.locator(`section[aria-label="${name}"]`)

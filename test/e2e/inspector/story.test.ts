@@ -1,0 +1,133 @@
+/** The first screen of a report, and the views that it leads to. */
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import type { Locator, Page } from 'playwright-core'
+import { afterAll, expect, test } from 'vitest'
+import { runCommand } from '#cli/commands/run'
+import { createTempDirectory, runCliCommand } from '#test/unit/cli/helpers'
+import { createScenarioSource, KNOWN_FAILURES } from './failures.ts'
+import { click, closeBrowser, expectText, getRegion, openPage, poll } from './pages.ts'
+
+const directory = createTempDirectory()
+const NODE_LOSS = KNOWN_FAILURES['node-loss']
+const reports = new Map<string, string>()
+afterAll(closeBrowser)
+
+async function createReport(name: string, scenario: Parameters<typeof createScenarioSource>[1]): Promise<string> {
+  const [file, report] = [join(directory, `${name}.ts`), join(directory, `${name}.html`)]
+  if (!reports.has(name)) {
+    writeFileSync(file, createScenarioSource(name, scenario))
+    expect(await runCliCommand(runCommand(), file, '--quiet', '--report', report)).toMatchObject({ err: '' })
+    reports.set(name, pathToFileURL(report).href)
+  }
+  return reports.get(name) as string
+}
+
+const getQuestion = (page: Page) => getRegion(page, 'Why').getByRole('heading')
+
+test.for(Object.entries(KNOWN_FAILURES))(
+  'the first screen of %s has the root cause and the source lines',
+  async ([name, failure], context) => {
+    const page = await openPage(context, await createReport(name, failure))
+    await expectText(page.getByRole('alert')).toContain(`FAIL ${name}`)
+    await expectText(getRegion(page, 'Why')).toMatch(failure.rootCause)
+    const calls = ['apply(manifests)', ...failure.body].filter((statement) => !statement.startsWith('assert'))
+    const steps = getRegion(page, 'Steps')
+    expect(await steps.locator('code').allTextContents()).toEqual(calls)
+    expect(await steps.locator('small').allTextContents()).toEqual(
+      calls.map((_, i) => expect.stringContaining(`${name}.ts:${5 + i}`)),
+    )
+  },
+)
+
+test('a source line does not reveal a Secret', async () => {
+  const secret =
+    "{ apiVersion: 'v1', kind: 'Secret', metadata: { name: 'db' }, stringData: { password: 'open sesame 42' } }"
+  const url = await createReport('secret', { ...NODE_LOSS, body: [`apply([${secret}])`] })
+  const page = readFileSync(new URL(url), 'utf8')
+  expect(page.includes('secret.ts:6')).toBe(true)
+  expect(page.includes('sesame')).toBe(false)
+})
+
+test('a passing run opens where it was worst', async (context) => {
+  const body = [
+    'waitForReady({ stableFor: 0 })',
+    "faults.powerOff('node-2')",
+    "run('70s')",
+    "faults.powerOn('node-2')",
+    'waitForReady({ stableFor: 0 })',
+  ]
+  const page = await openPage(context, await createReport('recovery', { ...NODE_LOSS, body }))
+  await expectText(page.locator('.verdict')).toContain('PASS recovery')
+  await expectText(getRegion(page, 'Why')).toContain('node-2 lost power')
+  await expectText(getRegion(page, 'Steps').locator('[aria-current=true]')).toContain("run('70s')")
+})
+
+test('Why follows the selection, and playback steps by change unless asked otherwise', async (context) => {
+  const page = await openPage(context, await createReport('node-loss', NODE_LOSS))
+  const status = page.locator('footer output')
+  const segment = page.locator('[data-object="nodes//node-2"] [data-step]').last()
+  await segment.click()
+  await page.locator('.selected-lane').waitFor()
+  const getX = async (locator: Locator) => (await locator.boundingBox())?.x ?? Number.NaN
+  expect(Math.abs((await getX(page.locator('.playhead'))) - (await getX(segment)))).toBeLessThan(3)
+  await expectText(getQuestion(page)).toContain('Node node-2')
+  const question = await getQuestion(page).textContent()
+  await getRegion(page, 'Why').getByText('node-2 lost power').click()
+  await expectText(status).toBe('node-2 lost power')
+  expect(await getQuestion(page).textContent()).toBe(question)
+  await click(page, 'Step forward')
+  await expectText(status).toMatch(/^node-lifecycle-controller set Node node-2 to Ready=Unknown/)
+  await click(page, 'Step back')
+  await page.getByLabel('Step by').selectOption('message')
+  const position = Number(await page.getByRole('slider').inputValue())
+  await click(page, 'Step forward')
+  await poll(() => page.getByRole('slider').inputValue()).toBe(String(position + 1))
+  await expectText(status).not.toContain('Ready=Unknown')
+  await click(page, 'Events')
+  await page.getByLabel('Filter events').fill('Scheduled')
+  await getRegion(page, 'Steps').locator('.row').first().click()
+  await expectText(getRegion(page, 'Why')).toContain('kubectl apply')
+})
+
+test('objects are listed under their owners, and an unknown one has a message', async (context) => {
+  const page = await openPage(context, `${await createReport('node-loss', NODE_LOSS)}#view=objects&object=pods/a/b`)
+  await expectText(page.locator('main .empty')).toBe('This run has no object pods/a/b.')
+  const tree = getRegion(page, 'Objects')
+  expect(await tree.locator('b').allTextContents()).toEqual(expect.arrayContaining(['default', 'kube-system']))
+  await expectText(tree.locator('b').first()).toBe('default')
+  await expectText(tree.locator('[data-depth="1"]').first()).toMatch(/Deployment web 1\/2/)
+  await expectText(tree.locator('[data-depth="2"]').first()).toMatch(/ReplicaSet web-/)
+  await tree.locator('[data-depth="3"]').getByText('Not ready').click()
+  await expectText(getRegion(page, 'Revision')).toContain('status.conditions[Ready].status')
+  await expectText(getRegion(page, 'Why')).toContain('node-2 lost power')
+})
+
+test('each view fits the window, in light and dark', async (context) => {
+  const url = await createReport('node-loss', NODE_LOSS)
+  const page = await openPage(context, `${url}#object=deployments.apps/default/web`)
+  const readColor = (selector: string, property: string) =>
+    page.evaluate<string>(`getComputedStyle(document.querySelector('${selector}')).${property}`)
+  const listOverflowing = () =>
+    page.evaluate(`[...document.querySelectorAll('html, header, footer, .story .scroll, [aria-label=Timeline], .side, .split .scroll')]
+      .filter((element) => element.scrollWidth > element.clientWidth).map((element) => element.outerHTML.slice(0, 60))`)
+  for (const [colorScheme, paper] of [
+    ['light', 'rgb(255, 255, 255)'],
+    ['dark', 'rgb(15, 20, 27)'],
+  ] as const)
+    for (const width of [1_440, 1_024]) {
+      await page.emulateMedia({ colorScheme })
+      await page.setViewportSize({ width, height: 768 })
+      await click(page, 'Objects')
+      await page.locator('.field').first().waitFor()
+      await poll(listOverflowing).toEqual([])
+      await click(page, 'Story')
+      await poll(async () => (await page.locator('.timeline svg').boundingBox())?.width).toBeGreaterThan(width - 20)
+      await poll(listOverflowing).toEqual([])
+      expect([await readColor('body', 'backgroundColor'), await readColor('.timeline .paper', 'fill')]).toEqual([
+        paper,
+        paper,
+      ])
+    }
+})

@@ -1,0 +1,27 @@
+import { expect, test } from 'vitest'
+import { listFieldChanges } from '#inspection/field-changes'
+
+test('reports the fields that were replaced, added and removed', () => {
+  expect(listFieldChanges({ spec: { a: 1, b: 2, same: [1] } }, { spec: { a: 0, c: { d: null }, same: [1] } })).toEqual([
+    { path: 'spec.a', before: 1, after: 0 },
+    { path: 'spec.b', before: 2, after: undefined },
+    { path: 'spec.c', before: undefined, after: { d: null } },
+  ])
+})
+
+test('matches the items of a list by a merge key only if it is unique', () => {
+  const [ready, other] = [{ type: 'Ready', status: 'True' }, { type: 'Other' }]
+  expect(listFieldChanges([other, ready], [{ ...ready, status: 'False' }, other], 'conditions')).toEqual([
+    { path: 'conditions[Ready].status', before: 'True', after: 'False' },
+  ])
+  expect(listFieldChanges([ready], [ready, ready], 'queue')).toEqual([
+    { path: 'queue[1]', before: undefined, after: ready },
+  ])
+})
+
+test('reports a list whose order alone has changed', () => {
+  const before = [{ name: 'a' }, { name: 'b' }]
+  expect(listFieldChanges(before, before.toReversed(), 'env')).toEqual([
+    { path: 'env', before, after: before.toReversed() },
+  ])
+})
