@@ -221,6 +221,6 @@ test('a report without Kubernetes opens on the sequence, and has no panels for h
   await expectText(page.locator('.sequence')).toContain('after 100 → on')
   expect(await page.locator('nav button').allTextContents()).toEqual(['Sequence', 'Actor', 'Statecharts'])
   expect(await page.getByLabel('Object').isVisible()).toBe(false)
-  await page.getByTitle('lamp/hall').click()
+  await page.getByTitle('lamp/hall', { exact: true }).click()
   await expectText(page.locator('.details')).toContain('after 100')
 })
