@@ -203,7 +203,7 @@ export const formatDiagnostics = ({ failures, inconclusive, warnings }: Verdict)
 function formatDiagnostic(label: string, diagnostic: Diagnostic & { readonly faults?: readonly Fault[] }): string {
   const { message, details, explanation, faults = [] } = diagnostic
   const why = explanation === undefined ? [] : formatExplanation(explanation).split('\n')
-  return [`${label}  ${message}`, ...details, ...why, ...faults.map((fault) => `Fault: ${describeFault(fault)}`)].join(
+  return [`${label}  ${message}`, ...details, ...faults.map((fault) => `Fault: ${describeFault(fault)}`), ...why].join(
     '\n  ',
   )
 }
