@@ -56,6 +56,8 @@ const EXTENSIONS: Record<Format, string> = {
   png: '.png',
 }
 
+const STATECHART_FLAGS = ['all', 'focus', 'depth', 'detail', 'overlay']
+
 const defineCommand = () =>
   createCommandWithClusterFlags('draw')
     .description('draw the statechart of a machine, or the timeline, sequence or architecture diagram of a run')
@@ -93,7 +95,7 @@ const defineCommand = () =>
       new Option(
         '--lifecycle <kind>',
         'draw the states that the objects of a kind went through, in a run or a watch log; json and ts are XState machines',
-      ).conflicts(['all', 'focus', 'depth', 'detail', 'overlay', 'timeline', 'sequence', 'architecture']),
+      ).conflicts([...STATECHART_FLAGS, 'timeline', 'sequence', 'architecture']),
     )
     .addOption(createStateOption())
     .optionsGroup('Runs:')
@@ -101,22 +103,16 @@ const defineCommand = () =>
       new Option(
         '--timeline',
         'draw the states of nodes and pods over time, with faults and failed requests',
-      ).conflicts(['sequence', 'object', 'background', 'architecture', 'all', 'focus', 'depth', 'detail', 'overlay']),
+      ).conflicts(['sequence', 'object', 'messages', 'background', 'architecture', ...STATECHART_FLAGS]),
     )
     .option('--pods-in <namespace>', 'with --timeline: the pods of one namespace (default: all but system pods)')
     .addOption(
-      new Option('--sequence', 'draw the messages between components').conflicts([
-        'all',
-        'focus',
-        'depth',
-        'detail',
-        'overlay',
-      ]),
+      new Option('--sequence', 'draw which component changed which object, in order').conflicts([...STATECHART_FLAGS]),
     )
     .addOption(
       new Option(
         '--object <kind/name>',
-        'only the messages that led to changes of this object and of what it owns',
+        'only the changes of this object and of what it owns, and their causes',
       ).implies({ sequence: true }),
     )
     .addOption(
@@ -125,15 +121,16 @@ const defineCommand = () =>
       ),
     )
     .addOption(new Option('--until <time>', 'the end of the range').argParser(parseDurationFlag))
-    .addOption(new Option('--background', 'include heartbeats, health checks and Raft').implies({ sequence: true }))
+    .addOption(new Option('--messages', 'draw each message instead of each change').implies({ sequence: true }))
+    .addOption(
+      new Option('--background', 'draw messages, including heartbeats, health checks and Raft').implies({
+        sequence: true,
+      }),
+    )
     .addOption(
       new Option('--architecture', 'draw which component calls which (default run: the example shop)').conflicts([
         'sequence',
-        'all',
-        'focus',
-        'depth',
-        'detail',
-        'overlay',
+        ...STATECHART_FLAGS,
       ]),
     )
 

@@ -19,9 +19,10 @@ export interface DrawSequenceOptions extends SequenceDiagramFilter {
 }
 
 /**
- * Draws the messages between components as a sequence diagram.
+ * Draws who changed which object as a sequence diagram, with replicas folded into one row. With `messages`, and for a
+ * simulation without a cluster, it draws each message.
  *
- * @throws {DiagramOptionsError} When the format or the object is unknown, or no message matches.
+ * @throws {DiagramOptionsError} When the format or the object is unknown, or nothing matches.
  * @example
  * drawSequence(trace, { object: 'deployment/web' })
  */
@@ -31,7 +32,9 @@ export function drawSequence(
 ): string {
   const diagram = selectSequence(trace, filter)
   if (diagram.messages.length === 0)
-    throw new DiagramOptionsError('no messages match; widen the time range or choose another object')
+    throw new DiagramOptionsError(
+      `${filter.object ?? 'the run'} has no ${filter.messages || filter.background || !trace.isCluster ? 'messages' : 'changes'} in this time range; widen it or choose another object`,
+    )
   if (format === 'svg') return renderSequenceSvg(diagram, { theme })
   if (format === 'mermaid') return renderSequenceMermaid(diagram)
   if (format === 'json') return `${JSON.stringify(diagram, undefined, 2)}\n`

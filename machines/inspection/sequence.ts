@@ -1,25 +1,31 @@
-/** Selects the messages of a trace that a sequence diagram shows. */
+/** Selects the changes or messages of a trace that a sequence diagram shows. */
 
 import { CONTAINER_RUNTIME_NAMES } from '#protocol/container-runtimes'
 import { DiagramOptionsError } from '#runtime/diagrams/errors'
 import type { SequenceDiagram, SequenceMessage } from '#runtime/diagrams/sequence'
+import { listChangeRows } from './change-rows.ts'
+import { listChanges } from './changes/changes.ts'
+import type { Change } from './changes/types.ts'
 import { findObjectKeys, listRevisionsWithDependents } from './objects.ts'
 import { type ClusterTrace, findLastAtMost, type TracedActor, type TraceStep } from './trace.ts'
 
 export interface SequenceDiagramFilter {
-  /** `deployment/web` or `shop/deployment/web`: shows the causes of each write to the object and to what it owns. */
+  /** `deployment/web` or `shop/deployment/web`: shows the changes of the object and of what it owns, with their causes. */
   readonly object?: string | undefined
   /** The range of virtual time. Default: the whole trace. */
   readonly fromMs?: number | undefined
   readonly toMs?: number | undefined
-  /** Includes heartbeats, health checks and Raft messages. Default false. */
+  /** Shows each message between components instead of each change. Default false; always so without a cluster. */
+  readonly messages?: boolean | undefined
+  /** Shows messages, including heartbeats, health checks and Raft. Default false. */
   readonly background?: boolean | undefined
-  /** The maximum number of messages. Default 300. */
+  /** The maximum number of rows. Default 300. */
   readonly limit?: number | undefined
 }
 
 /** Reads and successful responses, which would double the length of an object's diagram. */
 const ROUTINE_LABEL = /^(get |response (2|404)|etcd\.|cri\.response)/
+const DEFAULT_LIMIT = 300
 const OUTSIDE_LANE = 'outside'
 const LEADING_LANES = ['kubectl', 'external client', 'etcd', 'kube-apiserver']
 const NODE_COMPONENTS = new Set([
@@ -31,37 +37,67 @@ const NODE_COMPONENTS = new Set([
   'netfilter',
 ])
 
+const isOnNode = (lane: string): boolean => lane.includes('/') || lane === 'container' || NODE_COMPONENTS.has(lane)
+
 /** @throws {DiagramOptionsError} When `object` matches no object of the trace, or several. */
 export function selectSequence(trace: ClusterTrace, filter: SequenceDiagramFilter = {}): SequenceDiagram {
-  const { object, fromMs = 0, toMs = Infinity, background = false, limit = 300 } = filter
-  const writes = new Map([...trace.objects.values()].flat().map((revision) => [revision.cause, revision]))
-  const causes = object === undefined ? undefined : collectCauses(trace, object, writes)
-  const matching = trace.steps.flatMap(({ atMs, isBackground }, id) => {
-    const isSelected = isBackground ? background : (causes?.has(id) ?? true)
-    if (!isSelected || atMs < fromMs || atMs > toMs) return []
-    return trace.isCluster ? (toMessage(trace, id, background) ?? []) : toActorMessages(trace, id)
-  })
-  const messages = matching.slice(0, limit).map((message) => {
-    const write = writes.get(message.step)
-    return write === undefined
-      ? message
-      : { ...message, label: `${write.json ? 'put' : 'delete'} (rev ${write.revision})` }
-  })
+  const showsMessages = filter.messages || filter.background || !trace.isCluster
+  const key = filter.object === undefined ? undefined : resolveObject(trace, filter.object)
+  const matching = showsMessages
+    ? selectMessages(trace, key, filter)
+    : listChangeRows(trace, selectChanges(trace, key, filter))
+  const messages = matching.slice(0, filter.limit ?? DEFAULT_LIMIT)
   const getRank = (lane: string): number => {
     const index = LEADING_LANES.findIndex((name) => lane.startsWith(name))
-    return index < 0 ? LEADING_LANES.length + Number(lane.includes('/') || lane === 'container') : index
+    return index < 0 ? LEADING_LANES.length + Number(isOnNode(lane)) : index
   }
   const lanes = [...new Set(messages.flatMap(({ from, to }) => [from, to]))]
   if (trace.isCluster) lanes.sort((a, b) => getRank(a) - getRank(b))
   return { lanes, messages, omitted: matching.length - messages.length }
 }
 
-function collectCauses(trace: ClusterTrace, object: string, writes: ReadonlyMap<number, unknown>): Set<number> {
+function resolveObject(trace: ClusterTrace, object: string): string {
   const [key, ...others] = findObjectKeys(trace, object)
   if (key === undefined)
     throw new DiagramOptionsError(`the run has no object "${object}"; write for example deployment/web`)
   if (others.length > 0)
     throw new DiagramOptionsError(`"${object}" exists in several namespaces; write NAMESPACE/${object}`)
+  return key
+}
+
+const isInRange = (atMs: number, { fromMs = 0, toMs = Infinity }: SequenceDiagramFilter): boolean =>
+  fromMs <= atMs && atMs <= toMs
+
+function selectChanges(trace: ClusterTrace, key: string | undefined, filter: SequenceDiagramFilter): Change[] {
+  const changes = listChanges(trace)
+  const isShown = ({ isBackground, atMs }: Change) => !isBackground && isInRange(atMs, filter)
+  if (key === undefined) return changes.filter(isShown)
+  const keys = new Set(listRevisionsWithDependents(trace, key).map((revision) => revision.key))
+  const related = new Set(changes.filter((change) => keys.has(change.key) && !change.isBackground))
+  for (const { cause } of related) if (changes[cause] !== undefined) related.add(changes[cause])
+  return changes.filter((change) => related.has(change) && isShown(change))
+}
+
+function selectMessages(
+  trace: ClusterTrace,
+  key: string | undefined,
+  filter: SequenceDiagramFilter,
+): SequenceMessage[] {
+  const { background = false } = filter
+  const writes = new Map([...trace.objects.values()].flat().map((revision) => [revision.cause, revision]))
+  const causes = key === undefined ? undefined : collectCauses(trace, key, writes)
+  return trace.steps.flatMap(({ atMs, isBackground }, id) => {
+    const isSelected = isBackground ? background : (causes?.has(id) ?? true)
+    if (!isSelected || !isInRange(atMs, filter)) return []
+    if (!trace.isCluster) return toActorMessages(trace, id)
+    const message = toMessage(trace, id, background)
+    const write = writes.get(id)
+    if (message === undefined || write === undefined) return message ?? []
+    return { ...message, label: `${write.json ? 'put' : 'delete'} (rev ${write.revision})` }
+  })
+}
+
+function collectCauses(trace: ClusterTrace, key: string, writes: ReadonlyMap<number, unknown>): Set<number> {
   const steps = new Set<number>()
   for (const { cause: write } of listRevisionsWithDependents(trace, key)) {
     for (const id of trace.walkCauses(write)) {

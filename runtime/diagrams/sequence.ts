@@ -1,5 +1,5 @@
 /** Renders messages between named lanes as a sequence diagram. */
-import { type DiagramTheme, renderArrow, renderRect, renderSvgDocument, renderText } from './svg.ts'
+import { type DiagramTheme, type Point, renderArrow, renderRect, renderSvgDocument, renderText } from './svg.ts'
 import { LINE_HEIGHT_PX, measureText } from './text.ts'
 
 export interface SequenceMessage {
@@ -11,6 +11,11 @@ export interface SequenceMessage {
   /** If this equals `from`, the label is drawn as a note on that lane. */
   readonly to: string
   readonly label: string
+  /** What the label is about, such as `Pod web-* ×3`. */
+  readonly subject?: string
+  /** A command or fault spans all lanes. A watch event is dashed, and has the step and time of the reaction to it. */
+  readonly kind?: 'command' | 'fault' | 'watch'
+  readonly isFailure?: boolean
 }
 
 export interface SequenceDiagram {
@@ -26,7 +31,7 @@ const ROW_HEIGHT_PX = 28
 const TIME_COLUMN_PX = 76
 
 const formatSeconds = (ms: number): string => `${(ms / 1_000).toFixed(3)}s`
-const describeOmitted = (count: number): string => `${count} more messages; choose an object or a shorter time range`
+const describeOmitted = (count: number): string => `${count} more rows; choose an object or a shorter time range`
 
 /** Breaks a lane's name after hyphens and slashes. */
 function wrapLaneName(name: string): string[] {
@@ -38,10 +43,41 @@ function wrapLaneName(name: string): string[] {
   return lines
 }
 
-const renderNote = (text: string, x: number, y: number): string[] => [
-  renderRect({ x: x - 6, y: y - 15, width: measureText(text) + 12, height: LINE_HEIGHT_PX + 4 }, 'box'),
-  renderText([text], { x, y: y - 13 }),
-]
+/** Translucent, so that it suits both themes. */
+const FAULT_TINT = 'fill="#e5484d" fill-opacity="0.25" stroke="#e5484d"'
+const SUBJECT_GAP_PX = 8
+const measureLabel = ({ label, subject }: SequenceMessage): number =>
+  measureText(label) + (subject === undefined ? 0 : SUBJECT_GAP_PX + measureText(subject))
+
+function renderLabel({ label, subject, kind, isFailure }: SequenceMessage, top: Point): string {
+  const labelClass = isFailure ? 'accent' : kind === 'watch' ? 'muted' : ''
+  const subjectTop = { ...top, x: top.x + measureText(label) + SUBJECT_GAP_PX }
+  return renderText([label], top, labelClass) + renderText(subject === undefined ? [] : [subject], subjectTop, 'muted')
+}
+
+const isBanner = ({ kind }: SequenceMessage): boolean => kind === 'command' || kind === 'fault'
+
+interface RowLayout {
+  /** The height of the arrow. */
+  readonly y: number
+  readonly labelX: number
+  readonly laneXs: readonly number[]
+  readonly rightEdge: number
+}
+
+function renderRow(message: SequenceMessage, { y, labelX, laneXs, rightEdge }: RowLayout): string {
+  const width = measureLabel(message)
+  if (message.from !== message.to) {
+    const box = { x: labelX, y: y - 19, width, height: LINE_HEIGHT_PX }
+    const points = laneXs.map((x) => ({ x, y }))
+    const arrow = renderArrow(points, message.kind === 'watch' ? 'line dashed' : 'line')
+    return renderRect(box, 'paper', 0) + renderLabel(message, box) + arrow
+  }
+  const x = labelX - 6
+  const box = { x, y: y - 15, width: isBanner(message) ? rightEdge - x : width + 12, height: LINE_HEIGHT_PX + 4 }
+  const tint = message.kind === 'fault' ? `<g ${FAULT_TINT}>${renderRect(box, 'tint')}</g>` : ''
+  return renderRect(box, 'box') + tint + renderLabel(message, { x: labelX, y: y - 13 })
+}
 
 /** @param options.currentStep Highlights the last message at or before this step. */
 export function renderSequenceSvg(
@@ -52,31 +88,35 @@ export function renderSequenceSvg(
   const getX = (lane: string): number => TIME_COLUMN_PX + (lanes.indexOf(lane) + 0.5) * LANE_WIDTH_PX
   const getY = (row: number): number => 12 + headerPx + (row + 1) * ROW_HEIGHT_PX
   const bottom = getY(messages.length) - 12
-  const getLabelX = ({ from, to, label }: SequenceMessage): number =>
-    from === to ? Math.max(TIME_COLUMN_PX, getX(from) - measureText(label) / 2) : Math.min(getX(from), getX(to)) + 10
+  const lanesEnd = TIME_COLUMN_PX + lanes.length * LANE_WIDTH_PX
+  const getLabelX = (message: SequenceMessage): number => {
+    if (isBanner(message)) return TIME_COLUMN_PX + 9
+    if (message.from !== message.to) return Math.min(getX(message.from), getX(message.to)) + 12
+    const labelPx = measureLabel(message)
+    return Math.max(TIME_COLUMN_PX, Math.min(getX(message.from) - labelPx / 2, lanesEnd - labelPx - 9))
+  }
   const current = messages.findLast(({ step }) => step <= (options.currentStep ?? -1))
   // In a path from a search, the clock stands still.
   const hasTimes = messages.some(({ atMs }) => atMs > 0)
   const note = omitted > 0 ? describeOmitted(omitted) : ''
+  const labelEnds = messages.map((message) => getLabelX(message) + measureLabel(message) + 9)
+  const width = Math.max(lanesEnd, measureText(note) + 10, ...labelEnds) + 10
   const elements = [
     ...lanes.map((lane) => `<path class="line dashed" opacity="0.4" d="M${getX(lane)} ${headerPx}V${bottom}"/>`),
     ...messages.map((message, row) => {
       const y = getY(row)
-      const label = { x: getLabelX(message), y: y - 19, width: measureText(message.label), height: LINE_HEIGHT_PX }
+      const laneXs = [message.from, message.to].map(getX)
+      const time = hasTimes && message.kind !== 'watch' ? [formatSeconds(message.atMs)] : []
       return [
         `<g${message === current ? ` class="taken${message.from === message.to ? ' active' : ''}"` : ''} data-step="${message.step}">`,
-        renderText(hasTimes ? [formatSeconds(message.atMs)] : [], { x: 10, y: y - 9 }, 'muted'),
-        ...(message.from === message.to
-          ? renderNote(message.label, label.x, y)
-          : [
-              renderRect(label, 'paper', 0),
-              renderText([message.label], label),
-              renderArrow([message.from, message.to].map((lane) => ({ x: getX(lane), y }))),
-            ]),
+        renderText(time, { x: 10, y: y - 13 }, 'muted'),
+        renderRow(message, { y, labelX: getLabelX(message), laneXs, rightEdge: width - 13 }),
         '</g>',
       ].join('')
     }),
     '<g class="lanes">',
+    // A viewer may pin this group while the rows scroll beneath it.
+    renderRect({ x: 0, y: 0, width, height: headerPx + 14 }, 'paper', 0),
     ...lanes.map((lane) => {
       const lines = wrapLaneName(lane)
       const box = { x: getX(lane) - LANE_WIDTH_PX / 2 + 3, y: 8, width: LANE_WIDTH_PX - 6, height: headerPx }
@@ -88,19 +128,23 @@ export function renderSequenceSvg(
     '</g>',
     note && renderText([note], { x: 10, y: bottom + 4 }, 'muted'),
   ]
-  const labelEnds = messages.map((message) => getLabelX(message) + measureText(message.label))
-  const width = Math.max(TIME_COLUMN_PX + lanes.length * LANE_WIDTH_PX, measureText(note) + 10, ...labelEnds) + 10
   return renderSvgDocument('Sequence diagram', { width, height: bottom + ROW_HEIGHT_PX }, elements, options.theme)
 }
 
 export function renderSequenceMermaid({ lanes, messages, omitted }: SequenceDiagram): string {
   const clean = (text: string): string => text.replaceAll(/[;#<>{}\s]/g, ' ')
+  const formatEnds = (message: SequenceMessage): string => {
+    const [from, to] = [message.from, message.to].map((lane) => `p${lanes.indexOf(lane)}`)
+    if (isBanner(message)) return `Note over p0,p${lanes.length - 1}`
+    return from === to ? `Note over ${to}` : `${from}${message.kind === 'watch' ? '-->>' : '->>'}${to}`
+  }
   return [
     'sequenceDiagram',
     ...lanes.map((lane, i) => `  participant p${i} as ${clean(lane)}`),
-    ...messages.map(({ atMs, from, to, label }) => {
-      const start = from === to ? 'Note over ' : `p${lanes.indexOf(from)}->>`
-      return `  ${start}p${lanes.indexOf(to)}: ${formatSeconds(atMs)} ${clean(label)}`
+    ...messages.map((message) => {
+      const time = message.kind === 'watch' ? '' : `${formatSeconds(message.atMs)} `
+      const subject = message.subject === undefined ? '' : ` (${message.subject})`
+      return `  ${formatEnds(message)}: ${time}${clean(message.label + subject)}`
     }),
     ...(omitted > 0 ? [`  Note over p0: ${clean(describeOmitted(omitted))}`] : []),
     '',

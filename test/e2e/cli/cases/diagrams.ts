@@ -81,6 +81,7 @@ const DRAW: readonly Case[] = [
     command: 'draw web.yaml --nodes=1 --format=json --sequence',
     files: WEB,
     flags: {
+      '--messages': ({ stdout }) => expect(stdout).toContain('create pods/binding'),
       '--background': ({ stdout }) => expect(stdout).toContain('leases'),
       '--since=40s': (invocation) => expect(listMessages(invocation).at(0)?.atMs).toBeGreaterThanOrEqual(40_000),
       '--until=42s': (invocation) => expect(listMessages(invocation).at(-1)?.atMs).toBeLessThanOrEqual(42_000),

@@ -163,7 +163,7 @@ const CHECK = { command: 'check app --workers=0 --experiment=deploy --no-verify'
 const CHECK_SCENARIO = { command: 'check idle.ts app --workers=0 --seeds=1 --faults=none --stable-for=1s' }
 const INSPECT = { command: 'inspect app --no-open', readyWhen: INSPECTING }
 const SERVE = { command: 'serve --apply=app --port=0 --speed=paused', readyWhen: SERVING }
-const DRAW = { command: 'draw app --sequence --format=json' }
+const DRAW = { command: 'draw app --sequence --messages --format=json' }
 const WHY = { command: 'why configmap/settings app --for=1s' }
 const RULES = { command: 'rules node-1 app' }
 

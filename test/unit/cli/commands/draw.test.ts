@@ -14,7 +14,7 @@ test.each([
   ['unit --format plantuml', /^@startuml/],
   ['test/integration/diagrams/player.ts --format html --depth 1', /href="#view-on".*id="view-on".*<h2>Transitions/s],
   [`deployment --overlay ${MANIFEST}`, /active" data-state="idle".*class="taken"/s],
-  [`${MANIFEST} --object deploy/web --format mermaid`, /^sequenceDiagram.*create pods\/binding/s],
+  [`${MANIFEST} --object deploy/web --format mermaid`, /^sequenceDiagram.*bind to node-/s],
   [`${MANIFEST} --lifecycle po --format dot`, /replicaset-controller ×\d.*kube-scheduler ×\d after \d+ms/s],
   ['--architecture', /Control plane.*Nodes.*>CRI</s],
 ])('draw %s', async (line, expected) => {

@@ -15,7 +15,7 @@ test.each([1, 3])('a one-pod Deployment is a short causal sequence with %i contr
     cluster.apply(createSampleManifest(1))
     cluster.run('15s')
   })
-  const { lanes, messages } = selectSequence(trace, { object: 'deployment/web' })
+  const { lanes, messages } = selectSequence(trace, { object: 'deployment/web', messages: true })
   expect(lanes.join(' ')).toBe(
     'kubectl etcd kube-apiserver deployment-controller replicaset-controller kube-scheduler kubelet/node-1 containerd/node-1 container',
   )
@@ -24,9 +24,11 @@ test.each([1, 3])('a one-pod Deployment is a short causal sequence with %i contr
     /^create deployments.*create replicasets.*create pods.*binding.*ADDED Pod.*PullImage.*StartContainer.*deployments\/status/s,
   )
   const hasHeartbeats = (background: boolean) =>
-    selectSequence(trace, { background, limit: Infinity }).messages.some(({ label }) => /^Msg|leases/.test(label))
+    selectSequence(trace, { messages: true, background, limit: Infinity }).messages.some(({ label }) =>
+      /^Msg|leases/.test(label),
+    )
   expect([hasHeartbeats(false), hasHeartbeats(true)]).toEqual([false, true])
-  expect(selectSequence(trace, { object: 'deploy/web', fromMs: 8_000 }).messages).toEqual(
+  expect(selectSequence(trace, { object: 'deploy/web', messages: true, fromMs: 8_000 }).messages).toEqual(
     messages.filter(({ atMs }) => atMs >= 8_000),
   )
 })

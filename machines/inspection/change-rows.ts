@@ -1,0 +1,127 @@
+/** Turns changes into the rows of a sequence diagram. Like changes of replicas share a row. */
+import type { SequenceMessage } from '#runtime/diagrams/sequence'
+import { truncateText } from '#runtime/diagrams/text'
+import { listChanges } from './changes/changes.ts'
+import type { Change } from './changes/types.ts'
+import { parseRevision } from './objects.ts'
+import type { ClusterTrace } from './trace.ts'
+
+type Group = [Change, ...Change[]]
+
+const API_SERVER = 'kube-apiserver'
+/** Changes that are further apart than this are not drawn as one event, or as an event and the reaction to it. */
+const MAX_GAP_MS = 1_000
+const MAX_LISTED_LABELS = 3
+const MAX_TEXT_WIDTH_PX = 420
+
+const isIntervention = ({ kind }: Change): boolean => kind === 'command' || kind === 'fault'
+const getResource = ({ key }: Change): string => key.split('/')[0] ?? ''
+
+/** Returns whether a change is a request to the API server, accepted or not. */
+export const isApiRequest = ({ kind, topic }: Change): boolean => kind === 'write' || topic === 'rejection'
+
+/** Returns the write of another component to which a change is the prompt reaction. */
+export function findWatchedWrite(trace: ClusterTrace, change: Change): Change | undefined {
+  const cause = listChanges(trace)[change.cause]
+  if (cause?.kind !== 'write' || [cause.component, API_SERVER, 'kubectl'].includes(change.component)) return undefined
+  return change.atMs - cause.atMs <= MAX_GAP_MS ? cause : undefined
+}
+
+/** Changes with the same signature may share a row. */
+function getSignature(trace: ClusterTrace, change: Change): string {
+  const { key, component, topic, label, isFailure = false } = change
+  const resource = getResource(change)
+  const isCount = topic === 'readiness' && resource !== 'pods' && resource !== 'nodes'
+  if (isCount) return [component, key, isFailure].join()
+  const first = trace.objects.get(key)?.[0]
+  const owner = first && parseRevision(first)?.metadata.ownerReferences?.[0]?.uid
+  const family = resource === 'nodes' ? '' : (owner ?? key)
+  const isBinding = topic === 'spec' && resource === 'pods'
+  return [component, resource, family, topic, isBinding ? '' : label].join()
+}
+
+/** A change joins an earlier row only if it then still follows its cause and the earlier changes of its object. */
+function groupChanges(trace: ClusterTrace, changes: readonly Change[]): Group[] {
+  const groups: Group[] = []
+  const rowsBySignature = new Map<string, number>()
+  const rowsByChange = new Map<number, number>()
+  const rowsByObject = new Map<string, number>()
+  for (const change of changes) {
+    if (isIntervention(change)) rowsBySignature.clear()
+    const signature = isIntervention(change) ? `${change.id}` : getSignature(trace, change)
+    const candidate = rowsBySignature.get(signature) ?? -1
+    const group = groups[candidate]
+    const earliestRow = Math.max(rowsByChange.get(change.cause) ?? 0, rowsByObject.get(change.key) ?? 0)
+    const canJoin = candidate >= earliestRow && change.atMs - (group?.at(-1)?.atMs ?? -Infinity) <= MAX_GAP_MS
+    if (canJoin) group?.push(change)
+    else groups.push([change])
+    const row = canJoin ? candidate : groups.length - 1
+    rowsBySignature.set(signature, row)
+    rowsByChange.set(change.id, row)
+    rowsByObject.set(change.key, row)
+  }
+  return groups
+}
+
+/** Returns the longest start that the texts share and that ends in `separator`. */
+function findCommonPrefix([first = '', ...others]: readonly string[], separator: string): string {
+  const parts = first.split(separator).slice(0, -1)
+  const prefixes = parts.map((_, i) => parts.slice(0, i + 1).join(separator) + separator)
+  return prefixes.findLast((prefix) => others.every((text) => text.startsWith(prefix))) ?? ''
+}
+
+/** For example `Pod web-5d4f-x2v4q` or `Pod web-5d4f-* ×3`. */
+function formatSubjects(changes: readonly Change[]): string {
+  const subjects = [...new Set(changes.map(({ subject }) => subject.replace(' default/', ' ')))]
+  if (subjects.length === 1) return subjects.join()
+  return `${findCommonPrefix(subjects, '-') || findCommonPrefix(subjects, ' ')}* ×${subjects.length}`
+}
+
+/** For example `bind to node-1, node-2` for several objects, and `1/3 ready → 3/3 ready` for one. */
+function formatLabels(group: Group): string {
+  const labels = [...new Set(group.map(({ label }) => label))]
+  if (labels.length === 1) return labels.join()
+  if (group.every(({ key }) => key === group[0].key)) return `${group[0].label} → ${group.at(-1)?.label}`
+  const prefix = findCommonPrefix(labels, ' ')
+  const endings = labels.map((label) => label.slice(prefix.length)).sort()
+  const more = endings.length > MAX_LISTED_LABELS ? ` and ${endings.length - MAX_LISTED_LABELS} more` : ''
+  return prefix + endings.slice(0, MAX_LISTED_LABELS).join(', ') + more
+}
+
+function toRow(group: Group): SequenceMessage {
+  const [first] = group
+  const { step, atMs, kind, component, reason } = first
+  if (kind === 'command' || kind === 'fault') {
+    const label = truncateText(first.sentence, 2 * MAX_TEXT_WIDTH_PX)
+    return { step, atMs, from: API_SERVER, to: API_SERVER, kind, label }
+  }
+  const sharesReason = group.every((change) => change.reason === reason)
+  const subject = [formatSubjects(group), sharesReason && reason].filter(Boolean).join(': ')
+  return {
+    step,
+    atMs,
+    from: component,
+    to: isApiRequest(first) ? API_SERVER : component,
+    // A note can be wider than its lane, so it names its component.
+    label: truncateText(`${isApiRequest(first) ? '' : `${component}: `}${formatLabels(group)}`, MAX_TEXT_WIDTH_PX),
+    ...(subject && { subject: truncateText(subject, MAX_TEXT_WIDTH_PX) }),
+    ...(first.isFailure && { isFailure: true }),
+  }
+}
+
+/** Each component has one lane, whatever its host. A watch event precedes a component's first reaction to a write. */
+export function listChangeRows(trace: ClusterTrace, changes: readonly Change[]): SequenceMessage[] {
+  const groups = groupChanges(trace, changes)
+  const groupsByChange = new Map(groups.flatMap((group) => group.map((change) => [change, group] as const)))
+  const delivered = new Set<string>()
+  return groups.flatMap((group): SequenceMessage[] => {
+    const { step, atMs, component } = group[0]
+    const write = findWatchedWrite(trace, group[0])
+    const watched = write && (groupsByChange.get(write) ?? [write])
+    const delivery = `${component} ${watched?.[0]?.id}`
+    if (watched === undefined || delivered.has(delivery)) return [toRow(group)]
+    delivered.add(delivery)
+    const subject = formatSubjects(watched)
+    return [{ step, atMs, from: API_SERVER, to: component, kind: 'watch', label: 'watch', subject }, toRow(group)]
+  })
+}

@@ -1,0 +1,87 @@
+import { expect, test } from 'vitest'
+import { createSampleManifest } from '#cli/inspector/walkthroughs'
+import { createCluster } from '#cluster/create'
+import { drawSequence } from '#inspection/draw'
+import { recordTrace } from '#inspection/recorder'
+import { type SequenceDiagramFilter, selectSequence } from '#inspection/sequence'
+
+const cluster = createCluster({ nodes: 3 })
+const trace = recordTrace(cluster, () => {
+  cluster.apply(createSampleManifest(3))
+  cluster.run('10s')
+  cluster.faults.powerOff('node-2')
+  cluster.run('55s')
+})
+const object = 'deployment/web'
+const faultMs = trace.getTimeMs(trace.markers.find(({ kind }) => kind === 'fault')?.step ?? 0)
+
+const listRows = (filter: SequenceDiagramFilter): string[] =>
+  selectSequence(trace, filter).messages.map(({ kind, from, label, subject = '' }) =>
+    `${kind ?? from}: ${label} ${subject.replace(/web-\w+(-\w+)?/, 'web-H')}`.trim(),
+  )
+
+test('a Deployment of three replicas is drawn as its changes, with the replicas folded', () => {
+  expect(listRows({ object, toMs: faultMs - 1 })).toMatchInlineSnapshot(`
+    [
+      "command: kubectl apply Deployment/web",
+      "kubectl: create Deployment web",
+      "watch: watch Deployment web",
+      "deployment-controller: create ReplicaSet web-H",
+      "deployment-controller: Progressing=True Deployment web",
+      "watch: watch ReplicaSet web-H",
+      "replicaset-controller: create Pod web-H-* ×3",
+      "watch: watch Pod web-H-* ×3",
+      "kube-scheduler: bind to node-1, node-2, node-3 Pod web-H-* ×3",
+      "deployment-controller: Available=False Deployment web: Deployment does not have minimum availability.",
+      "watch: watch Pod web-H-* ×3",
+      "kubelet: ContainerCreating Pod web-H-* ×3",
+      "kubelet: kubelet: pull image Pod web-H-* ×3: docker.io/library/nginx:1.27",
+      "kubelet: kubelet: start container web Pod web-H-* ×3",
+      "kubelet: Ready=True Pod web-H-* ×3",
+      "watch: watch Pod web-H-* ×3",
+      "replicaset-controller: 1/3 ready → 3/3 ready ReplicaSet web-H",
+      "watch: watch ReplicaSet web-H",
+      "deployment-controller: 1/3 ready → 3/3 ready Deployment web",
+    ]
+  `)
+})
+
+test('the diagram of an object starts at the fault behind its changes', async () => {
+  expect(listRows({ object, fromMs: faultMs })).toMatchInlineSnapshot(`
+    [
+      "fault: node-2 lost power",
+      "node-lifecycle-controller: Ready=Unknown Node node-2: no heartbeat for 50s",
+      "node-lifecycle-controller: Ready=False Pod web-H",
+      "watch: watch Pod web-H",
+      "replicaset-controller: 2/3 ready ReplicaSet web-H",
+      "watch: watch ReplicaSet web-H",
+      "deployment-controller: 2/3 ready Deployment web",
+    ]
+  `)
+  expect(drawSequence(trace, { object, format: 'mermaid' })).toMatch(/Note over p0,p\d: \S+ node-2 lost power/)
+  await expect(drawSequence(trace, { object, toMs: faultMs - 1 })).toMatchFileSnapshot(
+    '../../../../docs/guides/pictures/sequence.svg',
+  )
+})
+
+test('changes on both sides of a command keep their own rows', () => {
+  const small = createCluster({ nodes: 1 })
+  const scaled = recordTrace(small, () => {
+    small.apply(createSampleManifest(1))
+    small.run('100ms')
+    small.kubectl.scale(object, 2)
+    small.run('10s')
+  })
+  const creations = selectSequence(scaled).messages.filter(
+    ({ from, label }) => from.startsWith('replicaset') && label === 'create',
+  )
+  expect(creations).toHaveLength(2)
+})
+
+test('messages are drawn on request', () => {
+  expect(listRows({ object, messages: true }).join()).toMatch(/create pods\/binding.*put \(rev \d+\)/)
+})
+
+test('an object that did not change gives a clear message', () => {
+  expect(() => drawSequence(trace, { object: 'namespace/default' })).toThrow('namespace/default has no changes')
+})
