@@ -9,10 +9,11 @@ const WORKLOAD_KEY = /^((deployments|statefulsets|daemonsets)\.apps|(cron)?jobs\
 /** The messages around the current step, optionally only those that led to changes of one object. */
 export function SequencePanel({ trace, step, selection, select }: PanelProps) {
   const [background, setBackground] = useState(false)
+  const [hasMessages, setHasMessages] = useState(false)
   const object = trace.objects.has(selection.object ?? '') ? selection.object : undefined
   const all = useMemo(
-    () => selectSequence(trace, { object, background, limit: Infinity }),
-    [trace, trace.steps.length, object, background],
+    () => selectSequence(trace, { object, background, messages: hasMessages || background, limit: Infinity }),
+    [trace, trace.steps.length, object, background, hasMessages],
   )
   const current = Math.max(
     0,
@@ -48,6 +49,9 @@ export function SequencePanel({ trace, step, selection, select }: PanelProps) {
               </option>
             ))}
         </select>
+        <label hidden={!trace.isCluster}>
+          <input type="checkbox" onChange={(event) => setHasMessages(event.currentTarget.checked)} /> Each message
+        </label>
         <label hidden={!trace.isCluster}>
           <input type="checkbox" onChange={(event) => setBackground(event.currentTarget.checked)} /> Heartbeats and Raft
         </label>

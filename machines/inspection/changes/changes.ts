@@ -177,7 +177,7 @@ class ChangeListBuilder {
 }
 
 /** Returns the object of a revision or, for a removal, its last state. */
-export function readObject(trace: ClusterTrace, revision: ObjectRevision) {
+function readObject(trace: ClusterTrace, revision: ObjectRevision) {
   if (revision.json !== undefined) return parseRevision(revision)
   const revisions = trace.objects.get(revision.key) ?? []
   const previous = revisions[revisions.lastIndexOf(revision) - 1]

@@ -106,6 +106,7 @@ test('an object has escaped YAML, a diff per revision, causes and a sequence dia
   await expectText(getRegion(page, 'Revision')).toContain(MARKUP)
   expect(await page.locator('img').count()).toBe(0)
   await click(page, 'Show sequence')
+  await page.getByLabel('Each message').check()
   await page.locator('.sequence').getByText('StartContainer').first().click()
   await getRegion(page, 'Why').getByText('Messages').click()
   await expectText(getRegion(page, 'Why')).toMatch(/StartContainer.*pods\/binding/)
@@ -178,7 +179,7 @@ test('the controls act on a live cluster', async (context) => {
 test('the playground runs its walkthroughs and lists every statechart, with no server', async (context) => {
   const page = await openPage(context, pathToFileURL(writeFile('playground.html', await renderPlaygroundPage())).href)
   const endings = [
-    '.sequence :text("StartContainer")',
+    '.sequence :text("bind to")',
     '[aria-label=node-2]:not(:has(.row)) .badge.good',
     '.active[data-state="serving.role.leader"]',
   ]
