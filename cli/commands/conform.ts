@@ -3,6 +3,7 @@ import { Command } from '@commander-js/extra-typings'
 import type { AnyStateMachine } from 'xstate'
 import { formatRfc3339 } from '#base/time/time'
 import { StateTracker } from '#inspection/lifecycle/history'
+import { findKindMismatch } from '#inspection/lifecycle/machines'
 import type { StateFunction } from '#inspection/lifecycle/states'
 import { createDiagnostic, createRunResult, type Diagnostic, judge } from '#testing/engine/verdict'
 import { ConformanceChecker } from '#testing/lifecycle/conformance'
@@ -63,6 +64,8 @@ async function checkWatchLog(machine: AnyStateMachine, file: string, state: Stat
     kind ??= object.kind
     if (object.kind !== kind)
       throw new InvalidInputError(`${location}: a ${object.kind} in a log of ${kind} objects; watch one kind per file`)
+    const mismatch = state === undefined ? findKindMismatch(machine, kind) : undefined
+    if (mismatch !== undefined) throw new InvalidInputError(`${location}: ${mismatch}; name another machine or log`)
     for (const change of tracker.add(entry.version)) {
       const violation = checker.check(change)
       if (violation === undefined) continue

@@ -34,6 +34,7 @@ export function isWatchLog(file: string): boolean {
  */
 export async function* readWatchLog(file: string): AsyncGenerator<WatchLogEntry> {
   const reader = new WatchEventReader()
+  let hasMissingEvent = false
   for await (const { line, value } of readJsonValues(file)) {
     const problem = findProblem(value)
     if (problem !== undefined) throw createError(file, line, problem)
@@ -46,6 +47,12 @@ export async function* readWatchLog(file: string): AsyncGenerator<WatchLogEntry>
       if (reader.isRelisted(value as WatchEvent)) {
         reader.restart()
         yield { line, gap: 'another watch begins' }
+      }
+      // Only the first is reported: a log that lacks its beginning has one for each object.
+      const gap = hasMissingEvent ? undefined : reader.findMissingEvent(value as WatchEvent)
+      if (gap !== undefined) {
+        hasMissingEvent = true
+        yield { line, gap: toSingleLine(gap) }
       }
       yield { line, version: reader.read(value as WatchEvent) }
     }

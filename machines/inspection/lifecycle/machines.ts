@@ -124,9 +124,17 @@ export const claimLifecycleMachine = createMachine({
   },
 })
 
-export const lifecycleMachines: readonly AnyStateMachine[] = [
-  podLifecycleMachine,
-  nodeLifecycleMachine,
-  jobLifecycleMachine,
-  claimLifecycleMachine,
-]
+const kinds = new Map<AnyStateMachine, string>([
+  [podLifecycleMachine, 'Pod'],
+  [nodeLifecycleMachine, 'Node'],
+  [jobLifecycleMachine, 'Job'],
+  [claimLifecycleMachine, 'PersistentVolumeClaim'],
+])
+
+export const lifecycleMachines: readonly AnyStateMachine[] = [...kinds.keys()]
+
+/** Describes the mistake if the machine is the built-in lifecycle of another kind. */
+export function findKindMismatch(machine: AnyStateMachine, kind: string): string | undefined {
+  const expected = kinds.get(machine) ?? kind
+  return expected === kind ? undefined : `${machine.id} describes a ${expected}, not a ${kind}`
+}

@@ -14,6 +14,7 @@ const REQUEST_TIMEOUT_MS = 60_000
 /** An event has neither a time nor a writer, so both are taken from what changed in the object. */
 export class WatchEventReader {
   private readonly latest = new Map<string, ApiObject>()
+  private readonly deletedUids = new Set<string | undefined>()
   /** A watch begins with an ADDED event for each existing object, which looks just like a creation. */
   private isListing = true
   private latestCreationMs = -Infinity
@@ -34,12 +35,22 @@ export class WatchEventReader {
     return type === 'ADDED' && this.findPrevious(object) !== undefined
   }
 
+  /** Describes how the event shows that an earlier event of its object is missing, if it does. */
+  findMissingEvent({ type, object }: WatchEvent): string | undefined {
+    if (this.findPrevious(object) !== undefined) return undefined
+    const id = formatObjectId(object.kind, object.metadata)
+    if (this.deletedUids.has(object.metadata.uid)) return `${id} is ${type} after it was DELETED`
+    if (type !== 'ADDED') return `${id} is ${type} but was not ADDED`
+    return this.latest.has(id) ? `${id} is ADDED with another uid but was not DELETED` : undefined
+  }
+
   read({ type, object }: WatchEvent): ObjectVersion {
     const id = formatObjectId(object.kind, object.metadata)
     const previous = this.findPrevious(object)
     if (type !== 'ADDED') this.endList()
     if (type === 'DELETED') {
       this.latest.delete(id)
+      if (object.metadata.uid !== undefined) this.deletedUids.add(object.metadata.uid)
       return { type: 'deleted', object }
     }
     this.latest.set(id, object)
@@ -48,7 +59,8 @@ export class WatchEventReader {
     // An old object is ADDED when it begins to match the watch's selector.
     const isOld = atMs !== undefined && atMs < this.latestCreationMs - REQUEST_TIMEOUT_MS
     this.latestCreationMs = Math.max(this.latestCreationMs, atMs ?? -Infinity)
-    if (type === 'ADDED' && !this.isListing && !isOld)
+    const isNew = !isOld && !this.deletedUids.has(object.metadata.uid)
+    if (type === 'ADDED' && !this.isListing && isNew)
       return { type: 'created', object, atMs, writer: findOnlyManager(listManagers(object)) }
     const times = [...listManagers(object).map(({ time }) => time), ...listConditions(object).map(getTransitionTime)]
     const isUnchanged = (findLatestTime(times) ?? atMs) === atMs && !object.metadata.deletionTimestamp

@@ -2,7 +2,9 @@
 import type { AnyStateMachine } from 'xstate'
 import { formatDuration } from '#base/time/duration'
 import { parseOptions } from '#cluster/options/parse'
+import { UsageError } from '#cluster/usage-error'
 import { StateTracker } from '#inspection/lifecycle/history'
+import { findKindMismatch } from '#inspection/lifecycle/machines'
 import { lifecycleOptionsSchema } from '#inspection/lifecycle/observe'
 import { watchVersions } from '#inspection/lifecycle/watch-cluster'
 import { RunEndedError } from '../engine/errors.ts'
@@ -16,6 +18,8 @@ export function createConformsTo(run: TestRun) {
     const { cluster } = run
     const { state, namespace } = parseOptions(lifecycleOptionsSchema, options, 'conformsTo')
     const resourceInfo = cluster.reader.resolve(resource)
+    const mismatch = state === undefined ? findKindMismatch(machine, resourceInfo.kind) : undefined
+    if (mismatch !== undefined) throw new UsageError(`conformsTo: ${mismatch}; name another machine or resource`)
     const checker = new ConformanceChecker(machine, (atMs) => formatDuration(Math.round(atMs)))
     const { property, warning } = checker
     const tracker = new StateTracker(state)

@@ -58,6 +58,12 @@ test.each([
   ['only the initial list', [event('ADDED', 'Ready')], 2, 'no Bucket that changed'],
   ['a failed watch', [...LEGAL, EXPIRED, event('ADDED', 'Pending')], 2, ':3: the watch failed: too old'],
   ['two watches', [...LEGAL, ...LEGAL], 2, ':3: another watch begins'],
+  ['only a creation', [BOOKMARK, event('ADDED', 'Pending')], 0, 'PASS'],
+  ['an update without ADDED', [...LEGAL, event('MODIFIED', 'Ready', { name: 'b', uid: 'b' })], 2, 'was not ADDED'],
+  ['a deletion without ADDED', [...LEGAL, event('DELETED', 'Ready', { name: 'b', uid: 'b' })], 2, 'was not ADDED'],
+  ['an update after DELETED', [...LEGAL, event('DELETED', 'Ready'), event('MODIFIED', 'Pending')], 2, ':4: Bucket'],
+  ['a return after DELETED', [...LEGAL, event('DELETED', 'Ready'), event('ADDED', 'Ready')], 2, 'after it was DELETED'],
+  ['a recreation without DELETED', [...LEGAL, event('ADDED', 'Pending', { uid: 'b' })], 2, 'was not DELETED'],
 ])('%s', async (_, events, code, text) => {
   expect(await conform(toLog(events))).toMatchObject({ code, out: expect.stringContaining(text) })
   expect(await conform(toLog(events, 4).replaceAll('\n', '\r\n'))).toMatchObject({ code })
@@ -82,6 +88,13 @@ test.each([
   ['an object without a name', toLog([{ type: 'ADDED', object: {} }]), ':1: the object of this ADDED event'],
 ])('%s is invalid input', async (_, log, text) => {
   expect(await conform(log)).toMatchObject({ code: 2, out: '', err: expect.stringContaining(text) })
+})
+
+test('a built-in lifecycle rejects a log of another kind, unless --state names the states', async () => {
+  const log = toLog([event('ADDED', 'Pending'), event('MODIFIED', 'Running')])
+  const err = expect.stringContaining(':1: job-lifecycle describes a Job, not a Bucket')
+  expect(await conform(log, 'job-lifecycle')).toMatchObject({ code: 2, out: '', err })
+  expect(await conform(log, 'job-lifecycle', '--state=status.phase')).toMatchObject({ code: 0 })
 })
 
 test('a field or a function names the state', async () => {

@@ -165,15 +165,27 @@ describe('in a cluster', () => {
     expect(failures).toMatchObject([{ object: 'Pod/default/web', message }])
   })
 
+  test('a creation alone is checked', () => {
+    const verdict = judge(({ conformsTo, apply }) => {
+      conformsTo('pods', phases({}), { namespace: 'default', state: () => 'Pending' })
+      apply(POD)
+    })
+    expect(verdict.status).toBe('passed')
+  })
+
+  test('a built-in lifecycle rejects another kind', () => {
+    expect(() => judge(({ conformsTo }) => conformsTo('pods', jobLifecycleMachine))).toThrow('a Job, not a Pod')
+  })
+
   test.each([
-    ['no object', 'jobs', {}],
-    ['no change', 'nodes', {}],
-    ['another namespace', 'pods', { namespace: 'shop' }],
-    ['no state', 'pods', { state: () => undefined }],
-  ])('%s is inconclusive', (_, resource, options) => {
+    ['no object', 'jobs', jobLifecycleMachine, {}],
+    ['no change', 'nodes', nodeLifecycleMachine, {}],
+    ['another namespace', 'pods', podLifecycleMachine, { namespace: 'shop' }],
+    ['no state', 'pods', podLifecycleMachine, { state: () => undefined }],
+  ])('%s is inconclusive', (_, resource, machine, options) => {
     const { status } = judge(({ conformsTo, apply }) => {
       conformsTo('pods', podLifecycleMachine)
-      conformsTo(resource, resource === 'nodes' ? nodeLifecycleMachine : podLifecycleMachine, options)
+      conformsTo(resource, machine, options)
       apply(POD)
     })
     expect(status).toBe('inconclusive')
