@@ -14,6 +14,7 @@ import type {
 import { toObserver } from 'xstate'
 import type { ActorSystem } from './actor-system.ts'
 import { type Address, getAddressHost } from './contract.ts'
+import { freezePayload } from './explore/freeze.ts'
 import type { ActorSnapshot } from './logic.ts'
 import { withSynchronousErrors } from './observable.ts'
 import { getStatechart } from './xstate/actor-kind.ts'
@@ -112,7 +113,7 @@ export class ActorHandle<M extends AnyActorLogic = AnyStateMachine> {
     if (typeof event?.type !== 'string') throw new TypeError("send takes an event object, such as { type: 'toggle' }")
     if (this.#system.snapshot(this.id) === undefined)
       throw new Error(`cannot send "${event.type}": ${this.id} is not running`)
-    this.#system.send(this.id, toActorReferences(event))
+    this.#system.send(this.id, freezePayload(toActorReferences(event)))
   }
 
   /** The active promise, callback and observable actors of this actor and its descendants, with or without a stub. */
@@ -151,7 +152,7 @@ export class ActorHandle<M extends AnyActorLogic = AnyStateMachine> {
   }
 
   #sendToStub(address: Address, event: AnyEventObject): void {
-    this.#system.send(address, toActorReferences(event))
+    this.#system.send(address, freezePayload(toActorReferences(event)))
   }
 
   toJSON(): { readonly id: string; readonly machine: string } {
@@ -179,7 +180,11 @@ export class ActorHandle<M extends AnyActorLogic = AnyStateMachine> {
       const { context, children } = snapshot.xstate
       const bound = mapActorReferences(
         { ...('context' in snapshot.xstate && { context }), ...(children && { children }) },
-        (reference) => findActorHandle(this.#system, reference.actorAddress) ?? reference,
+        (reference) =>
+          findActorHandle(this.#system, reference.actorAddress) ??
+          // The reference to a process is named after its address, and stays valid while the process is down.
+          handlesBySystem.get(this.#system)?.get(reference.id) ??
+          reference,
       )
       return { ...snapshot.xstate, ...bound } as HandleSnapshot<M>
     }
@@ -189,8 +194,17 @@ export class ActorHandle<M extends AnyActorLogic = AnyStateMachine> {
   }
 }
 
+/** A user's actor has one handle in each system, so that tests can compare handles with `===`. */
+const handlesBySystem = new WeakMap<ActorSystem, Map<Address, ActorHandle>>()
+
 /** Returns a handle if an actor is running at the address. */
 export function findActorHandle(system: ActorSystem, address: Address): ActorHandle | undefined {
   const machine = system.internals.actors.get(address)?.incarnation.logic.machine
-  return machine && new ActorHandle(system, machine, () => address)
+  if (machine === undefined) return undefined
+  const handles = handlesBySystem.get(system) ?? new Map<Address, ActorHandle>()
+  const known = handles.get(address)
+  if (known?.machine === machine) return known
+  const handle = new ActorHandle(system, machine, () => address)
+  if (isXStateSnapshot(system.snapshot(address))) handlesBySystem.set(system, handles.set(address, handle))
+  return handle
 }

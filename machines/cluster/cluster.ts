@@ -1,7 +1,7 @@
 /** The `Cluster` class and the errors that it throws. */
 
 import type { Observable } from 'rxjs'
-import type { AnyActorLogic, AnyStateMachine, StateValue } from 'xstate'
+import type { AnyActorLogic, AnyStateMachine, InputFrom, StateValue } from 'xstate'
 import { WORKLOAD_LOAD_ANNOTATION } from '#addons/metrics-server/load'
 import type { SimulatorAssumption } from '#api/assumptions/assumption'
 import type { ApiProfile, ResourceInfo } from '#api/schema/schema'
@@ -538,7 +538,12 @@ export class Cluster {
    * @example
    * cluster.spawn(machine, { stubs: { fetchUser: { after: '200ms', output: (input) => ({ name: 'a' }) } } })
    */
-  spawn<M extends AnyActorLogic>(machine: M, options: SpawnOptions<M> = {}): ActorHandle<M> {
+  spawn<M extends AnyActorLogic>(
+    machine: M,
+    ...[options = {}]: undefined extends InputFrom<M>
+      ? [options?: SpawnOptions<M>]
+      : [options: SpawnOptions<M> & { readonly input: unknown }]
+  ): ActorHandle<M> {
     return spawnActor(this.system, machine, options)
   }
 

@@ -10,6 +10,12 @@ export function freezeContexts(system: ActorSystem, frozen: WeakSet<object>): vo
     if (isXStateSnapshot(snapshot)) freezeDeeply(snapshot.context, frozen)
 }
 
+/** Freezes data that a test hands to an actor. The recording keeps it, so a later change would alter the past. */
+export function freezePayload<T>(payload: T): T {
+  freezeDeeply(payload, new WeakSet())
+  return payload
+}
+
 function freezeDeeply(value: unknown, frozen: WeakSet<object>): void {
   if (typeof value !== 'object' || value === null || frozen.has(value)) return
   frozen.add(value)

@@ -74,7 +74,12 @@ export class Simulation {
    *
    * @throws {Error} When the host is powered off, or the address is invalid or in use.
    */
-  spawn<M extends AnyActorLogic>(machine: M, options: SimulationSpawnOptions<M> = {}): ActorHandle<M> {
+  spawn<M extends AnyActorLogic>(
+    machine: M,
+    ...[options = {}]: undefined extends InputFrom<M>
+      ? [options?: SimulationSpawnOptions<M>]
+      : [options: SimulationSpawnOptions<M> & { readonly input: unknown }]
+  ): ActorHandle<M> {
     const { system } = this
     const { host = 'localhost', id } = options
     if (!/^[^/>\s]+$/.test(host)) throw new TypeError(`spawn: "${host}" is not a host name; use one like "node-1"`)

@@ -94,6 +94,32 @@ export function mapActorReferences<T>(
   return Object.assign(Array.isArray(value) ? [...value] : { ...value }, Object.fromEntries(changes)) as T
 }
 
-/** Converts handles, and references that were read from a recording, to references. */
-export const toActorReferences = <T>(value: T): T =>
-  mapActorReferences(value, ({ id, actorAddress }) => new ActorReference(id, actorAddress))
+const referencesByAddress = new Map<Address, WeakRef<ActorReference>>()
+const unusedReferences = new FinalizationRegistry<Address>((address) => {
+  if (referencesByAddress.get(address)?.deref() === undefined) referencesByAddress.delete(address)
+})
+
+/**
+ * Returns the one reference that is named after an address, so that machines can compare references with `===`. It
+ * holds nothing but the address, so all systems share it.
+ */
+export function getAddressReference(address: Address): ActorReference {
+  const known = referencesByAddress.get(address)?.deref()
+  if (known !== undefined) return known
+  const reference = new ActorReference(address, address)
+  referencesByAddress.set(address, new WeakRef(reference))
+  unusedReferences.register(reference, address)
+  return reference
+}
+
+/**
+ * Converts handles, and references that were read from a recording, to references.
+ *
+ * @param findOwn Returns the reference that a running actor has to itself.
+ */
+export const toActorReferences = <T>(value: T, findOwn?: (address: Address) => ActorReference | undefined): T =>
+  mapActorReferences(
+    value,
+    ({ id, actorAddress }) =>
+      findOwn?.(actorAddress) ?? (id === actorAddress ? getAddressReference(id) : new ActorReference(id, actorAddress)),
+  )

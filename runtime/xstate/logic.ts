@@ -12,11 +12,12 @@ import {
   type StepEnvironment,
 } from '../logic.ts'
 import { getStatechart, isMachine } from './actor-kind.ts'
-import { ActorReference, toActorReferences } from './actor-reference.ts'
+import { getAddressReference, toActorReferences } from './actor-reference.ts'
 import {
   type ActorIdentity,
   type ChildInput,
   DELAYED_SEND,
+  findOwnReference,
   noteStubUse,
   STOP_EVENT,
   type StepOrigin,
@@ -99,7 +100,7 @@ function createXStateLogic(
     start(spawnInput, transitions, environment) {
       const { childIdentity: identity, input } = isChildInput(spawnInput)
         ? spawnInput
-        : toRootInput(spawnInput, rootLogic, { ...options, id: options.id ?? id })
+        : toRootInput(spawnInput, rootLogic, { ...options, id: options.id ?? id }, environment)
       const step = createStep({ identity }, environment)
       const result = runStep(step, machine, undefined, (scope) => startLogic(identity.logic ?? machine, scope, input))
       transitions?.push(...step.transitions)
@@ -111,7 +112,7 @@ function createXStateLogic(
       if (event.type === STOP_EVENT) return { snapshot, effects: [stop(delivery.self)] }
       if (xstate.status !== 'active' || isFromStoppedChild(snapshot, event)) return { snapshot, effects: [] }
       if (event.type === DELAYED_SEND) return { snapshot, effects: [send(event.to, event.event)] }
-      const received = delivery.from.startsWith('outside/') ? toActorReferences(event) : event
+      const received = delivery.from.startsWith('outside/') ? resolveReferences(event, environment) : event
       const step = createStep(snapshot, environment)
       const logic: AnyActorLogic = identity.logic ?? machine
       const result = runStep(step, machine, xstate, (scope) => logic.transition(xstate, received, scope))
@@ -131,11 +132,22 @@ function startLogic(logic: AnyActorLogic, scope: AnyActorScope, input: unknown):
 const isChildInput = (input: unknown): input is ChildInput =>
   typeof input === 'object' && input !== null && 'childIdentity' in input
 
-function toRootInput(input: unknown, logic: AnyActorLogic, { id = '', systemId, stubs }: RootOptions): ChildInput {
+const resolveReferences = <T>(value: T, environment: StepEnvironment | undefined): T =>
+  toActorReferences(value, (address) => findOwnReference(environment, address))
+
+function toRootInput(
+  input: unknown,
+  logic: AnyActorLogic,
+  { id = '', systemId, stubs }: RootOptions,
+  environment: StepEnvironment | undefined,
+): ChildInput {
   const { self: root, from } = delivery
   const isExternal = from === ''
-  const place = { self: new ActorReference(root, root), root, retained: isExternal, names: [id], systemId, stubs }
-  return { input: isExternal ? toActorReferences(input) : input, childIdentity: withActorLogic(place, logic) }
+  const place = { self: getAddressReference(root), root, retained: isExternal, names: [id], systemId, stubs }
+  return {
+    input: isExternal ? resolveReferences(input, environment) : input,
+    childIdentity: withActorLogic(place, logic),
+  }
 }
 
 const createStep = (origin: StepOrigin, environment: StepEnvironment = { actors: new Map(), logics: new Map() }) =>

@@ -1,7 +1,8 @@
 /** Starts a user's XState logic on any actor system. */
 import type { AnyActorLogic } from 'xstate'
-import { ActorHandle } from '../actor-handle.ts'
+import { ActorHandle, findActorHandle } from '../actor-handle.ts'
 import type { ActorSystem } from '../actor-system.ts'
+import { freezePayload } from '../explore/freeze.ts'
 import { findNearestName } from '../nearest.ts'
 import { getAsyncKind } from './actor-kind.ts'
 import { toActorReferences } from './actor-reference.ts'
@@ -32,13 +33,16 @@ export function spawnProcess<M extends AnyActorLogic>(
   for (const [name, stub] of stubs) {
     const problem = findInvalidField(stub) ?? checkAgainstActors(name, stub, declared)
     if (problem !== undefined) throw new UnsupportedActorError(`stubs.${name}: ${problem}`)
+    freezePayload(stub)
   }
   const { id: machineId, key } = registerRootLogic(system.internals, logic, { id, systemId, stubs })
   let address = `${id ?? machineId}/${host}`
   if (id === undefined)
     for (let number = 2; system.snapshot(address) !== undefined; number++) address = `${machineId}-${number}/${host}`
-  system.operate({ op: 'spawn', address, machine: key, input: toActorReferences(input) })
-  return new ActorHandle(system, logic, () => address)
+  system.operate({ op: 'spawn', address, machine: key, input: freezePayload(toActorReferences(input)) })
+  return (
+    (findActorHandle(system, address) as ActorHandle<M> | undefined) ?? new ActorHandle(system, logic, () => address)
+  )
 }
 
 function findInvalidField(stub: ActorStub): string | undefined {

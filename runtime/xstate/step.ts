@@ -6,7 +6,12 @@ import type { AnyActorLogic, AnyEventObject, AnyMachineSnapshot, AnyStateMachine
 import { type Address, cancelTimer, type Effect, send, setTimer, spawn, stop } from '../contract.ts'
 import type { ActorSnapshot, StepEnvironment } from '../logic.ts'
 import { getAsyncKind, getStatechart } from './actor-kind.ts'
-import { ActorReference, type ReferenceResolver, withReferenceResolver } from './actor-reference.ts'
+import {
+  ActorReference,
+  getAddressReference,
+  type ReferenceResolver,
+  withReferenceResolver,
+} from './actor-reference.ts'
 import { type ActorStubs, assertStubFits, isThenable, StubLogic, USED_STUB_TOPIC } from './stub.ts'
 import { type ActorNaming, listActorNames } from './validate.ts'
 
@@ -123,12 +128,12 @@ export class XStateStep implements ReferenceResolver {
   }
 
   private createScope() {
-    const { id, actorAddress } = this.identity.self
+    const { self } = this.identity
     return {
-      self: Object.defineProperty(new ActorReference(id, actorAddress), '_parent', { value: this.identity.parent }),
+      self,
       system: this.system,
-      id,
-      sessionId: actorAddress,
+      id: self.id,
+      sessionId: self.actorAddress,
       logger: (...values: unknown[]) => this.emitted.push({ type: 'xstate.log', values } as EventObject),
       defer: (action: () => void) => this.deferred.push(action),
       emit: (event: AnyEventObject) =>
@@ -142,7 +147,7 @@ export class XStateStep implements ReferenceResolver {
   private createSystem() {
     return {
       get: (name: string) =>
-        this.listRegisteredActors().get(name) ?? (name.includes('/') ? new ActorReference(name, name) : undefined),
+        this.listRegisteredActors().get(name) ?? (name.includes('/') ? this.getReference(name) : undefined),
       getAll: () => Object.fromEntries(this.listRegisteredActors()),
       _set: () => undefined,
       _bookId: () => `x:${++this.nameCount}`,
@@ -188,7 +193,7 @@ export class XStateStep implements ReferenceResolver {
     const label = getAsyncKind(logic) === undefined ? id : names.at(-1)
     // The counter keeps the events of a stopped child apart from those of its successor.
     const address = `${parent.actorAddress}/${label}-${this.nameCount}`
-    const self = ActorReference.replace(actor, address)
+    const self = Object.defineProperty(ActorReference.replace(actor, address), '_parent', { value: parent })
     const place = { self, parent, root, systemId, syncSnapshot, retained: true, names, stubs }
     const childIdentity = withActorLogic(place, logic)
     this.children = [...this.children, childIdentity]
@@ -210,10 +215,23 @@ export class XStateStep implements ReferenceResolver {
     return registered
   }
 
+  private getReference(address: Address): ActorReference {
+    return findOwnReference(this.environment, address) ?? getAddressReference(address)
+  }
+
   private getActorSnapshot(address: Address): XStateActorSnapshot | undefined {
     const snapshot = this.environment.actors.get(address)?.snapshot
     return isXStateSnapshot(snapshot) ? snapshot : undefined
   }
+}
+
+/** Returns the `self` of a running actor. For a child, this is also the object that its parent holds. */
+export function findOwnReference(
+  environment: StepEnvironment | undefined,
+  address: Address,
+): ActorReference | undefined {
+  const snapshot = environment?.actors.get(address)?.snapshot
+  return isXStateSnapshot(snapshot) ? snapshot.identity.self : undefined
 }
 
 /** Adds the logic that an actor runs: a stub in place of a promise, callback or observable. */

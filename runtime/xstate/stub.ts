@@ -9,7 +9,8 @@ type Input = AnyEventObject[string]
 
 /**
  * What a promise, callback or observable actor does in place of its function. The stub's functions run again in forks
- * and replays, so they must be synchronous and depend only on their arguments. One that throws rejects the actor.
+ * and replays, so they must be synchronous and depend only on their arguments. One that throws rejects the actor,
+ * but a TypeError, ReferenceError or RangeError is a mistake that ends the run.
  */
 export interface ActorStub<Delay = number> {
   /** The virtual time before the result, and before each emitted item or reply. A number is milliseconds. Default 0. */
@@ -128,9 +129,19 @@ export class StubLogic implements AnyActorLogic {
   }
 
   private evaluate(field: unknown, ...args: unknown[]): unknown {
-    const value: unknown = typeof field === 'function' ? field(...args) : field
+    const value: unknown = typeof field === 'function' ? this.call(() => field(...args)) : field
     if (!isThenable(value)) return value
     throw new UnsupportedActorError(`stubs.${this.name}: gave a promise. Return the value, and use "after" to wait.`)
+  }
+
+  private call(stubFunction: () => unknown): unknown {
+    try {
+      return stubFunction()
+    } catch (cause) {
+      if (![TypeError, ReferenceError, RangeError].some((type) => cause instanceof type)) throw cause
+      const message = `stubs.${this.name}: threw ${cause}. To reject the actor with such an error, give it as "error".`
+      throw new UnsupportedActorError(message, { cause })
+    }
   }
 }
 

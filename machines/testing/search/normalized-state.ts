@@ -46,7 +46,11 @@ export function normalizeClusterState(
   const names = buildPlaceholders(objects)
   const isSelected = (kind: string): boolean => kinds?.includes(kind) ?? true
   const external = (isSelected(EXTERNAL_SYSTEM_KIND) ? options.externalSystems : []).map(({ name }) => {
-    const state = normalizeExternalState(readExternalState(system, options, name), names, ignoredFields)
+    const state = normalizeExternalState(
+      readExternalState(system, options, name),
+      new Map([...names, ...listIpPlaceholders(objects)]),
+      ignoredFields,
+    )
     return JSON.stringify({ kind: EXTERNAL_SYSTEM_KIND, metadata: { name }, state })
   })
   const stored = objects.filter(({ kind }) => isSelected(kind))
@@ -55,7 +59,8 @@ export function normalizeClusterState(
 
 /**
  * Lists are sorted, because their order follows that of the calls. Unlike in an object, no field is known to be
- * irrelevant, and keys may hold UIDs: those that become equal are numbered, so that no entry is lost.
+ * irrelevant, and keys may hold UIDs: those that become equal are numbered, so that no entry is lost. An IP is
+ * compared by value unless it has a placeholder.
  */
 function normalizeExternalState(
   state: unknown,
@@ -65,7 +70,8 @@ function normalizeExternalState(
   const mask = (text: string): string =>
     TIMESTAMP.test(text)
       ? '<timestamp>'
-      : (names.get(text) ?? text.replace(ALLOCATED_VALUE, (value) => names.get(value) ?? '*'))
+      : (names.get(text) ??
+        text.replace(ALLOCATED_VALUE, (value) => names.get(value) ?? (value.includes('.') ? value : '*')))
   const normalize = (value: unknown): unknown => {
     if (typeof value === 'string') return mask(value)
     if (Array.isArray(value)) return value.map(normalize).sort(compareAsJson)
@@ -106,6 +112,41 @@ function buildPlaceholders(objects: readonly ApiObject[]): ReadonlyMap<string, s
     if (base !== undefined) names.set(name, stableName)
   }
   return names
+}
+
+interface AddressFields {
+  readonly spec?: { readonly clusterIP?: string; readonly hostNetwork?: boolean }
+  readonly status?: {
+    readonly podIP?: string
+    readonly addresses?: readonly { readonly address: string }[]
+    readonly loadBalancer?: { readonly ingress?: readonly { readonly ip?: string }[] }
+  }
+}
+
+/** Maps each IP that the cluster has allocated to a placeholder that names its holder. Nodes are interchangeable. */
+function listIpPlaceholders(objects: readonly ApiObject[]): (readonly [string, string])[] {
+  return objects.flatMap((object) => {
+    const { kind, metadata } = object
+    const { spec, status } = object as AddressFields
+    const prefix = getNamePrefix(kind, metadata)
+    const holder = formatObjectId(kind, { ...metadata, name: prefix === undefined ? metadata.name : `${prefix}*` })
+    const label = (text: string, ips: readonly (string | undefined)[] = []) =>
+      ips.flatMap((ip) => (ip !== undefined && /^[\d.]+$/.test(ip) ? [[ip, text] as const] : []))
+    if (kind === 'Node')
+      return label(
+        'IP of a node',
+        status?.addresses?.map(({ address }) => address),
+      )
+    if (kind === 'Pod') return spec?.hostNetwork ? [] : label(`IP of ${holder}`, [status?.podIP])
+    if (kind !== 'Service' && kind !== 'Ingress') return []
+    return [
+      ...label(`IP of ${holder}`, [spec?.clusterIP]),
+      ...label(
+        `external IP of ${holder}`,
+        status?.loadBalancer?.ingress?.map(({ ip }) => ip),
+      ),
+    ]
+  })
 }
 
 /** A mirrored EndpointSlice loses `generateName` on update, so its prefix is derived from its Service. */

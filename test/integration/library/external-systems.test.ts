@@ -246,8 +246,40 @@ test('final states keep entries whose keys are masked', () => {
     const dns = defineExternalSystem({ name: 'dns', state, calls: { get: () => ({}) } })
     return normalizeClusterState(createCluster({ ready: false, externalSystems: [dns] }))
   }
-  expect(normalize({ '10.0.0.1': {} })).toEqual(normalize({ '10.0.0.2': {} }))
-  expect(normalize({ '10.0.0.1': {} })).not.toEqual(normalize({ '10.0.0.1': {}, '10.0.0.2': {} }))
+  const [first, second] = ['a'.repeat(64), 'b'.repeat(64)]
+  expect(normalize({ [first]: {} })).toEqual(normalize({ [second]: {} }))
+  expect(normalize({ [first]: {} })).not.toEqual(normalize({ [first]: {}, [second]: {} }))
+})
+
+test("in a final state, a Service's IP stands for the Service", () => {
+  const normalize = (clusterIP: string) => {
+    const cluster = run((_, { external }) => void external(storage).create(`${clusterIP}:80`))
+    cluster.apply({
+      apiVersion: 'v1',
+      kind: 'Service',
+      metadata: { name: 'web' },
+      spec: { clusterIP, ports: [{ port: 80 }] },
+    })
+    return normalizeClusterState(cluster, [], ['ExternalSystem'])
+  }
+  expect(normalize('10.96.0.50')).toEqual(normalize('10.96.0.51'))
+})
+
+test('a search finds a wrong IP', () => {
+  const options = toOptions((_, { external }) => {
+    try {
+      external(storage).create('192.0.2.1')
+    } catch (error) {
+      if ((error as ExternalCallError).code !== 500) throw error
+      external(storage).create('192.0.2.2')
+    }
+  })
+  const publish = scenario('publish', options, ({ apply, runUntil }) => {
+    apply(bucket())
+    runUntil((c) => listBuckets(c).length > 0)
+  })
+  const { failures } = exploreFaults(publish, { faults: ['fail-request'], depth: 1, within: '10s' })
+  expect(failures).toMatchObject([{ object: 'ExternalSystem/storage' }])
 })
 
 const swallowErrors: Reconcile = (object, context) => {

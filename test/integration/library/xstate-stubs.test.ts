@@ -59,7 +59,13 @@ test.each<[string, AnyActorLogic, ActorStub<Duration>, unknown[], unknown[]]>([
   ['output', promise, { after: '2s', output: (input) => input * 3 }, [], [['done', 6]]],
   ['falsy output', promise, { after: 0, output: false, error: () => undefined }, [['done', false]], []],
   ['error', promise, { after: '2s', error: new Error('no') }, [], [['error', 'Error: no']]],
-  ['exception', promise, { after: '2s', output: () => BigInt(0.5) }, [], [['error', expect.stringMatching(/^Range/)]]],
+  [
+    'exception',
+    promise,
+    { after: '2s', output: () => JSON.parse('') },
+    [],
+    [['error', expect.stringMatching(/^Syntax/)]],
+  ],
   ['values', observable, { after: '1s', emit: (input) => [input, 5] }, [2], [5, ['done', undefined]]],
   ['events', eventObservable, { after: '1s', emit: [tick, tick], error: 'x' }, ['tick'], ['tick', ['error', 'x']]],
   ['callback', callback, { after: '1s', emit: [tick] }, ['tick'], []],
@@ -78,6 +84,20 @@ test.each<[string, AnyActorLogic, ActorStub<Duration>, unknown[], unknown[]]>([
   expect(read(cluster.rewind('-2s'))).toEqual(['started', ...early])
   for (const each of [cluster, fork, replay]) expect(read(each)).toEqual(['started', ...early, ...late])
   expect(cluster.assumptions).toEqual(base.assumptions)
+})
+
+test('a mistake in a stub is not a rejection', () => {
+  const cluster = base.fork()
+  cluster.spawn(watch(promise), { stubs: { work: { output: (input) => input.missing.field } } })
+  expect(() => cluster.run('1s')).toThrow('stubs.work: threw TypeError')
+})
+
+test('what a test hands to an actor cannot change afterwards', () => {
+  const [input, sent, resolved, output] = [{ n: 1 }, { n: 1 }, { n: 1 }, { n: 1 }]
+  const actor = base.fork().spawn(watch(promise), { input, stubs: { work: { output } } })
+  actor.send({ type: 'tick', sent })
+  actor.resolve('work', resolved)
+  for (const payload of [input, sent, resolved, output]) expect(() => payload.n++).toThrow(TypeError)
 })
 
 test('without a stub an actor stays pending, and each fork settles it differently', () => {

@@ -119,6 +119,16 @@ const MACHINES: Record<string, AnyStateMachine> = {
       { src: echo, systemId: 'echo' },
     ],
   }),
+  'identity of a child': define({
+    context: ({ spawn }) => ({
+      n: 0,
+      child: spawn(define({ on: { go: { actions: sendParent(({ self }) => ({ type: 'hello', self })) } } })),
+    }),
+    on: {
+      go: { actions: sendTo(({ context }) => context.child, go) },
+      hello: { guard: ({ context, event }) => context.child === event.self, actions: increment },
+    },
+  }),
   'deep history': define({
     initial: 'on',
     states: {
@@ -182,6 +192,60 @@ test('handles are references across hosts, which partitions affect and recording
   const replay = createCluster(options)
   replayRecording(replay.system, JSON.parse(JSON.stringify({ ...cluster.recording, setting: {} })))
   expect(summarize(replay.actor(target.id)).n).toBe(1)
+})
+
+test('a handle and the references to its actor are identical, also in a replay', () => {
+  const member = define({
+    invoke: {
+      id: 'child',
+      src: define({
+        on: {
+          greet: {
+            actions: sendTo(
+              ({ event }) => event.to,
+              ({ self }) => ({ type: 'hello', self }),
+            ),
+          },
+        },
+      }),
+    },
+    on: {
+      greet: {
+        actions: [
+          forwardTo('child'),
+          sendTo(
+            ({ event }) => event.to,
+            ({ self }) => ({ type: 'hello', self }),
+          ),
+        ],
+      },
+    },
+  })
+  const registry = define({
+    context: ({ input }) => ({ n: 0, known: input }),
+    on: { hello: { guard: ({ context, event }) => context.known.includes(event.self), actions: increment } },
+  })
+  const cluster = base.fork()
+  const first = cluster.spawn(member)
+  const to = cluster.spawn(registry, { input: [first, first.getSnapshot().children.child] })
+  for (const each of [first, cluster.spawn(member)]) each.send({ type: 'greet', to })
+  cluster.run('1s')
+  const replay = cluster.rewindToStart()
+  replayRecording(replay.system, JSON.parse(JSON.stringify({ ...cluster.recording, setting: {} })))
+  expect([to, replay.actor(to.id)].map((actor) => summarize(actor).n)).toEqual([2, 2])
+  expect(to.getSnapshot().context.known[0]).toBe(first)
+})
+
+test('a required input cannot be left out', () => {
+  const machine = setup({ types: { input: {} as { n: number } } }).createMachine({})
+  // @ts-expect-error The input is missing.
+  base.fork().spawn(machine, { host: 'node-1' })
+  expect(
+    base
+      .fork()
+      .spawn(machine, { input: { n: 1 } })
+      .getSnapshot().status,
+  ).toBe('active')
 })
 
 test('a handle reports emitted events, and matches no state once its host is off', () => {

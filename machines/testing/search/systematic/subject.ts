@@ -6,7 +6,7 @@ import type { FinishedRun } from '../../engine/run.ts'
 import { type RunScenarioOptions, runScenario, type Scenario } from '../../scenario/scenario.ts'
 import { CONVERGENCE_TIMEOUT, ConvergenceScript } from '../convergence/script.ts'
 import type { ConvergenceTest } from '../convergence/types.ts'
-import { ALLOCATED_VALUE, compareAsJson, normalizeClusterState } from '../normalized-state.ts'
+import { ALLOCATED_VALUE, compareAsJson, EXTERNAL_SYSTEM_KIND, normalizeClusterState } from '../normalized-state.ts'
 
 export interface SearchSubject {
   readonly ownControllers: readonly string[]
@@ -87,7 +87,9 @@ const HISTORY_FIELDS: ReadonlyMap<string, readonly string[]> = new Map([
 function maskAllocations(text: string, placements: ReadonlySet<string>): string {
   const { kind } = JSON.parse(text) as { readonly kind: string }
   const dropped = HISTORY_FIELDS.get(kind) ?? []
-  const masked: unknown = JSON.parse(text.replace(ALLOCATED_VALUE, '*'), (key, value: unknown) => {
+  // The IPs that remain in the state of an external system were not allocated by the cluster.
+  const withoutIds = kind === EXTERNAL_SYSTEM_KIND ? text : text.replace(ALLOCATED_VALUE, '*')
+  const masked: unknown = JSON.parse(withoutIds, (key, value: unknown) => {
     if (dropped.includes(key)) return undefined
     if (typeof value === 'string') return placements.has(value) ? '*' : value
     const isUnordered = Array.isArray(value) && /^(endpoints|addresses|notReadyAddresses)$/.test(key)
