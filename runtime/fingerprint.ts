@@ -7,11 +7,14 @@
  */
 import { hashString, mixHashes } from './contract.ts'
 import { SortedMap } from './sorted-map.ts'
+import { ActorReference } from './xstate/actor-reference.ts'
 
 /** Defines which values are normalized before state is fingerprinted. */
 export interface StateFingerprintRules {
   /** Matches randomly generated names inside a string. Must have the `g` flag. */
   readonly names: RegExp | undefined
+  /** Whether key order, undefined fields and the identity of class instances tell objects apart. Default false. */
+  readonly exactObjects?: boolean
   /**
    * Classifies a field as a revision (compared by order), a timestamp in ms (compared by age), a random name or a plain
    * value.
@@ -30,7 +33,11 @@ export const DEFAULT_STATE_FINGERPRINT_RULES: StateFingerprintRules = {
 }
 
 /** The rules for users' machines, in which the name of a field says nothing about its meaning. */
-export const EXACT_FINGERPRINT_RULES: StateFingerprintRules = { names: undefined, classifyField: () => 'plain' }
+export const EXACT_FINGERPRINT_RULES: StateFingerprintRules = {
+  names: undefined,
+  exactObjects: true,
+  classifyField: () => 'plain',
+}
 
 interface Placeholder {
   readonly kind: 'revision' | 'timestamp' | 'name'
@@ -53,6 +60,7 @@ export class StateFingerprinter {
   private readonly shapeCache = new WeakMap<object, Shape>()
   /** The objects that are being traversed. */
   private readonly ancestors: object[] = []
+  private readonly instanceIds = new WeakMap<object, number>()
   private identityCount = 0
 
   constructor(rules: StateFingerprintRules = DEFAULT_STATE_FINGERPRINT_RULES) {
@@ -81,7 +89,7 @@ export class StateFingerprinter {
     if (kind !== 'plain' && (typeof value === 'string' || typeof value === 'number'))
       return { hash: 11, check: 12, size: 1, placeholders: [{ kind, value }] }
     if (typeof value === 'string') return this.stringShape(value)
-    return leafShape(`${typeof value} ${String(value)}`)
+    return leafShape(String(value), typeof value)
   }
 
   private stringShape(value: string): Shape {
@@ -98,7 +106,7 @@ export class StateFingerprinter {
     if (cached !== undefined) return cached
     // An object that refers to itself, or whose state cannot be read, equals only itself.
     const needsIdentity = this.ancestors.includes(value) || isOpaque(value)
-    const shape = needsIdentity ? leafShape(`\u0000${this.identityCount++}`) : this.objectShape(value)
+    const shape = needsIdentity ? leafShape(`${this.identityCount++}`, 'identity') : this.objectShape(value)
     if (needsIdentity || shape.size >= MIN_CACHED_SIZE) this.shapeCache.set(value, shape)
     return shape
   }
@@ -109,7 +117,7 @@ export class StateFingerprinter {
     let check = hash
     let size = 1
     this.ancestors.push(value)
-    for (const [field, item] of canonicalEntries(value)) {
+    for (const [field, item] of this.rules.exactObjects ? this.exactEntries(value) : canonicalEntries(value)) {
       const key = this.stringShape(field)
       const part = this.shape(field, item)
       hash = mixHashes(mixHashes(hash, key.hash), part.hash)
@@ -121,9 +129,21 @@ export class StateFingerprinter {
     this.ancestors.pop()
     return { hash, check, size, placeholders }
   }
+
+  /** A class instance may have private fields, so it equals only itself. */
+  private exactEntries(value: object): Entries {
+    if (isPlain(value) || value instanceof ActorReference) return Object.entries(value)
+    if (Array.isArray(value) || value instanceof SortedMap) return canonicalEntries(value)
+    if (isBuiltIn(value))
+      return [['', value.constructor], ['', Reflect.get(value, 'cause')], ...canonicalEntries(value)]
+    if (!this.instanceIds.has(value)) this.instanceIds.set(value, this.identityCount++)
+    return [['\u0000', this.instanceIds.get(value)], ...Object.entries(value)]
+  }
 }
 
-function canonicalEntries(value: object): readonly (readonly [string, unknown])[] {
+type Entries = readonly (readonly [string, unknown])[]
+
+function canonicalEntries(value: object): Entries {
   if (value instanceof SortedMap) return value.entries()
   if (isDate(value)) return [['', value.getTime()]]
   if (isCollection(value)) return [...value].map((part) => ['', part])
@@ -142,16 +162,19 @@ const isDate = (value: object): value is { getTime(): number } =>
 const isCollection = (value: object): value is Iterable<unknown> =>
   Array.isArray(value) || value instanceof Map || value instanceof Set
 
+const isPlain = (value: object): boolean => [Object.prototype, null].includes(Object.getPrototypeOf(value))
+
+const isBuiltIn = (value: object): boolean => isCollection(value) || isDate(value) || value instanceof Error
+
 /** Closures, and class instances without public fields, keep their state out of sight. */
 function isOpaque(value: object): boolean {
   if (typeof value === 'function') return true
-  const isPlain = [Object.prototype, null].includes(Object.getPrototypeOf(value))
-  const isReadable = isPlain || isCollection(value) || isDate(value) || value instanceof Error
-  return !isReadable && Object.keys(value).length === 0
+  return !isPlain(value) && !isBuiltIn(value) && Object.keys(value).length === 0
 }
 
 /** Hashes a string twice in one pass: with FNV-1a, and with another multiplier. */
-function leafShape(text: string): Shape {
+function leafShape(value: string, type = ''): Shape {
+  const text = `${type} ${value}`
   let hash = 0x811c9dc5
   let check = 0x1b873593
   for (let i = 0; i < text.length; i++) {

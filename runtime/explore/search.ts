@@ -8,8 +8,8 @@ import {
   formatFault,
   type SimulationFault,
 } from '../simulation/faults.ts'
+import { assertKnownOptions } from '../simulation/options.ts'
 import type { Simulation, SimulationStep } from '../simulation/simulation.ts'
-import { findUnstubbedActor } from '../xstate/pending.ts'
 import {
   type ExplorationChoice,
   forkSystemWithExplorationChoice,
@@ -17,6 +17,7 @@ import {
   listEnabledExplorationChoices,
 } from './choices.ts'
 import { freezeContexts } from './freeze.ts'
+import { SearchGaps } from './gaps.ts'
 import { fingerprintSystem } from './system-fingerprint.ts'
 import type { ExplorationOptions, ExplorationProperties, ExplorationResult } from './types.ts'
 
@@ -27,12 +28,20 @@ interface Path {
   readonly isUndelivered: boolean
   readonly before: Path | undefined
 }
+/** A distinct state in the graph of the search. */
+interface StateNode {
+  /** A shortest path to the state. */
+  readonly path: Path | undefined
+  /** The fewest faults with which the state was reached. With more, it has no further successors. */
+  fewestFaults: number
+  /** The states that lead here in one step without a fault. */
+  readonly predecessors: StateNode[]
+}
 interface State {
+  readonly node: StateNode
   readonly system: ActorSystem
   readonly path: Path | undefined
   readonly faultCount: number
-  /** False if the state was reached before, with more faults. */
-  readonly isNew: boolean
 }
 interface Violation {
   readonly property: string
@@ -64,8 +73,7 @@ function assertValidOptions({ system }: Simulation, options: ExplorationOptions)
   const check = (isValid: boolean, message: string): void => {
     if (!isValid) throw new TypeError(`exploreStateSpace: ${message}`)
   }
-  for (const name of Object.keys(options))
-    check(OPTION_NAMES.includes(name), `there is no option "${name}"; the options are ${OPTION_NAMES.join(', ')}`)
+  assertKnownOptions('exploreStateSpace', options, OPTION_NAMES)
   for (const [name, properties] of Object.entries({ always, atEnd })) {
     const isValid =
       typeof properties === 'object' && Object.values(properties).every((value) => typeof value === 'function')
@@ -82,14 +90,13 @@ export class StateSpaceSearch {
   private readonly simulation: Simulation
   private readonly options: Required<ExplorationOptions>
   private readonly fingerprinter: StateFingerprinter
-  /** The fewest faults with which each state was reached. With more, it has no further successors. */
-  private readonly visited = new Map<string, number>()
+  private readonly visited = new Map<string, StateNode>()
+  private readonly terminalNodes = new Set<StateNode>()
+  private readonly gaps: SearchGaps
   private readonly frozen = new WeakSet<object>()
   private readonly injected = new Set<SimulationFault>()
   private steps = 0
-  private terminalStates = 0
   private hasDelivered = false
-  private unstubbed: string | undefined
 
   /** @param fingerprinter Decides which states are the same. By default, only those with equal data. */
   constructor(
@@ -101,6 +108,7 @@ export class StateSpaceSearch {
     this.simulation = simulation
     this.options = { always, atEnd, faults, maxFaults, limit, timing }
     this.fingerprinter = fingerprinter
+    this.gaps = new SearchGaps(simulation.system, faults)
   }
 
   run(): ExplorationResult {
@@ -121,14 +129,16 @@ export class StateSpaceSearch {
     return this.conclude(this.findDoubt())
   }
 
-  private enqueue(state: Omit<State, 'isNew'>, frontier: State[]): void {
+  private enqueue(state: Omit<State, 'node'>, frontier: State[]): StateNode {
+    this.gaps.observe(state.system)
     const key = fingerprintSystem(state.system, this.options.timing, this.fingerprinter)
-    const fewestFaults = this.visited.get(key) ?? Infinity
-    if (fewestFaults <= state.faultCount) return
-    this.visited.set(key, state.faultCount)
-    this.unstubbed ??= findUnstubbedActor(state.system)
+    const node = this.visited.get(key) ?? { path: state.path, fewestFaults: Infinity, predecessors: [] }
+    if (node.fewestFaults <= state.faultCount) return node
+    node.fewestFaults = state.faultCount
+    this.visited.set(key, node)
     freezeContexts(state.system, this.frozen)
-    frontier.push({ ...state, isNew: fewestFaults === Infinity })
+    frontier.push({ ...state, node })
+    return node
   }
 
   /** Checks a state, and adds its unvisited successors to `frontier`. */
@@ -136,7 +146,7 @@ export class StateSpaceSearch {
     const { always, atEnd, faults, maxFaults, timing } = this.options
     const choices = listEnabledExplorationChoices(state.system, timing)
     const isTerminal = choices.length === 0
-    if (isTerminal && state.isNew) this.terminalStates++
+    if (isTerminal) this.terminalNodes.add(state.node)
     let violation = this.check(state, always) ?? (isTerminal ? this.check(state, atEnd) : undefined)
     for (const choice of choices) violation ??= this.advance(state, choice, frontier)
     for (const fault of state.faultCount < maxFaults ? faults : []) {
@@ -163,7 +173,9 @@ export class StateSpaceSearch {
     this.hasDelivered ||= isDelivered
     const isMessage = !isFault && move.kind === 'deliver' && move.item.kind !== 'check'
     const path = { step, isUndelivered: isMessage && !isDelivered, before: state.path }
-    this.enqueue({ system, path, faultCount: state.faultCount + Number(isFault) }, frontier)
+    if (isMessage && isDelivered) this.gaps.observeDelivery(system, move.item)
+    const node = this.enqueue({ system, path, faultCount: state.faultCount + Number(isFault) }, frontier)
+    if (!isFault) node.predecessors.push(state.node)
     return undefined
   }
 
@@ -187,17 +199,28 @@ export class StateSpaceSearch {
   private findDoubt(): string | undefined {
     const { always, atEnd, faults, timing } = this.options
     const hasEndProperties = Object.keys(atEnd).length > 0
+    const gap = this.gaps.describe()
+    const endless = hasEndProperties ? this.findEndlessState() : undefined
     const unused = faults.find((fault) => !this.injected.has(fault))
     if (Object.keys(always).length === 0 && !hasEndProperties) return 'there is no property; give "always" or "atEnd"'
-    if (this.unstubbed !== undefined) return `the actor "${this.unstubbed}" never answers; give it a stub`
+    if (gap !== undefined) return gap
     if (!this.hasDelivered) return 'no actor received an event; send the first one before the search'
-    if (hasEndProperties && this.terminalStates === 0) return 'no run ends, so "atEnd" was never checked'
+    if (hasEndProperties && this.terminalNodes.size === 0) return 'no run ends, so "atEnd" was never checked'
+    if (endless !== undefined)
+      return ['no run ends after these steps, so "atEnd" cannot check it', ...formatPath(endless.path)].join('\n')
     if (unused !== undefined) return `"${formatFault(unused)}" was never injected; check the faults and "maxFaults"`
     return timing === 'any' ? undefined : 'only events that are due at the same time were reordered'
   }
 
+  /** Returns the nearest state from which no terminal state can be reached without a further fault. */
+  private findEndlessState(): StateNode | undefined {
+    const canEnd = new Set(this.terminalNodes)
+    for (const { predecessors } of canEnd) for (const node of predecessors) canEnd.add(node)
+    return [...this.visited.values()].find((node) => !canEnd.has(node))
+  }
+
   private get counts() {
-    return { states: this.visited.size, steps: this.steps, terminalStates: this.terminalStates }
+    return { states: this.visited.size, steps: this.steps, terminalStates: this.terminalNodes.size }
   }
 
   private conclude(doubt: string | undefined): ExplorationResult {
@@ -208,18 +231,23 @@ export class StateSpaceSearch {
   }
 
   private fail({ property, reason, path }: Violation): ExplorationResult {
-    const nodes: Path[] = []
-    for (let node = path; node !== undefined; node = node.before) nodes.push(node)
-    nodes.reverse()
-    const lines = nodes.map(({ step, isUndelivered }, index) => {
-      const text = typeof step === 'string' ? step : `fault: ${formatFault(step)}`
-      return `  ${index + 1}. ${text}${isUndelivered ? ' (not delivered)' : ''}`
-    })
-    const report = [`FAIL  ${property}: ${reason}`, ...lines].join('\n')
-    const counterexample = { property, steps: nodes.map(({ step }) => step) }
+    const report = [`FAIL  ${property}: ${reason}`, ...formatPath(path)].join('\n')
+    const counterexample = { property, steps: listSteps(path).map(({ step }) => step) }
     return { status: 'failed', ok: false, ...this.counts, report, counterexample }
   }
 }
+
+function listSteps(path: Path | undefined): Path[] {
+  const steps: Path[] = []
+  for (let step = path; step !== undefined; step = step.before) steps.push(step)
+  return steps.reverse()
+}
+
+const formatPath = (path: Path | undefined): string[] =>
+  listSteps(path).map(({ step, isUndelivered }, index) => {
+    const text = typeof step === 'string' ? step : `fault: ${formatFault(step)}`
+    return `  ${index + 1}. ${text}${isUndelivered ? ' (not delivered)' : ''}`
+  })
 
 /** Only `true` satisfies a property. */
 function findFailureReason(evaluate: () => unknown): string | undefined {

@@ -129,7 +129,10 @@ function normalizeEnvironment(state: ActorSystemState, timing: ExplorationTiming
     paused: sortEntries(paused).map(([process, { timedOut, items }]) => [process, timedOut, items.map(normalizeItem)]),
     heldStreams: sortEntries(heldStreams).map(([address, items]) => [address, items.map(normalizeItem)]),
     pending: pendingChoices.map(({ address, key, options }) => [address, key, options]),
-    disks: sortEntries(disks).map(([process, { written, synced, unsynced }]) => [process, written, synced, unsynced]),
+    // An empty disk is the same as none.
+    disks: sortEntries(disks).flatMap(([process, { written, synced, unsynced }]) =>
+      written.size === 0 && unsynced.length === 0 ? [] : [[process, written, synced, unsynced]],
+    ),
     // The handle of a stopped actor still shows its last context.
     stopped: sortEntries(state.finalSnapshots).flatMap(([address, snapshot]) =>
       isXStateSnapshot(snapshot) && !state.actors.has(address) ? [[address, snapshot.context]] : [],

@@ -12,7 +12,7 @@ export type ExplorationProperties = Readonly<Record<string, (simulation: Simulat
 export interface ExplorationOptions {
   /** Must hold in every state. */
   readonly always?: ExplorationProperties
-  /** Must hold in every state that has no message or timer left. Runs that never end are not checked. */
+  /** Must hold in every state that has no message or timer left. A state from which no run ends is inconclusive. */
   readonly atEnd?: ExplorationProperties
   /** The faults to try between any two steps. Default: none. */
   readonly faults?: readonly SimulationFault[]

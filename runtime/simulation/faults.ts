@@ -1,6 +1,7 @@
 /** The faults of a simulation without Kubernetes, in terms of the actor system's operations. */
 import type { ActorSystem, ExternalOperation } from '../actor-system.ts'
 import { type Address, getAddressHost } from '../address.ts'
+import { assertKnownOptions } from './options.ts'
 
 /**
  * A fault, or the end of one. `process` is the `id` of a handle that `spawn` returned; the other fields name hosts.
@@ -36,24 +37,34 @@ const REQUIRED_FIELDS: Readonly<Record<SimulationFault['op'], readonly string[]>
   delay: ['from', 'to'],
 }
 
+const OTHER_FIELDS: Readonly<Partial<Record<SimulationFault['op'], readonly string[]>>> = {
+  powerOff: ['survivingWrites'],
+  partition: ['oneWay'],
+  heal: ['oneWay'],
+  delay: ['ms'],
+}
+
 /** Returns how each process was last started, by address. */
 const listSpawns = ({ recordedOperations }: ActorSystem): ReadonlyMap<Address, SpawnOperation> =>
   new Map(
     recordedOperations.flatMap(({ operation }) => (operation.op === 'spawn' ? [[operation.address, operation]] : [])),
   )
 
-/** @throws {TypeError} When the fault is unknown, or names a process or host that the system has never had. */
+/** @throws {TypeError} When the fault is invalid, or names a process or host that the system has never had. */
 export function assertValidFault(system: ActorSystem, fault: SimulationFault): void {
   if (!Object.hasOwn(REQUIRED_FIELDS, fault?.op))
     throw new TypeError(
       `${JSON.stringify(fault)} is not a fault; "op" is one of ${Object.keys(REQUIRED_FIELDS).join(', ')}`,
     )
+  assertKnownOptions(fault.op, fault, ['op', ...REQUIRED_FIELDS[fault.op], ...(OTHER_FIELDS[fault.op] ?? [])])
   for (const field of REQUIRED_FIELDS[fault.op]) {
     const names = field === 'process' ? [...listSpawns(system).keys()] : system.hosts
     const name = Reflect.get(fault, field)
     if (!names.includes(name))
       throw new TypeError(`${fault.op}: "${field}" is ${JSON.stringify(name)}, but must be one of ${names.join(', ')}`)
   }
+  if (fault.op === 'partition' && fault.from === fault.to)
+    throw new TypeError(`partition: "from" and "to" must be different hosts, but both are "${fault.to}"`)
   if (fault.op === 'delay' && !(Number.isFinite(fault.ms) && fault.ms >= 0))
     throw new TypeError(`delay: "ms" is ${fault.ms}, but must be 0 or more milliseconds`)
 }

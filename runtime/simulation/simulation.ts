@@ -13,6 +13,7 @@ import { ReplayDivergedError } from '../record.ts'
 import { spawnProcess } from '../xstate/spawn.ts'
 import type { ActorStub } from '../xstate/stub.ts'
 import { applyFault, assertValidFault, findFaultObstacle, formatFault, type SimulationFault } from './faults.ts'
+import { assertKnownOptions } from './options.ts'
 
 /** One step of a path: a delivery or timer, such as `client/a → server/b: ping`, or a fault. Paths are JSON. */
 export type SimulationStep = string | SimulationFault
@@ -81,6 +82,7 @@ export class Simulation {
       : [options: SimulationSpawnOptions<M> & { readonly input: unknown }]
   ): ActorHandle<M> {
     const { system } = this
+    assertKnownOptions('spawn', options, ['host', 'id', 'input', 'systemId', 'stubs'])
     const { host = 'localhost', id } = options
     if (!/^[^/>\s]+$/.test(host)) throw new TypeError(`spawn: "${host}" is not a host name; use one like "node-1"`)
     if (!system.hosts.includes(host)) {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { type AnyStateMachine, assign, createMachine, fromPromise } from 'xstate'
+import { type AnyStateMachine, assign, createMachine, fromPromise, sendTo } from 'xstate'
 import type { ActorSystem } from '#runtime/actor-system'
 import { exploreStateSpace, StateSpaceSearch } from '#runtime/explore/search'
 import type { ExplorationOptions } from '#runtime/explore/types'
@@ -93,6 +93,9 @@ class Hidden {
     return this.#value
   }
 }
+class PartlyHidden extends Hidden {
+  readonly id = 1
+}
 const createClosure = (value: number) => () => value
 function createCycle(value: number): object {
   const node = { value, self: {} }
@@ -109,6 +112,11 @@ describe('states are not merged when they differ only in', () => {
     ['a field beside one called view', { view: 'v', leader: 1 }, { view: 'v', leader: 2 }],
     ['the position of undefined', [undefined, 1], [1, undefined]],
     ['a private field', new Hidden(1), new Hidden(2)],
+    ['a private field beside a public one', new PartlyHidden(1), new PartlyHidden(2)],
+    ['the order of keys', { a: 1, b: 1 }, { b: 1, a: 1 }],
+    ['an undefined field', { a: undefined }, {}],
+    ['the type of a value', 'number 1', 1],
+    ['the class of an Error', new TypeError('a'), new RangeError('a')],
     ['a closure', createClosure(1), createClosure(2)],
     ['a cyclic object', createCycle(1), createCycle(2)],
   ])('%s', ([, first, second]) => {
@@ -178,6 +186,39 @@ describe('a search', () => {
     expect(report).toBe('FAIL  ends: returned false\n  1. fault: crash it/a')
   })
 
+  test.for([
+    [
+      'stuck',
+      'INCONCLUSIVE  no run ends after these steps, so "atEnd" cannot check it\n  1. it/a: xstate.after.2.m.try',
+    ],
+    ['try', 'PASS  anything (all 3 states)'],
+  ])('checks that atEnd can be reached when a retry leads to %s', ([target, report]) => {
+    const retry = { after: { 1: { target, reenter: true } } }
+    const states = { try: { after: { 1: 'done', 2: 'stuck' } }, stuck: retry, done: {} }
+    const { simulation } = start(createMachine({ id: 'm', initial: 'try', states }))
+    expect(exploreStateSpace(simulation, { atEnd: ANYTHING.always }).report).toBe(report)
+  })
+
+  test.for([
+    ['only on entry', {}, 'inconclusive'],
+    ['on entry and again', { 1: 'again' }, 'passed'],
+  ] as const)('with a restart of a server to which a client sends %s', ([, after, status]) => {
+    const { simulation, actor } = start(
+      createMachine({ context: { n: 0 }, on: { ask: { actions: assign({ n: 1 }) } } }),
+    )
+    const entry = sendTo(({ system }) => system.get(actor.id), { type: 'ask' })
+    const states = { first: { entry, after }, again: { entry } }
+    simulation.spawn(createMachine({ initial: 'first', states } as never), { host: 'b' })
+    const faults = [{ op: 'restart', process: actor.id }] as const
+    expect(exploreStateSpace(simulation, { ...ANYTHING, faults }).status).toBe(status)
+  })
+
+  test('is inconclusive when no actor uses a dynamic stub', () => {
+    const simulation = createSimulation()
+    simulation.spawn(once, { stubs: { lod: { dynamic: true, output: 1 } } })
+    expect(exploreStateSpace(simulation, ANYTHING).report).toMatch(/^INCONCLUSIVE {2}no actor used the stub "lod"/)
+  })
+
   test('races a stub against a timeout', () => {
     const simulation = createSimulation()
     const loading = { invoke: { id: 'load', src: fromPromise(async () => 1), onDone: 'loaded' }, after: { 9: 'late' } }
@@ -197,6 +238,7 @@ describe('a search', () => {
     ['there is no property', once, { always: {} }],
     ['no actor received an event', createMachine({}), ANYTHING],
     ['never answers', createMachine({ invoke: { src: fromPromise(async () => 1) }, after: { 1: {} } }), ANYTHING],
+    ['the async action', createMachine({ after: { 1: { actions: async () => undefined } } }), ANYTHING],
     ['no run ends', blink, { atEnd: ANYTHING.always }],
     ['"resume it/a" was never injected', once, { ...ANYTHING, faults: [{ op: 'resume', process: 'it/a' }] }],
   ])('is inconclusive when %s', ([reason, machine, options]) => {

@@ -2,6 +2,7 @@ import { expect, test } from 'vitest'
 import { createMachine, setup } from 'xstate'
 import { selectSequence } from '#inspection/sequence'
 import { recordTrace } from '#machines/diagrams'
+import { fingerprintSystem } from '#runtime/explore/system-fingerprint'
 import { createActionHelpers, createSimulation, initialContext, syncDisk, writeDisk } from '#runtime/index'
 
 const { effect } = createActionHelpers<{ saved: unknown }, { type: 'write' | 'sync' }>()
@@ -38,6 +39,23 @@ test.for([
   expect(() => simulation.inject({ op: 'restart', process: actor.id })).toThrow('its host is powered off')
   simulation.inject({ op: 'powerOn', host: 'a' })
   expect(actor.getSnapshot()).toMatchObject({ status: 'active', context: { saved } })
+})
+
+test('a disk that lost its only write is the same as one that was never written', () => {
+  const [lost, unused] = [startStore('write'), startStore()].map(({ simulation }) => {
+    simulation.inject({ op: 'powerOff', host: 'a' })
+    simulation.inject({ op: 'powerOn', host: 'a' })
+    return fingerprintSystem(simulation.system, 'any')
+  })
+  expect(lost).toBe(unused)
+})
+
+test('options that would have no effect are rejected', () => {
+  const { simulation } = startStore()
+  const partition = { op: 'partition', from: 'a', to: 'a' } as const
+  expect(() => simulation.spawn(store, { hots: 'a' } as never)).toThrow('no option "hots"')
+  expect(() => simulation.inject({ ...partition, oneway: true } as never)).toThrow('no option "oneway"')
+  expect(() => simulation.inject(partition)).toThrow('must be different hosts')
 })
 
 test('a fork is independent, and run takes a duration', () => {

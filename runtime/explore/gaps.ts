@@ -1,0 +1,67 @@
+/** Tracks what a search leaves out, which keeps it from passing. */
+import type { ActorSystem } from '../actor-system.ts'
+import { type Address, getAddressHost } from '../address.ts'
+import type { SimulationFault } from '../simulation/faults.ts'
+import { findUnstubbedActor } from '../xstate/pending.ts'
+import { USED_STUB_TOPIC } from '../xstate/stub.ts'
+import { isStaleQueueItem } from './choices.ts'
+
+interface Route {
+  readonly from: Address
+  readonly to: Address
+}
+
+export class SearchGaps {
+  private readonly start: ActorSystem
+  /** The dynamic stubs. `spawn` has checked the names of all others. */
+  private readonly unusedStubs: Set<string>
+  /** A restart loses the messages that are in flight when the search begins, so their senders must send again. */
+  private routesLostToRestart: readonly Route[]
+  private unstubbedActor: string | undefined
+  private asyncAction: string | undefined
+
+  constructor(start: ActorSystem, faults: readonly SimulationFault[]) {
+    const { logics, eventQueue } = start.internals
+    this.start = start
+    const stubs = [...logics.values()].flatMap((logic) => [...(logic.stubs ?? [])])
+    this.unusedStubs = new Set(stubs.filter(([, { dynamic }]) => dynamic).map(([name]) => name))
+    this.routesLostToRestart = eventQueue.items.filter(
+      (item) =>
+        item.link !== '' &&
+        item.from !== item.to &&
+        start.snapshot(item.from) !== undefined &&
+        !isStaleQueueItem(start, item) &&
+        faults.some((fault) => restarts(fault, item.to)),
+    )
+  }
+
+  /** Takes the result of every step, even a known state, because notes are not part of a state's fingerprint. */
+  observe(system: ActorSystem): void {
+    this.unstubbedActor ??= findUnstubbedActor(system)
+    this.asyncAction ??= system.notes.get('async-action')?.keys()[0]
+    for (const name of system.notes.get(USED_STUB_TOPIC)?.keys() ?? []) this.unusedStubs.delete(name)
+  }
+
+  observeDelivery(system: ActorSystem, { from, to }: Route): void {
+    if (getStartSeq(system, to) === getStartSeq(this.start, to)) return
+    this.routesLostToRestart = this.routesLostToRestart.filter((route) => route.from !== from || route.to !== to)
+  }
+
+  /** Describes the first gap, if there is one. */
+  describe(): string | undefined {
+    const [stub] = this.unusedStubs
+    const [route] = this.routesLostToRestart
+    if (this.unstubbedActor !== undefined) return `the actor "${this.unstubbedActor}" never answers; give it a stub`
+    if (this.asyncAction !== undefined)
+      return `the async action "${this.asyncAction}" was skipped; invoke a promise actor instead, and give it a stub`
+    if (stub !== undefined) return `no actor used the stub "${stub}"; check its name`
+    if (route === undefined) return undefined
+    return `${route.from} sent to ${route.to} before the search, and never after a restart; delay its first message with "after"`
+  }
+}
+
+const restarts = (fault: SimulationFault, address: Address): boolean =>
+  fault.op === 'restart' ? fault.process === address : fault.op === 'powerOn' && fault.host === getAddressHost(address)
+
+const getStartSeq = ({ internals }: ActorSystem, address: Address): number | undefined =>
+  internals.actors.get(address)?.incarnation.startSeq
