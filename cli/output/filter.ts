@@ -111,6 +111,8 @@ export function filterError<T>(error: T): T {
 /** Serializes a value with its strings filtered. A replay token stays intact, and so holds the applied Secrets. */
 export function filterJson(value: unknown, indent?: number): string {
   const filterField = (key: string, item: unknown): unknown => {
+    // The events of a model's failure may have any payload.
+    if (typeof item === 'bigint') return `${item}n`
     if (typeof item !== 'string') return item
     const isKept = key === 'token' ? REPLAY_TOKEN.test(item) : ENUMERATION_FIELD.test(key) && /^[\w.:/-]+$/.test(item)
     return isKept ? item : filterString(item)

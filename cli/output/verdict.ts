@@ -104,7 +104,7 @@ export function saveRecording(recording: RunRecording): string {
   const source = saveResultFile(failure?.name ?? 'run', recording) ?? encodeReplayToken(recording)
   const file = test !== undefined && 'file' in test ? [test.file] : []
   const needsConfig = needsConfigCode(isScenarioReference(setting) ? setting.options : setting)
-  const config = needsConfig ? ['--config', activeConfig.file ?? ''] : []
+  const config = needsConfig && activeConfig.file !== undefined ? ['--config', activeConfig.file] : []
   return [source, ...file, ...config].map(quoteForShell).join(' ')
 }
 

@@ -5,10 +5,17 @@ import { toMilliseconds } from '#cluster/time'
 import { DEFAULT_WITHIN } from '#cluster/waiting'
 import { type Fault, getTrigger } from '#faults/kinds'
 import type { TestRun } from '../engine/run.ts'
-import { type Diagnostic, getDiagnosticKey, type RunResult, type TestDiagnostics } from '../engine/verdict.ts'
+import {
+  createDiagnostic,
+  type Diagnostic,
+  getDiagnosticKey,
+  type RunResult,
+  type TestDiagnostics,
+} from '../engine/verdict.ts'
 import type { RunScenarioOptions } from '../scenario/scenario.ts'
 import { runSearch, type SearchStrategy } from '../search/search.ts'
 import { type CheckScenarioOptions, createSeedStrategy } from '../search/seeds.ts'
+import type { FaultCount, FaultCoverage } from '../search/systematic/coverage.ts'
 import { createSystematicStrategy, type ExploreFaultsOptions } from '../search/systematic/explore-faults.ts'
 import { createClusterSubject } from '../search/systematic/subject.ts'
 import type { PlannedPath } from './path.ts'
@@ -23,8 +30,12 @@ export interface SystemFactory {
   release(system: unknown): void
 }
 
+/** Only a systematic search has these fields. They are those of `exploreFaults`, over all paths. */
+export type PathFaultCoverage = Partial<Pick<FaultCoverage, 'singles' | 'pairs' | 'exhausted'>>
+
 /** What a search has found on one path. */
 export interface PathSearchResult extends TestDiagnostics {
+  readonly coverage: PathFaultCoverage
   readonly results: readonly RunResult[]
   /** The shrunk runs that failed. */
   readonly failed: readonly PathOutcome[]
@@ -68,7 +79,7 @@ export class PathSearch {
 
   search(): PathSearchResult {
     const { strategy } = this
-    let summary: Omit<PathSearchResult, 'failed'> = { results: [] }
+    let summary: Omit<PathSearchResult, 'failed'> = { coverage: {}, results: [] }
     const { failures } = runSearch({
       ...strategy,
       summarize(results) {
@@ -213,6 +224,30 @@ export function combineSearches(searches: readonly PathSearchResult[]): TestDiag
     inconclusive: searches
       .flatMap(({ inconclusive = [] }) => inconclusive)
       .filter((gap) => !hasFired || isOnEveryPath(gap)),
-    warnings: searches.flatMap(({ warnings = [] }) => warnings),
+    warnings: [...searches.flatMap(({ warnings = [] }) => warnings), ...describeUntriedFaults(searches)],
   }
+}
+
+/** @param pathCount The number of paths to search. A failure ends the search before the later ones. */
+export function combineFaultCoverage(searches: readonly PathSearchResult[], pathCount: number): PathFaultCoverage {
+  const singles = sumCounts(searches, 'singles')
+  if (singles === undefined) return {}
+  const pairs = sumCounts(searches, 'pairs')
+  const hasRunAll = singles.run === singles.total && pairs?.run === pairs?.total
+  return { singles, pairs, exhausted: searches.length === pathCount && singles.total > 0 && hasRunAll }
+}
+
+function sumCounts(searches: readonly PathSearchResult[], field: 'singles' | 'pairs'): FaultCount | undefined {
+  const counts = searches.flatMap(({ coverage }) => coverage[field] ?? [])
+  return counts.length === 0 ? undefined : counts.reduce((a, b) => ({ run: a.run + b.run, total: a.total + b.total }))
+}
+
+function describeUntriedFaults(searches: readonly PathSearchResult[]): Diagnostic[] {
+  const counts = { 'single faults': sumCounts(searches, 'singles'), pairs: sumCounts(searches, 'pairs') }
+  const partial = Object.entries(counts).flatMap(([noun, count]) =>
+    count !== undefined && count.run < count.total ? [`${count.run} of ${count.total} ${noun}`] : [],
+  )
+  if (partial.length === 0) return []
+  const message = `the systematic search tried only ${partial.join(' and ')}. The others exceeded the budget or did not fire. Raise budget, or narrow faults, controllers or depth.`
+  return [createDiagnostic({ kind: 'coverage', property: 'untried faults', message })]
 }

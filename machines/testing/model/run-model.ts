@@ -22,8 +22,10 @@ import { type ModelCoverage, toCoverageOverlay } from './coverage.ts'
 import { getPathKey, type PlannedPath, type PlannedStep } from './path.ts'
 import { createPathOverlay, formatPathChart } from './path-chart.ts'
 import {
+  combineFaultCoverage,
   combineSearches,
   listEarlierFaults,
+  type PathFaultCoverage,
   PathSearch,
   type PathSearchResult,
   type SystemFactory,
@@ -46,7 +48,7 @@ export interface ModelFailure extends Diagnostic {
 }
 
 /** `states` and `transitions` count only the steps that passed. */
-export interface ModelTestCoverage extends Coverage, ModelCoverage {
+export interface ModelTestCoverage extends Coverage, ModelCoverage, PathFaultCoverage {
   readonly paths: number
   /** The option of `drawStatechart` that highlights these states and transitions. */
   readonly overlay: StatechartOverlay
@@ -163,7 +165,8 @@ export class ModelRunner {
     const passed = outcomes.map(({ path }) => path.filter((step) => this.passed.has(step)))
     const covered = plan.getCoverage(passed.filter((path) => path.length > 0))
     const overlay = toCoverageOverlay(plan.test.machine, covered)
-    const coverage = { ...verdict.coverage, ...covered, overlay, paths: plan.paths.length }
+    const searched = combineFaultCoverage(searches, plan.paths.length)
+    const coverage = { ...verdict.coverage, ...covered, ...searched, overlay, paths: plan.paths.length }
     const failures = failed.flatMap((outcome) => this.listFailures(outcome))
     return { verdict: { ...verdict, failures, coverage }, failed: failed[0] }
   }

@@ -56,11 +56,13 @@ export const listBareEvents = (snapshot: AnyMachineSnapshot, samples: readonly E
     .filter((type) => !/^xstate\.(after|done\.state)\./.test(type) && !samples.some((sample) => sample.type === type))
     .map((type) => ({ type }))
 
-/** Like `JSON.stringify`, but it distinguishes Maps, Sets and bigints. */
+/** Like `JSON.stringify`, but it distinguishes Maps, Sets, bigints, infinities and NaN. */
 export const serializeValue = (value: unknown): string =>
-  JSON.stringify(value, (_, item: unknown) =>
-    item instanceof Map || item instanceof Set ? [...item] : typeof item === 'bigint' ? `${item}n` : item,
-  )
+  JSON.stringify(value, (_, item: unknown) => {
+    if (item instanceof Map || item instanceof Set) return [...item]
+    if (typeof item === 'bigint') return `${item}n`
+    return typeof item === 'number' && !Number.isFinite(item) ? String(item) : item
+  })
 
 /** Lists the distinct events to try in a snapshot. The types in `generatedTypes` are never sent without a payload. */
 export function listStimuli(

@@ -131,6 +131,8 @@ export function parseModelTest(input: object, source: string): ParsedModelTest {
     const given = options.find((option) => Reflect.get(input, option) !== undefined)
     if (given !== undefined && !isMet) throw new UsageError(`${source}: ${given} needs ${need}`)
   }
+  if (test.faults?.length === 0)
+    throw new UsageError(`${source}: faults must not be empty. List some kinds, or use 'none' to run without faults.`)
   const isRandom = test.paths === 'random'
   const hasRandomFaults = hasFaults(test) && !test.systematic
   requireFor(['count', 'length', 'payloads'], isRandom, "paths: 'random'")
@@ -143,4 +145,4 @@ export function parseModelTest(input: object, source: string): ParsedModelTest {
 }
 
 export const hasFaults = ({ faults, systematic = false }: ParsedModelTest): boolean =>
-  faults === undefined ? systematic : faults !== 'none' && faults.length > 0
+  faults === undefined ? systematic : faults !== 'none'

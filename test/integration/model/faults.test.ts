@@ -38,6 +38,7 @@ const model = {
   stableFor: '2s',
 } as const
 const search = { faults: ['crash'], depth: 1 } as const
+const creationSearch = { ...model, ...search, systematic: true, traversal: { maxDepth: 1 }, allowUnreached: ['v2'] }
 
 test('finds a bug that neither the model nor the faults find alone', async () => {
   const creation = scenario('create', options, ({ cluster, eventually }) => {
@@ -52,13 +53,24 @@ test('finds a bug that neither the model nor the faults find alone', async () =>
 })
 
 test('needs a fault on some path, not on each', async () => {
-  const creation = { ...model, ...search, systematic: true, traversal: { maxDepth: 1 }, allowUnreached: ['v2'] }
-  expect(await runModel(creation)).toMatchObject({ status: 'passed', coverage: { faults: 2 } })
-  expect(await runModel({ ...creation, controllers: ['stie'] })).toMatchObject({
+  expect(await runModel(creationSearch)).toMatchObject({
+    status: 'passed',
+    warnings: [],
+    coverage: { faults: 2, singles: { run: 2, total: 2 }, exhausted: true },
+  })
+  expect(await runModel({ ...creationSearch, controllers: ['stie'] })).toMatchObject({
     status: 'inconclusive',
     inconclusive: [{ message: expect.stringContaining('Did you mean site?') }],
   })
   expect((await runModel({ ...model, faults: ['crash'], seeds: 1, until: 1 })).status).toBe('inconclusive')
+})
+
+test('warns if the budget leaves faults untried', async () => {
+  expect(await runModel({ ...creationSearch, budget: 1 })).toMatchObject({
+    status: 'passed',
+    warnings: [{ property: 'untried faults', message: expect.stringContaining('1 of 2 single faults') }],
+    coverage: { singles: { run: 1, total: 2 }, pairs: undefined, exhausted: false },
+  })
 })
 
 test('random faults do not fail a correct system, even if they stop the API', async () => {

@@ -69,6 +69,14 @@ test('a failure keeps its diff, has a report, and is replayed with the present c
   expect(await replay()).toMatchObject({ code: 2, out: expect.stringContaining('noet never existed') })
 })
 
+test('outside vitest, the replay command has no empty --config', async () => {
+  writeModels()
+  const bodies: (() => Promise<void>)[] = []
+  for (const model of (await loadTestFile(file)).models.slice(1))
+    testModel({ ...model, test: (_, body) => bodies.push(body) })
+  await expect(bodies[0]?.()).rejects.toThrow(/orrery replay \S+\n/)
+})
+
 /** The controller marks a large Note as copied before it copies it, unless it is fixed. */
 const writeRandomModel = (isFixed: boolean): void =>
   writeFileSync(
@@ -102,11 +110,16 @@ test('a random path under faults is shrunk, and replayed with its payloads and f
   expect(others).toEqual([])
   const failure = /0\. setup.*\n +1\. write \{"size":"2n"\}.*\n +Found by[^]*crash kube-controller-manager/
   expect(error?.message).toMatch(failure)
-  const replay = () =>
-    runCliCommand(replayCommand(), ...(/orrery replay (.*)/.exec(error?.message ?? '')?.[1]?.split(' ') ?? []))
+  const replay = (...flags: string[]) =>
+    runCliCommand(
+      replayCommand(),
+      ...(/orrery replay (.*)/.exec(error?.message ?? '')?.[1]?.split(' ') ?? []),
+      ...flags,
+    )
   const repeated = await replay()
   expect(repeated).toMatchObject({ code: 1, out: expect.stringMatching(failure) })
   expect(repeated.out).not.toContain('diverged')
+  expect(JSON.parse((await replay('--json')).out).failures[0].events).toEqual([{ type: 'write', size: '2n' }])
   writeRandomModel(true)
   expect(await replay()).toMatchObject({ code: 0 })
 })

@@ -115,6 +115,8 @@ describe('walks', () => {
     [{ traversal: { maxDepth: 3 } }, 'does not apply to random paths'],
     [{ seeds: 3 }, 'seeds needs random faults'],
     [{ faults: ['crash'], depth: 1 }, 'depth needs systematic: true'],
+    [{ faults: [] }, 'faults must not be empty'],
+    [{ faults: [], systematic: true }, 'faults must not be empty'],
     [{ faults: ['crash'] }, 'must return a simulated cluster'],
   ])('reject invalid options %#', async (changes, message) => {
     await expect(runModel({ ...createTest(), ...(changes as object) })).rejects.toThrow(message)
@@ -147,6 +149,30 @@ describe('shrinking', () => {
       expect(failures[0]?.events).toEqual([{ type: 'short' }])
     }
   })
+})
+
+it.each([
+  [Infinity, '"Infinity"'],
+  [NaN, '"NaN"'],
+  [5n, '"5n"'],
+])('tells the payload %s from null, and reports it', async (value, text) => {
+  const { failures } = await runModel({
+    machine: createMachine({
+      context: { value: null },
+      on: { set: { actions: assign(({ event }) => ({ value: event['value'] })) } },
+    }),
+    traversal: {
+      events: [
+        { type: 'set', value },
+        { type: 'set', value: null },
+      ],
+    },
+    setup: ignore,
+    events: { set: ignore },
+    states: { '*': (_, { context }) => context['value'] === null },
+  })
+  expect(failures[0]?.events).toEqual([{ type: 'set', value }])
+  expect(failures[0]?.details.join('\n')).toContain(`set {"value":${text}}`)
 })
 
 it('shows the failing path and the coverage in the statechart', async () => {
