@@ -520,7 +520,7 @@ export class Cluster {
   }
 
   /**
-   * Returns a handle to the actor at an address, such as kubeletActor.at('node-1').
+   * Returns a handle to the actor at an address, such as `kubelet/node-1`.
    *
    * @throws {UsageError} When no actor is running there.
    */

@@ -29,7 +29,7 @@ export interface FaultNameListener {
 }
 
 /**
- * Injects faults into a cluster. Processes are identified by address (kubeletActor.at('node-2')) and hosts by name (`node-2`).
+ * Injects faults into a cluster. Processes are identified by address (`kubelet/node-2`) and hosts by name (`node-2`).
  * Durations are milliseconds or Go durations. See docs/guides/faults.md.
  *
  * The named methods are shorthands for `inject`, and throw the same errors. Those that repair, such as `heal`, end only
@@ -115,7 +115,7 @@ export class FaultInjector {
   /**
    * Buffers all watch events for an actor until `releaseWatches` is called, which makes its cache stale.
    *
-   * @param address For example reflectorActor.at('cp-1', 'kube-scheduler', 'pods') or kubeApiserverActor.at('cp-2').
+   * @param address For example `reflector/cp-1/kube-scheduler/pods` or `kube-apiserver/cp-2`.
    * @throws {UsageError} When there is no actor at the address.
    */
   holdWatches(address: Address): void {

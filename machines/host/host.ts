@@ -85,6 +85,6 @@ export const hostMachine = setup({
 const withBootSeed = (unit: HostUnitInput, bootSeed: number): HostUnitInput =>
   unit.machine === 'kubelet' ? { ...unit, input: { ...(unit.input as object), bootSeed } } : unit
 
-/** For example, unitActor.at('node-1', 'kubelet') supervises kubeletActor.at('node-1'). */
+/** For example, `unit/node-1/kubelet` supervises `kubelet/node-1`. */
 const getUnitAddress = (self: string, { address }: HostUnitInput) =>
   unitActor.beside(self, address.slice(0, address.indexOf('/')))

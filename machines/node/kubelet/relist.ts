@@ -54,6 +54,6 @@ export function buildRelistNotifications(
     .map((worker) => [worker, { type: 'pod.relisted', changed: EMPTY_POD_RUNTIME_STATE }] as const)
   return [...withChanges, ...withoutChanges]
 }
-/** podWorkerActor.at('node-1', 'default', 'web') → `default/web` */
+/** `pod-worker/node-1/default/web` → `default/web` */
 export const getPodKeyFromWorkerAddress = (worker: ActorAddress<PodWorkerProtocol>): string =>
   worker.slice(podWorkerActor.at(getAddressHost(worker), '').length)

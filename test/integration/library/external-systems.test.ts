@@ -91,7 +91,7 @@ test('a trace has the statechart of the system, and a sequence diagram its calls
     cluster.run('1s')
   })
   expect(trace.actors.map(({ machine }) => machine)).toContain('external-storage')
-  expect(selectSequence(trace, { object: 'bucket/one' }).messages).toContainEqual(
+  expect(selectSequence(trace, { object: 'bucket/one', messages: true }).messages).toContainEqual(
     expect.objectContaining({ from: 'bucket-controller', to: 'external-storage', label: 'call create' }),
   )
 })
