@@ -28,7 +28,8 @@ export async function openPage(context: TestContext, url: string, options?: Brow
   return page
 }
 
-export const poll = <T>(read: () => T) => expect.poll(read, { timeout: 30_000 })
-export const expectText = (locator: Locator) => poll(() => locator.textContent())
+type Polling = ReturnType<typeof expect.poll>
+export const poll = (read: () => unknown): Polling => expect.poll(read, { timeout: 30_000 })
+export const expectText = (locator: Locator): Polling => poll(() => locator.textContent())
 export const click = (page: Page, name: string) => page.getByRole('button', { name, exact: true }).click()
 export const getRegion = (page: Page, name: string) => page.locator(`section[aria-label="${name}"]`)

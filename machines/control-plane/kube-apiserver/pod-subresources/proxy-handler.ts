@@ -50,7 +50,8 @@ export const podProxyHandlerMachine = setup({
     'connection refused': when('http.response', (_, { status }) => status === 0),
   },
   actions: {
-    'look up pod by IP': effect(({ location: { runtime, ip } }) =>
+    // Without a node there is no runtime, and the call is refused.
+    'look up pod by IP': effect(({ location: { runtime = '', ip } }) =>
       call(runtime as RuntimeAddress, { type: 'pod.lookupRequest', ip }, POD_CHANNEL),
     ),
     'store pod containers': update('pod.lookupResponse', (_, { containers }) => ({ containers })),

@@ -37,6 +37,10 @@ test('responds with a dial error if no container listens or the pod is unreachab
     'no route to host',
   )
 })
+test('calls an address that refuses if the target is on no node', () => {
+  const actor = startMachine(podProxyHandlerMachine, { location: { ip: '10.244.1.5', port: 80 }, path: '/' })
+  expect(actor.effectsOfType('call')).toMatchObject([{ to: '' }])
+})
 test('calls a kubelet directly', () => {
   const actor = startMachine(podProxyHandlerMachine, {
     location: { ...location, kubelet: 'kubelet/node-1' },
