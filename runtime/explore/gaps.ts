@@ -1,4 +1,5 @@
 /** Tracks what a search leaves out, which keeps it from passing. */
+import type { EventQueueItem } from '../actor-system/queue-item.ts'
 import type { ActorSystem } from '../actor-system.ts'
 import { type Address, getAddressHost } from '../address.ts'
 import type { SimulationFault } from '../simulation/faults.ts'
@@ -6,17 +7,12 @@ import { findUnstubbedActor } from '../xstate/pending.ts'
 import { USED_STUB_TOPIC } from '../xstate/stub.ts'
 import { isStaleQueueItem } from './choices.ts'
 
-interface Route {
-  readonly from: Address
-  readonly to: Address
-}
-
 export class SearchGaps {
   private readonly start: ActorSystem
   /** The dynamic stubs. `spawn` has checked the names of all others. */
   private readonly unusedStubs: Set<string>
   /** A restart loses the messages that are in flight when the search begins, so their senders must send again. */
-  private routesLostToRestart: readonly Route[]
+  private lostToRestart: readonly EventQueueItem[]
   private unstubbedActor: string | undefined
   private asyncAction: string | undefined
 
@@ -25,7 +21,7 @@ export class SearchGaps {
     this.start = start
     const stubs = [...logics.values()].flatMap((logic) => [...(logic.stubs ?? [])])
     this.unusedStubs = new Set(stubs.filter(([, { dynamic }]) => dynamic).map(([name]) => name))
-    this.routesLostToRestart = eventQueue.items.filter(
+    this.lostToRestart = eventQueue.items.filter(
       (item) =>
         item.link !== '' &&
         item.from !== item.to &&
@@ -42,21 +38,23 @@ export class SearchGaps {
     for (const name of system.notes.get(USED_STUB_TOPIC)?.keys() ?? []) this.unusedStubs.delete(name)
   }
 
-  observeDelivery(system: ActorSystem, { from, to }: Route): void {
+  observeDelivery(system: ActorSystem, { from, to, event }: EventQueueItem): void {
     if (getStartSeq(system, to) === getStartSeq(this.start, to)) return
-    this.routesLostToRestart = this.routesLostToRestart.filter((route) => route.from !== from || route.to !== to)
+    this.lostToRestart = this.lostToRestart.filter(
+      (lost) => lost.from !== from || lost.to !== to || lost.event.type !== event.type,
+    )
   }
 
   /** Describes the first gap, if there is one. */
   describe(): string | undefined {
     const [stub] = this.unusedStubs
-    const [route] = this.routesLostToRestart
+    const [lost] = this.lostToRestart
     if (this.unstubbedActor !== undefined) return `the actor "${this.unstubbedActor}" never answers; give it a stub`
     if (this.asyncAction !== undefined)
       return `the async action "${this.asyncAction}" was skipped; invoke a promise actor instead, and give it a stub`
     if (stub !== undefined) return `no actor used the stub "${stub}"; check its name`
-    if (route === undefined) return undefined
-    return `${route.from} sent to ${route.to} before the search, and never after a restart; delay its first message with "after"`
+    if (lost === undefined) return undefined
+    return `${lost.from} sent "${lost.event.type}" to ${lost.to} before the search, and never after a restart; delay that message with "after"`
   }
 }
 

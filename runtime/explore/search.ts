@@ -203,12 +203,12 @@ export class StateSpaceSearch {
     const endless = hasEndProperties ? this.findEndlessState() : undefined
     const unused = faults.find((fault) => !this.injected.has(fault))
     if (Object.keys(always).length === 0 && !hasEndProperties) return 'there is no property; give "always" or "atEnd"'
+    if (unused !== undefined) return `"${formatFault(unused)}" was never injected; check the faults and "maxFaults"`
     if (gap !== undefined) return gap
     if (!this.hasDelivered) return 'no actor received an event; send the first one before the search'
     if (hasEndProperties && this.terminalNodes.size === 0) return 'no run ends, so "atEnd" was never checked'
     if (endless !== undefined)
       return ['no run ends after these steps, so "atEnd" cannot check it', ...formatPath(endless.path)].join('\n')
-    if (unused !== undefined) return `"${formatFault(unused)}" was never injected; check the faults and "maxFaults"`
     return timing === 'any' ? undefined : 'only events that are due at the same time were reordered'
   }
 

@@ -201,13 +201,15 @@ describe('a search', () => {
 
   test.for([
     ['only on entry', {}, 'inconclusive'],
+    ['on entry, and later something else', { 1: 'other' }, 'inconclusive'],
     ['on entry and again', { 1: 'again' }, 'passed'],
   ] as const)('with a restart of a server to which a client sends %s', ([, after, status]) => {
     const { simulation, actor } = start(
-      createMachine({ context: { n: 0 }, on: { ask: { actions: assign({ n: 1 }) } } }),
+      createMachine({ context: { n: 0 }, on: { '*': { actions: assign({ n: 1 }) } } }),
     )
     const entry = sendTo(({ system }) => system.get(actor.id), { type: 'ask' })
-    const states = { first: { entry, after }, again: { entry } }
+    const other = { entry: sendTo(({ system }) => system.get(actor.id), { type: 'other' }) }
+    const states = { first: { entry, after }, again: { entry }, other }
     simulation.spawn(createMachine({ initial: 'first', states } as never), { host: 'b' })
     const faults = [{ op: 'restart', process: actor.id }] as const
     expect(exploreStateSpace(simulation, { ...ANYTHING, faults }).status).toBe(status)
