@@ -155,8 +155,6 @@ export class Cluster {
 
   /**
    * The resources that the API currently serves: built-in ones, those of the `resources` option, and those of CRDs.
-   *
-   * @internal
    */
   get profile(): ApiProfile {
     return this.reader.profile

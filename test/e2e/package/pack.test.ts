@@ -13,7 +13,7 @@ import { installPackage, runCommand as run } from '#test/support/installed-packa
 import { findBrokenLinks } from '#test/support/links'
 
 const root = fileURLToPath(new URL('../../..', import.meta.url))
-const { project: folder, packageRoot: installed, executable } = await installPackage()
+const { project: folder, packageRoot: installed, executable } = await installPackage(['fast-check'])
 
 test('the package cannot import a dependency that it does not declare', () => {
   const load = (name: string) => run(process.execPath, ['--input-type=module', '-e', `import '${name}'`], installed)
