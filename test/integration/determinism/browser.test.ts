@@ -24,7 +24,8 @@ afterAll(async () => {
 
 test('a browser produces the same log as Node', async (context) => {
   skipUnlessInstalled(context, 'Chromium', CHROMIUM !== undefined)
-  await build(createBrowserBuildConfig(root, folder, { scenario: 'test/integration/determinism/shop-scenario.ts' }))
+  const entries = { scenario: 'test/integration/determinism/shop-scenario.ts', log: 'runtime/inspect/log.ts' }
+  await build(createBrowserBuildConfig(root, folder, entries))
   browser = await chromium.launch({ executablePath: CHROMIUM as string, args: ['--no-sandbox'] })
   const page = await browser.newPage()
   await page.route(`${ORIGIN}/**`, (route) => {
@@ -39,7 +40,7 @@ test('a browser produces the same log as Node', async (context) => {
 /** The script is a string because it needs DOM types, which this project's Node configuration lacks. */
 const PAGE_SCRIPT = `async (manifests) => {
   const [{ createCluster }, { formatTraceRecord }, { runShopScenario }] = await Promise.all(
-    ['kube-orrery', 'runtime', 'scenario'].map((name) => import('${ORIGIN}/' + name + '.js')),
+    ['kube-orrery', 'log', 'scenario'].map((name) => import('${ORIGIN}/' + name + '.js')),
   )
   const lines = []
   runShopScenario({ createCluster, formatTraceRecord }, manifests, { line: (line) => lines.push(line, '\\n') })
