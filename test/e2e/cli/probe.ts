@@ -17,12 +17,13 @@ export type ObservedCluster = { readonly [R in (typeof RESOURCES)[number]]: read
 
 /** Returns the source of a config file with these options. */
 export const createProbeConfig = (options: object): string => `import { writeFileSync } from 'node:fs'
-import { Cluster } from '#cluster/cluster'
+import { createCluster } from 'kube-orrery'
+const prototype = Object.getPrototypeOf(createCluster({ apiOnly: true }))
 let latest
 // A cluster calls the first when it has booted, and the second to install manifests.
 for (const name of ['startRecording', 'runSteps']) {
-  const method = Cluster.prototype[name]
-  Cluster.prototype[name] = function (...args) {
+  const method = prototype[name]
+  prototype[name] = function (...args) {
     latest = this
     return method.apply(this, args)
   }

@@ -81,7 +81,6 @@ const DRAW: readonly Case[] = [
     command: 'draw web.yaml --nodes=1 --format=json --sequence',
     files: WEB,
     flags: {
-      '--messages': ({ stdout }) => expect(stdout).toContain('create pods/binding'),
       '--background': ({ stdout }) => expect(stdout).toContain('leases'),
       '--since=40s': (invocation) => expect(listMessages(invocation).at(0)?.atMs).toBeGreaterThanOrEqual(40_000),
       '--until=42s': (invocation) => expect(listMessages(invocation).at(-1)?.atMs).toBeLessThanOrEqual(42_000),
@@ -93,7 +92,12 @@ const DRAW: readonly Case[] = [
     flags: { '--timeline': ({ json }) => expect(json.sections[1].title).toBe('Deployment default/web') },
   },
   {
-    command: 'draw web.yaml --nodes=1 --format=json --timeline',
+    command: 'draw web.yaml --nodes=1 --format=json --sequence',
+    files: WEB,
+    flags: { '--messages': ({ stdout }) => expect(stdout).toContain('create pods/binding') },
+  },
+  {
+    command: 'draw web.yaml --nodes=1 --system-pods --format=json --timeline',
     files: WEB,
     flags: { '--pods-in=kube-system': ({ json }) => expect(json.sections[1].title).toContain('kube-system') },
   },
