@@ -2,9 +2,12 @@
 import { Option } from '@commander-js/extra-typings'
 import { getOwnProperty } from '#base/collections/own-property'
 import type { StateFunction } from '#inspection/lifecycle/states'
+import type { ApiObject } from '#protocol/objects'
 import { getErrorMessage, InvalidInputError } from '../errors.ts'
 import { isModulePath } from '../inspector/run-input.ts'
 import { importModule } from './load.ts'
+
+const SECRET_VALUE_PATH = /^\.?(data|stringData)\./
 
 export const createStateOption = () =>
   new Option(
@@ -33,8 +36,10 @@ export async function importStateFunction(file: string): Promise<StateFunction |
   }
 }
 
-function readField(object: unknown, path: string): string | undefined {
-  let value = object
+function readField(object: ApiObject, path: string): string | undefined {
+  if (object.kind === 'Secret' && SECRET_VALUE_PATH.test(path))
+    throw new InvalidInputError(`--state ${path}: states are printed, so they cannot be the values of a Secret`)
+  let value: unknown = object
   for (const key of path.replace(/^\./, '').split('.')) value = getOwnProperty(Object(value), key)
   if (value === undefined || value === null) return undefined
   if (typeof value === 'object') throw new InvalidInputError(`--state ${path}: expected a string, number or boolean`)
