@@ -1,98 +1,36 @@
 /** Runs a real control plane on the loopback interface, with one Node and a stand-in for its kubelet. */
-import { spawn, spawnSync } from 'node:child_process'
-import { generateKeyPairSync, randomUUID } from 'node:crypto'
-import { writeFileSync } from 'node:fs'
-import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { CoreV1Api, KubeConfig } from '@kubernetes/client-node'
-import { findFreePort, startEtcd } from '../support/real-etcd.ts'
+import { CoreV1Api } from '@kubernetes/client-node'
+import { explainUnavailable, isIsolated, runIsolated, startRealApiServer } from '../support/real-kubernetes.ts'
+import type { SoakTotals } from './outcome.ts'
 
-const PROGRAMS = ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kube-scheduler', 'kubectl']
+/**
+ * Returns whether this process can start the programs of `release`. Otherwise it prints why they are skipped, or runs
+ * that part of the soak in a loopback-only namespace and counts the result.
+ */
+export function canRunHere(totals: SoakTotals, release: string, args: readonly string[], programs?: string[]): boolean {
+  const reason = explainUnavailable(release, programs)
+  if (reason !== undefined) console.log(`SKIPPED on real Kubernetes ${release}: ${reason}`)
+  else if (isIsolated()) return true
+  else totals[runIsolated([...process.argv.slice(1), ...args]) === 0 ? 'passed' : 'failed']++
+  return false
+}
 
-export const listMissingPrograms = (): string[] =>
-  PROGRAMS.filter((program) => spawnSync(program, ['--version']).error !== undefined)
-
-/** Calls `use` with the path of a kubeconfig, and then stops the control plane. Its files are written to `folder`. */
-export async function withRealControlPlane(folder: string, use: (kubeconfig: string) => Promise<void>): Promise<void> {
-  const { config, kubeconfig, stop } = await startRealApiServer(folder, [
-    '--disable-admission-plugins=TaintNodesByCondition',
-    // etcd 3.4 does not support streaming lists.
-    '--feature-gates=WatchList=false',
-  ])
+/** Calls `use` with the path of a kubeconfig, and then stops the control plane. */
+export async function withRealControlPlane(release: string, use: (kubeconfig: string) => Promise<void>): Promise<void> {
+  const server = await startRealApiServer(release, { flags: ['--disable-admission-plugins=TaintNodesByCondition'] })
   const controller = new AbortController()
-  const start = (program: string, flags: readonly string[]): void => {
-    const child = spawn(program, flags, { stdio: 'ignore' })
-    controller.signal.addEventListener('abort', () => child.kill('SIGKILL'))
-  }
   try {
-    const api = config.makeApiClient(CoreV1Api)
-    await registerNode(api)
-    const flags = [`--kubeconfig=${kubeconfig}`, '--leader-elect=false', '--secure-port=0']
-    start('kube-controller-manager', [...flags, '--controllers=*,-nodelifecycle'])
-    start('kube-scheduler', flags)
-    await Promise.race([use(kubeconfig), actAsKubelet(api, controller.signal)])
-  } finally {
-    controller.abort()
-    stop()
-  }
-}
-
-/** Starts etcd and kube-apiserver, without waiting for the latter to be ready. */
-export async function startRealApiServer(folder: string, extraFlags: readonly string[]) {
-  const port = await findFreePort()
-  const { config, kubeconfig, key, tokens } = writeCredentials(folder, port)
-  const etcd = await startEtcd()
-  const flags = [
-    `--etcd-servers=${etcd.url}`,
-    `--cert-dir=${folder}`,
-    `--secure-port=${port}`,
-    `--token-auth-file=${tokens}`,
-    `--service-account-key-file=${key}`,
-    `--service-account-signing-key-file=${key}`,
-    '--service-account-issuer=https://kubernetes.default.svc',
-    '--bind-address=127.0.0.1',
-    '--advertise-address=127.0.0.1',
-    '--endpoint-reconciler-type=none',
-  ]
-  const child = spawn('kube-apiserver', [...flags, ...extraFlags], { stdio: 'ignore' })
-  const stop = (): void => {
-    child.kill('SIGKILL')
-    etcd.stop()
-  }
-  return { config, kubeconfig, etcd, port, stop }
-}
-
-function writeCredentials(folder: string, port: number) {
-  const write = (name: string, content: string | Buffer): string => {
-    writeFileSync(join(folder, name), content, { mode: 0o600 })
-    return join(folder, name)
-  }
-  const token = randomUUID()
-  const config = new KubeConfig()
-  config.loadFromClusterAndUser(
-    { name: 'soak', server: `https://127.0.0.1:${port}`, skipTLSVerify: true },
-    { name: 'admin', token },
-  )
-  const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2_048 })
-  return {
-    config,
-    kubeconfig: write('kubeconfig', config.exportConfig()),
-    key: write('service-account.key', privateKey.export({ type: 'pkcs1', format: 'pem' })),
-    tokens: write('tokens.csv', `${token},admin,admin,system:masters\n`),
-  }
-}
-
-/** Retries for a minute while the API server starts. */
-async function registerNode(api: CoreV1Api, retries = 60): Promise<void> {
-  try {
-    await api.readNamespace({ name: 'default' })
+    const api = server.config.makeApiClient(CoreV1Api)
     await api.createNode({
       body: { metadata: { name: 'node-1' }, status: { capacity: { cpu: '4', memory: '8Gi', pods: '110' } } },
     })
-  } catch (error) {
-    if (retries === 0) throw error
-    await sleep(1_000)
-    await registerNode(api, retries - 1)
+    server.startComponent('kube-controller-manager', ['--controllers=*,-nodelifecycle'])
+    server.startComponent('kube-scheduler')
+    await Promise.race([use(server.kubeconfig), actAsKubelet(api, controller.signal)])
+  } finally {
+    controller.abort()
+    server.stop()
   }
 }
 
