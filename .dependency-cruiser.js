@@ -27,7 +27,7 @@ const COMPONENT_EXCEPTIONS = {
 }
 
 /** The npm packages that the simulation may use. Each must be deterministic and run in browsers. */
-const RUNTIME_PACKAGES = ['xstate', 'elkjs', 'fastest-levenshtein', 'rxjs']
+const RUNTIME_PACKAGES = ['xstate', 'elkjs', 'fastest-levenshtein', 'rxjs', 'valibot']
 const MACHINE_PACKAGES = [
   'xstate',
   '@bufbuild/protobuf',
@@ -77,7 +77,7 @@ export default {
     forbid(
       'machines-use-only-the-runtime-contract',
       { path: LAYERS.slice(1, 6).map(([, path]) => path) },
-      { path: '^runtime/', pathNot: '^runtime/(contract|sorted-map).ts' },
+      { path: '^runtime/', pathNot: '^runtime/(contract|sorted-map|options/schema).ts' },
     ),
     forbid(
       'raft-is-self-contained',

@@ -25,8 +25,6 @@ export interface ActorProtocol {
   readonly calls?: Exchange
   /** The exchanges of `openStream` and `pushToStream`. */
   readonly streams?: Exchange
-  /** The type of `system.snapshot(address).context`. */
-  readonly context?: unknown
 }
 
 type Field<P, Key extends keyof ActorProtocol, Default = never> = Key extends keyof P ? P[Key] : Default
@@ -46,13 +44,12 @@ type ResponseIn<X, Type> =
 export type ProtocolResponse<P extends ActorProtocol, Type extends string = string> = ResponseIn<ExchangeOf<P>, Type>
 
 /** The part of an address that only the compiler sees. The functions make accepted types contravariant. */
-export interface AddressTypes<Machine, Input, Event, CallRequest, StreamRequest, Context> {
+export interface AddressTypes<Machine, Input, Event, CallRequest, StreamRequest> {
   readonly '~machine'?: Machine
   readonly '~input'?: (input: Input) => void
   readonly '~event'?: (event: Event) => void
   readonly '~call'?: (request: CallRequest) => void
   readonly '~stream'?: (request: StreamRequest) => void
-  readonly '~context'?: Context
 }
 
 /** The address of an actor of the protocol `P`. */
@@ -62,19 +59,16 @@ export type ActorAddress<P extends ActorProtocol> = Address &
     Field<P, 'input'>,
     Field<P, 'events'>,
     RequestOf<Field<P, 'calls'>>,
-    RequestOf<Field<P, 'streams'>>,
-    Field<P, 'context', unknown>
+    RequestOf<Field<P, 'streams'>>
   >
 /** The address of any actor to which `Event` can be sent. */
-export type Recipient<Event> = Address & AddressTypes<string, never, Event, never, never, unknown>
+export type Recipient<Event> = Address & AddressTypes<string, never, Event, never, never>
 /** The address of any actor that can be called with `Request`. */
-export type Callee<Request> = Address & AddressTypes<string, never, never, Request, never, unknown>
+export type Callee<Request> = Address & AddressTypes<string, never, never, Request, never>
 /** The address of any actor at which `Request` opens a stream. */
-export type StreamSource<Request> = Address & AddressTypes<string, never, never, never, Request, unknown>
+export type StreamSource<Request> = Address & AddressTypes<string, never, never, never, Request>
 /** An address at which the machine with the id `Machine` starts with `Input`. */
-export type SpawnAddress<Machine, Input> = Address & AddressTypes<Machine, Input, never, never, never, unknown>
-/** The address of any actor whose context is a `Context`. */
-export type ContextAddress<Context> = Address & AddressTypes<string, never, never, never, never, Context>
+export type SpawnAddress<Machine, Input> = Address & AddressTypes<Machine, Input, never, never, never>
 
 /** The number of a call or stream that is answered with `Response`. */
 export type CallId<Response = AnyEventObject> = number & { readonly '~response'?: (response: Response) => void }

@@ -22,6 +22,7 @@ import { mapActorReferences, toActorReferences } from './xstate/actor-reference.
 import { findPendingActor, listPendingActors, type PendingActor } from './xstate/pending.ts'
 import { isXStateSnapshot } from './xstate/step.ts'
 import { createRejectEvent, EMIT, isEventObject, RESOLVE } from './xstate/stub.ts'
+import type { ResolveArguments } from './xstate/stub-types.ts'
 
 /** The snapshot type of a machine. If the machine is unknown, any state can be matched. */
 export type HandleSnapshot<M extends AnyActorLogic> = AnyStateMachine extends M ? AnyMachineSnapshot : SnapshotFrom<M>
@@ -129,6 +130,7 @@ export class ActorHandle<M extends AnyActorLogic = AnyStateMachine> {
    * @throws {Error} Unless exactly one pending actor has the name.
    * @throws {TypeError} When that kind of actor cannot end in this way.
    */
+  resolve<Name extends string>(name: Name, ...output: ResolveArguments<M, Name>): void
   resolve(name: string, output?: unknown): void {
     const { address, kind } = findPendingActor(this.#system, this.id, name)
     if (kind === 'callback') throw new TypeError(`resolve: "${name}" is a callback, which has no result; use emit`)

@@ -5,7 +5,7 @@
  * copied on write, so `fork()` only makes shallow copies.
  */
 import type { AnyEventObject, EventObject } from 'xstate'
-import type { ContextAddress, Recipient, SpawnAddress } from './actor-definition.ts'
+import type { Recipient, SpawnAddress } from './actor-definition.ts'
 import { crossNetwork, resolveDeliverableActorEvent } from './actor-system/deliver.ts'
 import type { FaultScheduler } from './actor-system/fault-scheduler.ts'
 import { getHostState, powerOnHost } from './actor-system/faults.ts'
@@ -41,6 +41,9 @@ export interface RecordedExternalOperation {
 }
 /** Picks one of the options of a `choose` effect. */
 export type ExplorationChoiceStrategy = (pending: PendingNondeterministicChoice, seed: number) => string
+
+/** The sender of the events that a test sends. */
+export const TEST_ADDRESS = 'outside/outside'
 
 const DEFAULT_OPTIONS: ActorSystemOptions = {
   seed: 42,
@@ -158,12 +161,12 @@ export class ActorSystem {
   }
 
   /** Returns the current snapshot of the actor at `address`, or undefined if there is no such actor. */
-  snapshot<Context>(address: ContextAddress<Context>): ActorSnapshot<Context> | undefined {
-    return this.state.actors.get(address)?.snapshot as ActorSnapshot<Context> | undefined
+  snapshot(address: Address): ActorSnapshot | undefined {
+    return this.state.actors.get(address)?.snapshot
   }
   /** Returns the snapshot with which the process at a `role/host` address last terminated, if it ever has. */
-  finalSnapshot<Context>(address: ContextAddress<Context>): ActorSnapshot<Context> | undefined {
-    return this.state.finalSnapshots.get(address) as ActorSnapshot<Context> | undefined
+  finalSnapshot(address: Address): ActorSnapshot | undefined {
+    return this.state.finalSnapshots.get(address)
   }
   /**
    * Returns whether a host is powered on.
@@ -277,7 +280,7 @@ export class ActorSystem {
   send<E extends EventObject = AnyEventObject>(
     to: Recipient<E>,
     event: NoInfer<E>,
-    from: Address = 'outside/outside',
+    from: Address = TEST_ADDRESS,
   ): void {
     this.operate({ op: 'send', to, event, from })
   }

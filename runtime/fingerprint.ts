@@ -7,14 +7,11 @@
  */
 import { hashString, mixHashes } from './contract.ts'
 import { SortedMap } from './sorted-map.ts'
-import { ActorReference } from './xstate/actor-reference.ts'
 
 /** Defines which values are normalized before state is fingerprinted. */
 export interface StateFingerprintRules {
   /** Matches randomly generated names inside a string. Must have the `g` flag. */
   readonly names: RegExp | undefined
-  /** Whether key order, undefined fields and the identity of class instances tell objects apart. Default false. */
-  readonly exactObjects?: boolean
   /**
    * Classifies a field as a revision (compared by order), a timestamp in ms (compared by age), a random name or a plain
    * value.
@@ -32,11 +29,12 @@ export const DEFAULT_STATE_FINGERPRINT_RULES: StateFingerprintRules = {
   },
 }
 
-/** The rules for users' machines, in which the name of a field says nothing about its meaning. */
-export const EXACT_FINGERPRINT_RULES: StateFingerprintRules = {
-  names: undefined,
-  exactObjects: true,
-  classifyField: () => 'plain',
+/** Marks a value that a machine can read, as opposed to the runtime's own records. */
+export class MachineData {
+  readonly value: unknown
+  constructor(value: unknown) {
+    this.value = value
+  }
 }
 
 interface Placeholder {
@@ -60,7 +58,6 @@ export class StateFingerprinter {
   private readonly shapeCache = new WeakMap<object, Shape>()
   /** The objects that are being traversed. */
   private readonly ancestors: object[] = []
-  private readonly instanceIds = new WeakMap<object, number>()
   private identityCount = 0
 
   constructor(rules: StateFingerprintRules = DEFAULT_STATE_FINGERPRINT_RULES) {
@@ -84,6 +81,7 @@ export class StateFingerprinter {
   }
 
   private shape(field: string, value: unknown): Shape {
+    if (value instanceof MachineData) return this.shape(field, value.value)
     if ((typeof value === 'object' && value !== null) || typeof value === 'function') return this.cachedShape(value)
     const kind = this.rules.classifyField(field, value)
     if (kind !== 'plain' && (typeof value === 'string' || typeof value === 'number'))
@@ -117,7 +115,7 @@ export class StateFingerprinter {
     let check = hash
     let size = 1
     this.ancestors.push(value)
-    for (const [field, item] of this.rules.exactObjects ? this.exactEntries(value) : canonicalEntries(value)) {
+    for (const [field, item] of canonicalEntries(value)) {
       const key = this.stringShape(field)
       const part = this.shape(field, item)
       hash = mixHashes(mixHashes(hash, key.hash), part.hash)
@@ -128,16 +126,6 @@ export class StateFingerprinter {
     }
     this.ancestors.pop()
     return { hash, check, size, placeholders }
-  }
-
-  /** A class instance may have private fields, so it equals only itself. */
-  private exactEntries(value: object): Entries {
-    if (isPlain(value) || value instanceof ActorReference) return Object.entries(value)
-    if (Array.isArray(value) || value instanceof SortedMap) return canonicalEntries(value)
-    if (isBuiltIn(value))
-      return [['', value.constructor], ['', Reflect.get(value, 'cause')], ...canonicalEntries(value)]
-    if (!this.instanceIds.has(value)) this.instanceIds.set(value, this.identityCount++)
-    return [['\u0000', this.instanceIds.get(value)], ...Object.entries(value)]
   }
 }
 
@@ -151,7 +139,7 @@ function canonicalEntries(value: object): Entries {
   const entries: [string, unknown][] = []
   for (const key of keys.sort()) {
     const part: unknown = Reflect.get(value, key)
-    if (part !== undefined) entries.push([key, part])
+    if ((part instanceof MachineData ? part.value : part) !== undefined) entries.push([key, part])
   }
   return entries
 }
@@ -184,6 +172,13 @@ function leafShape(value: string, type = ''): Shape {
   }
   return { hash, check, size: 1, placeholders: NO_PLACEHOLDERS }
 }
+
+/** Hashes text into 16 hexadecimal digits. */
+export function fingerprintText(text: string): string {
+  const { hash, check } = leafShape(text)
+  return toHex(hash) + toHex(check)
+}
+
 const NO_PLACEHOLDERS: readonly Placeholder[] = []
 const toHex = (n: number): string => (n >>> 0).toString(16).padStart(8, '0')
 

@@ -49,15 +49,16 @@ export {
 } from './contract.ts'
 export type { ExplorationTiming } from './explore/choices.ts'
 export { exploreStateSpace } from './explore/search.ts'
-export type { Counterexample, ExplorationOptions, ExplorationProperties, ExplorationResult } from './explore/types.ts'
+export type {
+  Counterexample,
+  ExplorationCoverage,
+  ExplorationOptions,
+  ExplorationProperties,
+  ExplorationResult,
+} from './explore/types.ts'
 export { ReplayDivergedError } from './record.ts'
 export type { SimulationFault } from './simulation/faults.ts'
-export {
-  createSimulation,
-  type Simulation,
-  type SimulationSpawnOptions,
-  type SimulationStep,
-  type WithHandles,
-} from './simulation/simulation.ts'
+export { createSimulation, type Simulation, type SimulationStep } from './simulation/simulation.ts'
 export type { SortedMap } from './sorted-map.ts'
-export type { ActorStub } from './xstate/stub.ts'
+export type { SpawnOptions, WithHandles } from './xstate/spawn-options.ts'
+export type { ActorStub } from './xstate/stub-types.ts'

@@ -1,4 +1,1 @@
-/** Thrown when the library is called incorrectly. It is never a verdict about the cluster. */
-export class UsageError extends Error {
-  override name = 'UsageError'
-}
+export * from '#runtime/options/usage-error'

@@ -1,4 +1,5 @@
 /** What an entry of the fault table consists of. */
+
 import * as v from 'valibot'
 import type { EventObject } from 'xstate'
 import { closedObject } from '#cluster/options/parse'
@@ -6,6 +7,7 @@ import type { ClusterHosts } from '#cluster/topology/node-membership'
 import type { ApiRequest, ApiVerb } from '#protocol/api'
 import type { EventQueueItem, ExternalOperation } from '#runtime/actor-system'
 import type { Address, Effect } from '#runtime/contract'
+import { nameSchema } from '#runtime/options/faults'
 
 /** `'script'` is the user. `'generated'` is a strategy, such as random search. */
 export type FaultOwner = 'script' | 'generated'
@@ -140,7 +142,8 @@ export const toPreviousValue =
     else latest.apply()
   }
 
-export const nameSchema = v.pipe(v.string(), v.nonEmpty('must not be empty'))
+export { nameSchema }
+
 export function wholeNumberSchema(min: number, max = 1e9) {
   const message = ({ received }: v.BaseIssue<unknown>) =>
     `must be a whole number from ${min} to ${max}, not ${received}`

@@ -1,10 +1,11 @@
 /** The table of fault kinds. To add a kind, add an entry to the file of its family in `kinds/`. */
+
 import * as v from 'valibot'
-import { findNearestName } from '#base/collections/nearest'
-import { closedObject, durationSchema, parseOptions } from '#cluster/options/parse'
+import { closedObject, durationSchema } from '#cluster/options/parse'
 import { type Duration, toMilliseconds } from '#cluster/time'
 import type { ClusterHosts } from '#cluster/topology/node-membership'
 import { UsageError } from '#cluster/usage-error'
+import { parseFaultFields, requireFaultKind } from '#runtime/options/faults'
 import {
   type FaultDefinition,
   nameSchema,
@@ -78,24 +79,15 @@ const startSchema = v.lazy((start) => {
 })
 
 /** @throws {UsageError} When the kind is unknown. */
-export function parseFaultKind(name: unknown): FaultKind {
-  const kind = FAULT_KINDS.find((known) => known === name)
-  if (kind !== undefined) return kind
-  const nearest = findNearestName(String(name), FAULT_KINDS)
-  throw new UsageError(`unknown fault kind "${name}"; did you mean "${nearest}"? Choose from ${FAULT_KINDS.join(', ')}`)
-}
+export const parseFaultKind = (name: unknown): FaultKind => requireFaultKind(name, FAULT_KINDS)
 
 /** @throws {UsageError} When the kind or a field is unknown, or a field is missing or invalid. */
-export function parseFault(input: unknown): Fault {
-  const kind = parseFaultKind((input as Partial<Fault> | null | undefined)?.kind)
-  const schema = closedObject({
-    kind: v.string(),
+export const parseFault = (input: unknown): Fault =>
+  parseFaultFields(input, FAULT_KINDS, (kind) => ({
     ...getFaultDefinition(kind).fields,
     start: v.optional(startSchema),
     duration: v.optional(durationSchema),
-  })
-  return parseOptions(schema, input, kind) as Fault
-}
+  })) as Fault
 
 export const getTrigger = ({ start }: FaultTiming): RequestTrigger | undefined =>
   typeof start === 'object' && 'request' in start ? start : undefined

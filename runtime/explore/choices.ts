@@ -1,13 +1,18 @@
 /** The nondeterministic choices available in an actor system during state-space exploration. */
+import * as v from 'valibot'
 import type { EventObject } from 'xstate'
 import type { EventQueueItem } from '../actor-system/queue-item.ts'
 import type { PendingNondeterministicChoice } from '../actor-system/state.ts'
-import type { ActorSystem } from '../actor-system.ts'
+import { type ActorSystem, TEST_ADDRESS } from '../actor-system.ts'
 import { isLostToConnectionReset } from '../network.ts'
+import { oneOf } from '../options/schema.ts'
 
-/** One possible next step: delivering a queued item or resolving a `choose` effect. */
+/**
+ * One possible next step: delivering a queued item or resolving a `choose` effect. A restart loses the messages in
+ * flight, but the test could have sent its own afterwards, so those may also be delivered with `isSentAfterRestart`.
+ */
 export type ExplorationChoice =
-  | { readonly kind: 'deliver'; readonly item: EventQueueItem }
+  | { readonly kind: 'deliver'; readonly item: EventQueueItem; readonly isSentAfterRestart?: true }
   | { readonly kind: 'option'; readonly pending: PendingNondeterministicChoice; readonly option: string }
 
 /**
@@ -15,6 +20,7 @@ export type ExplorationChoice =
  * connections interleave freely and any timer may fire at any point.
  */
 export type ExplorationTiming = 'ordered' | 'any'
+export const timingSchema = v.optional(oneOf<ExplorationTiming>(['any', 'ordered']), 'any')
 
 /** Lists the deliveries and `choose` options that may come next. The caller adds faults. */
 export function listEnabledExplorationChoices(
@@ -28,7 +34,32 @@ export function listEnabledExplorationChoices(
   const internal = heads.filter(({ link, kind, due }) => link === '' && kind !== 'timer' && due <= system.now)
   if (internal.length > 0) return [{ kind: 'deliver', item: firstItem(internal) }]
   const eligible = timing === 'any' ? heads : heads.filter(({ due }) => due === firstItem(heads).due)
-  return eligible.map((item) => ({ kind: 'deliver', item }))
+  return eligible.flatMap((item): ExplorationChoice[] => {
+    const choice = { kind: 'deliver', item } as const
+    return isTestMessageLostToRestart(system, item) ? [choice, { ...choice, isSentAfterRestart: true }] : [choice]
+  })
+}
+
+export const isSentByTest = ({ kind, from }: EventQueueItem): boolean => kind === 'message' && from === TEST_ADDRESS
+
+function isTestMessageLostToRestart({ internals }: ActorSystem, item: EventQueueItem): boolean {
+  const startSeq = internals.actors.get(item.to)?.incarnation.startSeq
+  return isSentByTest(item) && startSeq !== undefined && ![0, startSeq].includes(item.receiverStartSeq)
+}
+
+/** Addresses a message of the test, and those that follow it, to the restarted actor. Returns the new `first`. */
+function sendAfterRestart(system: ActorSystem, first: EventQueueItem): EventQueueItem {
+  const { actors, eventQueue } = system.internals
+  const readdress = (item: EventQueueItem) => ({
+    ...item,
+    receiverStartSeq: actors.get(item.to)?.incarnation.startSeq ?? 0,
+  })
+  for (const item of eventQueue.items) {
+    if (item.link !== first.link || !isTestMessageLostToRestart(system, item)) continue
+    eventQueue.remove(item)
+    eventQueue.add(readdress(item))
+  }
+  return readdress(first)
 }
 
 /** Applies a choice to a fork of the system and returns the fork. */
@@ -51,7 +82,8 @@ export function applyExplorationChoice(
   if (choice.kind === 'option') system.resolveChoice(choice.pending, choice.option)
   else {
     system.internals.eventQueue.remove(choice.item)
-    system.perform(timing === 'any' ? { ...choice.item, due: Math.min(choice.item.due, system.now) } : choice.item)
+    const item = choice.isSentAfterRestart ? sendAfterRestart(system, choice.item) : choice.item
+    system.perform(timing === 'any' ? { ...item, due: Math.min(item.due, system.now) } : item)
   }
 }
 
@@ -60,6 +92,7 @@ export function formatExplorationChoice(choice: ExplorationChoice): string {
   if (choice.kind === 'option') return `${choice.pending.address} chooses ${choice.pending.key}: ${choice.option}`
   const { kind, from, to, event, key: text } = choice.item
   if (kind === 'check') return `health check of ${text}`
+  if (choice.isSentAfterRestart) return `${from} → ${to}: ${event.type} (sent after the restart)`
   if (from !== to) return `${from} → ${to}: ${event.type}`
   const key = kind === 'timer' && text !== event.type ? ` (${text})` : formatKeySuffix(event)
   return `${to}: ${event.type}${key}`

@@ -1,24 +1,27 @@
 /** Breadth-first search of the states of a simulation, which yields shortest counterexamples. */
+import * as v from 'valibot'
 import type { ActorSystem } from '../actor-system.ts'
-import { EXACT_FINGERPRINT_RULES, StateFingerprinter } from '../fingerprint.ts'
+import { parseOptions } from '../options/parse.ts'
+import { closedObject, expecting, functionSchema, listOf, mapOf, wholeNumber } from '../options/schema.ts'
 import {
   applyFault,
-  assertValidFault,
   findFaultObstacle,
   formatFault,
+  parseSimulationFault,
   type SimulationFault,
 } from '../simulation/faults.ts'
-import { assertKnownOptions } from '../simulation/options.ts'
 import type { Simulation, SimulationStep } from '../simulation/simulation.ts'
+import { type DiagnosticFields, decideStatus } from '../verdict.ts'
 import {
   type ExplorationChoice,
   forkSystemWithExplorationChoice,
   formatExplorationChoice,
   listEnabledExplorationChoices,
+  timingSchema,
 } from './choices.ts'
+import { ExactFingerprinter, type SearchFingerprinter } from './exact-fingerprint.ts'
 import { freezeContexts } from './freeze.ts'
 import { SearchGaps } from './gaps.ts'
-import { fingerprintSystem } from './system-fingerprint.ts'
 import type { ExplorationOptions, ExplorationProperties, ExplorationResult } from './types.ts'
 
 /** The last step of a path, linked to the steps before it. */
@@ -43,53 +46,44 @@ interface State {
   readonly path: Path | undefined
   readonly faultCount: number
 }
-interface Violation {
-  readonly property: string
+/** Why a search without a violation is not a pass. */
+type Doubt = Pick<DiagnosticFields, 'property' | 'message'> & Partial<DiagnosticFields>
+interface Violation extends Pick<DiagnosticFields, 'kind' | 'property' | 'atMs'> {
   readonly reason: string
   readonly path: Path | undefined
 }
 
-const OPTION_NAMES = ['always', 'atEnd', 'faults', 'maxFaults', 'limit', 'timing']
+const propertiesSchema = v.optional(mapOf(functionSchema<ExplorationProperties[string]>()), {})
+const optionsSchema = closedObject({
+  always: propertiesSchema,
+  atEnd: propertiesSchema,
+  faults: v.optional(listOf(v.unknown()), []),
+  maxFaults: v.optional(wholeNumber(0), 1),
+  limit: v.optional(v.pipe(v.number(), v.minValue(1, expecting('1 or more'))), 100_000),
+  timing: timingSchema,
+})
 
 /**
  * Tries every order of messages, timers and faults from a simulation's present state, and stops at the first
  * violation. The simulation does not advance. Contexts are frozen, because the states share them.
  *
- * @throws {TypeError} When an option or a fault is invalid.
+ * @throws {UsageError} When an option or a fault is invalid.
  * @example
  * const result = exploreStateSpace(simulation, {
  *   always: { 'at most one leader': () => nodes.filter((node) => node.getSnapshot().matches('leading')).length <= 1 },
- *   faults: [{ op: 'partition', from: 'a', to: 'b' }],
+ *   faults: [{ kind: 'partition', from: 'a', to: 'b' }],
  * })
  * assert(result.ok, result.report)
  */
 export function exploreStateSpace(simulation: Simulation, options: ExplorationOptions): ExplorationResult {
-  assertValidOptions(simulation, options)
   return new StateSpaceSearch(simulation, options).run()
-}
-
-function assertValidOptions({ system }: Simulation, options: ExplorationOptions): void {
-  const { always = {}, atEnd = {}, faults = [], maxFaults = 1, limit = 1, timing = 'any' } = options
-  const check = (isValid: boolean, message: string): void => {
-    if (!isValid) throw new TypeError(`exploreStateSpace: ${message}`)
-  }
-  assertKnownOptions('exploreStateSpace', options, OPTION_NAMES)
-  for (const [name, properties] of Object.entries({ always, atEnd })) {
-    const isValid =
-      typeof properties === 'object' && Object.values(properties).every((value) => typeof value === 'function')
-    check(isValid, `"${name}" takes functions by name, such as { 'one leader': () => … }`)
-  }
-  check(Number.isInteger(maxFaults) && maxFaults >= 0, `"maxFaults" must be a whole number, got ${maxFaults}`)
-  check(limit >= 1, `"limit" must be 1 or more, got ${limit}`)
-  check(timing === 'any' || timing === 'ordered', `"timing" must be "any" or "ordered", got "${timing}"`)
-  for (const fault of faults) assertValidFault(system, fault)
 }
 
 /** The search behind {@link exploreStateSpace}. */
 export class StateSpaceSearch {
   private readonly simulation: Simulation
   private readonly options: Required<ExplorationOptions>
-  private readonly fingerprinter: StateFingerprinter
+  private readonly fingerprinter: SearchFingerprinter
   private readonly visited = new Map<string, StateNode>()
   private readonly terminalNodes = new Set<StateNode>()
   private readonly gaps: SearchGaps
@@ -98,40 +92,43 @@ export class StateSpaceSearch {
   private steps = 0
   private hasDelivered = false
 
-  /** @param fingerprinter Decides which states are the same. By default, only those with equal data. */
+  /** @param fingerprinter Decides which states are the same. By default, those that no machine can tell apart. */
   constructor(
     simulation: Simulation,
     options: ExplorationOptions,
-    fingerprinter = new StateFingerprinter(EXACT_FINGERPRINT_RULES),
+    fingerprinter: SearchFingerprinter = new ExactFingerprinter(),
   ) {
-    const { always = {}, atEnd = {}, faults = [], maxFaults = 1, limit = 100_000, timing = 'any' } = options
+    const parsed = parseOptions(optionsSchema, options, 'exploreStateSpace')
+    const faults = parsed.faults.map((fault) => parseSimulationFault(simulation.system, fault))
     this.simulation = simulation
-    this.options = { always, atEnd, faults, maxFaults, limit, timing }
+    this.options = { ...parsed, faults }
     this.fingerprinter = fingerprinter
     this.gaps = new SearchGaps(simulation.system, faults)
   }
 
   run(): ExplorationResult {
     let frontier: State[] = []
-    this.enqueue({ system: this.simulation.system.fork(), path: undefined, faultCount: 0 }, frontier)
+    const system = this.simulation.system.fork()
+    const key = this.fingerprinter.compute(system, this.options.timing, () => system)
+    this.enqueue(key, { system, path: undefined, faultCount: 0 }, frontier)
     while (frontier.length > 0) {
       const next: State[] = []
       for (const state of frontier) {
         const violation = this.expand(state, next)
         if (violation !== undefined) return this.fail(violation)
         if (this.visited.size > this.options.limit)
-          return this.conclude(
-            `the search stopped at its limit of ${this.options.limit} states; raise "limit", or bound the machines' counters and retries`,
-          )
+          return this.conclude({
+            property: 'limit',
+            message: `the search stopped at its limit of ${this.options.limit} states; raise "limit", or bound the machines' counters and retries`,
+          })
       }
       frontier = next
     }
     return this.conclude(this.findDoubt())
   }
 
-  private enqueue(state: Omit<State, 'node'>, frontier: State[]): StateNode {
+  private enqueue(key: string, state: Omit<State, 'node'>, frontier: State[]): StateNode {
     this.gaps.observe(state.system)
-    const key = fingerprintSystem(state.system, this.options.timing, this.fingerprinter)
     const node = this.visited.get(key) ?? { path: state.path, fewestFaults: Infinity, predecessors: [] }
     if (node.fewestFaults <= state.faultCount) return node
     node.fewestFaults = state.faultCount
@@ -143,11 +140,11 @@ export class StateSpaceSearch {
 
   /** Checks a state, and adds its unvisited successors to `frontier`. */
   private expand(state: State, frontier: State[]): Violation | undefined {
-    const { always, atEnd, faults, maxFaults, timing } = this.options
+    const { faults, maxFaults, timing } = this.options
     const choices = listEnabledExplorationChoices(state.system, timing)
     const isTerminal = choices.length === 0
     if (isTerminal) this.terminalNodes.add(state.node)
-    let violation = this.check(state, always) ?? (isTerminal ? this.check(state, atEnd) : undefined)
+    let violation = this.check(state, 'always') ?? (isTerminal ? this.check(state, 'atEnd') : undefined)
     for (const choice of choices) violation ??= this.advance(state, choice, frontier)
     for (const fault of state.faultCount < maxFaults ? faults : []) {
       if (findFaultObstacle(state.system, fault) !== undefined) continue
@@ -158,36 +155,51 @@ export class StateSpaceSearch {
   }
 
   private advance(state: State, move: ExplorationChoice | SimulationFault, frontier: State[]): Violation | undefined {
-    let system: ActorSystem
-    const isFault = 'op' in move
+    const { timing } = this.options
+    const isFault = isSimulationFault(move)
     const step = isFault ? move : formatExplorationChoice(move)
+    const perform = (): ActorSystem => {
+      if (!isFault) return forkSystemWithExplorationChoice(state.system, move, timing)
+      const fork = state.system.fork()
+      applyFault(fork, move)
+      return fork
+    }
+    let system: ActorSystem
+    let key: string
     this.steps++
     try {
-      system = isFault ? state.system.fork() : forkSystemWithExplorationChoice(state.system, move, this.options.timing)
-      if (isFault) applyFault(system, move)
+      system = perform()
+      key = this.fingerprinter.compute(system, timing, perform)
     } catch (error) {
       const path = { step, isUndelivered: false, before: state.path }
-      return { property: 'no machine throws', reason: describeError(error), path }
+      return {
+        kind: 'invariant',
+        property: 'no machine throws',
+        reason: describeError(error),
+        path,
+        atMs: state.system.now,
+      }
     }
     const isDelivered = system.counts.delivered > state.system.counts.delivered
     this.hasDelivered ||= isDelivered
     const isMessage = !isFault && move.kind === 'deliver' && move.item.kind !== 'check'
     const path = { step, isUndelivered: isMessage && !isDelivered, before: state.path }
     if (isMessage && isDelivered) this.gaps.observeDelivery(system, move.item)
-    const node = this.enqueue({ system, path, faultCount: state.faultCount + Number(isFault) }, frontier)
+    const node = this.enqueue(key, { system, path, faultCount: state.faultCount + Number(isFault) }, frontier)
     if (!isFault) node.predecessors.push(state.node)
     return undefined
   }
 
   /** Evaluates properties while the user's simulation shows the state, so that its handles read that state too. */
-  private check({ system, path }: State, properties: ExplorationProperties): Violation | undefined {
+  private check({ system, path }: State, option: 'always' | 'atEnd'): Violation | undefined {
     const { internals } = this.simulation.system
+    const kind = option === 'always' ? 'always' : 'eventually'
     const original = { ...internals }
     Object.assign(internals, system.internals)
     try {
-      for (const [property, holds] of Object.entries(properties)) {
+      for (const [property, holds] of Object.entries(this.options[option])) {
         const reason = findFailureReason(() => holds(this.simulation))
-        if (reason !== undefined) return { property, reason, path }
+        if (reason !== undefined) return { kind, property, reason, path, atMs: system.now }
       }
       return undefined
     } finally {
@@ -196,20 +208,38 @@ export class StateSpaceSearch {
   }
 
   /** Returns why a search that ran out of states without a violation is not a pass. */
-  private findDoubt(): string | undefined {
+  private findDoubt(): Doubt | undefined {
     const { always, atEnd, faults, timing } = this.options
     const hasEndProperties = Object.keys(atEnd).length > 0
     const gap = this.gaps.describe()
+    const { changedClass } = this.fingerprinter
     const endless = hasEndProperties ? this.findEndlessState() : undefined
     const unused = faults.find((fault) => !this.injected.has(fault))
-    if (Object.keys(always).length === 0 && !hasEndProperties) return 'there is no property; give "always" or "atEnd"'
-    if (unused !== undefined) return `"${formatFault(unused)}" was never injected; check the faults and "maxFaults"`
-    if (gap !== undefined) return gap
-    if (!this.hasDelivered) return 'no actor received an event; send the first one before the search'
-    if (hasEndProperties && this.terminalNodes.size === 0) return 'no run ends, so "atEnd" was never checked'
+    if (Object.keys(always).length === 0 && !hasEndProperties)
+      return { property: 'checks', message: 'there is no property; give "always" or "atEnd"' }
+    if (unused !== undefined)
+      return {
+        property: 'faults',
+        message: `"${formatFault(unused)}" was never injected; check the faults and "maxFaults"`,
+      }
+    if (gap !== undefined) return { property: 'actors', message: gap }
+    if (changedClass !== undefined)
+      return {
+        property: 'mutation',
+        message: `an instance of ${changedClass} was changed, but the states share it; assign a changed copy`,
+      }
+    if (!this.hasDelivered)
+      return { property: 'events', message: 'no actor received an event; send the first one before the search' }
+    if (hasEndProperties && this.terminalNodes.size === 0)
+      return { property: 'atEnd', message: 'no run ends, so "atEnd" was never checked' }
     if (endless !== undefined)
-      return ['no run ends after these steps, so "atEnd" cannot check it', ...formatPath(endless.path)].join('\n')
-    return timing === 'any' ? undefined : 'only events that are due at the same time were reordered'
+      return {
+        property: 'atEnd',
+        message: 'no run ends after these steps, so "atEnd" cannot check it',
+        details: formatPath(endless.path),
+      }
+    if (timing === 'any') return undefined
+    return { property: 'timing', message: 'only events that are due at the same time were reordered' }
   }
 
   /** Returns the nearest state from which no terminal state can be reached without a further fault. */
@@ -219,23 +249,48 @@ export class StateSpaceSearch {
     return [...this.visited.values()].find((node) => !canEnd.has(node))
   }
 
-  private get counts() {
-    return { states: this.visited.size, steps: this.steps, terminalStates: this.terminalNodes.size }
+  private conclude(doubt: Doubt | undefined): ExplorationResult {
+    if (doubt === undefined) {
+      const names = Object.keys({ ...this.options.always, ...this.options.atEnd }).join('; ')
+      return { ...this.createVerdict([], []), report: `PASS  ${names} (all ${this.visited.size} states)` }
+    }
+    const { now: atMs, seed } = this.simulation.system
+    const diagnostic: DiagnosticFields = { kind: 'coverage', object: null, atMs, seed, details: [], ...doubt }
+    return { ...this.createVerdict([], [diagnostic]), report: formatReport('INCONCLUSIVE', diagnostic) }
   }
 
-  private conclude(doubt: string | undefined): ExplorationResult {
-    const { counts, options } = this
-    if (doubt !== undefined) return { status: 'inconclusive', ok: false, ...counts, report: `INCONCLUSIVE  ${doubt}` }
-    const names = Object.keys({ ...options.always, ...options.atEnd }).join('; ')
-    return { status: 'passed', ok: true, ...counts, report: `PASS  ${names} (all ${counts.states} states)` }
-  }
-
-  private fail({ property, reason, path }: Violation): ExplorationResult {
-    const report = [`FAIL  ${property}: ${reason}`, ...formatPath(path)].join('\n')
+  private fail({ reason, path, ...fields }: Violation): ExplorationResult {
+    const { property } = fields
+    const { seed } = this.simulation.system
+    const failure = { ...fields, object: null, seed, message: `${property}: ${reason}`, details: formatPath(path) }
     const counterexample = { property, steps: listSteps(path).map(({ step }) => step) }
-    return { status: 'failed', ok: false, ...this.counts, report, counterexample }
+    return { ...this.createVerdict([failure], []), report: formatReport('FAIL', failure), counterexample }
+  }
+
+  private createVerdict(
+    failures: DiagnosticFields[],
+    inconclusive: DiagnosticFields[],
+  ): Omit<ExplorationResult, 'report'> {
+    const { always, atEnd } = this.options
+    const coverage = {
+      runs: 1,
+      conditions: Object.keys(always).length + Object.keys(atEnd).length,
+      checks: [],
+      faults: this.injected.size,
+      states: this.visited.size,
+      steps: this.steps,
+      terminalStates: this.terminalNodes.size,
+    }
+    const { assumptions } = this.gaps
+    return { ...decideStatus(failures, inconclusive), failures, inconclusive, warnings: [], coverage, assumptions }
   }
 }
+
+const isSimulationFault = (move: ExplorationChoice | SimulationFault): move is SimulationFault =>
+  !('item' in move || 'pending' in move)
+
+const formatReport = (label: string, { message, details }: DiagnosticFields): string =>
+  [`${label}  ${message}`, ...details].join('\n  ')
 
 function listSteps(path: Path | undefined): Path[] {
   const steps: Path[] = []
@@ -246,7 +301,7 @@ function listSteps(path: Path | undefined): Path[] {
 const formatPath = (path: Path | undefined): string[] =>
   listSteps(path).map(({ step, isUndelivered }, index) => {
     const text = typeof step === 'string' ? step : `fault: ${formatFault(step)}`
-    return `  ${index + 1}. ${text}${isUndelivered ? ' (not delivered)' : ''}`
+    return `${index + 1}. ${text}${isUndelivered ? ' (not delivered)' : ''}`
   })
 
 /** Only `true` satisfies a property. */

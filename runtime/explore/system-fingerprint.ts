@@ -8,7 +8,7 @@ import type { EventQueueItem } from '../actor-system/queue-item.ts'
 import type { ActorMonitor, ActorSystemState } from '../actor-system/state.ts'
 import type { ActorSystem } from '../actor-system.ts'
 import type { CompiledSnapshot } from '../compile/compile.ts'
-import { StateFingerprinter } from '../fingerprint.ts'
+import { MachineData, StateFingerprinter } from '../fingerprint.ts'
 import type { ActorSnapshot } from '../logic.ts'
 import { isLostToConnectionReset } from '../network.ts'
 import { isXStateSnapshot } from '../xstate/step.ts'
@@ -20,13 +20,15 @@ export function fingerprintSystem(
   timing: ExplorationTiming,
   fingerprinter: StateFingerprinter = DEFAULT_FINGERPRINTER,
 ): string {
-  const { internals } = system
-  const clock = internals.options.epochMs + system.now
-  return fingerprinter.compute(
-    [normalizeActors(internals, timing), normalizeEventQueue(system, timing), normalizeEnvironment(internals, timing)],
-    clock,
-  )
+  return fingerprinter.compute(normalizeSystem(system, timing), system.internals.options.epochMs + system.now)
 }
+
+/** Lists everything that determines the future of a system, in a canonical order. */
+export const normalizeSystem = (system: ActorSystem, timing: ExplorationTiming): readonly unknown[] => [
+  normalizeActors(system.internals, timing),
+  normalizeEventQueue(system, timing),
+  normalizeEnvironment(system.internals, timing),
+]
 
 const DEFAULT_FINGERPRINTER = new StateFingerprinter()
 
@@ -48,7 +50,7 @@ function normalizeActors(state: ActorSystemState, timing: ExplorationTiming): re
       status,
       getHistoryValue(isXStateSnapshot(snapshot) ? snapshot.xstate : snapshot),
       normalizeXStateSnapshot(snapshot),
-      context,
+      new MachineData(context),
       timerKeys,
       channels.all,
       busyMs,
@@ -58,8 +60,13 @@ function normalizeActors(state: ActorSystemState, timing: ExplorationTiming): re
 }
 
 /** Returns what else a user's machine keeps, such as its output and children. */
-const normalizeXStateSnapshot = (snapshot: ActorSnapshot): unknown =>
-  isXStateSnapshot(snapshot) && { ...snapshot.xstate, machine: undefined, _nodes: undefined, historyValue: undefined }
+function normalizeXStateSnapshot(snapshot: ActorSnapshot): unknown {
+  if (!isXStateSnapshot(snapshot)) return false
+  const { xstate, identity } = snapshot
+  if (identity.logic !== undefined) return Object.entries(xstate).map(([name, value]) => [name, new MachineData(value)])
+  const children = Object.entries(xstate.children).map(([id, child]) => [id, new MachineData(child)])
+  return [xstate.status, new MachineData(xstate.output), new MachineData(xstate.error), children]
+}
 
 /** Returns the recorded history states. */
 function getHistoryValue(snapshot: object): unknown {
@@ -101,7 +108,7 @@ const createItemNormalizer = (state: ActorSystemState) => (item: EventQueueItem)
     kind,
     to,
     from,
-    event,
+    event: new MachineData(event),
     number,
     text: key,
     recipient,
@@ -131,11 +138,11 @@ function normalizeEnvironment(state: ActorSystemState, timing: ExplorationTiming
     pending: pendingChoices.map(({ address, key, options }) => [address, key, options]),
     // An empty disk is the same as none.
     disks: sortEntries(disks).flatMap(([process, { written, synced, unsynced }]) =>
-      written.size === 0 && unsynced.length === 0 ? [] : [[process, written, synced, unsynced]],
+      written.size === 0 && unsynced.length === 0 ? [] : [[process, new MachineData([written, synced, unsynced])]],
     ),
     // The handle of a stopped actor still shows its last context.
     stopped: sortEntries(state.finalSnapshots).flatMap(([address, snapshot]) =>
-      isXStateSnapshot(snapshot) && !state.actors.has(address) ? [[address, snapshot.context]] : [],
+      isXStateSnapshot(snapshot) && !state.actors.has(address) ? [[address, new MachineData(snapshot.context)]] : [],
     ),
     streams: normalizeStreams(state),
     outside: [...state.externalChannels.values()].map(({ number, from, to, kind }) => ({ number, from, to, kind })),

@@ -1,6 +1,7 @@
 /** The options and the result of `exploreStateSpace`. */
 import type { SimulationFault } from '../simulation/faults.ts'
 import type { Simulation, SimulationStep } from '../simulation/simulation.ts'
+import type { Coverage, VerdictFields } from '../verdict.ts'
 import type { ExplorationTiming } from './choices.ts'
 
 /**
@@ -33,19 +34,20 @@ export interface Counterexample {
   readonly steps: readonly SimulationStep[]
 }
 
-export interface ExplorationResult {
-  /** `'passed'` means that every state was reached, every fault was injected and every property was checked. */
-  readonly status: 'passed' | 'failed' | 'inconclusive'
-  /** Whether the status is `'passed'`. */
-  readonly ok: boolean
-  /** The result as text: the steps of a failure, or why the search is inconclusive. */
-  readonly report: string
-  /** Present if the status is `'failed'`. */
-  readonly counterexample?: Counterexample
+/** What a search covered. It counts as one run, and `faults` is the number of listed faults that it injected. */
+export interface ExplorationCoverage extends Coverage {
   /** The number of distinct states that were reached. */
   readonly states: number
   /** The number of steps that were tried. */
   readonly steps: number
   /** The number of states that have no message or timer left. */
   readonly terminalStates: number
+}
+
+/** A verdict. `'passed'` means that every state was reached, every fault was injected and every property was checked. */
+export interface ExplorationResult extends VerdictFields<ExplorationCoverage> {
+  /** The result as text: the steps of a failure, or why the search is inconclusive. */
+  readonly report: string
+  /** Present if the status is `'failed'`. */
+  readonly counterexample?: Counterexample
 }

@@ -1,5 +1,7 @@
 /** The public face of an actor system without Kubernetes. */
-import type { AnyActorLogic, AnyActorRef, AnyStateMachine, InputFrom } from 'xstate'
+
+import * as v from 'valibot'
+import type { AnyActorLogic, AnyStateMachine, InputFrom } from 'xstate'
 import { type ActorHandle, findActorHandle } from '../actor-handle.ts'
 import { ActorSystem } from '../actor-system.ts'
 import type { Address } from '../address.ts'
@@ -8,41 +10,28 @@ import {
   type ExplorationTiming,
   formatExplorationChoice,
   listEnabledExplorationChoices,
+  timingSchema,
 } from '../explore/choices.ts'
+import { type Duration, toMilliseconds } from '../options/duration.ts'
+import { durationSchema, parseOptions } from '../options/parse.ts'
+import { closedObject, wholeNumber } from '../options/schema.ts'
+import { UsageError } from '../options/usage-error.ts'
 import { ReplayDivergedError } from '../record.ts'
 import { spawnProcess } from '../xstate/spawn.ts'
-import type { ActorStub } from '../xstate/stub.ts'
-import { applyFault, assertValidFault, findFaultObstacle, formatFault, type SimulationFault } from './faults.ts'
-import { assertKnownOptions } from './options.ts'
+import { parseSpawnOptions, type SpawnOptions } from '../xstate/spawn-options.ts'
+import { applyFault, findFaultObstacle, formatFault, parseSimulationFault, type SimulationFault } from './faults.ts'
 
 /** One step of a path: a delivery or timer, such as `client/a → server/b: ping`, or a fault. Paths are JSON. */
 export type SimulationStep = string | SimulationFault
 
-/** A value in which a handle may stand for each XState actor reference. */
-export type WithHandles<T> = T extends AnyActorRef
-  ? Pick<T, 'id' | 'send'>
-  : T extends readonly unknown[] | Readonly<Record<string, unknown>>
-    ? { [K in keyof T]: WithHandles<T[K]> }
-    : T
-
-/** Where and how `Simulation.spawn` starts a machine. */
-export interface SimulationSpawnOptions<M extends AnyActorLogic> {
-  /** The host is created on first use. Default `localhost`. */
-  readonly host?: string
-  /** The address is `<id>/<host>`. Default: the machine's id, numbered if that address is in use. */
-  readonly id?: string
-  /** JSON data, which may contain handles of other actors. */
-  readonly input?: WithHandles<InputFrom<M>>
-  /** The name by which its children find it with `system.get`. */
-  readonly systemId?: string
-  /** What its promise, callback and observable actors do, by name. Without a stub, such an actor stays pending. */
-  readonly stubs?: Readonly<Record<string, ActorStub>>
-}
+const simulationOptionsSchema = closedObject({ seed: v.optional(wholeNumber(Number.MIN_SAFE_INTEGER), 42) })
+const replayOptionsSchema = closedObject({ timing: timingSchema })
 
 /**
  * Creates an empty simulation.
  *
  * @param options.seed Determines the latency of each message: 0.4 to 0.6 ms between hosts. Default 42.
+ * @throws {UsageError} When an option is unknown or invalid.
  * @example
  * const simulation = createSimulation()
  * const server = simulation.spawn(serverMachine, { host: 'a' })
@@ -50,8 +39,8 @@ export interface SimulationSpawnOptions<M extends AnyActorLogic> {
  * simulation.run(1_000)
  * client.getSnapshot().matches('connected')
  */
-export function createSimulation({ seed = 42 }: { readonly seed?: number } = {}): Simulation {
-  if (!Number.isSafeInteger(seed)) throw new TypeError(`createSimulation: the seed must be an integer, got ${seed}`)
+export function createSimulation(options: { readonly seed?: number } = {}): Simulation {
+  const { seed } = parseOptions(simulationOptionsSchema, options, 'createSimulation')
   return new Simulation(new ActorSystem(new Map(), { seed }))
 }
 
@@ -73,43 +62,41 @@ export class Simulation {
   /**
    * Starts a machine as a process of its own. Its entry actions run now; what they send arrives as time advances.
    *
-   * @throws {Error} When the host is powered off, or the address is invalid or in use.
+   * @throws {UsageError} When the host is powered off, or the address is invalid or in use.
    */
   spawn<M extends AnyActorLogic>(
     machine: M,
     ...[options = {}]: undefined extends InputFrom<M>
-      ? [options?: SimulationSpawnOptions<M>]
-      : [options: SimulationSpawnOptions<M> & { readonly input: unknown }]
+      ? [options?: SpawnOptions<M>]
+      : [options: SpawnOptions<M> & { readonly input: unknown }]
   ): ActorHandle<M> {
     const { system } = this
-    assertKnownOptions('spawn', options, ['host', 'id', 'input', 'systemId', 'stubs'])
-    const { host = 'localhost', id } = options
-    if (!/^[^/>\s]+$/.test(host)) throw new TypeError(`spawn: "${host}" is not a host name; use one like "node-1"`)
+    const parsed = parseSpawnOptions(options, 'localhost')
+    const { host } = parsed
     if (!system.hosts.includes(host)) {
       system.addHost(host)
       system.boot(host)
     }
-    if (!system.isUp(host)) throw new Error(`spawn: ${host} is powered off`)
-    if (id?.includes('/')) throw new Error(`spawn: the id "${id}" must not contain a slash`)
-    return spawnProcess(system, machine, { ...options, host })
+    if (!system.isUp(host)) throw new UsageError(`spawn: ${host} is powered off`)
+    return spawnProcess(system, machine, parsed)
   }
 
-  /** @throws {Error} When no actor is running at the address. */
+  /** @throws {UsageError} When no actor is running at the address. */
   actor<M extends AnyActorLogic = AnyStateMachine>(address: Address): ActorHandle<M> {
     const handle = findActorHandle(this.system, address)
     if (handle !== undefined) return handle as unknown as ActorHandle<M>
-    throw new Error(`no actor is running at "${address}"; the actors are ${this.system.addresses.join(', ')}`)
+    throw new UsageError(`no actor is running at "${address}"; the actors are ${this.system.addresses.join(', ')}`)
   }
 
   /**
    * Lists the running actors of a machine and of its `provide` variants, by address.
    *
-   * @throws {Error} When the machine was never started, because a property of an empty list would always hold.
+   * @throws {UsageError} When the machine was never started, because a property of an empty list would always hold.
    */
   actors<M extends AnyStateMachine>(machine: M): ActorHandle<M>[] {
     const { actors, logics } = this.system.internals
     const matching = [...logics.values()].filter((logic) => logic.machine.config === machine.config)
-    if (matching.length === 0) throw new Error(`the machine "${machine.id}" was never started in this simulation`)
+    if (matching.length === 0) throw new UsageError(`the machine "${machine.id}" was never started in this simulation`)
     const running = [...actors].filter(([, { incarnation }]) => matching.includes(incarnation.logic))
     return running
       .map(([address]) => address)
@@ -118,22 +105,20 @@ export class Simulation {
   }
 
   /**
-   * Advances virtual time by `durationMs`, and delivers the messages and timers that become due.
+   * Advances virtual time by `duration`, in milliseconds or as in `'1m30s'`, and delivers the messages and timers that become due.
    *
    * @throws {MachineCrashedError} When a machine throws.
    */
-  run(durationMs: number): void {
-    if (!Number.isFinite(durationMs) || durationMs < 0)
-      throw new TypeError(`run takes a number of milliseconds, such as 1_000; got ${durationMs}`)
-    this.system.run(this.now + durationMs)
+  run(duration: Duration): void {
+    this.system.run(this.now + toMilliseconds(parseOptions(durationSchema, duration, 'run')))
   }
 
-  /** @throws {Error} When the fault names an unknown process or host, or cannot act, as on a crashed process. */
+  /** @throws {UsageError} When the fault is invalid, names an unknown process or host, or cannot act now. */
   inject(fault: SimulationFault): void {
-    assertValidFault(this.system, fault)
-    const obstacle = findFaultObstacle(this.system, fault)
-    if (obstacle !== undefined) throw new Error(`cannot ${formatFault(fault)}: ${obstacle}`)
-    applyFault(this.system, fault)
+    const parsed = parseSimulationFault(this.system, fault)
+    const obstacle = findFaultObstacle(this.system, parsed)
+    if (obstacle !== undefined) throw new UsageError(`cannot ${formatFault(parsed)}: ${obstacle}`)
+    applyFault(this.system, parsed)
   }
 
   /** Returns an independent copy. A handle belongs to one simulation, so look actors up again in the copy. */
@@ -147,7 +132,8 @@ export class Simulation {
    * @param options.timing The timing of the search. Default `'any'`.
    * @throws {ReplayDivergedError} When a step cannot happen, because the machines have changed.
    */
-  replay(steps: readonly SimulationStep[], { timing = 'any' }: { readonly timing?: ExplorationTiming } = {}): void {
+  replay(steps: readonly SimulationStep[], options: { readonly timing?: ExplorationTiming } = {}): void {
+    const { timing } = parseOptions(replayOptionsSchema, options, 'replay')
     for (const [index, step] of steps.entries()) {
       if (typeof step !== 'string') {
         this.inject(step)

@@ -77,17 +77,24 @@ export class ActorReference {
 type ReferenceData = Pick<ActorReference, 'id' | 'actorAddress'>
 
 /** Replaces the references in nested arrays and plain objects. Parts without references keep their identity. */
-export function mapActorReferences<T>(
+export const mapActorReferences = <T>(value: T, replace: (reference: ReferenceData) => unknown): T =>
+  mapNestedObjects(value, (part) =>
+    'actorAddress' in part && 'id' in part ? replace(part as ReferenceData) : undefined,
+  )
+
+/** Replaces the objects in nested arrays and plain objects for which `replace` returns a value. */
+export function mapNestedObjects<T>(
   value: T,
-  replace: (reference: ReferenceData) => unknown,
+  replace: (part: object) => unknown,
   ancestors: readonly unknown[] = [],
 ): T {
   if (typeof value !== 'object' || value === null || ancestors.includes(value)) return value
-  if ('actorAddress' in value && 'id' in value) return replace(value as ReferenceData) as T
+  const replacement = replace(value)
+  if (replacement !== undefined) return replacement as T
   if (!Array.isArray(value) && Object.getPrototypeOf(value) !== Object.prototype) return value
   const path = [...ancestors, value]
   const changes = Object.entries(value).flatMap(([key, item]) => {
-    const mapped = mapActorReferences(item, replace, path)
+    const mapped = mapNestedObjects(item, replace, path)
     return Object.is(mapped, item) ? [] : [[key, mapped] as const]
   })
   if (changes.length === 0) return value

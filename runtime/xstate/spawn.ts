@@ -7,7 +7,7 @@ import { findNearestName } from '../nearest.ts'
 import { getAsyncKind } from './actor-kind.ts'
 import { toActorReferences } from './actor-reference.ts'
 import { registerRootLogic } from './logic.ts'
-import { type ActorStub, assertStubFits } from './stub.ts'
+import { assertStubFits, type ParsedStub } from './stub.ts'
 import { type DeclaredActor, listDeclaredActors, UnsupportedActorError } from './validate.ts'
 
 export interface ProcessOptions {
@@ -15,7 +15,7 @@ export interface ProcessOptions {
   readonly id?: string | undefined
   readonly systemId?: string | undefined
   readonly input?: unknown
-  readonly stubs?: Readonly<Record<string, ActorStub>> | undefined
+  readonly stubs?: Readonly<Record<string, ParsedStub>> | undefined
 }
 
 /**
@@ -29,11 +29,10 @@ export function spawnProcess<M extends AnyActorLogic>(
   { host, id, systemId, input, stubs: stubsByName = {} }: ProcessOptions,
 ): ActorHandle<M> {
   const declared = [...listDeclaredActors(logic), { names: id === undefined ? [] : [id], logic }]
-  const stubs = new Map(Object.entries(stubsByName))
+  const stubs = new Map(Object.entries(freezePayload(stubsByName)))
   for (const [name, stub] of stubs) {
     const problem = findInvalidField(stub) ?? checkAgainstActors(name, stub, declared)
     if (problem !== undefined) throw new UnsupportedActorError(`stubs.${name}: ${problem}`)
-    freezePayload(stub)
   }
   const { id: machineId, key } = registerRootLogic(system.internals, logic, { id, systemId, stubs })
   let address = `${id ?? machineId}/${host}`
@@ -45,17 +44,15 @@ export function spawnProcess<M extends AnyActorLogic>(
   )
 }
 
-function findInvalidField(stub: ActorStub): string | undefined {
-  if (typeof stub !== 'object' || stub === null) return 'expected an object, such as { after: 200, output: 1 }'
-  const { after = 0, emit = [], repeat, receive } = stub
-  if (!Number.isFinite(after) || after < 0) return '"after" must be a number of milliseconds'
+function findInvalidField(stub: ParsedStub): string | undefined {
+  const { after, emit = [], repeat, receive } = stub
   if (typeof emit !== 'function' && !Array.isArray(emit)) return '"emit" must be a list or a function'
   if (receive !== undefined && typeof receive !== 'function') return '"receive" must be a function'
   if (repeat && (stub.emit === undefined || after === 0)) return '"repeat" needs "emit" and "after"'
   return undefined
 }
 
-function checkAgainstActors(name: string, stub: ActorStub, declared: readonly DeclaredActor[]): string | undefined {
+function checkAgainstActors(name: string, stub: ParsedStub, declared: readonly DeclaredActor[]): string | undefined {
   const stubbable = declared.flatMap(({ names, logic }) => {
     const kind = getAsyncKind(logic)
     return kind === undefined ? [] : names.map((actorName) => ({ actorName, kind }))

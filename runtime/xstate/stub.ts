@@ -1,35 +1,12 @@
 /** The actor logic that runs in place of a promise, callback or observable. Its snapshots have the original's shape. */
 import type { AnyActorLogic, AnyActorScope, AnyEventObject, EventObject, Snapshot } from 'xstate'
 import type { AsyncActorKind } from './actor-kind.ts'
+import type { ActorStub } from './stub-types.ts'
 import { UnsupportedActorError } from './validate.ts'
 
-type Value = string | number | boolean | bigint | object | null
-/** As untyped as an event's payload, because a stub may be for an actor at any depth. */
-type Input = AnyEventObject[string]
-
-/**
- * What a promise, callback or observable actor does in place of its function. The stub's functions run again in forks
- * and replays, so they must be synchronous and depend only on their arguments. One that throws rejects the actor,
- * but a TypeError, ReferenceError or RangeError is a mistake that ends the run.
- */
-export interface ActorStub<Delay = number> {
-  /** The virtual time before the result, and before each emitted item or reply. A number is milliseconds. Default 0. */
-  readonly after?: Delay
-  /** The result of a promise. */
-  readonly output?: ((input: Input) => unknown) | Value
-  /** Rejects the actor, after any emitted items. A function may return undefined to let it succeed. */
-  readonly error?: ((input: Input) => unknown) | Value
-  /** The values of an observable, which then completes, or the events that a callback or event observable sends. */
-  readonly emit?: ((input: Input) => readonly unknown[]) | readonly unknown[]
-  /** Repeats `emit` until the actor is stopped. It needs `after`. Default false. */
-  readonly repeat?: boolean
-  /** Returns a callback's reply to an event that is sent to it, or undefined for none. */
-  readonly receive?: (event: AnyEventObject, input: Input) => AnyEventObject | undefined
-  /** Allows a name that appears only inside a function, as in `spawn(logic, { id })`. Default false. */
-  readonly dynamic?: boolean
-}
-
-export type ActorStubs = ReadonlyMap<string, ActorStub>
+/** A stub whose delay is in milliseconds. */
+export type ParsedStub = ActorStub & { readonly after: number }
+export type ActorStubs = ReadonlyMap<string, ParsedStub>
 
 /** The topic of the notes that name the stubs in use. */
 export const USED_STUB_TOPIC = 'used-stub'
@@ -47,7 +24,7 @@ const FIELDS_BY_KIND: Readonly<Record<AsyncActorKind, readonly string[]>> = {
 }
 
 /** @throws {UnsupportedActorError} When the stub has a field that this kind of actor would ignore. */
-export function assertStubFits(name: string, stub: ActorStub, kind: AsyncActorKind): void {
+export function assertStubFits(name: string, stub: ParsedStub, kind: AsyncActorKind): void {
   const fields = ['after', ...FIELDS_BY_KIND[kind], 'dynamic']
   const unfit = Object.entries(stub).find(([field, value]) => value !== undefined && !fields.includes(field))?.[0]
   if (unfit !== undefined)
@@ -77,9 +54,9 @@ type StubSnapshot = Snapshot<unknown> & { readonly input: unknown; readonly cont
 export class StubLogic implements AnyActorLogic {
   readonly name: string
   readonly kind: AsyncActorKind
-  private readonly stub: ActorStub | undefined
+  private readonly stub: ParsedStub | undefined
 
-  constructor(name: string, kind: AsyncActorKind, stub: ActorStub | undefined) {
+  constructor(name: string, kind: AsyncActorKind, stub: ParsedStub | undefined) {
     this.name = name
     this.kind = kind
     this.stub = stub
@@ -107,7 +84,7 @@ export class StubLogic implements AnyActorLogic {
   }
 
   /** Emits the item at `index`, or ends after the last one. */
-  private advance(snapshot: StubSnapshot, stub: ActorStub, index: number, scope: AnyActorScope): StubSnapshot {
+  private advance(snapshot: StubSnapshot, stub: ParsedStub, index: number, scope: AnyActorScope): StubSnapshot {
     const items = this.evaluate(stub.emit, snapshot.input) ?? []
     if (!Array.isArray(items)) throw new UnsupportedActorError(`stubs.${this.name}.emit: must return a list`)
     if (index < items.length) {

@@ -8,9 +8,9 @@ export function search(coordinatorMachine = coordinator) {
   return exploreStateSpace(simulation, {
     always: { 'participants agree': () => !(states().includes('committed') && states().includes('aborted')) },
     faults: [
-      { op: 'crash', process: 'coordinator/c' },
-      { op: 'reset', from: 'c', to: 'a' },
-      { op: 'reset', from: 'c', to: 'b' },
+      { kind: 'crash', process: 'coordinator/c' },
+      { kind: 'reset', from: 'c', to: 'a' },
+      { kind: 'reset', from: 'c', to: 'b' },
     ],
     maxFaults: 1,
   })

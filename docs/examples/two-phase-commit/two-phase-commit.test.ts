@@ -39,16 +39,16 @@ test('a crash of the coordinator blocks a prepared participant', () => {
   const { simulation, states } = startTransaction(fixedCoordinator)
   const { counterexample } = exploreStateSpace(simulation, {
     atEnd: { 'all decide': () => states().every((state) => state === 'committed' || state === 'aborted') },
-    faults: [{ op: 'crash', process: 'coordinator/c' }],
+    faults: [{ kind: 'crash', process: 'coordinator/c' }],
   })
-  expect(counterexample?.steps).toContainEqual({ op: 'crash', process: 'coordinator/c' })
+  expect(counterexample?.steps).toContainEqual({ kind: 'crash', process: 'coordinator/c' })
 })
 
 test('a participant that restarts forgets its vote', () => {
   const { simulation, states } = startTransaction(fixedCoordinator)
   const { counterexample } = exploreStateSpace(simulation, {
     always: { agree: () => !(states().includes('committed') && states().includes('aborted')) },
-    faults: [{ op: 'restart', process: 'participant/a' }],
+    faults: [{ kind: 'restart', process: 'participant/a' }],
   })
-  expect(counterexample?.steps).toContainEqual({ op: 'restart', process: 'participant/a' })
+  expect(counterexample?.steps).toContainEqual({ kind: 'restart', process: 'participant/a' })
 })

@@ -1,22 +1,14 @@
 /** Assumptions: the places where a result rests on a guess or on a feature that is not modelled. */
 
 import type { ApiObject } from '#protocol/objects'
-import type { RecordDiagnosticNoteEffect } from '#runtime/contract'
-import type { SimulationGap, SimulationGapId } from './features.ts'
+import type { Assumption, GapOccurrence, RecordDiagnosticNoteEffect } from '#runtime/contract'
+import type { SimulationGapId } from './features.ts'
 
 /** One use of a registered feature. */
-export interface SimulationGapOccurrence {
-  readonly feature: SimulationGapId
-  /** `Kind/namespace/name`, or `Kind/name` without a namespace. Pods are reported under their workload. */
-  readonly object: string
-  /** A path in that object, such as `spec.template.spec.containers[0].image`. */
-  readonly field: string
-  /** The image, program or syntax concerned, where the field alone does not identify it. */
-  readonly detail?: string
-}
+export type SimulationGapOccurrence = GapOccurrence<SimulationGapId>
 
 /** A use of a feature, with what the simulator assumed and how to override it. Plain JSON data. */
-export interface SimulatorAssumption extends SimulationGapOccurrence, SimulationGap {}
+export interface SimulatorAssumption extends Assumption<SimulationGapId> {}
 
 /** Equal for two reports of the same assumption. */
 export const getSimulatorAssumptionKey = ({ feature, object, field, detail = '' }: SimulationGapOccurrence): string =>

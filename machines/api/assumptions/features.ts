@@ -3,14 +3,7 @@
  * and a section of `docs/reference/fidelity.md` (`npm run docs`). Remove an entry when its feature is modelled.
  */
 
-export interface SimulationGap {
-  /** `unmodelled` is an error in strict mode. A `guess` is about software outside Kubernetes and is only reported. */
-  readonly category: 'unmodelled' | 'guess'
-  /** What the simulator does instead. */
-  readonly assumed: string
-  /** What the user can do about it. */
-  readonly override: string
-}
+import { ACTOR_GAPS, type SimulationGap } from '#runtime/contract'
 
 const DESCRIBE_CONTAINER = 'Describe the container with the `orrery.dev/behaviour` annotation.'
 
@@ -182,16 +175,7 @@ export const SIMULATION_GAPS = {
     assumed: 'Operators in pods do not run: only controllers that you supply reconcile custom resources.',
     override: 'Use the `controllers` option, or run the real operator against `orrery serve`.',
   },
-  'pending-actor': {
-    category: 'guess',
-    assumed: 'A promise, callback or observable actor without a stub is not started, and stays pending.',
-    override: 'Pass `stubs` to `spawn`, or call `resolve`, `reject` or `emit` on the handle.',
-  },
-  'async-action': {
-    category: 'unmodelled',
-    assumed: 'An `async` action of a machine is not called, and a promise that another action returns is ignored.',
-    override: 'Replace the action with `machine.provide({ actions })`.',
-  },
+  ...ACTOR_GAPS,
 } as const satisfies Readonly<Record<string, SimulationGap>>
 
 export type SimulationGapId = keyof typeof SIMULATION_GAPS

@@ -3,7 +3,7 @@ import type { AnyActorLogic, AnyStateMachine } from 'xstate'
 import { ActorHandle, findActorHandle } from '#runtime/actor-handle'
 import type { ActorSystem } from '#runtime/actor-system'
 import { spawnProcess } from '#runtime/xstate/spawn'
-import { parseSpawnOptions, type SpawnOptions } from '../options/spawn-options.ts'
+import { parseSpawnOptions, type SpawnOptions } from '#runtime/xstate/spawn-options'
 import { UsageError } from '../usage-error.ts'
 
 /** Selects running actors. All given fields must match. */
@@ -45,7 +45,7 @@ export function spawnActor<M extends AnyActorLogic>(
   machine: M,
   options: SpawnOptions<M> = {},
 ): ActorHandle<M> {
-  const parsed = parseSpawnOptions(options)
+  const parsed = parseSpawnOptions(options, 'workstation')
   const { host } = parsed
   requireHost(system, host)
   if (!system.isUp(host)) throw new UsageError(`spawn: ${host} is powered off`)

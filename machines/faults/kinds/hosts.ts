@@ -15,11 +15,11 @@ import {
   type MemoryAndDiskUsage,
   type NodeShutdownRequest,
 } from '#protocol/node-pressure'
+import { HOST_FIELDS } from '#runtime/options/faults'
 import {
   afterLastFault,
   defineFault,
   type FaultEffect,
-  nameSchema,
   operate,
   type RandomChoices,
   toPreviousValue,
@@ -27,7 +27,6 @@ import {
 import { listUnitProcesses, requireHost, requireName } from '../targets.ts'
 import { findWorkerObstacle } from './processes.ts'
 
-const HOST = { host: nameSchema }
 const checkHost = ({ host }: { readonly host: string }, cluster: ClusterHosts): void => requireHost(cluster, host)
 
 /** The cloud boots the host of an instance that is stopped or pending. */
@@ -81,7 +80,7 @@ function definePressure(
       system.send(hostActor.at(host), event)
     }
   return defineFault(
-    { ...HOST, quantity: quantitySchema },
+    { ...HOST_FIELDS, quantity: quantitySchema },
     {
       summary,
       positional: ['host', 'quantity'],
@@ -109,7 +108,7 @@ function definePressure(
 }
 
 export const HOST_FAULTS = {
-  power: defineFault(HOST, {
+  power: defineFault(HOST_FIELDS, {
     summary: 'Powers a host off. Its processes end, and unsynced disk writes can be lost.',
     positional: ['host'],
     describe: ({ host }) => `power off ${host}`,
@@ -120,7 +119,7 @@ export const HOST_FAULTS = {
 
   shutdown: defineFault(
     {
-      ...HOST,
+      ...HOST_FIELDS,
       gracePeriod: v.optional(durationSchema),
       criticalPodsGracePeriod: v.optional(durationSchema),
     },
@@ -152,7 +151,7 @@ export const HOST_FAULTS = {
   ),
 
   skew: defineFault(
-    { ...HOST, offset: offsetSchema },
+    { ...HOST_FIELDS, offset: offsetSchema },
     {
       summary: "Offsets a host's wall clock, forwards or backwards. Timers are not affected.",
       positional: ['host', 'offset'],
@@ -170,7 +169,7 @@ export const HOST_FAULTS = {
   ),
 
   'slow-disk': defineFault(
-    { ...HOST, latency: durationSchema },
+    { ...HOST_FIELDS, latency: durationSchema },
     {
       summary: 'Sets how long each disk sync (fsync) on a host takes.',
       positional: ['host', 'latency'],
@@ -187,7 +186,7 @@ export const HOST_FAULTS = {
     },
   ),
 
-  'fill-disk': defineFault(HOST, {
+  'fill-disk': defineFault(HOST_FIELDS, {
     summary: "Fills a host's disk, so that a process crashes on its next disk sync.",
     positional: ['host'],
     describe: ({ host }) => `fill the disk of ${host}`,

@@ -1,30 +1,20 @@
 /** Faults of the network between hosts. */
 
-import * as v from 'valibot'
-import { durationSchema } from '#cluster/options/parse'
 import { toMilliseconds } from '#cluster/time'
 import type { ClusterHosts } from '#cluster/topology/node-membership'
-import { UsageError } from '#cluster/usage-error'
-import { defineFault, type FaultEffect, nameSchema, operate, toPreviousValue } from '../definition.ts'
+import {
+  checkHostPair,
+  DELAY_FIELDS,
+  type HostPair,
+  listPeers,
+  PAIR_FIELDS,
+  PARTITION_FIELDS,
+} from '#runtime/options/faults'
+import { defineFault, type FaultEffect, operate, toPreviousValue } from '../definition.ts'
 import { requireHost } from '../targets.ts'
 
-const PAIR = {
-  from: nameSchema,
-  /** A host, or `*` for all other hosts, which is the default. */
-  to: v.optional(nameSchema),
-}
-interface HostPair {
-  readonly from: string
-  readonly to?: string | undefined
-}
-
-function checkPair({ from, to = '*' }: HostPair, cluster: ClusterHosts): void {
-  requireHost(cluster, from)
-  if (to !== '*') requireHost(cluster, to)
-  if (to === from) throw new UsageError(`a network fault needs two different hosts, but both are "${from}"`)
-}
-const listPeers = ({ from, to = '*' }: HostPair, { system }: ClusterHosts): readonly string[] =>
-  to === '*' ? system.hosts.filter((host) => host !== from) : [to]
+const checkPair = (pair: HostPair, cluster: ClusterHosts): void =>
+  checkHostPair(pair, (host) => requireHost(cluster, host))
 const describePeer = (to = '*'): string => (to === '*' ? 'all other hosts' : to)
 
 /** The value is the host whose traffic is blocked, or `*` for both. */
@@ -41,47 +31,41 @@ const planPartition = (from: string, to: string, oneWay: boolean): FaultEffect =
 })
 
 export const NETWORK_FAULTS = {
-  partition: defineFault(
-    { ...PAIR, oneWay: v.optional(v.boolean()) },
-    {
-      summary: 'Blocks the traffic between two hosts, or with `oneWay` only what `from` sends.',
-      positional: ['from', 'to'],
-      describe: ({ from, to, oneWay }) => `partition ${from} from ${describePeer(to)}${oneWay ? ' (one way)' : ''}`,
-      check: checkPair,
-      plan: (fault, cluster) =>
-        listPeers(fault, cluster).map((to) => planPartition(fault.from, to, fault.oneWay === true)),
-      pickRandom: ({ host, peer }) => ({ from: host, to: peer }),
-    },
-  ),
+  partition: defineFault(PARTITION_FIELDS, {
+    summary: 'Blocks the traffic between two hosts, or with `oneWay` only what `from` sends.',
+    positional: ['from', 'to'],
+    describe: ({ from, to, oneWay }) => `partition ${from} from ${describePeer(to)}${oneWay ? ' (one way)' : ''}`,
+    check: checkPair,
+    plan: (fault, cluster) =>
+      listPeers(fault, cluster.system.hosts).map((to) => planPartition(fault.from, to, fault.oneWay === true)),
+    pickRandom: ({ host, peer }) => ({ from: host, to: peer }),
+  }),
 
-  reset: defineFault(PAIR, {
+  reset: defineFault(PAIR_FIELDS, {
     summary: 'Resets the open connections between two hosts.',
     positional: ['from', 'to'],
     isInstant: true,
     describe: ({ from, to }) => `reset ${from} and ${describePeer(to)}`,
     check: checkPair,
     plan: (fault, cluster) =>
-      listPeers(fault, cluster).map((to) => ({
+      listPeers(fault, cluster.system.hosts).map((to) => ({
         target: `connections ${fault.from} ${to}`,
         apply: operate({ op: 'reset', from: fault.from, to }),
       })),
     pickRandom: ({ host, peer }) => ({ from: host, to: peer }),
   }),
 
-  delay: defineFault(
-    { ...PAIR, latency: durationSchema },
-    {
-      summary: 'Adds latency to the traffic from one host to another.',
-      positional: ['from', 'to', 'latency'],
-      describe: ({ from, to, latency }) => `delay ${from} to ${describePeer(to)} by ${toMilliseconds(latency)} ms`,
-      check: checkPair,
-      plan: ({ latency, ...pair }, cluster) =>
-        listPeers(pair, cluster).map((to) => ({
-          target: `latency ${pair.from} ${to}`,
-          apply: operate({ op: 'delay', from: pair.from, to, ms: toMilliseconds(latency) }),
-          revert: toPreviousValue(operate({ op: 'delay', from: pair.from, to, ms: 0 })),
-        })),
-      pickRandom: ({ host, peer }) => ({ from: host, to: peer, latency: 300 }),
-    },
-  ),
+  delay: defineFault(DELAY_FIELDS, {
+    summary: 'Adds latency to the traffic from one host to another.',
+    positional: ['from', 'to', 'latency'],
+    describe: ({ from, to, latency }) => `delay ${from} to ${describePeer(to)} by ${toMilliseconds(latency)} ms`,
+    check: checkPair,
+    plan: ({ latency, ...pair }, cluster) =>
+      listPeers(pair, cluster.system.hosts).map((to) => ({
+        target: `latency ${pair.from} ${to}`,
+        apply: operate({ op: 'delay', from: pair.from, to, ms: toMilliseconds(latency) }),
+        revert: toPreviousValue(operate({ op: 'delay', from: pair.from, to, ms: 0 })),
+      })),
+    pickRandom: ({ host, peer }) => ({ from: host, to: peer, latency: 300 }),
+  }),
 }

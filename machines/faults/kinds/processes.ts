@@ -1,21 +1,21 @@
 /** Faults of single processes. */
+
 import type { ClusterHosts } from '#cluster/topology/node-membership'
 import { UsageError } from '#cluster/usage-error'
 import { unitActor } from '#protocol/host'
 import { kubeletActor } from '#protocol/kubelet'
 import { type Address, getAddressHost } from '#runtime/contract'
+import { PROCESS_FIELDS } from '#runtime/options/faults'
 import {
   afterLastFault,
   defineFault,
   type FaultContext,
   type FaultEffect,
-  nameSchema,
   operate,
   type RandomChoices,
 } from '../definition.ts'
 import { getRole, isRunning, listAllUnitProcesses, listWorkerNames, requireName, requireProcess } from '../targets.ts'
 
-const PROCESS = { process: nameSchema }
 interface ProcessFault {
   readonly process: Address
 }
@@ -69,7 +69,7 @@ export const findWorkerObstacle = (cluster: ClusterHosts): string | undefined =>
   listWorkerNames(cluster).length === 0 ? 'the cluster has no worker with a host' : undefined
 
 export const PROCESS_FAULTS = {
-  crash: defineFault(PROCESS, {
+  crash: defineFault(PROCESS_FIELDS, {
     summary: 'Kills a process. The init system or the kubelet restarts it.',
     positional: ['process'],
     isInstant: true,
@@ -80,7 +80,7 @@ export const PROCESS_FAULTS = {
     pickRandom: pickProcess,
   }),
 
-  restart: defineFault(PROCESS, {
+  restart: defineFault(PROCESS_FIELDS, {
     summary: 'Stops a process and starts it again at once.',
     positional: ['process'],
     isInstant: true,
@@ -96,7 +96,7 @@ export const PROCESS_FAULTS = {
     pickRandom: pickProcess,
   }),
 
-  stop: defineFault(PROCESS, {
+  stop: defineFault(PROCESS_FIELDS, {
     summary: 'Keeps a process down, even across a reboot.',
     positional: ['process'],
     describe: ({ process }) => `stop ${process}`,
@@ -105,7 +105,7 @@ export const PROCESS_FAULTS = {
     pickRandom: pickProcess,
   }),
 
-  pause: defineFault(PROCESS, {
+  pause: defineFault(PROCESS_FIELDS, {
     summary:
       'Suspends a process, like SIGSTOP, even across a reboot. If only the process is killed, its successor runs.',
     positional: ['process'],
@@ -129,7 +129,7 @@ export const PROCESS_FAULTS = {
     pickRandom: pickProcess,
   }),
 
-  'lose-disk': defineFault(PROCESS, {
+  'lose-disk': defineFault(PROCESS_FIELDS, {
     summary: "Erases a process's persisted data. The process notices at its next start.",
     positional: ['process'],
     isInstant: true,

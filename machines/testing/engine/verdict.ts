@@ -4,47 +4,19 @@ import { mergeSimulatorAssumptions } from '#cluster/queries/assumptions'
 import { describeFault, type Fault } from '#faults/kinds'
 import type { Explanation } from '#inspection/changes/types'
 import { formatExplanation } from '#inspection/explanations/format'
+import {
+  type Coverage,
+  type DiagnosticFields,
+  type DiagnosticKind,
+  decideStatus,
+  type VerdictFields,
+  type VerdictStatus,
+} from '#runtime/verdict'
 
-/** `inconclusive` means that nothing failed, but something that the test names was not checked. */
-export type VerdictStatus = 'passed' | 'failed' | 'inconclusive'
-
-/**
- * What a diagnostic is about.
- *
- * - `always`, `eventually`, `sometimes`: a condition of the test.
- * - `assertion`: an exception from the test's own code.
- * - `wait`, `command`: a `runUntil` or `waitForReady` that timed out, or a failed kubectl command.
- * - `invariant`: a guarantee of a component or a property of manifests, or a crash of the user's machine.
- * - `name`: a name that matched nothing.
- * - `coverage`: a part of the test that did not run.
- * - `internal`: a bug in the simulator.
- */
-export type DiagnosticKind =
-  | 'always'
-  | 'eventually'
-  | 'sometimes'
-  | 'assertion'
-  | 'wait'
-  | 'command'
-  | 'invariant'
-  | 'name'
-  | 'coverage'
-  | 'internal'
+export type { Coverage, DiagnosticKind, VerdictStatus }
 
 /** A failure, a reason for an inconclusive verdict, or a warning. */
-export interface Diagnostic {
-  readonly kind: DiagnosticKind
-  /** Identifies the property across runs, such as the name of a condition. It contains no times or counts. */
-  readonly property: string
-  /** The object concerned, as `Kind/namespace/name` or `Kind/name`, or null if there is none. */
-  readonly object: string | null
-  /** Virtual time since power-on. */
-  readonly atMs: number
-  /** The seed of the run. */
-  readonly seed: number
-  readonly message: string
-  /** Further lines, such as the unready workloads. */
-  readonly details: readonly string[]
+export interface Diagnostic extends DiagnosticFields {
   /** How the object got there. Only a reported failure has one; after `runScenario`, call `cluster.why`. */
   readonly explanation?: Explanation
 }
@@ -74,31 +46,8 @@ export interface RunResult {
   readonly assumptions: readonly SimulatorAssumption[]
 }
 
-/** What a verdict rests on. Each sort of test adds fields of its own. */
-export interface Coverage {
-  readonly runs: number
-  /** The largest number of conditions in one run. */
-  readonly conditions: number
-  /** The other sorts of check, such as `waits` and `assertions`. */
-  readonly checks: readonly string[]
-  /** The number of generated faults that fired, over all runs. */
-  readonly faults: number
-}
-
 /** The outcome of a scenario, model, fault search, manifest check or replay. See docs/guides/verdicts.md. */
-export interface Verdict<C extends Coverage = Coverage> {
-  readonly status: VerdictStatus
-  /** Whether `status` is `passed`. */
-  readonly ok: boolean
-  readonly failures: readonly Diagnostic[]
-  /** What could not be checked, and why. A failure outranks these. */
-  readonly inconclusive: readonly Diagnostic[]
-  /** Remarks that do not affect the status. */
-  readonly warnings: readonly Diagnostic[]
-  readonly coverage: C
-  /** What the simulator guessed or did not model, over all runs. */
-  readonly assumptions: readonly SimulatorAssumption[]
-}
+export interface Verdict<C extends Coverage = Coverage> extends VerdictFields<C, Diagnostic, SimulatorAssumption> {}
 
 export type DiagnosticInput = Pick<Diagnostic, 'kind' | 'property' | 'message'> & Partial<Diagnostic>
 
@@ -155,10 +104,8 @@ export function judge(
   const unreached = lists.warning.filter(({ kind }) => kind === 'sometimes').length
   if (!wasCutShort && coverage.conditions + coverage.checks.length === unreached)
     lists.inconclusive.push(NOTHING_CHECKED)
-  const status = lists.failed.length > 0 ? 'failed' : lists.inconclusive.length > 0 ? 'inconclusive' : 'passed'
   return {
-    status,
-    ok: status === 'passed',
+    ...decideStatus(lists.failed, lists.inconclusive),
     failures: lists.failed,
     inconclusive: removeDuplicates(lists.inconclusive),
     warnings: removeDuplicates(lists.warning),

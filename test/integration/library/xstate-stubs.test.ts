@@ -16,7 +16,7 @@ import {
 } from 'xstate'
 import { createStatechartRunOverlay } from '#inspection/draw'
 import { recordTrace } from '#inspection/recorder'
-import { type ActorStub, createCluster, type Duration } from '#machines/index'
+import { type ActorStub, createCluster } from '#machines/index'
 import { replayRecording } from '#runtime/record'
 import { runScenario } from '#testing/index'
 
@@ -55,7 +55,7 @@ const watch = (work: AnyActorLogic): AnyStateMachine =>
   } as never) as unknown as AnyStateMachine
 const tick = { type: 'tick' }
 
-test.each<[string, AnyActorLogic, ActorStub<Duration>, unknown[], unknown[]]>([
+test.each<[string, AnyActorLogic, ActorStub, unknown[], unknown[]]>([
   ['output', promise, { after: '2s', output: (input) => input * 3 }, [], [['done', 6]]],
   ['falsy output', promise, { after: 0, output: false, error: () => undefined }, [['done', false]], []],
   ['error', promise, { after: '2s', error: new Error('no') }, [], [['error', 'Error: no']]],

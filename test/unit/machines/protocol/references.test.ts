@@ -12,7 +12,6 @@ import { ActorSystem } from '#runtime/actor-system'
 import {
   call,
   createActionHelpers,
-  defineActor,
   defineChildActor,
   openStream,
   type ProtocolEvent,
@@ -97,8 +96,6 @@ test('an address fits a role if its actor accepts what the role needs', () => {
 
 test('a context has the type that belongs to the address', () => {
   const system = new ActorSystem(new Map())
-  const counter = defineActor<{ context: { count: number } }>('counter').at('host')
-  expectTypeOf(system.snapshot(counter)?.context).toEqualTypeOf<{ count: number } | undefined>()
   readContext(system, kubelet) satisfies KubeletContext | undefined
   // @ts-expect-error A field of another actor's context.
   readContext(system, runtime)?.pods satisfies unknown

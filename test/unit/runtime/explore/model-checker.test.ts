@@ -22,9 +22,9 @@ describe('checkModel', () => {
     const { states, steps, terminalStates, complete } = checkModel(createGossipModel())
     expect(whole.ok).toBe(true)
     expect({ states, steps, terminalStates, complete }).toEqual({
-      states: whole.states,
-      steps: whole.steps,
-      terminalStates: whole.terminalStates,
+      states: whole.coverage.states,
+      steps: whole.coverage.steps,
+      terminalStates: whole.coverage.terminalStates,
       complete: true,
     })
     expect(states).toBeGreaterThan(100)

@@ -1,0 +1,37 @@
+/** The shape of an assumption, and the assumptions that the runtime makes about users' machines. */
+
+export interface SimulationGap {
+  /** `unmodelled` is an error in strict mode. A `guess` is about software outside Kubernetes and is only reported. */
+  readonly category: 'unmodelled' | 'guess'
+  /** What the simulator does instead. */
+  readonly assumed: string
+  /** What the user can do about it. */
+  readonly override: string
+}
+
+/** One use of a registered feature. */
+export interface GapOccurrence<Feature extends string> {
+  readonly feature: Feature
+  /** `Kind/namespace/name`, or `Kind/name` without a namespace. Pods are reported under their workload. */
+  readonly object: string
+  /** A path in that object, such as `spec.template.spec.containers[0].image`. */
+  readonly field: string
+  /** The image, program or syntax concerned, where the field alone does not identify it. */
+  readonly detail?: string
+}
+
+/** A use of a feature, with what the simulator assumed and how to override it. Plain JSON data. */
+export interface Assumption<Feature extends string = string> extends GapOccurrence<Feature>, SimulationGap {}
+
+export const ACTOR_GAPS = {
+  'pending-actor': {
+    category: 'guess',
+    assumed: 'A promise, callback or observable actor without a stub is not started, and stays pending.',
+    override: 'Pass `stubs` to `spawn`, or call `resolve`, `reject` or `emit` on the handle.',
+  },
+  'async-action': {
+    category: 'unmodelled',
+    assumed: 'An `async` action of a machine is not called, and a promise that another action returns is ignored.',
+    override: 'Replace the action with `machine.provide({ actions })`.',
+  },
+} as const satisfies Readonly<Record<string, SimulationGap>>

@@ -1,0 +1,23 @@
+import { UsageError } from './usage-error.ts'
+
+/** The keys and list indexes that lead to a value, such as `['nodePools', 0, 'size']`. */
+export type OptionPath = readonly (string | number)[]
+
+/** Thrown for an invalid option, setting or fault. The message gives its path and the valid values. */
+export class InvalidOptionsError extends UsageError {
+  override name = 'InvalidOptionsError'
+  #path: OptionPath = []
+
+  /** Returns an error whose message begins with `source`, if any, and the path. */
+  static at(path: OptionPath, problem: string, source = ''): InvalidOptionsError {
+    const location = path.map((key) => (typeof key === 'number' ? `[${key}]` : `.${key}`)).join('')
+    const error = new InvalidOptionsError([source, location.replace(/^\./, ''), problem].filter(Boolean).join(': '))
+    error.#path = path
+    return error
+  }
+
+  /** Where the invalid value is in the input. Empty if the error concerns the whole input. */
+  get path(): OptionPath {
+    return this.#path
+  }
+}

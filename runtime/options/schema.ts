@@ -1,0 +1,106 @@
+/** Valibot schemas for user input. Each rejects a value with a message that gives the valid ones. */
+import * as v from 'valibot'
+import { findNearestName } from '../nearest.ts'
+
+function formatReceived({ input, received }: v.BaseIssue<unknown>): string {
+  if (typeof input === 'string') return JSON.stringify(input)
+  if (typeof input === 'number') return String(input)
+  if (Array.isArray(input)) return input.length === 0 ? 'an empty list' : 'a list'
+  return isPlainObject(input) ? 'an object' : received
+}
+
+/** Returns a message such as `expected a list, but got null`. */
+export const expecting =
+  (description: string) =>
+  (issue: v.BaseIssue<unknown>): string =>
+    `expected ${description}, but got ${formatReceived(issue)}`
+
+const suggest = (name: string, names: readonly string[]): string =>
+  `did you mean "${findNearestName(name, names)}"? Choose from ${names.join(', ')}`
+
+const isPlainObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
+  Object.prototype.toString.call(value) === '[object Object]'
+
+const plainObject = v.custom(isPlainObject, expecting('an object'))
+
+/** Valibot's object schemas also accept lists, Maps and Dates. This one rejects them, and parses objects with `run`. */
+function requirePlainObject<S extends v.GenericSchema>(
+  schema: S,
+  run: (value: object, config: v.Config<v.BaseIssue<unknown>>) => ReturnType<v.GenericSchema['~run']>,
+): S {
+  const guardedRun: v.GenericSchema['~run'] = (dataset, config) =>
+    isPlainObject(dataset.value) ? run(dataset.value, config) : plainObject['~run'](dataset, config)
+  return { ...schema, '~run': guardedRun }
+}
+
+/** An object without unknown keys. The error for such a key names the nearest valid one. */
+export function closedObject<const E extends v.ObjectEntries>(entries: E) {
+  const names = Object.keys(entries)
+  const schema = v.strictObject(entries, ({ expected, input, path }) => {
+    // A misspelled key is the likelier mistake when a required one is missing.
+    const given = expected === 'never' ? [] : Object.keys(path?.[0].input ?? {})
+    const unknown = given.find((name) => !names.includes(name))
+    if (unknown !== undefined) return `is required, and "${unknown}" is not a field. Choose from ${names.join(', ')}`
+    return expected === 'never' ? `unknown field; ${suggest(String(input), names)}` : 'is required'
+  })
+  return requirePlainObject(schema, (value, config) => schema['~run']({ value }, config))
+}
+
+/** An object of a type that is defined elsewhere. Only `entries` are checked, and the object is not copied. */
+export function openObject<T extends object>(entries: v.ObjectEntries = {}): v.GenericSchema<T> {
+  const schema: v.GenericSchema = v.object(entries, 'is required')
+  const checked = requirePlainObject(schema, (value, config) => ({ ...schema['~run']({ value }, config), value }))
+  return checked as v.GenericSchema<T>
+}
+
+/** An object with any keys. Unlike `v.record`, it does not silently drop `constructor`, `prototype` and `__proto__`. */
+export function mapOf<Input, Output>(
+  value: v.GenericSchema<Input, Output>,
+  key: v.GenericSchema<string> = v.string(),
+): v.GenericSchema<Readonly<Record<string, Input>>, Readonly<Record<string, Output>>> {
+  const entries = v.pipe(
+    v.map(v.pipe(key, v.notValue('__proto__', 'is not a valid name')), value),
+    v.transform((map) => Object.fromEntries(map)),
+  )
+  return requirePlainObject(v.record(v.string(), value), (object, config) =>
+    entries['~run']({ value: new Map(Object.entries(object)) }, config),
+  )
+}
+
+export const functionSchema = <T>(): v.GenericSchema<T> =>
+  v.custom<T>((value) => typeof value === 'function', expecting('a function'))
+
+export const listOf = <Input, Output>(
+  item: v.GenericSchema<Input, Output>,
+): v.GenericSchema<readonly Input[], readonly Output[]> => v.array(item, expecting('a list'))
+
+export const oneOf = <const T extends string | number>(values: readonly T[]): v.GenericSchema<T> =>
+  v.picklist(values, (issue) =>
+    typeof issue.input === 'string' && typeof values[0] === 'string'
+      ? `unknown value ${JSON.stringify(issue.input)}; ${suggest(issue.input, values.map(String))}`
+      : expecting(`one of ${values.join(', ')}`)(issue),
+  )
+
+export const booleanSchema: v.GenericSchema<boolean> = v.boolean(expecting('true or false'))
+
+export const stringSchema: v.GenericSchema<string> = v.string(expecting('a string'))
+
+/** A string that `isValid` accepts. By default, any that is not empty. */
+export const stringOf = (description: string, isValid = (text: string) => text !== ''): v.GenericSchema<string> =>
+  v.pipe(v.string(expecting(description)), v.check(isValid, expecting(description)))
+
+const formatRange = (min: number, max: number): string =>
+  max === Number.MAX_SAFE_INTEGER ? `from ${min} up` : `from ${min} to ${max}`
+
+export function wholeNumber(min: number, max = Number.MAX_SAFE_INTEGER): v.GenericSchema<number> {
+  const message = expecting(`a whole number ${formatRange(min, max)}`)
+  return v.pipe(v.number(message), v.integer(message), v.minValue(min, message), v.maxValue(max, message))
+}
+
+/** A finite number that is not negative, and may have a fraction. */
+export function amountOf(unit: string, max = Number.MAX_SAFE_INTEGER): v.GenericSchema<number> {
+  const message = expecting(`a number of ${unit} ${formatRange(0, max)}`)
+  return v.pipe(v.number(message), v.minValue(0, message), v.maxValue(max, message))
+}
+
+export const millisecondsSchema = amountOf('milliseconds')
