@@ -237,7 +237,7 @@ test.each<[Fault, string]>([
 ])('describes %j', (fault, description) => expect(describeFault(parseFault(fault))).toBe(description))
 
 test.each<[unknown, string]>([
-  [null, 'unknown fault kind'],
+  [null, 'a fault needs a "kind"'],
   [{ kind: 'lost-response' }, 'did you mean "lose-response"? Choose from crash, restart, '],
   [{ kind: 'power' }, 'power: host: is required'],
   [{ kind: 'power', host, duraton: 1 }, 'did you mean "duration"'],
