@@ -58,7 +58,7 @@ export async function runScenarioTest(
   const { timeoutMs, ...options } = parseOptions(optionsSchema, testOptions, 'scenarioTest')
   const wantsFaults = [scenario.faultProfile, options.every, options.until].some((each) => each !== undefined)
   const { faults = wantsFaults ? undefined : 'none' } = options
-  const hasFaults = faults !== 'none' && (faults ?? scenario.faultProfile?.kinds)?.length !== 0
+  const hasFaults = faults !== 'none'
   const strategy = {
     kind: 'seeds',
     options: { ...options, faults, seeds: options.seeds ?? (hasFaults ? 10 : 1) },

@@ -41,7 +41,7 @@ export async function replayModelPath(recorded: RecordedModelPath, file: string)
       () => new RunEndedError('inconclusive', { kind: 'coverage', property: 'process.exit', message }),
     )
     if (outcome.cluster === undefined) throw new Error(`the model "${recorded.name}" has no simulated cluster`)
-    return { verdict, cluster: outcome.cluster }
+    return { verdict, cluster: outcome.cluster, machine: plan.test.machine }
   } catch (error) {
     if (error instanceof InvalidInputError) throw error
     throw new InvalidInputError(`${file}: ${getErrorMessage(error)}`, { cause: error })

@@ -9,7 +9,13 @@ import { formatVirtualTime, pluralize } from '../output/terminal.ts'
 import { recordReadinessRun, runReadinessTest } from '../until.ts'
 import { restoreConfigCode } from './config.ts'
 import { replayModelPath } from './recorded-model.ts'
-import { findScenario, type RecordedTest, type RunRecording, recordModelPath } from './recording-setup.ts'
+import {
+  findScenario,
+  type RecordedTest,
+  type RunRecording,
+  recordModelPath,
+  toRecordedModelFailure,
+} from './recording-setup.ts'
 import { ScenarioRunner } from './run-scenario.ts'
 
 /** The verdict on a new run of a recorded test, and the recording of that run. */
@@ -50,8 +56,9 @@ async function runAgain(
     }
     case 'model': {
       if (file === undefined) return undefined
-      const { verdict, cluster } = await replayModelPath(test, file)
-      return { verdict, recording: recordModelPath(cluster, test, verdict.failures[0]) }
+      const { verdict, cluster, machine } = await replayModelPath(test, file)
+      const [failure] = verdict.failures
+      return { verdict, recording: recordModelPath(cluster, test, failure && toRecordedModelFailure(machine, failure)) }
     }
     case 'experiment':
       return repeatExperiment(test)

@@ -4,20 +4,24 @@
  */
 
 import { isDeepStrictEqual } from 'node:util'
+import type { AnyStateMachine } from 'xstate'
 import type { Cluster } from '#cluster/cluster'
 import { buildMachineRegistry, createCluster } from '#cluster/create'
 import type { CheckSettings } from '#cluster/options/check-settings'
 import type { ClusterOptions, ClusterOptionsInput } from '#cluster/options/options'
 import type { ActorSystem } from '#runtime/actor-system'
+import { describeStatechart } from '#runtime/diagrams/statechart/model'
 import type { Recording } from '#runtime/record'
 import type { TraceSink } from '#runtime/trace'
 import type { ExperimentJob } from '#testing/check/types'
 import type { Diagnostic } from '#testing/engine/verdict'
+import type { ModelFailure } from '#testing/model/run-model'
 import { runScenario, type Scenario } from '#testing/scenario/scenario'
 import type { SearchJob } from '#testing/search/search'
 import type { CheckScenarioOptions } from '#testing/search/seeds'
 import type { ExploreFaultsOptions } from '#testing/search/systematic/explore-faults'
 import { getErrorMessage, InvalidInputError } from '../errors.ts'
+import type { ModelSummary } from '../inspector/protocol.ts'
 import { applyManifestInput } from './apply-manifests.ts'
 import { containsCode, restoreConfigCode } from './config.ts'
 import { type LoadedScenario, loadScenarios } from './load.ts'
@@ -93,6 +97,7 @@ export interface RunRecording extends Recording<RecordedClusterSetup> {
     readonly messages: readonly string[]
     readonly internal: boolean
     readonly object?: string
+    readonly model?: ModelSummary
   }
 }
 
@@ -101,6 +106,12 @@ export const toRecordedFailure = (name: string, { kind, property, object, messag
   messages: [message, ...(kind === 'assertion' ? [`Failed ${property}`] : []), ...details],
   internal: kind === 'internal',
   ...(object !== null && { object }),
+})
+
+/** The failure has the statechart, so that the inspector can show the path without the model's code. */
+export const toRecordedModelFailure = (machine: AnyStateMachine, failure: ModelFailure) => ({
+  ...toRecordedFailure(machine.id, failure),
+  model: { statechart: describeStatechart(machine), overlay: failure.overlay },
 })
 
 export const isScenarioReference = (setting: RecordedClusterSetup): setting is ScenarioReference =>
@@ -125,14 +136,18 @@ export function toScenarioSetting(
 }
 
 /** Returns a recording from which `orrery replay` can run a model's path again. */
-export function recordModelPath({ recording }: Cluster, test: RecordedModelPath, failure?: Diagnostic): RunRecording {
+export function recordModelPath(
+  { recording }: Cluster,
+  test: RecordedModelPath,
+  failure: RunRecording['failure'],
+): RunRecording {
   const { file, name } = test
   const needsCode = containsCode(recording.setting) || hasSpawnedMachines(recording)
   return {
     ...recording,
     ...(needsCode && { setting: { scenario: { file, name }, options: {}, model: test } }),
     test,
-    ...(failure && { failure: toRecordedFailure(name, failure) }),
+    ...(failure && { failure }),
   }
 }
 

@@ -5,6 +5,7 @@ import { isAssertionError } from '#runtime/contract'
 import { timeOrderedDriver } from '#runtime/drivers/time-ordered'
 import { RECORDING_VERSION, replayRecording as replay } from '#runtime/record'
 import { getErrorMessage, InvalidInputError } from '../errors.ts'
+import type { ModelSummary } from '../inspector/protocol.ts'
 import { learnUntrustedText } from '../output/filter.ts'
 import { readTextFile } from './manifests.ts'
 import { type RunRecording } from './recording-setup.ts'
@@ -79,6 +80,10 @@ function isComplete(recording: Partial<RunRecording>): recording is RunRecording
     Array.isArray(operations) &&
     (failure === undefined ||
       (Array.isArray(failure?.messages) &&
-        [failure.name, failure.object ?? '', ...failure.messages].every((field) => typeof field === 'string')))
+        [failure.name, failure.object ?? '', ...failure.messages].every((field) => typeof field === 'string') &&
+        (failure.model === undefined || isModelSummary(failure.model))))
   )
 }
+
+const isModelSummary = (model: Partial<ModelSummary> | null): boolean =>
+  [model?.statechart?.transitions, model?.overlay?.activeStates].every(Array.isArray)

@@ -30,7 +30,7 @@ export function isWatchLog(file: string): boolean {
 
 /**
  * @param file A path, or `-` for standard input.
- * @throws {InvalidInputError} When an event is truncated or malformed; gives its line.
+ * @throws {InvalidInputError} When an event is truncated, malformed or older than its object's previous one; gives its line.
  */
 export async function* readWatchLog(file: string): AsyncGenerator<WatchLogEntry> {
   const reader = new WatchEventReader()
@@ -48,6 +48,10 @@ export async function* readWatchLog(file: string): AsyncGenerator<WatchLogEntry>
         reader.restart()
         yield { line, gap: 'another watch begins' }
       }
+      const reversal = reader.findReversal(value as WatchEvent)
+      // The transitions up to here may never have happened either, so they cannot be judged.
+      if (reversal !== undefined)
+        throw createError(file, line, `${toSingleLine(reversal)}; give the log of one watch, in its original order`)
       // Only the first is reported: a log that lacks its beginning has one for each object.
       const gap = hasMissingEvent ? undefined : reader.findMissingEvent(value as WatchEvent)
       if (gap !== undefined) {

@@ -8,7 +8,7 @@ import type { TimelineMarker } from '#inspection/trace'
 import { escapeXml } from '#runtime/diagrams/text'
 import { filterJson, filterText } from '../output/filter.ts'
 import { PACKAGE_ROOT } from '../package-root.ts'
-import type { CheckSummary, InspectorPageConfig, ModelSummary, ReportTrace } from './protocol.ts'
+import type { CheckSummary, InspectorPageConfig, ReportTrace } from './protocol.ts'
 
 const builtAssets = new Map<string, string>()
 
@@ -57,9 +57,8 @@ const filterMarker = ({ text, verdict, ...marker }: TimelineMarker): TimelineMar
 /** The first line of the payload is the index. Each further line holds a step's details and is parsed on demand. */
 export const renderReportPage = (
   title: string,
-  { details, markers, script, ...rest }: ReportTrace,
+  { details, markers, script, model, ...rest }: ReportTrace,
   check?: CheckSummary,
-  model?: ModelSummary,
 ): Promise<string> => {
   // The recorder has redacted the trace, but a failure message can quote a Secret from before the trace begins.
   const index = { ...rest, markers: markers.map(filterMarker) }

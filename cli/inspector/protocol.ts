@@ -15,7 +15,7 @@ export interface InspectorPageConfig {
 }
 
 /** The content of a report. */
-export interface ReportTrace extends TraceChunk, Pick<InspectorPageConfig, 'script'> {}
+export interface ReportTrace extends TraceChunk, Pick<InspectorPageConfig, 'script' | 'model'> {}
 
 /** One call that a scenario made. */
 export interface ScriptStep {

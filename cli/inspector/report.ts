@@ -7,7 +7,6 @@ import { Option } from '@commander-js/extra-typings'
 import type { Cluster } from '#cluster/cluster'
 import { MAX_TRACE_STEPS } from '#inspection/live-session'
 import { TraceRecorder } from '#inspection/recorder'
-import type { TraceChunk } from '#inspection/trace'
 import type { VerdictStatus } from '#testing/engine/verdict'
 import type { Scenario } from '#testing/scenario/scenario'
 import { replayRecording } from '../input/recording.ts'
@@ -16,7 +15,7 @@ import { ScenarioRunner } from '../input/run-scenario.ts'
 import { writeOutputFile } from '../output/files.ts'
 import { ProgressLine, printErrorLine, printLine } from '../output/terminal.ts'
 import { renderReportPage } from './page.ts'
-import type { ModelSummary, ReportTrace, ScriptStep } from './protocol.ts'
+import type { ReportTrace, ScriptStep } from './protocol.ts'
 
 /** The verdict on the test that a recorded run belongs to. */
 export interface TestOutcome {
@@ -34,28 +33,23 @@ export async function replayRecordingToTrace(
   recording: RunRecording,
   scenarioFile?: string | Scenario,
   outcome?: TestOutcome,
-): Promise<TraceChunk> {
+): Promise<ReportTrace> {
   return traceReplay(await createClusterForReplay(recording.setting, scenarioFile), recording, outcome)
 }
 
 /** Traces the run that led to a cluster's present state. */
-export function traceCluster(finished: Cluster, failure?: RunRecording['failure']): TraceChunk {
+export function traceCluster(finished: Cluster, failure?: RunRecording['failure']): ReportTrace {
   const { recording, system } = finished
   const cluster = finished.rewindToStart()
   cluster.system.internals.logics = system.internals.logics
   return traceReplay(cluster, { ...recording, ...(failure && { failure }) })
 }
 
-export async function writeTraceReport(
-  file: string,
-  title: string,
-  trace: ReportTrace,
-  model?: ModelSummary,
-): Promise<void> {
-  writeOutputFile(file, await renderReportPage(title, trace, undefined, model), 'html')
+export async function writeTraceReport(file: string, title: string, trace: ReportTrace): Promise<void> {
+  writeOutputFile(file, await renderReportPage(title, trace), 'html')
 }
 
-function traceReplay(cluster: Cluster, recording: RunRecording, outcome?: TestOutcome): TraceChunk {
+function traceReplay(cluster: Cluster, recording: RunRecording, outcome?: TestOutcome): ReportTrace {
   const { end, failure } = recording
   const progress = new ProgressLine()
   const isNearEnd = () => end.count - cluster.system.counts.count <= MAX_TRACE_STEPS
@@ -76,7 +70,7 @@ function traceReplay(cluster: Cluster, recording: RunRecording, outcome?: TestOu
     const status = outcome?.status === 'inconclusive' ? 'inconclusive' : 'failed'
     recorder.mark('failure', failure.messages.join('\n'), { status, name: failure.name, object: failure.object })
   }
-  return recorder.takeChunk()
+  return { ...recorder.takeChunk(), ...(failure?.model && { model: failure.model }) }
 }
 
 /** Runs the scenario of a recording again to list its calls. A scenario that now behaves differently has none. */

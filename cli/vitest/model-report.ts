@@ -2,13 +2,11 @@
 import { relative } from 'node:path'
 import type { RunnerTask } from 'vitest'
 import type { AnyStateMachine } from 'xstate'
-import { describeStatechart } from '#runtime/diagrams/statechart/model'
-import type { Diagnostic } from '#testing/engine/verdict'
 import { listEventKeys } from '#testing/model/path'
-import type { JudgedPaths } from '#testing/model/run-model'
+import type { JudgedPaths, ModelFailure } from '#testing/model/run-model'
 import type { PathOutcome } from '#testing/model/run-path'
 import { recordCluster } from '../input/config.ts'
-import { type RunRecording, recordModelPath, toRecordedFailure } from '../input/recording-setup.ts'
+import { type RunRecording, recordModelPath, toRecordedModelFailure } from '../input/recording-setup.ts'
 import { formatRemarks } from '../output/verdict.ts'
 import { assertVerdict } from './report.ts'
 
@@ -30,8 +28,7 @@ export function createModelAssertion(machine: AnyStateMachine): AssertModelVerdi
         const outcome = failed as PathOutcome
         const { cluster, error } = outcome
         if (cluster === undefined) return { error }
-        const model = { statechart: describeStatechart(machine), overlay: failure.overlay }
-        return { error, cluster, model, recording: record(name, { ...outcome, cluster }, failure, task) }
+        return { error, cluster, recording: record(machine, { ...outcome, cluster }, failure, task) }
       })
     } catch (error) {
       if (failed !== undefined) reports.set(failed, (error as Error).message)
@@ -42,17 +39,18 @@ export function createModelAssertion(machine: AnyStateMachine): AssertModelVerdi
 
 /** Only vitest tells which file has the model. Without it, a replay repeats the operations but cannot judge them. */
 function record(
-  name: string,
+  machine: AnyStateMachine,
   { cluster, path, result, faults }: PathOutcome & Required<Pick<PathOutcome, 'cluster'>>,
-  failure: Diagnostic,
+  failure: ModelFailure,
   task: RunnerTask | undefined,
 ): RunRecording {
-  if (task?.file === undefined) return { ...recordCluster(cluster), failure: toRecordedFailure(name, failure) }
+  const recorded = toRecordedModelFailure(machine, failure)
+  if (task?.file === undefined) return { ...recordCluster(cluster), failure: recorded }
   const namesakes = listCases(task.file).filter((other) => other.name === task.name)
   const testCase = { name: task.name, index: namesakes.indexOf(task) }
   const file = relative(process.cwd(), task.file.filepath)
   const run = { events: listEventKeys(path), ...(faults && { faults: result.faults }) }
-  return recordModelPath(cluster, { kind: 'model', file, name, testCase, ...run }, failure)
+  return recordModelPath(cluster, { kind: 'model', file, name: machine.id, testCase, ...run }, recorded)
 }
 
 const listCases = (task: RunnerTask): RunnerTask[] => ('tasks' in task ? task.tasks.flatMap(listCases) : [task])

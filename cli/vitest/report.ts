@@ -4,7 +4,7 @@ import { explainFailure } from '#testing/engine/explain'
 import type { FinishedRun } from '#testing/engine/run'
 import type { Diagnostic, Verdict } from '#testing/engine/verdict'
 import type { RunRecording } from '../input/recording-setup.ts'
-import type { ModelSummary, ScriptStep } from '../inspector/protocol.ts'
+import type { ScriptStep } from '../inspector/protocol.ts'
 import { traceCluster, writeTraceReport } from '../inspector/report.ts'
 import { formatAssumptionSummary } from '../output/assumptions.ts'
 import { filterText } from '../output/filter.ts'
@@ -13,7 +13,6 @@ import { formatFailure, formatRemarks, formatReplayCommands } from '../output/ve
 
 type RecordedRun = Pick<FinishedRun, 'cluster' | 'error'> & {
   readonly recording: RunRecording
-  readonly model?: ModelSummary
   readonly script?: readonly ScriptStep[]
 }
 
@@ -45,9 +44,9 @@ export async function assertVerdict<F extends Diagnostic>(
 }
 
 /** Writes the recording and the report, and returns the lines that name them. */
-async function saveResults(name: string, { cluster, recording, model, script }: RecordedRun): Promise<string[]> {
+async function saveResults(name: string, { cluster, recording, script }: RecordedRun): Promise<string[]> {
   const report = getResultPath(name, recording, 'html')
-  await writeTraceReport(report, name, { ...traceCluster(cluster, recording.failure), script }, model)
+  await writeTraceReport(report, name, { ...traceCluster(cluster, recording.failure), script })
   const [replay] = formatReplayCommands(recording)
   return [replay, `  Inspect: ${report}`]
 }

@@ -3,7 +3,7 @@ import type { CustomResourceOptions } from '#api/schema/custom-resource'
 import type { Status } from '#protocol/api'
 import type { ApiObject, Pod } from '#protocol/objects'
 import type { ExternalClient, ExternalSystem } from '../external-systems/types.ts'
-import type { Manifest, ResourceTypes } from '../queries/resource-types.ts'
+import type { Manifest, ResourceTypes, VersionedManifest } from '../queries/resource-types.ts'
 import type { Duration } from '../time.ts'
 
 /** An object of a custom resource, such as `CustomObject<{ replicas: number }, { ready: boolean }>`. */
@@ -51,9 +51,9 @@ export interface ControllerClient {
   get<T extends ApiObject = CustomObject>(resource: string, name: string, namespace?: string): T | undefined
   list<R extends keyof ResourceTypes>(resource: R, options?: ListOptions): ResourceTypes[R][]
   list<T extends ApiObject = CustomObject>(resource: string, options?: ListOptions): T[]
-  create(object: Manifest): ApiObject
+  create(object: VersionedManifest): ApiObject
   /** Server-side apply with forced ownership. The field manager is the controller's name. */
-  apply(object: Manifest): ApiObject
+  apply(object: VersionedManifest): ApiObject
   /** Fails with `Conflict` if the object has changed since it was read. Sets the argument's `resourceVersion`. */
   update<T extends ApiObject>(object: T): T
   /** As `update`, for the status subresource. */

@@ -130,13 +130,24 @@ interface SpreadObject {
  */
 export type Manifest = BuiltInManifest | UnstructuredManifest | KubernetesObject | SpreadObject
 
+/**
+ * A `Manifest` that has the field `apiVersion`, even if it is optional. TypeScript requires one field in common with a
+ * type that has only optional ones, so the last member must not get a second field.
+ */
+export type VersionedManifest =
+  | BuiltInManifest
+  | UnstructuredManifest
+  | SpreadObject
+  | (KubernetesObject & { readonly apiVersion: string })
+  | Pick<KubernetesObject, 'apiVersion'>
+
 /** A chart or an object of cdk8s. */
 interface Construct {
   toJson(): unknown
 }
 
 /** YAML or JSON text with any number of documents, one object, a list of objects, or a cdk8s chart. */
-export type Manifests = string | Manifest | Construct | readonly (Manifest | Construct)[]
+export type Manifests = string | VersionedManifest | Construct | readonly (VersionedManifest | Construct)[]
 
 /** An object whose `apiVersion` has the type `string`, as after a spread, so that TypeScript cannot tell its kind. */
 export type UntypedManifest<Version extends string> = { readonly apiVersion: Version } & (string extends Version

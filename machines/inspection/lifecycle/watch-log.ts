@@ -18,6 +18,7 @@ export class WatchEventReader {
   /** A watch begins with an ADDED event for each existing object, which looks just like a creation. */
   private isListing = true
   private latestCreationMs = -Infinity
+  private latestRevision = 0n
 
   /** Notes that the existing objects have all been listed. */
   endList(): void {
@@ -28,15 +29,24 @@ export class WatchEventReader {
   restart(): void {
     this.isListing = true
     this.latest.clear()
+    this.latestRevision = 0n
   }
 
-  /** Whether the event lists a known object again, as a new watch does. */
+  /** Whether the event lists a known object again, or an old version of another, as a new watch does. */
   isRelisted({ type, object }: WatchEvent): boolean {
-    return type === 'ADDED' && this.findPrevious(object) !== undefined
+    const isOld = !this.isListing && isBefore(object, this.latestRevision)
+    return type === 'ADDED' && (isOld || this.findPrevious(object) !== undefined)
   }
 
-  /** Describes how the event shows that an earlier event of its object is missing, if it does. */
+  /** Describes how the event goes back to an earlier version of its object, if it does. No watch does that. */
+  findReversal({ object }: WatchEvent): string | undefined {
+    const previous = getRevision(this.findPrevious(object))
+    return isBefore(object, previous) ? describeOrder(object, previous) : undefined
+  }
+
+  /** Describes how the event shows that the log is not that of one whole watch, if it does. */
   findMissingEvent({ type, object }: WatchEvent): string | undefined {
+    if (type !== 'ADDED' && isBefore(object, this.latestRevision)) return describeOrder(object, this.latestRevision)
     if (this.findPrevious(object) !== undefined) return undefined
     const id = formatObjectId(object.kind, object.metadata)
     if (this.deletedUids.has(object.metadata.uid)) return `${id} is ${type} after it was DELETED`
@@ -48,6 +58,7 @@ export class WatchEventReader {
     const id = formatObjectId(object.kind, object.metadata)
     const previous = this.findPrevious(object)
     if (type !== 'ADDED') this.endList()
+    if (!isBefore(object, this.latestRevision)) this.latestRevision = getRevision(object) ?? this.latestRevision
     if (type === 'DELETED') {
       this.latest.delete(id)
       if (object.metadata.uid !== undefined) this.deletedUids.add(object.metadata.uid)
@@ -72,6 +83,17 @@ export class WatchEventReader {
     return previous?.metadata.uid === metadata.uid ? previous : undefined
   }
 }
+
+/** Undefined unless it is a number. An aggregated API server may use any text. */
+function getRevision(object: ApiObject | undefined): bigint | undefined {
+  const text = String(object?.metadata.resourceVersion)
+  return /^\d+$/.test(text) ? BigInt(text) : undefined
+}
+
+const isBefore = (object: ApiObject, revision = 0n): boolean => (getRevision(object) ?? revision) < revision
+
+const describeOrder = ({ kind, metadata }: ApiObject, earlier: bigint | undefined): string =>
+  `${formatObjectId(kind, metadata)} is out of order: resourceVersion ${metadata.resourceVersion} follows ${earlier}`
 
 /** Returns the field manager that wrote a version, if the managed fields show it. */
 export const findFieldManager = (previous: ApiObject | undefined, object: ApiObject): string | undefined =>

@@ -29,6 +29,15 @@ interface NamedObject {
   readonly name: string
 }
 
+/** The names that a finished run has used, and those of what existed in it. It does not refer to a cluster. */
+export interface RunNames {
+  readonly uses: readonly NameUse[]
+  readonly missingObjects: readonly NamedObject[]
+  /** The etcd key of every object that ever existed. */
+  readonly objectKeys: readonly string[]
+  readonly finishedActors: readonly Address[]
+}
+
 /** What a condition has read. */
 export interface Reads {
   readsObjects: boolean
@@ -112,23 +121,19 @@ export class NameTracker implements QueryListener {
     this.useFaultNames(describeFault(fault), problem)
   }
 
-  /** Returns the names of several stopped runs. A name that one has used may match an object of another. */
-  static finishAll(trackers: readonly NameTracker[]): NameUse[] {
-    const [first] = trackers
-    if (first === undefined) return []
-    const all = new NameTracker(first.cluster)
-    all.clusters.push(...trackers.flatMap(({ clusters }) => clusters))
-    all.earlierStores.push(...trackers.flatMap(({ earlierStores }) => earlierStores))
-    for (const [id, missing] of trackers.flatMap(({ objects }) => [...objects]))
-      if (missing === undefined || !all.objects.has(id)) all.objects.set(id, missing)
-    for (const [address, wasRunning] of trackers.flatMap(({ addresses }) => [...addresses]))
-      all.onActorQuery(address, wasRunning)
-    for (const [description, problem] of trackers.flatMap(({ faultNames }) => [...faultNames]))
-      all.useFaultNames(description, problem)
-    return all.finish(true)
+  /** Stops tracking, and returns what `mergeNames` needs, so that the clusters can be released. */
+  summarize(): RunNames {
+    const objectKeys = new Set<string>()
+    for (const { keys } of this.stores) for (const key of keys.keys()) objectKeys.add(key)
+    return {
+      uses: this.finish(true),
+      missingObjects: [...this.objects.values()].filter((missing) => missing !== undefined),
+      objectKeys: [...objectKeys],
+      finishedActors: this.clusters.flatMap(({ system }) => [...system.internals.finalSnapshots.keys()]),
+    }
   }
 
-  stop(): void {
+  private stop(): void {
     for (const cleanup of this.cleanups.splice(0)) cleanup()
   }
 
@@ -159,13 +164,11 @@ export class NameTracker implements QueryListener {
     const ids = this.listVersions(resource).map(({ metadata }) =>
       formatId({ resource, name: metadata.name, namespace: namespace && metadata.namespace }),
     )
-    if (ids.includes(id)) return toUse(id)
-    const advice = 'To assert that an object is absent, use cluster.exists.'
-    return toUse(id, `${id} never existed, so nothing was checked. ${suggest(id, ids)} ${advice}`, id)
+    return matchObject(id, ids)
   }
 
   private checkAddress(address: Address, wasRunning: boolean): NameUse {
-    const id = `actor ${address}`
+    const id = formatActorId(address)
     if (wasRunning || this.clusters.some(({ system }) => system.finalSnapshot(address))) return toUse(id)
     return toUse(id, `no actor ran at ${address}. ${suggest(address, this.cluster.system.addresses)}`)
   }
@@ -251,7 +254,7 @@ export class NameTracker implements QueryListener {
   /** Lists every stored version of the objects of a resource. With an external etcd, only the present ones are known. */
   private listVersions(resource: ResourceInfo): ApiObject[] {
     const prefix = toEtcdKey(resource, '')
-    const stores = [...this.earlierStores, ...this.clusters.flatMap(({ reader }) => reader.store ?? [])]
+    const { stores } = this
     if (stores.length === 0) return this.cluster.revision === 0 ? [] : this.cluster.reader.list(resource)
     const versions = new Set<ApiObject>()
     for (const { keys } of stores)
@@ -264,6 +267,10 @@ export class NameTracker implements QueryListener {
     return [...versions]
   }
 
+  private get stores(): MvccStore[] {
+    return [...this.earlierStores, ...this.clusters.flatMap(({ reader }) => reader.store ?? [])]
+  }
+
   private get cluster(): Cluster {
     return this.clusters[0] as Cluster
   }
@@ -272,6 +279,31 @@ export class NameTracker implements QueryListener {
     return this.cluster.reader.resolve(resource)
   }
 }
+
+/** Returns the names of several runs, for `judge`. A name that one has used may match an object or actor of another. */
+export function mergeNames(runs: readonly RunNames[]): NameUse[] {
+  const keys = [...new Set(runs.flatMap(({ objectKeys }) => objectKeys))]
+  const missing = new Map(runs.flatMap(({ missingObjects }) => missingObjects).map((each) => [formatId(each), each]))
+  const objects = [...missing].map(([id, { resource, namespace }]) => {
+    const prefix = toEtcdKey(resource, '')
+    const toId = (key: string): string => {
+      const [name = '', scope] = key.slice(prefix.length).split('/').reverse()
+      return formatId({ resource, name, namespace: namespace && scope })
+    }
+    return matchObject(id, keys.filter((key) => key.startsWith(prefix)).map(toId))
+  })
+  const actors = runs.flatMap(({ finishedActors }) => finishedActors).map((address) => toUse(formatActorId(address)))
+  // `judge` reports the first problem with a name. The last run is the longest, so it has the best suggestions.
+  return [...objects, ...actors, ...runs.toReversed().flatMap(({ uses }) => uses)]
+}
+
+function matchObject(id: string, existingIds: readonly string[]): NameUse {
+  if (existingIds.includes(id)) return toUse(id)
+  const advice = 'To assert that an object is absent, use cluster.exists.'
+  return toUse(id, `${id} never existed, so nothing was checked. ${suggest(id, existingIds)} ${advice}`, id)
+}
+
+const formatActorId = (address: Address): string => `actor ${address}`
 
 const hasControlledStatus = ({ group, kind }: ResourceInfo): boolean =>
   group === '' ? CONTROLLED_CORE_KINDS.test(kind) : CONTROLLED_GROUPS.includes(group)

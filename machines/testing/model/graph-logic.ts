@@ -10,7 +10,8 @@ import { deepEqual } from '#base/collections/equality'
 import { UsageError } from '#cluster/usage-error'
 import { formatStateValue } from '#runtime/inspect/state'
 import { ACTOR_START_EVENT } from '#runtime/trace'
-import { type ModelGraph, serializeValue } from './search.ts'
+import { createEventKeys } from './identity.ts'
+import type { ModelGraph } from './search.ts'
 import { type ModelEvent, type ModelNode, type Stimulus, toModelEvent } from './step.ts'
 import { hasFields, summarizeEvent } from './written-events.ts'
 
@@ -28,8 +29,7 @@ interface Vertex {
 export function createGraphLogic(machine: AnyStateMachine, graph: ModelGraph) {
   const [root] = [...graph.keys()] as [ModelNode]
   const isRecorded = root.stimulus.delivery !== undefined
-  const { snapshots, vertices, eventKeys } = indexGraph(graph, isRecorded)
-  const getEventKey = (event: EventObject): string => eventKeys.get(event) ?? serializeValue(event)
+  const { snapshots, vertices, eventKeys, getEventKey } = indexGraph(graph, isRecorded)
   const allEdges = [...vertices.values()].flatMap(({ edges }) => [...edges.values()])
   const knownEvents = new Set(allEdges.map(({ key }) => key))
   const isWritten = (event: EventObject): boolean => isRecorded && !eventKeys.has(event)
@@ -94,11 +94,13 @@ function indexGraph(graph: ModelGraph, isRecorded: boolean) {
   const vertices = new Map<AnyMachineSnapshot, Vertex>()
   // Recorded payloads can contain whole caches, so they are numbered instead of serialized.
   const eventKeys = new Map<EventObject, string>()
+  const getSampleKey = createEventKeys()
+  const getEventKey = (event: EventObject): string => eventKeys.get(event) ?? getSampleKey(event)
   for (const [node, outgoing] of graph) {
     const edges = outgoing.map(({ step: { stimulus }, target }): Edge => {
       const event = toModelEvent(stimulus)
       if (isRecorded) eventKeys.set(event, `${event.type} #${eventKeys.size}`)
-      return { key: eventKeys.get(event) ?? serializeValue(event), event, target }
+      return { key: getEventKey(event), event, target }
     })
     // Nodes that differ only in pending timers can share a snapshot, so each gets a copy.
     const copy = { ...node.snapshot }
@@ -108,7 +110,7 @@ function indexGraph(graph: ModelGraph, isRecorded: boolean) {
     const key = `${formatStateValue(snapshot.value)} #${vertices.size}`
     vertices.set(snapshot, { key, node, edges: new Map(edges.map((edge) => [edge.key, edge])) })
   }
-  return { snapshots, vertices, eventKeys }
+  return { snapshots, vertices, eventKeys, getEventKey }
 }
 
 /** A model with recorded payloads is a tree, so the target of an edge holds its event. */

@@ -1,5 +1,13 @@
 /** `createMachineModel`: makes any machine traversable by `@xstate/graph`. */
-import type { AnyMachineSnapshot, AnyStateMachine, EventFromLogic, EventObject, InputFrom, SnapshotFrom } from 'xstate'
+import type {
+  AnyMachineSnapshot,
+  AnyStateMachine,
+  EventFromLogic,
+  EventObject,
+  InputFrom,
+  SnapshotFrom,
+  StateMachine,
+} from 'xstate'
 import { UsageError } from '#cluster/usage-error'
 import { machineCatalog } from '#machines/catalogue'
 import { formatStatePath, listStateNodes } from '#runtime/coverage'
@@ -69,6 +77,42 @@ export interface MachineModel<M extends AnyStateMachine> {
   getCoverage(paths: readonly ModelPath[]): ModelCoverage
 }
 
+/** The machine `M`, with events whose fields are not checked. */
+type WithWrittenEvents<M> =
+  M extends StateMachine<
+    infer Context,
+    infer _Event,
+    infer Children,
+    infer Actor,
+    infer Action,
+    infer Guard,
+    infer Delay,
+    infer Value,
+    infer Tag,
+    infer Input,
+    infer Output,
+    infer Emitted,
+    infer Meta,
+    infer Schema
+  >
+    ? StateMachine<
+        Context,
+        ModelEvent,
+        Children,
+        Actor,
+        Action,
+        Guard,
+        Delay,
+        Value,
+        Tag,
+        Input,
+        Output,
+        Emitted,
+        Meta,
+        Schema
+      >
+    : never
+
 /**
  * Makes a machine traversable by `@xstate/graph`, with its real guards and with timers as events. The payloads of a
  * built-in machine are recorded from cluster runs on first use, which can take a few seconds.
@@ -78,6 +122,15 @@ export interface MachineModel<M extends AnyStateMachine> {
  * const model = createMachineModel(kubeletMachine)
  * const paths = getShortestPaths(model.logic, model.options)
  */
+export function createMachineModel<M extends AnyStateMachine>(
+  machine: M,
+  options?: MachineModelOptions<M> & { readonly paths?: never },
+): MachineModel<M>
+/** With `paths`, the model's `logic` takes hand-written events, which may omit fields. */
+export function createMachineModel<M extends AnyStateMachine>(
+  machine: M,
+  options?: MachineModelOptions<M>,
+): MachineModel<WithWrittenEvents<M>>
 export function createMachineModel<M extends AnyStateMachine>(
   machine: M,
   options: MachineModelOptions<M> = {},

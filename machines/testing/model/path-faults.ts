@@ -5,17 +5,11 @@ import { toMilliseconds } from '#cluster/time'
 import { DEFAULT_WITHIN } from '#cluster/waiting'
 import { type Fault, getTrigger } from '#faults/kinds'
 import type { TestRun } from '../engine/run.ts'
-import {
-  createDiagnostic,
-  type Diagnostic,
-  getDiagnosticKey,
-  type RunResult,
-  type TestDiagnostics,
-} from '../engine/verdict.ts'
+import { type Diagnostic, getDiagnosticKey, type RunResult, type TestDiagnostics } from '../engine/verdict.ts'
 import type { RunScenarioOptions } from '../scenario/scenario.ts'
 import { runSearch, type SearchStrategy } from '../search/search.ts'
 import { type CheckScenarioOptions, createSeedStrategy } from '../search/seeds.ts'
-import type { FaultCount, FaultCoverage } from '../search/systematic/coverage.ts'
+import { type FaultCount, type FaultCoverage, UNTRIED_FAULTS } from '../search/systematic/coverage.ts'
 import { createSystematicStrategy, type ExploreFaultsOptions } from '../search/systematic/explore-faults.ts'
 import { createClusterSubject } from '../search/systematic/subject.ts'
 import type { PlannedPath } from './path.ts'
@@ -215,7 +209,7 @@ export function* listEarlierFaults(faults: readonly Fault[], originMs: number): 
   }
 }
 
-/** A path need not give every fault and controller an opportunity, but some path must. */
+/** A path need not give every fault and controller an opportunity, but some path must. The budget must do for each. */
 export function combineSearches(searches: readonly PathSearchResult[]): TestDiagnostics {
   const hasFired = searches.some(({ results }) => results.some(({ faults }) => faults.length > 0))
   const isOnEveryPath = (gap: Diagnostic): boolean =>
@@ -223,8 +217,8 @@ export function combineSearches(searches: readonly PathSearchResult[]): TestDiag
   return {
     inconclusive: searches
       .flatMap(({ inconclusive = [] }) => inconclusive)
-      .filter((gap) => !hasFired || isOnEveryPath(gap)),
-    warnings: [...searches.flatMap(({ warnings = [] }) => warnings), ...describeUntriedFaults(searches)],
+      .filter((gap) => !hasFired || gap.property === UNTRIED_FAULTS || isOnEveryPath(gap)),
+    warnings: searches.flatMap(({ warnings = [] }) => warnings),
   }
 }
 
@@ -240,14 +234,4 @@ export function combineFaultCoverage(searches: readonly PathSearchResult[], path
 function sumCounts(searches: readonly PathSearchResult[], field: 'singles' | 'pairs'): FaultCount | undefined {
   const counts = searches.flatMap(({ coverage }) => coverage[field] ?? [])
   return counts.length === 0 ? undefined : counts.reduce((a, b) => ({ run: a.run + b.run, total: a.total + b.total }))
-}
-
-function describeUntriedFaults(searches: readonly PathSearchResult[]): Diagnostic[] {
-  const counts = { 'single faults': sumCounts(searches, 'singles'), pairs: sumCounts(searches, 'pairs') }
-  const partial = Object.entries(counts).flatMap(([noun, count]) =>
-    count !== undefined && count.run < count.total ? [`${count.run} of ${count.total} ${noun}`] : [],
-  )
-  if (partial.length === 0) return []
-  const message = `the systematic search tried only ${partial.join(' and ')}. The others exceeded the budget or did not fire. Raise budget, or narrow faults, controllers or depth.`
-  return [createDiagnostic({ kind: 'coverage', property: 'untried faults', message })]
 }

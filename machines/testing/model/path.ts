@@ -2,8 +2,8 @@
 import type { AnyMachineSnapshot, EventObject } from 'xstate'
 import { formatStatePath } from '#runtime/coverage'
 import type { ModelCoverage } from './coverage.ts'
+import { formatValue } from './identity.ts'
 import type { DrawnEvent } from './payloads.ts'
-import { serializeValue } from './search.ts'
 
 /** An event that a path is asked to take. */
 export interface EventChoice {
@@ -90,7 +90,7 @@ export const getPathKey = (path: readonly ModelEdge[]): string => listEventKeys(
 
 /** Formats an event as its type and payload. Recorded payloads are too large to show. */
 export const formatModelEvent = ({ type, ...payload }: EventObject): string =>
-  Object.keys(payload).length === 0 || '$delivery' in payload ? type : `${type} ${serializeValue(payload)}`
+  Object.keys(payload).length === 0 || '$delivery' in payload ? type : `${type} ${formatValue(payload)}`
 
 export const formatPath = (path: PlannedPath): string =>
   path

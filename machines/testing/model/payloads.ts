@@ -2,7 +2,7 @@
 import type { EventObject } from 'xstate'
 import { UsageError } from '#cluster/usage-error'
 import { deriveRandom } from '#runtime/contract'
-import { serializeValue } from './search.ts'
+import { formatValue, isJsonData } from './identity.ts'
 
 interface GeneratedValue<T> {
   readonly value: T
@@ -38,7 +38,7 @@ export function drawEvent(type: string, arbitrary: PayloadArbitrary<unknown>, se
       )
     const event = Object.assign({ type }, { ...value, type })
     return {
-      key: isJsonData(event) ? serializeValue(event) : `${serializeValue(event)} @${origin.join(':')}`,
+      key: isJsonData(event) ? formatValue(event) : `${formatValue(event)} @${origin.join(':')}`,
       event,
       *shrink() {
         let index = 0
@@ -59,6 +59,8 @@ export function restoreEvent(
   arbitraries: ReadonlyMap<string, PayloadArbitrary<unknown>>,
 ): EventObject | undefined {
   const [, json = key, origin] = /^(.*) @([\d:]+)$/s.exec(key) ?? []
+  // This is the key of a sample that JSON cannot express.
+  if (!json.endsWith('}')) return undefined
   const event = JSON.parse(json) as EventObject
   const arbitrary = arbitraries.get(event.type)
   if (arbitrary === undefined) return undefined
@@ -73,13 +75,6 @@ function getNth<T>(items: Iterable<T>, index: number): T | undefined {
   let position = 0
   for (const item of items) if (position++ === index) return item
   return undefined
-}
-
-function isJsonData(value: unknown): boolean {
-  if (typeof value === 'number') return Number.isFinite(value) && !Object.is(value, -0)
-  if (typeof value !== 'object' || value === null) return value === null || ['string', 'boolean'].includes(typeof value)
-  if (Array.isArray(value)) return [...value].every(isJsonData)
-  return [null, Object.prototype].includes(Object.getPrototypeOf(value)) && Object.values(value).every(isJsonData)
 }
 
 /** Implements fast-check's `Random`. The bounds of a range are inclusive. */

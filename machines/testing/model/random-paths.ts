@@ -3,9 +3,10 @@ import type { AnyMachineSnapshot } from 'xstate'
 import { deriveRandom } from '#runtime/contract'
 import { listTransitions } from '#runtime/coverage'
 import { measureCoverage } from './coverage.ts'
+import { createEventKeys } from './identity.ts'
 import { type EventChoice, getPathKey, type ModelEdge, mergePrefixes, type PathSource } from './path.ts'
 import { type DrawnEvent, drawEvent, type PayloadArbitrary, restoreEvent } from './payloads.ts'
-import { listStimuli, type SearchSettings, serializeNode, serializeValue, tryStep } from './search.ts'
+import { fingerprintNode, listStimuli, type SearchSettings, tryStep } from './search.ts'
 import type { ModelNode, Stimulus } from './step.ts'
 
 export interface WalkOptions {
@@ -76,8 +77,9 @@ class LazyModel {
 
   /** Lists the edges of the sample events, the timers, and the event types that have no arbitrary. */
   listFixedEdges(from: ModelEdge): ModelEdge[] {
+    const getKey = createEventKeys()
     return listStimuli(this.settings, this.getNode(from), [...this.arbitraries.keys()]).flatMap(
-      (stimulus) => this.step(from, stimulus, { key: serializeValue(stimulus.event) }) ?? [],
+      (stimulus) => this.step(from, stimulus, { key: getKey(stimulus.event) }) ?? [],
     )
   }
 
@@ -156,7 +158,7 @@ class Walker {
 
   /** Extends a route by an edge, unless a shorter one leads to the same snapshot. */
   private findRoute(previous: Walk, edge: ModelEdge): Walk {
-    const key = serializeNode(this.model.getNode(edge))
+    const key = fingerprintNode(this.model.getNode(edge))
     const known = this.routes.get(key)
     const route = known !== undefined && known.length <= previous.length + 1 ? known : [...previous, edge]
     this.routes.set(key, route)

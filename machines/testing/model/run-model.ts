@@ -6,7 +6,7 @@ import type { Fault } from '#faults/kinds'
 import type { StatechartOverlay } from '#runtime/diagrams/statechart/render-svg'
 import type { Recording } from '#runtime/record'
 import { isAuthoringError } from '../engine/errors.ts'
-import { NameTracker, type NameUse } from '../engine/names.ts'
+import { mergeNames, type NameUse } from '../engine/names.ts'
 import { isSameFailure } from '../engine/shrink.ts'
 import {
   type Coverage,
@@ -88,10 +88,12 @@ const MAX_SHORTCUTS = { withoutFaults: 200, withFaults: 20 }
 export class ModelRunner {
   private readonly plan: ModelPlan
   private readonly passed = new Set<PlannedStep>()
-  /** The run that ended in each step: at the end of its path, or earlier because it did not pass. */
+  /** The run that ended in each step: at the end of its path, or earlier because it did not pass. Only a failed one has its cluster. */
   private readonly outcomes = new Map<PlannedStep, PathOutcome>()
-  /** A fork of the system after the setup, and after each step at which paths diverge. */
+  /** A fork of the system after the setup, and after each step at which unfinished or failed paths diverge. */
   private readonly checkpoints = new Map<PlannedStep, unknown>()
+  /** The steps through which every path has passed. */
+  private readonly finished = new Set<PlannedStep>()
   private readonly searches = new Map<PlannedPath, PathSearchResult>()
   private readonly shrunk = new Map<PathOutcome, PathOutcome>()
   private systems: SystemFactory | undefined
@@ -134,7 +136,10 @@ export class ModelRunner {
   async replayPath(
     path: PlannedPath,
     faults?: readonly Fault[],
-  ): Promise<{ readonly verdict: Verdict; readonly outcome: PathOutcome }> {
+  ): Promise<{
+    readonly verdict: Omit<Verdict, 'failures'> & Pick<ModelVerdict, 'failures'>
+    readonly outcome: PathOutcome
+  }> {
     const plain = await this.run(path)
     const outcome =
       faults === undefined || hasFailed(plain) ? plain : await this.withSearch(path, (search) => search.run(faults))
@@ -230,21 +235,37 @@ export class ModelRunner {
   }
 
   private async runAll(): Promise<PathOutcome[]> {
-    const outcomes = new Set<PathOutcome>()
-    for (const path of this.plan.paths) outcomes.add(await this.run(path))
-    return [...outcomes]
+    const { paths } = this.plan
+    // Depth first, so that few checkpoints are needed at a time.
+    for (const path of paths.toSorted((a, b) => (getPathKey(a) < getPathKey(b) ? -1 : 1))) await this.run(path)
+    return [...new Set(paths.map((path) => this.findOutcome(path) as PathOutcome))]
+  }
+
+  private findOutcome(path: PlannedPath): PathOutcome | undefined {
+    const end = path.find((step) => this.outcomes.has(step) && (!this.passed.has(step) || step === path.at(-1)))
+    return end && this.outcomes.get(end)
   }
 
   private async run(path: PlannedPath): Promise<PathOutcome> {
-    const end = path.find((step) => this.outcomes.has(step) && (!this.passed.has(step) || step === path.at(-1)))
-    if (end !== undefined) return this.outcomes.get(end) as PathOutcome
+    const known = this.findOutcome(path)
+    if (known !== undefined) return known
     const outcome = await this.execute(path, async (step, system) => {
       this.passed.add(step)
       const checkpoint = step.next.size > 1 || step === path[0] ? await forkSystem(system) : undefined
       if (checkpoint !== undefined) this.checkpoints.set(step, checkpoint)
     })
-    this.outcomes.set(outcome.path.at(-1) as PlannedStep, outcome)
+    const { cluster, ...withoutCluster } = outcome
+    this.outcomes.set(outcome.path.at(-1) as PlannedStep, hasFailed(outcome) ? outcome : withoutCluster)
+    this.releaseCheckpoints(path)
     return outcome
+  }
+
+  private releaseCheckpoints(path: PlannedPath): void {
+    for (const step of path.slice(1).reverse()) {
+      if (!this.passed.has(step) || ![...step.next.values()].every((next) => this.finished.has(next))) return
+      this.finished.add(step)
+      this.checkpoints.delete(step)
+    }
   }
 
   private async execute(
@@ -331,7 +352,7 @@ async function forkSystem(system: unknown): Promise<unknown> {
 
 /** Returns the results, the first of which also has the requirements that the names of all these runs match. */
 function requireNames(outcomes: readonly PathOutcome[]): RunResult[] {
-  const uses = NameTracker.finishAll(outcomes.flatMap(({ names }) => names ?? []))
+  const uses = mergeNames(outcomes.flatMap(({ names }) => names ?? []))
   const toRequirement = ({ id, problem, outcome }: NameUse, seed: number): Requirement =>
     problem === undefined ? { id } : { id, unmet: { outcome, diagnostic: createDiagnostic({ ...problem, seed }) } }
   return outcomes.map(({ result }, i) =>

@@ -7,7 +7,7 @@ import { MIN_WINDOW_MS, resolveWait, type WaitOptions } from '#cluster/waiting'
 import type { Fault } from '#faults/kinds'
 import { formatStateValue } from '#runtime/inspect/state'
 import { describeAssertion, isAuthoringError, RunEndedError } from '../engine/errors.ts'
-import type { NameTracker, NameUse } from '../engine/names.ts'
+import type { NameUse, RunNames } from '../engine/names.ts'
 import { describeTimeout } from '../engine/properties.ts'
 import { TestRun } from '../engine/run.ts'
 import { createDiagnostic, createRunResult, type Diagnostic, type RunResult } from '../engine/verdict.ts'
@@ -24,7 +24,7 @@ export interface PathOutcome {
   readonly error: unknown
   readonly cluster?: Cluster
   /** The names that the run used. They are judged over all paths. */
-  readonly names?: NameTracker
+  readonly names?: RunNames | undefined
   /** In a run of a fault search: the faults that fired, at their actual times. `result.faults` repeats them. */
   readonly faults?: readonly Fault[]
 }
@@ -154,6 +154,7 @@ const explainResult = (result: unknown): string[] =>
 
 export class SimulatedRun extends TestRun implements PathRun {
   private unfinishedCondition: string | undefined
+  private usedNames: RunNames | undefined
 
   awaitConditions(conditions: readonly StateCondition[]): void {
     const { cluster } = this
@@ -180,11 +181,11 @@ export class SimulatedRun extends TestRun implements PathRun {
         property: key,
         message: `the condition of "${key}" threw, so it was not awaited. ${ASSERTION_HINT}`,
       })
-    return { ...super.finish(), names: this.names }
+    return { ...super.finish(), names: this.usedNames }
   }
 
   protected override finishNames(): readonly NameUse[] {
-    this.names.stop()
+    this.usedNames = this.names.summarize()
     return []
   }
 }

@@ -1,5 +1,6 @@
 /** What the exhaustive and the guided search of a machine have in common. */
 import type { AnyMachineSnapshot, AnyStateMachine, EventObject } from 'xstate'
+import { createEventKeys, fingerprintValue } from './identity.ts'
 import { listHandledEventTypes, type ModelNode, type Stimulus, stepMachine } from './step.ts'
 
 export interface SearchSettings {
@@ -56,14 +57,6 @@ export const listBareEvents = (snapshot: AnyMachineSnapshot, samples: readonly E
     .filter((type) => !/^xstate\.(after|done\.state)\./.test(type) && !samples.some((sample) => sample.type === type))
     .map((type) => ({ type }))
 
-/** Like `JSON.stringify`, but it distinguishes Maps, Sets, bigints, infinities and NaN. */
-export const serializeValue = (value: unknown): string =>
-  JSON.stringify(value, (_, item: unknown) => {
-    if (item instanceof Map || item instanceof Set) return [...item]
-    if (typeof item === 'bigint') return `${item}n`
-    return typeof item === 'number' && !Number.isFinite(item) ? String(item) : item
-  })
-
 /** Lists the distinct events to try in a snapshot. The types in `generatedTypes` are never sent without a payload. */
 export function listStimuli(
   settings: SearchSettings,
@@ -78,7 +71,8 @@ export function listStimuli(
   ])
   // A path identifies an edge by its event, so a timer replaces an equal sample.
   const all = [...bare.map((event) => ({ event })), ...stimuli]
-  return [...new Map(all.map((stimulus) => [serializeValue(stimulus.event), stimulus])).values()]
+  const getKey = createEventKeys()
+  return [...new Map(all.map((stimulus) => [getKey(stimulus.event), stimulus])).values()]
 }
 
 /** Visits every snapshot within the bounds, breadth first. `complete` is false if a bound excluded any. */
@@ -87,13 +81,13 @@ export function searchExhaustively(
   root: ModelNode,
 ): { graph: ModelGraph; complete: boolean } {
   const graph: ModelGraph = new Map([[root, []]])
-  const nodesByKey = new Map([[serializeNode(root), root]])
+  const nodesByKey = new Map([[fingerprintNode(root), root]])
   let complete = true
   for (const [node, edges] of graph) {
     for (const stimulus of listStimuli(settings, node)) {
       const step = tryStep(settings, node, stimulus)
       if (step === undefined || step.transitions.length === 0) continue
-      const key = serializeNode(step)
+      const key = fingerprintNode(step)
       const known = nodesByKey.get(key)
       if (node.depth >= settings.maxDepth || (known === undefined && graph.size >= settings.maxStates)) {
         complete = false
@@ -109,13 +103,9 @@ export function searchExhaustively(
 }
 
 /** Equal for nodes that have the same future. */
-export function serializeNode({ snapshot: { value, context, historyValue }, pending }: ModelNode): string {
+export function fingerprintNode({ snapshot: { value, context, historyValue }, pending }: ModelNode): string {
   const history = Object.values<readonly AnyState[]>(historyValue).map((states) => states.map(({ id }) => id))
-  return serializeValue([
-    value,
-    context,
-    history,
-    [...pending.values()].map(({ effect }) => serializeValue(effect)).sort(),
-  ])
+  const effects = [...pending.values()].map(({ effect }) => fingerprintValue(effect))
+  return fingerprintValue([value, context, history, effects.sort()])
 }
 type AnyState = AnyMachineSnapshot['_nodes'][number]

@@ -131,8 +131,6 @@ export function parseModelTest(input: object, source: string): ParsedModelTest {
     const given = options.find((option) => Reflect.get(input, option) !== undefined)
     if (given !== undefined && !isMet) throw new UsageError(`${source}: ${given} needs ${need}`)
   }
-  if (test.faults?.length === 0)
-    throw new UsageError(`${source}: faults must not be empty. List some kinds, or use 'none' to run without faults.`)
   const isRandom = test.paths === 'random'
   const hasRandomFaults = hasFaults(test) && !test.systematic
   requireFor(['count', 'length', 'payloads'], isRandom, "paths: 'random'")

@@ -54,9 +54,11 @@ function planEnumeration(
 function planWalks(test: ParsedModelTest, reject: Reject): PathSource {
   const { machine, traversal = {}, count = 100, length = 10, seed = 1, payloads = {} } = test
   const settings = resolveSettings(machine, traversal)
-  for (const option of ['maxDepth', 'maxStates', 'runs'] as const)
+  for (const option of ['maxDepth', 'maxStates', 'runs', 'paths'] as const)
     if (traversal[option] !== undefined)
-      reject(`traversal.${option} does not apply to random paths; set count and length`)
+      reject(
+        `traversal.${option} does not apply to random paths, which take only input and events; set count and length`,
+      )
   for (const type of Object.keys(payloads))
     if (!Object.hasOwn(test.events, type))
       reject(`payloads: there is no action for "${type}"; choose from ${Object.keys(test.events).join(', ')}`)

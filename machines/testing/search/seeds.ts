@@ -4,6 +4,7 @@ import { booleanSchema, listOf, oneOf, wholeNumber } from '#base/schema'
 import type { Cluster } from '#cluster/cluster'
 import { closedObject, durationSchema, parseOptions } from '#cluster/options/parse'
 import { type Duration, toMilliseconds } from '#cluster/time'
+import { UsageError } from '#cluster/usage-error'
 import { type WaitOptions, waitEntries } from '#cluster/waiting'
 import { FAULT_KINDS, type Fault, type FaultKind } from '#faults/kinds'
 import { DEFAULT_RANDOM_FAULT_KINDS, generateRandomFaults, listApplicableFaultKinds } from '#faults/random'
@@ -21,7 +22,7 @@ export interface CheckScenarioOptions extends WaitOptions, Pick<RunOptions, 'set
   readonly seed?: number | undefined
   /**
    * The kinds of random fault: `all` is every kind that the cluster can survive. Default: those of the scenario's fault
-   * profile, otherwise `crash`, `power`, `partition`, `pause`, `reset` and `delay`.
+   * profile, otherwise `crash`, `power`, `partition`, `pause`, `reset` and `delay`. An empty list is an error.
    */
   readonly faults?: 'all' | 'none' | readonly FaultKind[] | undefined
   /** The mean interval between faults. Default `'30s'`. */
@@ -32,13 +33,19 @@ export interface CheckScenarioOptions extends WaitOptions, Pick<RunOptions, 'set
 
 const MAX_SEEDS = 10_000_000
 
+const NO_KINDS = "must not be empty. List some kinds, or use faults: 'none' to run without faults."
+const faultKindsSchema = v.pipe(
+  listOf(oneOf(FAULT_KINDS)),
+  v.check((kinds) => kinds.length > 0, NO_KINDS),
+)
+
 export const checkScenarioEntries = {
   ...waitEntries,
   settles: v.optional(booleanSchema),
   linearizable: v.optional(booleanSchema),
   seeds: v.optional(wholeNumber(1, MAX_SEEDS)),
   seed: v.optional(wholeNumber(0)),
-  faults: v.optional(v.lazy((input) => (Array.isArray(input) ? listOf(oneOf(FAULT_KINDS)) : oneOf(['all', 'none'])))),
+  faults: v.optional(v.lazy((input) => (Array.isArray(input) ? faultKindsSchema : oneOf(['all', 'none'])))),
   every: v.optional(durationSchema),
   until: v.optional(durationSchema),
 }
@@ -62,7 +69,8 @@ export function createSeedStrategy(test: Scenario | SearchSubject, options: Chec
   const parsed = parseOptions(closedObject(checkScenarioEntries), options)
   const { seeds = 20, seed: firstSeed = scenario?.options.seed ?? 1, faults, every, until, ...runOptions } = parsed
   const selection = faults ?? profile.kinds ?? DEFAULT_RANDOM_FAULT_KINDS
-  const hasFaults = selection !== 'none' && selection.length > 0
+  if (selection.length === 0) throw new UsageError(`faultProfile.kinds: ${NO_KINDS}`)
+  const hasFaults = selection !== 'none'
   const generateFaults = (cluster: Cluster, seed: number): readonly Fault[] =>
     hasFaults
       ? generateRandomFaults(

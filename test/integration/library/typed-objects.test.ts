@@ -63,6 +63,7 @@ test('apply takes typed variables, alone, in lists, spread and as parts of a lit
   cluster.apply(settings)
   cluster.apply([deployment, { ...deployment, spec }, { ...settings, data: {} }])
   cluster.apply({ ...deployment, spec: { ...spec, replicas: 2 } })
+  cluster.apply([{ ...settings, metadata: { name: 'copy' } }])
   cluster.apply({ apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'other', labels: undefined }, spec })
   expect(cluster.get('deployments', 'default').map(({ spec }) => spec.replicas)).toEqual([1, 2])
   expect(cluster.exists('configmap', 'settings')).toBe(true)
@@ -83,7 +84,12 @@ test('typos in literals are errors in types and at run time', () => {
     () => cluster.apply({ apiVersion: 'v1', kind: 'ConfigMap', metadata, spec: podSpec }),
   ]
   for (const call of calls) expect(call).toThrow('unknown field')
+  // @ts-expect-error Misspelled apiVersion.
   expect(() => cluster.apply({ apiVersoin: 'v1', kind: 'ConfigMap', metadata })).toThrow('apiVersion')
+  // @ts-expect-error The same in a list, for a custom resource.
+  expect(() => cluster.apply([{ apiversion: 'example.com/v1', kind: 'Site', metadata }])).toThrow('apiVersion')
+  // @ts-expect-error Misspelled kind.
+  expect(() => cluster.apply({ apiVersion: 'v1', knid: 'ConfigMap', metadata })).toThrow('kind')
   // @ts-expect-error A promise is no manifest.
   expect(() => cluster.apply(Promise.resolve(deployment))).toThrow(/apiVersion|kind/)
 })

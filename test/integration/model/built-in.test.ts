@@ -2,6 +2,7 @@ import { createTestModel, getPathsFromEvents, getSimplePaths } from '@xstate/gra
 import { describe, expect, it } from 'vitest'
 import { type AnyStateMachine, setup } from 'xstate'
 import { builtInMachines } from '#machines/catalogue'
+import { leaderElectorMachine } from '#machines/machines'
 import { createMachineModel, type MachineModel, type ModelPath, type SampleRun } from '#testing/index'
 import { assertPathsReplay } from '../../support/model-paths.ts'
 
@@ -65,6 +66,12 @@ describe('models of built-in machines', { timeout: 120_000 }, () => {
       getPathsFromEvents(extended.logic, [respond(404), respond(code)], extended.options)[0]?.state.matches('leading')
     expect([leads(418), leads(201)]).toEqual([false, true])
     expect(() => createMachineModel(getMachine('leader-elector'), { paths: [[{ type: 'x' }]] })).toThrow('ignores it')
+  })
+
+  it('takes hand-written events without a cast', () => {
+    const events = [{ type: 'api.response', code: 404 }]
+    const { logic, options } = createMachineModel(leaderElectorMachine, { paths: [events] })
+    expect(getPathsFromEvents(logic, events, options)[0]?.state.matches('leading')).toBe(false)
   })
 
   it('evaluates the real guards', () => {

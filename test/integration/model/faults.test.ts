@@ -65,7 +65,7 @@ test('needs a fault on some path, not on each', async () => {
   expect((await runModel({ ...model, faults: ['crash'], seeds: 1, until: 1 })).status).toBe('inconclusive')
 })
 
-test('warns if the budget leaves faults untried', async () => {
+test('warns if an explicit budget leaves faults untried', async () => {
   expect(await runModel({ ...creationSearch, budget: 1 })).toMatchObject({
     status: 'passed',
     warnings: [{ property: 'untried faults', message: expect.stringContaining('1 of 2 single faults') }],

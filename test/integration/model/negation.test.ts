@@ -6,7 +6,7 @@ import type { AnyStateMachine } from 'xstate'
 import { loadTestFile } from '#cli/input/load'
 import { Cluster } from '#cluster/cluster'
 import { createTempDirectory } from '#test/unit/cli/helpers'
-import { NameTracker } from '#testing/engine/names'
+import { mergeNames } from '#testing/engine/names'
 import {
   createLeaderElectionModel,
   createNodeFailureModel,
@@ -66,7 +66,7 @@ test.each([
     if (!(negated.system instanceof Cluster)) continue
     const typo: Condition = (cluster, snapshot) => condition(misspell(cluster as Cluster), snapshot)
     const { names } = await runWith(typo, { within: 0, stableFor: 0 })
-    const uses = NameTracker.finishAll(names ? [names] : [])
+    const uses = mergeNames(names ? [names] : [])
     if (uses.some(({ problem, outcome }) => problem?.object && outcome === 'inconclusive')) misspelled.add(key)
   }
   expect(misspelled.size).toBe(conditionsWithNames)

@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { replayCommand } from '#cli/commands/replay'
 import { loadTestFile } from '#cli/input/load'
+import { runInputAndRecordTrace } from '#cli/inspector/run-input'
 import { testModel } from '#cli/testing'
 import { createTempDirectory, runCliCommand } from '#test/unit/cli/helpers'
 
@@ -43,6 +44,11 @@ async function runCases(): Promise<(Error | undefined)[]> {
   return errors
 }
 
+function readReportedModel(report: string): unknown {
+  const config = /data-config="(.*?)"/.exec(readFileSync(report, 'utf8'))?.[1] ?? ''
+  return JSON.parse(config.replaceAll(/&quot;|&#34;/g, '"')).model
+}
+
 test('a failure keeps its diff, has a report, and is replayed with the present code', async () => {
   writeModels()
   const [first, firstSummary, error, summary] = await runCases()
@@ -52,15 +58,15 @@ test('a failure keeps its diff, has a report, and is replayed with the present c
   expect(message).toMatch(/note \(seed 5, at .*1\. create: present.*Replay: .*Inspect: /s)
   expect(summary?.message).toBe(message)
   expect(message).toMatch(/● create → present\n +present {2}\(step 1 ✗\)/)
-  const page = readFileSync(/Inspect: (.*)/.exec(message)?.[1] ?? '', 'utf8')
-  const config = JSON.parse(/data-config="(.*?)"/.exec(page)?.[1]?.replaceAll(/&quot;|&#34;/g, '"') ?? '')
-  expect(config.model).toMatchObject({
-    statechart: { id: 'note' },
-    overlay: { activeStates: ['present'], takenTransitions: [0] },
-  })
+  const model = { statechart: { id: 'note' }, overlay: { activeStates: ['present'], takenTransitions: [0] } }
+  expect(readReportedModel(/Inspect: (.*)/.exec(message)?.[1] ?? '')).toMatchObject(model)
 
-  const replay = () => runCliCommand(replayCommand(), ...(/orrery replay (.*)/.exec(message)?.[1]?.split(' ') ?? []))
-  const repeated = await replay()
+  const paths = /orrery replay (.*)/.exec(message)?.[1]?.split(' ') ?? []
+  const report = `${file}.html`
+  const replay = (...flags: string[]) => runCliCommand(replayCommand(), ...paths, ...flags)
+  expect((await runInputAndRecordTrace(paths, {})).model).toMatchObject(model)
+  const repeated = await replay('--report', report)
+  expect(readReportedModel(report)).toMatchObject(model)
   expect(repeated).toMatchObject({ code: 1, out: expect.stringContaining('1. create: present') })
   expect(repeated.out).not.toContain('diverged')
   writeModels({ value: 'right' })

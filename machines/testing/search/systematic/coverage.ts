@@ -1,8 +1,8 @@
 /** What a systematic search has covered, and what it could not test. */
 import { findNearestName } from '#base/collections/nearest'
 import type { Fault } from '#faults/kinds'
-import { type Coverage, createDiagnostic, type Diagnostic } from '../../engine/verdict.ts'
-import type { SearchJobResult, SearchStrategy } from '../search.ts'
+import { type Coverage, createDiagnostic, type Diagnostic, type Verdict } from '../../engine/verdict.ts'
+import { hasFailed, type SearchJobResult, type SearchStrategy } from '../search.ts'
 import type { SystematicFaultKind } from './writes.ts'
 
 export interface FaultCount {
@@ -51,6 +51,7 @@ interface Request {
   readonly faults: readonly SystematicFaultKind[]
   readonly controllers?: readonly string[] | undefined
   readonly depth: number
+  readonly budget?: number | undefined
   readonly compareFinalState: boolean
 }
 
@@ -101,11 +102,29 @@ export function summarizeSearch(
   const reason =
     writers.length === 0 ? 'no controller sends an API write. Apply or change an object.' : skipped.join('; ')
   const isUntested = singles.run === 0 && idle.length === 0
+  const gaps = isUntested ? [describeGap('systematic faults', `no fault was injected: ${reason}`)] : idle
+  const untried = judgeBudget(results.some(hasFailed) ? [] : results, request)
   return {
     coverage,
-    inconclusive: isUntested ? [describeGap('systematic faults', `no fault was injected: ${reason}`)] : idle,
-    warnings: request.compareFinalState && !isCompared ? [NO_FINAL_STATE] : [],
+    inconclusive: [...gaps, ...untried.inconclusive],
+    warnings: [...(request.compareFinalState && !isCompared ? [NO_FINAL_STATE] : []), ...untried.warnings],
   }
+}
+
+/** The property of a diagnostic about the faults that exceed the budget. */
+export const UNTRIED_FAULTS = 'untried faults'
+
+/** Pairs are a sample by design. Single faults may be one only if the user has set the budget. */
+function judgeBudget(results: readonly WriteResult[], { budget }: Request): Pick<Verdict, 'inconclusive' | 'warnings'> {
+  const describeUntried = (depth: number, noun: string): Diagnostic[] => {
+    const tried = results.filter((each) => countFaults(each) === depth).length
+    const total = results.flatMap((each) => (countFaults(each) === depth - 1 && each.found?.nextFaults) || []).length
+    const message = `the budget allowed only ${tried} of ${total} ${noun}. Set a higher budget (--budget), or narrow faults, controllers or depth.`
+    return tried < total ? [describeGap(UNTRIED_FAULTS, message)] : []
+  }
+  const singles = describeUntried(1, 'single faults')
+  if (singles.length === 0) return { inconclusive: [], warnings: describeUntried(2, 'pairs of faults') }
+  return budget === undefined ? { inconclusive: singles, warnings: [] } : { inconclusive: [], warnings: singles }
 }
 
 const NEEDS: Readonly<Record<SystematicFaultKind, string>> = {

@@ -43,7 +43,10 @@ export interface ExploreFaultsOptions extends Omit<CheckScenarioOptions, 'seeds'
   readonly faults?: readonly SystematicFaultKind[] | undefined
   /** The most faults in one run: 1, or 2 to try pairs after the single faults. Default 2. */
   readonly depth?: number | undefined
-  /** The most runs with faults per seed, excluding those that shrink failures. Default 500. */
+  /**
+   * The most runs with faults per seed, excluding those that shrink failures. Default 500. Setting it accepts a sample:
+   * otherwise the verdict is inconclusive if the single faults do not fit.
+   */
   readonly budget?: number | undefined
   /** How long a cache stays stale: milliseconds or a Go duration. Default `'30s'`. */
   readonly faultDuration?: Duration | undefined
@@ -54,6 +57,8 @@ export interface ExploreFaultsOptions extends Omit<CheckScenarioOptions, 'seeds'
   /** Field names, at any depth, to leave out of that comparison. */
   readonly ignoredFields?: readonly string[] | undefined
 }
+
+const DEFAULT_BUDGET = 500
 
 const listOf = <S extends v.GenericSchema>(item: S) => v.pipe(v.array(item), v.minLength(1, 'must not be empty'))
 export const exploreFaultsEntries = {
@@ -66,7 +71,7 @@ export const exploreFaultsEntries = {
     ),
   ),
   depth: v.optional(v.picklist([1, 2]), 2),
-  budget: v.optional(wholeNumberSchema(1), 500),
+  budget: v.optional(wholeNumberSchema(1)),
   faultDuration: v.optional(
     v.pipe(
       durationSchema,
@@ -134,7 +139,7 @@ export function createSystematicStrategy(
 }
 
 /** Extends the runs with the most faults by one fault. What exceeds the budget is sampled evenly. */
-function planOrdering(seed: number, results: readonly WriteResult[], budget: number): readonly SearchJob[] {
+function planOrdering(seed: number, results: readonly WriteResult[], budget = DEFAULT_BUDGET): readonly SearchJob[] {
   const last = results.at(-1)
   if (last === undefined) return [{ seed, faults: [] }]
   const jobs = results

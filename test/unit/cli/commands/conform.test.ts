@@ -69,6 +69,26 @@ test.each([
   expect(await conform(toLog(events, 4).replaceAll('\n', '\r\n'))).toMatchObject({ code })
 })
 
+/** An event of the Bucket `name`, with a resourceVersion. */
+function versioned(type: string, phase: string, name: string, resourceVersion: number | string) {
+  const { object } = event(type, phase, { name, uid: name })
+  return { type, object: { ...object, metadata: { ...object.metadata, resourceVersion: String(resourceVersion) } } }
+}
+const LIST = [versioned('ADDED', 'Pending', 'a', 9), versioned('ADDED', 'Pending', 'b', 5)]
+const READY = versioned('MODIFIED', 'Ready', 'a', 20)
+
+test.each([
+  ['in order after an unordered list', versioned('MODIFIED', 'Ready', 'b', 100), 0, 'PASS'],
+  ['that are not numbers', versioned('MODIFIED', 'Ready', 'b', '1a'), 0, 'PASS'],
+  ['out of order', versioned('MODIFIED', 'Ready', 'b', 19), 2, ':4: Bucket/shop/b is out of order'],
+  ['of another list', versioned('ADDED', 'Ready', 'c', 19), 2, ':4: another watch begins'],
+  ['that go back for one object', versioned('MODIFIED', 'Pending', 'a', 19), 2, 'resourceVersion 19 follows 20; give'],
+])('resourceVersions %s', async (_, last, code, text) => {
+  const result = await conform(toLog([...LIST, READY, last]))
+  expect(result.code).toBe(code)
+  expect(result.out + result.err).toContain(text)
+})
+
 test('an illegal transition names the object, the writer, the time and the line', async () => {
   const { out } = await conform(toLog([...LEGAL, event('MODIFIED', 'Pending', { second: 9, manager: 'rogue' })]))
   expect(out).toContain(`Bucket/shop/logs went from Ready to Pending (written by rogue at ${at(9)})`)

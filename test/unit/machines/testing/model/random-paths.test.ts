@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { describe, expect, expectTypeOf, it } from 'vitest'
 import { assign, createMachine, setup } from 'xstate'
 import { drawStatechart } from '#machines/diagrams'
-import { type ModelTest, runModel, testModel } from '#testing/index'
+import { createMachineModel, type ModelTest, runModel, testModel } from '#testing/index'
 import { followEvents, formatPath } from '#testing/model/path'
 import { planModelTest } from '#testing/model/test-plan'
 
@@ -113,10 +113,11 @@ describe('walks', () => {
     [{ payloads: { deposit: fc.nat() } }, 'must generate the fields of the event'],
     [{ payloads: { depsoit: amounts } }, 'there is no action for "depsoit"'],
     [{ traversal: { maxDepth: 3 } }, 'does not apply to random paths'],
+    [{ traversal: { paths: [[{ type: 'freeze' }]] } }, 'traversal.paths does not apply to random paths'],
     [{ seeds: 3 }, 'seeds needs random faults'],
     [{ faults: ['crash'], depth: 1 }, 'depth needs systematic: true'],
-    [{ faults: [] }, 'faults must not be empty'],
-    [{ faults: [], systematic: true }, 'faults must not be empty'],
+    [{ faults: [] }, 'faults: must not be empty'],
+    [{ faults: [], systematic: true }, 'faults: must not be empty'],
     [{ faults: ['crash'] }, 'must return a simulated cluster'],
   ])('reject invalid options %#', async (changes, message) => {
     await expect(runModel({ ...createTest(), ...(changes as object) })).rejects.toThrow(message)
@@ -173,6 +174,71 @@ it.each([
   })
   expect(failures[0]?.events).toEqual([{ type: 'set', value }])
   expect(failures[0]?.details.join('\n')).toContain(`set {"value":${text}}`)
+})
+
+class Box {
+  readonly #content: number
+  constructor(content: number) {
+    this.#content = content
+  }
+  open(): number {
+    return this.#content
+  }
+}
+
+describe.each(['transitions', 'random'] as const)('with %s paths, values that print alike', (paths) => {
+  const pairs: [unknown, unknown][] = [
+    [new Set([1]), [1]],
+    [new Set([1]), { Set: [1] }],
+    [new Map([[1, 2]]), new Set([[1, 2]])],
+    [/a/, /b/],
+    [5n, '5n'],
+    [Infinity, 'Infinity'],
+    [new Date(0), new Date(0).toISOString()],
+    [[undefined], [null]],
+    [new Box(1), new Box(2)],
+    [() => 1, () => 2],
+  ]
+  it.each(
+    pairs.flatMap(([a, b]) => [
+      [a, b],
+      [b, a],
+    ]),
+  )('are different samples and states (%#)', async (good, bad) => {
+    const test = {
+      machine: createMachine({
+        context: { value: null },
+        initial: 'empty',
+        states: {
+          empty: { on: { set: { target: 'full', actions: assign(({ event }) => ({ value: event['value'] })) } } },
+          full: { on: { use: 'used' } },
+          used: {},
+        },
+      }),
+      paths,
+      traversal: { events: [good, bad].map((value) => ({ type: 'set', value })) },
+      setup: ignore,
+      events: { set: ignore, use: ignore },
+    }
+    const plan = () => planModelTest({ ...test, states: { '*': () => true } })
+    const { failures } = await runModel({
+      ...test,
+      states: { '*': () => true, used: (_, { context }) => context['value'] !== bad },
+    })
+    expect(failures.map(({ events }) => events)).toEqual([[{ type: 'set', value: bad }, { type: 'use' }]])
+    const keys = plan().paths.map((path) => path.slice(1).map(({ key }) => ({ key })))
+    const values = keys.map((each) => followEvents(plan(), each).at(-1)?.state.context.value)
+    expect(new Set(values)).toEqual(new Set([good, bad]))
+  })
+})
+
+it('a model that spawns an actor in a cycle is finite', () => {
+  const child = createMachine({})
+  const spawner = createMachine({
+    context: {},
+    on: { restart: { actions: assign(({ spawn }) => ({ workers: [spawn(child, { id: 'worker' })] })) } },
+  })
+  expect(createMachineModel(spawner, { maxStates: 5 }).complete).toBe(true)
 })
 
 it('shows the failing path and the coverage in the statechart', async () => {

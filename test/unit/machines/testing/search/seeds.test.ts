@@ -42,7 +42,13 @@ test('no random fault starts in the closing phase', () => {
     status: 'inconclusive',
     coverage: { faults: 0 },
   })
-  expect(check(body, { seeds: 1, faults: [] })).toMatchObject({ status: 'passed', warnings: [] })
+  expect(check(body, { seeds: 1, faults: 'none' })).toMatchObject({ status: 'passed', warnings: [] })
+})
+
+test('an empty list of faults is an error', () => {
+  const idle = scenario('idle', {}, () => undefined)
+  expect(() => checkScenario(idle, { faults: [] })).toThrow('faults: must not be empty')
+  expect(() => checkScenario({ ...idle, faultProfile: { kinds: [] } })).toThrow('faultProfile.kinds: must not be empty')
 })
 
 test('a random fault does not end a scripted one', () => {

@@ -5,6 +5,7 @@ import { createCluster, defineController, scenario } from '#machines/index'
 import { replayRecording } from '#runtime/record'
 import { ttlAfterFinishedFixture } from '#test/integration/convergence/fixtures/jobs'
 import { type ExploreFaultsOptions, exploreFaults, formatDiagnostics, formatFaultCoverage } from '#testing/index'
+import { combineSearches } from '#testing/model/path-faults'
 import { concludeSearch, runSearchJob } from '#testing/search/search'
 import type { WriteResult } from '#testing/search/systematic/coverage'
 import { createSystematicStrategy } from '#testing/search/systematic/explore-faults'
@@ -73,6 +74,30 @@ describe('a bug that needs a second fault during recovery', () => {
       pairs: { run: pairs, total: 2 },
       exhausted: false,
     })
+  })
+})
+
+describe('a search that its budget cuts short', () => {
+  const search = createSystematicStrategy(task, options)
+  const baseline = runSearchJob(search, { seed: 1, faults: [] })
+  const singles = search.planJobs([baseline]).map((job) => runSearchJob(search, job))
+  const oneSingle = [baseline, ...singles.slice(1)]
+  const untried = (text: string) => [{ property: 'untried faults', message: expect.stringContaining(text) }]
+
+  test('is inconclusive if it leaves out single faults, also on one path of a model', () => {
+    const cutShort = { ...search.summarize(oneSingle), results: oneSingle.map(({ result }) => result), failed: [] }
+    expect(cutShort.inconclusive).toMatchObject(untried('1 of 2 single faults'))
+    expect(combineSearches([{ ...cutShort, inconclusive: [] }, cutShort]).inconclusive).toEqual(cutShort.inconclusive)
+  })
+
+  test('warns instead if the user has set the budget', () => {
+    const summary = createSystematicStrategy(task, { ...options, budget: 1 }).summarize(oneSingle)
+    expect(summary).toMatchObject({ inconclusive: [], warnings: untried('1 of 2 single faults') })
+  })
+
+  test('warns if it leaves out only pairs', () => {
+    const summary = search.summarize([baseline, ...singles])
+    expect(summary).toMatchObject({ inconclusive: [], warnings: untried('0 of 2 pairs') })
   })
 })
 
