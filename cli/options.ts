@@ -8,6 +8,8 @@ import {
   Option,
   type OptionValues,
 } from '@commander-js/extra-typings'
+import type { FeatureGates } from '#api/versions/features'
+import { DEFAULT_KUBERNETES_VERSION, KUBERNETES_VERSIONS } from '#api/versions/releases'
 import v132 from '#api/versions/v1.32/index'
 import type { NodePool } from '#cluster/options/node-options'
 import { parseOptions } from '#cluster/options/parse'
@@ -49,6 +51,16 @@ function parseNodePoolFlag(text: string, previous: readonly NodePool[] = []): re
 
 const parseListFlag = (text: string): readonly string[] => text.split(',').filter(Boolean)
 
+/** Parses `Name=true,Other=false`, with the spellings of Go's `strconv.ParseBool`. */
+export function parseFeatureGatesFlag(text: string, previous: FeatureGates = {}): FeatureGates {
+  const gates = parseListFlag(text).map((entry) => {
+    const [, name, yes] = /^\s*([^=\s]+)\s*=\s*(?:(1|t|true)|0|f|false)\s*$/i.exec(entry) ?? []
+    if (name === undefined) throw new InvalidArgumentError('Expected gates such as ImageVolume=true,EnvFiles=false.')
+    return [name, yes !== undefined]
+  })
+  return { ...previous, ...Object.fromEntries(gates) }
+}
+
 function readFileFlag(file: string): string {
   if (!existsSync(file)) throw new InvalidArgumentError('No such file.')
   return readTextFile(file)
@@ -64,6 +76,8 @@ function readClusterDumpFlag(file: string): readonly ApiObject[] {
 /** Each flag sets the cluster option of the same name, unless `RENAMED_FLAGS` gives another. */
 const addClusterFlags = <Flags extends OptionValues>(command: Command<[], Flags>) =>
   command
+    .option('--kube-version <release>', `${KUBERNETES_VERSIONS.join(', ')} (default ${DEFAULT_KUBERNETES_VERSION})`)
+    .option('--feature-gates <gates>', 'comma-separated, such as ImageVolume=true; repeatable', parseFeatureGatesFlag)
     .option('--nodes <n>', 'number of worker nodes', parseWholeNumberFlag)
     .option('--cloud <provider>', 'run on a simulated cloud: aws, gcp or azure')
     .option('--zones <n>', 'number of zones to spread the nodes over', parseWholeNumberFlag)
@@ -100,6 +114,7 @@ const addApiOnlyFlags = <Flags extends OptionValues>(command: Command<[], Flags>
     .option('--service-cidr <range>', 'with --api-only, the range of cluster IPs (default 10.96.0.0/16)')
 
 const RENAMED_FLAGS: Readonly<Record<string, keyof ClusterOptions>> = {
+  kubeVersion: 'kubernetesVersion',
   nodePool: 'nodePools',
   disableAdmissionPlugins: 'disabledAdmissionPlugins',
   schedulerConfig: 'schedulerConfiguration',
@@ -187,5 +202,7 @@ export function toClusterOptions(flags: ClusterFlags, base: Partial<ClusterOptio
   }
   const configuredPools = base.nodePools ?? activeConfig.values.nodePools ?? []
   const pools = overrides.nodePools && { nodePools: mergeNodePools(configuredPools, overrides.nodePools) }
-  return { ...base, ...overrides, ...pools }
+  const configuredGates = base.featureGates ?? activeConfig.values.featureGates
+  const gates = overrides.featureGates && { featureGates: { ...configuredGates, ...overrides.featureGates } }
+  return { ...base, ...overrides, ...pools, ...gates }
 }

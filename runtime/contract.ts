@@ -98,6 +98,8 @@ export interface EventDeliveryMetadata<Self extends Address = Address, Call exte
   readonly channel: string
   /** The contents of the process's disk. Set only while the root actor of the process starts. */
   readonly disk: SortedMap<unknown> | undefined
+  /** The `environment` option of the actor system. */
+  readonly environment?: unknown
 }
 /** The metadata of a request that is answered with `Response`. */
 export type RequestDelivery<Response> = EventDeliveryMetadata<Address, CallId<Response>>
@@ -118,6 +120,7 @@ export const currentEventDeliveryMetadata: { -readonly [K in keyof EventDelivery
     call: 0,
     channel: '',
     disk: undefined,
+    environment: undefined,
   }
 
 /** The XState `emit` event that carries an action's effects. The runtime interprets no other emitted event. */

@@ -3,6 +3,7 @@ import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, statSync } from 
 import { tmpdir } from 'node:os'
 import { basename, join, relative, resolve } from 'node:path'
 import type { ApiProfile } from '#api/schema/schema'
+import { getGitVersion } from '#api/versions/releases'
 import type { ManifestText } from '#manifests/manifests'
 import { InvalidInputError } from '../errors.ts'
 import { hasExternalSchemaReference } from './chart-schemas.ts'
@@ -76,7 +77,7 @@ function runHelmTemplate(
       'template',
       '--include-crds',
       '--skip-tests',
-      '--kube-version=1.32.3',
+      `--kube-version=${getGitVersion(profile.features.release)}`,
       `--api-versions=${[...apiVersions].join()}`,
       `--namespace=${namespace}`,
       ...values.map((file) => `--values=${file}`),

@@ -4,7 +4,8 @@ import type { AnyStateMachine } from 'xstate'
 import { isSystemWorkload } from '#addons/kubeadm/manifests'
 import { withCustomResources } from '#api/schema/custom-resource'
 import type { ApiProfile } from '#api/schema/schema'
-import v132 from '#api/versions/v1.32/index'
+import { resolveFeatures } from '#api/versions/features'
+import { getApiProfile } from '#api/versions/profile'
 import { createCloudApiMachine } from '#cloud/provider/cloud-api'
 import { respondToRequestAfterException } from '#control-plane/kube-apiserver/handlers/recovery'
 import { createWebhookCallMachine } from '#control-plane/kube-apiserver/webhooks/call'
@@ -122,7 +123,8 @@ export function waitForApiServer(cluster: Cluster): void {
 
 function bootCluster(options: ClusterOptions, sink?: TraceSink, beforeBoot?: (system: ActorSystem) => void): Cluster {
   const { seed, epochMs, latencies, diskMs, strict } = options
-  const profile: ApiProfile = withCustomResources(v132, options.resources)
+  const features = resolveFeatures(options)
+  const profile: ApiProfile = withCustomResources(getApiProfile(features), options.resources)
   const system = new ActorSystem(buildMachineRegistry(options), {
     seed,
     epochMs,
@@ -131,6 +133,7 @@ function bootCluster(options: ClusterOptions, sink?: TraceSink, beforeBoot?: (sy
     healthCheckMsByRole: CONNECTION_HEALTH_CHECKS,
     recover: respondToRequestAfterException,
     strict,
+    environment: features,
   })
   if (sink !== undefined) system.observe(sink)
   // Placeholders for the adapter that forwards requests to the external etcd. A replay uses recorded responses instead.

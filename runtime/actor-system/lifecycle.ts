@@ -79,7 +79,9 @@ export function runInitialActorStep(
 ): MachineStepResult {
   const at = getHostTime(state, incarnation.host)
   const disk = incarnation.process === address ? (state.disks.get(address) ?? EMPTY_DISK).written : undefined
-  const delivery = { self: address, at, from: parent ?? '', seed: incarnation.seed, call: 0, channel: '', disk }
+  const { seed } = incarnation
+  const { environment } = state.options
+  const delivery = { self: address, at, from: parent ?? '', seed, call: 0, channel: '', disk, environment }
   return withEventDeliveryMetadata(delivery, () => incarnation.logic.start(input, transitions, state))
 }
 

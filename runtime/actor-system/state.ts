@@ -137,6 +137,8 @@ export interface ActorSystemOptions {
   readonly strict: boolean
   /** Consulted when an actor throws and `strict` is false. By default the actor's process crashes. */
   readonly recover?: ActorExceptionHandler
+  /** Immutable settings that every actor receives with each event. Default: none. */
+  readonly environment?: unknown
 }
 
 export interface ActorSystemState {

@@ -80,7 +80,9 @@ export class ActorStepper {
     state.delivered++
     state.cause = ++state.count
     const at = getHostTime(state, incarnation.host)
-    const delivery = { self: item.to, at, from: item.from, seed: incarnation.seed, call, channel, disk: undefined }
+    const { seed } = incarnation
+    const { environment } = state.options
+    const delivery = { self: item.to, at, from: item.from, seed, call, channel, disk: undefined, environment }
     const transitions = this.sinks.length > 0 ? [] : undefined
     let result: MachineStepResult
     try {

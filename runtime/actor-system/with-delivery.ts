@@ -11,7 +11,7 @@ export function withEventDeliveryMetadata<T>(current: EventDeliveryMetadata, ste
   }
 }
 
-function setDelivery({ self, at, from, seed, call, channel, disk }: EventDeliveryMetadata): void {
+function setDelivery({ self, at, from, seed, call, channel, disk, environment }: EventDeliveryMetadata): void {
   currentEventDeliveryMetadata.self = self
   currentEventDeliveryMetadata.at = at
   currentEventDeliveryMetadata.from = from
@@ -19,4 +19,5 @@ function setDelivery({ self, at, from, seed, call, channel, disk }: EventDeliver
   currentEventDeliveryMetadata.call = call
   currentEventDeliveryMetadata.channel = channel
   currentEventDeliveryMetadata.disk = disk
+  currentEventDeliveryMetadata.environment = environment
 }

@@ -17,6 +17,8 @@ import { decodeValue, diffDisks, diffEtcd, encodeValue, readDisks, readEtcd } fr
 
 /** The options that the stored objects and disks depend on. */
 const FIXED_OPTIONS = [
+  'kubernetesVersion',
+  'featureGates',
   'apiOnly',
   'nodes',
   'nodePools',

@@ -77,7 +77,7 @@ interface DefaultingPlan {
 const getDefaultingPlan = memoizeByIdentity(
   (schema: Schema): DefaultingPlan => ({
     compiled: getCompiledSchema(schema),
-    defaulter: schema.definition === undefined ? undefined : findGoDefaulter(schema.definition),
+    defaulter: findGoDefaulter(schema),
     fields: undefined,
     elementPlan: undefined,
   }),
@@ -93,9 +93,9 @@ const getDefaultableFields = ({ properties = {} }: CompiledSchema) =>
 function hasDefaults(schema: Schema, visited: Set<Schema>): boolean {
   if (visited.has(schema)) return false
   visited.add(schema)
-  const { default: value, definition, items, additionalProperties: values, properties } = schema
+  const { default: value, items, additionalProperties: values, properties } = schema
   if (value !== undefined || values?.format === 'quantity') return true
-  if (definition !== undefined && findGoDefaulter(definition) !== undefined) return true
+  if (findGoDefaulter(schema) !== undefined) return true
   const children = [items, values, ...Object.values(properties ?? {})]
   return children.some((child) => child !== undefined && hasDefaults(child, visited))
 }

@@ -4,7 +4,9 @@
  */
 
 import { shallowMerge } from '#base/collections/shallow-merge'
-import { dropImageVolumes, omitFields, omitNestedFields } from '../schema/disabled-fields.ts'
+import type { Schema } from '../schema/schema.ts'
+import type { Features } from '../versions/features.ts'
+import { findDisabledFieldDropper } from '../versions/gated-fields.ts'
 import { applyPodDefaults, applyPodStatusDefaults, getDefaultImagePullPolicy } from './pod-defaults.ts'
 import { applySecretDefaults } from './secret-defaults.ts'
 import { applyServiceDefaults, applyServiceStatusDefaults } from './service-defaults.ts'
@@ -17,10 +19,15 @@ import {
 } from './workload-defaults.ts'
 
 export type JsonObject = Readonly<Record<string, unknown>>
-export type Defaulter = (object: JsonObject) => JsonObject
+type Defaulter = (object: JsonObject, features: Features) => JsonObject
 
-/** Returns the defaulting function of a Go type, or undefined if it has none. */
-export const findGoDefaulter = (definition: string): Defaulter | undefined => DEFAULTERS_BY_DEFINITION.get(definition)
+/** Returns the function that drops the disabled fields of a Go type and defaults the others, if it has one. */
+export function findGoDefaulter({ definition, features }: Schema): ((object: JsonObject) => JsonObject) | undefined {
+  if (definition === undefined || features === undefined) return undefined
+  const drop = findDisabledFieldDropper(definition, features)
+  const applyDefaults = DEFAULTERS_BY_DEFINITION.get(definition)
+  return applyDefaults === undefined ? drop : (object) => applyDefaults(drop?.(object) ?? object, features)
+}
 
 /** Fills in fields that are missing, null or an empty string. Returns the same object if there are none. */
 export function withDefaultFields(object: JsonObject, fields: JsonObject): JsonObject {
@@ -131,21 +138,12 @@ function defaultZeroFields(object: JsonObject, fields: Readonly<Record<string, n
 
 const DEFAULTERS: Readonly<Record<string, Defaulter>> = {
   'core.v1.PodSpec': applyPodSpecDefaults,
-  'core.v1.PodSecurityContext': (context) => omitFields(context, 'supplementalGroupsPolicy', 'seLinuxChangePolicy'),
-  'core.v1.ResourceRequirements': (resources) => omitFields(resources, 'claims'),
-  'core.v1.VolumeProjection': (source) => omitFields(source, 'clusterTrustBundle'),
-  'core.v1.PersistentVolume': (volume) => omitNestedFields(volume, 'spec', 'volumeAttributesClassName'),
-  'core.v1.PersistentVolumeClaim': (claim) =>
-    omitNestedFields(claim, 'status', 'currentVolumeAttributesClassName', 'modifyVolumeStatus'),
   'core.v1.PodStatus': applyPodStatusDefaults,
   'core.v1.NodeSpec': applyNodeSpecDefaults,
   'core.v1.Secret': applySecretDefaults,
   'core.v1.Pod': applyPodDefaults,
   'core.v1.Container': applyContainerDefaults,
   'core.v1.EphemeralContainer': applyContainerDefaults,
-  // With the ProcMountType feature gate disabled, any requested value becomes Default.
-  'core.v1.SecurityContext': (context) =>
-    isUnset(context.procMount) ? context : shallowMerge(context, { procMount: 'Default' }),
   'core.v1.Volume': applyVolumeDefaults,
   'core.v1.ImageVolumeSource': (image) =>
     withDefaultFields(image, { pullPolicy: getDefaultImagePullPolicy(image.reference) }),
@@ -159,7 +157,6 @@ const DEFAULTERS: Readonly<Record<string, Defaulter>> = {
   'apps.v1.DeploymentStrategy': applyDeploymentStrategyDefaults,
   'apps.v1.DaemonSetUpdateStrategy': applyDaemonSetStrategyDefaults,
   'apps.v1.StatefulSetSpec': applyStatefulSetDefaults,
-  'apps.v1.RollingUpdateStatefulSetStrategy': (strategy) => omitFields(strategy, 'maxUnavailable'),
   'batch.v1.Job': applyJobDefaults,
   'discovery.v1.EndpointPort': (port) =>
     withDefaultFields('name' in port ? port : { ...port, name: '' }, { protocol: 'TCP' }),
@@ -171,13 +168,11 @@ const DEFAULTERS: Readonly<Record<string, Defaulter>> = {
   'autoscaling.v2.HorizontalPodAutoscalerSpec': applyHpaDefaults,
 }
 
-function applyPodSpecDefaults(input: JsonObject): JsonObject {
-  const spec = dropImageVolumes(omitFields(input, 'hostUsers', 'resources', 'resourceClaims'))
+function applyPodSpecDefaults(spec: JsonObject): JsonObject {
   return syncServiceAccountAlias(withDefaultFields(spec, POD_SPEC_DEFAULTS))
 }
 
-function applyContainerDefaults(input: JsonObject): JsonObject {
-  const object = omitFields(input, 'resizePolicy')
+function applyContainerDefaults(object: JsonObject): JsonObject {
   if (
     object.imagePullPolicy !== undefined &&
     object.terminationMessagePath !== undefined &&

@@ -58,6 +58,7 @@ function toResourceInfo(options: CustomResourceOptions, profile: ApiProfile): Re
   )
   return {
     name: formatGroupResource(plural, group),
+    features: profile.features,
     plural,
     singular: options.singular ?? kind.toLowerCase(),
     group,

@@ -1,5 +1,6 @@
 /** Resolves the `$ref` names in schema definitions to direct object references. */
 import { shallowMerge } from '#base/collections/shallow-merge'
+import type { Features } from '../versions/features.ts'
 import type { Schema, SchemaWithUnresolvedRefs } from './schema.ts'
 
 type MutableSchema = { -readonly [K in keyof Schema]: Schema[K] }
@@ -9,11 +10,14 @@ type Definitions = Record<string, Schema>
  * Links schema definitions. Each `properties` object is created in a first pass and filled in a second, so that
  * definitions can be cyclic (JSONSchemaProps contains itself).
  */
-export function resolveSchemaReferences(unlinked: Readonly<Record<string, SchemaWithUnresolvedRefs>>): Definitions {
+export function resolveSchemaReferences(
+  unlinked: Readonly<Record<string, SchemaWithUnresolvedRefs>>,
+  features: Features,
+): Definitions {
   const definitions: Definitions = {}
   for (const [definition, schema] of Object.entries(unlinked)) {
     const { properties, items, additionalProperties, ...attributes } = schema
-    definitions[definition] = createSchema({ ...(attributes as Schema), definition }, properties)
+    definitions[definition] = createSchema({ ...(attributes as Schema), definition, features }, properties)
   }
   for (const [name, schema] of Object.entries(unlinked))
     linkChildren(definitions, definitions[name] as MutableSchema, schema)
@@ -52,6 +56,7 @@ const createSchema = (attributes: Schema, properties: object | undefined): Mutab
 
 const EMPTY_SCHEMA_FIELDS = {
   definition: undefined,
+  features: undefined,
   type: undefined,
   format: undefined,
   properties: undefined,

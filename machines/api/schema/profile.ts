@@ -1,6 +1,7 @@
 /** Builds an ApiProfile from generated data. */
 
 import type { TableColumnDefinition } from '../printers/table.ts'
+import type { Features } from '../versions/features.ts'
 import { resolveSchemaReferences } from './link.ts'
 import {
   type ApiProfile,
@@ -29,18 +30,27 @@ export interface GeneratedResource {
 }
 
 export function createApiProfile(
-  version: string,
+  features: Features,
   schemas: Readonly<Record<string, SchemaWithUnresolvedRefs>>,
   resources: readonly GeneratedResource[],
 ): ApiProfile {
-  const definitions = resolveSchemaReferences(schemas)
-  return { version, definitions, resources: resources.map((resource) => toResourceInfo(resource, definitions)) }
+  const definitions = resolveSchemaReferences(schemas, features)
+  return {
+    features,
+    definitions,
+    resources: resources.map((resource) => toResourceInfo(resource, definitions, features)),
+  }
 }
 
-function toResourceInfo(resource: GeneratedResource, definitions: ApiProfile['definitions']): ResourceInfo {
+function toResourceInfo(
+  resource: GeneratedResource,
+  definitions: ApiProfile['definitions'],
+  features: Features,
+): ResourceInfo {
   const { definition, subresources = [], columns, ...discovery } = resource
   return {
     ...discovery,
+    features,
     name: formatGroupResource(discovery.plural, discovery.group),
     apiVersion: formatApiVersion(discovery.group, discovery.version),
     listKind: `${discovery.kind}List`,

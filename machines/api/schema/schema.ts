@@ -6,6 +6,7 @@
 
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import type { TableColumnDefinition } from '../printers/table.ts'
+import type { Features } from '../versions/features.ts'
 
 /** An entry of `x-kubernetes-validations`: a CEL expression that the value must satisfy. */
 export interface CelValidationRule {
@@ -59,13 +60,15 @@ export interface Schema {
   readonly omitZero?: boolean
   /** The full name of the Go type, such as `io.k8s.api.core.v1.Container`. Absent in custom resource schemas. */
   readonly definition?: string
+  /** Those of the profile that the Go type belongs to. Present together with `definition`. */
+  readonly features?: Features
 }
 
 /** A schema whose `$ref` references have not been resolved yet. */
 export interface SchemaWithUnresolvedRefs
   extends Omit<
     Schema,
-    'properties' | 'additionalProperties' | 'items' | 'definition' | 'allOf' | 'anyOf' | 'oneOf' | 'not'
+    'properties' | 'additionalProperties' | 'items' | 'definition' | 'features' | 'allOf' | 'anyOf' | 'oneOf' | 'not'
   > {
   readonly $ref?: string
   readonly properties?: Readonly<Record<string, SchemaWithUnresolvedRefs>>
@@ -106,6 +109,8 @@ export interface ResourceInfo {
   readonly subresourceInfos: readonly SubresourceInfo[]
   readonly storageVersionHash?: string
   readonly schema: Schema
+  /** Those of the profile that serves the resource. */
+  readonly features: Features
   /** The `kubectl get` columns of a built-in resource. */
   readonly columns?: readonly TableColumnDefinition[]
   /** The `kubectl get` columns of a custom resource, in addition to its name. */
@@ -146,8 +151,8 @@ export interface PrinterColumn {
 
 /** The API resources and schemas of one Kubernetes version. */
 export interface ApiProfile {
-  /** The Kubernetes minor version, such as `v1.32`. */
-  readonly version: string
+  /** The release and its feature gates. */
+  readonly features: Features
   /** The served resources, in discovery order. */
   readonly resources: readonly ResourceInfo[]
   /** Linked schemas by definition name. */

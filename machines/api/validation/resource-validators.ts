@@ -1,4 +1,5 @@
 /** The interface that the validation of each resource implements. */
+import type { Features } from '../versions/features.ts'
 import type { NameValidator } from './common/metadata.ts'
 import type { ErrorList } from './field-errors.ts'
 
@@ -10,10 +11,10 @@ export interface ResourceValidators {
   readonly name?: NameValidator
   /** Set for Events, whose validators either skip metadata or validate it themselves. */
   readonly skipsMetadata?: true
-  readonly create?: (errors: ErrorList, object: never) => void
-  readonly update?: (errors: ErrorList, next: never, previous: never) => void
-  readonly status?: (errors: ErrorList, next: never, previous: never) => void
-  readonly ephemeralcontainers?: (errors: ErrorList, next: never, previous: never) => void
+  readonly create?: (errors: ErrorList, object: never, features: Features) => void
+  readonly update?: (errors: ErrorList, next: never, previous: never, features: Features) => void
+  readonly status?: (errors: ErrorList, next: never, previous: never, features: Features) => void
+  readonly ephemeralcontainers?: (errors: ErrorList, next: never, previous: never, features: Features) => void
   /** An update also runs the metadata validation of a create. */
   readonly revalidatesMetadata?: true
 }

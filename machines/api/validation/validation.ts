@@ -14,7 +14,6 @@ import {
   validateTypeMeta,
 } from './custom-resources/validate.ts'
 import type { ErrorList, FieldError } from './field-errors.ts'
-import type { ResourceValidators } from './resource-validators.ts'
 import { getNameValidator, getResourceValidators, revalidateMetadata } from './rules.ts'
 
 export type { FieldError }
@@ -34,7 +33,7 @@ export function validateObjectCreate(resource: ResourceInfo, object: ApiObject):
     })
   }
   if (resource.custom === true) validateCustomResource(errors, resource.schema, object)
-  else validators.create?.(errors, object as never)
+  else validators.create?.(errors, object as never, resource.features)
   if (resource.scale !== undefined) validateScaleFields(errors, resource.scale, object)
   if (validators.skipsMetadata === true && errors.length === 0) validateCommonMetadata(errors, resource, object)
   return errors
@@ -74,12 +73,12 @@ export function validateObjectUpdate(
     validate(errors, resource.schema, next, previous)
     if (resource.scale !== undefined) validateScaleFields(errors, resource.scale, next)
   } else if (subresource === 'status' || subresource === 'ephemeralcontainers')
-    validators[subresource]?.(errors, next as never, previous as never)
+    validators[subresource]?.(errors, next as never, previous as never, resource.features)
   else {
     if (validators.revalidatesMetadata === true)
       revalidateMetadata(errors, next, getNameValidator(resource, validators), namespaced)
-    const validate = validators.update ?? (validators.create as ResourceValidators['update'])
-    validate?.(errors, next as never, previous as never)
+    if (validators.update === undefined) validators.create?.(errors, next as never, resource.features)
+    else validators.update(errors, next as never, previous as never, resource.features)
   }
   return errors
 }

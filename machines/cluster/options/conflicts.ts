@@ -7,6 +7,7 @@ import { UsageError } from '../usage-error.ts'
 import { DEFAULT_NODE_POOL, listAvailableZones, listZones } from './cloud-options.ts'
 import type { OptionPath } from './invalid-options-error.ts'
 import type { ClusterOptions } from './schema.ts'
+import { findGateProblem } from './version-options.ts'
 
 type Conflicts = Iterable<readonly [path: OptionPath, problem: string]>
 
@@ -27,6 +28,7 @@ const isSet = (value: unknown): boolean => [value].flat().some(Boolean)
 
 export function* findConflicts(options: ClusterOptions): Conflicts {
   const { apiOnly, serviceCidr, ipvsScheduler, proxyMode } = options
+  yield* findInvalidGates(options)
   yield* findDumpConflicts(options)
   yield* findCloudConflicts(options)
   yield* findNodePoolConflicts(options)
@@ -39,6 +41,13 @@ export function* findConflicts(options: ClusterOptions): Conflicts {
     yield [['serviceCidr'], 'can be changed only with apiOnly']
   if (ipvsScheduler !== 'rr' && proxyMode !== 'ipvs')
     yield [['ipvsScheduler'], `has no effect in ${proxyMode} mode; set proxyMode to "ipvs"`]
+}
+
+function* findInvalidGates({ kubernetesVersion, featureGates }: ClusterOptions): Conflicts {
+  for (const [gate, value] of Object.entries(featureGates)) {
+    const problem = findGateProblem(kubernetesVersion, gate, value)
+    if (problem !== undefined) yield [['featureGates', gate], problem]
+  }
 }
 
 function* findDumpConflicts(options: ClusterOptions): Conflicts {

@@ -5,6 +5,7 @@
 
 import * as v from 'valibot'
 import type { AnyStateMachine } from 'xstate'
+import { DEFAULT_KUBERNETES_VERSION } from '#api/versions/releases'
 import { parseCidr } from '#base/net/ipv4'
 import {
   amountOf,
@@ -37,6 +38,7 @@ import type { ExternalSystem } from '../external-systems/types.ts'
 import type { Manifest } from '../queries/resource-types.ts'
 import { apiObjectSchema, customResourceSchema } from './api-options.ts'
 import { capacitySchema, labelsSchema, type NodePool, nodePoolSchema } from './node-options.ts'
+import { featureGatesSchema, kubernetesVersionSchema } from './version-options.ts'
 
 const LAST_RFC_3339_TIME_MS = 253_402_300_799_000
 
@@ -159,6 +161,10 @@ const webhooksSchema: v.GenericSchema<WebhookFunctions> = closedObject({
 
 /** Defaults that depend on other options are in `options.ts`, and rules that involve several in `conflicts.ts`. */
 export const clusterOptionsSchema = closedObject({
+  /** The Kubernetes release, from `'1.32'` to `'1.36'`. A patch number is ignored. Default `'1.36'`. */
+  kubernetesVersion: v.optional(kubernetesVersionSchema, DEFAULT_KUBERNETES_VERSION),
+  /** The `--feature-gates` of all components, such as `{ ImageVolume: true }`. Default: those of the release. */
+  featureGates: v.optional(featureGatesSchema, {}),
   /** The number of worker nodes, named `node-1` and so on. Default 3, or 0 with `nodePools` or `apiOnly`. */
   nodes: v.optional(wholeNumber(0, 10_000), 3),
   /** Runs the nodes on a simulated cloud, with a cloud-controller-manager. Default: none. */

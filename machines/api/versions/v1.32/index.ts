@@ -1,8 +1,7 @@
 /** Kubernetes v1.32: its resources and their schemas. */
-import { createApiProfile } from '../../schema/profile.ts'
 import type { ApiProfile } from '../../schema/schema.ts'
-import { definitions } from './definitions.generated.ts'
-import { resources } from './resources.generated.ts'
+import { resolveFeatures } from '../features.ts'
+import { getApiProfile } from '../profile.ts'
 
-const profile: ApiProfile = createApiProfile('v1.32', definitions, resources)
+const profile: ApiProfile = getApiProfile(resolveFeatures({ kubernetesVersion: '1.32' }))
 export default profile

@@ -1,15 +1,16 @@
 /** Serves /version (`version.Info` in k8s.io/apimachinery), which is always pretty-printed. */
 import type { ApiProfile } from '#api/schema/schema'
+import { getGitVersion } from '#api/versions/releases'
 import { encodeHttpResponse } from './response/index.ts'
 import type { HttpResponse } from './types.ts'
 
-export function serveVersionInfo(path: string, { version }: ApiProfile): HttpResponse | undefined {
+export function serveVersionInfo(path: string, { features }: ApiProfile): HttpResponse | undefined {
   if (path !== '/version' && path !== '/version/') return undefined
-  const [major, minor] = version.slice(1).split('.')
+  const [major, minor] = features.release.split('.')
   const info = {
     major,
     minor,
-    gitVersion: `${version}.5`,
+    gitVersion: getGitVersion(features.release),
     gitCommit: '9894294ef13a5b32803e3ca2c0d620a088cc84d1',
     gitTreeState: 'clean',
     buildDate: '2025-05-15T09:05:40Z',

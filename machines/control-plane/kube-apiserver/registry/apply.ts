@@ -1,7 +1,7 @@
 /** Server-side apply (`applyPatcher` in endpoints/handlers/patch.go, and apimachinery pkg/util/managedfields). */
 
 import { convertToRequestedVersion, getRequestedResourceInfo } from '#api/conversion/index'
-import { omitFields, omitNestedFields } from '#api/schema/disabled-fields'
+import { omitFields, omitNestedFields } from '#api/schema/omit-fields'
 import { getJsonKind } from '#api/schema/unmarshal-error'
 import { stringOrEmpty } from '#base/encoding/go-format'
 import type { ApiRequest, Status } from '#protocol/api'

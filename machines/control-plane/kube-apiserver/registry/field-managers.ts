@@ -1,6 +1,6 @@
 /** Maintains `metadata.managedFields`. Only objects that an external client created or applied are tracked. */
 import { convertToRequestedVersion, getRequestedResourceInfo } from '#api/conversion/index'
-import { omitFields } from '#api/schema/disabled-fields'
+import { omitFields } from '#api/schema/omit-fields'
 import { shallowMerge } from '#base/collections/shallow-merge'
 import { formatRfc3339 } from '#base/time/time'
 import type { ApiRequest, UserInfo } from '#protocol/api'

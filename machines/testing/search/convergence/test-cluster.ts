@@ -4,6 +4,7 @@
  * connection.
  */
 
+import { resolveFeatures } from '#api/versions/features'
 import type { ControllerRegistration } from '#client/controller/registration'
 import {
   kubeControllerManagerActor,
@@ -66,6 +67,7 @@ export function bootTestCluster(convergenceTest: ConvergenceTest, seed?: number)
     latencies,
     diskMs,
     strict,
+    environment: resolveFeatures(options),
   })
   for (const [host, units] of buildControlPlaneUnits(options)) bootHost(system, host, units)
   for (const { name, input } of [...planCloudHost(options), ...planExternalHost(options)])

@@ -53,7 +53,7 @@ function buildV2Document(profile: ApiProfile): JsonObject {
   const documents = listGroupVersionPaths(profile).map(
     (key) => JSON.parse(getV3DocumentJson(profile, key) ?? '') as OpenApiV3Document,
   )
-  return convertToOpenApiV2(documents, profile.version.slice(1))
+  return convertToOpenApiV2(documents, profile.features.release)
 }
 
 /** OpenAPI documents are large, so each is built on first request and cached per version profile. */
@@ -95,7 +95,7 @@ function computeHash(profile: ApiProfile, key: string): string {
     const text = resources.map(
       (resource) => `${resource.name} ${resource.kind} ${resource.custom === true ? JSON.stringify(resource) : ''}`,
     )
-    const chunks = Array.from({ length: 16 }, (_, i) => deriveRandom(i, profile.version, key, ...text))
+    const chunks = Array.from({ length: 16 }, (_, i) => deriveRandom(i, `v${profile.features.release}`, key, ...text))
     return chunks.map((chunk) => chunk.toString(16).padStart(8, '0').toUpperCase()).join('')
   })
 }
@@ -110,7 +110,7 @@ function buildV3Document(profile: ApiProfile, key: string, resources: readonly R
   const paths: OpenApiPaths = buildOpenApiPaths(profile, key, resources)
   return {
     openapi: '3.0.0',
-    info: { title: 'Kubernetes', version: profile.version.slice(1) },
+    info: { title: 'Kubernetes', version: profile.features.release },
     paths,
     components: {
       schemas: collectOpenApiSchemas(profile, [

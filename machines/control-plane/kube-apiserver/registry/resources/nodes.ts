@@ -1,5 +1,5 @@
 /** Drops the Node fields of disabled and removed features (`dropDisabledFields` in pkg/registry/core/node). */
-import { omitNestedFields } from '#api/schema/disabled-fields'
+import { omitNestedFields } from '#api/schema/omit-fields'
 import type { RegistryStrategy } from './registry-strategy.ts'
 
 export const withoutDisabledNodeFields = (base: RegistryStrategy): Partial<RegistryStrategy> => ({

@@ -1,13 +1,11 @@
 /** Keeps a claim's `dataSource` and `dataSourceRef` in sync (pkg/api/persistentvolumeclaim/util.go). */
 
-import { dropDisabledClaimFields } from '#api/schema/disabled-fields'
 import type { PersistentVolumeClaim } from '#api/validation/storage/persistent-volumes'
 import type { RegistryStrategy } from './registry-strategy.ts'
 
 export const withNormalizedDataSources = (base: RegistryStrategy): Partial<RegistryStrategy> => ({
-  prepareForCreate: (claim) => normalizeDataSources(base.prepareForCreate(dropDisabledClaimFields(claim))),
-  prepareForUpdate: (next, previous) =>
-    normalizeDataSources(base.prepareForUpdate(dropDisabledClaimFields(next), previous), previous),
+  prepareForCreate: (claim) => normalizeDataSources(base.prepareForCreate(claim)),
+  prepareForUpdate: (next, previous) => normalizeDataSources(base.prepareForUpdate(next, previous), previous),
 })
 
 const LEGACY_SOURCES = ['/PersistentVolumeClaim', 'snapshot.storage.k8s.io/VolumeSnapshot']

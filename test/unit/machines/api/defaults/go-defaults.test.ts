@@ -1,7 +1,10 @@
 import { expect, test } from 'vitest'
 import { findGoDefaulter, withDefaultFields } from '#api/defaults/go-defaults'
+import { resolveFeatures } from '#api/versions/features'
 
-const runDefaulter = (type: string, object: Record<string, unknown>) => findGoDefaulter(`io.k8s.api.${type}`)?.(object)
+const features = resolveFeatures({ kubernetesVersion: '1.32' })
+const runDefaulter = (type: string, object: Record<string, unknown>) =>
+  findGoDefaulter({ definition: `io.k8s.api.${type}`, features })?.(object)
 
 test('sets only unset fields', () => {
   const full = { a: 1, b: '' }
@@ -9,7 +12,7 @@ test('sets only unset fields', () => {
   expect(withDefaultFields(full, { a: 2, b: 'x', c: null })).toEqual({ a: 1, b: 'x', c: null })
 })
 test('returns undefined for a type without a defaulter', () => {
-  expect(findGoDefaulter('io.k8s.api.core.v1.Toleration')).toBeUndefined()
+  expect(findGoDefaulter({ definition: 'io.k8s.api.core.v1.Toleration', features })).toBeUndefined()
 })
 test.each([
   [

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { dropImageVolumes, omitFields } from '#api/schema/disabled-fields'
+import { dropImageVolumes, omitFields } from '#api/schema/omit-fields'
 
 test('returns the same object when there is nothing to drop', () => {
   const spec = { containers: [], volumes: [{ name: 'a', emptyDir: {} }] }

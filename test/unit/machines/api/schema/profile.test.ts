@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { createApiProfile } from '#api/schema/profile'
+import { resolveFeatures } from '#api/versions/features'
 
 test('builds a ResourceInfo with its schema, names and columns', () => {
   const resource = {
@@ -16,7 +17,7 @@ test('builds a ResourceInfo with its schema, names and columns', () => {
     definition: 'x.Foo',
     columns: [{ name: 'Name', type: 'string', format: 'name', priority: 0 }],
   }
-  const { resources } = createApiProfile('v0', { 'x.Foo': { type: 'object', properties: {} } }, [
+  const { resources } = createApiProfile(resolveFeatures(), { 'x.Foo': { type: 'object', properties: {} } }, [
     resource,
     { ...resource, definition: 'x.Missing' },
   ])

@@ -4,7 +4,7 @@ import { findResourceByName } from '#api/schema/schema'
 import profile from '#api/versions/v1.32/index'
 
 test('v1.32 serves its resources, each with a schema', () => {
-  expect(profile.version).toBe('v1.32')
+  expect(profile.features.release).toBe('1.32')
   expect(profile.resources).toHaveLength(59)
   for (const { schema } of profile.resources) expect(schema.properties).toBeDefined()
 })

@@ -1,4 +1,4 @@
-/** Drops fields whose feature gates are disabled in this version (`dropDisabledFields` in pkg/api/pod). */
+/** Removes fields from objects, without copying an object that lacks them. */
 import { shallowMerge } from '#base/collections/shallow-merge'
 
 type Json = Readonly<Record<string, unknown>>
@@ -13,17 +13,6 @@ export function omitNestedFields<T extends object>(object: T, parent: string, ..
   const child = (object as Json)[parent] as Json | undefined
   const remaining = child && omitFields(child, ...fields)
   return remaining === child ? object : { ...object, [parent]: remaining }
-}
-
-/** VolumeAttributesClass and CrossNamespaceVolumeDataSource are disabled. Claim templates keep these fields. */
-export function dropDisabledClaimFields<T extends object>(claim: T): T {
-  const { dataSourceRef } = ((claim as Json).spec ?? {}) as { readonly dataSourceRef?: Json }
-  return omitNestedFields(
-    claim,
-    'spec',
-    'volumeAttributesClassName',
-    ...(dataSourceRef?.namespace ? ['dataSourceRef'] : []),
-  )
 }
 
 /** Removes image volumes and their mounts from a pod spec. */
