@@ -1,23 +1,49 @@
 /** Tells the snapshots and events of a model apart. Two values that merely print alike are different. */
 import type { EventObject } from 'xstate'
-import { EXACT_FINGERPRINT_RULES, StateFingerprinter } from '#runtime/fingerprint'
+import { fingerprintText } from '#runtime/fingerprint'
+import { SortedMap } from '#runtime/sorted-map'
 
-const fingerprinter = /* @__PURE__ */ new StateFingerprinter(EXACT_FINGERPRINT_RULES)
+/**
+ * Equal for equal data. A function, symbol or class instance equals only itself, so the result is valid only in this
+ * process. The fingerprint of `exploreStateSpace` does not apply: it needs an actor system, and tells copies apart.
+ */
+export const fingerprintValue = (value: unknown): string => fingerprintText(describeValue(value, []))
 
-/** Equal for equal data. A function or a class instance equals only itself, so it is valid only in this process. */
-export const fingerprintValue = (value: unknown): string => fingerprinter.compute([replaceActors(value)], 0)
+function describeValue(value: unknown, ancestors: readonly unknown[]): string {
+  if (typeof value === 'string') return JSON.stringify(value)
+  if (typeof value === 'function' || typeof value === 'symbol') return identify(value)
+  if (typeof value !== 'object' || value === null) return `${typeof value} ${Object.is(value, -0) ? '-0' : value}`
+  if (ancestors.includes(value)) return `ancestor ${ancestors.indexOf(value)}`
+  // A model starts no actor, so a reference is only its ID, although each `spawn` creates another object.
+  if ('sessionId' in value && 'getSnapshot' in value) return `actor ${JSON.stringify(Reflect.get(value, 'id'))}`
+  const path = [...ancestors, value]
+  const describe = (items: readonly unknown[]): string => `[${items.map((item) => describeValue(item, path))}]`
+  const contents = listContents(value)
+  const type = identify(contents === undefined ? value : (Object.getPrototypeOf(value) ?? Object.prototype))
+  const fields = value instanceof SortedMap ? [] : Object.entries(value).flat()
+  return type + describe(contents ?? []) + describe(fields)
+}
 
-/** A model starts no actor, so the ID is all there is to a reference, although each `spawn` creates another object. */
-function replaceActors(value: unknown, ancestors: readonly unknown[] = []): unknown {
-  if (typeof value !== 'object' || value === null || ancestors.includes(value)) return value
-  if ('sessionId' in value && 'getSnapshot' in value) return { 'xstate.actor': Reflect.get(value, 'id') }
-  const replace = (item: unknown): unknown => replaceActors(item, [...ancestors, value])
-  if (Array.isArray(value)) return value.map(replace)
-  if (value.constructor === Set) return new Set([...(value as Set<unknown>)].map(replace))
-  if (value.constructor === Map)
-    return new Map([...(value as Map<unknown, unknown>)].map(([key, item]) => [replace(key), replace(item)]))
-  if (!isPlainObject(value)) return value
-  return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, replace(item)]))
+/** Lists what an object holds besides its fields. Returns undefined if that may be hidden. */
+function listContents(value: object): readonly unknown[] | undefined {
+  if (isPlainObject(value)) return []
+  if (Array.isArray(value)) return [value.length]
+  if (value instanceof Map || value instanceof Set) return [...value]
+  if (value instanceof SortedMap) return value.entries()
+  if (value instanceof RegExp) return [String(value)]
+  if (value instanceof Error) return [value.message, value.cause]
+  return Object.prototype.toString.call(value) === '[object Date]' ? [Number(value)] : undefined
+}
+
+const objectIds = new WeakMap<object, number>()
+const symbolIds = new Map<symbol, number>()
+let idCount = 0
+
+function identify(reference: object | symbol): string {
+  const ids: { get(key: unknown): number | undefined; set(key: unknown, id: number): unknown } =
+    typeof reference === 'symbol' ? symbolIds : objectIds
+  if (ids.get(reference) === undefined) ids.set(reference, idCount++)
+  return `#${ids.get(reference)}`
 }
 
 /** Like `JSON.stringify`, but it also shows Maps, Sets, regular expressions, bigints, infinities and NaN. */

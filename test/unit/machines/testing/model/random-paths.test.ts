@@ -198,6 +198,9 @@ describe.each(['transitions', 'random'] as const)('with %s paths, values that pr
     [[undefined], [null]],
     [new Box(1), new Box(2)],
     [() => 1, () => 2],
+    [Symbol('a'), Symbol('a')],
+    [{ a: undefined }, {}],
+    [[0], [-0]],
   ]
   it.each(
     pairs.flatMap(([a, b]) => [
