@@ -2,6 +2,8 @@
 import { readFileSync } from 'node:fs'
 import { isAbsolute, join, relative, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import type { ApiRequest } from '#protocol/api'
+import type { ManifestObject } from '#protocol/kubectl'
 import type { TestRun } from '#testing/engine/run'
 import { filterText } from '../output/filter.ts'
 import { PACKAGE_ROOT } from '../package-root.ts'
@@ -11,6 +13,7 @@ const MAX_STEPS = 500
 const MAX_FRAMES = 40
 const MAX_SOURCE_LENGTH = 200
 const OWN_FOLDERS = ['cli', 'machines', 'runtime', 'dist'].map((folder) => join(PACKAGE_ROOT, folder, sep))
+const SECRET_MANIFEST = /\bstringData\b|\bkind\W+Secret\b/
 const FRAME = /^\s*at (?:.*? \()?(?:async )?(.+?):(\d+):\d+\)?$/
 
 interface Call {
@@ -19,6 +22,8 @@ interface Call {
   endMs: number
   readonly file: string
   readonly line: number
+  /** Whether the call sends Secret values. If they are never stored, the output filter does not know them. */
+  sendsSecret?: boolean
 }
 
 /**
@@ -43,10 +48,11 @@ export function recordScript(run: TestRun): () => ScriptStep[] {
     return call
   }
   const observe = (target: object, kind: Call['kind'], names: readonly string[]): void =>
-    wrapMethods(target, names, (invoke) => {
+    wrapMethods(target, names, (invoke, args) => {
       if (depth === 0) outer = begin(kind)
       // The context's commands are retried within a wait.
       else if (kind === 'command' && outer?.kind === 'wait') outer.kind = kind
+      if (outer !== undefined && kind === 'command') outer.sendsSecret ||= args.some(containsSecret)
       depth++
       try {
         return invoke()
@@ -65,18 +71,29 @@ export function recordScript(run: TestRun): () => ScriptStep[] {
   observe(cluster.clock, 'wait', ['run', 'advance'])
   observe(run, 'condition', ['always', 'eventually', 'sometimes'])
   return () =>
-    calls.map(({ file, line, ...call }) => ({
+    calls.map(({ file, line, sendsSecret = false, ...call }) => ({
       ...call,
       location: `${relative(process.cwd(), file)}:${line}`,
-      source: readLine(file, line),
+      source: readLine(file, line, sendsSecret),
     }))
 }
 
-function wrapMethods(target: object, names: readonly string[], around: (invoke: () => unknown) => unknown): void {
+/** Recognizes a kubectl command or an API request with the content of a Secret. */
+function containsSecret(argument: unknown): boolean {
+  const command = (argument ?? {}) as Partial<ApiRequest> & { readonly objects?: readonly ManifestObject[] }
+  if (command.resource === 'secrets') return command.body !== undefined
+  return command.objects?.some(({ object }) => object.kind === 'Secret') === true
+}
+
+function wrapMethods(
+  target: object,
+  names: readonly string[],
+  around: (invoke: () => unknown, args: readonly unknown[]) => unknown,
+): void {
   for (const name of names) {
     const method: unknown = Reflect.get(target, name)
     if (typeof method !== 'function') continue
-    const value = (...args: unknown[]) => around(() => method.apply(target, args))
+    const value = (...args: unknown[]) => around(() => method.apply(target, args), args)
     Object.defineProperty(target, name, { value, configurable: true })
   }
 }
@@ -100,10 +117,15 @@ function findCaller(): Pick<Call, 'file' | 'line'> | undefined {
   return undefined
 }
 
-/** Reads one line only: the following ones may be a manifest, with Secret values in a form that the filter misses. */
-function readLine(file: string, line: number): string {
+/**
+ * Reads one line only: the following ones may be a manifest, with Secret values in a form that the filter misses. A
+ * line that may hold such values, if only in a statement that never ran, ends at its first string.
+ */
+function readLine(file: string, line: number, sendsSecret: boolean): string {
   try {
-    const text = filterText(readFileSync(file, 'utf8').split('\n')[line - 1] ?? '').trim()
+    const source = readFileSync(file, 'utf8').split('\n')[line - 1] ?? ''
+    const mayHoldSecret = sendsSecret || SECRET_MANIFEST.test(source)
+    const text = filterText(mayHoldSecret ? source.replace(/['"`].*/, '…') : source).trim()
     return text.length > MAX_SOURCE_LENGTH ? `${text.slice(0, MAX_SOURCE_LENGTH)}…` : text
   } catch {
     return '(source not available)'

@@ -1,0 +1,24 @@
+import { expect, test } from 'vitest'
+import { executeScenario, scenario } from '#testing/scenario/scenario'
+import type { ScriptStep } from '../../../../cli/inspector/protocol.ts'
+import { recordScript } from '../../../../cli/inspector/script.ts'
+
+const toManifest = (value: string): string =>
+  `{ apiVersion: v1, kind: Secret, metadata: { name: s, namespace: missing }, stringData: { key: ${value} } }`
+
+test('a source line omits the values of a Secret that was never stored', () => {
+  const rejected = scenario('rejected', { nodes: 1 }, ({ cluster }) => {
+    cluster.run('1s')
+    expect(() => cluster.apply(toManifest('hunter2'))).toThrow()
+    expect(() => cluster.kubectl.patch('secret/s', { data: { key: 'aHVudGVyMw==' } })).toThrow()
+    if (cluster.run('1s') === null) cluster.apply('{ kind: Secret, data: { key: aHVudGVyNA== } }')
+  })
+  let listSteps = (): ScriptStep[] => []
+  executeScenario(rejected, { before: (run) => (listSteps = recordScript(run)) })
+  expect(listSteps().map(({ source }) => source)).toEqual([
+    "cluster.run('1s')",
+    'expect(() => cluster.apply(toManifest(…',
+    'expect(() => cluster.kubectl.patch(…',
+    'if (cluster.run(…',
+  ])
+})
