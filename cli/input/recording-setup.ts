@@ -16,7 +16,7 @@ import type { TraceSink } from '#runtime/trace'
 import type { ExperimentJob } from '#testing/check/types'
 import type { Diagnostic } from '#testing/engine/verdict'
 import type { ModelFailure } from '#testing/model/run-model'
-import { runScenario, type Scenario } from '#testing/scenario/scenario'
+import { executeScenario, type Scenario } from '#testing/scenario/scenario'
 import type { SearchJob } from '#testing/search/search'
 import type { CheckScenarioOptions } from '#testing/search/seeds'
 import type { ExploreFaultsOptions } from '#testing/search/systematic/explore-faults'
@@ -194,7 +194,7 @@ export async function createClusterForReplay(
     const manifests = setting.spawnsMachines
     if (manifests !== undefined) {
       const setup = (target: Cluster) => applyManifestInput(target, manifests)
-      cluster.system.internals.logics = runScenario({ ...scenario, options, setup }).cluster.system.internals.logics
+      cluster.system.internals.logics = executeScenario({ ...scenario, options, setup }).cluster.system.internals.logics
     }
     return cluster
   } catch (error) {

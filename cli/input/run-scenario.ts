@@ -6,7 +6,7 @@ import { MachineCrashedError } from '#runtime/actor-system'
 import { RunEndedError } from '#testing/engine/errors'
 import type { FinishedRun, TestRun } from '#testing/engine/run'
 import type { Diagnostic } from '#testing/engine/verdict'
-import { runScenario, type Scenario } from '#testing/scenario/scenario'
+import { executeScenario, type Scenario } from '#testing/scenario/scenario'
 import type { SearchJob, SearchStrategy } from '#testing/search/search'
 import { createSeedStrategy } from '#testing/search/seeds'
 import { createSystematicStrategy } from '#testing/search/systematic/explore-faults'
@@ -81,7 +81,7 @@ export class ScenarioRunner {
     if (strategy.kind !== 'once') return this.withStrategy((search) => search.run(job as SearchJob))
     const { runAfterMs, stableFor } = strategy
     const after = ({ cluster }: TestRun): void => cluster.run(runAfterMs ?? 0)
-    return this.locateErrors(() => runScenario(this.scenario, { seed: job?.seed, stableFor, after }))
+    return this.locateErrors(() => executeScenario(this.scenario, { seed: job?.seed, stableFor, after }))
   }
 
   /** Like `run`, but also lists the scenario's calls with their source lines, for a report. */

@@ -12,6 +12,7 @@ import { DEFAULT_WITHIN } from '#cluster/waiting'
 import { type Fault, getTrigger } from '#faults/kinds'
 import type { FaultProfile } from '#faults/random'
 import { isAssertionError } from '#runtime/assertion'
+import { explainVerdict } from '../engine/explain.ts'
 import { type FinishedRun, type RunOptions, runTest, type TestRun } from '../engine/run.ts'
 import { judge, type Verdict } from '../engine/verdict.ts'
 import { createScenarioContext, type ScenarioContext } from './context.ts'
@@ -68,7 +69,8 @@ export interface RunScenarioOptions extends Omit<RunOptions, 'isBuiltIn'> {
 export interface ScenarioResult extends Verdict, FinishedRun {}
 
 /**
- * Runs a scenario once, up to its first failure. A thrown assertion is a failure.
+ * Runs a scenario once, up to its first failure. A thrown assertion is a failure. To explain a failure, it replays
+ * the run, so your controllers and webhook functions then run again.
  *
  * @throws {UsageError} When the body or a condition is async, or a condition returns something other than a boolean or
  *   undefined. Other mistakes in the scenario, such as a ReferenceError or invalid manifests, are rethrown.
@@ -77,6 +79,12 @@ export interface ScenarioResult extends Verdict, FinishedRun {}
  * assert(verdict.ok, formatDiagnostics(verdict))
  */
 export function runScenario(scenario: Scenario, options: RunScenarioOptions = {}): ScenarioResult {
+  const result = executeScenario(scenario, options)
+  return explainVerdict(result.cluster, result)
+}
+
+/** Like `runScenario`, but does not explain a failure. A search explains only the one that it reports. */
+export function executeScenario(scenario: Scenario, options: RunScenarioOptions = {}): ScenarioResult {
   const { seed } = options
   const { guard = (_, script) => script() } = scenario
   const { cluster, bootFailure } =

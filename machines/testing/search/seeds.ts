@@ -10,7 +10,7 @@ import { FAULT_KINDS, type Fault, type FaultKind } from '#faults/kinds'
 import { DEFAULT_RANDOM_FAULT_KINDS, generateRandomFaults, listApplicableFaultKinds } from '#faults/random'
 import type { RunOptions } from '../engine/run.ts'
 import { createDiagnostic } from '../engine/verdict.ts'
-import { runScenario, type Scenario } from '../scenario/scenario.ts'
+import { executeScenario, type Scenario } from '../scenario/scenario.ts'
 import { runSearch, type SearchStrategy, type SearchVerdict } from './search.ts'
 import type { SearchSubject } from './systematic/subject.ts'
 
@@ -64,7 +64,7 @@ export const checkScenario = (scenario: Scenario, options: CheckScenarioOptions 
 
 export function createSeedStrategy(test: Scenario | SearchSubject, options: CheckScenarioOptions): SearchStrategy {
   const scenario = 'body' in test ? test : undefined
-  const run: SearchSubject['run'] = (each) => ('body' in test ? runScenario(test, each) : test.run(each))
+  const run: SearchSubject['run'] = (each) => ('body' in test ? executeScenario(test, each) : test.run(each))
   const profile = scenario?.faultProfile ?? {}
   const parsed = parseOptions(closedObject(checkScenarioEntries), options)
   const { seeds = 20, seed: firstSeed = scenario?.options.seed ?? 1, faults, every, until, ...runOptions } = parsed

@@ -10,7 +10,7 @@ import { assertScenario } from '#cli/vitest/scenario-test'
 import type { Fault } from '#faults/kinds'
 import { runCliCommand } from '#test/unit/cli/helpers'
 import type { Verdict } from '#testing/engine/verdict'
-import { runScenario } from '#testing/scenario/scenario'
+import { executeScenario } from '#testing/scenario/scenario'
 import { checkScenario } from '#testing/search/seeds'
 import { formatScenarioModule, type OracleCase } from './case.ts'
 import { expectRun, expectSearch, forkCluster, parseVitestError, toSearchOptions } from './expectations.ts'
@@ -37,8 +37,8 @@ export async function loadCase(directory: string, index: number, testCase: Oracl
 
 export function compareRunScenario(testCase: OracleCase, scenario: LoadedScenario): Comparison {
   const { seed, stableFor, schedule: faults } = testCase
-  const verdict = runScenario(scenario, { cluster: forkCluster(testCase, seed), stableFor, faults })
-  return { frontEnd: 'runScenario', expected: expectRun(testCase, seed, faults), ...readVerdict(verdict) }
+  const verdict = executeScenario(scenario, { cluster: forkCluster(testCase, seed), stableFor, faults })
+  return { frontEnd: 'executeScenario', expected: expectRun(testCase, seed, faults), ...readVerdict(verdict) }
 }
 
 /** These front ends boot their own clusters. */

@@ -12,7 +12,7 @@ import * as nodeEntryPoint from '#cli/node'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import type { ClusterPredicate } from '#testing/engine/properties'
-import { runScenario, type Scenario } from '#testing/scenario/scenario'
+import { executeScenario, type Scenario } from '#testing/scenario/scenario'
 import { fixedControllerScenario } from '../../../docs/examples/custom-controller/scenario.ts'
 import { EXAMPLE_SCENARIOS } from './fixtures.ts'
 
@@ -74,7 +74,7 @@ describe.each(SCENARIOS)('$name', (scenario) => {
   test('passes, but not with a negated condition or a misspelled name', () => {
     const booted = createCluster(scenario.options)
     const getStatus = (selects: Selector) =>
-      runScenario(mutate(scenario, selects), { cluster: booted.fork(), invariants: false }).status
+      executeScenario(mutate(scenario, selects), { cluster: booted.fork(), invariants: false }).status
     const placesByKind = new Map<string, Set<string>>()
     const collect: Selector = (place, kind) => {
       placesByKind.set(kind, (placesByKind.get(kind) ?? new Set<string>()).add(place))

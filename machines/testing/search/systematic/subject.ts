@@ -3,7 +3,7 @@ import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import type { ApiObject } from '#protocol/objects'
 import type { FinishedRun } from '../../engine/run.ts'
-import { type RunScenarioOptions, runScenario, type Scenario } from '../../scenario/scenario.ts'
+import { executeScenario, type RunScenarioOptions, type Scenario } from '../../scenario/scenario.ts'
 import { CONVERGENCE_TIMEOUT, ConvergenceScript } from '../convergence/script.ts'
 import type { ConvergenceTest } from '../convergence/types.ts'
 import { ALLOCATED_VALUE, compareAsJson, EXTERNAL_SYSTEM_KIND, normalizeClusterState } from '../normalized-state.ts'
@@ -24,7 +24,7 @@ export function createScenarioSubject(
   const booted = createCluster({ ...scenario.options, seed })
   return createClusterSubject(
     booted,
-    (options) => runScenario(scenario, { ...options, cluster: booted.fork() }),
+    (options) => executeScenario(scenario, { ...options, cluster: booted.fork() }),
     ignoredFields,
   )
 }
@@ -60,7 +60,7 @@ export function createConvergenceSubject(
       const script = initial.fork()
       const body: Scenario['body'] = ({ eventually }) => eventually(test.expectedState, () => script.isConverged)
       const within = options.within ?? CONVERGENCE_TIMEOUT
-      return runScenario({ name, options: {}, body }, { ...options, within, cluster: script.cluster })
+      return executeScenario({ name, options: {}, body }, { ...options, within, cluster: script.cluster })
     },
     normalize: (cluster, kinds) =>
       normalizeClusterState(cluster, [...(test.ignoredFields ?? []), ...ignoredFields], kinds),

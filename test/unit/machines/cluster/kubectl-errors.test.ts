@@ -3,7 +3,7 @@ import type { Cluster } from '#cluster/cluster'
 import { ManifestRejectedError } from '#cluster/install'
 import { diagnoseWorkloads } from '#cluster/queries/readiness'
 import { createCluster, isInvalid, isNotFound, isUnavailable, KubectlError } from '#machines/index'
-import { runScenario, scenario } from '#testing/scenario/scenario'
+import { executeScenario, scenario } from '#testing/scenario/scenario'
 
 const base = createCluster({ nodes: 0 })
 const configMap = (name: string) => ({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name } })
@@ -83,7 +83,7 @@ test.each([
     apply(configMap('connect'))
     expect(cluster.exists('configmaps', 'connect')).toBe(true)
   })
-  expect(runScenario(once, { cluster: base.fork() }).status).toBe(status)
+  expect(executeScenario(once, { cluster: base.fork() }).status).toBe(status)
 })
 
 test('a workload that needs a missing Secret gets a hint, and one that only fails does not', () => {

@@ -1,5 +1,5 @@
 import { createCluster } from '#cluster/create'
-import { type RunScenarioOptions, runScenario, type ScenarioBody, scenario } from '#testing/scenario/scenario'
+import { executeScenario, type RunScenarioOptions, type ScenarioBody, scenario } from '#testing/scenario/scenario'
 
 export const configMap = (name: string, data: Record<string, string> = {}) =>
   ({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data }) as const
@@ -15,7 +15,7 @@ deployed.runUntil((c) => c.deployment('web').available)
 export const START_MS = deployed.now
 
 export const runBody = (body: ScenarioBody, options: RunScenarioOptions = {}) =>
-  runScenario(scenario('test', {}, body), { cluster: deployed.fork(), ...options })
+  executeScenario(scenario('test', {}, body), { cluster: deployed.fork(), ...options })
 
 /** Virtual seconds since the start of the body. */
 export const getSeconds = ({ now }: { readonly now: number }): number => (now - START_MS) / 1_000

@@ -4,7 +4,7 @@ import type { ClusterOptions } from '#cluster/options/options'
 import type { FaultInjector } from '#faults/injector'
 import { runTest } from '#testing/engine/run'
 import { judge } from '#testing/engine/verdict'
-import { runScenario, type ScenarioBody, scenario } from '#testing/scenario/scenario'
+import { executeScenario, type ScenarioBody, scenario } from '#testing/scenario/scenario'
 import { configMap, deployed, runBody, webDeployment } from './fixtures.ts'
 
 const runQuickly = (body: ScenarioBody) => runBody(body, { stableFor: 0 })
@@ -142,7 +142,7 @@ test('a scripted trigger must fire, but a crash of a process that is down only w
 })
 
 const runWithOptions = (options: Partial<ClusterOptions>, manifest: string) =>
-  runScenario(
+  executeScenario(
     scenario('test', { nodes: 0, ...options }, (s) => {
       s.apply(manifest)
       s.run('3s')

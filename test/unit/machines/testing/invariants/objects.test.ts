@@ -4,11 +4,11 @@ import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import type { ApiRequest } from '#protocol/api'
 import type { Pod } from '#protocol/objects'
-import { runScenario, type ScenarioBody, scenario } from '#testing/scenario/scenario'
+import { executeScenario, type ScenarioBody, scenario } from '#testing/scenario/scenario'
 
 const base = createCluster({ nodes: 2 })
 const findFailure = (body: ScenarioBody) =>
-  runScenario(scenario('', {}, body), { cluster: base.fork() })
+  executeScenario(scenario('', {}, body), { cluster: base.fork() })
     .failures.map(({ message }) => message)
     .join()
 

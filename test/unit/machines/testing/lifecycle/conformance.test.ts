@@ -12,7 +12,7 @@ import { observeLifecycle } from '#inspection/lifecycle/observe'
 import { getStateNames } from '#inspection/lifecycle/states'
 import type { ApiObject } from '#protocol/objects'
 import { ConformanceChecker } from '#testing/lifecycle/conformance'
-import { runScenario, type ScenarioBody, scenario } from '#testing/scenario/scenario'
+import { executeScenario, type ScenarioBody, scenario } from '#testing/scenario/scenario'
 
 /** Whether a machine allows an object to go from one state to another. */
 function allows(machine: AnyStateMachine, from: string, to: string): boolean {
@@ -120,7 +120,7 @@ describe('in a cluster', () => {
   const booted = createCluster({ nodes: 1 })
   const POD = '{apiVersion: v1, kind: Pod, metadata: {name: web}, spec: {containers: [{name: web, image: nginx}]}}'
   const judge = (body: ScenarioBody) =>
-    runScenario(scenario('lifecycle', {}, body), { cluster: booted.fork(), stableFor: '15s' })
+    executeScenario(scenario('lifecycle', {}, body), { cluster: booted.fork(), stableFor: '15s' })
   const phases = (on: object) =>
     createMachine({
       id: 'phases',
