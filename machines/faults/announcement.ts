@@ -4,9 +4,10 @@ import type { EventObject } from 'xstate'
 /** The event of a `fault` operation that has no effect. */
 export interface FaultAnnouncement {
   readonly type: 'announce'
+  readonly faultId: number
   readonly text: string
 }
 
 /** Returns undefined for any other event. */
-export const getAnnouncement = (event: EventObject): string | undefined =>
-  event.type === 'announce' ? (event as FaultAnnouncement).text : undefined
+export const getAnnouncement = (event: EventObject): FaultAnnouncement | undefined =>
+  event.type === 'announce' ? (event as FaultAnnouncement) : undefined

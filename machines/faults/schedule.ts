@@ -161,7 +161,7 @@ export class FaultSchedule {
       injected: actsOnMessages(fault) ? 0 : 1,
       effects: planned.map((effect) => this.toActiveEffect(effect)),
     })
-    this.announce(fault, '')
+    this.announce(id, '')
     for (const effect of planned) effect.apply(this.getContext(id))
     if (endsAtMs !== undefined && !definition.isInstant) this.setTimer('end', id, endsAtMs)
   }
@@ -169,7 +169,7 @@ export class FaultSchedule {
   /** Ends a fault and reverts its effects. */
   deactivate(id: number): void {
     const { fault, effects, status } = this.get(id)
-    if (status === 'active' && !getFaultDefinition(fault.kind).isInstant) this.announce(fault, 'end: ')
+    if (status === 'active' && !getFaultDefinition(fault.kind).isInstant) this.announce(id, 'end: ')
     this.update(id, { status: 'ended', effects: [] })
     for (const { effect } of effects) this.revert(effect, this.getContext(id))
   }
@@ -207,9 +207,10 @@ export class FaultSchedule {
     }
   }
 
-  private announce(fault: Fault, prefix: string): void {
+  private announce(faultId: number, prefix: string): void {
+    const { fault } = this.get(faultId)
     if (!getFaultDefinition(fault.kind).isAnnounced) return
-    const event: FaultAnnouncement = { type: 'announce', text: `${prefix}${describeFault(fault)}` }
+    const event: FaultAnnouncement = { type: 'announce', faultId, text: `${prefix}${describeFault(fault)}` }
     this.cluster.system.operate({ op: 'fault', event })
   }
 

@@ -9,6 +9,7 @@ import type { FaultScheduler } from '#runtime/actor-system/fault-scheduler'
 import { createLocalQueueItem, getProcessAddress } from '#runtime/actor-system/scheduling'
 import type { Address } from '#runtime/contract'
 import type { Exchange, Interceptor } from './definition.ts'
+import { type Interception, reportInterception } from './interceptions.ts'
 import { type Fault, getFaultDefinition, getTrigger } from './kinds.ts'
 import { type FaultCommand, FaultSchedule, type OpenExchange, type ScheduledFault } from './schedule.ts'
 import { API_ENDPOINTS, findSender } from './senders.ts'
@@ -181,6 +182,8 @@ function createExchange(
   const { system } = schedule.cluster
   const { internals } = system
   const { number, client, server, request } = open
+  const report = (outcome: Interception['outcome']): void =>
+    item && reportInterception(system, { faultId: id, outcome, client, request, item })
   return {
     request,
     client,
@@ -188,6 +191,9 @@ function createExchange(
     faultId: id,
     value: schedule.get(id).effects[0]?.effect.value,
     perform(effects) {
+      report(effects.some((effect) => effect.do === 'reset') ? 'dropped' : 'rejected')
+      // If the request has just triggered the fault, its announcement has cleared the cause.
+      internals.cause = item?.cause ?? 0
       const actor = internals.actors.get(server)
       if (actor !== undefined)
         for (const effect of effects) applyEffect(internals, server, actor, effect, () => undefined)
@@ -198,6 +204,7 @@ function createExchange(
     },
     withhold(ms = Number.POSITIVE_INFINITY) {
       if (item === undefined) return
+      report('delayed')
       const untilMs = system.now + ms
       schedule.update(id, { withheld: [...schedule.get(id).withheld, { item, request, untilMs }] })
       if (Number.isFinite(untilMs)) schedule.setTimer('release', id, untilMs)

@@ -1,8 +1,15 @@
 /** Recognizes the steps that matter to a user although they change no API object. */
 import type { EventObject } from 'xstate'
-import type { ApiRequest, ApiResponse } from '#protocol/api'
+import type { Interception } from '#faults/interceptions'
+import type { ApiRequest, ApiResponse, WatchEvents } from '#protocol/api'
 import type { RecordEventMessage } from '#protocol/cache'
-import type { ExternalException, ExternalFailure, ExternalRequest } from '#protocol/external-system'
+import type { CloudRequest } from '#protocol/cloud'
+import {
+  type ExternalRequest,
+  type ExternalResponse,
+  isExternalRequest,
+  toExternalSystemAddress,
+} from '#protocol/external-system'
 import type {
   ContainerKillerInput,
   ImagePulled,
@@ -13,7 +20,7 @@ import type {
 import type { ApiObject, Pod } from '#protocol/objects'
 import type { ContainerExited, ContainerInput } from '#protocol/workload'
 import { ACTOR_START_EVENT, type TraceRecord } from '#runtime/trace'
-import type { TracedAction } from './trace.ts'
+import type { TracedAction, TracedInterception } from './trace.ts'
 
 type Action = Omit<TracedAction, 'step'>
 
@@ -59,15 +66,20 @@ export function findAction(
   }
 }
 
+const formatCall = ({ system, call }: ExternalRequest): string => `${system}.${call}`
+
+/** A call shows in the step of its caller, and an exception in that of the system. */
 function findExternalCall(record: TraceRecord): Action | undefined {
-  const { event } = record
-  if (event.type === 'external.failure' || event.type === 'external.exception') {
-    const { message, error } = event as Partial<Pick<ExternalFailure, 'message'> & Pick<ExternalException, 'error'>>
-    const detail = message ?? (error as Partial<Error> | undefined)?.message
-    return { type: 'call', key: '', label: 'external call failed', detail: detail && String(detail), isFailure: true }
+  if (isExternalRequest(record.event)) {
+    const { response } = findSentEvent<EventObject & { response: ExternalResponse }>(record, 'response.due') ?? {}
+    if (response?.type !== 'external.exception') return undefined
+    const detail = String((response.error as Partial<Error> | undefined)?.message ?? response.error)
+    return { type: 'call', key: '', label: `${formatCall(record.event)} failed`, detail, isFailure: true }
   }
   const request = findSentEvent<ExternalRequest>(record, 'external.request')
-  return request && { type: 'call', key: '', label: `${request.system}.${request.call}` }
+  if (request === undefined) return undefined
+  const [callee = ''] = toExternalSystemAddress(request.system).split('/')
+  return { type: 'call', key: '', label: formatCall(request), callee }
 }
 
 function findContainerAction(record: TraceRecord, { config }: ContainerInput, key: string): Action | undefined {
@@ -108,15 +120,51 @@ function findRejection(record: TraceRecord, request: ApiRequest): Action | undef
   const response = findSentEvent<ApiResponse>(record, 'api.response')
   if (response === undefined || response.code < 400 || ROUTINE_ERROR_CODES.has(response.code)) return undefined
   if (!WRITE_VERBS.has(request.verb)) return undefined
-  const metadata = (request.body as Partial<ApiObject> | null | undefined)?.metadata
-  const name = request.name || metadata?.name || `${metadata?.generateName ?? ''}*`
   return {
     type: 'rejection',
-    key: `${request.resource}/${request.namespace ?? ''}/${name}`,
-    label: `${request.subresource === 'eviction' ? 'evict' : request.verb} rejected`,
+    key: getRequestKey(request),
+    verb: getVerb(request),
+    label: `${getVerb(request)} rejected`,
     // A message about a rejected Secret may quote a value that the redactor has never seen.
     detail: request.resource === 'secrets' ? response.status?.reason : response.status?.message,
-    ownerUid: request.verb === 'create' ? findOwnerUid(metadata?.ownerReferences) : undefined,
+    ownerUid: request.verb === 'create' ? findOwnerUid(getBodyMetadata(request)?.ownerReferences) : undefined,
     isFailure: true,
   }
+}
+
+const getBodyMetadata = ({ body }: ApiRequest) => (body as Partial<ApiObject> | null | undefined)?.metadata
+
+const SUBRESOURCE_VERBS = new Map([
+  ['eviction', 'evict'],
+  ['binding', 'bind'],
+])
+const getVerb = ({ verb, subresource }: ApiRequest): string => SUBRESOURCE_VERBS.get(subresource ?? '') ?? verb
+
+/** @param object The object that the request has yielded, which has a name even if the request has none. */
+function getRequestKey(request: ApiRequest, object?: ApiObject): string {
+  const metadata = object?.metadata ?? getBodyMetadata(request)
+  const name = request.name || metadata?.name || `${metadata?.generateName ?? ''}*`
+  return `${request.resource}/${request.namespace || object?.metadata.namespace || ''}/${name}`
+}
+
+/** Returns undefined for a bookmark. */
+export function describeInterception(
+  { request, outcome, item: { event } }: Interception,
+  actors: Pick<TracedInterception, 'client' | 'faultStep'>,
+): Action | undefined {
+  const changes = event.type === 'watch.events' ? (event as WatchEvents).changes : undefined
+  if (changes?.length === 0) return undefined
+  const message = event === request ? 'request' : changes === undefined ? 'response' : 'watch event'
+  const toAction = (key: string, verb: string): Action => ({
+    type: 'interception',
+    key,
+    verb,
+    label: `${verb}: ${message} ${outcome}`,
+    isFailure: true,
+    interception: { ...actors, message, outcome },
+  })
+  if (isExternalRequest(request)) return toAction('', `call ${formatCall(request)}`)
+  if (request.type !== 'api.request') return toAction('', `call ${(request as CloudRequest).call}`)
+  const object = changes?.[0]?.object ?? (event as Partial<ApiResponse>).object
+  return toAction(getRequestKey(request as ApiRequest, object), getVerb(request as ApiRequest))
 }

@@ -7,6 +7,7 @@
 import { getControllerOf } from '#client/controller/owner-references'
 import type { WorkQueue } from '#client/work-queue'
 import type { SchedulerContext } from '#control-plane/kube-scheduler/scheduling-cycle'
+import type { Interception } from '#faults/interceptions'
 import type { ApiRequest, WatchEvents } from '#protocol/api'
 import type { CacheDelta, InformerCacheChanged } from '#protocol/cache'
 import type { CriEvents } from '#protocol/cri'
@@ -41,6 +42,8 @@ export class CauseTracker {
   private readonly requestsByCall = new Map<number, number>()
   /** Where a message entered a rate limiter, or the fault that sent it. */
   private readonly origins = new WeakMap<object, number>()
+  /** The interception of each withheld message, by its receiver. */
+  private readonly delays = new WeakMap<object, Map<Address, number>>()
   private readonly deletionsByUid = new Map<string | undefined, number>()
   /** By the address of the queue's actor and the key. */
   private readonly triggers = new Map<string, Trigger>()
@@ -63,10 +66,22 @@ export class CauseTracker {
       this.origins.set(operation.event, fault.step)
   }
 
+  /** Returns the cause of an interception, or -1. It becomes the cause of the client's error, timeout or late message. */
+  addInterception({ item, client, outcome }: Interception, step: number, senderStep: number): number {
+    const { event, to } = item
+    const cause = this.findMessageSource(item) ?? this.corrections.get(`${item.cause} ${to}`) ?? senderStep
+    this.causes.set(step, cause)
+    if (outcome === 'delayed') this.delays.set(event, (this.delays.get(event) ?? new Map()).set(to, step))
+    if (outcome !== 'delayed' || to !== client) this.corrections.set(`${item.cause} ${client}`, step)
+    return cause
+  }
+
   /** Returns the cause of a delivery, or -1, and notes what later deliveries will be caused by. */
   addDelivery(record: TraceRecord, snapshots: ActorStepSnapshots, step: number, senderStep: number): number {
     const sender = this.corrections.get(`${record.cause} ${record.to}`) ?? senderStep
-    const cause = this.findDataSource(record, snapshots, sender) ?? this.findFault(record) ?? sender
+    const source = this.findMessageSource(record) ?? this.findDataSource(record, snapshots, sender)
+    const cause = source ?? this.findFault(record) ?? sender
+    this.delays.get(record.event)?.delete(record.to)
     this.causes.set(step, cause)
     this.lastStep = step
     if (snapshots.call) this.requestsByCall.set(snapshots.call, step)
@@ -84,22 +99,32 @@ export class CauseTracker {
     if (!fault.outage.isOver) this.outages.set(getOutageKey(fault.outage), fault)
   }
 
-  private findDataSource(record: TraceRecord, snapshots: ActorStepSnapshots, sender: number): number | undefined {
-    const { event, from, to } = record
+  /** Finds the cause of an API request or a watch event, whether or not it is delivered. */
+  private findMessageSource({ event, from, to }: Pick<TraceRecord, 'event' | 'from' | 'to'>): number | undefined {
+    const delay = this.delays.get(event)?.get(to)
+    if (delay !== undefined) return delay
     switch (event.type) {
       case 'watch.events': {
         const [change] = (event as WatchEvents).changes
         const isFromWatchCache = from.startsWith('kube-apiserver/')
         return isFromWatchCache ? this.findWriteStep(Number(change?.object.metadata.resourceVersion)) : undefined
       }
-      case 'cache.changed':
-        return this.followDelta(listDeltas(record)[0], sender)
       case 'api.request': {
         if (from.startsWith('api-client/')) return this.origins.get(event)
         if (!from.startsWith('status-manager/')) return undefined
         const { namespace, name = '' } = event as ApiRequest
         return this.triggers.get(`${from}/${toNamespacedKey(namespace, name)}`)?.step
       }
+      default:
+        return undefined
+    }
+  }
+
+  private findDataSource(record: TraceRecord, snapshots: ActorStepSnapshots, sender: number): number | undefined {
+    const { event, from, to } = record
+    switch (event.type) {
+      case 'cache.changed':
+        return this.followDelta(listDeltas(record)[0], sender)
       case 'pod.relisted': {
         if (record.machine !== 'pod-worker') return undefined
         const { containers, sandboxes } = (event as PodRelisted).changed

@@ -22,7 +22,8 @@ export interface DrawSequenceOptions extends SequenceDiagramFilter {
  * Draws who changed which object as a sequence diagram, with replicas folded into one row. With `messages`, and for a
  * simulation without a cluster, it draws each message.
  *
- * @throws {DiagramOptionsError} When the format or the object is unknown, or nothing matches.
+ * @throws {DiagramOptionsError} When the format is unknown, or nothing matches.
+ * @throws {UsageError} When the run has no such object; names the nearest one.
  * @example
  * drawSequence(trace, { object: 'deployment/web' })
  */

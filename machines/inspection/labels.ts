@@ -60,7 +60,7 @@ export function formatKubectlCommand(command: KubectlCommand): string {
 
 /** Labels a fault or a recovery, for example `power off node-2`. Returns undefined for other operations. */
 export function formatFaultOperation(operation: ExternalOperation): string | undefined {
-  if (operation.op === 'fault') return getAnnouncement(operation.event)
+  if (operation.op === 'fault') return getAnnouncement(operation.event)?.text
   if (operation.op === 'send' && operation.event.type.startsWith('unit.')) {
     const [, host, program] = operation.to.split('/')
     return `${operation.event.type.replace('unit.', '')} ${program}/${host}`

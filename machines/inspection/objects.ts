@@ -42,15 +42,21 @@ export function getObjectTable(
   }
 }
 
+/** Finds the resources that a name such as `deploy`, `deployments` or `deployment.apps` stands for. */
+export const findResourceNames = (trace: ClusterTrace, alias: string): string[] =>
+  [...trace.resources.values()]
+    .filter(({ plural, kind, group, shortNames = [] }) =>
+      [plural, kind.toLowerCase(), ...shortNames].some((name) =>
+        [name, `${name}.${group}`].includes(alias.toLowerCase()),
+      ),
+    )
+    .map(({ name }) => name)
+
 /** Finds the keys that match an object key, `deployment/web` (in any namespace) or `shop/deploy/web`. */
 export function findObjectKeys(trace: ClusterTrace, reference: string): string[] {
   if (trace.objects.has(reference)) return [reference]
   const [name, type = '', namespace] = reference.split('/').reverse()
-  const resources = [...trace.resources.values()]
-    .filter((info) =>
-      [info.name, info.plural, info.kind.toLowerCase(), ...(info.shortNames ?? [])].includes(type.toLowerCase()),
-    )
-    .map((info) => info.name)
+  const resources = findResourceNames(trace, type)
   return [...trace.objects.keys()].filter((key) => {
     const parts = key.split('/')
     return resources.includes(parts[0] ?? '') && parts[2] === name && (namespace ?? parts[1]) === parts[1]

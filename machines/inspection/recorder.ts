@@ -6,6 +6,8 @@ import type { ResourceInfo } from '#api/schema/schema'
 import { deepEqual } from '#base/collections/equality'
 import { formatSimulationGapOccurrence } from '#cluster/queries/assumptions'
 import { usesExternalEtcd } from '#cluster/topology/topology'
+import { getAnnouncement } from '#faults/announcement'
+import { type Interception, observeInterceptions } from '#faults/interceptions'
 import { CLOUD_HOST } from '#protocol/cloud'
 import type { TxnRequest } from '#protocol/etcd'
 import type { KubectlFinished, KubectlInput } from '#protocol/kubectl'
@@ -16,7 +18,7 @@ import { describeStatechart, listActiveStatePaths, listTransitionDefinitions } f
 import { Simulation } from '#runtime/simulation/simulation'
 import { ACTOR_START_EVENT, type ActorStepSnapshots, type TraceRecord } from '#runtime/trace'
 import { abbreviateValue, diffActorContexts } from './abbreviate.ts'
-import { findAction } from './actions.ts'
+import { describeInterception, findAction } from './actions.ts'
 import { CauseTracker } from './causes.ts'
 import {
   formatEventType,
@@ -34,6 +36,7 @@ import {
   type RecordedTrace,
   type TimelineMarker,
   type TraceChunk,
+  type TracedAction,
   type TracedActor,
   type TraceStep,
   type TraceStepDetails,
@@ -96,6 +99,8 @@ export class TraceRecorder {
   private readonly transitionIds = new Map<string, Map<object, number>>()
   private readonly resourceNames = new Set<string>()
   private readonly stepsByDelivery = new Map<number, number>()
+  /** The step at which each announced fault began, by its ID. */
+  private readonly faultSteps = new Map<number, number>()
   private readonly backgroundSteps: boolean[] = []
   private pending = createChunkLists()
   private readonly assumptions = new Set<string>()
@@ -130,9 +135,11 @@ export class TraceRecorder {
     this.mark('note', `Trace starts${lacksObjects ? '. Objects are not recorded with an external etcd.' : ''}`)
     const stopDeliveries = system.observe((record, around) => this.recordDelivery(record, around))
     const stopOperations = system.observeOperations((operation) => this.recordOperation(operation))
+    const stopInterceptions = observeInterceptions(system, (interception) => this.recordInterception(interception))
     this.stop = () => {
       stopDeliveries()
       stopOperations()
+      stopInterceptions()
     }
   }
 
@@ -181,7 +188,8 @@ export class TraceRecorder {
     this.stepsByDelivery.set(record.n, step)
     this.lastAddress = to
     if (this.objects !== undefined) {
-      this.recordAction(record, after?.context, step)
+      const action = findAction(record, after?.context, (uid) => this.objects?.findPodKey(uid))
+      if (action !== undefined) this.addAction({ ...action, step })
       if (event.type === 'etcd.Txn') this.objects.addTransaction(event as TxnRequest, step)
       if (machine.startsWith('kubectl-')) this.recordCommand(record, step)
     }
@@ -189,12 +197,24 @@ export class TraceRecorder {
       this.addMarker({ step, kind: 'warning', text: `${to} crashed: ${record.crash.split('\n')[0]}` })
   }
 
-  private recordAction(record: TraceRecord, context: unknown, step: number): void {
-    const action = findAction(record, context, (uid) => this.objects?.findPodKey(uid))
-    if (action === undefined) return
+  private recordInterception(interception: Interception): void {
+    const { client, faultId, outcome, request, item } = interception
+    const action = describeInterception(interception, {
+      client: this.actorIds.get(client) ?? -1,
+      faultStep: this.faultSteps.get(faultId) ?? -1,
+    })
+    if (action === undefined || this.causes === undefined) return
+    this.catchUp()
+    const cause = this.causes.addInterception(interception, this.stepCount, this.stepsByDelivery.get(item.cause) ?? -1)
+    const label = `${outcome} by a fault: ${formatMessageLabel(item.event)}`
+    const step = this.addStep({ cause, label, isBackground: isBackgroundMessage(request) === true })
+    this.addAction({ ...action, step })
+  }
+
+  private addAction(action: TracedAction): void {
     this.addResource(this.cluster?.profile.resources.find(({ name }) => action.key.startsWith(`${name}/`)))
     const detail = action.detail && this.redactor.redactText(action.detail)
-    this.pending.actions.push({ ...action, step, detail })
+    this.pending.actions.push({ ...action, detail })
   }
 
   private recordCommand({ event, effects }: TraceRecord, step: number): void {
@@ -232,6 +252,8 @@ export class TraceRecorder {
   private recordFault(text: string, operation: ExternalOperation): number {
     this.recordWrites(this.stepCount - 1)
     const step = this.addStep({ label: text })
+    const { faultId } = (operation.op === 'fault' && getAnnouncement(operation.event)) || {}
+    if (faultId !== undefined && !this.faultSteps.has(faultId)) this.faultSteps.set(faultId, step)
     const outage = toOutage(operation)
     this.addMarker({ step, kind: 'fault', text, ...(outage && { outage }) })
     this.recordTopology(step)

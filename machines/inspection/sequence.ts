@@ -1,12 +1,12 @@
 /** Selects the changes or messages of a trace that a sequence diagram shows. */
 
 import { CONTAINER_RUNTIME_NAMES } from '#protocol/container-runtimes'
-import { DiagramOptionsError } from '#runtime/diagrams/errors'
 import type { SequenceDiagram, SequenceMessage } from '#runtime/diagrams/sequence'
 import { listChangeRows } from './change-rows.ts'
 import { listChanges } from './changes/changes.ts'
 import type { Change } from './changes/types.ts'
-import { findObjectKeys, listRevisionsWithDependents } from './objects.ts'
+import { resolveObjectKey } from './explanations/subject.ts'
+import { listRevisionsWithDependents } from './objects.ts'
 import { type ClusterTrace, findLastAtMost, type TracedActor, type TraceStep } from './trace.ts'
 
 export interface SequenceDiagramFilter {
@@ -39,10 +39,10 @@ const NODE_COMPONENTS = new Set([
 
 const isOnNode = (lane: string): boolean => lane.includes('/') || lane === 'container' || NODE_COMPONENTS.has(lane)
 
-/** @throws {DiagramOptionsError} When `object` matches no object of the trace, or several. */
+/** @throws {UsageError} When `object` matches no object of the trace, or several. */
 export function selectSequence(trace: ClusterTrace, filter: SequenceDiagramFilter = {}): SequenceDiagram {
   const showsMessages = filter.messages || filter.background || !trace.isCluster
-  const key = filter.object === undefined ? undefined : resolveObject(trace, filter.object)
+  const key = filter.object === undefined ? undefined : resolveObjectKey(trace, filter.object)
   const matching = showsMessages
     ? selectMessages(trace, key, filter)
     : listChangeRows(trace, selectChanges(trace, key, filter))
@@ -54,15 +54,6 @@ export function selectSequence(trace: ClusterTrace, filter: SequenceDiagramFilte
   const lanes = [...new Set(messages.flatMap(({ from, to }) => [from, to]))]
   if (trace.isCluster) lanes.sort((a, b) => getRank(a) - getRank(b))
   return { lanes, messages, omitted: matching.length - messages.length }
-}
-
-function resolveObject(trace: ClusterTrace, object: string): string {
-  const [key, ...others] = findObjectKeys(trace, object)
-  if (key === undefined)
-    throw new DiagramOptionsError(`the run has no object "${object}"; write for example deployment/web`)
-  if (others.length > 0)
-    throw new DiagramOptionsError(`"${object}" exists in several namespaces; write NAMESPACE/${object}`)
-  return key
 }
 
 const isInRange = (atMs: number, { fromMs = 0, toMs = Infinity }: SequenceDiagramFilter): boolean =>

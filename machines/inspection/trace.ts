@@ -2,6 +2,7 @@
 
 import type { ResourceInfo } from '#api/schema/schema'
 import type { CloudLoadBalancerView } from '#cluster/queries/cloud-view'
+import type { Interception } from '#faults/interceptions'
 import type { Statechart } from '#runtime/diagrams/statechart/model'
 import type { Outage } from './outages.ts'
 
@@ -82,7 +83,7 @@ export interface TimelineMarker {
 /** A step that matters to a user although it changes no API object. */
 export interface TracedAction {
   readonly step: number
-  readonly type: 'start' | 'kill' | 'exit' | 'probe' | 'pull' | 'rejection' | 'call'
+  readonly type: 'start' | 'kill' | 'exit' | 'probe' | 'pull' | 'rejection' | 'call' | 'interception'
   /** The key of the object that it is about, as in {@link ObjectRevision}. Empty for a call of an external system. */
   readonly key: string
   readonly container?: string
@@ -92,6 +93,21 @@ export interface TracedAction {
   /** An error message, or the name of an image. */
   readonly detail?: string | undefined
   readonly isFailure?: boolean
+  /** What a rejected or intercepted request was to do, such as `create`, `evict` or `call storage.create`. */
+  readonly verb?: string
+  /** The program that a call goes to. */
+  readonly callee?: string
+  /** What a fault did to the request, or to its response. */
+  readonly interception?: TracedInterception
+}
+
+export interface TracedInterception {
+  readonly message: 'request' | 'response' | 'watch event'
+  readonly outcome: Interception['outcome']
+  /** The actor that made the request. */
+  readonly client: number
+  /** The step at which the fault began; -1 if that was before the trace. */
+  readonly faultStep: number
 }
 
 /** The hosts and active faults from a step onwards. */

@@ -1,11 +1,13 @@
 /** Derives the changes of a run from its messages. */
 import { formatHumanDuration } from '#base/time/duration'
 import { getControllerOf } from '#client/controller/owner-references'
+import { getObjectCondition } from '#cluster/queries/views'
+import { getHeartbeatGracePeriodMs } from '#control-plane/kube-controller-manager/controllers/node-lifecycle/heartbeats'
 import type { ApiRequest } from '#protocol/api'
 import { type Pod, toNamespacedKey } from '#protocol/objects'
 import { parseRevision } from '../objects.ts'
 import { formatOutage } from '../outages.ts'
-import type { ClusterTrace, ObjectRevision, TimelineMarker, TracedAction } from '../trace.ts'
+import type { ClusterTrace, ObjectRevision, TimelineMarker, TracedAction, TracedInterception } from '../trace.ts'
 import { describeWrite, OBJECT, ROUTINE_WRITE } from './describe-write.ts'
 import type { Change } from './types.ts'
 
@@ -15,8 +17,6 @@ type UnlinkedChange = Omit<Change, 'id' | 'cause'>
 const RELAY_COMPONENTS = new Set(['etcd', 'kube-apiserver', 'load-balancer'])
 const RELAY_MACHINES = new Set(['api-client', 'status-manager'])
 const BACKGROUND_RESOURCES = new Set(['leases.coordination.k8s.io', 'events'])
-/** The default of `--node-monitor-grace-period`, in the words of a reason. */
-const MISSING_HEARTBEAT = 'no heartbeat for 50s'
 
 /** Reasons by the label of the timer that expired. Other timers only pace their component. */
 const TIMER_REASONS = new Map<string, (waitMs: number) => string>([
@@ -110,7 +110,7 @@ class ChangeListBuilder {
   private add(change: UnlinkedChange): void {
     const id = this.changes.length
     const { key, topic, revision, container, step, decisionStep } = change
-    const cause = this.findLandmark(change) ?? this.origins[decisionStep] ?? -1
+    const cause = this.findDelay(change) ?? this.findLandmark(change) ?? this.origins[decisionStep] ?? -1
     const reason = change.reason ?? this.formatTimer(this.timers[decisionStep] ?? -1)
     this.changes.push({ ...change, id, cause, ...(reason !== undefined && { reason }) })
     if (revision !== undefined) this.writes.set(revision.cause, id)
@@ -125,6 +125,12 @@ class ChangeListBuilder {
       revision !== undefined &&
       readObject(this.trace, revision)?.metadata.uid
     if (uid) this.landmarks.set(`delete ${uid}`, id)
+  }
+
+  /** Finds the interception that delayed a write on its way to the API server. */
+  private findDelay({ revision, decisionStep }: UnlinkedChange): number | undefined {
+    const origin = this.changes[this.origins[revision?.cause ?? -1] ?? -1]
+    return origin?.topic === 'interception' && origin.step > decisionStep ? origin.id : undefined
   }
 
   /** A periodic loop or a graph reads state instead of reacting to a message, so its causes are found by subject. */
@@ -201,20 +207,21 @@ function toIntervention(trace: ClusterTrace, { kind, step, text, outage }: Timel
 }
 
 function toAction(trace: ClusterTrace, action: TracedAction): UnlinkedChange {
-  const { step, type, key, container, ownerUid, label, detail, isFailure = false } = action
+  const { step, type, key, container, ownerUid, label, detail, verb, callee, isFailure = false } = action
   const location = locate(trace, step, type === 'rejection' ? findDecisionStep(trace, step) : step)
   const subject = key === '' ? '' : formatObjectKey(trace, key)
   const component = type === 'start' || type === 'exit' ? 'kubelet' : location.component
   const sentences: Record<TracedAction['type'], string> = {
+    interception: label,
     start: `kubelet started container ${container} of ${subject}`,
     kill: `kubelet began to stop container ${container} of ${subject}`,
     exit: `container ${container} of ${subject} ended with ${label}`,
     probe: `the ${label} for container ${container} of ${subject}`,
     pull: `kubelet ${isFailure ? 'could not pull' : 'pulled'} an image for ${subject}`,
-    call: isFailure ? `an external call of ${component} failed` : `${component} called ${label}`,
-    rejection: `${component} could not ${label.split(' ')[0]} ${subject}`,
+    call: isFailure ? label : `${component} called ${label}`,
+    rejection: `${component} could not ${verb} ${subject}`,
   }
-  return {
+  const change: UnlinkedChange = {
     ...location,
     component,
     kind: 'action',
@@ -227,8 +234,28 @@ function toAction(trace: ClusterTrace, action: TracedAction): UnlinkedChange {
     ...(container !== undefined && { container }),
     ...(detail && { reason: detail }),
     ...(isFailure && { isFailure }),
+    ...(verb !== undefined && { verb }),
+    ...(callee !== undefined && { callee }),
     isBackground: BACKGROUND_RESOURCES.has(key.split('/')[0] ?? ''),
   }
+  return action.interception === undefined ? change : toInterception(trace, change, action.interception)
+}
+
+function toInterception(trace: ClusterTrace, change: UnlinkedChange, interception: TracedInterception): UnlinkedChange {
+  const { message, outcome, client, faultStep } = interception
+  const { step, subject, verb } = change
+  const { component = '', host = '' } = trace.actors[client] ?? {}
+  // The causes of a watch event lead to the writer instead of the watcher.
+  const behindRelay =
+    message === 'watch event' ? { component: 'a client' } : locate(trace, step, findDecisionStep(trace, step))
+  const location = component === '' || RELAY_COMPONENTS.has(component) ? behindRelay : { component, host }
+  const request = `the request of ${location.component} to ${verb} ${subject}`.trimEnd()
+  const objects = {
+    request,
+    response: `the response to ${request}`,
+    'watch event': `the watch event for ${subject} to ${location.component}`,
+  }
+  return { ...change, ...location, faultStep, sentence: `a fault ${outcome} ${objects[message]}` }
 }
 
 function toWrite(trace: ClusterTrace, revision: ObjectRevision, previous: ObjectRevision | undefined): UnlinkedChange {
@@ -244,7 +271,7 @@ function toWrite(trace: ClusterTrace, revision: ObjectRevision, previous: Object
   const isEviction = description.label === 'delete' && isEvictionRequest(trace, revision.cause, location.decisionStep)
   const { label, predicate } = isEviction ? { label: 'evict', predicate: `evicted ${OBJECT}` } : description
   const isHeartbeatMissing = trace.steps[location.decisionStep]?.label === 'heartbeat.stopped'
-  const reason = isHeartbeatMissing ? MISSING_HEARTBEAT : description.reason
+  const reason = isHeartbeatMissing ? describeMissingHeartbeat(previous) : description.reason
   return {
     ...location,
     kind: 'write',
@@ -262,6 +289,11 @@ function toWrite(trace: ClusterTrace, revision: ObjectRevision, previous: Object
   }
 }
 
+function describeMissingHeartbeat(previous: ObjectRevision | undefined): string {
+  const hasPostedStatus = getObjectCondition(previous && parseRevision(previous), 'Ready') !== undefined
+  return `no heartbeat for ${formatHumanDuration(getHeartbeatGracePeriodMs(hasPostedStatus))}`
+}
+
 function isEvictionRequest(trace: ClusterTrace, writeStep: number, decisionStep: number): boolean {
   for (const step of trace.walkCauses(writeStep)) {
     if (step <= decisionStep) break
@@ -277,7 +309,8 @@ function findDecisionStep(trace: ClusterTrace, writeStep: number): number {
   for (const step of trace.walkCauses(writeStep)) {
     const { actor: id = -1, sender = -1, isRequest } = trace.steps[step] ?? {}
     const actor = trace.actors[id]
-    if (actor === undefined) break
+    // An interception has no actor.
+    if (actor === undefined) continue
     if (!RELAY_COMPONENTS.has(actor.component) && !RELAY_MACHINES.has(actor.machine)) return step
     earliest = step
     // The API server also writes on its own, for example its Endpoints.

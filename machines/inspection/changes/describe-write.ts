@@ -121,8 +121,9 @@ const describeEndpoints: Describer = (before, after) => {
   return describe(topic, label, `updated ${OBJECT} to ${label}`)
 }
 
-/** A condition of one of these types reports a problem when it is true. */
-const NEGATIVE_CONDITIONS = /(Pressure|Unavailable|Failure|Failed|Target|Degraded|Stalled)$/
+/** The API does not declare the polarity of a condition. By convention, these are false when all is well. */
+const NEGATIVE_CONDITIONS =
+  /(Pressure|Unavailable|Failure|Failed|Target|Degraded|Stalled|Error|Limited|Paused|Suspended|Reconciling)$/
 const LEADING_CONDITIONS = ['DisruptionTarget', 'Ready', 'Available', 'Complete', 'Failed']
 
 function listChangedConditions(before: CommonObject, after: CommonObject): Condition[] {

@@ -39,6 +39,12 @@ export interface Change {
   readonly reason?: string
   /** The `id` of the earlier change that caused it, or -1. */
   readonly cause: number
+  /** What a rejected or intercepted request was to do, such as `create` or `evict`. */
+  readonly verb?: string
+  /** For an interception, the step at which its fault began. */
+  readonly faultStep?: number
+  /** The program that an external call goes to. */
+  readonly callee?: string
   /** Whether it is routine, as a Lease renewal, a heartbeat or an Event is. */
   readonly isBackground: boolean
 }

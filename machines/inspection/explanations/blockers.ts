@@ -20,10 +20,18 @@ const MAX_DELETION_DEPTH = 4
 const ask = (question: string, blocker: Blocker | undefined): Diagnosis | undefined =>
   blocker && { question, ...blocker }
 const isTerminating = ({ metadata }: ApiObject): boolean => metadata.deletionTimestamp !== undefined
+const isFailedEviction = ({ verb, isFailure }: Change): boolean => verb === 'evict' && isFailure === true
 const isIntent = ({ topic }: Change): boolean => topic === 'spec' || topic === 'create'
 
 /** Returns undefined if the object is not waiting for anything. */
 export function diagnose(moment: TraceMoment, object: ApiObject): Diagnosis | undefined {
+  const diagnosis = diagnoseByResource(moment, object)
+  if (diagnosis === undefined) return undefined
+  const changes = diagnosis.changes.filter((change) => change !== undefined)
+  return { ...diagnosis, changes: [...changes, moment.findInterception(moment.getKey(object), changes)] }
+}
+
+function diagnoseByResource(moment: TraceMoment, object: ApiObject): Diagnosis | undefined {
   const name = moment.getName(object)
   const [resource = ''] = moment.getKey(object).split('/')
   if (isTerminating(object)) return ask(`Why was ${name} deleted?`, findDeletionBlocker(moment, object))
@@ -35,7 +43,10 @@ export function diagnose(moment: TraceMoment, object: ApiObject): Diagnosis | un
     case 'nodes':
       return diagnoseNode(moment, object as Node)
     case 'services':
-      return ask(`Why does ${name} have no ready endpoints?`, findServiceBlocker(moment, object as Service))
+      return (
+        ask(`Why does ${name} have no ready endpoints?`, findServiceBlocker(moment, object as Service)) ??
+        ask(`Why does ${name} have no external address?`, findLoadBalancerBlocker(moment, object as Service))
+      )
     case 'persistentvolumeclaims': {
       const claim = object as ObjectTypeByResource['persistentvolumeclaims']
       return ask(`Why is ${name} not bound?`, findBindingBlocker(moment, claim))
@@ -110,17 +121,18 @@ function diagnoseNode(moment: TraceMoment, node: Node): Diagnosis | undefined {
   return ask(`Why is Node ${name} still ready?`, outage && mergeBlockers(outage, { notes }))
 }
 
-/** A drain waits for the pods that it has tried to evict since it cordoned the node. */
+/** A drain waits for the pods that it could not evict, and for those that are terminating, whoever deleted them. */
 function findDrainBlocker(moment: TraceMoment, node: Node): Blocker | undefined {
   const cordon = moment.findChange(node, ({ label }) => label === 'cordon')
   const pods = moment.list('pods').filter(({ spec }) => spec.nodeName === node.metadata.name)
   const refused = findFirst(pods, (pod) => {
-    const attempt = moment.findChange(pod, ({ topic }) => topic === 'rejection' || topic === 'delete')
-    if (attempt?.label !== 'evict rejected' || attempt.id < (cordon?.id ?? -1)) return undefined
-    return mergeBlockers({ changes: [cordon, attempt] }, ...listBudgetBlockers(moment, pod))
+    const attempt = isTerminating(pod) ? undefined : moment.findChange(pod, isFailedEviction)
+    if (attempt === undefined || attempt.id < (cordon?.id ?? -1)) return undefined
+    const budgets = attempt.topic === 'rejection' ? listBudgetBlockers(moment, pod) : []
+    return mergeBlockers({ changes: [cordon, attempt] }, ...budgets)
   })
-  const evicted = pods.filter((pod) => moment.findDeletion(pod)?.label === 'evict')
-  return refused ?? findFirst(evicted, (pod) => mergeBlockers({ changes: [cordon] }, findPodBlocker(moment, pod)))
+  const terminating = pods.find(isTerminating)
+  return refused ?? (terminating && mergeBlockers({ changes: [cordon] }, findPodBlocker(moment, terminating)))
 }
 
 function listBudgetBlockers(moment: TraceMoment, { metadata }: Pod): Partial<Blocker>[] {
@@ -135,7 +147,7 @@ function listBudgetBlockers(moment: TraceMoment, { metadata }: Pod): Partial<Blo
         .filter((pod) => matchesLabelSelector(budget.spec?.selector, pod.metadata.labels))
       const unhealthy = findFirst(covered, (pod) => findPodBlocker(moment, pod))
       const note = `${moment.getName(budget)} allows ${disruptionsAllowed} disruptions: ${counts}`
-      return [{ notes: [note] }, { notes: unhealthy?.notes ?? [] }]
+      return [{ notes: [note] }, unhealthy ?? {}]
     })
 }
 
@@ -174,6 +186,13 @@ function findServiceBlocker(moment: TraceMoment, service: Service): Blocker | un
   const podBlocker = pods.some(isReady) ? undefined : findFirst(pods.toReversed(), (pod) => findPodBlocker(moment, pod))
   if (podBlocker === undefined) return mergeBlockers(history, moment.blameControlPlane(CONTROLLER_MANAGER))
   return mergeBlockers(podBlocker, { notes: [`none of the pods that ${name} selects is ready`] })
+}
+
+function findLoadBalancerBlocker(moment: TraceMoment, service: Service): Blocker | undefined {
+  if (service.spec?.type !== 'LoadBalancer' || service.status?.loadBalancer?.ingress?.length) return undefined
+  const event = moment.describeEvent([service]) ?? moment.describeEvent([service], () => true)
+  const notes = [event ?? `no controller provides a load balancer for ${moment.getName(service)}`]
+  return { changes: [moment.findChange(service, isIntent)], notes }
 }
 
 function describeSelectorMiss(name: string, selector: Readonly<Record<string, string>>, pods: readonly Pod[]): string {
@@ -222,7 +241,15 @@ function listAwaitedObjects(moment: TraceMoment, { kind, metadata }: ApiObject) 
   }
 }
 
-/** For any other kind, including custom resources: a false Ready condition, or a Warning since its last change. */
+/** Returns a blocker if the last thing that a change has led to is a request or call that failed. */
+function findFailedAttempt(moment: TraceMoment, change: Change | undefined): Blocker | undefined {
+  const last = change && moment.listEffects([change]).findLast(({ isBackground }) => !isBackground)
+  if (last === undefined || (last.verb === undefined && last.topic !== 'call')) return undefined
+  const outages = last.callee === undefined ? [] : moment.findOutages([last.callee])
+  return last.isFailure || outages.length > 0 ? { changes: [...outages, last], notes: [] } : undefined
+}
+
+/** For any other kind, including custom resources: a false Ready condition, a failed attempt or a recent Warning. */
 function diagnoseOther(moment: TraceMoment, object: ApiObject): Diagnosis | undefined {
   const name = moment.getName(object)
   const latest = moment.findChange(object)
@@ -232,7 +259,9 @@ function diagnoseOther(moment: TraceMoment, object: ApiObject): Diagnosis | unde
     ({ type, metadata }) => type === 'Warning' && Number(metadata.resourceVersion) > revision,
   )
   const readiness = moment.findChange(object, ({ topic }) => topic === 'readiness')
-  if (readiness?.isFailure) return { question: `Why is ${name} not ready?`, changes: [readiness], notes: [warning] }
-  if (warning === undefined) return undefined
-  return { question: `Why is ${name} not making progress?`, changes: [latest], notes: [warning] }
+  const attempt = findFailedAttempt(moment, moment.findChange(object, isIntent))
+  if (readiness?.isFailure)
+    return ask(`Why is ${name} not ready?`, mergeBlockers({ changes: [readiness], notes: [warning] }, attempt))
+  if (warning === undefined && attempt === undefined) return undefined
+  return ask(`Why is ${name} not making progress?`, mergeBlockers({ changes: [latest], notes: [warning] }, attempt))
 }

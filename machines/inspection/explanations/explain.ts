@@ -73,11 +73,9 @@ function describeHistory(moment: TraceMoment, key: string): Diagnosis {
 }
 
 /** A new spec is only the beginning of its story, which ends with the last thing that it caused. */
-function findLastEffect({ changes }: TraceMoment, change: Change): Change | undefined {
+function findLastEffect(moment: TraceMoment, change: Change): Change | undefined {
   if (change.topic !== 'spec' && change.topic !== 'create') return undefined
-  const effects = new Set([change.id])
-  for (const { id, cause } of changes.slice(change.id)) if (effects.has(cause)) effects.add(id)
-  return changes.findLast((each) => effects.has(each.id) && !each.isBackground && rankLink(each, changes) > 1)
+  return moment.listEffects([change]).findLast((each) => !each.isBackground && rankLink(each, moment.changes) > 1)
 }
 
 const findEnd = (moment: TraceMoment, key: string): Change | undefined =>
@@ -147,6 +145,8 @@ function listLinks({ changes: all }: TraceMoment, results: readonly Change[]): L
   for (const result of results)
     for (let change: Change | undefined = result; change && !chain.has(change); change = all[change.cause])
       chain.add(change)
+  const faultSteps = new Set([...chain].map(({ faultStep }) => faultStep))
+  for (const change of all) if (change.kind === 'fault' && faultSteps.has(change.step)) chain.add(change)
   const links = new Map<string, Link>()
   for (const change of [...chain].sort((a, b) => a.id - b.id)) {
     const rank = results.includes(change) ? 5 : rankLink(change, all)

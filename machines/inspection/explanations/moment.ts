@@ -19,6 +19,9 @@ export const mergeBlockers = (...blockers: readonly (Partial<Blocker> | undefine
   notes: blockers.flatMap((blocker) => blocker?.notes ?? []),
 })
 
+/** Within this time, the other replicas of a control plane have noticed a lost one and taken over. */
+const FAILOVER_MS = 60_000
+
 type ObjectOf<R> = R extends keyof ObjectTypeByResource ? ObjectTypeByResource[R] : ApiObject
 
 export class TraceMoment {
@@ -83,6 +86,31 @@ export class TraceMoment {
     return this.findChange(object, ({ topic }) => topic === 'delete')
   }
 
+  /** Lists the changes that followed from some of the given ones, oldest first. */
+  listEffects(causes: readonly Change[]): Change[] {
+    const ids = new Set(causes.map(({ id }) => id))
+    return this.changes.slice(Math.min(...ids)).filter(({ id, cause }) => ids.has(cause) && ids.add(id))
+  }
+
+  /** Finds the latest interception that is about an object or that followed from the changes, unless a retry overcame it. */
+  findInterception(key: string, changes: readonly Change[]): Change | undefined {
+    const keys = new Set([key, ...changes.map((change) => change.key)].filter(Boolean))
+    const effects = new Set(this.listEffects(changes))
+    const latest = this.changes.findLast(
+      (each) => each.topic === 'interception' && !each.isBackground && (keys.has(each.key) || effects.has(each)),
+    )
+    if (latest === undefined) return undefined
+    const resource = latest.key.split('/')[0]
+    const isRetry = (each: Change): boolean =>
+      each.kind === 'write'
+        ? each.component === latest.component && each.key.split('/')[0] === resource
+        : each.callee !== undefined && latest.key === ''
+    const isOvercome =
+      this.listEffects([latest]).some(isRetry) ||
+      this.changes.slice(latest.id).some((each) => each.key === latest.key && isRetry(each))
+    return isOvercome ? undefined : latest
+  }
+
   /** Describes the latest Event about one of the objects, by default the latest Warning. */
   describeEvent(
     objects: readonly ApiObject[],
@@ -120,8 +148,17 @@ export class TraceMoment {
 
   /** Explains why a control plane component does nothing, if a fault has taken it or the API down. */
   blameControlPlane(program: string): Blocker | undefined {
-    const changes = this.findOutages([program, 'kube-apiserver', 'etcd'])
-    return changes.length === 0 ? undefined : { changes, notes: [] }
+    const programs = [program, 'kube-apiserver', 'etcd']
+    const changes = this.findOutages(programs)
+    if (changes.length === 0) return undefined
+    const hosts = new Set(
+      this.trace.actors.flatMap(({ process, host }) => (process === `${program}/${host}` ? host : [])),
+    )
+    const isDown = (host: string, each: readonly string[]): boolean => this.findOutages(each, host).length > 0
+    const hasNoReplica = [...hosts].every((host) => isDown(host, [program, 'kube-apiserver']))
+    const hasNoQuorum = 2 * [...hosts].filter((host) => isDown(host, ['etcd'])).length >= hosts.size
+    const isFailingOver = changes.some(({ atMs }) => this.trace.getTimeMs(this.step) - atMs <= FAILOVER_MS)
+    return hasNoReplica || hasNoQuorum || isFailingOver ? { changes, notes: [] } : undefined
   }
 }
 

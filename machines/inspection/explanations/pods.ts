@@ -66,9 +66,11 @@ function findSchedulingBlocker(moment: TraceMoment, pod: Pod): Blocker {
     return { changes: [], notes: [`${name} is not scheduled until the scheduling gate ${gates} is removed`] }
   }
   const outage = moment.blameControlPlane('kube-scheduler')
-  const message = getObjectCondition(pod, 'PodScheduled')?.message
+  const { message, reason } = getObjectCondition(pod, 'PodScheduled') ?? {}
   if (message === undefined)
     return mergeBlockers(outage, { notes: [`${name} is Pending: ${schedulerName} has not tried to schedule it`] })
+  if (reason === 'SchedulerError')
+    return mergeBlockers(outage, { notes: [`${name} could not be scheduled: ${message}`] })
   const claims = getPodClaims(pod).map((claim) => findClaimBlocker(moment, claim.name, pod.metadata.namespace))
   const claim = claims.find((blocker) => blocker !== undefined)
   const rejection = { notes: [`kube-scheduler finds no node for ${name}: ${message.replace(/ preemption: .*/, '')}`] }

@@ -1,7 +1,7 @@
 /** Finds the object that a question is about. */
 import { findNearestName } from '#base/collections/nearest'
 import { UsageError } from '#cluster/usage-error'
-import { findObjectKeys } from '../objects.ts'
+import { findObjectKeys, findResourceNames } from '../objects.ts'
 import type { ClusterTrace } from '../trace.ts'
 
 /**
@@ -41,7 +41,8 @@ function describeUnknownObject(trace: ClusterTrace, reference: string): string {
   const [name = '', kind] = reference.split('/').reverse()
   const keys = [...trace.objects.keys()].filter((key) => !key.startsWith('events/'))
   const getName = (key: string): string => key.split('/')[2] ?? ''
-  const sameKind = keys.filter((key) => findResource(trace, kind) === key.split('/')[0])
+  const resources = findResourceNames(trace, kind ?? '')
+  const sameKind = keys.filter((key) => resources.includes(key.split('/')[0] ?? ''))
   // The name of a pod begins with that of its workload.
   const candidates = [
     sameKind.filter((key) => getName(key).startsWith(name)),
@@ -52,13 +53,8 @@ function describeUnknownObject(trace: ClusterTrace, reference: string): string {
     reference,
     (candidates ?? keys).map((key) => toReference(trace, key)),
   )
-  const hint = `; did you mean ${nearest}?`
+  const hint = nearest === undefined ? '' : `; did you mean ${nearest}?`
   if (kind === undefined) return `${reference}: expected kind/name or namespace/kind/name${hint}`
   const problem = sameKind.length === 0 ? `no object of the kind "${kind}"` : 'no such object'
   return `${reference}: the run has ${problem}${hint}`
 }
-
-const findResource = (trace: ClusterTrace, alias = ''): string | undefined =>
-  [...trace.resources.values()].find(({ name, plural, kind, shortNames = [] }) =>
-    [name, plural, kind.toLowerCase(), ...shortNames].includes(alias.toLowerCase()),
-  )?.name

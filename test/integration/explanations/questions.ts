@@ -1,5 +1,6 @@
 /** Questions whose root cause is known, because the script creates it. */
 import type { Cluster } from '#cluster/cluster'
+import type { Fault } from '#faults/kinds'
 import type { Pod } from '#protocol/objects'
 
 export interface Question {
@@ -56,6 +57,13 @@ const VOLUME = object(
   'spec: { capacity: { storage: 1Gi }, accessModes: [ReadWriteOnce], hostPath: { path: /data } }',
 )
 const USES_CLAIM = 'volumes: [{ name: data, persistentVolumeClaim: { claimName: data } }],'
+const SHORT_TOLERATION = 'tolerations: [{ operator: Exists, effect: NoExecute, tolerationSeconds: 30 }],'
+const BUDGET = object(
+  'policy/v1',
+  'PodDisruptionBudget',
+  'name: web',
+  'spec: { minAvailable: 1, selector: { matchLabels: { app: web } } }',
+)
 const BROKEN_WEBHOOK = object(
   'admissionregistration.k8s.io/v1',
   'ValidatingWebhookConfiguration',
@@ -90,6 +98,20 @@ const after =
     return subject ?? pod
   }
 const remove = (reference: string) => (cluster: Cluster) => cluster.kubectl.delete(reference, { wait: false })
+
+const askDuring = (fault: Fault) => (cluster: Cluster) => {
+  cluster.faults.inject(fault)
+  return askAbout('deployment/web', web())(cluster)
+}
+const drainLostNode =
+  (waitMs: number, others = '') =>
+  (cluster: Cluster) => {
+    const node = nodeOf(deploy(cluster, web({ pod: SHORT_TOLERATION }) + others))
+    cluster.faults.powerOff(node)
+    cluster.run(waitMs)
+    cluster.kubectl.attempt({ command: 'drain', node, timeoutMs: 6_000 })
+    return `node/${node}`
+  }
 
 export const QUESTIONS: Readonly<Record<string, Question>> = {
   'a Deployment that became ready beside another': {
@@ -276,13 +298,59 @@ export const QUESTIONS: Readonly<Record<string, Question>> = {
   },
   'a drain against a budget': {
     script(c) {
-      const budget = 'spec: { minAvailable: 1, selector: { matchLabels: { app: web } } }'
-      const node = nodeOf(deploy(c, web() + object('policy/v1', 'PodDisruptionBudget', 'name: web', budget)))
+      const node = nodeOf(deploy(c, web() + BUDGET))
       c.kubectl.attempt({ command: 'drain', node, timeoutMs: 20_000 })
       return `node/${node}`
     },
     question: /not drained\?$/,
     lines: [/^kubectl drain/, /^kubectl could not evict Pod/, /PodDisruptionBudget default\/web allows 0 disruptions/],
+  },
+  'a drain of a lost node, whose pod was already deleted': {
+    script: drainLostNode(100_000),
+    question: /not drained\?$/,
+    lines: [/lost power$/, /^taint-eviction-controller deleted Pod/, /^kubectl drain/, /cannot confirm/],
+  },
+  'a drain of a lost node against a budget': {
+    script: drainLostNode(60_000, BUDGET),
+    question: /not drained\?$/,
+    lines: [/lost power$/, /Pod \S+ to Ready=False/, /could not evict/, /allows 0 disruptions/],
+  },
+  'bindings that a fault rejects': {
+    script: askDuring({ kind: 'fail-request', resource: 'pods', subresource: 'binding' }),
+    question: /not ready/,
+    lines: [
+      /^fault: fail pods\/binding/,
+      /^a fault rejected the request of kube-scheduler to bind Pod/,
+      /could not be scheduled/,
+    ],
+  },
+  'a watch that a fault holds': {
+    script: askDuring({ kind: 'hold-watch', resource: 'pods', user: 'system:kube-scheduler' }),
+    question: /not ready/,
+    lines: [/^fault: hold watch/, /^a fault delayed the watch event for Pod \S+ to kube-scheduler$/],
+  },
+  'a request that a fault delayed': {
+    script: askDuring({ kind: 'delay-request', verb: 'create', resource: 'pods', times: 1, delay: '2s' }),
+    question: /1\/1 ready/,
+    lines: [
+      /^fault: delay create/,
+      /^a fault delayed the request of replicaset-controller/,
+      /^replicaset-controller created Pod/,
+    ],
+  },
+  'a pod that requests too much, after a fault that a retry overcame': {
+    script(c) {
+      c.faults.inject({ kind: 'fail-request', resource: 'deploy', subresource: 'status', times: 1 })
+      return askAbout('deploy/web', web({ container: 'resources: { requests: { cpu: 64 } },' }))(c)
+    },
+    question: /not ready/,
+    lines: [/Insufficient cpu/],
+    never: /fault rejected/,
+  },
+  'a LoadBalancer without a cloud': {
+    script: askAbout('service/web', web() + service().replace('spec: {', 'spec: { type: LoadBalancer,')),
+    question: /no external address\?$/,
+    lines: [/no controller provides a load balancer/],
   },
   'a finalizer': {
     script: after(

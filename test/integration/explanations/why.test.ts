@@ -1,7 +1,9 @@
+import { readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
 import { defineController } from '#cluster/controller-runtime/define-controller'
 import { createCluster } from '#cluster/create'
 import { defineExternalSystem } from '#cluster/external-systems/define-external-system'
+import type { Fault } from '#faults/kinds'
 import { listChanges } from '#inspection/changes/changes'
 import { explainChange, explainObject } from '#inspection/explanations/explain'
 import { formatExplanation } from '#inspection/explanations/format'
@@ -70,7 +72,7 @@ describe('the subject of a question', () => {
   })
 })
 
-test('a custom resource is explained with its external calls, and without the values of Secrets', () => {
+describe('a custom resource', () => {
   const bucket = {
     group: 'example.com',
     version: 'v1',
@@ -82,34 +84,74 @@ test('a custom resource is explained with its external calls, and without the va
   const storage = defineExternalSystem({
     name: 'storage',
     state: {},
-    calls: { create: (state) => ({ state, result: 1 }) },
+    calls: {
+      create(state, name: string) {
+        if (name === 'taken') throw new Error('the name is taken')
+        return { state }
+      },
+    },
   })
   const controller = defineController({
     for: bucket,
     reconcile(object, { client, external }) {
       if ('status' in object) return
-      external(storage).create()
+      external(storage).create(object.metadata.name ?? '')
       const conditions = [{ type: 'Ready', status: 'False', message: 'the key hunter2-key is wrong' }]
       client.updateStatus({ ...object, status: { conditions } })
     },
   })
-  const cluster = createCluster({
-    nodes: 1,
-    resources: [bucket],
-    controllers: [controller],
-    externalSystems: [storage],
-  })
-  cluster.apply(`
+  const booted = createCluster({ nodes: 1, resources: [bucket], controllers: [controller], externalSystems: [storage] })
+  function ask(name: string, fault?: Fault): string {
+    const cluster = booted.fork()
+    if (fault !== undefined) cluster.faults.inject(fault)
+    cluster.apply(`
 { apiVersion: v1, kind: Secret, metadata: { name: key }, stringData: { key: hunter2-key } }
 ---
-{ apiVersion: example.com/v1, kind: Bucket, metadata: { name: logs } }`)
-  cluster.run('10s')
-  const { question, lines } = cluster.why('bucket/logs')
-  expect(question).toBe('Why is Bucket default/logs not ready?')
-  expect(lines.slice(-2).map(({ text }) => text)).toEqual([
-    'bucket-controller called storage.create',
-    'bucket-controller set the Bucket to Ready=False: the key <redacted> is wrong',
-  ])
+{ apiVersion: example.com/v1, kind: Bucket, metadata: { name: ${name} } }`)
+    cluster.run('2s')
+    const { question, lines } = cluster.why(`bucket.example.com/${name}`)
+    return [question, ...lines.map(({ text }) => text)].join('\n')
+  }
+
+  test('is explained with its external calls, and without the values of Secrets', () => {
+    expect(ask('logs')).toMatch(
+      /not ready\?[^]*called storage.create\nbucket-controller set the Bucket to Ready=False: the key <redacted> is wrong$/,
+    )
+  })
+  test('is stuck on a call that throws', () => {
+    expect(ask('taken')).toMatch(/not making progress\?[^]*\nstorage.create failed \(\d+ times\): the name is taken/)
+  })
+  test('is stuck on a system that does not respond', () => {
+    expect(ask('logs', { kind: 'power', host: 'external' })).toMatch(
+      /not making progress\?\nexternal lost power[^]*called storage.create$/,
+    )
+  })
+  test('is reconciled twice after a lost response', () => {
+    expect(ask('logs', { kind: 'lose-response', system: 'storage', times: 1 })).toMatch(
+      /fault: lose the response[^]*dropped the response to the request of bucket-controller to call storage.create\n.*\(2 times\)/,
+    )
+  })
+})
+
+test('a control plane that has failed over is not blamed', () => {
+  const cluster = createCluster({ nodes: 1, controlPlanes: 3 })
+  cluster.faults.stop('kube-scheduler/cp-2')
+  cluster.apply(
+    '{ apiVersion: v1, kind: Pod, metadata: { name: big }, spec: { nodeSelector: { a: b }, containers: [{ name: c, image: c }] } }',
+  )
+  cluster.run('61s')
+  expect(formatExplanation(cluster.why('pod/big'))).not.toContain('was stopped')
+})
+
+test('the guide prints what its example does', () => {
+  const guide = readFileSync('docs/guides/why.md', 'utf8')
+  const [, manifest = '', printed] = /cluster\.apply\(`(.*?)`\).*?```text\n(.*?)\n```/s.exec(guide) ?? []
+  const cluster = createCluster({ nodes: 2 })
+  cluster.apply(manifest)
+  cluster.run('30s')
+  cluster.faults.powerOff('node-2')
+  cluster.run('7m')
+  expect(formatExplanation(cluster.why('pod/api'))).toBe(printed)
 })
 
 describe('reports', () => {
@@ -119,11 +161,11 @@ describe('reports', () => {
     always('available', (c) => c.deployment('web').available)
     cluster.kubectl.delete(`pod/${cluster.get('pods', 'default')[0]?.metadata.name}`, { wait: false })
   })
-  test('a search explains its failure, and a single run does not pay for that', () => {
-    expect(formatDiagnostics(checkScenario(outage, { seeds: 1, faults: 'none' }))).toMatch(
-      /Why is Deployment default\/web not ready.*\n.*kubectl delete pods\/web-/,
-    )
-    expect(runScenario(outage).failures[0]).not.toHaveProperty('explanation')
+  test('a search and a single run explain their failure', () => {
+    for (const verdict of [checkScenario(outage, { seeds: 1, faults: 'none' }), runScenario(outage)])
+      expect(formatDiagnostics(verdict)).toMatch(
+        /Why is Deployment default\/web not ready.*\n.*kubectl delete pods\/web-/,
+      )
   })
   test('a drain that times out is explained by its budget', () => {
     const drain = scenario('drain', { nodes: 1 }, ({ apply, run, cluster }) => {

@@ -31,7 +31,7 @@ test.each([
   [`${MANIFEST} --since 1s`, 'needs --timeline or --sequence'],
   [`${MANIFEST} --timeline --format dot --nodes 1`, 'a timeline is drawn as svg, png or json'],
   ['test/integration/diagrams/player.ts#other', 'player.ts#playerMachine'],
-  [`${MANIFEST} --object deploy/other`, 'the run has no object'],
+  [`${MANIFEST} --object deploy/other`, 'did you mean deployment/web?'],
 ])('draw %s is invalid input', async (line, message) => {
   expect(await draw(line)).toMatchObject({ code: 2, err: expect.stringContaining(message) })
 })

@@ -38,6 +38,10 @@ export function observeNodeHeartbeat(
   return { observedAt: at, status, renewed: isRenewed ? renewed : previous.renewed }
 }
 
+/** Returns how long a node may go without a heartbeat. */
+export const getHeartbeatGracePeriodMs = (hasPostedStatus: boolean): number =>
+  hasPostedStatus ? NODE_MONITOR_GRACE_PERIOD_MS : NODE_STARTUP_GRACE_PERIOD_MS
+
 /** The exact end of the grace period counts as overdue, because upstream's timer always fires slightly late. */
 export const isHeartbeatOverdue = ({ observedAt, status }: NodeHeartbeat, at: number): boolean =>
-  at >= observedAt + (status === undefined ? NODE_STARTUP_GRACE_PERIOD_MS : NODE_MONITOR_GRACE_PERIOD_MS)
+  at >= observedAt + getHeartbeatGracePeriodMs(status !== undefined)

@@ -1,0 +1,29 @@
+/** Tells a trace which messages a fault has acted on. The runtime reports only those that reach an actor. */
+import type { EventObject } from 'xstate'
+import type { ActorSystem, EventQueueItem } from '#runtime/actor-system'
+import type { Address } from '#runtime/contract'
+
+export interface Interception {
+  readonly faultId: number
+  readonly outcome: 'rejected' | 'dropped' | 'delayed'
+  readonly client: Address
+  readonly request: EventObject
+  /** The request itself, its response or a watch event. */
+  readonly item: EventQueueItem
+}
+
+type InterceptionListener = (interception: Interception) => void
+
+/** An operation would prompt the clock to observe the cluster, and so change the run. A fork has no listeners. */
+const listeners = new WeakMap<ActorSystem, Set<InterceptionListener>>()
+
+/** Returns a function that unsubscribes. */
+export function observeInterceptions(system: ActorSystem, listener: InterceptionListener): () => void {
+  const all = listeners.get(system) ?? new Set()
+  listeners.set(system, all.add(listener))
+  return () => void all.delete(listener)
+}
+
+export function reportInterception(system: ActorSystem, interception: Interception): void {
+  for (const listener of listeners.get(system) ?? []) listener(interception)
+}
