@@ -54,7 +54,7 @@ const parseListFlag = (text: string): readonly string[] => text.split(',').filte
 /** Parses `Name=true,Other=false`, with the spellings of Go's `strconv.ParseBool`. */
 export function parseFeatureGatesFlag(text: string, previous: FeatureGates = {}): FeatureGates {
   const gates = parseListFlag(text).map((entry) => {
-    const [, name, yes] = /^\s*([^=\s]+)\s*=\s*(?:(1|t|true)|0|f|false)\s*$/i.exec(entry) ?? []
+    const [, name, yes] = /^\s*(?:kube:)?([^=\s]+)\s*=\s*(?:(1|t|true)|0|f|false)\s*$/i.exec(entry) ?? []
     if (name === undefined) throw new InvalidArgumentError('Expected gates such as ImageVolume=true,EnvFiles=false.')
     return [name, yes !== undefined]
   })
@@ -73,11 +73,14 @@ function readClusterDumpFlag(file: string): readonly ApiObject[] {
   return objects
 }
 
-/** Each flag sets the cluster option of the same name, unless `RENAMED_FLAGS` gives another. */
-const addClusterFlags = <Flags extends OptionValues>(command: Command<[], Flags>) =>
+export const addVersionFlags = <Args extends unknown[], Flags extends OptionValues>(command: Command<Args, Flags>) =>
   command
     .option('--kube-version <release>', `${KUBERNETES_VERSIONS.join(', ')} (default ${DEFAULT_KUBERNETES_VERSION})`)
     .option('--feature-gates <gates>', 'comma-separated, such as ImageVolume=true; repeatable', parseFeatureGatesFlag)
+
+/** Each flag sets the cluster option of the same name, unless `RENAMED_FLAGS` gives another. */
+const addClusterFlags = <Flags extends OptionValues>(command: Command<[], Flags>) =>
+  addVersionFlags(command)
     .option('--nodes <n>', 'number of worker nodes', parseWholeNumberFlag)
     .option('--cloud <provider>', 'run on a simulated cloud: aws, gcp or azure')
     .option('--zones <n>', 'number of zones to spread the nodes over', parseWholeNumberFlag)

@@ -2,9 +2,10 @@
 
 import { resolve } from 'node:path'
 import { Command } from '@commander-js/extra-typings'
+import { resolveClusterOptions } from '#cluster/options/options'
 import { quoteShellWord, writeEnvtestAssets } from '../envtest/assets.ts'
 import { InvalidInputError } from '../errors.ts'
-import { parseWholeNumberFlag } from '../options.ts'
+import { addVersionFlags, parseWholeNumberFlag, toClusterOptions } from '../options.ts'
 import { printLine } from '../output/terminal.ts'
 
 const ENVIRONMENT_HELP = `
@@ -13,16 +14,18 @@ The stand-ins read these variables when the tests run:
   ORRERY_FLAGS  more flags for orrery serve, for example "--speed 10x"`
 
 export const envtestCommand = () =>
-  new Command('envtest')
+  addVersionFlags(new Command('envtest'))
     .description("write stand-ins for envtest's binaries, so that Go tests run against a simulated cluster")
     .argument('<directory>', 'the directory to use as KUBEBUILDER_ASSETS')
     .option('--nodes <n>', 'also run the controllers, the scheduler and this many nodes', parseWholeNumberFlag)
     .addHelpText('after', ENVIRONMENT_HELP)
-    .action((directory, { nodes }) => {
+    .action((directory, { nodes, ...versionFlags }) => {
       if (process.platform === 'win32')
         throw new InvalidInputError(
           'the stand-ins need a POSIX shell; use WSL, or orrery serve --api-only with USE_EXISTING_CLUSTER=true',
         )
-      writeEnvtestAssets(directory, nodes)
+      const options = toClusterOptions(versionFlags)
+      resolveClusterOptions(options)
+      writeEnvtestAssets(directory, { ...options, ...(nodes !== undefined && { nodes }) })
       printLine(`export KUBEBUILDER_ASSETS=${quoteShellWord(resolve(directory))}`)
     })

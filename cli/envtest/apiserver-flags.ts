@@ -1,9 +1,12 @@
 /** Translates the command line with which envtest starts kube-apiserver. */
+
 import { join } from 'node:path'
+import type { FeatureGates } from '#api/versions/features'
 import { parseCidr } from '#base/net/ipv4'
 import { OPTIONAL_ADMISSION_PLUGINS } from '#control-plane/kube-apiserver/admission/index'
 import { InvalidInputError } from '../errors.ts'
 import { readTextFile } from '../input/manifests.ts'
+import { parseFeatureGatesFlag } from '../options.ts'
 import type { ServingCertificates } from '../serve/certificates.ts'
 
 /** The equivalent settings of `orrery serve`. */
@@ -12,6 +15,7 @@ export interface TranslatedApiserverFlags {
   readonly tls: ServingCertificates
   readonly disableAdmissionPlugins: readonly string[]
   readonly serviceCidr?: string
+  readonly featureGates?: FeatureGates
   /** One message for each setting that the simulation does not follow. */
   readonly warnings: readonly string[]
 }
@@ -33,6 +37,7 @@ const ACCEPTED_FLAGS: ReadonlySet<string> = new Set([
   'cert-dir',
   'client-ca-file',
   'etcd-servers',
+  'feature-gates',
   'secure-port',
   'service-account-issuer',
   'service-account-key-file',
@@ -74,7 +79,15 @@ function isSupported([name, value]: Flag, apiOnly: boolean): boolean {
 /** @throws {InvalidInputError} When the port or a certificate is missing, or with `strict` when a flag is unsupported. */
 export function translateApiserverFlags(
   args: readonly string[],
-  { apiOnly = false, strict }: { readonly apiOnly?: boolean; readonly strict?: boolean | undefined },
+  {
+    apiOnly = false,
+    strict,
+    featureGates,
+  }: {
+    readonly apiOnly?: boolean
+    readonly strict?: boolean | undefined
+    readonly featureGates?: FeatureGates | undefined
+  },
 ): TranslatedApiserverFlags {
   const flags = parseFlags(args)
   const warnings = flags
@@ -95,6 +108,7 @@ export function translateApiserverFlags(
   if (!Number.isInteger(port) || port < 1)
     throw new InvalidInputError('kube-apiserver: --secure-port must be a port number, for example 6443')
   const serviceCidr = list(SERVICE_RANGE_FLAG).at(-1)
+  const gates = list('feature-gates').join()
   return {
     port,
     tls: {
@@ -106,6 +120,7 @@ export function translateApiserverFlags(
     },
     disableAdmissionPlugins: list('disable-admission-plugins'),
     ...(apiOnly && serviceCidr !== undefined && { serviceCidr }),
+    ...(gates !== '' && { featureGates: parseFeatureGatesFlag(gates, featureGates) }),
     warnings,
   }
 }

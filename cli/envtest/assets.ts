@@ -1,6 +1,8 @@
 /** The shell scripts that stand in for the binaries of controller-runtime's envtest. */
+
 import { lstatSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import type { ClusterOptions } from '#cluster/options/options'
 import { getErrorMessage, InvalidInputError } from '../errors.ts'
 import { PACKAGE_ROOT } from '../package-root.ts'
 
@@ -28,7 +30,13 @@ done
 echo "kubectl: not found in PATH; install it, or set TEST_ASSET_KUBECTL" >&2
 exit 127`
 
-function buildScripts(nodes: number | undefined): Readonly<Record<string, string>> {
+type AssetOptions = Partial<Pick<ClusterOptions, 'nodes' | 'kubernetesVersion' | 'featureGates'>>
+
+function buildScripts({ nodes, kubernetesVersion, featureGates = {} }: AssetOptions): Readonly<Record<string, string>> {
+  const versionFlags = [
+    ...(kubernetesVersion === undefined ? [] : [` --kube-version ${kubernetesVersion}`]),
+    ...Object.entries(featureGates).map(([gate, value]) => ` --feature-gates ${gate}=${value}`),
+  ].join('')
   const node = quoteShellWord(process.execPath)
   return {
     etcd: `${HELP}\nexec ${node} -e ${quoteShellWord(ETCD_PROGRAM)} -- "$@"`,
@@ -36,7 +44,7 @@ function buildScripts(nodes: number | undefined): Readonly<Record<string, string
 nodes=\${ORRERY_NODES-${nodes ?? ''}}
 if [ -n "$nodes" ]; then mode="--nodes $nodes --no-system-pods"; else mode=--api-only; fi
 for flag; do shift; set -- "$@" "--apiserver-flag=$flag"; done
-exec ${node} ${quoteShellWord(join(PACKAGE_ROOT, 'cli/orrery.js'))} serve $mode $ORRERY_FLAGS "$@"`,
+exec ${node} ${quoteShellWord(join(PACKAGE_ROOT, 'cli/orrery.js'))} serve $mode${versionFlags} $ORRERY_FLAGS "$@"`,
     kubectl: KUBECTL,
   }
 }
@@ -44,11 +52,11 @@ exec ${node} ${quoteShellWord(join(PACKAGE_ROOT, 'cli/orrery.js'))} serve $mode 
 /**
  * Writes `etcd`, `kube-apiserver` and `kubectl` to a directory.
  *
- * @param nodes Runs a full cluster with this many nodes. Default: only the API.
+ * @param options.nodes Runs a full cluster with this many nodes. Default: only the API.
  * @throws {InvalidInputError} When the directory is not writable, or has other files with these names.
  */
-export function writeEnvtestAssets(directory: string, nodes?: number): void {
-  const scripts = Object.entries(buildScripts(nodes))
+export function writeEnvtestAssets(directory: string, options: AssetOptions = {}): void {
+  const scripts = Object.entries(buildScripts(options))
   try {
     for (const [name] of scripts)
       if (!isReplaceable(join(directory, name)))

@@ -41,6 +41,7 @@ import {
   isModelledWithOptions,
   isUnmodelledBehaviour,
   listSimulatorAssumptions,
+  listStoredGateAssumptions,
   UnmodelledFeatureError,
 } from './queries/assumptions.ts'
 import { type CloudView, readCloud } from './queries/cloud-view.ts'
@@ -173,7 +174,8 @@ export class Cluster {
    * cluster.assumptions.filter(({ category }) => category === 'unmodelled')
    */
   get assumptions(): readonly SimulatorAssumption[] {
-    return listSimulatorAssumptions(this.system).filter(({ feature }) => !isModelledWithOptions(feature, this.options))
+    const all = [...listStoredGateAssumptions(this.options), ...listSimulatorAssumptions(this.system)]
+    return all.filter(({ feature }) => !isModelledWithOptions(feature, this.options))
   }
 
   private rejectUnmodelled(): void {

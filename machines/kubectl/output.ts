@@ -25,7 +25,8 @@ export const appendFailure = (context: KubectlContext, failure: KubectlFailure) 
 
 export function toApiFailure({ status }: Pick<ApiResponse, 'status'>): KubectlFailure {
   const reason = status?.reason ?? ''
-  return { reason, message: formatApiError(status), ...(status && { status }) }
+  const warning = status?.releaseHint === undefined ? '' : `Warning: ${status.releaseHint}\n`
+  return { reason, message: warning + formatApiError(status), ...(status && { status }) }
 }
 
 /**

@@ -54,7 +54,12 @@ export function formatObjectProblem(manifest: LocatedManifest, message: string, 
 export function formatRejection(manifest: LocatedManifest, { status, message }: KubectlFailure): readonly string[] {
   const { causes = [], kind } = status?.details ?? {}
   if (status?.reason === 'Invalid' && causes.length > 0)
-    return [...new Set(causes.map((cause) => formatObjectProblem(manifest, cause.message, cause.field)))]
+    return [
+      ...new Set(causes.map((cause) => formatObjectProblem(manifest, cause.message, cause.field))),
+      ...(status.releaseHint === undefined
+        ? []
+        : [formatObjectProblem(manifest, `${status.releaseHint}; see --kube-version`)]),
+    ]
   const lacksNamespace = status?.reason === 'NotFound' && kind === 'namespaces'
   const hint = lacksNamespace ? '; add the Namespace, or pass --assume-missing' : ''
   return [formatObjectProblem(manifest, message + hint)]

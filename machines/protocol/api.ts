@@ -121,6 +121,8 @@ export interface Status {
    * over HTTP. Every failure of a conversion webhook counts.
    */
   readonly unavailableBackend?: 'etcd' | 'kubelet' | 'webhook'
+  /** Names another Kubernetes release that accepts an invalid field. Over HTTP it is sent as a warning. */
+  readonly releaseHint?: string
 }
 export interface StatusDetails {
   readonly name?: string

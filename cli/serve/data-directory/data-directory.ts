@@ -86,7 +86,8 @@ export class DataDirectory {
 
   /** The options of the stored cluster, which a restart need not repeat. */
   get options(): Partial<ClusterOptions> {
-    return this.identity?.options ?? {}
+    // A directory that names no version was written when 1.32 was the only one.
+    return this.identity === undefined ? {} : { kubernetesVersion: '1.32', featureGates: {}, ...this.identity.options }
   }
 
   /** The stored certificates, unless they are about to expire. */

@@ -1,4 +1,5 @@
 /** The manifests of the system pods, with the names, labels, images and requests of kubeadm 1.32 and each add-on. */
+import { getGitVersion, type KubernetesVersion } from '#api/versions/releases'
 import { PROCESS_ANNOTATION_PREFIX } from '#protocol/host'
 import type { ApiObject, core, DaemonSet, Deployment, Pod, Service } from '#protocol/objects'
 import { CLUSTER_DNS_IP } from '#protocol/packet'
@@ -15,7 +16,8 @@ export interface SystemComponent {
   readonly requests?: Readonly<Record<string, string>>
 }
 
-const getKubernetesImage = (name: string): string => `registry.k8s.io/${name}:v1.32.5`
+/** Without a tag, which `listSystemComponents` adds. */
+const getKubernetesImage = (name: string): string => `registry.k8s.io/${name}`
 const defineStaticPod = (role: string, healthPort: number, cpu: string): SystemComponent => ({
   kind: 'Pod',
   role,
@@ -24,7 +26,7 @@ const defineStaticPod = (role: string, healthPort: number, cpu: string): SystemC
   requests: { cpu },
 })
 
-export const SYSTEM_COMPONENTS: readonly SystemComponent[] = [
+const SYSTEM_COMPONENTS: readonly SystemComponent[] = [
   {
     kind: 'Pod',
     role: 'etcd',
@@ -68,11 +70,17 @@ export const SYSTEM_COMPONENTS: readonly SystemComponent[] = [
   },
 ]
 
+export const listSystemComponents = (release: KubernetesVersion): readonly SystemComponent[] =>
+  SYSTEM_COMPONENTS.map((component) =>
+    component.image.includes(':') ? component : { ...component, image: `${component.image}:${getGitVersion(release)}` },
+  )
+
 /** The images are on every node. */
-export const SYSTEM_IMAGES: readonly ImageBehaviour[] = SYSTEM_COMPONENTS.map(({ image }) => ({
-  image,
-  preloaded: true,
-}))
+export const listSystemImages = (release: KubernetesVersion): readonly ImageBehaviour[] =>
+  listSystemComponents(release).map(({ image }) => ({
+    image,
+    preloaded: true,
+  }))
 
 export const CONTROL_PLANE_ROLE = 'node-role.kubernetes.io/control-plane'
 const COREDNS_REPLICAS = 2

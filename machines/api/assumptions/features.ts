@@ -8,6 +8,16 @@ import { ACTOR_GAPS, type SimulationGap } from '#runtime/contract'
 const DESCRIBE_CONTAINER = 'Describe the container with the `orrery.dev/behaviour` annotation.'
 
 export const SIMULATION_GAPS = {
+  'dropped-field': {
+    category: 'unmodelled',
+    assumed: 'The API server of this Kubernetes version drops a field whose feature gate is off, so it has no effect.',
+    override: 'Set `kubernetesVersion` (`--kube-version`) or `featureGates` (`--feature-gates`) as in your cluster.',
+  },
+  'stored-feature': {
+    category: 'unmodelled',
+    assumed: 'A feature gate decides which fields are stored, but the behaviour behind it is not simulated.',
+    override: 'Test this feature on a real cluster.',
+  },
   'admission-webhook': {
     category: 'guess',
     assumed: 'A webhook that a simulated pod serves allows every request unchanged while it has a ready endpoint.',

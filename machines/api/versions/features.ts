@@ -2,7 +2,13 @@
 import { getOwnProperty } from '#base/collections/own-property'
 import type { EventDeliveryMetadata } from '#runtime/contract'
 import { FEATURE_GATES, type FeatureGateSpec, UNGATED_CHANGES } from './gate-table.ts'
-import { DEFAULT_KUBERNETES_VERSION, isAtLeast, isInRange, type KubernetesVersion } from './releases.ts'
+import {
+  DEFAULT_KUBERNETES_VERSION,
+  isAtLeast,
+  isInRange,
+  KUBERNETES_VERSIONS,
+  type KubernetesVersion,
+} from './releases.ts'
 
 /** The name of a feature gate of any supported release, such as `PodLevelResources`. */
 export type FeatureGate = keyof typeof FEATURE_GATES
@@ -66,3 +72,13 @@ export const listFeatureGates = (release: KubernetesVersion): readonly FeatureGa
   Object.keys(FEATURE_GATES)
     .filter(isFeatureGate)
     .filter((gate) => isInRange(release, FEATURE_GATES[gate] as FeatureGateSpec))
+
+/** Says where a gate that is disabled in `features` is enabled, as in `ImageVolume is on by default from 1.35`. */
+export function describeGateDefault({ release }: Features, gate: FeatureGate): string {
+  const spec: FeatureGateSpec = FEATURE_GATES[gate]
+  const first = KUBERNETES_VERSIONS.find((other) => isAtLeast(other, release) && isEnabledByDefault(other, spec))
+  if (first === release) return `featureGates turns ${gate} off`
+  return first === undefined
+    ? `${gate} is off by default in every supported release`
+    : `${gate} is on by default from Kubernetes ${first}`
+}

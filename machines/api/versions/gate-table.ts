@@ -108,7 +108,7 @@ export const FEATURE_GATES = {
   DisableCPUQuotaWithExclusiveCPUs: { since: '1.33', on: '1.33' },
   DisableCloudProviders: { until: '1.32', on: '1.32', locked: '1.32' },
   DisableKubeletCloudCredentialProviders: { until: '1.32', on: '1.32', locked: '1.32' },
-  DisableNodeKubeProxyVersion: { on: '1.33', locked: '1.36' },
+  DisableNodeKubeProxyVersion: { on: '1.33', locked: '1.36', modelled: true },
   DynamicResourceAllocation: { on: '1.34', locked: '1.35' },
   EfficientWatchResumption: { until: '1.32', on: '1.32', locked: '1.32' },
   ElasticIndexedJob: { until: '1.33', on: '1.32', locked: '1.32' },

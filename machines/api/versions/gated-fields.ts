@@ -14,6 +14,8 @@ interface GatedField {
   readonly gate: FeatureGate
   /** Restricts the gate to some values of the field. */
   readonly when?: (value: never) => boolean
+  /** The value that means the same as omitting the field. */
+  readonly neutral?: unknown
   /** Replaces the removal of the field. */
   readonly drop?: (object: Json) => Json
 }
@@ -22,8 +24,8 @@ const fieldsOf = (types: readonly string[], gates: Readonly<Record<string, Featu
   types.flatMap((type) => Object.entries(gates).map(([path, gate]) => ({ type, path, gate })))
 
 const GATED_FIELDS: readonly GatedField[] = [
+  { type: 'core.v1.PodSpec', path: 'hostUsers', gate: 'UserNamespacesSupport', neutral: true },
   ...fieldsOf(['core.v1.PodSpec'], {
-    hostUsers: 'UserNamespacesSupport',
     hostnameOverride: 'HostnameOverride',
     resources: 'PodLevelResources',
     resourceClaims: 'DynamicResourceAllocation',
@@ -35,10 +37,13 @@ const GATED_FIELDS: readonly GatedField[] = [
     when: (volumes: readonly (Json | null)[]) => volumes.some((volume) => Boolean(volume?.image)),
     drop: dropImageVolumes,
   },
-  ...fieldsOf(['core.v1.PodSecurityContext'], {
-    supplementalGroupsPolicy: 'SupplementalGroupsPolicy',
-    seLinuxChangePolicy: 'SELinuxChangePolicy',
-  }),
+  {
+    type: 'core.v1.PodSecurityContext',
+    path: 'supplementalGroupsPolicy',
+    gate: 'SupplementalGroupsPolicy',
+    neutral: 'Merge',
+  },
+  ...fieldsOf(['core.v1.PodSecurityContext'], { seLinuxChangePolicy: 'SELinuxChangePolicy' }),
   ...fieldsOf(['core.v1.Container', 'core.v1.EphemeralContainer'], {
     resizePolicy: 'InPlacePodVerticalScaling',
     restartPolicyRules: 'ContainerRestartRules',
@@ -105,27 +110,32 @@ export function findDisabledFieldDropper(definition: string, features: Features)
   return disabled?.length ? (object) => disabled.reduce(dropField, object) : undefined
 }
 
-export interface GatedFieldUse {
+interface GatedFieldUse {
   /** Such as `spec.template.spec.containers[0].resizePolicy`. */
   readonly field: string
   readonly gate: FeatureGate
+  /** The value means the same as omitting the field. */
+  readonly isNeutral: boolean
 }
 
-/**
- * Lists the gated fields that a decoded object sets, whether or not their gates are enabled.
- *
- * @param previous The stored object. Subtrees shared with it are skipped.
- */
-export function listGatedFieldUses(schema: Schema, value: unknown, previous?: unknown, path = ''): GatedFieldUse[] {
-  if (typeof value !== 'object' || value === null || value === previous) return []
+/** Lists the gated fields that an object or a merge patch sets, whether or not their gates are enabled. */
+export function listGatedFieldUses(schema: Schema, value: unknown, path = ''): GatedFieldUse[] {
+  if (typeof value !== 'object' || value === null) return []
   const { items, properties, definition } = schema
   if (Array.isArray(value))
-    return items ? value.flatMap((item, i) => listGatedFieldUses(items, item, undefined, `${path}[${i}]`)) : []
+    return items ? value.flatMap((item, i) => listGatedFieldUses(items, item, `${path}[${i}]`)) : []
   const prefix = path === '' ? '' : `${path}.`
   const own = (FIELDS_BY_DEFINITION.get(definition) ?? []).filter((field) => isUsed(field, value as Json))
   const nested = Object.entries(value).flatMap(([name, child]) => {
     const property = name === 'metadata' ? undefined : getOwnProperty(properties, name)
-    return property ? listGatedFieldUses(property, child, (previous as Json | undefined)?.[name], prefix + name) : []
+    return property ? listGatedFieldUses(property, child, prefix + name) : []
   })
-  return [...own.map(({ path: name, gate }) => ({ field: prefix + name, gate })), ...nested]
+  return [
+    ...own.map(({ path: name, gate, neutral }) => ({
+      field: prefix + name,
+      gate,
+      isNeutral: neutral !== undefined && (value as Json)[name] === neutral,
+    })),
+    ...nested,
+  ]
 }

@@ -6,6 +6,7 @@ import {
   type SimulatorAssumption,
 } from '#api/assumptions/assumption'
 import { SIMULATION_GAPS, type SimulationGapId } from '#api/assumptions/features'
+import { findGateSpec, isEnabledByDefault } from '#api/versions/features'
 import type { ActorSystem } from '#runtime/actor-system'
 import { MAX_DIAGNOSTIC_NOTES_PER_TOPIC } from '#runtime/contract'
 import { getCloudProvider } from '../options/cloud-options.ts'
@@ -31,6 +32,18 @@ export const listSimulatorAssumptions = ({ notes }: Pick<ActorSystem, 'notes'>):
   Object.entries(SIMULATION_GAPS).flatMap(([id, feature]) =>
     (notes.get(id)?.values() ?? []).map((use) => ({ ...(use as SimulationGapOccurrence), ...feature })),
   )
+
+/** One assumption for each gate that the options change although the simulation does not follow it. */
+export const listStoredGateAssumptions = ({
+  kubernetesVersion,
+  featureGates,
+}: ClusterOptions): readonly SimulatorAssumption[] =>
+  Object.entries(featureGates).flatMap(([gate, value]) => {
+    const spec = findGateSpec(gate) ?? {}
+    if (spec.modelled || value === isEnabledByDefault(kubernetesVersion, spec)) return []
+    const feature = 'stored-feature'
+    return [{ feature, object: 'Cluster', field: `featureGates.${gate}`, ...SIMULATION_GAPS[feature] }]
+  })
 
 /** The API server records these features without knowing that an option installs the component for them. */
 export const isModelledWithOptions = (feature: SimulationGapId, { ingress, cloud, cni }: ClusterOptions): boolean =>

@@ -3,8 +3,9 @@ import {
   buildAddonObjects,
   buildControlPlanePod,
   CONTROL_PLANE_ROLE,
-  SYSTEM_COMPONENTS,
-  SYSTEM_IMAGES,
+  listSystemComponents,
+  listSystemImages,
+  type SystemComponent,
 } from '#addons/kubeadm/manifests'
 import { type LogAgentInput, logAgentActor } from '#addons/logging/tail'
 import { getOwnProperty } from '#base/collections/own-property'
@@ -97,19 +98,27 @@ function withNodeAddons(base: Units, node: string, options: ClusterOptions, proc
   ])
 }
 
-function withSystemPods(base: Units, node: string, { runtime }: ClusterOptions, processes: Processes): Units {
+function withSystemPods(
+  base: Units,
+  node: string,
+  { runtime, kubernetesVersion }: ClusterOptions,
+  processes: Processes,
+): Units {
+  const components = listSystemComponents(kubernetesVersion)
   const proxy = processes.kubeProxy(node)
   const units = [
     // The kernel's network stack must exist before the first container, which starts before kube-proxy.
     createUnit(netfilterActor.at(node), 'netfilter', { ...proxy, ...proxy.settings }),
-    ...changeInput<ContainerdInput>(base, runtime, ({ images }) => ({ images: [...SYSTEM_IMAGES, ...images] })),
+    ...changeInput<ContainerdInput>(base, runtime, ({ images }) => ({
+      images: [...listSystemImages(kubernetesVersion), ...images],
+    })),
     createUnit(corednsActor.at(node), 'coredns', processes.coredns(node)),
-  ].map((unit) => (SYSTEM_COMPONENTS.some(({ role }) => role === getRole(unit)) ? { ...unit, runsInPod: true } : unit))
-  return hasRole(units, 'kube-apiserver') ? toControlPlaneNode(units, node) : units
+  ].map((unit) => (components.some(({ role }) => role === getRole(unit)) ? { ...unit, runsInPod: true } : unit))
+  return hasRole(units, 'kube-apiserver') ? toControlPlaneNode(units, node, components) : units
 }
 
-function toControlPlaneNode(base: Units, node: string): Units {
-  const components = SYSTEM_COMPONENTS.filter(({ role }) => hasRole(base, role))
+function toControlPlaneNode(base: Units, node: string, all: readonly SystemComponent[]): Units {
+  const components = all.filter(({ role }) => hasRole(base, role))
   const units = changeInput<KubeletInput>(base, 'kubelet', ({ labels, taints }) => ({
     capacity: CONTROL_PLANE_CAPACITY,
     labels: { ...labels, [CONTROL_PLANE_ROLE]: '', 'node.kubernetes.io/exclude-from-external-load-balancers': '' },

@@ -5,6 +5,7 @@
 
 import { setup } from 'xstate'
 import { generateUid } from '#api/meta/names'
+import { getFeatures } from '#api/versions/features'
 import {
   buildCreateRequest,
   buildGetRequest,
@@ -127,8 +128,8 @@ export const kubeletMachine = setup({
     ]),
     // Build a new Node for each attempt (`initialNode`): the stored one may come from the API server and have a
     // resourceVersion.
-    'create the node': effect(({ parts, input }, _, { at, seed }) => {
-      const node = buildInitialNode(input, generateMachineIds(seed, input), at)
+    'create the node': effect(({ parts, input }, _, { at, seed, environment }) => {
+      const node = buildInitialNode(input, generateMachineIds(seed, input), at, getFeatures({ environment }))
       return call(
         parts.apiserver,
         buildCreateRequest(parts.user, { resource: 'nodes', name: parts.node }, node),
@@ -242,10 +243,10 @@ export const kubeletMachine = setup({
 }).createMachine({
   id: 'kubelet',
   description: 'Registers the node, and starts a worker for each pod that is bound to it.',
-  context: initialContext((input, { at, seed, disk }) => ({
+  context: initialContext((input, { at, seed, disk, environment }) => ({
     input,
     parts: createKubeletDependencies(input, at),
-    node: buildInitialNode(input, generateMachineIds(seed, input), at),
+    node: buildInitialNode(input, generateMachineIds(seed, input), at, getFeatures({ environment })),
     pods: EMPTY_POD_MANAGER_STATE,
     staticPods: loadStaticPods(input.staticPods, disk),
     problems: [INITIAL_NODE_NOT_READY_MESSAGE],

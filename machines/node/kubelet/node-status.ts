@@ -4,6 +4,7 @@
  */
 
 import { setup } from 'xstate'
+import { getFeatures } from '#api/versions/features'
 import { deepEqual } from '#base/collections/equality'
 import { buildPatchRequest, isSuccessResponse, type ObjectRequestTarget } from '#client/requests'
 import type { ApiResponse, UserInfo } from '#protocol/api'
@@ -164,10 +165,10 @@ export const nodeStatusMachine = setup({
       images: getListedImages(reply),
       imagesAreStale: false,
     })),
-    'patch the status': updateWithEffects((context, _, { at }) => {
+    'patch the status': updateWithEffects((context, _, delivery) => {
       const { kubelet, user, ids, images, attempts } = context
       const status = {
-        ...buildNodeStatus(kubelet, ids, computeCurrentConditions(context, at)),
+        ...buildNodeStatus(kubelet, ids, computeCurrentConditions(context, delivery.at), getFeatures(delivery)),
         images: toNodeStatusImages(images),
         ...(context.volumesInUse && { volumesInUse: [...new Set(context.volumesInUse.values())].sort() }),
       }

@@ -21,7 +21,7 @@ it.each([
   { timeout: 120_000 },
   async ({ nodes, clusterIP }) => {
     const directory = createDirectory()
-    writeEnvtestAssets(directory, nodes)
+    writeEnvtestAssets(directory, nodes === undefined ? {} : { nodes })
     const plane = new TestControlPlane()
     onTestFinished(() => plane.stop())
     await plane.start(join(directory, 'etcd'), join(directory, 'kube-apiserver'), ['--feature-gates', 'Some=true'])
@@ -42,7 +42,7 @@ it.each([
 it('replaces its own files, but never a real binary', () => {
   const [own, real] = [createDirectory(), createDirectory()]
   writeEnvtestAssets(own)
-  writeEnvtestAssets(own, 2)
+  writeEnvtestAssets(own, { nodes: 2 })
   writeFileSync(join(real, 'kubectl'), 'ELF')
   expect(() => writeEnvtestAssets(real)).toThrow('refusing to overwrite kubectl')
   expect(readdirSync(real)).toEqual(['kubectl'])

@@ -1,7 +1,14 @@
 /** Validates creates and updates, and reports errors as a 422 Invalid Status. */
+
 import { getRequestedResourceInfo } from '#api/conversion/index'
 import type { ResourceInfo } from '#api/schema/schema'
-import { formatInvalidObjectMessage, validateObjectCreate, validateObjectUpdate } from '#api/validation/validation'
+import {
+  type FieldError,
+  formatInvalidObjectMessage,
+  validateObjectCreate,
+  validateObjectUpdate,
+} from '#api/validation/validation'
+import { explainRefusal } from '#api/versions/refusals'
 import type { Status, StatusDetails } from '#protocol/api'
 import type { ApiObject } from '#protocol/objects'
 import { newFailureStatus } from '../statuses.ts'
@@ -14,14 +21,24 @@ export type StatusCauses = NonNullable<StatusDetails['causes']>
  * core/v1.
  */
 export function rejectInvalidCreate(attempt: RegistryWriteAttempt, object: ApiObject): WriteRejection | undefined {
-  const { resourceInfo } = attempt
-  const causes = validateObjectCreate(getRequestedVersionInfo(attempt), object)
-  return causes.length === 0
-    ? undefined
-    : rejectWrite(
-        newInvalidStatus(getReportedKind(resourceInfo, object), resourceInfo.group, object.metadata.name, causes),
-      )
+  const kind = getReportedKind(attempt.resourceInfo, object)
+  return rejectInvalid(attempt, kind, object, (resource) => validateObjectCreate(resource, object))
 }
+
+function rejectInvalid(
+  attempt: RegistryWriteAttempt,
+  kind: string,
+  { metadata }: ApiObject,
+  validate: (resource: ResourceInfo) => readonly FieldError[],
+): WriteRejection | undefined {
+  const resource = getRequestedVersionInfo(attempt)
+  const causes = validate(resource)
+  if (causes.length === 0) return undefined
+  const status = newInvalidStatus(kind, attempt.resourceInfo.group, metadata.name, causes)
+  const releaseHint = explainRefusal(resource.features, causes, (features) => validate({ ...resource, features }))
+  return rejectWrite(releaseHint === undefined ? status : { ...status, releaseHint })
+}
+
 /** Errors for a custom resource use the kind in the object itself. */
 const getReportedKind = ({ custom, kind }: ResourceInfo, object: ApiObject): string =>
   custom === true ? object.kind : kind
@@ -37,10 +54,8 @@ export function rejectInvalidUpdate(
   const { resourceInfo } = attempt
   const { subresource } = attempt.request
   if (subresource === 'binding' || subresource === 'finalize') return undefined
-  const causes = validateObjectUpdate(getRequestedVersionInfo(attempt), next, previous, subresource)
-  return causes.length === 0
-    ? undefined
-    : rejectWrite(newInvalidStatus(getReportedKind(resourceInfo, next), resourceInfo.group, next.metadata.name, causes))
+  const kind = getReportedKind(resourceInfo, next)
+  return rejectInvalid(attempt, kind, next, (resource) => validateObjectUpdate(resource, next, previous, subresource))
 }
 
 /**

@@ -1,5 +1,7 @@
 /** Actions of the write request machine. */
 
+import { recordSimulatorAssumption } from '#api/assumptions/assumption'
+import { detectGatedFields } from '#api/assumptions/gated-fields'
 import type { ApiResponse, Status } from '#protocol/api'
 import type { EtcdAddress, LeaseReply } from '#protocol/etcd'
 import type { ApiObject } from '#protocol/objects'
@@ -54,7 +56,7 @@ import {
   type WriteRequestContext,
   withResponseWarnings,
 } from './context.ts'
-import { effect, update } from './events.ts'
+import { effect, update, updateWithEffects } from './events.ts'
 
 /** `--event-ttl`, plus the minute during which a lease is reused. */
 const EVENT_TTL_S = 3_600 + 60
@@ -68,9 +70,13 @@ export const writeRequestActions = {
     const stored = getObjectFromEtcdResponse(event)
     return { current: stored, stored, isFromEtcd: true, step: undefined }
   }),
-  'build draft object': update((context, _, { at }) => ({
-    step: prepareWriteForAdmission(buildRegistryWriteAttempt(context, at), context.current),
-  })),
+  'build draft object': updateWithEffects((context, _, { at }) => {
+    const attempt = buildRegistryWriteAttempt(context, at)
+    const step = prepareWriteForAdmission(attempt, context.current)
+    const uses =
+      step.actionType === 'draft' ? detectGatedFields(attempt.resourceInfo, attempt.request, step.object) : []
+    return [{ step }, uses.map(recordSimulatorAssumption)]
+  }),
   'run admission plugins': update((context, _, { at }) => ({
     step: runMutatingAdmission(
       buildRegistryWriteAttempt(context, at),

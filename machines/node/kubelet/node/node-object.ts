@@ -1,6 +1,8 @@
 /** The Node that a kubelet registers and keeps up to date (pkg/kubelet/kubelet_node_status.go, nodestatus/setters.go). */
 
 import { parseQuantityValue } from '#api/meta/quantity'
+import { type Features, isEnabled } from '#api/versions/features'
+import { getGitVersion } from '#api/versions/releases'
 import { shallowMerge } from '#base/collections/shallow-merge'
 import { formatRfc3339 } from '#base/time/time'
 import { PROVIDED_NODE_IP_ANNOTATION } from '#protocol/cloud'
@@ -9,7 +11,6 @@ import type { Image } from '#protocol/cri'
 import type { KubeletInput } from '#protocol/kubelet'
 import type { core, Node } from '#protocol/objects'
 
-const KUBELET_VERSION = 'v1.32.5'
 /** Hard eviction thresholds, which are subtracted from capacity to get allocatable. */
 const EVICTION_MEMORY_KI = 102_400
 const EVICTION_DISK_FRACTION = Math.fround(0.1)
@@ -115,7 +116,9 @@ export function buildNodeStatus(
   input: KubeletInput,
   ids: NodeSystemIds,
   conditions: core.NodeCondition[],
+  features: Features,
 ): core.NodeStatus {
+  const version = getGitVersion(features.release)
   return {
     ...(!input.externalCloudProvider && { addresses: listNodeAddresses(input) }),
     allocatable: computeNodeAllocatable(input),
@@ -127,8 +130,8 @@ export function buildNodeStatus(
       ...ids,
       containerRuntimeVersion: CONTAINER_RUNTIMES[parseRuntimeName(input.runtime)].version,
       kernelVersion: '6.1.0-18-amd64',
-      kubeProxyVersion: KUBELET_VERSION,
-      kubeletVersion: KUBELET_VERSION,
+      kubeProxyVersion: isEnabled(features, 'DisableNodeKubeProxyVersion') ? '' : version,
+      kubeletVersion: version,
       operatingSystem: 'linux',
       osImage: 'Debian GNU/Linux 12 (bookworm)',
     },
@@ -143,7 +146,7 @@ const getDefaultNodeLabels = (node: string): Readonly<Record<string, string>> =>
   'kubernetes.io/os': 'linux',
 })
 
-export const buildInitialNode = (input: KubeletInput, ids: NodeSystemIds, at: number): Node => ({
+export const buildInitialNode = (input: KubeletInput, ids: NodeSystemIds, at: number, features: Features): Node => ({
   apiVersion: 'v1',
   kind: 'Node',
   metadata: {
@@ -157,7 +160,7 @@ export const buildInitialNode = (input: KubeletInput, ids: NodeSystemIds, at: nu
   spec: input.taints.length === 0 ? {} : { taints: [...input.taints] },
   status: {
     addresses: listNodeAddresses(input),
-    ...buildNodeStatus(input, ids, buildNodeConditions([INITIAL_NODE_NOT_READY_MESSAGE], [], at)),
+    ...buildNodeStatus(input, ids, buildNodeConditions([INITIAL_NODE_NOT_READY_MESSAGE], [], at), features),
   },
 })
 

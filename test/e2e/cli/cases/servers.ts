@@ -177,14 +177,24 @@ const SERVE: readonly Case[] = [
     effect: prints(/^export KUBEBUILDER_ASSETS='.*\/assets'/),
     flags: {
       async '--nodes=2'({ workspace }) {
-        const plane = new TestControlPlane()
-        workspace.onClose(() => plane.stop())
-        await plane.start(workspace.path('assets/etcd'), workspace.path('assets/kube-apiserver'))
-        expect(JSON.parse((await plane.request('/api/v1/nodes')).body.toString()).items).toHaveLength(2)
+        expect((await getFromStandIns(workspace, '/api/v1/nodes')).items).toHaveLength(2)
+      },
+      async '--kube-version=1.33'({ workspace }) {
+        expect(await getFromStandIns(workspace, '/version')).toMatchObject({ minor: '33' })
+      },
+      async '--feature-gates=MemoryQoS=true'({ workspace }) {
+        expect(workspace.read('assets/kube-apiserver')).toContain('--feature-gates MemoryQoS=true')
       },
     },
   },
 ]
+
+async function getFromStandIns(workspace: Workspace, path: string) {
+  const plane = new TestControlPlane()
+  workspace.onClose(() => plane.stop())
+  await plane.start(workspace.path('assets/etcd'), workspace.path('assets/kube-apiserver'))
+  return JSON.parse((await plane.request(path)).body.toString())
+}
 
 /** A browser opens only from a terminal. This one creates the file `opened`. */
 function installBrowser(workspace: Workspace): void {

@@ -43,6 +43,9 @@ const TOPOLOGY: FlagSet = {
     '--nodes=2': (cluster) => expect(listActors(cluster, 'kubelet')).toHaveLength(2 + 1 + 1),
     '--node-pool=batch=1 --node-pool=web=1': (cluster) =>
       expect(listLabels(cluster, 'eks.amazonaws.com/nodegroup')).toEqual(expect.arrayContaining(['batch', 'web'])),
+    '--kube-version=1.33': ({ nodes }) => expect(nodes[0]?.status?.nodeInfo?.kubeletVersion).toBe('v1.33.4'),
+    '--feature-gates=DisableNodeKubeProxyVersion=false': ({ nodes }) =>
+      expect(nodes[0]?.status?.nodeInfo?.kubeProxyVersion).toMatch(/^v1/),
     '--cloud=aws': ({ nodes }) => expect(nodes[0]?.spec?.providerID).toMatch(/^aws:/),
     '--zones=2': (cluster) => expect(new Set(listLabels(cluster, 'topology.kubernetes.io/zone')).size).toBe(2),
     '--runtime=cri-o': runs('cri-o'),

@@ -42,6 +42,7 @@ export function toHttpResponse(
     ...getDeprecationWarnings(resourceInfo),
     ...(code < 300 || code === 409 || code === 422 ? decodeWarnings : []),
     ...(decodeWarnings.length > 0 || code >= 422 ? listNewerFieldHints(resourceInfo, request.body) : []),
+    ...(status?.releaseHint === undefined ? [] : [status.releaseHint]),
     ...(apiResponse.warnings ?? []),
   ]
   if (code === 503 && resourceInfo.servedBy !== undefined) return SERVICE_UNAVAILABLE_RESPONSE

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { resolveFeatures } from '#api/versions/features'
 import {
   buildInitialNode,
   buildNodeConditions,
@@ -30,7 +31,7 @@ test('allocatable matches the values recorded from a real kubelet', () => {
   })
 })
 test('a new node is not ready yet', () => {
-  const node = buildInitialNode(INPUT, IDS, START_TIME_MS)
+  const node = buildInitialNode(INPUT, IDS, START_TIME_MS, resolveFeatures({ kubernetesVersion: '1.32' }))
   expect(node.metadata.labels).toMatchObject({ zone: 'a', 'kubernetes.io/hostname': 'node-1' })
   expect(node.status?.conditions?.at(-1)).toMatchObject({
     type: 'Ready',

@@ -1,0 +1,84 @@
+import { describe, expect, test } from 'vitest'
+import { createCluster } from '#cluster/create'
+import { type ClusterOptionsInput, resolveClusterOptions } from '#cluster/options/options'
+
+const createApi = (options: ClusterOptionsInput) => createCluster({ apiOnly: true, ...options })
+const buildPod = (spec: object = {}, container: object = {}) =>
+  JSON.stringify({
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { name: 'web' },
+    spec: { containers: [{ name: 'web', image: 'nginx', ...container }], ...spec },
+  })
+
+describe('options', () => {
+  test.each(['1.34', 1.34, 'v1.34.3'])('reads the version %j', (version) => {
+    expect(resolveClusterOptions({ kubernetesVersion: version as never }).kubernetesVersion).toBe('1.34')
+  })
+
+  test.each([
+    [{ kubernetesVersion: '1.31' }, 'one of 1.32, 1.33, 1.34, 1.35, 1.36'],
+    [{ featureGates: { ImageVolumes: true } }, /Did you mean ImageVolume\? The gates of .* are API.*PodLevelResources/],
+    [{ kubernetesVersion: '1.32', featureGates: { EnvFiles: true } }, 'no such gate; it exists in 1.34, 1.35, 1.36'],
+    [{ kubernetesVersion: '1.36', featureGates: { ImageVolume: false } }, 'is locked to true since Kubernetes 1.36'],
+    [{ featureGates: { OmitZeroCreationTimestamp: true } }, 'unknown feature gate'],
+  ])('rejects %j', (options, message) => {
+    expect(() => resolveClusterOptions(options as never)).toThrow(message)
+  })
+
+  test('nodes and system pods have the version', () => {
+    const cluster = createCluster({ kubernetesVersion: '1.34', nodes: 1, systemPods: true, logging: false })
+    expect(cluster.node('node-1').object?.status?.nodeInfo).toMatchObject({
+      kubeletVersion: 'v1.34.3',
+      kubeProxyVersion: '',
+    })
+    const pod = cluster.object('pods', 'kube-apiserver-cp-1', 'kube-system')
+    expect(pod?.spec?.containers[0]?.image).toBe('registry.k8s.io/kube-apiserver:v1.34.3')
+    expect(cluster.assumptions).toEqual([])
+  })
+})
+
+describe('gated fields', () => {
+  const HOST_USERS = { object: 'Pod/default/web', field: 'spec.hostUsers', category: 'unmodelled' }
+
+  test.each([
+    [{ kubernetesVersion: '1.32' }, 'UserNamespacesSupport is on by default from Kubernetes 1.33'],
+    [
+      { kubernetesVersion: '1.34', featureGates: { UserNamespacesSupport: false } },
+      'featureGates turns UserNamespacesSupport off',
+    ],
+  ] as const)('%j drops a field and says where it exists', (options, detail) => {
+    const cluster = createApi(options)
+    cluster.apply(buildPod({ hostUsers: false }))
+    expect(cluster.object('pods', 'web')?.spec).not.toHaveProperty('hostUsers')
+    expect(cluster.assumptions).toContainEqual(
+      expect.objectContaining({ ...HOST_USERS, feature: 'dropped-field', detail }),
+    )
+  })
+
+  test('a field that is kept but not simulated is an assumption, unless its value changes nothing', () => {
+    const cluster = createApi({ kubernetesVersion: '1.34' })
+    const neutral = cluster.fork()
+    neutral.apply(buildPod({ hostUsers: true }))
+    expect(neutral.assumptions).toEqual([])
+    cluster.apply(buildPod({ hostUsers: false }))
+    expect(cluster.object('pods', 'web')?.spec?.hostUsers).toBe(false)
+    expect(cluster.assumptions).toMatchObject([{ ...HOST_USERS, feature: 'stored-feature' }])
+  })
+
+  test('a field that a JSON patch adds is reported', () => {
+    const cluster = createApi({ kubernetesVersion: '1.32' })
+    cluster.apply(buildPod())
+    const value = [{ resourceName: 'cpu', restartPolicy: 'NotRequired' }]
+    const patch = [{ op: 'add', path: '/spec/containers/0/resizePolicy', value }]
+    cluster.kubectl.patch('pod/web', patch, { type: 'json' })
+    expect(cluster.assumptions).toMatchObject([{ feature: 'dropped-field', field: 'spec.containers[0].resizePolicy' }])
+  })
+
+  test('changing a gate that is not simulated is an assumption', () => {
+    const featureGates = { NodeSwap: true, MemoryQoS: true }
+    expect(createApi({ kubernetesVersion: '1.34', featureGates }).assumptions).toMatchObject([
+      { feature: 'stored-feature', field: 'featureGates.MemoryQoS' },
+    ])
+  })
+})
