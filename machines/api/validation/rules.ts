@@ -144,16 +144,16 @@ const VALIDATORS: Readonly<Record<string, ResourceValidators>> = {
   },
   'deployments.apps': {
     create: validateDeployment,
-    update: (errors, next: { spec: { selector?: never } }, previous: { spec: { selector?: never } }) => {
-      validateDeployment(errors, next as never)
+    update: (errors, next: { spec: { selector?: never } }, previous: { spec: { selector?: never } }, features) => {
+      validateDeployment(errors, next as never, features)
       validateSelectorUpdate(errors, next.spec?.selector, previous.spec?.selector)
     },
     status: validateDeploymentStatus,
   },
   'replicasets.apps': {
     create: validateReplicaSet,
-    update: (errors, next: { spec: { selector?: never } }, previous: { spec: { selector?: never } }) => {
-      validateReplicaSet(errors, next as never)
+    update: (errors, next: { spec: { selector?: never } }, previous: { spec: { selector?: never } }, features) => {
+      validateReplicaSet(errors, next as never, features)
       validateSelectorUpdate(errors, next.spec?.selector, previous.spec?.selector)
     },
     status: validateReplicaSetStatus,
@@ -177,7 +177,10 @@ const VALIDATORS: Readonly<Record<string, ResourceValidators>> = {
   },
   'daemonsets.apps': { create: validateDaemonSet, update: validateDaemonSetUpdate },
   'jobs.batch': { create: validateJob, update: validateJobUpdate, status: validateJobStatus },
-  'cronjobs.batch': { create: validateCronJob, update: validateCronJobUpdate },
+  'cronjobs.batch': {
+    create: validateCronJob,
+    update: (errors, next, _, features) => validateCronJobUpdate(errors, next, features),
+  },
   'ingresses.networking.k8s.io': {
     create: validateIngress,
     update: validateIngressSpec,

@@ -2,6 +2,7 @@
 
 import { deepEqual } from '#base/collections/equality'
 import type { ApiObject, core } from '#protocol/objects'
+import type { Features } from '../../versions/features.ts'
 import { validatePodTemplateSpec } from '../core/pod/pod.ts'
 import {
   type ErrorList,
@@ -35,4 +36,5 @@ export function validateControllerRevisionUpdate(
 export const validatePodTemplate = (
   errors: ErrorList,
   { template }: { readonly template?: core.PodTemplateSpec },
-): void => validatePodTemplateSpec(errors, 'template', template)
+  features: Features,
+): void => validatePodTemplateSpec(errors, 'template', template, features)

@@ -1,6 +1,8 @@
 /** Validation of DaemonSets (`ValidateDaemonSetSpec` in pkg/apis/apps/validation). */
+
 import type { ApiObject, core, LabelSelector } from '#protocol/objects'
 import { matchesLabelSelector } from '../../selectors/selector.ts'
+import type { Features } from '../../versions/features.ts'
 import { isValidLabelSelector, validateLabelSelector } from '../common/labels.ts'
 import { validatePodTemplateSpec } from '../core/pod/pod.ts'
 import {
@@ -32,7 +34,7 @@ export interface DaemonSet extends ApiObject {
   }
 }
 
-export function validateDaemonSet(errors: ErrorList, { spec = {} }: DaemonSet): void {
+export function validateDaemonSet(errors: ErrorList, { spec = {} }: DaemonSet, features: Features): void {
   const { selector, template } = spec
   validateLabelSelector(errors, 'spec.selector', selector)
   const labels = template?.metadata?.labels
@@ -42,15 +44,20 @@ export function validateDaemonSet(errors: ErrorList, { spec = {} }: DaemonSet): 
   }
   if (selector !== undefined && isEmptyLabelSelector(selector))
     errors.push(fieldInvalid('spec.selector', toGoLabelSelector(selector), 'empty selector is invalid for daemonset'))
-  validatePodTemplateSpec(errors, 'spec.template', template)
+  validatePodTemplateSpec(errors, 'spec.template', template, features)
   validateLongRunningPodTemplate(errors, template, 'DaemonSet')
   validateNonNegativeFields(errors, 'spec', spec, ['minReadySeconds'])
   validateStrategy(errors, spec.updateStrategy ?? {})
   validateNonNegativeFields(errors, 'spec', spec, ['revisionHistoryLimit'])
 }
 
-export function validateDaemonSetUpdate(errors: ErrorList, next: DaemonSet, previous: DaemonSet): void {
-  validateDaemonSet(errors, next)
+export function validateDaemonSetUpdate(
+  errors: ErrorList,
+  next: DaemonSet,
+  previous: DaemonSet,
+  features: Features,
+): void {
+  validateDaemonSet(errors, next, features)
   validateSelectorUpdate(errors, next.spec?.selector, previous.spec?.selector)
 }
 

@@ -3,6 +3,7 @@
 import { deepEqual } from '#base/collections/equality'
 import type { core, Deployment, LabelSelector, ReplicaSet } from '#protocol/objects'
 import { matchesLabelSelector } from '../../selectors/selector.ts'
+import type { Features } from '../../versions/features.ts'
 import { isValidLabelSelector, validateLabelSelector } from '../common/labels.ts'
 import { validatePodTemplateSpec } from '../core/pod/pod.ts'
 import {
@@ -21,9 +22,9 @@ type DeploymentSpec = Deployment['spec']
 type IntOrPercent = number | string
 
 /** Ports upstream's `ValidateDeploymentSpec`. */
-export function validateDeployment(errors: ErrorList, { spec }: Deployment): void {
+export function validateDeployment(errors: ErrorList, { spec }: Deployment, features: Features): void {
   validateNonNegativeField(errors, 'spec.replicas', spec?.replicas)
-  validateSelectorAndTemplate(errors, spec?.selector, spec?.template)
+  validateSelectorAndTemplate(errors, spec?.selector, spec?.template, features)
   validateStrategy(errors, spec ?? ({} as DeploymentSpec))
   validateNonNegativeField(errors, 'spec.minReadySeconds', spec?.minReadySeconds)
   validateNonNegativeField(errors, 'spec.revisionHistoryLimit', spec?.revisionHistoryLimit)
@@ -35,16 +36,17 @@ export function validateDeployment(errors: ErrorList, { spec }: Deployment): voi
 }
 
 /** Ports upstream's `ValidateReplicaSetSpec`. */
-export function validateReplicaSet(errors: ErrorList, { spec }: ReplicaSet): void {
+export function validateReplicaSet(errors: ErrorList, { spec }: ReplicaSet, features: Features): void {
   validateNonNegativeField(errors, 'spec.replicas', spec?.replicas)
   validateNonNegativeField(errors, 'spec.minReadySeconds', spec?.minReadySeconds)
-  validateSelectorAndTemplate(errors, spec?.selector, spec?.template)
+  validateSelectorAndTemplate(errors, spec?.selector, spec?.template, features)
 }
 
 function validateSelectorAndTemplate(
   errors: ErrorList,
   selector: LabelSelector | undefined,
   template: core.PodTemplateSpec | undefined,
+  features: Features,
 ): void {
   if (selector === undefined || selector === null) errors.push(fieldRequired('spec.selector'))
   else {
@@ -58,7 +60,7 @@ function validateSelectorAndTemplate(
     errors.push(fieldInvalid('spec.selector', toGoLabelSelector(selector), 'invalid label selector'))
     return
   }
-  validatePodTemplateSpecForReplicaSet(errors, selector ?? undefined, template)
+  validatePodTemplateSpecForReplicaSet(errors, selector ?? undefined, template, features)
 }
 
 export const isEmptyLabelSelector = ({ matchLabels = {}, matchExpressions = [] }: LabelSelector): boolean =>
@@ -68,6 +70,7 @@ function validatePodTemplateSpecForReplicaSet(
   errors: ErrorList,
   selector: LabelSelector | undefined,
   template: core.PodTemplateSpec | undefined,
+  features: Features,
 ): void {
   const labels = template?.metadata?.labels
   /** A missing selector matches nothing; an empty selector matches everything. */
@@ -82,7 +85,7 @@ function validatePodTemplateSpecForReplicaSet(
       ),
     )
   }
-  validatePodTemplateSpec(errors, 'spec.template', template)
+  validatePodTemplateSpec(errors, 'spec.template', template, features)
   const policy = template?.spec?.restartPolicy ?? ''
   if (policy !== 'Always') errors.push(fieldNotSupported('spec.template.spec.restartPolicy', policy, ['Always']))
   if (template?.spec?.activeDeadlineSeconds !== undefined) {

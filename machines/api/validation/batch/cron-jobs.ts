@@ -3,6 +3,7 @@
 import { parseCron } from '#base/time/cron'
 import { isTimeZone } from '#base/time/time-zones'
 import type { ApiObject } from '#protocol/objects'
+import type { Features } from '../../versions/features.ts'
 import {
   type ErrorList,
   fieldInvalid,
@@ -27,8 +28,12 @@ interface CronJobSpec {
 const MAX_NAME_LENGTH = 52
 
 /** Ports `ValidateCronJobCreate`. The caller validates ObjectMeta first. */
-export function validateCronJob(errors: ErrorList, cronJob: ApiObject & { readonly spec?: CronJobSpec }): void {
-  validateCronJobUpdate(errors, cronJob)
+export function validateCronJob(
+  errors: ErrorList,
+  cronJob: ApiObject & { readonly spec?: CronJobSpec },
+  features: Features,
+): void {
+  validateCronJobUpdate(errors, cronJob, features)
   const { name } = cronJob.metadata
   if (name.length > MAX_NAME_LENGTH)
     errors.push(fieldInvalid('metadata.name', name, 'must be no more than 52 characters'))
@@ -38,12 +43,13 @@ export function validateCronJob(errors: ErrorList, cronJob: ApiObject & { readon
 export function validateCronJobUpdate(
   errors: ErrorList,
   { spec = {} }: ApiObject & { readonly spec?: CronJobSpec },
+  features: Features,
 ): void {
   validateSchedule(errors, spec.schedule ?? '')
   validateNonNegativeFields(errors, 'spec', { ...spec }, ['startingDeadlineSeconds'])
   if (spec.timeZone !== undefined) validateTimeZone(errors, spec.timeZone)
   validateRequiredEnum(errors, 'spec.concurrencyPolicy', spec.concurrencyPolicy, ['Allow', 'Forbid', 'Replace'])
-  validateJobTemplateSpec(errors, spec.jobTemplate?.spec ?? {})
+  validateJobTemplateSpec(errors, spec.jobTemplate?.spec ?? {}, features)
   validateNonNegativeFields(errors, 'spec', { ...spec }, ['successfulJobsHistoryLimit', 'failedJobsHistoryLimit'])
 }
 
@@ -70,9 +76,9 @@ function validateTimeZone(errors: ErrorList, zone: string): void {
     errors.push(fieldInvalid(field, zone, `unknown time zone ${zone}`))
 }
 
-function validateJobTemplateSpec(errors: ErrorList, spec: JobSpec): void {
+function validateJobTemplateSpec(errors: ErrorList, spec: JobSpec, features: Features): void {
   const field = 'spec.jobTemplate.spec'
-  validateJobSpec(errors, field, spec)
+  validateJobSpec(errors, field, spec, features)
   if (spec.selector !== undefined)
     errors.push(
       fieldInvalid(`${field}.selector`, toGoLabelSelector(spec.selector), '`selector` will be auto-generated'),

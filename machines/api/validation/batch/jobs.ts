@@ -3,6 +3,7 @@
 import { deepEqual } from '#base/collections/equality'
 import type { ApiObject, batch, core, LabelSelector } from '#protocol/objects'
 import { matchesLabelSelector } from '../../selectors/selector.ts'
+import type { Features } from '../../versions/features.ts'
 import { validateDomainPrefixedPath } from '../common/formats.ts'
 import { isValidLabelSelector, validateLabelSelector } from '../common/labels.ts'
 import { validatePodTemplateSpec } from '../core/pod/pod.ts'
@@ -39,17 +40,17 @@ export interface Job extends ApiObject {
 }
 
 /** Ports `ValidateJob`. The caller validates ObjectMeta first. */
-export function validateJob(errors: ErrorList, job: Job): void {
+export function validateJob(errors: ErrorList, job: Job, features: Features): void {
   validateGeneratedSelector(errors, job)
-  validateJobSpec(errors, 'spec', job.spec ?? {})
+  validateJobSpec(errors, 'spec', job.spec ?? {}, features)
   validateSelector(errors, job.spec ?? {})
 }
 
 /** Runs `validateJob`, then the checks of upstream's `ValidateJobUpdate`. */
-export function validateJobUpdate(errors: ErrorList, next: Job, previous: Job): void {
-  validateJob(errors, next)
+export function validateJobUpdate(errors: ErrorList, next: Job, previous: Job, features: Features): void {
+  validateJob(errors, next, features)
   const [spec, old] = [next.spec ?? {}, previous.spec ?? {}]
-  validateJobSpec(errors, 'spec', spec)
+  validateJobSpec(errors, 'spec', spec, features)
   validateSelector(errors, spec)
   validateCompletions(errors, spec, old)
   const requireUnchanged = (name: keyof JobSpec, value: unknown): void => {
@@ -69,7 +70,7 @@ const COUNT_FIELDS = ['parallelism', 'completions', 'activeDeadlineSeconds', 'ba
 const PER_INDEX_COUNT_FIELDS = ['backoffLimitPerIndex', 'maxFailedIndexes']
 
 /** Validates the spec fields shared by a Job and a CronJob's Job template. */
-export function validateJobSpec(errors: ErrorList, field: string, spec: JobSpec): void {
+export function validateJobSpec(errors: ErrorList, field: string, spec: JobSpec, features: Features): void {
   validateNonNegativeFields(errors, field, { ...spec }, [...COUNT_FIELDS, ...PER_INDEX_COUNT_FIELDS])
   validateCompletionMode(errors, field, spec)
   if (spec.managedBy !== undefined)
@@ -83,7 +84,7 @@ export function validateJobSpec(errors: ErrorList, field: string, spec: JobSpec)
   }
   checkSuccessPolicy(errors, `${field}.successPolicy`, spec)
   validatePodReplacementPolicy(errors, `${field}.podReplacementPolicy`, spec)
-  validatePodTemplateSpec(errors, `${field}.template`, template)
+  validatePodTemplateSpec(errors, `${field}.template`, template, features)
   validateRestartPolicy(errors, `${field}.template.spec.restartPolicy`, spec)
 }
 

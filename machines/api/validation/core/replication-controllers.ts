@@ -1,6 +1,8 @@
 /** Validation of ReplicationControllers (`ValidateReplicationControllerSpec` in pkg/apis/core/validation). */
+
 import type { ApiObject, core } from '#protocol/objects'
 import { matchesLabelSelector } from '../../selectors/selector.ts'
+import type { Features } from '../../versions/features.ts'
 import { validateLongRunningPodTemplate } from '../apps/daemon-sets.ts'
 import { type ErrorList, fieldInvalid, fieldRequired, validateNonNegativeFields } from '../field-errors.ts'
 import { toGoStringMap } from '../go-values.ts'
@@ -13,7 +15,11 @@ export interface ReplicationController extends ApiObject {
   }
 }
 
-export function validateReplicationController(errors: ErrorList, { spec = {} }: ReplicationController): void {
+export function validateReplicationController(
+  errors: ErrorList,
+  { spec = {} }: ReplicationController,
+  features: Features,
+): void {
   const { selector = {}, template } = spec
   validateNonNegativeFields(errors, 'spec', spec, ['minReadySeconds'])
   const isEmpty = Object.keys(selector).length === 0
@@ -28,6 +34,6 @@ export function validateReplicationController(errors: ErrorList, { spec = {} }: 
     const detail = '`selector` does not match template `labels`'
     errors.push(fieldInvalid('spec.template.metadata.labels', toGoStringMap(labels), detail))
   }
-  validatePodTemplateSpec(errors, 'spec.template', template)
+  validatePodTemplateSpec(errors, 'spec.template', template, features)
   validateLongRunningPodTemplate(errors, template, 'ReplicationController')
 }

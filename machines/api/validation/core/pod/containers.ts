@@ -1,5 +1,7 @@
 /** Validation of containers and init containers. */
+
 import type { core } from '#protocol/objects'
+import type { Features } from '../../../versions/features.ts'
 import { validateDns1123Label, validatePortName, validatePortNumber } from '../../common/formats.ts'
 import {
   addInvalidFieldErrors,
@@ -26,6 +28,7 @@ export function validateContainers(
   field: string,
   spec: core.PodSpec,
   volumes: ReadonlySet<string>,
+  features: Features,
 ): void {
   const containers = (spec.containers ?? []) as readonly RestartableContainer[]
   if (containers.length === 0) {
@@ -43,6 +46,7 @@ export function validateContainers(
       `${childPath}.lifecycle`,
       container.lifecycle,
       spec.terminationGracePeriodSeconds,
+      features,
     )
     validateProbes(errors, childPath, container, spec.terminationGracePeriodSeconds)
     if (container.restartPolicy !== undefined)
@@ -56,6 +60,7 @@ export function validateInitContainers(
   field: string,
   spec: core.PodSpec,
   volumes: ReadonlySet<string>,
+  features: Features,
 ): void {
   const names = new Set((spec.containers ?? []).map(({ name }) => name))
   for (const [i, container] of ((spec.initContainers ?? []) as readonly RestartableContainer[]).entries()) {
@@ -74,6 +79,7 @@ export function validateInitContainers(
         `${childPath}.lifecycle`,
         container.lifecycle,
         spec.terminationGracePeriodSeconds,
+        features,
       )
       validateProbes(errors, childPath, container, spec.terminationGracePeriodSeconds)
     } else validateNoProbes(errors, childPath, container)

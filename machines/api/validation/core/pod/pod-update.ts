@@ -3,6 +3,7 @@
 import { deepEqual } from '#base/collections/equality'
 import type { core, Pod } from '#protocol/objects'
 import { MIRROR_POD_ANNOTATION } from '#protocol/static-pods'
+import type { Features } from '../../../versions/features.ts'
 import { validateIp } from '../../common/addresses.ts'
 import { formatInclusiveRangeError, validateDns1123Subdomain } from '../../common/formats.ts'
 import {
@@ -20,8 +21,8 @@ const MAX_INT32 = 2_147_483_647
 type Spec = core.PodSpec & { readonly schedulingGates?: readonly { readonly name: string }[] }
 
 /** Validates a Pod update. The caller validates ObjectMeta first. */
-export function validatePodUpdate(errors: ErrorList, next: Pod, previous: Pod): void {
-  validatePodMetadataAndSpec(errors, next)
+export function validatePodUpdate(errors: ErrorList, next: Pod, previous: Pod, features: Features): void {
+  validatePodMetadataAndSpec(errors, next, features)
   validatePodAnnotations(errors, 'metadata.annotations', next.metadata.annotations, next.spec)
   if (next.spec === previous.spec) return
   if (!validateContainerUpdates(errors, 'spec.containers', next.spec.containers, previous.spec.containers)) return
@@ -155,8 +156,13 @@ function diffFields(next: Record<string, unknown>, previous: Spec): readonly str
  * Validates an update of the `ephemeralcontainers` subresource (`ValidatePodEphemeralContainersUpdate`). The caller
  * validates ObjectMeta first.
  */
-export function validateEphemeralContainersUpdate(errors: ErrorList, next: Pod, previous: Pod): void {
-  validatePodMetadataAndSpec(errors, next)
+export function validateEphemeralContainersUpdate(
+  errors: ErrorList,
+  next: Pod,
+  previous: Pod,
+  features: Features,
+): void {
+  validatePodMetadataAndSpec(errors, next, features)
   if (previous.metadata.annotations?.[MIRROR_POD_ANNOTATION] !== undefined) {
     errors.splice(0, errors.length, fieldForbidden('', 'static pods do not support ephemeral containers'))
     return

@@ -1,6 +1,8 @@
 /** Validation of Pods and Pod templates (`ValidatePodSpec` and related functions in pkg/apis/core/validation). */
+import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import type { core, Pod } from '#protocol/objects'
 import { MIRROR_POD_ANNOTATION } from '#protocol/static-pods'
+import { type Features, isEnabled } from '../../../versions/features.ts'
 import { validateIp } from '../../common/addresses.ts'
 import {
   formatInclusiveRangeError,
@@ -30,8 +32,8 @@ const DNS_POLICIES = ['ClusterFirstWithHostNet', 'ClusterFirst', 'Default', 'Non
 const RESTART_POLICIES = ['Always', 'OnFailure', 'Never']
 
 /** Validates a new Pod. The caller validates ObjectMeta first. */
-export function validatePodCreate(errors: ErrorList, pod: Pod): void {
-  validatePodMetadataAndSpec(errors, pod)
+export function validatePodCreate(errors: ErrorList, pod: Pod, features: Features): void {
+  validatePodMetadataAndSpec(errors, pod, features)
   const { spec } = pod as { spec: core.PodSpec & { schedulingGates?: readonly unknown[] } }
   if ((spec?.ephemeralContainers ?? []).length > 0)
     errors.push(fieldForbidden('spec.ephemeralContainers', 'cannot be set on create'))
@@ -41,9 +43,9 @@ export function validatePodCreate(errors: ErrorList, pod: Pod): void {
 }
 
 /** Validates a Pod's annotations and spec. The caller runs the generic ObjectMeta validation first. */
-export function validatePodMetadataAndSpec(errors: ErrorList, { metadata, spec }: Pod): void {
+export function validatePodMetadataAndSpec(errors: ErrorList, { metadata, spec }: Pod, features: Features): void {
   validatePodAnnotations(errors, 'metadata.annotations', metadata.annotations, spec)
-  validatePodSpec(errors, 'spec', spec)
+  validatePodSpec(errors, 'spec', spec, features)
   validateContainerImages(errors, 'spec.containers', spec?.containers)
   validateContainerImages(errors, 'spec.initContainers', spec?.initContainers)
 }
@@ -74,21 +76,27 @@ const isValidDeletionCost = (cost: string): boolean =>
   /^(0|-?[1-9]\d{0,9})$/.test(cost) && Number(cost) >= -MAX_INT32 - 1 && Number(cost) <= MAX_INT32
 
 /** Pod specs that have passed validation. They are frozen, so later updates of the object can skip them. */
-const validSpecs = new WeakSet<object>()
+const getValidSpecs = memoizeByIdentity((_: Features) => new WeakSet<object>())
 
-export function validatePodSpec(errors: ErrorList, field: string, spec: core.PodSpec | undefined): void {
+export function validatePodSpec(
+  errors: ErrorList,
+  field: string,
+  spec: core.PodSpec | undefined,
+  features: Features,
+): void {
+  const validSpecs = getValidSpecs(features)
   if (spec !== undefined && validSpecs.has(spec)) return
   const previousCount = errors.length
-  validatePodSpecFields(errors, field, spec ?? ({} as core.PodSpec))
+  validatePodSpecFields(errors, field, spec ?? ({} as core.PodSpec), features)
   if (spec !== undefined && errors.length === previousCount) validSpecs.add(spec)
 }
 
-function validatePodSpecFields(errors: ErrorList, field: string, spec: core.PodSpec): void {
+function validatePodSpecFields(errors: ErrorList, field: string, spec: core.PodSpec, features: Features): void {
   if (spec.terminationGracePeriodSeconds === undefined)
     errors.push(fieldRequired(`${field}.terminationGracePeriodSeconds`))
   const volumes = validateVolumes(errors, `${field}.volumes`, spec.volumes)
-  validateContainers(errors, `${field}.containers`, spec, volumes)
-  validateInitContainers(errors, `${field}.initContainers`, spec, volumes)
+  validateContainers(errors, `${field}.containers`, spec, volumes, features)
+  validateInitContainers(errors, `${field}.initContainers`, spec, volumes, features)
   validateEphemeralContainers(errors, `${field}.ephemeralContainers`, spec, volumes)
   validateHostNetwork(errors, field, spec)
   validateRequiredEnum(errors, `${field}.restartPolicy`, spec.restartPolicy, RESTART_POLICIES)
@@ -96,7 +104,7 @@ function validatePodSpecFields(errors: ErrorList, field: string, spec: core.PodS
   validateLabels(errors, `${field}.nodeSelector`, spec.nodeSelector)
   validatePodSecurityContext(errors, `${field}.securityContext`, spec)
   validateAffinity(errors, `${field}.affinity`, spec.affinity)
-  validateDns(errors, `${field}.dnsConfig`, spec)
+  validateDns(errors, `${field}.dnsConfig`, spec, features)
   validateGates(errors, field, spec)
   validateTopologySpreadConstraints(errors, `${field}.topologySpreadConstraints`, spec.topologySpreadConstraints)
   validateNames(errors, field, spec)
@@ -116,7 +124,15 @@ function validateHostNetwork(errors: ErrorList, field: string, { hostNetwork, co
   }
 }
 
-function validateDns(errors: ErrorList, field: string, { dnsPolicy, dnsConfig }: core.PodSpec): void {
+/** A label may start with an underscore and contain further ones (`IsDNS1123SubdomainWithUnderscore`). */
+const RELAXED_SEARCH_DOMAIN = /^_?[a-z0-9]([-_a-z0-9]*[a-z0-9])?(\._?[a-z0-9]([-_a-z0-9]*[a-z0-9])?)*$/
+
+function validateDns(
+  errors: ErrorList,
+  field: string,
+  { dnsPolicy, dnsConfig }: core.PodSpec,
+  features: Features,
+): void {
   const nameservers = dnsConfig?.nameservers ?? []
   if (dnsPolicy === 'None' && dnsConfig === undefined) {
     errors.push(fieldRequired(field, 'must provide `dnsConfig` when `dnsPolicy` is None'))
@@ -128,6 +144,8 @@ function validateDns(errors: ErrorList, field: string, { dnsPolicy, dnsConfig }:
   for (const [i, nameserver] of nameservers.entries()) validateIp(errors, `${field}.nameservers[${i}]`, nameserver)
   for (const [i, search] of (dnsConfig?.searches ?? []).entries()) {
     const name = search.replace(/\.$/, '')
+    const isRelaxed = search === '.' || RELAXED_SEARCH_DOMAIN.test(name)
+    if (isRelaxed && name.length <= 253 && isEnabled(features, 'RelaxedDNSSearchValidation')) continue
     addInvalidFieldErrors(errors, `${field}.searches[${i}]`, name, validateDns1123Subdomain(name))
   }
   for (const [i, { name }] of (dnsConfig?.options ?? []).entries()) {
@@ -210,11 +228,12 @@ export function validatePodTemplateSpec(
   errors: ErrorList,
   field: string,
   template: core.PodTemplateSpec | undefined,
+  features: Features,
 ): void {
   validateLabels(errors, `${field}.labels`, template?.metadata?.labels)
   validateAnnotations(errors, `${field}.annotations`, template?.metadata?.annotations)
   validatePodAnnotations(errors, `${field}.annotations`, template?.metadata?.annotations, template?.spec)
-  validatePodSpec(errors, `${field}.spec`, template?.spec)
+  validatePodSpec(errors, `${field}.spec`, template?.spec, features)
   if ((template?.spec?.ephemeralContainers ?? []).length > 0) {
     errors.push(fieldForbidden(`${field}.spec.ephemeralContainers`, 'ephemeral containers not allowed in pod template'))
   }

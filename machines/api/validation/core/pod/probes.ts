@@ -1,5 +1,7 @@
 /** Validation of container probes and lifecycle handlers. */
+
 import type { core } from '#protocol/objects'
+import { type Features, isEnabled } from '../../../versions/features.ts'
 import { validatePortName, validatePortNumber } from '../../common/formats.ts'
 import {
   addInvalidFieldErrors,
@@ -30,12 +32,13 @@ export function validateProbeHandler(
   field: string,
   handler: Handler,
   graceSeconds: number | undefined,
+  allowsZeroSleep = false,
 ): void {
   const handlerTypes = HANDLER_TYPES.filter((kind) => handler[kind] !== undefined)
   if (handlerTypes.length === 0) errors.push(fieldRequired(field, 'must specify a handler type'))
   for (const [i, kind] of handlerTypes.entries()) {
     if (i > 0) errors.push(fieldForbidden(`${field}.${kind}`, 'may not specify more than 1 handler type'))
-    else validateAction(errors, `${field}.${kind}`, handler, graceSeconds)
+    else validateAction(errors, `${field}.${kind}`, handler, graceSeconds, allowsZeroSleep)
   }
 }
 
@@ -44,14 +47,18 @@ function validateAction(
   field: string,
   { exec, httpGet, tcpSocket, grpc, sleep }: Handler,
   graceSeconds: number | undefined,
+  allowsZeroSleep: boolean,
 ): void {
   if (exec !== undefined) {
     if ((exec.command ?? []).length === 0) errors.push(fieldRequired(`${field}.command`))
   } else if (httpGet !== undefined) validateHttpGetAction(errors, field, httpGet)
   else if (tcpSocket !== undefined) validatePortNumberOrName(errors, `${field}.port`, tcpSocket.port)
   else if (grpc !== undefined) validatePortNumberOrName(errors, `${field}.port`, grpc.port)
-  else if (sleep !== undefined && graceSeconds !== undefined && (sleep.seconds <= 0 || sleep.seconds > graceSeconds)) {
-    const detail = `must be greater than 0 and less than terminationGracePeriodSeconds (${graceSeconds}). Enable AllowPodLifecycleSleepActionZeroValue feature gate for zero sleep.`
+  else if (sleep !== undefined && graceSeconds !== undefined) {
+    if (sleep.seconds >= (allowsZeroSleep ? 0 : 1) && sleep.seconds <= graceSeconds) return
+    const detail = allowsZeroSleep
+      ? `must be non-negative and less than terminationGracePeriodSeconds (${graceSeconds})`
+      : `must be greater than 0 and less than terminationGracePeriodSeconds (${graceSeconds}). Enable AllowPodLifecycleSleepActionZeroValue feature gate for zero sleep.`
     errors.push(fieldInvalid(field, sleep.seconds, detail))
   }
 }
@@ -129,9 +136,11 @@ export function validateContainerLifecycle(
   field: string,
   lifecycle: core.Lifecycle | undefined,
   graceSeconds: number | undefined,
+  features: Features,
 ): void {
+  const allowsZeroSleep = isEnabled(features, 'PodLifecycleSleepActionAllowZero')
   if (lifecycle?.postStart !== undefined)
-    validateProbeHandler(errors, `${field}.postStart`, lifecycle.postStart, graceSeconds)
+    validateProbeHandler(errors, `${field}.postStart`, lifecycle.postStart, graceSeconds, allowsZeroSleep)
   if (lifecycle?.preStop !== undefined)
-    validateProbeHandler(errors, `${field}.preStop`, lifecycle.preStop, graceSeconds)
+    validateProbeHandler(errors, `${field}.preStop`, lifecycle.preStop, graceSeconds, allowsZeroSleep)
 }

@@ -6,7 +6,7 @@ import {
   validateReplicaSetStatus,
   validateSelectorUpdate,
 } from '#api/validation/apps/deployments'
-import { collectValidationErrors } from '../collect-errors.ts'
+import { collectValidationErrors, FEATURES_1_32 } from '../collect-errors.ts'
 
 const container = { name: 'c', image: 'i', imagePullPolicy: 'Always', terminationMessagePolicy: 'File' }
 const template = (rest: object = {}) => ({
@@ -26,7 +26,9 @@ const base = {
   strategy: { type: 'RollingUpdate', rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } },
 }
 const validate = (spec: object) =>
-  collectValidationErrors((errors) => validateDeployment(errors, { spec: { ...base, ...spec } } as never))
+  collectValidationErrors((errors) =>
+    validateDeployment(errors, { spec: { ...base, ...spec } } as never, FEATURES_1_32),
+  )
 const rolling = (maxUnavailable: unknown, maxSurge: unknown = 1) => ({
   strategy: { type: 'RollingUpdate', rollingUpdate: { maxUnavailable, maxSurge } },
 })
@@ -70,7 +72,9 @@ test.each([
   expect(typeof expected === 'number' ? errors.length : errors).toEqual(expected)
 })
 test('accepts a ReplicaSet whose selector matches its template', () => {
-  expect(collectValidationErrors((errors) => validateReplicaSet(errors, { spec: base } as never))).toEqual([])
+  expect(
+    collectValidationErrors((errors) => validateReplicaSet(errors, { spec: base } as never, FEATURES_1_32)),
+  ).toEqual([])
 })
 test('the selector is immutable', () => {
   expect(

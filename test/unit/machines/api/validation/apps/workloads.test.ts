@@ -7,6 +7,7 @@ import {
 } from '#api/validation/apps/stateful-sets'
 import { validateReplicationController } from '#api/validation/core/replication-controllers'
 import type { ErrorList } from '#api/validation/field-errors'
+import { FEATURES_1_32 } from '../collect-errors.ts'
 import { collectObjectValidationErrors } from '../collect-object-errors.ts'
 
 const containers = [
@@ -116,7 +117,8 @@ describe('a DaemonSet', () => {
     expect(collectObjectValidationErrors(validateDaemonSet, set(overrides))).toEqual(expected)
   })
   test('cannot change its selector', () => {
-    const update = (errors: ErrorList, next: never): void => validateDaemonSetUpdate(errors, next, set({}) as never)
+    const update = (errors: ErrorList, next: never): void =>
+      validateDaemonSetUpdate(errors, next, set({}) as never, FEATURES_1_32)
     const labels = { a: 'b', c: 'd' }
     const other = set({ selector: { matchLabels: labels }, template: { ...template, metadata: { labels } } })
     expect(collectObjectValidationErrors(update, other)).toEqual([

@@ -4,6 +4,7 @@ import { validateJobStatus } from '#api/validation/batch/job-status'
 import { type Job, validateJob, validateJobUpdate } from '#api/validation/batch/jobs'
 import type { ErrorList } from '#api/validation/field-errors'
 import { parseCron } from '#base/time/cron'
+import { FEATURES_1_32 } from '../collect-errors.ts'
 import { collectObjectValidationErrors } from '../collect-object-errors.ts'
 
 const LABELS = {
@@ -118,7 +119,8 @@ describe('a Job', () => {
     ])
   })
   test('may change parallelism but not completions', () => {
-    const update = (errors: ErrorList, next: Job): void => validateJobUpdate(errors, next, job({ completions: 2 }))
+    const update = (errors: ErrorList, next: Job): void =>
+      validateJobUpdate(errors, next, job({ completions: 2 }), FEATURES_1_32)
     expect(collectObjectValidationErrors(update, job({ completions: 3 }))).toEqual([
       'spec.completions: Invalid value: 3: field is immutable',
     ])

@@ -4,7 +4,7 @@ import {
   validateContainers,
   validateInitContainers,
 } from '#api/validation/core/pod/containers'
-import { collectValidationErrors } from '#test/unit/machines/api/validation/collect-errors'
+import { collectValidationErrors, FEATURES_1_32 } from '#test/unit/machines/api/validation/collect-errors'
 
 const container = (rest: object = {}) => ({
   name: 'c',
@@ -14,10 +14,18 @@ const container = (rest: object = {}) => ({
   ...rest,
 })
 const validate = (...containers: object[]) =>
-  collectValidationErrors((errors) => validateContainers(errors, 'c', { containers } as never, new Set()))
+  collectValidationErrors((errors) =>
+    validateContainers(errors, 'c', { containers } as never, new Set(), FEATURES_1_32),
+  )
 const init = (...initContainers: object[]) =>
   collectValidationErrors((errors) =>
-    validateInitContainers(errors, 'i', { containers: [container()], initContainers } as never, new Set()),
+    validateInitContainers(
+      errors,
+      'i',
+      { containers: [container()], initContainers } as never,
+      new Set(),
+      FEATURES_1_32,
+    ),
   )
 
 test.each([

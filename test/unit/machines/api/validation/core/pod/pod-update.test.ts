@@ -4,7 +4,7 @@ import {
   validatePodStatusUpdate,
   validatePodUpdate,
 } from '#api/validation/core/pod/pod-update'
-import { collectValidationErrors } from '#test/unit/machines/api/validation/collect-errors'
+import { collectValidationErrors, FEATURES_1_32 } from '#test/unit/machines/api/validation/collect-errors'
 
 const container = { name: 'c', image: 'i', imagePullPolicy: 'Always', terminationMessagePolicy: 'File' }
 const pod = (rest: object = {}, status: object = {}) =>
@@ -20,7 +20,7 @@ const pod = (rest: object = {}, status: object = {}) =>
     status,
   }) as never
 const validateUpdate = (next: object, previous: object = {}) =>
-  collectValidationErrors((errors) => validatePodUpdate(errors, pod(next), pod(previous)))
+  collectValidationErrors((errors) => validatePodUpdate(errors, pod(next), pod(previous), FEATURES_1_32))
 
 test.each([
   ['an image may change', { containers: [{ ...container, image: 'j' }] }, {}, []],
@@ -90,7 +90,7 @@ test('ephemeral containers can be added but not changed or removed', () => {
   const podWithDebugContainers = (...images: readonly string[]) =>
     pod({ ephemeralContainers: images.map((image, i) => ({ ...container, name: `d${i}`, image })) })
   const validateEphemeralUpdate = (next: never, previous: never) =>
-    collectValidationErrors((errors) => validateEphemeralContainersUpdate(errors, next, previous))
+    collectValidationErrors((errors) => validateEphemeralContainersUpdate(errors, next, previous, FEATURES_1_32))
   expect(validateEphemeralUpdate(podWithDebugContainers('a', 'b'), podWithDebugContainers('a'))).toEqual([])
   expect(validateEphemeralUpdate(podWithDebugContainers('b'), podWithDebugContainers('a', 'b'))).toEqual([
     'spec.ephemeralContainers: Forbidden: existing ephemeral containers "d0" may not be changed\n',

@@ -5,7 +5,8 @@ import {
   validatePodSpec,
   validatePodTemplateSpec,
 } from '#api/validation/core/pod/pod'
-import { collectValidationErrors } from '#test/unit/machines/api/validation/collect-errors'
+import { resolveFeatures } from '#api/versions/features'
+import { collectValidationErrors, FEATURES_1_32 } from '#test/unit/machines/api/validation/collect-errors'
 
 const container = { name: 'c', image: 'i', imagePullPolicy: 'Always', terminationMessagePolicy: 'File' }
 const spec = (rest: object = {}) => ({
@@ -16,7 +17,7 @@ const spec = (rest: object = {}) => ({
   ...rest,
 })
 const validate = (rest: object) =>
-  collectValidationErrors((errors) => validatePodSpec(errors, 's', spec(rest) as never))
+  collectValidationErrors((errors) => validatePodSpec(errors, 's', spec(rest) as never, FEATURES_1_32))
 test.each([
   [{}, []],
   [
@@ -50,16 +51,20 @@ test.each([
 test('repeated validation of a frozen spec gives the same result', () => {
   const [good, bad] = [Object.freeze(spec()), Object.freeze(spec({ restartPolicy: 'x' }))]
   for (const count of [0, 0])
-    expect(collectValidationErrors((errors) => validatePodSpec(errors, 's', good as never))).toHaveLength(count)
+    expect(
+      collectValidationErrors((errors) => validatePodSpec(errors, 's', good as never, FEATURES_1_32)),
+    ).toHaveLength(count)
   for (const count of [1, 1])
-    expect(collectValidationErrors((errors) => validatePodSpec(errors, 's', bad as never))).toHaveLength(count)
+    expect(collectValidationErrors((errors) => validatePodSpec(errors, 's', bad as never, FEATURES_1_32))).toHaveLength(
+      count,
+    )
 })
 test('a new Pod cannot have ephemeral containers, or a nodeName while it is gated', () => {
   const pod = {
     metadata: { name: 'p' },
     spec: spec({ ephemeralContainers: [{ ...container, name: 'd' }], nodeName: 'n', schedulingGates: [{ name: 'a' }] }),
   }
-  expect(collectValidationErrors((errors) => validatePodCreate(errors, pod as never))).toHaveLength(2)
+  expect(collectValidationErrors((errors) => validatePodCreate(errors, pod as never, FEATURES_1_32))).toHaveLength(2)
 })
 test('validates the mirror Pod and deletion cost annotations', () => {
   const annotations = { 'kubernetes.io/config.mirror': 'x', 'controller.kubernetes.io/pod-deletion-cost': 'much' }
@@ -73,6 +78,21 @@ test('validates the labels and spec of a Pod template', () => {
     metadata: { labels: { 'a b': 'c' } },
     spec: spec({ ephemeralContainers: [{ ...container, name: 'd' }] }),
   }
-  expect(collectValidationErrors((errors) => validatePodTemplateSpec(errors, 't', template as never))).toHaveLength(2)
-  expect(collectValidationErrors((errors) => validatePodTemplateSpec(errors, 't', undefined))).toHaveLength(4)
+  expect(
+    collectValidationErrors((errors) => validatePodTemplateSpec(errors, 't', template as never, FEATURES_1_32)),
+  ).toHaveLength(2)
+  expect(
+    collectValidationErrors((errors) => validatePodTemplateSpec(errors, 't', undefined, FEATURES_1_32)),
+  ).toHaveLength(4)
+})
+
+test.each([
+  ['a zero sleep', { containers: [{ ...spec({}).containers[0], lifecycle: { preStop: { sleep: { seconds: 0 } } } }] }],
+  ['underscores in search domains', { dnsConfig: { searches: ['_sip.example.test', '.'] } }],
+])('accepts %s from 1.33, and still refuses the same spec in 1.32', (_, fields) => {
+  const shared = spec(fields) as never
+  const validate = (kubernetesVersion: '1.32' | '1.33') =>
+    collectValidationErrors((errors) => validatePodSpec(errors, 's', shared, resolveFeatures({ kubernetesVersion })))
+  expect(validate('1.33')).toEqual([])
+  expect(validate('1.32')).not.toEqual([])
 })

@@ -5,7 +5,7 @@ import {
   validateProbeHandler,
   validateProbes,
 } from '#api/validation/core/pod/probes'
-import { collectValidationErrors } from '#test/unit/machines/api/validation/collect-errors'
+import { collectValidationErrors, FEATURES_1_32 } from '#test/unit/machines/api/validation/collect-errors'
 
 const probe = (rest: object) => ({ successThreshold: 1, tcpSocket: { port: 80 }, ...rest })
 const validate = (container: object) =>
@@ -51,7 +51,11 @@ test('a port must be a valid number or name', () => {
 })
 test('lifecycle hooks require a handler', () => {
   expect(
-    collectValidationErrors((errors) => validateContainerLifecycle(errors, 'l', { postStart: {}, preStop: {} }, 30)),
+    collectValidationErrors((errors) =>
+      validateContainerLifecycle(errors, 'l', { postStart: {}, preStop: {} }, 30, FEATURES_1_32),
+    ),
   ).toHaveLength(2)
-  expect(collectValidationErrors((errors) => validateContainerLifecycle(errors, 'l', undefined, 30))).toEqual([])
+  expect(
+    collectValidationErrors((errors) => validateContainerLifecycle(errors, 'l', undefined, 30, FEATURES_1_32)),
+  ).toEqual([])
 })
