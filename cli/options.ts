@@ -68,7 +68,7 @@ function readFileFlag(file: string): string {
 
 /** @throws {InvalidInputError} When the dump is not a valid manifest. */
 function readClusterDumpFlag(file: string): readonly ApiObject[] {
-  const objects = loadManifestPaths([file], v132).manifests.map(({ object }) => object as ApiObject)
+  const objects = loadManifestPaths([file], v132).manifests.map(({ object }) => object)
   if (getNodesFromClusterDump(objects).size === 0) throw new InvalidArgumentError('The dump contains no Node.')
   return objects
 }

@@ -683,7 +683,7 @@ export class Cluster {
 
   /** Returns an actor's state as a dotted path (`parent.child`), or undefined when no actor has this address. */
   state(address: Address): string | undefined {
-    const value = this.system.snapshot(address)?.value as StateValue | undefined
+    const value = this.system.snapshot(address)?.value
     this.queryListener?.onActorQuery(address, value !== undefined)
     return value === undefined ? undefined : formatStateValue(value)
   }

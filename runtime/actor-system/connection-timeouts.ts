@@ -72,7 +72,7 @@ export function handleConnectTimeout(state: ActorSystemState, { from, number, ke
   enqueueDisconnectNotice(state, {
     from: channel.to,
     to: from,
-    event: createChannelLostEvent(channel, 'refused') as EventObject,
+    event: createChannelLostEvent(channel, 'refused'),
     number,
   })
 }

@@ -39,8 +39,8 @@ function formatCompletions(spec: batch.JobSpec | undefined, succeeded: number): 
 function formatJobDuration(status: batch.JobStatus | undefined, now: number): string {
   const { startTime, completionTime } = status ?? {}
   if (startTime === undefined) return ''
-  const end = completionTime === undefined ? now : parseTime(completionTime as string)
-  return formatHumanDuration(end - parseTime(startTime as string))
+  const end = completionTime === undefined ? now : parseTime(completionTime)
+  return formatHumanDuration(end - parseTime(startTime))
 }
 
 export function printCronJob({ metadata, spec, status }: batch.CronJob, now: number): readonly TableCell[] {

@@ -111,7 +111,7 @@ const formatExit = ({ signal, exitCode }: core.ContainerStateTerminated): string
 
 /** Returns the later of `latest` and the container's last termination time. */
 function getLatestRestart(latest: string | undefined, { lastState }: core.ContainerStatus): string | undefined {
-  const finishedAt = lastState?.terminated?.finishedAt as string | undefined
+  const finishedAt = lastState?.terminated?.finishedAt
   if (finishedAt === undefined || finishedAt === null) return latest
   return latest === undefined || parseTime(latest) < parseTime(finishedAt) ? finishedAt : latest
 }

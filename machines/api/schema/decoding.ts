@@ -200,7 +200,7 @@ function decodeUnknownField(state: DecoderState, compiled: CompiledSchema, input
 export const isGoZeroValue = (value: unknown): boolean => {
   if (value === null || value === '' || value === 0 || value === false) return true
   if (Array.isArray(value)) return value.length === 0
-  return typeof value === 'object' && Object.keys(value as object).length === 0
+  return typeof value === 'object' && Object.keys(value).length === 0
 }
 
 function decodeList(state: DecoderState, compiled: CompiledSchema, items: CompiledSchema, value: unknown): unknown {

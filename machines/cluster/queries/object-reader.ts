@@ -99,7 +99,7 @@ export class ObjectReader {
     const objects = usesExternalEtcd(this.options)
       ? listCachedObjects(this.requireCache(), resourceInfo, scope)
       : listStoredObjects(this.store, resourceInfo, scope, this.pinnedRevision)
-    return objects.values() as ApiObject[]
+    return objects.values()
   }
 
   find(resource: string | ResourceInfo, name: string, namespace = 'default'): ApiObject | undefined {

@@ -34,12 +34,12 @@ function computeAvailability({ spec }: RegisteredApiService, caches: InformerCac
     return { status: 'True', reason: 'Local', message: 'Local APIServices are always available' }
   const { namespace, name, port } = spec.service
   const subject = `service/${name} in "${namespace}"`
-  const service = caches.services?.objects.get(`${namespace}/${name}`) as Service | undefined
+  const service = caches.services?.objects.get(`${namespace}/${name}`)
   if (service === undefined) return unavailable('ServiceNotFound', `${subject} is not present`)
   if (service.spec.type === 'ExternalName') return PASSED
   const servicePort = service.spec.ports?.find((each) => each.port === port)
   if (servicePort === undefined) return unavailable('ServicePortError', `${subject} is not listening on port ${port}`)
-  const endpoints = caches.endpoints?.objects.get(`${namespace}/${name}`) as Endpoints | undefined
+  const endpoints = caches.endpoints?.objects.get(`${namespace}/${name}`)
   if (endpoints === undefined) return unavailable('EndpointsNotFound', `cannot find endpoints for ${subject}`)
   const portName = servicePort.name ?? ''
   return endpoints.subsets?.some(

@@ -258,7 +258,7 @@ function handleOtherChange(
     return { ...state, cache: { ...cache, budgets } }
   }
   if (resource === 'services') return { ...state, cache: { ...cache, services: updateServices(cache.services, delta) } }
-  const owners = cache.owners.update(`${resource}/${key}`, () => current as ApiObject | undefined)
+  const owners = cache.owners.update(`${resource}/${key}`, () => current)
   return { ...state, cache: { ...cache, owners } }
 }
 

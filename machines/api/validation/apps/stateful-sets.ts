@@ -119,7 +119,7 @@ const STATUS_COUNT_FIELDS = ['replicas', 'readyReplicas', 'currentReplicas', 'up
 
 export function validateStatefulSetStatus(errors: ErrorList, { status = {} }: StatefulSet): void {
   validateNonNegativeFields(errors, 'status', status, [...STATUS_COUNT_FIELDS, 'observedGeneration', 'collisionCount'])
-  const count = (name: string): number => (typeof status[name] === 'number' ? (status[name] as number) : 0)
+  const count = (name: string): number => (typeof status[name] === 'number' ? status[name] : 0)
   const requireAtMost = (name: string, limit: string): void => {
     if (count(name) > count(limit))
       errors.push(fieldInvalid(`status.${name}`, count(name), `cannot be greater than status.${limit}`))

@@ -119,7 +119,7 @@ function getOrCreateValues(table: ValuesByKey, key: string): Map<unknown, number
 /** Excludes failed or unfinished reads, and writes that definitely failed. */
 function isRelevant({ request, response }: RecordedEtcdOperation): boolean {
   if (response?.type === 'etcd.failed')
-    return isWriteRequest(request as TxnOperation) && !DEFINITE_FAILURE_CODES.has((response as EtcdErrorResponse).code)
+    return isWriteRequest(request as TxnOperation) && !DEFINITE_FAILURE_CODES.has(response.code)
   return response !== undefined || isWriteRequest(request as TxnOperation)
 }
 function isWriteRequest(request: TxnOperation): boolean {

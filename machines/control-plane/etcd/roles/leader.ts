@@ -241,7 +241,7 @@ export function buildPendingRaftAppends(context: EtcdMemberContext): {
   for (const [to, sendIfEmpty] of Object.entries(context.pendingAppends)) {
     let isFirst = sendIfEmpty
     while (progressByPeer[to] !== undefined && !progress.isReplicationPaused(progressByPeer[to])) {
-      const next = buildAppend(context, progressByPeer[to] as FollowerProgress, isFirst)
+      const next = buildAppend(context, progressByPeer[to], isFirst)
       if (next === undefined) break
       progressByPeer[to] = next.peerProgress
       messages.push({ to, message: next.message })

@@ -33,7 +33,7 @@ export const computeBootstrapWrites = (cache: WatchCache, startInfo: ApiserverSt
     return buildOptimisticPut(
       key,
       Number(stored.metadata.resourceVersion),
-      withoutResourceVersion(withGeneration as ApiObject),
+      withoutResourceVersion(withGeneration),
       undefined,
     )
   })

@@ -52,7 +52,7 @@ export const podProxyHandlerMachine = setup({
   actions: {
     // Without a node there is no runtime, and the call is refused.
     'look up pod by IP': effect(({ location: { runtime = '', ip } }) =>
-      call(runtime as RuntimeAddress, { type: 'pod.lookupRequest', ip }, POD_CHANNEL),
+      call(runtime, { type: 'pod.lookupRequest', ip }, POD_CHANNEL),
     ),
     'store pod containers': update('pod.lookupResponse', (_, { containers }) => ({ containers })),
     'skip container': update(({ containers }) => ({ containers: containers.slice(1) })),

@@ -152,7 +152,7 @@ export function convertToWatchEvent(
   if (!matchedBefore) return undefined
   return change.type === 'DELETED'
     ? change
-    : { type: 'DELETED', key: change.key, object: withRevision(previous as ApiObject, revision) }
+    : { type: 'DELETED', key: change.key, object: withRevision(previous, revision) }
 }
 const withChangeType = (change: WatchChange, type: WatchChange['type']): WatchChange =>
   change.type === type ? change : { ...change, type }

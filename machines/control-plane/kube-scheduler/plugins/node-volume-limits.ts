@@ -87,7 +87,7 @@ function collectAttachableVolumes(
 
 /** Returns the driver and handle of a claim's PV. An unbound claim counts for the provisioner of its StorageClass. */
 function getCsiDriverInfo(claim: CachedPvc, storage: SchedulerStorageCache): CsiDiskId {
-  const volume = storage.volumes.get(claim.spec.volumeName ?? '') as CachedPv | undefined
+  const volume = storage.volumes.get(claim.spec.volumeName ?? '')
   const { csi } = volume?.spec ?? {}
   if (csi !== undefined) return [csi.driver, csi.volumeHandle]
   if (volume !== undefined) return translateInTreeDisk(volume.spec) ?? NO_DISK

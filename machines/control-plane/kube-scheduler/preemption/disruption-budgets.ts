@@ -31,7 +31,7 @@ export function filterPodsWithPdbViolation(
     budgets.forEach((budget, i) => {
       if (!budgetCoversPod(budget, pod)) return
       allowed[i] = (allowed[i] as number) - 1
-      if ((allowed[i] as number) < 0) violates = true
+      if (allowed[i] < 0) violates = true
     })
     ;(violates ? violating : others).push(pod)
   }

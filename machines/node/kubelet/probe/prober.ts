@@ -64,9 +64,9 @@ export function evaluateProbeResponse(
   target: ProbeTarget,
   event: CriResponse | CriErrorResponse | ProbeResponse | { type: 'call.lost' },
 ): ProbeOutcome {
-  if (event.type === 'cri.response') return evaluateExecResult((event as CriResponse).reply as ExecResult)
-  if (event.type === 'cri.failed') return evaluateCriFailure(target, event as CriErrorResponse)
-  if (event.type !== 'call.lost') return evaluateNetworkResponse(target, event as ProbeResponse)
+  if (event.type === 'cri.response') return evaluateExecResult(event.reply as ExecResult)
+  if (event.type === 'cri.failed') return evaluateCriFailure(target, event)
+  if (event.type !== 'call.lost') return evaluateNetworkResponse(target, event)
   if (target.probe.exec === undefined)
     return evaluateNetworkResponse(target, { type: 'probe.response', error: 'connection refused' })
   return { result: 'error', output: formatGrpcError({ code: 'Unavailable', error: 'connection refused' }) }

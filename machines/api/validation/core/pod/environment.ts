@@ -152,7 +152,7 @@ export function validateResourceFieldSelector(
   const allowed = getOwnProperty(DIVISORS, (resource ?? '').slice((resource ?? '').indexOf('.') + 1))
   const divisorText = String(divisor ?? '0')
   if (allowed !== undefined && divisorText !== '0' && !allowed.includes(divisorText)) {
-    const name = (resource as string).slice(resource.indexOf('.') + 1)
+    const name = resource.slice(resource.indexOf('.') + 1)
     errors.push(
       fieldInvalid(
         `${field}.divisor`,

@@ -74,7 +74,7 @@ export function processFinishedJobs(
 export const removeActiveJob = (cronJob: CronJob, uid: string | undefined): CronJob =>
   getActiveJobRefs(cronJob).some((reference) => reference.uid === uid)
     ? withStatus(cronJob, {
-        active: getActiveJobRefs(cronJob).filter((reference) => reference.uid !== uid) as ObjectReference[],
+        active: getActiveJobRefs(cronJob).filter((reference) => reference.uid !== uid),
       })
     : cronJob
 

@@ -74,7 +74,7 @@ function proposeReplicas(
   const result =
     averageValue === undefined
       ? computeReplicasByUtilization(input, averageUtilization)
-      : computeReplicasByAverageValue(input, parseMilliValue(averageValue as string))
+      : computeReplicasByAverageValue(input, parseMilliValue(averageValue))
   return result.error === undefined ? result : { error: `${errorPrefix}: ${result.error}` }
 }
 

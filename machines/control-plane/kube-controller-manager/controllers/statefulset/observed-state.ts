@@ -51,6 +51,6 @@ export function applyStatefulSetPodOwnershipChange(
   succeeded: boolean,
 ): readonly Pod[] {
   if (object.kind !== 'Pod') return pods
-  const others = pods.filter((pod) => objectKey(pod) !== objectKey(object as ApiObject))
+  const others = pods.filter((pod) => objectKey(pod) !== objectKey(object))
   return action === 'adopt' && succeeded ? sortByOrdinal([...others, object as Pod]) : others
 }

@@ -196,7 +196,7 @@ export const podWorkerActions = {
     handleImagePullFailure(
       context,
       event.type === 'image.pullFailed'
-        ? (event as ImagePullFailed).error
+        ? event.error
         : formatGrpcError(toCriError(event, context.parts.runtime)),
       at,
     ),
