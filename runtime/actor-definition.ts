@@ -73,14 +73,22 @@ export type SpawnAddress<Machine, Input> = Address & AddressTypes<Machine, Input
 /** The number of a call or stream that is answered with `Response`. */
 export type CallId<Response = AnyEventObject> = number & { readonly '~response'?: (response: Response) => void }
 
+/** What can remain of a path after its first segments. */
+type Tails<Path> = Path extends readonly [unknown, ...infer Tail] ? Tail | Tails<Tail> : []
+
 /** Builds the addresses of one kind of actor. See {@link defineActor}. */
 export interface ActorDefinition<P extends ActorProtocol, Path extends readonly (string | number)[]> {
   /** The first segment of the addresses. */
   readonly role: string
   /** Returns `role/host`, followed by the other segments of the path. */
   at(...path: Path): ActorAddress<P>
-  /** Returns this role with the path of another address, then `segments`: `role/node-1/web` for `worker/node-1/web`. */
-  beside(address: Address, ...segments: readonly (string | number)[]): ActorAddress<P>
+  /**
+   * Returns this role with the path of another actor, then the remaining `segments` of its own path:
+   * `role/node-1/web` for `worker/node-1/web`.
+   *
+   * @throws {Error} When the address has this role already, so that the call would only change its type. Use `at`.
+   */
+  beside(address: Address, ...segments: Tails<Path>): ActorAddress<P>
   /** Returns whether an address has this role. */
   matches(address: Address): boolean
 }
@@ -106,7 +114,10 @@ export function defineActor<P extends ActorProtocol, Path extends readonly (stri
     role,
     // `join` yields a flat string, which is smaller and faster to look up than a concatenation.
     at: (...path) => [role, ...path].join('/'),
-    beside: (address, ...segments) => [role, address.slice(address.indexOf('/') + 1), ...segments].join('/'),
+    beside(address, ...segments) {
+      if (address.startsWith(prefix)) throw new Error(`beside: "${address}" already has the role "${role}"; use at`)
+      return [role, address.slice(address.indexOf('/') + 1), ...segments].join('/')
+    },
     matches: (address) => address.startsWith(prefix),
   }
 }

@@ -5,7 +5,7 @@
  * copied on write, so `fork()` only makes shallow copies.
  */
 import type { AnyEventObject, EventObject } from 'xstate'
-import type { Recipient, SpawnAddress } from './actor-definition.ts'
+import type { Callee, Recipient, SpawnAddress } from './actor-definition.ts'
 import { crossNetwork, resolveDeliverableActorEvent } from './actor-system/deliver.ts'
 import type { FaultScheduler } from './actor-system/fault-scheduler.ts'
 import { getHostState, powerOnHost } from './actor-system/faults.ts'
@@ -283,6 +283,11 @@ export class ActorSystem {
     from: Address = TEST_ADDRESS,
   ): void {
     this.operate({ op: 'send', to, event, from })
+  }
+
+  /** Calls an actor from an external address, as a recorded operation. Returns the ID under which responses arrive. */
+  call<E extends EventObject = AnyEventObject>(to: Callee<E>, event: NoInfer<E>, from: Address): number {
+    return this.operate({ op: 'call', to, event, from })
   }
 
   /**

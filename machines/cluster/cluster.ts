@@ -1,7 +1,7 @@
 /** The `Cluster` class and the errors that it throws. */
 
 import type { Observable } from 'rxjs'
-import type { AnyActorLogic, AnyStateMachine, InputFrom, StateValue } from 'xstate'
+import type { AnyActorLogic, AnyStateMachine, InputFrom } from 'xstate'
 import { WORKLOAD_LOAD_ANNOTATION } from '#addons/metrics-server/load'
 import type { SimulatorAssumption } from '#api/assumptions/assumption'
 import type { ApiProfile, ResourceInfo } from '#api/schema/schema'

@@ -217,7 +217,7 @@ export class Kubectl {
     const replies = new Map<number, ApiResponse | CallLostEvent>()
     system.bindExternal(CLIENT_ADDRESS, ({ number, event }) => replies.set(number, event as ApiResponse))
     const event = { type: 'api.request', user: ADMIN_USER, ...JSON.parse(JSON.stringify(request)) }
-    const id = system.operate({ op: 'call', from: CLIENT_ADDRESS, to: this.apiserver, event })
+    const id = system.call(this.apiserver, event, CLIENT_ADDRESS)
     this.clock.advance(() => replies.has(id), { withinMs: REQUEST_LIMIT_MS, every: 'step' })
     const reply = replies.get(id)
     if (reply?.type === 'api.response' && reply.code < 300) return reply

@@ -1,6 +1,6 @@
 /** The cloud provider interface, and the messages of the simulated cloud API (k8s.io/cloud-provider). */
 
-import { defineActor, type Exchange } from '#runtime/contract'
+import { defineActor, type Exchange, getAddressHost } from '#runtime/contract'
 import type { core } from './objects.ts'
 import { type CloudDisks, STORAGE_ADDRESS, type StorageProtocol } from './storage.ts'
 
@@ -178,4 +178,4 @@ export interface StorageSystemProtocol extends Pick<StorageProtocol, 'streams'>,
   readonly events: StorageProtocol['events'] | CloudServiceProtocol['events']
 }
 /** The block storage service. The cloud API forwards disk calls to it and notifies it of changed instances. */
-export const CLOUD_DISKS_ADDRESS = defineActor<StorageSystemProtocol>('storage').beside(STORAGE_ADDRESS)
+export const CLOUD_DISKS_ADDRESS = defineActor<StorageSystemProtocol>('storage').at(getAddressHost(STORAGE_ADDRESS))

@@ -170,4 +170,5 @@ export interface RouterProtocol {
 }
 const routerActor = defineActor<RouterProtocol>('router')
 
+/** The default gateway of all hosts. */
 export const ROUTER_ADDRESS = routerActor.at('network')

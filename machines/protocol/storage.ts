@@ -87,4 +87,5 @@ export interface StorageProtocol {
   readonly streams: Exchange<StorageConnectRequest, StorageUpdated>
 }
 
+/** The storage system. It is part of the network, so it outlives every node. */
 export const STORAGE_ADDRESS = defineActor<StorageProtocol>('storage').at('network')

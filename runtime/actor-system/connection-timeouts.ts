@@ -3,7 +3,6 @@
  * does (see faults.ts). A request that needs a new connection fails at its connect timeout. It was never sent, so it is
  * reported as `refused` and does not arrive after the outage.
  */
-import type { EventObject } from 'xstate'
 import type { Address } from '../contract.ts'
 import type { OpenChannel } from './channel-table.ts'
 import { createChannelLostEvent } from './channels.ts'

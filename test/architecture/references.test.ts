@@ -22,8 +22,17 @@ test('no address is built from a template', () => {
   expect(findAll(/`\$\{(self|reflectors|supervisor)\}\/[^`]*`|\bself\.replace\(/g)).toEqual([])
 })
 
-test('no effect is addressed with a literal', () => {
-  expect(findAll(/(?<![.\w])(spawn|spawnProcess|describeActor|send|call|openStream)\(\s*['`][^'`]*\/.*/g)).toEqual([])
+const LITERAL_ADDRESS =
+  /(?:(?<![.\w])|[sS]ystem\.)(spawn|spawnProcess|describeActor|send|call|openStream)(<\w+>)?\(\s*['`][^'`]*\/.*/g
+
+test('no effect or operation is addressed with a literal', () => {
+  for (const code of ["send('a/b', e)", "this.system.send('a/b', e)", "send<E>('a/b', e)"])
+    expect(code.match(LITERAL_ADDRESS)).not.toBeNull()
+  expect(findAll(LITERAL_ADDRESS)).toEqual([])
+})
+
+test('no message bypasses the types as a raw operation', () => {
+  expect(findAll(/operate\(\{\s*op: '(send|call)'.*/g)).toEqual([])
 })
 
 test('every spawn names its machine, which the compiler compares with the address', () => {

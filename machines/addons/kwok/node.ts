@@ -77,7 +77,7 @@ export const kwokNodeMachine = setup({
   },
   actions: {
     'start lease actor': effect((context, _, { self }) =>
-      spawn(getLeaseActorAddress(self), 'kwok-lease', createLeaseInput(context, self)),
+      spawn(kwokLeaseActor.beside(self), 'kwok-lease', createLeaseInput(context, self)),
     ),
     'store updated node': update('fakeNode.changed', (_, { node }) => ({ node, retries: 0 })),
     'report changed node addresses': effect('fakeNode.changed', (context, { node }) =>
@@ -170,8 +170,6 @@ export const kwokNodeMachine = setup({
     },
   },
 })
-
-const getLeaseActorAddress = (self: Address) => kwokLeaseActor.beside(self)
 
 function createLeaseInput({ apiserver, user, leases, identity, node }: KwokNodeContext, self: Address): KwokLeaseInput {
   const { name, uid = '' } = node.metadata

@@ -59,7 +59,6 @@ type KwokPodsEvent = ProtocolEvent<KwokPodsProtocol> | StageRetryEvent
 
 /** The number of workers corresponds to kwok's `podPlayStageParallelism`. */
 const WORKER_IDS = [1, 2, 3, 4]
-const getWorkerAddress = (host: string, id: number) => kwokStageWorkerActor.at(host, id)
 
 const { update, effect, updateWithEffects, when } = createActionHelpers<
   KwokPodsContext,
@@ -75,7 +74,9 @@ export const kwokPodsMachine = setup({
   },
   actions: {
     'start stage workers': effect(({ host, apiserver, user }, _, { self }) =>
-      WORKER_IDS.map((id) => spawn(getWorkerAddress(host, id), 'kwok-player', { apiserver, user, parent: self })),
+      WORKER_IDS.map((id) =>
+        spawn(kwokStageWorkerActor.at(host, id), 'kwok-player', { apiserver, user, parent: self }),
+      ),
     ),
     'queue stages for changed pods': update('cache.changed', (context, { deltas }) =>
       deltas.reduce<KwokPodStageQueue>(
@@ -114,7 +115,7 @@ export const kwokPodsMachine = setup({
     apiserver,
     user,
     ...createKwokPodStageQueue(cidr),
-    free: WORKER_IDS.map((id) => getWorkerAddress(host, id)),
+    free: WORKER_IDS.map((id) => kwokStageWorkerActor.at(host, id)),
   })),
   entry: 'start stage workers',
   initial: 'workerAvailable',

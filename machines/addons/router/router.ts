@@ -50,7 +50,7 @@ function distributeRoutes({ routes: table }: RouterContext): Effects {
   const routes = table.values().flat()
   const nodes = new Set(routes.map(({ via }) => via).filter((via) => nodeNetworkActor.matches(via)))
   const event: RoutesWritten = { type: 'routes.written', owner: 'router', routes }
-  return [...nodes].map((node) => send(nodeNetworkActor.beside(node), event))
+  return [...nodes].map((node) => send(nodeNetworkActor.at(getAddressHost(node)), event))
 }
 
 export const routerMachine = setup({

@@ -128,8 +128,9 @@ export const cloudApiMachine = setup({
     ),
     'relay response': effect((_, response, { channel }) => {
       const caller = parseCaller(channel)
-      const isResponse = response.type === 'cloud.response' || response.type === 'cloud.error'
-      return isResponse ? respond(caller.from, caller.call, response) : []
+      if (response.type !== 'cloud.response' && response.type !== 'cloud.error')
+        throw new Error(`"${response.type}" is not a response of block storage`)
+      return respond(caller.from, caller.call, response)
     }),
     'report block storage unavailable': effect((_, __, { channel }) =>
       respondWithError(parseCaller(channel), { error: 'block storage is unavailable' }),

@@ -1,7 +1,7 @@
 /** Messages that change the simulated cloud from outside: new instances and faults. */
 
 import type { ApiServerAddress } from '#protocol/api'
-import { CLOUD_API_ADDRESS, type CloudInstance, type CloudProvider, type CloudServiceProtocol } from '#protocol/cloud'
+import { CLOUD_HOST, type CloudInstance, type CloudProvider, type CloudServiceProtocol } from '#protocol/cloud'
 import type { KubectlFinished } from '#protocol/kubectl'
 import type { Packet, PacketReply } from '#protocol/packet'
 import { defineActor } from '#runtime/contract'
@@ -87,7 +87,6 @@ const cloudLoadBalancerActor = defineActor<CloudLoadBalancerProtocol, [host: str
 )
 
 /** The cloud API, typed with the commands that only tests and faults send. */
-export const CLOUD_CONTROL_ADDRESS = cloudApiActor.beside(CLOUD_API_ADDRESS)
-export const getInstanceAddress = (name: string) => cloudInstanceActor.beside(CLOUD_API_ADDRESS, name)
-export const getLoadBalancerAddress = (serviceKey: string) =>
-  cloudLoadBalancerActor.beside(CLOUD_API_ADDRESS, serviceKey)
+export const CLOUD_CONTROL_ADDRESS = cloudApiActor.at(CLOUD_HOST)
+export const getInstanceAddress = (name: string) => cloudInstanceActor.at(CLOUD_HOST, name)
+export const getLoadBalancerAddress = (serviceKey: string) => cloudLoadBalancerActor.at(CLOUD_HOST, serviceKey)

@@ -27,6 +27,13 @@ interface ClientOptions {
 /** Copies a value as the wire would, which also drops undefined fields. */
 export const copyJson = <T>(value: T): T => (value === undefined ? value : JSON.parse(JSON.stringify(value)))
 
+/** Converts a body from a client library's form. A merge patch has no kind of its own, and borrows that of its target. */
+function toApiBody(body: unknown, { apiVersion, kind }: ApiObject): unknown {
+  if (typeof body !== 'object' || body === null || Array.isArray(body)) return body
+  const converted = Object.entries(toApiObject({ apiVersion, kind, ...body }))
+  return Object.fromEntries(converted.filter(([field]) => field in body || !['apiVersion', 'kind'].includes(field)))
+}
+
 export function createControllerClient({
   profile,
   caches,
@@ -47,7 +54,8 @@ export function createControllerClient({
     const resource = resolveObjectResource(profile, Object.keys(caches), object)
     const { name = '', namespace } = object.metadata
     const target = { ...toScope(resource, namespace), name, apiVersion: object.apiVersion }
-    return copyJson(request({ ...target, options: { fieldManager }, ...fields }).object as T)
+    const body = fields.body === undefined ? undefined : toApiBody(fields.body, object)
+    return copyJson(request({ ...target, options: { fieldManager }, ...fields, body }).object as T)
   }
   // As in controller-runtime, the argument can be written again without a conflict.
   const modify: typeof write = (object, fields) => Object.assign(object, write(object, fields))
@@ -84,17 +92,17 @@ export function createControllerClient({
         .filter((object) => controlledBy === undefined || isControlledBy(object, controlledBy))
         .map(copyJson)
     },
-    create: (body) => write(body as ApiObject, { verb: 'create', body: toApiObject(body) }),
+    create: (body) => write(body as ApiObject, { verb: 'create', body }),
     apply: (body) =>
       write(body as ApiObject, {
         verb: 'patch',
         patchType: 'apply',
-        body: toApiObject(body),
+        body,
         options: { fieldManager, force: true },
       }),
-    update: (body) => modify(body, { verb: 'update', body }),
-    updateStatus: (body) => modify(body, { verb: 'update', subresource: 'status', body }),
-    patch: (object, body) => modify(object, { verb: 'patch', patchType: 'merge', body }),
+    update: (body: ApiObject) => modify(body, { verb: 'update', body }),
+    updateStatus: (body: ApiObject) => modify(body, { verb: 'update', subresource: 'status', body }),
+    patch: (object: ApiObject, body: object) => modify(object, { verb: 'patch', patchType: 'merge', body }),
     delete: (object, options) => void write(object, { verb: 'delete', options: parseDeleteOptions(options, 'delete') }),
     evict(pod, options) {
       const deleteOptions = parseDeleteOptions(options, 'evict')

@@ -22,8 +22,15 @@ const { update, effect, when } = createActionHelpers<Context, Events>()
 
 const IDLE = { caches: {}, startedAt: 0, exchanges: [], progress: { outcome: 'done', events: [] } } as const
 
-const addResponse = ({ exchanges, progress: { request } }: Context, response: ReconcileResponse): Partial<Context> =>
-  request === undefined ? {} : { exchanges: [...exchanges, { request, response }] }
+/** The machine sends and waits only while `reconcile` is suspended at a request. */
+function getRequest({ request }: ReconcileProgress) {
+  if (request === undefined) throw new Error('reconcile has made no request')
+  return request
+}
+
+const addResponse = ({ exchanges, progress }: Context, response: ReconcileResponse): Partial<Context> => ({
+  exchanges: [...exchanges, { request: getRequest(progress), response }],
+})
 
 const findExternalCall = ({ request }: ReconcileProgress) =>
   request !== undefined && 'system' in request ? request : undefined
@@ -57,12 +64,14 @@ export const createObjectMachine = (reconciler: Reconciler) =>
       'store caches': update('sync.requested', (_, { view }, { at }) => ({ caches: view, startedAt: at })),
       'run reconcile': update((context) => ({ progress: runReconcile(reconciler, context.key, context) })),
       'record events': effect(({ progress, recorder }) => progress.events.map((event) => send(recorder, event))),
-      'send request': effect(({ apiserver, user, progress: { request } }) =>
-        request === undefined || 'system' in request ? [] : call(apiserver, { type: 'api.request', user, ...request }),
-      ),
+      'send request': effect(({ apiserver, user, progress }) => {
+        const request = getRequest(progress)
+        if ('system' in request) throw new Error(`the call to ${request.system} is not an API request`)
+        return call(apiserver, { type: 'api.request', user, ...request })
+      }),
       'send call': effect(({ user, progress }) => {
         const request = findExternalCall(progress)
-        if (request === undefined) return []
+        if (request === undefined) throw new Error('reconcile has called no external system')
         return call(toExternalSystemAddress(request.system), { type: 'external.request', user, ...request })
       }),
       'store response': update((context, response) => addResponse(context, response as ReconcileResponse)),

@@ -56,10 +56,13 @@ export interface ControllerClient {
   apply(object: VersionedManifest): ApiObject
   /** Fails with `Conflict` if the object has changed since it was read. Sets the argument's `resourceVersion`. */
   update<T extends ApiObject>(object: T): T
+  update(object: Manifest): ApiObject
   /** As `update`, for the status subresource. */
   updateStatus<T extends ApiObject>(object: T): T
+  updateStatus(object: Manifest): ApiObject
   /** Sends a JSON merge patch. */
   patch<T extends ApiObject>(object: T, patch: object): T
+  patch(object: Manifest, patch: object): ApiObject
   /** Succeeds if the object is already gone. */
   delete(object: ApiObject, options?: DeleteOptions): void
   /** Creates an Eviction. Fails with code 429 if a PodDisruptionBudget forbids it, and with `NotFound` if the pod is gone. */

@@ -28,7 +28,7 @@ export function acceptsWrites(system: ActorSystem, options: ClusterOptions): boo
   const reader = new ObjectReader(fork, options)
   const { revision } = reader
   fork.bindExternal(PROBE_ADDRESS, () => undefined)
-  fork.operate({ op: 'call', from: PROBE_ADDRESS, to: getControlPlaneEndpoint(options), event: PROBE_REQUEST })
+  fork.call(getControlPlaneEndpoint(options), PROBE_REQUEST, PROBE_ADDRESS)
   fork.run(fork.now + PROBE_TIMEOUT_MS)
   return reader.revision !== revision
 }

@@ -45,7 +45,7 @@ export function bumpEtcdRevision(system: ActorSystem, members: readonly string[]
   for (const to of members) {
     const from = to.replace('etcd/', 'etcdctl/')
     system.bindExternal(from, (item) => responses.push(item.event))
-    system.operate({ op: 'call', to, event, from })
+    system.call(to, event, from)
   }
   const until = system.now + REQUEST_TIMEOUT_MS
   while (!responses.some(isSuccess) && system.now < until && system.step()) {}
@@ -59,7 +59,7 @@ const isSuccess = (reply: EventObject | undefined): boolean => reply?.type === '
 function sendTxn(system: ActorSystem, event: TxnRequest, responses: EventObject[]): EventObject | undefined {
   while (system.snapshot(ETCD_ADDRESS) === undefined && system.step()) {}
   responses.length = 0
-  system.operate({ op: 'call', to: ETCD_ADDRESS, event, from: ETCDCTL_ADDRESS })
+  system.call(ETCD_ADDRESS, event, ETCDCTL_ADDRESS)
   const until = system.now + REQUEST_TIMEOUT_MS
   while (responses.length === 0 && system.now < until && system.step()) {}
   return responses[0]

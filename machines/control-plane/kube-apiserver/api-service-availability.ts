@@ -20,7 +20,7 @@ import {
   getSharedReflectorAddress,
   type InformerCaches,
 } from '#protocol/cache'
-import type { ApiObject, Endpoints, Service } from '#protocol/objects'
+import type { ApiObject } from '#protocol/objects'
 import { type Address, getAddressHost, type SpawnEffect, spawn } from '#runtime/contract'
 import type { SortedMap } from '#runtime/sorted-map'
 import { getResourceCache, type WatchCache } from './watch-cache/watch-cache.ts'

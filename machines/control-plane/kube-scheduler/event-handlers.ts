@@ -1,7 +1,7 @@
 /** Applies informer events to the scheduler cache and the scheduling queue (eventhandlers.go). */
 
 import type { CacheDelta, InformerCacheChanged } from '#protocol/cache'
-import { type ApiObject, type Namespace, type Node, objectKey, type Pod, type Service } from '#protocol/objects'
+import { type Namespace, type Node, objectKey, type Pod, type Service } from '#protocol/objects'
 import { SortedMap } from '#runtime/sorted-map'
 import {
   forgetAssumedPod,

@@ -224,7 +224,7 @@ export const CACHE_FAULTS = {
             const event: InformerCacheChanged = { type: 'cache.changed', resource, cache, deltas, isInitialList: false }
             return {
               target: `resync ${reflector}`,
-              apply: operate({ op: 'send', to: address, event, from: reflector }),
+              apply: ({ system }: ClusterHosts) => system.send(address, event, reflector),
             }
           }),
       pickRandom: (random) => pickAddress(random, listSubscribers(random.cluster)),

@@ -151,3 +151,19 @@ test("the options and a controller's client take typed objects", () => {
   expect(cluster.get('limits').map(({ spec }) => spec?.limits[0]?.default)).toEqual([{ cpu: '1' }, { cpu: '1' }])
   expect(cluster.exists('pod', 'static-node-1')).toBe(true)
 })
+
+test("a controller's update and patch convert typed objects as apply does", () => {
+  const defaults = (cpu: string) => ({ limits: [{ type: 'Container', _default: { cpu } }] })
+  const named = (name: string): V1LimitRange => ({ ...limits, metadata: { name, namespace: 'default' } })
+  const editor = defineController({
+    name: 'editor',
+    for: 'limitranges',
+    reconcile({ metadata: { name } }, { client }) {
+      if (name === 'updated') client.update({ ...named(name), spec: defaults('2') } as V1LimitRange)
+      else client.patch(named(name), { spec: defaults('3') })
+    },
+  })
+  const cluster = createCluster({ nodes: 0, objects: [named('patched'), named('updated')], controllers: [editor] })
+  cluster.run('10s')
+  expect(cluster.get('limits').map(({ spec }) => spec?.limits[0]?.default)).toEqual([{ cpu: '3' }, { cpu: '2' }])
+})

@@ -120,8 +120,8 @@ export const serviceLbControllerMachine = setup({
     ),
     'list hosts': updateWithEffects('hosts.requested', (context, { key, service }, { from }) => {
       const hosts = listHosts(context)
-      const reply: HostsListed = { type: 'hosts.listed', nodes: toNames(hosts) }
-      return [{ synced: context.synced.set(key, { key, service, hosts }) }, send(from, reply)]
+      const reply = send<HostsListed>(from, { type: 'hosts.listed', nodes: toNames(hosts) })
+      return [{ synced: context.synced.set(key, { key, service, hosts }) }, reply]
     }),
     'find stale load balancer': update((context) => ({ nodesChanged: false, hostUpdate: findHostUpdate(context) })),
     'update load balancer': updateWithEffects(({ synced, hostUpdate }) => {

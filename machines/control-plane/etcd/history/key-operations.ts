@@ -3,7 +3,6 @@
  * valid one never fails.
  */
 import type {
-  EtcdErrorResponse,
   KeyRange,
   KeyValue,
   RangeReply,

@@ -4,7 +4,6 @@
  */
 import { setup } from 'xstate'
 import type { ApiResponse } from '#protocol/api'
-import type { RuntimeAddress } from '#protocol/container-runtimes'
 import type { HttpRequest, HttpResponse, PodLookupResponse } from '#protocol/network'
 import {
   type Address,

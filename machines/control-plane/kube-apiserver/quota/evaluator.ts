@@ -224,7 +224,7 @@ export function recoverQuotaEvaluator(step: FailedActorStep, rejection: Status):
   return [
     ...callers.map((caller) => respondToClaim({ ...caller, rejection })),
     stop(step.self),
-    spawn(quotaEvaluatorActor.beside(step.self), 'quota-evaluator', {
+    spawn(quotaEvaluatorActor.beside(server, namespace), 'quota-evaluator', {
       server,
       namespace,
     }),

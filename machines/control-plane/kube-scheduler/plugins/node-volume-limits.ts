@@ -5,7 +5,7 @@ import { toCsiDriverName } from '#api/storage/drivers'
 import { checkEphemeralClaimOwner, getPodClaims } from '#api/storage/pod-claims'
 import type { ExistingNodeInfo } from '../cache/node-info.ts'
 import type { PodInfo } from '../cache/pod-info.ts'
-import type { CachedPv, CachedPvc, SchedulerStorageCache } from '../cache/storage.ts'
+import type { CachedPvc, SchedulerStorageCache } from '../cache/storage.ts'
 import {
   createPluginErrorStatus,
   createUnresolvableStatus,

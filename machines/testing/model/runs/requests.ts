@@ -12,7 +12,7 @@ export function callActor<E extends EventObject>(cluster: Cluster, to: Address, 
   cluster.system.bindExternal(CLIENT, (item) => {
     response = item.event
   })
-  cluster.system.operate({ op: 'call', from: CLIENT, to, event })
+  cluster.system.call(to, event, CLIENT)
   cluster.run(200)
   return response
 }

@@ -154,7 +154,7 @@ export class ConvergenceScript {
   }
 
   private sendRequest(event: ApiRequest): number {
-    return this.cluster.system.operate({ op: 'call', to: SECONDARY_APISERVER, from: TEST_CLIENT_ADDRESS, event })
+    return this.cluster.system.call(SECONDARY_APISERVER, event, TEST_CLIENT_ADDRESS)
   }
 
   private handleResponse({ number, event }: EventQueueItem): void {

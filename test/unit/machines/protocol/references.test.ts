@@ -55,6 +55,14 @@ test('a wrong machine, input or path does not compile', () => {
   createHostServiceUnit(kubelet, 'kubelet', { runtime }, STATIC_POD_RESTART_POLICY)
   // @ts-expect-error A missing segment.
   reflectorActor.at('node-1')
+  // @ts-expect-error A segment that the path does not have.
+  plegActor.beside(kubelet, 'web')
+  // @ts-expect-error A segment of another type.
+  podWorkerActor.beside(kubelet, 7)
+})
+
+test('beside does not give an address another type', () => {
+  expect(() => kubeletActor.beside(kubelet)).toThrow('already has the role "kubelet"')
 })
 
 test('a wrong event does not compile', () => {

@@ -4,7 +4,7 @@ import type { ControllerRevision } from '#client/controller/history'
 import { getControllerOf } from '#client/controller/owner-references'
 import { computeOwnershipChanges, type OwnershipChange } from '#client/controller/ref-manager'
 import { type InformerCaches, orphanIndexKey } from '#protocol/cache'
-import { type ApiObject, objectKey, type Pod, type StatefulSet } from '#protocol/objects'
+import { objectKey, type Pod, type StatefulSet } from '#protocol/objects'
 import { getPodOrdinal, isStatefulSetMember } from './identity.ts'
 
 export const getCachedStatefulSet = (key: string, view: InformerCaches): StatefulSet | undefined =>

@@ -2,7 +2,7 @@
 
 import { getOwnProperty } from '#base/collections/own-property'
 import type { ContainerStatus, ExecResult, ProbeResponse, RunPodSandboxResponse } from '#protocol/cri'
-import { containerKillerActor, type ImagePullFailed } from '#protocol/kubelet'
+import { containerKillerActor } from '#protocol/kubelet'
 import { closeChannel, send, setTimer } from '#runtime/contract'
 import { buildRejectedPodStatus } from '../../status/pod-status.ts'
 import { startPodVolumes, unmountPodVolumes } from '../persistent-volumes.ts'
@@ -195,9 +195,7 @@ export const podWorkerActions = {
   'record ErrImagePull': updateWithEffects((context, event, { at }) =>
     handleImagePullFailure(
       context,
-      event.type === 'image.pullFailed'
-        ? event.error
-        : formatGrpcError(toCriError(event, context.parts.runtime)),
+      event.type === 'image.pullFailed' ? event.error : formatGrpcError(toCriError(event, context.parts.runtime)),
       at,
     ),
   ),
