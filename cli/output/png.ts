@@ -5,8 +5,8 @@ import { InvalidInputError } from '../errors.ts'
 /** Twice the size of the SVG stays sharp on a slide. */
 const ZOOM = 2
 const TEXT_SAMPLE = `<svg xmlns="http://www.w3.org/2000/svg" width="20" height="20"><text y="16" font-family="${FONT_FAMILY}">x</text></svg>`
-/** resvg does not ask the system what `sans-serif` means. */
-const PNG_FONT_FAMILY = FONT_FAMILY.replace('sans-serif', "'Noto Sans', 'DejaVu Sans', sans-serif")
+/** resvg does not ask the system what `sans-serif` means, and skips the quoted names in a list. */
+const PNG_FONT_FAMILY = FONT_FAMILY.replaceAll("'", '').replace('sans-serif', 'Noto Sans, DejaVu Sans, sans-serif')
 
 /** @throws {InvalidInputError} When resvg is not installed, or the machine has no font. */
 export async function renderPng(svg: string): Promise<Uint8Array> {
