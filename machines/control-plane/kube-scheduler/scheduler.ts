@@ -123,15 +123,14 @@ export const schedulerMachine = schedulerSetup.createMachine({
               always: 'permitting',
             },
             permitting: {
-              description:
-                'Custom Permit plugins may reject the pod or make it wait; the default profile has none. The binding cycle then runs asynchronously.',
+              description: 'Custom Permit plugins may reject the pod or make it wait; the default profile has none.',
               initial: 'deciding',
               states: {
                 deciding: {
                   always: [
                     { guard: 'Permit plugin rejected the pod', target: 'rejected' },
                     { guard: 'Permit plugins remain', target: 'callingPermitPlugin' },
-                    { target: '#scheduler.loop.idle', actions: 'start the binding cycle' },
+                    { target: '#scheduler.loop.scheduling.startingBindingCycle' },
                   ],
                 },
                 callingPermitPlugin: {
@@ -144,6 +143,11 @@ export const schedulerMachine = schedulerSetup.createMachine({
                 },
                 rejected: { entry: 'unreserve pod', always: '#scheduler.loop.scheduling.failed' },
               },
+            },
+            startingBindingCycle: {
+              description: 'The pod is bound asynchronously, while the loop goes on to the next one.',
+              entry: 'start the binding cycle',
+              always: '#scheduler.loop.idle',
             },
             failed: {
               description:
