@@ -10,7 +10,7 @@ import type {
   TimelineTone,
 } from '#runtime/diagrams/timeline/types'
 import { listNodeLanes, listPodLanes, type PodLane } from './object-lanes.ts'
-import type { ClusterTrace } from './trace.ts'
+import type { ClusterTrace, TimelineMarker } from './trace.ts'
 
 export interface TimelineFilter {
   /** Shows the pods of one namespace. Default: all but the pods of the cluster's own components. */
@@ -86,11 +86,17 @@ const clipSegments = (segments: readonly TimelineSegment[], fromMs: number, toMs
     }))
     .filter(({ startMs, endMs }) => startMs <= endMs)
 
-const listMarks = (trace: ClusterTrace): TimelineMark[] =>
-  trace.markers.flatMap(({ kind, step, text }) => {
+/** A host that is cut off from several others gets one mark, although each link is a fault. */
+function listMarks(trace: ClusterTrace): TimelineMark[] {
+  const getGroup = ({ step, outage }: TimelineMarker, index: number): string =>
+    outage?.kind === 'partition' ? `${trace.getTimeMs(step)} ${outage.hosts[0]} ${outage.isOver}` : `${index}`
+  const groups = groupBy([...trace.markers.entries()], ([index, marker]) => getGroup(marker, index))
+  return groups.flatMap(([[, { kind, step, text, outage }], ...others]) => {
     if (kind !== 'command' && kind !== 'fault' && kind !== 'failure') return []
-    return { kind, step, atMs: trace.getTimeMs(step), label: text.split('\n')[0] ?? '' }
+    const links = `${outage?.isOver ? 'heal' : 'partition'} ${outage?.hosts[0]} – ${others.length + 1} hosts`
+    return { kind, step, atMs: trace.getTimeMs(step), label: others.length > 0 ? links : (text.split('\n')[0] ?? '') }
   })
+}
 
 const hasFailed = ({ segments }: TimelineLane): boolean => segments.some(({ tone }) => tone === 'failed')
 

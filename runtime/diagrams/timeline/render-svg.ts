@@ -224,6 +224,6 @@ function renderLegend({ sections }: TimelineDiagram, { spans }: TimeScale, y: nu
       x += measureText(legend) + 30
       return entry
     })
-  const note = spans.some(({ isShortened }) => isShortened) ? ['≈ quiet period, shortened'] : []
+  const note = spans.some(({ isShortened }) => isShortened) ? ['≈ no change of state, shortened'] : []
   return entries.join('') + renderText(note, { x, y }, 'muted')
 }

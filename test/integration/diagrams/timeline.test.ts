@@ -65,6 +65,19 @@ test('the loss of a node shows the fault, the time until it is noticed, and the 
   expect(() => drawTimeline(recorded, { namespace: 'shop' })).toThrow('no pod in namespace "shop"; choose from')
 })
 
+test('a partition from all hosts is one mark', () => {
+  const { marks } = selectTimeline(
+    trace(({ faults }) => {
+      faults.partition('node-1', '*')
+      faults.powerOff('node-2')
+    }),
+  )
+  expect(marks.map(({ label }) => label)).toEqual([
+    expect.stringMatching(/^partition node-1 – \d hosts$/),
+    'power off node-2',
+  ])
+})
+
 test('a large cluster is counted by state', () => {
   const recorded = trace(
     (cluster) => {
