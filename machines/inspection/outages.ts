@@ -4,11 +4,12 @@ import { getAddressHost } from '#runtime/contract'
 
 /** The start or end of an outage. */
 export interface Outage {
-  readonly kind: 'power' | 'partition' | 'stop' | 'pause'
+  readonly kind: 'power' | 'partition' | 'stop' | 'pause' | 'crash'
   /** One host, or both ends of a link. */
   readonly hosts: readonly string[]
   /** The address of a stopped or paused process. */
   readonly process?: string
+  /** True for a crash, after which the process restarts. */
   readonly isOver: boolean
 }
 
@@ -32,6 +33,8 @@ export function toOutage(operation: ExternalOperation): Outage | undefined {
     case 'partition':
     case 'heal':
       return { kind: 'partition', hosts: [operation.from, operation.to], isOver: operation.op === 'heal' }
+    case 'crash':
+      return toProcessOutage('crash', operation.process, true)
     case 'pause':
     case 'resume':
       return toProcessOutage('pause', operation.process, operation.op === 'resume')
@@ -53,6 +56,8 @@ export function formatOutage({ kind, hosts: [host, peer], process, isOver }: Out
       return isOver ? `${host} was powered on` : `${host} lost power`
     case 'partition':
       return isOver ? `the partition between ${host} and ${peer} healed` : `${host} was partitioned from ${peer}`
+    case 'crash':
+      return `${process?.replace('/', ' on ')} crashed`
     case 'stop':
       return `${process?.replace('/', ' on ')} was ${isOver ? 'started' : 'stopped'}`
     case 'pause':

@@ -21,8 +21,7 @@ const BACKGROUND_RESOURCES = new Set(['leases.coordination.k8s.io', 'events'])
 /** Reasons by the label of the timer that expired. Other timers only pace their component. */
 const TIMER_REASONS = new Map<string, (waitMs: number) => string>([
   ['after toleration seconds', (ms) => `its toleration of ${Math.round(ms / 1_000)}s expired`],
-  ['after grace period', (ms) => `the grace period of ${formatHumanDuration(ms)} expired`],
-  ['key.due', (ms) => `requeued after ${formatHumanDuration(ms)}`],
+  ['after grace period', (ms) => `the grace period of ${Math.round(ms / 1_000)}s expired`],
 ])
 const MIN_REPORTED_WAIT_MS = 1_000
 
@@ -110,7 +109,12 @@ class ChangeListBuilder {
   private add(change: UnlinkedChange): void {
     const id = this.changes.length
     const { key, topic, revision, container, step, decisionStep } = change
-    const cause = this.findDelay(change) ?? this.findLandmark(change) ?? this.origins[decisionStep] ?? -1
+    const cause =
+      this.findDelay(change) ??
+      this.findPreviousAttempt(change) ??
+      this.findLandmark(change) ??
+      this.origins[decisionStep] ??
+      -1
     const reason = change.reason ?? this.formatTimer(this.timers[decisionStep] ?? -1)
     this.changes.push({ ...change, id, cause, ...(reason !== undefined && { reason }) })
     if (revision !== undefined) this.writes.set(revision.cause, id)
@@ -131,6 +135,19 @@ class ChangeListBuilder {
   private findDelay({ revision, decisionStep }: UnlinkedChange): number | undefined {
     const origin = this.changes[this.origins[revision?.cause ?? -1] ?? -1]
     return origin?.topic === 'interception' && origin.step > decisionStep ? origin.id : undefined
+  }
+
+  /** A kubelet that has restarted retries a failed pull or container, but its restart is not the cause of that. */
+  private findPreviousAttempt({ topic, key, container, isFailure, decisionStep }: UnlinkedChange): number | undefined {
+    if (topic !== 'start' && !(topic === 'pull' && isFailure)) return undefined
+    const getLandmark = (name: string): number => this.landmarks.get(name) ?? -1
+    const previous = this.changes[getLandmark(topic === 'pull' ? `pull ${key}` : `exit ${key} ${container}`)]
+    const since = Math.max(
+      getLandmark(`create ${key}`),
+      topic === 'pull' ? -1 : getLandmark(`start ${key} ${container}`),
+    )
+    const isUnrelated = this.changes[this.origins[decisionStep] ?? -1]?.key !== key
+    return previous?.isFailure && previous.id > since && isUnrelated ? previous.id : undefined
   }
 
   /** A periodic loop or a graph reads state instead of reacting to a message, so its causes are found by subject. */
@@ -283,6 +300,7 @@ function toWrite(trace: ClusterTrace, revision: ObjectRevision, previous: Object
     sentence: `${location.component} ${predicate.replace(OBJECT, () => subject)}`,
     ownerUid: object && getControllerOf(object)?.uid,
     ...(reason && { reason }),
+    ...(description.isNewTemplate && { isNewTemplate: true }),
     ...(description.isFailure && { isFailure: true }),
     // The writer is unknown if its request was in flight when the trace began.
     isBackground: isRoutineResource || description.topic === 'routine' || location.component === 'etcd',

@@ -8,6 +8,7 @@ export interface WriteDescription {
   readonly predicate: string
   readonly reason?: string | undefined
   readonly isFailure?: boolean
+  readonly isNewTemplate?: boolean
   /** `removal` completes a `delete`, `status` only reports on earlier changes, and `routine` says nothing new. */
   readonly topic: 'create' | 'delete' | 'removal' | 'spec' | 'metadata' | 'status' | 'readiness' | 'routine'
 }
@@ -75,9 +76,20 @@ function describeListChange(
   return undefined
 }
 
-const describeDeletion: Describer = ({ metadata: before }, { metadata: after }) => {
+/** The other disruptions have a line of their own, or a better reason. */
+const REPORTED_DISRUPTIONS = new Set(['PreemptionByScheduler', 'TerminationByKubelet', 'DeletionByPodGC'])
+
+/** Returns why a pod is preempted, evicted by its kubelet or garbage-collected. */
+const findDisruption = ({ status }: CommonObject): string | undefined =>
+  toList(status?.conditions).find(
+    (each) => each.type === 'DisruptionTarget' && each.status === 'True' && REPORTED_DISRUPTIONS.has(each.reason ?? ''),
+  )?.message
+
+const describeDeletion: Describer = ({ metadata: before }, object) => {
+  const after = object.metadata
   if (after.deletionTimestamp === undefined) return undefined
-  if (before.deletionTimestamp === undefined) return describe('delete', 'delete', `deleted ${OBJECT}`)
+  if (before.deletionTimestamp === undefined)
+    return describe('delete', 'delete', `deleted ${OBJECT}`, findDisruption(object))
   return before.deletionGracePeriodSeconds === after.deletionGracePeriodSeconds ? undefined : ROUTINE_WRITE
 }
 
@@ -90,9 +102,12 @@ const describeSpec: Describer = (previous, current) => {
   if (current.kind === 'Pod' && before.nodeName !== after.nodeName)
     return describe('spec', `bind to ${after.nodeName}`, `bound ${OBJECT} to ${after.nodeName}`)
   const images = listAdded(listImages(previous), listImages(current)).join(' ')
-  if (images) return describe('spec', `set image ${images}`, `set the image of ${OBJECT} to ${images}`)
-  if (!deepEqual(before.template, after.template))
-    return describe('spec', 'update template', `changed the template of ${OBJECT}`)
+  if (!deepEqual(before.template, after.template)) {
+    const description = images
+      ? describe('spec', `set image ${images}`, `set the image of ${OBJECT} to ${images}`)
+      : describe('spec', 'update template', `changed the template of ${OBJECT}`)
+    return { ...description, isNewTemplate: true }
+  }
   if (before.replicas !== after.replicas && after.replicas !== undefined)
     return describe('spec', `scale to ${after.replicas}`, `scaled ${OBJECT} to ${after.replicas}`)
   if (!before.unschedulable !== !after.unschedulable) {
@@ -142,10 +157,14 @@ function describeCondition({ type, status, reason, message }: Condition): WriteD
   return isProblem ? { ...description, reason: message || reason, isFailure: true } : description
 }
 
-const describePhase: Describer = (before, { status }) => {
+const describePhase: Describer = (before, after) => {
+  const { status } = after
   if (status?.phase === undefined || status.phase === before.status?.phase) return undefined
   const phase = String(status.phase)
-  return describe('status', phase, `reported ${OBJECT} as ${phase}`, status.message ?? status.reason)
+  const disruption = findDisruption(after)
+  const reason = status.message ?? status.reason ?? (disruption && `it was evicted: ${disruption}`)
+  const isFailure = phase === 'Failed' || disruption !== undefined
+  return { ...describe('status', phase, `reported ${OBJECT} as ${phase}`, reason), isFailure }
 }
 
 const listWaitingStates = ({ status }: Pod) =>

@@ -39,6 +39,8 @@ export interface Change {
   readonly reason?: string
   /** The `id` of the earlier change that caused it, or -1. */
   readonly cause: number
+  /** Whether a write changed the pod template of a workload. */
+  readonly isNewTemplate?: boolean
   /** What a rejected or intercepted request was to do, such as `create` or `evict`. */
   readonly verb?: string
   /** For an interception, the step at which its fault began. */

@@ -1,27 +1,29 @@
-/** Why something is not happening: a rollout, a drain, a deletion or the endpoints of a Service. */
+/** Why something is not happening: a drain, a deletion or the endpoints of a Service. */
 import { matchesLabelSelector } from '#api/selectors/selector'
 import { getPodClaims } from '#api/storage/pod-claims'
 import { findNearestName } from '#base/collections/nearest'
-import { getObjectCondition, isReady, toDeploymentView } from '#cluster/queries/views'
-import { assessWorkloadReadiness, getController, WORKLOAD_RESOURCES, type Workload } from '#cluster/queries/workloads'
-import type { ApiObject, Deployment, Node, ObjectTypeByResource, Pod, Service } from '#protocol/objects'
+import { isReady } from '#cluster/queries/views'
+import { getController, WORKLOAD_RESOURCES } from '#cluster/queries/workloads'
+import type { ApiObject, Node, ObjectTypeByResource, Pod, Service } from '#protocol/objects'
 import type { Change } from '../changes/types.ts'
-import { type Blocker, mergeBlockers, type TraceMoment } from './moment.ts'
+import {
+  type Blocker,
+  CONTROLLER_MANAGER,
+  type Diagnosis,
+  isIntent,
+  isTerminating,
+  mergeBlockers,
+  type TraceMoment,
+} from './moment.ts'
 import { findBindingBlocker, findNodeOutage, findPodBlocker, formatLabels } from './pods.ts'
+import { diagnoseWorkload, findBackendBlocker, findScheduleBlocker } from './workloads.ts'
 
-export interface Diagnosis extends Blocker {
-  readonly question: string
-}
-
-const CONTROLLER_MANAGER = 'kube-controller-manager'
 /** Deletions can wait for each other in a cycle. */
 const MAX_DELETION_DEPTH = 4
 
 const ask = (question: string, blocker: Blocker | undefined): Diagnosis | undefined =>
   blocker && { question, ...blocker }
-const isTerminating = ({ metadata }: ApiObject): boolean => metadata.deletionTimestamp !== undefined
 const isFailedEviction = ({ verb, isFailure }: Change): boolean => verb === 'evict' && isFailure === true
-const isIntent = ({ topic }: Change): boolean => topic === 'spec' || topic === 'create'
 
 /** Returns undefined if the object is not waiting for anything. */
 export function diagnose(moment: TraceMoment, object: ApiObject): Diagnosis | undefined {
@@ -47,6 +49,8 @@ function diagnoseByResource(moment: TraceMoment, object: ApiObject): Diagnosis |
         ask(`Why does ${name} have no ready endpoints?`, findServiceBlocker(moment, object as Service)) ??
         ask(`Why does ${name} have no external address?`, findLoadBalancerBlocker(moment, object as Service))
       )
+    case 'cronjobs.batch':
+      return ask(`Why does ${name} skip runs?`, findScheduleBlocker(moment, object)) ?? diagnoseOther(moment, object)
     case 'persistentvolumeclaims': {
       const claim = object as ObjectTypeByResource['persistentvolumeclaims']
       return ask(`Why is ${name} not bound?`, findBindingBlocker(moment, claim))
@@ -54,44 +58,6 @@ function diagnoseByResource(moment: TraceMoment, object: ApiObject): Diagnosis |
     default:
       return WORKLOAD_RESOURCES.includes(resource) ? diagnoseWorkload(moment, object) : diagnoseOther(moment, object)
   }
-}
-
-function diagnoseWorkload(moment: TraceMoment, object: ApiObject): Diagnosis | undefined {
-  const { trace, step } = moment
-  const name = moment.getName(object)
-  const objects = WORKLOAD_RESOURCES.flatMap((resource) => moment.list(resource, object.metadata.namespace))
-  const workloads = assessWorkloadReadiness(objects, trace.epochMs + trace.getTimeMs(step))
-  const workload = workloads.find((each) => each.object === object) as Workload
-  const deployment = object.kind === 'Deployment' ? (object as Deployment) : undefined
-  if (deployment?.spec.paused && !toDeploymentView(deployment).rolledOut) {
-    const changes = [moment.findChange(object, ({ label }) => label === 'pause'), moment.findChange(object, isIntent)]
-    return { question: `Why is ${name} not rolled out?`, changes, notes: [`${name} is paused`] }
-  }
-  if (workload.problem === undefined) return undefined
-  const goal = object.kind === 'Job' ? 'complete' : 'ready'
-  return { question: `Why is ${name} not ${goal} (${workload.problem})?`, ...findWorkloadBlocker(moment, workload) }
-}
-
-function findWorkloadBlocker(moment: TraceMoment, { object, members, pods }: Workload): Blocker {
-  const intent = moment.findChange(object, isIntent)
-  const report = moment.findChange(object, ({ topic, isFailure }) => topic === 'readiness' || isFailure === true)
-  const setback = report?.isFailure && report.id > (intent?.id ?? -1) ? report : undefined
-  const controllers = members.filter(({ kind }) => kind !== 'Pod')
-  const rejection = findRejectedCreation(moment, controllers)
-  const candidates = [...pods.filter((pod) => !isTerminating(pod)).toReversed(), ...pods.filter(isTerminating)]
-  const podBlocker = findFirst(candidates, (pod) => findPodBlocker(moment, pod))
-  const outage = moment.blameControlPlane(CONTROLLER_MANAGER)
-  const hasFailed = getObjectCondition(object, 'Failed')?.status === 'True'
-  if (rejection !== undefined) return { changes: [rejection], notes: [] }
-  if (podBlocker !== undefined) {
-    const isDecline = setback?.topic === 'readiness' || hasFailed
-    return mergeBlockers(podBlocker, outage, { changes: isDecline ? [setback] : [] })
-  }
-  const note =
-    outage === undefined
-      ? moment.describeEvent(controllers)
-      : `${CONTROLLER_MANAGER} cannot act on ${moment.getName(object)}`
-  return mergeBlockers({ changes: [setback ?? intent], notes: [note] }, outage)
 }
 
 function findFirst<T, R>(items: readonly T[], find: (item: T) => R | undefined): R | undefined {
@@ -102,15 +68,6 @@ function findFirst<T, R>(items: readonly T[], find: (item: T) => R | undefined):
   return undefined
 }
 
-/** Finds the latest request for a pod of one of the controllers, if it was rejected. */
-function findRejectedCreation(moment: TraceMoment, controllers: readonly ApiObject[]): Change | undefined {
-  const owners = new Set(controllers.map(({ metadata }) => metadata.uid))
-  const latest = moment.changes.findLast(
-    ({ topic, ownerUid }) => (topic === 'rejection' || topic === 'create') && owners.has(ownerUid ?? ''),
-  )
-  return latest?.topic === 'rejection' ? latest : undefined
-}
-
 function diagnoseNode(moment: TraceMoment, node: Node): Diagnosis | undefined {
   const { name = '' } = node.metadata
   const outage = findNodeOutage(moment, name)
@@ -118,7 +75,10 @@ function diagnoseNode(moment: TraceMoment, node: Node): Diagnosis | undefined {
   if (drain !== undefined) return ask(`Why is Node ${name} not drained?`, drain)
   if (!isReady(node)) return ask(`Why is Node ${name} not ready?`, outage)
   const notes = [`Node ${name} is reported as Ready until its missing heartbeat or runtime is noticed`]
-  return ask(`Why is Node ${name} still ready?`, outage && mergeBlockers(outage, { notes }))
+  return ask(
+    `Why is Node ${name} still ready?`,
+    outage && mergeBlockers(outage, moment.blameControlPlane(CONTROLLER_MANAGER), { notes }),
+  )
 }
 
 /** A drain waits for the pods that it could not evict, and for those that are terminating, whoever deleted them. */
@@ -170,7 +130,11 @@ function findServiceBlocker(moment: TraceMoment, service: Service): Blocker | un
   const pods = all.filter(({ metadata }) => matchesLabelSelector({ matchLabels: selector }, metadata.labels))
   const loss = { changes: slices.map((slice) => moment.findChange(slice, ({ topic }) => topic === 'readiness')) }
   const history = loss.changes.some((change) => change !== undefined) ? loss : intent
-  if (pods.length === 0) return mergeBlockers(history, { notes: [describeSelectorMiss(name, selector, all)] })
+  if (pods.length === 0) {
+    const backend = findBackendBlocker(moment, selector, namespace)
+    const note = backend === undefined ? describeSelectorMiss(name, selector, all) : `no pod of ${name} exists`
+    return mergeBlockers(backend ?? history, { notes: [note] })
+  }
   const portNames = pods
     .flatMap(({ spec }) => spec.containers.flatMap((each) => each.ports ?? []))
     .map((each) => each.name)

@@ -2,8 +2,8 @@
 import { findOrigin, formatObjectKey } from '../changes/changes.ts'
 import type { Change, Explanation, ExplanationLine } from '../changes/types.ts'
 import { type ClusterTrace, findLastAtMost } from '../trace.ts'
-import { type Diagnosis, diagnose } from './blockers.ts'
-import { TraceMoment } from './moment.ts'
+import { diagnose } from './blockers.ts'
+import { type Diagnosis, TraceMoment } from './moment.ts'
 import { resolveObjectKey } from './subject.ts'
 
 const MAX_LINES = 12
@@ -40,7 +40,7 @@ export function explainProblem(trace: ClusterTrace, keys: readonly string[]): Ex
   for (const key of keys) {
     const object = moment.read(key)
     const diagnosis = object === undefined ? describeHistory(moment, key) : diagnose(moment, object)
-    if (diagnosis !== undefined) return render(moment, key, diagnosis)
+    if (diagnosis !== undefined && !diagnosis.isIntended) return render(moment, key, diagnosis)
   }
   const setback = moment.changes.findLast(
     ({ key, topic, isFailure }) => topic === 'readiness' && isFailure && keys.includes(key),
@@ -52,6 +52,7 @@ function askAbout({ key, topic, subject, label, isFailure }: Change): string {
   if (subject === '') return `Why did this happen: ${label}?`
   if (topic === 'create') return `Why was ${subject} created?`
   if (topic === 'delete' || topic === 'removal') return `Why was ${subject} deleted?`
+  if (FINAL_LABELS.has(label)) return `Why is ${subject} ${label}?`
   if (topic !== 'readiness') return `Why did ${subject} change (${label})?`
   if (label.startsWith('Ready=')) return `Why ${isFailure ? 'was' : 'is'} ${subject} ${isFailure ? 'not ' : ''}ready?`
   if (/^endpoints(lices\.|\/)|^services\//.test(key)) return `Why does ${subject} have ${label}?`
@@ -127,6 +128,8 @@ function diagnoseActor(moment: TraceMoment, actor: number): Diagnosis {
 /** Which links of a chain go first when it is too long. Those of rank 0 are never shown. */
 function rankLink({ kind, topic, isFailure, component, cause }: Change, all: readonly Change[]): number {
   if (kind === 'command' || kind === 'fault') return 4
+  const isFromUser = cause < 0 || all[cause]?.kind === 'command'
+  if (topic === 'metadata' && isFromUser) return 2
   if (topic === 'status' || topic === 'metadata' || topic === 'routine') return isFailure ? 2 : 0
   if (isFailure) return 3
   const repeatsCommand = component === 'kubectl' && all[cause]?.kind === 'command'

@@ -1,5 +1,6 @@
 /** The objects, changes and outages of a trace as of one step. */
-import type { ApiObject, Event, ObjectTypeByResource } from '#protocol/objects'
+import { getControllerOf } from '#client/controller/owner-references'
+import type { ApiObject, Event, ObjectTypeByResource, Pod } from '#protocol/objects'
 import { formatObjectKey, listChanges } from '../changes/changes.ts'
 import type { Change } from '../changes/types.ts'
 import { parseRevision } from '../objects.ts'
@@ -14,13 +15,20 @@ export interface Blocker {
   readonly notes: readonly (string | undefined)[]
 }
 
+export interface Diagnosis extends Blocker {
+  readonly question: string
+  /** Whether the object does what its spec says, as a suspended Job does. */
+  readonly isIntended?: boolean
+}
+
+export const CONTROLLER_MANAGER = 'kube-controller-manager'
+export const isTerminating = ({ metadata }: ApiObject): boolean => metadata.deletionTimestamp !== undefined
+export const isIntent = ({ topic }: Change): boolean => topic === 'spec' || topic === 'create'
+
 export const mergeBlockers = (...blockers: readonly (Partial<Blocker> | undefined)[]): Blocker => ({
   changes: blockers.flatMap((blocker) => blocker?.changes ?? []),
   notes: blockers.flatMap((blocker) => blocker?.notes ?? []),
 })
-
-/** Within this time, the other replicas of a control plane have noticed a lost one and taken over. */
-const FAILOVER_MS = 60_000
 
 type ObjectOf<R> = R extends keyof ObjectTypeByResource ? ObjectTypeByResource[R] : ApiObject
 
@@ -126,12 +134,16 @@ export class TraceMoment {
 
   /** Finds the faults that keep one of the programs from running or from being reached, on one host or on any. */
   findOutages(programs: readonly string[], host?: string): Change[] {
-    const active = new Map<string, { readonly outage: Outage; readonly step: number }>()
-    for (const { outage, step } of this.trace.markers) {
-      if (outage === undefined || step > this.step) continue
+    const active = new Map<string, Change>()
+    for (const { outage, change } of this.listOutageChanges(programs, host)) {
       if (outage.isOver) active.delete(getOutageKey(outage))
-      else if (!active.has(getOutageKey(outage))) active.set(getOutageKey(outage), { outage, step })
+      else if (!active.has(getOutageKey(outage))) active.set(getOutageKey(outage), change)
     }
+    return [...active.values()]
+  }
+
+  /** Lists the starts and ends of the outages that affect one of the programs. */
+  private listOutageChanges(programs: readonly string[], host?: string) {
     const processes = this.trace.actors.filter(
       (actor) => programs.includes(actor.process.split('/')[0] ?? '') && (host ?? actor.host) === actor.host,
     )
@@ -142,23 +154,40 @@ export class TraceMoment {
         const [peer = ''] = hosts.filter((other) => other !== actor.host)
         return hosts.includes(actor.host) && (kind !== 'partition' || apiHosts.has(peer))
       })
-    const steps = new Set([...active.values()].filter(({ outage }) => affects(outage)).map(({ step }) => step))
-    return this.changes.filter(({ kind, step }) => kind === 'fault' && steps.has(step))
+    const faults = new Map(this.changes.filter(({ kind }) => kind === 'fault').map((change) => [change.step, change]))
+    return this.trace.markers.flatMap(({ outage, step }) => {
+      const change = faults.get(step)
+      return outage !== undefined && change !== undefined && affects(outage) ? { outage, change } : []
+    })
   }
 
-  /** Explains why a control plane component does nothing, if a fault has taken it or the API down. */
+  /**
+   * Explains why a control plane component does nothing: the faults of it or of the API since it last wrote. A leader
+   * renews its Lease every few seconds, so this excludes the loss of a standby and includes a restart in progress.
+   */
   blameControlPlane(program: string): Blocker | undefined {
     const programs = [program, 'kube-apiserver', 'etcd']
-    const changes = this.findOutages(programs)
-    if (changes.length === 0) return undefined
-    const hosts = new Set(
-      this.trace.actors.flatMap(({ process, host }) => (process === `${program}/${host}` ? host : [])),
+    const lastWrite = this.changes.findLast(({ kind, component }) => kind === 'write' && component === program)
+    const isUnanswered = ({ step }: Change): boolean => step > (lastWrite?.decisionStep ?? -1)
+    const active = this.findOutages(programs).filter(isUnanswered)
+    const latest = this.listOutageChanges(programs)
+      .map(({ change }) => change)
+      .filter(isUnanswered)
+      .slice(-2)
+    const changes = active.length > 0 ? active : latest
+    return changes.length === 0 ? undefined : { changes, notes: [] }
+  }
+
+  /** Finds the change that gave the controller of a pod the template from which it was made. */
+  findTemplateChange(pod: Pod): Change | undefined {
+    const { namespace } = pod.metadata
+    const { kind, name } = getControllerOf(pod) ?? {}
+    const resource = [...this.trace.resources.values()].find((each) => each.kind === kind)
+    const creation = this.findChange(pod, ({ topic }) => topic === 'create')
+    return this.findChange(
+      `${resource?.name}/${namespace}/${name}`,
+      ({ id, topic, isNewTemplate }) => id < (creation?.id ?? -1) && (topic === 'create' || isNewTemplate === true),
     )
-    const isDown = (host: string, each: readonly string[]): boolean => this.findOutages(each, host).length > 0
-    const hasNoReplica = [...hosts].every((host) => isDown(host, [program, 'kube-apiserver']))
-    const hasNoQuorum = 2 * [...hosts].filter((host) => isDown(host, ['etcd'])).length >= hosts.size
-    const isFailingOver = changes.some(({ atMs }) => this.trace.getTimeMs(this.step) - atMs <= FAILOVER_MS)
-    return hasNoReplica || hasNoQuorum || isFailingOver ? { changes, notes: [] } : undefined
   }
 }
 

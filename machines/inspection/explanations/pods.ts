@@ -1,12 +1,17 @@
 /** Why a pod is not scheduled, not ready or not gone. */
+import { parseQuantityValue } from '#api/meta/quantity'
+import { tolerationsTolerateTaint } from '#api/scheduling/tolerations'
 import { getPodClaims } from '#api/storage/pod-claims'
 import { getObjectCondition, isReady } from '#cluster/queries/views'
 import { findPodProblem, getContainerStatuses } from '#cluster/queries/workloads'
+import { matchesRequiredNodeAffinity } from '#control-plane/kube-scheduler/framework/node-selector'
 import { CONTAINER_RUNTIME_NAMES } from '#protocol/container-runtimes'
 import type { Node, ObjectTypeByResource, Pod } from '#protocol/objects'
-import { type Blocker, mergeBlockers, type TraceMoment } from './moment.ts'
+import type { Change } from '../changes/types.ts'
+import { type Blocker, CONTROLLER_MANAGER, mergeBlockers, type TraceMoment } from './moment.ts'
 
 const MAX_BLAMED_NODES = 2
+const DEFAULT_SCHEDULER = 'default-scheduler'
 
 export const formatLabels = (labels: Readonly<Record<string, string>> = {}): string =>
   Object.entries(labels)
@@ -19,13 +24,16 @@ export function findPodBlocker(moment: TraceMoment, pod: Pod): Blocker | undefin
   if (pod.metadata.deletionTimestamp !== undefined) return findTerminationBlocker(moment, pod)
   const { nodeName } = pod.spec
   const creation = { changes: [moment.findChange(pod, ({ topic }) => topic === 'create')] }
-  if (!nodeName) return mergeBlockers(creation, findSchedulingBlocker(moment, pod))
+  // Whatever created a replica that fails, its template may be what is wrong.
+  const failure = moment.findChange(pod, ({ isFailure }) => isFailure === true) ?? moment.describeEvent([pod])
+  const template = failure === undefined ? undefined : { changes: [moment.findTemplateChange(pod)] }
+  if (!nodeName) return mergeBlockers(template, creation, findSchedulingBlocker(moment, pod))
   if (pod.status?.phase === 'Failed') {
     const exit = moment.findChange(pod, ({ topic, isFailure }) => topic === 'exit' && isFailure === true)
     return { changes: [exit, moment.findChange(pod, ({ label }) => label === 'Failed')], notes: [] }
   }
   const nodeBlocker = findNodeOutage(moment, nodeName)
-  if (nodeBlocker === undefined) return mergeBlockers(findContainerBlocker(moment, pod))
+  if (nodeBlocker === undefined) return mergeBlockers(template, findContainerBlocker(moment, pod))
   const readiness = moment.findChange(pod, ({ topic }) => topic === 'readiness')
   const notes = [`${moment.getName(pod)} is not ready, and ${nodeName} does not report on it`]
   return mergeBlockers(readiness === undefined ? creation : { changes: [readiness] }, nodeBlocker, { notes })
@@ -65,8 +73,9 @@ function findSchedulingBlocker(moment: TraceMoment, pod: Pod): Blocker {
     const gates = schedulingGates.map((gate) => gate.name).join(', ')
     return { changes: [], notes: [`${name} is not scheduled until the scheduling gate ${gates} is removed`] }
   }
-  const outage = moment.blameControlPlane('kube-scheduler')
   const { message, reason } = getObjectCondition(pod, 'PodScheduled') ?? {}
+  const outage =
+    schedulerName === DEFAULT_SCHEDULER ? findSchedulerOutage(moment, reason === 'Unschedulable') : undefined
   if (message === undefined)
     return mergeBlockers(outage, { notes: [`${name} is Pending: ${schedulerName} has not tried to schedule it`] })
   if (reason === 'SchedulerError')
@@ -78,15 +87,33 @@ function findSchedulingBlocker(moment: TraceMoment, pod: Pod): Blocker {
   const constraints = listConstraints(pod)
   const changes = moment
     .list('nodes')
-    .filter(isClosedForScheduling)
+    .filter((node) => isExcludedOnlyByTaint(pod, node))
     .flatMap((node) => moment.findChange(node, ({ topic }) => topic === 'spec') ?? [])
     .slice(0, MAX_BLAMED_NODES)
   const notes = constraints.length === 0 ? [] : [`${name} asks for ${constraints.join('; ')}`]
   return mergeBlockers(outage, rejection, { changes, notes })
 }
 
-const isClosedForScheduling = ({ spec }: Node): boolean =>
-  spec?.taints?.some(({ effect }) => effect !== 'PreferNoSchedule') === true
+/** An outage does not hold up a pod that was found unschedulable, unless there may be room for it since. */
+function findSchedulerOutage(moment: TraceMoment, isUnschedulable: boolean): Blocker | undefined {
+  const outage = moment.blameControlPlane('kube-scheduler')
+  const makesRoom = ({ key, topic, isBackground }: Change): boolean =>
+    !isBackground && (key.startsWith('nodes/') || (key.startsWith('pods/') && topic === 'delete'))
+  return !isUnschedulable || moment.changes.slice(outage?.changes[0]?.id).some(makesRoom) ? outage : undefined
+}
+
+/** Returns whether a node would suit the pod, apart from its taints and its other pods. */
+function isExcludedOnlyByTaint(pod: Pod, node: Node): boolean {
+  const { containers, tolerations } = pod.spec
+  const taints = (node.spec?.taints ?? []).filter(({ effect }) => effect !== 'PreferNoSchedule')
+  const isTooSmall = containers
+    .flatMap(({ resources }) => Object.entries(resources?.requests ?? {}))
+    .some(
+      ([resource, request]) => parseQuantityValue(request) > parseQuantityValue(node.status?.allocatable?.[resource]),
+    )
+  const isTainted = taints.some((taint) => !tolerationsTolerateTaint(tolerations, taint))
+  return isTainted && !isTooSmall && matchesRequiredNodeAffinity(pod, node)
+}
 
 function listConstraints({ spec }: Pod): string[] {
   const { nodeAffinity, podAffinity, podAntiAffinity } = spec.affinity ?? {}
@@ -136,7 +163,7 @@ export function findBindingBlocker(moment: TraceMoment, claim: Claim): Blocker |
       ? `${moment.getName(claim)} is not bound: there is no StorageClass ${className}, and no volume of that class fits`
       : (moment.describeEvent([claim], () => true) ?? `${moment.getName(claim)} is not bound`)
   const creation = moment.findChange(claim, ({ topic }) => topic === 'create')
-  return mergeBlockers({ changes: [creation], notes: [note] }, moment.blameControlPlane('kube-controller-manager'))
+  return mergeBlockers({ changes: [creation], notes: [note] }, moment.blameControlPlane(CONTROLLER_MANAGER))
 }
 
 /** Lists the keys of the Secrets and ConfigMaps that a pod refers to. */
@@ -169,10 +196,12 @@ function findContainerBlocker(moment: TraceMoment, pod: Pod): Blocker {
     return !isOtherContainer && isOutcome
   })
   const start = moment.findChange(pod, ({ topic }) => topic === 'start' || topic === 'spec' || topic === 'create')
-  const missing =
-    waiting === undefined ? [] : listConfigurationKeys(pod).filter((key) => moment.read(key) === undefined)
-  const changes = [latest ?? start, ...missing.map((key) => moment.findDeletion(key))]
   const event = moment.describeEvent([pod], ({ type, reason }) => type === 'Warning' && reason !== 'FailedScheduling')
+  const mayLackKey = latest === undefined && event !== undefined
+  const edits = (waiting === undefined ? [] : listConfigurationKeys(pod)).map((key) =>
+    moment.findChange(key, ({ topic }) => topic === 'delete' || (mayLackKey && topic === 'spec')),
+  )
+  const changes = [latest ?? start, ...edits]
   if (status === undefined) return { changes, notes: [event ?? `${name} is ${findPodProblem(pod)}`] }
   const container = `container ${status.name} of ${name}`
   if (hasEnded) {

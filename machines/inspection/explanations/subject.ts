@@ -39,10 +39,15 @@ function toReference(trace: ClusterTrace, key: string): string {
 function describeUnknownObject(trace: ClusterTrace, reference: string): string {
   if (trace.objects.size === 0) return `${reference}: the run has no objects; with an external etcd, none are recorded`
   const [name = '', kind] = reference.split('/').reverse()
+  const addresses = trace.actors
+    .map(({ address }) => address)
+    .filter((address) => address.startsWith(`${reference.split('/')[0]}/`))
   const keys = [...trace.objects.keys()].filter((key) => !key.startsWith('events/'))
   const getName = (key: string): string => key.split('/')[2] ?? ''
   const resources = findResourceNames(trace, kind ?? '')
   const sameKind = keys.filter((key) => resources.includes(key.split('/')[0] ?? ''))
+  if (sameKind.length === 0 && addresses.length > 0)
+    return `${reference}: the run has no such actor; did you mean ${findNearestName(reference, addresses)}?`
   // The name of a pod begins with that of its workload.
   const candidates = [
     sameKind.filter((key) => getName(key).startsWith(name)),

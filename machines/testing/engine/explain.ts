@@ -26,18 +26,28 @@ export function explainFailure<F extends Diagnostic>(cluster: Cluster, failure: 
   const trace = tryTraceRun(cluster)
   if (trace === undefined) return failure
   const named = findKeyOfObjectId(trace, object ?? '')
-  const keys = [
-    named,
-    kind === 'command' ? findCommandTarget(trace) : undefined,
-    findKeyOfObjectId(trace, unready?.id ?? ''),
-  ]
-  const explanation =
-    explainProblem(
-      trace,
-      keys.filter((key) => key !== undefined),
-    ) ??
-    (named && explainObject(trace, named))
+  const explanation = named === undefined ? explainSuspect(trace, kind, unready?.id) : explainNamed(trace, kind, named)
   return explanation ? { ...failure, explanation } : failure
+}
+
+/** An `always` condition has just become false, so an earlier loss of readiness is not what it is about. */
+const explainNamed = (trace: ClusterTrace, kind: DiagnosticKind, key: string): Explanation =>
+  (kind === 'always' ? undefined : explainProblem(trace, [key])) ?? explainObject(trace, key)
+
+/** A check that waits for nothing is blamed on an unready workload only if the last command or a later fault led there. */
+function explainSuspect(trace: ClusterTrace, kind: DiagnosticKind, unreadyId = ''): Explanation | undefined {
+  const keys = [kind === 'command' ? findCommandTarget(trace) : undefined, findKeyOfObjectId(trace, unreadyId)]
+  const explanation = explainProblem(
+    trace,
+    keys.filter((key) => key !== undefined),
+  )
+  if (kind !== 'always' && kind !== 'assertion') return explanation
+  const interventions = listChanges(trace).filter((change) => change.kind === 'fault' || change.component === 'kubectl')
+  const lastCommand = interventions.findLast((change) => change.kind !== 'fault')
+  // The writes of one command all have it as their cause.
+  const since = lastCommand?.kind === 'write' && lastCommand.cause >= 0 ? lastCommand.cause : (lastCommand?.id ?? 0)
+  const recent = new Set(interventions.map(({ id }) => id).filter((id) => id >= since))
+  return explanation?.lines.some(({ change = -1 }) => recent.has(change)) ? explanation : undefined
 }
 
 /** Explains the first failure, which is the one that has ended the run. */

@@ -17,7 +17,7 @@ export type { Coverage, DiagnosticKind, VerdictStatus }
 
 /** A failure, a reason for an inconclusive verdict, or a warning. */
 export interface Diagnostic extends DiagnosticFields {
-  /** How the object got there. Only a reported failure has one; after `runScenario`, call `cluster.why`. */
+  /** How the object got there. Only the first failure of a test has one, and only if it is about an object. */
   readonly explanation?: Explanation
 }
 

@@ -352,6 +352,125 @@ export const QUESTIONS: Readonly<Record<string, Question>> = {
     question: /no external address\?$/,
     lines: [/no controller provides a load balancer/],
   },
+  'a missing image, after a scale-up and a crash of the kubelets': {
+    script: after(
+      web(),
+      (c) => {
+        c.kubectl.setImage('deployment/web', { web: 'missing:1' })
+        c.run('5s')
+        c.kubectl.scale('deployment/web', 5)
+        c.run('5s')
+        for (const node of ['node-1', 'node-2']) c.faults.crash(`kubelet/${node}`)
+      },
+      'deployment/web',
+    ),
+    question: /not ready/,
+    lines: [/^kubectl set image/, /could not pull/],
+    never: /crash/,
+  },
+  'a key that was removed from a ConfigMap': {
+    script: after(
+      object('v1', 'ConfigMap', 'name: env', 'data: { a: b }') +
+        web({ container: 'env: [{ name: A, valueFrom: { configMapKeyRef: { name: env, key: a } } }],' }),
+      (c) => [c.kubectl.patch('cm/env', { data: { a: null, c: 'd' } }), c.kubectl.scale('deployment/web', 2)],
+      'deployment/web',
+    ),
+    question: /1\/2 available/,
+    lines: [/^kubectl changed data.*ConfigMap default\/env/, /couldn't find key a/],
+  },
+  'a pod that fits nowhere, beside a cordon and a stopped scheduler': {
+    script(c) {
+      c.kubectl.cordon('node-2')
+      return after(web({ pod: 'nodeSelector: { disk: ssd },' }), () => c.faults.stop('kube-scheduler/cp-1'))(c)
+    },
+    question: /Pending\?$/,
+    lines: [/disk=ssd/],
+    never: /cordon|stopped/,
+  },
+  'a missing image, beside a stopped controller manager': {
+    script: after(
+      web().replace('nginx', 'missing'),
+      (c) => c.faults.stop('kube-controller-manager/cp-1'),
+      'deploy/web',
+    ),
+    question: /not ready/,
+    lines: [/could not pull/],
+    never: /stopped/,
+  },
+  'a controller manager that is restarting': {
+    script: after(
+      web(),
+      (c) => [c.faults.crash('kube-controller-manager/cp-1'), c.kubectl.scale('deploy/web', 2)],
+      'deploy/web',
+      5_000,
+    ),
+    question: /1\/2 available/,
+    lines: [/^kube-controller-manager on cp-1 crashed$/, /cannot act on the Deployment/],
+  },
+  'a pod that its kubelet evicted': {
+    script: after(web(), (c) => c.faults.consumeMemory(nodeOf(c), '500Gi')),
+    question: /Succeeded\?$/,
+    lines: [/^fault: consume/, /it was evicted: The node was low on resource: memory/],
+  },
+  minReadySeconds: {
+    script: askAbout('deploy/web', web().replace('replicas:', 'minReadySeconds: 500\n  replicas:')),
+    question: /0\/1 available/,
+    lines: [/minReadySeconds: 500$/],
+  },
+  'a StatefulSet that waits for a broken pod of its previous revision': {
+    script: after(
+      web().replace('Deployment', 'StatefulSet').replace('nginx', 'missing'),
+      (c) => c.kubectl.setImage('sts/web', { web: 'nginx:2' }),
+      'sts/web',
+    ),
+    question: /not ready/,
+    lines: [/^kubectl set image/, /has an earlier template/],
+  },
+  'a StatefulSet that updates on deletion': {
+    script: after(
+      web()
+        .replace('Deployment', 'StatefulSet')
+        .replace('replicas:', 'updateStrategy: { type: OnDelete }\n  replicas:'),
+      (c) => c.kubectl.setImage('sts/web', { web: 'nginx:2' }),
+      'sts/web',
+    ),
+    question: /not rolled out\?$/,
+    lines: [/^kubectl set image/, /OnDelete/],
+  },
+  'a DaemonSet that matches no node': {
+    script: askAbout(
+      'ds/web',
+      web({ pod: 'nodeSelector: { gpu: a },' }).replace('Deployment', 'DaemonSet').replace('replicas: 1', ''),
+    ),
+    question: /no pods\?$/,
+    lines: [/no node matches/],
+  },
+  'a CronJob that forbids concurrent runs': {
+    script: after(
+      object(
+        'batch/v1',
+        'CronJob',
+        'name: slow',
+        `spec: { schedule: '* * * * *', concurrencyPolicy: Forbid,
+        jobTemplate: { spec: { template: { spec: { restartPolicy: Never, containers: [{ name: c, image: c, command: [sleep, '999'] }] } } } } }`,
+      ),
+      () => undefined,
+      'cronjob/slow',
+      120_000,
+    ),
+    question: /skip runs\?$/,
+    lines: [/created Job/, /is still active/, /concurrency policy is Forbid/],
+  },
+  'a Service whose pods are over quota': {
+    script: (c) =>
+      askAbout(
+        'svc/web',
+        web() + service(),
+      )(deploy(c, object('v1', 'ResourceQuota', 'name: none', 'spec: { hard: { pods: 0 } }'))),
+    question: /no ready endpoints\?$/,
+    lines: [/exceeded quota: none/],
+    never: /selector/,
+  },
   'a finalizer': {
     script: after(
       object('v1', 'ConfigMap', 'name: kept, finalizers: [example.com/backup]'),

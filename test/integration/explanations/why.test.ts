@@ -11,7 +11,7 @@ import { TraceRecorder } from '#inspection/recorder'
 import { ClusterTrace } from '#inspection/trace'
 import { checkManifests } from '#testing/check/check-manifests'
 import { formatDiagnostics } from '#testing/engine/verdict'
-import { runScenario, scenario } from '#testing/scenario/scenario'
+import { runScenario, type ScenarioBody, scenario } from '#testing/scenario/scenario'
 import { checkScenario } from '#testing/search/seeds'
 import { forkCluster, testQuestions } from './ask.ts'
 import { web } from './questions.ts'
@@ -64,6 +64,7 @@ describe('the subject of a question', () => {
   test.each([
     ['deployment/wbe', 'deployment/wbe: the run has no such object; did you mean deployment/web?'],
     ['deploymnet/web', 'the run has no object of the kind "deploymnet"; did you mean deployment/web?'],
+    ['kubelet/node-9', 'no such actor; did you mean kubelet/node-1?'],
     ['pod/web', 'did you mean pod/web-'],
     ['web', 'expected kind/name or namespace/kind/name; did you mean deployment/web?'],
   ])('%s is rejected', (subject, message) => expect(() => explainObject(trace, subject)).toThrow(message))
@@ -166,6 +167,27 @@ describe('reports', () => {
       expect(formatDiagnostics(verdict)).toMatch(
         /Why is Deployment default\/web not ready.*\n.*kubectl delete pods\/web-/,
       )
+  })
+  test('an unready workload that the failure is not about is left out', () => {
+    const explain = (check: ScenarioBody) => {
+      const body: ScenarioBody = (context) => {
+        context.apply(web({ replicas: 2 }) + web({ name: 'junk' }).replace('nginx', 'missing'))
+        context.run('10s')
+        check(context)
+      }
+      return runScenario(scenario('junk', {}, body), { cluster: forkCluster() }).failures[0]?.explanation
+    }
+    const named = explain(({ always, cluster }) => {
+      always('two', (c) => c.deployment('web').availableReplicas >= 2)
+      cluster.kubectl.scale('deployment/web', 1)
+    })
+    expect(named && formatExplanation(named)).toMatch(/Deployment default\/web .*\n.*--replicas=1/)
+    const unnamed = explain(({ cluster }) => {
+      cluster.kubectl.label('deployment/web', { a: 'b' })
+      expect(1).toBe(2)
+    })
+    expect(unnamed).toBeUndefined()
+    expect(explain(() => void expect(1).toBe(2))?.question).toContain('default/junk')
   })
   test('a drain that times out is explained by its budget', () => {
     const drain = scenario('drain', { nodes: 1 }, ({ apply, run, cluster }) => {
