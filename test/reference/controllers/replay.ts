@@ -3,13 +3,13 @@
  * scripted kubelets. Collects every version of the scenario's objects, as a watch would.
  */
 
-import { buildCreateRequest, buildDeleteRequest, buildPatchRequest, buildUpdateRequest } from '#client/requests'
+import { buildCreateRequest } from '#client/requests'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import { findLatestEtcdStore } from '#cluster/queries/objects'
 import type { MvccKeyChange } from '#control-plane/etcd/mvcc/store'
 import { isLiveKeyVersion } from '#control-plane/etcd/mvcc/versions'
-import type { ApiRequest, ApiResponse, PatchType } from '#protocol/api'
+import type { ApiRequest, ApiResponse } from '#protocol/api'
 import type { ApiObject, Event, Node, Pod, VolumeAttachment } from '#protocol/objects'
 import { inferClusterOptions, inferKwokNodes, planUnrelatedFailingPod } from './environment.ts'
 import { RecordedKubeletTimes, resetsStartTimeOnExit } from './kubelet-timing.ts'
@@ -19,12 +19,13 @@ import { diffStepResponse } from './responses.ts'
 import { ADMIN_USER, ScriptedKubelets } from './scripted-kubelets.ts'
 import type { ReplayParameters } from './search.ts'
 import { buildKwokNode } from './statuses.ts'
+import { buildStepRequest } from './steps.ts'
 import type { ControllerTrace, EmittedEvent, JsonObject, ObjectVersion, ScenarioTimeline, TraceStep } from './trace.ts'
 
 const CLIENT_ADDRESS = 'kwok/outside'
 /** Categories recorded with `--kube-api-qps` and `--kube-api-burst` of 500; the others had the defaults. */
 const HIGH_QPS_CATEGORIES: ReadonlySet<string> = new Set(
-  'daemonset deployment disruption endpoints garbage-collector hpa job namespace replicaset replicationcontroller resourcequota serviceaccount statefulset'.split(
+  'daemonset deployment disruption endpoints garbage-collector hpa job namespace replicaset replicationcontroller resourcequota scheduling serviceaccount statefulset'.split(
     ' ',
   ),
 )
@@ -288,32 +289,15 @@ export class ControllerTraceReplay {
   }
 
   private buildRequest(step: TraceStep): ApiRequest | undefined {
-    const { op, kind, subresource, propagationPolicy, gracePeriodSeconds } = step
-    const resourceInfo = this.resources.get(kind)
+    const resourceInfo = this.resources.get(step.kind)
     if (resourceInfo === undefined) return undefined
     const namespace = resourceInfo.namespaced ? (step.namespace ?? this.trace.namespace) : undefined
     const target = { resource: resourceInfo.name, namespace, name: this.resolver.resolveName(step.name) }
-    const subresourceTarget = subresource === undefined ? target : { ...target, subresource: subresource as never }
-    const body = step.object && this.resolver.resolveBody(step.object, namespace)
-    if (op === 'create') return buildCreateRequest(ADMIN_USER, target, body)
-    if (op === 'put') return buildUpdateRequest(ADMIN_USER, subresourceTarget, body)
-    if (op === 'post') return buildCreateRequest(ADMIN_USER, subresourceTarget, body)
-    if (op === 'patch')
-      return buildPatchRequest(
-        ADMIN_USER,
-        subresourceTarget,
-        (step.type ?? 'merge') as PatchType,
-        this.resolver.resolveBody(step.patch, undefined),
-      )
-    if (op === 'scale')
-      return buildPatchRequest(ADMIN_USER, { ...target, subresource: 'scale' }, 'merge', {
-        spec: { replicas: step.replicas },
-      })
-    if (op !== 'delete') return undefined
-    return buildDeleteRequest(ADMIN_USER, target, {
-      ...(propagationPolicy ? { propagationPolicy } : {}),
-      ...(gracePeriodSeconds === undefined ? {} : { gracePeriodSeconds }),
-    })
+    const body =
+      step.op === 'patch'
+        ? this.resolver.resolveBody(step.patch, undefined)
+        : step.object && this.resolver.resolveBody(step.object, namespace)
+    return buildStepRequest(step, target, body)
   }
 
   private findPod(name: string): Pod | undefined {

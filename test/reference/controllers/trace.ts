@@ -1,9 +1,15 @@
 /** The format of a recorded controller scenario. See the README of the recordings. */
+import type { FeatureGates } from '#api/versions/features'
+import type { KubernetesVersion } from '#api/versions/releases'
 import type { ApiObject } from '#protocol/objects'
 
 export type JsonObject = Readonly<Record<string, unknown>>
 export interface ControllerTrace {
   readonly title?: string
+  /** The release that was recorded. Default: that of `RECORDED_RELEASE`. */
+  readonly kubernetesVersion?: KubernetesVersion
+  /** The gates that were set on all components. */
+  readonly featureGates?: FeatureGates
   /** The wall clock at the start of the scenario. */
   readonly clock?: { readonly secondOfMinute: number }
   readonly name: string
@@ -19,7 +25,7 @@ export interface ControllerTrace {
   readonly final: readonly string[]
   readonly notes?: readonly string[]
 }
-type RecordedApiRequest = readonly [
+export type RecordedApiRequest = readonly [
   t: number,
   component: string,
   verb: string,
