@@ -1,5 +1,5 @@
 /** Turns what a real control plane did during one scenario into a trace. */
-import { isDeepStrictEqual } from 'node:util'
+import { createJsonMergePatch } from '#api/patch/merge'
 import type { ApiObject, Event } from '#protocol/objects'
 import type {
   ControllerTrace,
@@ -15,6 +15,7 @@ type TraceHeader = Omit<ControllerTrace, 'objects' | 'events' | 'requests' | 'fi
 type NumberedChange = WatchedChange & { readonly n: number; readonly t: number }
 
 const SERVICE_ACCOUNT_PREFIX = 'system:serviceaccount:kube-system:'
+const RANDOM_SUFFIX_LENGTH = 5
 const UNRECORDED_RESOURCES: ReadonlySet<unknown> = new Set(['events', 'leases'])
 
 /** @param startedAt Wall-clock time at the start of the scenario, in ms. */
@@ -54,9 +55,13 @@ export function buildTrace(
   const final = objects
     .filter(({ history }) => history.at(-1)?.type !== 'DELETED')
     .map(({ kind, namespace, name }) => [kind, namespace ?? [], name].flat().join('/'))
-  const generated = objectChanges.map(({ object }) => object.metadata).filter(({ generateName }) => generateName)
+  const generated = objectChanges.map(({ object }) => object.metadata).filter(hasRandomName)
   return insertPlaceholders({ ...header, objects, events, requests, final }, generated, startedAt)
 }
+
+/** A StatefulSet's pods have a `generateName`, too. */
+const hasRandomName = ({ name, generateName }: ApiObject['metadata']): boolean =>
+  generateName !== undefined && name.length === generateName.length + RANDOM_SUFFIX_LENGTH
 
 /** Returns undefined for the recorder's own requests. */
 function getWriter({ user, userAgent = '' }: AuditEvent): string | undefined {
@@ -75,7 +80,7 @@ function buildRecordedObject(
     const previous = changes[i - 1]?.object ?? initial
     const state = stripMetadata(object)
     if (previous === undefined) return { n, t, type, object: state }
-    return { n, t, type, patch: createMergePatch(stripMetadata(previous), state) }
+    return { n, t, type, patch: createJsonMergePatch(stripMetadata(previous), state) }
   })
   return {
     kind,
@@ -89,19 +94,6 @@ function buildRecordedObject(
 function stripMetadata(object: ApiObject): JsonObject {
   const { resourceVersion: _, managedFields: __, ...metadata } = object.metadata
   return { ...object, metadata }
-}
-
-const isMap = (value: unknown): value is JsonObject =>
-  typeof value === 'object' && value !== null && !Array.isArray(value)
-
-function createMergePatch(before: JsonObject, after: JsonObject): JsonObject {
-  const changedKeys = Object.keys({ ...before, ...after }).filter((key) => !isDeepStrictEqual(before[key], after[key]))
-  return Object.fromEntries(
-    changedKeys.map((key) => {
-      const [from, to] = [before[key], after[key]]
-      return [key, isMap(from) && isMap(to) ? createMergePatch(from, to) : (to ?? null)]
-    }),
-  )
 }
 
 function buildRecordedEvent({ n, t, type: op, object }: NumberedChange): RecordedEvent {
