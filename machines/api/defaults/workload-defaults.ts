@@ -1,6 +1,7 @@
 /** Workload defaults that depend on other fields (pkg/apis/apps/v1 and batch/v1). */
 
 import { shallowMerge } from '#base/collections/shallow-merge'
+import { type Features, isEnabled } from '../versions/features.ts'
 
 type Json = Readonly<Record<string, unknown>>
 
@@ -23,13 +24,13 @@ function defaultRollingUpdate(strategy: Json, defaults: Json): Json {
 
 const DEFAULT_PVC_RETENTION_POLICY: Json = { whenDeleted: 'Retain', whenScaled: 'Retain' }
 
-export function applyStatefulSetDefaults(spec: Json): Json {
+export function applyStatefulSetDefaults(spec: Json, features: Features): Json {
   const { updateStrategy = {} } = spec as { updateStrategy?: Json }
   const retention = spec.persistentVolumeClaimRetentionPolicy as Json | undefined
   return {
     ...spec,
     podManagementPolicy: spec.podManagementPolicy ?? 'OrderedReady',
-    updateStrategy: defaultStatefulSetStrategy(updateStrategy),
+    updateStrategy: defaultStatefulSetStrategy(updateStrategy, features),
     persistentVolumeClaimRetentionPolicy: { ...DEFAULT_PVC_RETENTION_POLICY, ...retention },
     replicas: spec.replicas ?? 1,
     revisionHistoryLimit: spec.revisionHistoryLimit ?? 10,
@@ -40,11 +41,12 @@ export function applyStatefulSetDefaults(spec: Json): Json {
 }
 const withPvcTypeMeta = (claim: Json): Json => ({ apiVersion: 'v1', kind: 'PersistentVolumeClaim', ...claim })
 
-function defaultStatefulSetStrategy(strategy: Json): Json {
+function defaultStatefulSetStrategy(strategy: Json, features: Features): Json {
   const type = strategy.type ?? 'RollingUpdate'
   const { rollingUpdate = strategy.type === undefined ? {} : undefined } = strategy as { rollingUpdate?: Json }
   if (type !== 'RollingUpdate' || rollingUpdate === undefined) return { ...strategy, type }
-  return { ...strategy, type, rollingUpdate: { partition: 0, ...rollingUpdate } }
+  const limit = isEnabled(features, 'MaxUnavailableStatefulSet') ? { maxUnavailable: 1 } : {}
+  return { ...strategy, type, rollingUpdate: { partition: 0, ...limit, ...rollingUpdate } }
 }
 
 export function applyJobDefaults(job: Json): Json {

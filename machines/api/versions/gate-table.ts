@@ -170,7 +170,7 @@ export const FEATURE_GATES = {
   MatchLabelKeysInPodAffinity: { on: '1.32', locked: '1.33' },
   MatchLabelKeysInPodTopologySpread: { on: '1.32' },
   MatchLabelKeysInPodTopologySpreadSelectorMerge: { since: '1.34', on: '1.34' },
-  MaxUnavailableStatefulSet: {},
+  MaxUnavailableStatefulSet: { modelled: true },
   MemoryManager: { until: '1.35', on: '1.32', locked: '1.32' },
   MemoryQoS: {},
   MultiCIDRServiceAllocator: { on: '1.33', locked: '1.34' },
@@ -309,4 +309,6 @@ export const FEATURE_GATES = {
 export const UNGATED_CHANGES = {
   /** A zero `creationTimestamp` is omitted instead of being written as null, which changes template hashes. */
   OmitZeroCreationTimestamp: '1.34',
+  /** A StatefulSet's rolling update honours `minReadySeconds` with the Parallel policy, too. */
+  StatefulSetWaitsForAvailability: '1.34',
 } as const satisfies Record<string, KubernetesVersion>

@@ -17,13 +17,17 @@ import {
   GoLiteral,
   validateNonNegativeFields,
 } from '../field-errors.ts'
-import { toGoLabelSelector, toGoStringMap } from '../go-values.ts'
+import { toGoIntOrString, toGoLabelSelector, toGoStringMap } from '../go-values.ts'
 import { validateLongRunningPodTemplate } from './daemon-sets.ts'
-import { isEmptyLabelSelector } from './deployments.ts'
+import { getIntOrPercentValue, isEmptyLabelSelector, validatePositiveIntOrPercent } from './deployments.ts'
 
+interface RollingUpdate {
+  readonly partition?: number
+  readonly maxUnavailable?: number | string
+}
 interface Spec {
   readonly podManagementPolicy?: string
-  readonly updateStrategy?: { readonly type?: string; readonly rollingUpdate?: { readonly partition?: number } }
+  readonly updateStrategy?: { readonly type?: string; readonly rollingUpdate?: RollingUpdate }
   readonly persistentVolumeClaimRetentionPolicy?: { readonly whenDeleted?: string; readonly whenScaled?: string }
   readonly ordinals?: { readonly start?: number }
   readonly selector?: LabelSelector
@@ -50,8 +54,7 @@ export function validateStatefulSet(errors: ErrorList, { spec = {} }: StatefulSe
 function validateStrategy(errors: ErrorList, { type = '', rollingUpdate }: NonNullable<Spec['updateStrategy']>): void {
   const field = 'spec.updateStrategy'
   if (type === '') errors.push(fieldRequired(field))
-  else if (type === 'RollingUpdate')
-    validateNonNegativeFields(errors, `${field}.rollingUpdate`, rollingUpdate, ['partition'])
+  else if (type === 'RollingUpdate') validateRollingUpdate(errors, `${field}.rollingUpdate`, rollingUpdate ?? {})
   else if (type !== 'OnDelete') {
     const rolling = rollingUpdate === undefined ? '(nil)' : '{...}'
     const goValue = `apps.StatefulSetUpdateStrategy{Type:${JSON.stringify(type)}, RollingUpdate:(*apps.RollingUpdateStatefulSetStrategy)${rolling}}`
@@ -62,6 +65,17 @@ function validateStrategy(errors: ErrorList, { type = '', rollingUpdate }: NonNu
     const detail = "only allowed for updateStrategy 'RollingUpdate'"
     errors.push(fieldInvalid(`${field}.rollingUpdate`, new GoLiteral(goValue), detail))
   }
+}
+
+function validateRollingUpdate(errors: ErrorList, field: string, { partition, maxUnavailable }: RollingUpdate): void {
+  validateNonNegativeFields(errors, field, { partition }, ['partition'])
+  if (maxUnavailable === undefined) return
+  const childPath = `${field}.maxUnavailable`
+  validatePositiveIntOrPercent(errors, childPath, maxUnavailable)
+  const value = getIntOrPercentValue(maxUnavailable)
+  if (value === 0) errors.push(fieldInvalid(childPath, toGoIntOrString(maxUnavailable), 'cannot be 0'))
+  if (typeof maxUnavailable === 'string' && value > 100)
+    errors.push(fieldInvalid(childPath, toGoIntOrString(maxUnavailable), 'must not be greater than 100%'))
 }
 
 const RETENTION_POLICIES = ['Retain', 'Delete']

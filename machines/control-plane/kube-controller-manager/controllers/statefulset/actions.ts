@@ -1,5 +1,6 @@
 /** Actions of the StatefulSet state machine. */
 
+import { getFeatures } from '#api/versions/features'
 import type { ControllerRevision } from '#client/controller/history'
 import { buildOwnershipPatch } from '#client/controller/ref-manager'
 import { finishSync, TRANSPORT_ERROR_MESSAGES } from '#client/controller/sync'
@@ -112,12 +113,13 @@ export const statefulSetActions = {
       revisionChoice: { action, revision: renameCollidingRevision(requireStatefulSet(context), revision, collisions) },
     }
   }),
-  'plan pod and PVC operations': update((context, _, { at }) => {
+  'plan pod and PVC operations': update((context, _, delivery) => {
     const { user, pods, view } = context
     const set = requireStatefulSet(context)
     return planStatefulSetSync(
       { user, set, pods, claims: view?.persistentvolumeclaims, ...getCurrentAndUpdateRevisions(context) },
-      at,
+      delivery.at,
+      getFeatures(delivery),
     )
   }),
   'start next batch of operations': updateWithEffects(startNextStatefulPodBatch),
@@ -135,7 +137,7 @@ export const statefulSetActions = {
       updated: updated.metadata.name,
       collisions: context.collisions,
     }
-    const replaced = context.deletesOutdatedPod && !context.hasFailed ? 1 : 0
+    const replaced = context.hasFailed ? 0 : context.outdatedPodCount
     return { status: calculateStatefulSetStatus(requireStatefulSet(context), context.pods, revisions, replaced, at) }
   }),
   'update status': effect((context) => {

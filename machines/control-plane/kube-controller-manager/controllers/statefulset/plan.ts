@@ -1,9 +1,11 @@
 /**
- * Plans one StatefulSet sync (`updateStatefulSet`): create or repair replicas, delete condemned pods, then replace a
- * pod of an old revision. OrderedReady takes one step and waits for its result; Parallel runs all steps in batches of
+ * Plans one StatefulSet sync (`updateStatefulSet`): create or repair replicas, delete condemned pods, then replace
+ * pods of an old revision. OrderedReady takes one step and waits for its result; Parallel runs all steps in batches of
  * 1, 2, 4 …
  */
 
+import { getScaledValueFromIntOrPercent } from '#api/meta/int-or-percent'
+import { type Features, isEnabled } from '#api/versions/features'
 import { isPodAvailable } from '#client/controller/pod-utils'
 import type { Pod, StatefulSet } from '#protocol/objects'
 import { isPodFinished, isPodHealthy, isPodPending, isPodRunningAndReady, isPodTerminating } from './health.ts'
@@ -22,27 +24,32 @@ import {
 
 export interface StatefulSetPlan {
   readonly batches: readonly (readonly StatefulPodTask[])[]
-  /** Whether the last batch deletes a pod of an old revision. */
-  readonly deletesOutdatedPod: boolean
+  /** How many pods of an old revision the last batches delete, one each. */
+  readonly outdatedPodCount: number
 }
 
-export function planStatefulSetSync(state: StatefulSetObservedState, at: number): StatefulSetPlan {
+export function planStatefulSetSync(state: StatefulSetObservedState, at: number, features: Features): StatefulSetPlan {
   const { set } = state
-  if (set.metadata.deletionTimestamp !== undefined) return { batches: [], deletesOutdatedPod: false }
+  if (set.metadata.deletionTimestamp !== undefined) return { batches: [], outdatedPodCount: 0 }
   const replicas = getReplicaPods(set, state.pods)
   const condemned = getCondemnedPods(set, state.pods)
-  const unhealthy = findFirstUnhealthyPod(replicas, condemned)
+  const waitsForAvailability = isEnabled(features, 'StatefulSetWaitsForAvailability')
+  const isHealthy: HealthCheck = (pod) =>
+    pod !== undefined && isPodHealthy(pod) && (!waitsForAvailability || isReplicaAvailable(state, pod, at))
+  const unhealthy = findFirstUnhealthyPod(replicas, condemned, isHealthy)
   const stages = [
     processReplicas(state, replicas, at),
     condemned.map((pod) => planCondemnedPvcs(state, pod)),
     condemned.map((pod) => processCondemned(state, pod, unhealthy, at)),
   ]
   const mustWait = isOrdered(set) && stages.flat().some((task) => task.stopsOrderedSync)
-  const podToUpdate = mustWait ? undefined : findPodToUpdate(state, replicas)
+  const findPodsToUpdate = isEnabled(features, 'MaxUnavailableStatefulSet') ? findPodsWithinMaxUnavailable : findNextPod
+  const isRolling = !mustWait && set.spec.updateStrategy?.type !== 'OnDelete'
+  const podsToUpdate = isRolling ? findPodsToUpdate(state, replicas, isHealthy) : []
   const batches = isOrdered(set) ? toOrderedBatches(stages.flat()) : stages.flatMap(toSlowStartBatches)
   return {
-    batches: podToUpdate === undefined ? batches : [...batches, [planPodDeletion(state, podToUpdate)]],
-    deletesOutdatedPod: podToUpdate !== undefined,
+    batches: [...batches, ...podsToUpdate.map((pod) => [planPodDeletion(state, pod)])],
+    outdatedPodCount: podsToUpdate.length,
   }
 }
 
@@ -51,6 +58,7 @@ const isOrdered = ({ spec }: StatefulSet): boolean => spec.podManagementPolicy !
 
 /** The existing pods of wanted ordinals, in ascending order. It is sparse because `replicas` may be in the billions. */
 type Replicas = ReadonlyMap<number, Pod>
+type HealthCheck = (pod: Pod | undefined) => boolean
 
 function getReplicaPods(set: StatefulSet, pods: readonly Pod[]): Replicas {
   const entries = pods.map((pod) => [getPodOrdinal(pod), pod] as const)
@@ -117,22 +125,44 @@ function processCondemned(
   return isOrdered(state.set) && !isServing && pod !== unhealthy ? WAIT_FOR_POD_TASK : planPodDeletion(state, pod)
 }
 /** Missing replicas need no consideration: an ordered set waits for them before it deletes anything. */
-const findFirstUnhealthyPod = (replicas: Replicas, condemned: readonly Pod[]): Pod | undefined =>
-  [...replicas.values(), ...condemned.toReversed()].find((pod) => !isPodHealthy(pod))
+const findFirstUnhealthyPod = (
+  replicas: Replicas,
+  condemned: readonly Pod[],
+  isHealthy: HealthCheck,
+): Pod | undefined => [...replicas.values(), ...condemned.toReversed()].find((pod) => !isHealthy(pod))
 
 /** Returns the outdated pod with the highest ordinal at or above the partition, if all pods above it are healthy. */
-function findPodToUpdate({ set, updated }: StatefulSetObservedState, replicas: Replicas): Pod | undefined {
-  const { type, rollingUpdate } = set.spec.updateStrategy ?? {}
-  if (type === 'OnDelete') return undefined
-  for (let index = getSpecReplicas(set) - 1; index >= (rollingUpdate?.partition ?? 0); index--) {
+function findNextPod({ set, updated }: StatefulSetObservedState, replicas: Replicas, isHealthy: HealthCheck): Pod[] {
+  for (let index = getSpecReplicas(set) - 1; index >= getPartition(set); index--) {
     const pod = replicas.get(getStartOrdinal(set) + index)
-    if (isOutdated(pod, updated.metadata.name)) return pod
-    if (!isPodHealthy(pod)) break
+    if (pod !== undefined && isOutdated(pod, updated.metadata.name)) return [pod]
+    if (!isHealthy(pod)) break
   }
-  return undefined
+  return []
 }
-const isOutdated = (pod: Pod | undefined, revision: string): boolean =>
-  pod !== undefined && getPodRevision(pod) !== revision && !isPodTerminating(pod)
+
+/**
+ * Returns as many outdated pods at or above the partition as `maxUnavailable` allows, the highest ordinal first
+ * (`updateStatefulSetAfterInvariantEstablished`). Unhealthy pods below the partition count too.
+ */
+function findPodsWithinMaxUnavailable(
+  { set, updated }: StatefulSetObservedState,
+  replicas: Replicas,
+  isHealthy: HealthCheck,
+): Pod[] {
+  const desired = getSpecReplicas(set)
+  const { maxUnavailable = 1 } = set.spec.updateStrategy?.rollingUpdate ?? {}
+  const limit = Math.max(1, getScaledValueFromIntOrPercent(maxUnavailable, desired, false) ?? 1)
+  const pods = [...replicas.values()]
+  const unavailable = desired - pods.filter(isHealthy).length
+  return pods
+    .filter((pod) => getPodOrdinal(pod) >= getStartOrdinal(set) + getPartition(set))
+    .filter((pod) => isOutdated(pod, updated.metadata.name))
+    .reverse()
+    .slice(0, Math.max(0, limit - unavailable))
+}
+const getPartition = ({ spec }: StatefulSet): number => spec.updateStrategy?.rollingUpdate?.partition ?? 0
+const isOutdated = (pod: Pod, revision: string): boolean => getPodRevision(pod) !== revision && !isPodTerminating(pod)
 
 /** Puts each task in its own batch, up to the first task that must be waited for. */
 function toOrderedBatches(tasks: readonly StatefulPodTask[]): readonly (readonly StatefulPodTask[])[] {

@@ -24,8 +24,8 @@ export interface StatefulSetSyncContext extends ObjectReconcilerInput {
   readonly collisions: number
   /** The batches to run after the current one. */
   readonly batches: readonly (readonly StatefulPodTask[])[]
-  /** Whether the plan's last batch deletes a pod of an old revision. */
-  readonly deletesOutdatedPod: boolean
+  /** How many pods of an old revision the plan deletes. */
+  readonly outdatedPodCount: number
   /**
    * The remaining operations of each task in the current batch, indexed by channel. The first of each is awaiting its
    * response.
@@ -50,7 +50,7 @@ export const EMPTY_SYNC_STATE = {
   revisionChoice: undefined,
   collisions: 0,
   batches: [],
-  deletesOutdatedPod: false,
+  outdatedPodCount: 0,
   inFlight: [],
   hasFailed: false,
   status: undefined,

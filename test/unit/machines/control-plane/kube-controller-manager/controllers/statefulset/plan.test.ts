@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest'
+import { resolveFeatures } from '#api/versions/features'
 import { planStatefulSetSync } from '#control-plane/kube-controller-manager/controllers/statefulset/plan'
 import type { ApiObject, Pod, StatefulSet } from '#protocol/objects'
 import {
@@ -14,10 +15,13 @@ import {
   withDataVolume,
 } from './fixtures.ts'
 
+const planSync = (state: Parameters<typeof planStatefulSetSync>[0], at: number) =>
+  planStatefulSetSync(state, at, resolveFeatures({ kubernetesVersion: '1.32' }))
+
 const NOW_MS = 86_400_000
 /** Returns the planned operations, one string per batch. */
 const plan = (set: StatefulSet, pods: readonly Pod[], claims: readonly ApiObject[] = []): readonly string[] =>
-  planStatefulSetSync(makeObservedState(set, pods, claims), NOW_MS).batches.map((batch) =>
+  planSync(makeObservedState(set, pods, claims), NOW_MS).batches.map((batch) =>
     batch
       .flatMap(({ operations }) => operations)
       .map(({ verb, pod, claim }) => `${verb} ${claim ?? pod}`)
@@ -131,11 +135,9 @@ describe('a template update', () => {
   ])('%s', (_, spec, pods, expected) => {
     expect(plan(withNewTemplate(spec), pods)).toEqual(expected)
   })
-  test('sets deletesOutdatedPod, unlike a scale-down', () => {
-    expect(planStatefulSetSync(makeObservedState(withNewTemplate(), makePods(3)), NOW_MS).deletesOutdatedPod).toBe(true)
-    expect(
-      planStatefulSetSync(makeObservedState(makeStatefulSet({ replicas: 2 }), makePods(3)), NOW_MS).deletesOutdatedPod,
-    ).toBe(false)
+  test('sets outdatedPodCount, unlike a scale-down', () => {
+    expect(planSync(makeObservedState(withNewTemplate(), makePods(3)), NOW_MS).outdatedPodCount).toBe(1)
+    expect(planSync(makeObservedState(makeStatefulSet({ replicas: 2 }), makePods(3)), NOW_MS).outdatedPodCount).toBe(0)
   })
 })
 function partition(partition: number) {
@@ -158,13 +160,10 @@ describe('PVCs', () => {
   })
   test('that are terminating block pod creation and cause an Event', () => {
     const terminating = [makePvc(0, { deletionTimestamp: 'now' })]
-    const [batch] = planStatefulSetSync(makeObservedState(set, [], terminating), NOW_MS).batches
+    const [batch] = planSync(makeObservedState(set, [], terminating), NOW_MS).batches
     const message = 'create Pod db-0 in StatefulSet db failed error: pvc data-db-0 is being deleted'
     expect(batch).toMatchObject([{ operations: [], isBlocked: true, events: [{ reason: 'FailedCreate', message }] }])
-    const waiting = planStatefulSetSync(
-      makeObservedState(set, [makePod(0, { phase: 'Pending' })], terminating),
-      NOW_MS,
-    ).batches
+    const waiting = planSync(makeObservedState(set, [makePod(0, { phase: 'Pending' })], terminating), NOW_MS).batches
     expect(waiting).toMatchObject([[{ isBlocked: true, events: [] }]])
   })
   test('that are owned by an earlier pod delay pod creation', () => {
@@ -200,7 +199,7 @@ describe('two billion replicas', () => {
   })
   test('a rolling update starts only when the highest ordinal exists', () => {
     const set = withNewTemplate({ ...PARALLEL_POLICY_SPEC, replicas })
-    expect(planStatefulSetSync(makeObservedState(set, [makePod(replicas - 2)]), NOW_MS).deletesOutdatedPod).toBe(false)
+    expect(planSync(makeObservedState(set, [makePod(replicas - 2)]), NOW_MS).outdatedPodCount).toBe(0)
     expect(plan(set, [makePod(replicas - 1)]).at(-1)).toBe(`delete db-${replicas - 1}`)
   })
   test('a pod whose ordinal overflows int32 is not condemned', () => {
