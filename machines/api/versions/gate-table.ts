@@ -188,7 +188,7 @@ export const FEATURE_GATES = {
   NominatedNodeNameForExpectation: { since: '1.34', on: '1.35' },
   OpenAPIEnums: { on: '1.32' },
   OpportunisticBatching: { since: '1.35', on: '1.35' },
-  OrderedNamespaceDeletion: { on: '1.33', locked: '1.34' },
+  OrderedNamespaceDeletion: { on: '1.33', locked: '1.34', modelled: true },
   PDBUnhealthyPodEvictionPolicy: { until: '1.32', on: '1.32', locked: '1.32' },
   PLEGOnDemandRelist: { since: '1.36', on: '1.36' },
   PersistentVolumeClaimUnusedSinceTime: { since: '1.36' },

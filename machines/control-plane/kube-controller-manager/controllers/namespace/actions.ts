@@ -1,6 +1,7 @@
 /** Actions of the namespace deletion machine. */
 
 import { API_SERVICE_RESOURCE, listUnavailableGroupVersions } from '#api/meta/api-service'
+import { getFeatures, isEnabled } from '#api/versions/features'
 import { finishSync } from '#client/controller/sync'
 import {
   CRD_RESOURCE,
@@ -25,6 +26,7 @@ import {
   recordRemainingNamespaceContent,
   startNamespaceDeletionPass,
   withNamespaceDeletionFailure,
+  withPodsFirst,
 } from './content.ts'
 import type { NamespaceDeletionContext, NamespaceDeletionEvent } from './sync.ts'
 
@@ -46,13 +48,20 @@ export const createNamespaceDeletionActions = (kinds: readonly DiscoveredResourc
   'list CRDs': effect(({ apiserver, user }) =>
     call(apiserver, buildListRequest(user, { resource: CRD_RESOURCE }, { resourceVersion: '0' })),
   ),
-  'start deletion pass': update('api.response', ({ unavailableApis }, { list: listing }) => ({
-    pendingKinds: mergeDiscoveredResources(
-      kinds,
-      discoverCustomResources(listing?.objects).filter(({ namespaced }) => namespaced),
-    ),
-    gracePeriodSeconds: undefined,
-    pass: startNamespaceDeletionPass(unavailableApis),
+  'start deletion pass': update('api.response', ({ unavailableApis }, { list: listing }, delivery) => {
+    const customKinds = discoverCustomResources(listing?.objects).filter(({ namespaced }) => namespaced)
+    const allKinds = mergeDiscoveredResources(kinds, customKinds)
+    const isOrdered = isEnabled(getFeatures(delivery), 'OrderedNamespaceDeletion')
+    return {
+      pendingKinds: isOrdered ? withPodsFirst(allKinds) : allKinds,
+      gracePeriodSeconds: undefined,
+      pass: startNamespaceDeletionPass(unavailableApis),
+    }
+  }),
+  'postpone the other kinds': update(({ pass }) => ({
+    pendingKinds: [],
+    // Upstream ends this pass before it counts the remaining content, so the conditions say that none remains.
+    pass: { ...pass, remaining: {}, finalizers: {} },
   })),
   'record discovery failure': update('api.response', (_, { status }) => ({
     pendingKinds: [],

@@ -15,6 +15,11 @@ export const namespacedKinds: readonly DiscoveredResource[] = toDiscoveredResour
   resources.filter(({ namespaced, verbs }) => namespaced && verbs.includes('delete')),
 )
 
+export const withPodsFirst = (kinds: readonly DiscoveredResource[]): readonly DiscoveredResource[] => [
+  ...kinds.filter(({ resource }) => resource === 'pods'),
+  ...kinds.filter(({ resource }) => resource !== 'pods'),
+]
+
 /** The accumulated result of a deletion pass. */
 export interface NamespaceDeletionPass extends NamespaceContentDeletionOutcome {
   /** The longest estimated time until remaining content is gone. */
@@ -84,6 +89,8 @@ export const withNamespaceDeletionFailure = (pass: NamespaceDeletionPass, reason
   ...pass,
   failures: [...pass.failures, reason],
 })
+
+export const hasRemainingPods = ({ remaining }: NamespaceDeletionPass): boolean => 'pods.' in remaining
 
 /** Formats like `schema.GroupVersionResource.String`, for example `/v1, Resource=pods`. */
 const formatGvr = ({ resource, group, version }: DiscoveredResource): string =>

@@ -1,7 +1,9 @@
 /** Guards of the namespace deletion machine. */
 
+import { getFeatures, isEnabled } from '#api/versions/features'
 import { getErrorReason, isSuccessResponse } from '#client/requests'
 import { createActionHelpers } from '#runtime/contract'
+import { hasRemainingPods } from './content.ts'
 import type { NamespaceDeletionContext, NamespaceDeletionEvent } from './sync.ts'
 
 const { when } = createActionHelpers<NamespaceDeletionContext, NamespaceDeletionEvent>()
@@ -13,6 +15,9 @@ export const namespaceDeletionGuards = {
   'phase is not Terminating': when(({ namespace }) => namespace?.status?.phase !== 'Terminating'),
   'namespace is finalized': when(({ namespace }) => (namespace?.spec?.finalizers ?? []).length === 0),
   'all kinds processed': when(({ pendingKinds }) => pendingKinds.length === 0),
+  'pods must be gone first': when(
+    ({ pass }, _, delivery) => hasRemainingPods(pass) && isEnabled(getFeatures(delivery), 'OrderedNamespaceDeletion'),
+  ),
   'pod termination estimate needed': when(
     ({ pendingKinds, gracePeriodSeconds }) => pendingKinds[0]?.resource === 'pods' && gracePeriodSeconds === undefined,
   ),

@@ -82,6 +82,11 @@ export const createNamespaceDeletionMachine = (kinds: readonly DiscoveredResourc
               choosing: {
                 always: [
                   { guard: 'all kinds processed', target: '#namespace-deletion.working.computingConditions' },
+                  {
+                    guard: 'pods must be gone first',
+                    target: '#namespace-deletion.working.computingConditions',
+                    actions: 'postpone the other kinds',
+                  },
                   { guard: 'pod termination estimate needed', target: 'estimating' },
                   { target: 'deleting' },
                 ],
