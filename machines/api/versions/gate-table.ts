@@ -101,7 +101,7 @@ export const FEATURE_GATES = {
   DeclarativeValidation: { since: '1.33', on: '1.33', locked: '1.36' },
   DeclarativeValidationBeta: { since: '1.36', on: '1.36' },
   DeclarativeValidationTakeover: { since: '1.33' },
-  DeploymentReplicaSetTerminatingReplicas: { since: '1.33', on: '1.35' },
+  DeploymentReplicaSetTerminatingReplicas: { since: '1.33', on: '1.35', modelled: true },
   DetectCacheInconsistency: { since: '1.34', on: '1.34' },
   DevicePluginCDIDevices: { until: '1.33', on: '1.32', locked: '1.32' },
   DisableAllocatorDualWrite: { on: '1.34', locked: '1.35' },

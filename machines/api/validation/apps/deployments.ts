@@ -162,6 +162,7 @@ const DEPLOYMENT_STATUS_COUNTS = [
   'readyReplicas',
   'availableReplicas',
   'unavailableReplicas',
+  'terminatingReplicas',
   'collisionCount',
 ]
 const REPLICA_SET_STATUS_COUNTS = [
@@ -170,6 +171,7 @@ const REPLICA_SET_STATUS_COUNTS = [
   'readyReplicas',
   'availableReplicas',
   'observedGeneration',
+  'terminatingReplicas',
 ]
 const EXCEEDS_REPLICAS_MESSAGE = 'cannot be greater than status.replicas'
 

@@ -1,5 +1,6 @@
 /** Actions of the Deployment state machine. */
 
+import { getFeatures } from '#api/versions/features'
 import { semanticEqual } from '#base/collections/equality'
 import { buildOwnershipPatch } from '#client/controller/ref-manager'
 import { finishSync, recordEvent } from '#client/controller/sync'
@@ -35,7 +36,12 @@ import {
   withReplicaSetCreatedCondition,
 } from './observed-state.ts'
 import { areOldPodsRunning } from './old-pods.ts'
-import { calculateDeploymentStatus, calculateRolloutStatus, computeProgressCheckDelayMs } from './progress.ts'
+import {
+  calculateDeploymentStatus,
+  calculateRolloutStatus,
+  computeProgressCheckDelayMs,
+  withTerminatingReplicas,
+} from './progress.ts'
 import { getSpecReplicas } from './replica-sets.ts'
 import {
   planDeploymentScaling,
@@ -231,12 +237,21 @@ export const deploymentActions = {
   'record replica set deletion': update(({ replicaSetsToDelete }) => ({
     replicaSetsToDelete: replicaSetsToDelete.slice(1),
   })),
-  'compute status': update((context, _, { at }) => ({
-    status: calculateDeploymentStatus(requireDeployment(context), context.replicaSets, getNewReplicaSet(context), at),
-  })),
-  'compute rollout status': update((context, _, { at }) => {
+  'compute status': update((context, _, delivery) => {
+    const { replicaSets } = context
+    const status = calculateDeploymentStatus(
+      requireDeployment(context),
+      replicaSets,
+      getNewReplicaSet(context),
+      delivery.at,
+    )
+    return { status: withTerminatingReplicas(status, replicaSets, getFeatures(delivery)) }
+  }),
+  'compute rollout status': update((context, _, delivery) => {
+    const { at } = delivery
     const deployment = requireDeployment(context)
-    const status = calculateRolloutStatus(deployment, context.replicaSets, getNewReplicaSet(context), at)
+    const rolloutStatus = calculateRolloutStatus(deployment, context.replicaSets, getNewReplicaSet(context), at)
+    const status = withTerminatingReplicas(rolloutStatus, context.replicaSets, getFeatures(delivery))
     const requeueAfterMs = semanticEqual(deployment.status, status)
       ? computeProgressCheckDelayMs(deployment, at)
       : undefined

@@ -1,5 +1,7 @@
 /** Computes a Deployment's status and rollout progress (k8s.io/kubernetes/pkg/controller/deployment/progress.go). */
+
 import { findStatusCondition } from '#api/meta/conditions'
+import { type Features, isEnabled } from '#api/versions/features'
 import { shallowMerge } from '#base/collections/shallow-merge'
 import { parseOptionalTime } from '#base/time/time'
 import type { apps, Deployment, ReplicaSet } from '#protocol/objects'
@@ -10,6 +12,7 @@ import {
   sumAvailableReplicas,
   sumDesiredReplicas,
   sumReadyReplicas,
+  sumTerminatingReplicas,
 } from './replica-sets.ts'
 import { computeMaxUnavailable } from './surge.ts'
 
@@ -56,6 +59,13 @@ export function calculateDeploymentStatus(
           at,
         ),
   )
+}
+
+/** Adds `terminatingReplicas`, which unlike the other counts is also written when it is zero. */
+export function withTerminatingReplicas(status: Status, replicaSets: ReplicaSets, features: Features): Status {
+  if (!isEnabled(features, 'DeploymentReplicaSetTerminatingReplicas')) return status
+  const terminatingReplicas = sumTerminatingReplicas(replicaSets)
+  return terminatingReplicas === undefined ? status : { ...status, terminatingReplicas }
 }
 
 /** Omits zero counts, like Go's `omitempty`, and carries over `collisionCount` and the conditions. */

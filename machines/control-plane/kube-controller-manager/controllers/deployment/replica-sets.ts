@@ -41,6 +41,17 @@ export const sumReadyReplicas = (replicaSets: readonly ReplicaSet[]): number =>
 export const sumAvailableReplicas = (replicaSets: readonly ReplicaSet[]): number =>
   sum(replicaSets, ({ status }) => status?.availableReplicas ?? 0)
 
+/**
+ * Returns undefined if a ReplicaSet that has been synced does not report its terminating pods
+ * (`GetTerminatingReplicaCountForReplicaSets`).
+ */
+export function sumTerminatingReplicas(replicaSets: readonly ReplicaSet[]): number | undefined {
+  const isUnknown = replicaSets.some(
+    ({ status }) => status?.observedGeneration && status.terminatingReplicas === undefined,
+  )
+  return isUnknown ? undefined : sum(replicaSets, ({ status }) => status?.terminatingReplicas ?? 0)
+}
+
 /** Returns the oldest ReplicaSet that has the Deployment's pod template (`FindNewReplicaSet`). */
 export const findNewReplicaSet = (deployment: Deployment, replicaSets: readonly ReplicaSet[]): ReplicaSet | undefined =>
   replicaSets.toSorted(compareOldestFirst).find((replicaSet) => hasSamePodTemplate(deployment, replicaSet))

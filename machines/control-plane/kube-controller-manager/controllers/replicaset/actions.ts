@@ -1,5 +1,6 @@
 /** Actions of the ReplicaSet state machine. */
 
+import { getFeatures, isEnabled } from '#api/versions/features'
 import { NO_EXPECTATIONS, pruneExpectations, toExpectedDeletion } from '#client/controller/expectations'
 import {
   handlePodCreateFailure,
@@ -143,9 +144,13 @@ const podDeletionActions = (kind: ReplicaControllerKind) => ({
 })
 
 const statusActions = (kind: ReplicaControllerKind) => ({
-  'compute status': update((context, _, { at }) => ({
-    status: calculateReplicaSetStatus(requireReplicaSet(context), context.counts, context.failure, at),
-  })),
+  'compute status': update((context, _, delivery) => {
+    const { counts, failure } = context
+    const status = calculateReplicaSetStatus(requireReplicaSet(context), counts, failure, delivery.at)
+    const reportsTerminating =
+      kind.hasTerminatingReplicas && isEnabled(getFeatures(delivery), 'DeploymentReplicaSetTerminatingReplicas')
+    return { status: reportsTerminating ? { ...status, terminatingReplicas: counts.terminating } : status }
+  }),
   'update status': effect((context) => {
     const replicaSet = requireReplicaSet(context)
     const body = { ...replicaSet, status: context.status }

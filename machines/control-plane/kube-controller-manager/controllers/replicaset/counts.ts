@@ -6,12 +6,14 @@ import { isPodActive, isPodAvailable, isPodReady } from '#client/controller/pod-
 import type { Pod, ReplicaSet } from '#protocol/objects'
 import { SortedMap } from '#runtime/sorted-map'
 
-/** The pod counts of a ReplicaSet. Only active pods are included. */
+/** The pod counts of a ReplicaSet. All but `terminating` include only active pods. */
 export interface ReplicaSetPodCounts {
   readonly active: number
   readonly ready: number
   readonly fullyLabeled: number
   readonly available: number
+  /** The pods that are being deleted and have not finished (`IsPodTerminating`). */
+  readonly terminating: number
 }
 
 export function countReplicaSetPods({ spec }: ReplicaSet, pods: SortedMap<Pod>, at: number): ReplicaSetPodCounts {
@@ -30,7 +32,7 @@ function countAvailable(pods: SortedMap<Pod>, minReadySeconds: number, at: numbe
 }
 
 type CachedCounts = Omit<ReplicaSetPodCounts, 'available'>
-const ZERO_COUNTS: CachedCounts = { active: 0, ready: 0, fullyLabeled: 0 }
+const ZERO_COUNTS: CachedCounts = { active: 0, ready: 0, fullyLabeled: 0, terminating: 0 }
 const NO_LABELS: Labels = {}
 
 /**
@@ -53,11 +55,18 @@ function countIncrementally(pods: SortedMap<Pod>, labels: Labels): CachedCounts 
 
 const countPod = (pod: Pod, labels: Labels): CachedCounts =>
   isPodActive(pod)
-    ? { active: 1, ready: isPodReady(pod) ? 1 : 0, fullyLabeled: matchesLabelSet(labels, pod.metadata.labels) ? 1 : 0 }
-    : ZERO_COUNTS
+    ? {
+        active: 1,
+        ready: isPodReady(pod) ? 1 : 0,
+        fullyLabeled: matchesLabelSet(labels, pod.metadata.labels) ? 1 : 0,
+        terminating: 0,
+      }
+    : { ...ZERO_COUNTS, terminating: isFinished(pod) ? 0 : 1 }
+const isFinished = ({ status }: Pod): boolean => status?.phase === 'Succeeded' || status?.phase === 'Failed'
 
 const addCounts = (a: CachedCounts, b: CachedCounts, sign: 1 | -1): CachedCounts => ({
   active: a.active + sign * b.active,
   ready: a.ready + sign * b.ready,
   fullyLabeled: a.fullyLabeled + sign * b.fullyLabeled,
+  terminating: a.terminating + sign * b.terminating,
 })

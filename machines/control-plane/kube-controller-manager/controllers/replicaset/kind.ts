@@ -12,6 +12,8 @@ export interface ReplicaControllerKind {
   readonly resource: ResourceName
   /** The `source.component` of the controller's Events and the name of its ServiceAccount. */
   readonly component: string
+  /** Whether the status has the field `terminatingReplicas`. */
+  readonly hasTerminatingReplicas: boolean
   /** Returns the pod selector, converting a ReplicationController's plain label map. */
   readonly getSelector: (set: ReplicaSet) => LabelSelector
 }
@@ -22,6 +24,7 @@ export const replicaSetKind: ReplicaControllerKind = {
   apiVersion: 'apps/v1',
   resource: 'replicasets.apps',
   component: 'replicaset-controller',
+  hasTerminatingReplicas: true,
   getSelector: ({ spec }) => spec.selector,
 }
 export const replicationControllerKind: ReplicaControllerKind = {
@@ -30,6 +33,7 @@ export const replicationControllerKind: ReplicaControllerKind = {
   apiVersion: 'v1',
   resource: 'replicationcontrollers',
   component: 'replication-controller',
+  hasTerminatingReplicas: false,
   getSelector: ({ spec }) => {
     const plain = spec.selector as unknown as Readonly<Record<string, string>> | undefined
     return { matchLabels: { ...(plain ?? spec.template?.metadata?.labels) } }

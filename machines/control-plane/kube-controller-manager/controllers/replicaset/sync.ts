@@ -36,7 +36,7 @@ export interface ReplicaSetSyncContext extends ObjectReconcilerInput {
 }
 export type ReplicaSetSyncEvent = SyncRequested | ApiResponse | CallLostEvent
 
-const ZERO_COUNTS: ReplicaSetPodCounts = { active: 0, ready: 0, fullyLabeled: 0, available: 0 }
+const ZERO_COUNTS: ReplicaSetPodCounts = { active: 0, ready: 0, fullyLabeled: 0, available: 0, terminating: 0 }
 export const EMPTY_SYNC_STATE = {
   view: undefined,
   replicaSet: undefined,

@@ -6,7 +6,7 @@ import {
 } from '#control-plane/kube-controller-manager/controllers/replicaset/status'
 import { makeReplicaSet } from './fixtures.ts'
 
-const counts = { active: 2, ready: 1, available: 1, fullyLabeled: 2 }
+const counts = { active: 2, ready: 1, available: 1, fullyLabeled: 2, terminating: 0 }
 const condition = {
   type: 'ReplicaFailure',
   status: 'True',
@@ -18,7 +18,12 @@ const condition = {
 describe('the status of a ReplicaSet', () => {
   test('omits zero counts except replicas', () => {
     expect(
-      calculateReplicaSetStatus(makeReplicaSet(), { active: 0, ready: 0, available: 0, fullyLabeled: 0 }, undefined, 0),
+      calculateReplicaSetStatus(
+        makeReplicaSet(),
+        { active: 0, ready: 0, available: 0, fullyLabeled: 0, terminating: 0 },
+        undefined,
+        0,
+      ),
     ).toEqual({
       replicas: 0,
       observedGeneration: 1,
