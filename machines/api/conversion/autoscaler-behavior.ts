@@ -3,6 +3,7 @@
 interface ScalingRules {
   readonly stabilizationWindowSeconds?: number
   readonly selectPolicy?: string
+  readonly tolerance?: string
   readonly policies?: readonly { readonly type: string; readonly value: number; readonly periodSeconds: number }[]
 }
 export interface HpaBehavior {
@@ -12,6 +13,7 @@ export interface HpaBehavior {
 interface AnnotationScalingRules {
   readonly StabilizationWindowSeconds: number | null
   readonly SelectPolicy: string | null
+  readonly Tolerance?: string | null
   readonly Policies: readonly { readonly Type: string; readonly Value: number; readonly PeriodSeconds: number }[] | null
 }
 export interface HpaBehaviorAnnotation {
@@ -25,11 +27,16 @@ export const toHpaBehaviorAnnotation = ({ scaleUp, scaleDown }: HpaBehavior): Hp
 })
 function toAnnotationRules(rules: ScalingRules | undefined): AnnotationScalingRules | null {
   if (rules === undefined) return null
-  const { stabilizationWindowSeconds = null, selectPolicy = null, policies } = rules
+  const { stabilizationWindowSeconds = null, selectPolicy = null, policies, tolerance } = rules
   const Policies =
     policies?.map(({ type, value, periodSeconds }) => ({ Type: type, Value: value, PeriodSeconds: periodSeconds })) ??
     null
-  return { StabilizationWindowSeconds: stabilizationWindowSeconds, SelectPolicy: selectPolicy, Policies }
+  return {
+    StabilizationWindowSeconds: stabilizationWindowSeconds,
+    SelectPolicy: selectPolicy,
+    Policies,
+    ...(tolerance === undefined ? {} : { Tolerance: tolerance }),
+  }
 }
 
 /** Returns undefined if the annotation has neither scale-up nor scale-down rules. */
@@ -44,6 +51,7 @@ function fromAnnotationRules({
   StabilizationWindowSeconds: seconds,
   SelectPolicy: selectPolicy,
   Policies,
+  Tolerance: tolerance,
 }: AnnotationScalingRules): ScalingRules {
   const policies = Policies?.map(({ Type: type, Value: value, PeriodSeconds }) => ({
     type,
@@ -54,5 +62,6 @@ function fromAnnotationRules({
     ...(typeof seconds === 'number' ? { stabilizationWindowSeconds: seconds } : {}),
     ...(selectPolicy ? { selectPolicy } : {}),
     ...(policies === undefined ? {} : { policies }),
+    ...(tolerance ? { tolerance } : {}),
   }
 }

@@ -122,7 +122,7 @@ export const FEATURE_GATES = {
   GitRepoVolumeDriver: { since: '1.33', locked: '1.36' },
   GracefulNodeShutdown: { on: '1.32' },
   GracefulNodeShutdownBasedOnPodPriority: { on: '1.32' },
-  HPAConfigurableTolerance: { since: '1.33', on: '1.35' },
+  HPAConfigurableTolerance: { since: '1.33', on: '1.35', modelled: true },
   HPAScaleToZero: {},
   HonorPVReclaimPolicy: { until: '1.35', on: '1.32', locked: '1.33' },
   HostnameOverride: { since: '1.34', on: '1.35' },
@@ -311,4 +311,6 @@ export const UNGATED_CHANGES = {
   OmitZeroCreationTimestamp: '1.34',
   /** A StatefulSet's rolling update honours `minReadySeconds` with the Parallel policy, too. */
   StatefulSetWaitsForAvailability: '1.34',
+  /** The HPA compares usage with a lower and an upper bound, so that exactly 110% is within the tolerance. */
+  HPAToleranceBounds: '1.33',
 } as const satisfies Record<string, KubernetesVersion>

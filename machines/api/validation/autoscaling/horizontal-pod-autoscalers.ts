@@ -5,6 +5,7 @@
 
 import { getOwnProperty } from '#base/collections/own-property'
 import type { ApiObject } from '#protocol/objects'
+import { parseMilliValue } from '../../meta/quantity.ts'
 import { validatePathSegmentName } from '../common/formats.ts'
 import {
   addInvalidFieldErrors,
@@ -34,6 +35,7 @@ interface MetricSpec {
 interface ScalingRules {
   readonly stabilizationWindowSeconds?: number
   readonly selectPolicy?: string
+  readonly tolerance?: string
   readonly policies?: readonly { readonly type?: string; readonly value?: number; readonly periodSeconds?: number }[]
 }
 export interface HorizontalPodAutoscaler extends ApiObject {
@@ -132,13 +134,15 @@ const MAX_PERIOD_SECONDS = 1_800
 
 function validateScalingRules(errors: ErrorList, field: string, rules: ScalingRules | undefined): void {
   if (rules === undefined) return
-  const { stabilizationWindowSeconds: window = 0, selectPolicy, policies = [] } = rules
+  const { stabilizationWindowSeconds: window = 0, selectPolicy, policies = [], tolerance } = rules
   const childPath = `${field}.stabilizationWindowSeconds`
   if (window < 0) errors.push(fieldInvalid(childPath, window, 'must be greater than or equal to zero'))
   if (window > MAX_STABILIZATION_WINDOW_SECONDS)
     errors.push(fieldInvalid(childPath, window, `must be less than or equal to ${MAX_STABILIZATION_WINDOW_SECONDS}`))
   if (selectPolicy !== undefined && !['Disabled', 'Max', 'Min'].includes(selectPolicy))
     errors.push(fieldNotSupported(`${field}.selectPolicy`, selectPolicy, ['Disabled', 'Max', 'Min']))
+  if (tolerance !== undefined && parseMilliValue(tolerance) < 0)
+    errors.push(fieldInvalid(`${field}.tolerance`, tolerance, 'must be greater than or equal to 0'))
   if (policies.length === 0) errors.push(fieldRequired(`${field}.policies`, 'must specify at least one Policy'))
   for (const [i, { type = '', value = 0, periodSeconds = 0 }] of policies.entries()) {
     const policyPath = `${field}.policies[${i}]`

@@ -65,7 +65,7 @@ export function calculateDeploymentStatus(
 export function withTerminatingReplicas(status: Status, replicaSets: ReplicaSets, features: Features): Status {
   if (!isEnabled(features, 'DeploymentReplicaSetTerminatingReplicas')) return status
   const terminatingReplicas = sumTerminatingReplicas(replicaSets)
-  return terminatingReplicas === undefined ? status : { ...status, terminatingReplicas }
+  return { ...status, ...(terminatingReplicas === undefined ? {} : { terminatingReplicas }) }
 }
 
 /** Omits zero counts, like Go's `omitempty`, and carries over `collisionCount` and the conditions. */

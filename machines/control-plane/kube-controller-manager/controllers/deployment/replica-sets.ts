@@ -46,10 +46,9 @@ export const sumAvailableReplicas = (replicaSets: readonly ReplicaSet[]): number
  * (`GetTerminatingReplicaCountForReplicaSets`).
  */
 export function sumTerminatingReplicas(replicaSets: readonly ReplicaSet[]): number | undefined {
-  const isUnknown = replicaSets.some(
-    ({ status }) => status?.observedGeneration && status.terminatingReplicas === undefined,
-  )
-  return isUnknown ? undefined : sum(replicaSets, ({ status }) => status?.terminatingReplicas ?? 0)
+  const statuses = replicaSets.map(({ status }) => (status ?? {}) as Readonly<Record<string, number | undefined>>)
+  if (statuses.some((status) => status.observedGeneration && status.terminatingReplicas === undefined)) return undefined
+  return statuses.reduce((total, { terminatingReplicas = 0 }) => total + terminatingReplicas, 0)
 }
 
 /** Returns the oldest ReplicaSet that has the Deployment's pod template (`FindNewReplicaSet`). */

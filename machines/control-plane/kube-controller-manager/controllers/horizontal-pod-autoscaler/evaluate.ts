@@ -21,6 +21,7 @@ import {
   isMetricFailure,
   toResourceMetricSpec,
 } from './metric.ts'
+import type { Tolerances } from './replica-calculator.ts'
 import type { PodMetricSamples, ValueOrError } from './samples.ts'
 import { stabilizeRecommendation, stabilizeRecommendationWithBehaviors } from './stabilization.ts'
 import { setHpaCondition, setHpaStatus } from './status.ts'
@@ -35,6 +36,7 @@ export interface HpaEvaluationInput {
   /** The fetched samples of each Resource and ContainerResource metric, in spec order. */
   readonly samples: readonly ValueOrError<PodMetricSamples>[]
   readonly history: HpaHistory
+  readonly tolerances?: Tolerances | undefined
 }
 export interface HpaEvaluation {
   /** The HPA with its updated status. */
@@ -74,7 +76,7 @@ export function evaluateHpa(input: HpaEvaluationInput, at: number): HpaEvaluatio
 }
 
 function evaluateMetrics(
-  { autoscaler, replicas, pods, samples }: HpaEvaluationInput,
+  { autoscaler, replicas, pods, samples, tolerances }: HpaEvaluationInput,
   at: number,
 ): readonly HpaMetricOutcome[] {
   const { metadata, spec } = autoscaler
@@ -84,7 +86,7 @@ function evaluateMetrics(
     const metricSamples = source === undefined ? undefined : remaining.shift()
     return source === undefined || metricSamples === undefined
       ? getUnsupportedMetricFailure(metric, metadata.namespace ?? '')
-      : computeReplicasForMetric(source, metricSamples, { pods, replicas, at })
+      : computeReplicasForMetric(source, metricSamples, { pods, replicas, at, tolerances })
   })
 }
 

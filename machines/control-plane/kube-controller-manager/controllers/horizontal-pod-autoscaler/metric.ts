@@ -47,7 +47,7 @@ export function toResourceMetricSpec({
 export const listResourceMetrics = ({ spec }: HorizontalPodAutoscaler): readonly ResourceMetricSpec[] =>
   (spec.metrics ?? []).flatMap((metric) => toResourceMetricSpec(metric) ?? [])
 
-type TargetState = Pick<ReplicaCalculatorInput, 'pods' | 'replicas' | 'at'>
+type TargetState = Pick<ReplicaCalculatorInput, 'pods' | 'replicas' | 'at' | 'tolerances'>
 
 /** Computes the replica count that one metric proposes from its fetched samples. */
 export function computeReplicasForMetric(

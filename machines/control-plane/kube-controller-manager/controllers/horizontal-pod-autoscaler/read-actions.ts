@@ -1,5 +1,6 @@
 /** Actions of the HPA state machine that read the target's scale, fetch metrics and detect overlapping HPAs. */
 
+import { getFeatures, isEnabled } from '#api/versions/features'
 import type { DiscoveredResource } from '#client/discovery'
 import { buildGetRequest, buildListRequest } from '#client/requests'
 import { getSharedReflectorAddress, type InformerCacheRequest } from '#protocol/cache'
@@ -7,6 +8,7 @@ import type { autoscalingV1 } from '#protocol/objects'
 import { call, createActionHelpers, send } from '#runtime/contract'
 import { evaluateHpa } from './evaluate.ts'
 import { recordInitialHpaRecommendation } from './history.ts'
+import { getTolerances } from './replica-calculator.ts'
 import { POD_METRICS_RESOURCE, parsePodMetrics } from './samples.ts'
 import { findOverlappingHpas, HPA_RESOURCE, listOtherHpasInNamespace } from './selector-overlap.ts'
 import {
@@ -113,14 +115,17 @@ export const hpaMetricActions = {
     const message = `pods by selector ${getScaleSelector(context)} are controlled by multiple HPAs: [${hpaKeys.join(' ')}]`
     return reportSelectorError(context, 'AmbiguousSelector', message, ['AmbiguousSelector', message], at)
   }),
-  'compute desired replicas': updateWithEffects((context, _, { at }) => {
+  'compute desired replicas': updateWithEffects((context, _, delivery) => {
     const input = {
       ...context,
       autoscaler: requireHpa(context),
       replicas: getCurrentReplicas(context),
       pods: listScaleTargetPods(context),
+      tolerances: isEnabled(getFeatures(delivery), 'HPAToleranceBounds')
+        ? getTolerances(requireHpa(context))
+        : undefined,
     }
-    const { events, ...evaluation } = evaluateHpa(input, at)
+    const { events, ...evaluation } = evaluateHpa(input, delivery.at)
     return [evaluation, events.map((event) => send(context.recorder, event))]
   }),
 }

@@ -2,14 +2,30 @@
  * Computes the replica count that brings average pod usage to the target (podautoscaler/replica_calculator.go). Pods
  * without metrics can dampen a change but never amplify or reverse it.
  */
-import type { Pod } from '#protocol/objects'
+import { parseQuantity } from '#api/meta/quantity'
+import type { HorizontalPodAutoscaler, Pod } from '#protocol/objects'
 import { calculatePodRequests, groupPodsByReadiness, type PodReadinessGroups } from './pod-groups.ts'
 import type { PodMetricSample, PodMetricSamples, ValueOrError } from './samples.ts'
 
 /**
  * The HPA does not scale while usage is within this fraction of the target (`--horizontal-pod-autoscaler-tolerance`).
  */
-const TOLERANCE = 0.1
+const DEFAULT_TOLERANCE = 0.1
+
+/** The fractions of the target by which usage may deviate in each direction before the HPA scales. */
+export interface Tolerances {
+  readonly scaleDown: number
+  readonly scaleUp: number
+}
+export const getTolerances = ({ spec: { behavior } }: HorizontalPodAutoscaler): Tolerances => ({
+  scaleDown: parseTolerance(behavior?.scaleDown),
+  scaleUp: parseTolerance(behavior?.scaleUp),
+})
+function parseTolerance(rules: object = {}): number {
+  const { tolerance } = rules as { readonly tolerance?: string }
+  const quantity = tolerance === undefined ? undefined : parseQuantity(tolerance)
+  return quantity === undefined ? DEFAULT_TOLERANCE : Number(quantity.nano) / 1e9
+}
 
 export interface ReplicaProposal {
   readonly replicas: number
@@ -26,6 +42,8 @@ export interface ReplicaCalculatorInput {
   /** The target's current `spec.replicas`. */
   readonly replicas: number
   readonly at: number
+  /** Undefined in releases that know only the default, whose comparison rounds differently at a ratio of 1.1. */
+  readonly tolerances?: Tolerances | undefined
 }
 
 /**
@@ -47,7 +65,7 @@ export function computeReplicasByUtilization(
   if (usage === undefined) return { error: 'no metrics returned matched known pods' }
   const fallback = (name: string) => Math.trunc(((requests.value.get(name) ?? 0) * Math.max(100, target)) / 100)
   const ratio = (samples: PodMetricSamples) => computeUsage(samples)?.ratio ?? 1
-  const replicas = computeReplicas(input.replicas, groups.value, ratio, fallback)
+  const replicas = computeReplicas(input, groups.value, ratio, fallback)
   return { value: { replicas, average: usage.average, utilization: usage.utilization } }
 }
 
@@ -63,7 +81,7 @@ export function computeReplicasByAverageValue(
   const groups = groupPodsOrFail(input)
   if (groups.error !== undefined) return groups
   const ratio = (samples: PodMetricSamples): number => computeAverageUsage(samples) / target
-  const replicas = computeReplicas(input.replicas, groups.value, ratio, () => target)
+  const replicas = computeReplicas(input, groups.value, ratio, () => target)
   return { value: { replicas, average: computeAverageUsage(groups.value.samples) } }
 }
 
@@ -98,7 +116,7 @@ function computeUtilization(samples: PodMetricSamples, requests: ReadonlyMap<str
  * @param fallback Returns the usage assumed for a pod without metrics when scaling down.
  */
 function computeReplicas(
-  current: number,
+  { replicas: current, tolerances }: ReplicaCalculatorInput,
   { ready, unready, missing, samples }: PodReadinessGroups,
   ratio: (samples: PodMetricSamples) => number,
   fallback: (name: string) => number,
@@ -106,7 +124,7 @@ function computeReplicas(
   const usageRatio = ratio(samples)
   const startingUp = usageRatio > 1 ? unready : []
   if (startingUp.length === 0 && missing.length === 0)
-    return isWithinTolerance(usageRatio) ? current : Math.ceil(usageRatio * ready)
+    return isWithinTolerance(usageRatio, tolerances) ? current : Math.ceil(usageRatio * ready)
   const assumed =
     usageRatio === 1
       ? []
@@ -118,7 +136,7 @@ function computeReplicas(
   ])
   const adjustedRatio = ratio(adjustedSamples)
   if (
-    isWithinTolerance(adjustedRatio) ||
+    isWithinTolerance(adjustedRatio, tolerances) ||
     (usageRatio < 1 && adjustedRatio > 1) ||
     (usageRatio > 1 && adjustedRatio < 1)
   )
@@ -126,5 +144,8 @@ function computeReplicas(
   const replicas = Math.ceil(adjustedRatio * adjustedSamples.size)
   return (adjustedRatio < 1 && replicas > current) || (adjustedRatio > 1 && replicas < current) ? current : replicas
 }
-const isWithinTolerance = (ratio: number): boolean => Math.abs(1 - ratio) <= TOLERANCE
+function isWithinTolerance(ratio: number, tolerances: Tolerances | undefined): boolean {
+  if (tolerances === undefined) return Math.abs(1 - ratio) <= DEFAULT_TOLERANCE
+  return 1 - tolerances.scaleDown <= ratio && ratio <= 1 + tolerances.scaleUp
+}
 const createAssumedSample = (amount: number): PodMetricSample => ({ amount, at: 0, windowMs: 0 })

@@ -19,7 +19,7 @@ test('pod counts do not depend on insertion order', () => {
       const active = inputs.filter(({ deleted, phase }) => deleted !== true && phase !== 'Failed')
       const expected = {
         active: active.length,
-        terminating: expect.any(Number),
+        terminating: inputs.filter(({ deleted, phase }) => deleted === true && phase !== 'Failed').length,
         ready: active.filter(({ ready }) => ready).length,
         available: active.filter(({ ready }) => ready).length,
         fullyLabeled: active.filter(({ labels }) => (labels as { app: string }).app === 'web').length,
