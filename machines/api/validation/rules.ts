@@ -88,10 +88,10 @@ const VALIDATORS: Readonly<Record<string, ResourceValidators>> = {
   services: {
     name: validateDns1035Label,
     create: validateService,
-    update: (errors, next, previous) => {
+    update: (errors, next, previous, features) => {
       validateServiceUpdate(errors, next, previous)
       revalidateMetadata(errors, next, validateDns1035Label)
-      validateService(errors, next)
+      validateService(errors, next, features)
     },
     status: validateServiceStatus,
   },

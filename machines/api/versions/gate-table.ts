@@ -209,7 +209,7 @@ export const FEATURE_GATES = {
   PodTopologyLabelsAdmission: { since: '1.33', on: '1.35' },
   PodsAPI: { since: '1.36' },
   PortForwardWebsockets: { on: '1.32' },
-  PreferSameTrafficDistribution: { since: '1.33', on: '1.34', locked: '1.35' },
+  PreferSameTrafficDistribution: { since: '1.33', on: '1.34', locked: '1.35', modelled: true },
   PreventStaticPodAPIReferences: { since: '1.34', on: '1.34' },
   ProbeHostPodSecurityStandards: { since: '1.34', until: '1.34', on: '1.34', locked: '1.34' },
   ProcMountType: { on: '1.33', locked: '1.36' },

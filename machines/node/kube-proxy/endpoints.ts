@@ -29,6 +29,10 @@ interface Candidate extends Endpoint {
   readonly ready: boolean
   readonly servesTerminating: boolean
   readonly zones: readonly string[] | undefined
+  readonly nodes: readonly string[] | undefined
+}
+interface NodeHints {
+  readonly forNodes?: readonly { readonly name: string }[]
 }
 
 /**
@@ -45,7 +49,7 @@ export function categorizeEndpoints(
   const endpoints = collectEndpoints(slices, portName, protocol)
   const ready = endpoints.filter((entry) => entry.ready)
   const cluster =
-    ready.length > 0 ? filterByZoneHints(ready, topology.zone) : endpoints.filter((entry) => entry.servesTerminating)
+    ready.length > 0 ? filterByHints(ready, topology) : endpoints.filter((entry) => entry.servesTerminating)
   const onNode = endpoints.filter(({ node }) => node === topology.node)
   const readyOnNode = onNode.filter((entry) => entry.ready)
   const local = readyOnNode.length > 0 ? readyOnNode : onNode.filter((entry) => entry.servesTerminating)
@@ -80,6 +84,7 @@ function collectEndpoints(
         ready: conditions?.ready ?? true,
         servesTerminating: serving && conditions?.terminating === true,
         zones: hints?.forZones?.map(({ name }) => name),
+        nodes: (hints as NodeHints | undefined)?.forNodes?.map(({ name }) => name),
       }
       const address = formatEndpoint(candidate)
       const previous = byAddress.get(address)
@@ -89,11 +94,17 @@ function collectEndpoints(
   return [...byAddress].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, candidate]) => candidate)
 }
 
-/** Topology hints apply only if every ready endpoint has one and at least one names this zone. */
-function filterByZoneHints(ready: readonly Candidate[], zone: string | undefined): readonly Candidate[] {
-  if (zone === undefined || ready.some(({ zones }) => zones === undefined || zones.length === 0)) return ready
-  const inZone = ready.filter(({ zones }) => zones?.includes(zone))
-  return inZone.length > 0 ? inZone : ready
+/**
+ * Prefers the endpoints hinted to this node, then those hinted to its zone (`topologyModeFromHints`). Either sort of
+ * hint applies only if every ready endpoint has one and at least one names this node or zone.
+ */
+function filterByHints(ready: readonly Candidate[], { node, zone }: ProxyNodeTopology): readonly Candidate[] {
+  const findHinted = (sort: 'nodes' | 'zones', name: string | undefined): readonly Candidate[] | undefined => {
+    if (name === undefined || !ready.every((entry) => entry[sort]?.length)) return undefined
+    const hinted = ready.filter((entry) => entry[sort]?.includes(name))
+    return hinted.length > 0 ? hinted : undefined
+  }
+  return findHinted('nodes', node) ?? findHinted('zones', zone) ?? ready
 }
 
 const toEndpoint = ({ ip, port, node }: Candidate): Endpoint => (node === undefined ? { ip, port } : { ip, port, node })

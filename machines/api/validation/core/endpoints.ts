@@ -82,23 +82,31 @@ function validateEndpoint(
     addInvalidFieldErrors(errors, `${field}.nodeName`, nodeName, validateDns1123Subdomain(nodeName))
   if (hostname !== undefined)
     addInvalidFieldErrors(errors, `${field}.hostname`, hostname, validateDns1123Label(hostname))
-  validateHints(errors, `${field}.hints.forZones`, endpoint as EndpointWithHints)
+  const { forZones, forNodes } = (endpoint as EndpointWithHints).hints ?? {}
+  validateHints(errors, `${field}.hints.forZones`, forZones, validateLabelValue)
+  validateHints(errors, `${field}.hints.forNodes`, forNodes, validateDns1123Subdomain)
 }
 
+type Hints = readonly { readonly name: string }[]
 interface EndpointWithHints {
-  readonly hints?: { readonly forZones?: readonly { readonly name: string }[] }
+  readonly hints?: { readonly forZones?: Hints; readonly forNodes?: Hints }
 }
 const MAX_HINTS = 8
 
-function validateHints(errors: ErrorList, field: string, { hints }: EndpointWithHints): void {
-  const zones = (hints?.forZones ?? []).map(({ name }) => name)
-  if (zones.length > MAX_HINTS) {
-    errors.push(fieldTooMany(field, zones.length, MAX_HINTS))
+function validateHints(
+  errors: ErrorList,
+  field: string,
+  hints: Hints | undefined,
+  validateName: (name: string) => readonly string[],
+): void {
+  const names = (hints ?? []).map(({ name }) => name)
+  if (names.length > MAX_HINTS) {
+    errors.push(fieldTooMany(field, names.length, MAX_HINTS))
     return
   }
-  for (const [i, zone] of zones.entries()) {
-    if (zones.indexOf(zone) < i) errors.push(fieldDuplicate(`${field}[${i}].name`, zone))
-    else addInvalidFieldErrors(errors, `${field}[${i}].name`, zone, validateLabelValue(zone))
+  for (const [i, name] of names.entries()) {
+    if (names.indexOf(name) < i) errors.push(fieldDuplicate(`${field}[${i}].name`, name))
+    else addInvalidFieldErrors(errors, `${field}[${i}].name`, name, validateName(name))
   }
 }
 

@@ -4,6 +4,7 @@
 
 import { isIpv6 } from '#base/net/ipv4'
 import type { core, Service } from '#protocol/objects'
+import { type Features, isEnabled } from '../../versions/features.ts'
 import { validateCidr, validateIp, validateNonSpecialIp } from '../common/addresses.ts'
 import {
   validateDns1123Label,
@@ -41,7 +42,7 @@ type Port = core.ServicePort & { readonly appProtocol?: string }
 const SERVICE_TYPES = ['ClusterIP', 'ExternalName', 'LoadBalancer', 'NodePort']
 const LOAD_BALANCER_ONLY_MESSAGE = "may only be used when `type` is 'LoadBalancer'"
 
-export function validateService(errors: ErrorList, service: Service): void {
+export function validateService(errors: ErrorList, service: Service, features: Features): void {
   const spec = (service.spec ?? {}) as ServiceSpec
   const ports = (spec.ports ?? []) as readonly Port[]
   const isHeadless = spec.clusterIPs?.[0] === 'None' || (spec.clusterIPs === undefined && spec.clusterIP === 'None')
@@ -56,6 +57,7 @@ export function validateService(errors: ErrorList, service: Service): void {
   validateNodePorts(errors, spec, ports)
   validateLoadBalancerFields(errors, spec)
   validateTrafficPolicies(errors, spec)
+  validateTrafficDistribution(errors, spec, features)
 }
 
 function validateType(errors: ErrorList, spec: ServiceSpec, isHeadless: boolean): void {
@@ -216,13 +218,7 @@ function validateLoadBalancerFields(errors: ErrorList, spec: ServiceSpec): void 
 
 const TRAFFIC_POLICIES = ['Cluster', 'Local']
 function validateTrafficPolicies(errors: ErrorList, spec: ServiceSpec): void {
-  const {
-    type,
-    externalTrafficPolicy: policy,
-    healthCheckNodePort: port = 0,
-    internalTrafficPolicy,
-    trafficDistribution,
-  } = spec
+  const { type, externalTrafficPolicy: policy, healthCheckNodePort: port = 0, internalTrafficPolicy } = spec
   const isExternal =
     type === 'LoadBalancer' || type === 'NodePort' || (type === 'ClusterIP' && (spec.externalIPs ?? []).length > 0)
   if (isExternal) validateRequiredEnum(errors, 'spec.externalTrafficPolicy', policy, TRAFFIC_POLICIES)
@@ -239,7 +235,16 @@ function validateTrafficPolicies(errors: ErrorList, spec: ServiceSpec): void {
   const needsInternal = type === 'NodePort' || type === 'LoadBalancer' || type === 'ClusterIP'
   if (internalTrafficPolicy !== undefined || needsInternal)
     validateRequiredEnum(errors, 'spec.internalTrafficPolicy', internalTrafficPolicy, TRAFFIC_POLICIES)
-  if (trafficDistribution !== undefined && trafficDistribution !== 'PreferClose') {
-    errors.push(fieldNotSupported('spec.trafficDistribution', trafficDistribution, ['PreferClose']))
-  }
+}
+
+function validateTrafficDistribution(
+  errors: ErrorList,
+  { trafficDistribution }: ServiceSpec,
+  features: Features,
+): void {
+  const supported = isEnabled(features, 'PreferSameTrafficDistribution')
+    ? ['PreferClose', 'PreferSameZone', 'PreferSameNode']
+    : ['PreferClose']
+  if (trafficDistribution !== undefined && !supported.includes(trafficDistribution))
+    errors.push(fieldNotSupported('spec.trafficDistribution', trafficDistribution, supported))
 }

@@ -1,4 +1,4 @@
-/** Sets zone hints on endpoints when a Service requests them (k8s.io/endpointslice/reconciler.go, trafficdist). */
+/** Sets topology hints on endpoints when a Service requests them (k8s.io/endpointslice/reconciler.go, trafficdist). */
 
 import { semanticEqual } from '#base/collections/equality'
 import type { Service } from '#protocol/objects'
@@ -20,38 +20,41 @@ export function applyTopologyHints(
 ): SliceChangesWithHints {
   const touched = new Set([...plan.update, ...plan.remove].map(({ metadata }) => metadata.name))
   const others = existing.filter(({ metadata }) => !touched.has(metadata.name))
-  if (!isTopologyAware(service)) return setHintsOnAllSlices(plan, others, usesPreferClose(service))
+  if (!isTopologyAware(service)) return setHintsOnAllSlices(plan, others, getTrafficDistribution(service))
   const next = addTopologyAwareHints(plan, others, shares())
   return typeof next === 'string'
-    ? { ...setHintsOnAllSlices(plan, others, false), hintsStatus: { reason: next } }
+    ? { ...setHintsOnAllSlices(plan, others, undefined), hintsStatus: { reason: next } }
     : { ...next, hintsStatus: 'enabled' }
 }
 
 function setHintsOnAllSlices(
   { create, update, remove }: EndpointSliceChanges,
   others: readonly EndpointSliceDraft[],
-  preferClose: boolean,
+  distribution: string | undefined,
 ): EndpointSliceChanges {
-  const toHint = others.map((slice) => setSameZoneHints(slice, preferClose)).filter((slice) => !others.includes(slice))
+  const toHint = others
+    .map((slice) => setDistributionHints(slice, distribution))
+    .filter((slice) => !others.includes(slice))
   return {
-    create: create.map((slice) => setSameZoneHints(slice, preferClose)),
-    update: [...update.map((slice) => setSameZoneHints(slice, preferClose)), ...toHint],
+    create: create.map((slice) => setDistributionHints(slice, distribution)),
+    update: [...update.map((slice) => setDistributionHints(slice, distribution)), ...toHint],
     remove,
   }
 }
 
-export const usesPreferClose = ({ spec }: Service): boolean =>
-  (spec as { trafficDistribution?: string }).trafficDistribution === 'PreferClose'
+/** Returns the Service's `trafficDistribution`. The API server refuses the values that its release lacks. */
+export const getTrafficDistribution = ({ spec }: Service): string | undefined =>
+  (spec as { trafficDistribution?: string }).trafficDistribution
 
 /**
- * Hints each ready endpoint to its own zone, or removes all hints if `preferClose` is false. Returns the same slice if
- * nothing changes.
+ * Hints each ready endpoint to its own zone and, for PreferSameNode, to its own node. Without a traffic distribution,
+ * it removes all hints. Returns the same slice if nothing changes.
  */
-export function setSameZoneHints(slice: EndpointSliceDraft, preferClose: boolean): EndpointSliceDraft {
+export function setDistributionHints(slice: EndpointSliceDraft, distribution: string | undefined): EndpointSliceDraft {
   let changed = false
   const endpoints = slice.endpoints.map((endpoint) => {
     const { hints, ...bare } = endpoint
-    const desired = preferClose ? getSameZoneHints(endpoint) : undefined
+    const desired = distribution === undefined ? undefined : getDistributionHints(endpoint, distribution)
     if (semanticEqual(hints, desired)) return endpoint
     changed = true
     return desired === undefined ? bare : { ...bare, hints: desired }
@@ -59,5 +62,14 @@ export function setSameZoneHints(slice: EndpointSliceDraft, preferClose: boolean
   return changed ? { ...slice, endpoints } : slice
 }
 
-const getSameZoneHints = ({ conditions, zone }: SliceEndpoint): SliceEndpoint['hints'] | undefined =>
-  conditions?.ready === false || zone === undefined ? undefined : { forZones: [{ name: zone }] }
+function getDistributionHints(
+  { conditions, zone, nodeName }: SliceEndpoint,
+  distribution: string,
+): SliceEndpoint['hints'] {
+  const node = distribution === 'PreferSameNode' ? nodeName : undefined
+  if (conditions?.ready === false || (zone === undefined && node === undefined)) return undefined
+  return {
+    ...(zone === undefined ? {} : { forZones: [{ name: zone }] }),
+    ...(node === undefined ? {} : { forNodes: [{ name: node }] }),
+  }
+}

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import {
-  setSameZoneHints,
-  usesPreferClose,
+  getTrafficDistribution,
+  setDistributionHints,
 } from '#control-plane/kube-controller-manager/controllers/endpointslice/hints'
 import { newEndpointSlice } from '#control-plane/kube-controller-manager/controllers/endpointslice/slice'
 import { makeService } from '../fixtures.ts'
@@ -17,18 +17,18 @@ const slice = {
 }
 
 test('hints each ready endpoint to its own zone', () => {
-  expect(usesPreferClose(preferCloseService)).toBe(true)
-  const hintedSlice = setSameZoneHints(slice, true)
+  expect(getTrafficDistribution(preferCloseService)).toBe('PreferClose')
+  const hintedSlice = setDistributionHints(slice, 'PreferClose')
   expect(hintedSlice.endpoints.map(({ hints }) => hints)).toEqual([
     { forZones: [{ name: 'za' }] },
     undefined,
     undefined,
   ])
-  expect(setSameZoneHints(hintedSlice, true)).toBe(hintedSlice)
+  expect(setDistributionHints(hintedSlice, 'PreferClose')).toBe(hintedSlice)
 })
 
 test('removes hints when PreferClose is unset', () => {
-  expect(usesPreferClose(makeService('web'))).toBe(false)
-  expect(setSameZoneHints(setSameZoneHints(slice, true), false)).toEqual(slice)
-  expect(setSameZoneHints(slice, false)).toBe(slice)
+  expect(getTrafficDistribution(makeService('web'))).toBeUndefined()
+  expect(setDistributionHints(setDistributionHints(slice, 'PreferClose'), undefined)).toEqual(slice)
+  expect(setDistributionHints(slice, undefined)).toBe(slice)
 })
