@@ -169,7 +169,7 @@ export const FEATURE_GATES = {
   ManifestBasedAdmissionControlConfig: { since: '1.36' },
   MatchLabelKeysInPodAffinity: { on: '1.32', locked: '1.33' },
   MatchLabelKeysInPodTopologySpread: { on: '1.32' },
-  MatchLabelKeysInPodTopologySpreadSelectorMerge: { since: '1.34', on: '1.34' },
+  MatchLabelKeysInPodTopologySpreadSelectorMerge: { since: '1.34', on: '1.34', modelled: true },
   MaxUnavailableStatefulSet: { modelled: true },
   MemoryManager: { until: '1.35', on: '1.32', locked: '1.32' },
   MemoryQoS: {},

@@ -9,7 +9,7 @@ import { apiServiceStrategy, crdStrategy } from './resources/api-extensions.ts'
 import { applyAppArmorVersionSkew } from './resources/app-armor.ts'
 import { withTemplateGeneration } from './resources/daemon-sets.ts'
 import { jobStrategy } from './resources/jobs.ts'
-import { applyAffinityLabelKeys } from './resources/label-keys.ts'
+import { applyAffinityLabelKeys, applySpreadLabelKeys } from './resources/label-keys.ts'
 import { namespaceStrategy } from './resources/namespaces.ts'
 import { withoutDisabledNodeFields } from './resources/nodes.ts'
 import { withNormalizedDataSources } from './resources/persistent-volume-claims.ts'
@@ -24,17 +24,22 @@ export function getRegistryStrategy(resourceInfo: ResourceInfo): RegistryStrateg
   const cached = strategies.get(resourceInfo)
   if (cached !== undefined) return cached
   const base = { ...createDefaultStrategy(resourceInfo), ...STRATEGY_OVERRIDES[resourceInfo.name] }
-  const strategy = { ...base, ...STRATEGY_EXTENSIONS[resourceInfo.name]?.(base) }
+  const strategy = { ...base, ...STRATEGY_EXTENSIONS[resourceInfo.name]?.(base, resourceInfo) }
   strategies.set(resourceInfo, strategy)
   return strategy
 }
 const strategies = new WeakMap<ResourceInfo, RegistryStrategy>()
 /** Strategies that wrap the default behavior instead of replacing it. */
-const STRATEGY_EXTENSIONS: Readonly<Record<ResourceName, (base: RegistryStrategy) => Partial<RegistryStrategy>>> = {
+const STRATEGY_EXTENSIONS: Readonly<
+  Record<ResourceName, (base: RegistryStrategy, resourceInfo: ResourceInfo) => Partial<RegistryStrategy>>
+> = {
   'daemonsets.apps': withTemplateGeneration,
   nodes: withoutDisabledNodeFields,
   persistentvolumeclaims: withNormalizedDataSources,
   persistentvolumes: withVolumePhaseTransitionTime,
+  pods: (base, { features }) => ({
+    prepareForCreate: (object) => base.prepareForCreate(applySpreadLabelKeys(object as Pod, features)),
+  }),
 }
 
 function createDefaultStrategy(resourceInfo: ResourceInfo): RegistryStrategy {

@@ -1,5 +1,7 @@
 /** Validation of a Pod's affinity, topology spread constraints and tolerations. */
+
 import type { core } from '#protocol/objects'
+import type { Features } from '../../../versions/features.ts'
 import { validateDns1123Label, validateDns1123Subdomain, validateLabelValue } from '../../common/formats.ts'
 import { validateLabelName, validateLabelSelector, validateSelectorRequirement } from '../../common/labels.ts'
 import {
@@ -99,6 +101,7 @@ export function validateTopologySpreadConstraints(
   errors: ErrorList,
   field: string,
   constraints: readonly core.TopologySpreadConstraint[] | undefined,
+  features: Features,
 ): void {
   for (const [i, constraint] of (constraints ?? []).entries()) {
     const { maxSkew, topologyKey, whenUnsatisfiable, minDomains, labelSelector } = constraint
@@ -125,7 +128,7 @@ export function validateTopologySpreadConstraints(
       if (policy !== undefined && !NODE_INCLUSION_POLICIES.includes(policy))
         errors.push(fieldNotSupported(`${childPath}.${name}`, policy, NODE_INCLUSION_POLICIES))
     }
-    validateTopologySpreadLabelKeys(errors, `${childPath}.matchLabelKeys`, constraint as SelectorWithLabelKeys)
+    validateTopologySpreadLabelKeys(errors, childPath, constraint as SelectorWithLabelKeys, features)
     validateLabelSelector(errors, `${childPath}.labelSelector`, labelSelector)
   }
 }

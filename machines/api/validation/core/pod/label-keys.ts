@@ -1,5 +1,6 @@
 /** Validation of `matchLabelKeys` and `mismatchLabelKeys`, which merge a Pod's own label values into a selector. */
 import type { LabelSelector } from '#protocol/objects'
+import { type Features, isEnabled } from '../../../versions/features.ts'
 import { validateLabelName } from '../../common/labels.ts'
 import { type ErrorList, fieldForbidden, fieldInvalid } from '../../field-errors.ts'
 
@@ -34,15 +35,23 @@ const countKeyOccurrences = (
 ): number =>
   (Object.hasOwn(matchLabels, labelKey) ? 1 : 0) + matchExpressions.filter(({ key }) => key === labelKey).length
 
+/** Whether the API server, rather than the scheduler, merges the keys of a spread constraint into its selector. */
+export const mergesSpreadLabelKeys = (features: Features): boolean =>
+  isEnabled(features, 'MatchLabelKeysInPodTopologySpreadSelectorMerge')
+
 /**
- * Ports `validateMatchLabelKeysInTopologySpread`. The scheduler merges these keys later, so the selector must not
+ * Ports `validateMatchLabelKeysInTopologySpread`. If the scheduler merges the keys later, the selector must not
  * contain them.
  */
 export function validateTopologySpreadLabelKeys(
   errors: ErrorList,
-  field: string,
-  { labelSelector, matchLabelKeys = [] }: SelectorWithLabelKeys,
+  constraintField: string,
+  constraint: SelectorWithLabelKeys,
+  features: Features,
 ): void {
+  if (mergesSpreadLabelKeys(features)) return validateAffinityTermLabelKeys(errors, constraintField, constraint)
+  const { labelSelector, matchLabelKeys = [] } = constraint
+  const field = `${constraintField}.matchLabelKeys`
   validateKeys(errors, field, matchLabelKeys, labelSelector)
   for (const [i, key] of matchLabelKeys.entries())
     if (countKeyOccurrences(labelSelector, key) > 0)

@@ -106,7 +106,12 @@ function validatePodSpecFields(errors: ErrorList, field: string, spec: core.PodS
   validateAffinity(errors, `${field}.affinity`, spec.affinity)
   validateDns(errors, `${field}.dnsConfig`, spec, features)
   validateGates(errors, field, spec)
-  validateTopologySpreadConstraints(errors, `${field}.topologySpreadConstraints`, spec.topologySpreadConstraints)
+  validateTopologySpreadConstraints(
+    errors,
+    `${field}.topologySpreadConstraints`,
+    spec.topologySpreadConstraints,
+    features,
+  )
   validateNames(errors, field, spec)
   validateTolerations(errors, `${field}.tolerations`, spec.tolerations)
   validateHostAliases(errors, `${field}.hostAliases`, spec.hostAliases)

@@ -1,9 +1,10 @@
 /**
- * Applies matchLabelKeys and mismatchLabelKeys to a new pod's affinity terms
- * (`applyMatchLabelKeysAndMismatchLabelKeys`).
+ * Applies matchLabelKeys and mismatchLabelKeys to a new pod's affinity terms and spread constraints
+ * (`mutatePodAffinity`, `mutateTopologySpreadConstraints`).
  */
 
-import type { SelectorWithLabelKeys } from '#api/validation/core/pod/label-keys'
+import { mergesSpreadLabelKeys, type SelectorWithLabelKeys } from '#api/validation/core/pod/label-keys'
+import type { Features } from '#api/versions/features'
 import { getOwnProperty } from '#base/collections/own-property'
 import { shallowMerge } from '#base/collections/shallow-merge'
 import type { Pod } from '#protocol/objects'
@@ -34,6 +35,14 @@ export function applyAffinityLabelKeys(pod: Pod): Pod {
   return shallowMerge(pod, { spec: shallowMerge(pod.spec, { affinity: newAffinity }) }) as Pod
 }
 
+/** Does the same for `topologySpreadConstraints`, so that later changes to the pod's labels have no effect on them. */
+export function applySpreadLabelKeys(pod: Pod, features: Features): Pod {
+  const constraints = pod.spec?.topologySpreadConstraints
+  if (constraints === undefined || !mergesSpreadLabelKeys(features)) return pod
+  const topologySpreadConstraints = constraints.map((constraint) => applyToTerm(constraint, pod.metadata.labels ?? {}))
+  return shallowMerge(pod, { spec: shallowMerge(pod.spec, { topologySpreadConstraints }) }) as Pod
+}
+
 function applyToAffinity(affinity: Affinity, labels: Labels): Affinity {
   const [required, preferred] = [affinity[REQUIRED], affinity[PREFERRED]]
   return {
@@ -50,7 +59,7 @@ function applyToAffinity(affinity: Affinity, labels: Labels): Affinity {
   }
 }
 
-function applyToTerm(term: SelectorWithLabelKeys, labels: Labels): SelectorWithLabelKeys {
+function applyToTerm<T extends SelectorWithLabelKeys>(term: T, labels: Labels): T {
   const { labelSelector, matchLabelKeys = [], mismatchLabelKeys = [] } = term
   const toRequirements = (keys: readonly string[], operator: string) =>
     keys.flatMap((key) =>
