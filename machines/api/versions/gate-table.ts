@@ -313,4 +313,8 @@ export const UNGATED_CHANGES = {
   StatefulSetWaitsForAvailability: '1.34',
   /** The HPA compares usage with a lower and an upper bound, so that exactly 110% is within the tolerance. */
   HPAToleranceBounds: '1.33',
+  /** The scheduler's message says that a node has untolerated taints, but no longer which. */
+  HideUntoleratedTaints: '1.34',
+  /** The scheduler does not try preemption on a node that would be too small for the pod even if it were empty. */
+  SkipPreemptionOnSmallNodes: '1.34',
 } as const satisfies Record<string, KubernetesVersion>

@@ -1,6 +1,7 @@
 /** The one definition of "ready": a workload has no problem (`workloads.ts`) throughout a stability window. */
 
 import { isSystemWorkload } from '#addons/kubeadm/manifests'
+import { describeUntoleratedTaints } from '#api/scheduling/fit-error'
 import { parseTime } from '#base/time/time'
 import { findMissingObjects } from '#manifests/placeholders'
 import { type ApiObject, type Event, objectKey, type Pod, toNamespacedKey } from '#protocol/objects'
@@ -255,6 +256,7 @@ function explain(
   const lines = [problem]
   const pod = pods.find((each) => each !== object && findPodProblem(each) !== undefined)
   if (pod !== undefined) lines.push(`Pod ${objectKey(pod)} is ${findPodProblem(pod)}`)
+  lines.push(...pods.flatMap((each) => describeUntoleratedTaints(each, cluster.get('nodes') as Node[])).slice(0, 1))
   const uids = new Set(members.map(({ metadata }) => metadata.uid))
   const warning = warnings.findLast(({ involvedObject }) => uids.has(involvedObject.uid))
   if (warning === undefined) return lines

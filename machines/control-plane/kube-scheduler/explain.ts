@@ -20,6 +20,7 @@ import type { PluginStatus, SchedulerPlugin } from './framework/plugin.ts'
 import { DEFAULT_SCHEDULER_PROFILE, type SchedulerProfile } from './framework/profile.ts'
 import { getFrameworkForProfile } from './framework/registry.ts'
 import { findHighestScoringNodes, type NodeScoreResult, runScorePlugins } from './framework/scoring.ts'
+import { taintTolerationPlugin } from './plugins/taint-toleration.ts'
 import { runPostFilterPlugins } from './preemption/post-filter.ts'
 
 /** The part of the scheduler's context that a scheduling decision depends on. */
@@ -191,7 +192,11 @@ const runFilterPlugin = (
   pod: PodInfo,
   node: ExistingNodeInfo,
   { states }: PreFilterResult,
-): 'passed' | PluginStatus => plugin.filter?.(pod, node, states[plugin.name]) ?? 'passed'
+): 'passed' | PluginStatus => {
+  // An explanation names the taint even if the scheduler's message does not.
+  const detailed = plugin.name === taintTolerationPlugin.name ? taintTolerationPlugin : plugin
+  return detailed.filter?.(pod, node, states[plugin.name]) ?? 'passed'
+}
 
 const explainScores = (index: number, scores: NodeScoreResult | undefined): NodeFitExplanation['scores'] =>
   Object.fromEntries(

@@ -5,6 +5,7 @@
  * An attempt first waits for its simulated duration and then decides in one step using the latest state. It therefore
  * does not need the upstream queue's list of in-flight events.
  */
+import { getFeatures } from '#api/versions/features'
 import { initialContext } from '#runtime/contract'
 import { createSchedulerContext, type SchedulerInput } from './scheduling-cycle.ts'
 import { schedulerPreemptingState } from './states/preempting.ts'
@@ -13,7 +14,9 @@ import { schedulerSetup } from './states/setup.ts'
 export const schedulerMachine = schedulerSetup.createMachine({
   id: 'scheduler',
   description: 'Takes one pod at a time from its queue through filtering, scoring and, if no node fits, preemption.',
-  context: initialContext((input: SchedulerInput, { at }) => createSchedulerContext(input, at)),
+  context: initialContext((input: SchedulerInput, delivery) =>
+    createSchedulerContext(input, delivery.at, getFeatures(delivery)),
+  ),
   type: 'parallel',
   on: {
     'cache.changed': { actions: 'apply informer changes' },

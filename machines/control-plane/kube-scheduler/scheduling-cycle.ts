@@ -1,5 +1,6 @@
 /** The scheduler's context and the phases of a scheduling cycle, from starting an attempt to requeueing the pod. */
 
+import type { Features } from '#api/versions/features'
 import { getOwnProperty } from '#base/collections/own-property'
 import type { ApiServerAddress, UserInfo } from '#protocol/api'
 import type { EventRecorderAddress } from '#protocol/cache'
@@ -127,11 +128,14 @@ export const SCHEDULER_WATCHED_RESOURCES: readonly ResourceName[] = [
   'pods',
 ]
 
-export const createSchedulerContext = (input: SchedulerInput, at: number): SchedulerContext => ({
+export const createSchedulerContext = (input: SchedulerInput, at: number, features?: Features): SchedulerContext => ({
   apiserver: input.apiserver,
   user: input.user,
   recorder: input.recorder,
-  profiles: input.profiles ?? [{ ...DEFAULT_SCHEDULER_PROFILE, ...input.profile }],
+  profiles: (input.profiles ?? [{ ...DEFAULT_SCHEDULER_PROFILE, ...input.profile }]).map((profile) => ({
+    ...profile,
+    features,
+  })),
   extenders: input.extenders ?? [],
   startedAt: at,
   syncedResources: [],

@@ -1,5 +1,6 @@
 /** Why a pod is not scheduled, not ready or not gone. */
 import { parseQuantityValue } from '#api/meta/quantity'
+import { describeUntoleratedTaints, omitPostFilterMessage } from '#api/scheduling/fit-error'
 import { tolerationsTolerateTaint } from '#api/scheduling/tolerations'
 import { getPodClaims } from '#api/storage/pod-claims'
 import { getObjectCondition, isReady } from '#cluster/queries/views'
@@ -82,7 +83,12 @@ function findSchedulingBlocker(moment: TraceMoment, pod: Pod): Blocker {
     return mergeBlockers(outage, { notes: [`${name} could not be scheduled: ${message}`] })
   const claims = getPodClaims(pod).map((claim) => findClaimBlocker(moment, claim.name, pod.metadata.namespace))
   const claim = claims.find((blocker) => blocker !== undefined)
-  const rejection = { notes: [`kube-scheduler finds no node for ${name}: ${message.replace(/ preemption: .*/, '')}`] }
+  const rejection = {
+    notes: [
+      `kube-scheduler finds no node for ${name}: ${omitPostFilterMessage(message)}`,
+      ...describeUntoleratedTaints(pod, moment.list('nodes')),
+    ],
+  }
   if (claim !== undefined) return mergeBlockers(outage, rejection, claim)
   const constraints = listConstraints(pod)
   const changes = moment

@@ -1,5 +1,6 @@
 /** Derives the cause of an unready workload, and a fix, from the statuses and Events that Kubernetes produced. */
 
+import { describeUntoleratedTaints, omitPostFilterMessage } from '#api/scheduling/fit-error'
 import { getPodClaims } from '#api/storage/pod-claims'
 import type { Cluster } from '#cluster/cluster'
 import { getObjectCondition } from '#cluster/queries/views'
@@ -266,7 +267,8 @@ export function diagnoseUnready(
   const evidence = [
     ...[...starting, ...unready.filter(isTerminating)]
       .slice(0, 2)
-      .map((pod) => `Pod ${pod.metadata.name} is ${findPodProblem(pod)}`.replace(/ preemption: .*/, '')),
+      .map((pod) => omitPostFilterMessage(`Pod ${pod.metadata.name} is ${findPodProblem(pod)}`)),
+    ...starting.flatMap((pod) => describeUntoleratedTaints(pod, cluster.get('nodes'))).slice(0, 1),
     ...exits
       .slice(0, 1)
       .map(({ name, lastState }) => `Container ${name} last ended with ${lastState?.terminated?.reason}`),

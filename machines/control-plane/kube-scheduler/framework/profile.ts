@@ -1,5 +1,6 @@
 /** Scheduling profiles: the plugins enabled at each extension point, with their order, weights and arguments. */
 
+import { type Feature, type Features, isEnabled } from '#api/versions/features'
 import { getOwnProperty } from '#base/collections/own-property'
 import type { CustomSchedulerPlugin } from '../plugins/custom.ts'
 import { DEFAULT_INTER_POD_AFFINITY_ARGS, type InterPodAffinityArgs } from '../plugins/inter-pod-affinity.ts'
@@ -56,7 +57,12 @@ export interface SchedulerProfile {
   readonly args: SchedulerPluginArgs
   /** The user's plugins, which `plugins` may name. */
   readonly customPlugins?: readonly CustomSchedulerPlugin[]
+  /** The scheduler sets those of its cluster. Without them, no feature that is newer than the oldest release is on. */
+  readonly features?: Features | undefined
 }
+
+export const hasFeature = ({ features }: SchedulerProfile, feature: Feature): boolean =>
+  features !== undefined && isEnabled(features, feature)
 
 /** The default MultiPoint plugins (default_plugins.go). */
 export const DEFAULT_SCHEDULER_PLUGINS: readonly EnabledPlugin[] = [

@@ -12,12 +12,12 @@ import { nodeUnschedulablePlugin } from '../plugins/node-unschedulable.ts'
 import { nodeVolumeLimitsPlugin } from '../plugins/node-volume-limits.ts'
 import { createPodTopologySpreadPlugin } from '../plugins/pod-topology-spread.ts'
 import { schedulingGatesPlugin } from '../plugins/scheduling-gates.ts'
-import { taintTolerationPlugin } from '../plugins/taint-toleration.ts'
+import { redactingTaintTolerationPlugin, taintTolerationPlugin } from '../plugins/taint-toleration.ts'
 import { volumeBindingPlugin } from '../plugins/volume-binding.ts'
 import { volumeRestrictionsPlugin } from '../plugins/volume-restrictions.ts'
 import { volumeZonePlugin } from '../plugins/volume-zone.ts'
 import type { SchedulerPlugin } from './plugin.ts'
-import type { SchedulerExtensionPoint, SchedulerPluginArgs, SchedulerProfile } from './profile.ts'
+import { hasFeature, type SchedulerExtensionPoint, type SchedulerProfile } from './profile.ts'
 
 /** The plugins to run at each extension point, in order. */
 export interface SchedulerFramework {
@@ -38,8 +38,12 @@ export const getFrameworkForProfile: (profile: SchedulerProfile) => SchedulerFra
   createFramework(profile),
 )
 
-function createFramework({ plugins, args, customPlugins = [] }: SchedulerProfile): SchedulerFramework {
-  const available: readonly SchedulerPlugin[] = [...createInTreePlugins(args), ...customPlugins.map(createCustomPlugin)]
+function createFramework(profile: SchedulerProfile): SchedulerFramework {
+  const { plugins, customPlugins = [] } = profile
+  const available: readonly SchedulerPlugin[] = [
+    ...createInTreePlugins(profile),
+    ...customPlugins.map(createCustomPlugin),
+  ]
   const pluginsByName = new Map(available.map((plugin) => [plugin.name, plugin]))
   const getPluginsAt = (point: SchedulerExtensionPoint): readonly SchedulerPlugin[] =>
     plugins[point].flatMap(({ name }) => {
@@ -61,15 +65,16 @@ function createFramework({ plugins, args, customPlugins = [] }: SchedulerProfile
 
 const isScorePlugin = ({ score, scoreEach }: SchedulerPlugin): boolean => score !== undefined || scoreEach !== undefined
 
-const createInTreePlugins = (args: SchedulerPluginArgs): readonly SchedulerPlugin[] =>
-  [
+function createInTreePlugins(profile: SchedulerProfile): readonly SchedulerPlugin[] {
+  const { args } = profile
+  return [
     schedulingGatesPlugin,
     nodeUnschedulablePlugin,
     nodeNamePlugin,
-    taintTolerationPlugin,
+    hasFeature(profile, 'HideUntoleratedTaints') ? redactingTaintTolerationPlugin : taintTolerationPlugin,
     createNodeAffinityPlugin(args.NodeAffinity),
     nodePortsPlugin,
-    createNodeResourcesFitPlugin(args.NodeResourcesFit),
+    createNodeResourcesFitPlugin(args.NodeResourcesFit, hasFeature(profile, 'SkipPreemptionOnSmallNodes')),
     volumeRestrictionsPlugin,
     nodeVolumeLimitsPlugin,
     volumeBindingPlugin,
@@ -79,3 +84,4 @@ const createInTreePlugins = (args: SchedulerPluginArgs): readonly SchedulerPlugi
     createBalancedAllocationPlugin(args.NodeResourcesBalancedAllocation),
     imageLocalityPlugin,
   ] as readonly SchedulerPlugin[]
+}

@@ -3,7 +3,7 @@
 import { getOwnProperty } from '#base/collections/own-property'
 import type { NodeInfo } from '../cache/node-info.ts'
 import type { PodInfo } from '../cache/pod-info.ts'
-import { createUnschedulableStatus, type SchedulerPlugin } from '../framework/plugin.ts'
+import { createUnresolvableStatus, createUnschedulableStatus, type SchedulerPlugin } from '../framework/plugin.ts'
 import type { ResourceAmounts } from '../framework/resources.ts'
 import { createNodeResourceScorer, getPodRequestList, type ScoringStrategy } from './scoring-strategy.ts'
 
@@ -23,7 +23,11 @@ export const DEFAULT_NODE_RESOURCES_FIT_ARGS: NodeResourcesFitArgs = {
   scoringStrategy: { type: 'LeastAllocated', resources: DEFAULT_RESOURCE_WEIGHTS },
 }
 
-export function createNodeResourcesFitPlugin(args: NodeResourcesFitArgs): SchedulerPlugin<unknown, readonly number[]> {
+/** @param skipsSmallNodes Rules out preemption on a node whose allocatable resources are less than the requests. */
+export function createNodeResourcesFitPlugin(
+  args: NodeResourcesFitArgs,
+  skipsSmallNodes = false,
+): SchedulerPlugin<unknown, readonly number[]> {
   const { resources } = args.scoringStrategy
   const scorer = createNodeResourceScorer(args.scoringStrategy)
   return {
@@ -32,7 +36,9 @@ export function createNodeResourcesFitPlugin(args: NodeResourcesFitArgs): Schedu
     preFilter: () => ({ state: undefined }),
     filter(pod, node) {
       const missing = findInsufficientResources(pod, node, args)
-      return missing.length === 0 ? undefined : createUnschedulableStatus(...missing)
+      if (missing.length === 0) return undefined
+      const isUnresolvable = skipsSmallNodes && exceedsAllocatable(pod, node, args)
+      return isUnresolvable ? createUnresolvableStatus(...missing) : createUnschedulableStatus(...missing)
     },
     preScore: (pod) => ({ state: getPodRequestList(pod, resources, true) }),
     score: (_, node, requestList) => scorer(node, requestList),
@@ -62,6 +68,15 @@ export function findInsufficientResources(
     ? [...missing, ...findInsufficientScalars(requests, allocatable, requested, ignored)]
     : missing
 }
+
+const exceedsAllocatable = ({ requests }: PodInfo, { allocatable }: NodeInfo, ignored: IgnoredResources): boolean =>
+  requests.milliCpu > allocatable.milliCpu ||
+  requests.memoryBytes > allocatable.memoryBytes ||
+  requests.ephemeralStorageBytes > allocatable.ephemeralStorageBytes ||
+  Object.entries(requests.scalar).some(
+    ([name, amount]) => !isIgnored(name, ignored) && amount > (getOwnProperty(allocatable.scalar, name) ?? 0),
+  )
+
 type IgnoredResources = Pick<NodeResourcesFitArgs, 'ignoredResources' | 'ignoredResourceGroups'>
 const NO_REASONS: readonly string[] = []
 const isInsufficient = (request: number, free: number): boolean => request > 0 && request > free

@@ -24,6 +24,13 @@ export const taintTolerationPlugin: SchedulerPlugin<unknown, readonly core.Toler
   normalize: (scores) => defaultNormalizeScore(scores, true),
 }
 
+/** Does not name the taint, because the message reaches users who may not read Nodes. */
+export const redactingTaintTolerationPlugin: typeof taintTolerationPlugin = {
+  ...taintTolerationPlugin,
+  filter: ({ pod }, { taints }) =>
+    findUntoleratedTaint(pod.spec.tolerations, taints) && createUnresolvableStatus('node(s) had untolerated taint(s)'),
+}
+
 const isPreferNoSchedule = ({ effect }: core.Taint): boolean => effect === 'PreferNoSchedule'
 /** Checks whether any node has a PreferNoSchedule taint. */
 const ANY_PREFER_NO_SCHEDULE = new MemoizedTreeFold<Node, boolean>(

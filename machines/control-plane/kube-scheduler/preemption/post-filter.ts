@@ -1,5 +1,6 @@
 /** The PostFilter phase (DefaultPreemption): finds victims for an unschedulable pod or explains why there are none. */
 import { countRejectionReasons, formatReasonHistogram } from '../framework/diagnosis.ts'
+import { EXTENSION_POINTS_BY_PLUGIN, hasFeature } from '../framework/profile.ts'
 import { getFrameworkForProfile } from '../framework/registry.ts'
 import { getNominatedNodeName } from '../queue/nominations.ts'
 import {
@@ -43,6 +44,19 @@ export function runPostFilterPlugins(
   offset: (nodes: number) => number = () => 0,
 ): PostFilterResult {
   if (!getFrameworkForProfile(input.profile).preempts) return EMPTY_RESULT
+  if (!hasFeature(input.profile, 'DynamicResourceAllocation')) return runDefaultPreemption(input, offset)
+  // The PostFilter of DynamicResources runs first. It fails to read its state if its PreFilter was not reached.
+  if (endsBeforeDynamicResources(input.preFiltered)) return { ...EMPTY_RESULT, message: 'not found' }
+  const result = runDefaultPreemption(input, offset)
+  return result.message === '' ? result : { ...result, message: `no new claims to deallocate, ${result.message}` }
+}
+
+const endsBeforeDynamicResources = ({ rejection }: PreemptionInput['preFiltered']): boolean =>
+  rejection?.code === 'UnschedulableAndUnresolvable' &&
+  rejection.plugin !== 'DynamicResources' &&
+  Object.hasOwn(EXTENSION_POINTS_BY_PLUGIN, rejection.plugin)
+
+function runDefaultPreemption(input: PreemptionInput, offset: (nodes: number) => number): PostFilterResult {
   const reason = checkPreemptionEligibility(input)
   if (reason !== undefined) return { ...EMPTY_RESULT, message: `preemption: ${reason}` }
   const nodes = findNodesWherePreemptionMightHelp(input)
