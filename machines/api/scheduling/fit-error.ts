@@ -2,6 +2,7 @@
 import type { Node, Pod } from '#protocol/objects'
 import { findUntoleratedTaint } from './tolerations.ts'
 
+export const UNNAMED_TAINTS_REASON = 'node(s) had untolerated taint(s)'
 const MAX_LISTED_TAINTS = 3
 
 /** Removes what the PostFilter plugins appended, which says only that they could not help. */
@@ -14,7 +15,7 @@ export const omitPostFilterMessage = (message: string): string =>
  */
 export function describeUntoleratedTaints({ metadata, spec, status }: Pod, nodes: readonly Node[]): readonly string[] {
   const { reason, message = '' } = status?.conditions?.find(({ type }) => type === 'PodScheduled') ?? {}
-  if (reason !== 'Unschedulable' || !message.includes('untolerated taint(s)')) return []
+  if (reason !== 'Unschedulable' || !message.includes(UNNAMED_TAINTS_REASON)) return []
   const nodesByTaint = new Map<string, string[]>()
   for (const node of nodes) {
     const taint = node.spec?.unschedulable ? undefined : findUntoleratedTaint(spec.tolerations, node.spec?.taints ?? [])

@@ -1,4 +1,5 @@
 /** Runs the steps of a cloud recording against a control plane without a scheduler or node CIDR allocation. */
+
 import { formatRfc3339, formatRfc3339Micro } from '#base/time/time'
 import { buildCreateRequest, buildDeleteRequest, buildPatchRequest, buildUpdateRequest } from '#client/requests'
 import { cloudControllers } from '#cloud/cloud-controller-manager/index'
@@ -13,6 +14,7 @@ import { CLOUD_API_ADDRESS, type CloudRequest } from '#protocol/cloud'
 import type { TxnReply } from '#protocol/etcd'
 import type { ApiObject, Event } from '#protocol/objects'
 import { ADMIN_USER } from '../controllers/scripted-kubelets.ts'
+import { RECORDED_RELEASE } from '../recorded-release.ts'
 import type { CloudRecording, CloudRun, CloudStep, ObjectWrite, RecordedEvent } from './recording.ts'
 import { ScriptedCloud } from './scripted-cloud.ts'
 
@@ -24,7 +26,14 @@ const HEARTBEAT_INTERVAL_MS = 10_000
 let controlPlane: Cluster | undefined
 function forkControlPlane(): Cluster {
   if (controlPlane === undefined) {
-    controlPlane = createCluster({ nodes: 0, ready: false, localVolumes: false, csi: false, controllerRate: undefined })
+    controlPlane = createCluster({
+      ...RECORDED_RELEASE,
+      nodes: 0,
+      ready: false,
+      localVolumes: false,
+      csi: false,
+      controllerRate: undefined,
+    })
     controlPlane.run('30s')
     controlPlane.faults.stop('kube-scheduler/cp-1')
     controlPlane.system.operate({ op: 'stop', process: 'node-ipam-controller/cp-1' })

@@ -2,6 +2,7 @@
  * Compares the objects that exist after startup: those created by the API server, and those added by the controllers
  * and the scheduler.
  */
+
 import { join } from 'node:path'
 import profile from '#api/versions/v1.32/index'
 import { createCluster } from '#cluster/create'
@@ -10,6 +11,7 @@ import type { ApiObject, Service } from '#protocol/objects'
 import { ApiserverHarness } from '#test/unit/machines/control-plane/kube-apiserver/harness'
 import { RecordingComparison } from '#test/unit/machines/control-plane/kube-apiserver/recording-comparison'
 import { type RecordingFamily, type ReplayOutcome, summarizeOutcomes } from '../family.ts'
+import { RECORDED_RELEASE } from '../recorded-release.ts'
 import { readJsonFile } from '../recording-files.ts'
 
 type ObjectsByKind = Readonly<Record<string, readonly ApiObject[]>>
@@ -33,7 +35,7 @@ export const clusterBootstrapFamily: RecordingFamily = {
     const { apiserverOnly, withControllers } = withDefaultPort(recorded)
     const server = new ApiserverHarness()
     const listFromApiServer: ObjectLister = (resource) => getResourceCache(server.cache, resource).objects.values()
-    const cluster = createCluster({ nodes: 0 })
+    const cluster = createCluster({ ...RECORDED_RELEASE, nodes: 0 })
     cluster.run(CONTROLLER_STARTUP_MS)
     return summarizeOutcomes('controllers', 'bootstrap', [
       ...compareObjects(apiserverOnly.objects, listFromApiServer, ''),

@@ -1,6 +1,8 @@
 /** Reconstructs component flags and unrelated pods of the recorded cluster from the notes of a trace. */
+
 import type { ClusterOptions } from '#cluster/options/options'
 import type { ApiObject } from '#protocol/objects'
+import { RECORDED_RELEASE } from '../recorded-release.ts'
 import { POD_METRICS_RESOURCE } from './pod-metrics.ts'
 import type { ControllerTrace } from './trace.ts'
 
@@ -11,9 +13,12 @@ const UNRELATED_POD_NOTE = /a failed pod of another namespace was counted at the
 export const inferKwokNodes = ({ title = '', notes = [] }: ControllerTrace): readonly number[] =>
   [title, ...notes].some((text) => /no other nodes/.test(text)) ? [] : [1, 2, 3, 4]
 
-export function inferClusterOptions({ notes = [], steps }: ControllerTrace): Partial<ClusterOptions> {
+export function inferClusterOptions(trace: ControllerTrace): Partial<ClusterOptions> {
+  const { notes = [], steps, kubernetesVersion = RECORDED_RELEASE.kubernetesVersion, featureGates = {} } = trace
   const threshold = notes.map((note) => GC_THRESHOLD_FLAG.exec(note)?.[1]).find((value) => value !== undefined)
   return {
+    kubernetesVersion,
+    featureGates,
     ...(threshold === undefined ? {} : { terminatedPodThreshold: Number(threshold) }),
     ...(steps.some(({ op }) => op === 'podMetrics') ? { resources: [POD_METRICS_RESOURCE] } : {}),
   }

@@ -2,11 +2,13 @@
  * Replays signals to two controller managers and two schedulers. Each signal is a case: until the next one, the same
  * takeovers, Events and exits must occur, at the recorded times for at least one seed.
  */
+
 import { join } from 'node:path'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import type { Lease } from '#protocol/objects'
 import { type RecordingFamily, summarizeOutcomes } from '../family.ts'
+import { RECORDED_RELEASE } from '../recorded-release.ts'
 import { readJsonFile } from '../recording-files.ts'
 import { SEARCH_BUDGET } from '../search-budget.ts'
 
@@ -82,7 +84,7 @@ function listChanges(records: readonly ElectionRecord[], component: string): (re
 }
 
 function replaySteps(records: readonly ElectionRecord[], seed: number): readonly ElectionRecord[] {
-  const cluster = createCluster({ controlPlanes: 2, nodes: 0, seed })
+  const cluster = createCluster({ ...RECORDED_RELEASE, controlPlanes: 2, nodes: 0, seed })
   const { faults } = cluster
   for (const process of PROCESSES.slice(2)) faults.stop(getAddress(process))
   cluster.run('10s')

@@ -1,4 +1,5 @@
 /** Requests the recorded paths of the kubelet's port 10250 through the API server's node proxy. */
+
 import { join } from 'node:path'
 import { buildGetRequest } from '#client/requests'
 import type { Cluster } from '#cluster/cluster'
@@ -6,6 +7,7 @@ import { createCluster } from '#cluster/create'
 import type { ApiResponse } from '#protocol/api'
 import { ADMIN_USER } from '../controllers/scripted-kubelets.ts'
 import { type RecordingFamily, summarizeOutcomes } from '../family.ts'
+import { RECORDED_RELEASE } from '../recorded-release.ts'
 import { readJsonFile } from '../recording-files.ts'
 
 /** JSON and metrics were recorded as shapes, without a body. None of them is served, so they never match. */
@@ -22,7 +24,7 @@ export const kubeletEndpointsFamily: RecordingFamily = {
   replay(folder) {
     const endpoints = readJsonFile<Readonly<Record<string, RecordedEndpoint>>>(join(folder, `node/${FAMILY}.json`))
     if (endpoints === undefined) return undefined
-    const cluster = createCluster({ nodes: 1 })
+    const cluster = createCluster({ ...RECORDED_RELEASE, nodes: 1 })
     const outcomes = Object.entries(endpoints).map(([name, { status, body }]) => {
       const actual = requestPath(cluster, `/${name}`)
       return {

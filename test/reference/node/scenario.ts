@@ -13,6 +13,7 @@ import type { ApiObject, Event, Node, Pod } from '#protocol/objects'
 import type { ImageBehaviour, LogResponse } from '#protocol/workload'
 import { deriveRandom } from '#runtime/random'
 import { ADMIN_USER } from '../controllers/scripted-kubelets.ts'
+import { RECORDED_RELEASE } from '../recorded-release.ts'
 import { formatNodeSummary, formatPodSummary, NODE_SEQUENCE, type PodLike } from './pod-summary.ts'
 
 export interface KubeletScenario {
@@ -102,6 +103,7 @@ export const RECORDED_NODE_OPTIONS = {
 
 function bootCluster(seed: number, images: readonly ImageBehaviour[], fakeNodes = 0): Cluster {
   const cluster = createCluster({
+    ...RECORDED_RELEASE,
     ...RECORDED_NODE_OPTIONS,
     seed,
     fakeNodes,

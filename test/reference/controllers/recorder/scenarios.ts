@@ -1,7 +1,20 @@
 /** Scenarios for what changed after Kubernetes 1.32. */
 import type { FeatureGates } from '#api/versions/features'
 import type { JsonObject, TraceStep } from '../trace.ts'
-import { create, job, node, object, patch, pod, type Scenario, service, setImage, step, workload } from './scenario.ts'
+import {
+  create,
+  job,
+  node,
+  object,
+  type PodOptions,
+  patch,
+  pod,
+  type Scenario,
+  service,
+  setImage,
+  step,
+  workload,
+} from './scenario.ts'
 
 /** Previews features that are disabled by default in the recorded release. */
 const PREVIEW_GATES: FeatureGates = {
@@ -74,7 +87,12 @@ const WORKLOADS = [
     create(
       0,
       job(
-        { completionMode: 'Indexed', completions: 2, parallelism: 2, successPolicy: { rules: [{ succeededCount: 1 }] } },
+        {
+          completionMode: 'Indexed',
+          completions: 2,
+          parallelism: 2,
+          successPolicy: { rules: [{ succeededCount: 1 }] },
+        },
         'exit@0=1.5:0;stop=1.5;stopcode=137',
       ),
     ),
@@ -120,7 +138,10 @@ function deleteNamespace(name: string, script: string, podMetadata: JsonObject, 
   return inCategory('namespace')(name, 25, [
     create(0, object('v1', 'Namespace', namespace)),
     create(1, object('v1', 'ConfigMap', 'settings', { metadata: { namespace } })),
-    create(1, pod('a', { script, metadata: { namespace, ...podMetadata }, spec: { terminationGracePeriodSeconds: 8 } })),
+    create(
+      1,
+      pod('a', { script, metadata: { namespace, ...podMetadata }, spec: { terminationGracePeriodSeconds: 8 } }),
+    ),
     step(2, 'delete', `Namespace/${namespace}`),
     ...later.map((laterStep) => ({ ...laterStep, namespace })),
   ])
@@ -241,13 +262,16 @@ const ENDPOINTS = [
 
 const updateStatefulSet = (name: string, spec: JsonObject, update: JsonObject): Scenario =>
   inCategory('statefulset', PREVIEW_GATES)(name, 18, [
-    create(0, workload('StatefulSet', { replicas: 4, ...spec, ...rollingUpdate(update) }, { script: 'ready=1;stop=1' })),
+    create(
+      0,
+      workload('StatefulSet', { replicas: 4, ...spec, ...rollingUpdate(update) }, { script: 'ready=1;stop=1' }),
+    ),
     setImage(6, 'StatefulSet/web'),
   ])
 
-/** Four pods use `cpuPerPod` each, against a target of 100m. */
-function autoscale(name: string, cpuPerPod: string, behavior: JsonObject): Scenario {
-  const target = { type: 'AverageValue', averageValue: '100m' }
+/** Four pods request 100m and use `cpuPerPod` each. The target is 100%. The first sync comes after 15 seconds. */
+function autoscale(name: string, cpuPerPod: string, behavior?: JsonObject, options?: PodOptions): Scenario {
+  const target = { type: 'Utilization', averageUtilization: 100 }
   const spec = {
     scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'web' },
     minReplicas: 3,
@@ -255,12 +279,17 @@ function autoscale(name: string, cpuPerPod: string, behavior: JsonObject): Scena
     metrics: [{ type: 'Resource', resource: { name: 'cpu', target } }],
     behavior,
   }
-  return inCategory('hpa', PREVIEW_GATES)(name, 9, [
-    create(0, workload('Deployment', { replicas: 4 }, { app: name, container: requests('100m') })),
-    step(3, 'podMetrics', 'PodMetrics/', { app: name, cpuPerPod }),
-    create(4, object('autoscaling/v2', 'HorizontalPodAutoscaler', 'web', { spec })),
+  return inCategory('hpa', behavior && PREVIEW_GATES)(name, 21, [
+    create(0, workload('Deployment', { replicas: 4 }, { app: name, ...(options ?? { container: requests('100m') }) })),
+    step(2, 'podMetrics', 'PodMetrics/', { app: name, cpuPerPod }),
+    create(2.5, object('autoscaling/v2', 'HorizontalPodAutoscaler', 'web', { spec })),
   ])
 }
+const AUTOSCALING = [
+  autoscale('hpa-at-tolerance', '110m'),
+  autoscale('hpa-beyond-tolerance', '111m'),
+  autoscale('hpa-pod-level-resources', '120m', undefined, { spec: requests('100m') }),
+]
 
 const PREVIEWS = [
   updateStatefulSet('sts-max-unavailable-default', {}, {}),
@@ -293,4 +322,11 @@ const PREVIEWS = [
   autoscale('hpa-tolerance-negative', '100m', { scaleUp: { tolerance: '-0.1' } }),
 ]
 
-export const SCENARIOS: readonly Scenario[] = [...NAMESPACES, ...WORKLOADS, ...SCHEDULING, ...ENDPOINTS, ...PREVIEWS]
+export const SCENARIOS: readonly Scenario[] = [
+  ...NAMESPACES,
+  ...WORKLOADS,
+  ...SCHEDULING,
+  ...ENDPOINTS,
+  ...AUTOSCALING,
+  ...PREVIEWS,
+]
