@@ -4,7 +4,7 @@ import { isSystemWorkload } from '#addons/kubeadm/manifests'
 import { describeUntoleratedTaints } from '#api/scheduling/fit-error'
 import { parseTime } from '#base/time/time'
 import { findMissingObjects } from '#manifests/placeholders'
-import { type ApiObject, type Event, objectKey, type Pod, toNamespacedKey } from '#protocol/objects'
+import { type ApiObject, type Event, type Node, objectKey, type Pod, toNamespacedKey } from '#protocol/objects'
 import {
   isFullWindow,
   MAX_WINDOW_MS,

@@ -1,6 +1,8 @@
 /** Replays recorded kubectl commands on a cluster with three fake nodes and the fixtures of the recording. */
+
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
+import { RECORDED_RELEASE } from '#test/reference/recorded-release'
 import { matchesRecordedOutput } from './output-matcher.ts'
 import { KubectlSession } from './session.ts'
 
@@ -39,7 +41,12 @@ export class KubectlCaseRunner {
   }
 
   static async create(fixtures: KubectlFixtures): Promise<KubectlCaseRunner> {
-    const kubectl = await KubectlSession.start('real', { nodes: 0, fakeNodes: 1, localVolumes: false })
+    const kubectl = await KubectlSession.start('real', {
+      ...RECORDED_RELEASE,
+      nodes: 0,
+      fakeNodes: 1,
+      localVolumes: false,
+    })
     await kubectl.getOutput('delete nodes --all')
     const nodes = [1, 2, 3].map((number) => JSON.stringify(createNode(number))).join('\n')
     await kubectl.getOutput(['create', '-f', kubectl.writeFile('nodes.json', nodes)])

@@ -1,9 +1,11 @@
 /** Replays the recorded kubectl commands that need a kubelet, with the real kubectl against a paused cluster. */
+
 import { join } from 'node:path'
 import { parseSimulationPace } from '#runtime/drivers/pacing'
 import { matchesRecordedOutput } from '#test/e2e/kubectl/output-matcher'
 import { hasKubectl, KubectlSession } from '#test/e2e/kubectl/session'
 import { type RecordingFamily, type ReplayOutcome, summarizeOutcomes } from '../family.ts'
+import { RECORDED_RELEASE } from '../recorded-release.ts'
 import { readJsonLines } from '../recording-files.ts'
 import { KUBELET_CLI_PODS } from './kubelet-cli-pods.ts'
 import { RECORDED_NODE_OPTIONS } from './scenario.ts'
@@ -28,7 +30,11 @@ export const kubeletCliFamily: RecordingFamily = {
     const commands = readJsonLines<RecordedCommand>(join(folder, 'node/kubelet/cli.jsonl'))
     if (commands === undefined) return undefined
     if (!hasKubectl()) throw new Error('kubectl v1.32 is not on the PATH')
-    const kubectl = await KubectlSession.start('paused', { ...RECORDED_NODE_OPTIONS, epochMs: Date.now() - 60_000 })
+    const kubectl = await KubectlSession.start('paused', {
+      ...RECORDED_RELEASE,
+      ...RECORDED_NODE_OPTIONS,
+      epochMs: Date.now() - 60_000,
+    })
     const advance = (ms: number) => new Promise<void>((done) => kubectl.server.live.fastForward(ms, done))
     try {
       await kubectl.getOutput('create namespace ref')

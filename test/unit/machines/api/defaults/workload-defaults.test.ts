@@ -6,6 +6,7 @@ import {
   applyReplicationControllerDefaults,
   applyStatefulSetDefaults,
 } from '#api/defaults/workload-defaults'
+import { FEATURES_1_32 } from '../validation/collect-errors.ts'
 
 test('the update strategy defaults to RollingUpdate', () => {
   expect(applyDeploymentStrategyDefaults({})).toEqual({
@@ -19,7 +20,7 @@ test('the update strategy defaults to RollingUpdate', () => {
   expect(applyDeploymentStrategyDefaults(recreate)).toBe(recreate)
 })
 test('a StatefulSet defaults to retained PVCs and ordered rolling updates', () => {
-  expect(applyStatefulSetDefaults({ volumeClaimTemplates: [{}] })).toEqual({
+  expect(applyStatefulSetDefaults({ volumeClaimTemplates: [{}] }, FEATURES_1_32)).toEqual({
     podManagementPolicy: 'OrderedReady',
     updateStrategy: { type: 'RollingUpdate', rollingUpdate: { partition: 0 } },
     persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Retain', whenScaled: 'Retain' },
@@ -27,7 +28,7 @@ test('a StatefulSet defaults to retained PVCs and ordered rolling updates', () =
     revisionHistoryLimit: 10,
     volumeClaimTemplates: [{ apiVersion: 'v1', kind: 'PersistentVolumeClaim' }],
   })
-  expect(applyStatefulSetDefaults({ updateStrategy: { type: 'OnDelete' } })).toMatchObject({
+  expect(applyStatefulSetDefaults({ updateStrategy: { type: 'OnDelete' } }, FEATURES_1_32)).toMatchObject({
     updateStrategy: { type: 'OnDelete' },
   })
 })

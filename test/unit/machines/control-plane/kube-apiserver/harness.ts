@@ -1,8 +1,10 @@
 /**
  * Runs an API server, its request handlers and a fake etcd together. Messages are delivered synchronously and in order.
  */
+
 import type { AnyStateMachine, EventObject } from 'xstate'
 import type { ApiProfile } from '#api/schema/schema'
+import { resolveFeatures } from '#api/versions/features'
 import { reflectorMachine } from '#client/cache/reflector'
 import { crdControllers, spawnCrdControllers } from '#control-plane/apiextensions/index'
 import { kubeApiserverMachine } from '#control-plane/kube-apiserver/apiserver'
@@ -20,6 +22,7 @@ import { etcdCompactorMachine } from '#control-plane/kube-apiserver/storage/comp
 import type { WatchCache } from '#control-plane/kube-apiserver/watch-cache/watch-cache'
 import type { ApiRequest, ApiResponse } from '#protocol/api'
 import type { Effect } from '#runtime/contract'
+import { RECORDED_RELEASE } from '#test/reference/recorded-release'
 import { type MachineHarness, startMachine } from '#test/support/machine-harness'
 import { FakeEtcd } from './fake-etcd.ts'
 
@@ -40,6 +43,9 @@ const MACHINES_BY_ID: Readonly<Record<string, AnyStateMachine>> = Object.fromEnt
 )
 const SERVER = 'kube-apiserver/cp-1'
 const ADMIN = { name: 'kubernetes-admin', groups: ['system:masters', 'system:authenticated'] }
+
+/** The harness replays recordings, so it runs their release. */
+const FEATURES = resolveFeatures(RECORDED_RELEASE)
 
 /** The state of the first harness after bootstrap. Later harnesses copy it instead of bootstrapping again. */
 let bootstrapSnapshot:
@@ -71,6 +77,7 @@ export class ApiserverHarness {
         SERVER,
         {
           at: this.at,
+          environment: FEATURES,
         },
       ) as MachineHarness<unknown>,
     )
@@ -196,7 +203,11 @@ export class ApiserverHarness {
       this.starts++
       this.commitStep(
         effect.address,
-        startMachine(machine, effect.input, effect.address, { at: this.at, from }) as MachineHarness<unknown>,
+        startMachine(machine, effect.input, effect.address, {
+          at: this.at,
+          from,
+          environment: FEATURES,
+        }) as MachineHarness<unknown>,
       )
     } else if (effect.do === 'respond') {
       const callRecord = this.callRecords.get(effect.call)

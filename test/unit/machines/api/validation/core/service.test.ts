@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest'
 import { validateService } from '#api/validation/core/service'
-import { collectValidationErrors } from '../collect-errors.ts'
+import { collectValidationErrors, FEATURES_1_32 } from '../collect-errors.ts'
 
 const port = (rest: object = {}) => ({ port: 80, protocol: 'TCP', targetPort: 80, ...rest })
 const base = { type: 'ClusterIP', sessionAffinity: 'None', internalTrafficPolicy: 'Cluster', ports: [port()] }
 const validate = (spec: object) =>
-  collectValidationErrors((errors) => validateService(errors, { spec: { ...base, ...spec } } as never))
+  collectValidationErrors((errors) => validateService(errors, { spec: { ...base, ...spec } } as never, FEATURES_1_32))
 test.each([
   [{}, []],
   [{ ports: [] }, ['spec.ports: Required value']],

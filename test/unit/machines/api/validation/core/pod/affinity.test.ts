@@ -4,7 +4,7 @@ import {
   validateTolerations,
   validateTopologySpreadConstraints,
 } from '#api/validation/core/pod/affinity'
-import { collectValidationErrors } from '#test/unit/machines/api/validation/collect-errors'
+import { collectValidationErrors, FEATURES_1_32 } from '#test/unit/machines/api/validation/collect-errors'
 
 const affinity = (spec: object) => collectValidationErrors((errors) => validateAffinity(errors, 'a', spec))
 test('node affinity', () => {
@@ -30,7 +30,9 @@ test('pod affinity', () => {
 test('topology spread constraints', () => {
   const spread = { maxSkew: 1, topologyKey: 'a', whenUnsatisfiable: 'DoNotSchedule' }
   const validate = (...constraints: object[]) =>
-    collectValidationErrors((errors) => validateTopologySpreadConstraints(errors, 's', constraints as never))
+    collectValidationErrors((errors) =>
+      validateTopologySpreadConstraints(errors, 's', constraints as never, FEATURES_1_32),
+    )
   expect(validate(spread)).toEqual([])
   expect(validate(spread, spread)).toEqual([
     's[0].{topologyKey, whenUnsatisfiable}: Duplicate value: "{a, DoNotSchedule}"',

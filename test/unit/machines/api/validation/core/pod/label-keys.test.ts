@@ -4,13 +4,13 @@ import {
   validateAffinityTermLabelKeys,
   validateTopologySpreadLabelKeys,
 } from '#api/validation/core/pod/label-keys'
-import { collectValidationErrors } from '#test/unit/machines/api/validation/collect-errors'
+import { collectValidationErrors, FEATURES_1_32 } from '#test/unit/machines/api/validation/collect-errors'
 
 const labelSelector = { matchLabels: { a: 'b' } }
 const term = (input: SelectorWithLabelKeys) =>
   collectValidationErrors((errors) => validateAffinityTermLabelKeys(errors, 't', input))
 const spread = (input: SelectorWithLabelKeys) =>
-  collectValidationErrors((errors) => validateTopologySpreadLabelKeys(errors, 's', input))
+  collectValidationErrors((errors) => validateTopologySpreadLabelKeys(errors, 's', input, FEATURES_1_32))
 
 test('matchLabelKeys requires a labelSelector', () => {
   expect(term({ labelSelector, matchLabelKeys: ['k'] })).toEqual([])
@@ -18,7 +18,7 @@ test('matchLabelKeys requires a labelSelector', () => {
     't.matchLabelKeys: Forbidden: must not be specified when labelSelector is not set',
   ])
   expect(spread({ matchLabelKeys: ['k'] })).toEqual([
-    's: Forbidden: must not be specified when labelSelector is not set',
+    's.matchLabelKeys: Forbidden: must not be specified when labelSelector is not set',
   ])
 })
 test('a matchLabelKeys entry may not also be in mismatchLabelKeys or the selector', () => {
@@ -26,6 +26,6 @@ test('a matchLabelKeys entry may not also be in mismatchLabelKeys or the selecto
     't.matchLabelKeys[0]: Invalid value: "k": exists in both matchLabelKeys and mismatchLabelKeys',
   ])
   expect(spread({ labelSelector, matchLabelKeys: ['a'] })).toEqual([
-    's[0]: Invalid value: "a": exists in both matchLabelKeys and labelSelector',
+    's.matchLabelKeys[0]: Invalid value: "a": exists in both matchLabelKeys and labelSelector',
   ])
 })

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest'
+import { resolveFeatures } from '#api/versions/features'
 import { createNamespaceDeletionMachine } from '#control-plane/kube-controller-manager/controllers/namespace/namespace-deletion'
 import type { ApiObject } from '#protocol/objects'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
@@ -26,7 +27,7 @@ const namespace = (phase: string, finalizers: readonly string[] = ['kubernetes']
     status: { phase, ...conditions },
   })
 const terminating = namespace('Terminating')
-const delivery = { at: NOW_MS + 5_000 }
+const delivery = { at: NOW_MS + 5_000, environment: resolveFeatures({ kubernetesVersion: '1.32' }) }
 const reading = () =>
   startMachine(machine, objectInput('team'), 'x/h', delivery).on(
     syncRequestedEvent(makeCaches({ namespaces: [terminating] })),
@@ -77,6 +78,20 @@ describe('a terminating namespace', () => {
     const slow = makePod('a', { spec: { terminationGracePeriodSeconds: 30 } })
     const finished = emptied([slow]).on(okResponse(terminating))
     expect(finished.effectsOfType('send')).toMatchObject([{ event: { outcome: 'done', requeueAfterMs: 16_000 } }])
+  })
+
+  test('keeps its other content while pods remain, since 1.33', () => {
+    const slow = makePod('a', { spec: { terminationGracePeriodSeconds: 30 } })
+    const afterPods = (remaining: readonly ApiObject[]) =>
+      discovered()
+        .on(listResponse([slow], '5'), { environment: resolveFeatures({ kubernetesVersion: '1.33' }) })
+        .on(okResponse())
+        .on(listResponse(remaining, '5'))
+    expect(afterPods([]).effectsOfType('call')[0]?.event).toMatchObject({ resource: 'configmaps' })
+    expect(afterPods([slow]).effectsOfType('call')[0]?.event).toMatchObject({ resource: 'namespaces' })
+    expect(afterPods([slow]).on(okResponse(terminating)).effectsOfType('send')).toMatchObject([
+      { event: { outcome: 'done', requeueAfterMs: 16_000 } },
+    ])
   })
 
   test('with content held by finalizers is requeued after 8 s without rewriting its conditions', () => {

@@ -1,0 +1,39 @@
+import { describe, expect, test } from 'vitest'
+import { omitPostFilterMessage } from '#api/scheduling/fit-error'
+import { createCluster } from '#cluster/create'
+import { listWorkloads } from '#cluster/queries/workloads'
+import { formatExplanation } from '#inspection/explanations/explanation'
+import { diagnoseUnready } from '#testing/check/diagnose'
+
+const POD = '{apiVersion: v1, kind: Pod, metadata: {name: web}, spec: {containers: [{name: web, image: nginx}]}}'
+
+describe.each([
+  ['1.32', 'untolerated taint {gpu: large}', 'untolerated taint {gpu: large}'],
+  ['1.34', 'untolerated taint(s). no new claims to deallocate, preemption:', 'does not tolerate gpu=large:NoSchedule'],
+] as const)('a pod that a taint keeps Pending in %s', (kubernetesVersion, schedulerText, explanationText) => {
+  const cluster = createCluster({ kubernetesVersion, nodes: 1 })
+  cluster.kubectl('taint node node-1 gpu=large:NoSchedule')
+  cluster.apply(POD)
+  cluster.run('2s')
+
+  test('has the message of that release', () => {
+    expect(cluster.kubectl('get pod web -o jsonpath={.status.conditions[0].message}')).toContain(schedulerText)
+  })
+
+  test('is explained with the name of the taint', () => {
+    const workload = listWorkloads(cluster).find(({ object }) => object.metadata.name === 'web')
+    const { evidence = [] } = diagnoseUnready(cluster, workload as NonNullable<typeof workload>)
+    for (const text of [formatExplanation(cluster.why('pod/web')), evidence.join('\n')]) {
+      expect(text).toContain(explanationText)
+      expect(text).not.toContain('deallocate')
+    }
+    expect(JSON.stringify(cluster.explain('default/pod/web').nodes)).toContain('{gpu: large}')
+    expect(() => cluster.waitUntilReady({ within: '1s' })).toThrow(explanationText)
+  })
+})
+
+test('an explanation omits the error of the DynamicResources plugin, but not a missing claim', () => {
+  const message = '0/1 nodes are available: persistentvolumeclaim "data" not found.'
+  expect(omitPostFilterMessage(`${message} not found`)).toBe(message)
+  expect(omitPostFilterMessage(message)).toBe(message)
+})
