@@ -1,10 +1,12 @@
 import { describe, expect, test } from 'vitest'
 import { omitPostFilterMessage } from '#api/scheduling/fit-error'
 import { createCluster } from '#cluster/create'
-import { listWorkloads } from '#cluster/queries/workloads'
-import { formatExplanation } from '#inspection/explanations/explanation'
+import { listWorkloads } from '#cluster/queries/readiness'
+import { formatExplanation } from '#inspection/explanations/format'
 import { diagnoseUnready } from '#testing/check/diagnose'
 
+const TAINTED_NODE =
+  '{apiVersion: v1, kind: Node, metadata: {name: node-1}, spec: {taints: [{key: gpu, value: large, effect: NoSchedule}]}}'
 const POD = '{apiVersion: v1, kind: Pod, metadata: {name: web}, spec: {containers: [{name: web, image: nginx}]}}'
 
 describe.each([
@@ -12,12 +14,12 @@ describe.each([
   ['1.34', 'untolerated taint(s). no new claims to deallocate, preemption:', 'does not tolerate gpu=large:NoSchedule'],
 ] as const)('a pod that a taint keeps Pending in %s', (kubernetesVersion, schedulerText, explanationText) => {
   const cluster = createCluster({ kubernetesVersion, nodes: 1 })
-  cluster.kubectl('taint node node-1 gpu=large:NoSchedule')
+  cluster.apply(TAINTED_NODE)
   cluster.apply(POD)
   cluster.run('2s')
 
   test('has the message of that release', () => {
-    expect(cluster.kubectl('get pod web -o jsonpath={.status.conditions[0].message}')).toContain(schedulerText)
+    expect(cluster.object('pods', 'web')?.status?.conditions?.[0]?.message).toContain(schedulerText)
   })
 
   test('is explained with the name of the taint', () => {
@@ -28,7 +30,7 @@ describe.each([
       expect(text).not.toContain('deallocate')
     }
     expect(JSON.stringify(cluster.explain('default/pod/web').nodes)).toContain('{gpu: large}')
-    expect(() => cluster.waitUntilReady({ within: '1s' })).toThrow(explanationText)
+    expect(() => cluster.waitForReady({ within: '1s' })).toThrow(explanationText)
   })
 })
 
