@@ -3,12 +3,12 @@ import { createCluster } from '#cluster/create'
 import { type InspectorCommand, LiveSession } from '#inspection/live-session'
 import { builtInMachines as machines } from '#machines/catalogue'
 import { describeStatechart } from '#runtime/diagrams/statechart/model'
-import type { InspectorSelection, TraceUpdate, WalkthroughCommand } from './protocol.ts'
-import { WALKTHROUGHS } from './walkthroughs.ts'
+import type { TraceUpdate, WalkthroughCommand } from './protocol.ts'
+import { WALKTHROUGHS, type Walkthrough } from './walkthroughs.ts'
 
 export class Playground {
   private speed = 1
-  private current = this.start(1)
+  private current = this.start()
 
   /** Advances virtual time by what `elapsedMs` of real time amount to. */
   tick(elapsedMs: number): TraceUpdate {
@@ -17,22 +17,22 @@ export class Playground {
   }
 
   execute(command: InspectorCommand | WalkthroughCommand): TraceUpdate {
-    if (command.type === 'walkthrough') return { selection: this.runWalkthroughStep(command), ...this.takeUpdate() }
-    this.current.session.execute(command)
+    if (command.type === 'walkthrough') this.runWalkthrough(command)
+    else this.current.session.execute(command)
     return this.takeUpdate()
   }
 
-  private runWalkthroughStep(command: WalkthroughCommand): InspectorSelection {
-    const { controlPlanes = 1, steps = [] } = WALKTHROUGHS[command.walkthrough] ?? {}
-    const { run, show = {} } = steps[command.step] ?? {}
-    if (command.step === 0) this.current = this.start(controlPlanes)
+  private runWalkthrough(command: WalkthroughCommand): void {
+    const { options, run } = WALKTHROUGHS[command.walkthrough] ?? {}
+    this.current = this.start(options)
     this.speed = 0
     run?.(this.current.cluster)
-    return typeof show === 'function' ? show(this.current.cluster) : show
   }
 
-  private start(controlPlanes: number) {
-    const cluster = createCluster({ nodes: 3, controlPlanes, strict: false })
+  private start(options?: Walkthrough['options']) {
+    const cluster = createCluster({ nodes: 3, strict: false, ...options })
+    // The last steps of the boot would be the first changes in the trace.
+    cluster.run('1s')
     return { cluster, session: new LiveSession(cluster, (speed) => void (this.speed = speed)) }
   }
 

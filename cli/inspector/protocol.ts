@@ -56,11 +56,12 @@ export interface InspectorSelection {
   readonly view?: string | undefined
   /** The step index. Absent: the end of a live trace, or where a report opens. */
   readonly step?: string | undefined
+  /** The id of a change, to choose among several at `step`. Default: the last. */
+  readonly change?: string | undefined
   /** An actor's address. */
   readonly actor?: string | undefined
   /** The path of the compound state whose statechart view is open. */
   readonly focus?: string | undefined
-  readonly resource?: string | undefined
   /** An object's key. */
   readonly object?: string | undefined
   /** The machine shown in the gallery. */
@@ -82,15 +83,12 @@ export interface TraceUpdate {
   readonly faults?: FaultMenu | undefined
   /** Where the next request to the server continues. */
   readonly cursor?: number
-  /** What a walkthrough wants to show. */
-  readonly selection?: InspectorSelection
 }
 
-/** Runs one step of a walkthrough. Step 0 starts a new cluster. */
+/** Starts a new cluster, and runs a walkthrough on it to its end. */
 export interface WalkthroughCommand {
   readonly type: 'walkthrough'
   readonly walkthrough: number
-  readonly step: number
 }
 
 export type WorkerMessage = TraceUpdate | { readonly error: string | undefined }

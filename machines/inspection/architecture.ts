@@ -5,7 +5,7 @@ import type { StatechartView, StatechartViewNode } from '#runtime/diagrams/state
 import type { ClusterTrace, TraceStep } from './trace.ts'
 
 /** Processes that are not Kubernetes components. */
-const HIDDEN_PROGRAMS = new Set(['host', 'pod-sandbox', 'addon-installer', 'default-storage-class'])
+export const HIDDEN_PROGRAMS = new Set(['host', 'pod-sandbox', 'addon-installer', 'default-storage-class'])
 const GROUPS = [
   ['Control plane', 'kube-apiserver'],
   ['Nodes', 'kubelet'],

@@ -18,10 +18,10 @@ const isIntervention = ({ kind }: Change): boolean => kind === 'command' || kind
 const getResource = ({ key }: Change): string => key.split('/')[0] ?? ''
 
 /** Returns whether a change is a request to the API server, accepted or not. */
-const isApiRequest = ({ kind, topic }: Change): boolean => kind === 'write' || topic === 'rejection'
+export const isApiRequest = ({ kind, topic }: Change): boolean => kind === 'write' || topic === 'rejection'
 
 /** Returns the write of another component to which a change is the prompt reaction. */
-function findWatchedWrite(trace: ClusterTrace, change: Change): Change | undefined {
+export function findWatchedWrite(trace: ClusterTrace, change: Change): Change | undefined {
   const cause = listChanges(trace)[change.cause]
   if (cause?.kind !== 'write' || [cause.component, API_SERVER, 'kubectl'].includes(change.component)) return undefined
   return change.atMs - cause.atMs <= MAX_GAP_MS ? cause : undefined

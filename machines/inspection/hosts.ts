@@ -1,4 +1,5 @@
-/** Summarizes the hosts of a trace for the cluster map. */
+/** Summarizes the hosts of a trace for the inspector's map. */
+import { CONTAINER_RUNTIME_NAMES } from '#protocol/container-runtimes'
 import type { Pod } from '#protocol/objects'
 import { getObjectTable, parseRevision } from './objects.ts'
 import type { ClusterTrace } from './trace.ts'
@@ -22,6 +23,27 @@ export interface HostSummary {
   readonly partitionedFrom: readonly string[]
   readonly processes: ProcessSummary[]
   readonly pods: PodSummary[]
+}
+
+/** Programs have this order on every host, whichever started first. The others follow by name. */
+const PROGRAM_ORDER: readonly string[] = [
+  'etcd',
+  'kube-apiserver',
+  'kube-scheduler',
+  'kube-controller-manager',
+  'cloud-controller-manager',
+  'kubelet',
+  ...CONTAINER_RUNTIME_NAMES,
+  'kube-proxy',
+  'netfilter',
+]
+const TRANSIENT_MACHINES = new Set(['host', 'container', 'pod-sandbox', 'traffic'])
+
+export const getProgram = (address: string): string => address.split('/')[0] ?? ''
+
+function compareProcesses(a: string, b: string): number {
+  const getRank = (address: string) => PROGRAM_ORDER.indexOf(getProgram(address)) + 1 || PROGRAM_ORDER.length + 1
+  return getRank(a) - getRank(b) || Number(a > b) - Number(a < b)
 }
 
 export function summarizeHosts(trace: ClusterTrace, step: number): HostSummary[] {
@@ -49,13 +71,13 @@ export function summarizeHosts(trace: ClusterTrace, step: number): HostSummary[]
   const statuses = new Map<string, ProcessSummary['status']>()
   trace.actors.forEach(({ address, process, machine, firstStep, stoppedAt }, id) => {
     if (firstStep > step) return
-    const isService = !['host', 'container', 'pod-sandbox'].includes(machine) && !machine.startsWith('kubectl-')
+    const isService = !TRANSIENT_MACHINES.has(machine) && !machine.startsWith('kubectl-')
     if (address === process && isService) statuses.set(process, step < stoppedAt ? 'running' : 'down')
     const canLead = step < stoppedAt && (machine === 'etcd' || machine === 'leader-elector')
     if (canLead && trace.getStates(id, step).some((path) => /^(leading|serving\.role\.leader)\b/.test(path)))
       statuses.set(process, 'leader')
   })
-  for (const [address, status] of statuses)
+  for (const [address, status] of [...statuses].sort(([a], [b]) => compareProcesses(a, b)))
     summaries
       .get(address.split('/')[1] ?? '')
       ?.processes.push({ address, status: pausedProcesses.includes(address) ? 'paused' : status })

@@ -33,6 +33,9 @@ export function formatMessageLabel(event: EventObject): string {
   }
 }
 
+/** Shortens the ID of a container or sandbox in an address to eight digits. */
+export const shortenAddress = (address: string): string => address.replace(/(?<=\/[0-9a-f]{8})[0-9a-f]{56}\b/, '')
+
 /** Labels a message by its type alone. */
 export const formatEventType = (type: string): string =>
   type === ACTOR_START_EVENT ? 'started' : formatTimerName(type)

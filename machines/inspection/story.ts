@@ -26,10 +26,18 @@ export function findOpeningStep(trace: ClusterTrace): number {
   return worst?.step ?? changes.findLast(({ topic }) => topic === 'readiness')?.step ?? last
 }
 
-/** Explains the change that took effect at a step or, if there is none, the nearest one among the step's causes. */
-export function explainStep(trace: ClusterTrace, step: number): Explanation | undefined {
+/**
+ * Explains the change that took effect at a step or, if there is none, the nearest one among the step's causes.
+ *
+ * @param preferred The id of a change, to choose among several at the step.
+ */
+export function explainStep(trace: ClusterTrace, step: number, preferred?: number): Explanation | undefined {
   const own = listChanges(trace).filter((change) => change.step === step)
-  const change = own.find(({ isBackground }) => !isBackground) ?? own[0] ?? findOrigin(trace, step)
+  const change =
+    own.find(({ id }) => id === preferred) ??
+    own.find(({ isBackground }) => !isBackground) ??
+    own[0] ??
+    findOrigin(trace, step)
   return change && explainChange(trace, change)
 }
 

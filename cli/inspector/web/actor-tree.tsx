@@ -1,4 +1,5 @@
 import { useState } from 'preact/hooks'
+import { shortenAddress } from '#inspection/labels'
 import { usePaging } from './paged.tsx'
 import { type PanelProps, showActor } from './state.ts'
 
@@ -13,7 +14,7 @@ const listActorRows = (trace: PanelProps['trace'], step: number) =>
       address,
       machine,
       parent,
-      name: address.replace(`/${host}`, '').replace(/(?<=\/[0-9a-f]{8})[0-9a-f]{56}$/, ''),
+      name: shortenAddress(address.replace(`/${host}`, '')),
     }
   })
 

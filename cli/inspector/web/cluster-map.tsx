@@ -1,125 +1,342 @@
+/** The boxes of the map: hosts, their processes and their pods. Pods and nodes are shown as the API reports them. */
+import type { ComponentChildren } from 'preact'
+import { useMemo, useState } from 'preact/hooks'
+import { groupBy } from '#base/collections/group-by'
 import { getLoadBalancerAddress } from '#cloud/provider/messages'
 import type { CloudLoadBalancerView } from '#cluster/queries/cloud-view'
-import { type HostSummary, summarizeHosts } from '#inspection/hosts'
-import { usePaging } from './paged.tsx'
-import { type PanelProps, showActor, showObject } from './state.ts'
+import { HIDDEN_PROGRAMS } from '#inspection/architecture'
+import { listChanges } from '#inspection/changes/changes'
+import { CLIENT_PLACE, type Flow, KUBECTL_PLACE } from '#inspection/flows'
+import { getProgram, type HostSummary, type PodSummary, type ProcessSummary, summarizeHosts } from '#inspection/hosts'
+import { isSystemKey } from '#inspection/ownership'
+import { CLOUD_HOST } from '#protocol/cloud'
+import { type PanelProps, showActor } from './state.ts'
 
-/** The hosts with their processes and pods. Pods and node conditions are shown as the API reports them. */
-export function ClusterMap({ trace, step, select }: PanelProps) {
-  const hosts = summarizeHosts(trace, step)
-  const { loadBalancers = [] } = trace.topologies.findLast((topology) => topology.step <= step) ?? {}
-  const isNode = (host: HostSummary) => host.name === '' || host.nodeStatus !== undefined
-  const [nodes, more] = usePaging(
-    hosts
-      .filter((host) => isNode(host) && !isControlPlane(host))
-      .sort((a, b) => Number(b.name === '') - Number(a.name === '')),
-    100,
-  )
-  const renderCards = (group: HostSummary[]) => (
-    <div class="cards">
-      {group.map((host) => (
-        <HostCard key={host.name} host={host} select={select} />
-      ))}
-    </div>
-  )
-  return (
-    <div class="scroll padded">
-      <h2>Control plane</h2>
-      {renderCards(hosts.filter(isControlPlane))}
-      {loadBalancers.length > 0 && (
-        <>
-          <h2>Load balancers</h2>
-          <div class="cards">
-            {loadBalancers.map((loadBalancer) => (
-              <LoadBalancerCard key={loadBalancer.service} {...loadBalancer} select={select} />
-            ))}
-          </div>
-        </>
-      )}
-      <h2>Nodes</h2>
-      {renderCards(nodes)}
-      {more}
-      <h2>Infrastructure</h2>
-      {renderCards(hosts.filter((host) => !isNode(host) && !isControlPlane(host)))}
-    </div>
-  )
-}
+type MapProps = PanelProps & { readonly flow: Flow | undefined }
+type HostProps = MapProps & { readonly host: HostSummary }
 
-const isControlPlane = ({ name }: HostSummary): boolean => /^(cp-\d+|lb)$/.test(name)
+/** With more nodes than this, each is a tile, and only a few also have a card. */
+const MAX_NODE_CARDS = 8
+const CARDS_BESIDE_TILES = 3
+const MAX_PODS_PER_CARD = 6
+const MAX_UNSCHEDULED_PODS = 2
+const API_CLIENT_PROGRAMS = new Set(['kube-scheduler', 'kube-controller-manager', 'cloud-controller-manager'])
+const API_PROGRAMS = ['kube-apiserver', 'etcd']
+
+const runs = (host: HostSummary, ...programs: string[]): boolean =>
+  host.processes.some(({ address }) => programs.includes(getProgram(address)))
 
 function getTone(status: string): string {
   if (/^(running|leader|ready|completed|healthy)$/i.test(status)) return 'good'
   return /down|unhealthy|NotReady|Err|BackOff|Failed|Killed|Evicted|Unknown/.test(status) ? 'bad' : 'pending'
 }
 
-function LoadBalancerCard({ service, address, nodes, select }: Pick<PanelProps, 'select'> & CloudLoadBalancerView) {
-  const [targets, more] = usePaging(Object.entries(nodes), 12)
+const takesPart = (flow: Flow | undefined, id: string): boolean =>
+  flow !== undefined &&
+  (flow.key === id || flow.origin?.id === id || flow.legs.some(({ from, to }) => to.id === id || from.id === id))
+
+/** Returns the attributes of a box that an arrow can point to. */
+function markPlace(flow: Flow | undefined, id: string, className: string) {
+  const isOrigin = flow?.origin?.id === id
+  return { 'data-place': id, class: `${className} ${isOrigin ? 'origin' : takesPart(flow, id) ? 'reached' : ''}` }
+}
+
+export function ClusterMap(props: MapProps) {
+  const { trace, step } = props
+  const hosts = useMemo(() => summarizeHosts(trace, step), [trace, step])
+  const { loadBalancers = [] } = trace.topologies.findLast((topology) => topology.step <= step) ?? {}
+  const controlPlanes = hosts.filter((host) => runs(host, ...API_PROGRAMS))
+  const workers = hosts.filter((host) => host.name !== '' && !controlPlanes.includes(host))
+  const nodes = workers.filter((host) => host.nodeStatus !== undefined || runs(host, 'kubelet'))
+  const unscheduled = hosts.find(({ name }) => name === '')?.pods ?? []
   return (
-    <section class="card" aria-label={`Load balancer ${service}`}>
+    <>
+      <div class="group outside">
+        <Clients {...props} />
+        {workers
+          .filter((host) => !nodes.includes(host))
+          .map((host) => (
+            <HostCard key={host.name} {...props} host={host}>
+              <Chips {...props} processes={host.processes}>
+                {host.name === CLOUD_HOST && loadBalancers.map((view) => <LoadBalancerChip {...props} {...view} />)}
+              </Chips>
+            </HostCard>
+          ))}
+      </div>
+      <div class="group control-plane">
+        <h2>
+          <span>Control plane</span>
+        </h2>
+        {controlPlanes.map((host) => (
+          <ControlPlaneHost key={host.name} {...props} host={host} nodes={nodes} />
+        ))}
+      </div>
+      <div class="group">
+        <div class="nodes-heading">
+          <h2>
+            <span>Nodes</span>
+          </h2>
+          {unscheduled.length > 0 && (
+            <section aria-label="Unscheduled">
+              <span class="muted">Unscheduled</span>
+              <Pods {...props} pods={unscheduled} limit={MAX_UNSCHEDULED_PODS} />
+            </section>
+          )}
+        </div>
+        <Nodes {...props} nodes={nodes} />
+      </div>
+    </>
+  )
+}
+
+/** Without Kubernetes, every actor is a box that shows its state. */
+export function SimulationMap(props: MapProps) {
+  const { trace, step, flow, select } = props
+  const actors = trace.listRunningActors(step)
+  const { hosts = [], partitions = [] } = trace.topologies.findLast((topology) => topology.step <= step) ?? {}
+  return (
+    <div class="group simulation">
+      {hosts.map(({ name, isUp }) => {
+        const partitionedFrom = partitions.filter(([from]) => from === name).map(([, to]) => to)
+        return (
+          <HostCard key={name} {...props} host={{ name, isUp, partitionedFrom }}>
+            {actors
+              .filter((id) => trace.actors[id]?.host === name)
+              .map((id) => {
+                const address = trace.actors[id]?.address ?? ''
+                return (
+                  <button
+                    key={address}
+                    {...markPlace(flow, address, 'chip')}
+                    onClick={() => select(showActor(address))}
+                  >
+                    {address.replace(`/${name}`, '')} <small>{trace.getStates(id, step).join(', ')}</small>
+                  </button>
+                )
+              })}
+          </HostCard>
+        )
+      })}
+    </div>
+  )
+}
+
+/** kubectl, the senders of requests, and the programs outside the simulation that write to the API. */
+function Clients({ trace, flow }: MapProps) {
+  const changes = listChanges(trace)
+  const names = useMemo(() => {
+    const writers = changes.filter(({ host, component }) => host === '' && component !== '')
+    const senders = trace.actors.some(({ component }) => component === 'traffic') ? [CLIENT_PLACE] : []
+    return [...new Set([KUBECTL_PLACE, ...senders, ...writers.map(({ component }) => component)])]
+  }, [changes])
+  return (
+    <section class="host" aria-label="Clients">
       <h3>
-        <span class="clip">{service}</span>
-        <button class="badge" onClick={() => select(showActor(getLoadBalancerAddress(service)))}>
-          statechart
-        </button>
+        <span>clients</span>
       </h3>
-      <p class="clip" title={address}>
-        {address}
-      </p>
-      {targets.map(([node, health]) => (
-        <button key={node} class="row" onClick={() => select(showObject(`nodes//${node}`))}>
-          <span class="clip">{node}</span>
-          <span class={getTone(health)}>{health}</span>
-        </button>
-      ))}
-      {more}
+      <div class="chips">
+        {names.map((name) => (
+          <span {...markPlace(flow, name, 'chip')}>{name}</span>
+        ))}
+      </div>
     </section>
   )
 }
 
-function HostCard({ host, select }: Pick<PanelProps, 'select'> & { host: HostSummary }) {
-  const { name, isUp, nodeStatus, partitionedFrom, processes } = host
-  // Healthy system pods would push the user's pods off the screen.
-  const folded = host.pods.filter(({ key, status }) => key.startsWith('pods/kube-') && status === 'Running')
-  const [pods, more] = usePaging(
-    host.pods.filter((pod) => !folded.includes(pod)),
-    12,
-  )
-  const renderPod = ({ key, status }: HostSummary['pods'][number]) => (
-    <button key={key} class="row" title={key} onClick={() => select(showObject(key))}>
-      <span class="clip">{key.split('/')[2]}</span>
-      <span class={getTone(status)}>{status}</span>
-    </button>
-  )
+type HostCardProps = MapProps & {
+  readonly host: Pick<HostSummary, 'name' | 'isUp' | 'partitionedFrom'> & Partial<HostSummary>
+  readonly children: ComponentChildren
+}
+
+function HostCard({ host, flow, select, children }: HostCardProps) {
+  const { name, isUp, nodeStatus, partitionedFrom, placement } = host
+  const key = `nodes//${name}`
   return (
-    <section class={isUp ? 'card' : 'card off'} aria-label={name || 'Unscheduled'}>
+    <section class={`host ${isUp ? '' : 'off'} ${flow?.key === key ? 'reached' : ''}`} aria-label={name}>
       <h3>
-        <span class="clip">{name || 'Unscheduled'}</span>
-        {!isUp && <span class="badge bad">powered off</span>}
+        <span {...markPlace(flow, `host/${name}`, '')} title={placement}>
+          {name}
+        </span>
+        {!isUp && <span class="badge bad power">powered off</span>}
         {nodeStatus && (
-          <button class={`badge ${getTone(nodeStatus)}`} onClick={() => select(showObject(`nodes//${name}`))}>
+          <button class={`badge ${getTone(nodeStatus)}`} onClick={() => select({ object: key })}>
             {nodeStatus}
           </button>
         )}
       </h3>
-      {host.placement && <p>{host.placement}</p>}
-      {partitionedFrom.length > 0 && <p class="bad">Cannot reach {partitionedFrom.join(', ')}</p>}
-      <div class="chips">
-        {processes.map(({ address, status }) => (
-          <button key={address} onClick={() => select(showActor(address))}>
-            <i class={`status ${getTone(status)}`} />
-            {address.replace(`/${name}`, '')}{' '}
-            {status !== 'running' && <b class={status === 'leader' ? 'command' : getTone(status)}>{status}</b>}
-          </button>
+      {partitionedFrom.length > 0 && (
+        <p class="bad">
+          <span>Cannot reach {partitionedFrom.join(', ')}</span>
+        </p>
+      )}
+      {children}
+    </section>
+  )
+}
+
+/** A row that reads as a write does: from the controllers through the API server to etcd. */
+function ControlPlaneHost({ nodes, ...props }: HostProps & { nodes: readonly HostSummary[] }) {
+  const { processes, pods, isUp } = props.host
+  // The agents that every node runs would crowd the row, so they appear only when they matter.
+  const isFolded = ({ address, status }: ProcessSummary) => {
+    const program = getProgram(address)
+    const isAgent = program !== 'kubelet' && nodes.some((node) => runs(node, program))
+    const isQuiet = (status === 'running' || !isUp) && !takesPart(props.flow, address)
+    return HIDDEN_PROGRAMS.has(program) || (isAgent && isQuiet)
+  }
+  const clients = processes.filter(({ address }) => API_CLIENT_PROGRAMS.has(getProgram(address)))
+  const servers = API_PROGRAMS.map((program) => processes.filter(({ address }) => getProgram(address) === program))
+  const others = processes.filter((process) => ![...clients, ...servers.flat()].includes(process) && !isFolded(process))
+  return (
+    <HostCard {...props}>
+      <div class="tiers">
+        {[clients, ...servers].map((tier) => (
+          <Chips {...props} processes={tier} />
         ))}
       </div>
-      {pods.map(renderPod)}
-      {more}
-      {folded.length > 0 && (
-        <details>
-          <summary class="muted">Running system pods: {folded.length}</summary>
-          {folded.map(renderPod)}
-        </details>
+      {others.length + pods.length > 0 && (
+        <Chips {...props} processes={others}>
+          <Pods {...props} pods={pods} limit={MAX_PODS_PER_CARD} />
+        </Chips>
       )}
-    </section>
+    </HostCard>
+  )
+}
+
+function Chips(props: MapProps & { processes: readonly ProcessSummary[]; children?: ComponentChildren }) {
+  const { processes, flow, select, children } = props
+  const active = [flow?.origin, flow?.mainLeg?.to]
+  return (
+    <div class="chips">
+      {processes.map(({ address, status }) => {
+        const controller = active.find((place) => place?.id === address)?.controller
+        return (
+          <button
+            key={address}
+            {...markPlace(flow, address, `chip ${status}`)}
+            title={`${address}: ${status}`}
+            onClick={() => select(showActor(address))}
+          >
+            {getProgram(address)} <small>{controller ?? (status === 'running' ? '' : status)}</small>
+          </button>
+        )
+      })}
+      {children}
+    </div>
+  )
+}
+
+function LoadBalancerChip({ service, address, nodes, flow, select }: MapProps & CloudLoadBalancerView) {
+  const actor = getLoadBalancerAddress(service)
+  const targets = Object.entries(nodes)
+  const healthy = targets.filter(([, health]) => health === 'healthy')
+  return (
+    <button
+      {...markPlace(flow, actor, 'chip')}
+      title={[address, ...targets.map(([node, health]) => `${node}: ${health}`)].join('\n')}
+      onClick={() => select(showActor(actor))}
+    >
+      load balancer {service.replace('default/', '')}{' '}
+      <small class={healthy.length < targets.length ? 'bad' : 'good'}>
+        {healthy.length}/{targets.length} healthy
+      </small>
+    </button>
+  )
+}
+
+/** Healthy system pods are only counted, because they would push the user's pods off the screen. */
+function Pods({ pods, limit, flow, selection, select }: MapProps & { pods: readonly PodSummary[]; limit: number }) {
+  const [showsAll, setShowsAll] = useState(false)
+  const isInvolved = ({ key }: PodSummary) => key === selection.object || takesPart(flow, key)
+  const sorted = pods.toSorted((a, b) => Number(isSystemKey(a.key)) - Number(isSystemKey(b.key)))
+  const notable = sorted.filter(({ key, status }) => !isSystemKey(key) || status !== 'Running')
+  const chosen = new Set([...new Set([...pods.filter(isInvolved), ...notable])].slice(0, limit))
+  const hidden = pods.filter((pod) => !chosen.has(pod))
+  const noun = hidden.every(({ key }) => isSystemKey(key)) ? 'system' : 'more'
+  return (
+    <>
+      {(showsAll ? sorted : sorted.filter((pod) => chosen.has(pod))).map(({ key, status }) => (
+        <button
+          key={key}
+          {...markPlace(flow, key, `pod ${getTone(status)}`)}
+          title={`${key}: ${status}`}
+          aria-current={key === selection.object}
+          onClick={() => select({ object: key })}
+        >
+          <span class="clip">{key.split('/')[2]}</span> <small class="clip">{status}</small>
+        </button>
+      ))}
+      {hidden.length > 0 && (
+        <button class="link more" onClick={() => setShowsAll(!showsAll)}>
+          {showsAll ? 'Show fewer' : `${hidden.length} ${noun} pod${hidden.length === 1 ? '' : 's'}`}
+        </button>
+      )}
+    </>
+  )
+}
+
+function getNodeTone({ isUp, nodeStatus = '', pods }: HostSummary): string {
+  const tones = [isUp ? getTone(nodeStatus) : 'bad', ...pods.map(({ status }) => getTone(status))]
+  return ['bad', 'pending'].find((tone) => tones.includes(tone)) ?? 'good'
+}
+
+/** Chooses the nodes that take part in the flow, then the selected one, then those with a problem. */
+function chooseCards({ flow, selection }: MapProps, nodes: readonly HostSummary[]): HostSummary[] {
+  const involved = [flow?.origin, ...(flow?.legs.map(({ to }) => to) ?? [])].map((place) => place?.host)
+  const hasObject = ({ name, pods }: HostSummary, object: string | undefined) =>
+    object === `nodes//${name}` || pods.some(({ key }) => key === object)
+  const ranked = new Set([
+    ...nodes.filter((node) => hasObject(node, selection.object)),
+    ...nodes.filter((node) => involved.includes(node.name) || hasObject(node, flow?.key)),
+    ...nodes.filter((node) => getNodeTone(node) === 'bad'),
+    ...nodes,
+  ])
+  const chosen = [...ranked].slice(0, CARDS_BESIDE_TILES)
+  return nodes.filter((node) => chosen.includes(node))
+}
+
+function Nodes({ nodes, ...props }: MapProps & { nodes: readonly HostSummary[] }) {
+  const isGrouped = nodes.length > MAX_NODE_CARDS
+  const cards = isGrouped ? chooseCards(props, nodes) : nodes
+  const groups = groupBy(isGrouped ? nodes : [], ({ placement }) => placement)
+  return (
+    <>
+      <div class={isGrouped ? 'nodes sample' : 'nodes'}>
+        {cards.map((host) => (
+          <HostCard key={host.name} {...props} host={host}>
+            {host.placement && (
+              <p class="muted clip" title={host.placement}>
+                <span>{host.placement}</span>
+              </p>
+            )}
+            <Chips {...props} processes={host.processes} />
+            <Pods {...props} pods={host.pods} limit={isGrouped ? CARDS_BESIDE_TILES : MAX_PODS_PER_CARD} />
+          </HostCard>
+        ))}
+      </div>
+      {groups.map((members) => (
+        <section class="tiles" aria-label={members[0].placement ?? 'All nodes'}>
+          <h3>
+            <span>{members[0].placement ?? 'All nodes'}</span>
+            <small class="muted">
+              {members.filter(({ nodeStatus }) => nodeStatus === 'Ready').length}/{members.length} Ready ·{' '}
+              {members.reduce((sum, { pods }) => sum + pods.length, 0)} pods
+            </small>
+          </h3>
+          {members.map((host) => (
+            <button
+              key={host.name}
+              class={`tile ${getNodeTone(host)}`}
+              data-place={`host/${host.name}`}
+              title={`${host.name}: ${host.isUp ? host.nodeStatus : 'powered off'}, ${host.pods.length} pods`}
+              aria-current={cards.includes(host)}
+              onClick={() => props.select({ object: `nodes//${host.name}` })}
+            >
+              {host.name.split('-').at(-1)}
+            </button>
+          ))}
+        </section>
+      ))}
+    </>
   )
 }

@@ -1,7 +1,7 @@
 import { useRef, useState } from 'preact/hooks'
 import { summarizeHosts } from '#inspection/hosts'
 import type { FaultMenu, InspectorCommand } from '#inspection/live-session'
-import { createSampleManifest, WALKTHROUGHS } from '../walkthroughs.ts'
+import { createSampleManifest } from '../walkthroughs.ts'
 import type { TraceSource } from './sources.ts'
 import type { PanelProps } from './state.ts'
 
@@ -130,55 +130,5 @@ export function Controls({
       </p>
       {faults && <FaultPicker menu={faults} send={send} />}
     </form>
-  )
-}
-
-export function Walkthroughs({ source }: { source: TraceSource }) {
-  const [{ walkthrough, step }, setPosition] = useState({ walkthrough: -1, step: 0 })
-  const [isRunning, setRunning] = useState(false)
-  const [error, setError] = useState('')
-  const run = (position: { walkthrough: number; step: number }) => {
-    setRunning(true)
-    setError('')
-    source
-      .send?.({ type: 'walkthrough', ...position })
-      .then(
-        () => setPosition(position),
-        (failure: Error) => setError(failure.message),
-      )
-      .finally(() => setRunning(false))
-  }
-  const { title = 'Walkthroughs', steps } = WALKTHROUGHS[walkthrough] ?? {}
-  return (
-    <section class="walkthrough" aria-label="Walkthroughs" aria-busy={isRunning}>
-      <h2>{title}</h2>
-      {error && (
-        <pre class="banner" role="alert">
-          {error}
-        </pre>
-      )}
-      {steps === undefined ? (
-        WALKTHROUGHS.map((option, i) => (
-          <button class="row command" disabled={isRunning} onClick={() => run({ walkthrough: i, step: 0 })}>
-            {option.title} ›
-          </button>
-        ))
-      ) : (
-        <>
-          <p aria-live="polite">{steps[step]?.text}</p>
-          <p>
-            <span class="muted clip">
-              {step + 1} of {steps.length}
-            </span>
-            <button onClick={() => setPosition({ walkthrough: -1, step: 0 })}>Exit</button>
-            {step + 1 < steps.length && (
-              <button class="primary" disabled={isRunning} onClick={() => run({ walkthrough, step: step + 1 })}>
-                Next
-              </button>
-            )}
-          </p>
-        </>
-      )}
-    </section>
   )
 }

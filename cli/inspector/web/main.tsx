@@ -8,9 +8,9 @@ import { ClusterTrace } from '#inspection/trace'
 import type { InspectorPageConfig } from '../protocol.ts'
 import { ActorPanel } from './actor-panel.tsx'
 import { ActorTree } from './actor-tree.tsx'
-import { ClusterMap } from './cluster-map.tsx'
-import { Controls, Walkthroughs } from './controls.tsx'
+import { Controls } from './controls.tsx'
 import { FindingsPanel } from './findings-panel.tsx'
+import { MapPanel } from './map-panel.tsx'
 import { ModelPanel } from './model-panel.tsx'
 import { ObjectsPanel } from './objects-panel.tsx'
 import { Playback } from './playback.tsx'
@@ -19,13 +19,14 @@ import { createSource, type TraceSource } from './sources.ts'
 import { type PanelProps, useSelection } from './state.ts'
 import { StatechartGallery } from './statechart-view.tsx'
 import { StoryPanel, VerdictBanner } from './story-panel.tsx'
+import { WalkthroughBar } from './walkthrough-bar.tsx'
 import { findQuestion, WhyPanel } from './why-panel.tsx'
 
 const VIEW_LABELS = {
   findings: 'Findings',
   model: 'Model',
   story: 'Story',
-  cluster: 'Cluster',
+  map: 'Map',
   objects: 'Objects',
   sequence: 'Sequence',
   actor: 'Actor',
@@ -35,11 +36,11 @@ type View = keyof typeof VIEW_LABELS
 
 /** The first view is the default. */
 function listViews({ check, model, source }: InspectorPageConfig, trace: ClusterTrace): readonly [View, ...View[]] {
-  if (!trace.isCluster) return ['sequence', 'actor', 'statecharts']
+  if (!trace.isCluster) return ['sequence', 'map', 'actor', 'statecharts']
   const details = ['objects', 'sequence', 'actor', 'statecharts'] as const
-  if (source !== 'report') return ['cluster', 'story', ...details]
-  if (model !== undefined) return ['model', 'story', 'cluster', ...details]
-  return check === undefined ? ['story', 'cluster', ...details] : ['findings', 'story', 'cluster', ...details]
+  if (source !== 'report') return ['map', 'story', ...details]
+  if (model !== undefined) return ['model', 'story', 'map', ...details]
+  return check === undefined ? ['story', 'map', ...details] : ['findings', 'story', 'map', ...details]
 }
 
 function Panel({ view, config, ...props }: PanelProps & { view: View; config: InspectorPageConfig }) {
@@ -50,8 +51,8 @@ function Panel({ view, config, ...props }: PanelProps & { view: View; config: In
       return config.model ? <ModelPanel {...props} {...config.model} /> : null
     case 'story':
       return <StoryPanel {...props} script={config.script ?? []} />
-    case 'cluster':
-      return <ClusterMap {...props} />
+    case 'map':
+      return <MapPanel {...props} />
     case 'objects':
       return <ObjectsPanel {...props} />
     case 'sequence':
@@ -64,7 +65,7 @@ function Panel({ view, config, ...props }: PanelProps & { view: View; config: In
 }
 
 function App({ config, source }: { config: InspectorPageConfig; source: TraceSource }) {
-  const { selection, select, replaceSelection } = useSelection()
+  const { selection, select } = useSelection()
   const [faults, setFaults] = useState<FaultMenu>()
   const [{ trace, speed }, setData] = useState<{ trace?: ClusterTrace; speed?: number | undefined }>({})
   const [error, setError] = useState('')
@@ -79,7 +80,6 @@ function App({ config, source }: { config: InspectorPageConfig; source: TraceSou
           }
           current.append(chunk)
         }
-        if (update.selection) replaceSelection(update.selection)
         const hasSteps = update.chunks.some(({ steps }) => steps.length > 0)
         setFaults((menu) => (JSON.stringify(menu) === JSON.stringify(update.faults) ? menu : update.faults))
         setData((data) => (hasSteps || data.speed !== update.speed ? { trace: current, speed: update.speed } : data))
@@ -123,13 +123,13 @@ function App({ config, source }: { config: InspectorPageConfig; source: TraceSou
         </pre>
       )}
       {view !== 'findings' && <VerdictBanner {...props} hasDetails={view === views[0] || view === 'story'} />}
+      {config.source === 'playground' && <WalkthroughBar {...props} source={source} />}
       <div class="workspace">
-        {(view === 'actor' || !trace.isCluster) && <ActorTree {...props} />}
+        {(view === 'actor' || (!trace.isCluster && view !== 'map')) && <ActorTree {...props} />}
         <main class={`view-${view}`}>
           <Panel {...props} view={view} config={config} />
         </main>
         <aside class="side">
-          {config.source === 'playground' && <Walkthroughs source={source} />}
           {question && <WhyPanel {...props} question={question} />}
           {isLive && <Controls {...props} source={source} speed={speed} faults={faults} />}
         </aside>

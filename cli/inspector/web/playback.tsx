@@ -1,41 +1,68 @@
 import { useEffect, useLayoutEffect, useMemo, useState } from 'preact/hooks'
 import { listChanges } from '#inspection/changes/changes'
+import { shortenAddress } from '#inspection/labels'
 import { type ClusterTrace, findLastAtMost } from '#inspection/trace'
-import { formatTime, type PanelProps } from './state.ts'
+import { formatTime, isByMessage, type PanelProps } from './state.ts'
 
-const RATES_PER_SECOND = [1, 2, 5, 20, 60]
+const RATES_PER_SECOND = [0.5, 1, 2, 5, 20, 60]
 const SLIDER_MARKS = new Set(['command', 'fault', 'failure'])
 const MARK_POSITIONS = 400
 
-/** Lists the steps at which playback stops, with what happened at each. Both ends of the trace are among them. */
-function listStops(trace: ClusterTrace): { readonly step: number; readonly text: string }[] {
+interface Stop {
+  readonly step: number
+  readonly text: string
+  readonly change?: number
+}
+
+/** Lists where playback stops: at each change, at each note, and at both ends of the trace. */
+function listStops(trace: ClusterTrace): Stop[] {
   const texts = new Map([0, trace.steps.length - 1].map((step) => [step, '']))
   for (const { step, kind, text } of trace.markers) if (kind === 'failure' || kind === 'note') texts.set(step, text)
-  for (const { step, sentence, isBackground } of listChanges(trace)) if (!isBackground) texts.set(step, sentence)
-  return [...texts].map(([step, text]) => ({ step, text })).sort((a, b) => a.step - b.step)
+  const changes = listChanges(trace).filter(({ isBackground }) => !isBackground)
+  for (const { step } of changes) texts.delete(step)
+  return [
+    ...[...texts].map(([step, text]) => ({ step, text })),
+    ...changes.map(({ step, sentence, id }) => ({ step, text: sentence, change: id })),
+  ].sort((a, b) => a.step - b.step)
+}
+
+/** Maps between steps and positions on the slider, which count changes or messages. */
+function usePosition(props: PanelProps) {
+  const { trace, step, selection, select } = props
+  const last = trace.steps.length - 1
+  const unit = isByMessage(props) ? 'message' : 'change'
+  const stops = useMemo(() => (unit === 'change' ? listStops(trace) : undefined), [trace, last, unit])
+  const toPosition = (target: number) => (stops ? findLastAtMost(stops, target, (stop) => stop.step) : target)
+  const selected = stops?.findIndex((stop) => stop.step === step && stop.change === Number(selection.change)) ?? -1
+  const position = selected < 0 ? toPosition(step) : selected
+  const seek = (target: number, change?: number) =>
+    select({ step: String(target), change: change?.toString(), why: undefined })
+  const moveTo = (target: number) => {
+    const clamped = Math.max(0, Math.min(toPosition(last), target))
+    seek(stops?.[clamped]?.step ?? clamped, stops?.[clamped]?.change)
+  }
+  const stepBack = () => moveTo((stops?.[position]?.step ?? step) < step ? position : position - 1)
+  const stepForward = () => moveTo(position + 1)
+  return { last, unit, stops, position, toPosition, seek, moveTo, stepBack, stepForward }
 }
 
 /** Steps and plays by change or by message. The slider gives each of them the same width, so it has no empty parts. */
-export function Playback({ trace, step, selection, select, isLive }: PanelProps & { isLive: boolean }) {
+export function Playback({ isLive, ...props }: PanelProps & { isLive: boolean }) {
+  const { trace, step, selection, select } = props
   const [isPlaying, setPlaying] = useState(false)
-  const [rate, setRate] = useState(2)
-  const last = trace.steps.length - 1
-  const unit = selection.by === 'message' || !trace.isCluster ? 'message' : 'change'
-  const stops = useMemo(() => (unit === 'change' ? listStops(trace) : undefined), [trace, last, unit])
-  const toPosition = (target: number) => (stops ? findLastAtMost(stops, target, (stop) => stop.step) : target)
-  const toStep = (position: number) => (stops ? (stops[position]?.step ?? last) : Math.min(last, position))
-  const position = toPosition(step)
-  const seek = (target: number) => select({ step: String(target), why: undefined })
-  const stepBack = () => seek(toStep(toPosition(Math.max(0, step - 1))))
-  const stepForward = () => seek(toStep(position + 1))
+  const [rate, setRate] = useState(1)
+  const { last, unit, stops, position, toPosition, seek, moveTo, stepBack, stepForward } = usePosition(props)
+  const isAtEnd = position === toPosition(last)
   useEffect(() => {
     if (!isPlaying) return undefined
-    if (step === last) return void setPlaying(false)
+    if (isAtEnd) return void setPlaying(false)
     const timer = setTimeout(stepForward, 1_000 / rate)
     return () => clearTimeout(timer)
-  }, [isPlaying, rate, step, unit])
+  }, [isPlaying, rate, position, unit])
+  // The map's animation has to end before the next step.
+  useEffect(() => document.body.style.setProperty('--rate', String(isPlaying ? rate : 1)), [isPlaying, rate])
   const togglePlayback = () => {
-    if (!isPlaying && step === last) seek(0)
+    if (!isPlaying && isAtEnd) seek(0)
     setPlaying(!isPlaying)
   }
   const marks = trace.markers.filter(({ kind }) => SLIDER_MARKS.has(kind))
@@ -48,7 +75,8 @@ export function Playback({ trace, step, selection, select, isLive }: PanelProps 
     '/': () => document.querySelector<HTMLElement>('[type=search]')?.focus(),
   })
   const { actor = -1, label } = trace.steps[step] ?? {}
-  const text = stops?.[position]?.text.split('\n')[0] ?? `${trace.actors[actor]?.address ?? ''} ${label}`
+  const text =
+    stops?.[position]?.text.split('\n')[0] ?? `${shortenAddress(trace.actors[actor]?.address ?? '')} ${label}`
   const toPercent = (target: number) =>
     (100 * Math.round((MARK_POSITIONS * toPosition(target)) / (toPosition(last) || 1))) / MARK_POSITIONS
   const ticks = new Map(marks.map((mark) => [`${mark.kind} ${toPercent(mark.step)}`, mark]))
@@ -91,7 +119,7 @@ export function Playback({ trace, step, selection, select, isLive }: PanelProps 
           aria-valuetext={formatTime(trace.getTimeMs(step))}
           max={toPosition(last)}
           value={position}
-          onInput={(event) => seek(toStep(Number(event.currentTarget.value)))}
+          onInput={(event) => moveTo(Number(event.currentTarget.value))}
         />
       </div>
       {isLive && (

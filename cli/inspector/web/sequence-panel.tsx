@@ -35,9 +35,7 @@ export function SequencePanel({ trace, step, selection, select }: PanelProps) {
           aria-label="Object"
           hidden={!trace.isCluster}
           value={object ?? ''}
-          onChange={({ currentTarget: { value } }) =>
-            select({ object: value || undefined, resource: value.split('/')[0] || undefined })
-          }
+          onChange={({ currentTarget: { value } }) => select({ object: value || undefined })}
         >
           <option value="">All objects</option>
           {[...trace.objects.keys()]

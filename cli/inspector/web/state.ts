@@ -1,5 +1,7 @@
 /** The state that all panels share: the trace, the current step and the selection. */
 import { useEffect, useState } from 'preact/hooks'
+import { listChanges } from '#inspection/changes/changes'
+import type { Change } from '#inspection/changes/types'
 import type { ClusterTrace } from '#inspection/trace'
 import type { InspectorSelection } from '../protocol.ts'
 
@@ -23,6 +25,7 @@ function mergeSelection(current: InspectorSelection, changes: InspectorSelection
     ...current,
     ...(hasNewSubject && { why: undefined }),
     ...((hasNewSubject || 'step' in changes) && { askedAt: undefined }),
+    ...('step' in changes && { change: undefined }),
     ...changes,
   }
 }
@@ -45,7 +48,16 @@ export function useSelection() {
     return () => clearTimeout(timer)
   }, [selection])
   const select = (changes: InspectorSelection) => setSelection((current) => mergeSelection(current, changes))
-  return { selection, select, replaceSelection: setSelection }
+  return { selection, select }
+}
+
+export const isByMessage = ({ trace, selection }: PanelProps): boolean => selection.by === 'message' || !trace.isCluster
+
+/** Returns the selected change, or else the latest one. */
+export function findCurrentChange({ trace, step, selection }: PanelProps): Change | undefined {
+  const changes = listChanges(trace)
+  const selected = changes[Number(selection.change)]
+  return selected?.step === step ? selected : changes.findLast((change) => change.step <= step && !change.isBackground)
 }
 
 export const showActor = (actor: string): InspectorSelection => ({ view: 'actor', actor, focus: undefined })

@@ -1,41 +1,67 @@
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
+import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import { layoutStatechart, type StatechartLayout } from '#runtime/diagrams/statechart/layout'
 import { formatTransitionLabel, isWithinState, type Statechart } from '#runtime/diagrams/statechart/model'
+import { layoutStatechartOutline } from '#runtime/diagrams/statechart/outline'
 import { renderStatechartSvg, type StatechartOverlay } from '#runtime/diagrams/statechart/render-svg'
 import { listFocusableStates } from '#runtime/diagrams/statechart/view'
 import type { PanelProps } from './state.ts'
 
 const ZOOM_FACTOR = 1.25
-/** A view opens no smaller than this, so that its labels stay legible. */
-const MIN_INITIAL_ZOOM = 0.7
+/** An outline is enlarged this much if there is room. */
+const OUTLINE_ZOOM = 1.3
 
-/** A statechart that can be panned, zoomed and opened one compound state at a time. */
+/** Playback returns to the same few charts, and a layout takes longer than a step. */
+const getLayouts = memoizeByIdentity((_statechart: Statechart) => new Map<string, Promise<StatechartLayout>>())
+
+function useLayout(
+  statechart: Statechart,
+  focus: string,
+  outlined: readonly number[] | undefined,
+): { layout: StatechartLayout | undefined; isPending: boolean } {
+  const [result, setResult] = useState<{ statechart: Statechart; key: string; layout: StatechartLayout }>()
+  const key = `${focus} ${outlined}`
+  useEffect(() => {
+    let isCurrent = true
+    const layouts = getLayouts(statechart)
+    const pending =
+      layouts.get(key) ??
+      (outlined ? layoutStatechartOutline(statechart, focus, outlined) : layoutStatechart(statechart, { focus }))
+    layouts.set(key, pending)
+    void pending.then((layout) => isCurrent && setResult({ statechart, key, layout }))
+    return () => void (isCurrent = false)
+  }, [statechart, key])
+  const layout = result?.statechart === statechart ? result.layout : undefined
+  return { layout, isPending: layout === undefined || result?.key !== key }
+}
+
+const measureZoom = (canvas: Element, { width }: StatechartLayout): number =>
+  (canvas.querySelector('.paper')?.getBoundingClientRect().width ?? width) / width
+
+/** A statechart that fits its panel, and can be panned, zoomed and opened one compound state at a time. */
 export function StatechartView({
   statechart,
   overlay,
+  isOutline,
   selection,
   select,
-}: PanelProps & { statechart: Statechart; overlay?: StatechartOverlay }) {
+}: Pick<PanelProps, 'selection' | 'select'> & {
+  statechart: Statechart
+  overlay?: StatechartOverlay
+  isOutline?: boolean
+}) {
   const ancestors = listFocusableStates(statechart).filter(({ path }) => isWithinState(selection.focus ?? '', path))
   const focus = ancestors.at(-1)?.path ?? ''
-  const [layout, setLayout] = useState<StatechartLayout>()
-  const [zoom, setZoom] = useState(1)
+  const { layout, isPending } = useLayout(statechart, focus, isOutline ? overlay?.takenTransitions : undefined)
+  /** Undefined while the chart fits its panel. */
+  const [zoom, setZoom] = useState<number>()
   const [showTable, setShowTable] = useState(false)
   const canvas = useRef<HTMLDivElement>(null)
-  const getFit = ({ width, height }: StatechartLayout) =>
-    Math.min(1, (canvas.current?.clientWidth ?? width) / width, (canvas.current?.clientHeight ?? height) / height)
-  useEffect(() => {
-    let isCurrent = true
-    void layoutStatechart(statechart, { focus }).then((result) => {
-      if (!isCurrent) return
-      setLayout(result)
-      setZoom(Math.max(MIN_INITIAL_ZOOM, getFit(result)))
-    })
-    return () => void (isCurrent = false)
-  }, [statechart, focus])
+  useEffect(() => setZoom(undefined), [statechart, focus])
   useLayoutEffect(() => {
+    if (zoom === undefined) return
     canvas.current?.querySelector('.active > .box')?.scrollIntoView({ block: 'center', inline: 'center' })
-  }, [layout, String(overlay?.activeStates)])
+  }, [zoom === undefined, String(overlay?.activeStates)])
   const openState = (event: MouseEvent) => {
     event.preventDefault()
     const state = (event.target as Element).closest('a')?.querySelector('[data-state]')
@@ -43,7 +69,10 @@ export function StatechartView({
   }
   const pan = ({ buttons, movementX, movementY }: PointerEvent) =>
     buttons === 1 && canvas.current?.scrollBy(-movementX, -movementY)
-  const zoomBy = (factor: number) => setZoom(Math.min(4, Math.max(0.15, zoom * factor)))
+  const zoomBy = (factor: number) => {
+    const current = zoom ?? (layout && canvas.current ? measureZoom(canvas.current, layout) : 1)
+    setZoom(Math.min(4, Math.max(0.15, current * factor)))
+  }
   const zoomWithWheel = (event: WheelEvent) => {
     if (!event.ctrlKey) return
     event.preventDefault()
@@ -71,7 +100,9 @@ export function StatechartView({
         <button aria-label="Zoom in" onClick={() => zoomBy(ZOOM_FACTOR)}>
           +
         </button>
-        <button onClick={() => layout && setZoom(getFit(layout))}>Fit</button>
+        <button aria-pressed={zoom === undefined} onClick={() => setZoom(undefined)}>
+          Fit
+        </button>
       </div>
       {showTable && <TransitionTable statechart={statechart} focus={focus} />}
       <div
@@ -79,13 +110,15 @@ export function StatechartView({
         class="scroll canvas"
         tabIndex={0}
         aria-label="Statechart"
+        aria-busy={isPending}
         onClick={openState}
         onPointerMove={pan}
         onWheel={zoomWithWheel}
       >
         {layout && (
           <div
-            style={{ zoom: String(zoom) }}
+            class={zoom === undefined ? 'fit' : ''}
+            style={{ zoom: String(zoom ?? (isOutline ? OUTLINE_ZOOM : 1)) }}
             dangerouslySetInnerHTML={{ __html: renderStatechartSvg(layout, { overlay, linkTo: () => '#' }) }}
           />
         )}

@@ -12,12 +12,12 @@ import { type PanelProps, showActor, showObject } from './state.ts'
 
 type Question =
   | { readonly about: 'run' }
-  | { readonly about: 'step'; readonly step: number }
+  | { readonly about: 'step'; readonly step: number; readonly change: number }
   | { readonly about: 'object'; readonly reference: string }
 
 /** Returns undefined if nothing is selected. The actor view has its own button for the question. */
-export function findQuestion({ trace, selection: { why, view, object } }: PanelProps): Question | undefined {
-  if (why !== undefined) return { about: 'step', step: Number(why) }
+export function findQuestion({ trace, selection: { why, view, object, change } }: PanelProps): Question | undefined {
+  if (why !== undefined) return { about: 'step', step: Number(why), change: Number(change) }
   if (view === 'actor') return undefined
   return object !== undefined && trace.objects.has(object) ? { about: 'object', reference: object } : undefined
 }
@@ -25,7 +25,9 @@ export function findQuestion({ trace, selection: { why, view, object } }: PanelP
 function explain(trace: ClusterTrace, question: Question, step: number): Explanation | undefined {
   if (!trace.isCluster) return undefined
   if (question.about === 'run') return explainRun(trace, step)
-  return question.about === 'step' ? explainStep(trace, question.step) : explainObject(trace, question.reference, step)
+  return question.about === 'step'
+    ? explainStep(trace, question.step, question.change)
+    : explainObject(trace, question.reference, step)
 }
 
 export function WhyPanel({ question, ...props }: PanelProps & { question: Question }) {
@@ -62,7 +64,11 @@ export function WhyPanel({ question, ...props }: PanelProps & { question: Questi
         const { kind = '', isFailure } = changes[change] ?? {}
         const isBlocker = !hasFault && (change < 0 || (kind === 'action' && isFailure))
         return (
-          <button class="row" aria-current={target === step && change >= 0} onClick={() => visit(target)}>
+          <button
+            class="row"
+            aria-current={target === step && change >= 0}
+            onClick={() => visit(target, { change: String(change) })}
+          >
             <time>{formatShortTime(atMs)}</time>
             <span class={`wrap ${kind} ${kind === 'fault' || isBlocker ? 'root-cause' : ''}`}>{text}</span>
           </button>

@@ -50,24 +50,24 @@ beforeAll(async () => {
 })
 afterAll(closeBrowser)
 
-test('a report opens at the failure, and the cluster map follows the timeline', async (context) => {
+test('a report opens at the failure, and the map follows the timeline', async (context) => {
   const page = await openPage(context, reportUrl)
   await expectText(page.getByRole('alert')).toContain(`FAIL outage ${MARKUP}`)
   await expectText(getRegion(page, 'Steps').locator('[aria-current=true]')).toContain('stays available')
   await expectText(getRegion(page, 'Steps')).toMatch(/cluster\.faults\.powerOff\('node-2'\)outage\.mjs:5/)
   await expectText(getRegion(page, 'Why')).toContain('node-2 lost power')
-  await click(page, 'Cluster')
-  await expectText(getRegion(page, 'cp-1')).toMatch(/etcd leader.*kube-scheduler leader/)
+  await click(page, 'Map')
+  await expectText(getRegion(page, 'cp-1')).toMatch(/kube-scheduler leader.*etcd leader/)
   await expectText(getRegion(page, 'node-2')).toContain('powered offNotReady')
   await page.keyboard.press('[')
   await expectText(getRegion(page, 'node-2')).toContain('powered offReady')
   await page.keyboard.press('ArrowLeft')
   await expectText(getRegion(page, 'node-2')).not.toContain('powered off')
   await page.getByRole('slider').press('Home')
-  await expectText(page.locator('main')).not.toContain('web-')
+  await expectText(page.locator('.map')).not.toContain('web-')
   await page.getByLabel('Playback rate').selectOption('60')
   await click(page, 'Play')
-  await expectText(page.locator('main')).toContain('Running')
+  await expectText(page.locator('.map')).toContain('Running')
 })
 
 test('the actor panel highlights, steps, zooms and drills down, and survives a reload', async (context) => {
@@ -152,7 +152,7 @@ test('the controls act on a live cluster', async (context) => {
   await click(page, '10×')
   await click(page, 'Apply')
   await click(page, 'Scale')
-  await poll(() => page.locator('.card .row .good').count()).toBe(5)
+  await poll(() => page.locator('.pod.good').count()).toBe(5)
   const [, , pod = ''] = (await page.getByLabel('Pod', { exact: true }).inputValue()).split('/')
   await click(page, 'Delete pod')
   await poll(() => cluster.pod(pod).object).toBeUndefined()
@@ -179,17 +179,25 @@ test('the controls act on a live cluster', async (context) => {
 test('the playground runs its walkthroughs and lists every statechart, with no server', async (context) => {
   const page = await openPage(context, pathToFileURL(writeFile('playground.html', await renderPlaygroundPage())).href)
   const endings = [
-    '.sequence :text("bind to")',
-    '[aria-label=node-2]:not(:has(.row)) .badge.good',
-    '.active[data-state="serving.role.leader"]',
+    /deployment-controller reported Deployment default\/web as 1\/1 ready/,
+    /kubelet completed the deletion of Pod/,
+    /MsgVoteResp/,
+    /netfilter\/node-[12] → Pod default\/web-.*: TCP to 10\.244\./,
+    /netfilter\/node-\d → Pod default\/web-/,
   ]
+  const caption = getRegion(page, 'Map').locator('.caption')
   for (const [i, { title, steps }] of WALKTHROUGHS.entries()) {
-    for (const [step, { text }] of steps.entries()) {
-      await click(page, step === 0 ? `${title} ›` : 'Next')
+    for (const [step, [, text]] of steps.entries()) {
+      const previous = await caption.textContent()
+      await click(page, step === 0 ? title : 'Next')
       await expectText(getRegion(page, 'Walkthroughs')).toContain(text)
-      expect(await page.locator('main .empty').count(), text).toBe(0)
+      // A step that finds nothing in the run would leave the map as it was.
+      await expectText(caption).not.toBe(previous)
     }
-    await page.locator(String(endings[i])).waitFor()
+    await expectText(caption).toMatch(endings[i] as RegExp)
+    if (i === 2) await page.locator('.active[data-state="serving.role.leader"]').waitFor()
+    // The request crosses from one node to another.
+    if (i >= 3) await page.locator('[data-leg^="netfilter/"][data-leg*=" netfilter/"]').waitFor({ state: 'attached' })
     await click(page, 'Exit')
   }
   await click(page, 'Statecharts')
@@ -220,7 +228,7 @@ test('a report without Kubernetes opens on the sequence, and has no panels for h
   )
   const page = await openPage(context, pathToFileURL(file).href)
   await expectText(page.locator('.sequence')).toContain('after 100 → on')
-  expect(await page.locator('nav button').allTextContents()).toEqual(['Sequence', 'Actor', 'Statecharts'])
+  expect(await page.locator('nav button').allTextContents()).toEqual(['Sequence', 'Map', 'Actor', 'Statecharts'])
   expect(await page.getByLabel('Object').isVisible()).toBe(false)
   await page.getByTitle('lamp/hall', { exact: true }).click()
   await expectText(page.locator('.details')).toContain('after 100')

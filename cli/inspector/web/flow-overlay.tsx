@@ -1,0 +1,130 @@
+/** Draws a flow over the map. It finds the places by their `data-place` attributes, wherever the layout has put them. */
+import { useLayoutEffect, useRef, useState } from 'preact/hooks'
+import type { Flow, FlowLeg, Place } from '#inspection/flows'
+import { type Box, type Point, renderArrow } from '#runtime/diagrams/svg'
+import { ArrowRouter, getCentre, listCorners } from './arrow-router.ts'
+
+const OBSTACLES = '.chip, .pod, .tile, .more, h2 > *, h3 > *, .host > p > *'
+
+interface Drawing {
+  readonly flow: Flow
+  readonly arrows: readonly { readonly leg: FlowLeg; readonly points: readonly Point[] }[]
+  /** In the order of the label elements. Each travels from `start`. */
+  readonly labels: readonly ({ readonly box: Box; readonly start: Point } | undefined)[]
+}
+
+/** Of several legs with the same label, only the first shows it. */
+const listLabelledLegs = ({ legs }: Flow): FlowLeg[] =>
+  legs.filter((leg) => leg.label && legs.find(({ label }) => label === leg.label) === leg)
+
+function draw(map: HTMLElement, flow: Flow): Drawing {
+  const frame = map.getBoundingClientRect()
+  const measure = (element: Element): Box => {
+    const { x, y, width, height } = element.getBoundingClientRect()
+    return { x: x - frame.x, y: y - frame.y, width, height }
+  }
+  const listVisible = (selector: string) => [...map.querySelectorAll(selector)].filter((item) => item.checkVisibility())
+  const locate = ({ id, host }: Place): Box | undefined =>
+    [id, `host/${host}`].flatMap((place) => listVisible(`[data-place="${CSS.escape(place)}"]`)).map(measure)[0]
+  const router = new ArrowRouter(frame, listVisible(OBSTACLES).map(measure))
+  const arrows: Drawing['arrows'][number][] = []
+  for (const leg of flow.legs) {
+    const siblings = arrows.filter((other) => other.leg.from.id === leg.from.id && other.leg.kind === leg.kind)
+    const [from, to] = [locate(leg.from), locate(leg.to)]
+    const points =
+      from && to
+        ? router.route(
+            from,
+            to,
+            siblings.flatMap((sibling) => sibling.points),
+          )
+        : []
+    router.reserve(points)
+    if (points.length > 1) arrows.push({ leg, points })
+  }
+  const origin = flow.origin && locate(flow.origin)
+  const elements = map.querySelectorAll<HTMLElement>('.flow-label')
+  const labels = [flow.mainLeg, ...listLabelledLegs(flow)].map((leg, i) => {
+    const route = arrows.find((arrow) => arrow.leg === leg)?.points
+    // The start of a route may be shared with others.
+    const anchors = route?.slice(i === 0 ? 0 : route.length / 2) ?? (i === 0 && origin ? listEdgeCentres(origin) : [])
+    if (anchors[0] === undefined) return undefined
+    const { offsetWidth: width = 0, offsetHeight: height = 0 } = elements[i] ?? {}
+    return { box: router.placeLabel({ width, height }, anchors).box, start: anchors[0] }
+  })
+  return { flow, arrows, labels }
+}
+
+function listEdgeCentres(box: Box): Point[] {
+  const { x, y } = getCentre(box)
+  return [
+    { x, y: box.y + box.height },
+    { x, y: box.y },
+    { x: box.x, y },
+    { x: box.x + box.width, y },
+  ]
+}
+
+/** Scrolls as little as possible to show the whole flow or, if it is too tall, its start. */
+function reveal(viewport: Element, { arrows, labels }: Drawing): void {
+  const ys = [...arrows.flatMap(({ points }) => points), ...labels.flatMap((label) => label?.box ?? [])].map(
+    ({ y }) => y,
+  )
+  if (ys.length === 0) return
+  const marginPx = 44
+  const lowest = Math.max(...ys) + marginPx - viewport.clientHeight
+  viewport.scrollTop = Math.min(Math.max(viewport.scrollTop, lowest), Math.min(...ys) - marginPx)
+}
+
+export function FlowOverlay({ flow }: { flow: Flow }) {
+  const overlay = useRef<HTMLDivElement>(null)
+  const [latest, setDrawing] = useState<Drawing>()
+  useLayoutEffect(() => {
+    const map = overlay.current?.parentElement as HTMLElement
+    let isRevealed = false
+    // An observer also reports the first size, once the layout is done.
+    const observer = new ResizeObserver(() => {
+      const drawing = draw(map, flow)
+      setDrawing(drawing)
+      if (!isRevealed) reveal(map.parentElement as Element, drawing)
+      isRevealed = true
+    })
+    for (const element of [map, ...map.querySelectorAll(':scope > .group')]) observer.observe(element)
+    return () => observer.disconnect()
+  }, [flow])
+  const drawing = latest?.flow === flow ? latest : undefined
+  const getLabelStyle = (index: number, phase = 0) => {
+    const { box, start } = drawing?.labels[index] ?? {}
+    if (box === undefined || start === undefined) return { visibility: 'hidden', animation: 'none' }
+    const { x, y } = getCentre(box)
+    return { left: `${box.x}px`, top: `${box.y}px`, '--phase': phase, '--from': `${start.x - x}px ${start.y - y}px` }
+  }
+  const phases = Math.max(2, ...flow.legs.map(({ phase }) => phase)) + 1
+  return (
+    <div ref={overlay} class={flow.isFailure ? 'flow failed' : 'flow'} style={{ '--phases': phases }}>
+      <svg aria-hidden="true">
+        {drawing?.arrows.map(({ leg, points }) => (
+          <g class={`leg ${leg.kind}`} data-leg={`${leg.from.id} ${leg.to.id}`} style={{ '--phase': leg.phase }}>
+            <g dangerouslySetInnerHTML={{ __html: renderArrow(listCorners(points)) }} />
+            <circle
+              r="6"
+              style={{
+                offsetPath: `path('M${listCorners(points)
+                  .map(({ x, y }) => `${x} ${y}`)
+                  .join('L')}')`,
+              }}
+            />
+          </g>
+        ))}
+      </svg>
+      <div class="flow-label main" style={getLabelStyle(0, flow.mainLeg?.phase)}>
+        <b>{flow.label}</b> {flow.subject && <span>{flow.subject}</span>}
+      </div>
+      {listLabelledLegs(flow).map(({ kind, label, phase }, i) => (
+        <div class={`flow-label ${kind}`} style={getLabelStyle(i + 1, phase)}>
+          {label}
+        </div>
+      ))}
+    </div>
+  )
+}

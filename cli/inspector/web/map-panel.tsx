@@ -1,0 +1,117 @@
+/** The map with the current change or message, beside the statechart of the actor that is responsible for it. */
+import { useMemo, useState } from 'preact/hooks'
+import { getChangeFlow, getMessageFlow } from '#inspection/flows'
+import { shortenAddress } from '#inspection/labels'
+import { isWithinState, type Statechart, type StatechartTransition } from '#runtime/diagrams/statechart/model'
+import { isDrawnWhole } from '#runtime/diagrams/statechart/outline'
+import { listFocusableStates } from '#runtime/diagrams/statechart/view'
+import { ClusterMap, SimulationMap } from './cluster-map.tsx'
+import { FlowOverlay } from './flow-overlay.tsx'
+import { findCurrentChange, formatTime, isByMessage, type PanelProps, showActor } from './state.ts'
+import { StatechartView } from './statechart-view.tsx'
+
+const MAX_LISTED_TRANSITIONS = 4
+
+export function MapPanel(props: PanelProps) {
+  const { trace, step, select } = props
+  const change = isByMessage(props) ? undefined : findCurrentChange(props)
+  const message = isByMessage(props) ? step : undefined
+  // In a live cluster, the reactions to a change arrive after it.
+  const isRecent = change !== undefined && trace.getTimeMs(trace.steps.length - 1) - change.atMs < 1_000
+  const flow = useMemo(
+    () => (message === undefined ? change && getChangeFlow(trace, change) : getMessageFlow(trace, message)),
+    [trace, change, message, isRecent && trace.steps.length],
+  )
+  const Hosts = trace.isCluster ? ClusterMap : SimulationMap
+  return (
+    <>
+      <section class="column map-panel" aria-label="Map">
+        <div class="caption">
+          {flow && <time>{formatTime(flow.atMs)}</time>}
+          <span class={flow?.isFailure ? 'bad' : ''} title={flow?.sentence}>
+            {flow?.sentence ?? 'Nothing has changed yet.'}
+          </span>
+          {change && (
+            <button class="link" onClick={() => select({ why: String(change.step), change: String(change.id) })}>
+              Why?
+            </button>
+          )}
+        </div>
+        <div class="scroll" tabIndex={0}>
+          <div class="map">
+            <Hosts {...props} flow={flow} />
+            {flow && <FlowOverlay key={`${flow.step} ${change?.id}`} flow={flow} />}
+          </div>
+        </div>
+      </section>
+      <section class="column active-chart" aria-label="Active statechart">
+        <ActiveStatechart trace={trace} step={flow?.step ?? -1} select={select} />
+      </section>
+    </>
+  )
+}
+
+/** Returns the innermost compound state that contains a transition, or a larger one if that can be drawn whole. */
+function findEnclosingState(statechart: Statechart, { source, targets }: StatechartTransition): string {
+  const encloses = (path: string) =>
+    isWithinState(source, path) && targets.every((target) => target !== path && isWithinState(target, path))
+  const paths = listFocusableStates(statechart)
+    .map(({ path }) => path)
+    .filter(encloses)
+  return paths.find((path) => isDrawnWhole(statechart, path)) ?? paths.at(-1) ?? ''
+}
+
+/** Returns the last transition in the region that reacted first. Other regions only follow, as a disk sync follows a vote. */
+function findDecisiveTransition({ states }: Statechart, transitions: readonly StatechartTransition[]) {
+  const parallel = new Set(states.filter(({ type }) => type === 'parallel').map(({ path }) => path))
+  const regions = states.filter(({ parent }) => parent !== undefined && parallel.has(parent))
+  const region = regions.findLast(({ path }) => isWithinState(transitions[0]?.source ?? '', path))
+  return transitions.findLast(({ source }) => isWithinState(source, region?.path ?? ''))
+}
+
+function ActiveStatechart({ trace, step, select }: Pick<PanelProps, 'trace' | 'step' | 'select'>) {
+  const [opened, setOpened] = useState<{ step: number; focus: string | undefined }>()
+  const { actor: id = -1, transitions: ids = [], states = [], label } = trace.steps[step] ?? {}
+  const actor = trace.actors[id]
+  const statechart = trace.statecharts.get(actor?.machine ?? '')
+  if (actor === undefined || statechart === undefined)
+    return <p class="empty">No component acts in this step. When one does, its statechart appears here.</p>
+  const taken = ids.flatMap((transition) => statechart.transitions[transition] ?? [])
+  const moves = taken.filter(({ targets }) => targets.length > 0)
+  const listed = (moves.length > 0 ? moves : taken).slice(-MAX_LISTED_TRANSITIONS)
+  const decisive = findDecisiveTransition(statechart, moves.length > 0 ? moves : taken)
+  const focus = opened?.step === step ? opened.focus : decisive && findEnclosingState(statechart, decisive)
+  const getName = (path: string) => statechart.states.find((state) => state.path === path)?.name
+  return (
+    <>
+      <div class="caption">
+        <span title={actor.address}>
+          <b>{actor.component}</b>{' '}
+          <span class="muted">
+            {trace.isCluster && shortenAddress(actor.address).replace(`${actor.component}/`, '')}
+          </span>
+        </span>
+        <button class="link" onClick={() => select({ ...showActor(actor.address), focus, step: String(step) })}>
+          Details
+        </button>
+      </div>
+      <StatechartView
+        isOutline
+        statechart={statechart}
+        overlay={{ activeStates: states, takenTransitions: ids }}
+        selection={{ focus }}
+        select={(changes) => setOpened({ step, focus: changes.focus })}
+      />
+      <ol class="taken-transitions" aria-label="Transitions taken">
+        {listed.length === 0 && <li class="muted">{label}: no transition</li>}
+        {listed.map(({ source, targets, trigger, guard, actions }) => (
+          <li>
+            {getName(source)} {targets.length > 0 && <b>→ {targets.map(getName).join(', ')}</b>}{' '}
+            <span class="muted">{trigger}</span> {guard && <mark>[{guard}]</mark>}{' '}
+            {targets.length === 0 && actions.length > 0 && <span class="muted">/ {actions.join(', ')}</span>}
+          </li>
+        ))}
+      </ol>
+    </>
+  )
+}

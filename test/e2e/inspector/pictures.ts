@@ -1,0 +1,98 @@
+/** `npm run pictures`: the README's animation and the guide's picture of the map. */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import { chromium, type Page } from 'playwright-core'
+import UPNG from 'upng-js'
+import { renderPlaygroundPage } from '#cli/inspector/page'
+import { createSampleManifest, WALKTHROUGHS } from '#cli/inspector/walkthroughs'
+import { writeReport } from '#cli/node'
+import { createCluster } from '#cluster/create'
+import { listChanges } from '#inspection/changes/changes'
+import { recordTrace } from '#inspection/recorder'
+import { CHROMIUM } from '#test/support/chromium'
+
+const PICTURES = 'docs/guides/pictures'
+/** Without its header and footer, the page is 1,200 × 660 px. */
+const VIEWPORT = { width: 1_200, height: 754 }
+const FRAME_MS = 75
+const FLOW_MS = 900
+const READING_MS = 2_400
+const COLOURS = 128
+
+interface Frame {
+  readonly png: Buffer
+  readonly durationMs: number
+}
+
+function writePng(name: string, frames: readonly Frame[]): void {
+  const images = frames.map(({ png }) => UPNG.decode(new Uint8Array(png).buffer))
+  const { width = 0, height = 0 } = images[0] ?? {}
+  const durations = frames.map(({ durationMs }) => durationMs)
+  const pixels = images.flatMap((image) => UPNG.toRGBA8(image))
+  writeFileSync(join(PICTURES, name), Buffer.from(UPNG.encode(pixels, width, height, COLOURS, durations)))
+}
+
+/** Waits for the layout of the statechart, which is asynchronous. */
+const waitForChart = (page: Page) => page.waitForSelector('.canvas:not([aria-busy=true]) svg')
+
+/** Sets the time of the page's animations for each frame, so that the result does not depend on the machine's speed. */
+async function recordWalkthrough(page: Page, file: string): Promise<Frame[]> {
+  const { title = '', steps = [] } = WALKTHROUGHS[0] ?? {}
+  writeFileSync(file, await renderPlaygroundPage())
+  await page.goto(pathToFileURL(file).href)
+  await page.addStyleTag({
+    content: '.flow * { animation-play-state: paused !important } .started button { visibility: hidden }',
+  })
+  await page.getByRole('button', { name: title }).click()
+  const frames: Frame[] = []
+  for (const [, caption] of steps) {
+    await page.getByText(caption).waitFor()
+    await page.waitForSelector('.leg', { state: 'attached' })
+    await waitForChart(page)
+    for (let ms = FRAME_MS; ms <= FLOW_MS; ms += FRAME_MS) {
+      await page.evaluate(`for (const animation of document.getAnimations()) animation.currentTime = ${ms}`)
+      const png = await page.screenshot({ clip: { x: 0, y: 41, width: VIEWPORT.width, height: 660 } })
+      frames.push({ png, durationMs: ms === FLOW_MS ? READING_MS : FRAME_MS })
+    }
+    await page.locator('.started .primary').dispatchEvent('click')
+  }
+  // A viewer that does not animate shows the first frame, so that is the complete picture of the second step.
+  const first = (2 * FLOW_MS) / FRAME_MS - 1
+  return [...frames.slice(first), ...frames.slice(0, first)]
+}
+
+async function photographMap(page: Page, file: string): Promise<Frame> {
+  const cluster = createCluster({ nodes: 3, controlPlanes: 3, cloud: 'gcp', zones: 3 })
+  cluster.apply(createSampleManifest(3))
+  cluster.apply(
+    '{ apiVersion: v1, kind: Service, metadata: { name: web }, spec: { type: LoadBalancer, selector: { app: web }, ports: [{ port: 80 }] } }',
+  )
+  cluster.run('1m')
+  const trace = recordTrace(cluster, () => {
+    cluster.kubectl.scale('deployment/web', 4)
+    cluster.run('1s')
+  })
+  const binding = listChanges(trace).find(
+    ({ component, isBackground }) => component === 'kube-scheduler' && !isBackground,
+  )
+  await writeReport(trace, file, { title: 'Scaling to four replicas' })
+  await page.emulateMedia({ reducedMotion: 'reduce' })
+  await page.setViewportSize({ width: 1_440, height: 860 })
+  await page.goto(`${pathToFileURL(file).href}#view=map&step=${binding?.step}&change=${binding?.id}`)
+  await waitForChart(page)
+  return { png: await page.screenshot(), durationMs: 0 }
+}
+
+if (CHROMIUM === undefined) throw new Error('Chromium is not on the PATH')
+const folder = mkdtempSync(join(tmpdir(), 'orrery-pictures-'))
+const browser = await chromium.launch({ executablePath: CHROMIUM, args: ['--disable-lcd-text'] })
+try {
+  const page = await browser.newPage({ viewport: VIEWPORT })
+  writePng('inspector.png', await recordWalkthrough(page, join(folder, 'playground.html')))
+  writePng('inspector-map.png', [await photographMap(page, join(folder, 'report.html'))])
+} finally {
+  await browser.close()
+  rmSync(folder, { recursive: true })
+}

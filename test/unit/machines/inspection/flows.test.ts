@@ -1,0 +1,43 @@
+import { expect, test } from 'vitest'
+import { createSampleManifest } from '#cli/inspector/walkthroughs'
+import { createCluster } from '#cluster/create'
+import { listChanges } from '#inspection/changes/changes'
+import type { Change } from '#inspection/changes/types'
+import { getChangeFlow } from '#inspection/flows'
+import { recordTrace } from '#inspection/recorder'
+
+function traceDeployment(controlPlanes: number) {
+  const cluster = createCluster({ nodes: 1, controlPlanes })
+  const trace = recordTrace(cluster, () => {
+    cluster.apply(createSampleManifest(1))
+    cluster.waitForReady({ stableFor: 0 })
+  })
+  const changes = listChanges(trace).filter(({ isBackground }) => !isBackground)
+  return changes.map((change) => ({ change, flow: getChangeFlow(trace, change) }))
+}
+
+test('a write goes through the API server to etcd, and on to the watchers that react', () => {
+  const flows = traceDeployment(1)
+  const listLegs = (matches: (change: Change) => boolean) =>
+    flows
+      .find(({ change }) => matches(change))
+      ?.flow.legs.map(({ phase, from, to, label = '' }) => `${phase} ${from.id} ${to.id} ${label}`.trim())
+  expect(listLegs(({ key }) => key.startsWith('replicasets.apps/'))).toEqual([
+    '0 kube-controller-manager/cp-1 kube-apiserver/cp-1',
+    '1 kube-apiserver/cp-1 etcd/cp-1',
+    '2 kube-apiserver/cp-1 kube-controller-manager/cp-1 watch: replicaset-controller',
+  ])
+  expect(listLegs(({ topic }) => topic === 'start')).toEqual([
+    '0 kubelet/node-1 containerd/node-1',
+    expect.stringMatching(/^1 containerd\/node-1 pods\/default\/web-/),
+  ])
+})
+
+test('with several API servers, every arrow starts where another has ended', () => {
+  const flows = traceDeployment(3).map(({ flow }) => flow)
+  const isRelayed = ({ legs }: (typeof flows)[number]) => legs.some(({ from }) => from.id.startsWith('etcd/'))
+  expect(flows.some(isRelayed)).toBe(true)
+  for (const { legs, origin, sentence } of flows)
+    for (const { from } of legs.filter((leg) => !leg.from.id.startsWith('etcd/')))
+      expect([origin?.id, ...legs.map(({ to }) => to.id)], sentence).toContain(from.id)
+})
