@@ -1,5 +1,6 @@
 /** The options and defaults that every wait shares, and the check that a status is current. See docs/guides/verdicts.md. */
 import * as v from 'valibot'
+import { formatDuration } from '#base/time/duration'
 import type { ApiObject } from '#protocol/objects'
 import type { ActorSystem } from '#runtime/actor-system'
 import type { ClusterClock } from './clock.ts'
@@ -34,6 +35,7 @@ export const waitEntries = { within: v.optional(durationSchema), stableFor: v.op
 const waitSchema = closedObject(waitEntries)
 
 export interface ResolvedWait {
+  /** With its unit, for messages. */
   readonly within: Duration
   readonly withinMs: number
   /** Undefined for the default window. */
@@ -49,7 +51,7 @@ export function resolveWait(source: string, options: WaitOptions = {}, defaults:
   const within = parsed.within ?? defaults.within ?? DEFAULT_WITHIN
   const stableFor = parsed.stableFor ?? defaults.stableFor
   return {
-    within,
+    within: typeof within === 'number' && within < Infinity ? (formatDuration(within) as Duration) : within,
     withinMs: toMilliseconds(within),
     stableForMs: stableFor === undefined ? undefined : toMilliseconds(stableFor),
   }

@@ -5,7 +5,9 @@ import { StatechartView } from './statechart-view.tsx'
 
 export const ModelPanel = (props: PanelProps & ModelSummary) => (
   <>
-    <div class="toolbar muted">The failing path is highlighted, with the state that the cluster did not match.</div>
+    <div class="toolbar muted model-note">
+      The failing path is highlighted, with the state that the cluster did not match.
+    </div>
     <StatechartView {...props} />
   </>
 )

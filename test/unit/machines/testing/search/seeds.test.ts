@@ -45,6 +45,11 @@ test('no random fault starts in the closing phase', () => {
   expect(check(body, { seeds: 1, faults: 'none' })).toMatchObject({ status: 'passed', warnings: [] })
 })
 
+test('a limit in milliseconds is reported with a unit', () => {
+  const { failures } = check((s) => s.eventually('x', () => false), { seeds: 1, faults: 'none', within: 1_500 })
+  expect(failures[0]?.message).toBe('eventually: x (not within 1.5s)')
+})
+
 test('an empty list of faults is an error', () => {
   const idle = scenario('idle', {}, () => undefined)
   expect(() => checkScenario(idle, { faults: [] })).toThrow('faults: must not be empty')
