@@ -13,7 +13,7 @@ import {
 import { resolve } from 'node:path'
 import { InvalidInputError } from '../errors.ts'
 
-const OUTPUT_EXTENSION = /\.(html?|svg|mmd|dot|puml|log|jsonl|ndjson|txt|out|sarif)$/i
+const OUTPUT_EXTENSION = /\.(html?|svg|png|mmd|dot|puml|log|jsonl|ndjson|txt|out|sarif)$/i
 /** The start of a log, a page, an SVG diagram, a JUnit or SARIF report, or a diagram in JSON. */
 const OUTPUT_START =
   /^(\{"n":\d|<!doctype html|<svg|<\?xml[^>]*>\s*<testsuite|\{\s*"\$schema": "[^"]*sarif|\{\s*"lanes":|\{\s*"id":.*"(initial|states|on)":)/is
