@@ -6,7 +6,7 @@
 import type { Schema } from '../schema/schema.ts'
 import { type CelAstNode, getCelChildNodes, getCelFunctionName } from './ast.ts'
 import { CEL_ITERATION_COSTS, CEL_LITERAL_COSTS, type CelCostOperand, computeCelCallCost } from './call-cost.ts'
-import { escapeCelFieldName } from './structural.ts'
+import { listCelFieldNames } from './structural.ts'
 
 const MAX_REQUEST_BYTES = 3 * 1_024 * 1_024
 /** The maximum content size of a string, list or map: the request size limit minus two delimiters. */
@@ -105,7 +105,7 @@ function resultSize(name: string, [first, second, third]: readonly CelCostOperan
 const valueSchema = (schema: Schema | undefined): Schema | undefined =>
   typeof schema?.additionalProperties === 'object' ? schema.additionalProperties : undefined
 const fieldSchema = (schema: Schema | undefined, field: string): Schema | undefined =>
-  Object.entries(schema?.properties ?? {}).find(([name]) => escapeCelFieldName(name) === field)?.[1]
+  Object.entries(schema?.properties ?? {}).find(([name]) => listCelFieldNames(name).includes(field))?.[1]
 
 /** Returns the maximum length of a string, list or map with this schema (`DeclType.MaxElements`). */
 function maxSize(schema: Schema): number {

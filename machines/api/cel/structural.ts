@@ -25,9 +25,19 @@ const ESCAPES: Readonly<Record<string, string>> = {
 }
 
 /** Returns the CEL identifier for a property name, or undefined if the name cannot be escaped (`cel.Escape`). */
-export function escapeCelFieldName(name: string): string | undefined {
+function escapeCelFieldName(name: string): string | undefined {
   if (!/^[A-Za-z_./-][A-Za-z0-9_./-]*$/.test(name)) return undefined
   return RESERVED_WORDS.has(name) ? `__${name}__` : name.replace(/__|[./-]/g, (part) => ESCAPES[part] as string)
+}
+
+/** The grammar does not allow these after a dot. */
+const LITERAL_WORDS: ReadonlySet<string> = new Set(['true', 'false', 'null', 'in'])
+
+/** Returns the identifiers that select a property. A reserved word, such as `namespace`, also works unescaped. */
+export function listCelFieldNames(name: string): readonly string[] {
+  const escaped = escapeCelFieldName(name)
+  if (escaped === undefined) return []
+  return RESERVED_WORDS.has(name) && !LITERAL_WORDS.has(name) ? [escaped, name] : [escaped]
 }
 
 const METADATA_TYPE: CelTypeDeclaration = { name: 'string', generateName: 'string' }
@@ -72,8 +82,8 @@ function toContainerType(container: 'list' | 'map', schema: Schema | undefined):
 function toFieldTypes(properties: Readonly<Record<string, Schema>>): { readonly [field: string]: CelTypeDeclaration } {
   const fields: Record<string, CelTypeDeclaration> = {}
   for (const [name, schema] of Object.entries(properties)) {
-    const [field, type] = [escapeCelFieldName(name), schemaToCelType(schema)]
-    if (field !== undefined && type !== undefined) setOwnProperty(fields, field, type)
+    const type = schemaToCelType(schema)
+    if (type !== undefined) for (const field of listCelFieldNames(name)) setOwnProperty(fields, field, type)
   }
   return fields
 }
@@ -94,9 +104,11 @@ export function toCelValueWithSchema(schema: Schema, json: unknown): unknown {
   const value: Record<string, unknown> = {}
   for (const [name, part] of Object.entries(json)) {
     const propertySchema = getOwnProperty(properties, name)
-    if (propertySchema !== undefined)
-      setOwnProperty(value, escapeCelFieldName(name) ?? name, toCelValueWithSchema(propertySchema, part))
-    else
+    if (propertySchema !== undefined) {
+      const converted = toCelValueWithSchema(propertySchema, part)
+      const fields = listCelFieldNames(name)
+      for (const field of fields.length === 0 ? [name] : fields) setOwnProperty(value, field, converted)
+    } else
       setOwnProperty(
         value,
         name,

@@ -140,6 +140,11 @@ const DEFAULTERS: Readonly<Record<string, Defaulter>> = {
   'core.v1.PodSpec': applyPodSpecDefaults,
   'core.v1.PodStatus': applyPodStatusDefaults,
   'core.v1.NodeSpec': applyNodeSpecDefaults,
+  // The registry keeps only the name of each reference (`cleanSecretReferences`).
+  'core.v1.ServiceAccount': (account) =>
+    Array.isArray(account.secrets)
+      ? { ...account, secrets: account.secrets.map(({ name }: JsonObject) => (name === undefined ? EMPTY : { name })) }
+      : account,
   'core.v1.Secret': applySecretDefaults,
   'core.v1.Pod': applyPodDefaults,
   'core.v1.Container': applyContainerDefaults,

@@ -39,7 +39,7 @@ export function applyStatefulSetDefaults(spec: Json, features: Features): Json {
       : {}),
   }
 }
-const withPvcTypeMeta = (claim: Json): Json => ({ apiVersion: 'v1', kind: 'PersistentVolumeClaim', ...claim })
+const withPvcTypeMeta = (claim: Json): Json => ({ ...claim, apiVersion: 'v1', kind: 'PersistentVolumeClaim' })
 
 function defaultStatefulSetStrategy(strategy: Json, features: Features): Json {
   const type = strategy.type ?? 'RollingUpdate'

@@ -67,7 +67,7 @@ class Patcher {
 
   apply(operation: JsonPatchOperation | null): void {
     const { op, path, from, value = null } = operation ?? {}
-    const to = parsePointer(path)
+    const to = op === 'replace' || op === 'test' ? parsePointer(path) : parseChildPointer(path)
     switch (op) {
       case 'add':
       case 'replace':
@@ -77,7 +77,7 @@ class Patcher {
       case 'move':
         return this.put(to, this.remove(parsePointer(from)), 'add')
       case 'copy':
-        return this.put(to, this.clone(resolvePointer(this.document, parsePointer(from))), 'add')
+        return this.put(to, this.clone(readOrNull(this.document, parseChildPointer(from))), 'add')
       case 'test':
         return assertEqual(this.document, to, value)
       default:
@@ -143,6 +143,12 @@ function parsePointer(pointer: unknown): readonly string[] {
     .map((part) => part.replaceAll('~1', '/').replaceAll('~0', '~'))
 }
 
+/** Most operations cannot address the whole document. */
+function parseChildPointer(pointer: unknown): readonly string[] {
+  if (pointer === '') throw createInvalidPatchError()
+  return parsePointer(pointer)
+}
+
 function resolvePointer(document: unknown, path: readonly string[]): unknown {
   let current: unknown = document
   for (const part of path) current = getChild(current, part)
@@ -165,10 +171,13 @@ function parseArrayIndex(list: readonly unknown[], part: string, adding: boolean
   return index
 }
 
-/** The `test` operation treats a missing key as null. */
-function assertEqual(document: unknown, path: readonly string[], value: unknown): void {
+/** The `copy` and `test` operations treat a missing key as null. */
+function readOrNull(document: unknown, path: readonly string[]): unknown {
   const last = path.at(-1)
   const parent = last === undefined ? undefined : resolvePointer(document, path.slice(0, -1))
-  const current = isObject(parent) ? getOwnProperty(parent, last as string) : resolvePointer(document, path)
-  if (!deepEqual(current ?? null, value ?? null)) throw createInvalidPatchError()
+  return (isObject(parent) ? getOwnProperty(parent, last as string) : resolvePointer(document, path)) ?? null
+}
+
+function assertEqual(document: unknown, path: readonly string[], value: unknown): void {
+  if (!deepEqual(readOrNull(document, path), value ?? null)) throw createInvalidPatchError()
 }

@@ -57,7 +57,7 @@ function classifySchema(schema: Schema): CompiledSchema['kind'] {
   if (schema.format === 'quantity') return 'quantity'
   if (schema['x-kubernetes-int-or-string'] === true) return 'intOrString'
   if (schema.definition?.includes('.JSONSchemaPropsOr')) return 'schemaUnion'
-  if (schema.properties !== undefined) return 'struct'
+  if (schema.properties !== undefined || schema['x-kubernetes-embedded-resource'] === true) return 'struct'
   if (schema.items !== undefined) return 'list'
   if (schema.additionalProperties !== undefined) return 'map'
   return schema.type === 'string' && schema.format === undefined ? 'text' : 'scalar'

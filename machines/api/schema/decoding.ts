@@ -5,7 +5,8 @@
  */
 
 import { setOwnProperty } from '#base/collections/own-property'
-import { findBase64ErrorOffset } from '#base/encoding/base64'
+import { encodeBase64, findBase64ErrorOffset } from '#base/encoding/base64'
+import { formatGoSyntax } from '#base/encoding/go-format'
 import { isLargeInteger } from '#base/encoding/int64'
 import { formatRfc3339, formatRfc3339Micro, parseTime } from '#base/time/time'
 import { canonicalizeQuantity } from '../meta/quantity.ts'
@@ -26,6 +27,8 @@ export interface ObjectDecodeResult {
 interface DecoderState {
   readonly unknown: string[]
   readonly custom: boolean
+  /** The schema of the root's `metadata`, which embedded resources share. */
+  readonly objectMeta: Schema | undefined
   /** The path to the current value, such as `['spec', 'containers', 0]`. */
   readonly segments: (string | number)[]
   /** The name of the enclosing Go struct. */
@@ -40,7 +43,14 @@ interface DecoderState {
  * @param previous The stored object. Subtrees shared with it are already decoded and are skipped.
  */
 export function decodeObject(schema: Schema, body: unknown, custom = false, previous?: unknown): ObjectDecodeResult {
-  const state: DecoderState = { unknown: [], custom, segments: [], struct: '', error: undefined }
+  const state: DecoderState = {
+    unknown: [],
+    custom,
+    objectMeta: schema.properties?.['metadata'],
+    segments: [],
+    struct: '',
+    error: undefined,
+  }
   const value = decodeValue(state, getCompiledSchema(schema), body, custom ? undefined : previous)
   const { unknown, error } = state
   return error === undefined ? { value, unknown } : { value, unknown, error }
@@ -139,6 +149,8 @@ function decodeField(
   previous: unknown,
 ): unknown {
   if (input === previous) return input
+  if (state.custom && compiled.schema['x-kubernetes-embedded-resource'] === true && RESOURCE_FIELDS.includes(key))
+    return decodeEmbeddedResourceField(state, key, input)
   const property = compiled.field(key)
   if (property?.kind === 'text' && typeof input === 'string' && input !== '' && !isLargeInteger(input)) return input
   state.segments.push(key)
@@ -150,6 +162,20 @@ function decodeField(
         : decodeKnownField(state, property, input, previous)
   state.segments.pop()
   return next
+}
+
+const RESOURCE_FIELDS = ['apiVersion', 'kind', 'metadata']
+
+/** These fields of an embedded resource are decoded like those of the root, whatever its schema declares (`Coerce`). */
+function decodeEmbeddedResourceField(state: DecoderState, key: string, input: unknown): unknown {
+  state.segments.push(key)
+  const inner: DecoderState = { ...state, custom: false, error: undefined }
+  const value = key === 'metadata' ? decodeValue(inner, getCompiledSchema(state.objectMeta ?? {}), input) : input
+  const reason = key === 'metadata' || typeof input === 'string' ? inner.error : 'must be a string'
+  if (reason !== undefined)
+    state.error ??= `${formatCurrentPath(state)}: Invalid value: ${formatGoSyntax(input)}: ${reason}`
+  state.segments.pop()
+  return value ?? ABSENT
 }
 
 /**
@@ -276,6 +302,7 @@ function decodeIntOrString(state: DecoderState, compiled: CompiledSchema, value:
 function decodeScalar(state: DecoderState, compiled: CompiledSchema, value: unknown): unknown {
   switch (compiled.type) {
     case 'string':
+      if (compiled.format === 'byte' && !state.custom && isByteList(value)) return encodeBase64(Uint8Array.from(value))
       if (typeof value !== 'string') return recordTypeError(state, compiled, value)
       return decodeString(state, compiled, value)
     case 'integer':
@@ -293,11 +320,18 @@ function decodeScalar(state: DecoderState, compiled: CompiledSchema, value: unkn
   }
 }
 
+/** Go decodes `[]byte` from a list of numbers as well as from base64. */
+const isByteList = (value: unknown): value is number[] =>
+  Array.isArray(value) && value.every((item) => item === null || (Number.isInteger(item) && item >= 0 && item < 256))
+
 const isValidInteger = (compiled: CompiledSchema, value: unknown): boolean =>
   typeof value === 'number' &&
   Number.isInteger(value) &&
   isInSignedRange(value, compiled.format === 'int32' ? 2 ** 31 : 2 ** 63)
 const isInSignedRange = (value: number, size: number): boolean => value >= -size && value < size
+
+/** `0001-01-01T00:00:00Z`, which Go serializes as null. */
+const GO_ZERO_TIME_MS = -62_135_596_800_000
 
 /** Bytes must be base64. Timestamps are normalized to UTC, with fractional seconds only for MicroTime. */
 function decodeString(state: DecoderState, compiled: CompiledSchema, value: string): unknown {
@@ -305,7 +339,9 @@ function decodeString(state: DecoderState, compiled: CompiledSchema, value: stri
     return findBase64ErrorOffset(value) === undefined ? value : recordTypeError(state, compiled, value)
   if (state.custom || (compiled.format !== 'date-time' && compiled.format !== 'micro-time')) return value
   const at = parseTime(value)
-  if (Number.isNaN(at)) return recordTypeError(state, compiled, value)
+  const lacksMicroseconds = compiled.format === 'micro-time' && !/[.,]\d{6}\D/.test(value)
+  if (Number.isNaN(at) || lacksMicroseconds) return recordTypeError(state, compiled, value)
+  if (at === GO_ZERO_TIME_MS) return null
   if (compiled.format === 'date-time') return value.length === 20 && value[19] === 'Z' ? value : formatRfc3339(at)
   return value.length === 27 && value[26] === 'Z' ? value : formatRfc3339Micro(at)
 }

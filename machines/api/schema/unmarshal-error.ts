@@ -41,7 +41,11 @@ function findFormatError(schema: Schema, value: unknown): string | undefined {
   if (schema.format === 'byte' && typeof value === 'string')
     return `illegal base64 data at input byte ${findBase64ErrorOffset(value)}`
   if ((schema.format === 'date-time' || schema.format === 'micro-time') && typeof value === 'string') {
-    return `parsing time ${JSON.stringify(value)} as "2006-01-02T15:04:05Z07:00": cannot parse ${JSON.stringify(value)} as "2006"`
+    const layout = `2006-01-02T15:04:05${schema.format === 'micro-time' ? '.000000' : ''}Z07:00`
+    const afterSeconds = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(.*)/.exec(value)?.[1]
+    const lacksMicroseconds = schema.format === 'micro-time' && afterSeconds !== undefined
+    const [rest, element] = lacksMicroseconds ? [afterSeconds, '.000000'] : [value, '2006']
+    return `parsing time ${JSON.stringify(value)} as "${layout}": cannot parse ${JSON.stringify(rest)} as "${element}"`
   }
   return undefined
 }

@@ -5,6 +5,7 @@
 
 import type { ApiObject } from '#protocol/objects'
 import type { SortedMap } from '#runtime/sorted-map'
+import { findDefaultClass } from '../meta/default-class.ts'
 
 const DEFAULT_CLASS_ANNOTATION = 'storageclass.kubernetes.io/is-default-class'
 /** The deprecated beta annotation is still honoured. */
@@ -12,13 +13,5 @@ const BETA_DEFAULT_CLASS_ANNOTATION = 'storageclass.beta.kubernetes.io/is-defaul
 
 /** If several StorageClasses are marked as default, returns the newest, breaking ties by name. */
 export function findDefaultStorageClass<T extends ApiObject>(classes: SortedMap<T>): T | undefined {
-  return classes.size === 0 ? undefined : classes.values().filter(isDefault).sort(compareNewestFirst)[0]
-}
-
-const isDefault = ({ metadata: { annotations = {} } }: ApiObject): boolean =>
-  annotations[DEFAULT_CLASS_ANNOTATION] === 'true' || annotations[BETA_DEFAULT_CLASS_ANNOTATION] === 'true'
-function compareNewestFirst({ metadata: a }: ApiObject, { metadata: b }: ApiObject): number {
-  const [first, second] = [a.creationTimestamp ?? '', b.creationTimestamp ?? '']
-  if (first !== second) return first > second ? -1 : 1
-  return a.name < b.name ? -1 : 1
+  return findDefaultClass(classes, [DEFAULT_CLASS_ANNOTATION, BETA_DEFAULT_CLASS_ANNOTATION])
 }

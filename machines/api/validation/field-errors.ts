@@ -1,5 +1,6 @@
 /** A validation error for one field, with upstream's message text (k8s.io/apimachinery/pkg/util/validation/field). */
 
+import { deepEqual } from '#base/collections/equality'
 import { getOwnProperty } from '#base/collections/own-property'
 import { formatGoSyntax } from '#base/encoding/go-format'
 import { roundLargeInteger, stringifyExactJson } from '#base/encoding/int64'
@@ -130,4 +131,53 @@ export function validateNonNegativeFields(
     if (typeof roundLargeInteger(value) === 'number')
       validateNonNegativeField(errors, `${field}.${name}`, value as number)
   }
+}
+
+/** Reports an error if the value is set and is not one of `supported`. */
+export function validateOptionalEnum(
+  errors: ErrorList,
+  field: string,
+  value: string | undefined,
+  supported: readonly string[],
+): void {
+  if (value !== undefined && !supported.includes(value)) errors.push(fieldNotSupported(field, value, supported))
+}
+
+/** Reports an error for each of the named fields that is missing or an empty string or list. */
+export function validateRequiredFields<T extends object>(
+  errors: ErrorList,
+  field: string,
+  object: T,
+  names: readonly (keyof T & string)[],
+): void {
+  for (const name of names)
+    if (!(object[name] as { readonly length: number } | undefined)?.length)
+      errors.push(fieldRequired(`${field}.${name}`))
+}
+
+/**
+ * Ports `ValidateImmutableField`.
+ *
+ * @param goType For a struct, the name that stands in for upstream's dump of it.
+ */
+export function validateImmutableField(
+  errors: ErrorList,
+  field: string,
+  next: unknown,
+  previous: unknown,
+  goType?: string,
+): void {
+  if (deepEqual(next ?? null, previous ?? null)) return
+  const value = goType === undefined || next === undefined ? next : elideGoStruct(goType)
+  errors.push(fieldInvalid(field, value, FIELD_IMMUTABLE_MESSAGE))
+}
+
+/** Stands in for upstream's dump of a struct. */
+export const elideGoStruct = (goType: string): GoLiteral => new GoLiteral(`${goType}{...}`)
+
+/** Runs a validator of a whole object on one that is embedded at `field`. */
+export function validateNested(errors: ErrorList, field: string, validate: (errors: ErrorList) => void): void {
+  const causes: ErrorList = []
+  validate(causes)
+  for (const cause of causes) errors.push({ ...cause, field: `${field}.${cause.field}` })
 }

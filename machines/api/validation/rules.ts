@@ -7,7 +7,7 @@ import {
   validateControllerRevisionUpdate,
   validatePodTemplate,
 } from './apps/controller-revisions.ts'
-import { validateDaemonSet, validateDaemonSetUpdate } from './apps/daemon-sets.ts'
+import { validateDaemonSet, validateDaemonSetStatus, validateDaemonSetUpdate } from './apps/daemon-sets.ts'
 import {
   validateDeployment,
   validateDeploymentStatus,
@@ -40,7 +40,7 @@ import {
 import { validateEndpointSlice, validateEndpoints } from './core/endpoints.ts'
 import { validateCoreEvent, validateEventsV1Event, validateEventsV1EventUpdate } from './core/events.ts'
 import { validateLimitRange } from './core/limit-ranges.ts'
-import { validateNode, validateNodeUpdate } from './core/nodes.ts'
+import { validateNode, validateNodeSpecUpdate, validateNodeUpdate } from './core/nodes.ts'
 import { validatePodCreate } from './core/pod/pod.ts'
 import { validateEphemeralContainersUpdate, validatePodStatusUpdate, validatePodUpdate } from './core/pod/pod-update.ts'
 import { validatePodSecurityLabels, validatePodSecurityLabelsUpdate } from './core/pod-security-labels.ts'
@@ -70,6 +70,7 @@ import { API_SERVER_AND_CSI_VALIDATORS } from './server-rules.ts'
 import {
   validatePersistentVolume,
   validatePersistentVolumeClaim,
+  validatePersistentVolumeClaimStatus,
   validatePersistentVolumeClaimUpdate,
   validatePersistentVolumeUpdate,
   validateStorageClass,
@@ -119,13 +120,14 @@ const VALIDATORS: Readonly<Record<string, ResourceValidators>> = {
       if (errors.length === 0) validatePodSecurityLabels(errors, namespace)
     },
     update: validatePodSecurityLabelsUpdate,
+    revalidatesMetadata: true,
     status: validateNamespaceStatus,
   },
-  nodes: { create: validateNode, update: validateNodeUpdate, status: validateNodeUpdate },
+  nodes: { create: validateNode, update: validateNodeSpecUpdate, status: validateNodeUpdate },
   endpoints: { create: validateEndpoints, revalidatesMetadata: true },
   events: { skipsMetadata: true, create: validateCoreEvent },
   'events.events.k8s.io': { skipsMetadata: true, create: validateEventsV1Event, update: validateEventsV1EventUpdate },
-  replicationcontrollers: { create: validateReplicationController },
+  replicationcontrollers: { create: validateReplicationController, status: validateReplicaSetStatus },
   resourcequotas: {
     create: validateResourceQuota,
     update: validateResourceQuotaUpdate,
@@ -140,7 +142,7 @@ const VALIDATORS: Readonly<Record<string, ResourceValidators>> = {
   persistentvolumeclaims: {
     create: validatePersistentVolumeClaim,
     update: validatePersistentVolumeClaimUpdate,
-    status: () => undefined,
+    status: validatePersistentVolumeClaimStatus,
   },
   'deployments.apps': {
     create: validateDeployment,
@@ -160,8 +162,8 @@ const VALIDATORS: Readonly<Record<string, ResourceValidators>> = {
   },
   'endpointslices.discovery.k8s.io': {
     create: validateEndpointSlice,
-    update: (errors, next: { addressType: string }, previous: { addressType: string }) => {
-      validateEndpointSlice(errors, next as never)
+    update: (errors, next: { addressType: string }, previous: { addressType: string }, features) => {
+      validateEndpointSlice(errors, next as never, features)
       if (next.addressType !== previous.addressType)
         errors.push(fieldInvalid('addressType', next.addressType, 'field is immutable'))
     },
@@ -175,7 +177,7 @@ const VALIDATORS: Readonly<Record<string, ResourceValidators>> = {
     update: validateStatefulSetUpdate,
     status: validateStatefulSetStatus,
   },
-  'daemonsets.apps': { create: validateDaemonSet, update: validateDaemonSetUpdate },
+  'daemonsets.apps': { create: validateDaemonSet, update: validateDaemonSetUpdate, status: validateDaemonSetStatus },
   'jobs.batch': { create: validateJob, update: validateJobUpdate, status: validateJobStatus },
   'cronjobs.batch': {
     create: validateCronJob,

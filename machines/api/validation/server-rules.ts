@@ -1,61 +1,104 @@
 /** The validators of resources that configure the API server, and of CSI resources. */
 
 import { deepEqual } from '#base/collections/equality'
-import type { ApiObject } from '#protocol/objects'
 import { validateAdmissionPolicy, validateAdmissionPolicyBinding } from './admissionregistration/admission-policies.ts'
 import { validateWebhookConfiguration } from './admissionregistration/webhooks.ts'
 import { validateApiService } from './apiregistration/api-services.ts'
-import { validateCsrStatusUpdate } from './certificates/signing-request-status.ts'
+import { validateCsrApproval, validateCsrStatusUpdate } from './certificates/signing-request-status.ts'
 import { validateCertificateSigningRequest } from './certificates/signing-requests.ts'
+import type { ObjectWithConditions } from './common/conditions.ts'
+import { validateStatusConditions } from './common/conditions.ts'
 import { validatePathSegmentName } from './common/formats.ts'
 import { validateCustomResourceDefinition, validateCustomResourceDefinitionUpdate } from './crd/index.ts'
-import { type ErrorList, FIELD_IMMUTABLE_MESSAGE, fieldInvalid, GoLiteral } from './field-errors.ts'
+import type { CrdNames } from './crd/names.ts'
+import { validateCrdNames } from './crd/names.ts'
+import {
+  type ErrorList,
+  FIELD_IMMUTABLE_MESSAGE,
+  fieldDuplicate,
+  fieldInvalid,
+  fieldRequired,
+  GoLiteral,
+  validateOptionalEnum,
+  validateRequiredFields,
+} from './field-errors.ts'
 import { validateFlowSchema } from './flowcontrol/flow-schemas.ts'
 import { validatePriorityLevelConfiguration } from './flowcontrol/priority-levels.ts'
 import type { ResourceValidators } from './resource-validators.ts'
-import { validateCsiDriver, validateCsiNode, validateVolumeAttachment } from './storage/csi-drivers.ts'
-import { validateCsiStorageCapacity } from './storage.ts'
-
-type ObjectWithSpec = ApiObject & { readonly spec?: unknown }
-const skipStatusValidation = { status: () => undefined }
+import {
+  validateCsiDriver,
+  validateCsiDriverUpdate,
+  validateCsiNode,
+  validateCsiNodeUpdate,
+} from './storage/csi-drivers.ts'
+import { validateVolumeAttachment, validateVolumeAttachmentUpdate } from './storage/volume-attachments.ts'
+import { validateCsiStorageCapacity, validateCsiStorageCapacityUpdate } from './storage.ts'
 
 export const API_SERVER_AND_CSI_VALIDATORS: Readonly<Record<string, ResourceValidators>> = {
   'validatingwebhookconfigurations.admissionregistration.k8s.io': { create: validateWebhookConfiguration },
   'mutatingwebhookconfigurations.admissionregistration.k8s.io': { create: validateWebhookConfiguration },
   'validatingadmissionpolicies.admissionregistration.k8s.io': {
     create: validateAdmissionPolicy,
-    ...skipStatusValidation,
+    status: validateAdmissionPolicyStatus,
   },
   'validatingadmissionpolicybindings.admissionregistration.k8s.io': { create: validateAdmissionPolicyBinding },
   'apiservices.apiregistration.k8s.io': {
     name: validatePathSegmentName,
     create: validateApiService,
-    ...skipStatusValidation,
+    status: validateApiServiceStatus,
   },
-  'flowschemas.flowcontrol.apiserver.k8s.io': { create: validateFlowSchema, ...skipStatusValidation },
+  'flowschemas.flowcontrol.apiserver.k8s.io': { create: validateFlowSchema, status: validateFlowControlStatus },
   'prioritylevelconfigurations.flowcontrol.apiserver.k8s.io': {
     create: validatePriorityLevelConfiguration,
-    ...skipStatusValidation,
+    status: validateFlowControlStatus,
   },
   'certificatesigningrequests.certificates.k8s.io': {
     name: () => [],
     create: validateCertificateSigningRequest,
     status: validateCsrStatusUpdate,
+    approval: validateCsrApproval,
   },
   'volumeattachments.storage.k8s.io': {
     create: validateVolumeAttachment,
-    update: (errors: ErrorList, next: ObjectWithSpec, previous: ObjectWithSpec) => {
-      if (!deepEqual(next.spec, previous.spec))
-        errors.push(fieldInvalid('spec', new GoLiteral('storage.VolumeAttachmentSpec{...}'), FIELD_IMMUTABLE_MESSAGE))
-    },
-    ...skipStatusValidation,
+    update: validateVolumeAttachmentUpdate,
+    status: validateVolumeAttachmentUpdate,
   },
   'customresourcedefinitions.apiextensions.k8s.io': {
     create: validateCustomResourceDefinition,
     update: validateCustomResourceDefinitionUpdate,
-    ...skipStatusValidation,
+    status: (errors, { status }: { readonly status?: { readonly acceptedNames?: CrdNames } }) =>
+      validateCrdNames(errors, 'status.acceptedNames', status?.acceptedNames ?? {}),
   },
-  'csidrivers.storage.k8s.io': { create: validateCsiDriver },
-  'csistoragecapacities.storage.k8s.io': { create: validateCsiStorageCapacity },
-  'csinodes.storage.k8s.io': { create: validateCsiNode },
+  'csidrivers.storage.k8s.io': { create: validateCsiDriver, update: validateCsiDriverUpdate },
+  'csistoragecapacities.storage.k8s.io': {
+    create: validateCsiStorageCapacity,
+    update: validateCsiStorageCapacityUpdate,
+  },
+  'csinodes.storage.k8s.io': { create: validateCsiNode, update: validateCsiNodeUpdate },
+}
+
+function validateAdmissionPolicyStatus(
+  errors: ErrorList,
+  policy: ObjectWithConditions & {
+    readonly status?: {
+      readonly typeChecking?: { readonly expressionWarnings?: readonly { fieldRef: string; warning: string }[] }
+    }
+  },
+): void {
+  for (const [i, warning] of (policy.status?.typeChecking?.expressionWarnings ?? []).entries())
+    validateRequiredFields(errors, `status.typeChecking.expressionWarnings[${i}]`, warning, ['warning', 'fieldRef'])
+  validateStatusConditions(errors, policy)
+}
+
+function validateApiServiceStatus(errors: ErrorList, { status }: ObjectWithConditions): void {
+  for (const [i, { status: value = '' }] of (status?.conditions ?? []).entries())
+    validateOptionalEnum(errors, `status.conditions[${i}].status`, value, ['True', 'False', 'Unknown'])
+}
+
+function validateFlowControlStatus(errors: ErrorList, { status }: ObjectWithConditions): void {
+  const types = (status?.conditions ?? []).map(({ type = '' }) => type)
+  for (const [i, type] of types.entries()) {
+    if (types.indexOf(type) < i) errors.push(fieldDuplicate(`status.conditions[${i}].type`, type))
+    if (type === '') errors.push(fieldRequired(`status.conditions[${i}].type`, 'must not be empty'))
+  }
 }

@@ -4,7 +4,14 @@ import type { core, LabelSelector } from '#protocol/objects'
 import { validateDns1123Subdomain } from './common/formats.ts'
 import { validateLabelName, validateLabelSelector } from './common/labels.ts'
 import { checkNodeSelector } from './core/pod/affinity.ts'
-import { addInvalidFieldErrors, type ErrorList, fieldDuplicate, fieldRequired } from './field-errors.ts'
+import { validateResourceQuantityValue } from './core/resources.ts'
+import {
+  addInvalidFieldErrors,
+  type ErrorList,
+  fieldDuplicate,
+  fieldRequired,
+  validateImmutableField,
+} from './field-errors.ts'
 import { validateCsiDriverName } from './storage/csi-drivers.ts'
 import { validateCsiSecretReferences } from './storage/references.ts'
 
@@ -12,21 +19,6 @@ export function validateVolumeNodeAffinity(errors: ErrorList, affinity: core.Vol
   const field = 'spec.nodeAffinity.required'
   if (affinity.required === undefined) errors.push(fieldRequired(field, 'must specify required node constraints'))
   else checkNodeSelector(errors, field, affinity.required)
-}
-
-export function validateCsiPersistentVolumeSource(errors: ErrorList, csi: core.CSIPersistentVolumeSource): void {
-  validateCsiDriverName(errors, 'spec.csi.driver', csi.driver)
-  if (!csi.volumeHandle) errors.push(fieldRequired('spec.csi.volumeHandle'))
-  validateCsiSecretReferences(errors, csi)
-}
-
-export function validateRbdVolumeSource(
-  errors: ErrorList,
-  field: string,
-  { monitors, image }: core.RBDVolumeSource,
-): void {
-  if (!monitors?.length) errors.push(fieldRequired(`${field}.monitors`))
-  if (!image) errors.push(fieldRequired(`${field}.image`))
 }
 
 export function validateAllowedTopologies(errors: ErrorList, terms: readonly core.TopologySelectorTerm[]): void {
@@ -54,13 +46,25 @@ export function validateAllowedTopologies(errors: ErrorList, terms: readonly cor
 interface StorageCapacity {
   readonly nodeTopology?: LabelSelector
   readonly storageClassName: string
+  readonly capacity?: string
 }
 
-/** Implements the topology selector and class name checks of `ValidateCSIStorageCapacity`. */
+/** Ports `ValidateCSIStorageCapacity`. */
 export function validateCsiStorageCapacity(
   errors: ErrorList,
-  { nodeTopology, storageClassName }: StorageCapacity,
+  { nodeTopology, storageClassName, capacity }: StorageCapacity,
 ): void {
   validateLabelSelector(errors, 'nodeTopology', nodeTopology)
   addInvalidFieldErrors(errors, 'storageClassName', storageClassName, validateDns1123Subdomain(storageClassName))
+  if (capacity !== undefined) validateResourceQuantityValue(errors, 'capacity', 'storage', capacity)
+}
+
+export function validateCsiStorageCapacityUpdate(
+  errors: ErrorList,
+  next: StorageCapacity,
+  previous: StorageCapacity,
+): void {
+  validateCsiStorageCapacity(errors, next)
+  validateImmutableField(errors, 'nodeTopology', next.nodeTopology, previous.nodeTopology, 'v1.LabelSelector')
+  validateImmutableField(errors, 'storageClassName', next.storageClassName, previous.storageClassName)
 }

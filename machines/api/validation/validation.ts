@@ -72,7 +72,7 @@ export function validateObjectUpdate(
     const validate = subresource === 'status' ? validateCustomResourceStatus : validateCustomResource
     validate(errors, resource.schema, next, previous)
     if (resource.scale !== undefined) validateScaleFields(errors, resource.scale, next)
-  } else if (subresource === 'status' || subresource === 'ephemeralcontainers')
+  } else if (subresource === 'status' || subresource === 'ephemeralcontainers' || subresource === 'approval')
     validators[subresource]?.(errors, next as never, previous as never, resource.features)
   else {
     if (validators.revalidatesMetadata === true)
@@ -88,7 +88,8 @@ const usesCoreMetadataRules = ({ custom, group }: ResourceInfo): boolean =>
   custom !== true && !GENERIC_METADATA_GROUPS.has(group)
 const GENERIC_METADATA_GROUPS: ReadonlySet<string> = new Set([
   'coordination.k8s.io',
-  'storage.k8s.io',
+  'node.k8s.io',
+  'admissionregistration.k8s.io',
   'apiextensions.k8s.io',
   'apiregistration.k8s.io',
 ])

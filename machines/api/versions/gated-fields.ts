@@ -81,6 +81,10 @@ const GATED_FIELDS: readonly GatedField[] = [
     terminatingReplicas: 'DeploymentReplicaSetTerminatingReplicas',
   }),
   ...fieldsOf(['autoscaling.v2.HPAScalingRules'], { tolerance: 'HPAConfigurableTolerance' }),
+  ...fieldsOf(['coordination.v1.LeaseSpec'], {
+    strategy: 'CoordinatedLeaderElection',
+    preferredHolder: 'CoordinatedLeaderElection',
+  }),
   ...fieldsOf(['discovery.v1.EndpointHints'], { forNodes: 'PreferSameTrafficDistribution' }),
   ...fieldsOf(['storage.v1.CSIDriverSpec'], {
     nodeAllocatableUpdatePeriodSeconds: 'MutableCSINodeAllocatableCount',

@@ -62,3 +62,13 @@ export function getNetworkBaseAddress(network: IpNetwork): IpAddress {
 }
 export const addIpOffset = ({ bits, value }: IpAddress, offset: bigint): IpAddress => ({ bits, value: value + offset })
 export const isSameIpAddress = (a: IpAddress, b: IpAddress): boolean => a.bits === b.bits && a.value === b.value
+
+const withoutLeadingZeros = (text: string): string => text.replace(/(?<=^|[./])0+(?=\d+(?:[./]|$))/g, '')
+
+/** `ParseIPSloppy` of k8s.io/utils: leading zeros are decimal, and an IPv4-mapped address is an IPv4 address. */
+export function parseIpSloppy(text: string): IpAddress | undefined {
+  const address = parseIpAddress(withoutLeadingZeros(text))
+  return address && isIpv4Mapped(address) ? { bits: 32, value: address.value & 0xffff_ffffn } : address
+}
+/** `ParseCIDRSloppy` of k8s.io/utils, which allows leading zeros. It keeps the host bits. */
+export const parseCidrSloppy = (text: string): IpNetwork | undefined => parseIpNetwork(withoutLeadingZeros(text))

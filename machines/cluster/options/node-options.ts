@@ -1,9 +1,11 @@
 /** The schemas of what a node registers: labels, taints and capacity, alone and in node pools. */
+
 import * as v from 'valibot'
 import { parseMilliValue, parseQuantity } from '#api/meta/quantity'
 import { validateLabels } from '#api/validation/common/labels'
 import { validateNode } from '#api/validation/core/nodes'
 import type { ErrorList } from '#api/validation/field-errors'
+import { resolveFeatures } from '#api/versions/features'
 import {
   booleanSchema,
   closedObject,
@@ -78,7 +80,9 @@ export const nodePoolSchema = closedObject({
   taints: v.exactOptional(
     v.pipe(
       listOf(taintSchema),
-      acceptedByApi((errors, taints) => validateNode(errors, { spec: { taints }, status: {} } as Node)),
+      acceptedByApi((errors, taints) =>
+        validateNode(errors, { spec: { taints }, status: {} } as Node, resolveFeatures()),
+      ),
     ),
   ),
   /** Overrides entries of the cluster's `capacity`, such as `{ cpu: '16', 'nvidia.com/gpu': '1' }`. */

@@ -25,7 +25,8 @@ export interface Request {
   readonly body?: unknown
 }
 
-const ADMIN = { name: 'kubernetes-admin', groups: ['system:masters', 'system:authenticated'] }
+/** The user of test/support/real-kubernetes.ts. */
+const ADMIN = { name: 'admin', uid: 'admin', groups: ['system:masters', 'system:authenticated'] }
 const RESPONSE_TIMEOUT_MS = 65_000
 /** Far more deliveries than a small cluster needs in one virtual instant. */
 const MAX_STEPS_PER_INSTANT = 50_000

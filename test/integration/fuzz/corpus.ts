@@ -13,6 +13,10 @@ export const CORPUS: readonly ApiObject[] = Object.entries(byApiVersion).flatMap
   objects.map((object) => ({ ...object, apiVersion })),
 )
 
+/** The corpus without the kinds of later releases. */
+export const listServedTemplates = (profile: ApiProfile): readonly ApiObject[] =>
+  CORPUS.filter(({ apiVersion, kind }) => kind === 'Widget' || findResourceByKind(profile, apiVersion, kind))
+
 /** Copies a corpus object, replacing its `$N` placeholders with `suffix`. */
 export const instantiate = (template: ApiObject, suffix = ''): ApiObject =>
   JSON.parse(JSON.stringify(template).replaceAll('$N', suffix))
@@ -31,7 +35,7 @@ export function collectionPath({ group, apiVersion, namespaced, plural }: Resour
 export function createBaseCluster(): Cluster {
   const client = new Client(createCluster({ nodes: 2, metricsServer: true, strict: true }))
   client.advance(5_000)
-  for (const template of CORPUS) {
+  for (const template of listServedTemplates(client.cluster.profile)) {
     // The Binding is a dry run so that its pod stays available for the fuzzer's own bindings.
     const query = template.kind === 'Binding' ? '?dryRun=All' : ''
     const path = collectionPath(findResource(client.cluster.profile, template)) + query

@@ -90,6 +90,18 @@ v1:
         - {name: data, persistentVolumeClaim: {claimName: claim$N}}
         - {name: temp, ephemeral: {volumeClaimTemplate: {spec: &claim {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}}}
   - {kind: Pod, metadata: {name: pending$N}, spec: {containers: *containers, nodeSelector: {disk: ssd}}}
+  - kind: Pod
+    metadata: {name: windows$N}
+    spec: {os: {name: windows}, containers: [{name: main, image: nginx, securityContext: {windowsOptions: {runAsUserName: a}}}], securityContext: {runAsNonRoot: true}}
+  - kind: Pod
+    metadata: {name: gated$N}
+    spec:
+      schedulingGates: [{name: example.com/a}]
+      restartPolicy: Never
+      nodeSelector: {disk: ssd}
+      affinity: {nodeAffinity: {requiredDuringSchedulingIgnoredDuringExecution: *nodes}}
+      dnsConfig: {nameservers: [10.0.0.2], searches: [example.com]}
+      containers: [{name: main, image: nginx, securityContext: {allowPrivilegeEscalation: false}}]
   - {kind: Binding, metadata: {name: pending}, target: {kind: Node, name: node-1}}
   - {kind: PodTemplate, metadata: {name: template$N}, template: {spec: {containers: *containers}}}
   - kind: ReplicationController

@@ -4,10 +4,13 @@
  */
 import { createContext, Script } from 'node:vm'
 import fc from 'fast-check'
+import { convertToRequestedVersion } from '#api/conversion/index'
+import { findResourceByName, type ResourceInfo } from '#api/schema/schema'
 import type { Cluster } from '#cluster/cluster'
 import type { ApiObject } from '#protocol/objects'
 import { Client, type Request } from './client.ts'
 import { CORPUS, collectionPath, findResource, instantiate } from './corpus.ts'
+import type { Random } from './mutate.ts'
 import { generateRequest, TABLE } from './requests.ts'
 
 export const BATCH_SIZE = 100
@@ -28,6 +31,10 @@ interface Failure {
   count: number
 }
 
+/** Returns a source of randomness for each case of a batch. */
+export const seedBatch = (batch: number): Random[] =>
+  fc.sample(fc.noBias(fc.gen()), { seed: batch, numRuns: BATCH_SIZE })
+
 export class Fuzzer {
   cases = 0
   /** Cases that were answered with a 2xx status. */
@@ -42,14 +49,14 @@ export class Fuzzer {
 
   /** Runs the cases that `batch` seeds. After a failure, the remaining cases continue on a new fork. */
   runBatch(batch: number): void {
-    const pending = fc.sample(fc.noBias(fc.gen()), { seed: batch, numRuns: BATCH_SIZE })
+    const pending = seedBatch(batch)
     while (pending.length > 0) {
       const client = new Client(this.base.fork())
       const sent: Request[] = []
       const error = catchFailure(() => {
         for (let random = pending.pop(); random !== undefined; random = pending.pop()) {
           const suffix = `-${pending.length}`
-          const request = generateRequest(random, this.base.profile, client.cluster, suffix)
+          const request = generateRequest(random, this.base.profile, (each) => listObjects(client, each), suffix)
           sent.push(request)
           this.cases++
           if (runCase(client, request, suffix)) this.accepted++
@@ -75,6 +82,11 @@ export function formatFailure({ batch, error, request }: Failure): string {
     `  Last request: ${JSON.stringify(request)}`,
     `  Replay: npm run soak -- --only fuzz --cases ${BATCH_SIZE} --batch ${batch}`,
   ].join('\n')
+}
+
+function listObjects({ cluster }: Client, resource: ResourceInfo): readonly ApiObject[] {
+  if (!resource.verbs.includes('list') || findResourceByName(cluster.profile, resource.name) === undefined) return []
+  return cluster.get(resource.name).map((object) => convertToRequestedVersion(resource, object))
 }
 
 /** Returns whether the request was accepted. */

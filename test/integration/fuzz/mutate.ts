@@ -15,8 +15,24 @@ export const STRINGS = [
   ...['', ' ', 'a', '0', '-1', '1-3', '50%', '*', '/', '%', 'é', 'null', '{}', '[null]', '$(constructor)'],
   ...['web', 'main', 'high', 'config', 'node-1', 'default', 'cpu', 'example.com/a', '10.0.0.1', '::1', '10.0.0.0/24'],
   ...['v1', 'apps/v1', 'Pod', 'Ready', 'True', 'False', 'None', 'Exists', 'NotIn', 'Failed', 'object', 'array'],
+  ...['a/b/c', '../a', '/dev/a', 'a.b', 'a-', 'A_b', 'a:1', 'a b', 'é😀', '\u0000', '1e30', '0001-01-01T00:00:00Z'],
+  ...['010.0.0.1', '127.0.0.1', '::ffff:10.0.0.1', 'fd00::1', '10.0.0.1/24', 'fd00::/64', 'https://example.com/a'],
+  ...['linux', 'windows', 'Always', 'Never', 'memory', 'a'.repeat(64), 'a'.repeat(300)],
 ]
-const MAP_KEYS = [...PROTOTYPE_KEYS, 'app', 'cpu', 'example.com/a', 'length', 'toJSON', 'matchLabels', '']
+const MAP_KEYS = [
+  ...PROTOTYPE_KEYS,
+  'app',
+  'cpu',
+  'example.com/a',
+  'length',
+  'toJSON',
+  'matchLabels',
+  '',
+  'memory',
+  'storage',
+  'hugepages-2Mi',
+  'a/b/c',
+]
 const WRONG_VALUES: readonly unknown[] = [
   ...[true, false, 0, 1.5, -1, 1e30, '', 'text', [], [null], [[]], [{}], ['a'], [1], {}, { a: null }],
   ...[{ toString: '1', valueOf: 1 }, { ['__proto__']: { polluted: true } }, { length: 1 }],
@@ -37,12 +53,12 @@ const POD_COUNT = /replicas|parallelism|completions/i
 function generate(random: Random, schema: Schema, name: string, depth = 0): unknown {
   const { type, format = '', items, properties, additionalProperties, required = [] } = schema
   const known = schema.enum ?? getOwnProperty(VALUES_BY_FORMAT, format)
-  if (known !== undefined) return pick(random, known)
+  if (known !== undefined && chance(random, schema.enum === undefined ? 100 : 75)) return pick(random, known)
   if (type === 'string') return pick(random, chance(random, 50) ? ['constructor', 'web', 'main'] : STRINGS)
   if (type === 'boolean') return chance(random, 60)
   if (type === 'integer' || type === 'number') {
     const largest = format === 'int64' ? 2 ** 62 : 2 ** 31 - 1
-    return pick(random, POD_COUNT.test(name) ? SMALL_INTEGERS : [...SMALL_INTEGERS, 600, largest])
+    return pick(random, POD_COUNT.test(name) ? SMALL_INTEGERS : [...SMALL_INTEGERS, 600, 65_536, largest, -(2 ** 31)])
   }
   if (items !== undefined) return [generate(random, items, name, depth)]
   if (additionalProperties !== undefined)
@@ -54,6 +70,16 @@ function generate(random: Random, schema: Schema, name: string, depth = 0): unkn
       .filter(([key]) => chance(random, required.includes(key) ? 85 : Math.min(70, 150 / fields.length)))
       .map(([key, field]) => [key, generate(random, field, key, depth + 1)]),
   )
+}
+
+/** Generates a value in which only one path is set, so that deep fields are as likely to be reached as others. */
+function generateOnePath(random: Random, schema: Schema, name: string, depth = 0): unknown {
+  const { items, properties = {} } = schema
+  if (items !== undefined) return [generateOnePath(random, items, name, depth)]
+  const [key, field] = pick(random, Object.entries(properties)) ?? []
+  if (key === undefined || field === undefined || depth > 5) return generate(random, schema, name)
+  const others = chance(random, 50) ? generate(random, schema, name, 4) : {}
+  return { ...(others as object), [key]: generateOnePath(random, field, key, depth + 1) }
 }
 
 /** A place in a document. Its value is undefined if the schema allows a field that the document does not have. */
@@ -90,19 +116,22 @@ function replaceAt(document: unknown, [key, ...rest]: readonly string[], value: 
 
 function chooseReplacement(random: Random, { path, schema, value }: Site): unknown {
   const name = path.at(-1) ?? ''
-  if (chance(random, 14)) return pick(random, WRONG_VALUES)
+  if (chance(random, 10)) return pick(random, WRONG_VALUES)
   if (chance(random, value === undefined ? 5 : 35)) return pick(random, [null, undefined])
   if (schema.type === 'object' && chance(random, 15)) return {}
   if (schema.type === 'array' && chance(random, 20)) return pick(random, [[], [null]])
   if (Array.isArray(value))
-    return [...value, chance(random, 30) ? (value[0] ?? null) : generate(random, schema.items ?? {}, name)]
+    return [...value, chance(random, 30) ? (value[0] ?? null) : generateEither(random, schema.items ?? {}, name)]
   if (isObject(value) && (schema.properties === undefined || chance(random, 30)))
     return { ...value, [pick(random, MAP_KEYS)]: generate(random, schema.additionalProperties ?? {}, name) }
   // Some annotations hold JSON that the API server or a controller parses.
   if (typeof value === 'string' && /^\[?\{".*\}\]?$/.test(value))
     return JSON.stringify(mutate(random, {}, JSON.parse(value)))
-  return generate(random, schema, name)
+  return generateEither(random, schema, name)
 }
+
+const generateEither = (random: Random, schema: Schema, name: string): unknown =>
+  pick(random, [generate, generateOnePath])(random, schema, name)
 
 /** Renames a string or a map key everywhere, so that references to it (selectors, volume mounts) stay valid. */
 function renameEverywhere(random: Random, document: unknown, sites: readonly Site[]): unknown {
@@ -125,7 +154,7 @@ function renameEverywhere(random: Random, document: unknown, sites: readonly Sit
 export function mutate(random: Random, schema: Schema, document: unknown, focus?: string): unknown {
   const all = collectSites({ path: [], schema, value: document })
   if (chance(random, 10)) return renameEverywhere(random, document, all)
-  const [isFocused, isAddition] = [chance(random, 75), chance(random, 40)]
+  const [isFocused, isAddition] = [chance(random, 75), chance(random, 55)]
   const isInFocus = ([field = '']: readonly string[]) =>
     focus === undefined ? !['', 'apiVersion', 'kind', 'metadata', 'status'].includes(field) : field === focus
   const preferred = all.filter(

@@ -1,14 +1,13 @@
 /** Generates one fuzz case: a request derived from the corpus and from what the cluster currently holds. */
 
-import { convertToRequestedVersion } from '#api/conversion/index'
 import { createJsonMergePatch } from '#api/patch/merge'
 import { isObject } from '#api/patch/result'
-import { type ApiProfile, findResourceByName, type ResourceInfo, type Schema } from '#api/schema/schema'
+import { type ApiProfile, type ResourceInfo, type Schema } from '#api/schema/schema'
+import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import { getOwnProperty } from '#base/collections/own-property'
-import type { Cluster } from '#cluster/cluster'
 import type { ApiObject } from '#protocol/objects'
 import type { Request } from './client.ts'
-import { CORPUS, collectionPath, findResource, instantiate } from './corpus.ts'
+import { collectionPath, findResource, instantiate, listServedTemplates } from './corpus.ts'
 import { chance, mutate, PROTOTYPE_KEYS, pick, type Random, STRINGS } from './mutate.ts'
 
 /** A valid document, and where it can be sent. */
@@ -21,22 +20,27 @@ interface Target {
 
 /** Kinds with the most code behind them are picked more often. */
 const FREQUENT = /^(Pod|Node|Service|Deployment|StatefulSet|DaemonSet|Job|CustomResourceDefinition|Widget)$/
-const TEMPLATES = CORPUS.flatMap((each) => (FREQUENT.test(each.kind) ? [each, each, each] : [each]))
+const getWeightedTemplates = memoizeByIdentity((profile: ApiProfile) =>
+  listServedTemplates(profile).flatMap((each) => (FREQUENT.test(each.kind) ? [each, each, each] : [each])),
+)
 export const TABLE = { accept: 'application/json;as=Table;v=v1;g=meta.k8s.io' }
 
+/** Returns the stored objects of a resource, in the resource's version. */
+export type ObjectLister = (resource: ResourceInfo) => readonly ApiObject[]
+
 /**
- * @param profile The kinds of the base cluster; earlier cases may have removed some from `cluster`.
+ * @param profile The kinds of the base cluster; earlier cases may have removed some.
  * @param suffix Makes the name of a new object unique.
  */
-export function generateRequest(random: Random, profile: ApiProfile, cluster: Cluster, suffix: string): Request {
-  const template = pick(random, TEMPLATES)
+export function generateRequest(random: Random, profile: ApiProfile, list: ObjectLister, suffix: string): Request {
+  const template = pick(random, getWeightedTemplates(profile))
   const resource = findResource(profile, template)
   const { schema } = resource
-  const live = pickLiveObject(random, cluster, resource, instantiate(template).metadata.name)
-  if (live === undefined || chance(random, 30)) {
+  const live = pickLiveObject(random, list(resource), instantiate(template).metadata.name)
+  if (live === undefined || chance(random, 45)) {
     const document = instantiate(template, suffix)
     const path = collectionPath(resource)
-    return chance(random, 85)
+    return chance(random, resource.verbs.includes('update') ? 85 : 98)
       ? { method: 'POST', path, body: mutate(random, schema, document) }
       : generateUpdate(random, { path: `${path}/${document.metadata.name ?? 'a'}`, schema, document })
   }
@@ -58,12 +62,8 @@ export function generateRequest(random: Random, profile: ApiProfile, cluster: Cl
 }
 
 /** Picks the corpus object or any other of its kind, including those that controllers and earlier cases created. */
-function pickLiveObject(random: Random, cluster: Cluster, resource: ResourceInfo, name: string): ApiObject | undefined {
-  if (!resource.verbs.includes('list') || findResourceByName(cluster.profile, resource.name) === undefined)
-    return undefined
-  const objects = cluster.get(resource.name)
-  const object = chance(random, 40) ? objects.find((each) => each.metadata.name === name) : pick(random, objects)
-  return object && convertToRequestedVersion(resource, object)
+function pickLiveObject(random: Random, objects: readonly ApiObject[], name: string): ApiObject | undefined {
+  return chance(random, 40) ? objects.find((each) => each.metadata.name === name) : pick(random, objects)
 }
 
 function findDefinition({ definitions }: ApiProfile, suffix: string): Schema {
@@ -92,9 +92,14 @@ function describeSubresource(profile: ApiProfile, name: string, live: ApiObject,
       const spec = { ...(live as { spec?: object }).spec, ephemeralContainers: [{ name: 'debug', image: 'busybox' }] }
       return { document: { ...live, spec } }
     }
+    case 'resize':
+      return { document: live, focus: 'spec' }
     default: {
       const { status = {} } = template as { status?: object }
-      return { document: { status, ...live }, focus: name === 'finalize' ? 'spec' : 'status' }
+      return {
+        document: { ...live, status: { ...status, ...(live as { status?: object }).status } },
+        focus: name === 'finalize' ? 'spec' : 'status',
+      }
     }
   }
 }
@@ -128,7 +133,13 @@ function diffAsJsonPatch(random: Random, before: unknown, after: unknown, path =
     if (JSON.stringify(before) === JSON.stringify(after)) return []
     if (chance(random, 85)) return [{ op: before === undefined ? 'add' : 'replace', path, value: after }]
     const from = pick(random, ['', path, '/metadata', '/spec', '/constructor', '/metadata/__proto__'])
-    return [{ op: pick(random, ['move', 'copy', 'test']), path, from }]
+    return [
+      pick<object>(random, [
+        { op: 'move', path, from },
+        { op: 'copy', path, from },
+        { op: 'test', path, value: after },
+      ]),
+    ]
   }
   return Object.keys({ ...before, ...after }).flatMap((key) =>
     diffAsJsonPatch(
@@ -167,7 +178,7 @@ function generateQuery(random: Random): string {
 }
 
 function generateRead(random: Random, validPath: string): Request {
-  const other = pick(random, ['/apis', '/healthz/ping', '/openapi/v3/apis/fuzz.example.com/v1'])
+  const other = pick(random, ['/apis', '/apis/apps/v1', '/healthz/ping', '/openapi/v3/apis/fuzz.example.com/v1'])
   const segments = (chance(random, 90) ? validPath : other).split('/')
   if (chance(random, 30)) segments[pick(random, [...segments.keys()]) + 1] = pick(random, [...PROTOTYPE_KEYS, '%', ''])
   const path = `${segments.join('/')}?${generateQuery(random)}&${generateQuery(random)}`

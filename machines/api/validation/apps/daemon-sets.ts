@@ -18,8 +18,10 @@ import { toGoIntOrString, toGoLabelSelector, toGoStringMap } from '../go-values.
 import {
   getIntOrPercentValue,
   isEmptyLabelSelector,
+  validateCollisionCountUpdate,
   validatePositiveIntOrPercent,
   validateSelectorUpdate,
+  type WorkloadWithStatus,
 } from './deployments.ts'
 
 interface Strategy {
@@ -104,4 +106,18 @@ function validateRollingUpdate(
   }
   if (!hasUnavailable && !hasSurge)
     errors.push(fieldRequired(`${field}.maxUnavailable`, 'cannot be 0 when maxSurge is 0'))
+}
+
+const STATUS_COUNT_FIELDS = [
+  ...['currentNumberScheduled', 'numberMisscheduled', 'desiredNumberScheduled', 'numberReady', 'observedGeneration'],
+  ...['updatedNumberScheduled', 'numberAvailable', 'numberUnavailable', 'collisionCount'],
+]
+
+export function validateDaemonSetStatus(
+  errors: ErrorList,
+  next: WorkloadWithStatus,
+  previous: WorkloadWithStatus,
+): void {
+  validateNonNegativeFields(errors, 'status', next.status, STATUS_COUNT_FIELDS)
+  validateCollisionCountUpdate(errors, next, previous)
 }

@@ -179,9 +179,21 @@ export function validateDeploymentStatus(errors: ErrorList, next: Deployment, pr
   const status = (next.status ?? {}) as Counts
   for (const name of DEPLOYMENT_STATUS_COUNTS) validateNonNegativeField(errors, `status.${name}`, status[name])
   validateCounts(errors, status, ['updatedReplicas', 'readyReplicas', 'availableReplicas'])
-  if ((status.collisionCount ?? 0) < (previous.status?.collisionCount ?? 0)) {
-    errors.push(fieldInvalid('status.collisionCount', status.collisionCount ?? 0, 'cannot be decremented'))
-  }
+  validateCollisionCountUpdate(errors, next, previous)
+}
+
+export interface WorkloadWithStatus {
+  readonly status?: { readonly collisionCount?: number }
+}
+
+export function validateCollisionCountUpdate(
+  errors: ErrorList,
+  next: WorkloadWithStatus,
+  previous: WorkloadWithStatus,
+): void {
+  const [count, old] = [next, previous].map(({ status }) => status?.collisionCount)
+  if (old !== undefined && (count === undefined || count < old))
+    errors.push(fieldInvalid('status.collisionCount', count ?? 0, 'cannot be decremented'))
 }
 
 export function validateReplicaSetStatus(errors: ErrorList, next: ReplicaSet): void {

@@ -19,7 +19,7 @@ import {
 } from '../field-errors.ts'
 import { toGoIntOrString, toGoLabelSelector, toGoStringMap } from '../go-values.ts'
 import { validateLongRunningPodTemplate } from './daemon-sets.ts'
-import { getIntOrPercentValue, isEmptyLabelSelector, validatePositiveIntOrPercent } from './deployments.ts'
+import { getIntOrPercentValue, isEmptyLabelSelector, validateCollisionCountUpdate, validatePositiveIntOrPercent } from './deployments.ts'
 
 interface RollingUpdate {
   readonly partition?: number
@@ -131,7 +131,8 @@ export function validateStatefulSetUpdate(errors: ErrorList, next: StatefulSet, 
 
 const STATUS_COUNT_FIELDS = ['replicas', 'readyReplicas', 'currentReplicas', 'updatedReplicas', 'availableReplicas']
 
-export function validateStatefulSetStatus(errors: ErrorList, { status = {} }: StatefulSet): void {
+export function validateStatefulSetStatus(errors: ErrorList, next: StatefulSet, previous: StatefulSet): void {
+  const { status = {} } = next
   validateNonNegativeFields(errors, 'status', status, [...STATUS_COUNT_FIELDS, 'observedGeneration', 'collisionCount'])
   const count = (name: string): number => (typeof status[name] === 'number' ? status[name] : 0)
   const requireAtMost = (name: string, limit: string): void => {
@@ -140,4 +141,5 @@ export function validateStatefulSetStatus(errors: ErrorList, { status = {} }: St
   }
   for (const name of STATUS_COUNT_FIELDS.slice(1)) requireAtMost(name, 'replicas')
   requireAtMost('availableReplicas', 'readyReplicas')
+  validateCollisionCountUpdate(errors, next, previous)
 }

@@ -1,7 +1,27 @@
 /** Validation of SubjectAccessReviews and their variants (pkg/apis/authorization/validation). */
-import { type ErrorList, fieldInvalid, GoLiteral } from '../field-errors.ts'
 
+import type { ObjectMeta } from '#protocol/objects'
+import { validateSelectorRequirement } from '../common/labels.ts'
+import {
+  type ErrorList,
+  elideGoStruct,
+  type FieldError,
+  fieldInvalid,
+  fieldRequired,
+  GoLiteral,
+} from '../field-errors.ts'
+
+interface SelectorAttributes {
+  readonly rawSelector?: string
+  readonly requirements?: readonly {
+    readonly key: string
+    readonly operator: string
+    readonly values?: readonly string[]
+  }[]
+}
 interface Attributes {
+  readonly fieldSelector?: SelectorAttributes
+  readonly labelSelector?: SelectorAttributes
   readonly namespace?: string
   readonly path?: string
   readonly verb?: string
@@ -20,6 +40,7 @@ const toGoNonResourceAttributes = ({ path = '', verb = '' }: Attributes): GoLite
  */
 export function validateAccessReview(
   errors: ErrorList,
+  metadata: ObjectMeta,
   spec: AccessReviewAttributes,
   hasSubject: boolean,
   namespace: string | undefined,
@@ -39,6 +60,12 @@ export function validateAccessReview(
     errors.push(fieldInvalid('spec.resourceAttributes', undefined, detail))
   }
   if (!hasSubject) errors.push(fieldInvalid('spec.user', '', 'at least one of user or group must be specified'))
+  for (const name of ['fieldSelector', 'labelSelector'] as const) validateSelector(errors, name, resource?.[name])
+  const { managedFields: _, namespace: __, ...others } = metadata
+  if (Object.values(others).some((value) => value !== null)) {
+    const detail = namespace === undefined ? 'must be empty' : 'must be empty except for namespace'
+    errors.push(fieldInvalid('metadata', elideGoStruct('v1.ObjectMeta'), detail))
+  }
   if (namespace === undefined) return
   const { namespace: requestedNamespace = '' } = resource ?? { namespace }
   if (requestedNamespace !== namespace)
@@ -47,4 +74,27 @@ export function validateAccessReview(
     errors.push(
       fieldInvalid(nonResourcePath, toGoNonResourceAttributes(nonResource), 'disallowed on this kind of request'),
     )
+}
+
+function validateSelector(errors: ErrorList, name: string, selector: SelectorAttributes | undefined): void {
+  if (selector === undefined) return
+  const field = `spec.resourceAttributes.${name}`
+  const { rawSelector, requirements = [] } = selector
+  if (rawSelector && requirements.length > 0)
+    errors.push(fieldInvalid(`${field}.rawSelector`, rawSelector, 'may not specified at the same time as requirements'))
+  if (!rawSelector && requirements.length === 0)
+    errors.push(
+      fieldRequired(`${field}.requirements`, `when ${field} is specified, requirements or rawSelector is required`),
+    )
+  for (const [i, requirement] of requirements.entries()) {
+    const childPath = `${field}.requirements[${i}]`
+    if (name === 'fieldSelector' && !requirement.key)
+      errors.push(fieldRequired(`${childPath}.key`, 'must be specified'))
+    const causes: ErrorList = []
+    validateSelectorRequirement(causes, childPath, requirement)
+    // Unknown operators are allowed, and field selectors have no rules for their keys and values.
+    const applies = (cause: FieldError): boolean =>
+      name === 'fieldSelector' ? cause.field === `${childPath}.values` : cause.field !== `${childPath}.operator`
+    errors.push(...causes.filter(applies))
+  }
 }

@@ -6,7 +6,8 @@
 import { getOwnProperty } from '#base/collections/own-property'
 import type { ApiObject } from '#protocol/objects'
 import { parseMilliValue } from '../../meta/quantity.ts'
-import { validatePathSegmentName } from '../common/formats.ts'
+import { validateDns1123Label, validatePathSegmentName } from '../common/formats.ts'
+import { validateContainerResourceName } from '../core/resources.ts'
 import {
   addInvalidFieldErrors,
   type ErrorList,
@@ -14,8 +15,10 @@ import {
   fieldInvalid,
   fieldNotSupported,
   fieldRequired,
+  GoLiteral,
   validateNonNegativeFields,
 } from '../field-errors.ts'
+import { toGoQuantity } from '../go-values.ts'
 
 interface MetricTarget {
   readonly type?: string
@@ -27,7 +30,18 @@ interface ResourceMetricSource {
   readonly name?: string
   readonly target?: MetricTarget
 }
+interface CustomMetricSource {
+  readonly metric?: { readonly name?: string }
+  readonly target?: MetricTarget
+}
+interface ObjectReference {
+  readonly kind?: string
+  readonly name?: string
+}
 interface MetricSpec {
+  readonly object?: CustomMetricSource & { readonly describedObject?: ObjectReference }
+  readonly external?: CustomMetricSource
+  readonly pods?: CustomMetricSource
   readonly type?: string
   readonly resource?: ResourceMetricSource
   readonly containerResource?: ResourceMetricSource & { readonly container?: string }
@@ -42,7 +56,7 @@ export interface HorizontalPodAutoscaler extends ApiObject {
   readonly spec?: {
     readonly minReplicas?: number
     readonly maxReplicas?: number
-    readonly scaleTargetRef?: { readonly kind?: string; readonly name?: string }
+    readonly scaleTargetRef?: ObjectReference
     readonly metrics?: readonly MetricSpec[]
     readonly behavior?: { readonly scaleUp?: ScalingRules; readonly scaleDown?: ScalingRules }
   }
@@ -55,11 +69,7 @@ export function validateHorizontalPodAutoscaler(errors: ErrorList, { spec = {} }
   if (max < 1) errors.push(fieldInvalid('spec.maxReplicas', max, 'must be greater than 0'))
   if (min !== undefined && max < min)
     errors.push(fieldInvalid('spec.maxReplicas', max, 'must be greater than or equal to `minReplicas`'))
-  for (const part of ['kind', 'name'] as const) {
-    const value = spec.scaleTargetRef?.[part] ?? ''
-    if (value === '') errors.push(fieldRequired(`spec.scaleTargetRef.${part}`))
-    else addInvalidFieldErrors(errors, `spec.scaleTargetRef.${part}`, value, validatePathSegmentName(value))
-  }
+  validateObjectReference(errors, 'spec.scaleTargetRef', spec.scaleTargetRef)
   for (const [i, metric] of metrics.entries()) validateMetric(errors, `spec.metrics[${i}]`, metric)
   if (min === 0 && !metrics.some(({ type }) => type === 'Object' || type === 'External')) {
     const detail = 'must specify at least one Object or External metric to support scaling to zero replicas'
@@ -67,6 +77,14 @@ export function validateHorizontalPodAutoscaler(errors: ErrorList, { spec = {} }
   }
   for (const direction of ['scaleUp', 'scaleDown'] as const)
     validateScalingRules(errors, `spec.behavior.${direction}`, behavior?.[direction])
+}
+
+function validateObjectReference(errors: ErrorList, field: string, reference: ObjectReference = {}): void {
+  for (const part of ['kind', 'name'] as const) {
+    const value = reference[part] ?? ''
+    if (value === '') errors.push(fieldRequired(`${field}.${part}`))
+    else addInvalidFieldErrors(errors, `${field}.${part}`, value, validatePathSegmentName(value))
+  }
 }
 
 export const validateHorizontalPodAutoscalerStatus = (
@@ -83,28 +101,70 @@ const SOURCE_FIELD_BY_METRIC_TYPE: Readonly<Record<string, string>> = {
 }
 
 function validateMetric(errors: ErrorList, field: string, metric: MetricSpec): void {
-  const { type = '', resource, containerResource } = metric
+  const { type = '' } = metric
   if (type === '') errors.push(fieldRequired(`${field}.type`, 'must specify a metric source type'))
   else if (getOwnProperty(SOURCE_FIELD_BY_METRIC_TYPE, type) === undefined)
     errors.push(fieldNotSupported(`${field}.type`, type, Object.keys(SOURCE_FIELD_BY_METRIC_TYPE)))
-  if (containerResource !== undefined) {
-    if (!containerResource.container)
-      errors.push(fieldRequired(`${field}.containerResource.container`, 'must specify a container'))
-    validateResourceSource(errors, `${field}.containerResource`, containerResource)
-  }
-  if (resource !== undefined) validateResourceSource(errors, `${field}.resource`, resource)
-  const populatedFields = Object.keys(metric).filter((name) =>
-    Object.values(SOURCE_FIELD_BY_METRIC_TYPE).includes(name),
-  )
+  const populatedFields = SOURCE_FIELDS.filter((name) => metric[name] !== undefined)
+  if (populatedFields[0] !== undefined) validateSource(errors, `${field}.${populatedFields[0]}`, metric)
   const expectedField = getOwnProperty(SOURCE_FIELD_BY_METRIC_TYPE, type)
-  if (expectedField !== undefined && !populatedFields.includes(expectedField))
+  if (expectedField !== undefined && !populatedFields.some((name) => name === expectedField))
     errors.push(fieldRequired(`${field}.${expectedField}`, 'must populate information for the given metric source'))
   if (populatedFields.length < 2) return
   for (const name of populatedFields.filter((candidate) => candidate !== expectedField))
     errors.push(fieldForbidden(`${field}.${name}`, 'must populate the given metric source only'))
 }
 
+const SOURCE_FIELDS = ['object', 'external', 'pods', 'resource', 'containerResource'] as const
+
+/** Validates the first of `SOURCE_FIELDS` that the metric has. */
+function validateSource(errors: ErrorList, field: string, metric: MetricSpec): void {
+  const { object, external, pods, resource, containerResource } = metric
+  const custom = object ?? external ?? pods
+  if (custom === undefined) {
+    validateResourceSource(errors, field, resource ?? containerResource ?? {})
+    if (resource !== undefined) return
+    const { name, container } = containerResource ?? {}
+    if (name) validateContainerResourceName(errors, `${field}.name`, name, new GoLiteral(name))
+    if (container) addInvalidFieldErrors(errors, `${field}.container`, container, validateDns1123Label(container))
+    else errors.push(fieldRequired(`${field}.container`, 'must specify a container'))
+    return
+  }
+  if (object !== undefined) validateObjectReference(errors, `${field}.describedObject`, object.describedObject)
+  const { metric: { name = '' } = {}, target = {} } = custom
+  if (name === '') errors.push(fieldRequired(`${field}.metric.name`, 'must specify a metric name'))
+  else addInvalidFieldErrors(errors, `${field}.metric.name`, name, validatePathSegmentName(name))
+  validateTarget(errors, `${field}.target`, target)
+  const valueCount = [target.value, target.averageValue].filter((value) => value !== undefined).length
+  const requireAverage = (detail: string): void =>
+    void errors.push(fieldRequired(`${field}.target.averageValue`, detail))
+  if (custom === pods) {
+    if (target.averageValue === undefined) requireAverage('must specify a positive target averageValue')
+  } else if (valueCount === 0)
+    requireAverage(
+      `must set either a target value ${custom === object ? 'or averageValue' : 'for metric or a per-pod target'}`,
+    )
+  else if (valueCount === 2 && custom === external)
+    errors.push(
+      fieldForbidden(`${field}.target.value`, 'may not set both a target value for metric and a per-pod target'),
+    )
+}
+
 const TARGET_TYPES = ['Utilization', 'Value', 'AverageValue']
+
+function validateTarget(errors: ErrorList, field: string, target: MetricTarget): void {
+  const { type = '', averageUtilization } = target
+  if (type === '') errors.push(fieldRequired(`${field}.type`, 'must specify a metric target type'))
+  if (!TARGET_TYPES.includes(type))
+    errors.push(fieldInvalid(`${field}.type`, type, 'must be either Utilization, Value, or AverageValue'))
+  for (const name of ['value', 'averageValue'] as const) {
+    const text = target[name]
+    if (text !== undefined && parseMilliValue(text) <= 0)
+      errors.push(fieldInvalid(`${field}.${name}`, toGoQuantity(text), 'must be positive'))
+  }
+  if (averageUtilization !== undefined && averageUtilization < 1)
+    errors.push(fieldInvalid(`${field}.averageUtilization`, averageUtilization, 'must be greater than 0'))
+}
 
 function validateResourceSource(
   errors: ErrorList,
@@ -113,12 +173,8 @@ function validateResourceSource(
 ): void {
   if (name === '') errors.push(fieldRequired(`${field}.name`, 'must specify a resource name'))
   const childPath = `${field}.target`
-  const { type = '', averageUtilization, averageValue } = target
-  if (type === '') errors.push(fieldRequired(`${childPath}.type`, 'must specify a metric target type'))
-  else if (!TARGET_TYPES.includes(type))
-    errors.push(fieldInvalid(`${childPath}.type`, type, 'must be either Utilization, Value, or AverageValue'))
-  if (averageUtilization !== undefined && averageUtilization < 1)
-    errors.push(fieldInvalid(`${childPath}.averageUtilization`, averageUtilization, 'must be greater than 0'))
+  const { averageUtilization, averageValue } = target
+  validateTarget(errors, childPath, target)
   if (averageUtilization === undefined && averageValue === undefined)
     errors.push(
       fieldRequired(`${childPath}.averageUtilization`, 'must set either a target raw value or a target utilization'),

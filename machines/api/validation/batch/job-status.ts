@@ -1,25 +1,25 @@
 /** Validation of Job status (`validateJobStatus` in pkg/apis/batch/validation). */
-import type { ApiObject } from '#protocol/objects'
+
+import type { batch } from '#protocol/objects'
 import {
   type ErrorList,
+  elideGoStruct,
+  FIELD_IMMUTABLE_MESSAGE,
+  fieldDuplicate,
   fieldInvalid,
   fieldInvalidWithoutValue,
   fieldRequired,
   validateNonNegativeFields,
 } from '../field-errors.ts'
+import { validateIndexes } from './indexes.ts'
+import type { Job } from './jobs.ts'
 
-interface Status {
-  readonly active?: number
-  readonly startTime?: string
-  readonly completionTime?: string
-  readonly conditions?: readonly { readonly type: string; readonly status: string }[]
-}
-
-type Job = ApiObject & { readonly spec?: { readonly suspend?: boolean }; readonly status?: Status }
+type Status = batch.JobStatus
 
 export function validateJobStatus(errors: ErrorList, { status = {} }: Job, previous: Job): void {
   validateNonNegativeFields(errors, 'status', { ...status }, ['active', 'succeeded', 'failed', 'ready', 'terminating'])
-  const { conditions = [], completionTime, startTime, active = 0 } = status
+  const { conditions = [], completionTime, startTime, active = 0, ready = 0, terminating = 0 } = status
+  validateUncountedPods(errors, status)
   const hasCondition = (type: string): boolean =>
     conditions.some((condition) => condition.type === type && condition.status === 'True')
   const [complete, failed] = [hasCondition('Complete'), hasCondition('Failed')]
@@ -39,8 +39,25 @@ export function validateJobStatus(errors: ErrorList, { status = {} }: Job, previ
     complete && !hasCondition('SuccessCriteriaMet'),
     'Complete=True condition without the SuccessCriteriaMet=true condition',
   )
+  rejectIf(hasCondition('SuccessCriteriaMet') && failed, 'SuccessCriteriaMet=True and Failed=true conditions')
+  rejectIf(
+    hasCondition('SuccessCriteriaMet') && hasCondition('FailureTarget'),
+    'SuccessCriteriaMet=True and FailureTarget=true conditions',
+  )
+  if (completionTime && startTime && completionTime < startTime)
+    errors.push(fieldInvalid('status.completionTime', completionTime, 'must be equal to or after `startTime`'))
+  if (ready > active) errors.push(fieldInvalid('status.ready', ready, 'cannot set more ready pods than active'))
+  validateStatusIndexes(errors, status, previous)
+  validateProgress(errors, status, previous)
   validateStartTime(errors, status, previous)
   if (!complete && !failed) return
+  if (terminating > 0)
+    errors.push(fieldInvalid('status.terminating', terminating, 'terminating>0 is invalid for finished job'))
+  const { succeeded = [], failed: uncountedFailed = [] } = status.uncountedTerminatedPods ?? {}
+  if (succeeded.length + uncountedFailed.length > 0) {
+    const value = elideGoStruct('batch.UncountedTerminatedPods')
+    errors.push(fieldInvalid('status.uncountedTerminatedPods', value, 'must be empty for finished job'))
+  }
   if (active > 0) errors.push(fieldInvalid('status.active', active, 'active>0 is invalid for finished job'))
   if (startTime === undefined) errors.push(fieldRequired('status.startTime', 'startTime is required for finished job'))
 }
@@ -50,4 +67,64 @@ function validateStartTime(errors: ErrorList, { startTime }: Status, { spec, sta
   if (!status?.startTime || status.startTime === startTime || spec?.suspend === true) return
   const change = startTime === undefined ? 'removed' : 'modified'
   errors.push(fieldRequired('status.startTime', `startTime cannot be ${change} for unsuspended job`))
+}
+
+function validateUncountedPods(errors: ErrorList, { uncountedTerminatedPods: pods }: Status): void {
+  const seen = new Set<string>()
+  for (const list of ['succeeded', 'failed'] as const)
+    for (const [i, uid] of (pods?.[list] ?? []).entries()) {
+      const field = `status.uncountedTerminatedPods.${list}[${i}]`
+      if (uid === '') errors.push(fieldInvalid(field, uid, 'must not be empty'))
+      else if (seen.has(uid)) errors.push(fieldDuplicate(field, uid))
+      seen.add(uid)
+    }
+}
+
+/** Unchanged lists are not checked, because `completions` may have been reduced. */
+function validateStatusIndexes(errors: ErrorList, status: Status, { spec = {}, status: old = {} }: Job): void {
+  const { completedIndexes, failedIndexes } = status
+  if (completedIndexes === old.completedIndexes && failedIndexes === old.failedIndexes) return
+  if (completedIndexes && spec.completionMode !== 'Indexed')
+    errors.push(
+      fieldInvalid(
+        'status.completedIndexes',
+        completedIndexes,
+        'cannot set non-empty completedIndexes when non-indexed completion mode',
+      ),
+    )
+  if (failedIndexes !== undefined && spec.backoffLimitPerIndex === undefined)
+    errors.push(
+      fieldInvalid(
+        'status.failedIndexes',
+        failedIndexes,
+        'cannot set non-null failedIndexes when backoffLimitPerIndex is null',
+      ),
+    )
+  const { completions } = spec
+  if (completions === undefined) return
+  const [completed = [], failed = []] = (['completedIndexes', 'failedIndexes'] as const).map((name) =>
+    validateIndexes(status[name] === old[name] ? [] : errors, 'status', name, status[name], completions),
+  )
+  for (const [first, last] of failed) {
+    const other = completed.find(([start, end]) => start <= last && first <= end)
+    if (other === undefined) continue
+    const detail = `failedIndexes and completedIndexes overlap at index: ${Math.max(first, other[0])}`
+    return void errors.push(fieldInvalid('status.failedIndexes', failedIndexes, detail))
+  }
+}
+
+/** Counters do not decrease, and a Job that has finished stays so. */
+function validateProgress(errors: ErrorList, status: Status, { spec = {}, status: old = {} }: Job): void {
+  const has = ({ conditions }: Status, type: string) =>
+    conditions?.some((each) => each.type === type && each.status === 'True')
+  for (const type of ['Failed', 'Complete', 'FailureTarget', 'SuccessCriteriaMet'])
+    if (has(old, type) && !has(status, type))
+      errors.push(fieldInvalidWithoutValue('status.conditions', `cannot disable the terminal ${type}=True condition`))
+  // Scaling an elastic Indexed Job down discards successes.
+  const isElastic = spec.completionMode === 'Indexed' && spec.completions === spec.parallelism
+  for (const counter of isElastic ? (['failed'] as const) : (['failed', 'succeeded'] as const))
+    if ((status[counter] ?? 0) < (old[counter] ?? 0))
+      errors.push(fieldInvalid(`status.${counter}`, status[counter] ?? 0, `cannot decrease the ${counter} counter`))
+  if (old.completionTime && status.completionTime && status.completionTime !== old.completionTime)
+    errors.push(fieldInvalid('status.completionTime', status.completionTime, FIELD_IMMUTABLE_MESSAGE))
 }

@@ -4,7 +4,8 @@ import { deepEqual } from '#base/collections/equality'
 import type { ApiObject, batch, core, LabelSelector } from '#protocol/objects'
 import { matchesLabelSelector } from '../../selectors/selector.ts'
 import type { Features } from '../../versions/features.ts'
-import { validateDomainPrefixedPath } from '../common/formats.ts'
+import { isEnabled } from '../../versions/features.ts'
+import { validateDns1123Label, validateDomainPrefixedPath } from '../common/formats.ts'
 import { isValidLabelSelector, validateLabelSelector } from '../common/labels.ts'
 import { validatePodTemplateSpec } from '../core/pod/pod.ts'
 import {
@@ -14,10 +15,15 @@ import {
   fieldInvalid,
   fieldNotSupported,
   fieldRequired,
+  fieldTooLong,
+  fieldTooMany,
   GoLiteral,
+  validateImmutableField,
+  validateNonNegativeField,
   validateNonNegativeFields,
 } from '../field-errors.ts'
 import { toGoLabelSelector, toGoStringMap } from '../go-values.ts'
+import { validateIndexes } from './indexes.ts'
 import { type PodFailurePolicy, validatePodFailurePolicy } from './pod-failure-policy.ts'
 
 export interface JobSpec {
@@ -37,6 +43,7 @@ export interface JobSpec {
 }
 export interface Job extends ApiObject {
   readonly spec?: JobSpec
+  readonly status?: batch.JobStatus
 }
 
 /** Ports `ValidateJob`. The caller validates ObjectMeta first. */
@@ -44,6 +51,16 @@ export function validateJob(errors: ErrorList, job: Job, features: Features): vo
   validateGeneratedSelector(errors, job)
   validateJobSpec(errors, 'spec', job.spec ?? {}, features)
   validateSelector(errors, job.spec ?? {})
+  const { completionMode, completions = 0 } = job.spec ?? {}
+  const lastHostname = `${job.metadata.name}-${completions - 1}`
+  if (completionMode === 'Indexed' && completions > 0 && validateDns1123Label(lastHostname).length > 0)
+    errors.push(
+      fieldInvalid(
+        'metadata.name',
+        job.metadata.name,
+        `will not able to create pod with invalid DNS label ${lastHostname}`,
+      ),
+    )
 }
 
 /** Runs `validateJob`, then the checks of upstream's `ValidateJobUpdate`. */
@@ -58,12 +75,41 @@ export function validateJobUpdate(errors: ErrorList, next: Job, previous: Job, f
       errors.push(fieldInvalid(`spec.${name}`, value, FIELD_IMMUTABLE_MESSAGE))
   }
   requireUnchanged('selector', toGoLabelSelector(spec.selector))
-  if (old.suspend !== true) requireUnchanged('template', new GoLiteral('core.PodTemplateSpec{...}'))
+  const getImmutablePart = ({ template }: JobSpec) => omitMutableTemplateFields(template, previous, features)
+  validateImmutableField(errors, 'spec.template', getImmutablePart(spec), getImmutablePart(old), 'core.PodTemplateSpec')
   requireUnchanged('completionMode', spec.completionMode)
   requireUnchanged('podFailurePolicy', new GoLiteral('batch.PodFailurePolicy{...}'))
   requireUnchanged('backoffLimitPerIndex', spec.backoffLimitPerIndex)
   requireUnchanged('managedBy', spec.managedBy)
   requireUnchanged('successPolicy', new GoLiteral('batch.SuccessPolicy{...}'))
+}
+
+/** The scheduling directives of a suspended Job may change until it starts, and its resources while it has no pods. */
+function omitMutableTemplateFields(
+  template: core.PodTemplateSpec = {},
+  { spec, status = {} }: Job,
+  features: Features,
+): object {
+  if (spec?.suspend !== true || template.spec === undefined) return template
+  const isUnstarted = !status.startTime
+  const wasSuspended = status.conditions?.some(({ type, status }) => type === 'Suspended' && status === 'True')
+  const isIdle = (isUnstarted || wasSuspended === true) && !status.active
+  let podSpec: object = template.spec
+  if (isIdle && isEnabled(features, 'MutablePodResourcesForSuspendedJobs')) {
+    const strip = (containers?: core.Container[]) => containers?.map(({ resources: _, ...rest }) => rest)
+    podSpec = {
+      ...podSpec,
+      containers: strip(template.spec.containers),
+      initContainers: strip(template.spec.initContainers),
+    }
+  }
+  if (!isUnstarted && !(isIdle && isEnabled(features, 'MutableSchedulingDirectivesForSuspendedJobs')))
+    return { ...template, spec: podSpec }
+  const affinity = { ...template.spec.affinity, nodeAffinity: null }
+  return {
+    metadata: { ...template.metadata, labels: null, annotations: null },
+    spec: { ...podSpec, affinity, nodeSelector: null, tolerations: null, schedulingGates: null },
+  }
 }
 
 const COUNT_FIELDS = ['parallelism', 'completions', 'activeDeadlineSeconds', 'backoffLimit', 'ttlSecondsAfterFinished']
@@ -75,6 +121,7 @@ export function validateJobSpec(errors: ErrorList, field: string, spec: JobSpec,
   validateCompletionMode(errors, field, spec)
   if (spec.managedBy !== undefined)
     addInvalidFieldErrors(errors, `${field}.managedBy`, spec.managedBy, validateDomainPrefixedPath(spec.managedBy))
+  if ((spec.managedBy?.length ?? 0) > 63) errors.push(fieldTooLong(`${field}.managedBy`, 63))
   const { template, podFailurePolicy } = spec
   const containers = [...(template?.spec?.initContainers ?? []), ...(template?.spec?.containers ?? [])]
   if (podFailurePolicy !== undefined) {
@@ -82,14 +129,16 @@ export function validateJobSpec(errors: ErrorList, field: string, spec: JobSpec,
     const perIndex = spec.backoffLimitPerIndex !== undefined
     validatePodFailurePolicy(errors, `${field}.podFailurePolicy`, podFailurePolicy, names, perIndex)
   }
-  checkSuccessPolicy(errors, `${field}.successPolicy`, spec)
+  validateSuccessPolicy(errors, `${field}.successPolicy`, spec)
   validatePodReplacementPolicy(errors, `${field}.podReplacementPolicy`, spec)
   validatePodTemplateSpec(errors, `${field}.template`, template, features)
   validateRestartPolicy(errors, `${field}.template.spec.restartPolicy`, spec)
 }
 
-/** The required fields of validateSuccessPolicy. */
-function checkSuccessPolicy(errors: ErrorList, field: string, { successPolicy, completionMode }: JobSpec): void {
+const MAX_SUCCESS_RULES = 20
+
+function validateSuccessPolicy(errors: ErrorList, field: string, spec: JobSpec): void {
+  const { successPolicy, completionMode, completions = 0 } = spec
   if (successPolicy === undefined) return
   if (completionMode !== 'Indexed') {
     errors.push(fieldInvalid(field, new GoLiteral('batch.SuccessPolicy{...}'), 'requires indexed completion mode'))
@@ -100,11 +149,35 @@ function checkSuccessPolicy(errors: ErrorList, field: string, { successPolicy, c
     errors.push(
       fieldRequired(`${field}.rules`, 'at least one rules must be specified when the successPolicy is specified'),
     )
-  for (const [i, { succeededCount, succeededIndexes }] of rules.entries())
-    if (succeededCount === undefined && succeededIndexes === undefined)
+  if (rules.length > MAX_SUCCESS_RULES) errors.push(fieldTooMany(`${field}.rules`, rules.length, MAX_SUCCESS_RULES))
+  for (const [i, rule] of rules.entries()) validateSuccessRule(errors, `${field}.rules[${i}]`, rule, completions)
+}
+
+function validateSuccessRule(
+  errors: ErrorList,
+  field: string,
+  rule: batch.SuccessPolicyRule,
+  completions: number,
+): void {
+  const { succeededCount: count, succeededIndexes: indexes } = rule
+  if (count === undefined && indexes === undefined)
+    errors.push(fieldRequired(field, 'at least one of succeededCount or succeededIndexes must be specified'))
+  const intervals = validateIndexes(errors, field, 'succeededIndexes', indexes, completions)
+  if (count === undefined) return
+  const total = intervals.reduce((sum, [first, last]) => sum + last - first + 1, 0)
+  const rejectAbove = (limit: number, meaning: string): void => {
+    if (count > limit)
       errors.push(
-        fieldRequired(`${field}.rules[${i}]`, 'at least one of succeededCount or succeededIndexes must be specified'),
+        fieldInvalid(
+          `${field}.succeededCount`,
+          count,
+          `must be less than or equal to ${limit} (the number of ${meaning})`,
+        ),
       )
+  }
+  validateNonNegativeField(errors, `${field}.succeededCount`, count)
+  rejectAbove(completions, 'specified completions')
+  if (indexes !== undefined) rejectAbove(total, 'indexes in the specified succeededIndexes field')
 }
 
 const COMPLETION_MODES = ['NonIndexed', 'Indexed']
@@ -117,13 +190,13 @@ function validateCompletionMode(errors: ErrorList, field: string, spec: JobSpec)
     errors.push(fieldNotSupported(`${field}.completionMode`, mode, COMPLETION_MODES))
   if (maxFailedIndexes !== undefined && backoffLimitPerIndex === undefined)
     errors.push(fieldRequired(`${field}.backoffLimitPerIndex`, 'when maxFailedIndexes is specified'))
-  if (mode !== 'Indexed') {
+  if (mode === undefined || mode === 'NonIndexed') {
     if (backoffLimitPerIndex !== undefined)
       errors.push(fieldInvalid(`${field}.backoffLimitPerIndex`, backoffLimitPerIndex, REQUIRES_INDEXED_MESSAGE))
     if (maxFailedIndexes !== undefined)
       errors.push(fieldInvalid(`${field}.maxFailedIndexes`, maxFailedIndexes, REQUIRES_INDEXED_MESSAGE))
-    return
   }
+  if (mode !== 'Indexed') return
   if (completions === undefined) errors.push(fieldRequired(`${field}.completions`, 'when completion mode is Indexed'))
   if (parallelism > MAX_INDEXED_PARALLELISM) {
     const detail = `must be less than or equal to ${MAX_INDEXED_PARALLELISM} when completion mode is Indexed`
@@ -133,6 +206,13 @@ function validateCompletionMode(errors: ErrorList, field: string, spec: JobSpec)
     errors.push(
       fieldInvalid(`${field}.maxFailedIndexes`, maxFailedIndexes, 'must be less than or equal to completions'),
     )
+  const hasManyIndexes = (completions ?? 0) > MAX_INDEXED_PARALLELISM && backoffLimitPerIndex !== undefined
+  if (hasManyIndexes && maxFailedIndexes === undefined)
+    errors.push(fieldRequired(`${field}.maxFailedIndexes`, 'must be specified when completions is above 100000'))
+  const limitDetail =
+    'must be less than or equal to 10000 when completions are above 100000 and used with backoff limit per index'
+  for (const [name, value = 0] of Object.entries({ parallelism, maxFailedIndexes }))
+    if (hasManyIndexes && value > 10_000) errors.push(fieldInvalid(`${field}.${name}`, value, limitDetail))
 }
 
 function validatePodReplacementPolicy(

@@ -37,6 +37,9 @@ export function validateCsrStatusUpdate(
     errors.push(fieldForbidden('status.certificate', 'updates may not modify existing certificate content'))
 }
 
+export const validateCsrApproval = (errors: ErrorList, { status }: CertificateSigningRequest): void =>
+  validateConditions(errors, status?.conditions ?? [])
+
 /**
  * Approved, Denied and Failed conditions cannot be removed, and only the `approval` subresource may set the first two.
  * Upstream also prints a diff of a modified condition.

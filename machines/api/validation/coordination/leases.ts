@@ -1,6 +1,6 @@
 /** Validation of Leases. */
 import type { Lease } from '#protocol/objects'
-import { type ErrorList, fieldForbidden, fieldInvalid } from '../field-errors.ts'
+import { type ErrorList, fieldForbidden, fieldInvalid, validateOptionalEnum } from '../field-errors.ts'
 
 export function validateLease(errors: ErrorList, { spec }: Lease): void {
   const { leaseDurationSeconds, leaseTransitions, strategy, preferredHolder } = (spec ?? {}) as NonNullable<
@@ -15,6 +15,8 @@ export function validateLease(errors: ErrorList, { spec }: Lease): void {
   if (leaseTransitions !== undefined && leaseTransitions < 0) {
     errors.push(fieldInvalid('spec.leaseTransitions', leaseTransitions, 'must be greater than or equal to 0'))
   }
+  if (strategy !== undefined && !strategy.includes('/'))
+    validateOptionalEnum(errors, 'spec.strategy', strategy, ['OldestEmulationVersion'])
   if (preferredHolder && !strategy) {
     errors.push(fieldForbidden('spec.preferredHolder', 'may only be specified if `strategy` is defined'))
   }

@@ -1,7 +1,9 @@
 /** Validation of Endpoints and EndpointSlices. */
 
+import { parseIpSloppy } from '#base/net/ip-address'
 import { isIpv6, parseIpv4 } from '#base/net/ipv4'
 import type { core, EndpointSlice, Endpoints } from '#protocol/objects'
+import type { Features } from '../../versions/features.ts'
 import { validateIp, validateNonSpecialIp } from '../common/addresses.ts'
 import {
   validateDns1123Label,
@@ -10,6 +12,7 @@ import {
   validatePortNumber,
   validateQualifiedName,
 } from '../common/formats.ts'
+import { validateLabelName } from '../common/labels.ts'
 import {
   addInvalidFieldErrors,
   type ErrorList,
@@ -26,21 +29,27 @@ const MAX_ENDPOINTS = 1_000
 const MAX_ADDRESSES = 100
 const MAX_PORTS = 20_000
 
-export function validateEndpoints(errors: ErrorList, { subsets }: Endpoints): void {
+export function validateEndpoints(errors: ErrorList, { subsets }: Endpoints, features: Features): void {
   for (const [i, { addresses = [], notReadyAddresses = [], ports = [] }] of (subsets ?? []).entries()) {
     const childPath = `subsets[${i}]`
     if (addresses.length + notReadyAddresses.length === 0) {
       errors.push(fieldRequired(childPath, 'must specify `addresses` or `notReadyAddresses`'))
     }
-    for (const [j, address] of addresses.entries()) validateAddress(errors, `${childPath}.addresses[${j}]`, address)
+    for (const [j, address] of addresses.entries())
+      validateAddress(errors, `${childPath}.addresses[${j}]`, address, features)
     for (const [j, address] of notReadyAddresses.entries())
-      validateAddress(errors, `${childPath}.notReadyAddresses[${j}]`, address)
+      validateAddress(errors, `${childPath}.notReadyAddresses[${j}]`, address, features)
     for (const [j, port] of ports.entries()) validatePort(errors, `${childPath}.ports[${j}]`, port, ports.length > 1)
   }
 }
 
-function validateAddress(errors: ErrorList, field: string, { ip, hostname, nodeName }: core.EndpointAddress): void {
-  validateIp(errors, `${field}.ip`, ip ?? '')
+function validateAddress(
+  errors: ErrorList,
+  field: string,
+  { ip, hostname, nodeName }: core.EndpointAddress,
+  features: Features,
+): void {
+  validateIp(errors, `${field}.ip`, ip ?? '', features)
   if (hostname) addInvalidFieldErrors(errors, `${field}.hostname`, hostname, validateDns1123Label(hostname))
   if (nodeName !== undefined)
     addInvalidFieldErrors(errors, `${field}.nodeName`, nodeName, validateDns1123Subdomain(nodeName))
@@ -50,20 +59,27 @@ function validateAddress(errors: ErrorList, field: string, { ip, hostname, nodeN
 function validatePort(
   errors: ErrorList,
   field: string,
-  { name, port, protocol }: core.EndpointPort,
+  { name, port, protocol, appProtocol }: core.EndpointPort,
   requireName: boolean,
 ): void {
   if (name) addInvalidFieldErrors(errors, `${field}.name`, name, validateDns1123Label(name))
   else if (requireName) errors.push(fieldRequired(`${field}.name`))
   addInvalidFieldErrors(errors, `${field}.port`, port ?? 0, validatePortNumber(port))
   validateRequiredEnum(errors, `${field}.protocol`, protocol, PROTOCOLS)
+  if (appProtocol !== undefined) validateLabelName(errors, `${field}.appProtocol`, appProtocol)
 }
 
-export function validateEndpointSlice(errors: ErrorList, { addressType, endpoints, ports }: EndpointSlice): void {
+export function validateEndpointSlice(
+  errors: ErrorList,
+  { addressType, endpoints, ports }: EndpointSlice,
+  features: Features,
+): void {
   validateRequiredEnum(errors, 'addressType', addressType, ['FQDN', 'IPv4', 'IPv6'])
   const list = endpoints ?? []
   if (list.length > MAX_ENDPOINTS) errors.push(fieldTooMany('endpoints', list.length, MAX_ENDPOINTS))
-  else for (const [i, endpoint] of list.entries()) validateEndpoint(errors, `endpoints[${i}]`, addressType, endpoint)
+  else
+    for (const [i, endpoint] of list.entries())
+      validateEndpoint(errors, `endpoints[${i}]`, addressType, endpoint, features)
   validateSlicePorts(errors, ports ?? [])
 }
 
@@ -72,12 +88,14 @@ function validateEndpoint(
   field: string,
   type: string,
   endpoint: EndpointSlice['endpoints'][number],
+  features: Features,
 ): void {
   const { addresses, nodeName, hostname } = endpoint as typeof endpoint & { nodeName?: string }
   const list = addresses ?? []
   if (list.length === 0) errors.push(fieldRequired(`${field}.addresses`, 'must contain at least 1 address'))
   else if (list.length > MAX_ADDRESSES) errors.push(fieldTooMany(`${field}.addresses`, list.length, MAX_ADDRESSES))
-  for (const [i, address] of list.entries()) validateSliceAddress(errors, `${field}.addresses[${i}]`, type, address)
+  for (const [i, address] of list.entries())
+    validateSliceAddress(errors, `${field}.addresses[${i}]`, type, address, features)
   if (nodeName !== undefined)
     addInvalidFieldErrors(errors, `${field}.nodeName`, nodeName, validateDns1123Subdomain(nodeName))
   if (hostname !== undefined)
@@ -110,13 +128,20 @@ function validateHints(
   }
 }
 
-function validateSliceAddress(errors: ErrorList, field: string, type: string, address: string): void {
+function validateSliceAddress(
+  errors: ErrorList,
+  field: string,
+  type: string,
+  address: string,
+  features: Features,
+): void {
   if (type === 'FQDN') {
     addInvalidFieldErrors(errors, field, address, validateDns1123Subdomain(address.replace(/\.$/, '')))
     return
   }
-  const isValid = type === 'IPv6' ? isIpv6(address) : parseIpv4(address) !== undefined
-  if (!isValid) errors.push(fieldInvalid(field, address, `must be a valid ${type} address`))
+  if (type !== 'IPv4' && type !== 'IPv6') return
+  if (parseIpSloppy(address)?.bits === (type === 'IPv6' ? 128 : 32)) validateIp(errors, field, address, features)
+  else errors.push(fieldInvalid(field, address, `must be a valid ${type} address`))
   validateNonSpecialIp(errors, field, address)
 }
 

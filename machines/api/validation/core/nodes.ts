@@ -1,21 +1,30 @@
 /** Validation of Nodes. */
 
 import { deepEqual } from '#base/collections/equality'
+import { parseCidrSloppy } from '#base/net/ip-address'
 import type { core, Node } from '#protocol/objects'
-import { validateCidr } from '../common/addresses.ts'
+import type { Features } from '../../versions/features.ts'
+import { isDualStack, validateCidr } from '../common/addresses.ts'
 import { validateLabelValue } from '../common/formats.ts'
 import { validateLabelName } from '../common/labels.ts'
-import { type ErrorList, fieldDuplicate, fieldForbidden, fieldInvalid, validateRequiredEnum } from '../field-errors.ts'
+import {
+  type ErrorList,
+  elideGoStruct,
+  fieldDuplicate,
+  fieldForbidden,
+  fieldInvalid,
+  validateRequiredEnum,
+} from '../field-errors.ts'
 import { toGoStringSlice, toGoTaint } from '../go-values.ts'
 import { TAINT_EFFECTS } from './pod/affinity.ts'
 import { validateResourceQuantityValue } from './resources.ts'
 
-export function validateNode(errors: ErrorList, node: Node): void {
+export function validateNode(errors: ErrorList, node: Node, features: Features): void {
   validateTaints(errors, node.spec?.taints ?? [])
   validateNodeResources(errors, node)
   const ranges = (node.spec as { podCIDRs?: readonly string[] } | undefined)?.podCIDRs ?? []
-  for (const [i, range] of ranges.entries()) validateCidr(errors, `spec.podCIDRs[${i}]`, range)
-  if (ranges.length > 2)
+  for (const [i, range] of ranges.entries()) validateCidr(errors, `spec.podCIDRs[${i}]`, range, features)
+  if (ranges.length > 1 && !isDualStack(ranges.map((range) => parseCidrSloppy(range)?.address)))
     errors.push(
       fieldInvalid('spec.podCIDRs', toGoStringSlice(ranges), 'may specify no more than one CIDR for each IP family'),
     )
@@ -47,6 +56,12 @@ function validateNodeResources(errors: ErrorList, { status }: Node): void {
 /** Ports `ValidateNodeUpdate`. The caller validates ObjectMeta first. */
 export function validateNodeUpdate(errors: ErrorList, next: Node, previous: Node): void {
   validateNodeResources(errors, next)
+  const addresses = (next.status?.addresses ?? []).map(({ type, address }) => `${type} ${address}`)
+  for (const [i, address] of addresses.entries())
+    if (addresses.indexOf(address) < i)
+      errors.push(fieldDuplicate(`status.addresses[${i}]`, elideGoStruct('core.NodeAddress')))
+  if (next.spec?.externalID !== previous.spec?.externalID)
+    errors.push(fieldForbidden('spec.externalID', 'may not be updated'))
   const [newSpec, oldSpec] = [next.spec ?? {}, previous.spec ?? {}] as {
     podCIDRs?: readonly string[]
     providerID?: string
@@ -58,5 +73,10 @@ export function validateNodeUpdate(errors: ErrorList, next: Node, previous: Node
   if (oldSpec?.providerID && newSpec?.providerID !== oldSpec.providerID) {
     errors.push(fieldForbidden('spec.providerID', 'node updates may not change providerID except from "" to valid'))
   }
-  validateTaints(errors, next.spec?.taints ?? [])
+}
+
+/** An update of the spec is also validated like a new Node. */
+export function validateNodeSpecUpdate(errors: ErrorList, next: Node, previous: Node, features: Features): void {
+  validateNode(errors, next, features)
+  validateNodeUpdate(errors, next, previous)
 }

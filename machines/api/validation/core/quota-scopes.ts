@@ -21,8 +21,11 @@ export const CONFLICTING_QUOTA_SCOPES = [
 ] as const
 
 export function isQuotaScopeValidForResource(scope: string, resource: string): boolean {
-  if (scope === 'BestEffort' || scope === 'CrossNamespacePodAffinity') return resource === 'pods'
-  return !POD_SCOPES.includes(scope) || !STANDARD_RESOURCE_NAMES.has(resource) || POD_COMPUTE_RESOURCES.has(resource)
+  const isStandard = STANDARD_RESOURCE_NAMES.has(resource) || /^(requests\.)?hugepages-/.test(resource)
+  if (!isStandard) return true
+  if (scope === 'BestEffort') return resource === 'pods'
+  if (scope === 'VolumeAttributesClass') return resource === 'persistentvolumeclaims' || resource === 'requests.storage'
+  return !isStandardQuotaScope(scope) || POD_COMPUTE_RESOURCES.has(resource)
 }
 
 export const toGoQuotaScopes = (scopes: readonly string[] | undefined): GoLiteral =>

@@ -4,7 +4,13 @@
 
 import { getOwnProperty } from '#base/collections/own-property'
 import type { core } from '#protocol/objects'
-import { compareQuantities, formatQuantity, parseQuantity, type Quantity } from '../../meta/quantity.ts'
+import {
+  compareQuantities,
+  formatQuantity,
+  parseQuantity,
+  parseQuantityValue,
+  type Quantity,
+} from '../../meta/quantity.ts'
 import { validateQualifiedName } from '../common/formats.ts'
 import {
   addInvalidFieldErrors,
@@ -63,6 +69,10 @@ export const validateResourceRequirements = memoizeValidator<core.ResourceRequir
 function validateResourceEntry(errors: ErrorList, field: string, name: string, text: string): void {
   validateContainerResourceName(errors, field, name)
   validateResourceQuantityValue(errors, field, name, text)
+  if (!isHugePages(name)) return
+  const pageSize = parseQuantityValue(name.slice('hugepages-'.length))
+  if (pageSize <= 0 || parseQuantityValue(text) % pageSize !== 0)
+    errors.push(fieldInvalid(field, text, `${text} is not positive integer multiple of ${name}`))
 }
 
 /** @param displayName The name as printed in errors. Pass a `GoLiteral` where upstream prints it unquoted. */

@@ -1,5 +1,7 @@
 /** Validation of Service updates and Service status. */
+import { parseIpSloppy } from '#base/net/ip-address'
 import type { Service } from '#protocol/objects'
+import type { Features } from '../../versions/features.ts'
 import { validateIp } from '../common/addresses.ts'
 import { validateDns1123Subdomain } from '../common/formats.ts'
 import {
@@ -42,7 +44,12 @@ function validateClusterIpUpdate(errors: ErrorList, newSpec: ServiceSpec, oldSpe
 }
 
 /** Validates an update of a Service's `status` subresource. */
-export function validateServiceStatus(errors: ErrorList, { spec, status }: Service): void {
+export function validateServiceStatus(
+  errors: ErrorList,
+  { spec, status }: Service,
+  _previous: Service,
+  features: Features,
+): void {
   const ingress = (status?.loadBalancer?.ingress ?? []) as readonly {
     ip?: string
     hostname?: string
@@ -54,12 +61,14 @@ export function validateServiceStatus(errors: ErrorList, { spec, status }: Servi
   }
   for (const [i, { ip, hostname, ipMode }] of ingress.entries()) {
     const childPath = `status.loadBalancer.ingress[${i}]`
-    if (ip) validateIp(errors, `${childPath}.ip`, ip)
+    if (ip) validateIp(errors, `${childPath}.ip`, ip, features)
     if (ipMode === undefined && ip)
       errors.push(fieldRequired(`${childPath}.ipMode`, 'must be specified when `ip` is set'))
     else if (ipMode !== undefined && !ip)
       errors.push(fieldForbidden(`${childPath}.ipMode`, 'may not be specified when `ip` is not set'))
     else if (ipMode !== undefined) validateRequiredEnum(errors, `${childPath}.ipMode`, ipMode, ['Proxy', 'VIP'])
     if (hostname) addInvalidFieldErrors(errors, `${childPath}.hostname`, hostname, validateDns1123Subdomain(hostname))
+    if (hostname && parseIpSloppy(hostname) !== undefined)
+      errors.push(fieldInvalid(`${childPath}.hostname`, hostname, 'must be a DNS name, not an IP address'))
   }
 }

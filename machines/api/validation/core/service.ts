@@ -2,7 +2,7 @@
  * Validation of Services (`ValidateService`). The allocators check whether cluster IPs and node ports are available.
  */
 
-import { isIpv6 } from '#base/net/ipv4'
+import { parseIpSloppy } from '#base/net/ip-address'
 import type { core, Service } from '#protocol/objects'
 import { type Features, isEnabled } from '../../versions/features.ts'
 import { validateCidr, validateIp, validateNonSpecialIp } from '../common/addresses.ts'
@@ -51,11 +51,12 @@ export function validateService(errors: ErrorList, service: Service, features: F
   validatePorts(errors, ports)
   validateLabels(errors, 'spec.selector', spec.selector)
   validateSessionAffinity(errors, spec)
-  if (spec.type !== 'ExternalName') validateServiceClusterIpFields(errors, spec, isHeadless)
-  for (const [i, ip] of (spec.externalIPs ?? []).entries()) validateExternalIp(errors, `spec.externalIPs[${i}]`, ip)
+  if (spec.type !== 'ExternalName') validateServiceClusterIpFields(errors, spec, isHeadless, features)
+  for (const [i, ip] of (spec.externalIPs ?? []).entries())
+    validateExternalIp(errors, `spec.externalIPs[${i}]`, ip, features)
   validateRequiredEnum(errors, 'spec.type', spec.type, SERVICE_TYPES)
   validateNodePorts(errors, spec, ports)
-  validateLoadBalancerFields(errors, spec)
+  validateLoadBalancerFields(errors, spec, features)
   validateTrafficPolicies(errors, spec)
   validateTrafficDistribution(errors, spec, features)
 }
@@ -122,7 +123,12 @@ function validateSessionAffinity(errors: ErrorList, { sessionAffinity, sessionAf
 
 const IP_FAMILIES = ['IPv4', 'IPv6']
 /** Ports upstream's `ValidateServiceClusterIPsRelatedFields`. */
-export function validateServiceClusterIpFields(errors: ErrorList, spec: ServiceSpec, isHeadless: boolean): void {
+export function validateServiceClusterIpFields(
+  errors: ErrorList,
+  spec: ServiceSpec,
+  isHeadless: boolean,
+  features: Features,
+): void {
   const { clusterIP = '', clusterIPs = [], ipFamilies = [], ipFamilyPolicy } = spec
   if (clusterIP !== '' && clusterIPs.length === 0) errors.push(fieldRequired('spec.clusterIPs'))
   else if (clusterIP !== '' && clusterIPs[0] !== clusterIP) {
@@ -143,13 +149,13 @@ export function validateServiceClusterIpFields(errors: ErrorList, spec: ServiceS
       'SingleStack',
     ])
   }
-  if (validateClusterIps(errors, clusterIPs) && !isHeadless) validateFamilies(errors, clusterIPs, ipFamilies)
+  if (validateClusterIps(errors, clusterIPs, features) && !isHeadless) validateFamilies(errors, clusterIPs, ipFamilies)
 }
 
-function validateClusterIps(errors: ErrorList, clusterIPs: readonly string[]): boolean {
+function validateClusterIps(errors: ErrorList, clusterIPs: readonly string[], features: Features): boolean {
   const previousCount = errors.length
   for (const [i, ip] of clusterIPs.entries()) {
-    if (i > 0 || ip !== 'None') validateIp(errors, `spec.clusterIPs[${i}]`, ip)
+    if (i > 0 || ip !== 'None') validateIp(errors, `spec.clusterIPs[${i}]`, ip, features)
     else if (clusterIPs.length > 1) {
       errors.push(
         fieldInvalid('spec.clusterIPs', toGoStringSlice(clusterIPs), "'None' must be the first and only value"),
@@ -164,7 +170,7 @@ function validateClusterIps(errors: ErrorList, clusterIPs: readonly string[]): b
 function validateFamilies(errors: ErrorList, clusterIPs: readonly string[], families: readonly string[]): void {
   for (const [i, ip] of clusterIPs.entries()) {
     const family = families[i]
-    if (family !== undefined && (family === 'IPv6') !== isIpv6(ip)) {
+    if (family !== undefined && (family === 'IPv6') !== (parseIpSloppy(ip)?.bits === 128)) {
       errors.push(
         fieldInvalid(`spec.clusterIPs[${i}]`, ip, `expected an ${family} value as indicated by \`ipFamilies[${i}]\``),
       )
@@ -172,9 +178,9 @@ function validateFamilies(errors: ErrorList, clusterIPs: readonly string[], fami
   }
 }
 
-function validateExternalIp(errors: ErrorList, field: string, ip: string): void {
+function validateExternalIp(errors: ErrorList, field: string, ip: string, features: Features): void {
   const previousCount = errors.length
-  validateIp(errors, field, ip)
+  validateIp(errors, field, ip, features)
   if (errors.length === previousCount) validateNonSpecialIp(errors, field, ip)
 }
 
@@ -201,12 +207,13 @@ const toGoServicePort = (protocol: string | undefined, port: number): GoLiteral 
     `core.ServicePort{Name:"", Protocol:"${protocol}", AppProtocol:(*string)(nil), Port:${port}, TargetPort:intstr.IntOrString{Type:0, IntVal:0, StrVal:""}, NodePort:0}`,
   )
 
-function validateLoadBalancerFields(errors: ErrorList, spec: ServiceSpec): void {
+function validateLoadBalancerFields(errors: ErrorList, spec: ServiceSpec, features: Features): void {
   const isLoadBalancer = spec.type === 'LoadBalancer'
   const ranges = spec.loadBalancerSourceRanges ?? []
   if (ranges.length > 0 && !isLoadBalancer)
     errors.push(fieldForbidden('spec.LoadBalancerSourceRanges', LOAD_BALANCER_ONLY_MESSAGE))
-  for (const [i, range] of ranges.entries()) validateCidr(errors, `spec.LoadBalancerSourceRanges[${i}]`, range.trim())
+  for (const [i, range] of ranges.entries())
+    validateCidr(errors, `spec.LoadBalancerSourceRanges[${i}]`, range.trim(), features)
   if (spec.allocateLoadBalancerNodePorts !== undefined && !isLoadBalancer) {
     errors.push(fieldForbidden('spec.allocateLoadBalancerNodePorts', LOAD_BALANCER_ONLY_MESSAGE))
   }

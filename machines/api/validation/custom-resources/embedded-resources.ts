@@ -4,9 +4,11 @@
  */
 
 import { getOwnProperty } from '#base/collections/own-property'
+import type { ObjectMeta } from '#protocol/objects'
 import type { Schema } from '../../schema/schema.ts'
-import { validateDns1035Label } from '../common/formats.ts'
-import { type ErrorList, fieldInvalid, fieldRequired } from '../field-errors.ts'
+import { validateDns1035Label, validatePathSegmentName } from '../common/formats.ts'
+import { validateObjectMeta } from '../common/metadata.ts'
+import { type ErrorList, fieldInvalid, fieldRequired, validateNested } from '../field-errors.ts'
 import { joinFieldPath } from './target.ts'
 
 type Json = Readonly<Record<string, unknown>>
@@ -24,7 +26,15 @@ export function validateEmbeddedResources(errors: ErrorList, schema: Schema, pat
   }
 }
 
-function validateEmbeddedTypeMeta(errors: ErrorList, path: string, { apiVersion, kind }: Json): void {
+function validateEmbeddedTypeMeta(errors: ErrorList, path: string, { apiVersion, kind, metadata }: Json): void {
+  // An embedded resource needs neither a name nor a namespace.
+  const named = { name: 'fakename', ...(metadata as Partial<ObjectMeta> | undefined) }
+  const options = { namespaced: Boolean(named.namespace), name: validatePathSegmentName, standardFinalizers: false }
+  if (metadata !== undefined) validateNested(errors, path, (causes) => validateObjectMeta(causes, named, options))
+  if (typeof apiVersion === 'string' && apiVersion.split('/').length > 2)
+    errors.push(
+      fieldInvalid(joinFieldPath(path, 'apiVersion'), apiVersion, `unexpected GroupVersion string: ${apiVersion}`),
+    )
   validateNonEmptyString(errors, joinFieldPath(path, 'apiVersion'), apiVersion)
   if (!validateNonEmptyString(errors, joinFieldPath(path, 'kind'), kind)) return
   const messages = validateDns1035Label(String(kind).toLowerCase())

@@ -1,10 +1,13 @@
 /** Validation of Ingresses and IngressClasses (pkg/apis/networking/validation). */
 
+import { parseIpSloppy } from '#base/net/ip-address'
 import { parseIpv4 } from '#base/net/ipv4'
 import type { ApiObject } from '#protocol/objects'
+import type { Features } from '../../versions/features.ts'
 import { validateIp } from '../common/addresses.ts'
 import {
   validateDns1035Label,
+  validateDns1123Label,
   validateDns1123Subdomain,
   validateDomainPrefixedPath,
   validatePathSegmentName,
@@ -71,13 +74,18 @@ export function validateIngress(errors: ErrorList, ingress: Ingress): void {
 }
 
 /** Ports upstream's `ValidateIngressLoadBalancerStatus`. */
-export function validateIngressStatus(errors: ErrorList, { status }: Ingress): void {
+export function validateIngressStatus(
+  errors: ErrorList,
+  { status }: Ingress,
+  _previous: Ingress,
+  features: Features,
+): void {
   for (const [i, { ip = '', hostname = '' }] of (status?.loadBalancer?.ingress ?? []).entries()) {
     const childPath = `status.loadBalancer.ingress[${i}]`
-    if (ip !== '') validateIp(errors, `${childPath}.ip`, ip)
+    if (ip !== '') validateIp(errors, `${childPath}.ip`, ip, features)
     if (hostname === '') continue
     addInvalidFieldErrors(errors, `${childPath}.hostname`, hostname, validateDns1123Subdomain(hostname))
-    if (parseIpv4(hostname) !== undefined)
+    if (parseIpSloppy(hostname) !== undefined)
       errors.push(fieldInvalid(`${childPath}.hostname`, hostname, 'must be a DNS name, not an IP address'))
   }
 }
@@ -207,6 +215,7 @@ export function validateIngressClass(errors: ErrorList, { spec = {} }: IngressCl
   else if (scope === 'Namespace') {
     if (namespace === undefined)
       errors.push(fieldRequired('spec.parameters.namespace', "`parameters.scope` is set to 'Namespace'"))
+    else addInvalidFieldErrors(errors, 'spec.parameters.namespace', namespace, validateDns1123Label(namespace))
   } else if (scope !== 'Cluster')
     errors.push(fieldNotSupported('spec.parameters.scope', scope, ['Cluster', 'Namespace']))
   else if (namespace !== undefined)

@@ -1,7 +1,9 @@
 /** Validation of NetworkPolicies (`ValidateNetworkPolicySpec` in pkg/apis/networking/validation). */
 
+import { getNetworkBaseAddress, isSameIpAddress, parseCidrSloppy } from '#base/net/ip-address'
 import { cidrContains, parseCidr } from '#base/net/ipv4'
 import type { ApiObject, LabelSelector } from '#protocol/objects'
+import type { Features } from '../../versions/features.ts'
 import { validateCidr } from '../common/addresses.ts'
 import { validatePortName, validatePortNumber } from '../common/formats.ts'
 import { validateLabelSelector } from '../common/labels.ts'
@@ -40,11 +42,13 @@ export interface NetworkPolicy extends ApiObject {
 
 const POLICY_TYPES = ['Ingress', 'Egress']
 
-export function validateNetworkPolicy(errors: ErrorList, { spec = {} }: NetworkPolicy): void {
+export function validateNetworkPolicy(errors: ErrorList, { spec = {} }: NetworkPolicy, features: Features): void {
   const { podSelector, ingress = [], egress = [], policyTypes = [] } = spec
   validateLabelSelector(errors, 'spec.podSelector', podSelector)
-  for (const [i, { ports, from }] of ingress.entries()) validateRule(errors, `spec.ingress[${i}]`, ports, 'from', from)
-  for (const [i, { ports, to }] of egress.entries()) validateRule(errors, `spec.egress[${i}]`, ports, 'to', to)
+  for (const [i, { ports, from }] of ingress.entries())
+    validateRule(errors, `spec.ingress[${i}]`, ports, 'from', from, features)
+  for (const [i, { ports, to }] of egress.entries())
+    validateRule(errors, `spec.egress[${i}]`, ports, 'to', to, features)
   if (policyTypes.length > POLICY_TYPES.length) {
     const goValue = new GoLiteral(
       `[]networking.PolicyType{${policyTypes.map((type) => JSON.stringify(type)).join(', ')}}`,
@@ -62,9 +66,10 @@ function validateRule(
   ports: readonly Port[] = [],
   peersField: string,
   peers: readonly Peer[] = [],
+  features: Features,
 ) {
   for (const [i, port] of ports.entries()) validatePort(errors, `${field}.ports[${i}]`, port)
-  for (const [i, peer] of peers.entries()) validatePeer(errors, `${field}.${peersField}[${i}]`, peer)
+  for (const [i, peer] of peers.entries()) validatePeer(errors, `${field}.${peersField}[${i}]`, peer, features)
 }
 
 const PROTOCOLS = ['TCP', 'UDP', 'SCTP']
@@ -87,29 +92,42 @@ function validatePort(errors: ErrorList, field: string, { port, endPort, protoco
   }
 }
 
-function validatePeer(errors: ErrorList, field: string, { podSelector, namespaceSelector, ipBlock }: Peer): void {
+function validatePeer(
+  errors: ErrorList,
+  field: string,
+  { podSelector, namespaceSelector, ipBlock }: Peer,
+  features: Features,
+): void {
   validateLabelSelector(errors, `${field}.podSelector`, podSelector)
   validateLabelSelector(errors, `${field}.namespaceSelector`, namespaceSelector)
-  if (ipBlock !== undefined) validateIpBlock(errors, `${field}.ipBlock`, ipBlock)
+  if (ipBlock !== undefined) validateIpBlock(errors, `${field}.ipBlock`, ipBlock, features)
   const hasSelector = podSelector !== undefined || namespaceSelector !== undefined
   if (!hasSelector && ipBlock === undefined) errors.push(fieldRequired(field, 'must specify a peer'))
   if (hasSelector && ipBlock !== undefined)
     errors.push(fieldForbidden(field, 'may not specify both ipBlock and another peer'))
 }
 
-function validateIpBlock(errors: ErrorList, field: string, { cidr = '', except = [] }: IpBlock): void {
+function validateIpBlock(
+  errors: ErrorList,
+  field: string,
+  { cidr = '', except = [] }: IpBlock,
+  features: Features,
+): void {
   if (cidr === '') {
     errors.push(fieldRequired(`${field}.cidr`))
     return
   }
-  validateCidr(errors, `${field}.cidr`, cidr)
-  const range = parseCidr(cidr)
+  validateCidr(errors, `${field}.cidr`, cidr, features)
+  const range = parseCidrSloppy(cidr)
   if (range === undefined) return
   for (const [i, exceptCidr] of except.entries()) {
     const previousCount = errors.length
-    validateCidr(errors, `${field}.except[${i}]`, exceptCidr)
-    const exceptRange = parseCidr(exceptCidr)
-    const isInside = exceptRange !== undefined && cidrContains(range, exceptRange.base) && exceptRange.bits > range.bits
+    validateCidr(errors, `${field}.except[${i}]`, exceptCidr, features)
+    const exceptRange = parseCidrSloppy(exceptCidr)
+    const isInside =
+      exceptRange !== undefined &&
+      exceptRange.prefixLength > range.prefixLength &&
+      isSameIpAddress(getNetworkBaseAddress({ ...range, address: exceptRange.address }), getNetworkBaseAddress(range))
     if (errors.length === previousCount && !isInside)
       errors.push(fieldInvalid(`${field}.except[${i}]`, exceptCidr, 'must be a strict subset of `cidr`'))
   }

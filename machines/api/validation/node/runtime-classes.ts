@@ -2,8 +2,9 @@
 
 import type { core } from '#protocol/objects'
 import { validateDns1123Label } from '../common/formats.ts'
+import { validateLabels } from '../common/labels.ts'
 import { validateTolerations } from '../core/pod/affinity.ts'
-import { validateContainerResourceName } from '../core/resources.ts'
+import { validateContainerResourceName, validateResourceRequirements } from '../core/resources.ts'
 import {
   addInvalidFieldErrors,
   type ErrorList,
@@ -15,14 +16,17 @@ import {
 
 interface RuntimeClass {
   readonly handler?: string
-  readonly scheduling?: { readonly tolerations?: readonly core.Toleration[] }
+  readonly scheduling?: {
+    readonly tolerations?: readonly core.Toleration[]
+    readonly nodeSelector?: Readonly<Record<string, string>>
+  }
   readonly overhead?: { readonly podFixed?: Readonly<Record<string, string>> }
 }
 
 export function validateRuntimeClass(errors: ErrorList, { handler = '', overhead, scheduling }: RuntimeClass): void {
   addInvalidFieldErrors(errors, 'handler', handler, validateDns1123Label(handler))
-  for (const name in overhead?.podFixed ?? {})
-    validateContainerResourceName(errors, `overhead.limits[${name}]`, name, new GoLiteral(name))
+  if (overhead?.podFixed !== undefined) validateResourceRequirements(errors, 'overhead', { limits: overhead.podFixed })
+  validateLabels(errors, 'scheduling.nodeSelector', scheduling?.nodeSelector)
   validateSchedulingTolerations(errors, scheduling?.tolerations ?? [])
 }
 
@@ -40,11 +44,8 @@ function validateSchedulingTolerations(errors: ErrorList, tolerations: readonly 
   }
 }
 
-export function validateRuntimeClassUpdate(
-  errors: ErrorList,
-  next: { readonly handler?: string },
-  previous: { readonly handler?: string },
-): void {
+export function validateRuntimeClassUpdate(errors: ErrorList, next: RuntimeClass, previous: RuntimeClass): void {
+  validateRuntimeClass(errors, next)
   if (next.handler !== previous.handler)
     errors.push(fieldInvalid('handler', next.handler ?? '', FIELD_IMMUTABLE_MESSAGE))
 }

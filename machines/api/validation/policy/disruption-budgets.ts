@@ -1,6 +1,8 @@
 /** Validation of PodDisruptionBudgets (pkg/apis/policy/validation). */
+
 import type { ApiObject, LabelSelector } from '#protocol/objects'
 import { getIntOrPercentValue, validatePositiveIntOrPercent } from '../apps/deployments.ts'
+import { validateStatusConditions } from '../common/conditions.ts'
 import { validateLabelSelector } from '../common/labels.ts'
 import {
   type ErrorList,
@@ -40,8 +42,10 @@ export function validatePodDisruptionBudget(errors: ErrorList, { spec = {} }: Po
 }
 
 const STATUS_COUNT_FIELDS = ['disruptionsAllowed', 'currentHealthy', 'desiredHealthy', 'expectedPods']
-export const validatePodDisruptionBudgetStatus = (errors: ErrorList, { status = {} }: PodDisruptionBudget): void =>
-  validateNonNegativeFields(errors, 'status', status, STATUS_COUNT_FIELDS)
+export function validatePodDisruptionBudgetStatus(errors: ErrorList, budget: PodDisruptionBudget): void {
+  validateStatusConditions(errors, budget)
+  validateNonNegativeFields(errors, 'status', budget.status, STATUS_COUNT_FIELDS)
+}
 
 /** Formats the spec in Go syntax. Go prints pointers as memory addresses, so a fixed placeholder is used. */
 function toGoPdbSpec({ minAvailable, maxUnavailable, selector, unhealthyPodEvictionPolicy: policy }: Spec): GoLiteral {

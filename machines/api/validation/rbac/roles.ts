@@ -3,7 +3,7 @@
 import { deepEqual } from '#base/collections/equality'
 import type { ApiObject, LabelSelector } from '#protocol/objects'
 import { validateDns1123Subdomain, validatePathSegmentName } from '../common/formats.ts'
-import { validateLabelSelector } from '../common/labels.ts'
+import { isValidLabelSelector, validateLabelSelector } from '../common/labels.ts'
 import {
   addInvalidFieldErrors,
   type ErrorList,
@@ -50,7 +50,11 @@ export function validateRole(errors: ErrorList, role: Role): void {
   const selectors = role.aggregationRule.clusterRoleSelectors ?? []
   if (selectors.length === 0)
     errors.push(fieldRequired(field, 'at least one clusterRoleSelector required if aggregationRule is non-nil'))
-  for (const [i, selector] of selectors.entries()) validateLabelSelector(errors, `${field}[${i}]`, selector)
+  for (const [i, selector] of selectors.entries()) {
+    validateLabelSelector(errors, `${field}[${i}]`, selector)
+    if (!isValidLabelSelector(selector))
+      errors.push(fieldInvalid(`${field}[${i}]`, undefined, 'invalid label selector.'))
+  }
 }
 
 function validatePolicyRule(errors: ErrorList, field: string, rule: PolicyRule, namespaced: boolean): void {

@@ -1,6 +1,8 @@
-/** Validation of VolumeAttachments, CSIDrivers and CSINodes (pkg/apis/storage/validation). */
+/** Validation of CSIDrivers and CSINodes (pkg/apis/storage/validation). */
 
 import type { ApiObject } from '#protocol/objects'
+import type { Features } from '../../versions/features.ts'
+import { isEnabled } from '../../versions/features.ts'
 import { validateDns1123Subdomain, validateQualifiedName } from '../common/formats.ts'
 import {
   addInvalidFieldErrors,
@@ -10,32 +12,9 @@ import {
   fieldInvalid,
   fieldNotSupported,
   fieldRequired,
+  validateImmutableField,
   validateNonNegativeField,
 } from '../field-errors.ts'
-
-interface VolumeAttachment extends ApiObject {
-  readonly spec?: {
-    readonly attacher?: string
-    readonly nodeName?: string
-    readonly source?: { readonly persistentVolumeName?: string; readonly inlineVolumeSpec?: unknown }
-  }
-}
-
-/** Ports `ValidateVolumeAttachment` and its additional v1 checks. The caller validates ObjectMeta first. */
-export function validateVolumeAttachment(errors: ErrorList, { spec = {} }: VolumeAttachment): void {
-  const { attacher = '', nodeName = '', source = {} } = spec
-  const { persistentVolumeName: name, inlineVolumeSpec: inline } = source
-  if (attacher === '') errors.push(fieldRequired('spec.attacher'))
-  const detail = 'must specify exactly one of inlineVolumeSpec and persistentVolumeName'
-  if (name === undefined && inline === undefined) errors.push(fieldRequired('spec.source', detail))
-  else if (name !== undefined && inline !== undefined) errors.push(fieldForbidden('spec.source', detail))
-  else if (name === '')
-    errors.push(fieldRequired('spec.source.persistentVolumeName', 'must specify non empty persistentVolumeName'))
-  addInvalidFieldErrors(errors, 'spec.nodeName', nodeName, validateDns1123Subdomain(nodeName))
-  validateCsiDriverName(errors, 'spec.attacher', attacher)
-  if (name !== undefined)
-    addInvalidFieldErrors(errors, 'spec.source.persistentVolumeName', name, validateDns1123Subdomain(name))
-}
 
 export function validateCsiDriverName(errors: ErrorList, field: string, name: string): void {
   if (name === '') errors.push(fieldRequired(field))
@@ -84,6 +63,17 @@ export function validateCsiDriver(errors: ErrorList, { spec = {} }: CSIDriver): 
       errors.push(fieldNotSupported('spec.volumeLifecycleModes', mode, VOLUME_LIFECYCLE_MODES))
 }
 
+export function validateCsiDriverUpdate(errors: ErrorList, next: CSIDriver, previous: CSIDriver): void {
+  validateCsiDriver(errors, next)
+  validateImmutableField(errors, 'spec.attachedRequired', next.spec?.attachRequired, previous.spec?.attachRequired)
+  validateImmutableField(
+    errors,
+    'spec.volumeLifecycleModes',
+    next.spec?.volumeLifecycleModes,
+    previous.spec?.volumeLifecycleModes,
+  )
+}
+
 interface NodeDriver {
   readonly name?: string
   readonly nodeID?: string
@@ -114,4 +104,19 @@ export function validateCsiNode(errors: ErrorList, { spec = {} }: CSINode): void
       addInvalidFieldErrors(errors, childPath, key, validateQualifiedName(key))
     }
   }
+}
+
+/** Drivers can be added and removed, but not changed. */
+export function validateCsiNodeUpdate(errors: ErrorList, next: CSINode, previous: CSINode, features: Features): void {
+  validateCsiNode(errors, next)
+  const ignored = isEnabled(features, 'MutableCSINodeAllocatableCount') ? { allocatable: null } : {}
+  for (const old of previous.spec?.drivers ?? [])
+    for (const driver of (next.spec?.drivers ?? []).filter(({ name }) => name === old.name))
+      validateImmutableField(
+        errors,
+        'CSINodeDriver',
+        { ...driver, ...ignored },
+        { ...old, ...ignored },
+        'storage.CSINodeDriver',
+      )
 }

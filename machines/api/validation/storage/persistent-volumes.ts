@@ -3,25 +3,31 @@
  * pkg/apis/storage/validation).
  */
 
-import { deepEqual } from '#base/collections/equality'
+import { deepEqual, semanticEqual } from '#base/collections/equality'
 import type { ApiObject, core, LabelSelector } from '#protocol/objects'
-import { compareQuantities, formatQuantity, parseQuantity } from '../../meta/quantity.ts'
+import { compareQuantities, formatQuantity, parseQuantity, parseQuantityValue } from '../../meta/quantity.ts'
 import { validateDns1123Subdomain, validateQualifiedName } from '../common/formats.ts'
 import { validateLabelSelector } from '../common/labels.ts'
 import {
   addInvalidFieldErrors,
   type ErrorList,
+  elideGoStruct,
   FIELD_IMMUTABLE_MESSAGE,
   fieldForbidden,
   fieldInvalid,
   fieldNotSupported,
   fieldRequired,
+  validateImmutableField,
+  validateOptionalEnum,
 } from '../field-errors.ts'
-import { validateAllowedTopologies, validateCsiPersistentVolumeSource, validateVolumeNodeAffinity } from '../storage.ts'
+import { validateAllowedTopologies, validateVolumeNodeAffinity } from '../storage.ts'
 import { type ClaimDataSources, validateDataSources } from './references.ts'
+import { PERSISTENT_VOLUME_SOURCES, validateVolumeSource } from './volume-sources.ts'
 
 type ResourceList = Readonly<Record<string, string>>
-interface VolumeSpec {
+export interface VolumeSpec {
+  readonly claimRef?: unknown
+  readonly volumeAttributesClassName?: string
   readonly accessModes?: readonly string[]
   readonly capacity?: ResourceList
   readonly persistentVolumeReclaimPolicy?: string
@@ -40,34 +46,52 @@ const ACCESS_MODES = ['ReadOnlyMany', 'ReadWriteMany', 'ReadWriteOnce', 'ReadWri
 const READ_WRITE_ONCE_POD = 'ReadWriteOncePod'
 const RECLAIM_POLICIES = ['Delete', 'Recycle', 'Retain']
 const VOLUME_MODES = ['Block', 'Filesystem']
-/** The PersistentVolume spec fields that are not volume sources. */
-const NON_SOURCE_FIELDS: ReadonlySet<string> = new Set([
-  'accessModes',
-  'capacity',
-  'claimRef',
-  'mountOptions',
-  'nodeAffinity',
-  'persistentVolumeReclaimPolicy',
-  'storageClassName',
-  'volumeAttributesClassName',
-  'volumeMode',
-])
 
-export function validatePersistentVolume(errors: ErrorList, { spec = {} }: PersistentVolume): void {
-  const { accessModes = [], persistentVolumeReclaimPolicy: policy, storageClassName = '' } = spec
-  if (accessModes.length === 0) errors.push(fieldRequired('spec.accessModes'))
-  validateAccessModes(errors, accessModes)
+export function validatePersistentVolume(errors: ErrorList, { spec = {} }: Pick<PersistentVolume, 'spec'>): void {
+  const { storageClassName = '', volumeAttributesClassName: attributesClass } = spec
+  validateVolumeAccessModes(errors, spec)
   validateCapacity(errors, spec.capacity ?? {})
-  if (policy !== undefined && !RECLAIM_POLICIES.includes(policy))
-    errors.push(fieldNotSupported('spec.persistentVolumeReclaimPolicy', policy, RECLAIM_POLICIES))
+  validateOptionalEnum(
+    errors,
+    'spec.persistentVolumeReclaimPolicy',
+    spec.persistentVolumeReclaimPolicy,
+    RECLAIM_POLICIES,
+  )
   if (spec.nodeAffinity !== undefined) validateVolumeNodeAffinity(errors, spec.nodeAffinity)
   validateSource(errors, spec)
   if (storageClassName !== '')
     addInvalidFieldErrors(errors, 'spec.storageClassName', storageClassName, validateDns1123Subdomain(storageClassName))
   validateVolumeMode(errors, spec.volumeMode)
+  if (attributesClass === undefined) return
+  if (attributesClass === '') errors.push(fieldRequired(ATTRIBUTES_CLASS_PATH, 'an empty string is disallowed'))
+  else addInvalidFieldErrors(errors, ATTRIBUTES_CLASS_PATH, attributesClass, validateDns1123Subdomain(attributesClass))
+  if (spec.csi === undefined)
+    errors.push(fieldRequired('spec.csi', 'has to be specified when using volumeAttributesClassName'))
+}
+const ATTRIBUTES_CLASS_PATH = 'spec.volumeAttributesClassName'
+
+/** Validates the `inlineVolumeSpec` of a VolumeAttachment. */
+export function validateInlineVolumeSpec(errors: ErrorList, field: string, spec: VolumeSpec): void {
+  const causes: ErrorList = []
+  const context = 'in the context of inline volumes'
+  for (const name of ['claimRef', 'capacity', 'nodeAffinity', 'storageClassName'] as const)
+    if (spec[name] !== undefined) causes.push(fieldForbidden(`spec.${name}`, `may not be specified ${context}`))
+  if (spec.csi === undefined) causes.push(fieldRequired('spec.csi', `has to be specified ${context}`))
+  validateVolumeAccessModes(causes, spec)
+  if ((spec.persistentVolumeReclaimPolicy ?? 'Retain') !== 'Retain')
+    causes.push(fieldForbidden('spec.persistentVolumeReclaimPolicy', `may only be Retain ${context}`))
+  validateSource(causes, spec)
+  if ((spec.volumeMode ?? 'Filesystem') !== 'Filesystem')
+    causes.push(fieldForbidden('spec.volumeMode', `may not specify volumeMode other than Filesystem ${context}`))
+  for (const cause of causes) errors.push({ ...cause, field: field + cause.field.slice('spec'.length) })
 }
 
-/** A PersistentVolume's source and mode are immutable. Unlike upstream, the error does not include a diff. */
+function validateVolumeAccessModes(errors: ErrorList, { accessModes = [] }: VolumeSpec): void {
+  if (accessModes.length === 0) errors.push(fieldRequired('spec.accessModes'))
+  validateAccessModes(errors, accessModes)
+}
+
+/** A PersistentVolume's source, mode and node affinity are immutable. Unlike upstream, the error has no diff. */
 export function validatePersistentVolumeUpdate(
   errors: ErrorList,
   next: PersistentVolume,
@@ -75,27 +99,29 @@ export function validatePersistentVolumeUpdate(
 ): void {
   validatePersistentVolume(errors, next)
   const [spec, old] = [next.spec ?? {}, previous.spec ?? {}]
-  const source = (volumeSpec: VolumeSpec): object => Object.fromEntries(listVolumeSources(volumeSpec))
-  if (!deepEqual(source(spec), source(old)))
+  // The secret for expansion may be added later.
+  const csi = old.csi?.controllerExpandSecretRef
+    ? spec.csi
+    : spec.csi && { ...spec.csi, controllerExpandSecretRef: undefined }
+  const getSources = (volumeSpec: object) =>
+    Object.keys(PERSISTENT_VOLUME_SOURCES).map((name) => (volumeSpec as Record<string, unknown>)[name])
+  if (!deepEqual(getSources({ ...spec, csi }), getSources(old)))
     errors.push(
       fieldForbidden('spec.persistentvolumesource', 'spec.persistentvolumesource is immutable after creation'),
     )
-  if (spec.volumeMode !== old.volumeMode)
-    errors.push(fieldInvalid('spec.volumeMode', spec.volumeMode, FIELD_IMMUTABLE_MESSAGE))
+  validateImmutableField(errors, 'volumeMode', spec.volumeMode, old.volumeMode)
+  if (old.nodeAffinity !== undefined && !deepEqual(spec.nodeAffinity, old.nodeAffinity)) {
+    const detail = 'field is immutable, except for updating from beta label to GA'
+    errors.push(fieldInvalid('nodeAffinity', elideGoStruct('core.VolumeNodeAffinity'), detail))
+  }
+  if (old.volumeAttributesClassName !== undefined && spec.volumeAttributesClassName === undefined)
+    errors.push(fieldForbidden(ATTRIBUTES_CLASS_PATH, 'update from non-nil value to nil is forbidden'))
 }
 
-const listVolumeSources = (spec: VolumeSpec): readonly (readonly [string, unknown])[] =>
-  Object.entries(spec).filter(([name, value]) => !NON_SOURCE_FIELDS.has(name) && value !== undefined)
-
 function validateSource(errors: ErrorList, spec: VolumeSpec): void {
-  const sources = listVolumeSources(spec)
-  for (const [name] of sources.slice(1))
-    errors.push(fieldForbidden(`spec.${name}`, 'may not specify more than 1 volume type'))
-  if (spec.local !== undefined && spec.nodeAffinity === undefined)
+  const source = validateVolumeSource(errors, 'spec', spec, PERSISTENT_VOLUME_SOURCES)
+  if (source === 'local' && spec.nodeAffinity === undefined)
     errors.push(fieldRequired('spec.nodeAffinity', 'Local volume requires node affinity'))
-  if (sources.length === 0) errors.push(fieldRequired('spec', 'must specify a volume type'))
-  if (spec.hostPath !== undefined && !spec.hostPath.path) errors.push(fieldRequired('spec.hostPath.path'))
-  if (spec.csi !== undefined && sources.length === 1) validateCsiPersistentVolumeSource(errors, spec.csi)
   const isRoot = /^\/+$/.test(spec.hostPath?.path ?? '')
   if (isRoot && spec.persistentVolumeReclaimPolicy === 'Recycle')
     errors.push(
@@ -104,8 +130,11 @@ function validateSource(errors: ErrorList, spec: VolumeSpec): void {
 }
 
 function validateCapacity(errors: ErrorList, capacity: ResourceList): void {
-  if (Object.keys(capacity).length === 0) errors.push(fieldRequired('spec.capacity'))
-  for (const name in capacity) validatePositive(errors, `spec.capacity[${name}]`, capacity[name] as string)
+  const names = Object.keys(capacity)
+  if (names.length === 0) errors.push(fieldRequired('spec.capacity'))
+  if (names.join() !== 'storage')
+    errors.push(fieldNotSupported('spec.capacity', elideGoStruct('core.ResourceList'), ['storage']))
+  for (const name of names) validatePositive(errors, `spec.capacity[${name}]`, capacity[name] as string)
 }
 
 function validateAccessModes(errors: ErrorList, modes: readonly string[]): void {
@@ -156,6 +185,8 @@ export function validatePersistentVolumeClaim(
     addInvalidFieldErrors(errors, 'spec.storageClassName', storageClassName, validateDns1123Subdomain(storageClassName))
   validateVolumeMode(errors, spec.volumeMode)
   validateDataSources(errors, spec)
+  const { volumeAttributesClassName: name } = spec
+  if (name) addInvalidFieldErrors(errors, ATTRIBUTES_CLASS_PATH, name, validateDns1123Subdomain(name))
 }
 
 const IMMUTABLE_SPEC_MESSAGE =
@@ -174,11 +205,52 @@ export function validatePersistentVolumeClaimUpdate(
     ...claimSpec,
     ...(old.volumeName ? {} : { volumeName: '' }),
     ...(old.storageClassName === undefined ? { storageClassName: '' } : {}),
-    ...(isBound ? { resources: {}, volumeAttributesClassName: '' } : {}),
+    ...(isBound
+      ? {
+          resources: { ...claimSpec.resources, requests: { ...claimSpec.resources?.requests, storage: '' } },
+          volumeAttributesClassName: '',
+        }
+      : {}),
   })
   if (!deepEqual(maskMutableFields(spec), maskMutableFields(old)))
     errors.push(fieldForbidden('spec', IMMUTABLE_SPEC_MESSAGE))
-  if (isBound) validateResize(errors, spec, previous)
+  validateResize(errors, spec, previous)
+  validateImmutableField(errors, 'volumeMode', spec.volumeMode, old.volumeMode)
+}
+
+const RESIZE_STATUSES = [
+  'ControllerResizeInProgress',
+  'ControllerResizeInfeasible',
+  'NodeResizeInProgress',
+  'NodeResizeInfeasible',
+  'NodeResizePending',
+]
+
+export function validatePersistentVolumeClaimStatus(
+  errors: ErrorList,
+  { status = {} }: { readonly status?: core.PersistentVolumeClaimStatus },
+): void {
+  const validateAmount = (field: string, text: string | undefined): void => {
+    if (text?.startsWith('-'))
+      errors.push(fieldInvalid(field, parseQuantityValue(text), 'must be a valid resource quantity'))
+  }
+  const validateName = (field: string, name: string): void => {
+    const messages = validateQualifiedName(name)
+    addInvalidFieldErrors(errors, field, name, messages)
+    const isNative = !name.includes('/') || name.includes('kubernetes.io/')
+    if (messages.length === 0 && isNative && name !== 'storage')
+      errors.push(fieldNotSupported(field, name, ['storage']))
+  }
+  for (const [name, text] of Object.entries(status.capacity ?? {})) validateAmount(`status.capacity[${name}]`, text)
+  for (const [name, state] of Object.entries(status.allocatedResourceStatuses ?? {})) {
+    validateName('status.allocatedResourceStatuses', name)
+    if (!RESIZE_STATUSES.includes(state))
+      errors.push(fieldNotSupported('status.allocatedResourceStatuses', name, RESIZE_STATUSES))
+  }
+  for (const [name, text] of Object.entries(status.allocatedResources ?? {})) {
+    validateName('status.allocatedResources', name)
+    validateAmount(`status.allocatedResources[${name}]`, text)
+  }
 }
 
 function validateResize(errors: ErrorList, spec: ClaimSpec, previous: PersistentVolumeClaim): void {
@@ -186,7 +258,7 @@ function validateResize(errors: ErrorList, spec: ClaimSpec, previous: Persistent
   const [next, old, actual] = [
     size(spec),
     size(previous.spec),
-    parseQuantity(previous.status?.capacity?.['storage'] ?? ''),
+    parseQuantity(previous.status?.capacity?.['storage'] ?? '0'),
   ]
   if (next === undefined || old === undefined || compareQuantities(next, old) >= 0) return
   if (actual !== undefined && compareQuantities(next, actual) > 0) return
@@ -204,7 +276,7 @@ export interface StorageClass extends ApiObject {
 export function validateStorageClassUpdate(errors: ErrorList, next: StorageClass, previous: StorageClass): void {
   validateStorageClass(errors, next)
   for (const name of ['parameters', 'provisioner', 'reclaimPolicy'] as const)
-    if (!deepEqual(next[name] ?? null, previous[name] ?? null))
+    if (!semanticEqual(next[name], previous[name]))
       errors.push(fieldForbidden(name, `updates to ${name} are forbidden.`))
   if (next.volumeBindingMode !== previous.volumeBindingMode)
     errors.push(fieldInvalid('volumeBindingMode', next.volumeBindingMode ?? '', FIELD_IMMUTABLE_MESSAGE))
@@ -216,6 +288,8 @@ export function validateStorageClass(errors: ErrorList, storageClass: StorageCla
   const { provisioner = '', reclaimPolicy = '', volumeBindingMode: mode } = storageClass
   if (provisioner === '') errors.push(fieldRequired('provisioner'))
   else addInvalidFieldErrors(errors, 'provisioner', provisioner, validateQualifiedName(provisioner.toLowerCase()))
+  if (Object.hasOwn(storageClass.parameters ?? {}, ''))
+    errors.push(fieldInvalid('parameters', '', 'field can not be empty.'))
   if (reclaimPolicy !== '' && reclaimPolicy !== 'Delete' && reclaimPolicy !== 'Retain')
     errors.push(fieldNotSupported('reclaimPolicy', reclaimPolicy, ['Delete', 'Retain']))
   if (mode === undefined) errors.push(fieldRequired('volumeBindingMode'))

@@ -27,11 +27,15 @@ function validateDataSource(errors: ErrorList, field: string, source: core.Typed
 }
 
 /** Upstream does not validate `nodeStageSecretRef`. */
-export function validateCsiSecretReferences(errors: ErrorList, csi: core.CSIPersistentVolumeSource): void {
+export function validateCsiSecretReferences(
+  errors: ErrorList,
+  parent: string,
+  csi: core.CSIPersistentVolumeSource,
+): void {
   for (const operation of ['controllerPublish', 'controllerExpand', 'nodePublish', 'nodeExpand'] as const) {
     const reference = csi[`${operation}SecretRef`]
     if (reference === undefined) continue
-    const field = `spec.csi.${operation}SecretRef`
+    const field = `${parent}.${operation}SecretRef`
     const { name, namespace } = reference
     if (name) addInvalidFieldErrors(errors, `${field}.name`, name, validateDns1123Subdomain(name))
     else errors.push(fieldRequired(`${field}.name`))

@@ -14,6 +14,7 @@ import { admitTokenRequest, type TokenRequest } from '../registry/subresources/t
 import { setCsrRequestor } from './certificate-requestor.ts'
 import { authorizeForSigner, restrictCertificateSubject } from './certificates.ts'
 import { validateClaimResize } from './claim-resize.ts'
+import { defaultIngressClassPlugin } from './default-ingress-class.ts'
 import { defaultStorageClassPlugin } from './default-storage-class.ts'
 import { defaultTolerationSecondsPlugin } from './default-toleration-seconds.ts'
 import { applyLimitRangeDefaults, enforceLimitRanges } from './limit-ranger.ts'
@@ -38,6 +39,7 @@ export const BUILT_IN_MUTATING_PLUGINS: readonly MutatingAdmissionPlugin[] = [
   defaultStorageClassPlugin,
   storageObjectInUseProtectionPlugin,
   runtimeClassPlugin,
+  defaultIngressClassPlugin,
 ]
 /** Upstream makes these changes in the registry, so they follow the mutating webhooks. */
 export const REGISTRY_MUTATIONS: readonly MutatingAdmissionPlugin[] = [
@@ -71,6 +73,7 @@ const PLUGINS_BY_NAME: Readonly<Record<string, readonly AdmissionPlugin[]>> = {
   StorageObjectInUseProtection: [storageObjectInUseProtectionPlugin],
   PersistentVolumeClaimResize: [validateClaimResize],
   RuntimeClass: [runtimeClassPlugin],
+  DefaultIngressClass: [defaultIngressClassPlugin],
 }
 /** The upstream names of the plugins that can be disabled. */
 export const OPTIONAL_ADMISSION_PLUGINS: readonly string[] = Object.keys(PLUGINS_BY_NAME)

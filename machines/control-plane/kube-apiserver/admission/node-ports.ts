@@ -48,6 +48,8 @@ function allocateNodePorts(
       return rejectWrite(newInvalidStatus('Service', '', metadata.name, [cause]))
     }
     if (
+      // Upstream's dry run does not check the range.
+      attempt.request.options?.dryRun !== true &&
       requestedPort !== 0 &&
       (requestedPort < FIRST_NODE_PORT || requestedPort >= FIRST_NODE_PORT + NODE_PORT_COUNT)
     ) {

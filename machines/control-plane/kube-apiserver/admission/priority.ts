@@ -25,7 +25,10 @@ const SYSTEM_PRIORITIES: Readonly<Record<string, number>> = {
 }
 const DEFAULT_PREEMPTION_POLICY = 'PreemptLowerPriority'
 
-export const priorityAdmissionPlugin: MutatingAdmissionPlugin = (attempt, object) => {
+export const priorityAdmissionPlugin: MutatingAdmissionPlugin = (attempt, object, previous) => {
+  const isPodUpdate =
+    attempt.resourceInfo.name === 'pods' && attempt.request.subresource === undefined && !attempt.isNew
+  if (isPodUpdate && previous !== undefined) return preservePriority(object as Pod, previous as Pod)
   if (!isCreateRequestFor(attempt, 'pods')) return object
   const pod = object as Pod
   if (pod.spec === undefined) return object
@@ -51,6 +54,15 @@ export const priorityAdmissionPlugin: MutatingAdmissionPlugin = (attempt, object
   const specChanges = name === '' ? priorityFields : { priorityClassName: name, ...priorityFields }
   return shallowMerge(pod, { spec: shallowMerge(pod.spec, specChanges) }) as Pod
 }
+
+/** An update that omits the computed fields keeps them. */
+function preservePriority(pod: Pod, previous: Pod): Pod {
+  const omitted = (['priority', 'preemptionPolicy'] as const).filter(
+    (name) => pod.spec[name] === undefined && previous.spec[name] !== undefined,
+  )
+  return omitted.reduce((result, name) => ({ ...result, spec: { ...result.spec, [name]: previous.spec[name] } }), pod)
+}
+
 const formatPriorityMismatch = (specified: number, computed: number): string =>
   `the integer value of priority (${specified}) ${MISMATCH_MESSAGE} ${computed} ${MISMATCH_SUFFIX}`
 const MISMATCH_MESSAGE = 'must not be provided in pod spec; priority admission controller computed'

@@ -4,6 +4,7 @@
  * the existing Services.
  */
 
+import { formatIpAddress, parseIpSloppy } from '#base/net/ip-address'
 import { type Cidr, cidrContains, getIndexedIp, parseCidr, parseIpv4 } from '#base/net/ipv4'
 import { type ApiObject, objectKey, type Service } from '#protocol/objects'
 import { deriveRandom } from '#runtime/contract'
@@ -27,10 +28,12 @@ export const allocateServiceIpsAndPorts: MutatingAdmissionPlugin = (attempt, obj
       ? submitted
       : { ...submitted, spec: normalizeServiceSpecUpdate(submitted.spec, (previous as Service).spec) }
   if (service.spec.type === 'ExternalName') return service
-  const errors = previous === undefined ? validateIpFamiliesForCluster(service.spec) : []
+  const errors = validateIpFamiliesForCluster(service.spec, resourceInfo.features)
   if (errors.length > 0) return rejectWrite(newInvalidStatus('Service', '', service.metadata.name, errors))
   const allocations = collectOtherAllocations(attempt, service)
-  const ipResult = allocateClusterIp(attempt, service, allocations)
+  // Validation rejects a change to an allocated IP.
+  const hasClusterIp = Boolean((previous as Service | undefined)?.spec.clusterIP)
+  const ipResult = hasClusterIp ? service.spec : allocateClusterIp(attempt, service, allocations)
   if ('actionType' in ipResult) return ipResult
   const portResult = allocateServiceNodePorts(attempt, { ...service, spec: ipResult }, allocations)
   return 'actionType' in portResult ? portResult : { ...service, spec: portResult }
@@ -96,11 +99,11 @@ function checkRequestedIp(
   { addresses }: AllocatedIpsAndPorts,
 ): string | undefined {
   const cidr = parseCidr(serviceCidr)
-  const ip = parseIpv4(address)
-  if (cidr === undefined || ip === undefined || !cidrContains(cidr, ip)) {
+  const ip = parseIpSloppy(address)
+  if (cidr === undefined || ip?.bits !== 32 || !cidrContains(cidr, Number(ip.value))) {
     return `the provided IP (${address}) is not in the valid range. The range of valid IPs is ${serviceCidr}`
   }
-  return addresses.has(address) ? 'provided IP is already allocated' : undefined
+  return addresses.has(formatIpAddress(ip)) ? 'provided IP is already allocated' : undefined
 }
 
 /**

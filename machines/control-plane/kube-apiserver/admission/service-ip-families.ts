@@ -6,18 +6,20 @@
 import { type ServiceSpec, validateServiceClusterIpFields } from '#api/validation/core/service'
 import { type ErrorList, type FieldError, fieldInvalid } from '#api/validation/field-errors'
 import { toGoStringSlice } from '#api/validation/go-values'
+import type { Features } from '#api/versions/features'
+import { parseIpSloppy } from '#base/net/ip-address'
 import { isIpv6 } from '#base/net/ipv4'
 
 const POLICY_PATH = 'spec.ipFamilyPolicy'
 const DUAL_STACK_REQUIRED_MESSAGE = "must be 'RequireDualStack' or 'PreferDualStack' when multiple"
 
 /** Validates a Service's IP families in stages and returns the errors of the first stage that fails. */
-export function validateIpFamiliesForCluster(submitted: ServiceSpec): readonly FieldError[] {
+export function validateIpFamiliesForCluster(submitted: ServiceSpec, features: Features): readonly FieldError[] {
   const { clusterIP } = submitted
   const spec = clusterIP && submitted.clusterIPs === undefined ? { ...submitted, clusterIPs: [clusterIP] } : submitted
   const isHeadless = spec.clusterIP === 'None' || spec.clusterIPs?.[0] === 'None'
   const errors: ErrorList = []
-  validateServiceClusterIpFields(errors, spec, isHeadless)
+  validateServiceClusterIpFields(errors, spec, isHeadless, features)
   if (errors.length === 0) validatePolicyAndClusterIps(errors, spec)
   const hasSelector = Object.keys(spec.selector ?? {}).length > 0
   if (errors.length === 0 && (hasSelector || !isHeadless)) validateFamiliesConfigured(errors, spec)
@@ -36,7 +38,7 @@ function validatePolicyAndClusterIps(
       errors.push(fieldInvalid(POLICY_PATH, policy, `${DUAL_STACK_REQUIRED_MESSAGE} IP families are specified`))
   }
   for (const [i, ip] of clusterIPs.entries())
-    if (ipFamilies[i] === undefined && isIpv6(ip))
+    if (ipFamilies[i] === undefined && parseIpSloppy(ip)?.bits === 128)
       errors.push(
         fieldInvalid(`spec.clusterIPs[${i}]`, toGoStringSlice(clusterIPs), 'IPv6 is not configured on this cluster'),
       )

@@ -63,7 +63,7 @@ const createAccessReviewHandler =
     const spec = getSpec(object)
     const user = getUser(request, spec)
     const errors: ErrorList = []
-    validateAccessReview(errors, spec, user.name !== '' || user.groups.length > 0, request.namespace)
+    validateAccessReview(errors, object.metadata, spec, user.name !== '' || user.groups.length > 0, request.namespace)
     // The kind is empty because upstream takes it from the internal object.
     if (errors.length > 0) return toErrorResponse(newInvalidStatus('', 'authorization.k8s.io', '', errors))
     const { allowed, reason } = authorize(
@@ -95,7 +95,7 @@ const partitionRules = (policyRules: readonly rbac.PolicyRule[]) => [
 
 const reviewSelfSubject: ReviewHandler = (_, { user }, object, at) =>
   buildReviewResponse(object, {
-    metadata: { ...object.metadata, creationTimestamp: formatRfc3339(at) },
+    metadata: { creationTimestamp: formatRfc3339(at) },
     status: { userInfo: toUserInfo(user) },
   })
 const toUserInfo = ({ name: username, ...rest }: UserInfo) => ({ username, ...rest })

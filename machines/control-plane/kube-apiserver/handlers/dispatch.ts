@@ -46,7 +46,7 @@ export function checkApiRequest(
   if (verbError !== undefined) return verbError
   if (resourceInfo.terminating === true && verb === 'create') return newCrdTerminatingError(resourceInfo)
   if (isConnectRequest(request)) return validateConnectRequest(cache, request)
-  if (!COLLECTION_VERBS.has(verb)) return validateResourceVersion(request)
+  if (!COLLECTION_VERBS.has(verb)) return verb === 'get' ? validateResourceVersion(request) : undefined
   const selection = parseSelectionPredicate(request, resourceInfo)
   return isSelectionPredicate(selection)
     ? (validateListOptions(request) ?? validateContinueOption(request) ?? validateResourceVersion(request))
@@ -73,6 +73,9 @@ function validateVerb(
   resourceInfo: ResourceInfo,
   { verb, subresource, name: objectName = '' }: ApiRequest,
 ): Status | undefined {
+  const hasObjectPath = resourceInfo.verbs.includes('get')
+  if (subresource === undefined && !hasObjectPath && !COLLECTION_VERBS.has(verb) && verb !== 'create')
+    return newResourceNotFound()
   if (subresource === undefined) return resourceInfo.verbs.includes(verb) ? undefined : newMethodNotAllowed()
   const subresourceInfo = resourceInfo.subresourceInfos.find(({ name }) => name === subresource)
   const isCustom = resourceInfo.custom === true

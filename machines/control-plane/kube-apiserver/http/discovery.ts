@@ -1,7 +1,7 @@
 /** API discovery: lists the served groups, versions and resources, in the aggregated (KEP-3352) and legacy formats. */
 
 import type { ApiProfile, ResourceInfo, SubresourceInfo } from '#api/schema/schema'
-import { createUnsupportedFormatStatus } from './response/errors.ts'
+import { createNotAcceptableStatus, createUnsupportedFormatStatus } from './response/errors.ts'
 import { encodeHttpResponse, statusToHttpResponse } from './response/index.ts'
 import { type AcceptHeaderClause, negotiateResponseFormat, parseAcceptHeader } from './response/negotiation.ts'
 import type { HttpResponse } from './types.ts'
@@ -22,6 +22,9 @@ export function serveApiDiscovery(
   if (response?.headers['content-type'] !== 'application/json') return response
   const format = negotiateResponseFormat({ accept: request.accept }, new URLSearchParams())
   if ('code' in format) return statusToHttpResponse(createUnsupportedFormatStatus())
+  const acceptsPlain =
+    request.accept === '' || parseAcceptHeader(request.accept).some(({ parameters }) => !parameters['as'])
+  if (!acceptsPlain) return statusToHttpResponse(createNotAcceptableStatus())
   return format.media === 'application/json'
     ? response
     : encodeHttpResponse(response.code, JSON.parse(response.body), format)

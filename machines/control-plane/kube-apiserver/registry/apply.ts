@@ -1,6 +1,7 @@
 /** Server-side apply (`applyPatcher` in endpoints/handlers/patch.go, and apimachinery pkg/util/managedfields). */
 
 import { convertToRequestedVersion, getRequestedResourceInfo } from '#api/conversion/index'
+import { decodeObject } from '#api/schema/decoding'
 import { omitFields, omitNestedFields } from '#api/schema/omit-fields'
 import { getJsonKind } from '#api/schema/unmarshal-error'
 import { stringOrEmpty } from '#base/encoding/go-format'
@@ -25,7 +26,7 @@ import {
 } from './attempt.ts'
 import { decodeRequestObject } from './decoding.ts'
 import { buildManagedFieldsEntry, getManagedFields, withManagedFields } from './field-managers.ts'
-import { STATUS_UPDATE_KEEPS_LABELS } from './strategy.ts'
+import { METADATA_KEPT_BY_STATUS_UPDATE } from './strategy.ts'
 import { type Scale, toScaleApplyConfiguration, toScaleSubresourceWriteAttempt } from './subresources/scale.ts'
 import { checkUpdatePreconditions } from './update.ts'
 
@@ -102,6 +103,12 @@ function refusedConfiguration(
   const errors = validateApplyConfiguration(resourceInfo.schema, config)
   if (errors.length > 0)
     return newTypedPatchError(`${stringOrEmpty(metadata?.namespace)}/${stringOrEmpty(metadata?.name)}; ${type}`, errors)
+  const { error } = decodeObject(resourceInfo.schema, config, resourceInfo.custom)
+  if (error !== undefined && resourceInfo.custom !== true) {
+    const subject = `${stringOrEmpty(metadata?.namespace)}/${stringOrEmpty(metadata?.name)}; ${type}`
+    const cause = `unable to convert unstructured object to ${type}: ${error}`
+    return newInternalError(`failed to convert new object (${subject}) to proper version: ${cause}`)
+  }
   if (current !== undefined || uid === '') return undefined
   const reason = `uid mismatch: the provided object specified uid ${uid}, and no existing object was found`
   return newConflict(resourceInfo.name, stringOrEmpty(metadata.name), reason)
@@ -117,9 +124,7 @@ function newTypedPatchError(objectDescription: string, errors: readonly string[]
 function dropResetFields({ request, resourceInfo }: RegistryWriteAttempt, config: ApiObject): object {
   if (request.subresource === 'status') {
     const withoutSpec = omitFields({ ...config }, 'spec')
-    return STATUS_UPDATE_KEEPS_LABELS.has(resourceInfo.name)
-      ? omitNestedFields(withoutSpec, 'metadata', 'labels')
-      : withoutSpec
+    return omitNestedFields(withoutSpec, 'metadata', ...(METADATA_KEPT_BY_STATUS_UPDATE[resourceInfo.name] ?? []))
   }
   if (request.subresource !== undefined || !resourceInfo.subresources.includes('status')) return config
   const { status: _, ...rest } = config as ApiObject & { readonly status?: unknown }

@@ -3,6 +3,7 @@
 import { convertToStorageVersion, getRequestedResourceInfo } from '#api/conversion/index'
 import { applyDefaults } from '#api/defaults/defaults'
 import { decodeObject } from '#api/schema/decoding'
+import { omitNestedFields } from '#api/schema/omit-fields'
 import type { ResourceInfo } from '#api/schema/schema'
 import { shallowMerge } from '#base/collections/shallow-merge'
 import type { ApiRequest } from '#protocol/api'
@@ -63,14 +64,15 @@ function withTypeAndMetadata(object: Partial<ApiObject>, metadata: ApiObject['me
   return (isComplete ? object : shallowMerge(object, { apiVersion, kind, metadata })) as ApiObject
 }
 
-/** Sets the namespace from the request URL. */
+/** Sets the namespace from the request URL, or clears that of a cluster-scoped object. */
 function withRequestNamespace(
   metadata: ApiObject['metadata'],
   request: ApiRequest,
   resourceInfo: ResourceInfo,
 ): ApiObject['metadata'] {
-  const namespace = resourceInfo.namespaced ? (request.namespace ?? 'default') : metadata.namespace
-  return namespace === metadata.namespace || namespace === undefined ? metadata : shallowMerge(metadata, { namespace })
+  if (!resourceInfo.namespaced) return omitNestedFields({ metadata }, 'metadata', 'namespace').metadata
+  const namespace = request.namespace ?? 'default'
+  return namespace === metadata.namespace ? metadata : shallowMerge(metadata, { namespace })
 }
 
 const newDecodeError = ({ kind, version }: ResourceInfo, error: string) =>

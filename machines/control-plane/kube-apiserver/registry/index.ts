@@ -4,6 +4,7 @@
  */
 
 import { convertToRequestedVersion } from '#api/conversion/index'
+import { omitNestedFields } from '#api/schema/omit-fields'
 import { stringOrEmpty } from '#base/encoding/go-format'
 import type { ApiRequest } from '#protocol/api'
 import type { ApiObject, Pod } from '#protocol/objects'
@@ -31,7 +32,7 @@ import { getRegistryStrategy } from './strategy.ts'
 import { prepareCsrApproval } from './subresources/approval.ts'
 import { preparePodBinding } from './subresources/binding.ts'
 import { withEphemeralContainers } from './subresources/ephemeral-containers.ts'
-import { hasEvictionNameMismatch, isEvictionRequest } from './subresources/eviction.ts'
+import { checkEvictionOptions, hasEvictionNameMismatch, isEvictionRequest } from './subresources/eviction.ts'
 import { prepareScaleUpdate } from './subresources/scale.ts'
 import { completeTokenRequest, prepareTokenRequest, type TokenRequest } from './subresources/token.ts'
 import { computeUpdateOutcome, formatUidPreconditionError, prepareUpdateForAdmission } from './update.ts'
@@ -59,13 +60,16 @@ function prepareWrite(
   current: ApiObject | undefined,
 ): PreAdmissionObject | WriteRejection {
   const { request, resourceInfo, profile } = attempt
-  if (isApplyRequest(request) && (current !== undefined || request.subresource === undefined))
-    return prepareServerSideApply(attempt, current)
+  if (isApplyRequest(request) && current !== undefined)
+    return restrictToSubresource(attempt, prepareServerSideApply(attempt, current), current)
+  if (isApplyRequest(request) && request.subresource === undefined) return prepareServerSideApply(attempt, current)
   if (isCreateRequest(request)) return prepareCreateForAdmission(attempt)
   const kindError = isEvictionRequest(request) ? checkBodyKind(request.body, EVICTION_GVK, profile) : undefined
   if (kindError !== undefined) return rejectWrite(newBadRequest(kindError))
   if (hasEvictionNameMismatch(request))
     return rejectWrite(newBadRequest('name in URL does not match name in Eviction object'))
+  const optionsError = checkEvictionOptions(request)
+  if (optionsError !== undefined) return rejectWrite(optionsError)
   if (current === undefined) {
     const creates =
       request.verb === 'update' &&
@@ -86,10 +90,20 @@ function prepareWrite(
   if (request.subresource === 'binding') return preparePodBinding(attempt, current as Pod)
   if (request.subresource === 'token') return prepareTokenRequest(attempt, current)
   if (request.subresource === 'scale') return prepareScaleUpdate(attempt, current)
-  if (request.subresource === 'finalize') return prepareNamespaceFinalize(attempt, current)
   const changed =
     request.verb === 'patch' ? preparePatchForAdmission(attempt, current) : prepareUpdateForAdmission(attempt, current)
+  return restrictToSubresource(attempt, changed, current)
+}
+
+/** Discards the changes that the request's subresource cannot make. The strategy does this for `status`. */
+function restrictToSubresource(
+  attempt: RegistryWriteAttempt,
+  changed: PreAdmissionObject | WriteRejection,
+  current: ApiObject,
+): PreAdmissionObject | WriteRejection {
+  const { request } = attempt
   if (changed.actionType === 'refuse') return changed
+  if (request.subresource === 'finalize') return prepareNamespaceFinalize(attempt, changed.object, current)
   if (request.subresource === 'approval') return prepareCsrApproval(attempt, changed.object, current)
   return request.subresource === 'ephemeralcontainers'
     ? toPreAdmissionObject(withEphemeralContainers(changed.object as Pod, current as Pod))
@@ -111,9 +125,11 @@ export function computeWriteOutcome(
 
 function computeOutcome(
   attempt: RegistryWriteAttempt,
-  object: ApiObject,
+  admitted: ApiObject,
   current: ApiObject | undefined,
 ): RegistryWriteOutcome {
+  // A mutating webhook may have set a namespace again.
+  const object = attempt.resourceInfo.namespaced ? admitted : omitNestedFields(admitted, 'metadata', 'namespace')
   if (current === undefined || isCreateRequest(attempt.request)) return computeCreateOutcome(attempt, object)
   if (attempt.request.subresource === 'token') return completeTokenRequest(attempt, object as TokenRequest, current)
   return isDeleteRequest(attempt.request)

@@ -5,9 +5,11 @@ import { applyDefaults } from '#api/defaults/defaults'
 import { applyJsonPatch } from '#api/patch/json'
 import { applyJsonMergePatch } from '#api/patch/merge'
 import type { PatchFailure } from '#api/patch/result'
+import { isObject } from '#api/patch/result'
 import { serializePatchedDocument } from '#api/patch/serialize'
 import { applyStrategicMergePatch } from '#api/patch/strategic'
 import { decodeObject } from '#api/schema/decoding'
+import { omitNestedFields } from '#api/schema/omit-fields'
 import type { ResourceInfo } from '#api/schema/schema'
 import { findUnstructuredConversionError } from '#api/schema/unstructured-error'
 import { shallowMerge } from '#base/collections/shallow-merge'
@@ -40,20 +42,21 @@ export function preparePatchForAdmission(
   const next = decodePatchResult(attempt, type, patched.value, original)
   if (next.actionType === 'refuse') return next
   const { name, namespace = '' } = next.object.metadata ?? {}
-  if (namespace !== '' && namespace !== current.metadata.namespace) {
+  if (resourceInfo.namespaced && namespace !== '' && namespace !== current.metadata.namespace) {
     return rejectWrite(
       newBadRequest('the namespace of the provided object does not match the namespace sent on the request'),
     )
   }
   const nameError = name === current.metadata.name ? undefined : checkNameMatchesUrl(name, request)
   if (nameError !== undefined) return rejectWrite(newBadRequest(nameError))
-  const result = namespace === '' ? restoreNamespace(current, next.object) : next.object
+  const result = restoreNamespace(current, next.object)
   return checkUpdatePreconditions(attempt, result, current) ?? toPreAdmissionObject(result)
 }
 
-/** Restores the namespace if the patch removed it (`rest.EnsureObjectNamespaceMatchesRequestNamespace`). */
+/** Restores the namespace, or its absence (`rest.EnsureObjectNamespaceMatchesRequestNamespace`). */
 function restoreNamespace({ metadata: { namespace } }: ApiObject, object: ApiObject): ApiObject {
-  return namespace === undefined
+  if (namespace === undefined) return omitNestedFields(object, 'metadata', 'namespace')
+  return namespace === object.metadata.namespace
     ? object
     : shallowMerge(object, { metadata: shallowMerge(object.metadata, { namespace }) })
 }
@@ -88,6 +91,10 @@ function decodePatchResult(
       toStorageVersion(resourceInfo, storageInfo, hasExpectedType ? object : { ...object, apiVersion, kind }, previous),
     )
   }
+  // Upstream decodes a document without apiVersion as its internal type, which has no `metadata` field.
+  const isUnversioned = isObject(document) && !document['apiVersion'] && resourceInfo.custom !== true
+  if (isUnversioned && checkTypeMeta(document) === undefined)
+    return rejectWrite(newBadRequest(checkNameMatchesUrl(undefined, request) as string))
   const strict =
     request.options?.fieldValidation === 'Strict' && unknown.length > 0 ? formatStrictDecodingError(unknown) : undefined
   const reason =

@@ -3,7 +3,7 @@
 import type { ResourceInfo } from '#api/schema/schema'
 import { deepEqual } from '#base/collections/equality'
 import { shallowMerge } from '#base/collections/shallow-merge'
-import type { ApiObject, Pod, ResourceName } from '#protocol/objects'
+import type { ApiObject, ObjectMeta, Pod, ResourceName } from '#protocol/objects'
 import { getManagedFields, withManagedFields } from './field-managers.ts'
 import { apiServiceStrategy, crdStrategy } from './resources/api-extensions.ts'
 import { applyAppArmorVersionSkew } from './resources/app-armor.ts'
@@ -14,7 +14,7 @@ import { namespaceStrategy } from './resources/namespaces.ts'
 import { withoutDisabledNodeFields } from './resources/nodes.ts'
 import { withNormalizedDataSources } from './resources/persistent-volume-claims.ts'
 import { withVolumePhaseTransitionTime } from './resources/persistent-volumes.ts'
-import { computePodQosClass } from './resources/quality-of-service.ts'
+import { computePodQosClass, withPreservedQosClass } from './resources/quality-of-service.ts'
 import type { RegistryStrategy } from './resources/registry-strategy.ts'
 import { serviceStrategy } from './resources/services.ts'
 
@@ -34,6 +34,7 @@ const STRATEGY_EXTENSIONS: Readonly<
   Record<ResourceName, (base: RegistryStrategy, resourceInfo: ResourceInfo) => Partial<RegistryStrategy>>
 > = {
   'daemonsets.apps': withTemplateGeneration,
+  pods: withPreservedQosClass,
   nodes: withoutDisabledNodeFields,
   persistentvolumeclaims: withNormalizedDataSources,
   persistentvolumes: withVolumePhaseTransitionTime,
@@ -55,7 +56,7 @@ function createDefaultStrategy(resourceInfo: ResourceInfo): RegistryStrategy {
       hasStatus ? withStatus(next, (previous as ObjectWithSpecAndStatus).status, resourceInfo) : next,
     prepareForStatus: (next, previous) =>
       prepareStatusUpdate(next as ObjectWithSpecAndStatus, previous as ObjectWithSpecAndStatus, resourceInfo),
-    shouldBumpGeneration: resourceInfo.custom === true ? hasCustomResourceChanged : hasSpecChanged,
+    shouldBumpGeneration: resourceInfo.custom === true ? hasContentChanged : hasSpecChanged,
   }
 }
 
@@ -66,7 +67,7 @@ function withStatus(object: ApiObject, status: unknown, resourceInfo: ResourceIn
   return shallowMerge(rest, { status: status ?? {} }) as ApiObject
 }
 
-/** A status update cannot change the spec or, for Deployments, the labels. For a custom resource it changes nothing else. */
+/** A status update cannot change the spec or, for some kinds, parts of the metadata. For a custom resource it changes nothing else. */
 function prepareStatusUpdate(
   next: ObjectWithSpecAndStatus,
   previous: ObjectWithSpecAndStatus,
@@ -74,22 +75,23 @@ function prepareStatusUpdate(
 ): ApiObject {
   if (resourceInfo.custom === true)
     return withStatus(withManagedFields(previous, getManagedFields(next) ?? []), next.status, resourceInfo)
-  const metadata = STATUS_UPDATE_KEEPS_LABELS.has(resourceInfo.name)
-    ? restoreLabels(next.metadata, previous.metadata)
-    : next.metadata
+  const metadata = (METADATA_KEPT_BY_STATUS_UPDATE[resourceInfo.name] ?? []).reduce(
+    (result, field) => restoreField(result, previous.metadata, field),
+    next.metadata,
+  )
   if (metadata === next.metadata && next.spec === previous.spec) return next
   return shallowMerge(next, { metadata, ...(previous.spec === undefined ? {} : { spec: previous.spec }) }) as ApiObject
 }
-function restoreLabels(next: ApiObject['metadata'], previous: ApiObject['metadata']): ApiObject['metadata'] {
-  if (next.labels === previous.labels) return next
-  const { labels: _, ...rest } = next
-  return previous.labels === undefined ? rest : shallowMerge(rest, { labels: previous.labels })
+function restoreField(next: ObjectMeta, previous: ObjectMeta, field: keyof ObjectMeta): ObjectMeta {
+  if (next[field] === previous[field]) return next
+  const { [field]: _, ...rest } = next
+  return (previous[field] === undefined ? rest : { ...rest, [field]: previous[field] }) as ObjectMeta
 }
 
 const hasSpecChanged = (next: ApiObject, previous: ApiObject): boolean =>
   !deepEqual((next as ObjectWithSpecAndStatus).spec, (previous as ObjectWithSpecAndStatus).spec)
-/** For custom resources, a change to anything except metadata counts, including a status that is not a subresource. */
-function hasCustomResourceChanged(next: ApiObject, previous: ApiObject): boolean {
+/** A change to anything except metadata counts, including a status that is not a subresource. */
+function hasContentChanged(next: ApiObject, previous: ApiObject): boolean {
   const getComparedFields = ({ metadata: _, ...rest }: ObjectWithSpecAndStatus) => rest
   return !deepEqual(
     getComparedFields(next as ObjectWithSpecAndStatus),
@@ -126,12 +128,23 @@ const REQUIRES_RESOURCE_VERSION: ReadonlySet<ResourceName> = new Set([
   'runtimeclasses.node.k8s.io',
   'customresourcedefinitions.apiextensions.k8s.io',
   'apiservices.apiregistration.k8s.io',
+  'validatingwebhookconfigurations.admissionregistration.k8s.io',
+  'mutatingwebhookconfigurations.admissionregistration.k8s.io',
+  'validatingadmissionpolicies.admissionregistration.k8s.io',
+  'validatingadmissionpolicybindings.admissionregistration.k8s.io',
+  'mutatingadmissionpolicies.admissionregistration.k8s.io',
+  'mutatingadmissionpolicybindings.admissionregistration.k8s.io',
+  'csidrivers.storage.k8s.io',
+  'csinodes.storage.k8s.io',
+  'csistoragecapacities.storage.k8s.io',
+  'volumeattachments.storage.k8s.io',
 ])
 const CREATED_BY_UPDATE: ReadonlySet<ResourceName> = new Set([
   'leases.coordination.k8s.io',
   'endpoints',
   'events',
   'limitranges',
+  'services',
   'clusterroles.rbac.authorization.k8s.io',
   'clusterrolebindings.rbac.authorization.k8s.io',
   'roles.rbac.authorization.k8s.io',
@@ -150,7 +163,26 @@ const RETURNS_DELETED_OBJECT: ReadonlySet<ResourceName> = new Set([
   'csidrivers.storage.k8s.io',
   'volumeattachments.storage.k8s.io',
 ])
-export const STATUS_UPDATE_KEEPS_LABELS: ReadonlySet<ResourceName> = new Set(['deployments.apps'])
+/** The fields of `ResetObjectMetaForStatus`. */
+const CLIENT_METADATA = ['labels', 'annotations', 'finalizers', 'ownerReferences'] as const
+const ALL_METADATA = [
+  ...CLIENT_METADATA,
+  'generateName',
+  'uid',
+  'deletionTimestamp',
+  'deletionGracePeriodSeconds',
+] as const
+export const METADATA_KEPT_BY_STATUS_UPDATE: Readonly<Record<ResourceName, readonly (keyof ObjectMeta)[]>> = {
+  pods: ['ownerReferences', 'deletionTimestamp'],
+  'deployments.apps': ['labels'],
+  'apiservices.apiregistration.k8s.io': CLIENT_METADATA,
+  'validatingadmissionpolicies.admissionregistration.k8s.io': [...CLIENT_METADATA, 'deletionTimestamp'],
+  'volumeattachments.storage.k8s.io': [...CLIENT_METADATA, 'deletionTimestamp'],
+  'servicecidrs.networking.k8s.io': [...CLIENT_METADATA, 'deletionTimestamp'],
+  'resourceclaims.resource.k8s.io': [...CLIENT_METADATA, 'deletionTimestamp'],
+  'flowschemas.flowcontrol.apiserver.k8s.io': ALL_METADATA,
+  'prioritylevelconfigurations.flowcontrol.apiserver.k8s.io': ALL_METADATA,
+}
 
 /** The status of a new object: the fields that are always serialized, with their initial values. */
 const INITIAL_STATUS: Readonly<Record<ResourceName, unknown>> = {
@@ -212,6 +244,8 @@ const STRATEGY_OVERRIDES: Readonly<Record<ResourceName, Partial<RegistryStrategy
         status: (previous as ObjectWithSpecAndStatus).status,
       }) as ApiObject,
   },
+  'validatingwebhookconfigurations.admissionregistration.k8s.io': { shouldBumpGeneration: hasContentChanged },
+  'mutatingwebhookconfigurations.admissionregistration.k8s.io': { shouldBumpGeneration: hasContentChanged },
   podtemplates: {
     shouldBumpGeneration: (next, previous) =>
       !deepEqual((next as Templated).template, (previous as Templated).template),

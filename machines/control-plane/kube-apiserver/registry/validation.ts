@@ -45,7 +45,7 @@ const getReportedKind = ({ custom, kind }: ResourceInfo, object: ApiObject): str
 const getRequestedVersionInfo = ({ profile, resourceInfo, request }: RegistryWriteAttempt) =>
   getRequestedResourceInfo(profile, resourceInfo, request)
 
-/** Skips the binding and finalize subresources, which are validated when their draft is prepared. */
+/** Skips the binding subresource, which is validated when its draft is prepared. */
 export function rejectInvalidUpdate(
   attempt: RegistryWriteAttempt,
   next: ApiObject,
@@ -53,7 +53,7 @@ export function rejectInvalidUpdate(
 ): WriteRejection | undefined {
   const { resourceInfo } = attempt
   const { subresource } = attempt.request
-  if (subresource === 'binding' || subresource === 'finalize') return undefined
+  if (subresource === 'binding') return undefined
   const kind = getReportedKind(resourceInfo, next)
   return rejectInvalid(attempt, kind, next, (resource) => validateObjectUpdate(resource, next, previous, subresource))
 }

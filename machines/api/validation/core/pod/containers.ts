@@ -18,7 +18,7 @@ import { validateResourceRequirements } from '../resources.ts'
 import { validateEnv, validateEnvFrom } from './environment.ts'
 import { validateContainerLifecycle, validateProbes } from './probes.ts'
 import { validateSecurityContext } from './security-context.ts'
-import { validateVolumeMounts } from './volumes.ts'
+import { validateVolumeMounts } from './volume-mounts.ts'
 
 const PROTOCOLS = ['SCTP', 'TCP', 'UDP']
 type RestartableContainer = core.Container & { readonly restartPolicy?: string }

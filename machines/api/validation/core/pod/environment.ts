@@ -95,7 +95,10 @@ export function validateObjectFieldSelector(
 ): void {
   if (!apiVersion) errors.push(fieldRequired(`${field}.apiVersion`))
   else if (!fieldPath) errors.push(fieldRequired(`${field}.fieldPath`))
-  else {
+  else if (apiVersion !== 'v1') {
+    const detail = `error converting fieldPath: unsupported pod version: ${apiVersion}`
+    errors.push(fieldInvalid(`${field}.fieldPath`, fieldPath, detail))
+  } else {
     const [, path, subscript] = /^(.*)\['([^']*)'\]$/.exec(fieldPath) ?? []
     if (subscript !== undefined) validateSubscript(errors, field, path as string, subscript)
     else if (!DOWNWARD_API_FIELD_PATHS.has(fieldPath)) {

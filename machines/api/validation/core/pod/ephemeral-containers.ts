@@ -29,6 +29,7 @@ export function validateEphemeralContainers(
 const FORBIDDEN_FIELDS = [
   'ports',
   'resources',
+  'resizePolicy',
   'restartPolicy',
   'livenessProbe',
   'readinessProbe',

@@ -1,6 +1,7 @@
 /** Validation of Pod updates (`ValidatePodUpdate`, `ValidatePodStatusUpdate`). */
 
 import { deepEqual } from '#base/collections/equality'
+import { getOwnProperty } from '#base/collections/own-property'
 import type { core, Pod } from '#protocol/objects'
 import { MIRROR_POD_ANNOTATION } from '#protocol/static-pods'
 import type { Features } from '../../../versions/features.ts'
@@ -9,13 +10,16 @@ import { formatInclusiveRangeError, validateDns1123Subdomain } from '../../commo
 import {
   addInvalidFieldErrors,
   type ErrorList,
+  elideGoStruct,
   FIELD_IMMUTABLE_MESSAGE,
   fieldForbidden,
   fieldInvalid,
   fieldRequired,
 } from '../../field-errors.ts'
+import { toGoStringMap } from '../../go-values.ts'
 import { validateTolerations } from './affinity.ts'
 import { validatePodAnnotations, validatePodMetadataAndSpec } from './pod.ts'
+import { validatePodStatus } from './pod-status.ts'
 
 const MAX_INT32 = 2_147_483_647
 type Spec = core.PodSpec & { readonly schedulingGates?: readonly { readonly name: string }[] }
@@ -24,6 +28,12 @@ type Spec = core.PodSpec & { readonly schedulingGates?: readonly { readonly name
 export function validatePodUpdate(errors: ErrorList, next: Pod, previous: Pod, features: Features): void {
   validatePodMetadataAndSpec(errors, next, features)
   validatePodAnnotations(errors, 'metadata.annotations', next.metadata.annotations, next.spec)
+  if (next.metadata.annotations?.[MIRROR_POD_ANNOTATION] !== previous.metadata.annotations?.[MIRROR_POD_ANNOTATION]) {
+    const change = previous.metadata.annotations?.[MIRROR_POD_ANNOTATION] === undefined ? 'add' : 'remove or update'
+    errors.push(
+      fieldForbidden(`metadata.annotations[${MIRROR_POD_ANNOTATION}]`, `may not ${change} mirror pod annotation`),
+    )
+  }
   if (next.spec === previous.spec) return
   if (!validateContainerUpdates(errors, 'spec.containers', next.spec.containers, previous.spec.containers)) return
   if (!validateContainerUpdates(errors, 'spec.initContainers', next.spec.initContainers, previous.spec.initContainers))
@@ -31,6 +41,7 @@ export function validatePodUpdate(errors: ErrorList, next: Pod, previous: Pod, f
   if (!validateDeadline(errors, next.spec, previous.spec)) return
   validateOnlyAddedTolerations(errors, next.spec, previous.spec)
   validateOnlyDeletedSchedulingGates(errors, next.spec, previous.spec)
+  if (previous.spec.schedulingGates?.length) validateOnlyNarrowedPlacement(errors, next.spec, previous.spec)
   validateImmutableFields(errors, next.spec, previous.spec)
 }
 
@@ -104,6 +115,46 @@ function validateOnlyDeletedSchedulingGates(
   }
 }
 
+const REQUIRED = 'requiredDuringSchedulingIgnoredDuringExecution'
+
+/** While a Pod is gated, its node selector and required node affinity may only become more specific. */
+function validateOnlyNarrowedPlacement(errors: ErrorList, next: Spec, previous: Spec): void {
+  const onlyAdditions = '(no mutations or deletions)'
+  const keepsSelector = Object.entries(previous.nodeSelector ?? {}).every(
+    ([key, value]) => getOwnProperty(next.nodeSelector, key) === value,
+  )
+  if (!keepsSelector) {
+    const detail = `only additions to spec.nodeSelector are allowed ${onlyAdditions}`
+    errors.push(fieldInvalid('spec.nodeSelector', toGoStringMap(next.nodeSelector), detail))
+  }
+  const getTerms = ({ affinity }: Spec) => affinity?.nodeAffinity?.[REQUIRED]?.nodeSelectorTerms ?? []
+  const [terms, oldTerms] = [getTerms(next), getTerms(previous)]
+  const field = `spec.affinity.nodeAffinity.${REQUIRED}.nodeSelectorTerms`
+  if (oldTerms.length > 0 && terms.length !== oldTerms.length) {
+    const detail = 'no additions/deletions to non-empty NodeSelectorTerms list are allowed'
+    return void errors.push(fieldInvalid(field, elideGoStruct('[]core.NodeSelectorTerm'), detail))
+  }
+  for (const [i, old] of oldTerms.entries()) {
+    const isExtended = (['matchExpressions', 'matchFields'] as const).every((list) =>
+      (old[list] ?? []).every((requirement, j) => deepEqual(requirement, terms[i]?.[list]?.[j])),
+    )
+    if (!isExtended)
+      errors.push(
+        fieldInvalid(
+          `${field}[${i}]`,
+          elideGoStruct('core.NodeSelectorTerm'),
+          `only additions are allowed ${onlyAdditions}`,
+        ),
+      )
+  }
+}
+
+/** Replaces the node affinity, and leaves pod affinity and anti-affinity as they are. */
+function withNodeAffinityOf({ affinity }: Spec, previous: Spec): core.Affinity | undefined {
+  const result = { ...affinity, nodeAffinity: previous.affinity?.nodeAffinity } as core.Affinity
+  return previous.affinity === undefined && deepEqual(result, {}) ? undefined : result
+}
+
 const UPDATABLE_FIELDS =
   '`spec.containers[*].image`,`spec.initContainers[*].image`,`spec.activeDeadlineSeconds`,`spec.tolerations` (only additions to existing tolerations),`spec.terminationGracePeriodSeconds` (allow it to be set to 1 if it was previously negative)'
 
@@ -134,7 +185,7 @@ function revertMutableFields(next: Spec, previous: Spec): Record<string, unknown
     schedulingGates: previous.schedulingGates,
     tolerations: previous.tolerations,
     ...(isShortened ? { terminationGracePeriodSeconds: grace } : {}),
-    ...(isGated ? { nodeSelector: previous.nodeSelector, affinity: previous.affinity } : {}),
+    ...(isGated ? { nodeSelector: previous.nodeSelector, affinity: withNodeAffinityOf(next, previous) } : {}),
   }
 }
 
@@ -178,7 +229,7 @@ export function validateEphemeralContainersUpdate(
 const EPHEMERAL_CONTAINERS_PATH = 'spec.ephemeralContainers'
 
 /** Validates an update of a Pod's `status` subresource. The caller validates ObjectMeta first. */
-export function validatePodStatusUpdate(errors: ErrorList, next: Pod, previous: Pod): void {
+export function validatePodStatusUpdate(errors: ErrorList, next: Pod, previous: Pod, features: Features): void {
   validatePodAnnotations(errors, 'metadata.annotations', next.metadata.annotations, next.spec)
   const { status: updated = {}, spec } = next
   const before = previous.status ?? {}
@@ -195,7 +246,7 @@ export function validatePodStatusUpdate(errors: ErrorList, next: Pod, previous: 
     before.containerStatuses,
     spec.restartPolicy ?? 'Always',
   )
-  for (const [i, { ip = '' }] of (updated.podIPs ?? []).entries()) validateIp(errors, `status.podIPs[${i}]`, ip)
+  validatePodStatus(errors, next, features)
 }
 
 /** A terminated container must stay terminated unless the restart policy restarts it. */

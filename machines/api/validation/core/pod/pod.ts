@@ -1,4 +1,5 @@
 /** Validation of Pods and Pod templates (`ValidatePodSpec` and related functions in pkg/apis/core/validation). */
+
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import type { core, Pod } from '#protocol/objects'
 import { MIRROR_POD_ANNOTATION } from '#protocol/static-pods'
@@ -21,11 +22,17 @@ import {
   fieldRequired,
   validateRequiredEnum,
 } from '../../field-errors.ts'
+import { toGoStringSlice } from '../../go-values.ts'
+import { validateResourceRequirements } from '../resources.ts'
 import { validateAffinity, validateTolerations, validateTopologySpreadConstraints } from './affinity.ts'
 import { validateContainerImages, validateContainers, validateInitContainers } from './containers.ts'
 import { validateEphemeralContainers } from './ephemeral-containers.ts'
-import { validatePodSecurityContext } from './security-context.ts'
-import { validateVolumes } from './volumes.ts'
+import { listContainers } from './list-containers.ts'
+import { validateHostProcess, validateOs } from './operating-system.ts'
+import { validatePodResourceClaims } from './resource-claims.ts'
+import { validateHostUsers, validatePodSecurityContext } from './security-context.ts'
+import { validateVolumeDevices } from './volume-mounts.ts'
+import { validateEphemeralClaimNames, validateVolumes } from './volumes.ts'
 
 const MAX_INT32 = 2_147_483_647
 const DNS_POLICIES = ['ClusterFirstWithHostNet', 'ClusterFirst', 'Default', 'None']
@@ -46,6 +53,7 @@ export function validatePodCreate(errors: ErrorList, pod: Pod, features: Feature
 export function validatePodMetadataAndSpec(errors: ErrorList, { metadata, spec }: Pod, features: Features): void {
   validatePodAnnotations(errors, 'metadata.annotations', metadata.annotations, spec)
   validatePodSpec(errors, 'spec', spec, features)
+  validateEphemeralClaimNames(errors, metadata.name, spec?.volumes)
   validateContainerImages(errors, 'spec.containers', spec?.containers)
   validateContainerImages(errors, 'spec.initContainers', spec?.initContainers)
 }
@@ -98,11 +106,17 @@ function validatePodSpecFields(errors: ErrorList, field: string, spec: core.PodS
   validateContainers(errors, `${field}.containers`, spec, volumes, features)
   validateInitContainers(errors, `${field}.initContainers`, spec, volumes, features)
   validateEphemeralContainers(errors, `${field}.ephemeralContainers`, spec, volumes)
+  for (const [path, container] of listContainers(field, spec)) {
+    if (container.volumeDevices === undefined) continue
+    const validVolumes = (spec.volumes ?? []).filter(({ name }) => volumes.has(name))
+    validateVolumeDevices(errors, `${path}.volumeDevices`, container, validVolumes)
+  }
+  validatePodResourceClaims(errors, field, spec)
   validateHostNetwork(errors, field, spec)
   validateRequiredEnum(errors, `${field}.restartPolicy`, spec.restartPolicy, RESTART_POLICIES)
   validateRequiredEnum(errors, `${field}.dnsPolicy`, spec.dnsPolicy, DNS_POLICIES)
   validateLabels(errors, `${field}.nodeSelector`, spec.nodeSelector)
-  validatePodSecurityContext(errors, `${field}.securityContext`, spec)
+  validatePodSecurityContext(errors, `${field}.securityContext`, spec, features)
   validateAffinity(errors, `${field}.affinity`, spec.affinity)
   validateDns(errors, `${field}.dnsConfig`, spec, features)
   validateGates(errors, field, spec)
@@ -112,9 +126,11 @@ function validatePodSpecFields(errors: ErrorList, field: string, spec: core.PodS
     spec.topologySpreadConstraints,
     features,
   )
+  validateHostProcess(errors, field, spec)
+  validateHostUsers(errors, field, spec)
   validateNames(errors, field, spec)
   validateTolerations(errors, `${field}.tolerations`, spec.tolerations)
-  validateHostAliases(errors, `${field}.hostAliases`, spec.hostAliases)
+  validateHostAliases(errors, `${field}.hostAliases`, spec.hostAliases, features)
   validateClassesAndOs(errors, field, spec)
 }
 
@@ -146,15 +162,33 @@ function validateDns(
       fieldRequired(`${field}.nameservers`, 'must provide at least one DNS nameserver when `dnsPolicy` is None'),
     )
   }
-  for (const [i, nameserver] of nameservers.entries()) validateIp(errors, `${field}.nameservers[${i}]`, nameserver)
-  for (const [i, search] of (dnsConfig?.searches ?? []).entries()) {
+  if (nameservers.length > MAX_NAMESERVERS) {
+    const detail = `must not have more than ${MAX_NAMESERVERS} nameservers`
+    errors.push(fieldInvalid(`${field}.nameservers`, toGoStringSlice(nameservers), detail))
+  }
+  for (const [i, nameserver] of nameservers.entries())
+    validateIp(errors, `${field}.nameservers[${i}]`, nameserver, features)
+  validateSearches(errors, `${field}.searches`, dnsConfig?.searches ?? [], features)
+  for (const [i, { name }] of (dnsConfig?.options ?? []).entries()) {
+    if (!name) errors.push(fieldRequired(`${field}.options[${i}]`, 'must not be empty'))
+  }
+}
+
+const MAX_NAMESERVERS = 3
+const MAX_SEARCH_PATHS = 32
+const MAX_SEARCH_CHARACTERS = 2_048
+
+function validateSearches(errors: ErrorList, field: string, searches: readonly string[], features: Features): void {
+  const rejectMoreThan = (limit: string): void =>
+    void errors.push(fieldInvalid(field, toGoStringSlice(searches), `must not have more than ${limit}`))
+  if (searches.length > MAX_SEARCH_PATHS) rejectMoreThan(`${MAX_SEARCH_PATHS} search paths`)
+  if (searches.join(' ').length > MAX_SEARCH_CHARACTERS)
+    rejectMoreThan(`${MAX_SEARCH_CHARACTERS} characters (including spaces) in the search list`)
+  for (const [i, search] of searches.entries()) {
     const name = search.replace(/\.$/, '')
     const isRelaxed = search === '.' || RELAXED_SEARCH_DOMAIN.test(name)
     if (isRelaxed && name.length <= 253 && isEnabled(features, 'RelaxedDNSSearchValidation')) continue
-    addInvalidFieldErrors(errors, `${field}.searches[${i}]`, name, validateDns1123Subdomain(name))
-  }
-  for (const [i, { name }] of (dnsConfig?.options ?? []).entries()) {
-    if (!name) errors.push(fieldRequired(`${field}.options[${i}]`, 'must not be empty'))
+    addInvalidFieldErrors(errors, `${field}[${i}]`, name, validateDns1123Subdomain(name))
   }
 }
 
@@ -195,9 +229,14 @@ function validateNames(errors: ErrorList, field: string, spec: core.PodSpec): vo
   if (subdomain) addInvalidFieldErrors(errors, `${field}.subdomain`, subdomain, validateDns1123Label(subdomain))
 }
 
-function validateHostAliases(errors: ErrorList, field: string, aliases: readonly core.HostAlias[] | undefined): void {
+function validateHostAliases(
+  errors: ErrorList,
+  field: string,
+  aliases: readonly core.HostAlias[] | undefined,
+  features: Features,
+): void {
   for (const [i, { ip = '', hostnames = [] }] of (aliases ?? []).entries()) {
-    validateIp(errors, `${field}[${i}].ip`, ip)
+    validateIp(errors, `${field}[${i}].ip`, ip, features)
     for (const [j, hostname] of hostnames.entries()) {
       addInvalidFieldErrors(errors, `${field}[${i}].hostnames[${j}]`, hostname, validateDns1123Subdomain(hostname))
     }
@@ -222,11 +261,8 @@ function validateClassesAndOs(errors: ErrorList, field: string, spec: core.PodSp
     )
   if (preemptionPolicy !== undefined)
     validateRequiredEnum(errors, `${field}.preemptionPolicy`, preemptionPolicy, ['PreemptLowerPriority', 'Never'])
-  const os = (spec as { os?: { readonly name: string } }).os
-  if (os === undefined) return
-  if (!os.name) errors.push(fieldRequired(`${field}.os.name`, 'cannot be empty'))
-  else if (os.name !== 'linux' && os.name !== 'windows')
-    errors.push(fieldNotSupported(`${field}.os`, os.name, ['linux', 'windows']))
+  if (spec.overhead !== undefined) validateResourceRequirements(errors, `${field}.overhead`, { limits: spec.overhead })
+  validateOs(errors, field, spec)
 }
 
 export function validatePodTemplateSpec(

@@ -1,7 +1,8 @@
-/** Validation of Pod volumes and container volume mounts. */
+/** Validation of Pod volumes. */
 
 import type { core } from '#protocol/objects'
-import { validateDns1123Label } from '../../common/formats.ts'
+import { validateDns1123Label, validateDns1123Subdomain } from '../../common/formats.ts'
+import { validateAnnotations, validateLabels } from '../../common/labels.ts'
 import {
   addInvalidFieldErrors,
   type ErrorList,
@@ -12,10 +13,29 @@ import {
   fieldNotSupported,
   fieldRequired,
   memoizeValidator,
+  validateNested,
+  validateRequiredFields,
 } from '../../field-errors.ts'
+import { validateCsiDriverName } from '../../storage/csi-drivers.ts'
 import { validatePersistentVolumeClaim } from '../../storage/persistent-volumes.ts'
 import { validateInlineCsiSecretReference } from '../../storage/references.ts'
-import { validateRbdVolumeSource } from '../../storage.ts'
+import type { SourceValidators } from '../../storage/volume-sources.ts'
+import {
+  requireFields,
+  validateAzureDisk,
+  validateCinder,
+  validateFibreChannel,
+  validateFlexVolume,
+  validateFlocker,
+  validateHostPath,
+  validateIscsi,
+  validateNfs,
+  validateNoBacksteps,
+  validatePartitionedDisk,
+  validateQuobyte,
+  validateStorageOs,
+  validateVolumeSource,
+} from '../../storage/volume-sources.ts'
 import {
   DOWNWARD_API_VOLUME_FIELD_PATHS,
   validateObjectFieldSelector,
@@ -32,7 +52,7 @@ export function validateVolumes(
   for (const [i, volume] of (volumes ?? []).entries()) {
     const childPath = `${field}[${i}]`
     const volumeErrors: ErrorList = []
-    validateSource(volumeErrors, childPath, volume)
+    validateVolumeSource(volumeErrors, childPath, volume, VOLUME_SOURCES)
     if (!volume.name) volumeErrors.push(fieldRequired(`${childPath}.name`))
     else addInvalidFieldErrors(volumeErrors, `${childPath}.name`, volume.name, validateDns1123Label(volume.name))
     if (names.has(volume.name)) volumeErrors.push(fieldDuplicate(`${childPath}.name`, volume.name))
@@ -42,113 +62,87 @@ export function validateVolumes(
   return names
 }
 
-/**
- * Volume source types in upstream's order. If a volume sets several, the first is validated and the others are
- * rejected.
- */
-const VOLUME_SOURCES = [
-  'emptyDir',
-  'hostPath',
-  'gitRepo',
-  'gcePersistentDisk',
-  'awsElasticBlockStore',
-  'secret',
-  'nfs',
-  'iscsi',
-  'glusterfs',
-  'flocker',
-  'persistentVolumeClaim',
-  'rbd',
-  'cinder',
-  'cephfs',
-  'quobyte',
-  'downwardAPI',
-  'fc',
-  'flexVolume',
-  'configMap',
-  'azureFile',
-  'vsphereVolume',
-  'photonPersistentDisk',
-  'portworxVolume',
-  'azureDisk',
-  'storageos',
-  'projected',
-  'scaleIO',
-  'csi',
-  'ephemeral',
-  'image',
-] as const
-
-function validateSource(errors: ErrorList, field: string, volume: core.Volume): void {
-  const specifiedSources = VOLUME_SOURCES.filter(
-    (source) => (volume as unknown as Record<string, unknown>)[source] !== undefined,
-  )
-  if (specifiedSources.length === 0) errors.push(fieldRequired(field, 'must specify a volume type'))
-  for (const [i, source] of specifiedSources.entries()) {
-    if (i > 0) errors.push(fieldForbidden(`${field}.${source}`, 'may not specify more than 1 volume type'))
-    else validateSourceFields(errors, `${field}.${source}`, volume)
-  }
-}
-
-function validateSourceFields(errors: ErrorList, field: string, volume: core.Volume): void {
-  const { hostPath, secret, configMap, nfs, persistentVolumeClaim, downwardAPI, projected, csi, ephemeral, emptyDir } =
-    volume
-  if (hostPath !== undefined) validateHostPath(errors, field, hostPath)
-  else if (emptyDir !== undefined) {
-    if (String(emptyDir.sizeLimit ?? '0').startsWith('-'))
+const VOLUME_SOURCES: SourceValidators = {
+  emptyDir: (errors, field, { sizeLimit = '0' }: core.EmptyDirVolumeSource) => {
+    if (String(sizeLimit).startsWith('-'))
       errors.push(fieldForbidden(`${field}.sizeLimit`, 'SizeLimit field must be a valid resource quantity'))
-  } else if (secret !== undefined) {
-    if (!secret.secretName) errors.push(fieldRequired(`${field}.secretName`))
-    validateItems(errors, field, secret)
-  } else if (configMap !== undefined) {
-    if (!configMap.name) errors.push(fieldRequired(`${field}.name`))
-    validateItems(errors, field, configMap)
-  } else if (nfs !== undefined) validateNfs(errors, field, nfs)
-  else if (persistentVolumeClaim !== undefined) {
-    if (!persistentVolumeClaim.claimName) errors.push(fieldRequired(`${field}.claimName`))
-  } else if (downwardAPI !== undefined) validateDownwardApiVolume(errors, field, downwardAPI)
-  else if (projected !== undefined) validateProjected(errors, field, projected)
-  else if (csi !== undefined) {
-    if (!csi.driver) errors.push(fieldRequired(`${field}.driver`))
-    validateInlineCsiSecretReference(errors, field, csi)
-  } else if (ephemeral !== undefined) checkClaimTemplate(errors, `${field}.volumeClaimTemplate`, ephemeral)
-  else if (volume.rbd !== undefined) validateRbdVolumeSource(errors, field, volume.rbd)
+  },
+  hostPath: validateHostPath,
+  gitRepo: (errors, field, source: core.GitRepoVolumeSource) => {
+    validateRequiredFields(errors, field, source, ['repository'])
+    validateLocalDescendingPath(errors, `${field}.directory`, source.directory ?? '')
+  },
+  gcePersistentDisk: validatePartitionedDisk('pdName'),
+  awsElasticBlockStore: validatePartitionedDisk('volumeID'),
+  secret: (errors, field, source: core.SecretVolumeSource) => {
+    validateRequiredFields(errors, field, source, ['secretName'])
+    validateItems(errors, field, source)
+  },
+  nfs: validateNfs,
+  iscsi: validateIscsi,
+  glusterfs: requireFields('endpoints', 'path'),
+  flocker: validateFlocker,
+  persistentVolumeClaim: requireFields('claimName'),
+  rbd: requireFields('monitors', 'image'),
+  cinder: validateCinder(['name']),
+  cephfs: requireFields('monitors'),
+  quobyte: validateQuobyte,
+  downwardAPI: validateDownwardApiVolume,
+  fc: validateFibreChannel,
+  flexVolume: validateFlexVolume,
+  configMap: (errors, field, source: core.ConfigMapVolumeSource) => {
+    validateRequiredFields(errors, field, source, ['name'])
+    validateItems(errors, field, source)
+  },
+  azureFile: requireFields('secretName', 'shareName'),
+  vsphereVolume: requireFields('volumePath'),
+  photonPersistentDisk: requireFields('pdID'),
+  portworxVolume: requireFields('volumeID'),
+  azureDisk: validateAzureDisk,
+  storageos: validateStorageOs(['name']),
+  projected: (errors, field, source: core.ProjectedVolumeSource) => validateProjected(errors, field, source),
+  scaleIO: requireFields('gateway', 'system', 'volumeName'),
+  csi: (errors, field, source: core.CSIVolumeSource) => {
+    validateCsiDriverName(errors, `${field}.driver`, source.driver ?? '')
+    validateInlineCsiSecretReference(errors, field, source)
+  },
+  ephemeral: validateEphemeralVolume,
+  image: () => undefined,
 }
 
-function checkClaimTemplate(
+function validateEphemeralVolume(errors: ErrorList, parent: string, source: core.EphemeralVolumeSource): void {
+  const field = `${parent}.volumeClaimTemplate`
+  const { volumeClaimTemplate: template } = source
+  if (template === undefined) return void errors.push(fieldRequired(field))
+  const { labels, annotations, ...others } = template.metadata ?? {}
+  validateAnnotations(errors, `${field}.metadata.annotations`, annotations)
+  validateLabels(errors, `${field}.metadata.labels`, labels)
+  // Upstream derives these paths from the Go names of the fields.
+  for (const [name, value] of Object.entries(others))
+    if (value !== null)
+      errors.push(fieldForbidden(`${field}.metadata.${name === 'uid' ? 'uID' : name}`, 'cannot be set'))
+  validateNested(errors, field, (causes) => validatePersistentVolumeClaim(causes, template))
+}
+
+/** The claim of an ephemeral volume is named after its Pod. */
+export function validateEphemeralClaimNames(
   errors: ErrorList,
-  field: string,
-  { volumeClaimTemplate }: core.EphemeralVolumeSource,
+  podName: string,
+  volumes: readonly core.Volume[] = [],
 ): void {
-  const causes: ErrorList = []
-  if (volumeClaimTemplate === undefined) errors.push(fieldRequired(field))
-  else validatePersistentVolumeClaim(causes, volumeClaimTemplate)
-  for (const cause of causes) errors.push({ ...cause, field: `${field}.${cause.field}` })
-}
-
-const HOST_PATH_TYPES = [
-  '',
-  'BlockDevice',
-  'CharDevice',
-  'Directory',
-  'DirectoryOrCreate',
-  'File',
-  'FileOrCreate',
-  'Socket',
-]
-function validateHostPath(errors: ErrorList, field: string, { path, type = '' }: core.HostPathVolumeSource): void {
-  if (!path) {
-    errors.push(fieldRequired(`${field}.path`))
-    return
+  const claimNames = volumes.flatMap(({ name, ephemeral }) => (ephemeral ? [`${podName}-${name}`] : []))
+  if (!podName || claimNames.length === 0) return
+  for (const [i, { name, ephemeral, persistentVolumeClaim }] of volumes.entries()) {
+    const field = `spec.volumes[${i}]`
+    const claim = `${podName}-${name}`
+    const isChecked = ephemeral !== undefined && !errors.some((error) => error.field.startsWith(`${field}.`))
+    for (const message of isChecked ? validateDns1123Subdomain(claim) : [])
+      errors.push(fieldInvalid(`${field}.name`, name, `PVC name ${JSON.stringify(claim)}: ${message}`))
+    const { claimName = '' } = persistentVolumeClaim ?? {}
+    if (!claimNames.includes(claimName)) continue
+    const detail = 'must not reference a PVC that gets created for an ephemeral volume'
+    errors.push(fieldInvalid(`${field}.persistentVolumeClaim.claimName`, claimName, detail))
   }
-  validateNoBacksteps(errors, `${field}.path`, path)
-  if (!HOST_PATH_TYPES.includes(type)) errors.push(fieldNotSupported(`${field}.type`, type, HOST_PATH_TYPES))
-}
-
-function validateNfs(errors: ErrorList, field: string, { server, path }: core.NFSVolumeSource): void {
-  if (!server) errors.push(fieldRequired(`${field}.server`))
-  if (!path) errors.push(fieldRequired(`${field}.path`))
-  if (!path?.startsWith('/')) errors.push(fieldInvalid(`${field}.path`, path ?? '', 'must be an absolute path'))
 }
 
 const INVALID_MODE_MESSAGE = 'must be a number between 0 and 0777 (octal), both inclusive'
@@ -169,9 +163,6 @@ function validateItem(errors: ErrorList, field: string, { key, path, mode }: cor
   validateMode(errors, `${field}.mode`, mode)
 }
 
-function validateNoBacksteps(errors: ErrorList, field: string, path: string): void {
-  if (path.split('/').includes('..')) errors.push(fieldInvalid(field, path, "must not contain '..'"))
-}
 export function validateLocalDescendingPath(errors: ErrorList, field: string, path: string): void {
   if (path.startsWith('/')) errors.push(fieldInvalid(field, path, 'must be a relative path'))
   validateNoBacksteps(errors, field, path)
@@ -254,49 +245,10 @@ function validateToken(
       ),
     )
   }
+  if (expirationSeconds > 2 ** 32) {
+    const detail = 'may not specify a duration larger than 2^32 seconds'
+    errors.push(fieldInvalid(`${sourcePath}.serviceAccountToken.expirationSeconds`, expirationSeconds, detail))
+  }
   if (!path) errors.push(fieldRequired(`${field}.path`))
   else validateLocalPath(errors, `${field}.path`, path)
-}
-
-const PROPAGATIONS = ['Bidirectional', 'HostToContainer', 'None']
-
-export function validateVolumeMounts(
-  errors: ErrorList,
-  field: string,
-  container: core.Container,
-  volumes: ReadonlySet<string>,
-): void {
-  const paths = new Set<string>()
-  for (const [i, { name, mountPath, subPath, subPathExpr, mountPropagation }] of (
-    container.volumeMounts ?? []
-  ).entries()) {
-    const childPath = `${field}[${i}]`
-    if (!name) errors.push(fieldRequired(`${childPath}.name`))
-    if (!volumes.has(name)) errors.push(fieldNotFound(`${childPath}.name`, name))
-    if (!mountPath) errors.push(fieldRequired(`${childPath}.mountPath`))
-    if (paths.has(mountPath)) errors.push(fieldInvalid(`${childPath}.mountPath`, mountPath, 'must be unique'))
-    paths.add(mountPath)
-    if (subPath) validateLocalDescendingPath(errors, `${field}.subPath`, subPath)
-    if (subPathExpr) {
-      if (subPath)
-        errors.push(
-          fieldInvalid(`${childPath}.subPathExpr`, subPathExpr, 'subPathExpr and subPath are mutually exclusive'),
-        )
-      validateLocalDescendingPath(errors, `${field}.subPathExpr`, subPathExpr)
-    }
-    if (mountPropagation !== undefined)
-      validatePropagation(errors, `${field}.mountPropagation`, mountPropagation, container)
-  }
-}
-
-function validatePropagation(
-  errors: ErrorList,
-  field: string,
-  propagation: string,
-  { securityContext }: core.Container,
-): void {
-  if (!PROPAGATIONS.includes(propagation)) errors.push(fieldNotSupported(field, propagation, PROPAGATIONS))
-  if (propagation === 'Bidirectional' && securityContext?.privileged !== true) {
-    errors.push(fieldForbidden(field, 'Bidirectional mount propagation is available only to privileged containers'))
-  }
 }

@@ -2,10 +2,7 @@
 import type { ResourceInfo } from '#api/schema/schema'
 import { checkTypeMeta } from '../../registry/kinds.ts'
 
-/**
- * Returns an error message unless the body is DeleteOptions in `v1`, `meta.k8s.io/v1` or the resource's API version,
- * which is the default.
- */
+/** Returns an error message unless the body is DeleteOptions, which has no version of its own. */
 export function checkDeleteOptionsKind(
   body: unknown,
   { apiVersion: resourceApiVersion }: ResourceInfo,
@@ -14,6 +11,6 @@ export function checkDeleteOptionsKind(
   if (reason !== undefined) return reason
   const typeMeta = (body ?? {}) as { readonly apiVersion?: string; readonly kind?: string }
   const [kind, apiVersion] = [typeMeta.kind || 'DeleteOptions', typeMeta.apiVersion || resourceApiVersion]
-  if (kind === 'DeleteOptions' && [resourceApiVersion, 'v1', 'meta.k8s.io/v1'].includes(apiVersion)) return undefined
+  if (kind === 'DeleteOptions') return undefined
   return `no kind "${kind}" is registered for version "${apiVersion}" in scheme "pkg/runtime/scheme.go:100"`
 }

@@ -3,6 +3,7 @@
  * apiserver/pkg/endpoints/handlers).
  */
 
+import { applyJsonMergePatch } from '#api/patch/merge'
 import { decodeObject } from '#api/schema/decoding'
 import type { ApiProfile, ResourceInfo } from '#api/schema/schema'
 import { formatGoValue } from '#base/encoding/go-format'
@@ -85,6 +86,8 @@ function findUnknownFields(resourceInfo: ResourceInfo, { body, patchType }: Fiel
   if (typeof body !== 'object' || body === null) return []
   if (patchType === undefined && ((body as { kind?: string }).kind || resourceInfo.kind) !== resourceInfo.kind)
     return []
-  const { unknown } = decodeObject(resourceInfo.schema, body, resourceInfo.custom)
+  // In a patch, null removes a field.
+  const fields = patchType === undefined ? body : applyJsonMergePatch({}, body).value
+  const { unknown } = decodeObject(resourceInfo.schema, fields, resourceInfo.custom)
   return patchType === undefined ? unknown : unknown.filter((path) => !/(^|\.)\$/.test(path))
 }

@@ -45,15 +45,13 @@ function withNameLabel(object: ApiObject): ApiObject {
   return { ...object, metadata: { ...object.metadata, labels: { ...labels, [NAME_LABEL]: name } } }
 }
 
-/** The finalize subresource replaces only `spec.finalizers`. */
+/** The finalize subresource is the only one that can change `spec.finalizers`. It keeps the status. */
 export function prepareNamespaceFinalize(
-  attempt: RegistryWriteAttempt,
+  { resourceInfo }: RegistryWriteAttempt,
+  next: ApiObject,
   current: ApiObject,
 ): PreAdmissionObject | WriteRejection {
-  const { resourceInfo } = attempt
-  const proposed = decodeRequestObject(attempt)
-  if (proposed.actionType === 'refuse') return proposed
-  const { spec } = proposed.object as Namespace
+  const { spec } = next as Namespace
   const finalizers = spec?.finalizers ?? []
   const invalidIndex = finalizers.findIndex((name) => name !== KUBERNETES_FINALIZER && !name.includes('/'))
   if (invalidIndex >= 0)
@@ -62,11 +60,7 @@ export function prepareNamespaceFinalize(
         buildInvalidFinalizerCause(invalidIndex, finalizers),
       ]),
     )
-  const { finalizers: _, ...rest } = (current as Namespace).spec ?? {}
-  return {
-    actionType: 'draft',
-    object: { ...current, spec: finalizers.length === 0 ? rest : { ...rest, finalizers } } as ApiObject,
-  }
+  return { actionType: 'draft', object: { ...next, status: (current as Namespace).status } as ApiObject }
 }
 const buildInvalidFinalizerCause = (index: number, finalizers: readonly string[]) => ({
   reason: 'FieldValueInvalid',

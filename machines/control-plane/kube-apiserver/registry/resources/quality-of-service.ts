@@ -1,5 +1,7 @@
 /** Computes a pod's QoS class from the CPU and memory of all its containers (`qos.ComputePodQOS`). */
+import { shallowMerge } from '#base/collections/shallow-merge'
 import type { core, Pod } from '#protocol/objects'
+import type { RegistryStrategy } from './registry-strategy.ts'
 
 export type QosClass = 'Guaranteed' | 'Burstable' | 'BestEffort'
 
@@ -24,3 +26,15 @@ const isGuaranteed = ({ resources }: core.Container): boolean =>
     const requests = (resources?.requests ?? limits) as Quantities
     return hasNonZero(limits, name) && String(requests?.[name] ?? limits?.[name]) === String(limits?.[name])
   })
+
+/** A status update that omits the QoS class keeps it. */
+export const withPreservedQosClass = ({ prepareForStatus }: RegistryStrategy): Partial<RegistryStrategy> => ({
+  prepareForStatus(next, previous, at) {
+    const prepared = prepareForStatus(next, previous, at)
+    const { status } = prepared as Pod
+    const qosClass = (previous as Pod).status?.qosClass
+    return status?.qosClass || !qosClass
+      ? prepared
+      : (shallowMerge(prepared, { status: { ...status, qosClass } }) as Pod)
+  },
+})

@@ -41,7 +41,10 @@ export function prepareCsrApproval(
     )
   const conditions = requested.map((candidate) => populateConditionTimestamps(candidate, existing, formatRfc3339(at)))
   return toPreAdmissionObject(
-    shallowMerge(current, { metadata: next.metadata, status: { ...current.status, conditions } }) as ApiObject,
+    shallowMerge(current, {
+      metadata: next.metadata,
+      status: { ...current.status, conditions: conditions.length === 0 ? undefined : conditions },
+    }) as ApiObject,
   )
 }
 

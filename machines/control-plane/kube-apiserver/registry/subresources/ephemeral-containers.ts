@@ -5,8 +5,13 @@
 import { shallowMerge } from '#base/collections/shallow-merge'
 import type { Pod } from '#protocol/objects'
 
-/** Takes only `spec.ephemeralContainers` from the client's pod. */
-export const withEphemeralContainers = (next: Pod, current: Pod): Pod =>
-  shallowMerge(current, {
-    spec: shallowMerge(current.spec, { ephemeralContainers: next.spec.ephemeralContainers ?? [] }),
+/** Takes only `spec.ephemeralContainers` from the client's pod, and its UID, which validation compares. */
+export function withEphemeralContainers(next: Pod, current: Pod): Pod {
+  const { ephemeralContainers } = next.spec
+  const { ephemeralContainers: _, ...spec } = current.spec
+  const { uid = current.metadata.uid } = next.metadata
+  return shallowMerge(current, {
+    metadata: uid === current.metadata.uid ? current.metadata : shallowMerge(current.metadata, { uid }),
+    spec: ephemeralContainers === undefined ? spec : { ...spec, ephemeralContainers },
   }) as Pod
+}

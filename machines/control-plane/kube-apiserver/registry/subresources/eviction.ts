@@ -1,25 +1,46 @@
 /** Eviction options and PodDisruptionBudget checks (pkg/registry/core/pod/storage/eviction.go). */
+
 import {
   getPdbStatus,
   isPodHealthy,
   updateDisruptionAllowedCondition,
   withPdbStatus,
 } from '#api/scheduling/disruption-budget'
+import { fieldInvalid } from '#api/validation/field-errors'
+import { deepEqual } from '#base/collections/equality'
 import { formatRfc3339 } from '#base/time/time'
 import type { ApiRequest, RequestOptions, Status } from '#protocol/api'
 import type { ApiObject, Pod, PodDisruptionBudget } from '#protocol/objects'
-import { newFailureStatus, newForbidden } from '../../statuses.ts'
+import { newFailureStatus, newForbidden, newInternalError } from '../../statuses.ts'
+import { newInvalidStatus } from '../validation.ts'
 
 /** The body of an Eviction request, which carries its own DeleteOptions. */
 interface Eviction {
   readonly metadata?: { readonly name?: string }
-  readonly deleteOptions?: Omit<RequestOptions, 'dryRun'> & { readonly dryRun?: readonly string[] }
+  readonly deleteOptions?: Omit<RequestOptions, 'dryRun'> & {
+    readonly dryRun?: readonly string[]
+    readonly ignoreStoreReadErrorWithClusterBreakingPotential?: boolean
+  }
 }
 const getEvictionBody = ({ body }: ApiRequest): Eviction => (body ?? {}) as Eviction
 
 export const isEvictionRequest = ({ subresource }: ApiRequest): boolean => subresource === 'eviction'
 export const hasEvictionNameMismatch = (request: ApiRequest): boolean =>
   isEvictionRequest(request) && getEvictionBody(request).metadata?.name !== request.name
+
+/** Returns an error Status if an Eviction's `deleteOptions` cannot be used. */
+export function checkEvictionOptions(request: ApiRequest): Status | undefined {
+  if (!isEvictionRequest(request)) return undefined
+  const { dryRun = [], ignoreStoreReadErrorWithClusterBreakingPotential: isUnsafe } =
+    getEvictionBody(request).deleteOptions ?? {}
+  if (isUnsafe === true) {
+    const detail = 'can not be set for pod eviction, try after removing the option'
+    const cause = fieldInvalid('deleteOptions.ignoreStoreReadErrorWithClusterBreakingPotential', true, detail)
+    return newInvalidStatus('Eviction', '', request.name ?? '', [cause])
+  }
+  if (request.options?.dryRun !== true || dryRun.length === 0 || deepEqual(dryRun, ['All'])) return undefined
+  return newInternalError(`Non-matching dry-run options in request and content: [All] and [${dryRun.join(' ')}]`)
+}
 
 export const getDeleteOptions = (request: ApiRequest): RequestOptions =>
   (isEvictionRequest(request) ? (getEvictionBody(request).deleteOptions as RequestOptions | undefined) : undefined) ??

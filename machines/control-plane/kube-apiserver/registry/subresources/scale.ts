@@ -4,6 +4,9 @@ import { evaluateJsonPath } from '#api/jsonpath/evaluate'
 import { decodeObject } from '#api/schema/decoding'
 import type { ResourceInfo, ScaleSubresourcePaths, Schema } from '#api/schema/schema'
 import { formatLabelSelector } from '#api/selectors/selector'
+import { validateDns1123Subdomain } from '#api/validation/common/formats'
+import type { ErrorList } from '#api/validation/field-errors'
+import { revalidateMetadata } from '#api/validation/rules'
 import { getOwnProperty } from '#base/collections/own-property'
 import type { Status } from '#protocol/api'
 import type { ApiObject, LabelSelector } from '#protocol/objects'
@@ -108,11 +111,21 @@ export function prepareScaleUpdate(
   const { request, resourceInfo } = attempt
   const requested = decodeRequestedScale(attempt, current)
   if ('code' in requested) return rejectWrite(requested)
-  const { resourceVersion } = requested.metadata ?? {}
+  const { resourceVersion = '0', uid = current.metadata.uid } = requested.metadata ?? {}
   const { name } = current.metadata
-  if (resourceVersion !== undefined && resourceVersion !== current.metadata.resourceVersion) {
-    return rejectWrite(newConflict(resourceInfo.name, name))
+  const nameError = checkNameMatchesUrl(requested.metadata?.name, request)
+  if (nameError !== undefined) return rejectWrite(newBadRequest(nameError))
+  if (uid !== current.metadata.uid) {
+    const reason = `Precondition failed: UID in precondition: ${uid}, UID in object meta: ${current.metadata.uid}`
+    return rejectWrite(newConflict(resourceInfo.name, name, reason))
   }
+  if (resourceVersion !== '0' && resourceVersion !== current.metadata.resourceVersion)
+    return rejectWrite(newConflict(resourceInfo.name, name))
+  const metadataErrors: ErrorList = []
+  const metadata = { ...requested.metadata, namespace: request.namespace ?? '' }
+  if (resourceInfo.custom !== true)
+    revalidateMetadata(metadataErrors, { ...requested, metadata }, validateDns1123Subdomain)
+  if (metadataErrors.length > 0) return rejectWrite(newInvalidStatus('Scale', 'autoscaling', name, metadataErrors))
   const replicas = requested.spec?.replicas ?? 0
   if (replicas === UNSET_REPLICAS && lacksSpecReplicas(current, resourceInfo.scale))
     return rejectWrite(
@@ -137,11 +150,7 @@ function decodeRequestedScale(attempt: RegistryWriteAttempt, current: ApiObject)
     const reason = checkBodyKind(request.body, SCALE_GVK, profile)
     if (reason !== undefined) return newBadRequest(reason)
     const { value, error } = decodeObject(schema, request.body)
-    const message =
-      error === undefined
-        ? checkNameMatchesUrl((value as Scale).metadata?.name, request)
-        : `${DECODE_ERROR_PREFIX}: ${error}`
-    return message === undefined ? (value as Scale) : newBadRequest(message)
+    return error === undefined ? (value as Scale) : newBadRequest(`${DECODE_ERROR_PREFIX}: ${error}`)
   }
   const type = request.patchType ?? 'merge'
   const patched = applyPatchByType(

@@ -1,10 +1,12 @@
 import { expect, test } from 'vitest'
 import { celValueToString } from '#api/cel/library/conversions'
-import { escapeCelFieldName, schemaToCelType, toCelValueWithSchema } from '#api/cel/structural'
+import { listCelFieldNames, schemaToCelType, toCelValueWithSchema } from '#api/cel/structural'
 import type { Schema } from '#api/schema/schema'
 
 test('escapes reserved words and special characters in field names', () => {
-  expect(['namespace', 'a-b', 'a.b', 'a/b', 'a__b', 'plain', '$ref', '1st'].map(escapeCelFieldName)).toEqual([
+  expect(
+    ['namespace', 'a-b', 'a.b', 'a/b', 'a__b', 'plain', '$ref', '1st'].map((name) => listCelFieldNames(name)[0]),
+  ).toEqual([
     '__namespace__',
     'a__dash__b',
     'a__dot__b',

@@ -73,7 +73,9 @@ describe('a StatefulSet', () => {
   })
   test('cannot have more ready replicas than replicas', () => {
     expect(
-      collectObjectValidationErrors(validateStatefulSetStatus, { status: { replicas: 1, readyReplicas: 2 } }),
+      collectObjectValidationErrors((errors, next: never) => validateStatefulSetStatus(errors, next, next), {
+        status: { replicas: 1, readyReplicas: 2 },
+      }),
     ).toEqual(['status.readyReplicas: Invalid value: 2: cannot be greater than status.replicas'])
   })
 })

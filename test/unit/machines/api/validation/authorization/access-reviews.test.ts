@@ -3,7 +3,7 @@ import { type AccessReviewAttributes, validateAccessReview } from '#api/validati
 import { collectValidationErrors } from '../collect-errors.ts'
 
 const validate = (spec: AccessReviewAttributes, hasSubject = true, namespace?: string) =>
-  collectValidationErrors((errors) => validateAccessReview(errors, spec, hasSubject, namespace))
+  collectValidationErrors((errors) => validateAccessReview(errors, {} as never, spec, hasSubject, namespace))
 
 test('a review requires a subject and either resource or non-resource attributes', () => {
   expect(validate({ resourceAttributes: { verb: 'get' } })).toEqual([])

@@ -1,10 +1,12 @@
 import { expect, test } from 'vitest'
 import { validateCidr, validateIp, validateNonSpecialIp } from '#api/validation/common/addresses'
-import { collectValidationErrors } from '../collect-errors.ts'
+import { collectValidationErrors, FEATURES_1_32 } from '../collect-errors.ts'
 
 test('accepts IPv4 and IPv6 addresses', () => {
   expect(
-    ['10.0.0.1', '::1', 'x'].map((ip) => collectValidationErrors((errors) => validateIp(errors, 'a', ip)).length),
+    ['10.0.0.1', '::1', 'x'].map(
+      (ip) => collectValidationErrors((errors) => validateIp(errors, 'a', ip, FEATURES_1_32)).length,
+    ),
   ).toEqual([0, 0, 1])
 })
 test.each([
@@ -21,7 +23,7 @@ test.each([
 test('a CIDR requires a valid prefix length', () => {
   expect(
     ['10.0.0.0/8', 'fd00::/64', '10.0.0.0', 'fd00::/129'].map(
-      (cidr) => collectValidationErrors((errors) => validateCidr(errors, 'a', cidr)).length,
+      (cidr) => collectValidationErrors((errors) => validateCidr(errors, 'a', cidr, FEATURES_1_32)).length,
     ),
   ).toEqual([0, 0, 1, 1])
 })

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { validateEndpointSlice, validateEndpoints } from '#api/validation/core/endpoints'
-import { collectValidationErrors } from '../collect-errors.ts'
+import { collectValidationErrors, FEATURES_1_32 } from '../collect-errors.ts'
 
 test.each([
   [{ addresses: [{ ip: '10.0.0.1' }], ports: [{ port: 80, protocol: 'TCP' }] }, 0],
@@ -17,13 +17,13 @@ test.each([
     5,
   ],
 ])('subset %j', (subset, count) => {
-  expect(collectValidationErrors((errors) => validateEndpoints(errors, { subsets: [subset] } as never))).toHaveLength(
-    count,
-  )
+  expect(
+    collectValidationErrors((errors) => validateEndpoints(errors, { subsets: [subset] } as never, FEATURES_1_32)),
+  ).toHaveLength(count)
 })
 const validate = (slice: object) =>
   collectValidationErrors((errors) =>
-    validateEndpointSlice(errors, { addressType: 'IPv4', endpoints: [], ...slice } as never),
+    validateEndpointSlice(errors, { addressType: 'IPv4', endpoints: [], ...slice } as never, FEATURES_1_32),
   )
 test.each([
   [{ endpoints: [{ addresses: ['10.0.0.1'], nodeName: 'n' }], ports: [{ name: '', protocol: 'TCP' }] }, 0],

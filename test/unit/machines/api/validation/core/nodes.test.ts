@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { validateNode, validateNodeUpdate } from '#api/validation/core/nodes'
-import { collectValidationErrors } from '../collect-errors.ts'
+import { collectValidationErrors, FEATURES_1_32 } from '../collect-errors.ts'
 
 const taint = { key: 'a', effect: 'NoSchedule' }
 test.each([
@@ -10,7 +10,7 @@ test.each([
   [{ spec: { podCIDRs: ['x', '10.0.0.0/24', '10.0.1.0/24'] } }, 2],
   [{ status: { capacity: { cpu: '-1' }, allocatable: { pods: '500m' } } }, 2],
 ])('%j', (node, count) => {
-  expect(collectValidationErrors((errors) => validateNode(errors, node as never))).toHaveLength(count)
+  expect(collectValidationErrors((errors) => validateNode(errors, node as never, FEATURES_1_32))).toHaveLength(count)
 })
 test('podCIDRs and providerID can be set only once', () => {
   const change = (next: object, previous: object) =>

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { validateServiceStatus, validateServiceUpdate } from '#api/validation/core/service-update'
-import { collectValidationErrors } from '../collect-errors.ts'
+import { collectValidationErrors, FEATURES_1_32 } from '../collect-errors.ts'
 
 const change = (next: object, previous: object) =>
   collectValidationErrors((errors) =>
@@ -30,7 +30,12 @@ test.each([
 test('only a LoadBalancer Service may have load balancer ingress entries', () => {
   const validate = (type: string, ingress: object[]) =>
     collectValidationErrors((errors) =>
-      validateServiceStatus(errors, { spec: { type }, status: { loadBalancer: { ingress } } } as never),
+      validateServiceStatus(
+        errors,
+        { spec: { type }, status: { loadBalancer: { ingress } } } as never,
+        {} as never,
+        FEATURES_1_32,
+      ),
     )
   expect(validate('ClusterIP', [{ ip: '1.2.3.4' }])).toEqual([
     "status.loadBalancer.ingress: Forbidden: may only be used when `spec.type` is 'LoadBalancer'",

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
-import { validateCsiDriver, validateCsiNode, validateVolumeAttachment } from '#api/validation/storage/csi-drivers'
+import { validateCsiDriver, validateCsiNode } from '#api/validation/storage/csi-drivers'
+import { validateVolumeAttachment } from '#api/validation/storage/volume-attachments'
 import { collectObjectValidationErrors } from '../collect-object-errors.ts'
 
 test('a VolumeAttachment requires an attacher and exactly one source', () => {

@@ -74,7 +74,9 @@ test('other Pod spec fields are immutable', () => {
 })
 test('validates Pod status updates', () => {
   const status = (next: object, previous: object = {}) =>
-    collectValidationErrors((errors) => validatePodStatusUpdate(errors, pod({}, next), pod({}, previous)))
+    collectValidationErrors((errors) =>
+      validatePodStatusUpdate(errors, pod({}, next), pod({}, previous), FEATURES_1_32),
+    )
   expect(status({ phase: 'Running' })).toEqual([])
   expect(status({ qosClass: 'BestEffort' }, { qosClass: 'Burstable' })).toEqual([
     'status.qosClass: Invalid value: "BestEffort": field is immutable',

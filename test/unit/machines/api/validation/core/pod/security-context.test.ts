@@ -1,9 +1,11 @@
 import { expect, test } from 'vitest'
 import { validatePodSecurityContext, validateSecurityContext } from '#api/validation/core/pod/security-context'
-import { collectValidationErrors } from '#test/unit/machines/api/validation/collect-errors'
+import { collectValidationErrors, FEATURES_1_32 } from '#test/unit/machines/api/validation/collect-errors'
 
 const validateForPod = (securityContext: object, rest = {}) =>
-  collectValidationErrors((errors) => validatePodSecurityContext(errors, 's', { securityContext, ...rest } as never))
+  collectValidationErrors((errors) =>
+    validatePodSecurityContext(errors, 's', { securityContext, ...rest } as never, FEATURES_1_32),
+  )
 test('user and group IDs must be in range', () => {
   expect(
     collectValidationErrors((errors) => validateSecurityContext(errors, 's', { runAsUser: -5, runAsGroup: 1 })),

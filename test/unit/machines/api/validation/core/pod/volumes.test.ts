@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
-import { validateLocalDescendingPath, validateVolumeMounts, validateVolumes } from '#api/validation/core/pod/volumes'
+import { validateVolumeMounts } from '#api/validation/core/pod/volume-mounts'
+import { validateLocalDescendingPath, validateVolumes } from '#api/validation/core/pod/volumes'
 import { collectValidationErrors } from '#test/unit/machines/api/validation/collect-errors'
 
 const validate = (...volumes: object[]) =>

@@ -16,8 +16,8 @@ const finalize = (finalizers: string[] | undefined) =>
       verb: 'update',
       resource: 'namespaces',
       subresource: 'finalize',
-      body: { metadata: { name: 'x' }, spec: finalizers === undefined ? {} : { finalizers } },
     }),
+    makeApiObject('Namespace', { spec: finalizers === undefined ? {} : { finalizers } }),
     namespace,
   )
 
