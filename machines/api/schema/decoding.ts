@@ -330,7 +330,7 @@ const isValidInteger = (compiled: CompiledSchema, value: unknown): boolean =>
   isInSignedRange(value, compiled.format === 'int32' ? 2 ** 31 : 2 ** 63)
 const isInSignedRange = (value: number, size: number): boolean => value >= -size && value < size
 
-/** `0001-01-01T00:00:00Z`, which Go serializes as null. */
+/** `0001-01-01T00:00:00Z`, which is the same as null in a field that is not a pointer. */
 const GO_ZERO_TIME_MS = -62_135_596_800_000
 
 /** Bytes must be base64. Timestamps are normalized to UTC, with fractional seconds only for MicroTime. */
@@ -341,7 +341,7 @@ function decodeString(state: DecoderState, compiled: CompiledSchema, value: stri
   const at = parseTime(value)
   const lacksMicroseconds = compiled.format === 'micro-time' && !/[.,]\d{6}\D/.test(value)
   if (Number.isNaN(at) || lacksMicroseconds) return recordTypeError(state, compiled, value)
-  if (at === GO_ZERO_TIME_MS) return null
+  if (at === GO_ZERO_TIME_MS && compiled.default === null) return null
   if (compiled.format === 'date-time') return value.length === 20 && value[19] === 'Z' ? value : formatRfc3339(at)
   return value.length === 27 && value[26] === 'Z' ? value : formatRfc3339Micro(at)
 }

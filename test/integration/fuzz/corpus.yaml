@@ -129,7 +129,8 @@ apps/v1:
       selector: {matchLabels: {app: db$N}}
       template: {metadata: {labels: {app: db$N}}, spec: {containers: *containers}}
       volumeClaimTemplates: [{metadata: {name: data}, spec: *claim}]
-  - {kind: ControllerRevision, metadata: {name: db-old$N, labels: {app: db}}, revision: 1, data: &revision {spec: {template: {spec: {containers: *containers}}}}}
+  # The real server compares `data` byte by byte, and a patch sorts its keys.
+  - {kind: ControllerRevision, metadata: {name: db-old$N, labels: {app: db}}, revision: 1, data: &revision {spec: {template: {spec: {containers: [{image: nginx, name: main}]}}}}}
   - {kind: ControllerRevision, metadata: {name: agent-old$N, labels: {app: agent}}, revision: 1, data: *revision}
 batch/v1:
   - kind: Job

@@ -31,6 +31,9 @@ export interface AccessReviewAttributes {
   readonly nonResourceAttributes?: Attributes
 }
 
+/** The server clears or sets these before validation. */
+const IGNORED_METADATA = ['namespace', 'managedFields', 'uid', 'selfLink', 'creationTimestamp', 'deletionTimestamp', 'deletionGracePeriodSeconds']
+
 const toGoNonResourceAttributes = ({ path = '', verb = '' }: Attributes): GoLiteral =>
   new GoLiteral(`authorization.NonResourceAttributes{Path:${JSON.stringify(path)}, Verb:${JSON.stringify(verb)}}`)
 
@@ -61,8 +64,7 @@ export function validateAccessReview(
   }
   if (!hasSubject) errors.push(fieldInvalid('spec.user', '', 'at least one of user or group must be specified'))
   for (const name of ['fieldSelector', 'labelSelector'] as const) validateSelector(errors, name, resource?.[name])
-  const { managedFields: _, namespace: __, ...others } = metadata
-  if (Object.values(others).some((value) => value !== null)) {
+  if (Object.keys(metadata).some((name) => !IGNORED_METADATA.includes(name))) {
     const detail = namespace === undefined ? 'must be empty' : 'must be empty except for namespace'
     errors.push(fieldInvalid('metadata', elideGoStruct('v1.ObjectMeta'), detail))
   }

@@ -46,7 +46,7 @@ export function validateJobStatus(errors: ErrorList, { status = {} }: Job, previ
   )
   if (completionTime && startTime && completionTime < startTime)
     errors.push(fieldInvalid('status.completionTime', completionTime, 'must be equal to or after `startTime`'))
-  if (ready > active) errors.push(fieldInvalid('status.ready', ready, 'cannot set more ready pods than active'))
+  if (status.ready !== undefined && ready > active) errors.push(fieldInvalid('status.ready', ready, 'cannot set more ready pods than active'))
   validateStatusIndexes(errors, status, previous)
   validateProgress(errors, status, previous)
   validateStartTime(errors, status, previous)

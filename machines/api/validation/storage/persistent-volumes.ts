@@ -3,7 +3,7 @@
  * pkg/apis/storage/validation).
  */
 
-import { deepEqual, semanticEqual } from '#base/collections/equality'
+import { deepEqual } from '#base/collections/equality'
 import type { ApiObject, core, LabelSelector } from '#protocol/objects'
 import { compareQuantities, formatQuantity, parseQuantity, parseQuantityValue } from '../../meta/quantity.ts'
 import { validateDns1123Subdomain, validateQualifiedName } from '../common/formats.ts'
@@ -276,7 +276,7 @@ export interface StorageClass extends ApiObject {
 export function validateStorageClassUpdate(errors: ErrorList, next: StorageClass, previous: StorageClass): void {
   validateStorageClass(errors, next)
   for (const name of ['parameters', 'provisioner', 'reclaimPolicy'] as const)
-    if (!semanticEqual(next[name], previous[name]))
+    if (!deepEqual(next[name] ?? null, previous[name] ?? null))
       errors.push(fieldForbidden(name, `updates to ${name} are forbidden.`))
   if (next.volumeBindingMode !== previous.volumeBindingMode)
     errors.push(fieldInvalid('volumeBindingMode', next.volumeBindingMode ?? '', FIELD_IMMUTABLE_MESSAGE))

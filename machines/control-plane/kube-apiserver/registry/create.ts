@@ -58,7 +58,7 @@ const rejectResourceVersion = (
 /** Sets the server-owned metadata fields (`rest.FillObjectMetaSystemFields`). */
 function fillSystemFields(attempt: RegistryWriteAttempt, object: ApiObject): ApiObject {
   const { resourceInfo, at, seed } = attempt
-  const { deletionTimestamp: _, deletionGracePeriodSeconds: __, ...clientMetadata } = object.metadata
+  const { deletionTimestamp: _, deletionGracePeriodSeconds: __, selfLink: ___, ...clientMetadata } = object.metadata
   const name = clientMetadata.name ?? generateNameForAttempt(attempt, clientMetadata.generateName ?? '')
   const uid = generateUid(seed, resourceInfo.name, toNamespacedKey(clientMetadata.namespace, name), at)
   const metadata: Mutable<ApiObject['metadata']> = clientMetadata

@@ -164,7 +164,7 @@ function preserveSystemFields(
 ): ApiObject['metadata'] {
   if (next.metadata === current.metadata && generation === current.metadata.generation) return next.metadata
   const { uid, resourceVersion, creationTimestamp, deletionTimestamp, deletionGracePeriodSeconds } = current.metadata
-  const { creationTimestamp: _, generation: __, ...clientMetadata } = next.metadata
+  const { creationTimestamp: _, generation: __, selfLink: ___, ...clientMetadata } = next.metadata
   const metadata: Mutable<ApiObject['metadata']> = clientMetadata
   if (uid !== undefined && metadata.uid === undefined) metadata.uid = uid
   if (resourceVersion !== undefined) metadata.resourceVersion = resourceVersion

@@ -52,7 +52,7 @@ describe('decoding a request body', () => {
     expect(value).toMatchObject({ spec: { containers: [{ resources: { requests: { cpu: '1', memory: '1024' } } }] } })
     const lease = {
       metadata: { name: 'l', creationTimestamp: '2026-01-01T01:00:00+01:00' },
-      spec: { renewTime: '2026-01-01T00:00:00Z' },
+      spec: { renewTime: '2026-01-01T01:00:00.000000+01:00' },
     }
     expect(decodeObject(getSchema('leases.coordination.k8s.io'), lease).value).toEqual({
       metadata: { name: 'l', creationTimestamp: '2026-01-01T00:00:00Z' },

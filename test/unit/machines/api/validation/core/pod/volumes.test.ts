@@ -58,9 +58,9 @@ test.each([
     ['v[0].projected: Invalid value: "b": conflicting duplicate paths'],
   ],
   [{ name: 'a', projected: { sources: [{ secret: { name: '' }, configMap: { name: 'c' } }] } }, 2],
-  [{ name: 'a', csi: { driver: '' } }, 1],
+  [{ name: 'a', csi: { driver: '' } }, 2],
   [{ name: 'a', ephemeral: {} }, ['v[0].ephemeral.volumeClaimTemplate: Required value']],
-  [{ name: 'a', glusterfs: {} }, []],
+  [{ name: 'a', glusterfs: {} }, 2],
 ])('%j', (volume, expected) => {
   const errors = validate(volume)
   expect(typeof expected === 'number' ? errors.length : errors).toEqual(expected)
