@@ -1,6 +1,5 @@
 /** The validators of resources that configure the API server, and of CSI resources. */
 
-import { deepEqual } from '#base/collections/equality'
 import { validateAdmissionPolicy, validateAdmissionPolicyBinding } from './admissionregistration/admission-policies.ts'
 import { validateWebhookConfiguration } from './admissionregistration/webhooks.ts'
 import { validateApiService } from './apiregistration/api-services.ts'
@@ -18,7 +17,6 @@ import {
   fieldDuplicate,
   fieldInvalid,
   fieldRequired,
-  GoLiteral,
   validateOptionalEnum,
   validateRequiredFields,
 } from './field-errors.ts'

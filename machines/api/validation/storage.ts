@@ -12,8 +12,6 @@ import {
   fieldRequired,
   validateImmutableField,
 } from './field-errors.ts'
-import { validateCsiDriverName } from './storage/csi-drivers.ts'
-import { validateCsiSecretReferences } from './storage/references.ts'
 
 export function validateVolumeNodeAffinity(errors: ErrorList, affinity: core.VolumeNodeAffinity): void {
   const field = 'spec.nodeAffinity.required'

@@ -19,7 +19,12 @@ import {
 } from '../field-errors.ts'
 import { toGoIntOrString, toGoLabelSelector, toGoStringMap } from '../go-values.ts'
 import { validateLongRunningPodTemplate } from './daemon-sets.ts'
-import { getIntOrPercentValue, isEmptyLabelSelector, validateCollisionCountUpdate, validatePositiveIntOrPercent } from './deployments.ts'
+import {
+  getIntOrPercentValue,
+  isEmptyLabelSelector,
+  validateCollisionCountUpdate,
+  validatePositiveIntOrPercent,
+} from './deployments.ts'
 
 interface RollingUpdate {
   readonly partition?: number

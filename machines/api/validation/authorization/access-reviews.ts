@@ -32,7 +32,15 @@ export interface AccessReviewAttributes {
 }
 
 /** The server clears or sets these before validation. */
-const IGNORED_METADATA = ['namespace', 'managedFields', 'uid', 'selfLink', 'creationTimestamp', 'deletionTimestamp', 'deletionGracePeriodSeconds']
+const IGNORED_METADATA = [
+  'namespace',
+  'managedFields',
+  'uid',
+  'selfLink',
+  'creationTimestamp',
+  'deletionTimestamp',
+  'deletionGracePeriodSeconds',
+]
 
 const toGoNonResourceAttributes = ({ path = '', verb = '' }: Attributes): GoLiteral =>
   new GoLiteral(`authorization.NonResourceAttributes{Path:${JSON.stringify(path)}, Verb:${JSON.stringify(verb)}}`)

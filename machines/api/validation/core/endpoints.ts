@@ -1,7 +1,6 @@
 /** Validation of Endpoints and EndpointSlices. */
 
 import { parseIpSloppy } from '#base/net/ip-address'
-import { isIpv6, parseIpv4 } from '#base/net/ipv4'
 import type { core, EndpointSlice, Endpoints } from '#protocol/objects'
 import type { Features } from '../../versions/features.ts'
 import { validateIp, validateNonSpecialIp } from '../common/addresses.ts'

@@ -1,7 +1,6 @@
 /** Validation of Ingresses and IngressClasses (pkg/apis/networking/validation). */
 
 import { parseIpSloppy } from '#base/net/ip-address'
-import { parseIpv4 } from '#base/net/ipv4'
 import type { ApiObject } from '#protocol/objects'
 import type { Features } from '../../versions/features.ts'
 import { validateIp } from '../common/addresses.ts'

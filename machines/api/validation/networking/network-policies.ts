@@ -1,7 +1,6 @@
 /** Validation of NetworkPolicies (`ValidateNetworkPolicySpec` in pkg/apis/networking/validation). */
 
 import { getNetworkBaseAddress, isSameIpAddress, parseCidrSloppy } from '#base/net/ip-address'
-import { cidrContains, parseCidr } from '#base/net/ipv4'
 import type { ApiObject, LabelSelector } from '#protocol/objects'
 import type { Features } from '../../versions/features.ts'
 import { validateCidr } from '../common/addresses.ts'

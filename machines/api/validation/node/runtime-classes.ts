@@ -4,7 +4,7 @@ import type { core } from '#protocol/objects'
 import { validateDns1123Label } from '../common/formats.ts'
 import { validateLabels } from '../common/labels.ts'
 import { validateTolerations } from '../core/pod/affinity.ts'
-import { validateContainerResourceName, validateResourceRequirements } from '../core/resources.ts'
+import { validateResourceRequirements } from '../core/resources.ts'
 import {
   addInvalidFieldErrors,
   type ErrorList,

@@ -8,7 +8,6 @@ import {
   addInvalidFieldErrors,
   type ErrorList,
   fieldDuplicate,
-  fieldForbidden,
   fieldInvalid,
   fieldNotSupported,
   fieldRequired,

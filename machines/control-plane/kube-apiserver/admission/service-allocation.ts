@@ -5,7 +5,7 @@
  */
 
 import { formatIpAddress, parseIpSloppy } from '#base/net/ip-address'
-import { type Cidr, cidrContains, getIndexedIp, parseCidr, parseIpv4 } from '#base/net/ipv4'
+import { type Cidr, cidrContains, getIndexedIp, parseCidr } from '#base/net/ipv4'
 import { type ApiObject, objectKey, type Service } from '#protocol/objects'
 import { deriveRandom } from '#runtime/contract'
 import { type RegistryWriteAttempt, rejectWrite } from '../registry/attempt.ts'

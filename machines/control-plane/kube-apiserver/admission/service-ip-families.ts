@@ -8,7 +8,6 @@ import { type ErrorList, type FieldError, fieldInvalid } from '#api/validation/f
 import { toGoStringSlice } from '#api/validation/go-values'
 import type { Features } from '#api/versions/features'
 import { parseIpSloppy } from '#base/net/ip-address'
-import { isIpv6 } from '#base/net/ipv4'
 
 const POLICY_PATH = 'spec.ipFamilyPolicy'
 const DUAL_STACK_REQUIRED_MESSAGE = "must be 'RequireDualStack' or 'PreferDualStack' when multiple"

@@ -34,11 +34,11 @@ const STRATEGY_EXTENSIONS: Readonly<
   Record<ResourceName, (base: RegistryStrategy, resourceInfo: ResourceInfo) => Partial<RegistryStrategy>>
 > = {
   'daemonsets.apps': withTemplateGeneration,
-  pods: withPreservedQosClass,
   nodes: withoutDisabledNodeFields,
   persistentvolumeclaims: withNormalizedDataSources,
   persistentvolumes: withVolumePhaseTransitionTime,
   pods: (base, { features }) => ({
+    ...withPreservedQosClass(base),
     prepareForCreate: (object) => base.prepareForCreate(applySpreadLabelKeys(object as Pod, features)),
   }),
 }

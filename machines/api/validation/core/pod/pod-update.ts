@@ -5,7 +5,6 @@ import { getOwnProperty } from '#base/collections/own-property'
 import type { core, Pod } from '#protocol/objects'
 import { MIRROR_POD_ANNOTATION } from '#protocol/static-pods'
 import type { Features } from '../../../versions/features.ts'
-import { validateIp } from '../../common/addresses.ts'
 import { formatInclusiveRangeError, validateDns1123Subdomain } from '../../common/formats.ts'
 import {
   addInvalidFieldErrors,

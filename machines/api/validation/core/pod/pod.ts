@@ -18,7 +18,6 @@ import {
   fieldDuplicate,
   fieldForbidden,
   fieldInvalid,
-  fieldNotSupported,
   fieldRequired,
   validateRequiredEnum,
 } from '../../field-errors.ts'

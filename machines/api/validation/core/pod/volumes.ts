@@ -10,7 +10,6 @@ import {
   fieldForbidden,
   fieldInvalid,
   fieldNotFound,
-  fieldNotSupported,
   fieldRequired,
   memoizeValidator,
   validateNested,

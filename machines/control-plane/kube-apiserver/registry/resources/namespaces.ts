@@ -12,7 +12,6 @@ import {
   rejectWrite,
   type WriteRejection,
 } from '../attempt.ts'
-import { decodeRequestObject } from '../decoding.ts'
 import { newInvalidStatus } from '../validation.ts'
 import type { RegistryStrategy } from './registry-strategy.ts'
 
