@@ -13,9 +13,7 @@ import type { CrdNames } from './crd/names.ts'
 import { validateCrdNames } from './crd/names.ts'
 import {
   type ErrorList,
-  FIELD_IMMUTABLE_MESSAGE,
   fieldDuplicate,
-  fieldInvalid,
   fieldRequired,
   validateOptionalEnum,
   validateRequiredFields,

@@ -16,13 +16,24 @@ const LINUX_POD_FIELDS = ['hostUsers', 'hostPID', 'hostIPC', 'shareProcessNamesp
 const LINUX_CONTEXT_FIELDS = ['appArmorProfile', 'seLinuxOptions', 'seccompProfile']
 const LINUX_POD_CONTEXT_FIELDS = [
   ...LINUX_CONTEXT_FIELDS,
-  ...['fsGroup', 'fsGroupChangePolicy', 'sysctls', 'runAsUser', 'runAsGroup'],
-  ...['supplementalGroups', 'supplementalGroupsPolicy', 'seLinuxChangePolicy'],
+  'fsGroup',
+  'fsGroupChangePolicy',
+  'sysctls',
+  'runAsUser',
+  'runAsGroup',
+  'supplementalGroups',
+  'supplementalGroupsPolicy',
+  'seLinuxChangePolicy',
 ]
 const LINUX_CONTAINER_CONTEXT_FIELDS = [
   ...LINUX_CONTEXT_FIELDS,
-  ...['capabilities', 'readOnlyRootFilesystem', 'privileged', 'allowPrivilegeEscalation'],
-  ...['procMount', 'runAsUser', 'runAsGroup'],
+  'capabilities',
+  'readOnlyRootFilesystem',
+  'privileged',
+  'allowPrivilegeEscalation',
+  'procMount',
+  'runAsUser',
+  'runAsGroup',
 ]
 
 export function validateOs(errors: ErrorList, field: string, spec: core.PodSpec): void {

@@ -9,7 +9,6 @@ import {
   fieldDuplicate,
   fieldForbidden,
   fieldInvalid,
-  fieldNotFound,
   fieldRequired,
   memoizeValidator,
   validateNested,
