@@ -4,7 +4,7 @@
  * @module kube-orrery/node
  */
 import { fileURLToPath } from 'node:url'
-import v132 from '#api/versions/v1.32/index'
+import { getNewestApiProfile } from '#api/versions/profile'
 import type { Cluster } from '#cluster/cluster'
 import type { RecordedTrace } from '#inspection/trace'
 import { attachManifestSource } from '#manifests/source-position'
@@ -39,7 +39,9 @@ export async function loadManifests(
   { cluster, ...options }: HelmOptions & { readonly cluster?: Cluster } = {},
 ): Promise<ApiObject[]> {
   const files = [paths].flat().map((path) => (path instanceof URL ? fileURLToPath(path) : path))
-  return loadManifestPaths(files, cluster?.profile ?? v132, options).manifests.map(attachManifestSource)
+  return loadManifestPaths(files, cluster?.profile ?? getNewestApiProfile(), options).manifests.map(
+    attachManifestSource,
+  )
 }
 
 /**

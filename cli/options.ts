@@ -9,8 +9,8 @@ import {
   type OptionValues,
 } from '@commander-js/extra-typings'
 import type { FeatureGates } from '#api/versions/features'
+import { getNewestApiProfile } from '#api/versions/profile'
 import { DEFAULT_KUBERNETES_VERSION, KUBERNETES_VERSIONS } from '#api/versions/releases'
-import v132 from '#api/versions/v1.32/index'
 import type { NodePool } from '#cluster/options/node-options'
 import { parseOptions } from '#cluster/options/parse'
 import { type ClusterOptions, clusterOptionsSchema } from '#cluster/options/schema'
@@ -68,7 +68,7 @@ function readFileFlag(file: string): string {
 
 /** @throws {InvalidInputError} When the dump is not a valid manifest. */
 function readClusterDumpFlag(file: string): readonly ApiObject[] {
-  const objects = loadManifestPaths([file], v132).manifests.map(({ object }) => object)
+  const objects = loadManifestPaths([file], getNewestApiProfile()).manifests.map(({ object }) => object)
   if (getNodesFromClusterDump(objects).size === 0) throw new InvalidArgumentError('The dump contains no Node.')
   return objects
 }

@@ -127,7 +127,7 @@ export const checkCommand = () =>
       if (flags.queue !== undefined && command.getOptionValueSource('workers') === 'cli')
         throw new InvalidInputError('with --queue, pass --workers to orrery worker instead')
       if (flags.systematic !== true) rejectGroup(command, GROUPS.systematic, 'needs --systematic')
-      const { scenarios, ...input } = await loadInputFiles(paths, getConfiguredProfile(), flags)
+      const { scenarios, ...input } = await loadInputFiles(paths, getConfiguredProfile(toClusterOptions(flags)), flags)
       if (scenarios.length === 0) {
         rejectGroup(command, GROUPS.scenarios, 'needs a scenario file (.ts, .js)')
         return checkManifestInput(paths, input, flags)

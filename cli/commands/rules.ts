@@ -34,7 +34,7 @@ export const rulesCommand = () =>
       }
       if (kubeconfig !== undefined)
         throw new InvalidInputError('--kubeconfig cannot be combined with manifests or cluster flags')
-      const { manifests, scenarios } = await loadInputFiles(paths, getConfiguredProfile())
+      const { manifests, scenarios } = await loadInputFiles(paths, getConfiguredProfile(toClusterOptions(flags)))
       if (scenarios.length > 0)
         throw new InvalidInputError('rules takes manifests; in a scenario, use cluster.proxyRules(node)')
       const cluster = createCluster(withConfig(toClusterOptions(flags)))

@@ -63,7 +63,7 @@ export const runCommand = () =>
       if (paths.length === 0 && flags.from === undefined)
         throw new InvalidInputError('nothing to run: pass manifests, a scenario, or a cluster dump with --from')
       assertSafeOutputs({ log: flags.log, report: flags.report }, paths)
-      const inputs = await loadInputFiles(paths, getConfiguredProfile(), flags)
+      const inputs = await loadInputFiles(paths, getConfiguredProfile(toClusterOptions(flags)), flags)
       const outcome = inputs.scenarios.length > 0 ? runScenarios(inputs, flags) : runManifests(inputs, flags)
       if (flags.json === true) printJson(outcome)
       process.exitCode = outcome.exitCode

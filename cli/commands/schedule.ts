@@ -3,7 +3,7 @@ import { Command, Option } from '@commander-js/extra-typings'
 import { parse } from 'yaml'
 import { applyDefaults } from '#api/defaults/defaults'
 import { findResourceByAlias } from '#api/schema/schema'
-import v132 from '#api/versions/v1.32/index'
+import { getNewestApiProfile } from '#api/versions/profile'
 import { resolveClusterOptions } from '#cluster/options/options'
 import { resolveSchedulerConfiguration } from '#cluster/options/scheduler-options'
 import { buildSchedulerCache } from '#control-plane/kube-scheduler/cache/dump'
@@ -51,8 +51,8 @@ export function explainSchedulingFromFiles(
   podFile: string,
   profiles: readonly SchedulerProfile[] = [DEFAULT_SCHEDULER_PROFILE],
 ): readonly SchedulingExplanation[] {
-  const cluster = loadManifestPaths([dumpFile], v132).manifests
-  const pods = extractPods(loadManifestPaths([podFile], v132).manifests, podFile)
+  const cluster = loadManifestPaths([dumpFile], getNewestApiProfile()).manifests
+  const pods = extractPods(loadManifestPaths([podFile], getNewestApiProfile()).manifests, podFile)
   const schedulerState = { cache: buildSchedulerCache(cluster.map(withApiDefaults)), profiles, nextNode: 0 }
   return pods.map((pod) => explainScheduling(schedulerState, withPriority(pod, cluster)))
 }
@@ -67,7 +67,7 @@ function extractPods(objects: readonly ManifestObject[], file: string): readonly
 
 /** Applies the defaults that the API server would set. */
 function withApiDefaults({ resource, object }: ManifestObject): ManifestObject {
-  const resourceInfo = findResourceByAlias(v132, resource)
+  const resourceInfo = findResourceByAlias(getNewestApiProfile(), resource)
   return { resource, object: (resourceInfo === undefined ? object : applyDefaults(resourceInfo, object)) as ApiObject }
 }
 

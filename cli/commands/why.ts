@@ -65,7 +65,7 @@ type WhyFlags = Parameters<typeof toClusterOptions>[0] & { readonly for?: number
 async function runInput(paths: readonly string[], flags: WhyFlags): Promise<RecordedRun> {
   if (paths.length === 0 && flags.from === undefined)
     throw new InvalidInputError('nothing to explain: pass manifests, a scenario, a recording, or a dump with --from')
-  const { manifests, scenarios } = await loadInputFiles(paths, getConfiguredProfile())
+  const { manifests, scenarios } = await loadInputFiles(paths, getConfiguredProfile(toClusterOptions(flags)))
   const [scenario] = scenarios
   if (scenario === undefined) {
     const cluster = createCluster(withConfig(toClusterOptions(flags)))

@@ -5,7 +5,8 @@ import { join } from 'node:path'
 import { isMap, isNode, isSeq, LineCounter, parse, parseDocument } from 'yaml'
 import { withCustomResources } from '#api/schema/custom-resource'
 import type { ApiProfile } from '#api/schema/schema'
-import v132 from '#api/versions/v1.32/index'
+import { resolveFeatures } from '#api/versions/features'
+import { getApiProfile } from '#api/versions/profile'
 import type { Cluster } from '#cluster/cluster'
 import { type ParsedConfig, parseConfig } from '#cluster/options/config'
 import type { OptionPath } from '#cluster/options/invalid-options-error'
@@ -107,6 +108,8 @@ export function restoreConfigCode(options: ClusterOptionsInput): ClusterOptionsI
 
 export const recordCluster = ({ recording }: Cluster) => ({ ...recording, setting: omitConfigCode(recording.setting) })
 
-/** The built-in resources and the config file's custom ones. */
-export const getConfiguredProfile = (): ApiProfile =>
-  withCustomResources(v132, resolveClusterOptions(withConfig({})).resources)
+/** The built-in resources of the selected release, and the config file's custom ones. */
+export function getConfiguredProfile(flags: ClusterOptionsInput = {}): ApiProfile {
+  const options = resolveClusterOptions(withConfig(flags))
+  return withCustomResources(getApiProfile(resolveFeatures(options)), options.resources)
+}

@@ -50,7 +50,7 @@ export async function runInputAndRecordTrace(
   const {
     scenarios: [scenario, ...others],
     ...input
-  } = await loadInputFiles(paths, getConfiguredProfile(), flags)
+  } = await loadInputFiles(paths, getConfiguredProfile(options), flags)
   if (scenario !== undefined) {
     if (others.length > 0) printErrorLine(`Using the first of ${others.length + 1} scenarios: ${scenario.name}`)
     const runner = new ScenarioRunner(scenario, createScenarioSetup(scenario, options, { kind: 'once' }))

@@ -667,7 +667,7 @@ export class Cluster {
 
   /** Edits the static pod manifests of the nodes. */
   get staticPods(): StaticPodManifests {
-    return new StaticPodManifests(this.system)
+    return new StaticPodManifests(this.system, this.profile.features)
   }
 
   /**

@@ -1,12 +1,14 @@
 /** Checks the names in a fault, and matches requests. */
+
 import { findResourceByAlias, findResourceByName, type ResourceInfo } from '#api/schema/schema'
+import { resolveFeatures } from '#api/versions/features'
 import { findNearestName } from '#base/collections/nearest'
 import type { LeaderElectedProcessInput } from '#client/leader-election/leader-elected-process'
-import { findServedCustomResources } from '#cluster/queries/objects'
+import { findServedApi } from '#cluster/queries/objects'
 import { type ClusterHosts, listWorkers } from '#cluster/topology/node-membership'
 import { listApiServers } from '#cluster/topology/topology'
 import { UsageError } from '#cluster/usage-error'
-import { getServedResources } from '#control-plane/kube-apiserver/served-resources'
+import { getServedResources, toServedApi } from '#control-plane/kube-apiserver/served-resources'
 import type { ApiRequest } from '#protocol/api'
 import { type ExternalRequest, isExternalRequest } from '#protocol/external-system'
 import type { HostInput } from '#protocol/host'
@@ -80,7 +82,7 @@ export const getRole = (process: Address): string => process.slice(0, process.in
 
 function findResource({ system, options }: ClusterHosts, name: string) {
   const { profile } = getServedResources(
-    findServedCustomResources(system, listApiServers(options)) ?? options.resources,
+    findServedApi(system, listApiServers(options)) ?? toServedApi(resolveFeatures(options), options.resources),
   )
   return { profile, info: findResourceByName(profile, name) ?? findResourceByAlias(profile, name) }
 }

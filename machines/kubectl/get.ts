@@ -1,5 +1,7 @@
 /** The read-only commands `kubectl get` and `kubectl rollout history`. */
+
 import { setup } from 'xstate'
+import { getFeatures } from '#api/versions/features'
 import { buildGetRequest, buildListRequest, isSuccessResponse, REQUEST_TIMEOUT_MS } from '#client/requests'
 import type { ApiRequest, ApiResponse } from '#protocol/api'
 import type { KubectlInput } from '#protocol/kubectl'
@@ -23,8 +25,8 @@ export const kubectlGetMachine = setup({
   guards: { 'request succeeded': when('api.response', (_, reply) => isSuccessResponse(reply)) },
   actions: {
     'send get or list request': effect((context) => call(context.apiserver, buildRequest(context))),
-    'print table': update('api.response', (context, reply, { at }) => ({
-      lines: [...context.lines, ...formatKubectlTable(context.command, reply, at)],
+    'print table': update('api.response', (context, reply, delivery) => ({
+      lines: [...context.lines, ...formatKubectlTable(context.command, reply, delivery.at, getFeatures(delivery))],
     })),
     'print API error': update('api.response', (context, reply) => appendFailure(context, toApiFailure(reply))),
     'print connection error': update('call.lost', (context, lost) => appendFailure(context, toConnectionFailure(lost))),

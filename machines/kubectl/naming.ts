@@ -1,18 +1,16 @@
 /** Formats object names for kubectl output. */
 
-import { type ApiProfile, findResourceByName } from '#api/schema/schema'
-import v132 from '#api/versions/v1.32/index'
+import { findResourceByName } from '#api/schema/schema'
+import { getNewestApiProfile } from '#api/versions/profile'
 import { type ObjectRequestTarget, toObjectRequestTarget } from '#client/requests'
 import type { ApiObject, ResourceName } from '#protocol/objects'
-
-const profile: ApiProfile = v132
 
 /**
  * Formats a name such as `deployment.apps/web` or `node/node-1`. Custom resources use their plural because the singular
  * is unknown here.
  */
 export function formatKubectlObjectName(resource: ResourceName, name: string): string {
-  const resourceInfo = findResourceByName(profile, resource)
+  const resourceInfo = getBuiltInResourceInfo(resource)
   if (resourceInfo === undefined) return `${resource}/${name}`
   return `${resourceInfo.singular}${resourceInfo.group === '' ? '' : `.${resourceInfo.group}`}/${name}`
 }
@@ -23,7 +21,7 @@ export const formatQuotedObjectName = (resource: ResourceName, name: string): st
   return `${text.slice(0, text.lastIndexOf('/'))} "${name}"`
 }
 
-export const getBuiltInResourceInfo = (resource: ResourceName) => findResourceByName(profile, resource)
+export const getBuiltInResourceInfo = (resource: ResourceName) => findResourceByName(getNewestApiProfile(), resource)
 
 /** A custom resource is sent in its manifest's version, because only the API server can convert it. */
 export const toManifestRequestTarget = (resource: ResourceName, object: ApiObject): ObjectRequestTarget => ({

@@ -1,12 +1,16 @@
 /** Formats the output of `kubectl get` and `kubectl rollout history`. */
+
 import { getTableColumns } from '#api/printers/columns'
 import { alignTableColumns, formatKubectlTable as formatTable } from '#api/printers/format-table'
 import { buildTableRow } from '#api/printers/rows'
 import { sortObjectsForTable } from '#api/printers/server-rows'
+import { findResourceByName } from '#api/schema/schema'
+import type { Features } from '#api/versions/features'
+import { getApiProfile } from '#api/versions/profile'
 import type { ApiResponse } from '#protocol/api'
 import type { KubectlCommand, KubectlTarget } from '#protocol/kubectl'
 import type { ApiObject } from '#protocol/objects'
-import { formatKubectlObjectName, getBuiltInResourceInfo } from './naming.ts'
+import { formatKubectlObjectName } from './naming.ts'
 import { getRolloutRevision } from './patch-plans.ts'
 
 const CHANGE_CAUSE_ANNOTATION = 'kubernetes.io/change-cause'
@@ -16,10 +20,12 @@ export function formatKubectlTable(
   command: KubectlCommand,
   { object, list }: ApiResponse,
   now: number,
+  features: Features,
 ): readonly string[] {
   const objects = object === undefined ? (list?.objects.values() ?? []) : [object]
   if (command.command === 'rollout history') return formatRolloutHistory(command, objects)
-  const resourceInfo = command.command === 'get' ? getBuiltInResourceInfo(command.resource) : undefined
+  const resourceInfo =
+    command.command === 'get' ? findResourceByName(getApiProfile(features), command.resource) : undefined
   if (resourceInfo === undefined) return objects.map(({ metadata }) => metadata.name)
   if (objects.length === 0)
     return [

@@ -4,7 +4,7 @@
 import { isCollection, isMap, isNode, isScalar, type Node } from 'yaml'
 import { parseQuantity } from '#api/meta/quantity'
 import type { Schema } from '#api/schema/schema'
-import { getNewerFieldHint, SIMULATED_VERSION_HINT } from '#api/versions/newer-versions'
+import { describeSimulatedVersion, getFieldReleaseHint } from '#api/versions/other-releases'
 import { getOwnProperty } from '#base/collections/own-property'
 import { roundLargeInteger } from '#base/encoding/int64'
 import { getYamlNodeOffset, joinFieldPath, type ManifestParseContext, reportManifestProblem } from './problems.ts'
@@ -48,9 +48,9 @@ function checkMap(context: ManifestParseContext, node: Node, schema: Schema, pat
 }
 
 function describeUnknownField(name: string, schema: Schema): string {
-  const newerHint = getNewerFieldHint(schema, name)
-  if (newerHint !== undefined) return `unknown field; ${newerHint}`
-  const versionHint = schema.definition === undefined ? '' : ` (${SIMULATED_VERSION_HINT})`
+  const releaseHint = getFieldReleaseHint(schema, name)
+  if (releaseHint !== undefined) return `unknown field; ${releaseHint}`
+  const versionHint = schema.features === undefined ? '' : ` (${describeSimulatedVersion(schema.features.release)})`
   const fieldNames = Object.keys(schema.properties ?? {})
   const suggestion =
     fieldNames.find((field) => field.toLowerCase() === name.toLowerCase()) ??

@@ -25,7 +25,7 @@ import {
   formatGroupResource,
   type ResourceInfo,
 } from '#api/schema/schema'
-import { getNewerKindHint, SIMULATED_VERSION_HINT } from '#api/versions/newer-versions'
+import { describeSimulatedVersion, getKindReleaseHint } from '#api/versions/other-releases'
 import { withExactYamlIntegers } from '#base/encoding/int64'
 import type { ManifestObject } from '#protocol/kubectl'
 import type { ApiObject } from '#protocol/objects'
@@ -234,14 +234,14 @@ function describeUnknownKind(profile: ApiProfile, apiVersion: string, kind: stri
   const group = apiVersion.slice(0, Math.max(0, apiVersion.indexOf('/')))
   const isBuiltInGroup = profile.resources.some((served) => served.group === group && served.custom !== true)
   const fallback = isBuiltInGroup
-    ? SIMULATED_VERSION_HINT
+    ? describeSimulatedVersion(profile.features.release)
     : 'a custom resource needs its CustomResourceDefinition first'
   const candidates = profile.resources.filter((resourceInfo) => resourceInfo.kind.toLowerCase() === kind.toLowerCase())
   const suggestions = candidates.map(
     (resourceInfo) => `apiVersion: ${resourceInfo.apiVersion}, kind: ${resourceInfo.kind}`,
   )
   const hint = suggestions.length === 0 ? fallback : `did you mean ${suggestions.join(' or ')}?`
-  return `no kind "${kind}" in "${apiVersion}"; ${getNewerKindHint(group, kind) ?? hint}`
+  return `no kind "${kind}" in "${apiVersion}"; ${getKindReleaseHint(profile.features.release, group, kind) ?? hint}`
 }
 
 function validateName(context: ManifestParseContext, node: Node, path: string): void {

@@ -1,6 +1,6 @@
 /** Converts the objects of client libraries, such as @kubernetes/client-node and cdk8s, to their JSON form. */
 import { findResourceByKind, type Schema } from '#api/schema/schema'
-import v132 from '#api/versions/v1.32/index'
+import { getNewestApiProfile } from '#api/versions/profile'
 import { getOwnProperty } from '#base/collections/own-property'
 import type { ApiObject } from '#protocol/objects'
 import { MAX_MANIFEST_DEPTH } from './nesting.ts'
@@ -59,7 +59,7 @@ function convertValue(value: unknown, schema: Schema | undefined, ancestors: Set
 function findKindSchema({ apiVersion, kind }: Fields, path: ReadonlySet<object>): Schema | undefined {
   if (typeof apiVersion !== 'string' || typeof kind !== 'string') return undefined
   const isInListsOnly = [...path].slice(0, -1).every((each) => Array.isArray(each) || isListObject(each))
-  return isInListsOnly ? findResourceByKind(v132, apiVersion, kind)?.schema : undefined
+  return isInListsOnly ? findResourceByKind(getNewestApiProfile(), apiVersion, kind)?.schema : undefined
 }
 
 const isListObject = ({ kind }: { readonly kind?: unknown }): boolean =>

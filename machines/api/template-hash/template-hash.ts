@@ -3,26 +3,30 @@
  * of the template with sorted keys, encoded with name-safe characters.
  */
 
+import { memoize } from '#base/collections/memoize'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import { encodeUtf8 } from '#base/encoding/base64'
 import { stringifyExactJson } from '#base/encoding/int64'
 import { safeEncodeString } from '../meta/names.ts'
-import { structs } from '../versions/v1.32/template-structs.generated.ts'
+import type { KubernetesVersion } from '../versions/releases.ts'
+import { type GoStructs, getTemplateStructs } from '../versions/template-structs.ts'
 import { dumpGoQuantity } from './go-quantity.ts'
 
 type Json = Readonly<Record<string, unknown>>
 
 /**
  * Returns the value of the `pod-template-hash` label for a template and collision count. The template must not contain
- * that label.
+ * that label. The dump names every field of the Go types, so a release that adds one changes all hashes.
  */
-export function computePodTemplateHash(template: object, collisionCount?: number): string {
-  const sum = hashTemplate(template)
+export function computePodTemplateHash(release: KubernetesVersion, template: object, collisionCount?: number): string {
+  const sum = getTemplateHasher(release)(template)
   return safeEncodeString(String(collisionCount === undefined ? sum : hashCollisionCount(sum, collisionCount)))
 }
 
 /** The hash is memoized because templates are immutable and hashed repeatedly. */
-const hashTemplate = memoizeByIdentity((template: object): number => fnv1a32(dumpPodTemplate(template)))
+const getTemplateHasher = memoize((release: KubernetesVersion) =>
+  memoizeByIdentity((template: object): number => fnv1a32(dumpPodTemplate(release, template))),
+)
 
 /** Computes the 32-bit FNV-1a hash of the UTF-8 bytes, with a fast path for ASCII. */
 function fnv1a32(text: string): number {
@@ -53,7 +57,8 @@ function hashCollisionCount(sum: number, count: number): number {
 }
 
 /** Returns the go-spew dump of a pod template, which is the input of the hash. */
-export const dumpPodTemplate = (template: unknown): string => getTypedPrinter('v1.PodTemplateSpec').print(template)
+export const dumpPodTemplate = (release: KubernetesVersion, template: unknown): string =>
+  getTypedPrinter(getPrinters(release), 'v1.PodTemplateSpec').print(template)
 
 /** Prints values of one Go type. Most template fields are unset, so the output for an absent value is precomputed. */
 interface Printer {
@@ -62,48 +67,57 @@ interface Printer {
 }
 const createPrinter = (print: (value: unknown) => string): Printer => ({ print, absent: print(undefined) })
 
-/** Caches printers by Go type name. */
-const printers = new Map<string, Printer>()
-function getPrinter(type: string): Printer {
-  const cached = printers.get(type)
-  if (cached !== undefined) return cached
-  const printer = buildPrinter(type)
-  printers.set(type, printer)
+/** The structs of one release, and the printers built from them so far by Go type name. */
+interface Printers {
+  readonly structs: GoStructs
+  readonly byType: Map<string, Printer>
+}
+const getPrinters = memoize(
+  (release: KubernetesVersion): Printers => ({ structs: getTemplateStructs(release), byType: new Map() }),
+)
+
+function getPrinter(printers: Printers, type: string): Printer {
+  const printer = printers.byType.get(type) ?? buildPrinter(printers, type)
+  printers.byType.set(type, printer)
   return printer
 }
 
 /** Returns a printer that prefixes the Go type: `(type)value`. */
-function getTypedPrinter(type: string): Printer {
-  const { print, absent } = getPrinter(type)
+function getTypedPrinter(printers: Printers, type: string): Printer {
+  const { print, absent } = getPrinter(printers, type)
   return { print: (value) => `(${type})${print(value)}`, absent: `(${type})${absent}` }
 }
 
-function buildPrinter(type: string): Printer {
-  if (type.startsWith('*')) return createNilablePrinter(type.slice(1), (value, { print }) => print(value))
-  if (type === 'v1.ResourceList') return createNilablePrinter('resource.Quantity', dumpMap)
-  if (type.startsWith('map[string]')) return createNilablePrinter(type.slice('map[string]'.length), dumpMap)
-  if (type.startsWith('[]')) return createNilablePrinter(type.slice(2), dumpList)
+function buildPrinter(printers: Printers, type: string): Printer {
+  if (type.startsWith('*')) return createNilablePrinter(printers, type.slice(1), (value, { print }) => print(value))
+  if (type === 'v1.ResourceList') return createNilablePrinter(printers, 'resource.Quantity', dumpMap)
+  if (type.startsWith('map[string]')) return createNilablePrinter(printers, type.slice('map[string]'.length), dumpMap)
+  if (type.startsWith('[]')) return createNilablePrinter(printers, type.slice(2), dumpList)
   if (type === 'resource.Quantity')
     return createPrinter((value) => dumpGoQuantity(value as string | number | undefined))
   if (type === 'intstr.IntOrString') return createPrinter(dumpIntOrString)
   if (type === 'v1.Time') return createPrinter(() => ZERO_TIME_DUMP)
-  if (structs[type] !== undefined) return createStructPrinter(structs[type])
+  const struct = printers.structs[type]
+  if (struct !== undefined) return createStructPrinter(printers, struct)
   return createPrinter((value) => dumpScalar(type, value))
 }
 const ZERO_TIME_DUMP = '{Time:(time.Time){wall:(uint64)0 ext:(int64)0 loc:(*time.Location)<nil>}}'
 
 /** Creates a printer for a pointer, map or slice. The element's printer is looked up only for a non-nil value. */
 const createNilablePrinter = (
+  printers: Printers,
   type: string,
   format: (value: NonNullable<unknown>, elementPrinter: Printer) => string,
 ): Printer =>
-  createPrinter((value) => (value === undefined || value === null ? '<nil>' : format(value, getPrinter(type))))
+  createPrinter((value) =>
+    value === undefined || value === null ? '<nil>' : format(value, getPrinter(printers, type)),
+  )
 
-function createStructPrinter(struct: (typeof structs)[string]): Printer {
-  const fields = struct.map(([name, type, tag]) => {
-    const { print, absent } = getTypedPrinter(type)
+function createStructPrinter(printers: Printers, struct: GoStructs[string]): Printer {
+  const fields = Object.entries(struct).map(([name, [type, json]]) => {
+    const { print, absent } = getTypedPrinter(printers, type)
     return {
-      json: getJsonFieldName(tag),
+      json,
       absent: `${name}:${absent}`,
       of: (value: unknown) => `${name}:${print(value)}`,
     }
@@ -116,7 +130,7 @@ function createStructPrinter(struct: (typeof structs)[string]): Printer {
     let text = '{'
     let from = 0
     for (const [index, { json, of }] of fields.entries()) {
-      const fieldValue = json === undefined ? value : value[json]
+      const fieldValue = json === '' ? value : value[json]
       if (fieldValue === undefined) continue
       text += emptyDump.slice(from, starts[index]) + of(fieldValue)
       from = (starts[index + 1] as number) - 1
@@ -124,12 +138,6 @@ function createStructPrinter(struct: (typeof structs)[string]): Printer {
     return `${text}${emptyDump.slice(from)}}`
   }
   return createPrinter((value) => dumpStruct((value ?? {}) as Json))
-}
-
-/** Returns the JSON name in a struct tag, or undefined for an embedded struct, whose fields are inlined. */
-function getJsonFieldName(tag: string | undefined): string | undefined {
-  const name = (tag ?? '').replace('(inline)', '').split(',')[0]
-  return name === '' ? undefined : name
 }
 
 const dumpList = (value: unknown, { print }: Printer): string =>

@@ -9,14 +9,23 @@ export interface ReleaseVariant extends ReleaseRange {
 /** JSON in which any value may be a list of variants. */
 export type MarkedTable = Readonly<Record<string, unknown>>
 
-/** Returns the entries that a release has. Parts without marks are shared, not copied. */
-export const selectRelease = <Entry>(table: MarkedTable, release: KubernetesVersion): Readonly<Record<string, Entry>> =>
-  selectValue(table, release) as Readonly<Record<string, Entry>>
+/**
+ * Returns the entries that a release has. Parts without marks are shared, not copied.
+ *
+ * @param release With `any`, each value is taken from the last release that has it.
+ */
+export const selectRelease = <Entry>(
+  table: MarkedTable,
+  release: KubernetesVersion | 'any',
+): Readonly<Record<string, Entry>> => selectValue(table, release) as Readonly<Record<string, Entry>>
 
-function selectValue(marked: unknown, release: KubernetesVersion): unknown {
+function selectValue(marked: unknown, release: KubernetesVersion | 'any'): unknown {
   if (typeof marked !== 'object' || marked === null || Array.isArray(marked)) return marked
   const { $releases } = marked as { readonly $releases?: readonly ReleaseVariant[] }
-  if ($releases !== undefined) return selectValue($releases.find((range) => isInRange(release, range))?.value, release)
+  if ($releases !== undefined) {
+    const variant = $releases.findLast((range) => release === 'any' || isInRange(release, range))
+    return selectValue(variant?.value, release)
+  }
   const object = marked as MarkedTable
   let selected: Record<string, unknown> | undefined
   for (const key in object) {

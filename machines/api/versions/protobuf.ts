@@ -8,6 +8,10 @@ export type ProtobufField = readonly [name: string, type: string, form?: 'many' 
 /** Fields by message name and field number. */
 export type ProtobufMessages = Readonly<Record<string, Readonly<Record<number, ProtobufField>>>>
 
+/** The messages of all releases. A field number is never reused, so they can encode an object of any release. */
+export const getAllProtobufMessages = (): ProtobufMessages => (allMessages ??= selectRelease(messages, 'any'))
+let allMessages: ProtobufMessages | undefined
+
 export const getProtobufMessages = memoize(
   (release: KubernetesVersion): ProtobufMessages => selectRelease(messages, release),
 )

@@ -8,6 +8,8 @@ export type KubernetesVersion = (typeof KUBERNETES_VERSIONS)[number]
 
 export const DEFAULT_KUBERNETES_VERSION: KubernetesVersion = '1.32'
 
+export const NEWEST_KUBERNETES_VERSION = KUBERNETES_VERSIONS.at(-1) as KubernetesVersion
+
 const PATCH_VERSIONS: Readonly<Record<KubernetesVersion, number>> = {
   '1.32': 5,
   '1.33': 4,

@@ -9,7 +9,7 @@ import { safeEncodeString } from '#api/meta/names'
 import { decodeObject } from '#api/schema/decoding'
 import type { Schema } from '#api/schema/schema'
 import type { Labels } from '#api/selectors/selector'
-import v132 from '#api/versions/v1.32/index'
+import { getNewestApiProfile } from '#api/versions/profile'
 import { semanticEqual } from '#base/collections/equality'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import type { InformerCache } from '#protocol/cache'
@@ -38,7 +38,7 @@ export const buildTemplatePatch: (template: core.PodTemplateSpec) => PodTemplate
 export const getRevisionTemplate: (revision: ControllerRevision) => core.PodTemplateSpec = memoizeByIdentity(
   ({ data }) => {
     // The API server stores `data` as raw JSON. An undecodable template becomes an empty one, whose pods are rejected.
-    const schema = v132.definitions['io.k8s.api.core.v1.PodTemplateSpec'] as Schema
+    const schema = getNewestApiProfile().definitions['io.k8s.api.core.v1.PodTemplateSpec'] as Schema
     const { value, error } = decodeObject(schema, data.spec?.template ?? {})
     return error === undefined ? (value as core.PodTemplateSpec) : {}
   },

@@ -3,7 +3,7 @@ import { getServedCrdResources } from '#api/crd/served-resources'
 import { guessPlural } from '#api/meta/plural'
 import { type CustomResourceOptions, withCustomResources } from '#api/schema/custom-resource'
 import { findResourceByName } from '#api/schema/schema'
-import v132 from '#api/versions/v1.32/index'
+import { getNewestApiProfile } from '#api/versions/profile'
 import { MemoCache } from '#base/collections/memoize'
 import { getControllerOf } from '#client/controller/owner-references'
 import { type ControllerRegistration, defineQueueController } from '#client/controller/registration'
@@ -44,7 +44,7 @@ export function defineController<T extends ApiObject = CustomObject>(
   validateOptions(options)
   const { owns = [], watches = {}, predicate = () => true, maxConcurrentReconciles: workers = 1 } = options
   const resources = toCustomResources(options.for)
-  const profile = withCustomResources(v132, resources)
+  const profile = withCustomResources(getNewestApiProfile(), resources)
   const resolve = (name: string) => resolveResourceName(profile, name)
   const [custom] = resources
   const resource = resolve(custom === undefined ? String(options.for) : `${custom.plural}.${custom.group}`)

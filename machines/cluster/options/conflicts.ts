@@ -1,5 +1,6 @@
 /** The rules that involve several cluster options, or the API's validation. The schema has already checked the shapes. */
 
+import { resolveFeatures } from '#api/versions/features'
 import { DEFAULT_APISERVER_FLAGS } from '#control-plane/kube-apiserver/flags'
 import { getNodesFromClusterDump } from '../topology/dump.ts'
 import { parseStaticPod } from '../topology/static-pods.ts'
@@ -101,11 +102,11 @@ function* findEtcdConflicts({ etcd, controlPlanes, objects }: ClusterOptions): C
     yield [['objects'], 'cannot be used with an external etcd; apply the objects once the cluster is ready']
 }
 
-function* findInvalidStaticPods({ staticPods }: ClusterOptions): Conflicts {
-  for (const [node, manifests] of Object.entries(staticPods))
+function* findInvalidStaticPods(options: ClusterOptions): Conflicts {
+  for (const [node, manifests] of Object.entries(options.staticPods))
     for (const [i, manifest] of manifests.entries())
       try {
-        parseStaticPod(manifest, node)
+        parseStaticPod(manifest, node, resolveFeatures(options))
       } catch (error) {
         if (!(error instanceof UsageError)) throw error
         yield [['staticPods', node, i], error.message]

@@ -1,7 +1,9 @@
 /** Reads the last committed state of a cluster's objects, without API requests. */
+
 import { type ApiProfile, findResourceByAlias, findResourceByName, type ResourceInfo } from '#api/schema/schema'
+import { resolveFeatures } from '#api/versions/features'
 import type { MvccStore } from '#control-plane/etcd/mvcc/store'
-import { getServedResources } from '#control-plane/kube-apiserver/served-resources'
+import { getServedResources, toServedApi } from '#control-plane/kube-apiserver/served-resources'
 import type { WatchCache } from '#control-plane/kube-apiserver/watch-cache/watch-cache'
 import type { ApiObject } from '#protocol/objects'
 import type { ActorSystem } from '#runtime/actor-system'
@@ -12,7 +14,7 @@ import { UsageError } from '../usage-error.ts'
 import {
   findCommittedEtcdStore,
   findLatestWatchCache,
-  findServedCustomResources,
+  findServedApi,
   getStoredObject,
   listCachedObjects,
   listStoredObjects,
@@ -47,7 +49,9 @@ export class ObjectReader {
   }
 
   get profile(): ApiProfile {
-    return getServedResources(findServedCustomResources(this.system, this.apiservers) ?? this.options.resources).profile
+    return getServedResources(
+      findServedApi(this.system, this.apiservers) ?? toServedApi(resolveFeatures(this.options), this.options.resources),
+    ).profile
   }
 
   /** Undefined before etcd first starts, and with an external etcd. */

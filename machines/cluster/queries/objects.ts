@@ -5,7 +5,7 @@ import type { EtcdMemberContext, EtcdMemberProtocol } from '#control-plane/etcd/
 import type { MvccStore } from '#control-plane/etcd/mvcc/store'
 import { getKeyAtRevision } from '#control-plane/etcd/mvcc/versions'
 import { getLogTerm } from '#control-plane/etcd/raft/log'
-import type { CustomResourceList } from '#control-plane/kube-apiserver/served-resources'
+import type { ServedApi } from '#control-plane/kube-apiserver/served-resources'
 import type { KubeApiserverProtocol } from '#control-plane/kube-apiserver/setup'
 import { ETCD_REGISTRY_PREFIX, getStoragePrefix, toEtcdKey } from '#control-plane/kube-apiserver/storage/etcd-keys'
 import { withResourceVersion } from '#control-plane/kube-apiserver/storage/versioner'
@@ -63,22 +63,22 @@ export function findLatestWatchCache(
   return caches.sort((a, b) => b.revision - a.revision)[0]
 }
 
-/** Returns the custom resources of the most up-to-date API server, running or not, or undefined if none has started. */
-export function findServedCustomResources(
+/** Returns the API of the most up-to-date API server, running or not, or undefined if none has started. */
+export function findServedApi(
   system: ActorSystem,
   apiservers: readonly ActorAddress<KubeApiserverProtocol>[],
-): CustomResourceList | undefined {
-  let newest: Pick<ApiServerState, 'cache' | 'customResources'> | undefined
+): ServedApi | undefined {
+  let newest: Pick<ApiServerState, 'cache' | 'servedApi'> | undefined
   for (const address of apiservers) {
     const running = readContext(system, address)
     const context = running?.cache.revision ? running : readFinalContext(system, address)
     if (context !== undefined && context.cache.revision >= (newest?.cache.revision ?? 0)) newest = context
   }
-  return newest?.customResources
+  return newest?.servedApi
 }
 interface ApiServerState {
   readonly cache: WatchCache
-  readonly customResources: CustomResourceList
+  readonly servedApi: ServedApi
 }
 
 /** Lists a resource's objects in a watch cache, optionally in one namespace, sorted by `namespace/name`. */

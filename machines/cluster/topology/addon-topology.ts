@@ -1,13 +1,14 @@
 /** Adds logging, system pods and static pods to the planned hosts of a cluster. */
+
 import {
   buildAddonObjects,
   buildControlPlanePod,
   CONTROL_PLANE_ROLE,
   listSystemComponents,
   listSystemImages,
-  type SystemComponent,
 } from '#addons/kubeadm/manifests'
 import { type LogAgentInput, logAgentActor } from '#addons/logging/tail'
+import { type Features, resolveFeatures } from '#api/versions/features'
 import { getOwnProperty } from '#base/collections/own-property'
 import { buildCreateRequest, toObjectRequestTarget } from '#client/requests'
 import { kubeApiserverActor } from '#control-plane/kube-apiserver/setup'
@@ -90,42 +91,40 @@ const withoutStandaloneDns = (units: Units): Units =>
   )
 
 function withNodeAddons(base: Units, node: string, options: ClusterOptions, processes: Processes): Units {
+  const features = resolveFeatures(options)
   const agent: LogAgentInput = { node, runtime: getRuntimeAddress(node, options.runtime) }
   const units = options.logging ? [...base, createUnit(logAgentActor.at(node), 'log-agent', agent)] : base
   return addStaticPods(options.systemPods ? withSystemPods(units, node, options, processes) : units, [
-    ...listDumpedStaticPods(options.objects).filter(({ spec }) => spec.nodeName === node),
-    ...(getOwnProperty(options.staticPods, node) ?? []).map((manifest) => parseStaticPod(manifest, node)),
+    ...listDumpedStaticPods(features)(options.objects).filter(({ spec }) => spec.nodeName === node),
+    ...(getOwnProperty(options.staticPods, node) ?? []).map((manifest) => parseStaticPod(manifest, node, features)),
   ])
 }
 
-function withSystemPods(
-  base: Units,
-  node: string,
-  { runtime, kubernetesVersion }: ClusterOptions,
-  processes: Processes,
-): Units {
-  const components = listSystemComponents(kubernetesVersion)
+function withSystemPods(base: Units, node: string, options: ClusterOptions, processes: Processes): Units {
+  const { runtime } = options
+  const features = resolveFeatures(options)
+  const components = listSystemComponents(features.release)
   const proxy = processes.kubeProxy(node)
   const units = [
     // The kernel's network stack must exist before the first container, which starts before kube-proxy.
     createUnit(netfilterActor.at(node), 'netfilter', { ...proxy, ...proxy.settings }),
     ...changeInput<ContainerdInput>(base, runtime, ({ images }) => ({
-      images: [...listSystemImages(kubernetesVersion), ...images],
+      images: [...listSystemImages(features.release), ...images],
     })),
     createUnit(corednsActor.at(node), 'coredns', processes.coredns(node)),
   ].map((unit) => (components.some(({ role }) => role === getRole(unit)) ? { ...unit, runsInPod: true } : unit))
-  return hasRole(units, 'kube-apiserver') ? toControlPlaneNode(units, node, components) : units
+  return hasRole(units, 'kube-apiserver') ? toControlPlaneNode(units, node, features) : units
 }
 
-function toControlPlaneNode(base: Units, node: string, all: readonly SystemComponent[]): Units {
-  const components = all.filter(({ role }) => hasRole(base, role))
+function toControlPlaneNode(base: Units, node: string, features: Features): Units {
+  const components = listSystemComponents(features.release).filter(({ role }) => hasRole(base, role))
   const units = changeInput<KubeletInput>(base, 'kubelet', ({ labels, taints }) => ({
     capacity: CONTROL_PLANE_CAPACITY,
     labels: { ...labels, [CONTROL_PLANE_ROLE]: '', 'node.kubernetes.io/exclude-from-external-load-balancers': '' },
     taints: [...taints, { key: CONTROL_PLANE_ROLE, effect: 'NoSchedule' }],
     staticPods: components
       .filter(({ kind }) => kind === 'Pod')
-      .map((each) => toStaticPod(buildControlPlanePod(each), node)),
+      .map((each) => toStaticPod(buildControlPlanePod(each), node, features)),
   }))
   if (node !== 'cp-1') return units
   const requests = components

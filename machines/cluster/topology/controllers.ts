@@ -1,9 +1,11 @@
-/** The controllers that a cluster runs: the built-in ones, configured for its custom resources, and the user's. */
+/** The controllers that a cluster runs: the built-in ones, configured for its API, and the user's. */
 
 import { IPAM_BLOCK_RESOURCE } from '#addons/calico/blocks'
 import { csiRegistrations } from '#addons/csi/index'
 import { localPathProvisionerRegistrations } from '#addons/local-path-provisioner/index'
 import type { CustomResourceOptions } from '#api/schema/custom-resource'
+import { DEFAULT_KUBERNETES_VERSION, type KubernetesVersion } from '#api/versions/releases'
+import { memoize } from '#base/collections/memoize'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import type { ControllerRegistration } from '#client/controller/registration'
 import { toDiscoveredResources } from '#client/discovery'
@@ -20,6 +22,10 @@ import {
   createNamespaceRegistration,
   namespaceRegistration,
 } from '#control-plane/kube-controller-manager/controllers/namespace/index'
+import {
+  createResourceQuotaRegistration,
+  resourceQuotaRegistration,
+} from '#control-plane/kube-controller-manager/controllers/resourcequota/index'
 import type { ClusterOptions } from '../options/options.ts'
 
 const withCalicoResources = memoizeByIdentity((resources: readonly CustomResourceOptions[]) => [
@@ -38,25 +44,27 @@ export const listClusterControllers = ({
   controllers,
   cni,
   csi,
+  kubernetesVersion,
   localVolumes,
   resources,
 }: ClusterOptions): readonly ControllerRegistration[] => [
-  ...getBuiltInControllers(listStoredCustomResources({ resources, cni })),
+  ...getBuiltInControllers(kubernetesVersion)(listStoredCustomResources({ resources, cni })),
   ...(csi ? csiRegistrations : []),
   ...(localVolumes ? localPathProvisionerRegistrations : []),
   ...controllers,
 ]
 
-/** Memoized per resource list, because recompiling these machines would take longer than creating the cluster. */
-const getBuiltInControllers = memoizeByIdentity(
-  (resources: readonly CustomResourceOptions[]): readonly ControllerRegistration[] => {
-    if (resources.length === 0) return builtInControllers
+/** Memoized per release and resource list, because recompiling these machines takes longer than creating a cluster. */
+const getBuiltInControllers = memoize((release: KubernetesVersion) =>
+  memoizeByIdentity((resources: readonly CustomResourceOptions[]): readonly ControllerRegistration[] => {
+    if (release === DEFAULT_KUBERNETES_VERSION && resources.length === 0) return builtInControllers
     const kinds = toDiscoveredResources(resources)
     const replacements = new Map([
-      [garbageCollectorRegistration, createGarbageCollectorRegistration(kinds)],
+      [garbageCollectorRegistration, createGarbageCollectorRegistration(release, kinds)],
       [hpaRegistration, createHpaRegistration(kinds)],
-      [namespaceRegistration, createNamespaceRegistration(kinds)],
+      [namespaceRegistration, createNamespaceRegistration(release, kinds)],
+      [resourceQuotaRegistration, createResourceQuotaRegistration(release)],
     ])
     return builtInControllers.map((controller) => replacements.get(controller) ?? controller)
-  },
+  }),
 )

@@ -2,7 +2,8 @@
 import { applyDefaults } from '#api/defaults/defaults'
 import { findResourceByName, type ResourceInfo } from '#api/schema/schema'
 import { formatInvalidObjectMessage, validateObjectCreate } from '#api/validation/validation'
-import v132 from '#api/versions/v1.32/index'
+import type { Features } from '#api/versions/features'
+import { getApiProfile } from '#api/versions/profile'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import { md5 } from '#base/encoding/md5'
 import { computePodQosClass } from '#control-plane/kube-apiserver/registry/resources/quality-of-service'
@@ -19,54 +20,59 @@ import type { Manifest, UntypedManifest } from '../queries/resource-types.ts'
 import { UsageError } from '../usage-error.ts'
 import { flattenManifestLists } from './dump.ts'
 
-const getPodResource = () => findResourceByName(v132, 'pods') as ResourceInfo
+const getPodResource = (features: Features) => findResourceByName(getApiProfile(features), 'pods') as ResourceInfo
 
 /** Names and defaults a manifest as the kubelet does (`applyDefaults` in pkg/kubelet/config/common.go). */
-export function toStaticPod(manifest: Pod, node: string): Pod {
+export function toStaticPod(manifest: Pod, node: string, features: Features): Pod {
   const { metadata, spec } = manifest
   const uid = md5(JSON.stringify([node, metadata, spec]))
   const annotations = { ...metadata.annotations, 'kubernetes.io/config.hash': uid, [POD_SOURCE_ANNOTATION]: 'file' }
   const tolerations = [...(spec?.tolerations ?? []), { operator: 'Exists', effect: 'NoExecute' }]
-  return withDefaults({
-    ...manifest,
-    metadata: { namespace: 'default', ...metadata, name: `${metadata.name}-${node}`, uid, annotations },
-    spec: { ...spec, containers: spec?.containers ?? [], nodeName: node, tolerations },
-  })
+  return withDefaults(
+    {
+      ...manifest,
+      metadata: { namespace: 'default', ...metadata, name: `${metadata.name}-${node}`, uid, annotations },
+      spec: { ...spec, containers: spec?.containers ?? [], nodeName: node, tolerations },
+    },
+    features,
+  )
 }
 
-function withDefaults(manifest: Pod): Pod {
-  const pod = applyDefaults(getPodResource(), manifest) as Pod
+function withDefaults(manifest: Pod, features: Features): Pod {
+  const pod = applyDefaults(getPodResource(features), manifest) as Pod
   return { ...pod, status: { phase: 'Pending', qosClass: computePodQosClass(pod) } }
 }
 
 /** @throws {UsageError} When the manifest is not exactly one valid Pod. */
-export function parseStaticPod(manifest: string | Manifest, node: string): Pod {
+export function parseStaticPod(manifest: string | Manifest, node: string, features: Features): Pod {
   const where = `static pod on ${node}`
   const { objects, problems } = readManifests(
     typeof manifest === 'string' ? manifest : JSON.stringify(toApiObject(manifest)),
     where,
-    v132,
+    getApiProfile(features),
   )
   if (problems.length > 0) throw new UsageError(problems.map(formatManifestProblem).join('\n'))
   const object = objects[0]?.object as Pod | undefined
   if (objects.length !== 1 || object?.kind !== 'Pod' || !object.metadata.name)
     throw new UsageError(`${where}: the manifest must be exactly one Pod with a name`)
-  const pod = toStaticPod(object, node)
-  const causes = validateObjectCreate(getPodResource(), pod)
+  const pod = toStaticPod(object, node, features)
+  const causes = validateObjectCreate(getPodResource(features), pod)
   if (causes.length > 0)
     throw new UsageError(`${where}: ${formatInvalidObjectMessage('Pod', '', pod.metadata.name, causes)}`)
   return pod
 }
 
 /** Recovers the static pods behind the mirror pods of a cluster dump, which the kubelet would otherwise delete. */
-export const listDumpedStaticPods = memoizeByIdentity((objects: readonly ApiObject[]): readonly Pod[] =>
-  flattenManifestLists(objects).flatMap((object) => {
-    const uid = getMirroredUid(object)
-    if (object.kind !== 'Pod' || uid === undefined) return []
-    const { name, namespace = 'default', labels = {} } = object.metadata
-    const annotations = { ...object.metadata.annotations, [POD_SOURCE_ANNOTATION]: 'file' }
-    return [withDefaults({ ...(object as Pod), metadata: { name, namespace, labels, annotations, uid } })]
-  }),
+export const listDumpedStaticPods = memoizeByIdentity((features: Features) =>
+  memoizeByIdentity((objects: readonly ApiObject[]): readonly Pod[] =>
+    flattenManifestLists(objects).flatMap((object) => {
+      const uid = getMirroredUid(object)
+      if (object.kind !== 'Pod' || uid === undefined) return []
+      const { name, namespace = 'default', labels = {} } = object.metadata
+      const annotations = { ...object.metadata.annotations, [POD_SOURCE_ANNOTATION]: 'file' }
+      return [withDefaults({ ...(object as Pod), metadata: { name, namespace, labels, annotations, uid } }, features)]
+    }),
+  ),
 )
 
 /**
@@ -78,10 +84,12 @@ export const listDumpedStaticPods = memoizeByIdentity((objects: readonly ApiObje
  */
 export class StaticPodManifests {
   private readonly system: ActorSystem
+  private readonly features: Features
 
   /** @internal */
-  constructor(system: ActorSystem) {
+  constructor(system: ActorSystem, features: Features) {
     this.system = system
+    this.features = features
   }
 
   /**
@@ -91,7 +99,7 @@ export class StaticPodManifests {
    */
   write<V extends string = never>(node: string, manifest: string | Manifest | UntypedManifest<V>): void {
     this.getKubelet(node)
-    const pod = parseStaticPod(manifest, node)
+    const pod = parseStaticPod(manifest, node, this.features)
     this.notify(node, { type: 'manifest.changed', key: objectKey(pod), pod })
   }
 

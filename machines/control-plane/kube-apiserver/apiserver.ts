@@ -4,9 +4,11 @@
  * request that writes or must wait.
  */
 
+import { getFeatures } from '#api/versions/features'
 import { initialContext } from '#runtime/contract'
 import { SortedMap } from '#runtime/sorted-map'
 import { DEFAULT_APISERVER_FLAGS } from './flags.ts'
+import { toServedApi } from './served-resources.ts'
 import { type ApiserverContext, type ApiserverInput, kubeApiserverSetup } from './setup.ts'
 import { EMPTY_WATCH_CACHE } from './watch-cache/watch-cache.ts'
 import { NO_WATCHERS } from './watch-cache/watchers.ts'
@@ -15,10 +17,11 @@ export const kubeApiserverMachine = kubeApiserverSetup.createMachine({
   id: 'kube-apiserver',
   description: 'Fills the watch cache from etcd, serves watches, and starts an actor for each other request.',
   context: initialContext(
-    (input: ApiserverInput): ApiserverContext => ({
+    ({ customResources, ...input }: ApiserverInput, delivery): ApiserverContext => ({
       flags: DEFAULT_APISERVER_FLAGS,
       ...input,
-      initialCustomResources: input.customResources,
+      initialApi: toServedApi(getFeatures(delivery), customResources),
+      servedApi: toServedApi(getFeatures(delivery), customResources),
       crdControllersStarted: false,
       apiServiceControllerStarted: false,
       member: 0,

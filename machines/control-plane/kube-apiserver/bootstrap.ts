@@ -2,7 +2,10 @@
  * Creates or reconciles a cluster's default objects when an API server starts. Upstream does this in post-start hooks
  * such as rbac/bootstrap-roles, priority-and-fairness-config-producer and bootstrap-controller.
  */
+
 import { setup } from 'xstate'
+import { getFeatures } from '#api/versions/features'
+import { getApiProfile } from '#api/versions/profile'
 import type { EtcdAddress, EtcdErrorResponse, EtcdResponse, TxnRequest } from '#protocol/etcd'
 import {
   type CallLostEvent,
@@ -55,13 +58,17 @@ export const apiserverBootstrapMachine = setup({
     'request cache snapshot': effect(({ server, revision }) =>
       call(server, { type: 'cache.waitForRevision', revision }, 'cache'),
     ),
-    'compute bootstrap writes': update(
-      'cache.revisionReached',
-      ({ server, ip, serviceCidr }, { cache }, { seed, at }) => ({
-        writes: computeBootstrapWrites(cache, { host: getAddressHost(server), ip, serviceCidr, seed, at }),
-        completedWrites: 0,
+    'compute bootstrap writes': update('cache.revisionReached', ({ server, ip, serviceCidr }, { cache }, delivery) => ({
+      writes: computeBootstrapWrites(cache, {
+        profile: getApiProfile(getFeatures(delivery)),
+        host: getAddressHost(server),
+        ip,
+        serviceCidr,
+        seed: delivery.seed,
+        at: delivery.at,
       }),
-    ),
+      completedWrites: 0,
+    })),
     'write first object': effect((context) => call(getEtcdMember(context), context.writes[0] as TxnRequest, 'etcd')),
     'write remaining objects': effect((context) =>
       context.writes.slice(1).map((write, i) => call(getEtcdMember(context), write, `etcd ${i}`)),

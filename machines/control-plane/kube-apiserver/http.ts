@@ -33,7 +33,7 @@ import { negotiateMediaType, negotiateResponseFormat } from './http/response/neg
 import type { HttpRequest, HttpResponse, HttpRoutingResult, ResponseFormat } from './http/types.ts'
 import { authorizeUnknownResource } from './http/unknown-resources.ts'
 import { serveVersionInfo } from './http/version.ts'
-import { listNewerFieldHints, listNewerKindHints } from './http/version-hints.ts'
+import { listFieldReleaseHints, listKindReleaseHints } from './http/version-hints.ts'
 import { newMethodNotAllowed, newResourceNotFound } from './statuses.ts'
 
 export { ANONYMOUS_USER } from './http/authentication.ts'
@@ -79,7 +79,7 @@ export function routeHttpRequest(
     resourcePath === 'nonResourceUrl' ? undefined : authorizeUnknownResource(cache, user, request.method, path)
   if (forbiddenStatus !== undefined) return rejectWith(forbiddenStatus)
   if (resourcePath === 'noSuchResource')
-    return respondWith(withWarnings(statusToHttpResponse(newResourceNotFound()), listNewerKindHints(path)))
+    return respondWith(withWarnings(statusToHttpResponse(newResourceNotFound()), listKindReleaseHints(profile, path)))
   if (!authorize(cache, user, { verb: request.method.toLowerCase(), path }).allowed)
     return rejectWith(newForbiddenPath(user, request.method, path))
   return routeNonResourceRequest(profile, request, path, query, resourcePath === 'noSuchGroup')
@@ -107,7 +107,7 @@ function routeNonResourceRequest(
       serveVersionInfo(path, profile))
   if (document !== undefined) return method === 'GET' ? respondWith(document) : rejectWith(newMethodNotAllowed())
   if (isBuiltInGroupPath(profile, path)) return rejectWith(newResourceNotFound())
-  return respondWith(withWarnings(PAGE_NOT_FOUND, listNewerKindHints(path)))
+  return respondWith(withWarnings(PAGE_NOT_FOUND, listKindReleaseHints(profile, path)))
 }
 
 const PAGE_NOT_FOUND: HttpResponse = {
@@ -179,7 +179,7 @@ function routeResourceRequest(
       : applyFieldValidation(query.get('fieldValidation') ?? '', bodyInfo, { method: request.method, ...parsed })
   if ('code' in warnings)
     return respondWith(
-      withWarnings(statusToHttpResponse(warnings, format), listNewerFieldHints(resourceInfo, decodedBody.body)),
+      withWarnings(statusToHttpResponse(warnings, format), listFieldReleaseHints(resourceInfo, decodedBody.body)),
     )
   const isDeletion = request.method === 'DELETE'
   const isWrite = HTTP_WRITE_METHODS.includes(request.method)

@@ -54,7 +54,7 @@ export const apiWriteRequestMachine = setup({
       call: input.call,
       server: input.server,
       etcd: input.etcd,
-      customResources: input.customResources,
+      servedApi: input.servedApi,
       cache: input.cache,
       seed: input.seed,
       ordinal: input.ordinal,

@@ -48,12 +48,7 @@ import {
   spawnWriteHandler,
 } from './handlers/request-delegation.ts'
 import type { LocalApiServerProtocol } from './messages.ts'
-import {
-  type CustomResourceList,
-  findServedResource,
-  getServedCustomResources,
-  getServedResources,
-} from './served-resources.ts'
+import { addEstablishedCrds, findServedResource, getServedResources, type ServedApi } from './served-resources.ts'
 import { newServiceUnavailable, newStorageInitializingError } from './statuses.ts'
 import { etcdCompactorActor } from './storage/compactor.ts'
 import { ALL_ETCD_KEYS, ETCD_HEALTH_REQUEST } from './storage/etcd-requests.ts'
@@ -80,7 +75,7 @@ export interface ApiserverInput {
   /** All etcd members, starting with the one on this host. */
   readonly etcd: readonly EtcdAddress[]
   /** Custom resources to serve from startup. */
-  readonly customResources: CustomResourceList
+  readonly customResources: ServedApi['customResources']
   /** This server's endpoint address in the `kubernetes` Service. */
   readonly ip: string
   /** The apiextensions-apiserver controllers, spawned when the first CRD appears. */
@@ -93,9 +88,9 @@ export interface KubeApiserverProtocol extends LocalApiServerProtocol {
 }
 export const kubeApiserverActor = defineActor<KubeApiserverProtocol>('kube-apiserver')
 
-export interface ApiserverContext extends Required<ApiserverInput>, ApiRequestDispatchState {
-  /** The custom resources passed at startup. `customResources` also includes those defined by CRDs. */
-  readonly initialCustomResources: CustomResourceList
+export interface ApiserverContext extends Required<Omit<ApiserverInput, 'customResources'>>, ApiRequestDispatchState {
+  /** The API at startup. `servedApi` also includes the custom resources that CRDs define. */
+  readonly initialApi: ServedApi
   /** The CRD controllers do not start until a CRD exists. */
   readonly crdControllersStarted: boolean
   readonly apiServiceControllerStarted: boolean
@@ -157,8 +152,8 @@ export const kubeApiserverSetup = setup({
     ),
     'resource is in an aggregated API': when(
       'api.request',
-      ({ customResources }, { resource }) =>
-        customResources.length > 0 && findServedResource(customResources, resource)?.servedBy !== undefined,
+      ({ servedApi }, { resource }) =>
+        servedApi.customResources.length > 0 && findServedResource(servedApi, resource)?.servedBy !== undefined,
     ),
     'watch cache can serve request': when('api.request', ({ cache }, request) => canServeFromCache(cache, request)),
     'request is get or list': when('api.request', (_, { verb }) => verb === 'get' || verb === 'list'),
@@ -186,18 +181,15 @@ export const kubeApiserverSetup = setup({
       member: (index + 1) % etcd.length,
     })),
     'select first etcd member': update(() => ({ membersTried: 0, member: 0 })),
-    'fill watch cache': updateWithEffects('etcd.response', ({ customResources }, { reply, revision }) => {
-      const cache = buildWatchCache((reply as RangeReply).kvs, revision, getServedResources(customResources).prefixes)
+    'fill watch cache': updateWithEffects('etcd.response', ({ servedApi }, { reply, revision }) => {
+      const cache = buildWatchCache((reply as RangeReply).kvs, revision, getServedResources(servedApi).prefixes)
       return [{ cache, bookmarksDue: SortedMap.of<true>() }, recordSimulationGapsInWatchCache(cache)]
     }),
     'update served custom resources': updateWithEffects(
-      ({ initialCustomResources, customResources, cache, crdControllersStarted, extensions }) => {
-        const servedResources = getServedCustomResources(initialCustomResources, cache)
-        if (servedResources === customResources) return UNCHANGED
-        return [
-          { customResources: servedResources, crdControllersStarted: true },
-          crdControllersStarted ? [] : extensions,
-        ]
+      ({ initialApi, servedApi, cache, crdControllersStarted, extensions }) => {
+        const servedResources = addEstablishedCrds(initialApi, cache)
+        if (servedResources === servedApi) return UNCHANGED
+        return [{ servedApi: servedResources, crdControllersStarted: true }, crdControllersStarted ? [] : extensions]
       },
     ),
     'start APIService controller if needed': updateWithEffects(({ apiServiceControllerStarted, cache }, _, { self }) =>
@@ -217,7 +209,7 @@ export const kubeApiserverSetup = setup({
     'update cache and notify watchers': updateWithEffects(
       'etcd.watchResponse',
       (context, { events, revision, created }, { at }) => {
-        const { cache, watchers, customResources } = context
+        const { cache, watchers, servedApi } = context
         // The `created` response carries etcd's current revision, not the revision up to which events were delivered.
         if (created === true || (events.length === 0 && revision <= cache.revision)) return [{}, []]
         const [next, changes] = applyEtcdEvents(
@@ -225,7 +217,7 @@ export const kubeApiserverSetup = setup({
           events,
           Math.max(revision, cache.revision),
           at,
-          getServedResources(customResources).prefixes,
+          getServedResources(servedApi).prefixes,
         )
         const [waiting, responses] = releaseRevisionWaiters(context.revisionWaiters, next)
         const [bookmarksDue, timers] = scheduleBookmarks(context.bookmarksDue, watchers, Object.keys(changes))
@@ -256,8 +248,8 @@ export const kubeApiserverSetup = setup({
     ),
     'open watch': updateWithEffects(
       'api.request',
-      ({ cache, watchers, customResources }, request, { call: callId, seed }) => {
-        const [next, effects] = openWatch(cache, watchers, customResources, request, callId, seed)
+      ({ cache, watchers, servedApi }, request, { call: callId, seed }) => {
+        const [next, effects] = openWatch(cache, watchers, servedApi, request, callId, seed)
         return [{ watchers: next }, effects]
       },
     ),
@@ -267,8 +259,8 @@ export const kubeApiserverSetup = setup({
     'spawn webhook handler': effect('api.request', (context, request, delivery) =>
       spawnWebhookHandler(context, request, delivery),
     ),
-    'stop converting watch': effect('stream.closed', ({ customResources }, { stream }, delivery) =>
-      customResources.length === 0 ? [] : stop(getHandlerAddress({ ...delivery, call: stream })),
+    'stop converting watch': effect('stream.closed', ({ servedApi }, { stream }, delivery) =>
+      servedApi.customResources.length === 0 ? [] : stop(getHandlerAddress({ ...delivery, call: stream })),
     ),
     'spawn log handler': effect('api.request', (context, request, delivery) =>
       spawnLogHandler(context, request, delivery),

@@ -1,7 +1,7 @@
 /** The actors that act for a container's program: the profile's own machine, and a client that creates its objects. */
 import { guessPlural } from '#api/meta/plural'
 import { findResourceByKind } from '#api/schema/schema'
-import v132 from '#api/versions/v1.32/index'
+import { getNewestApiProfile } from '#api/versions/profile'
 import { buildCreateRequest } from '#client/requests'
 import { addonInstallerActor } from '#protocol/addon-installer'
 import type { ApiRequest } from '#protocol/api'
@@ -28,7 +28,7 @@ const spawnProfileActor = (container: Address, machine: string, input: object) =
 
 function toCreateRequest(object: ApiObject, podNamespace: string | undefined): ApiRequest {
   const { apiVersion = '', kind = '', metadata } = object
-  const builtIn = findResourceByKind(v132, apiVersion, kind)
+  const builtIn = findResourceByKind(getNewestApiProfile(), apiVersion, kind)
   const resource = builtIn?.name ?? `${guessPlural(kind)}.${apiVersion.split('/')[0]}`
   const namespace = builtIn?.namespaced === false ? undefined : (metadata.namespace ?? podNamespace)
   return buildCreateRequest(PROGRAM_USER, { resource, namespace, name: metadata.name }, object)

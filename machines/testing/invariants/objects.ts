@@ -126,11 +126,11 @@ export class ObjectInvariants {
     return ['Services have unique cluster IPs', `${holders.map(objectKey).join(' and ')} both have ${ip}; ${cause}`]
   }
 
-  private checkGarbageCollection({ request, current, customResources }: WriteRequestContext): Violation | undefined {
+  private checkGarbageCollection({ request, current, servedApi }: WriteRequestContext): Violation | undefined {
     if (request.verb !== 'delete' || request.user.name !== GARBAGE_COLLECTOR) return undefined
     if (current === undefined || current.metadata.deletionTimestamp !== undefined) return undefined
     for (const { apiVersion, kind, name, uid } of current.metadata.ownerReferences ?? []) {
-      const resourceInfo = findResourceByKind(getServedResources(customResources).profile, apiVersion, kind)
+      const resourceInfo = findResourceByKind(getServedResources(servedApi).profile, apiVersion, kind)
       if (resourceInfo === undefined) continue
       const key = toNamespacedKey(resourceInfo.namespaced ? current.metadata.namespace : undefined, name)
       const owner = getStoredObject(findLatestEtcdStore(this.system, this.members), resourceInfo, key)

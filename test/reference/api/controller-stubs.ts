@@ -7,6 +7,7 @@ import {
   type ClusterRole,
 } from '#control-plane/kube-controller-manager/controllers/clusterrole-aggregation/rules'
 import { recomputeQuotaStatus } from '#control-plane/kube-controller-manager/controllers/resourcequota/status'
+import { features } from '#test/support/profile'
 import type { ApiserverHarness } from '#test/unit/machines/control-plane/kube-apiserver/harness'
 
 /** Fills in the rules of the aggregated `view`, `edit` and `admin` ClusterRoles. */
@@ -35,5 +36,5 @@ export function updateQuotaUsage(server: ApiserverHarness, quota: ResourceQuota)
   const listObjects = (resource: string) => server.request({ verb: 'list', resource }).list?.objects
   const { name, namespace = '' } = quota.metadata
   const request = { resource: 'resourcequotas', subresource: 'status', namespace, name } as const
-  server.request({ verb: 'update', ...request, body: recomputeQuotaStatus(quota, listObjects, server.at) })
+  server.request({ verb: 'update', ...request, body: recomputeQuotaStatus(quota, listObjects, server.at, features) })
 }

@@ -5,7 +5,7 @@ import { createCaseFamily } from '../family.ts'
 import { readJsonLines } from '../recording-files.ts'
 
 interface Case {
-  readonly template: Parameters<typeof computePodTemplateHash>[0]
+  readonly template: object
   readonly hash: string
   readonly hashCollision1: string
   /** The input to the hash function. Only a few cases record it. */
@@ -22,9 +22,9 @@ export const templateHashFamily = createCaseFamily(
     return {
       name: hash,
       differences: [
-        ...diff('the hash', computePodTemplateHash(template), hash),
-        ...diff('the hash after a collision', computePodTemplateHash(template, 1), hashCollision1),
-        ...(dump === undefined ? [] : diff('the hash input', dumpPodTemplate(template), dump)),
+        ...diff('the hash', computePodTemplateHash('1.32', template), hash),
+        ...diff('the hash after a collision', computePodTemplateHash('1.32', template, 1), hashCollision1),
+        ...(dump === undefined ? [] : diff('the hash input', dumpPodTemplate('1.32', template), dump)),
       ],
     }
   },

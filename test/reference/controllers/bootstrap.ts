@@ -4,10 +4,10 @@
  */
 
 import { join } from 'node:path'
-import profile from '#api/versions/v1.32/index'
 import { createCluster } from '#cluster/create'
 import { getResourceCache } from '#control-plane/kube-apiserver/watch-cache/watch-cache'
 import type { ApiObject, Service } from '#protocol/objects'
+import { profile } from '#test/support/profile'
 import { ApiserverHarness } from '#test/unit/machines/control-plane/kube-apiserver/harness'
 import { RecordingComparison } from '#test/unit/machines/control-plane/kube-apiserver/recording-comparison'
 import { type RecordingFamily, type ReplayOutcome, summarizeOutcomes } from '../family.ts'

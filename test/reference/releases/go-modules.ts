@@ -39,7 +39,8 @@ const TYPE_PATTERN = new RegExp(
   'gm',
 )
 const FIELD_PATTERN = new RegExp(String.raw`${COMMENTS}^\t(?:(\w+) +)?([*[\]\w.]+) +\x60(.*)\x60`, 'gm')
-const CONSTANT_PATTERN = /^(?:\t|const )(\w+) +(?:= )?(\w+)(?: += |\()"(.*?)"/gm
+/** A constant is a string, except that the address types of EndpointSlices refer to the IP families. */
+const CONSTANT_PATTERN = /^(?:\t|const )(\w+) +(?:= )?(\w+)(?: += |\()(?:"(.*?)"|\w+\.(IPv[46])Protocol)/gm
 
 function parseGoPackage(path: string, sources: readonly string[]): Record<string, GoType> {
   const ownPackage = toOpenApiPackage(path)
@@ -48,7 +49,9 @@ function parseGoPackage(path: string, sources: readonly string[]): Record<string
   for (const source of sources) {
     const qualify = createQualifier(ownPackage, source)
     for (const [, comments = '', name, body = '', underlying] of source.matchAll(TYPE_PATTERN)) {
-      const own = constants.filter(([, , type]) => type === name).map(([, constant, , value]) => [constant, value])
+      const own = constants
+        .filter(([, , type]) => type === name)
+        .map(([, constant, , value, family]) => [constant, value ?? family])
       types[`${ownPackage}.${name}`] = {
         ...(underlying === undefined ? { fields: parseFields(body, qualify) } : { underlying: qualify(underlying) }),
         ...parseMarkers(comments),

@@ -85,4 +85,5 @@ function applyFieldEncoding(definitions: OpenApiDefinitions, property: Schema, {
 }
 
 const ZERO_VALUES: Readonly<Record<string, unknown>> = { string: '', integer: 0, boolean: false }
-const getZeroValue = ({ type = '', format }: Schema): unknown => (format === 'byte' ? null : (ZERO_VALUES[type] ?? null))
+const getZeroValue = ({ type = 'object', format }: Schema): unknown =>
+  format === 'byte' ? null : (ZERO_VALUES[type] ?? null)

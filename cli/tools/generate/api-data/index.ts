@@ -52,7 +52,10 @@ function buildTables(recording: ReleaseRecording, server: ServerRecording): Rele
     return [`${formatApiVersion(group, version)}/${plural}`, { ...resource, definition }]
   }
   const bootstrap = Object.entries(server.bootstrap).flatMap(([resource, objects]) =>
-    objects.map((object) => [`${resource}/${toNamespacedKey(object.metadata.namespace, object.metadata.name)}`, object]),
+    objects.map((object) => [
+      `${resource}/${toNamespacedKey(object.metadata.namespace, object.metadata.name)}`,
+      object,
+    ]),
   )
   return {
     definitions,

@@ -13,7 +13,7 @@ import { getUserRbacRules } from '../rbac/rbac.ts'
 import type { RequestAttributes } from '../rbac/rules.ts'
 import { decodeRequestObject } from '../registry/decoding.ts'
 import { newInvalidStatus } from '../registry/validation.ts'
-import { type CustomResourceList, findServedResource, getServedResources } from '../served-resources.ts'
+import { findServedResource, getServedResources, type ServedApi } from '../served-resources.ts'
 import { newBadRequest, newResourceNotFound, toErrorResponse } from '../statuses.ts'
 import type { WatchCache } from '../watch-cache/watch-cache.ts'
 import { authorize } from './authorization.ts'
@@ -23,18 +23,18 @@ type ReviewHandler = (cache: WatchCache, request: ApiRequest, object: ApiObject,
 
 export function handleReviewRequest(
   cache: WatchCache,
-  customResources: CustomResourceList,
+  servedApi: ServedApi,
   request: ApiRequest,
   at: number,
 ): ApiResponse {
-  const resourceInfo = findServedResource(customResources, request.resource)
+  const resourceInfo = findServedResource(servedApi, request.resource)
   const review = REVIEW_HANDLERS[request.resource]
   if (resourceInfo === undefined || review === undefined) return toErrorResponse(newResourceNotFound())
   const requestWithBody = { ...request, body: request.body ?? {} }
   const result = decodeRequestObject({
     request: requestWithBody,
     resourceInfo,
-    profile: getServedResources(customResources).profile,
+    profile: getServedResources(servedApi).profile,
   })
   return result.actionType === 'refuse' ? toErrorResponse(result.status) : review(cache, request, result.object, at)
 }

@@ -1,11 +1,11 @@
 /**
- * The default objects of this Kubernetes version, with the labels and annotations that each post-start hook adds
+ * The default objects of a release, with the labels and annotations that each post-start hook adds
  * (pkg/controlplane/controller/systemnamespaces, pkg/registry/{scheduling,rbac,flowcontrol}/rest and kube-aggregator's
  * autoregister).
  */
-import { findResourceByName, type ResourceInfo } from '#api/schema/schema'
-import { type BootstrapManifest, bootstrap } from '#api/versions/v1.32/bootstrap.generated'
-import profile from '#api/versions/v1.32/index'
+import { type ApiProfile, findResourceByName, type ResourceInfo } from '#api/schema/schema'
+import { type BootstrapManifest, listBootstrapManifests } from '#api/versions/bootstrap'
+import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import { type ApiObject, type ResourceName, toNamespacedKey } from '#protocol/objects'
 import { deepFreeze } from '../storage/versioner.ts'
 
@@ -28,16 +28,18 @@ const BOOTSTRAP_METADATA_BY_GROUP: Readonly<Record<string, Partial<ApiObject['me
   'apiregistration.k8s.io': { labels: { 'kube-aggregator.kubernetes.io/automanaged': 'onstart' } },
 }
 
-let cachedObjects: readonly BootstrapObject[] | undefined
-/** The objects are built on first use and shared by all API servers. */
-export function getDefaultBootstrapObjects(): readonly BootstrapObject[] {
-  cachedObjects ??= Object.entries(bootstrap).flatMap(([resource, manifests]) =>
-    manifests.map((manifest) => toBootstrapObject(resource, manifest)),
-  )
-  return cachedObjects
-}
+/** The objects are built on first use and shared by all API servers of a profile. */
+export const getDefaultBootstrapObjects = memoizeByIdentity((profile: ApiProfile): readonly BootstrapObject[] =>
+  listBootstrapManifests(profile.features.release).map(([resource, manifest]) =>
+    toBootstrapObject(profile, resource, manifest),
+  ),
+)
 
-export function toBootstrapObject(resource: ResourceName, { metadata, ...fields }: BootstrapManifest): BootstrapObject {
+export function toBootstrapObject(
+  profile: ApiProfile,
+  resource: ResourceName,
+  { metadata, ...fields }: BootstrapManifest,
+): BootstrapObject {
   const resourceInfo = findResourceByName(profile, resource) as ResourceInfo
   const { group, apiVersion, kind } = resourceInfo
   const groupMetadata = BOOTSTRAP_METADATA_BY_GROUP[group]

@@ -5,6 +5,7 @@
 
 import { PLACEHOLDER_CERTIFICATE } from '#api/authentication/certificate'
 import { generateUid, safeEncodeString } from '#api/meta/names'
+import type { ApiProfile } from '#api/schema/schema'
 import { md5 } from '#base/encoding/md5'
 import { type Cidr, getIndexedIp, parseCidr } from '#base/net/ipv4'
 import { formatRfc3339, formatRfc3339Micro } from '#base/time/time'
@@ -16,6 +17,7 @@ const ENDPOINT_PORT = { name: 'https', port: SECURE_PORT, protocol: 'TCP' }
 
 /** The identity and start time of an API server. */
 export interface ApiserverStartInfo {
+  readonly profile: ApiProfile
   readonly host: string
   /** The server's endpoint address in the `kubernetes` Service. */
   readonly ip: string
@@ -25,27 +27,28 @@ export interface ApiserverStartInfo {
 }
 
 export const buildApiserverObjects = ({
+  profile,
   host,
   ip,
   serviceCidr = DEFAULT_APISERVER_FLAGS.serviceCidr,
   seed,
   at,
 }: ApiserverStartInfo): readonly BootstrapObject[] => [
-  toBootstrapObject('leases.coordination.k8s.io', buildIdentityLease(host, seed, at)),
-  toBootstrapObject('configmaps', {
+  toBootstrapObject(profile, 'leases.coordination.k8s.io', buildIdentityLease(host, seed, at)),
+  toBootstrapObject(profile, 'configmaps', {
     metadata: { name: 'extension-apiserver-authentication', namespace: 'kube-system' },
     data: { 'client-ca-file': PLACEHOLDER_CERTIFICATE },
   }),
-  toBootstrapObject('configmaps', {
+  toBootstrapObject(profile, 'configmaps', {
     metadata: { name: 'kube-apiserver-legacy-service-account-token-tracking', namespace: 'kube-system' },
     data: { since: formatRfc3339(at).slice(0, '2026-01-01'.length) },
   }),
-  toBootstrapObject('services', buildKubernetesService(getIndexedIp(parseCidr(serviceCidr) as Cidr, 1))),
-  toBootstrapObject('endpoints', {
+  toBootstrapObject(profile, 'services', buildKubernetesService(getIndexedIp(parseCidr(serviceCidr) as Cidr, 1))),
+  toBootstrapObject(profile, 'endpoints', {
     metadata: buildServiceMetadata({ 'endpointslice.kubernetes.io/skip-mirror': 'true' }),
     subsets: [{ addresses: [{ ip }], ports: [ENDPOINT_PORT] }],
   }),
-  toBootstrapObject('endpointslices.discovery.k8s.io', {
+  toBootstrapObject(profile, 'endpointslices.discovery.k8s.io', {
     metadata: buildServiceMetadata({ 'kubernetes.io/service-name': 'kubernetes' }),
     addressType: 'IPv4',
     endpoints: [{ addresses: [ip], conditions: { ready: true } }],

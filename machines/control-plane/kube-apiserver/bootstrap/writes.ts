@@ -18,7 +18,7 @@ import { type ApiserverStartInfo, buildApiserverObjects } from './server-objects
 type FlowSchema = ApiObject & { readonly spec?: { readonly priorityLevelConfiguration: { readonly name: string } } }
 
 export const computeBootstrapWrites = (cache: WatchCache, startInfo: ApiserverStartInfo): readonly TxnRequest[] =>
-  [...getDefaultBootstrapObjects(), ...buildApiserverObjects(startInfo)].flatMap((desired) => {
+  [...getDefaultBootstrapObjects(startInfo.profile), ...buildApiserverObjects(startInfo)].flatMap((desired) => {
     const { resourceInfo, path, object } = desired
     const key = toEtcdKey(resourceInfo, path)
     const stored = getResourceCache(cache, resourceInfo.name).objects.get(path)

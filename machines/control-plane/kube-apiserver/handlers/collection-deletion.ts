@@ -15,7 +15,7 @@ import {
 } from '#runtime/contract'
 import type { SortedMap } from '#runtime/sorted-map'
 import type { LocalApiServerAddress } from '../messages.ts'
-import { type CustomResourceList, findRequestedResource } from '../served-resources.ts'
+import { findRequestedResource, type ServedApi } from '../served-resources.ts'
 import { newInternalError, newWriteTimeoutError, toErrorResponse } from '../statuses.ts'
 import { buildListResult, selectCachedObjects } from '../watch-cache/reads.ts'
 import {
@@ -30,7 +30,7 @@ export interface DeleteCollectionInput {
   readonly client: Address
   readonly call: CallId<ApiResponse>
   readonly server: LocalApiServerAddress
-  readonly customResources: CustomResourceList
+  readonly servedApi: ServedApi
   readonly cache: WatchCache
 }
 interface Context {
@@ -78,8 +78,8 @@ export const apiCollectionDeletionMachine = setup({
 }).createMachine({
   id: 'api-collection-deletion',
   context: initialContext(
-    ({ request, client, call: callId, server, customResources, cache }: DeleteCollectionInput): Context => {
-      const resourceInfo = findRequestedResource(customResources, request)
+    ({ request, client, call: callId, server, servedApi, cache }: DeleteCollectionInput): Context => {
+      const resourceInfo = findRequestedResource(servedApi, request)
       const selection =
         resourceInfo === undefined ? MATCH_ALL_PREDICATE : parseSelectionPredicate(request, resourceInfo)
       const objects = selectCachedObjects(

@@ -6,7 +6,7 @@ import { type Address, type CallId, type Effect, endStream, pushToStream, respon
 import { isAuthenticated, isRequestAuthorized, newAuthorizationFailure } from '../auth/authorization.ts'
 import { handleReviewRequest, isReviewResource } from '../auth/reviews.ts'
 import { isConnectRequest, validateConnectRequest } from '../pod-subresources/connect-validation.ts'
-import { type CustomResourceList, findRequestedResource } from '../served-resources.ts'
+import { findRequestedResource, type ServedApi } from '../served-resources.ts'
 import {
   newBadRequest,
   newCrdTerminatingError,
@@ -32,13 +32,9 @@ import { buildSuccessResponse } from './responses.ts'
  * Checks authentication, authorization, the verb and the options. Returns the error Status, or undefined if the request
  * can be served.
  */
-export function checkApiRequest(
-  cache: WatchCache,
-  customResources: CustomResourceList,
-  request: ApiRequest,
-): Status | undefined {
+export function checkApiRequest(cache: WatchCache, servedApi: ServedApi, request: ApiRequest): Status | undefined {
   const { verb, user } = request
-  const resourceInfo = findRequestedResource(customResources, request)
+  const resourceInfo = findRequestedResource(servedApi, request)
   if (!isAuthenticated(user)) return newUnauthorized()
   if (!isRequestAuthorized(cache, request)) return newAuthorizationFailure(cache, request)
   if (resourceInfo === undefined) return newResourceNotFound()
@@ -100,10 +96,10 @@ const SERVED_SUBRESOURCES: ReadonlySet<string> = new Set([
 /** The server state needed to dispatch a request. */
 interface DispatchState {
   readonly cache: WatchCache
-  readonly customResources: CustomResourceList
+  readonly servedApi: ServedApi
 }
-export const isRequestRejected = ({ cache, customResources }: DispatchState, request: ApiRequest): boolean =>
-  checkApiRequest(cache, customResources, request) !== undefined
+export const isRequestRejected = ({ cache, servedApi }: DispatchState, request: ApiRequest): boolean =>
+  checkApiRequest(cache, servedApi, request) !== undefined
 
 export function rejectInvalidRequest(
   server: DispatchState,
@@ -111,7 +107,7 @@ export function rejectInvalidRequest(
   from: Address,
   callId: number,
 ): readonly Effect[] {
-  const status = checkApiRequest(server.cache, server.customResources, request) as Status
+  const status = checkApiRequest(server.cache, server.servedApi, request) as Status
   return rejectRequest(request, from, callId, status)
 }
 
@@ -136,19 +132,13 @@ export function canServeFromCache(cache: WatchCache, request: ApiRequest): boole
 }
 
 /** @param at The server's clock, in milliseconds. */
-export function serveFromCache(
-  { cache, customResources }: DispatchState,
-  request: ApiRequest,
-  at: number,
-): ApiResponse {
-  if (request.verb === 'create') return handleReviewRequest(cache, customResources, request, at)
+export function serveFromCache({ cache, servedApi }: DispatchState, request: ApiRequest, at: number): ApiResponse {
+  if (request.verb === 'create') return handleReviewRequest(cache, servedApi, request, at)
   if (request.verb === 'get') {
     const response = getFromWatchCache(cache, request)
-    return response.object === undefined
-      ? response
-      : buildSuccessResponse(request, response.object, false, customResources)
+    return response.object === undefined ? response : buildSuccessResponse(request, response.object, false, servedApi)
   }
-  const resourceInfo = findRequestedResource(customResources, request)
+  const resourceInfo = findRequestedResource(servedApi, request)
   const selection = resourceInfo === undefined ? MATCH_ALL_PREDICATE : parseSelectionPredicate(request, resourceInfo)
   return listFromWatchCache(cache, request.resource, isSelectionPredicate(selection) ? selection : MATCH_ALL_PREDICATE)
 }

@@ -18,7 +18,7 @@ import {
 } from '#runtime/contract'
 import { READ_REQUEST_LATENCY_MS } from '../latencies.ts'
 import type { CacheRevisionReached, LocalApiServerAddress } from '../messages.ts'
-import { type CustomResourceList, findRequestedResource } from '../served-resources.ts'
+import { findRequestedResource, type ServedApi } from '../served-resources.ts'
 import {
   newNotFoundForRequest,
   newReadTimeoutError,
@@ -54,7 +54,7 @@ export interface ReadHandlerInput {
   readonly call: CallId<ApiResponse>
   readonly server: LocalApiServerAddress
   readonly etcd: readonly EtcdAddress[]
-  readonly customResources: CustomResourceList
+  readonly servedApi: ServedApi
   /** The watch cache's revision when the request arrived. */
   readonly revision: number
 }
@@ -66,8 +66,8 @@ interface Context extends ReadHandlerInput {
 type Events = EtcdResponse | EtcdErrorResponse | CallLostEvent | CacheRevisionReached
 const { update, effect, when } = createActionHelpers<Context, Events>()
 
-const getRequestedResourceOrThrow = ({ customResources, request }: Context) => {
-  const resourceInfo = findRequestedResource(customResources, request)
+const getRequestedResourceOrThrow = ({ servedApi, request }: Context) => {
+  const resourceInfo = findRequestedResource(servedApi, request)
   if (resourceInfo === undefined) throw new Error(`Invariant violated: resource ${request.resource} is not served`)
   return resourceInfo
 }
@@ -126,7 +126,7 @@ export const apiReadRequestMachine = setup({
       const object = getObjectFromEtcdResponse(event)
       return object === undefined
         ? respondWithError(context, newNotFoundForRequest(request))
-        : respondToClient(context, buildSuccessResponse(request, object, false, context.customResources))
+        : respondToClient(context, buildSuccessResponse(request, object, false, context.servedApi))
     }),
     'respond with page': effect('etcd.response', (context, { reply: range, revision }) =>
       respondToClient(

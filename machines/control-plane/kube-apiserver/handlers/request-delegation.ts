@@ -24,7 +24,7 @@ import { type PodProxyOptions, type PodProxyTarget, resolveProxyTarget } from '.
 import { needsQuotaCheck } from '../quota/claims.ts'
 import { type QuotaEvaluatorInput, quotaEvaluatorActor } from '../quota/evaluator.ts'
 import type { WriteRequestInput } from '../request/context.ts'
-import { type CustomResourceList, findServedResource } from '../served-resources.ts'
+import { findServedResource, type ServedApi } from '../served-resources.ts'
 import type { WatchCache } from '../watch-cache/watch-cache.ts'
 import type { WebhookHandlerInput } from '../webhooks/types.ts'
 import type { AggregatedRequestInput } from './aggregated-request.ts'
@@ -39,7 +39,7 @@ export interface ApiRequestDispatchState {
   readonly flags: ApiserverFlags
   readonly etcd: readonly EtcdAddress[]
   readonly member: number
-  readonly customResources: CustomResourceList
+  readonly servedApi: ServedApi
   readonly cache: WatchCache
   /** Number of names generated per `generateName` prefix. The count seeds the next suffix. */
   readonly generateNameCounts: SortedMap<number>
@@ -105,7 +105,7 @@ export function spawnReadHandler(
     call: callInfo.call,
     server: callInfo.self,
     etcd: getOrderedEtcdMembers(server),
-    customResources: server.customResources,
+    servedApi: server.servedApi,
     revision: server.cache.revision,
   }
   return spawnHandler(callInfo, 'api-read', input)
@@ -119,13 +119,13 @@ export const spawnHealthCheck = (member: EtcdAddress, { self, from: client, call
   })
 
 export function spawnLogHandler(server: ApiRequestDispatchState, request: ApiRequest, callInfo: CallInfo): SpawnEffect {
-  const { customResources, cache } = server
+  const { servedApi, cache } = server
   const input: PodLogHandlerInput = {
     request,
     client: callInfo.from,
     call: callInfo.call,
     etcd: getOrderedEtcdMembers(server),
-    customResources,
+    servedApi,
     cache,
   }
   return spawnHandler(callInfo, 'api-log-reader', input)
@@ -156,27 +156,27 @@ export function spawnPodProxyHandler(
 }
 
 export function spawnAggregatorProxy(
-  { customResources }: ApiRequestDispatchState,
+  { servedApi }: ApiRequestDispatchState,
   request: ApiRequest,
   callInfo: CallInfo,
 ): SpawnEffect {
-  const servedBy = findServedResource(customResources, request.resource)?.servedBy ?? ''
+  const servedBy = findServedResource(servedApi, request.resource)?.servedBy ?? ''
   const input: AggregatedRequestInput = { request, client: callInfo.from, call: callInfo.call, servedBy }
   return spawnHandler(callInfo, 'api-aggregated-request', input)
 }
 
 export function spawnWebhookHandler(
-  { customResources, cache, flags }: ApiRequestDispatchState,
+  { servedApi, cache, flags }: ApiRequestDispatchState,
   request: ApiRequest,
   callInfo: CallInfo,
 ): SpawnEffect {
   const { from: client, call, self: server } = callInfo
-  const input: WebhookHandlerInput = { request, client, call, server, customResources, cache, flags }
+  const input: WebhookHandlerInput = { request, client, call, server, servedApi, cache, flags }
   return spawnHandler(callInfo, isConnectRequest(request) ? 'api-connect-admission' : 'api-converting-read', input)
 }
 
 export function spawnDeleteCollectionHandler(
-  { customResources, cache }: ApiRequestDispatchState,
+  { servedApi, cache }: ApiRequestDispatchState,
   request: ApiRequest,
   callInfo: CallInfo,
 ): SpawnEffect {
@@ -185,7 +185,7 @@ export function spawnDeleteCollectionHandler(
     client: callInfo.from,
     call: callInfo.call,
     server: callInfo.self,
-    customResources,
+    servedApi,
     cache,
   }
   return spawnHandler(callInfo, 'api-collection-deletion', input)
@@ -201,7 +201,7 @@ export function spawnWriteHandler(
   seed: number,
   at: number,
 ): readonly [Partial<ApiRequestDispatchState>, readonly SpawnEffect[]] {
-  const { customResources, cache, generateNameCounts, eventLease, evaluators } = server
+  const { servedApi, cache, generateNameCounts, eventLease, evaluators } = server
   const request = normalizeBindingRequest(rawRequest)
   const prefix = getGenerateNameKey(request)
   const ordinal = prefix === undefined ? 0 : (generateNameCounts.get(prefix) ?? 0)
@@ -214,7 +214,7 @@ export function spawnWriteHandler(
     call: callInfo.call,
     server: callInfo.self,
     etcd: getOrderedEtcdMembers(server),
-    customResources,
+    servedApi,
     cache,
     seed,
     ordinal,

@@ -1,15 +1,15 @@
-/** Warnings for fields and kinds of newer Kubernetes versions. The rest of the response stays that of kube-apiserver. */
+/** Warnings for fields and kinds of other Kubernetes versions. The rest of the response stays that of kube-apiserver. */
 import { decodeObject } from '#api/schema/decoding'
-import type { ResourceInfo } from '#api/schema/schema'
-import { getNewerFieldHint, getNewerKindHint } from '#api/versions/newer-versions'
+import type { ApiProfile, ResourceInfo } from '#api/schema/schema'
+import { getFieldReleaseHint, getKindReleaseHint } from '#api/versions/other-releases'
 
-export const listNewerFieldHints = ({ schema, custom }: ResourceInfo, body: unknown): readonly string[] =>
+export const listFieldReleaseHints = ({ schema, custom }: ResourceInfo, body: unknown): readonly string[] =>
   custom === true || body === undefined
     ? []
-    : decodeObject(schema, body).unknown.flatMap((path) => getNewerFieldHint(schema, path) ?? [])
+    : decodeObject(schema, body).unknown.flatMap((path) => getFieldReleaseHint(schema, path) ?? [])
 
-export function listNewerKindHints(path: string): readonly string[] {
+export function listKindReleaseHints({ features }: ApiProfile, path: string): readonly string[] {
   const [, group = '', plural = ''] = /^\/apis\/([^/]+)\/[^/]+\/(?:namespaces\/[^/]+\/)?([^/]+)/.exec(path) ?? []
-  const hint = getNewerKindHint(group, plural)
+  const hint = getKindReleaseHint(features.release, group, plural)
   return hint === undefined ? [] : [hint]
 }

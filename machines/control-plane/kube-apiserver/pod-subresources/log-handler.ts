@@ -18,7 +18,7 @@ import {
   respond,
 } from '#runtime/contract'
 import { READ_REQUEST_LATENCY_MS } from '../latencies.ts'
-import { type CustomResourceList, findServedResource } from '../served-resources.ts'
+import { findServedResource, type ServedApi } from '../served-resources.ts'
 import { toErrorResponse } from '../statuses.ts'
 import { toEtcdKey } from '../storage/etcd-keys.ts'
 import {
@@ -41,7 +41,7 @@ export interface PodLogHandlerInput {
   readonly client: Address
   readonly call: CallId<ApiResponse>
   readonly etcd: readonly EtcdAddress[]
-  readonly customResources: CustomResourceList
+  readonly servedApi: ServedApi
   readonly cache: WatchCache
 }
 interface Context extends PodLogHandlerInput {
@@ -74,7 +74,7 @@ export const podLogHandlerMachine = setup({
   actions: {
     'simulate processing time': effect(() => busy(READ_REQUEST_LATENCY_MS)),
     'read pod from etcd': effect((context) => {
-      const resourceInfo = findServedResource(context.customResources, 'pods')
+      const resourceInfo = findServedResource(context.servedApi, 'pods')
       if (resourceInfo === undefined) throw new Error('Invariant violated: the pods resource is not served')
       return call(
         getEtcdMember(context),

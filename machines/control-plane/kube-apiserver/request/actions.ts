@@ -182,12 +182,7 @@ export const writeRequestActions = {
       context,
       withResponseWarnings(
         context,
-        buildSuccessResponse(
-          context.request,
-          (context.step as { object: ApiObject }).object,
-          false,
-          context.customResources,
-        ),
+        buildSuccessResponse(context.request, (context.step as { object: ApiObject }).object, false, context.servedApi),
       ),
     ),
   ),
@@ -204,7 +199,7 @@ export const writeRequestActions = {
           context.request,
           withResourceVersion(value, revision),
           isCreatingObject(context),
-          context.customResources,
+          context.servedApi,
         ),
       ),
     )

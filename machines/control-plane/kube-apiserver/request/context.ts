@@ -27,7 +27,7 @@ import {
   isDryRun,
   isEvictionRequest,
 } from '../registry/subresources/eviction.ts'
-import { type CustomResourceList, findServedResource, getServedResources } from '../served-resources.ts'
+import { findServedResource, getServedResources, type ServedApi } from '../served-resources.ts'
 import { newAlreadyExists, newGenerateNameConflict, newObjectBeingDeletedError } from '../statuses.ts'
 import { toEtcdKey } from '../storage/etcd-keys.ts'
 import { getObjectFromEtcdResponse } from '../storage/etcd-requests.ts'
@@ -45,7 +45,7 @@ export interface WriteRequestInput {
   readonly server: LocalApiServerAddress
   /** The etcd members, starting with the one that the server is connected to. */
   readonly etcd: readonly EtcdAddress[]
-  readonly customResources: CustomResourceList
+  readonly servedApi: ServedApi
   readonly cache: WatchCache
   /** The API server's seed, so that generated names and UIDs do not depend on the call ID. */
   readonly seed: number
@@ -75,10 +75,9 @@ export interface WriteRequestContext extends WriteRequestInput {
   readonly webhookWarnings: readonly string[]
   readonly step: PreAdmissionObject | EtcdObjectReadRequest | RegistryWriteOutcome | undefined
 }
-export const getRequestedResourceOrThrow = ({ customResources, request, converter }: WriteRequestContext) => {
-  if (converter !== undefined)
-    return getConversionTarget(converter, getServedResources(customResources).profile, request)
-  const resourceInfo = findServedResource(customResources, request.resource)
+export const getRequestedResourceOrThrow = ({ servedApi, request, converter }: WriteRequestContext) => {
+  if (converter !== undefined) return getConversionTarget(converter, getServedResources(servedApi).profile, request)
+  const resourceInfo = findServedResource(servedApi, request.resource)
   if (resourceInfo === undefined) throw new Error(`Invariant violated: resource ${request.resource} is not served`)
   return resourceInfo
 }
@@ -86,7 +85,7 @@ export const buildRegistryWriteAttempt = (context: WriteRequestContext, at: numb
   request: context.request,
   isNew: isCreatingObject(context),
   resourceInfo: getRequestedResourceOrThrow(context),
-  profile: getServedResources(context.customResources).profile,
+  profile: getServedResources(context.servedApi).profile,
   cache: context.cache,
   lookupResults: context.lookupResults,
   at,
@@ -161,9 +160,9 @@ export function usesGenerateName({ request }: WriteRequestContext): boolean {
   return (metadata?.name ?? '') === '' && metadata?.generateName !== undefined
 }
 
-export function getLookupEtcdKey({ customResources, step }: WriteRequestContext): string {
+export function getLookupEtcdKey({ servedApi, step }: WriteRequestContext): string {
   const { resource, key } = step as EtcdObjectReadRequest
-  const resourceInfo = findServedResource(customResources, resource)
+  const resourceInfo = findServedResource(servedApi, resource)
   if (resourceInfo === undefined) throw new Error(`Invariant violated: resource ${resource} is not served`)
   return toEtcdKey(resourceInfo, key)
 }
@@ -183,7 +182,7 @@ export function buildDryRunResponse(context: WriteRequestContext): ApiResponse {
     return buildDeleteResponse(request, getRequestedResourceOrThrow(context), step.object)
   const { value } = step as Extract<RegistryWriteOutcome, { actionType: 'store' }>
   const object = current === undefined ? value : withResourceVersion(value, getObjectRevision(current))
-  return buildSuccessResponse(request, object, isCreatingObject(context), context.customResources)
+  return buildSuccessResponse(request, object, isCreatingObject(context), context.servedApi)
 }
 
 /** Adds warnings to the response if the client accepts them. */
@@ -227,7 +226,7 @@ export function buildNameConflictStatus(context: WriteRequestContext, event: Etc
 export const CRD_PROPAGATION_DELAY_MS = 2_000
 /** @param at The server's clock, in milliseconds. */
 export const isCrdJustEstablished = (context: WriteRequestContext, at: number): boolean =>
-  context.customResources.length > 0 &&
+  context.servedApi.customResources.length > 0 &&
   context.flags.waitsForNewCrds &&
   context.request.verb === 'create' &&
   at - (getRequestedResourceOrThrow(context).establishedAt ?? Number.NEGATIVE_INFINITY) < CRD_PROPAGATION_DELAY_MS

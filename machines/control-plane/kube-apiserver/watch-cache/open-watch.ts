@@ -4,7 +4,7 @@ import { CRD_RESOURCE } from '#api/crd/crd'
 import type { ApiRequest, WatchChange, WatchEvents, WatchFailed } from '#protocol/api'
 import type { ApiObject } from '#protocol/objects'
 import { type CallId, deriveRandom, type Effect, endStream, pushToStream, setTimer } from '#runtime/contract'
-import { type CustomResourceList, findRequestedResource } from '../served-resources.ts'
+import { findRequestedResource, type ServedApi } from '../served-resources.ts'
 import { newResourceExpired } from '../statuses.ts'
 import { parseRequestedRevision, selectCachedObjects } from './reads.ts'
 import {
@@ -22,7 +22,7 @@ const [MIN_WATCH_TIMEOUT_S, MAX_WATCH_TIMEOUT_S] = [1_800, 3_600]
 export function openWatch(
   cache: WatchCache,
   watchers: IndexedWatchers,
-  customResources: CustomResourceList,
+  servedApi: ServedApi,
   request: ApiRequest,
   stream: CallId<WatchEvents | WatchFailed>,
   seed: number,
@@ -37,7 +37,7 @@ export function openWatch(
     const status = newResourceExpired(startRevision, oldestRevision)
     return [watchers, [pushToStream(stream, { type: 'watch.failed', status }), endStream(stream)]]
   }
-  const selection = getPredicate(customResources, request)
+  const selection = getPredicate(servedApi, request)
   const bookmarks = options?.allowWatchBookmarks ?? false
   const watcher = { stream, selection, bookmarks, after: startsWithState ? cache.revision : startRevision }
   const initialEvents = startsWithState
@@ -75,8 +75,8 @@ const computeWatchTimeoutMs = (seconds: number | undefined, seed: number, stream
   (seconds ||
     MIN_WATCH_TIMEOUT_S + (deriveRandom(seed, 'watch', stream) % (MAX_WATCH_TIMEOUT_S - MIN_WATCH_TIMEOUT_S))) * 1_000
 
-function getPredicate(customResources: CustomResourceList, request: ApiRequest): SelectionPredicate {
-  const resourceInfo = findRequestedResource(customResources, request)
+function getPredicate(servedApi: ServedApi, request: ApiRequest): SelectionPredicate {
+  const resourceInfo = findRequestedResource(servedApi, request)
   const selection = resourceInfo === undefined ? MATCH_ALL_PREDICATE : parseSelectionPredicate(request, resourceInfo)
   return isSelectionPredicate(selection) ? selection : MATCH_ALL_PREDICATE
 }

@@ -44,11 +44,11 @@ function buildConnectOptions({ subresource, body }: ApiRequest, { kind }: Resour
 }
 
 function* admit(
-  { request, cache, customResources, flags }: Context,
+  { request, cache, servedApi, flags }: Context,
   { at, seed }: EventDeliveryMetadata,
 ): WebhookExchange<Partial<Context>> {
-  const resourceInfo = findServedResource(customResources, request.resource) as ResourceInfo
-  const { profile } = getServedResources(customResources)
+  const resourceInfo = findServedResource(servedApi, request.resource) as ResourceInfo
+  const { profile } = getServedResources(servedApi)
   const options = buildConnectOptions(request, resourceInfo)
   const attributes: AdmissionAttributes = {
     attempt: {

@@ -54,12 +54,12 @@ function withObjects(message: WatchEvents | ApiResponse, objects: readonly ApiOb
   return { ...message, list: { ...list, objects: SortedMap.of(list.objects.keys().map((key, i) => [key, at(i)])) } }
 }
 
-function* convertFirstMessage({ queue, cache, customResources, request }: Context): WebhookExchange<Partial<Context>> {
+function* convertFirstMessage({ queue, cache, servedApi, request }: Context): WebhookExchange<Partial<Context>> {
   const [message, ...rest] = queue as [WatchEvents | ApiResponse, ...Message[]]
   const objects = listObjects(message)
   if (objects.length === 0) return {}
   const webhook = findConversionWebhook(cache, request.resource) as ConversionWebhook
-  const { profile } = getServedResources(customResources)
+  const { profile } = getServedResources(servedApi)
   const { apiVersion, scale } = getConversionTarget(webhook, profile, request)
   const converted = yield* convertObjects(webhook, profile, objects, apiVersion)
   if (typeof converted === 'string') {

@@ -8,7 +8,7 @@ import type { AdmissionRequest } from '#protocol/webhook'
 import type { Address, CallId } from '#runtime/contract'
 import type { ApiserverFlags } from '../flags.ts'
 import type { LocalApiServerAddress } from '../messages.ts'
-import type { CustomResourceList } from '../served-resources.ts'
+import type { ServedApi } from '../served-resources.ts'
 import type { WatchCache } from '../watch-cache/watch-cache.ts'
 
 export interface WebhookEndpointConfig {
@@ -94,7 +94,7 @@ export interface WebhookHandlerInput {
   readonly call: CallId<ApiResponse | WatchEvents | WatchFailed>
   readonly server: LocalApiServerAddress
   readonly cache: WatchCache
-  readonly customResources: CustomResourceList
+  readonly servedApi: ServedApi
   readonly flags: ApiserverFlags
 }
 

@@ -1,9 +1,9 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import v132 from '#api/versions/v1.32/index'
 import { InvalidInputError } from '#cli/errors'
 import { loadInputFiles, loadScenarios } from '#cli/input/load'
+import { profile as v132 } from '#test/support/profile'
 import { createTempDirectory, WEB_DEPLOYMENT_YAML } from '../helpers.ts'
 
 const directory = createTempDirectory()

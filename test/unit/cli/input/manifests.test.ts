@@ -1,13 +1,13 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { expect, test, vi } from 'vitest'
-import v132 from '#api/versions/v1.32/index'
 import { runCommand } from '#cli/commands/run'
 import { expandInputPath, loadManifestPaths } from '#cli/input/manifests'
 import { loadManifests } from '#cli/node'
 import { createCluster } from '#cluster/create'
 import { hasKubectl } from '#test/e2e/kubectl/session'
 import { skipUnlessInstalled } from '#test/support/prerequisites'
+import { profile as v132 } from '#test/support/profile'
 import { createTempDirectory, runCliCommand, WEB_DEPLOYMENT_YAML } from '../helpers.ts'
 
 const directory = createTempDirectory()

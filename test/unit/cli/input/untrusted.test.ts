@@ -4,11 +4,11 @@ import { mkdirSync, mkdtempSync, symlinkSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import { expect, test } from 'vitest'
-import v132 from '#api/versions/v1.32/index'
 import { runCommand } from '#cli/commands/run'
 import { hasExternalSchemaReference } from '#cli/input/chart-schemas'
 import { type InputFlags, loadManifestPaths } from '#cli/input/manifests'
 import { skipUnlessInstalled } from '#test/support/prerequisites'
+import { profile as v132 } from '#test/support/profile'
 import { createTempDirectory, runCliCommand } from '../helpers.ts'
 
 const directory = createTempDirectory()

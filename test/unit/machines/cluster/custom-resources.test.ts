@@ -198,10 +198,10 @@ describe('a CRD', () => {
     cluster.faults.crash('kube-apiserver/cp-2')
     cluster.run('20s')
     const getServedResources = (host: string) => {
-      const { customResources } = cluster.system.snapshot(`kube-apiserver/${host}`)?.context as {
-        customResources: readonly object[]
+      const { servedApi } = cluster.system.snapshot(`kube-apiserver/${host}`)?.context as {
+        servedApi: { customResources: readonly object[] }
       }
-      return customResources
+      return servedApi.customResources
     }
     expect(['cp-1', 'cp-2', 'cp-3'].map((host) => getServedResources(host))).toMatchObject([
       [WIDGET_RESOURCE],

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
 import { withCustomResources } from '#api/schema/custom-resource'
-import v132 from '#api/versions/v1.32/index'
 import { readManifests } from '#manifests/manifests'
 import { formatManifestProblem } from '#manifests/problems'
+import { profile as v132 } from '#test/support/profile'
 
 const read = (text: string) => readManifests(text, 'a.yaml', v132)
 const problems = (text: string): string[] => read(text).problems.map(formatManifestProblem)

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
-import v132 from '#api/versions/v1.32/index'
 import { readManifestTexts } from '#manifests/manifests'
 import { findFieldPosition, findManifestSource } from '#manifests/source-position'
+import { profile as v132 } from '#test/support/profile'
 
 const MANIFESTS = `apiVersion: v1
 kind: Pod

@@ -3,7 +3,7 @@ import { WireType } from '@bufbuild/protobuf/wire'
 import { base64 } from '@scure/base'
 import { exceedsNestingDepth, MAX_NESTING_DEPTH } from '#api/meta/request-limits'
 import type { ApiProfile, Schema } from '#api/schema/schema'
-import { type Field, messages } from '#api/versions/v1.32/protobuf.generated'
+import { getProtobufMessages, type ProtobufField } from '#api/versions/protobuf'
 import { setOwnProperty } from '#base/collections/own-property'
 import { parseExactJson, toJsonInteger } from '#base/encoding/int64'
 import { formatRfc3339, formatRfc3339Micro } from '#base/time/time'
@@ -68,7 +68,7 @@ function readDelimited(bytes: Uint8Array, goType: string, names: readonly string
   })
 }
 
-function checkWireType({ wireType }: ProtobufWireField, [name, type, form]: Field): void {
+function checkWireType({ wireType }: ProtobufWireField, [name, type, form]: ProtobufField): void {
   if (wireType === (form === 'map' ? WireType.LengthDelimited : getProtobufWireType(type))) return
   const goName =
     name === 'metadata' ? getGoTypeName(type) : name.replace(/^(uid|api|.)/, (start) => start.toUpperCase())
@@ -78,9 +78,10 @@ function checkWireType({ wireType }: ProtobufWireField, [name, type, form]: Fiel
 function decodeFields(profile: ApiProfile, message: string, bytes: Uint8Array, depth: number): Fields {
   if (depth > MAX_NESTING_DEPTH) throw new ProtobufError(TOO_DEEP)
   const schema = profile.definitions[`io.k8s.${message.slice('k8s.io.'.length).replace('_', '-')}`]
+  const known = getProtobufMessages(profile.features.release)[message]
   const object: Fields = {}
   for (const field of readProtobufFields(bytes, getGoTypeName(message))) {
-    const definition = messages[message]?.[field.number]
+    const definition = known?.[field.number]
     if (definition === undefined) continue
     const [name, type, form] = definition
     const isPacked =

@@ -1,7 +1,7 @@
 /** Encodes responses in Kubernetes' protobuf; the inverse of `decode.ts`. */
 
 import { BinaryWriter, base64Decode, WireType } from '@bufbuild/protobuf/wire'
-import { messages } from '#api/versions/v1.32/protobuf.generated'
+import { getAllProtobufMessages } from '#api/versions/protobuf'
 import { memoize } from '#base/collections/memoize'
 import { stringifyExactJson } from '#base/encoding/int64'
 import { parseTime } from '#base/time/time'
@@ -56,7 +56,7 @@ function writeField(writer: BinaryWriter, number: number, type: string, value: u
 
 const getMessageLayout = memoize((messageName: string) => ({
   fromJson: FROM_JSON[getGoTypeName(messageName)],
-  members: Object.entries(messages[messageName] ?? {}).map(([key, [name, type, form]]) => ({
+  members: Object.entries(getAllProtobufMessages()[messageName] ?? {}).map(([key, [name, type, form]]) => ({
     number: Number(key),
     name,
     type,

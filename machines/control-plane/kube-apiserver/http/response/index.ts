@@ -12,7 +12,7 @@ import type { ApiObject } from '#protocol/objects'
 import { encodeProtobuf } from '../protobuf/encode.ts'
 import { PROTOBUF_MEDIA_TYPE } from '../protobuf/messages.ts'
 import type { HttpResponse, ResponseFormat, ResponseMediaType, RoutedApiRequest } from '../types.ts'
-import { listNewerFieldHints } from '../version-hints.ts'
+import { listFieldReleaseHints } from '../version-hints.ts'
 import { createNotAListStatus, createUnexpectedListStatus } from './errors.ts'
 import { withGoFieldOrder } from './field-order.ts'
 import { toMetaTable } from './table.ts'
@@ -41,7 +41,7 @@ export function toHttpResponse(
   const warnings = [
     ...getDeprecationWarnings(resourceInfo),
     ...(code < 300 || code === 409 || code === 422 ? decodeWarnings : []),
-    ...(decodeWarnings.length > 0 || code >= 422 ? listNewerFieldHints(resourceInfo, request.body) : []),
+    ...(decodeWarnings.length > 0 || code >= 422 ? listFieldReleaseHints(resourceInfo, request.body) : []),
     ...(status?.releaseHint === undefined ? [] : [status.releaseHint]),
     ...(apiResponse.warnings ?? []),
   ]

@@ -1,5 +1,6 @@
 /** Actions of the DaemonSet machine. */
 
+import { getFeatures } from '#api/versions/features'
 import { NO_EXPECTATIONS, pruneExpectations, toExpectedDeletion } from '#client/controller/expectations'
 import type { ControllerRevision } from '#client/controller/history'
 import {
@@ -81,22 +82,22 @@ const claimActions = {
 }
 
 const revisionActions = {
-  'create revision': effect((context) => {
-    const revision = buildCurrentRevision(requireDaemonSet(context), context.revisions)
+  'create revision': effect((context, _, delivery) => {
+    const revision = buildCurrentRevision(requireDaemonSet(context), context.revisions, getFeatures(delivery))
     return call(
       context.apiserver,
       buildCreateRequest(context.user, toObjectRequestTarget(CONTROLLER_REVISIONS_RESOURCE, revision), revision),
     )
   }),
-  'get conflicting revision': effect((context) => {
-    const revision = buildCurrentRevision(requireDaemonSet(context), context.revisions)
+  'get conflicting revision': effect((context, _, delivery) => {
+    const revision = buildCurrentRevision(requireDaemonSet(context), context.revisions, getFeatures(delivery))
     return call(
       context.apiserver,
       buildGetRequest(context.user, toObjectRequestTarget(CONTROLLER_REVISIONS_RESOURCE, revision)),
     )
   }),
-  'bump revision number': effect((context) => {
-    const revision = buildCurrentRevision(requireDaemonSet(context), context.revisions)
+  'bump revision number': effect((context, _, delivery) => {
+    const revision = buildCurrentRevision(requireDaemonSet(context), context.revisions, getFeatures(delivery))
     return call(
       context.apiserver,
       buildUpdateRequest(context.user, toObjectRequestTarget(CONTROLLER_REVISIONS_RESOURCE, revision), revision),

@@ -1,6 +1,7 @@
 /** The ControllerRevision history of a DaemonSet (`constructHistory` and `cleanupHistory` in update.go). */
 
 import { computePodTemplateHash } from '#api/template-hash/template-hash'
+import type { Features } from '#api/versions/features'
 import {
   buildTemplatePatch,
   type ControllerRevision,
@@ -27,12 +28,16 @@ export const isNewestRevision = (
 ): boolean => current.revision >= nextRevisionNumber(filterOldRevisions(set, revisions))
 
 /** Builds the revision to write: a new one or, after a rollback, the existing one with the next number. */
-export function buildCurrentRevision(set: DaemonSet, revisions: readonly ControllerRevision[]): ControllerRevision {
+export function buildCurrentRevision(
+  set: DaemonSet,
+  revisions: readonly ControllerRevision[],
+  { release }: Features,
+): ControllerRevision {
   const revision = nextRevisionNumber(filterOldRevisions(set, revisions))
   const existing = findCurrentRevision(set, revisions)
   if (existing !== undefined) return { ...existing, revision }
   const { template } = set.spec
-  const hash = computePodTemplateHash(template, set.status?.collisionCount)
+  const hash = computePodTemplateHash(release, template, set.status?.collisionCount)
   const labels = { ...template.metadata?.labels, [REVISION_HASH_LABEL]: hash }
   return newControllerRevision(set, hash, labels, buildTemplatePatch(template), revision)
 }

@@ -135,8 +135,8 @@ export const deploymentActions = {
       buildUpdateRequest(context.user, toObjectRequestTarget(DEPLOYMENTS, deployment, 'status'), deployment),
     )
   }),
-  'create new replica set': effect((context) => {
-    const replicaSet = buildNewReplicaSet(requireDeployment(context), getOldReplicaSets(context))
+  'create new replica set': effect((context, _, delivery) => {
+    const replicaSet = buildNewReplicaSet(requireDeployment(context), getOldReplicaSets(context), getFeatures(delivery))
     return call(
       context.apiserver,
       buildCreateRequest(context.user, toObjectRequestTarget(REPLICA_SETS, replicaSet), replicaSet),
@@ -156,8 +156,12 @@ export const deploymentActions = {
   'increment collisionCount': update((context) => ({
     deployment: incrementCollisionCount(requireDeployment(context)),
   })),
-  'store create error': update((context, event) => {
-    const { metadata } = buildNewReplicaSet(requireDeployment(context), getOldReplicaSets(context))
+  'store create error': update((context, event, delivery) => {
+    const { metadata } = buildNewReplicaSet(
+      requireDeployment(context),
+      getOldReplicaSets(context),
+      getFeatures(delivery),
+    )
     return { createError: formatReplicaSetCreateError(metadata.name, getErrorMessage(event)) }
   }),
   'emit ReplicaSetCreateError event': effect((context) =>

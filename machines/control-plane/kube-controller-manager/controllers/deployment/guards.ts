@@ -1,5 +1,6 @@
 /** Guards of the Deployment state machine. */
 
+import { getFeatures } from '#api/versions/features'
 import { semanticEqual } from '#base/collections/equality'
 import { createClaimingGuards } from '#client/controller/claiming'
 import { getErrorReason, isSuccessResponse } from '#client/requests'
@@ -61,8 +62,12 @@ export const deploymentGuards = {
   'strategy is Recreate': when((context) => isRecreateStrategy(requireDeployment(context))),
   'new replica set is missing': when((context) => getNewReplicaSet(context) === undefined),
   'replica set already exists': when('api.response', (_, reply) => getErrorReason(reply) === 'AlreadyExists'),
-  'conflicting replica set is in cache': when((context) => {
-    const { metadata } = buildNewReplicaSet(requireDeployment(context), getOldReplicaSets(context))
+  'conflicting replica set is in cache': when((context, _, delivery) => {
+    const { metadata } = buildNewReplicaSet(
+      requireDeployment(context),
+      getOldReplicaSets(context),
+      getFeatures(delivery),
+    )
     return context.view?.['replicasets.apps']?.objects.has(toNamespacedKey(metadata.namespace, metadata.name)) === true
   }),
   'namespace is terminating': when('api.response', (_, { status }) =>

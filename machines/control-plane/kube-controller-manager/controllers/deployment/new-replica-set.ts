@@ -2,6 +2,7 @@
  * Builds the ReplicaSet for a Deployment's current pod template (k8s.io/kubernetes/pkg/controller/deployment/sync.go).
  */
 
+import type { Features } from '#api/versions/features'
 import { newControllerRef } from '#client/controller/owner-references'
 import type { Deployment, ReplicaSet } from '#protocol/objects'
 import { computeDeploymentHash, getSpecReplicas, POD_TEMPLATE_HASH_LABEL } from './replica-sets.ts'
@@ -9,9 +10,13 @@ import { getMaxRevision, setNewReplicaSetAnnotations, setReplicasAnnotations } f
 import { computeNewReplicaSetSize } from './scaling.ts'
 import { computeMaxSurge } from './surge.ts'
 
-export function buildNewReplicaSet(deployment: Deployment, oldReplicaSets: readonly ReplicaSet[]): ReplicaSet {
+export function buildNewReplicaSet(
+  deployment: Deployment,
+  oldReplicaSets: readonly ReplicaSet[],
+  features: Features,
+): ReplicaSet {
   const { metadata, spec } = deployment
-  const hash = computeDeploymentHash(deployment)
+  const hash = computeDeploymentHash(deployment, features)
   const labels = { ...spec.template.metadata?.labels, [POD_TEMPLATE_HASH_LABEL]: hash }
   const annotations = setNewReplicaSetAnnotations(undefined, deployment, getMaxRevision(oldReplicaSets) + 1)
   return {

@@ -1,6 +1,7 @@
 /** Sorts, counts and classifies a Deployment's ReplicaSets (pkg/controller/controller_utils.go). */
 
 import { computePodTemplateHash } from '#api/template-hash/template-hash'
+import type { Features } from '#api/versions/features'
 import { semanticEqual } from '#base/collections/equality'
 import type { core, Deployment, ReplicaSet } from '#protocol/objects'
 import { getRevisionAnnotation } from './revision.ts'
@@ -83,5 +84,5 @@ function withoutHash(template: core.PodTemplateSpec): core.PodTemplateSpec {
 }
 
 /** Computes the `pod-template-hash` of the Deployment's next ReplicaSet. */
-export const computeDeploymentHash = ({ spec, status }: Deployment): string =>
-  computePodTemplateHash(spec.template, status?.collisionCount)
+export const computeDeploymentHash = ({ spec, status }: Deployment, { release }: Features): string =>
+  computePodTemplateHash(release, spec.template, status?.collisionCount)

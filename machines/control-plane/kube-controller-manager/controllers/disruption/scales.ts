@@ -3,7 +3,8 @@
  * pkg/controller/disruption). Owners that are not cached are fetched from the API server.
  */
 
-import { resources } from '#api/versions/v1.32/resources.generated'
+import { listBuiltInResources } from '#api/versions/profile'
+import { NEWEST_KUBERNETES_VERSION } from '#api/versions/releases'
 import { getOwnProperty } from '#base/collections/own-property'
 import { getControllerOf } from '#client/controller/owner-references'
 import type { ObjectRequestTarget } from '#client/requests'
@@ -101,7 +102,7 @@ const toControllerScale = (object: ApiObject): ControllerScale => ({
 const getApiGroup = ({ apiVersion }: OwnerReference): string =>
   apiVersion.includes('/') ? apiVersion.slice(0, apiVersion.indexOf('/')) : ''
 
-/** Looks up an owner's kind among the built-in resources. */
+/** Looks up an owner's kind among the built-in resources. All releases have the same scalable ones. */
 function lookUpKind({
   apiVersion,
   kind,
@@ -109,7 +110,7 @@ function lookUpKind({
   return KINDS.get(`${apiVersion} ${kind}`)
 }
 const KINDS: ReadonlyMap<string, { readonly name: ResourceName; readonly scales: boolean }> = new Map(
-  resources.map(({ group, version, kind, plural, subresources = [] }) => [
+  listBuiltInResources(NEWEST_KUBERNETES_VERSION).map(({ group, version, kind, plural, subresources = [] }) => [
     `${group === '' ? version : `${group}/${version}`} ${kind}`,
     { name: group === '' ? plural : `${plural}.${group}`, scales: subresources.some(({ name }) => name === 'scale') },
   ]),

@@ -1,5 +1,7 @@
 /** Context, guards and actions of the garbage collection attempt machine. */
+
 import { setup } from 'xstate'
+import type { KubernetesVersion } from '#api/versions/releases'
 import type { DiscoveredResource } from '#client/discovery'
 import {
   buildDeleteRequest,
@@ -26,6 +28,7 @@ import {
 } from './patches.ts'
 
 export interface GcAttemptContext extends GcAttemptInput {
+  readonly release: KubernetesVersion
   readonly latest: ApiObject | undefined
   /** The owners that are not classified yet. */
   readonly owners: readonly OwnerReference[]
@@ -50,7 +53,8 @@ export const garbageCollectionAttemptSetup = setup({
   delays: { 'request timeout': REQUEST_TIMEOUT_MS },
   guards: {
     'object kind is unknown': when(
-      ({ item, customResources }) => resolveOwnerKind(customResources, item.apiVersion, item.kind) === undefined,
+      ({ item, customResources, release }) =>
+        resolveOwnerKind(customResources, item.apiVersion, item.kind, release) === undefined,
     ),
     'task is to orphan dependents': when(({ task }) => task === 'orphan'),
     'object exists': when(
@@ -228,9 +232,13 @@ export const garbageCollectionAttemptSetup = setup({
 
 const advanceOwner = (owners: readonly OwnerReference[]) => ({ owners: owners.slice(1) })
 const getCurrentOwnerUid = (owners: readonly OwnerReference[]): string => owners[0]?.uid ?? ''
-const getCurrentOwnerKind = ({ owners, customResources }: GcAttemptContext): DiscoveredResource | undefined => {
+const getCurrentOwnerKind = ({
+  owners,
+  customResources,
+  release,
+}: GcAttemptContext): DiscoveredResource | undefined => {
   const owner = owners[0]
-  return owner === undefined ? undefined : resolveOwnerKind(customResources, owner.apiVersion, owner.kind)
+  return owner === undefined ? undefined : resolveOwnerKind(customResources, owner.apiVersion, owner.kind, release)
 }
 
 const isWaitingForDependents = (owner: ApiObject | undefined): boolean =>

@@ -3,6 +3,7 @@
  * pkg/controller/garbagecollector). The graph only nominates candidates; the decision uses live reads of the object and
  * its owners.
  */
+import { getFeatures } from '#api/versions/features'
 import { initialContext } from '#runtime/contract'
 import { garbageCollectionAttemptSetup } from './attempt-setup.ts'
 import type { GcAttemptInput } from './messages.ts'
@@ -10,8 +11,9 @@ import type { GcAttemptInput } from './messages.ts'
 export const garbageCollectionAttemptMachine = garbageCollectionAttemptSetup.createMachine({
   id: 'garbage-attempt',
   description: 'Deletes one object whose owners are gone, or deals with the dependents of one that is being deleted.',
-  context: initialContext((input: GcAttemptInput) => ({
+  context: initialContext((input: GcAttemptInput, delivery) => ({
     ...input,
+    release: getFeatures(delivery).release,
     latest: undefined,
     owners: [],
     solid: [],

@@ -2,20 +2,22 @@
  * Registers the garbage collector, which deletes objects whose owners no longer exist
  * (pkg/controller/garbagecollector).
  */
+import { DEFAULT_KUBERNETES_VERSION, type KubernetesVersion } from '#api/versions/releases'
 import type { ControllerDescriptor, InformerSubscription } from '#client/controller/definition'
 import { type ControllerRegistration, defineStandaloneController } from '#client/controller/registration'
 import { CRD_RESOURCE, type DiscoveredResource } from '#client/discovery'
 import { garbageCollectionAttemptMachine } from './garbage-attempt.ts'
 import { createGarbageCollectorMachine } from './garbage-collector.ts'
-import { garbageCollectedKinds } from './kinds.ts'
+import { listGarbageCollectedKinds } from './kinds.ts'
 
 /**
  * @param customResources Kinds configured in the cluster options. Kinds defined by CRDs are discovered automatically.
  */
 export function createGarbageCollectorRegistration(
+  release: KubernetesVersion,
   customResources: readonly DiscoveredResource[],
 ): ControllerRegistration {
-  const kinds = [...garbageCollectedKinds, ...customResources]
+  const kinds = [...listGarbageCollectedKinds(release), ...customResources]
   const member: ControllerDescriptor = {
     name: 'garbage-collector',
     serviceAccount: 'generic-garbage-collector',
@@ -31,4 +33,7 @@ export function createGarbageCollectorRegistration(
 const toCacheConfig = ({ resource }: DiscoveredResource): InformerSubscription =>
   resource === CRD_RESOURCE ? { resource } : { resource, only: 'ownership' }
 
-export const garbageCollectorRegistration: ControllerRegistration = createGarbageCollectorRegistration([])
+export const garbageCollectorRegistration: ControllerRegistration = createGarbageCollectorRegistration(
+  DEFAULT_KUBERNETES_VERSION,
+  [],
+)

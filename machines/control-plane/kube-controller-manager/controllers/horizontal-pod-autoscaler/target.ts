@@ -1,5 +1,6 @@
 /** Resolves an HPA's `scaleTargetRef` to an API resource. */
-import { resources } from '#api/versions/v1.32/resources.generated'
+import { listBuiltInResources } from '#api/versions/profile'
+import { NEWEST_KUBERNETES_VERSION } from '#api/versions/releases'
 import {
   CRD_RESOURCE,
   type DiscoveredResource,
@@ -10,7 +11,8 @@ import type { InformerCaches } from '#protocol/cache'
 import type { HorizontalPodAutoscaler, ResourceName } from '#protocol/objects'
 import type { ValueOrError } from './samples.ts'
 
-const builtInKinds = toDiscoveredResources(resources)
+/** All releases have the same scalable kinds. */
+const builtInKinds = toDiscoveredResources(listBuiltInResources(NEWEST_KUBERNETES_VERSION))
 
 /**
  * Looks up the resource by group and kind, ignoring the version, like a RESTMapper.

@@ -1,6 +1,7 @@
 /** Tracks the deletion of a namespace's content (pkg/controller/namespace/deletion/namespaced_resources_deleter.go). */
 
-import { resources } from '#api/versions/v1.32/resources.generated'
+import { listBuiltInResources } from '#api/versions/profile'
+import type { KubernetesVersion } from '#api/versions/releases'
 import { getOwnProperty } from '#base/collections/own-property'
 import { parseTime } from '#base/time/time'
 import { type DiscoveredResource, toDiscoveredResources } from '#client/discovery'
@@ -11,9 +12,10 @@ import type { NamespaceContentDeletionOutcome } from './conditions.ts'
 const FINALIZER_ESTIMATE_SECONDS = 15
 
 /** All deletable namespaced built-in kinds, in discovery order. Upstream's order is unspecified. */
-export const namespacedKinds: readonly DiscoveredResource[] = toDiscoveredResources(
-  resources.filter(({ namespaced, verbs }) => namespaced && verbs.includes('delete')),
-)
+export const listNamespacedKinds = (release: KubernetesVersion): readonly DiscoveredResource[] =>
+  toDiscoveredResources(
+    listBuiltInResources(release).filter(({ namespaced, verbs }) => namespaced && verbs.includes('delete')),
+  )
 
 export const withPodsFirst = (kinds: readonly DiscoveredResource[]): readonly DiscoveredResource[] => [
   ...kinds.filter(({ resource }) => resource === 'pods'),

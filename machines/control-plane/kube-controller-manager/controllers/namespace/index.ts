@@ -1,9 +1,11 @@
 /** The namespace controller deletes the content of terminating namespaces (pkg/controller/namespace). */
+
 import { API_SERVICE_RESOURCE } from '#api/meta/api-service'
+import { DEFAULT_KUBERNETES_VERSION, type KubernetesVersion } from '#api/versions/releases'
 import type { ControllerDefinition } from '#client/controller/definition'
 import { type ControllerRegistration, defineQueueController } from '#client/controller/registration'
 import type { DiscoveredResource } from '#client/discovery'
-import { namespacedKinds } from './content.ts'
+import { listNamespacedKinds } from './content.ts'
 import { createNamespaceDeletionMachine } from './namespace-deletion.ts'
 
 /** Deletion is delayed because already admitted requests may still create content (`namespaceDeletionGracePeriod`). */
@@ -26,9 +28,15 @@ export const namespaceController: ControllerDefinition = {
 /**
  * @param customResources Kinds configured in the cluster options. Kinds defined by CRDs are discovered automatically.
  */
-export const createNamespaceRegistration = (customResources: readonly DiscoveredResource[]): ControllerRegistration =>
+export const createNamespaceRegistration = (
+  release: KubernetesVersion,
+  customResources: readonly DiscoveredResource[],
+): ControllerRegistration =>
   defineQueueController(
     namespaceController,
-    createNamespaceDeletionMachine([...namespacedKinds, ...customResources.filter(({ namespaced }) => namespaced)]),
+    createNamespaceDeletionMachine([
+      ...listNamespacedKinds(release),
+      ...customResources.filter(({ namespaced }) => namespaced),
+    ]),
   )
-export const namespaceRegistration: ControllerRegistration = createNamespaceRegistration([])
+export const namespaceRegistration: ControllerRegistration = createNamespaceRegistration(DEFAULT_KUBERNETES_VERSION, [])

@@ -1,12 +1,14 @@
 /** Keeps the status of ResourceQuotas up to date (pkg/controller/resourcequota). */
+
 import { areResourceListsEqual } from '#api/quota/resource-list'
 import { getMatchingQuotaResources, type ResourceQuota } from '#api/quota/usage'
+import { DEFAULT_KUBERNETES_VERSION, type KubernetesVersion } from '#api/versions/releases'
 import { isPodTerminalForQuota } from '#client/cache/subscriptions'
 import type { ControllerDefinition } from '#client/controller/definition'
 import { type ControllerRegistration, defineQueueController } from '#client/controller/registration'
 import type { CacheDelta, InformerCaches } from '#protocol/cache'
 import type { ApiObject, ResourceName } from '#protocol/objects'
-import { quotaInformerConfigs } from './kinds.ts'
+import { listQuotaInformerConfigs } from './kinds.ts'
 import { resourceQuotaMachine } from './resource-quota.ts'
 
 export const resourceQuotaController: ControllerDefinition = {
@@ -14,16 +16,15 @@ export const resourceQuotaController: ControllerDefinition = {
   resource: 'resourcequotas',
   object: 'resource-quota',
   workers: 5,
-  caches: quotaInformerConfigs,
+  caches: listQuotaInformerConfigs(DEFAULT_KUBERNETES_VERSION),
   mapToKeys: (resource, delta, view) => [
     ...(resource === 'resourcequotas' && hardLimitsChanged(delta) ? [delta.key] : []),
     ...(needsReplenishment(resource, delta) ? findQuotasForResource(resource, delta, view) : []),
   ],
 }
-export const resourceQuotaRegistration: ControllerRegistration = defineQueueController(
-  resourceQuotaController,
-  resourceQuotaMachine,
-)
+export const createResourceQuotaRegistration = (release: KubernetesVersion): ControllerRegistration =>
+  defineQueueController({ ...resourceQuotaController, caches: listQuotaInformerConfigs(release) }, resourceQuotaMachine)
+export const resourceQuotaRegistration = createResourceQuotaRegistration(DEFAULT_KUBERNETES_VERSION)
 
 /** Status-only updates are ignored, because they come from this controller or from quota admission. */
 const hardLimitsChanged = ({ previous, current }: CacheDelta): boolean =>

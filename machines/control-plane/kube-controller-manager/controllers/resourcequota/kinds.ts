@@ -1,5 +1,8 @@
 /** The resources that quotas can count: namespaced, watchable and deletable ones, except Events. */
-import { resources } from '#api/versions/v1.32/resources.generated'
+import { listBuiltInResources } from '#api/versions/profile'
+import type { KubernetesVersion } from '#api/versions/releases'
+import { memoize } from '#base/collections/memoize'
+import { toDiscoveredResources } from '#client/discovery'
 import type { ResourceName } from '#protocol/objects'
 
 const IGNORED_RESOURCES: ReadonlySet<ResourceName> = new Set([
@@ -10,15 +13,19 @@ const IGNORED_RESOURCES: ReadonlySet<ResourceName> = new Set([
 /** Updates to these resources can change usage: a Service's type, a claim's size. */
 const RESOURCES_WITH_MUTABLE_USAGE: ReadonlySet<ResourceName> = new Set(['services', 'persistentvolumeclaims'])
 
-const countable = resources.flatMap(({ plural, group, namespaced, verbs }): readonly ResourceName[] => {
-  const name = group === '' ? plural : `${plural}.${group}`
-  return namespaced && verbs.includes('delete') && verbs.includes('watch') && !IGNORED_RESOURCES.has(name) ? [name] : []
+export const listQuotaTrackedResources = memoize((release: KubernetesVersion): readonly ResourceName[] => {
+  const countable = listBuiltInResources(release).filter(
+    ({ namespaced, verbs }) => namespaced && verbs.includes('delete') && verbs.includes('watch'),
+  )
+  return toDiscoveredResources(countable)
+    .map(({ resource }) => resource)
+    .filter((resource) => !IGNORED_RESOURCES.has(resource))
 })
-export const quotaTrackedResources: readonly ResourceName[] = [...new Set(countable)]
 
 /** For most resources the controller subscribes only to deletions and pod terminations. */
-export const quotaInformerConfigs = quotaTrackedResources.map((resource) =>
-  resource === 'resourcequotas' || RESOURCES_WITH_MUTABLE_USAGE.has(resource)
-    ? { resource }
-    : { resource, only: 'terminations' as const },
-)
+export const listQuotaInformerConfigs = (release: KubernetesVersion) =>
+  listQuotaTrackedResources(release).map((resource) =>
+    resource === 'resourcequotas' || RESOURCES_WITH_MUTABLE_USAGE.has(resource)
+      ? { resource }
+      : { resource, only: 'terminations' as const },
+  )

@@ -2,8 +2,10 @@
  * Recomputes the usage of one ResourceQuota (pkg/controller/resourcequota). Admission charges for new objects; this
  * controller releases usage that has ended.
  */
+
 import { setup } from 'xstate'
 import type { ResourceQuota } from '#api/quota/usage'
+import { getFeatures } from '#api/versions/features'
 import { finishSync } from '#client/controller/sync'
 import { buildUpdateRequest, isSuccessResponse, REQUEST_TIMEOUT_MS, toObjectRequestTarget } from '#client/requests'
 import type { ApiResponse } from '#protocol/api'
@@ -43,9 +45,12 @@ export const resourceQuotaMachine = setup({
     'request succeeded': when('api.response', (_, reply) => isSuccessResponse(reply)),
   },
   actions: {
-    'read quota from cache': update('sync.requested', ({ key }, { view }) => {
+    'read quota from cache': update('sync.requested', ({ key }, { view }, delivery) => {
       const quota = view['resourcequotas']?.objects.get(key) as ResourceQuota | undefined
-      return { quota, pendingResources: quota === undefined ? [] : getResourcesLimitedByQuota(quota) }
+      return {
+        quota,
+        pendingResources: quota === undefined ? [] : getResourcesLimitedByQuota(quota, getFeatures(delivery)),
+      }
     }),
     'request latest cache': effect(({ reflectors, pendingResources }) =>
       call(getSharedReflectorAddress(reflectors, pendingResources[0] ?? ''), { type: 'cache.request' }, 'cache'),
@@ -54,11 +59,16 @@ export const resourceQuotaMachine = setup({
       cachesByResource: { ...cachesByResource, [resource]: cache },
       pendingResources: pendingResources.slice(1),
     })),
-    'compute usage': update(({ quota, cachesByResource }, _, { at }) => ({
+    'compute usage': update(({ quota, cachesByResource }, _, delivery) => ({
       updated:
         quota === undefined
           ? undefined
-          : recomputeQuotaStatus(quota, (resource) => cachesByResource[resource]?.objects, at),
+          : recomputeQuotaStatus(
+              quota,
+              (resource) => cachesByResource[resource]?.objects,
+              delivery.at,
+              getFeatures(delivery),
+            ),
     })),
     'update status': effect(({ apiserver, user, updated }) => {
       const quota = updated as ResourceQuota

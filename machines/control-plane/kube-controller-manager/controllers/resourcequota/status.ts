@@ -2,14 +2,15 @@
 
 import { addResourceLists, areResourceListsEqual, maskResourceList } from '#api/quota/resource-list'
 import { computeTotalQuotaUsage, getMatchingQuotaResources, type ResourceQuota } from '#api/quota/usage'
+import type { Features } from '#api/versions/features'
 import type { ApiObject, ResourceName } from '#protocol/objects'
 import type { SortedMap } from '#runtime/sorted-map'
-import { quotaTrackedResources } from './kinds.ts'
+import { listQuotaTrackedResources } from './kinds.ts'
 
 /** Returns the API resources that any entry of `spec.hard` applies to. */
-export const getResourcesLimitedByQuota = ({ spec }: ResourceQuota): readonly ResourceName[] => {
+export const getResourcesLimitedByQuota = ({ spec }: ResourceQuota, { release }: Features): readonly ResourceName[] => {
   const names = Object.keys(spec?.hard ?? {})
-  return quotaTrackedResources.filter((resource) => getMatchingQuotaResources(resource, names).length > 0)
+  return listQuotaTrackedResources(release).filter((resource) => getMatchingQuotaResources(resource, names).length > 0)
 }
 
 /** Returns the quota with its new status, or `undefined` if the status is up to date. */
@@ -17,11 +18,12 @@ export function recomputeQuotaStatus(
   quota: ResourceQuota,
   getObjects: (resource: ResourceName) => SortedMap<ApiObject> | undefined,
   at: number,
+  features: Features,
 ): ResourceQuota | undefined {
   const { spec = {}, status } = quota
   const hard = spec.hard ?? {}
   let used = status?.used ?? {}
-  for (const resource of getResourcesLimitedByQuota(quota)) {
+  for (const resource of getResourcesLimitedByQuota(quota, features)) {
     const objects = listInNamespace(getObjects(resource), quota.metadata.namespace ?? '')
     used = {
       ...used,

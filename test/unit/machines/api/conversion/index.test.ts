@@ -8,7 +8,7 @@ import {
 } from '#api/conversion/index'
 import { withCustomResources } from '#api/schema/custom-resource'
 import { findResourceByGvr, type ResourceInfo } from '#api/schema/schema'
-import builtIn from '#api/versions/v1.32/index'
+import { profile as builtIn } from '#test/support/profile'
 
 const widgets = { plural: 'widgets', group: 'example.com', kind: 'Widget', namespaced: true }
 const profile = withCustomResources(builtIn, [

@@ -2,8 +2,8 @@ import { describe, expect, test } from 'vitest'
 import { applyDefaults } from '#api/defaults/defaults'
 import { decodeObject } from '#api/schema/decoding'
 import { findResourceByKind, findResourceByName, type ResourceInfo } from '#api/schema/schema'
-import profile from '#api/versions/v1.32/index'
 import { deepEqual } from '#base/collections/equality'
+import { profile } from '#test/support/profile'
 import { type Json, loadRecordings, RECORDINGS_HINT } from '../recordings.ts'
 
 const getResourceInfo = (name: string): ResourceInfo => findResourceByName(profile, name) as ResourceInfo

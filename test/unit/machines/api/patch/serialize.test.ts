@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { serializePatchedDocument } from '#api/patch/serialize'
 import { findResourceByName, type ResourceInfo } from '#api/schema/schema'
-import profile from '#api/versions/v1.32/index'
+import { profile } from '#test/support/profile'
 
 const { schema } = findResourceByName(profile, 'pods') as ResourceInfo
 

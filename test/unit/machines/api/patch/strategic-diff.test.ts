@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { applyStrategicMergePatch } from '#api/patch/strategic'
 import { createThreeWayStrategicPatch, createTwoWayStrategicPatch } from '#api/patch/strategic-diff'
 import { findResourceByName, type ResourceInfo } from '#api/schema/schema'
-import profile from '#api/versions/v1.32/index'
+import { profile } from '#test/support/profile'
 
 const { schema } = findResourceByName(profile, 'deployments.apps') as ResourceInfo
 const deployment = (containers: readonly object[], rest: object = {}) => ({

@@ -3,8 +3,8 @@ import { applyDefaults } from '#api/defaults/defaults'
 import { applyStrategicMergePatch } from '#api/patch/strategic'
 import { decodeObject } from '#api/schema/decoding'
 import { findResourceByKind, type ResourceInfo } from '#api/schema/schema'
-import profile from '#api/versions/v1.32/index'
 import { deepEqual } from '#base/collections/equality'
+import { profile } from '#test/support/profile'
 import { type Json, loadRecordings, RECORDINGS_HINT, type RecordedStep } from '../recordings.ts'
 
 const pods = findResourceByKind(profile, 'v1', 'Pod') as ResourceInfo

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest'
 import { buildTableRow } from '#api/printers/rows'
 import { findResourceByKind, findResourceByName, type ResourceInfo } from '#api/schema/schema'
-import profile from '#api/versions/v1.32/index'
 import { formatRfc3339, formatRfc3339Micro } from '#base/time/time'
+import { profile } from '#test/support/profile'
 import { type Json, loadRecordings, RECORDINGS_HINT } from '../recordings.ts'
 
 /** Roughly the time of the recordings, one of which contains an absolute timestamp. */

@@ -3,7 +3,7 @@ import { applyDefaults } from '#api/defaults/defaults'
 import { getCompiledSchema } from '#api/schema/compiled-schema'
 import { decodeObject } from '#api/schema/decoding'
 import { findResourceByName, type ResourceInfo } from '#api/schema/schema'
-import profile from '#api/versions/v1.32/index'
+import { profile } from '#test/support/profile'
 
 const pods = findResourceByName(profile, 'pods') as ResourceInfo
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { type CustomResourceOptions, withCustomResources } from '#api/schema/custom-resource'
 import { findResourceByAlias, findResourceByName } from '#api/schema/schema'
-import profile from '#api/versions/v1.32/index'
+import { profile } from '#test/support/profile'
 
 describe('withCustomResources', () => {
   const customResource: CustomResourceOptions = {

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { withCustomResources } from '#api/schema/custom-resource'
 import { decodeObject } from '#api/schema/decoding'
 import { findResourceByName, type ResourceInfo, type Schema } from '#api/schema/schema'
-import profile from '#api/versions/v1.32/index'
+import { profile } from '#test/support/profile'
 
 const getSchema = (name: string): Schema => findResourceByName(profile, name)?.schema as Schema
 const decodePod = (spec: unknown) =>

@@ -7,10 +7,10 @@ import {
   propagateSchemaNormalizedFlag,
 } from '#api/schema/normalized-cache'
 import { findResourceByName, type ResourceInfo, type Schema } from '#api/schema/schema'
-import profile from '#api/versions/v1.32/index'
 import { deepEqual } from '#base/collections/equality'
 import { createCluster } from '#cluster/create'
 import type { ApiObject } from '#protocol/objects'
+import { profile } from '#test/support/profile'
 
 const getResourceInfo = (name: string): ResourceInfo => findResourceByName(profile, name) as ResourceInfo
 const getSpecSchema = (name: string): Schema => getResourceInfo(name).schema.properties?.['spec'] as Schema

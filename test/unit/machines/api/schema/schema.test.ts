@@ -7,7 +7,7 @@ import {
   formatApiVersion,
   formatGroupResource,
 } from '#api/schema/schema'
-import profile from '#api/versions/v1.32/index'
+import { profile } from '#test/support/profile'
 
 describe('resource lookup', () => {
   test('finds a resource by name, kind or group/version/resource', () => {

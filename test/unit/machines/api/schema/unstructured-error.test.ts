@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { findResourceByName, type Schema } from '#api/schema/schema'
 import { findUnstructuredConversionError } from '#api/schema/unstructured-error'
-import profile from '#api/versions/v1.32/index'
+import { profile } from '#test/support/profile'
 
 const schema = findResourceByName(profile, 'deployments.apps')?.schema as Schema
 const pod = (spec: object) => ({ spec: { template: { spec } } })

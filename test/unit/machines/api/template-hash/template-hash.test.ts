@@ -17,14 +17,15 @@ function failMissingRecordings(): readonly Case[] {
 
 describe('pod-template-hash', () => {
   test('every recorded template has the hash that Kubernetes gave it', () => {
-    for (const { template, hash } of cases) expect(computePodTemplateHash(template)).toBe(hash)
+    for (const { template, hash } of cases) expect(computePodTemplateHash('1.32', template)).toBe(hash)
   })
   test('includes the collision count as Kubernetes does', () => {
-    for (const { template, hashCollision1 } of cases) expect(computePodTemplateHash(template, 1)).toBe(hashCollision1)
+    for (const { template, hashCollision1 } of cases)
+      expect(computePodTemplateHash('1.32', template, 1)).toBe(hashCollision1)
   })
   test('the hashed string matches the dump recorded from Go', () => {
     const dumped = cases.filter(({ dump }) => dump !== undefined)
     expect(dumped.length).toBeGreaterThan(0)
-    for (const { template, dump } of dumped) expect(dumpPodTemplate(template)).toBe(dump)
+    for (const { template, dump } of dumped) expect(dumpPodTemplate('1.32', template)).toBe(dump)
   })
 })

@@ -9,7 +9,7 @@ import {
   validateObjectCreate,
   validateObjectUpdate,
 } from '#api/validation/validation'
-import profile from '#api/versions/v1.32/index'
+import { profile } from '#test/support/profile'
 import { type Json, loadRecordings, RECORDINGS_HINT, type Recording } from '../recordings.ts'
 
 const getResourceInfo = (name: string): ResourceInfo => findResourceByName(profile, name) as ResourceInfo

@@ -1,5 +1,4 @@
 import { describe, expect, test } from 'vitest'
-import v132 from '#api/versions/v1.32/index'
 import { createCluster } from '#cluster/create'
 import { InvalidOptionsError, resolveClusterOptions } from '#cluster/options/options'
 import {
@@ -9,6 +8,7 @@ import {
   toEtcdRestoreEntries,
 } from '#cluster/topology/dump'
 import type { ApiObject, Node, Pod } from '#protocol/objects'
+import { profile as v132 } from '#test/support/profile'
 
 import { ESTABLISHED_CONDITION, makeAcceptedCrdStatus, makeCrd, WIDGET_NAMES } from '../../api/crd/fixtures.ts'
 

@@ -8,10 +8,12 @@ import { withoutResourceVersion } from '#control-plane/kube-apiserver/storage/ve
 import { buildWatchCache, type WatchCache } from '#control-plane/kube-apiserver/watch-cache/watch-cache'
 import type { ApiRequest } from '#protocol/api'
 import type { ApiObject } from '#protocol/objects'
+import { BUILT_IN_API } from '#test/support/profile'
 
 export const TEST_TIME_MS = 1_767_225_600_000
 
-export const getBuiltInResource = (resource: string): ResourceInfo => findServedResource([], resource) as ResourceInfo
+export const getBuiltInResource = (resource: string): ResourceInfo =>
+  findServedResource(BUILT_IN_API, resource) as ResourceInfo
 
 /** Builds a watch cache from objects keyed by their etcd key, without the `/registry/` prefix. */
 export const makeWatchCache = (objects: Readonly<Record<string, unknown>> = {}): WatchCache => {
@@ -22,7 +24,7 @@ export const makeWatchCache = (objects: Readonly<Record<string, unknown>> = {}):
     modRevision: 2,
     version: 1,
   }))
-  return buildWatchCache(kvs, 10, getServedResources([]).prefixes)
+  return buildWatchCache(kvs, 10, getServedResources(BUILT_IN_API).prefixes)
 }
 
 export function makeWriteAttempt(
@@ -33,7 +35,7 @@ export function makeWriteAttempt(
     request: { type: 'api.request', user: { name: 'a', groups: [] }, namespace: 'default', name: 'x', ...request },
     isNew: request.verb === 'create' && request.subresource === undefined,
     resourceInfo: getBuiltInResource(request.resource),
-    profile: getServedResources([]).profile,
+    profile: getServedResources(BUILT_IN_API).profile,
     cache: makeWatchCache(),
     lookupResults: {},
     at: TEST_TIME_MS,

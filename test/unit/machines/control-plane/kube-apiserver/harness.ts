@@ -115,7 +115,7 @@ export class ApiserverHarness {
 
   /** The currently served resources, including those defined by CRDs. */
   get profile(): ApiProfile {
-    return getServedResources(this.context.customResources).profile
+    return getServedResources(this.context.servedApi).profile
   }
   get cache(): WatchCache {
     return this.context.cache

@@ -1,6 +1,5 @@
 import { describe, expect, test } from 'vitest'
 import { withCustomResources } from '#api/schema/custom-resource'
-import profile from '#api/versions/v1.32/index'
 import {
   type HttpRequest,
   type HttpRoutingResult,
@@ -9,6 +8,7 @@ import {
   toHttpResponse,
 } from '#control-plane/kube-apiserver/http'
 import { EMPTY_WATCH_CACHE } from '#control-plane/kube-apiserver/watch-cache/watch-cache'
+import { profile } from '#test/support/profile'
 import { ApiServerHttpHarness } from './http/http-harness.ts'
 
 const user = { name: 'kubernetes-admin', groups: ['system:masters'] }

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
-import v132 from '#api/versions/v1.32/index'
 import { EMPTY_MVCC_STORE, type MvccKeyChange, type MvccStore } from '#control-plane/etcd/mvcc/store'
 import { MATCH_ALL_PREDICATE } from '#control-plane/kube-apiserver/watch-cache/selection-predicate'
+import { profile as v132 } from '#test/support/profile'
 import { EtcdCommitHistory } from '#testing/invariants/commit-history'
 
 const pod = (name: string, nodeName = 'node-1') => ({

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { handleReviewRequest, isReviewResource } from '#control-plane/kube-apiserver/auth/reviews'
 import type { ApiRequest, UserInfo } from '#protocol/api'
+import { BUILT_IN_API } from '#test/support/profile'
 import { ApiserverHarness } from '../harness.ts'
 
 /** A cache that contains the bootstrap roles. */
@@ -10,7 +11,7 @@ const jane = { name: 'jane', groups: ['system:authenticated'] }
 const submitReview = (resource: string, spec: object, user: UserInfo = admin, overrides: Partial<ApiRequest> = {}) =>
   handleReviewRequest(
     cache,
-    [],
+    BUILT_IN_API,
     { type: 'api.request', verb: 'create', user, resource, body: { spec }, ...overrides },
     0,
   )

@@ -2,10 +2,11 @@ import { expect, test } from 'vitest'
 import { getDefaultBootstrapObjects } from '#control-plane/kube-apiserver/bootstrap/default-objects'
 import { reconcileBootstrapObject } from '#control-plane/kube-apiserver/bootstrap/reconciliation'
 import type { ApiObject } from '#protocol/objects'
+import { profile } from '#test/support/profile'
 
 const RBAC = 'rbac.authorization.k8s.io'
 const getDefaultObject = (kind: string, name: string) =>
-  getDefaultBootstrapObjects().find(({ object }) => object.kind === kind && object.metadata.name === name)
+  getDefaultBootstrapObjects(profile).find(({ object }) => object.kind === kind && object.metadata.name === name)
     ?.object as ApiObject
 const withFields = (object: ApiObject, fields: object) => ({ ...object, ...fields }) as ApiObject
 const withAnnotations = (object: ApiObject, annotations: Readonly<Record<string, string>>) =>
@@ -17,7 +18,7 @@ const flowSchema = getDefaultObject('FlowSchema', 'service-accounts')
 const customRule = { verbs: ['get'], apiGroups: ['example.com'], resources: ['widgets'] }
 
 test('leaves unmodified objects unchanged', () => {
-  for (const { resourceInfo, object } of getDefaultBootstrapObjects())
+  for (const { resourceInfo, object } of getDefaultBootstrapObjects(profile))
     expect(reconcileBootstrapObject(resourceInfo.group, object, object)).toBeUndefined()
 })
 test('restores removed rules and keeps added ones', () => {

@@ -1,8 +1,9 @@
 import { expect, test } from 'vitest'
 import { buildApiserverObjects } from '#control-plane/kube-apiserver/bootstrap/server-objects'
 import type { Lease } from '#protocol/objects'
+import { profile } from '#test/support/profile'
 
-const startInfo = { host: 'cp-1', ip: '192.0.2.1', seed: 7, at: 1_767_225_600_000 }
+const startInfo = { profile, host: 'cp-1', ip: '192.0.2.1', seed: 7, at: 1_767_225_600_000 }
 const findObjects = (name: string, overrides: object = {}) =>
   buildApiserverObjects({ ...startInfo, ...overrides }).filter(({ path }) => path.includes(name))
 
@@ -22,6 +23,6 @@ test('the identity Lease is named after the host and has a new holder after each
   expect(restarted?.path).toBe(first?.path)
   expect(restartedHolder).toMatch(/^apiserver-/)
   expect(restartedHolder).not.toBe(firstHolder)
-  expect(findObjects('apiserver-', { host: 'cp-2' })[0]?.path).not.toBe(first?.path)
+  expect(findObjects('apiserver-', { profile, host: 'cp-2' })[0]?.path).not.toBe(first?.path)
   expect(first?.path).toMatch(/^kube-system\/apiserver-[a-z0-9]{26}$/)
 })

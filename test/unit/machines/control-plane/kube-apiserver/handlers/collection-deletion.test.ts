@@ -4,6 +4,7 @@ import { getServedResources } from '#control-plane/kube-apiserver/served-resourc
 import { buildWatchCache } from '#control-plane/kube-apiserver/watch-cache/watch-cache'
 import type { ApiResponse } from '#protocol/api'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
+import { BUILT_IN_API } from '#test/support/profile'
 
 const configMapKv = (name: string, uid: string) => ({
   key: `/registry/configmaps/default/${name}`,
@@ -23,13 +24,17 @@ const request = {
   options,
 }
 const startDeletion = () => {
-  const cache = buildWatchCache([configMapKv('a', 'u-1'), configMapKv('b', 'u-2')], 9, getServedResources([]).prefixes)
+  const cache = buildWatchCache(
+    [configMapKv('a', 'u-1'), configMapKv('b', 'u-2')],
+    9,
+    getServedResources(BUILT_IN_API).prefixes,
+  )
   const input = {
     request,
     client: 'kubectl/workstation/1',
     call: 5,
     server: 'kube-apiserver/cp-1',
-    customResources: [],
+    servedApi: BUILT_IN_API,
     cache,
   }
   return startMachine(apiCollectionDeletionMachine, input)

@@ -11,6 +11,7 @@ import {
 import { newServiceUnavailable } from '#control-plane/kube-apiserver/statuses'
 import { EMPTY_WATCH_CACHE } from '#control-plane/kube-apiserver/watch-cache/watch-cache'
 import type { ApiRequest } from '#protocol/api'
+import { BUILT_IN_API } from '#test/support/profile'
 import { makeApiObject, makeWatchCache } from '../fixtures.ts'
 
 const admin = { name: 'kubernetes-admin', groups: ['system:masters'] }
@@ -23,7 +24,7 @@ const get: ApiRequest = {
   name: 'p',
 }
 
-const SERVER = { cache: EMPTY_WATCH_CACHE, customResources: [] }
+const SERVER = { cache: EMPTY_WATCH_CACHE, servedApi: BUILT_IN_API }
 describe('request checks', () => {
   test.each([
     ['an unknown user', { ...get, user: { name: '', groups: [] } }, 401],
@@ -35,11 +36,11 @@ describe('request checks', () => {
     ['a bad version', { ...get, options: { resourceVersion: 'abc' } }, 500],
     ['a bad selector', { ...get, verb: 'list' as const, options: { fieldSelector: 'foo' } }, 400],
   ])('rejects %s', (_, request, code) => {
-    expect(checkApiRequest(EMPTY_WATCH_CACHE, [], request)?.code).toBe(code)
+    expect(checkApiRequest(EMPTY_WATCH_CACHE, BUILT_IN_API, request)?.code).toBe(code)
     expect(isRequestRejected(SERVER, request)).toBe(true)
   })
   test('accepts a valid request', () => {
-    expect(checkApiRequest(EMPTY_WATCH_CACHE, [], get)).toBeUndefined()
+    expect(checkApiRequest(EMPTY_WATCH_CACHE, BUILT_IN_API, get)).toBeUndefined()
   })
 })
 
@@ -73,13 +74,13 @@ describe('the watch cache', () => {
     ['a pod by name', { namespace: 'default', options: { fieldSelector: 'metadata.name=p' } }, ['default/p']],
   ])('lists %s', (_, overrides, keys) => {
     const { namespace: __, name: ___, ...list } = { ...get, verb: 'list' as const }
-    expect(serveFromCache({ cache, customResources: [] }, { ...list, ...overrides }, 0).list?.objects.keys()).toEqual(
-      keys,
-    )
+    expect(
+      serveFromCache({ cache, servedApi: BUILT_IN_API }, { ...list, ...overrides }, 0).list?.objects.keys(),
+    ).toEqual(keys)
   })
   test('returns an object or 404', () => {
-    expect(serveFromCache({ cache, customResources: [] }, get, 0).object?.metadata.resourceVersion).toBe('2')
-    expect(serveFromCache({ cache, customResources: [] }, { ...get, name: 'z' }, 0).code).toBe(404)
+    expect(serveFromCache({ cache, servedApi: BUILT_IN_API }, get, 0).object?.metadata.resourceVersion).toBe('2')
+    expect(serveFromCache({ cache, servedApi: BUILT_IN_API }, { ...get, name: 'z' }, 0).code).toBe(404)
   })
 })
 

@@ -4,8 +4,8 @@ import { getServedResources } from '#control-plane/kube-apiserver/served-resourc
 import { buildWatchCache } from '#control-plane/kube-apiserver/watch-cache/watch-cache'
 import type { ApiRequest, ApiResponse } from '#protocol/api'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
+import { BUILT_IN_API } from '#test/support/profile'
 
-const NO_CUSTOM_RESOURCES = [] as const
 const user = { name: 'kubernetes-admin', groups: ['system:masters'] }
 const get: ApiRequest = { type: 'api.request', user, verb: 'get', resource: 'nodes', name: 'node-1' }
 const { name: _, ...list } = { ...get, verb: 'list' as const }
@@ -17,7 +17,7 @@ const startHandler = (request: ApiRequest, etcd = ['etcd/cp-1', 'etcd/cp-2']) =>
     call: 5,
     server,
     etcd,
-    customResources: NO_CUSTOM_RESOURCES,
+    servedApi: BUILT_IN_API,
     revision: 10,
   }
   return startMachine(apiReadRequestMachine, input, 'request/cp-1/5')
@@ -29,7 +29,7 @@ const rangeResponse = (...kvs: readonly (typeof kv)[]) => ({
   revision: 12,
   reply: { kvs, count: kvs.length, more: false },
 })
-const cache = buildWatchCache([kv], 12, getServedResources(NO_CUSTOM_RESOURCES).prefixes)
+const cache = buildWatchCache([kv], 12, getServedResources(BUILT_IN_API).prefixes)
 const getResponse = (actor: ReturnType<typeof startHandler>): ApiResponse =>
   actor.effectsOfType('respond')[0]?.event as ApiResponse
 

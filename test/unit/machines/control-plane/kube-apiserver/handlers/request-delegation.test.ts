@@ -8,13 +8,14 @@ import {
 } from '#control-plane/kube-apiserver/handlers/request-delegation'
 import type { ApiRequest } from '#protocol/api'
 import { SortedMap } from '#runtime/sorted-map'
+import { BUILT_IN_API } from '#test/support/profile'
 import { makeWatchCache } from '../fixtures.ts'
 
 const server: ApiRequestDispatchState = {
   etcd: ['etcd/cp-1', 'etcd/cp-2'],
   flags: DEFAULT_APISERVER_FLAGS,
   member: 1,
-  customResources: [],
+  servedApi: BUILT_IN_API,
   cache: makeWatchCache(),
   generateNameCounts: SortedMap.of(),
   eventLease: undefined,

@@ -2,8 +2,8 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { withCustomResources } from '#api/schema/custom-resource'
-import profile from '#api/versions/v1.32/index'
 import { serveApiDiscovery } from '#control-plane/kube-apiserver/http/discovery'
+import { profile } from '#test/support/profile'
 
 const ACCEPT_AGGREGATED = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList,application/json'
 const widgetResource = { plural: 'widgets', group: 'example.com', version: 'v1', kind: 'Widget', namespaced: true }

@@ -37,8 +37,10 @@ test.each(['networking.k8s.io/v1/ipaddresses', 'resource.k8s.io/v1/namespaces/a/
 )
 
 test('manifest errors name the simulated version', () => {
-  const cluster = createCluster({ nodes: 1 })
-  expect(() => cluster.apply(JSON.stringify(buildTemplate('restartPolicyRules')))).toThrow(`later release, and ${HINT}`)
+  const cluster = createCluster({ nodes: 1, kubernetesVersion: '1.32' })
+  expect(() => cluster.apply(JSON.stringify(buildTemplate('restartPolicyRules')))).toThrow(
+    `needs Kubernetes 1.34 or later, and ${HINT}`,
+  )
   expect(() => cluster.apply(JSON.stringify(buildTemplate('futureField')))).toThrow(HINT)
   for (const type of ['resource.k8s.io/v1, kind: DeviceClass', 'apps/v1, kind: FutureSet'])
     expect(() => cluster.apply(`{apiVersion: ${type}, metadata: {name: a}}`)).toThrow(HINT)

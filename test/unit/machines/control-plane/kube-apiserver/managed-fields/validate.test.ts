@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { findResourceByName, type ResourceInfo } from '#api/schema/schema'
-import profile from '#api/versions/v1.32/index'
 import { validateApplyConfiguration } from '#control-plane/kube-apiserver/managed-fields/validate'
+import { profile } from '#test/support/profile'
 
 const { schema } = findResourceByName(profile, 'deployments.apps') as ResourceInfo
 const validatePodSpec = (spec: object) => validateApplyConfiguration(schema, { spec: { template: { spec } } })

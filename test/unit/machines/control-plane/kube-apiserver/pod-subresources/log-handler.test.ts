@@ -7,6 +7,7 @@ import { getServedResources } from '#control-plane/kube-apiserver/served-resourc
 import { buildWatchCache } from '#control-plane/kube-apiserver/watch-cache/watch-cache'
 import type { ApiRequest, ApiResponse } from '#protocol/api'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
+import { BUILT_IN_API } from '#test/support/profile'
 
 const user = { name: 'kubernetes-admin', groups: ['system:masters'] }
 const get: ApiRequest = {
@@ -38,8 +39,12 @@ const startHandler = () => {
     client: 'client/workstation',
     call: 5,
     etcd: ['etcd/cp-1', 'etcd/cp-2'],
-    customResources: [],
-    cache: buildWatchCache([toKeyValue('/registry/minions/node-1', node)], 10, getServedResources([]).prefixes),
+    servedApi: BUILT_IN_API,
+    cache: buildWatchCache(
+      [toKeyValue('/registry/minions/node-1', node)],
+      10,
+      getServedResources(BUILT_IN_API).prefixes,
+    ),
   }
   return startMachine(podLogHandlerMachine, input, 'request/cp-1/5')
 }

@@ -1,6 +1,8 @@
 /** Test cases for create requests, including quota checks and Event leases. */
+
 import { describe, expect, test } from 'vitest'
 import type { ApiRequest } from '#protocol/api'
+import { BUILT_IN_API } from '#test/support/profile'
 import {
   CONFIG_MAP_KV,
   configMap,
@@ -73,7 +75,7 @@ export default (): void => {
         populatedCache,
         undefined,
         undefined,
-        [kind],
+        { ...BUILT_IN_API, customResources: [kind] },
       )
       expect(actor.state).toBe('handling.loading.waitingForCrdPropagation')
       const later = actor.after('CRD propagation delay', { at: 86_401_000 })

@@ -1,14 +1,15 @@
 /** Fixtures for the write request machine: requests, etcd responses and result accessors. */
+
 import { DEFAULT_APISERVER_FLAGS } from '#control-plane/kube-apiserver/flags'
 import { apiWriteRequestMachine } from '#control-plane/kube-apiserver/request'
 import type { WriteRequestInput } from '#control-plane/kube-apiserver/request/context'
-import { type CustomResourceList, getServedResources } from '#control-plane/kube-apiserver/served-resources'
+import { getServedResources, type ServedApi } from '#control-plane/kube-apiserver/served-resources'
 import { buildWatchCache, type WatchCache } from '#control-plane/kube-apiserver/watch-cache/watch-cache'
 import type { ApiRequest, ApiResponse } from '#protocol/api'
 import type { KeyValue } from '#protocol/etcd'
 import { startMachine } from '#test/support/machine-harness'
+import { BUILT_IN_API } from '#test/support/profile'
 
-const NO_CUSTOM_RESOURCES = [] as const
 export const toKeyValue = (key: string, value: unknown, modRevision: number): KeyValue => ({
   key,
   value,
@@ -37,7 +38,7 @@ export const NAMESPACE_KV = toKeyValue('/registry/namespaces/default', defaultNa
 export const SERVICE_ACCOUNT_KV = toKeyValue('/registry/serviceaccounts/default/default', defaultServiceAccount, 3)
 export const CONFIG_MAP_KV = toKeyValue('/registry/configmaps/default/a', configMap, 4)
 export const makeCacheFromKvs = (...kvs: readonly KeyValue[]): WatchCache =>
-  buildWatchCache(kvs, 10, getServedResources(NO_CUSTOM_RESOURCES).prefixes)
+  buildWatchCache(kvs, 10, getServedResources(BUILT_IN_API).prefixes)
 export const populatedCache = makeCacheFromKvs(NAMESPACE_KV, SERVICE_ACCOUNT_KV, CONFIG_MAP_KV)
 
 const adminUser = { name: 'kubernetes-admin', groups: ['system:masters'] }
@@ -64,7 +65,7 @@ export const startWriteRequest = (
   cache = populatedCache,
   etcd = ['etcd/cp-1'],
   lease?: number,
-  customResources: CustomResourceList = NO_CUSTOM_RESOURCES,
+  servedApi: ServedApi = BUILT_IN_API,
 ) => {
   const input: WriteRequestInput = {
     request,
@@ -72,7 +73,7 @@ export const startWriteRequest = (
     call: 5,
     server: 'kube-apiserver/cp-1',
     etcd,
-    customResources,
+    servedApi,
     cache,
     seed: 7,
     ordinal: 0,

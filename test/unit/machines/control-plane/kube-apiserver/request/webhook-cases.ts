@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import type { ApiRequest } from '#protocol/api'
 import { convertGear } from '#test/integration/webhooks/fixtures'
-import { answer, cache, customResources, gear } from '../webhooks/fixtures.ts'
+import { answer, cache, gear, servedApi } from '../webhooks/fixtures.ts'
 import {
   baseRequest,
   CONFIG_MAP_KV,
@@ -16,7 +16,7 @@ import {
 
 function patchGear(body: object, stored: object = gear) {
   const request: ApiRequest = { ...baseRequest, resource: 'gears.example.com', verb: 'patch', patchType: 'merge', body }
-  return startWriteRequest(request, cache, undefined, undefined, customResources).on(
+  return startWriteRequest(request, cache, undefined, undefined, servedApi).on(
     rangeResponse(toKeyValue('key', stored, 7)),
   )
 }

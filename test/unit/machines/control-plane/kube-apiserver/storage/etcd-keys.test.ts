@@ -2,10 +2,14 @@ import { expect, test } from 'vitest'
 import type { ResourceInfo } from '#api/schema/schema'
 import { findServedResource, getServedResources } from '#control-plane/kube-apiserver/served-resources'
 import { parseEtcdKey, toEtcdKey } from '#control-plane/kube-apiserver/storage/etcd-keys'
+import { BUILT_IN_API } from '#test/support/profile'
 
-const customResources = [
-  { plural: 'crontabs', group: 'stable.example.com', version: 'v1', kind: 'CronTab', namespaced: true },
-]
+const servedApi = {
+  ...BUILT_IN_API,
+  customResources: [
+    { plural: 'crontabs', group: 'stable.example.com', version: 'v1', kind: 'CronTab', namespaced: true },
+  ],
+}
 
 test.each([
   ['pods', 'default/p', '/registry/pods/default/p'],
@@ -18,13 +22,13 @@ test.each([
   ['events', 'default/e', '/registry/events/default/e'],
   ['crontabs.stable.example.com', 'default/c', '/registry/stable.example.com/crontabs/default/c'],
 ])('%s %s maps to %s and back', (resource, path, key) => {
-  expect(toEtcdKey(findServedResource(customResources, resource) as ResourceInfo, path)).toBe(key)
-  expect(parseEtcdKey(key, getServedResources(customResources).prefixes)).toEqual([resource, path])
+  expect(toEtcdKey(findServedResource(servedApi, resource) as ResourceInfo, path)).toBe(key)
+  expect(parseEtcdKey(key, getServedResources(servedApi).prefixes)).toEqual([resource, path])
 })
 
 test.each(['compact_rev_key', '/registry/masterleases/192.0.2.1', '/registry/health'])(
   '%s is not an object key',
   (key) => {
-    expect(parseEtcdKey(key, getServedResources(customResources).prefixes)).toBeUndefined()
+    expect(parseEtcdKey(key, getServedResources(servedApi).prefixes)).toBeUndefined()
   },
 )

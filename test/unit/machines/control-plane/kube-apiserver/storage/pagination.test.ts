@@ -12,8 +12,9 @@ import {
   type SelectionPredicate,
 } from '#control-plane/kube-apiserver/watch-cache/selection-predicate'
 import type { ApiRequest, RequestOptions } from '#protocol/api'
+import { BUILT_IN_API } from '#test/support/profile'
 
-const resourceInfo = findServedResource([], 'configmaps') as ResourceInfo
+const resourceInfo = findServedResource(BUILT_IN_API, 'configmaps') as ResourceInfo
 const list = (options: RequestOptions): ApiRequest => ({
   type: 'api.request',
   user: { name: 'a', groups: [] },

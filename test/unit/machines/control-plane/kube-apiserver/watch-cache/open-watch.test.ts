@@ -4,6 +4,7 @@ import { openWatch } from '#control-plane/kube-apiserver/watch-cache/open-watch'
 import { applyEtcdEvents } from '#control-plane/kube-apiserver/watch-cache/watch-cache'
 import { NO_WATCHERS } from '#control-plane/kube-apiserver/watch-cache/watchers'
 import type { RequestOptions } from '#protocol/api'
+import { BUILT_IN_API } from '#test/support/profile'
 import { makeApiObject, makeWatchCache } from '../fixtures.ts'
 
 const configMap = (name: string) => makeApiObject('ConfigMap', {}, { name })
@@ -19,7 +20,7 @@ const [cache] = applyEtcdEvents(
   [{ type: 'PUT', kv: kv('b', 11) }],
   12,
   0,
-  getServedResources([]).prefixes,
+  getServedResources(BUILT_IN_API).prefixes,
 )
 const open = (options: RequestOptions) => {
   const request = {
@@ -29,7 +30,7 @@ const open = (options: RequestOptions) => {
     resource: 'configmaps',
     options,
   }
-  const [watchers, effects] = openWatch(cache, NO_WATCHERS, [], request, 3, 7)
+  const [watchers, effects] = openWatch(cache, NO_WATCHERS, BUILT_IN_API, request, 3, 7)
   const pushed = effects.flatMap((effect) =>
     effect.do === 'push' ? [effect.event as { type: string; changes?: readonly { key: string }[] }] : [],
   )

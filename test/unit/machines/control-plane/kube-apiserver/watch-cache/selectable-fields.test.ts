@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
 import { findResourceByName, type ResourceInfo } from '#api/schema/schema'
-import profile from '#api/versions/v1.32/index'
 import { getSelectableField, validateFieldLabel } from '#control-plane/kube-apiserver/watch-cache/selectable-fields'
 import type { ApiObject } from '#protocol/objects'
+import { profile } from '#test/support/profile'
 
 const object = {
   metadata: { name: 'a', namespace: 'n' },

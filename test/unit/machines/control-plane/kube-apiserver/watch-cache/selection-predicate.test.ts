@@ -11,8 +11,9 @@ import {
 } from '#control-plane/kube-apiserver/watch-cache/selection-predicate'
 import type { RequestOptions, Status } from '#protocol/api'
 import type { ApiObject } from '#protocol/objects'
+import { BUILT_IN_API } from '#test/support/profile'
 
-const pods = findServedResource([], 'pods') as ResourceInfo
+const pods = findServedResource(BUILT_IN_API, 'pods') as ResourceInfo
 const user = { name: 'a', groups: [] }
 const parse = (options: RequestOptions | undefined, namespace?: string): SelectionPredicate | Status =>
   parseSelectionPredicate(

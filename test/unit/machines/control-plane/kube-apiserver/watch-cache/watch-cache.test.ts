@@ -10,8 +10,9 @@ import {
 } from '#control-plane/kube-apiserver/watch-cache/watch-cache'
 import type { EtcdWatchEvent } from '#protocol/etcd'
 import type { ApiObject } from '#protocol/objects'
+import { BUILT_IN_API } from '#test/support/profile'
 
-const { prefixes } = getServedResources([])
+const { prefixes } = getServedResources(BUILT_IN_API)
 const pod = (name: string, nodeName?: string): ApiObject =>
   Object.freeze({
     apiVersion: 'v1',

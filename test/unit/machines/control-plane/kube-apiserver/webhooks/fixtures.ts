@@ -1,9 +1,10 @@
 import { DEFAULT_APISERVER_FLAGS } from '#control-plane/kube-apiserver/flags'
-import { getServedCustomResources } from '#control-plane/kube-apiserver/served-resources'
+import { addEstablishedCrds } from '#control-plane/kube-apiserver/served-resources'
 import type { WebhookCallInput } from '#control-plane/kube-apiserver/webhooks/call'
 import { answerReview } from '#control-plane/kube-apiserver/webhooks/functions'
 import { buildGearCrd, convertGear, rule } from '#test/integration/webhooks/fixtures'
 import type { MachineHarness } from '#test/support/machine-harness'
+import { BUILT_IN_API } from '#test/support/profile'
 import { baseRequest, makeCacheFromKvs, NAMESPACE_KV, toKeyValue } from '../request/fixtures.ts'
 
 const clientConfig = { url: 'https://hook.test' }
@@ -25,7 +26,7 @@ const configuration = (phase: string) =>
     6,
   )
 export const cache = makeCacheFromKvs(NAMESPACE_KV, GEAR_CRD_KV, configuration('mutating'), configuration('validating'))
-export const customResources = getServedCustomResources([], cache)
+export const servedApi = addEstablishedCrds(BUILT_IN_API, cache)
 export const gear = {
   apiVersion: 'example.com/v1',
   kind: 'Gear',
@@ -39,7 +40,7 @@ export const buildHandlerInput = (request: object) => ({
   call: 5,
   server: 'kube-apiserver/cp-1',
   cache,
-  customResources,
+  servedApi,
   flags: DEFAULT_APISERVER_FLAGS,
 })
 

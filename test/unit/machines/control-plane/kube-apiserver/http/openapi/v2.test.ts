@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
-import profile from '#api/versions/v1.32/index'
 import { serveOpenApi } from '#control-plane/kube-apiserver/http/openapi/index'
 import { decodeUtf8, readProtobufFields } from '#control-plane/kube-apiserver/http/protobuf/wire-reader'
+import { profile } from '#test/support/profile'
 
 const document = JSON.parse(serveOpenApi(profile, '/openapi/v2')?.body ?? '{}')
 

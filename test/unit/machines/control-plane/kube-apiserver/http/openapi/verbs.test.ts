@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest'
 import { findResourceByName, type ResourceInfo } from '#api/schema/schema'
-import profile from '#api/versions/v1.32/index'
 import {
   buildOpenApiObjectOperations,
   buildOpenApiSubresourceOperations,
   type OpenApiResource,
 } from '#control-plane/kube-apiserver/http/openapi/verbs'
+import { profile } from '#test/support/profile'
 
 const describeResource = (resource: string): OpenApiResource => {
   const resourceInfo = findResourceByName(profile, resource) as ResourceInfo

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import profile from '#api/versions/v1.32/index'
 import { decodeProtobuf } from '#control-plane/kube-apiserver/http/protobuf/decode'
+import { profile } from '#test/support/profile'
 
 /** These helpers hand-encode protobuf input for the decoder. */
 const varint = (value: number): number[] =>

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { findResourceByName, type ResourceInfo } from '#api/schema/schema'
-import profile from '#api/versions/v1.32/index'
 import { applyFieldValidation } from '#control-plane/kube-apiserver/http/request/field-validation'
+import { profile } from '#test/support/profile'
 
 const configMaps = findResourceByName(profile, 'configmaps') as ResourceInfo
 const body = { kind: 'ConfigMap', apiVersion: 'v1', metadata: { name: 'a', unknown: 1 }, dat: {} }

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
 import { withCustomResources } from '#api/schema/custom-resource'
 import { findResourceByName, type ResourceInfo } from '#api/schema/schema'
-import profile from '#api/versions/v1.32/index'
 import { toMetaTable } from '#control-plane/kube-apiserver/http/response/table'
 import type { ResponseFormat } from '#control-plane/kube-apiserver/http/types'
+import { profile } from '#test/support/profile'
 
 const format: ResponseFormat = {
   media: 'application/json',

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest'
 import type { ResourceInfo } from '#api/schema/schema'
 import { findResourceByName } from '#api/schema/schema'
-import profile from '#api/versions/v1.32/index'
 import { encodeWatchFrames } from '#control-plane/kube-apiserver/http/response/watch-frames'
 import type { ResponseFormat } from '#control-plane/kube-apiserver/http/types'
 import type { WatchEvents } from '#protocol/api'
+import { profile } from '#test/support/profile'
 
 const nodes = findResourceByName(profile, 'nodes') as ResourceInfo
 const jsonFormat: ResponseFormat = {

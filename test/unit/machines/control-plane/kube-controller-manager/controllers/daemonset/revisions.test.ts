@@ -8,6 +8,7 @@ import {
 } from '#control-plane/kube-controller-manager/controllers/daemonset/revisions'
 import type { DaemonSet } from '#protocol/objects'
 import { readJsonFile } from '#test/reference/recording-files'
+import { features } from '#test/support/profile'
 import { indexByKey, makeDaemonSet, makePod, makeRevision, olderTemplate } from './fixtures.ts'
 
 const [first, second] = [makeRevision(1, 'old', olderTemplate), makeRevision(2)]
@@ -22,7 +23,7 @@ test('finds the current revision by its content', () => {
 test('a rolled-back template gets the next revision number', () => {
   const rolledBack = makeDaemonSet({ template: olderTemplate })
   expect(isNewestRevision(rolledBack, [first, second], first)).toBe(false)
-  expect(buildCurrentRevision(rolledBack, [first, second])).toEqual({ ...first, revision: 3 })
+  expect(buildCurrentRevision(rolledBack, [first, second], features)).toEqual({ ...first, revision: 3 })
 })
 
 interface Recorded {
@@ -37,7 +38,7 @@ test('a new revision has the same name and labels as in real Kubernetes', () => 
   )
   const { metadata, data, revision } = recordedRevision as ControllerRevision
   const { name, labels, annotations } = metadata
-  expect(buildCurrentRevision(set as DaemonSet, [])).toMatchObject({
+  expect(buildCurrentRevision(set as DaemonSet, [], features)).toMatchObject({
     metadata: { name, labels, annotations },
     data,
     revision,
@@ -46,7 +47,7 @@ test('a new revision has the same name and labels as in real Kubernetes', () => 
 
 test('a collision changes the revision name', () => {
   const [original, afterCollision] = [makeDaemonSet(), makeDaemonSet({}, { collisionCount: 1 })].map((set) =>
-    buildCurrentRevision(set, []),
+    buildCurrentRevision(set, [], features),
   )
   expect(original?.metadata.name).not.toBe(afterCollision?.metadata.name)
 })

@@ -5,6 +5,7 @@ import { buildNewReplicaSet } from '#control-plane/kube-controller-manager/contr
 import type { InformerCache, InformerCaches } from '#protocol/cache'
 import type { ApiObject, apps, Deployment, Pod, ReplicaSet } from '#protocol/objects'
 import { SortedMap } from '#runtime/sorted-map'
+import { features } from '#test/support/profile'
 
 export const makePodTemplate = (image: string) => ({
   metadata: { labels: { app: 'web' } },
@@ -44,7 +45,7 @@ export function makeReplicaSet(
   },
   { revision = 1, desired = 4, created = 0, max = 5, ...metadata }: Record<string, unknown> = {},
 ): ReplicaSet {
-  const set = buildNewReplicaSet(makeDeployment({ template: makePodTemplate(image) }), [])
+  const set = buildNewReplicaSet(makeDeployment({ template: makePodTemplate(image) }), [], features)
   return {
     ...set,
     metadata: {

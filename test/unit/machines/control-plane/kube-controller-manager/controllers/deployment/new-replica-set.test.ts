@@ -1,11 +1,14 @@
 import { expect, test } from 'vitest'
 import { buildNewReplicaSet } from '#control-plane/kube-controller-manager/controllers/deployment/new-replica-set'
+import { features } from '#test/support/profile'
 import { makeDeployment, makeReplicaSet } from './fixtures.ts'
 
 test('a new ReplicaSet has the template hash, the next revision and the size that maxSurge allows', () => {
-  const set = buildNewReplicaSet(makeDeployment({ minReadySeconds: 3 }), [
-    makeReplicaSet('img:9', 4, undefined, { revision: 6 }),
-  ])
+  const set = buildNewReplicaSet(
+    makeDeployment({ minReadySeconds: 3 }),
+    [makeReplicaSet('img:9', 4, undefined, { revision: 6 })],
+    features,
+  )
   const hash = set.metadata.labels?.['pod-template-hash']
   expect(set.metadata.name).toBe(`web-${hash}`)
   expect(set).toMatchObject({
@@ -29,7 +32,7 @@ test('a new ReplicaSet has the template hash, the next revision and the size tha
 })
 
 test('a different collisionCount gives a different name', () => {
-  expect(buildNewReplicaSet(makeDeployment({}, { collisionCount: 1 }), []).metadata.name).not.toBe(
-    buildNewReplicaSet(makeDeployment(), []).metadata.name,
+  expect(buildNewReplicaSet(makeDeployment({}, { collisionCount: 1 }), [], features).metadata.name).not.toBe(
+    buildNewReplicaSet(makeDeployment(), [], features).metadata.name,
   )
 })

@@ -136,7 +136,7 @@ describe('the garbage collector', () => {
   })
 
   test('watches configured custom resources', () => {
-    const { descriptor } = createGarbageCollectorRegistration([WIDGETS])
+    const { descriptor } = createGarbageCollectorRegistration('1.32', [WIDGETS])
     expect(descriptor.caches).toContainEqual({ resource: WIDGETS.resource, only: 'ownership' })
     expect(descriptor.caches).toContainEqual({ resource: CRD_RESOURCE })
   })

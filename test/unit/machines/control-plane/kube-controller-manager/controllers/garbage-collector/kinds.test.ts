@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest'
 import {
-  garbageCollectedKinds,
   isCustomResourceKind,
+  listGarbageCollectedKinds,
   resolveOwnerKind,
 } from '#control-plane/kube-controller-manager/controllers/garbage-collector/kinds'
 import { WIDGETS } from '../fixtures.ts'
 
 test('watches workload resources and Leases but not Events', () => {
-  const resources = garbageCollectedKinds.map(({ resource }) => resource)
+  const resources = listGarbageCollectedKinds('1.32').map(({ resource }) => resource)
   expect(resources).toEqual(expect.arrayContaining(['pods', 'replicasets.apps', 'leases.coordination.k8s.io']))
   expect(resources).not.toContain('events')
   expect(new Set(resources).size).toBe(resources.length)

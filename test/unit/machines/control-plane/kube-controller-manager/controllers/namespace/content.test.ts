@@ -4,7 +4,7 @@ import {
   computeDeletionRequeueMs,
   EMPTY_NAMESPACE_DELETION_PASS,
   estimateGracefulTerminationSeconds,
-  namespacedKinds,
+  listNamespacedKinds,
   recordRemainingNamespaceContent,
   withNamespaceDeletionFailure,
 } from '#control-plane/kube-controller-manager/controllers/namespace/content'
@@ -13,9 +13,9 @@ import { makeObject, makePod, NOW_MS, WIDGETS } from '../fixtures.ts'
 
 const terminating = makeObject('v1', 'Namespace', 'team', { metadata: { deletionTimestamp: '2026-01-01T00:00:00Z' } })
 
-const resources = namespacedKinds.map(({ resource }) => resource)
+const resources = listNamespacedKinds('1.32').map(({ resource }) => resource)
 const kind = (resource: string): DiscoveredResource =>
-  namespacedKinds[resources.indexOf(resource)] as DiscoveredResource
+  listNamespacedKinds('1.32')[resources.indexOf(resource)] as DiscoveredResource
 
 test('lists each deletable namespaced kind once', () => {
   expect(resources).toContain('pods')

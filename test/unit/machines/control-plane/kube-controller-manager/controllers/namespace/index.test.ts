@@ -16,7 +16,7 @@ test('enqueues a namespace 5 s after it starts terminating, and again when it is
   ])
   expect(mapToKeys('namespaces', { key: 'team', previous: terminating, current: undefined }, view)).toEqual(['team'])
   expect(mapToKeys('namespaces', { key: 'team', previous: active, current: undefined }, view)).toEqual([])
-  expect(createNamespaceRegistration([WIDGETS]).machines.map(({ id }) => id)).toEqual([
+  expect(createNamespaceRegistration('1.32', [WIDGETS]).machines.map(({ id }) => id)).toEqual([
     'namespace-controller',
     'namespace-deletion',
   ])

@@ -1,20 +1,20 @@
 import { expect, test } from 'vitest'
 import {
-  quotaInformerConfigs,
-  quotaTrackedResources,
+  listQuotaInformerConfigs,
+  listQuotaTrackedResources,
 } from '#control-plane/kube-controller-manager/controllers/resourcequota/kinds'
 
 test('tracks namespaced resources except Events', () => {
-  expect(quotaTrackedResources).toEqual(
+  expect(listQuotaTrackedResources('1.32')).toEqual(
     expect.arrayContaining(['pods', 'secrets', 'deployments.apps', 'resourcequotas']),
   )
-  expect(quotaTrackedResources).not.toEqual(expect.arrayContaining(['events']))
-  expect(quotaTrackedResources).not.toEqual(expect.arrayContaining(['nodes']))
-  expect(new Set(quotaTrackedResources).size).toBe(quotaTrackedResources.length)
+  expect(listQuotaTrackedResources('1.32')).not.toEqual(expect.arrayContaining(['events']))
+  expect(listQuotaTrackedResources('1.32')).not.toEqual(expect.arrayContaining(['nodes']))
+  expect(new Set(listQuotaTrackedResources('1.32')).size).toBe(listQuotaTrackedResources('1.32').length)
 })
 test('subscribes to all changes only for claims, quotas and Services', () => {
   expect(
-    quotaInformerConfigs
+    listQuotaInformerConfigs('1.32')
       .filter((need) => !('only' in need))
       .map(({ resource }) => resource)
       .sort(),

@@ -6,6 +6,7 @@ import {
 } from '#control-plane/kube-controller-manager/controllers/resourcequota/status'
 import { objectKey } from '#protocol/objects'
 import { SortedMap } from '#runtime/sorted-map'
+import { features } from '#test/support/profile'
 import { makeObject, makePod, NOW_MS } from '../fixtures.ts'
 
 const hard = { pods: '2', 'count/deployments.apps': '1', unknown: '3' }
@@ -21,20 +22,21 @@ const getObjects = (resource: string) =>
 const used = { pods: '1', 'count/deployments.apps': '0' }
 
 test('maps quota names to API resources', () => {
-  expect(getResourcesLimitedByQuota(quota({}))).toEqual(['pods', 'deployments.apps'])
+  expect(getResourcesLimitedByQuota(quota({}), features)).toEqual(['pods', 'deployments.apps'])
 })
 test('counts only objects in the namespace of the quota', () => {
-  expect(recomputeQuotaStatus(quota({}), getObjects, NOW_MS)?.status).toEqual({ hard, used })
+  expect(recomputeQuotaStatus(quota({}), getObjects, NOW_MS, features)?.status).toEqual({ hard, used })
 })
 test('preserves usage for names that no evaluator tracks', () => {
   expect(
-    recomputeQuotaStatus(quota({ hard, used: { unknown: '9', gone: '1' } }), getObjects, NOW_MS)?.status?.used,
+    recomputeQuotaStatus(quota({ hard, used: { unknown: '9', gone: '1' } }), getObjects, NOW_MS, features)?.status
+      ?.used,
   ).toEqual({
     unknown: '9',
     ...used,
   })
 })
 test('converges in one pass', () => {
-  const updated = recomputeQuotaStatus(quota({}), getObjects, NOW_MS) as ResourceQuota
-  expect(recomputeQuotaStatus(updated, getObjects, NOW_MS)).toBe(undefined)
+  const updated = recomputeQuotaStatus(quota({}), getObjects, NOW_MS, features) as ResourceQuota
+  expect(recomputeQuotaStatus(updated, getObjects, NOW_MS, features)).toBe(undefined)
 })

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { getTableColumns } from '#api/printers/columns'
 import { findResourceByName } from '#api/schema/schema'
-import profile from '#api/versions/v1.32/index'
+import { profile } from '#test/support/profile'
 
 test('v1.32 serves its resources, each with a schema', () => {
   expect(profile.features.release).toBe('1.32')

@@ -1,0 +1,62 @@
+/** Recognizes fields and kinds that only other releases have, so that errors can name those releases. */
+import { getOwnProperty } from '#base/collections/own-property'
+import { guessPlural } from '../meta/plural.ts'
+import { formatApiVersion, type Schema, type SchemaWithUnresolvedRefs } from '../schema/schema.ts'
+import { definitions } from './data/definitions.generated.ts'
+import { selectRelease } from './marks.ts'
+import { listBuiltInResources } from './profile.ts'
+import { KUBERNETES_VERSIONS, type KubernetesVersion, NEWEST_KUBERNETES_VERSION } from './releases.ts'
+
+export const describeSimulatedVersion = (release: KubernetesVersion): string =>
+  `the simulated Kubernetes version is ${release}`
+
+/** @param releases Consecutive releases, oldest first. */
+function describeReleases(releases: readonly KubernetesVersion[], simulated: KubernetesVersion): string {
+  const [first, last] = [releases[0], releases.at(-1)]
+  const upTo = last === NEWEST_KUBERNETES_VERSION ? ' or later' : first === last ? '' : ` to ${last}`
+  return `needs Kubernetes ${first}${upTo}, and ${describeSimulatedVersion(simulated)}`
+}
+
+/** @param path The path of an unknown field below `schema`, such as `spec.containers[0].restartPolicyRules`. */
+export function getFieldReleaseHint(schema: Schema, path: string): string | undefined {
+  const segments = path.split(/\.|(?=\[)/)
+  const field = segments.pop() ?? ''
+  const parent = segments.reduce<Schema | undefined>(
+    (outer, name) =>
+      name.startsWith('[') ? outer?.items : (getOwnProperty(outer?.properties, name) ?? outer?.additionalProperties),
+    schema,
+  )
+  if (parent?.definition === undefined || parent.features === undefined) return undefined
+  const table = { parent: definitions[parent.definition] }
+  const releases = KUBERNETES_VERSIONS.filter((release) => {
+    const { parent: selected } = selectRelease<SchemaWithUnresolvedRefs>(table, release)
+    return getOwnProperty(selected?.properties, field) !== undefined
+  })
+  return releases.length === 0 ? undefined : `"${path}" ${describeReleases(releases, parent.features.release)}`
+}
+
+/** The kinds that no supported release serves by default, by API group. */
+const PRERELEASE_KINDS: Readonly<Record<string, readonly string[]>> = {
+  'certificates.k8s.io': ['ClusterTrustBundle', 'PodCertificateRequest'],
+  'coordination.k8s.io': ['LeaseCandidate'],
+  'resource.k8s.io': ['DeviceTaintRule'],
+  'scheduling.k8s.io': ['PodGroup', 'Workload'],
+  'storagemigration.k8s.io': ['StorageVersionMigration'],
+}
+
+/**
+ * Returns undefined if the simulated release has the kind, in whatever API version, or if no release has it.
+ *
+ * @param name A kind or its plural resource name.
+ */
+export function getKindReleaseHint(simulated: KubernetesVersion, group: string, name: string): string | undefined {
+  const findResource = (release: KubernetesVersion) =>
+    listBuiltInResources(release).find((each) => each.group === group && [each.kind, each.plural].includes(name))
+  if (findResource(simulated) !== undefined) return undefined
+  const releases = KUBERNETES_VERSIONS.filter(findResource)
+  const resource = releases[0] && findResource(releases[0])
+  if (resource !== undefined)
+    return `${resource.kind} (${formatApiVersion(group, resource.version)}) ${describeReleases(releases, simulated)}`
+  const kind = getOwnProperty(PRERELEASE_KINDS, group)?.find((each) => each === name || guessPlural(each) === name)
+  return kind && `${kind} has only alpha or beta API versions, which are not simulated`
+}
