@@ -38,7 +38,7 @@ import {
   spawnNetworkClient,
 } from './network/container-requests.ts'
 import { createClusterResolverConfig, isLoopback } from './network/resolver.ts'
-import { networkClientActor, type RequestFinished } from './network/types.ts'
+import type { RequestFinished } from './network/types.ts'
 import { completeNetworkRequest, connectToShellPort } from './shell/shell.ts'
 import { isRunningUnsimulatedProgram } from './shell/unknown.ts'
 
@@ -123,7 +123,7 @@ export function handleRequestResult(
     { probes },
     [
       respond(caller.from, caller.call, reply),
-      send(networkClientActor.beside(from), { type: 'client.close' }),
+      send(from, { type: 'client.close' }),
       ...recordContainerSimulationGap(context.config, gaps),
     ],
   ]
