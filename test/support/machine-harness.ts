@@ -5,10 +5,12 @@
 
 import { expect, test } from 'vitest'
 import type { AnyMachineSnapshot, AnyStateMachine, EventObject } from 'xstate'
+import { resolveFeatures } from '#api/versions/features'
 import { currentEventDeliveryMetadata, type Effect, type EventDeliveryMetadata, hashString } from '#runtime/contract'
 import { MachineCoverage } from '#runtime/coverage'
 import { formatStateValue } from '#runtime/inspect/state'
 import { startInterpretedMachine, stepInterpretedMachine } from '#runtime/interpreter'
+import { RECORDED_RELEASE } from '#test/reference/recorded-release'
 
 let coverage = new MachineCoverage()
 /** Resets coverage before each test file, because Vitest workers reuse modules across files. */
@@ -35,7 +37,10 @@ export interface MachineHarness<C> {
   after(delay: string, overrides?: DeliveryOverrides): MachineHarness<C>
 }
 
-/** Starts a machine in a test harness. The clock defaults to one day after the Unix epoch. */
+/**
+ * Starts a machine in a test harness. The clock defaults to one day after the Unix epoch, and `environment` to the
+ * features of the release that most recordings are from.
+ */
 export function startMachine<M extends AnyStateMachine>(
   machine: M,
   input: unknown,
@@ -50,6 +55,7 @@ export function startMachine<M extends AnyStateMachine>(
     call: 0,
     channel: '',
     disk: undefined,
+    environment: resolveFeatures(RECORDED_RELEASE),
     ...overrides,
   }
   return runStep(machine, () => startInterpretedMachine(machine, input, coverage.recordTransition), stepDelivery)

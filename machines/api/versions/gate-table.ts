@@ -317,4 +317,10 @@ export const UNGATED_CHANGES = {
   HideUntoleratedTaints: '1.34',
   /** The scheduler does not try preemption on a node that would be too small for the pod even if it were empty. */
   SkipPreemptionOnSmallNodes: '1.34',
+  /** A shortened grace period no longer moves `deletionTimestamp` into the past. */
+  DeletionTimestampNotInPast: '1.33',
+  /** The Endpoints controller labels its objects with `endpoints.kubernetes.io/managed-by`. */
+  EndpointsManagedByLabel: '1.33',
+  /** A ReplicaSet is synced at the moment when its next pod becomes available. */
+  ExactAvailabilityCheck: '1.34',
 } as const satisfies Record<string, KubernetesVersion>

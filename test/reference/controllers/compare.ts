@@ -319,7 +319,8 @@ function normalizeFinalState(object: JsonObject): unknown {
     observed === undefined ? {} : { observedGeneration: observed === generation ? '<generation>' : observed }
   return sortLists({
     ...rest,
-    metadata: stableMetadata,
+    // Only the generation of a pod is free of races.
+    metadata: object['kind'] === 'Pod' ? { ...stableMetadata, generation } : stableMetadata,
     ...(status === undefined ? {} : { status: { ...status, ...caughtUp } }),
   })
 }

@@ -2,7 +2,9 @@
  * Object deletion: preconditions, grace periods and finalizers (`rest.BeforeDelete`,
  * `Store.updateForGracefulDeletionAndFinalizers`).
  */
+
 import { CRD_RESOURCE } from '#api/crd/crd'
+import { isEnabled } from '#api/versions/features'
 import { deepEqual } from '#base/collections/equality'
 import { formatRfc3339, parseTime } from '#base/time/time'
 import type { RequestOptions } from '#protocol/api'
@@ -131,9 +133,12 @@ function updatePendingDeletion(
   const { gracePeriodSeconds } = getDeleteOptions(attempt.request)
   if (gracePeriodSeconds === undefined || normalizeGracePeriod(gracePeriodSeconds) >= currentGraceSeconds)
     return { actionType: 'keep', object: current }
-  const seconds = normalizeGracePeriod(gracePeriodSeconds)
-  const at = parseTime(String(deletionTimestamp)) + (seconds - currentGraceSeconds) * 1_000
-  const value = markAsDeleting(current, at, seconds, finalizers)
+  const requested = normalizeGracePeriod(gracePeriodSeconds)
+  const deadline = parseTime(String(deletionTimestamp)) + (requested - currentGraceSeconds) * 1_000
+  const hasExpired = deadline < attempt.at && isEnabled(attempt.resourceInfo.features, 'DeletionTimestampNotInPast')
+  // A graceful deletion stays graceful.
+  const seconds = hasExpired ? Math.min(requested, 1) : requested
+  const value = markAsDeleting(current, hasExpired ? attempt.at : deadline, seconds, finalizers)
   return { actionType: 'store', value, next: seconds === 0 && finalizers.length === 0 ? 'remove' : 'respond' }
 }
 

@@ -18,7 +18,10 @@ export interface EndpointTriggerTimes {
 }
 export const EMPTY_ENDPOINT_TRIGGER_TIMES: EndpointTriggerTimes = { pods: SortedMap.of(), service: '' }
 
-/** Returns the updated trigger times and the earliest new one, which is undefined if none is new. */
+/**
+ * Returns the updated trigger times and the earliest new one, which is undefined if none is new. For a new Service it is
+ * the time of its creation, even if its pods are older.
+ */
 export function computeLastChangeTriggerTime(
   { pods: lastPodTimes, service: lastServiceTime }: EndpointTriggerTimes,
   { metadata }: Service,
@@ -41,7 +44,7 @@ export function computeLastChangeTriggerTime(
   }
   const service = metadata.creationTimestamp ?? ''
   consider(service, lastServiceTime)
-  return [{ pods: times, service }, earliest]
+  return [{ pods: times, service }, lastServiceTime === '' && service !== '' ? service : earliest]
 }
 
 /** Sets the trigger time annotation, or removes it if `earliest` is undefined. */

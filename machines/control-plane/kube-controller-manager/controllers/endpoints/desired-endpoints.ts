@@ -1,11 +1,13 @@
 /** Computes the desired Endpoints of a Service (`syncService` in pkg/controller/endpoint/endpoints_controller.go). */
 
+import { type Features, isEnabled } from '#api/versions/features'
 import { semanticEqual } from '#base/collections/equality'
 import type { Endpoints, Pod, Service } from '#protocol/objects'
 import { withTriggerTimeAnnotation } from '../../endpoint-tracking/trigger-time.ts'
 import { computeEndpointSubsets, truncateEndpointSubsets } from './subsets.ts'
 
 const HEADLESS_SERVICE_LABEL = 'service.kubernetes.io/headless'
+const MANAGED_BY_LABELS = { 'endpoints.kubernetes.io/managed-by': 'endpoint-controller' }
 const OVER_CAPACITY_ANNOTATION = 'endpoints.kubernetes.io/over-capacity'
 
 /** Returns the Endpoints to write, or `undefined` if `current` is up to date. */
@@ -14,10 +16,14 @@ export function computeDesiredEndpoints(
   pods: readonly Pod[],
   current: Endpoints | undefined,
   triggerTime: string | undefined,
+  features: Features,
 ): Endpoints | undefined {
   const allSubsets = computeEndpointSubsets(service, pods)
   const subsets = truncateEndpointSubsets(allSubsets)
-  const labels = service.metadata.labels ?? {}
+  const labels = {
+    ...service.metadata.labels,
+    ...(isEnabled(features, 'EndpointsManagedByLabel') ? MANAGED_BY_LABELS : {}),
+  }
   if (
     current !== undefined &&
     semanticEqual(current.subsets, subsets) &&

@@ -1,5 +1,7 @@
 /** Reconciles the Endpoints object of one Service (pkg/controller/endpoint/endpoints_controller.go). */
+
 import { setup } from 'xstate'
+import { type Features, getFeatures } from '#api/versions/features'
 import { finishSync, recordEvent } from '#client/controller/sync'
 import { getObjectsInNamespace } from '#client/namespace-objects'
 import {
@@ -65,7 +67,9 @@ export const serviceEndpointsMachine = setup({
       service: view.services?.objects.get(key),
       current: view.endpoints?.objects.get(key),
     })),
-    'compute desired Endpoints': update('sync.requested', (context, { view }) => computeDesiredState(context, view)),
+    'compute desired Endpoints': update('sync.requested', (context, { view }, delivery) =>
+      computeDesiredState(context, view, getFeatures(delivery)),
+    ),
     'create the Endpoints': effect(({ apiserver, user, key, desired }) =>
       call(apiserver, buildCreateRequest(user, keyToObjectRequestTarget('endpoints', key), desired)),
     ),
@@ -190,6 +194,7 @@ const isExternalName = ({ spec }: Service): boolean => spec.type === 'ExternalNa
 function computeDesiredState(
   { key, service, current, triggerTimes: previousTimes }: Context,
   view: InformerCaches,
+  features: Features,
 ): Partial<Context> {
   if (service?.spec.selector === undefined || isExternalName(service)) return {}
   const pods = selectObjectsByLabels(
@@ -197,5 +202,5 @@ function computeDesiredState(
     service.spec.selector,
   )
   const [times, trigger] = computeLastChangeTriggerTime(previousTimes, service, pods)
-  return { triggerTimes: times, desired: computeDesiredEndpoints(service, pods, current, trigger) }
+  return { triggerTimes: times, desired: computeDesiredEndpoints(service, pods, current, trigger, features) }
 }

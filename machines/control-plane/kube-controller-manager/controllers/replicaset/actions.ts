@@ -36,7 +36,7 @@ import {
   planReplicaSetPodOwnershipChanges,
 } from './observed-state.ts'
 import { getPodsToDelete } from './pods-to-delete.ts'
-import { calculateReplicaSetStatus, getAvailabilityCheckDelayMs } from './status.ts'
+import { calculateReplicaSetStatus, getAvailabilityCheckDelayMs, getNextAvailabilityDelayMs } from './status.ts'
 import { EMPTY_SYNC_STATE, type ReplicaSetSyncContext, type ReplicaSetSyncEvent, requireReplicaSet } from './sync.ts'
 
 const { update, effect, updateWithEffects } = createActionHelpers<ReplicaSetSyncContext, ReplicaSetSyncEvent>()
@@ -164,13 +164,14 @@ const statusActions = (kind: ReplicaControllerKind) => ({
     isSecondTry: true,
   })),
   'cancel request': effect(() => closeChannel('')),
-  'finish sync': effect((context) =>
-    finishSync(
-      context,
-      'done',
-      context.status && getAvailabilityCheckDelayMs(requireReplicaSet(context), context.status),
-    ),
-  ),
+  'finish sync': effect((context, _, delivery) => {
+    const { status, counts, pods } = context
+    if (status === undefined) return finishSync(context, 'done')
+    const delayMs = isEnabled(getFeatures(delivery), 'ExactAvailabilityCheck')
+      ? getNextAvailabilityDelayMs(requireReplicaSet(context), counts, pods, delivery.at)
+      : getAvailabilityCheckDelayMs(requireReplicaSet(context), status)
+    return finishSync(context, 'done', delayMs)
+  }),
   'requeue with backoff': effect((context) => finishSync(context, 'failed')),
   'report object deleted': effect((context) => finishSync(context, 'gone')),
   'clear sync state': update(() => EMPTY_SYNC_STATE),

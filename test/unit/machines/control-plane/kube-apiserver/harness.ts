@@ -4,7 +4,6 @@
 
 import type { AnyStateMachine, EventObject } from 'xstate'
 import type { ApiProfile } from '#api/schema/schema'
-import { resolveFeatures } from '#api/versions/features'
 import { reflectorMachine } from '#client/cache/reflector'
 import { crdControllers, spawnCrdControllers } from '#control-plane/apiextensions/index'
 import { kubeApiserverMachine } from '#control-plane/kube-apiserver/apiserver'
@@ -22,7 +21,6 @@ import { etcdCompactorMachine } from '#control-plane/kube-apiserver/storage/comp
 import type { WatchCache } from '#control-plane/kube-apiserver/watch-cache/watch-cache'
 import type { ApiRequest, ApiResponse } from '#protocol/api'
 import type { Effect } from '#runtime/contract'
-import { RECORDED_RELEASE } from '#test/reference/recorded-release'
 import { type MachineHarness, startMachine } from '#test/support/machine-harness'
 import { FakeEtcd } from './fake-etcd.ts'
 
@@ -43,9 +41,6 @@ const MACHINES_BY_ID: Readonly<Record<string, AnyStateMachine>> = Object.fromEnt
 )
 const SERVER = 'kube-apiserver/cp-1'
 const ADMIN = { name: 'kubernetes-admin', groups: ['system:masters', 'system:authenticated'] }
-
-/** The harness replays recordings, so it runs their release. */
-const FEATURES = resolveFeatures(RECORDED_RELEASE)
 
 /** The state of the first harness after bootstrap. Later harnesses copy it instead of bootstrapping again. */
 let bootstrapSnapshot:
@@ -77,7 +72,6 @@ export class ApiserverHarness {
         SERVER,
         {
           at: this.at,
-          environment: FEATURES,
         },
       ) as MachineHarness<unknown>,
     )
@@ -206,7 +200,6 @@ export class ApiserverHarness {
         startMachine(machine, effect.input, effect.address, {
           at: this.at,
           from,
-          environment: FEATURES,
         }) as MachineHarness<unknown>,
       )
     } else if (effect.do === 'respond') {

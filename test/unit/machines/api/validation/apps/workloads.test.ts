@@ -25,6 +25,19 @@ describe('a StatefulSet', () => {
   })
   test.each<[string, object, readonly string[]]>([
     ['that is valid', {}, []],
+    ...(
+      [
+        [1, undefined],
+        ['100%', undefined],
+        [0, 'intstr.IntOrString{Type:0, IntVal:0, StrVal:""}: cannot be 0'],
+        [-1, '-1: must be greater than or equal to 0'],
+        ['101%', 'intstr.IntOrString{Type:1, IntVal:0, StrVal:"101%"}: must not be greater than 100%'],
+      ] as const
+    ).map(([maxUnavailable, error]): [string, object, string[]] => [
+      `with maxUnavailable ${maxUnavailable}`,
+      { updateStrategy: { type: 'RollingUpdate', rollingUpdate: { maxUnavailable } } },
+      error === undefined ? [] : [`spec.updateStrategy.rollingUpdate.maxUnavailable: Invalid value: ${error}`],
+    ]),
     [
       'with an unsupported podManagementPolicy',
       { podManagementPolicy: 'X' },

@@ -26,6 +26,13 @@ test('returns the earliest new trigger time and ignores times already seen', () 
   expect(third.pods.toJSON()).toEqual({ a: '2026-01-01T00:00:07Z' })
 })
 
+test('uses the creation time of a new Service whose pods are older', () => {
+  const pods = [readyAt('a', '2020-01-01T00:00:00Z')]
+  expect(computeLastChangeTriggerTime(EMPTY_ENDPOINT_TRIGGER_TIMES, makeService('web'), pods)[1]).toBe(
+    CREATION_TIMESTAMP,
+  )
+})
+
 test('sets the annotation, or removes it when there is no trigger time', () => {
   expect(withTriggerTimeAnnotation({ x: 'y' }, CREATION_TIMESTAMP)).toEqual({
     x: 'y',

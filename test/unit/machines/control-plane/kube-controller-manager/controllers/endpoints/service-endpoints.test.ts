@@ -4,6 +4,7 @@ import { serviceEndpointsMachine } from '#control-plane/kube-controller-manager/
 import type { ApiResponse } from '#protocol/api'
 import type { ApiObject, Endpoints } from '#protocol/objects'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
+import { features } from '#test/support/profile'
 import { callLostEvent, errorResponse, okResponse } from '#test/unit/machines/client/response-fixtures'
 import { makeCaches, makePod, makeService, objectInput, syncRequestedEvent } from '../fixtures.ts'
 
@@ -11,7 +12,7 @@ const web = makeService('web')
 const cachesWith = (pods: readonly ApiObject[], endpoints: readonly ApiObject[] = [], services = [web]) =>
   makeCaches({ services, pods, endpoints })
 const stored = (resourceVersion: string): Endpoints => {
-  const desired = computeDesiredEndpoints(web, [makePod('a')], undefined, undefined) as Endpoints
+  const desired = computeDesiredEndpoints(web, [makePod('a')], undefined, undefined, features) as Endpoints
   return { ...desired, metadata: { ...desired.metadata, uid: 'uid-web', resourceVersion } }
 }
 const start = () => startMachine(serviceEndpointsMachine, objectInput('default/web'))
