@@ -41,6 +41,13 @@ export type ResourceTypes = api.ObjectTypeByResource &
   Named<'clusterrolebindings' | 'clusterrolebinding', Stored<api.rbac.ClusterRoleBinding>> &
   Named<'priorityclasses' | 'priorityclass' | 'pc', Stored<api.scheduling.PriorityClass>> &
   Named<'volumeattachments' | 'volumeattachment', Stored<api.storage.VolumeAttachment>> &
+  Named<'volumeattributesclasses' | 'volumeattributesclass' | 'vac', Stored<api.storage.VolumeAttributesClass>> &
+  Named<'servicecidrs' | 'servicecidr', Stored<api.networking.ServiceCIDR>> &
+  Named<'ipaddresses' | 'ipaddress' | 'ip', Stored<api.networking.IPAddress>> &
+  Named<'deviceclasses' | 'deviceclass', Stored<api.resource.DeviceClass>> &
+  Named<'resourceclaims' | 'resourceclaim', Stored<api.resource.ResourceClaim>> &
+  Named<'resourceclaimtemplates' | 'resourceclaimtemplate', Stored<api.resource.ResourceClaimTemplate>> &
+  Named<'resourceslices' | 'resourceslice', Stored<api.resource.ResourceSlice>> &
   Named<'csinodes' | 'csinode', Stored<api.storage.CSINode>> &
   Named<'csidrivers' | 'csidriver', Stored<api.storage.CSIDriver>> &
   Named<
