@@ -171,6 +171,13 @@ const DEFAULTERS: Readonly<Record<string, Defaulter>> = {
       ? withDefaultFields(subject, { apiGroup: RBAC_GROUP })
       : subject,
   'autoscaling.v2.HorizontalPodAutoscalerSpec': applyHpaDefaults,
+  'resource.v1.ExactDeviceRequest': applyDeviceRequestDefaults,
+  'resource.v1.DeviceSubRequest': applyDeviceRequestDefaults,
+}
+
+function applyDeviceRequestDefaults(input: JsonObject): JsonObject {
+  const request = withDefaultFields(input, { allocationMode: 'ExactCount' })
+  return request.allocationMode === 'ExactCount' ? defaultZeroFields(request, { count: 1 }) : request
 }
 
 function applyPodSpecDefaults(spec: JsonObject): JsonObject {

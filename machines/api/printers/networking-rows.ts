@@ -1,4 +1,4 @@
-/** Table rows for Ingresses, IngressClasses and NetworkPolicies. */
+/** Table rows for Ingresses, IngressClasses, NetworkPolicies, IPAddresses and ServiceCIDRs. */
 import type { networking } from '#protocol/objects'
 import { formatLabelSelector } from '../selectors/selector.ts'
 import { formatAge } from './age.ts'
@@ -32,5 +32,17 @@ export function printIngressClass({ metadata, spec }: networking.IngressClass, n
 export const printNetworkPolicy = ({ metadata, spec }: networking.NetworkPolicy, now: number): readonly TableCell[] => [
   metadata?.name ?? '',
   formatLabelSelector(spec?.podSelector) || '<none>',
+  formatAge(metadata?.creationTimestamp, now),
+]
+
+export function printIpAddress({ metadata, spec }: networking.IPAddress): readonly TableCell[] {
+  const { group, resource, namespace, name } = spec?.parentRef ?? {}
+  const parent = [group ? `${resource}.${group}` : resource, namespace, name].filter(Boolean).join('/')
+  return [metadata?.name ?? '', parent || '<none>']
+}
+
+export const printServiceCidr = ({ metadata, spec }: networking.ServiceCIDR, now: number): readonly TableCell[] => [
+  metadata?.name ?? '',
+  spec?.cidrs?.join(',') ?? '',
   formatAge(metadata?.creationTimestamp, now),
 ]

@@ -1,19 +1,30 @@
 /** Table rows for ResourceQuotas, PriorityClasses, RuntimeClasses, webhook configurations and admission policies. */
 
 import { getOwnProperty } from '#base/collections/own-property'
-import type { admission, core, runtimes, scheduling } from '#protocol/objects'
+import type { admission, core, meta, runtimes, scheduling } from '#protocol/objects'
 import { formatAge } from './age.ts'
-import type { TableCell } from './table.ts'
+import type { TableCell, TableColumnDefinition } from './table.ts'
 
 /** Quota resources that start with `limits.` go in the LIMIT column, and all others in REQUEST. */
-export function printResourceQuota({ metadata, status }: core.ResourceQuota, now: number): readonly TableCell[] {
+export function printResourceQuota(
+  { metadata, status }: core.ResourceQuota,
+  now: number,
+  columns: readonly TableColumnDefinition[],
+): readonly TableCell[] {
   const hardLimits = Object.entries(status?.hard ?? {}).sort(([a], [b]) => (a < b ? -1 : 1))
   const formatUsage = (isLimitColumn: boolean): string =>
     hardLimits
       .filter(([name]) => name.startsWith('limits.') === isLimitColumn)
       .map(([name, hard]) => `${name}: ${getOwnProperty(status?.used, name) ?? '0'}/${hard}`)
       .join(', ')
-  return [metadata?.name ?? '', formatAge(metadata?.creationTimestamp, now), formatUsage(false), formatUsage(true)]
+  const cells: Readonly<Record<string, string>> = {
+    Name: metadata?.name ?? '',
+    Age: formatAge(metadata?.creationTimestamp, now),
+    Request: formatUsage(false),
+    Limit: formatUsage(true),
+  }
+  // The order of the columns depends on the release.
+  return columns.map(({ name }) => cells[name] ?? '')
 }
 
 export function printPriorityClass({ metadata, ...rest }: scheduling.PriorityClass, now: number): readonly TableCell[] {
@@ -35,17 +46,23 @@ export function printWebhookConfiguration(
   return [metadata?.name ?? '', webhooks.length, formatAge(metadata?.creationTimestamp, now)]
 }
 
-export function printValidatingAdmissionPolicy(
-  { metadata, spec }: admission.ValidatingAdmissionPolicy,
-  now: number,
-): readonly TableCell[] {
-  const { paramKind: kind, validations = [] } = spec ?? {}
+interface AdmissionPolicy {
+  readonly metadata?: meta.ObjectMeta
+  readonly spec?: admission.ValidatingAdmissionPolicySpec & admission.MutatingAdmissionPolicySpec
+}
+export function printAdmissionPolicy({ metadata, spec }: AdmissionPolicy, now: number): readonly TableCell[] {
+  const { paramKind: kind, validations, mutations } = spec ?? {}
   const parameters = kind === undefined ? '<unset>' : `${kind.apiVersion}/${kind.kind}`
-  return [metadata?.name ?? '', validations.length, parameters, formatAge(metadata?.creationTimestamp, now)]
+  return [
+    metadata?.name ?? '',
+    (validations ?? mutations)?.length ?? 0,
+    parameters,
+    formatAge(metadata?.creationTimestamp, now),
+  ]
 }
 
 type Binding = admission.ValidatingAdmissionPolicyBinding
-export function printValidatingAdmissionPolicyBinding({ metadata, spec }: Binding, now: number): readonly TableCell[] {
+export function printAdmissionPolicyBinding({ metadata, spec }: Binding, now: number): readonly TableCell[] {
   const { name, namespace } = spec?.paramRef ?? {}
   const parameters = name === undefined ? '<unset>' : `${namespace ?? '*'}/${name}`
   return [metadata?.name ?? '', spec?.policyName ?? '', parameters, formatAge(metadata?.creationTimestamp, now)]

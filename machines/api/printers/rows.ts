@@ -2,6 +2,7 @@
  * Builds the table row that the API server returns for an object (pkg/printers/internalversion). Rows always contain
  * every column; kubectl hides the wide ones unless `-o wide` is set.
  */
+
 import type { ApiObject } from '#protocol/objects'
 import type { ResourceInfo } from '../schema/schema.ts'
 import { printCertificateSigningRequest, printRoleBinding } from './access-rows.ts'
@@ -11,18 +12,25 @@ import { printCronJob, printJob } from './batch-rows.ts'
 import { getTableColumns } from './columns.ts'
 import { printConfigMap, printLease, printNamespace, printSecret, printServiceAccount } from './core-rows.ts'
 import { printCustomResource } from './custom-resource-row.ts'
+import { printResourceClaim, printResourceSlice } from './device-rows.ts'
 import { printPodDisruptionBudget } from './disruption-budget-row.ts'
 import { printEndpointSlice, printEndpoints } from './endpoints-rows.ts'
 import { printEvent } from './event-row.ts'
-import { printIngress, printIngressClass, printNetworkPolicy } from './networking-rows.ts'
+import {
+  printIngress,
+  printIngressClass,
+  printIpAddress,
+  printNetworkPolicy,
+  printServiceCidr,
+} from './networking-rows.ts'
 import { printNode } from './node-row.ts'
 import { getPodRowConditions, printPod } from './pod-row.ts'
 import {
+  printAdmissionPolicy,
+  printAdmissionPolicyBinding,
   printPriorityClass,
   printResourceQuota,
   printRuntimeClass,
-  printValidatingAdmissionPolicy,
-  printValidatingAdmissionPolicyBinding,
   printWebhookConfiguration,
 } from './policy-rows.ts'
 import { printApiService, printFlowSchema, printPriorityLevelConfiguration } from './server-rows.ts'
@@ -34,8 +42,9 @@ import {
   printPersistentVolumeClaim,
   printStorageClass,
   printVolumeAttachment,
+  printVolumeAttributesClass,
 } from './storage-rows.ts'
-import type { TableCell, TableRowCondition } from './table.ts'
+import type { TableCell, TableColumnDefinition, TableRowCondition } from './table.ts'
 import {
   printControllerRevision,
   printDaemonSet,
@@ -50,7 +59,7 @@ export interface TableRow {
   readonly cells: readonly TableCell[]
   readonly conditions?: readonly TableRowCondition[]
 }
-type Printer = (object: never, now: number) => readonly TableCell[]
+type Printer = (object: never, now: number, columns: readonly TableColumnDefinition[]) => readonly TableCell[]
 
 const PRINTERS: Readonly<Record<string, Printer>> = {
   pods: printPod,
@@ -97,8 +106,15 @@ const PRINTERS: Readonly<Record<string, Printer>> = {
   'csidrivers.storage.k8s.io': printCsiDriver,
   'mutatingwebhookconfigurations.admissionregistration.k8s.io': printWebhookConfiguration,
   'validatingwebhookconfigurations.admissionregistration.k8s.io': printWebhookConfiguration,
-  'validatingadmissionpolicies.admissionregistration.k8s.io': printValidatingAdmissionPolicy,
-  'validatingadmissionpolicybindings.admissionregistration.k8s.io': printValidatingAdmissionPolicyBinding,
+  'validatingadmissionpolicies.admissionregistration.k8s.io': printAdmissionPolicy,
+  'validatingadmissionpolicybindings.admissionregistration.k8s.io': printAdmissionPolicyBinding,
+  'mutatingadmissionpolicies.admissionregistration.k8s.io': printAdmissionPolicy,
+  'mutatingadmissionpolicybindings.admissionregistration.k8s.io': printAdmissionPolicyBinding,
+  'ipaddresses.networking.k8s.io': printIpAddress,
+  'servicecidrs.networking.k8s.io': printServiceCidr,
+  'volumeattributesclasses.storage.k8s.io': printVolumeAttributesClass,
+  'resourceclaims.resource.k8s.io': printResourceClaim,
+  'resourceslices.resource.k8s.io': printResourceSlice,
 }
 
 export function buildTableRow(resource: ResourceInfo, object: ApiObject, now: number): TableRow {
@@ -110,7 +126,7 @@ export function buildTableRow(resource: ResourceInfo, object: ApiObject, now: nu
           ? printCustomResource(resource, object, now)
           : printDefaultCells(resource, object, now),
     }
-  const cells = printer(object as never, now)
+  const cells = printer(object as never, now, getTableColumns(resource))
   const conditions = resource.name === 'pods' ? getPodRowConditions(object as never) : undefined
   return conditions === undefined ? { cells } : { cells, conditions }
 }

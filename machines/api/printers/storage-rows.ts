@@ -104,3 +104,8 @@ export function printCsiDriver({ metadata, spec }: storage.CSIDriver, now: numbe
     formatAge(metadata?.creationTimestamp, now),
   ]
 }
+
+export const printVolumeAttributesClass = (
+  { metadata, driverName }: storage.VolumeAttributesClass,
+  now: number,
+): readonly TableCell[] => [metadata?.name ?? '', driverName, formatAge(metadata?.creationTimestamp, now)]

@@ -61,9 +61,11 @@ import {
   validateIngressStatus,
 } from './networking/ingresses.ts'
 import { validateNetworkPolicy } from './networking/network-policies.ts'
+import { SERVICE_ADDRESS_VALIDATORS } from './networking/service-addresses.ts'
 import { validateRuntimeClass, validateRuntimeClassUpdate } from './node/runtime-classes.ts'
 import { validatePodDisruptionBudget, validatePodDisruptionBudgetStatus } from './policy/disruption-budgets.ts'
 import { validateRole, validateRoleBinding, validateRoleBindingUpdate } from './rbac/roles.ts'
+import { DEVICE_VALIDATORS } from './resource/devices.ts'
 import type { ResourceValidators } from './resource-validators.ts'
 import { validatePriorityClass, validatePriorityClassUpdate } from './scheduling/priority-classes.ts'
 import { API_SERVER_AND_CSI_VALIDATORS } from './server-rules.ts'
@@ -79,6 +81,8 @@ import {
 
 const VALIDATORS: Readonly<Record<string, ResourceValidators>> = {
   ...API_SERVER_AND_CSI_VALIDATORS,
+  ...DEVICE_VALIDATORS,
+  ...SERVICE_ADDRESS_VALIDATORS,
   pods: {
     create: validatePodCreate,
     update: validatePodUpdate,

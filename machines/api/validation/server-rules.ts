@@ -28,6 +28,10 @@ import {
   validateCsiNodeUpdate,
 } from './storage/csi-drivers.ts'
 import { validateVolumeAttachment, validateVolumeAttachmentUpdate } from './storage/volume-attachments.ts'
+import {
+  validateVolumeAttributesClass,
+  validateVolumeAttributesClassUpdate,
+} from './storage/volume-attributes-classes.ts'
 import { validateCsiStorageCapacity, validateCsiStorageCapacityUpdate } from './storage.ts'
 
 export const API_SERVER_AND_CSI_VALIDATORS: Readonly<Record<string, ResourceValidators>> = {
@@ -69,6 +73,10 @@ export const API_SERVER_AND_CSI_VALIDATORS: Readonly<Record<string, ResourceVali
   'csistoragecapacities.storage.k8s.io': {
     create: validateCsiStorageCapacity,
     update: validateCsiStorageCapacityUpdate,
+  },
+  'volumeattributesclasses.storage.k8s.io': {
+    create: validateVolumeAttributesClass,
+    update: validateVolumeAttributesClassUpdate,
   },
   'csinodes.storage.k8s.io': { create: validateCsiNode, update: validateCsiNodeUpdate },
 }

@@ -307,8 +307,10 @@ export const FEATURE_GATES = {
 
 /** Changes that upstream made without a gate, with their first release. They are asked for like gates. */
 export const UNGATED_CHANGES = {
-  /** A zero `creationTimestamp` is omitted instead of being written as null, which changes template hashes. */
+  /** A zero `creationTimestamp` is omitted instead of being written as null, which changes the hashes of ControllerRevisions. */
   OmitZeroCreationTimestamp: '1.34',
+  /** `/version` also gives the emulated version and the oldest one that the server is compatible with. */
+  CompatibilityVersionInfo: '1.33',
   /** A StatefulSet's rolling update honours `minReadySeconds` with the Parallel policy, too. */
   StatefulSetWaitsForAvailability: '1.34',
   /** The HPA compares usage with a lower and an upper bound, so that exactly 110% is within the tolerance. */

@@ -2,13 +2,13 @@
  * Generates the API data of all releases from the recordings in test/reference/releases: `npm run api-data`. A test
  * checks that the output is current.
  */
-import { type MarkedTable, selectRelease } from '#api/versions/marks'
-import { generateTypes } from './typescript-types.ts'
+
 import { writeFileSync } from 'node:fs'
 import { argv } from 'node:process'
 import { fileURLToPath } from 'node:url'
 import type { GeneratedResource } from '#api/schema/profile'
 import { formatApiVersion } from '#api/schema/schema'
+import { type MarkedTable, selectRelease } from '#api/versions/marks'
 import { KUBERNETES_VERSIONS, type KubernetesVersion } from '#api/versions/releases'
 import { toNamespacedKey } from '#protocol/objects'
 import { buildDefinitions, toTypeSuffix } from './definitions.ts'
@@ -18,6 +18,7 @@ import { mergeReleases } from './merge.ts'
 import { buildMessages } from './protobuf.ts'
 import { type ReleaseRecording, readRecording, type ServerRecording } from './recording.ts'
 import { buildTemplateStructs } from './template-structs.ts'
+import { generateTypes } from './typescript-types.ts'
 
 const TABLES = {
   definitions: 'schemas by name, with properties in the order of the Go structs',

@@ -1,5 +1,6 @@
 /** API discovery: lists the served groups, versions and resources, in the aggregated (KEP-3352) and legacy formats. */
 
+import { getEmptyObjectMeta } from '#api/schema/empty-metadata'
 import type { ApiProfile, ResourceInfo, SubresourceInfo } from '#api/schema/schema'
 import { createNotAcceptableStatus, createUnsupportedFormatStatus } from './response/errors.ts'
 import { encodeHttpResponse, statusToHttpResponse } from './response/index.ts'
@@ -55,7 +56,7 @@ const isLegacy = (media: string, { as }: AcceptHeaderClause['parameters']): bool
   as === undefined && (media === 'application/json' || media === '*/*')
 
 function serveCoreVersions(profile: ApiProfile, { accept, serverAddress }: DiscoveryRequest): HttpResponse {
-  if (prefersAggregated(accept)) return serveAggregated(getApiGroups(profile, true))
+  if (prefersAggregated(accept)) return serveAggregated(profile, getApiGroups(profile, true))
   return toJsonResponse({
     kind: 'APIVersions',
     versions: ['v1'],
@@ -64,7 +65,7 @@ function serveCoreVersions(profile: ApiProfile, { accept, serverAddress }: Disco
 }
 
 function serveGroupList(profile: ApiProfile, { accept }: DiscoveryRequest): HttpResponse {
-  if (prefersAggregated(accept)) return serveAggregated(getApiGroups(profile, false))
+  if (prefersAggregated(accept)) return serveAggregated(profile, getApiGroups(profile, false))
   return toJsonResponse({
     kind: 'APIGroupList',
     apiVersion: 'v1',
@@ -128,9 +129,9 @@ function toGroupDocument({ name, versions }: ApiGroup): object {
 
 const toJsonResponse = (document: unknown): HttpResponse => encodeHttpResponse(200, document)
 
-function serveAggregated(list: readonly ApiGroup[]): HttpResponse {
+function serveAggregated({ features }: ApiProfile, list: readonly ApiGroup[]): HttpResponse {
   const items = list.map(({ name, versions }) => ({
-    metadata: { ...(name === '' ? {} : { name }), creationTimestamp: null },
+    metadata: { ...(name === '' ? {} : { name }), ...getEmptyObjectMeta(features) },
     versions: versions.map((entry) => ({
       version: entry.version,
       resources: sortByPlural(entry.resources).map(toAggregatedResource),

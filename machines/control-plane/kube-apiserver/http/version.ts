@@ -1,5 +1,7 @@
 /** Serves /version (`version.Info` in k8s.io/apimachinery), which is always pretty-printed. */
+
 import type { ApiProfile } from '#api/schema/schema'
+import { isEnabled } from '#api/versions/features'
 import { getGitVersion } from '#api/versions/releases'
 import { encodeHttpResponse } from './response/index.ts'
 import type { HttpResponse } from './types.ts'
@@ -7,9 +9,16 @@ import type { HttpResponse } from './types.ts'
 export function serveVersionInfo(path: string, { features }: ApiProfile): HttpResponse | undefined {
   if (path !== '/version' && path !== '/version/') return undefined
   const [major, minor] = features.release.split('.')
+  const compatibility = {
+    emulationMajor: major,
+    emulationMinor: minor,
+    minCompatibilityMajor: major,
+    minCompatibilityMinor: String(Number(minor) - 1),
+  }
   const info = {
     major,
     minor,
+    ...(isEnabled(features, 'CompatibilityVersionInfo') ? compatibility : {}),
     gitVersion: getGitVersion(features.release),
     gitCommit: '9894294ef13a5b32803e3ca2c0d620a088cc84d1',
     gitTreeState: 'clean',

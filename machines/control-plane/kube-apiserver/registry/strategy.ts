@@ -100,6 +100,10 @@ function hasContentChanged(next: ApiObject, previous: ApiObject): boolean {
 }
 
 const WITH_GENERATION: ReadonlySet<ResourceName> = new Set([
+  'deviceclasses.resource.k8s.io',
+  'resourceslices.resource.k8s.io',
+  'mutatingadmissionpolicies.admissionregistration.k8s.io',
+  'mutatingadmissionpolicybindings.admissionregistration.k8s.io',
   'deployments.apps',
   'replicasets.apps',
   'daemonsets.apps',
@@ -151,6 +155,11 @@ const CREATED_BY_UPDATE: ReadonlySet<ResourceName> = new Set([
   'rolebindings.rbac.authorization.k8s.io',
 ])
 const RETURNS_DELETED_OBJECT: ReadonlySet<ResourceName> = new Set([
+  'deviceclasses.resource.k8s.io',
+  'resourceclaims.resource.k8s.io',
+  'resourceclaimtemplates.resource.k8s.io',
+  'resourceslices.resource.k8s.io',
+  'volumeattributesclasses.storage.k8s.io',
   'pods',
   'services',
   'serviceaccounts',

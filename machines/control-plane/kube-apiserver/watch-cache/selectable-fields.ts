@@ -21,6 +21,7 @@ const SELECTABLE_FIELDS: Readonly<Record<ResourceName, readonly string[]>> = {
     'status.podIPs',
     'status.nominatedNodeName',
   ],
+  'resourceslices.resource.k8s.io': ['spec.nodeName', 'spec.driver'],
   nodes: ['spec.unschedulable'],
   namespaces: ['status.phase'],
   secrets: ['type'],

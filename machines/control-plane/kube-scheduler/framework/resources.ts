@@ -128,6 +128,6 @@ function aggregateRequests(
   )
 }
 
-/** A sidecar is an init container with `restartPolicy: Always`. `kubernetes-types` 1.30 lacks the field. */
+/** A sidecar is an init container with `restartPolicy: Always`. */
 const isSidecar = (container: core.Container): boolean =>
   (container as { restartPolicy?: string }).restartPolicy === 'Always'

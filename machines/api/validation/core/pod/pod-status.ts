@@ -59,18 +59,11 @@ function validateClaimStatuses(
   }
 }
 
-interface ContainerStatus extends core.ContainerStatus {
-  readonly allocatedResourcesStatus?: readonly {
-    readonly name: string
-    readonly resources?: readonly { readonly health?: string }[]
-  }[]
-}
-
 function validateContainerStatus(
   errors: ErrorList,
   list: string,
   index: number,
-  { name, allocatedResourcesStatus = [] }: ContainerStatus,
+  { name, allocatedResourcesStatus = [] }: core.ContainerStatus,
   spec: core.PodSpec,
 ): void {
   if (allocatedResourcesStatus.length === 0) return

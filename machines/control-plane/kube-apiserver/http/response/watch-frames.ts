@@ -1,5 +1,6 @@
 /** Encodes watch events for HTTP streaming, as newline-delimited JSON or protobuf frames. */
 
+import { getEmptyObjectMeta } from '#api/schema/empty-metadata'
 import type { ResourceInfo } from '#api/schema/schema'
 import { stringifyExactJson } from '#base/encoding/int64'
 import type { WatchEvents, WatchFailed } from '#protocol/api'
@@ -47,10 +48,10 @@ function encode({ media }: ResponseFormat, events: readonly { type: string; obje
 }
 
 function createBookmark(
-  { apiVersion, kind }: ResourceInfo,
+  { apiVersion, kind, features }: ResourceInfo,
   { resourceVersion, initialEventsEnd }: WatchEvents,
 ): ApiObject {
   const annotations = initialEventsEnd === true ? { annotations: { 'k8s.io/initial-events-end': 'true' } } : {}
-  const metadata = { resourceVersion, creationTimestamp: null, ...annotations }
+  const metadata = { resourceVersion, ...getEmptyObjectMeta(features), ...annotations }
   return { kind, apiVersion, metadata: metadata as unknown as ApiObject['metadata'] }
 }

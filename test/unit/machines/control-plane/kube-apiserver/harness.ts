@@ -4,6 +4,7 @@
 
 import type { AnyStateMachine, EventObject } from 'xstate'
 import type { ApiProfile } from '#api/schema/schema'
+import type { Features } from '#api/versions/features'
 import { reflectorMachine } from '#client/cache/reflector'
 import { crdControllers, spawnCrdControllers } from '#control-plane/apiextensions/index'
 import { kubeApiserverMachine } from '#control-plane/kube-apiserver/apiserver'
@@ -22,6 +23,7 @@ import type { WatchCache } from '#control-plane/kube-apiserver/watch-cache/watch
 import type { ApiRequest, ApiResponse } from '#protocol/api'
 import type { Effect } from '#runtime/contract'
 import { type MachineHarness, startMachine } from '#test/support/machine-harness'
+import { features as recordedFeatures } from '#test/support/profile'
 import { FakeEtcd } from './fake-etcd.ts'
 
 const CHILD_MACHINES: readonly AnyStateMachine[] = [
@@ -42,10 +44,11 @@ const MACHINES_BY_ID: Readonly<Record<string, AnyStateMachine>> = Object.fromEnt
 const SERVER = 'kube-apiserver/cp-1'
 const ADMIN = { name: 'kubernetes-admin', groups: ['system:masters', 'system:authenticated'] }
 
-/** The state of the first harness after bootstrap. Later harnesses copy it instead of bootstrapping again. */
-let bootstrapSnapshot:
-  | { readonly etcd: FakeEtcd; readonly actors: Map<string, MachineHarness<unknown>>; readonly calls: number }
-  | undefined
+/** The state of each release's first harness after bootstrap. Later harnesses copy it instead of bootstrapping again. */
+const bootstrapSnapshots = new Map<
+  Features,
+  { readonly etcd: FakeEtcd; readonly actors: Map<string, MachineHarness<unknown>>; readonly calls: number }
+>()
 
 export class ApiserverHarness {
   readonly etcd: FakeEtcd
@@ -59,7 +62,11 @@ export class ApiserverHarness {
   private readonly actorWatches = new Map<number, { readonly from: string; readonly channel: string }>()
   private calls: number
 
-  constructor() {
+  private readonly features: Features
+
+  constructor(features = recordedFeatures) {
+    const bootstrapSnapshot = bootstrapSnapshots.get(features)
+    this.features = features
     this.etcd = new FakeEtcd(bootstrapSnapshot?.etcd)
     this.actors = new Map(bootstrapSnapshot?.actors)
     this.calls = bootstrapSnapshot?.calls ?? 0
@@ -72,10 +79,11 @@ export class ApiserverHarness {
         SERVER,
         {
           at: this.at,
+          environment: this.features,
         },
       ) as MachineHarness<unknown>,
     )
-    bootstrapSnapshot = { etcd: new FakeEtcd(this.etcd), actors: new Map(this.actors), calls: this.calls }
+    bootstrapSnapshots.set(features, { etcd: new FakeEtcd(this.etcd), actors: new Map(this.actors), calls: this.calls })
   }
 
   /** Sends a request and returns its response. */
@@ -200,6 +208,7 @@ export class ApiserverHarness {
         startMachine(machine, effect.input, effect.address, {
           at: this.at,
           from,
+          environment: this.features,
         }) as MachineHarness<unknown>,
       )
     } else if (effect.do === 'respond') {

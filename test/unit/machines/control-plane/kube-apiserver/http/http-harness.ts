@@ -2,6 +2,7 @@
 
 import type { EventObject } from 'xstate'
 import { SIMULATION_SIGNING_KEY } from '#api/authentication/service-account-token'
+import type { Features } from '#api/versions/features'
 import {
   createPodLogResponse,
   encodeWatchFrames,
@@ -30,7 +31,11 @@ export interface TestHttpRequest {
 const isWatchEvent = (event: EventObject): event is WatchEvents | WatchFailed => event.type !== 'ended'
 
 export class ApiServerHttpHarness {
-  readonly server = new ApiserverHarness()
+  readonly server: ApiserverHarness
+
+  constructor(features?: Features) {
+    this.server = new ApiserverHarness(features)
+  }
 
   private get routingContext(): HttpRoutingContext {
     const { profile, cache, at: now } = this.server
