@@ -2,8 +2,9 @@
 import type { Box, Point, Size } from '#runtime/diagrams/svg'
 
 const CELL_PX = 4
+const CORNER_PX = 7
 /** Nothing is impassable, so that every arrow has a route. */
-const COSTS = { step: 2, bend: 24, nearBox: 2, besideBox: 5, box: 60, nearArrow: 12, coveredArrow: 250 }
+const COSTS = { step: 2, bend: 24, nearBox: 2, besideBox: 5, box: 60, nearArrow: 24, coveredArrow: 600 }
 const DIRECTIONS = [
   [1, 0],
   [0, 1],
@@ -11,11 +12,11 @@ const DIRECTIONS = [
   [0, -1],
 ] as const
 
-const inflate = ({ x, y, width, height }: Box, px: number): Box => ({
-  x: x - px,
-  y: y - px,
-  width: width + 2 * px,
-  height: height + 2 * px,
+const inflate = ({ x, y, width, height }: Box, xPx: number, yPx = xPx): Box => ({
+  x: x - xPx,
+  y: y - yPx,
+  width: width + 2 * xPx,
+  height: height + 2 * yPx,
 })
 const contains = (box: Box, { x, y }: Point): boolean =>
   x >= box.x && x <= box.x + box.width && y >= box.y && y <= box.y + box.height
@@ -93,8 +94,9 @@ export class ArrowRouter {
   private search(from: Box, to: Box, trunk: readonly Point[]): Point[] {
     const { columns, rows } = this
     const costs = this.costs.slice()
-    for (const cell of [from, to].flatMap((box) => this.listCells(inflate(box, 1))))
-      costs[cell] = Math.max(0, (costs[cell] ?? 0) - COSTS.box)
+    // An arrow crosses its own boxes freely, except for their corners.
+    const interiors = [from, to].flatMap((box) => [inflate(box, 1, -CORNER_PX), inflate(box, -CORNER_PX, 1)])
+    for (const cell of interiors.flatMap((box) => this.listCells(box))) costs[cell] = 0
     for (const point of trunk) costs[this.toCell(point)] = 0
     const [start, goal] = [this.toCell(getCentre(from)), this.toCell(getCentre(to))]
     const [goalX, goalY] = [goal % columns, Math.floor(goal / columns)]

@@ -20,6 +20,7 @@ const MAX_NODE_CARDS = 8
 const CARDS_BESIDE_TILES = 3
 const MAX_PODS_PER_CARD = 6
 const MAX_UNSCHEDULED_PODS = 2
+const POD_SUFFIX_LENGTH = 5
 const API_CLIENT_PROGRAMS = new Set(['kube-scheduler', 'kube-controller-manager', 'cloud-controller-manager'])
 const API_PROGRAMS = ['kube-apiserver', 'etcd']
 
@@ -244,6 +245,14 @@ function LoadBalancerChip({ service, address, nodes, flow, select }: MapProps & 
   )
 }
 
+/** Shortens a name in the middle, because replicas differ only in their ends. */
+const PodName = ({ name }: { name: string }) => (
+  <span class="name">
+    <span class="clip">{name.slice(0, -POD_SUFFIX_LENGTH)}</span>
+    {name.slice(-POD_SUFFIX_LENGTH)}
+  </span>
+)
+
 /** Healthy system pods are only counted, because they would push the user's pods off the screen. */
 function Pods({ pods, limit, flow, selection, select }: MapProps & { pods: readonly PodSummary[]; limit: number }) {
   const [showsAll, setShowsAll] = useState(false)
@@ -263,7 +272,7 @@ function Pods({ pods, limit, flow, selection, select }: MapProps & { pods: reado
           aria-current={key === selection.object}
           onClick={() => select({ object: key })}
         >
-          <span class="clip">{key.split('/')[2]}</span> <small class="clip">{status}</small>
+          <PodName name={key.split('/')[2] ?? ''} /> <small class="clip">{status}</small>
         </button>
       ))}
       {hidden.length > 0 && (

@@ -28,7 +28,8 @@ function draw(map: HTMLElement, flow: Flow): Drawing {
     [id, `host/${host}`].flatMap((place) => listVisible(`[data-place="${CSS.escape(place)}"]`)).map(measure)[0]
   const router = new ArrowRouter(frame, listVisible(OBSTACLES).map(measure))
   const arrows: Drawing['arrows'][number][] = []
-  for (const leg of flow.legs) {
+  // Requests get the direct routes.
+  for (const leg of flow.legs.toSorted((a, b) => Number(a.kind === 'watch') - Number(b.kind === 'watch'))) {
     const siblings = arrows.filter((other) => other.leg.from.id === leg.from.id && other.leg.kind === leg.kind)
     const [from, to] = [locate(leg.from), locate(leg.to)]
     const points =
@@ -42,7 +43,8 @@ function draw(map: HTMLElement, flow: Flow): Drawing {
     router.reserve(points)
     if (points.length > 1) arrows.push({ leg, points })
   }
-  const origin = flow.origin && locate(flow.origin)
+  const card = map.querySelector('h3 > .origin')?.closest('.host')
+  const origin = card ? measure(card) : flow.origin && locate(flow.origin)
   const elements = map.querySelectorAll<HTMLElement>('.flow-label')
   const labels = [flow.mainLeg, ...listLabelledLegs(flow)].map((leg, i) => {
     const route = arrows.find((arrow) => arrow.leg === leg)?.points

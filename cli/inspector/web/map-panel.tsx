@@ -96,7 +96,7 @@ function ActiveStatechart({ trace, step, select }: Pick<PanelProps, 'trace' | 's
         </button>
       </div>
       <StatechartView
-        isOutline
+        startsAsOutline
         statechart={statechart}
         overlay={{ activeStates: states, takenTransitions: ids }}
         selection={{ focus }}

@@ -1,7 +1,12 @@
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import { layoutStatechart, type StatechartLayout } from '#runtime/diagrams/statechart/layout'
-import { formatTransitionLabel, isWithinState, type Statechart } from '#runtime/diagrams/statechart/model'
+import {
+  formatTransitionLabel,
+  isWithinState,
+  type Statechart,
+  type StatechartState,
+} from '#runtime/diagrams/statechart/model'
 import { layoutStatechartOutline } from '#runtime/diagrams/statechart/outline'
 import { renderStatechartSvg, type StatechartOverlay } from '#runtime/diagrams/statechart/render-svg'
 import { listFocusableStates } from '#runtime/diagrams/statechart/view'
@@ -10,6 +15,8 @@ import type { PanelProps } from './state.ts'
 const ZOOM_FACTOR = 1.25
 /** An outline is enlarged this much if there is room. */
 const OUTLINE_ZOOM = 1.3
+/** An actor's chart that would be smaller than this opens as an outline. */
+const MIN_LEGIBLE_ZOOM = 0.55
 
 /** Playback returns to the same few charts, and a layout takes longer than a step. */
 const getLayouts = memoizeByIdentity((_statechart: Statechart) => new Map<string, Promise<StatechartLayout>>())
@@ -42,21 +49,27 @@ const measureZoom = (canvas: Element, { width }: StatechartLayout): number =>
 export function StatechartView({
   statechart,
   overlay,
-  isOutline,
+  startsAsOutline,
   selection,
   select,
 }: Pick<PanelProps, 'selection' | 'select'> & {
   statechart: Statechart
   overlay?: StatechartOverlay
-  isOutline?: boolean
+  startsAsOutline?: boolean
 }) {
   const ancestors = listFocusableStates(statechart).filter(({ path }) => isWithinState(selection.focus ?? '', path))
   const focus = ancestors.at(-1)?.path ?? ''
-  const { layout, isPending } = useLayout(statechart, focus, isOutline ? overlay?.takenTransitions : undefined)
+  const [chosenOutline, setOutline] = useState(startsAsOutline)
+  const isOutline = chosenOutline ?? false
+  const { layout, isPending } = useLayout(statechart, focus, isOutline ? (overlay?.takenTransitions ?? []) : undefined)
   /** Undefined while the chart fits its panel. */
   const [zoom, setZoom] = useState<number>()
   const [showTable, setShowTable] = useState(false)
   const canvas = useRef<HTMLDivElement>(null)
+  const getZoom = () => zoom ?? (layout && canvas.current ? measureZoom(canvas.current, layout) : 1)
+  useLayoutEffect(() => {
+    if (chosenOutline === undefined && overlay !== undefined && getZoom() < MIN_LEGIBLE_ZOOM) setOutline(true)
+  }, [layout])
   useEffect(() => setZoom(undefined), [statechart, focus])
   useLayoutEffect(() => {
     if (zoom === undefined) return
@@ -69,10 +82,7 @@ export function StatechartView({
   }
   const pan = ({ buttons, movementX, movementY }: PointerEvent) =>
     buttons === 1 && canvas.current?.scrollBy(-movementX, -movementY)
-  const zoomBy = (factor: number) => {
-    const current = zoom ?? (layout && canvas.current ? measureZoom(canvas.current, layout) : 1)
-    setZoom(Math.min(4, Math.max(0.15, current * factor)))
-  }
+  const zoomBy = (factor: number) => setZoom(Math.min(4, Math.max(0.15, getZoom() * factor)))
   const zoomWithWheel = (event: WheelEvent) => {
     if (!event.ctrlKey) return
     event.preventDefault()
@@ -81,16 +91,14 @@ export function StatechartView({
   return (
     <div class="column grow">
       <div class="toolbar">
-        <nav class="clip" aria-label="Enclosing states">
-          {ancestors.map(({ path, name }) => (
-            <>
-              {path && ' › '}
-              <button class="link" onClick={() => select({ focus: path || undefined })}>
-                {name}
-              </button>
-            </>
-          ))}
-        </nav>
+        <Breadcrumbs ancestors={ancestors} select={select} />
+        <button
+          aria-pressed={isOutline}
+          title="Label only the transitions just taken"
+          onClick={() => setOutline(!isOutline)}
+        >
+          Outline
+        </button>
         <button aria-pressed={showTable} onClick={() => setShowTable(!showTable)}>
           Transitions
         </button>
@@ -126,6 +134,19 @@ export function StatechartView({
     </div>
   )
 }
+
+const Breadcrumbs = ({ ancestors, select }: Pick<PanelProps, 'select'> & { ancestors: readonly StatechartState[] }) => (
+  <nav class="clip" aria-label="Enclosing states">
+    {ancestors.map(({ path, name }) => (
+      <>
+        {path && ' › '}
+        <button class="link" onClick={() => select({ focus: path || undefined })}>
+          {name}
+        </button>
+      </>
+    ))}
+  </nav>
+)
 
 const TransitionTable = ({ statechart, focus }: { statechart: Statechart; focus: string }) => (
   <div class="scroll">

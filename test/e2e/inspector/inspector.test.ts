@@ -83,6 +83,10 @@ test('the actor panel highlights, steps, zooms and drills down, and survives a r
   await page.locator('.canvas .taken').first().waitFor()
   await click(page, 'Next transition')
   await poll(() => page.getByRole('slider').inputValue()).toBe(position)
+  // The whole Deployment chart would not be legible in this panel.
+  await expectText(page.locator('.canvas')).not.toContain('paused]')
+  await click(page, 'Outline')
+  await expectText(page.locator('.canvas')).toContain('paused]')
   const getWidth = async () => (await page.locator('.canvas svg').boundingBox())?.width ?? 0
   const width = await getWidth()
   await click(page, 'Zoom in')

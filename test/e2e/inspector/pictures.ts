@@ -1,4 +1,5 @@
-/** `npm run pictures`: the README's animation and the guide's picture of the map. */
+/** `npm run pictures`: the README's animation and the pictures in the inspector's guide. */
+import { spawnSync } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -12,6 +13,7 @@ import { createCluster } from '#cluster/create'
 import { listChanges } from '#inspection/changes/changes'
 import { recordTrace } from '#inspection/recorder'
 import { CHROMIUM } from '#test/support/chromium'
+import { createScenarioSource, KNOWN_FAILURES } from './failures.ts'
 
 const PICTURES = 'docs/guides/pictures'
 /** Without its header and footer, the page is 1,200 × 660 px. */
@@ -43,7 +45,7 @@ async function recordWalkthrough(page: Page, file: string): Promise<Frame[]> {
   writeFileSync(file, await renderPlaygroundPage())
   await page.goto(pathToFileURL(file).href)
   await page.addStyleTag({
-    content: '.flow * { animation-play-state: paused !important } .started button { visibility: hidden }',
+    content: '.flow * { animation-play-state: paused !important } .started button, .toolbar { display: none }',
   })
   await page.getByRole('button', { name: title }).click()
   const frames: Frame[] = []
@@ -85,6 +87,20 @@ async function photographMap(page: Page, file: string): Promise<Frame> {
   return { png: await page.screenshot(), durationMs: 0 }
 }
 
+async function photographFailure(page: Page, folder: string): Promise<void> {
+  const [scenario, report] = [join(folder, 'node-loss.ts'), join(folder, 'node-loss.html')]
+  writeFileSync(scenario, createScenarioSource('node-loss', KNOWN_FAILURES['node-loss']))
+  spawnSync('npx', ['tsx', 'cli/main.ts', 'run', scenario, '--quiet', '--report', report])
+  await page.setViewportSize({ width: 1_440, height: 760 })
+  await page.goto(pathToFileURL(report).href)
+  await page.waitForSelector('.timeline svg')
+  writePng('inspector-failure.png', [{ png: await page.screenshot(), durationMs: 0 }])
+  await page.getByRole('button', { name: 'Objects' }).click()
+  await page.locator('.objects').getByText('Not ready').first().click()
+  await page.waitForSelector('.field')
+  writePng('inspector-objects.png', [{ png: await page.screenshot(), durationMs: 0 }])
+}
+
 if (CHROMIUM === undefined) throw new Error('Chromium is not on the PATH')
 const folder = mkdtempSync(join(tmpdir(), 'orrery-pictures-'))
 const browser = await chromium.launch({ executablePath: CHROMIUM, args: ['--disable-lcd-text'] })
@@ -92,6 +108,7 @@ try {
   const page = await browser.newPage({ viewport: VIEWPORT })
   writePng('inspector.png', await recordWalkthrough(page, join(folder, 'playground.html')))
   writePng('inspector-map.png', [await photographMap(page, join(folder, 'report.html'))])
+  await photographFailure(page, folder)
 } finally {
   await browser.close()
   rmSync(folder, { recursive: true })
