@@ -71,7 +71,9 @@ test('a report opens at the failure, and the map follows the timeline', async (c
 })
 
 test('the actor panel highlights, steps, zooms and drills down, and survives a reload', async (context) => {
-  const page = await openPage(context, `${reportUrl}#view=actor&by=message`)
+  const page = await openPage(context, `${reportUrl}#view=actor&by=message`, {
+    viewport: { width: 1_024, height: 768 },
+  })
   await page.getByLabel('Search actors').fill('deployment-controller web')
   await page.locator('.tree .row').press('Enter')
   await page.locator('.canvas .active').first().waitFor()

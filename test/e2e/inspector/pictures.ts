@@ -94,6 +94,8 @@ async function photographFailure(page: Page, folder: string): Promise<void> {
   await page.setViewportSize({ width: 1_440, height: 760 })
   await page.goto(pathToFileURL(report).href)
   await page.waitForSelector('.timeline svg')
+  // The title is the path of the temporary file.
+  await page.addStyleTag({ content: 'header .clip { visibility: hidden }' })
   writePng('inspector-failure.png', [{ png: await page.screenshot(), durationMs: 0 }])
   await page.getByRole('button', { name: 'Objects' }).click()
   await page.locator('.objects').getByText('Not ready').first().click()
