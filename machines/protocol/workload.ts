@@ -194,6 +194,8 @@ export interface ContainerInput {
   readonly runtime: ContainerOwnerAddress
   /** The runtime has no live restore, so it stops the container when it shuts down. */
   readonly stopsWithRuntime?: boolean
+  /** What the pod's other containers use of the pod-level memory limit. */
+  readonly siblingMemoryBytes?: number
   readonly id: string
   readonly podUid: string
   readonly hostname: string

@@ -3,8 +3,12 @@
  * pkg/apis/core/v1).
  */
 
+import { deepEqual } from '#base/collections/equality'
 import { getOwnProperty } from '#base/collections/own-property'
 import { shallowMerge } from '#base/collections/shallow-merge'
+import type { core } from '#protocol/objects'
+import { formatQuantity } from '../meta/quantity.ts'
+import { hasPodLevelResources, isPodLevelResource, sumContainerResources } from '../quota/pod.ts'
 import { propagateSchemaNormalizedFlag } from '../schema/normalized-cache.ts'
 
 type Json = Readonly<Record<string, unknown>>
@@ -20,10 +24,12 @@ const defaultedSpecCache = new WeakMap<Json, Json>()
 function defaultPodSpec(spec: Json): Json {
   const containers = defaultContainers(spec.containers, spec.hostNetwork === true)
   const initContainers = defaultContainers(spec.initContainers, spec.hostNetwork === true)
+  const resources = defaultPodLevelResources({ resources: spec.resources, containers, initContainers } as core.PodSpec)
   const enableServiceLinks = spec.enableServiceLinks ?? true
   if (
     containers === spec.containers &&
     initContainers === spec.initContainers &&
+    resources === spec.resources &&
     enableServiceLinks === spec.enableServiceLinks
   ) {
     return spec
@@ -31,6 +37,7 @@ function defaultPodSpec(spec: Json): Json {
   const result = shallowMerge(spec, {
     ...(containers === undefined ? {} : { containers }),
     ...(initContainers === undefined ? {} : { initContainers }),
+    ...(resources === undefined ? {} : { resources }),
     enableServiceLinks,
   })
   if (propagateSchemaNormalizedFlag(spec, result)) defaultedSpecCache.set(spec, result)
@@ -51,6 +58,31 @@ function defaultRequestsFromLimits(container: Json): Json {
   if (limits === undefined || Object.keys(limits).every((name) => getOwnProperty(requests, name) !== undefined))
     return container
   return { ...container, resources: { ...(container.resources as Json), requests: { ...limits, ...requests } } }
+}
+
+/**
+ * If the pod has any limit, a missing pod-level request defaults to the sum over the containers, or else to the limit.
+ * A missing limit for huge pages defaults to that sum too.
+ */
+function defaultPodLevelResources(spec: core.PodSpec): core.ResourceRequirements | undefined {
+  const { resources } = spec
+  if (resources === undefined || !hasPodLevelResources(spec)) return resources
+  const sum = (field: 'requests' | 'limits', isDefaulted: (name: string) => boolean) =>
+    Object.fromEntries(
+      [...sumContainerResources(spec, field)]
+        .filter(([name]) => isDefaulted(name))
+        .map(([name, amount]) => [name, formatQuantity(amount)]),
+    )
+  const hugePages = sum('limits', (name) => name.startsWith('hugepages-') && resources.requests?.[name] === undefined)
+  const limits = { ...hugePages, ...resources.limits }
+  if (Object.keys(limits).length === 0) return resources
+  const requests = {
+    ...Object.fromEntries(Object.entries(limits).filter(([name]) => isPodLevelResource(name))),
+    ...sum('requests', (name) => name === 'cpu' || name === 'memory'),
+    ...resources.requests,
+  }
+  const result = { ...resources, limits, ...(Object.keys(requests).length > 0 && { requests }) }
+  return deepEqual(result, resources) ? resources : result
 }
 
 function defaultHostPorts(container: Json, hostNetwork: boolean): Json {

@@ -66,11 +66,26 @@ function toQuotaUsage(requests: QuantityMap, limits: QuantityMap): ResourceList 
   return usage
 }
 
+/** Returns a pod's effective requests or limits. Pod-level values win (`resourcehelper.PodRequests`). */
+export function sumPodResources(pod: Pod, field: 'requests' | 'limits'): QuantityMap {
+  const total = sumContainerResources(pod.spec, field)
+  for (const [name, amount] of Object.entries(pod.spec.resources?.[field] ?? {}))
+    total.set(name, parseQuantityOrZero(amount))
+  return total
+}
+
+/** Whether a pod's `spec.resources` may name the resource. */
+export const isPodLevelResource = (name: string): boolean =>
+  name === 'cpu' || name === 'memory' || name.startsWith(HUGE_PAGES_PREFIX)
+
+export const hasPodLevelResources = ({ resources }: core.PodSpec): boolean =>
+  Object.keys({ ...resources?.requests, ...resources?.limits }).length > 0
+
 /**
- * Returns a pod's effective requests or limits: the sum over containers and sidecars, or the peak during initialization
- * if that is larger (`resourcehelper.PodRequests`).
+ * Returns the sum over containers and sidecars, or the peak during initialization if that is larger
+ * (`resourcehelper.AggregateContainerRequests`).
  */
-export function sumPodResources({ spec }: Pod, field: 'requests' | 'limits'): QuantityMap {
+export function sumContainerResources(spec: core.PodSpec, field: 'requests' | 'limits'): QuantityMap {
   const total: QuantityMap = new Map()
   const sidecars: QuantityMap = new Map()
   const initMax: QuantityMap = new Map()
@@ -113,6 +128,7 @@ const REQUIRED_WHEN_LIMITED: ReadonlySet<string> = new Set(
  * resource is missing (`Constraints`).
  */
 export function checkPodQuotaConstraints({ spec }: Pod, limited: readonly string[]): string | undefined {
+  if (hasPodLevelResources(spec)) return undefined
   const required = limited.filter((name) => REQUIRED_WHEN_LIMITED.has(name)).sort()
   const containers = [...(spec.containers ?? []), ...(spec.initContainers ?? [])]
   const missing = required.flatMap((name) => {

@@ -199,7 +199,7 @@ export const FEATURE_GATES = {
   PodDisruptionConditions: { until: '1.33', on: '1.32', locked: '1.32' },
   PodIndexLabel: { until: '1.34', on: '1.32', locked: '1.32' },
   PodLevelResourceManagers: { since: '1.36' },
-  PodLevelResources: { on: '1.34' },
+  PodLevelResources: { on: '1.34', modelled: true },
   PodLifecycleSleepAction: { on: '1.32', locked: '1.34' },
   PodLifecycleSleepActionAllowZero: { on: '1.33', locked: '1.34', modelled: true },
   PodLogsQuerySplitStreams: {},

@@ -1,12 +1,12 @@
 /** Turns manifests into static pods, and edits the manifest directories of running nodes. */
 import { applyDefaults } from '#api/defaults/defaults'
+import { computePodQosClass } from '#api/scheduling/quality-of-service'
 import { findResourceByName, type ResourceInfo } from '#api/schema/schema'
 import { formatInvalidObjectMessage, validateObjectCreate } from '#api/validation/validation'
 import type { Features } from '#api/versions/features'
 import { getApiProfile } from '#api/versions/profile'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import { md5 } from '#base/encoding/md5'
-import { computePodQosClass } from '#control-plane/kube-apiserver/registry/resources/quality-of-service'
 import { readManifests } from '#manifests/manifests'
 import { formatManifestProblem } from '#manifests/problems'
 import { toApiObject } from '#manifests/typed-objects'

@@ -123,7 +123,9 @@ function isExcludedOnlyByTaint(pod: Pod, node: Node): boolean {
 
 function listConstraints({ spec }: Pod): string[] {
   const { nodeAffinity, podAffinity, podAntiAffinity } = spec.affinity ?? {}
-  const requests = spec.containers.map(({ resources }) => formatLabels(resources?.requests)).filter(Boolean)
+  const requests = (spec.resources?.requests ? [spec] : spec.containers)
+    .map(({ resources }) => formatLabels(resources?.requests))
+    .filter(Boolean)
   const nodeTerms = nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms ?? []
   const formatTerms = (label: string, terms: readonly { readonly topologyKey: string }[] = []) =>
     terms.map(({ topologyKey }) => `${label} by ${topologyKey}`)

@@ -113,7 +113,9 @@ export const containerMachine = setup({
       'peer.lost',
       ({ runtime }, { address, reason }) => address === runtime && reason === 'ended',
     ),
-    'memory usage exceeds limit': when(({ program, config }) => exceedsMemoryLimit(program.behaviour, config)),
+    'memory usage exceeds limit': when(({ program, config, siblingMemoryBytes }) =>
+      exceedsMemoryLimit(program.behaviour, config, siblingMemoryBytes),
+    ),
     'main process exited': when(({ exit }) => exit !== undefined),
     'grace period is zero': when('container.stop', (_, { graceMs }) => graceMs === 0),
     'program ignores SIGTERM': when(({ program }) => program.behaviour.onTerm === 'ignored'),

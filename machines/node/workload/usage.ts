@@ -11,11 +11,22 @@ export const MEMORY_ALLOCATION_MS = 300
 /** Sizes are rounded down to whole blocks, so that small writes cause no report. */
 const BLOCK_BYTES = 4_096
 
-/** A limit of zero means no limit. */
-export function exceedsMemoryLimit({ memoryBytes = 0 }: ImageBehaviour, { resources }: ContainerConfig): boolean {
+/**
+ * Whether the program exceeds its own limit or, together with the pod's other containers, the pod's. A limit of zero
+ * means no limit.
+ */
+export function exceedsMemoryLimit(
+  { memoryBytes = 0 }: ImageBehaviour,
+  { resources }: ContainerConfig,
+  siblingMemoryBytes = 0,
+): boolean {
   if (memoryBytes === 0) return false
-  const limit = parseQuantityValue(resources.limits?.['memory'])
-  return limit > 0 && memoryBytes > limit
+  const exceeds = (bytes: number, limit: string | undefined) =>
+    parseQuantityValue(limit) > 0 && bytes > parseQuantityValue(limit)
+  return (
+    exceeds(memoryBytes, resources.limits?.['memory']) ||
+    exceeds(memoryBytes + siblingMemoryBytes, resources.podMemoryLimit)
+  )
 }
 
 function sumFileSizes(files: SortedMap<FileEntry>): number {

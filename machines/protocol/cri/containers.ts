@@ -73,6 +73,8 @@ export interface VolumeSource {
 export interface ContainerResources {
   readonly requests?: Readonly<Record<string, string>>
   readonly limits?: Readonly<Record<string, string>>
+  /** The pod-level memory limit, which all containers of the pod share. */
+  readonly podMemoryLimit?: string
 }
 
 /** Creates a container. Reply: `{ containerId }`, 64 hexadecimal digits without `containerd://`. */

@@ -1,4 +1,5 @@
 /** Checks that declared budgets, spread constraints and autoscaler minimums hold while the cluster is at rest. */
+import { sumPodResources } from '#api/quota/pod'
 import { matchesLabelSelector, matchesLabelSet, matchesNodeSelectorTerms } from '#api/selectors/selector'
 import { listWorkloads } from '#cluster/queries/readiness'
 import { getObjectCondition } from '#cluster/queries/views'
@@ -86,16 +87,19 @@ function findScaleTarget(
   return listWorkloads(cluster, `${kind}/${metadata.namespace}/${name}`)[0]
 }
 
-/** Utilization is relative to the requests, so every measured container needs one. */
+/** Utilization is relative to the requests, so the pod or every measured container needs one. */
 const lacksRequests = ({ spec }: HorizontalPodAutoscaler, { pods }: Workload): boolean =>
   (spec.metrics ?? []).some(({ resource, containerResource }) => {
     const metric = resource ?? containerResource
-    const measured = pods
-      .flatMap(({ spec }) => [...spec.containers, ...(spec.initContainers ?? []).filter((each) => each.restartPolicy)])
-      .filter(({ name }) => name === (containerResource?.container ?? name))
-    return (
-      metric?.target.type === 'Utilization' && measured.some(({ resources }) => !resources?.requests?.[metric.name])
-    )
+    if (metric?.target.type !== 'Utilization') return false
+    return pods.some((pod) => {
+      if (resource !== undefined && pod.spec.resources?.requests !== undefined)
+        return !sumPodResources(pod, 'requests').has(metric.name)
+      const sidecars = (pod.spec.initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === 'Always')
+      return [...pod.spec.containers, ...sidecars]
+        .filter(({ name }) => name === (containerResource?.container ?? name))
+        .some(({ resources }) => !resources?.requests?.[metric.name])
+    })
   })
 
 export function checkAutoscalerTargets(run: ExperimentRun): void {

@@ -53,23 +53,34 @@ const isNative = (name: string): boolean => !name.includes('/') || name.includes
 const mayOvercommit = (name: string): boolean => isNative(name) && !isHugePages(name)
 const isExtended = (name: string): boolean => !isNative(name) && !name.startsWith('requests.')
 
-export const validateResourceRequirements = memoizeValidator<core.ResourceRequirements>((errors, field, resources) => {
+export const validateResourceRequirements = memoizeValidator<core.ResourceRequirements>((errors, field, resources) =>
+  validateRequirements(errors, field, resources, validateContainerResourceName),
+)
+
+export function validateRequirements(
+  errors: ErrorList,
+  field: string,
+  resources: core.ResourceRequirements,
+  validateName: (errors: ErrorList, field: string, name: string) => void,
+): void {
   const { limits = {}, requests = {} } = resources as { limits?: ResourceList; requests?: ResourceList }
-  for (const name in limits) validateResourceEntry(errors, `${field}.limits[${name}]`, name, limits[name] as string)
+  const validateEntry = (path: string, name: string, text: string): void => {
+    validateName(errors, path, name)
+    validateResourceQuantityValue(errors, path, name, text)
+    if (isHugePages(name)) validateHugePagesMultiple(errors, path, name, text)
+  }
+  for (const name in limits) validateEntry(`${field}.limits[${name}]`, name, limits[name] as string)
   for (const name in requests) {
-    validateResourceEntry(errors, `${field}.requests[${name}]`, name, requests[name] as string)
+    validateEntry(`${field}.requests[${name}]`, name, requests[name] as string)
     validateRequestWithinLimit(errors, field, name, requests[name] as string, getOwnProperty(limits, name))
   }
   const names = [...Object.keys(limits), ...Object.keys(requests)]
   if (names.some(isHugePages) && !names.some((name) => name === 'cpu' || name === 'memory')) {
     errors.push(fieldForbidden(field, 'HugePages require cpu or memory'))
   }
-})
+}
 
-function validateResourceEntry(errors: ErrorList, field: string, name: string, text: string): void {
-  validateContainerResourceName(errors, field, name)
-  validateResourceQuantityValue(errors, field, name, text)
-  if (!isHugePages(name)) return
+function validateHugePagesMultiple(errors: ErrorList, field: string, name: string, text: string): void {
   const pageSize = parseQuantityValue(name.slice('hugepages-'.length))
   if (pageSize <= 0 || parseQuantityValue(text) % pageSize !== 0)
     errors.push(fieldInvalid(field, text, `${text} is not positive integer multiple of ${name}`))

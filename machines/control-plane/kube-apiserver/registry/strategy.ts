@@ -1,5 +1,6 @@
 /** Per-resource create and update behavior: each resource's strategy.go in kubernetes/pkg/registry. */
 
+import { computePodQosClass } from '#api/scheduling/quality-of-service'
 import type { ResourceInfo } from '#api/schema/schema'
 import { deepEqual } from '#base/collections/equality'
 import { shallowMerge } from '#base/collections/shallow-merge'
@@ -14,7 +15,7 @@ import { namespaceStrategy } from './resources/namespaces.ts'
 import { withoutDisabledNodeFields } from './resources/nodes.ts'
 import { withNormalizedDataSources } from './resources/persistent-volume-claims.ts'
 import { withVolumePhaseTransitionTime } from './resources/persistent-volumes.ts'
-import { computePodQosClass, withPreservedQosClass } from './resources/quality-of-service.ts'
+import { withPreservedQosClass } from './resources/quality-of-service.ts'
 import type { RegistryStrategy } from './resources/registry-strategy.ts'
 import { serviceStrategy } from './resources/services.ts'
 

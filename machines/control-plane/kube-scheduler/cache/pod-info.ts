@@ -78,7 +78,15 @@ function hasSameSchedulingFields({ metadata, spec }: Pod, current: Pod): boolean
   return spec === current.spec || SCHEDULING_SPEC_FIELDS.every((field) => spec[field] === current.spec[field])
 }
 /** The spec fields that a PodInfo is derived from. */
-const SCHEDULING_SPEC_FIELDS = ['containers', 'initContainers', 'overhead', 'priority', 'volumes', 'affinity'] as const
+const SCHEDULING_SPEC_FIELDS = [
+  'containers',
+  'initContainers',
+  'overhead',
+  'resources',
+  'priority',
+  'volumes',
+  'affinity',
+] as const
 
 /**
  * Checks whether two pods contribute equally to the cache. Always false for pods with host ports, PVCs or affinity

@@ -83,7 +83,7 @@ export const computePodRequests = (pod: Pod): ResourceAmounts =>
 export const listRequestedResourceNames = ({ spec }: Pod): readonly string[] =>
   [...spec.containers, ...(spec.initContainers ?? [])].reduce(
     (names, container) => [...names, ...Object.keys(getContainerRequests(container) ?? NO_QUANTITIES)],
-    Object.keys(spec.overhead ?? NO_QUANTITIES),
+    Object.keys({ ...spec.overhead, ...spec.resources?.requests }),
   )
 
 /** Computes a pod's requests with defaults for missing CPU and memory (`NonMissingContainerRequests`). */
@@ -109,7 +109,8 @@ function aggregateRequests(
   getRequests: (container: core.Container) => ResourceAmounts,
 ): ResourceAmounts {
   const only = spec.containers.length === 1 ? spec.containers[0] : undefined
-  if (only !== undefined && spec.initContainers === undefined && spec.overhead === undefined) return getRequests(only)
+  const hasOnlyContainers = (spec.initContainers ?? spec.overhead ?? spec.resources) === undefined
+  if (only !== undefined && hasOnlyContainers) return getRequests(only)
   let running = ZERO_RESOURCES
   for (const container of spec.containers) running = addResourceAmounts(running, getRequests(container))
   let sidecars = ZERO_RESOURCES
@@ -123,9 +124,20 @@ function aggregateRequests(
     } else initPeak = maxResourceAmounts(initPeak, addResourceAmounts(sidecars, requests))
   }
   return addResourceAmounts(
-    maxResourceAmounts(running, initPeak),
+    withPodLevelRequests(maxResourceAmounts(running, initPeak), spec.resources?.requests),
     parseResourceAmounts(spec.overhead as Quantities | undefined),
   )
+}
+
+function withPodLevelRequests(amounts: ResourceAmounts, requests: Quantities | undefined): ResourceAmounts {
+  if (requests === undefined) return amounts
+  const { milliCpu, memoryBytes, scalar } = parseQuantities(requests)
+  return {
+    ...amounts,
+    ...('cpu' in requests && { milliCpu }),
+    ...('memory' in requests && { memoryBytes }),
+    scalar: { ...amounts.scalar, ...scalar },
+  }
 }
 
 /** A sidecar is an init container with `restartPolicy: Always`. */

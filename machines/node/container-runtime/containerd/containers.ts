@@ -13,6 +13,7 @@ import type { ContainerInput, VolumeFile } from '#protocol/workload'
 import { type ActionResult, type EventDeliveryMetadata, monitor, send, setTimer, spawnProcess } from '#runtime/contract'
 import { SortedMap } from '#runtime/sorted-map'
 import { createContainerFileSystem, resolveContainerProgram } from '../../workload/program.ts'
+import { exceedsMemoryLimit } from '../../workload/usage.ts'
 import { findImage } from '../images.ts'
 import { RUNTIME_PROFILES, resolveShortImageName } from '../profiles.ts'
 import {
@@ -107,12 +108,28 @@ function persistAndSpawnContainer(
       spawnProcess(address, 'container', {
         ...buildContainerInput(runtime, record, sandbox, delivery.self),
         stopsWithRuntime: !RUNTIME_PROFILES[runtime.name].liveRestore,
+        ...(record.config.resources.podMemoryLimit !== undefined && {
+          siblingMemoryBytes: sumMemoryUsage(runtime, sandbox),
+        }),
       }),
       monitor(address),
       setTimer(`create ${id}`, CONTAINER_CREATE_MS, { type: 'container.prepared', id }),
     ],
   ]
 }
+
+/** Sums the memory of a pod's live containers, except those that are about to be killed for exceeding a limit. */
+function sumMemoryUsage(runtime: ContainerdContext, sandbox: SandboxRecord): number {
+  return sandbox.containers.reduce((sum, id) => {
+    const record = runtime.containers.get(id)
+    if (record === undefined || record.exit !== undefined) return sum
+    const behaviour = getBehaviour(runtime, record, sandbox)
+    return exceedsMemoryLimit(behaviour, record.config, sum) ? sum : sum + (behaviour.memoryBytes ?? 0)
+  }, 0)
+}
+
+const getBehaviour = (runtime: ContainerdContext, record: ContainerRecord, sandbox: SandboxRecord) =>
+  resolveContainerProgram(buildContainerInput(runtime, record, sandbox, '')).behaviour
 
 function buildContainerInput(
   runtime: ContainerdContext,

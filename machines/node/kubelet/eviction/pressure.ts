@@ -62,6 +62,12 @@ export function formatEvictionMessage(
   { pod, stats }: MeasuredPod,
   { resource, field, thresholdBytes, availableBytes }: MetEvictionThreshold,
 ): string {
+  const podRequest = pod.spec.resources?.requests?.[resource]
+  const podBytes = getPodUsageBytes({ pod, stats }, field)
+  const podOffence =
+    podRequest !== undefined && podBytes > parseQuantityValue(podRequest)
+      ? `Pod ${pod.metadata.name} was using ${formatBytes(podBytes)}, request is ${podRequest}, has larger consumption of ${resource}. `
+      : ''
   const offenders = getInitAndRegularContainers(pod).map(({ name, resources }) => {
     const bytes = getOwnProperty(stats.containers, name)?.[field] ?? 0
     const request = resources?.requests?.[resource] ?? '0'
@@ -69,7 +75,7 @@ export function formatEvictionMessage(
     return `Container ${name} was using ${formatBytes(bytes)}, request is ${request}, has larger consumption of ${resource}. `
   })
   const quantities = `Threshold quantity: ${formatBytes(thresholdBytes)}, available: ${formatBytes(availableBytes)}. `
-  return `The node was low on resource: ${resource}. ${quantities}${offenders.join('')}`
+  return `The node was low on resource: ${resource}. ${quantities}${podOffence}${offenders.join('')}`
 }
 
 const MEMORY_PRESSURE_TAINT = { key: 'node.kubernetes.io/memory-pressure', effect: 'NoSchedule' }

@@ -49,7 +49,9 @@ export const reportOverfullTmpfsVolumes = ({ pod, stats }: MeasuredPod): Effect[
     const writer = [...(pod.spec.initContainers ?? []), ...pod.spec.containers].find(
       ({ volumeMounts = [], resources }) =>
         volumeMounts.some(({ name }) => name === volume.name) &&
-        (exceeds(bytes, volume.emptyDir?.sizeLimit) || exceeds(bytes, resources?.limits?.['memory'])),
+        [volume.emptyDir?.sizeLimit, resources?.limits?.['memory'], pod.spec.resources?.limits?.['memory']].some(
+          (limit) => exceeds(bytes, limit),
+        ),
     )
     if (writer === undefined) return []
     const { object, field } = getContainerManifestSource(pod, writer)

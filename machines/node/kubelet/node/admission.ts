@@ -22,7 +22,7 @@ const parseAmount = (resource: string, quantity: string | undefined): number =>
   resource === 'cpu' ? parseMilliValue(quantity) : parseQuantityValue(quantity)
 
 type Amounts = Record<string, number>
-function getContainerRequests(container: core.Container): Amounts {
+function getContainerRequests(container: Pick<core.Container, 'resources'>): Amounts {
   const requests = container.resources?.requests ?? {}
   return Object.fromEntries(
     Object.keys(requests).map((name) => [name, parseAmount(name, getOwnProperty(requests, name))]),
@@ -40,7 +40,7 @@ const combineAmounts = (a: Amounts, b: Amounts, combine: (x: number, y: number) 
 
 /**
  * Computes a pod's effective requests (`resourcehelper.PodRequests`). A sidecar's requests are added to those of the
- * regular containers and of later init containers.
+ * regular containers and of later init containers. Pod-level requests replace those of the containers.
  */
 export function computePodResourceUsage({ spec }: Pod): PodResourceUsage {
   const sidecars = (spec.initContainers ?? []).filter(isSidecar)
@@ -53,6 +53,7 @@ export function computePodResourceUsage({ spec }: Pod): PodResourceUsage {
       isSidecar(container) ? earlierSidecars : addAmounts(earlierSidecars, getContainerRequests(container)),
     )
   }
+  if (spec.resources !== undefined) amounts = { ...amounts, ...getContainerRequests(spec) }
   const overhead = spec.overhead ?? {}
   const overheadAmounts = Object.fromEntries(
     Object.keys(overhead).map((name) => [name, parseAmount(name, getOwnProperty(overhead, name))]),

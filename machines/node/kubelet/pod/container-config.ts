@@ -4,7 +4,7 @@ import { getContainerManifestSource } from '#api/assumptions/origin'
 import { getBehaviourAnnotation, parseBehaviourAnnotation } from '#api/meta/behaviour-annotation'
 import { getOwnProperty } from '#base/collections/own-property'
 import { shallowMerge } from '#base/collections/shallow-merge'
-import type { ContainerConfig, Image, Mount, PodSandboxConfig } from '#protocol/cri'
+import type { ContainerConfig, ContainerResources, Image, Mount, PodSandboxConfig } from '#protocol/cri'
 import type { core, Pod } from '#protocol/objects'
 import {
   createExpansionBudget,
@@ -102,7 +102,7 @@ function buildContainerConfig(
     mounts: buildContainerMounts(pod, container, objects, downward, variables),
     etcFiles: { hosts: formatHostsFile(pod, downward.podIPs), resolvConf: formatResolvConf(pod) },
     ports: toCriPorts(container),
-    resources: { limits: container.resources?.limits ?? {}, requests: container.resources?.requests ?? {} },
+    resources: toCriResources(pod, container),
     labels: shallowMerge(buildPodLabels(podName, namespace, uid), { 'io.kubernetes.container.name': container.name }),
     annotations,
     ...(user === undefined ? {} : { runAsUser: user }),
@@ -115,6 +115,12 @@ function buildContainerConfig(
     ...(tty === undefined ? {} : { tty }),
   }
   return { config }
+}
+
+export function toCriResources({ spec }: Pod, { resources }: core.Container): ContainerResources {
+  const own = { limits: resources?.limits ?? {}, requests: resources?.requests ?? {} }
+  const podMemoryLimit = spec.resources?.limits?.['memory']
+  return podMemoryLimit === undefined ? own : { ...own, podMemoryLimit }
 }
 
 const SECCOMP_PROFILE_ROOT = '/var/lib/kubelet/seccomp'

@@ -122,8 +122,8 @@ export function resolvePodFieldRef(pod: Pod, path: string, { podIPs, hostIP }: D
 }
 
 /**
- * Returns a resource such as `limits.cpu` divided by the divisor and rounded up. An unset limit defaults to the node's
- * capacity.
+ * Returns a resource such as `limits.cpu` divided by the divisor and rounded up. An unset limit defaults to the pod's,
+ * or else to the node's capacity.
  */
 export function resolveResourceFieldRef(
   pod: Pod,
@@ -135,7 +135,8 @@ export function resolveResourceFieldRef(
   const [list, name] = [resource.slice(0, resource.indexOf('.')), resource.slice(resource.indexOf('.') + 1)]
   const quantity =
     list === 'limits'
-      ? (getOwnProperty(resources?.limits, name) ?? getOwnProperty(capacity, name))
+      ? (getOwnProperty(resources?.limits, name) ??
+        getOwnProperty({ ...capacity, ...pod.spec.resources?.limits }, name))
       : getOwnProperty(resources?.requests, name)
   const amount = parseQuantity(quantity ?? '0')
   const parsedDivisor = parseQuantity(divisor === '0' ? '1' : divisor)

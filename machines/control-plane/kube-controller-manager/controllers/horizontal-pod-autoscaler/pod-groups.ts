@@ -2,8 +2,10 @@
  * Decides which pods count towards an HPA's average (`groupPods` and `calculatePodRequests` in
  * podautoscaler/replica_calculator.go).
  */
+
 import { findStatusCondition } from '#api/meta/conditions'
-import { parseMilliValue } from '#api/meta/quantity'
+import { parseMilliValue, quantityToMilliValue } from '#api/meta/quantity'
+import { sumPodResources } from '#api/quota/pod'
 import { getOwnProperty } from '#base/collections/own-property'
 import { parseOptionalTime, parseTime } from '#base/time/time'
 import type { core, Pod } from '#protocol/objects'
@@ -90,7 +92,14 @@ export function calculatePodRequests(
   container?: string,
 ): ValueOrError<ReadonlyMap<string, number>> {
   const requests = new Map<string, number>()
-  for (const { metadata, spec } of pods) {
+  for (const pod of pods) {
+    const { metadata, spec } = pod
+    if (container === undefined && spec.resources?.requests !== undefined) {
+      const request = sumPodResources(pod, 'requests').get(resource)
+      if (request === undefined) return { error: `missing pod-level request for ${resource} in Pod ${metadata.name}` }
+      requests.set(metadata.name, Number(quantityToMilliValue(request)) + parseMilliValue(spec.overhead?.[resource]))
+      continue
+    }
     const measured = getLongRunningContainers(spec).filter(({ name }) => container === undefined || name === container)
     const withoutRequest = measured.find(({ resources }) => getOwnProperty(resources?.requests, resource) === undefined)
     if (withoutRequest !== undefined)

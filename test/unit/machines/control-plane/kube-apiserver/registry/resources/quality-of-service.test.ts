@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { computePodQosClass } from '#control-plane/kube-apiserver/registry/resources/quality-of-service'
+import { computePodQosClass } from '#api/scheduling/quality-of-service'
 import type { Pod } from '#protocol/objects'
 import { makeApiObject } from '#test/unit/machines/control-plane/kube-apiserver/fixtures'
 
