@@ -1,4 +1,6 @@
 /** Helpers for `status.conditions` of any kind, which holds at most one condition per type. */
+import type { Pod } from '#protocol/objects'
+import { type Features, isEnabled } from '../versions/features.ts'
 
 interface Condition {
   readonly type: string
@@ -14,3 +16,12 @@ export const findStatusCondition = <T extends Condition>(status: Status<T> | und
 /** Whether the condition is present and has status `True`. */
 export const isStatusConditionTrue = (status: Status<Condition> | undefined, type: string): boolean =>
   findStatusCondition(status, type)?.status === 'True'
+
+/** Returns the `observedGeneration` field for a pod's status or conditions, or no field if it is not tracked. */
+export const observePodGeneration = (
+  { metadata: { generation } }: Pod,
+  features: Features,
+): { observedGeneration?: number } =>
+  generation !== undefined && isEnabled(features, 'PodObservedGenerationTracking')
+    ? { observedGeneration: generation }
+    : {}

@@ -203,7 +203,7 @@ export const FEATURE_GATES = {
   PodLifecycleSleepAction: { on: '1.32', locked: '1.34' },
   PodLifecycleSleepActionAllowZero: { on: '1.33', locked: '1.34', modelled: true },
   PodLogsQuerySplitStreams: {},
-  PodObservedGenerationTracking: { since: '1.33', on: '1.34', locked: '1.35' },
+  PodObservedGenerationTracking: { since: '1.33', on: '1.34', locked: '1.35', modelled: true },
   PodReadyToStartContainersCondition: { on: '1.32' },
   PodSchedulingReadiness: { on: '1.32', locked: '1.32' },
   PodTopologyLabelsAdmission: { since: '1.33', on: '1.35' },
@@ -325,4 +325,6 @@ export const UNGATED_CHANGES = {
   EndpointsManagedByLabel: '1.33',
   /** A ReplicaSet is synced at the moment when its next pod becomes available. */
   ExactAvailabilityCheck: '1.34',
+  /** Pods have `metadata.generation`. */
+  PodGeneration: '1.33',
 } as const satisfies Record<string, KubernetesVersion>

@@ -43,6 +43,7 @@ const GATED_FIELDS: readonly GatedField[] = [
     gate: 'SupplementalGroupsPolicy',
     neutral: 'Merge',
   },
+  ...fieldsOf(['core.v1.PodStatus', 'core.v1.PodCondition'], { observedGeneration: 'PodObservedGenerationTracking' }),
   ...fieldsOf(['core.v1.PodSecurityContext'], { seLinuxChangePolicy: 'SELinuxChangePolicy' }),
   ...fieldsOf(['core.v1.Container', 'core.v1.EphemeralContainer'], {
     resizePolicy: 'InPlacePodVerticalScaling',

@@ -1,4 +1,6 @@
 /** Builds the Events and pod status patches that report scheduling decisions. */
+import { observePodGeneration } from '#api/meta/conditions'
+import type { Features } from '#api/versions/features'
 import { shallowMerge } from '#base/collections/shallow-merge'
 import { formatRfc3339 } from '#base/time/time'
 import { buildPatchRequest, toObjectRequestTarget } from '#client/requests'
@@ -51,10 +53,13 @@ export function buildSchedulingFailurePatch(
   failure: SchedulingFailure,
   nominate: string | undefined,
   at: number,
+  features: Features,
 ): ApiRequest {
   const condition = toPodScheduledCondition(failure)
   const status = {
-    ...(hasIdenticalCondition(pod, condition) ? {} : { conditions: [withTransitionTime(pod, condition, at)] }),
+    ...(hasIdenticalCondition(pod, condition)
+      ? {}
+      : { conditions: [withTransitionTime(pod, condition, at, features)] }),
     ...(changesNomination(pod, nominate) ? { nominatedNodeName: nominate === '' ? null : nominate } : {}),
   }
   return buildPatchRequest(user, toObjectRequestTarget('pods', pod, 'status'), 'strategic', { status })
@@ -76,9 +81,15 @@ export const buildClearNominationPatch = (user: UserInfo, pod: Pod): ApiRequest 
   })
 
 /** Builds the status patch that a victim receives before it is deleted (`PreemptPod`). */
-export const buildDisruptionTargetPatch = (user: UserInfo, victim: Pod, preemptor: Pod, at: number): ApiRequest =>
+export const buildDisruptionTargetPatch = (
+  user: UserInfo,
+  victim: Pod,
+  preemptor: Pod,
+  at: number,
+  features: Features,
+): ApiRequest =>
   buildPatchRequest(user, toObjectRequestTarget('pods', victim, 'status'), 'strategic', {
-    status: { conditions: [withTransitionTime(victim, createDisruptionCondition(preemptor), at)] },
+    status: { conditions: [withTransitionTime(victim, createDisruptionCondition(preemptor), at, features)] },
   })
 export const hasPreemptionCondition = (victim: Pod, preemptor: Pod): boolean =>
   hasIdenticalCondition(victim, createDisruptionCondition(preemptor))
@@ -102,9 +113,9 @@ function hasIdenticalCondition({ status }: Pod, { type, status: value, reason, m
   const previous = getConditions(status).find((condition) => condition.type === type)
   return previous?.status === value && previous.reason === reason && previous.message === message
 }
-function withTransitionTime({ status }: Pod, condition: Condition, at: number) {
-  const previous = getConditions(status).find(({ type }) => type === condition.type)
+function withTransitionTime(pod: Pod, condition: Condition, at: number, features: Features) {
+  const previous = getConditions(pod.status).find(({ type }) => type === condition.type)
   const lastTransitionTime = previous?.status === condition.status ? previous.lastTransitionTime : formatRfc3339(at)
-  return shallowMerge(condition, { lastProbeTime: null, lastTransitionTime })
+  return shallowMerge(condition, { ...observePodGeneration(pod, features), lastProbeTime: null, lastTransitionTime })
 }
 const getConditions = (status: Pod['status']): readonly Condition[] => status?.conditions ?? []

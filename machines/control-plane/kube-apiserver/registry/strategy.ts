@@ -2,6 +2,7 @@
 
 import { computePodQosClass } from '#api/scheduling/quality-of-service'
 import type { ResourceInfo } from '#api/schema/schema'
+import { isEnabled } from '#api/versions/features'
 import { deepEqual } from '#base/collections/equality'
 import { shallowMerge } from '#base/collections/shallow-merge'
 import type { ApiObject, ObjectMeta, Pod, ResourceName } from '#protocol/objects'
@@ -13,6 +14,7 @@ import { jobStrategy } from './resources/jobs.ts'
 import { applyAffinityLabelKeys, applySpreadLabelKeys } from './resources/label-keys.ts'
 import { namespaceStrategy } from './resources/namespaces.ts'
 import { withoutDisabledNodeFields } from './resources/nodes.ts'
+import { withPreservedObservedGeneration } from './resources/observed-generation.ts'
 import { withNormalizedDataSources } from './resources/persistent-volume-claims.ts'
 import { withVolumePhaseTransitionTime } from './resources/persistent-volumes.ts'
 import { withPreservedQosClass } from './resources/quality-of-service.ts'
@@ -39,7 +41,7 @@ const STRATEGY_EXTENSIONS: Readonly<
   persistentvolumeclaims: withNormalizedDataSources,
   persistentvolumes: withVolumePhaseTransitionTime,
   pods: (base, { features }) => ({
-    ...withPreservedQosClass(base),
+    ...withPreservedObservedGeneration({ ...base, ...withPreservedQosClass(base) }),
     prepareForCreate: (object) => base.prepareForCreate(applySpreadLabelKeys(object as Pod, features)),
   }),
 }
@@ -47,7 +49,10 @@ const STRATEGY_EXTENSIONS: Readonly<
 function createDefaultStrategy(resourceInfo: ResourceInfo): RegistryStrategy {
   const hasStatus = resourceInfo.subresources.includes('status')
   return {
-    hasGeneration: resourceInfo.custom === true || WITH_GENERATION.has(resourceInfo.name),
+    hasGeneration:
+      resourceInfo.custom === true ||
+      WITH_GENERATION.has(resourceInfo.name) ||
+      (resourceInfo.name === 'pods' && isEnabled(resourceInfo.features, 'PodGeneration')),
     allowsUnconditionalUpdate: resourceInfo.custom !== true && !REQUIRES_RESOURCE_VERSION.has(resourceInfo.name),
     allowsCreateOnUpdate: CREATED_BY_UPDATE.has(resourceInfo.name),
     returnsDeleted: RETURNS_DELETED_OBJECT.has(resourceInfo.name),

@@ -76,7 +76,7 @@ export function computeUpdateOutcome(
   const { request, resourceInfo } = attempt
   const prepared = applyUpdateStrategy(attempt, next, current)
   const generation =
-    request.subresource === 'status'
+    request.subresource === 'status' || request.subresource === 'binding'
       ? current.metadata.generation
       : computeNextGeneration(prepared, current, resourceInfo)
   const metadata = preserveSystemFields(prepared, current, generation)

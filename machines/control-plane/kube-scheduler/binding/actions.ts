@@ -1,5 +1,6 @@
 /** The actions of the binding cycle machine. */
 
+import { getFeatures } from '#api/versions/features'
 import { buildCreateRequest, buildUpdateRequest, toObjectRequestTarget } from '#client/requests'
 import { toExtenderAddress } from '#protocol/extender'
 import { objectKey } from '#protocol/objects'
@@ -92,10 +93,10 @@ export const bindingCycleActions = {
     send(context.scheduler, createFinishedEvent(context, false)),
     send(context.recorder, createFailedSchedulingEvent(context.pod, context.failure.message)),
   ]),
-  'set PodScheduled condition': effect((context, _, { at }) =>
+  'set PodScheduled condition': effect((context, _, { at, environment }) =>
     call(
       context.apiserver,
-      buildSchedulingFailurePatch(context.user, context.pod, context.failure, '', at),
+      buildSchedulingFailurePatch(context.user, context.pod, context.failure, '', at, getFeatures({ environment })),
       'condition',
     ),
   ),

@@ -2,7 +2,9 @@
  * Evicts one preemption victim (`PreemptPod` in framework/preemption): sets its DisruptionTarget condition, then
  * deletes it gracefully. The scheduling loop waits until all evictions have finished.
  */
+
 import { setup } from 'xstate'
+import { getFeatures } from '#api/versions/features'
 import {
   buildDeleteRequest,
   getErrorReason,
@@ -71,8 +73,12 @@ export const preemptionVictimEvictionMachine = setup({
     'victim pod not found': when('api.response', (_, reply) => getErrorReason(reply) === 'NotFound'),
   },
   actions: {
-    'set DisruptionTarget condition': effect(({ apiserver, user, victim, preemptor }, _, { at }) =>
-      call(apiserver, buildDisruptionTargetPatch(user, victim, preemptor, at), 'condition'),
+    'set DisruptionTarget condition': effect(({ apiserver, user, victim, preemptor }, _, { at, environment }) =>
+      call(
+        apiserver,
+        buildDisruptionTargetPatch(user, victim, preemptor, at, getFeatures({ environment })),
+        'condition',
+      ),
     ),
     'delete victim pod': effect(({ apiserver, user, victim }) =>
       call(apiserver, buildDeleteRequest(user, toObjectRequestTarget('pods', victim)), 'deletion'),

@@ -1,4 +1,5 @@
 /** The actions of the scheduler machine. */
+import { getFeatures } from '#api/versions/features'
 import { call, respond, send } from '#runtime/contract'
 import { handleBindingResult, reserveSelectedNode, startBindingCycle } from '../binding/reserve.ts'
 import { hasNodeObject } from '../cache/node-info.ts'
@@ -173,9 +174,16 @@ export const schedulerActions = {
       send(context.recorder, createFailedSchedulingEvent(pod.pod, failure?.message ?? '')),
     ]
   }),
-  'set PodScheduled condition': updateWithEffects(({ apiserver, user, attempt, client }, _, { at }) => {
+  'set PodScheduled condition': updateWithEffects(({ apiserver, user, attempt, client }, _, { at, environment }) => {
     const { pod, failure, nominate } = attempt as SchedulingAttempt
-    const request = buildSchedulingFailurePatch(user, pod.pod, failure as SchedulingFailure, nominate, at)
+    const request = buildSchedulingFailurePatch(
+      user,
+      pod.pod,
+      failure as SchedulingFailure,
+      nominate,
+      at,
+      getFeatures({ environment }),
+    )
     return [{ client: reserveRateLimitToken(client, at)[1] }, call(apiserver, request, 'condition')]
   }),
   'clear scheduling attempt': update(() => ({ attempt: undefined })),

@@ -1,5 +1,7 @@
 /** The pod worker's context, and helpers shared by all of its states. */
 
+import { observePodGeneration } from '#api/meta/conditions'
+import { type Features, getFeatures } from '#api/versions/features'
 import { deepEqual } from '#base/collections/equality'
 import { shallowMerge } from '#base/collections/shallow-merge'
 import { parseTime } from '#base/time/time'
@@ -15,7 +17,7 @@ import type {
   SetPodStatusRequest,
 } from '#protocol/kubelet'
 import { type core, objectKey, type Pod, toObjectReference } from '#protocol/objects'
-import { type Effect, send } from '#runtime/contract'
+import { type Effect, type EventDeliveryMetadata, send } from '#runtime/contract'
 import type { ContainerStartErrors, ProbeResults } from '../status/container-statuses.ts'
 import { isPodPhaseTerminal } from '../status/phase.ts'
 import { generateApiPodStatus, type PodStatusInputs } from '../status/pod-status.ts'
@@ -27,6 +29,7 @@ import { getContainerFieldPath, isPodBeingDeleted } from './runtime-state.ts'
 
 export interface PodWorkerContext {
   readonly parts: KubeletDependencies
+  readonly features: Features
   readonly pod: Pod
   readonly rejection: PodAdmissionRejection | undefined
   /** Whether the pod was deleted from the API server or is an orphan. Its containers must be killed. */
@@ -80,16 +83,13 @@ export interface PodWorkerContext {
 
 const NO_ACTIONS: PodActions = { killPod: false, createSandbox: false, attempt: 0, kill: [], start: [] }
 
-export function createPodWorkerContext({
-  parts,
-  pod,
-  rejection,
-  runtimeState,
-  orphan,
-  services,
-}: PodWorkerInput): PodWorkerContext {
+export function createPodWorkerContext(
+  { parts, pod, rejection, runtimeState, orphan, services }: PodWorkerInput,
+  delivery: Pick<EventDeliveryMetadata, 'environment'> = {},
+): PodWorkerContext {
   return {
     parts,
+    features: getFeatures(delivery),
     pod,
     rejection,
     removedFromApi: orphan === true,
@@ -172,6 +172,7 @@ export const computeCurrentPodStatus = (
       terminal,
       failure: context.failure,
       killRequest: context.killRequest,
+      observed: observePodGeneration(context.pod, context.features),
     },
     at,
   )

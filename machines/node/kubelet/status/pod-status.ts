@@ -23,6 +23,7 @@ import { computePodPhase, isPodPhaseTerminal } from './phase.ts'
 export interface PodStatusInputs extends ContainerStatusInputs {
   readonly hostIP: string
   readonly terminal: boolean
+  readonly observed?: Pick<core.PodStatus, 'observedGeneration'>
   /** Why the kubelet is failing the pod, such as `DeadlineExceeded`. */
   readonly failure: { readonly reason: string; readonly message: string } | undefined
   /** An eviction or node shutdown, and its time in ms since the epoch. */
@@ -48,6 +49,7 @@ export function generateApiPodStatus(inputs: PodStatusInputs, at: number): core.
     ),
   ]
   const status: core.PodStatus = {
+    ...inputs.observed,
     phase,
     conditions,
     ...getReasonAndMessage(inputs, phase),
@@ -63,13 +65,17 @@ export function generateApiPodStatus(inputs: PodStatusInputs, at: number): core.
 }
 
 /** Since Kubernetes 1.27, a killed pod whose containers all exit with 0 is Succeeded and has no reason. */
-function applyKillRequest(status: core.PodStatus, { killRequest, terminal }: PodStatusInputs): core.PodStatus {
+function applyKillRequest(
+  status: core.PodStatus,
+  { killRequest, terminal, observed }: PodStatusInputs,
+): core.PodStatus {
   if (killRequest === undefined || !terminal) return status
   const { reason, message, isDisruption, at } = killRequest
   const killed = status.phase === 'Succeeded' ? status : { ...status, phase: 'Failed', reason, message }
   if (!isDisruption) return killed
   const disruption = {
     type: 'DisruptionTarget',
+    ...observed,
     status: 'True',
     reason: 'TerminationByKubelet',
     message,
@@ -111,7 +117,7 @@ function getPodIPs({ pod, old, running, hostIP }: PodStatusInputs): Pick<core.Po
 
 /**
  * Sets `startTime` once, and updates `lastTransitionTime` of conditions whose status changed
- * (`updateLastTransitionTime`).
+ * (`updateLastTransitionTime`). Conditions inherit the status's `observedGeneration`.
  */
 function withPodStatusTimestamps(status: core.PodStatus, old: core.PodStatus, pod: Pod, at: number): core.PodStatus {
   const startTime = old.startTime ?? pod.status?.startTime ?? formatRfc3339(at)
@@ -121,7 +127,9 @@ function withPodStatusTimestamps(status: core.PodStatus, old: core.PodStatus, po
     const before = findStatusCondition(old, condition.type) ?? findStatusCondition(pod.status, condition.type)
     const same = before?.status === condition.status && before.lastTransitionTime !== undefined
     const lastTransitionTime = same ? (before.lastTransitionTime as string) : formatRfc3339(at)
-    return shallowMerge(condition, { lastProbeTime: NULL_TIME, lastTransitionTime })
+    const { observedGeneration = status.observedGeneration } = condition
+    const observed = observedGeneration === undefined ? {} : { observedGeneration }
+    return shallowMerge(condition, { ...observed, lastProbeTime: NULL_TIME, lastTransitionTime })
   })
   return shallowMerge(status, { conditions, startTime })
 }

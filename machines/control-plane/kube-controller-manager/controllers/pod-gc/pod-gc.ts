@@ -2,7 +2,11 @@
  * Every 20 s, force-deletes excess terminated pods and pods that no kubelet will remove, one at a time
  * (pkg/controller/podgc).
  */
+
 import { setup } from 'xstate'
+import { observePodGeneration } from '#api/meta/conditions'
+import type { Features } from '#api/versions/features'
+import { getFeatures } from '#api/versions/features'
 import { formatRfc3339 } from '#base/time/time'
 import {
   buildDeleteRequest,
@@ -79,7 +83,7 @@ export const podGarbageCollectorMachine = setup({
     })),
     'advance to next node': update(({ suspects }) => ({ suspects: suspects.slice(1) })),
     'select pods to delete': update((context) => ({ pendingPods: selectCandidates(context) })),
-    'set pod phase to Failed': effect(({ apiserver, user, pendingPods }, _, { at }) => {
+    'set pod phase to Failed': effect(({ apiserver, user, pendingPods }, _, { at, environment }) => {
       const { pod, isOrphaned } = pendingPods[0] as PodGcCandidate
       return call(
         apiserver,
@@ -87,7 +91,7 @@ export const podGarbageCollectorMachine = setup({
           user,
           toObjectRequestTarget('pods', pod, 'status'),
           'strategic',
-          buildFailedStatusPatch(pod, isOrphaned, at),
+          buildFailedStatusPatch(pod, isOrphaned, at, getFeatures({ environment })),
         ),
       )
     }),
@@ -216,14 +220,16 @@ function selectCandidates({ pods, nodes, deletedNodes, terminatedThreshold }: Co
   return [...new Map(candidates.map((candidate) => [candidate.pod, candidate])).values()]
 }
 
-function buildFailedStatusPatch({ metadata }: Pod, isOrphaned: boolean, at: number): unknown {
+function buildFailedStatusPatch(pod: Pod, isOrphaned: boolean, at: number, features: Features): unknown {
+  const observed = observePodGeneration(pod, features)
   const condition = {
     type: 'DisruptionTarget',
+    ...observed,
     status: 'True',
     reason: 'DeletionByPodGC',
     message: 'PodGC: node no longer exists',
     lastTransitionTime: formatRfc3339(at),
   }
   const status = isOrphaned ? { phase: 'Failed', conditions: [condition] } : { phase: 'Failed' }
-  return { metadata: { uid: metadata.uid }, status }
+  return { metadata: { uid: pod.metadata.uid }, status: { ...status, ...observed } }
 }

@@ -1,5 +1,8 @@
 /** Evicts one pod from a node with NoExecute taints (pkg/controller/tainteviction). */
+
 import { setup } from 'xstate'
+import { observePodGeneration } from '#api/meta/conditions'
+import { getFeatures } from '#api/versions/features'
 import { formatRfc3339 } from '#base/time/time'
 import {
   buildDeleteRequest,
@@ -66,9 +69,10 @@ export const podEvictionMachine = setup({
       call(apiserver, buildGetRequest(user, keyToObjectRequestTarget('pods', pod))),
     ),
     'store pod': update('api.response', (_, { object }) => ({ livePod: object as Pod | undefined })),
-    'add DisruptionTarget condition': effect(({ apiserver, user, pod, livePod }, _, { at }) => {
+    'add DisruptionTarget condition': effect(({ apiserver, user, pod, livePod }, _, { at, environment }) => {
       const target = { ...keyToObjectRequestTarget('pods', pod), subresource: 'status' as const }
-      const condition = { ...DISRUPTION_CONDITION, lastTransitionTime: formatRfc3339(at) }
+      const observed = livePod && observePodGeneration(livePod, getFeatures({ environment }))
+      const condition = { ...DISRUPTION_CONDITION, ...observed, lastTransitionTime: formatRfc3339(at) }
       const body = { metadata: { uid: livePod?.metadata.uid }, status: { conditions: [condition] } }
       return call(apiserver, buildPatchRequest(user, target, 'strategic', body))
     }),

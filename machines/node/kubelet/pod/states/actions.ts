@@ -1,5 +1,6 @@
 /** The actions of the pod worker machine. */
 
+import { observePodGeneration } from '#api/meta/conditions'
 import { getOwnProperty } from '#base/collections/own-property'
 import type { ContainerStatus, ExecResult, ProbeResponse, RunPodSandboxResponse } from '#protocol/cri'
 import { containerKillerActor } from '#protocol/kubelet'
@@ -72,7 +73,8 @@ import { effect, update, updateWithEffects } from './events.ts'
 export const podWorkerActions = {
   'report pod rejection': updateWithEffects((context, _, { at }) => {
     const { reason, message } = context.rejection ?? POD_DEADLINE_EXCEEDED
-    const status = buildRejectedPodStatus(context.pod, reason, message, at)
+    const observed = observePodGeneration(context.pod, context.features)
+    const status = { ...buildRejectedPodStatus(context.pod, reason, message, at), ...observed }
     const statusEffects = setPodStatus(context, status, { mayRun: false, finished: true, force: true })
     return [{ status }, [recordPodEvent(context, 'Warning', reason, message), ...statusEffects]]
   }),

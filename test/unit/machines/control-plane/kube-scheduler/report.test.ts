@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { resolveFeatures } from '#api/versions/features'
 import {
   buildClearNominationPatch,
   buildDisruptionTargetPatch,
@@ -30,24 +31,31 @@ test('a status update is needed only if the condition or nomination changes', ()
   ]).toEqual([false, true])
 })
 test('lastTransitionTime changes only with the condition status', () => {
-  const first = buildSchedulingFailurePatch(user, makePod('web'), failure, undefined, 0)
+  const first = buildSchedulingFailurePatch(user, makePod('web'), failure, undefined, 0, resolveFeatures())
   expect(getPatchedCondition(first)?.lastTransitionTime).toBe('1970-01-01T00:00:00Z')
-  const again = buildSchedulingFailurePatch(user, podWithCondition, { ...failure, message: 'new' }, undefined, 0)
+  const again = buildSchedulingFailurePatch(
+    user,
+    podWithCondition,
+    { ...failure, message: 'new' },
+    undefined,
+    0,
+    resolveFeatures(),
+  )
   expect(getPatchedCondition(again)?.lastTransitionTime).toBe('2026-01-01T00:00:00Z')
 })
 test('the patch contains only the changed fields', () => {
-  expect(buildSchedulingFailurePatch(user, podWithCondition, failure, 'node-1', 0).body).toEqual({
+  expect(buildSchedulingFailurePatch(user, podWithCondition, failure, 'node-1', 0, resolveFeatures()).body).toEqual({
     status: { nominatedNodeName: 'node-1' },
   })
   const waiting = makePod('web', { status: { nominatedNodeName: 'node-1', conditions: [condition] } } as object)
-  expect(buildSchedulingFailurePatch(user, waiting, failure, '', 0).body).toEqual({
+  expect(buildSchedulingFailurePatch(user, waiting, failure, '', 0, resolveFeatures()).body).toEqual({
     status: { nominatedNodeName: null },
   })
   expect(buildClearNominationPatch(user, waiting).body).toEqual({ status: { nominatedNodeName: null } })
 })
 test('a victim gets the DisruptionTarget condition and a Preempted event', () => {
   const preemptor = makePod('high', { spec: { schedulerName: 'mine' } })
-  const patch = buildDisruptionTargetPatch(user, makePod('low'), preemptor, 0)
+  const patch = buildDisruptionTargetPatch(user, makePod('low'), preemptor, 0, resolveFeatures())
   expect(getPatchedCondition(patch)).toMatchObject({
     type: 'DisruptionTarget',
     status: 'True',
