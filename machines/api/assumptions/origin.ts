@@ -59,7 +59,8 @@ export function getContainerManifestSource(
     field: `${POD_SPEC_PATHS.get(kind) ?? 'spec'}.${item}`,
     needsNonRootImage,
     undeclaredServicePorts: indexIn(spec.containers) === 0 ? listUndeclaredServicePorts(pod, services) : [],
-    runsToCompletion: (init < 0 ? (spec.restartPolicy ?? 'Always') : container.restartPolicy) !== 'Always',
+    runsToCompletion:
+      container.restartPolicy !== 'Always' && (init >= 0 || (spec.restartPolicy ?? 'Always') !== 'Always'),
   }
 }
 

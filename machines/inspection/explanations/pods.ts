@@ -217,7 +217,7 @@ function findContainerBlocker(moment: TraceMoment, pod: Pod): Blocker {
     return { changes, notes: [`${container} has restarted ${status.restartCount} times${state}`] }
   }
   if (running !== undefined) {
-    const isInit = pod.spec.initContainers?.some((init) => init.name === status.name && !init.restartPolicy)
+    const isInit = pod.spec.initContainers?.some((init) => init.name === status.name && init.restartPolicy !== 'Always')
     const note = isInit ? `init ${container} has not finished` : `${container} runs but is not ready`
     return { changes, notes: [note, latest === undefined ? event : undefined] }
   }

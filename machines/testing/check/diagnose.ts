@@ -234,7 +234,8 @@ const describeRunningInitContainers = ({ spec, status }: Pod): string[] =>
   (spec.initContainers ?? [])
     .filter(
       ({ name, restartPolicy }) =>
-        !restartPolicy && status?.initContainerStatuses?.some((each) => each.name === name && each.state?.running),
+        restartPolicy !== 'Always' &&
+        status?.initContainerStatuses?.some((each) => each.name === name && each.state?.running),
     )
     .map(
       ({ name, image, command = [image], args = [] }) =>

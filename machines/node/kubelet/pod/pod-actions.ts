@@ -2,6 +2,7 @@
  * Computes what a pod sync must start and kill (`computePodActions` and `computeInitContainerActions` in
  * kuberuntime_manager.go).
  */
+import { getRestartPolicy, shouldRestartAfterExit } from '#api/meta/restart-policy'
 import type { ContainerStatus } from '#protocol/cri'
 import type { PodRuntimeState } from '#protocol/kubelet'
 import type { core, Pod } from '#protocol/objects'
@@ -22,6 +23,8 @@ export interface ContainerToKill {
   readonly message: string
   /** The probe that caused the kill, whose `terminationGracePeriodSeconds` takes precedence. */
   readonly failedProbeKind: 'liveness' | 'startup' | undefined
+  /** Overrides every other grace period. */
+  readonly graceSeconds?: number
 }
 export interface PodActions {
   /** Whether to kill all of the pod's containers and its sandbox. */
@@ -46,7 +49,9 @@ function computeActionsForNewSandbox(pod: Pod, runtimeState: PodRuntimeState, at
   const neverRestarts = pod.spec.restartPolicy === 'Never'
   if (neverRestarts && attempt !== 0 && runtimeState.containers.length > 0) return killOnly
   const toStart = pod.spec.containers.filter(
-    ({ name }) => pod.spec.restartPolicy !== 'OnFailure' || !hasSucceeded(findLatestContainer(runtimeState, name)),
+    (container) =>
+      getRestartPolicy(container, pod.spec) !== 'OnFailure' ||
+      !hasSucceeded(findLatestContainer(runtimeState, container.name)),
   )
   if (toStart.length === 0 && hasAnyRegularContainerCreated(pod, runtimeState)) return killOnly
   const first = pod.spec.initContainers?.[0]
@@ -100,7 +105,7 @@ function decideContainerAction(
   const changed = hasContainerChanged(container, last)
   const failedProbeKind = changed ? undefined : findFailedProbe(last, probes)
   if (!changed && failedProbeKind === undefined) return { name, keep: true, start: false, kill: undefined }
-  const restarts = changed || pod.spec.restartPolicy !== 'Never'
+  const restarts = changed || getRestartPolicy(container, pod.spec) !== 'Never'
   const reason = changed ? 'definition changed' : `failed ${failedProbeKind} probe`
   const message = `Container ${name} ${reason}${restarts ? ', will be restarted' : ''}`
   return { name, keep: false, start: restarts, kill: { name, containerId: last.id, message, failedProbeKind } }
@@ -172,7 +177,7 @@ function computeCurrentInitActions(
   }
   if (status.state === 'RUNNING') return waiting
   if (hasSucceeded(status)) return advance
-  const fails = status.state === 'EXITED' && pod.spec.restartPolicy === 'Never'
+  const fails = status.state === 'EXITED' && !shouldRestartAfterExit(container, pod.spec, status.exitCode)
   return fails ? { ...waiting, killPod: true } : { ...waiting, start: [container.name] }
 }
 

@@ -2,6 +2,7 @@
  * Queries on a pod's containers and their runtime state, including the restart decision
  * (`kubecontainer.ShouldContainerBeRestarted`).
  */
+import { shouldRestartAfterExit } from '#api/meta/restart-policy'
 import type { ContainerStatus, PodSandboxStatus } from '#protocol/cri'
 import type { PodRuntimeState } from '#protocol/kubelet'
 import type { core, Pod } from '#protocol/objects'
@@ -12,6 +13,7 @@ export const EMPTY_POD_RUNTIME_STATE: PodRuntimeState = { sandboxes: [], contain
 export const findLatestContainer = ({ containers }: PodRuntimeState, name: string): ContainerStatus | undefined =>
   containers.find(({ metadata }) => metadata.name === name)
 
+/** Applies to init containers only: a regular container may have this policy too. */
 export const isSidecar = (container: core.Container): boolean => container.restartPolicy === 'Always'
 
 /** Returns the pod's init containers followed by its regular containers. */
@@ -47,8 +49,9 @@ export function shouldContainerBeRestarted(
   const last = findLatestContainer(runtimeState, container.name)
   if (last === undefined) return true
   if (last.state !== 'EXITED') return last.state !== 'RUNNING'
-  if (pod.spec.restartPolicy === 'Never') return false
-  return pod.spec.restartPolicy !== 'OnFailure' || last.exitCode !== 0
+  // As upstream without restart rules, a sidecar's own policy is left to `computeInitContainerActions`.
+  const isInitSidecar = isSidecar(container) && pod.spec.initContainers?.includes(container)
+  return shouldRestartAfterExit(isInitSidecar ? { name: container.name } : container, pod.spec, last.exitCode)
 }
 
 export const hasAnyRegularContainerCreated = ({ spec }: Pod, runtimeState: PodRuntimeState): boolean =>

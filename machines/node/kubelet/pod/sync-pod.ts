@@ -32,7 +32,9 @@ import {
   listDownwardApiVolumeItems,
   resolveVolumeFiles,
 } from './references.ts'
+import { listContainersToReset, markContainersRemoved, shouldAllContainersRestart } from './restart-all.ts'
 import {
+  EMPTY_POD_RUNTIME_STATE,
   findMissingContainer,
   getContainerByName,
   getContainersToDeleteInPod,
@@ -44,6 +46,7 @@ import { buildTokenRequest, getTokenKey, getTokenRefreshTime, listPodTokenProjec
 import {
   calculateEffectiveGracePeriod,
   computeCurrentPodStatus,
+  NO_POD_ACTIONS,
   type PodWorkerContext,
   recordPodEvent,
   setPodStatus,
@@ -168,8 +171,32 @@ export function handleProbeResult(
 }
 
 export function planPodSync({ pod, syncSnapshot, probes }: Context): Partial<Context> {
+  if (shouldAllContainersRestart(pod, syncSnapshot)) {
+    const containers = listContainersToReset(pod, syncSnapshot)
+    const kill = getAllContainersToKill(pod, { ...syncSnapshot, containers }).map((each) => ({
+      ...each,
+      graceSeconds: 0,
+    }))
+    return { actions: { ...NO_POD_ACTIONS, kill }, syncRequested: true, isResetting: true }
+  }
   const actions = computePodActions(pod, syncSnapshot, probes)
   return { actions: actions.killPod ? { ...actions, kill: getAllContainersToKill(pod, syncSnapshot) } : actions }
+}
+
+/** Whether all containers were killed for `RestartAllContainers`, and a relist has confirmed it. */
+export const areContainersReadyForReset = ({ isResetting, pod, runtimeState }: Context): boolean =>
+  isResetting && listContainersToReset(pod, runtimeState).every(({ state }) => state !== 'RUNNING')
+
+export function resetContainers({ pod, parts, runtimeState, removed, status }: Context): ActionResult<Context> {
+  const containers = listContainersToReset(pod, runtimeState).map(({ id }) => id)
+  const change = {
+    isResetting: false,
+    runtimeState: mergePodRuntimeState(runtimeState, EMPTY_POD_RUNTIME_STATE, containers),
+    removed: [...removed, ...containers],
+    status: markContainersRemoved(status),
+    startErrors: {},
+  }
+  return [change, [send(parts.containerDeletor, { type: 'cleanup.request', containers, sandboxes: [] })]]
 }
 
 /** Spawns one killer actor per container. They run concurrently, except that sidecars wait for the other containers. */
@@ -195,8 +222,9 @@ export function spawnContainerKillers(context: Context, kills: readonly Containe
 }
 
 /** A failed probe can override the pod's grace period (`setTerminationGracePeriod`). */
-function getKillGraceSeconds(context: Context, { name, failedProbeKind }: ContainerToKill): number {
+function getKillGraceSeconds(context: Context, { name, failedProbeKind, graceSeconds }: ContainerToKill): number {
   const { pod } = context
+  if (graceSeconds !== undefined) return graceSeconds
   if (failedProbeKind === undefined) return calculateEffectiveGracePeriod(context)
   const probeGraceSeconds = getContainerByName(pod, name)[`${failedProbeKind}Probe`]?.terminationGracePeriodSeconds
   return probeGraceSeconds ?? pod.spec.terminationGracePeriodSeconds ?? 30

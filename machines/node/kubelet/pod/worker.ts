@@ -62,6 +62,8 @@ export interface PodWorkerContext {
   /** The runtime state at the start of the current sync. */
   readonly syncSnapshot: PodRuntimeState
   readonly actions: PodActions
+  /** Whether the containers were killed for `RestartAllContainers`, and are yet to be removed. */
+  readonly isResetting: boolean
   readonly failed: boolean
   readonly killing: readonly ContainerToKill[]
   readonly sandbox: { readonly id: string; readonly ips: readonly string[] } | undefined
@@ -81,7 +83,7 @@ export interface PodWorkerContext {
   readonly mountedVolumes: Readonly<Record<string, VolumeSource | undefined>> | undefined
 }
 
-const NO_ACTIONS: PodActions = { killPod: false, createSandbox: false, attempt: 0, kill: [], start: [] }
+export const NO_POD_ACTIONS: PodActions = { killPod: false, createSandbox: false, attempt: 0, kill: [], start: [] }
 
 export function createPodWorkerContext(
   { parts, pod, rejection, runtimeState, orphan, services }: PodWorkerInput,
@@ -109,7 +111,8 @@ export function createPodWorkerContext(
     syncedAt: 0,
     retryAt: 0,
     syncSnapshot: runtimeState,
-    actions: NO_ACTIONS,
+    actions: NO_POD_ACTIONS,
+    isResetting: false,
     failed: false,
     killing: [],
     sandbox: undefined,

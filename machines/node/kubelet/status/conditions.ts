@@ -1,6 +1,7 @@
 /** Generates the pod conditions owned by the kubelet, without timestamps (pkg/kubelet/status/generate.go). */
 
 import type { core, Pod } from '#protocol/objects'
+import { RESTARTING_ALL_CONDITION } from '../pod/restart-all.ts'
 import { isSidecar } from '../pod/runtime-state.ts'
 import { hasAnyRegularContainerStarted, type PodPhase } from './phase.ts'
 
@@ -8,7 +9,14 @@ type Statuses = readonly core.ContainerStatus[]
 export type KubeletPodCondition = core.PodCondition
 
 /** The kubelet overwrites other clients' changes to these conditions (`kubetypes.PodConditionByKubelet`). */
-const KUBELET_CONDITION_TYPES = ['PodScheduled', 'Ready', 'Initialized', 'ContainersReady', 'PodReadyToStartContainers']
+const KUBELET_CONDITION_TYPES = [
+  'PodScheduled',
+  'Ready',
+  'Initialized',
+  'ContainersReady',
+  'PodReadyToStartContainers',
+  RESTARTING_ALL_CONDITION,
+]
 export const isKubeletOwnedCondition = ({ type }: KubeletPodCondition): boolean =>
   KUBELET_CONDITION_TYPES.includes(type)
 

@@ -9,6 +9,7 @@ import { formatRfc3339 } from '#base/time/time'
 import type { ContainerStatus } from '#protocol/cri'
 import type { PodRuntimeState, ProbeKind, ProbeResult } from '#protocol/kubelet'
 import type { core, Pod } from '#protocol/objects'
+import { wasRemovedForRestart } from '../pod/restart-all.ts'
 import {
   getEphemeralContainers,
   isPodBeingDeleted,
@@ -79,6 +80,7 @@ function buildStatus(
     instances.length === 0
       ? buildMissingStatus(container, inputs.pod, old)
       : convertRuntimeStatus(container, instances, inputs.runtime)
+  if (instances.length === 1 && wasRemovedForRestart(old)) status.lastState = old?.lastState ?? {}
   return isInit && instances[0]?.state === 'EXITED' && instances[0].exitCode === 0
     ? status
     : applyStartError(container, inputs, status)

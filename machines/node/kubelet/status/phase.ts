@@ -1,6 +1,8 @@
 /** The phase of a pod, from the statuses of its containers (kubelet_pods.go, getPhase). */
 
+import { getRestartPolicy, shouldRestartAfterExit } from '#api/meta/restart-policy'
 import type { core, Pod } from '#protocol/objects'
+import { wasRemovedForRestart } from '../pod/restart-all.ts'
 import { isSidecar } from '../pod/runtime-state.ts'
 
 export type PodPhase = 'Pending' | 'Running' | 'Succeeded' | 'Failed'
@@ -17,26 +19,22 @@ export function computePodPhase({ spec }: Pod, statuses: Statuses, terminal: boo
   const sidecars = init.filter(isSidecar).map(({ name }) => findStatus(statuses, name))
   const regular = spec.containers.map(({ name }) => findStatus(statuses, name))
 
-  if (ordinary.some(hasInitFailed) && spec.restartPolicy === 'Never') return 'Failed'
+  const willRestart = (container: core.Container): boolean => {
+    const status = findStatus(statuses, container.name)
+    const { state, lastState } = status ?? {}
+    const isRestartable = getRestartPolicy(container, spec) !== 'Never' || wasRemovedForRestart(status)
+    if (state?.waiting !== undefined && isRestartable) return true
+    return shouldRestartAfterExit(container, spec, (state?.terminated ?? lastState?.terminated)?.exitCode ?? 0)
+  }
+  if (init.some((each) => hasInitFailed(findStatus(statuses, each.name)) && !willRestart(each))) return 'Failed'
   if (ordinary.some(isInitPending)) return 'Pending'
   if (sidecars.some(isSidecarPending) && !hasAnyRegularContainerStarted(spec, statuses)) return 'Pending'
   if ([...sidecars, ...regular].some(hasNeverStarted)) return 'Pending'
   if ([...sidecars, ...regular].some((status) => status === undefined)) return 'Pending'
   if ([...sidecars, ...regular].some((status) => status?.state?.running !== undefined)) return 'Running'
-  return computeStoppedPhase(spec.restartPolicy ?? 'Always', regular, terminal)
-}
-
-/** Computes the phase when no container is running. Sidecar exit codes are ignored. */
-function computeStoppedPhase(
-  policy: string,
-  regular: readonly (core.ContainerStatus | undefined)[],
-  terminal: boolean,
-): PodPhase {
-  const allSucceeded = regular.every((status) => status?.state?.terminated?.exitCode === 0)
-  if (terminal) return allSucceeded ? 'Succeeded' : 'Failed'
-  if (policy === 'Always') return 'Running'
-  if (allSucceeded) return 'Succeeded'
-  return policy === 'Never' ? 'Failed' : 'Running'
+  // No container is running. The exit codes of sidecars are ignored.
+  if (!terminal && spec.containers.some(willRestart)) return 'Running'
+  return regular.every((status) => status?.state?.terminated?.exitCode === 0) ? 'Succeeded' : 'Failed'
 }
 
 type OptionalStatus = core.ContainerStatus | undefined

@@ -1,10 +1,12 @@
 /** The status of a pod as its kubelet writes it (kubelet_pods.go, generateAPIPodStatus; status_manager.go). */
 
 import { findStatusCondition } from '#api/meta/conditions'
+import { couldAllContainersRestart } from '#api/meta/restart-policy'
 import { shallowMerge } from '#base/collections/shallow-merge'
 import { formatRfc3339 } from '#base/time/time'
 import type { KillPodRequest } from '#protocol/node-pressure'
 import type { core, Pod } from '#protocol/objects'
+import { generateRestartingAllCondition, shouldAllContainersRestart } from '../pod/restart-all.ts'
 import { checkPodSandboxChanged } from '../pod/runtime-state.ts'
 import {
   generateContainersReadyCondition,
@@ -36,7 +38,12 @@ export function generateApiPodStatus(inputs: PodStatusInputs, at: number): core.
   const initContainerStatuses = buildInitContainerStatuses(inputs)
   const ephemeralContainerStatuses = buildEphemeralContainerStatuses(inputs)
   const allStatuses = [...initContainerStatuses, ...containerStatuses]
-  const phase = preserveTerminalPhase(inputs, computePodPhase(pod, allStatuses, inputs.terminal))
+  const restartsAll = !inputs.terminal && shouldAllContainersRestart(pod, inputs.running)
+  const computedPhase = computePodPhase(pod, allStatuses, inputs.terminal)
+  const phase = preserveTerminalPhase(
+    inputs,
+    restartsAll && isPodPhaseTerminal(computedPhase) ? 'Pending' : computedPhase,
+  )
   const externalConditions = (pod.status?.conditions ?? []).filter((condition) => !isKubeletOwnedCondition(condition))
   const conditions = [
     ...externalConditions,
@@ -47,6 +54,7 @@ export function generateApiPodStatus(inputs: PodStatusInputs, at: number): core.
       !checkPodSandboxChanged(inputs.running).changed,
       externalConditions,
     ),
+    ...(couldAllContainersRestart(pod.spec) ? [generateRestartingAllCondition(restartsAll)] : []),
   ]
   const status: core.PodStatus = {
     ...inputs.observed,

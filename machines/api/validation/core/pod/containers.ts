@@ -9,7 +9,6 @@ import {
   fieldDuplicate,
   fieldForbidden,
   fieldInvalid,
-  fieldNotSupported,
   fieldRequired,
   memoizeValidator,
   validateRequiredEnum,
@@ -17,6 +16,7 @@ import {
 import { validateResourceRequirements } from '../resources.ts'
 import { validateEnv, validateEnvFrom } from './environment.ts'
 import { validateContainerLifecycle, validateProbes } from './probes.ts'
+import { validateContainerRestartPolicy, validateInitContainerRestartPolicy } from './restart-policy.ts'
 import { validateSecurityContext } from './security-context.ts'
 import { validateVolumeMounts } from './volume-mounts.ts'
 
@@ -49,8 +49,7 @@ export function validateContainers(
       features,
     )
     validateProbes(errors, childPath, container, spec.terminationGracePeriodSeconds)
-    if (container.restartPolicy !== undefined)
-      errors.push(fieldForbidden(`${childPath}.restartPolicy`, 'may not be set for non-init containers'))
+    validateContainerRestartPolicy(errors, childPath, container, features)
   }
   validateHostPorts(errors, field, containers)
 }
@@ -67,9 +66,7 @@ export function validateInitContainers(
     const childPath = `${field}[${i}]`
     validateContainerCommon(errors, childPath, container, volumes)
     const isSidecar = container.restartPolicy === 'Always'
-    if (container.restartPolicy !== undefined && !isSidecar) {
-      errors.push(fieldNotSupported(`${childPath}.restartPolicy`, container.restartPolicy, ['Always']))
-    }
+    validateInitContainerRestartPolicy(errors, childPath, container, features)
     if (names.has(container.name)) errors.push(fieldDuplicate(`${childPath}.name`, container.name))
     else if (container.name) names.add(container.name)
     validateHostPorts(errors, field, [container])

@@ -31,6 +31,7 @@ const FORBIDDEN_FIELDS = [
   'resources',
   'resizePolicy',
   'restartPolicy',
+  'restartPolicyRules',
   'livenessProbe',
   'readinessProbe',
   'startupProbe',

@@ -4,6 +4,7 @@ import { deepEqual } from '#base/collections/equality'
 import { getOwnProperty } from '#base/collections/own-property'
 import type { core, Pod } from '#protocol/objects'
 import { MIRROR_POD_ANNOTATION } from '#protocol/static-pods'
+import { couldAllContainersRestart, shouldRestartAfterExit } from '../../../meta/restart-policy.ts'
 import type { Features } from '../../../versions/features.ts'
 import { formatInclusiveRangeError, validateDns1123Subdomain } from '../../common/formats.ts'
 import {
@@ -243,7 +244,7 @@ export function validatePodStatusUpdate(errors: ErrorList, next: Pod, previous: 
     'status.containerStatuses',
     updated.containerStatuses,
     before.containerStatuses,
-    spec.restartPolicy ?? 'Always',
+    spec,
   )
   validatePodStatus(errors, next, features)
 }
@@ -254,12 +255,13 @@ function validateContainerStateTransitions(
   field: string,
   next: readonly core.ContainerStatus[] = [],
   previous: readonly core.ContainerStatus[] = [],
-  restartPolicy: string,
+  spec: core.PodSpec,
 ): void {
-  if (restartPolicy === 'Always') return
   for (const [i, { name, state }] of previous.entries()) {
     const terminated = state?.terminated
-    if (terminated === undefined || (terminated.exitCode !== 0 && restartPolicy === 'OnFailure')) continue
+    if (terminated === undefined || couldAllContainersRestart(spec)) continue
+    const container = spec.containers.find((candidate) => candidate.name === name) ?? { name }
+    if (shouldRestartAfterExit(container, spec, terminated.exitCode)) continue
     const isRestarted = next.some((candidate) => candidate.name === name && candidate.state?.terminated === undefined)
     if (isRestarted)
       errors.push(fieldForbidden(`${field}[${i}].state`, 'may not be transitioned to non-terminated state'))

@@ -51,6 +51,7 @@ import {
   recordMissingPullSecrets,
   requestRunPodSandbox,
   requestStopPodSandbox,
+  resetContainers,
   spawnContainerKillers,
   spawnProbeWorkers,
   storeCreatedSandbox,
@@ -151,6 +152,7 @@ export const podWorkerActions = {
         ],
   ),
   'compute pod actions': update(planPodSync),
+  'remove all containers': updateWithEffects(resetContainers),
   'kill containers': updateWithEffects((context, _, { self }) => [
     { killing: context.actions.kill, actions: { ...context.actions, kill: [] } },
     spawnContainerKillers(context, context.actions.kill, self),

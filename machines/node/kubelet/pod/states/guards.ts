@@ -18,7 +18,7 @@ import {
   isInRestartBackoff,
   shouldPullImage,
 } from '../start-container.ts'
-import { getReadySandboxId, getVolumeMountError } from '../sync-pod.ts'
+import { areContainersReadyForReset, getReadySandboxId, getVolumeMountError } from '../sync-pod.ts'
 import { hasRelistedSinceLastSync, shouldPodTerminate } from '../worker.ts'
 import { when } from './events.ts'
 
@@ -33,6 +33,7 @@ export const podWorkerGuards = {
   'sync is requested': when(({ syncRequested }) => syncRequested),
   'PLEG relisted since last sync': when((context, _, { at }) => hasRelistedSinceLastSync(context, at)),
   'pod phase is terminal': when(({ status }) => isPodPhaseTerminal(status.phase)),
+  'all containers were killed for a restart': when(areContainersReadyForReset),
   'the sync failed': when(({ failed }) => failed),
 
   'objects remain to fetch': when(({ keysToFetch }) => keysToFetch.length > 0),

@@ -5,8 +5,18 @@ import { mountingVolumesState } from './mounting.ts'
 import { startingContainerState } from './starting-container.ts'
 
 export const podSyncingState = podWorkerSetup.createStateConfig({
-  initial: 'reportingStatus',
+  initial: 'beginningSync',
   states: {
+    beginningSync: {
+      always: [
+        {
+          guard: 'all containers were killed for a restart',
+          target: 'reportingStatus',
+          actions: 'remove all containers',
+        },
+        { target: 'reportingStatus' },
+      ],
+    },
     reportingStatus: {
       entry: ['report pod status', 'set active deadline timer'],
       always: [
