@@ -127,7 +127,7 @@ export const FEATURE_GATES = {
   HonorPVReclaimPolicy: { until: '1.35', on: '1.32', locked: '1.33' },
   HostnameOverride: { since: '1.34', on: '1.35' },
   ImageMaximumGCAge: { on: '1.32', locked: '1.35' },
-  ImageVolume: { on: '1.35', locked: '1.36' },
+  ImageVolume: { on: '1.35', locked: '1.36', modelled: true },
   ImageVolumeWithDigest: { since: '1.36' },
   InOrderInformers: { since: '1.33', on: '1.33', locked: '1.36' },
   InOrderInformersBatchProcess: { since: '1.35', on: '1.35' },

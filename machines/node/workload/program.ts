@@ -183,8 +183,8 @@ export function createContainerFileSystem({ config, hostname, volumes }: Contain
     const volumeFiles = Object.hasOwn(volumes, mount.volume) ? volumes[mount.volume] : undefined
     const mounted = toMountedVolume(mount)
     const known = volumeFiles ?? mounted.files
-    const isSystemDirectory = NODE_SYSTEM_DIRECTORY.test(mount.source?.id ?? '')
-    return { ...mounted, files: isSystemDirectory ? known.set(UNKNOWN_CONTENT_KEY, DIRECTORY_ENTRY) : known }
+    const hasUnknownFiles = mount.image !== undefined || NODE_SYSTEM_DIRECTORY.test(mount.source?.id ?? '')
+    return { ...mounted, files: hasUnknownFiles ? known.set(UNKNOWN_CONTENT_KEY, DIRECTORY_ENTRY) : known }
   })
   if (config.readonlyRootfs !== true) return { ...emptyFileSystem, files, mounts }
   return { readOnly: true, writablePaths: ['/dev', '/proc', config.terminationMessagePath], files, mounts }

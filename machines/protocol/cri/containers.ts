@@ -55,6 +55,8 @@ export interface Mount {
   readonly volume: string
   /** Undefined if the volume's data ends with the pod. */
   readonly source?: VolumeSource
+  /** The image whose files an image volume holds. */
+  readonly image?: string
   readonly containerPath: string
   readonly subPath?: string
   readonly readonly: boolean

@@ -147,7 +147,8 @@ export function buildContainerMounts(
     return {
       volume: name,
       containerPath: mountPath,
-      readonly: readOnly || files !== undefined,
+      readonly: readOnly || files !== undefined || volume?.image !== undefined,
+      ...(volume?.image !== undefined && { image: volume.image.reference ?? '' }),
       ...(path === undefined || path === '' ? {} : { subPath: path }),
       ...(files === undefined ? {} : { files }),
     }

@@ -24,7 +24,22 @@ type Context = PodWorkerContext
 export const getStartingContainerName = ({ actions }: Context): string => actions.start[0] ?? ''
 export const getStartingContainer = (context: Context): core.Container =>
   getContainerByName(context.pod, getStartingContainerName(context))
-const getImageName = (context: Context): string => getStartingContainer(context).image ?? ''
+
+/** Returns the next image volume of the starting container that this sync has not found or pulled yet. */
+export function findPendingImageVolume(context: Context): core.Volume | undefined {
+  const isMounted = (name: string) => getStartingContainer(context).volumeMounts?.some((mount) => mount.name === name)
+  return context.pod.spec.volumes?.find(
+    ({ name, image }) => image !== undefined && isMounted(name) && !context.pulledVolumes.includes(name),
+  )
+}
+/** The images of a container's volumes are pulled before its own. */
+function getImageSource(context: Context): core.Container {
+  const volume = findPendingImageVolume(context)
+  if (volume === undefined) return getStartingContainer(context)
+  const { reference = '', pullPolicy } = volume.image ?? {}
+  return { name: volume.name, image: reference, ...(pullPolicy && { imagePullPolicy: pullPolicy }) }
+}
+export const getImageName = (context: Context): string => getImageSource(context).image ?? ''
 
 const recordContainerEvent = (context: Context, kind: 'Normal' | 'Warning', reason: string, message: string): Effect =>
   recordPodEvent(context, kind, reason, message, getStartingContainerName(context))
@@ -115,11 +130,11 @@ export const requestImageStatus = (context: Context): Effect =>
   callContainerRuntime(context, { type: 'cri.request', call: 'ImageStatus', image: getImageName(context) })
 
 export const shouldPullImage = (context: Context, present: boolean): boolean => {
-  const policy = getImagePullPolicy(getStartingContainer(context))
+  const policy = getImagePullPolicy(getImageSource(context))
   return policy === 'Always' || (policy === 'IfNotPresent' && !present)
 }
 export const isImagePullForbidden = (context: Context, present: boolean): boolean =>
-  !present && getImagePullPolicy(getStartingContainer(context)) === 'Never'
+  !present && getImagePullPolicy(getImageSource(context)) === 'Never'
 export const isInImagePullBackoff = (context: Context, at: number): boolean =>
   isInBackoffSinceUpdate(getOwnProperty(context.pullBackOffs, getImageName(context)), at)
 

@@ -89,6 +89,7 @@ export function beginPodSync(context: Context, self: Address, at: number): Actio
     status,
     runtimeState: syncSnapshot,
     removed: [],
+    pulledVolumes: [],
     failed: false,
     sandbox: sandbox === undefined ? undefined : { id: sandbox.id, ips: sandbox.ips },
   }

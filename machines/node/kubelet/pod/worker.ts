@@ -70,6 +70,8 @@ export interface PodWorkerContext {
   /** ID of the container being started. */
   readonly containerId: string
   readonly image: Image | undefined
+  /** The names of the image volumes that this sync has found or pulled. */
+  readonly pulledVolumes: readonly string[]
   readonly pullRequestedAt: number
   readonly keysToFetch: readonly string[]
   readonly objects: ConfigMapsAndSecrets
@@ -118,6 +120,7 @@ export function createPodWorkerContext(
     sandbox: undefined,
     containerId: '',
     image: undefined,
+    pulledVolumes: [],
     pullRequestedAt: 0,
     keysToFetch: [],
     objects: {},

@@ -54,6 +54,9 @@ export function validatePodMetadataAndSpec(errors: ErrorList, { metadata, spec }
   validatePodAnnotations(errors, 'metadata.annotations', metadata.annotations, spec)
   validatePodSpec(errors, 'spec', spec, features)
   validateEphemeralClaimNames(errors, metadata.name, spec?.volumes)
+  // A template may leave the reference to an admission webhook.
+  for (const [i, { image }] of (spec?.volumes ?? []).entries())
+    if (image !== undefined && !image.reference) errors.push(fieldRequired(`spec.volumes[${i}].image.reference`))
   validateContainerImages(errors, 'spec.containers', spec?.containers)
   validateContainerImages(errors, 'spec.initContainers', spec?.initContainers)
 }

@@ -13,6 +13,7 @@ import {
   memoizeValidator,
   validateNested,
   validateRequiredFields,
+  validateRequiredEnum,
 } from '../../field-errors.ts'
 import { validateCsiDriverName } from '../../storage/csi-drivers.ts'
 import { validatePersistentVolumeClaim } from '../../storage/persistent-volumes.ts'
@@ -105,7 +106,8 @@ const VOLUME_SOURCES: SourceValidators = {
     validateInlineCsiSecretReference(errors, field, source)
   },
   ephemeral: validateEphemeralVolume,
-  image: () => undefined,
+  image: (errors, field, { pullPolicy }: NonNullable<core.Volume['image']>) =>
+    validateRequiredEnum(errors, `${field}.pullPolicy`, pullPolicy, ['Always', 'IfNotPresent', 'Never']),
 }
 
 function validateEphemeralVolume(errors: ErrorList, parent: string, source: core.EphemeralVolumeSource): void {

@@ -9,8 +9,10 @@ import { buildRejectedPodStatus } from '../../status/pod-status.ts'
 import { startPodVolumes, unmountPodVolumes } from '../persistent-volumes.ts'
 import { getAllContainersToKill } from '../pod-actions.ts'
 import {
+  findPendingImageVolume,
   getContainerConfigError,
   getImageFromCriResponse,
+  getImageName,
   getLifecycleHookError,
   getPostStartHook,
   getStartingContainer,
@@ -183,13 +185,16 @@ export const podWorkerActions = {
     handleContainerStartFailure(
       context,
       'ImageInspectError',
-      `Failed to inspect image "${getStartingContainer(context).image}": ${formatGrpcError(toCriError(event, context.parts.runtime))}`,
+      `Failed to inspect image "${getImageName(context)}": ${formatGrpcError(toCriError(event, context.parts.runtime))}`,
       'ImageInspectError',
     ),
   ),
   'record ErrImageNeverPull': updateWithEffects(reportErrImageNeverPull),
   'record Pulled': effect(recordImageAlreadyPresent),
   'store image': update('cri.response', (_, event) => ({ image: getImageFromCriResponse(event) })),
+  'mark image volume pulled': update((context) => ({
+    pulledVolumes: [...context.pulledVolumes, findPendingImageVolume(context)?.name ?? ''],
+  })),
   'record ImagePullBackOff': updateWithEffects(reportImagePullBackOff),
   'pull the image': updateWithEffects((context, _, { at }) => requestImagePull(context, at)),
   'record successful pull': updateWithEffects('image.pulled', (context, event, { at }) => [

@@ -6,6 +6,7 @@ import { isPodPhaseTerminal } from '../../status/phase.ts'
 import { arePodVolumesMounted } from '../persistent-volumes.ts'
 import { isPodBeingDeleted } from '../runtime-state.ts'
 import {
+  findPendingImageVolume,
   getContainerConfigError,
   getImageFromCriResponse,
   getLifecycleHookError,
@@ -63,6 +64,7 @@ export const podWorkerGuards = {
     'cri.response',
     (context, event) => !shouldPullImage(context, getImageFromCriResponse(event) !== undefined),
   ),
+  'image is for a volume': when((context) => findPendingImageVolume(context) !== undefined),
   'image is in pull backoff': when((context, _, { at }) => isInImagePullBackoff(context, at)),
   'container config is invalid': when((context) => getContainerConfigError(context) !== undefined),
   'container has postStart hook': when((context) => getStartingContainer(context).lifecycle?.postStart !== undefined),

@@ -24,7 +24,7 @@ export const startingContainerState = podWorkerSetup.createStateConfig({
           },
           {
             guard: 'local image can be used',
-            target: 'configuring',
+            target: 'imagePresent',
             actions: ['store image', 'record Pulled'],
           },
           {
@@ -48,10 +48,23 @@ export const startingContainerState = podWorkerSetup.createStateConfig({
       description: 'Pulls are serialized per node, so this may wait for other pulls. There is no timeout.',
       entry: 'pull the image',
       on: {
-        'image.pulled': { target: 'configuring', actions: 'record successful pull' },
+        'image.pulled': { target: 'imagePresent', actions: 'record successful pull' },
         'image.pullFailed': { target: 'selectingNextStep', actions: 'record ErrImagePull' },
         'call.lost': { target: 'selectingNextStep', actions: 'record ErrImagePull' },
       },
+    },
+    imagePresent: {
+      description: "The images of the container's image volumes come first, then its own.",
+      always: [
+        { guard: 'image is for a volume', target: 'selectingNextImage', actions: 'mark image volume pulled' },
+        { target: 'configuring' },
+      ],
+    },
+    selectingNextImage: {
+      always: [
+        { guard: 'image name is invalid', target: 'selectingNextStep', actions: 'record InspectFailed' },
+        { target: 'inspectingImage' },
+      ],
     },
     configuring: {
       initial: 'listingSources',
