@@ -125,7 +125,7 @@ export const FEATURE_GATES = {
   HPAConfigurableTolerance: { since: '1.33', on: '1.35', modelled: true },
   HPAScaleToZero: {},
   HonorPVReclaimPolicy: { until: '1.35', on: '1.32', locked: '1.33' },
-  HostnameOverride: { since: '1.34', on: '1.35' },
+  HostnameOverride: { since: '1.34', on: '1.35', modelled: true },
   ImageMaximumGCAge: { on: '1.32', locked: '1.35' },
   ImageVolume: { on: '1.35', locked: '1.36', modelled: true },
   ImageVolumeWithDigest: { since: '1.36' },

@@ -85,6 +85,8 @@ function resolveEnvVar(
   if (valueFrom?.configMapKeyRef !== undefined)
     return resolveKeyRef('configmap', valueFrom.configMapKeyRef, pod, objects)
   if (valueFrom?.secretKeyRef !== undefined) return resolveKeyRef('secret', valueFrom.secretKeyRef, pod, objects)
+  // Env files are not read. The variable stays unset, and its use is reported as an assumption.
+  if (valueFrom?.fileKeyRef !== undefined) return { text: undefined }
   return { text: expand(variable.value ?? '') }
 }
 

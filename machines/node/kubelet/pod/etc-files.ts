@@ -5,6 +5,7 @@ import type { Pod } from '#protocol/objects'
 const MAX_HOSTNAME_LENGTH = 63
 
 function generatePodHostNames({ metadata, spec }: Pod): { readonly short: string; readonly fqdn: string | undefined } {
+  if (spec.hostnameOverride) return { short: spec.hostnameOverride, fqdn: undefined }
   const short = (spec.hostname || metadata.name).slice(0, MAX_HOSTNAME_LENGTH).replace(/[-.]+$/, '')
   return {
     short,

@@ -33,14 +33,18 @@ function validateEnvVarValueFrom(
   { value }: core.EnvVar,
   source: core.EnvVarSource,
 ): void {
-  const { fieldRef, resourceFieldRef, configMapKeyRef, secretKeyRef } = source
+  const { fieldRef, resourceFieldRef, configMapKeyRef, secretKeyRef, fileKeyRef } = source
   if (fieldRef !== undefined)
     validateObjectFieldSelector(errors, `${field}.fieldRef`, fieldRef, DOWNWARD_API_ENV_FIELD_PATHS)
   if (resourceFieldRef !== undefined)
     validateResourceFieldSelector(errors, `${field}.resourceFieldRef`, resourceFieldRef, false)
   if (configMapKeyRef !== undefined) validateKeySelector(errors, `${field}.configMapKeyRef`, configMapKeyRef)
   if (secretKeyRef !== undefined) validateKeySelector(errors, `${field}.secretKeyRef`, secretKeyRef)
-  const count = [fieldRef, resourceFieldRef, configMapKeyRef, secretKeyRef].filter((ref) => ref !== undefined).length
+  for (const name of ['key', 'volumeName', 'path'] as const)
+    if (fileKeyRef !== undefined && !fileKeyRef[name]) errors.push(fieldRequired(`${field}.fileKeyRef.${name}`))
+  const count = [fieldRef, resourceFieldRef, configMapKeyRef, secretKeyRef, fileKeyRef].filter(
+    (ref) => ref !== undefined,
+  ).length
   if (count === 0) {
     errors.push(
       fieldInvalid(

@@ -20,6 +20,7 @@ import {
   fieldForbidden,
   fieldInvalid,
   fieldRequired,
+  fieldTooLong,
   validateRequiredEnum,
 } from '../../field-errors.ts'
 import { toGoStringSlice } from '../../go-values.ts'
@@ -133,6 +134,7 @@ function validatePodSpecFields(errors: ErrorList, field: string, spec: core.PodS
   validateHostProcess(errors, field, spec)
   validateHostUsers(errors, field, spec)
   validateNames(errors, field, spec)
+  validateHostnameOverride(errors, `${field}.hostnameOverride`, spec)
   validateTolerations(errors, `${field}.tolerations`, spec.tolerations)
   validateHostAliases(errors, `${field}.hostAliases`, spec.hostAliases, features)
   validateClassesAndOs(errors, field, spec)
@@ -231,6 +233,15 @@ function validateNames(errors: ErrorList, field: string, spec: core.PodSpec): vo
   }
   if (hostname) addInvalidFieldErrors(errors, `${field}.hostname`, hostname, validateDns1123Label(hostname))
   if (subdomain) addInvalidFieldErrors(errors, `${field}.subdomain`, subdomain, validateDns1123Label(subdomain))
+}
+
+function validateHostnameOverride(errors: ErrorList, field: string, spec: core.PodSpec): void {
+  const { hostnameOverride: name } = spec
+  if (name === undefined) return
+  for (const other of ['setHostnameAsFQDN', 'hostNetwork'] as const)
+    if (spec[other] === true) errors.push(fieldForbidden(field, `may not be specified when ${other} is true`))
+  if (name.length > 64) errors.push(fieldTooLong(field, 64))
+  addInvalidFieldErrors(errors, field, name, validateDns1123Subdomain(name))
 }
 
 function validateHostAliases(
