@@ -81,6 +81,7 @@ import { kubeletMachine } from './node/kubelet/kubelet.ts'
 import { nodeLeaseMachine } from './node/kubelet/node-lease.ts'
 import { nodeStatusMachine } from './node/kubelet/node-status.ts'
 import { plegMachine } from './node/kubelet/pleg.ts'
+import { podResizeMachine } from './node/kubelet/pod-resize.ts'
 import { podWorkerMachine } from './node/kubelet/pod-worker.ts'
 import { probeWorkerMachine } from './node/kubelet/probe-worker.ts'
 import { runtimeHealthMachine } from './node/kubelet/runtime-health.ts'
@@ -275,6 +276,7 @@ export const machineCatalog: readonly MachineCatalogEntry[] = [
     'node/kubelet/pod-worker.ts': podWorkerMachine,
     'node/kubelet/volume-manager/pod-volume.ts': podVolumeMachine,
     'node/kubelet/volume-manager/remote-filesystem.ts': remoteFilesystemMachine,
+    'node/kubelet/pod-resize.ts': podResizeMachine,
     'node/kubelet/probe-worker.ts': probeWorkerMachine,
     'node/kubelet/image-puller.ts': imagePullerMachine,
     'node/kubelet/container-killer.ts': containerKillerMachine,

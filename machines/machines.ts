@@ -137,6 +137,7 @@ import { kubeletMachine } from './node/kubelet/kubelet.ts'
 import { nodeLeaseMachine } from './node/kubelet/node-lease.ts'
 import { nodeStatusMachine } from './node/kubelet/node-status.ts'
 import { plegMachine } from './node/kubelet/pleg.ts'
+import { podResizeMachine } from './node/kubelet/pod-resize.ts'
 import { podWorkerMachine } from './node/kubelet/pod-worker.ts'
 import { probeWorkerMachine } from './node/kubelet/probe-worker.ts'
 import { runtimeHealthMachine } from './node/kubelet/runtime-health.ts'
@@ -381,6 +382,7 @@ export {
   podGarbageCollectorMachine,
   podLogHandlerMachine,
   podProxyHandlerMachine,
+  podResizeMachine,
   podSandboxMachine,
   podUnitMachine,
   podVolumeMachine,
@@ -555,6 +557,7 @@ export type MachinesById = {
   readonly 'pod-worker': typeof podWorkerMachine
   readonly 'pod-volume': typeof podVolumeMachine
   readonly 'remote-filesystem': typeof remoteFilesystemMachine
+  readonly 'pod-resize': typeof podResizeMachine
   readonly 'probe-worker': typeof probeWorkerMachine
   readonly 'image-puller': typeof imagePullerMachine
   readonly 'container-killer': typeof containerKillerMachine

@@ -192,7 +192,7 @@ export class Kubectl {
       namespace = 'default',
       type = 'strategic',
       ...rest
-    }: NamespaceOption & { type?: 'strategic' | 'merge' | 'json'; subresource?: 'status' | 'scale' } = {},
+    }: NamespaceOption & { type?: 'strategic' | 'merge' | 'json'; subresource?: 'status' | 'scale' | 'resize' } = {},
   ): KubectlResult {
     this.request({
       ...this.parseObjectReference(object, namespace),

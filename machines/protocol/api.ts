@@ -19,6 +19,7 @@ export type Subresource =
   | 'finalize'
   | 'approval'
   | 'ephemeralcontainers'
+  | 'resize'
   | 'log'
   | 'exec'
   | 'attach'

@@ -106,7 +106,10 @@ export interface PodAdmissionRejection {
 /** The pod changed in the API: its spec, its metadata, or status fields that other components write. */
 export interface PodUpdated {
   readonly type: 'pod.updated'
+  /** It has the resources that the kubelet has allocated, which may not be the desired ones. */
   readonly pod: Pod
+  /** Present once the pod has been resized. */
+  readonly resizeConditions?: readonly core.PodCondition[]
 }
 /** The Services that new containers of the pod find in their environment have changed. */
 export interface ServicesChanged {
@@ -306,6 +309,33 @@ export interface PodWorkerProtocol {
     | VolumeMounted
 }
 export const podWorkerActor = defineActor<PodWorkerProtocol, [node: string, podKey: string]>('pod-worker')
+
+/** The kubelet's decision about a pod's desired resources. `withdrawn` means that they equal the allocated ones again. */
+export interface ResizeDecided {
+  readonly type: 'resize.decided'
+  readonly decision: 'allocated' | 'deferred' | 'infeasible' | 'withdrawn'
+  /** Why the resize does not fit, or an empty string. */
+  readonly message: string
+  readonly desired: Pod
+  /** The pod with its allocated resources. */
+  readonly pod: Pod
+}
+/** The pod worker has tried to apply the resources that were allocated in a generation of the pod. */
+export interface ResizeActuated {
+  readonly type: 'resize.actuated'
+  readonly generation: number | undefined
+  readonly error?: string
+}
+export interface PodResizeInput {
+  readonly parts: KubeletDependencies
+  readonly pod: Pod
+}
+export interface PodResizeProtocol {
+  readonly machine: 'pod-resize'
+  readonly input: PodResizeInput
+  readonly events: PodUpdated | PodRemoved | ResizeDecided | ResizeActuated
+}
+export const podResizeActor = defineActor<PodResizeProtocol, [node: string, podKey: string]>('pod-resize')
 
 export interface ProbeWorkerProtocol {
   readonly machine: 'probe-worker'

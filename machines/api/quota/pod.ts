@@ -4,6 +4,7 @@ import { getOwnProperty } from '#base/collections/own-property'
 import { parseTime } from '#base/time/time'
 import type { core, Pod } from '#protocol/objects'
 import { addQuantities, compareQuantities, formatQuantity, type Quantity } from '../meta/quantity.ts'
+import { withEffectiveResources } from '../scheduling/pod-resize.ts'
 import { parseQuantityOrZero, type ResourceList } from './resource-list.ts'
 
 const COMPUTE_RESOURCES = ['cpu', 'memory', 'ephemeral-storage'] as const
@@ -38,8 +39,9 @@ export function isPodChargedToQuota({ metadata, status }: Pod, at: number): bool
 export function computePodQuotaUsage(pod: Pod, at: number): ResourceList {
   if (!isPodChargedToQuota(pod, at)) return { 'count/pods': '1' }
   const { overhead } = pod.spec as { readonly overhead?: ResourceList }
-  const requests = sumPodResources(pod, 'requests')
-  const limits = sumPodResources(pod, 'limits')
+  const effective = withEffectiveResources(pod)
+  const requests = sumPodResources(effective, 'requests')
+  const limits = sumPodResources(effective, 'limits')
   for (const [name, amount] of Object.entries(overhead ?? {})) {
     addResource(requests, name, parseQuantityOrZero(amount))
     if (limits.has(name)) addResource(limits, name, parseQuantityOrZero(amount))

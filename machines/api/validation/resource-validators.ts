@@ -16,6 +16,7 @@ export interface ResourceValidators {
   readonly status?: (errors: ErrorList, next: never, previous: never, features: Features) => void
   readonly ephemeralcontainers?: (errors: ErrorList, next: never, previous: never, features: Features) => void
   readonly approval?: (errors: ErrorList, next: never, previous: never, features: Features) => void
+  readonly resize?: (errors: ErrorList, next: never, previous: never, features: Features) => void
   /** An update also runs the metadata validation of a create. */
   readonly revalidatesMetadata?: true
 }

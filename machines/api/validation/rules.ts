@@ -41,7 +41,8 @@ import { validateEndpointSlice, validateEndpoints } from './core/endpoints.ts'
 import { validateCoreEvent, validateEventsV1Event, validateEventsV1EventUpdate } from './core/events.ts'
 import { validateLimitRange } from './core/limit-ranges.ts'
 import { validateNode, validateNodeSpecUpdate, validateNodeUpdate } from './core/nodes.ts'
-import { validatePodCreate } from './core/pod/pod.ts'
+import { validatePodCreate, validatePodMetadataAndSpec } from './core/pod/pod.ts'
+import { validatePodResize } from './core/pod/pod-resize.ts'
 import { validateEphemeralContainersUpdate, validatePodStatusUpdate, validatePodUpdate } from './core/pod/pod-update.ts'
 import { validatePodSecurityLabels, validatePodSecurityLabelsUpdate } from './core/pod-security-labels.ts'
 import { validateReplicationController } from './core/replication-controllers.ts'
@@ -88,6 +89,10 @@ const VALIDATORS: Readonly<Record<string, ResourceValidators>> = {
     update: validatePodUpdate,
     status: validatePodStatusUpdate,
     ephemeralcontainers: validateEphemeralContainersUpdate,
+    resize: (errors, next, previous, features) => {
+      validatePodMetadataAndSpec(errors, next, features)
+      validatePodResize(errors, next, previous, features)
+    },
     revalidatesMetadata: true,
   },
   services: {

@@ -45,7 +45,7 @@ function validateCommonMetadata(errors: ErrorList, { namespaced }: ResourceInfo,
 }
 
 /**
- * Returns all validation errors of an update, using the subresource's validator for `status` and `ephemeralcontainers`.
+ * Returns all validation errors of an update, using the subresource's validator if it has one.
  * Metadata is validated generically and again for the resource, so a cause can appear twice.
  */
 export function validateObjectUpdate(
@@ -72,7 +72,7 @@ export function validateObjectUpdate(
     const validate = subresource === 'status' ? validateCustomResourceStatus : validateCustomResource
     validate(errors, resource.schema, next, previous)
     if (resource.scale !== undefined) validateScaleFields(errors, resource.scale, next)
-  } else if (subresource === 'status' || subresource === 'ephemeralcontainers' || subresource === 'approval')
+  } else if (subresource === 'status' || subresource === 'ephemeralcontainers' || subresource === 'approval' || subresource === 'resize')
     validators[subresource]?.(errors, next as never, previous as never, resource.features)
   else {
     if (validators.revalidatesMetadata === true)

@@ -131,12 +131,12 @@ export const FEATURE_GATES = {
   ImageVolumeWithDigest: { since: '1.36' },
   InOrderInformers: { since: '1.33', on: '1.33', locked: '1.36' },
   InOrderInformersBatchProcess: { since: '1.35', on: '1.35' },
-  InPlacePodLevelResourcesVerticalScaling: { since: '1.35', on: '1.36' },
-  InPlacePodVerticalScaling: { on: '1.33', locked: '1.35' },
+  InPlacePodLevelResourcesVerticalScaling: { since: '1.35', on: '1.36', modelled: true },
+  InPlacePodVerticalScaling: { on: '1.33', locked: '1.35', modelled: true },
   InPlacePodVerticalScalingAllocatedStatus: { until: '1.35' },
   InPlacePodVerticalScalingExclusiveCPUs: {},
   InPlacePodVerticalScalingExclusiveMemory: { since: '1.34' },
-  InPlacePodVerticalScalingInitContainers: { since: '1.36', on: '1.36' },
+  InPlacePodVerticalScalingInitContainers: { since: '1.36', on: '1.36', modelled: true },
   InTreePluginPortworxUnregister: { until: '1.35' },
   InformerResourceVersion: { on: '1.35' },
   JobBackoffLimitPerIndex: { on: '1.32', locked: '1.33' },
@@ -327,4 +327,8 @@ export const UNGATED_CHANGES = {
   ExactAvailabilityCheck: '1.34',
   /** Pods have `metadata.generation`. */
   PodGeneration: '1.33',
+  /** A resize may lower a memory limit without restarting the container. */
+  ResizeLowersMemoryLimit: '1.34',
+  /** The API server refuses a resize that the pod's node could never fit. */
+  PodResizeValidator: '1.36',
 } as const satisfies Record<string, KubernetesVersion>

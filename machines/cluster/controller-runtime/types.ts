@@ -60,6 +60,8 @@ export interface ControllerClient {
   /** As `update`, for the status subresource. */
   updateStatus<T extends ApiObject>(object: T): T
   updateStatus(object: Manifest): ApiObject
+  /** As `update`, for the resize subresource (Kubernetes 1.33). Only CPU, memory and `resizePolicy` are taken from the pod. */
+  resize(pod: Pod): Pod
   /** Sends a JSON merge patch. */
   patch<T extends ApiObject>(object: T, patch: object): T
   patch(object: Manifest, patch: object): ApiObject

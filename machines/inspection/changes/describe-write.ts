@@ -1,4 +1,5 @@
 /** Describes the difference between two versions of an object in Kubernetes terms. */
+import { RESIZE_PENDING } from '#api/scheduling/pod-resize'
 import { deepEqual } from '#base/collections/equality'
 import type { ApiObject, core, EndpointSlice, Endpoints, Pod } from '#protocol/objects'
 
@@ -138,7 +139,7 @@ const describeEndpoints: Describer = (before, after) => {
 
 /** The API does not declare the polarity of a condition. By convention, these are false when all is well. */
 const NEGATIVE_CONDITIONS =
-  /(Pressure|Unavailable|Failure|Failed|Target|Degraded|Stalled|Error|Limited|Paused|Suspended|Reconciling)$/
+  /(Pressure|Unavailable|Failure|Failed|Target|Degraded|Stalled|Error|Limited|Paused|Suspended|Reconciling|Pending)$/
 const LEADING_CONDITIONS = ['DisruptionTarget', 'Ready', 'Available', 'Complete', 'Failed']
 
 function listChangedConditions(before: CommonObject, after: CommonObject): Condition[] {
@@ -180,6 +181,7 @@ const describePodStatus: Describer = (before, after) => {
   const condition = listChangedConditions(before, after).find(
     ({ type, status }) =>
       type === 'DisruptionTarget' ||
+      type === RESIZE_PENDING ||
       (type === 'Ready' && (wasReady || status === 'True')) ||
       (type === 'PodScheduled' && status === 'False'),
   )

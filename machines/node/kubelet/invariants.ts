@@ -97,10 +97,13 @@ const checkInvariants = <C>(
  * Returns the pods admitted in this step: newly bound pods, and pods that waited for one of the same name to terminate.
  */
 function getAdmittedPods({ before, after, event }: KubeletStateTransition<KubeletContext>): readonly Pod[] {
-  return getAdmissionCandidates(before, event).filter((pod) => {
+  return getAdmissionCandidates(before, event).flatMap((pod) => {
     const key = objectKey(pod)
     const [previous, current] = [before.pods.byKey.get(key), after.pods.byKey.get(key)]
-    return current?.uid === pod.metadata.uid && previous?.uid !== current?.uid && current?.usage !== undefined
+    const isAdmitted =
+      current?.uid === pod.metadata.uid && previous?.uid !== current?.uid && current?.usage !== undefined
+    if (!isAdmitted) return []
+    return current.wasResized ? (current.pod ?? pod) : pod
   })
 }
 function getAdmissionCandidates({ pods }: KubeletContext, event: EventObject): readonly Pod[] {

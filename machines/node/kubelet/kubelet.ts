@@ -32,6 +32,7 @@ import {
   send,
   spawn,
 } from '#runtime/contract'
+import { retryPendingResizes } from './allocation.ts'
 import { createKubeletDependencies, spawnKubeletComponents, spawnKubeletReflector } from './components.ts'
 import { recordNodeEvent, recordNodeStatusEvent, recordNodeWarning } from './node/node-events.ts'
 import { buildInitialNode, INITIAL_NODE_NOT_READY_MESSAGE } from './node/node-object.ts'
@@ -226,13 +227,14 @@ export const kubeletMachine = setup({
     'notify shutdown manager': effect('pod.stopped', ({ pods, parts }, event) =>
       pods.isShuttingDown ? [send(shutdownManagerActor.at(parts.node), event)] : [],
     ),
-    'release pod resources': update('pod.stopped', ({ pods }, { key, uid }) => ({
-      pods: releasePodResources(pods, key, uid),
-    })),
+    'release pod resources': updateWithEffects('pod.stopped', ({ pods, parts, node }, { key, uid }) => {
+      const [nextPods, effects] = retryPendingResizes([releasePodResources(pods, key, uid), []], parts, node)
+      return [{ pods: nextPods }, effects]
+    }),
     'release name of terminated pod for reuse': updateWithEffects(
       'pod.terminated',
       ({ pods, parts, node }, { key, uid }) => {
-        const [nextPods, effects] = handlePodTerminated(pods, key, uid, parts, node)
+        const [nextPods, effects] = retryPendingResizes(handlePodTerminated(pods, key, uid, parts, node), parts, node)
         return [{ pods: nextPods }, effects]
       },
     ),

@@ -3,6 +3,12 @@
  * kubelet.go).
  */
 
+import {
+  haveSameResources,
+  isResizeCondition,
+  withAllocatedResources,
+  withResourcesOf,
+} from '#api/scheduling/pod-resize'
 import { deepEqual } from '#base/collections/equality'
 import type { CacheDelta, InformerCacheChanged } from '#protocol/cache'
 import type { ContainerStatus, PodSandboxMetadata, PodSandboxStatus } from '#protocol/cri'
@@ -10,6 +16,7 @@ import {
   type KubeletDependencies,
   type PodRuntimeState,
   type PodWorkerInput,
+  podResizeActor,
   podWorkerActor,
   type RuntimePodsListed,
 } from '#protocol/kubelet'
@@ -17,6 +24,7 @@ import type { NodePressureCondition } from '#protocol/node-pressure'
 import { type ApiObject, type Node, objectKey, type Pod } from '#protocol/objects'
 import { type Effect, send, spawn } from '#runtime/contract'
 import { SortedMap } from '#runtime/sorted-map'
+import { pushPendingResize, retryPendingResizes } from './allocation.ts'
 import { checkPressureAdmission } from './eviction/pressure.ts'
 import {
   addResourceUsage,
@@ -35,8 +43,10 @@ interface TrackedPod {
   readonly uid: string
   /** The pod's resource usage. Undefined if the pod was rejected or has terminated. */
   readonly usage: PodResourceUsage | undefined
-  /** The pod as it was admitted. Orphans have none. */
+  /** The pod as it was admitted or last resized. Orphans have none. */
   readonly pod?: Pod
+  /** Set once the pod has a `pod-resize` actor. */
+  readonly wasResized?: true
   /** Set once the pod's resources have been released. */
   readonly stopped?: true
   readonly removed: boolean
@@ -47,6 +57,8 @@ export interface PodManagerState {
   /** Tracked pods, keyed by `namespace/name`. */
   readonly byKey: SortedMap<TrackedPod>
   readonly used: PodResourceUsage
+  /** The pods whose desired resources are not allocated yet. */
+  readonly pendingResizes: readonly Pod[]
   readonly pressure: readonly NodePressureCondition[]
   readonly isShuttingDown: boolean
   /** Sandboxes and containers found in the runtime at kubelet startup, keyed by pod UID. */
@@ -57,12 +69,13 @@ export interface PodManagerState {
 export const EMPTY_POD_MANAGER_STATE: PodManagerState = {
   byKey: SortedMap.of(),
   used: EMPTY_RESOURCE_USAGE,
+  pendingResizes: [],
   pressure: [],
   isShuttingDown: false,
   runtimePods: SortedMap.of(),
 }
 
-type PodManagerResult = readonly [PodManagerState, readonly Effect[]]
+export type PodManagerResult = readonly [PodManagerState, readonly Effect[]]
 
 export function storeRuntimePods(pods: PodManagerState, { sandboxes, containers }: RuntimePodsListed): PodManagerState {
   let runtimePods: SortedMap<PodRuntimeState> = SortedMap.of()
@@ -96,7 +109,7 @@ export function handlePodDeltas(
     state = next
     effects.push(...deltaEffects)
   }
-  return [state, effects]
+  return retryPendingResizes([state, effects], parts, node)
 }
 const getCreationTimestamp = ({ current, previous }: CacheDelta): string =>
   (current ?? previous)?.metadata.creationTimestamp ?? ''
@@ -122,12 +135,14 @@ function handlePodDelta(
     const statusEffects = deepEqual(before?.status, pod.status)
       ? []
       : [send(parts.statusManager, { type: 'status.observed', key, pod })]
-    return [
-      pods,
-      notifyWorker && !tracked.removed
-        ? [...statusEffects, send(getWorkerAddress(parts, key), { type: 'pod.updated', pod })]
-        : statusEffects,
-    ]
+    if (!notifyWorker || tracked.removed) return [pods, statusEffects]
+    const isQueued = pods.pendingResizes.some((other) => objectKey(other) === key)
+    if (isQueued || !haveSameResources(before ?? tracked.pod ?? pod, pod))
+      return [pushPendingResize(pods, pod), statusEffects]
+    const update = tracked.wasResized
+      ? send(podResizeActor.at(parts.node, key), { type: 'pod.updated', pod: withResourcesOf(pod, tracked.pod ?? pod) })
+      : send(getWorkerAddress(parts, key), { type: 'pod.updated', pod })
+    return [pods, [...statusEffects, update]]
   }
   const [nextState, effects] = handlePodRemoval(pods, key, tracked, parts)
   return [
@@ -149,10 +164,13 @@ export const listActivePods = ({ byKey }: PodManagerState): Pod[] =>
 function handlePodAddition(
   pods: PodManagerState,
   key: string,
-  pod: Pod,
+  desired: Pod,
   parts: KubeletDependencies,
   node: Node,
 ): PodManagerResult {
+  // The pod's status stands in for the kubelet's checkpoint of allocated resources.
+  const pod = withAllocatedResources(desired)
+  const isResizing = pod !== desired || pod.status?.conditions?.some(isResizeCondition)
   const uid = pod.metadata.uid ?? ''
   const skipAdmission = isPodPhaseTerminal(pod.status?.phase) || pod.metadata.deletionTimestamp !== undefined
   const rejection = skipAdmission
@@ -166,7 +184,7 @@ function handlePodAddition(
     rejection === undefined && !isPodPhaseTerminal(pod.status?.phase) ? computePodResourceUsage(pod) : undefined
   return [
     {
-      ...pods,
+      ...(isResizing ? pushPendingResize(pods, desired) : pods),
       byKey: pods.byKey.set(key, { uid, pod, usage, removed: rejection !== undefined, replacement: undefined }),
       used: usage === undefined ? pods.used : addResourceUsage(pods.used, usage),
       runtimePods: pods.runtimePods.delete(uid),
@@ -192,7 +210,9 @@ function handlePodRemoval(
   const notifyWorker = tracked.removed ? [] : [send(getWorkerAddress(parts, key), { type: 'pod.removed' })]
   const { uid, usage } = tracked
   const notifyTerminated = usage === undefined ? [send(parts.kubelet, { type: 'pod.terminated', key, uid })] : []
-  return [nextState, [forget, ...notifyWorker, ...notifyTerminated]]
+  const notifyResize =
+    tracked.wasResized && !tracked.removed ? [send(podResizeActor.at(parts.node, key), { type: 'pod.removed' })] : []
+  return [nextState, [forget, ...notifyResize, ...notifyWorker, ...notifyTerminated]]
 }
 
 /** Makes a stopped pod's resources available to other pods (`completeTerminating`). */

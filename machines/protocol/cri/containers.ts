@@ -129,7 +129,7 @@ export interface ContainerStatusRequest {
   readonly containerId: string
 }
 
-/** New limits for a running container (in-place resize). Reply: empty. */
+/** New limits for a running container (in-place resize). Fails if a memory limit is below the usage. Reply: empty. */
 export interface UpdateContainerResources {
   readonly type: 'cri.request'
   readonly call: 'UpdateContainerResources'
@@ -157,6 +157,8 @@ export interface ContainerStatus {
   readonly imageRef: string
   /** The image name in the pod spec when the container was created. */
   readonly userSpecifiedImage?: string
+  /** The resources that are applied to the container. */
+  readonly resources?: ContainerResources
   /** The contents of the container's terminationMessagePath, or an empty string. */
   readonly terminationMessage: string
   /** The tail of the container's log (80 lines, 2,048 bytes), for `FallbackToLogsOnError`. */

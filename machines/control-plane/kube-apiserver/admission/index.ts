@@ -20,6 +20,7 @@ import { defaultTolerationSecondsPlugin } from './default-toleration-seconds.ts'
 import { applyLimitRangeDefaults, enforceLimitRanges } from './limit-ranger.ts'
 import { namespaceLifecyclePlugin } from './namespace-lifecycle.ts'
 import { isAdmittedObject, type MutatingAdmissionPlugin, type ValidatingAdmissionPlugin } from './plugin.ts'
+import { validatePodResizeFitsNode } from './pod-resize.ts'
 import { enforcePodSecurity } from './pod-security/index.ts'
 import { evaluateAdmissionPolicies } from './policies/index.ts'
 import { priorityAdmissionPlugin, rejectSecondDefaultPriorityClass } from './priority.ts'
@@ -57,6 +58,7 @@ const VALIDATING_PLUGINS: readonly ValidatingAdmissionPlugin[] = [
   enforcePodSecurity,
   rejectSecondDefaultPriorityClass,
   validateClaimResize,
+  validatePodResizeFitsNode,
   authorizeForSigner,
   restrictCertificateSubject,
 ]

@@ -27,9 +27,9 @@ export const applyLimitRangeDefaults: MutatingAdmissionPlugin = (attempt, object
   return listLimitRanges(attempt).reduce(mergePodResourceRequirements, object as Pod)
 }
 
-/** Rejects a new Pod or PVC with the errors of the first LimitRange that it violates. */
+/** Rejects a new or resized Pod, or a new PVC, with the errors of the first LimitRange that it violates. */
 export const enforceLimitRanges: ValidatingAdmissionPlugin = (attempt, object) => {
-  const isPod = isCreateRequestFor(attempt, 'pods')
+  const isPod = isCreateRequestFor(attempt, 'pods') || attempt.request.subresource === 'resize'
   if (!isPod && !isCreateRequestFor(attempt, 'persistentvolumeclaims')) return undefined
   for (const range of listLimitRanges(attempt)) {
     const violations = isPod

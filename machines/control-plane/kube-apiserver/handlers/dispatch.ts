@@ -89,6 +89,7 @@ const SERVED_SUBRESOURCES: ReadonlySet<string> = new Set([
   'finalize',
   'approval',
   'ephemeralcontainers',
+  'resize',
   'log',
   'token',
 ])

@@ -39,9 +39,12 @@ const CHARGED_ON_UPDATE: ReadonlySet<ResourceName> = new Set(['services', 'persi
 /** Whether the request can consume quota and its namespace has a ResourceQuota. */
 export function needsQuotaCheck(cache: WatchCache, request: ApiRequest): boolean {
   const { verb, resource, subresource, namespace } = request
-  if (namespace === undefined || subresource !== undefined || IGNORED_RESOURCES.has(resource)) return false
+  const isResize = subresource === 'resize' && verb !== 'get'
+  if (namespace === undefined || (subresource !== undefined && !isResize) || IGNORED_RESOURCES.has(resource))
+    return false
   const mayCreate = verb === 'create' || isApplyRequest(request)
-  const mayCharge = mayCreate || ((verb === 'update' || verb === 'patch') && CHARGED_ON_UPDATE.has(resource))
+  const mayCharge =
+    mayCreate || isResize || ((verb === 'update' || verb === 'patch') && CHARGED_ON_UPDATE.has(resource))
   return mayCharge && listNamespaceQuotas(cache, namespace).length > 0
 }
 

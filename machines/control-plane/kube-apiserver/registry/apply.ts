@@ -126,7 +126,8 @@ function dropResetFields({ request, resourceInfo }: RegistryWriteAttempt, config
     const withoutSpec = omitFields({ ...config }, 'spec')
     return omitNestedFields(withoutSpec, 'metadata', ...(METADATA_KEPT_BY_STATUS_UPDATE[resourceInfo.name] ?? []))
   }
-  if (request.subresource !== undefined || !resourceInfo.subresources.includes('status')) return config
+  const resetsStatus = request.subresource === undefined || request.subresource === 'resize'
+  if (!resetsStatus || !resourceInfo.subresources.includes('status')) return config
   const { status: _, ...rest } = config as ApiObject & { readonly status?: unknown }
   return rest
 }

@@ -3,7 +3,7 @@
 import type { ResourceInfo } from '#api/schema/schema'
 import { deepEqual } from '#base/collections/equality'
 import { type Mutable, shallowMerge } from '#base/collections/shallow-merge'
-import type { ApiObject } from '#protocol/objects'
+import type { ApiObject, Pod } from '#protocol/objects'
 import { newConflict, newInternalError } from '../statuses.ts'
 import { toEtcdKey } from '../storage/etcd-keys.ts'
 import { withoutResourceVersion, withResourceVersion } from '../storage/versioner.ts'
@@ -20,6 +20,7 @@ import { decodeRequestObject } from './decoding.ts'
 import { getManagedFields, trackManagedFieldsOnUpdate, withManagedFields } from './field-managers.ts'
 import { hasNamespaceSpecFinalizers } from './resources/namespaces.ts'
 import { getRegistryStrategy } from './strategy.ts'
+import { withResizedResources } from './subresources/resize.ts'
 import { newInvalidStatus, rejectInvalidUpdate } from './validation.ts'
 
 export function prepareUpdateForAdmission(
@@ -127,8 +128,8 @@ function trackCustomStatusUpdate(attempt: RegistryWriteAttempt, next: ApiObject,
 }
 
 /**
- * A main or scale update keeps the status, and a status update keeps the spec. Other subresources pass through
- * unchanged.
+ * A main or scale update keeps the status, and a status update keeps the spec. A resize keeps all but the resources.
+ * Other subresources pass through unchanged.
  */
 function applyUpdateStrategy(
   { request: { subresource }, resourceInfo, at }: RegistryWriteAttempt,
@@ -137,6 +138,7 @@ function applyUpdateStrategy(
 ) {
   const strategy = getRegistryStrategy(resourceInfo)
   if (subresource === 'status') return strategy.prepareForStatus(next, current, at)
+  if (subresource === 'resize') return withResizedResources(next as Pod, current as Pod, resourceInfo.features)
   return subresource === undefined || subresource === 'scale' ? strategy.prepareForUpdate(next, current) : next
 }
 

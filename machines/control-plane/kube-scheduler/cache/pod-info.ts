@@ -1,5 +1,6 @@
 /** The scheduling-related data of a pod, computed once per pod object (`framework.PodInfo`). */
 
+import { withEffectiveResources } from '#api/scheduling/pod-resize'
 import { type Labels, matchesLabelSelector } from '#api/selectors/selector'
 import { deepEqual } from '#base/collections/equality'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
@@ -70,7 +71,9 @@ export const toPodInfo: (pod: Pod) => PodInfo = memoizeByIdentity((pod) => {
 
 /** Returns the PodInfo for a newer version of a pod, reusing the derived data if its inputs are unchanged. */
 export const updatePodInfo = (before: PodInfo, pod: Pod): PodInfo =>
-  hasSameSchedulingFields(before.pod, pod) ? { ...before, pod } : toPodInfo(pod)
+  hasSameSchedulingFields(withEffectiveResources(before.pod), withEffectiveResources(pod))
+    ? { ...before, pod }
+    : toPodInfo(pod)
 
 function hasSameSchedulingFields({ metadata, spec }: Pod, current: Pod): boolean {
   if (metadata.labels !== current.metadata.labels || metadata.deletionTimestamp !== current.metadata.deletionTimestamp)

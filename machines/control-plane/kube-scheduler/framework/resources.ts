@@ -4,6 +4,7 @@
  */
 
 import { parseMilliValue, parseQuantityValue } from '#api/meta/quantity'
+import { withEffectiveResources } from '#api/scheduling/pod-resize'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import { getOwnProperty } from '#base/collections/own-property'
 import type { core, Pod } from '#protocol/objects'
@@ -104,10 +105,8 @@ const getContainerRequests = ({ resources }: core.Container): Quantities | undef
  * Returns the pod's peak requests plus its overhead. Init containers run one at a time, each alongside the sidecars
  * started before it; regular containers run together with all sidecars.
  */
-function aggregateRequests(
-  { spec }: Pod,
-  getRequests: (container: core.Container) => ResourceAmounts,
-): ResourceAmounts {
+function aggregateRequests(pod: Pod, getRequests: (container: core.Container) => ResourceAmounts): ResourceAmounts {
+  const { spec } = withEffectiveResources(pod)
   const only = spec.containers.length === 1 ? spec.containers[0] : undefined
   const hasOnlyContainers = (spec.initContainers ?? spec.overhead ?? spec.resources) === undefined
   if (only !== undefined && hasOnlyContainers) return getRequests(only)

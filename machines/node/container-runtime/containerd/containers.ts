@@ -1,6 +1,7 @@
 /** containerd's container lifecycle: CRI create, start, stop and remove, and events from container processes. */
 
 import { parseImageName } from '#api/meta/image-name'
+import { parseQuantityValue } from '#api/meta/quantity'
 import type {
   ContainerEvent,
   CreateContainer,
@@ -321,6 +322,8 @@ export function updateContainerResources(
   const previous = runtime.containers.get(id)
   if (previous === undefined) return [{}, failCriCall(delivery, 'NotFound', formatContainerNotFoundError(id))]
   const record = { ...previous, config: { ...previous.config, resources } }
+  const error = checkMemoryLimits(runtime, record)
+  if (error !== undefined) return [{}, failCriCall(delivery, 'FailedPrecondition', error)]
   return [
     { containers: runtime.containers.set(id, record) },
     [
@@ -340,3 +343,22 @@ const toContainerEvent = (
   pod: record.pod,
   container: toCriContainerStatus(record, name),
 })
+
+/** Upstream's kubelet makes this check, with the usage that the runtime reports (`validateMemoryResizeAction`). */
+function checkMemoryLimits(runtime: ContainerdContext, record: ContainerRecord): string | undefined {
+  const sandbox = runtime.sandboxes.get(record.sandbox)
+  if (sandbox === undefined) return undefined
+  const { resources, metadata } = record.config
+  const check = (subject: string, limit: string | undefined, usage: number) => {
+    const bytes = parseQuantityValue(limit)
+    if (bytes === 0 || usage <= bytes) return undefined
+    return `cannot decrease memory limits: attempting to set ${subject} memory limit (${bytes}) below current usage (${usage})`
+  }
+  return (
+    check(
+      `container "${metadata.name}"`,
+      resources.limits?.['memory'],
+      getBehaviour(runtime, record, sandbox).memoryBytes ?? 0,
+    ) ?? check('pod', resources.podMemoryLimit, sumMemoryUsage(runtime, sandbox))
+  )
+}

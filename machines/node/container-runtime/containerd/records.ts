@@ -121,6 +121,7 @@ export function toCriContainerStatus(record: ContainerRecord, runtime: Container
     image,
     imageRef,
     userSpecifiedImage: config.image,
+    resources: config.resources,
     terminationMessage: exit?.terminationMessage ?? '',
     logTail: exit === undefined ? '' : getLogTail(exit),
   }

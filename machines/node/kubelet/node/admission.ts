@@ -124,7 +124,7 @@ function checkPodOs({ spec }: Pod): PodAdmissionRejection | undefined {
 }
 
 /** Returns a rejection for the first insufficient resource. Resources missing from `allocatable` are ignored. */
-function checkResources(
+export function checkResources(
   { amounts }: PodResourceUsage,
   used: PodResourceUsage,
   allocatable: Readonly<Record<string, string>>,
@@ -144,6 +144,20 @@ function checkResources(
     if (requested <= capacity - inUse) continue
     const message = `Node didn't have enough resource: ${name}, requested: ${requested}, used: ${inUse}, capacity: ${capacity}`
     return { reason: `OutOf${name}`, message }
+  }
+  return undefined
+}
+
+/** Returns why a resized pod would not fit even an empty node. */
+export function checkResizeCapacity(
+  { amounts }: PodResourceUsage,
+  allocatable: Readonly<Record<string, string>>,
+): string | undefined {
+  for (const name of ['memory', 'cpu']) {
+    const requested = amounts[name] ?? 0
+    const capacity = parseAmount(name, allocatable[name])
+    if (requested > capacity)
+      return `Node didn't have enough capacity: ${name}, requested: ${requested}, capacity: ${capacity}`
   }
   return undefined
 }

@@ -2,11 +2,13 @@
  * Computes what a pod sync must start and kill (`computePodActions` and `computeInitContainerActions` in
  * kuberuntime_manager.go).
  */
+
 import { getRestartPolicy, shouldRestartAfterExit } from '#api/meta/restart-policy'
 import type { ContainerStatus } from '#protocol/cri'
 import type { PodRuntimeState } from '#protocol/kubelet'
 import type { core, Pod } from '#protocol/objects'
 import type { ProbeResults } from '../status/container-statuses.ts'
+import { type ContainerToUpdate, resizeRequiresRestart } from './resize.ts'
 import {
   checkPodSandboxChanged,
   findLatestContainer,
@@ -32,6 +34,8 @@ export interface PodActions {
   readonly createSandbox: boolean
   readonly attempt: number
   readonly kill: readonly ContainerToKill[]
+  /** The running containers to resize in place. */
+  readonly update?: readonly ContainerToUpdate[]
   /** Names of the containers to start, in order: ephemeral, init, then regular containers. */
   readonly start: readonly string[]
 }
@@ -104,11 +108,25 @@ function decideContainerAction(
   }
   const changed = hasContainerChanged(container, last)
   const failedProbeKind = changed ? undefined : findFailedProbe(last, probes)
-  if (!changed && failedProbeKind === undefined) return { name, keep: true, start: false, kill: undefined }
+  if (!changed && failedProbeKind === undefined) {
+    const kill = findResizeKill(container, last)
+    return { name, keep: kill === undefined, start: kill !== undefined, kill }
+  }
   const restarts = changed || getRestartPolicy(container, pod.spec) !== 'Never'
   const reason = changed ? 'definition changed' : `failed ${failedProbeKind} probe`
   const message = `Container ${name} ${reason}${restarts ? ', will be restarted' : ''}`
   return { name, keep: false, start: restarts, kill: { name, containerId: last.id, message, failedProbeKind } }
+}
+
+function findResizeKill(container: core.Container, last: ContainerStatus): ContainerToKill | undefined {
+  if (!resizeRequiresRestart(container, last)) return undefined
+  const { name } = container
+  return {
+    name,
+    containerId: last.id,
+    message: `Container ${name} resize requires restart`,
+    failedProbeKind: undefined,
+  }
 }
 
 /** Upstream's `containerChanged`. The image is the only mutable field that requires a new container. */
@@ -197,7 +215,10 @@ function computeSidecarActions(
   if (last?.state !== 'RUNNING') return { kill: [], start: [name] }
   const changed = hasContainerChanged(sidecar, last)
   const failedProbeKind = changed ? undefined : findFailedProbe(last, probes)
-  if (!changed && failedProbeKind === undefined) return { kill: [], start: [] }
+  if (!changed && failedProbeKind === undefined) {
+    const kill = findResizeKill(sidecar, last)
+    return kill === undefined ? { kill: [], start: [] } : { kill: [kill], start: [name] }
+  }
   const message = `Init container ${name} ${changed ? 'definition changed' : `failed ${failedProbeKind} probe`}`
   return { kill: [{ name, containerId: last.id, message, failedProbeKind }], start: [name] }
 }

@@ -32,6 +32,7 @@ import {
   listDownwardApiVolumeItems,
   resolveVolumeFiles,
 } from './references.ts'
+import { listContainersToUpdate } from './resize.ts'
 import { listContainersToReset, markContainersRemoved, shouldAllContainersRestart } from './restart-all.ts'
 import {
   EMPTY_POD_RUNTIME_STATE,
@@ -181,7 +182,10 @@ export function planPodSync({ pod, syncSnapshot, probes }: Context): Partial<Con
     return { actions: { ...NO_POD_ACTIONS, kill }, syncRequested: true, isResetting: true }
   }
   const actions = computePodActions(pod, syncSnapshot, probes)
-  return { actions: actions.killPod ? { ...actions, kill: getAllContainersToKill(pod, syncSnapshot) } : actions }
+  if (actions.killPod) return { actions: { ...actions, kill: getAllContainersToKill(pod, syncSnapshot) } }
+  const isKept = (id: string) => actions.kill.every(({ containerId }) => containerId !== id)
+  const update = listContainersToUpdate(pod, syncSnapshot).filter(({ containerId }) => isKept(containerId))
+  return { actions: update.length === 0 ? actions : { ...actions, update } }
 }
 
 /** Whether all containers were killed for `RestartAllContainers`, and a relist has confirmed it. */

@@ -1,7 +1,8 @@
 /** The pod worker's context, and helpers shared by all of its states. */
 
 import { observePodGeneration } from '#api/meta/conditions'
-import { type Features, getFeatures } from '#api/versions/features'
+import { isResizeCondition } from '#api/scheduling/pod-resize'
+import { type Features, getFeatures, isEnabled } from '#api/versions/features'
 import { deepEqual } from '#base/collections/equality'
 import { shallowMerge } from '#base/collections/shallow-merge'
 import { parseTime } from '#base/time/time'
@@ -45,6 +46,7 @@ export interface PodWorkerContext {
   readonly removed: readonly string[]
   /** The status last sent to the status manager. */
   readonly status: core.PodStatus
+  readonly resizeConditions: readonly core.PodCondition[]
   readonly probes: ProbeResults
   readonly probesStarted: boolean
   readonly startErrors: ContainerStartErrors
@@ -103,6 +105,7 @@ export function createPodWorkerContext(
     runtimeState,
     removed: [],
     status: pod.status ?? {},
+    resizeConditions: pod.status?.conditions?.filter(isResizeCondition) ?? [],
     probes: {},
     probesStarted: false,
     startErrors: {},
@@ -178,6 +181,9 @@ export const computeCurrentPodStatus = (
       terminal,
       failure: context.failure,
       killRequest: context.killRequest,
+      resizeConditions: context.resizeConditions,
+      reportsResources: isEnabled(context.features, 'InPlacePodVerticalScaling'),
+      reportsPodResources: isEnabled(context.features, 'InPlacePodLevelResourcesVerticalScaling'),
       observed: observePodGeneration(context.pod, context.features),
     },
     at,

@@ -1,5 +1,6 @@
 /** Generates the pod conditions owned by the kubelet, without timestamps (pkg/kubelet/status/generate.go). */
 
+import { RESIZE_IN_PROGRESS, RESIZE_PENDING } from '#api/scheduling/pod-resize'
 import type { core, Pod } from '#protocol/objects'
 import { RESTARTING_ALL_CONDITION } from '../pod/restart-all.ts'
 import { isSidecar } from '../pod/runtime-state.ts'
@@ -16,6 +17,8 @@ const KUBELET_CONDITION_TYPES = [
   'ContainersReady',
   'PodReadyToStartContainers',
   RESTARTING_ALL_CONDITION,
+  RESIZE_PENDING,
+  RESIZE_IN_PROGRESS,
 ]
 export const isKubeletOwnedCondition = ({ type }: KubeletPodCondition): boolean =>
   KUBELET_CONDITION_TYPES.includes(type)

@@ -6,7 +6,7 @@
 import { getOwnProperty } from '#base/collections/own-property'
 import { shallowMerge } from '#base/collections/shallow-merge'
 import { formatRfc3339 } from '#base/time/time'
-import type { ContainerStatus } from '#protocol/cri'
+import type { ContainerResources, ContainerStatus } from '#protocol/cri'
 import type { PodRuntimeState, ProbeKind, ProbeResult } from '#protocol/kubelet'
 import type { core, Pod } from '#protocol/objects'
 import { wasRemovedForRestart } from '../pod/restart-all.ts'
@@ -37,6 +37,8 @@ export interface ContainerStatusInputs {
   readonly probes: ProbeResults
   /** Whether the pod's probe workers have started. Until then, probes in the spec are ignored. */
   readonly probing: boolean
+  /** Whether container statuses have `resources` and `allocatedResources`. */
+  readonly reportsResources?: boolean
 }
 
 export const parseContainerId = (containerID: string | undefined): string => containerID?.replace(/^.*?:\/\//, '') ?? ''
@@ -80,10 +82,32 @@ function buildStatus(
     instances.length === 0
       ? buildMissingStatus(container, inputs.pod, old)
       : convertRuntimeStatus(container, instances, inputs.runtime)
+  const [current] = instances
+  if (inputs.reportsResources && current !== undefined)
+    Object.assign(
+      status,
+      toResourceStatus(container.resources, current.state === 'RUNNING' ? current.resources : undefined),
+    )
   if (instances.length === 1 && wasRemovedForRestart(old)) status.lastState = old?.lastState ?? {}
   return isInit && instances[0]?.state === 'EXITED' && instances[0].exitCode === 0
     ? status
     : applyStartError(container, inputs, status)
+}
+
+/** @param applied The resources in effect, if they may differ from the allocated ones. */
+export function toResourceStatus(
+  allocated: core.ResourceRequirements = {},
+  applied: ContainerResources = allocated,
+): Pick<core.ContainerStatus, 'resources' | 'allocatedResources'> {
+  const { requests = {}, limits = {} } = applied
+  return {
+    ...(allocated.requests && { allocatedResources: allocated.requests }),
+    resources: {
+      ...(allocated.claims && { claims: allocated.claims }),
+      ...(Object.keys(limits).length > 0 && { limits }),
+      ...(Object.keys(requests).length > 0 && { requests }),
+    },
+  }
 }
 
 /** Builds the status of a container unknown to the runtime, which was either never created or lost. */

@@ -19,12 +19,16 @@ import {
   buildEphemeralContainerStatuses,
   buildInitContainerStatuses,
   type ContainerStatusInputs,
+  toResourceStatus,
 } from './container-statuses.ts'
 import { computePodPhase, isPodPhaseTerminal } from './phase.ts'
 
 export interface PodStatusInputs extends ContainerStatusInputs {
   readonly hostIP: string
   readonly terminal: boolean
+  readonly resizeConditions?: readonly core.PodCondition[]
+  /** Whether the status repeats the pod-level resources that are allocated. */
+  readonly reportsPodResources?: boolean
   readonly observed?: Pick<core.PodStatus, 'observedGeneration'>
   /** Why the kubelet is failing the pod, such as `DeadlineExceeded`. */
   readonly failure: { readonly reason: string; readonly message: string } | undefined
@@ -47,6 +51,7 @@ export function generateApiPodStatus(inputs: PodStatusInputs, at: number): core.
   const externalConditions = (pod.status?.conditions ?? []).filter((condition) => !isKubeletOwnedCondition(condition))
   const conditions = [
     ...externalConditions,
+    ...(isPodPhaseTerminal(phase) ? [] : (inputs.resizeConditions ?? [])),
     ...generatePodConditions(
       pod,
       allStatuses,
@@ -67,6 +72,7 @@ export function generateApiPodStatus(inputs: PodStatusInputs, at: number): core.
     ...(initContainerStatuses.length === 0 ? {} : { initContainerStatuses }),
     containerStatuses,
     ...(ephemeralContainerStatuses.length === 0 ? {} : { ephemeralContainerStatuses }),
+    ...(inputs.reportsPodResources && pod.spec.resources && toResourceStatus(pod.spec.resources)),
     ...(pod.status?.qosClass === undefined ? {} : { qosClass: pod.status.qosClass }),
   }
   return withPodStatusTimestamps(applyKillRequest(status, inputs), old, pod, at)

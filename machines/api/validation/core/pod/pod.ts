@@ -1,5 +1,6 @@
 /** Validation of Pods and Pod templates (`ValidatePodSpec` and related functions in pkg/apis/core/validation). */
 
+import { validateResizePolicies } from './pod-resize.ts'
 import { validatePodResources } from './pod-resources.ts'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import type { core, Pod } from '#protocol/objects'
@@ -116,6 +117,7 @@ function validatePodSpecFields(errors: ErrorList, field: string, spec: core.PodS
     validateVolumeDevices(errors, `${path}.volumeDevices`, container, validVolumes)
   }
   validatePodResourceClaims(errors, field, spec)
+  validateResizePolicies(errors, field, spec, features)
   validatePodResources(errors, `${field}.resources`, spec)
   validateHostNetwork(errors, field, spec)
   validateRequiredEnum(errors, `${field}.restartPolicy`, spec.restartPolicy, RESTART_POLICIES)

@@ -3,11 +3,12 @@
 import { areResourceListsEqual } from '#api/quota/resource-list'
 import { getMatchingQuotaResources, type ResourceQuota } from '#api/quota/usage'
 import { DEFAULT_KUBERNETES_VERSION, type KubernetesVersion } from '#api/versions/releases'
+import { haveSameResources, withEffectiveResources } from '#api/scheduling/pod-resize'
 import { isPodTerminalForQuota } from '#client/cache/subscriptions'
 import type { ControllerDefinition } from '#client/controller/definition'
 import { type ControllerRegistration, defineQueueController } from '#client/controller/registration'
 import type { CacheDelta, InformerCaches } from '#protocol/cache'
-import type { ApiObject, ResourceName } from '#protocol/objects'
+import type { ApiObject, Pod, ResourceName } from '#protocol/objects'
 import { listQuotaInformerConfigs } from './kinds.ts'
 import { resourceQuotaMachine } from './resource-quota.ts'
 
@@ -32,11 +33,15 @@ const hardLimitsChanged = ({ previous, current }: CacheDelta): boolean =>
   current === undefined ||
   !areResourceListsEqual((previous as ResourceQuota).spec?.hard ?? {}, (current as ResourceQuota).spec?.hard ?? {})
 
-/** Usage is recomputed when an object is deleted, a pod terminates, a Service changes type or a claim is resized. */
+/** Usage is recomputed when an object is deleted, a pod terminates, a Service changes type or a pod or claim is resized. */
 function needsReplenishment(resource: ResourceName, { previous, current }: CacheDelta): boolean {
   if (previous === undefined) return false
   if (current === undefined) return true
-  if (resource === 'pods') return !isPodTerminalForQuota(previous) && isPodTerminalForQuota(current)
+  if (resource === 'pods')
+    return (
+      (!isPodTerminalForQuota(previous) && isPodTerminalForQuota(current)) ||
+      !haveSameResources(withEffectiveResources(previous as Pod), withEffectiveResources(current as Pod))
+    )
   if (resource === 'services') return getServiceType(previous) !== getServiceType(current)
   return resource === 'persistentvolumeclaims' && toClaimSizeKey(previous) !== toClaimSizeKey(current)
 }

@@ -8,6 +8,7 @@ import { closeChannel, send, setTimer } from '#runtime/contract'
 import { buildRejectedPodStatus } from '../../status/pod-status.ts'
 import { startPodVolumes, unmountPodVolumes } from '../persistent-volumes.ts'
 import { getAllContainersToKill } from '../pod-actions.ts'
+import { listContainersToUpdate, markContainerUpdated, reportResizeOutcome } from '../resize.ts'
 import {
   findPendingImageVolume,
   getContainerConfigError,
@@ -39,6 +40,7 @@ import {
 } from '../start-container.ts'
 import {
   beginPodSync,
+  callContainerRuntime,
   doesRelistRaceWithSync,
   fetchNextConfigMapOrSecret,
   finishPodSync,
@@ -81,7 +83,11 @@ export const podWorkerActions = {
     const statusEffects = setPodStatus(context, status, { mayRun: false, finished: true, force: true })
     return [{ status }, [recordPodEvent(context, 'Warning', reason, message), ...statusEffects]]
   }),
-  'store updated pod': update('pod.updated', (_, { pod }) => ({ pod, syncRequested: true })),
+  'store updated pod': update('pod.updated', (context, { pod, resizeConditions = context.resizeConditions }) => ({
+    pod,
+    resizeConditions,
+    syncRequested: true,
+  })),
   'store kill request': update('pod.kill', (_, request, { at }) => ({ killRequest: { ...request, at } })),
   'store services': update('services.changed', (_, { services }) => ({ services })),
   'store volume source': updateWithEffects('cache.changed', (context, event, { seed, at }) =>
@@ -158,6 +164,21 @@ export const podWorkerActions = {
   'kill containers': updateWithEffects((context, _, { self }) => [
     { killing: context.actions.kill, actions: { ...context.actions, kill: [] } },
     spawnContainerKillers(context, context.actions.kill, self),
+  ]),
+  'report resize if complete': effect((context) =>
+    context.resizeConditions.length > 0 && listContainersToUpdate(context.pod, context.syncSnapshot).length === 0
+      ? reportResizeOutcome(context)
+      : [],
+  ),
+  'update container resources': effect((context) =>
+    (context.actions.update ?? [])
+      .slice(0, 1)
+      .map((each) => callContainerRuntime(context, { type: 'cri.request', call: 'UpdateContainerResources', ...each })),
+  ),
+  'mark container updated': update(markContainerUpdated),
+  'report resize error': updateWithEffects((context, event) => [
+    { failed: true, actions: { ...context.actions, update: [] } },
+    reportResizeOutcome(context, toCriError(event, context.parts.runtime).error),
   ]),
   'stop the sandbox': effect(requestStopPodSandbox),
   'mark sandbox stopped': update(({ actions }) => ({

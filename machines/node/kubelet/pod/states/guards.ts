@@ -52,6 +52,7 @@ export const podWorkerGuards = {
   'sandbox must be stopped': when((context) => context.actions.killPod && getReadySandboxId(context) !== undefined),
   'sandbox is ready': when((context) => getReadySandboxId(context) !== undefined),
   'a sandbox is needed': when(({ actions, sandbox }) => actions.createSandbox && sandbox === undefined),
+  'containers remain to resize': when(({ actions }) => (actions.update ?? []).length > 0),
   'containers remain to start': when(({ actions }) => actions.start.length > 0),
   'no containers left to start': when(({ actions }) => actions.start.length === 0),
 

@@ -18,7 +18,7 @@ export const podSyncingState = podWorkerSetup.createStateConfig({
       ],
     },
     reportingStatus: {
-      entry: ['report pod status', 'set active deadline timer'],
+      entry: ['report pod status', 'report resize if complete', 'set active deadline timer'],
       always: [
         {
           guard: 'pod phase is terminal',
@@ -39,11 +39,13 @@ export const podSyncingState = podWorkerSetup.createStateConfig({
       always: 'executingActions',
     },
     executingActions: {
-      description: 'Kills containers and the old sandbox first, then creates a sandbox, then starts containers.',
+      description:
+        'Kills containers and the old sandbox first, then creates a sandbox, then resizes and starts containers.',
       always: [
         { guard: 'containers must be killed', target: 'killing' },
         { guard: 'sandbox must be stopped', target: 'stoppingSandbox' },
         { guard: 'a sandbox is needed', target: 'creatingSandbox' },
+        { guard: 'containers remain to resize', target: 'resizingContainer' },
         { guard: 'containers remain to start', target: 'startingContainer' },
         { target: 'finishingSync' },
       ],
@@ -69,6 +71,15 @@ export const podSyncingState = podWorkerSetup.createStateConfig({
         'call.lost': { target: 'finishingSync', actions: 'record FailedCreatePodSandBox' },
       },
       after: { 'runtime request timeout': { target: 'finishingSync', actions: 'record FailedCreatePodSandBox' } },
+    },
+    resizingContainer: {
+      entry: 'update container resources',
+      on: {
+        'cri.response': { target: 'executingActions', actions: 'mark container updated' },
+        'cri.failed': { target: 'executingActions', actions: 'report resize error' },
+        'call.lost': { target: 'executingActions', actions: 'report resize error' },
+      },
+      after: { 'runtime request timeout': { target: 'executingActions', actions: 'report resize error' } },
     },
     startingContainer: startingContainerState,
     finishingSync: {
