@@ -72,7 +72,12 @@ export function validateObjectUpdate(
     const validate = subresource === 'status' ? validateCustomResourceStatus : validateCustomResource
     validate(errors, resource.schema, next, previous)
     if (resource.scale !== undefined) validateScaleFields(errors, resource.scale, next)
-  } else if (subresource === 'status' || subresource === 'ephemeralcontainers' || subresource === 'approval' || subresource === 'resize')
+  } else if (
+    subresource === 'status' ||
+    subresource === 'ephemeralcontainers' ||
+    subresource === 'approval' ||
+    subresource === 'resize'
+  )
     validators[subresource]?.(errors, next as never, previous as never, resource.features)
   else {
     if (validators.revalidatesMetadata === true)

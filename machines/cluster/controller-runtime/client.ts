@@ -102,6 +102,7 @@ export function createControllerClient({
       }),
     update: (body: ApiObject) => modify(body, { verb: 'update', body }),
     updateStatus: (body: ApiObject) => modify(body, { verb: 'update', subresource: 'status', body }),
+    resize: (body) => modify(body, { verb: 'update', subresource: 'resize', body }) as typeof body,
     patch: (object: ApiObject, body: object) => modify(object, { verb: 'patch', patchType: 'merge', body }),
     delete: (object, options) => void write(object, { verb: 'delete', options: parseDeleteOptions(options, 'delete') }),
     evict(pod, options) {

@@ -1,7 +1,5 @@
 /** Validation of Pods and Pod templates (`ValidatePodSpec` and related functions in pkg/apis/core/validation). */
 
-import { validateResizePolicies } from './pod-resize.ts'
-import { validatePodResources } from './pod-resources.ts'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import type { core, Pod } from '#protocol/objects'
 import { MIRROR_POD_ANNOTATION } from '#protocol/static-pods'
@@ -31,6 +29,8 @@ import { validateContainerImages, validateContainers, validateInitContainers } f
 import { validateEphemeralContainers } from './ephemeral-containers.ts'
 import { listContainers } from './list-containers.ts'
 import { validateHostProcess, validateOs } from './operating-system.ts'
+import { validateResizePolicies } from './pod-resize.ts'
+import { validatePodResources } from './pod-resources.ts'
 import { validatePodResourceClaims } from './resource-claims.ts'
 import { validateHostUsers, validatePodSecurityContext } from './security-context.ts'
 import { validateVolumeDevices } from './volume-mounts.ts'

@@ -12,8 +12,8 @@ import {
   fieldRequired,
   memoizeValidator,
   validateNested,
-  validateRequiredFields,
   validateRequiredEnum,
+  validateRequiredFields,
 } from '../../field-errors.ts'
 import { validateCsiDriverName } from '../../storage/csi-drivers.ts'
 import { validatePersistentVolumeClaim } from '../../storage/persistent-volumes.ts'

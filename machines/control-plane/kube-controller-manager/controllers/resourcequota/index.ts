@@ -2,8 +2,8 @@
 
 import { areResourceListsEqual } from '#api/quota/resource-list'
 import { getMatchingQuotaResources, type ResourceQuota } from '#api/quota/usage'
-import { DEFAULT_KUBERNETES_VERSION, type KubernetesVersion } from '#api/versions/releases'
 import { haveSameResources, withEffectiveResources } from '#api/scheduling/pod-resize'
+import { DEFAULT_KUBERNETES_VERSION, type KubernetesVersion } from '#api/versions/releases'
 import { isPodTerminalForQuota } from '#client/cache/subscriptions'
 import type { ControllerDefinition } from '#client/controller/definition'
 import { type ControllerRegistration, defineQueueController } from '#client/controller/registration'
