@@ -75,7 +75,7 @@ export interface CacheSubscriber {
    * Limits which changes the subscriber receives.
    *
    * - `deletions`: deletions only (the Deployment controller's pod handler).
-   * - `terminations`: deletions and terminated pods.
+   * - `terminations`: deletions, and terminated or resized pods.
    * - `ownership`: changes that affect owners and dependents (the garbage collector).
    * - `placement`: nodes added or removed, and changes to their labels or taints.
    * - `pods-with-claims`: pods that use PersistentVolumeClaims.

@@ -83,3 +83,8 @@ const listResources = ({ spec }: Pod) =>
 
 export const haveSameResources = (a: Pod, b: Pod): boolean =>
   a.spec === b.spec || deepEqual(listResources(a), listResources(b))
+
+/** Whether a resize has changed what the pod counts for. */
+export const changesEffectiveResources = (previous: Pod, current: Pod): boolean =>
+  current.metadata.generation !== 1 &&
+  !haveSameResources(withEffectiveResources(previous), withEffectiveResources(current))

@@ -1,5 +1,6 @@
 /** Filters a reflector's deltas for each subscriber. */
 
+import { changesEffectiveResources } from '#api/scheduling/pod-resize'
 import { isAttachManagedNode } from '#api/storage/attachment'
 import { podHasClaims } from '#api/storage/pod-claims'
 import { semanticEqual } from '#base/collections/equality'
@@ -28,7 +29,8 @@ const DELTA_PREDICATES: Readonly<
   deletions: ({ current }) => current === undefined,
   terminations: ({ previous, current }) =>
     current === undefined ||
-    (isPodTerminalForQuota(current) && (previous === undefined || !isPodTerminalForQuota(previous))),
+    (isPodTerminalForQuota(current) && (previous === undefined || !isPodTerminalForQuota(previous))) ||
+    (previous?.kind === 'Pod' && changesEffectiveResources(previous as Pod, current as Pod)),
   ownership: ({ previous, current }) => affectsOwnership(previous, current),
   placement: ({ previous, current }) =>
     previous === undefined || current === undefined || affectsPlacement(previous as Node, current as Node),

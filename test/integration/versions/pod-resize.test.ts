@@ -53,7 +53,7 @@ test('restarts a container only for a resource with the policy RestartContainer'
 test('a deferred resize survives a kubelet restart, blocks the scheduler, and proceeds when another pod shrinks', () => {
   const cluster = deploy('1.36', requesting('1'), requesting('2', 'b'))
   resize(cluster, { requests: { cpu: '3' } })
-  cluster.crash('kubelet/node-1')
+  cluster.faults.crash('kubelet/node-1')
   cluster.apply(requesting('100m', 'waiting'))
   cluster.run('30s')
   expect(listResizeConditions(cluster)).toMatchObject([

@@ -2,7 +2,7 @@
 
 import { areResourceListsEqual } from '#api/quota/resource-list'
 import { getMatchingQuotaResources, type ResourceQuota } from '#api/quota/usage'
-import { haveSameResources, withEffectiveResources } from '#api/scheduling/pod-resize'
+import { changesEffectiveResources } from '#api/scheduling/pod-resize'
 import { DEFAULT_KUBERNETES_VERSION, type KubernetesVersion } from '#api/versions/releases'
 import { isPodTerminalForQuota } from '#client/cache/subscriptions'
 import type { ControllerDefinition } from '#client/controller/definition'
@@ -40,7 +40,7 @@ function needsReplenishment(resource: ResourceName, { previous, current }: Cache
   if (resource === 'pods')
     return (
       (!isPodTerminalForQuota(previous) && isPodTerminalForQuota(current)) ||
-      !haveSameResources(withEffectiveResources(previous as Pod), withEffectiveResources(current as Pod))
+      changesEffectiveResources(previous as Pod, current as Pod)
     )
   if (resource === 'services') return getServiceType(previous) !== getServiceType(current)
   return resource === 'persistentvolumeclaims' && toClaimSizeKey(previous) !== toClaimSizeKey(current)

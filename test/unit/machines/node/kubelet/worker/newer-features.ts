@@ -63,7 +63,9 @@ export default (): void => {
     const findVolumeImage = (image: string) => {
       const volumes = [{ name: 'v', image: { reference: 'data:1' } }]
       const actor = advancePastSandbox(
-        startPodWorker(podWith({ image, volumeMounts: [{ name: 'v', mountPath: '/v' }] }, { volumes })),
+        startPodWorker(podWith({ image, volumeMounts: [{ name: 'v', mountPath: '/v' }] }, { volumes })).after(
+          'mount poll interval',
+        ),
       )
       expect(getSentEvents(actor.effects, 'cri.request')).toMatchObject([{ call: 'ImageStatus', image: 'data:1' }])
       return actor.on(criResponse({ image: NGINX_IMAGE }))
