@@ -3,6 +3,7 @@
  * (`EventsToRegister`). `hints.ts` decides whether an event helps a particular pod.
  */
 
+import { changesEffectiveResources } from '#api/scheduling/pod-resize'
 import { getOwnProperty } from '#base/collections/own-property'
 import type { CacheDelta } from '#protocol/cache'
 import type { ApiObject, Node, Pod } from '#protocol/objects'
@@ -178,7 +179,7 @@ function listPodChanges(previous: Pod, current: Pod): readonly ('Label' | 'Scale
 
 /** Checks whether a pod's requests decreased (`extractPodScaleDown`). Removing a request of zero also counts. */
 function isScaledDown(current: Pod, previous: Pod): boolean {
-  if (current.spec === previous.spec) return false
+  if (current.spec === previous.spec && !changesEffectiveResources(previous, current)) return false
   const [newRequests, oldRequests] = [computePodRequests(current), computePodRequests(previous)]
   return (
     newRequests.milliCpu < oldRequests.milliCpu ||
