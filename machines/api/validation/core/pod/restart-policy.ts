@@ -1,5 +1,5 @@
 /** Validation of a container's `restartPolicy` and `restartPolicyRules`. */
-import type { ContainerRestartRule, core } from '#protocol/objects'
+import type { core } from '#protocol/objects'
 import { type Features, isEnabled } from '../../../versions/features.ts'
 import { type ErrorList, fieldForbidden, fieldNotSupported, fieldRequired, fieldTooMany } from '../../field-errors.ts'
 
@@ -44,7 +44,7 @@ export function validateInitContainerRestartPolicy(
 function validateRule(
   errors: ErrorList,
   field: string,
-  { action, exitCodes }: ContainerRestartRule,
+  { action, exitCodes }: core.ContainerRestartRule,
   features: Features,
 ): void {
   const actions = isEnabled(features, 'RestartAllContainersOnContainerExits')
