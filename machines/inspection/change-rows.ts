@@ -3,6 +3,7 @@ import type { SequenceMessage } from '#runtime/diagrams/sequence'
 import { truncateText } from '#runtime/diagrams/text'
 import { listChanges } from './changes/changes.ts'
 import type { Change } from './changes/types.ts'
+import { listExternalCallRows } from './external-call-rows.ts'
 import { parseRevision } from './objects.ts'
 import type { ClusterTrace } from './trace.ts'
 
@@ -32,6 +33,7 @@ function getSignature(trace: ClusterTrace, change: Change): string {
   const { key, component, topic, label, isFailure = false } = change
   const resource = getResource(change)
   const isCount = topic === 'readiness' && resource !== 'pods' && resource !== 'nodes'
+  if (change.callee !== undefined) return `${change.id}`
   if (isCount) return [component, key, isFailure].join()
   const first = trace.objects.get(key)?.[0]
   const owner = first && parseRevision(first)?.metadata.ownerReferences?.[0]?.uid
@@ -114,14 +116,19 @@ export function listChangeRows(trace: ClusterTrace, changes: readonly Change[]):
   const groups = groupChanges(trace, changes)
   const groupsByChange = new Map(groups.flatMap((group) => group.map((change) => [change, group] as const)))
   const delivered = new Set<string>()
-  return groups.flatMap((group): SequenceMessage[] => {
-    const { step, atMs, component } = group[0]
+  const rows = groups.flatMap((group): SequenceMessage[] => {
+    const { step, atMs, component, callee } = group[0]
+    const ownRows = callee === undefined ? [toRow(group)] : []
     const write = findWatchedWrite(trace, group[0])
     const watched = write && (groupsByChange.get(write) ?? [write])
     const delivery = `${component} ${watched?.[0]?.id}`
-    if (watched === undefined || delivered.has(delivery)) return [toRow(group)]
+    if (watched === undefined || delivered.has(delivery)) return ownRows
     delivered.add(delivery)
     const subject = formatSubjects(watched)
-    return [{ step, atMs, from: API_SERVER, to: component, kind: 'watch', label: 'watch', subject }, toRow(group)]
+    return [{ step, atMs, from: API_SERVER, to: component, kind: 'watch', label: 'watch', subject }, ...ownRows]
   })
+  const calls = changes.filter(({ callee }) => callee !== undefined)
+  const { requests, responses } = listExternalCallRows(trace, calls)
+  // Within a step, a controller receives a response or a watch event before it makes the next call.
+  return [...responses, ...rows, ...requests].sort((a, b) => a.step - b.step)
 }

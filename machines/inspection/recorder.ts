@@ -158,6 +158,9 @@ export class TraceRecorder {
     this.catchUp()
     const { pending } = this
     this.pending = createChunkLists()
+    // An external system can hand out a credential, which is known to be one only when a Secret stores it.
+    if (pending.actions.some(({ type }) => type === 'call'))
+      pending.details = pending.details.map((json) => this.redactor.stringify(JSON.parse(json)))
     const { seed, epochMs } = this.system.internals.options
     const isCluster = this.cluster !== undefined
     return { firstStep: this.stepCount - pending.steps.length, seed, epochMs, isCluster, ...pending }

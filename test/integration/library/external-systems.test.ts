@@ -96,6 +96,43 @@ test('a trace has the statechart of the system, and a sequence diagram its calls
   )
 })
 
+function traceReconcile(reconcile: Reconcile, ...faults: Fault[]) {
+  chosen = reconcile
+  const cluster = booted.fork()
+  return recordTrace(cluster, () => {
+    for (const fault of faults) cluster.faults.inject(fault)
+    cluster.apply(bucket())
+    cluster.run('1s')
+  })
+}
+
+const CREATE = '→ storage.create "one"'
+test.for<[string, Reconcile, Fault[], string[]]>([
+  ['results', createIfMissing, [], ['→ storage.has "one"', '← result false', CREATE, '← result "one"']],
+  [
+    'no result that was lost',
+    createOnce,
+    [{ kind: 'lose-response', system: 'storage', times: 1 }],
+    [CREATE, CREATE, '← result "one"'],
+  ],
+  ['an error', (_, { external }) => external(storage).exceed(), [], ['→ storage.exceed', '← error']],
+])('the lane of a system shows calls and %s', ([, reconcile, faults, expected]) => {
+  const rows = selectSequence(traceReconcile(reconcile, ...faults))
+    .messages.filter(({ from, to }) => from !== to && [from, to].includes('external-storage'))
+    .map(({ to, label, subject = '' }) => `${to === 'external-storage' ? '→' : '←'} ${label} ${subject}`.trim())
+  expect(rows.slice(0, expected.length)).toEqual(expected)
+})
+
+test('a trace hides an argument or result that is later stored in a Secret', () => {
+  const trace = traceReconcile((_, { client, external }) => {
+    const key = external(storage).create('hunter2-key')
+    client.apply({ apiVersion: 'v1', kind: 'Secret', metadata: { name: 'key' }, stringData: { key } })
+  })
+  const details = JSON.stringify(trace.steps.map((_, step) => trace.getDetails(step)))
+  expect(details).toContain('"result":"<redacted>"')
+  expect(details).not.toContain('hunter2-key')
+})
+
 test('states, arguments and results are typed', () => {
   expectTypeOf(booted.external(storage).state).toEqualTypeOf<{ buckets: string[] }>()
   run((_, { external }) => {
