@@ -4,12 +4,23 @@ import { createInterface } from 'node:readline'
 import type { WatchEvent } from '#cluster/queries/watch'
 import type { ObjectVersion } from '#inspection/lifecycle/history'
 import { WatchEventReader } from '#inspection/lifecycle/watch-log'
+import type { ApiObject } from '#protocol/objects'
 import { InvalidInputError } from '../errors.ts'
 import { toSingleLine } from '../output/filter.ts'
 import { requireReadableFile } from './manifests.ts'
 
+interface VersionEntry {
+  readonly line: number
+  readonly version: ObjectVersion
+}
+interface GapEntry {
+  readonly line: number
+  readonly gap: string
+  /** The object that shows that another watch has begun. */
+  readonly relisted?: ApiObject
+}
 /** A version of an object, or the reason why versions may be missing at this point. */
-export type WatchLogEntry = { readonly line: number } & ({ readonly version: ObjectVersion } | { readonly gap: string })
+export type WatchLogEntry = VersionEntry | GapEntry
 
 const WATCH_COMMAND = 'kubectl get KIND --watch --output-watch-events -o json'
 const EVENT_TYPES: readonly unknown[] = ['ADDED', 'MODIFIED', 'DELETED', 'BOOKMARK', 'ERROR']
@@ -33,6 +44,30 @@ export function isWatchLog(file: string): boolean {
  * @throws {InvalidInputError} When an event is truncated, malformed or older than its object's previous one; gives its line.
  */
 export async function* readWatchLog(file: string): AsyncGenerator<WatchLogEntry> {
+  // Another watch is recognized only at an object that is not new, so the creations before that may belong to its list.
+  let creations: VersionEntry[] = []
+  for await (const entry of readEntries(file)) {
+    if ('version' in entry && entry.version.type === 'created') {
+      creations.push(entry)
+      continue
+    }
+    const relisted = 'gap' in entry ? entry.relisted : undefined
+    yield* relisted === undefined ? creations : toListed(creations, relisted)
+    creations = []
+    yield entry
+  }
+  yield* creations
+}
+
+/** A list has each object once, so it began after the creation of the object that it repeats. */
+function toListed(creations: readonly VersionEntry[], relisted: ApiObject): VersionEntry[] {
+  const lastCreation = creations.findLastIndex(({ version }) => version.object.metadata.uid === relisted.metadata.uid)
+  return creations.map((entry, i) =>
+    i <= lastCreation ? entry : { ...entry, version: { type: 'existing', object: entry.version.object } },
+  )
+}
+
+async function* readEntries(file: string): AsyncGenerator<WatchLogEntry> {
   const reader = new WatchEventReader()
   let hasMissingEvent = false
   for await (const { line, value } of readJsonValues(file)) {
@@ -46,7 +81,7 @@ export async function* readWatchLog(file: string): AsyncGenerator<WatchLogEntry>
     } else {
       if (reader.isRelisted(value as WatchEvent)) {
         reader.restart()
-        yield { line, gap: 'another watch begins' }
+        yield { line, gap: 'another watch begins', relisted: (value as WatchEvent).object }
       }
       const reversal = reader.findReversal(value as WatchEvent)
       // The transitions up to here may never have happened either, so they cannot be judged.

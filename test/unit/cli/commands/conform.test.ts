@@ -89,6 +89,17 @@ test.each([
   expect(result.out + result.err).toContain(text)
 })
 
+test.each([
+  ['may be the start of another list', 'b', 5, 2],
+  ['was created if the list has it again', 'c', 30, 1],
+])('a new object in a later state %s', async (_, name, resourceVersion, code) => {
+  const added = [
+    versioned('ADDED', 'Ready', 'c', 30),
+    versioned('ADDED', name === 'b' ? 'Pending' : 'Ready', name, resourceVersion),
+  ]
+  expect(await conform(toLog([...LIST, READY, ...added]))).toMatchObject({ code })
+})
+
 test('an illegal transition names the object, the writer, the time and the line', async () => {
   const { out } = await conform(toLog([...LEGAL, event('MODIFIED', 'Pending', { second: 9, manager: 'rogue' })]))
   expect(out).toContain(`Bucket/shop/logs went from Ready to Pending (written by rogue at ${at(9)})`)
