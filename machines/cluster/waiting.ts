@@ -34,6 +34,12 @@ export const STATUS_LAG_MS = 10_000
 export const waitEntries = { within: v.optional(durationSchema), stableFor: v.optional(durationSchema) }
 const waitSchema = closedObject(waitEntries)
 
+/** The result may be parsed again, so it must not be in microseconds. */
+function addUnit(duration: Duration): Duration {
+  const isInRange = typeof duration === 'number' && (duration === 0 || duration >= 1) && duration < Infinity
+  return isInRange ? (formatDuration(duration) as Duration) : duration
+}
+
 export interface ResolvedWait {
   /** With its unit, for messages. */
   readonly within: Duration
@@ -51,7 +57,7 @@ export function resolveWait(source: string, options: WaitOptions = {}, defaults:
   const within = parsed.within ?? defaults.within ?? DEFAULT_WITHIN
   const stableFor = parsed.stableFor ?? defaults.stableFor
   return {
-    within: typeof within === 'number' && within < Infinity ? (formatDuration(within) as Duration) : within,
+    within: addUnit(within),
     withinMs: toMilliseconds(within),
     stableForMs: stableFor === undefined ? undefined : toMilliseconds(stableFor),
   }

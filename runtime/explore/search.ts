@@ -3,6 +3,7 @@ import * as v from 'valibot'
 import type { ActorSystem } from '../actor-system.ts'
 import { parseOptions } from '../options/parse.ts'
 import { closedObject, expecting, functionSchema, listOf, mapOf, wholeNumber } from '../options/schema.ts'
+import { UsageError } from '../options/usage-error.ts'
 import {
   applyFault,
   findFaultObstacle,
@@ -67,7 +68,7 @@ const optionsSchema = closedObject({
  * Tries every order of messages, timers and faults from a simulation's present state, and stops at the first
  * violation. The simulation does not advance. Contexts are frozen, because the states share them.
  *
- * @throws {UsageError} When an option or a fault is invalid.
+ * @throws {UsageError} When an option or a fault is invalid, or a property advances time or sends an event.
  * @example
  * const result = exploreStateSpace(simulation, {
  *   always: { 'at most one leader': () => nodes.filter((node) => node.getSnapshot().matches('leading')).length <= 1 },
@@ -198,7 +199,12 @@ export class StateSpaceSearch {
     Object.assign(internals, system.internals)
     try {
       for (const [property, holds] of Object.entries(this.options[option])) {
+        const progress = describeProgress(this.simulation.system)
         const reason = findFailureReason(() => holds(this.simulation))
+        if (describeProgress(this.simulation.system) !== progress)
+          throw new UsageError(
+            `exploreStateSpace: "${property}" changed the simulation, but a property may only read it`,
+          )
         if (reason !== undefined) return { kind, property, reason, path, atMs: system.now }
       }
       return undefined
@@ -285,6 +291,10 @@ export class StateSpaceSearch {
     return { ...decideStatus(failures, inconclusive), failures, inconclusive, warnings: [], coverage, assumptions }
   }
 }
+
+/** Differs after time has advanced, or an event or fault has been sent. */
+const describeProgress = ({ now, counts, recordedOperations }: ActorSystem): string =>
+  [now, counts.count, recordedOperations.length].join()
 
 const isSimulationFault = (move: ExplorationChoice | SimulationFault): move is SimulationFault =>
   !('item' in move || 'pending' in move)

@@ -93,7 +93,7 @@ const formatRange = (min: number, max: number): string =>
   max === Number.MAX_SAFE_INTEGER ? `from ${min} up` : `from ${min} to ${max}`
 
 export function wholeNumber(min: number, max = Number.MAX_SAFE_INTEGER): v.GenericSchema<number> {
-  const message = expecting(`a whole number ${formatRange(min, max)}`)
+  const message = expecting(min === Number.MIN_SAFE_INTEGER ? 'an integer' : `a whole number ${formatRange(min, max)}`)
   return v.pipe(v.number(message), v.integer(message), v.minValue(min, message), v.maxValue(max, message))
 }
 

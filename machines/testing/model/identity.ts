@@ -1,49 +1,35 @@
 /** Tells the snapshots and events of a model apart. Two values that merely print alike are different. */
 import type { EventObject } from 'xstate'
+import { DataDescription, isOpaque, type Reference } from '#runtime/explore/data-description'
 import { fingerprintText } from '#runtime/fingerprint'
-import { SortedMap } from '#runtime/sorted-map'
 
 /**
  * Equal for equal data. A function, symbol or class instance equals only itself, so the result is valid only in this
- * process. The fingerprint of `exploreStateSpace` does not apply: it needs an actor system, and tells copies apart.
+ * process. Unlike in `exploreStateSpace`, a constant equals its copy, because sample events may be created anew.
  */
-export const fingerprintValue = (value: unknown): string => fingerprintText(describeValue(value, []))
-
-function describeValue(value: unknown, ancestors: readonly unknown[]): string {
-  if (typeof value === 'string') return JSON.stringify(value)
-  if (typeof value === 'function' || typeof value === 'symbol') return identify(value)
-  if (typeof value !== 'object' || value === null) return `${typeof value} ${Object.is(value, -0) ? '-0' : value}`
-  if (ancestors.includes(value)) return `ancestor ${ancestors.indexOf(value)}`
-  // A model starts no actor, so a reference is only its ID, although each `spawn` creates another object.
-  if ('sessionId' in value && 'getSnapshot' in value) return `actor ${JSON.stringify(Reflect.get(value, 'id'))}`
-  const path = [...ancestors, value]
-  const describe = (items: readonly unknown[]): string => `[${items.map((item) => describeValue(item, path))}]`
-  const contents = listContents(value)
-  const type = identify(contents === undefined ? value : (Object.getPrototypeOf(value) ?? Object.prototype))
-  const fields = value instanceof SortedMap ? [] : Object.entries(value).flat()
-  return type + describe(contents ?? []) + describe(fields)
+export function fingerprintValue(value: unknown): string {
+  const description = new DataDescription({ identify, getLabel })
+  description.write(value)
+  return fingerprintText(description.tokens.join())
 }
 
-/** Lists what an object holds besides its fields. Returns undefined if that may be hidden. */
-function listContents(value: object): readonly unknown[] | undefined {
-  if (isPlainObject(value)) return []
-  if (Array.isArray(value)) return [value.length]
-  if (value instanceof Map || value instanceof Set) return [...value]
-  if (value instanceof SortedMap) return value.entries()
-  if (value instanceof RegExp) return [String(value)]
-  if (value instanceof Error) return [value.message, value.cause]
-  return Object.prototype.toString.call(value) === '[object Date]' ? [Number(value)] : undefined
+function getLabel(reference: Reference): string {
+  if (typeof reference !== 'symbol' && !isOpaque(reference)) return ''
+  // A model starts no actor, so a reference is only its ID, although each `spawn` creates another object.
+  const isActor = typeof reference === 'object' && 'sessionId' in reference && 'getSnapshot' in reference
+  return isActor ? `actor ${JSON.stringify(Reflect.get(reference, 'id'))}` : `${identify(reference)}`
 }
 
 const objectIds = new WeakMap<object, number>()
 const symbolIds = new Map<symbol, number>()
 let idCount = 0
 
-function identify(reference: object | symbol): string {
+function identify(reference: Reference): number {
   const ids: { get(key: unknown): number | undefined; set(key: unknown, id: number): unknown } =
     typeof reference === 'symbol' ? symbolIds : objectIds
-  if (ids.get(reference) === undefined) ids.set(reference, idCount++)
-  return `#${ids.get(reference)}`
+  const id = ids.get(reference) ?? idCount++
+  ids.set(reference, id)
+  return id
 }
 
 /** Like `JSON.stringify`, but it also shows Maps, Sets, regular expressions, bigints, infinities and NaN. */
@@ -75,8 +61,10 @@ export function createEventKeys(): (event: EventObject) => string {
 export function isJsonData(value: unknown): boolean {
   if (typeof value === 'number') return Number.isFinite(value) && !Object.is(value, -0)
   if (typeof value !== 'object' || value === null) return value === null || ['string', 'boolean'].includes(typeof value)
-  if (Array.isArray(value)) return [...value].every(isJsonData)
-  return isPlainObject(value) && Object.values(value).every(isJsonData)
+  const fieldCount = Reflect.ownKeys(value).length
+  if (Array.isArray(value)) return fieldCount === value.length + 1 && [...value].every(isJsonData)
+  const values = Object.values(value)
+  return isPlainObject(value) && values.length === fieldCount && values.every(isJsonData)
 }
 
 const isPlainObject = (value: object): boolean => [null, Object.prototype].includes(Object.getPrototypeOf(value))

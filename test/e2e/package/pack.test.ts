@@ -51,7 +51,12 @@ test('kube-orrery/runtime loads no Kubernetes code', () => {
   }
   expect(listSourceFolders('dist/runtime/index.js')).toEqual(new Set(['runtime']))
   expect(listSourceFolders('dist/machines/diagrams.js')).toContain('machines')
-  expect(readImportGraph('dist/runtime/index.js').packages).toEqual(['fastest-levenshtein', 'rxjs', 'xstate'])
+  expect(readImportGraph('dist/runtime/index.js').packages).toEqual([
+    'fastest-levenshtein',
+    'rxjs',
+    'valibot',
+    'xstate',
+  ])
   const browser = readImportGraph('dist/browser/runtime.js').files.map((file) => readFileSync(file, 'utf8'))
   expect(browser.join('')).not.toMatch(/apiVersion|resourceVersion/)
   expect(browser.join('').length).toBeLessThan(250_000)

@@ -126,6 +126,12 @@ describe('states are not merged when they differ only in', () => {
     ['an undefined field', () => ({ a: undefined }), () => ({})],
     ['the type of a value', () => '1', () => 1],
     ['the class of an Error', () => new TypeError('a'), () => new RangeError('a')],
+    [
+      'the name of a DOMException',
+      () => new DOMException('a', 'AbortError'),
+      () => new DOMException('a', 'TimeoutError'),
+    ],
+    ['a regular expression', () => /a/, () => /a/i],
     ['a closure', () => createClosure(1), () => createClosure(2)],
     ['a cyclic object', () => createCycle(1), () => createCycle(2)],
     ['the identity of two constants', () => SHARED, () => TWIN],
@@ -181,6 +187,7 @@ describe('states are not merged when they differ only in', () => {
 
 test.for<[string, () => unknown]>([
   ['objects', () => ({ list: [new Map([[1, new Date(1)]])], error: new Error('a') })],
+  ['regular expressions and DOMExceptions', () => [/a/, new DOMException('a')]],
   ['cycles', () => createCycle(1)],
   ['symbols', () => twice(Symbol('a'))],
   ['constants', () => [SHARED, SYMBOL]],
@@ -245,6 +252,15 @@ describe('a search', () => {
       coverage: { runs: 1, conditions: 1, faults: 0, states: 2 },
       assumptions: [{ feature: 'pending-actor', object: 'Actor/it/a', field: 'load', category: 'guess' }],
     })
+  })
+
+  test.for<[string, (started: ReturnType<typeof start>) => void]>([
+    ['advances time', ({ simulation }) => simulation.run(10)],
+    ['sends an event', ({ actor }) => actor.send({ type: 'ping' })],
+  ])('rejects a property that %s', ([, change]) => {
+    const started = start(once)
+    const always = { restless: () => change(started) === undefined }
+    expect(() => exploreStateSpace(started.simulation, { always })).toThrow('"restless" changed the simulation')
   })
 
   test('is inconclusive when a machine changes a class instance', () => {

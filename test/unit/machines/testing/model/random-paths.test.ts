@@ -201,6 +201,11 @@ describe.each(['transitions', 'random'] as const)('with %s paths, values that pr
     [Symbol('a'), Symbol('a')],
     [{ a: undefined }, {}],
     [[0], [-0]],
+    [{ [Symbol.species]: 1 }, { [Symbol.species]: 2 }],
+    [Object.defineProperty({}, 'hidden', { value: 1 }), {}],
+    [Object.assign([], { extra: 1 }), []],
+    [new AggregateError([1]), new AggregateError([2])],
+    [new DOMException('a', 'AbortError'), new DOMException('a', 'TimeoutError')],
   ]
   it.each(
     pairs.flatMap(([a, b]) => [

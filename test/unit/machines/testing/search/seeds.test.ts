@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { resolveWait } from '#cluster/waiting'
 import { runScenario, type ScenarioBody, scenario } from '#testing/scenario/scenario'
 import { runSearch } from '#testing/search/search'
 import { type CheckScenarioOptions, checkScenario, createSeedStrategy } from '#testing/search/seeds'
@@ -48,6 +49,11 @@ test('no random fault starts in the closing phase', () => {
 test('a limit in milliseconds is reported with a unit', () => {
   const { failures } = check((s) => s.eventually('x', () => false), { seeds: 1, faults: 'none', within: 1_500 })
   expect(failures[0]?.message).toBe('eventually: x (not within 1.5s)')
+})
+
+test('a limit below a millisecond stays a valid duration', () => {
+  const { within } = resolveWait('', { within: 0.5 })
+  expect(resolveWait('', { within }).withinMs).toBe(0.5)
 })
 
 test('an empty list of faults is an error', () => {
