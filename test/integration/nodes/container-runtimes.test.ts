@@ -94,6 +94,8 @@ describe.each(RUNTIMES)('$runtime', ({ runtime, ...expected }) => {
     cluster.faults.start(`${runtime}/node-1`)
     cluster.run('1m')
     expect(getContainerStatus(cluster, 'web')).toMatchObject({ ready: true, restartCount: expected.restarts })
+    const { podIP, podIPs } = cluster.pod('web').object?.status ?? {}
+    expect(podIPs).toEqual([{ ip: podIP }])
   })
   test('runs the shop', () => {
     const cluster = createCluster({ runtime })

@@ -46,10 +46,16 @@ export function createPodStatusPatch(uid: string, old: core.PodStatus, desired: 
     if (deepEqual(before[field], after[field])) continue
     if (field === 'conditions' && desired.conditions !== undefined)
       Object.assign(changes, createConditionsPatch(old.conditions ?? [], desired.conditions))
+    else if ((field === 'podIPs' || field === 'hostIPs') && desired[field] !== undefined)
+      changes[field] = [...desired[field], ...listIpDeletions(old[field] ?? [], desired[field])]
     else changes[field] = after[field] ?? null
   }
   return Object.keys(changes).length === 0 ? undefined : { metadata: { uid }, status: changes }
 }
+
+/** Lists of IPs are merged by `ip`, so the address of an earlier sandbox stays unless the patch deletes it. */
+const listIpDeletions = (before: readonly core.PodIP[], after: readonly core.PodIP[]) =>
+  before.filter(({ ip }) => !after.some((other) => other.ip === ip)).map(({ ip }) => ({ $patch: 'delete', ip }))
 
 function createConditionsPatch(before: readonly core.PodCondition[], after: readonly core.PodCondition[]) {
   const changed = after.filter((condition) => !before.some((other) => deepEqual(other, condition)))
