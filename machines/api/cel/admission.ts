@@ -3,6 +3,7 @@
  * (k8s.io/apiserver/pkg/admission/plugin/cel/compile.go).
  */
 
+import type { Features } from '../versions/features.ts'
 import type { CelEnvironment, CelTypeDeclaration } from './engine.ts'
 import { getKubernetesCelEnvironment } from './kubernetes.ts'
 import { CEL_AUTHORIZER_TYPE } from './library/authorizer.ts'
@@ -48,6 +49,7 @@ const NAMESPACE: CelTypeDeclaration = {
 }
 
 export interface AdmissionCelOptions {
+  readonly features: Features
   readonly params: boolean
   /** Whether the `authorizer` variable is declared. It is not available in a `messageExpression`. */
   readonly authorizer: boolean
@@ -55,11 +57,11 @@ export interface AdmissionCelOptions {
 
 const compileEnvironments = new Map<string, CelEnvironment>()
 /** Returns the CEL environment that type-checks expressions when a policy or webhook configuration is written. */
-export function getAdmissionCelCompileEnvironment({ params, authorizer }: AdmissionCelOptions): CelEnvironment {
-  const key = `${params} ${authorizer}`
+export function getAdmissionCelCompileEnvironment({ features, params, authorizer }: AdmissionCelOptions): CelEnvironment {
+  const key = `${features.release} ${params} ${authorizer}`
   const environment =
     compileEnvironments.get(key) ??
-    getKubernetesCelEnvironment().withVariables({
+    getKubernetesCelEnvironment(features).withVariables({
       object: 'dyn',
       oldObject: 'dyn',
       request: REQUEST,

@@ -8,8 +8,13 @@ export const CEL_ITERATION_COSTS: ReadonlyMap<string, { readonly min: number; re
   ['all', { min: 3, max: 3 }],
   ['exists', { min: 4, max: 4 }],
   ['exists_one', { min: 0, max: 2 }],
+  ['existsOne', { min: 0, max: 2 }],
   ['filter', { min: 0, max: 13 }],
   ['map', { min: 0, max: 12 }],
+  ['sortBy', { min: 12, max: 12 }],
+  ['transformList', { min: 12, max: 12 }],
+  ['transformMap', { min: 2, max: 2 }],
+  ['transformMapEntry', { min: 2, max: 2 }],
 ])
 
 export interface CelCostOperand {
@@ -30,13 +35,14 @@ export function computeCelCallCost(
   if (name === '==' || name === '!=') return computeStringTraversalCost(Math.min(first.size, second.size))
   if (name === 'in') return second.kind === 'list' ? second.size : 1
   if (first.kind === 'string') return computeStringCallCost(name, first.size, second.size)
+  if (first.kind === 'list' && (name === 'sort' || name === 'distinct')) return 2 * first.size ** 2
   if (first.kind === 'list') return LIST_SCANS.has(name) ? first.size : 1
   // The receiver of a set function is the namespace `sets`.
   return third?.kind === 'list' ? 1 + second.size * third.size * (name === 'equivalent' ? 2 : 1) : 1
 }
-const LIST_SCANS: ReadonlySet<string> = new Set(['isSorted', 'sum', 'min', 'max', 'indexOf', 'lastIndexOf'])
+const LIST_SCANS: ReadonlySet<string> = new Set('isSorted sum min max indexOf lastIndexOf slice reverse flatten'.split(' '))
 const STRING_SCANS: ReadonlySet<string> = new Set(
-  'lowerAscii upperAscii substring trim indexOf lastIndexOf url quantity isQuantity ip isIP cidr isCIDR'.split(' '),
+  'lowerAscii upperAscii substring trim indexOf lastIndexOf url quantity isQuantity ip isIP cidr isCIDR semver isSemver'.split(' '),
 )
 
 function computeStringCallCost(name: string, size: number, argumentSize: number): number {

@@ -4,6 +4,7 @@
  * (k8s.io/apiserver/pkg/cel/environment).
  */
 
+import { CelMessage, type CelMessageType, type MaskedCelSource, maskCelInitializers, type ResolvedCelMessageType, restoreCelInitializers } from './initializers.ts'
 import { Environment, Optional, type ParseResult } from '@marcbachmann/cel-js'
 import { getOwnProperty } from '#base/collections/own-property'
 import { type CelAstNode, formatCelType, stripCelOverridePrefix } from './ast.ts'
@@ -49,6 +50,8 @@ export interface CelLibrary {
   /** The prefix of the library's namespaced functions, such as `sets` in `sets.contains(a, b)`. */
   readonly namespace?: string
   readonly functions: CelFunctions
+  /** Resolves the type name of an initializer, such as `Object.spec` in `Object.spec{replicas: 1}`. */
+  readonly findMessageType?: (name: string) => CelMessageType | undefined
 }
 /** The type of a CEL variable: a type name, an object's field types, or a container and its element type. */
 export type CelTypeDeclaration =
@@ -59,15 +62,17 @@ export type CelTypeDeclaration =
 /** An immutable set of CEL types, functions and variables against which expressions are compiled. */
 export class CelEnvironment {
   readonly #environment: Environment
-  private constructor(environment: Environment) {
+  readonly #libraries: readonly CelLibrary[]
+  private constructor(environment: Environment, libraries: readonly CelLibrary[]) {
     this.#environment = environment
+    this.#libraries = libraries
   }
 
   static create(libraries: readonly CelLibrary[]): CelEnvironment {
     const environment = new Environment({ enableOptionalTypes: true, homogeneousAggregateLiterals: false })
     environment.registerOperator('optional<dyn> == null', () => false)
     for (const library of libraries) registerLibrary(environment, library)
-    return new CelEnvironment(environment)
+    return new CelEnvironment(environment, libraries)
   }
 
   /** Returns a copy of the environment that also declares these variables. */
@@ -77,17 +82,48 @@ export class CelEnvironment {
     for (const [name, type] of Object.entries(variables)) {
       environment.registerVariable(name, resolveTypeName(environment, name, type, typeNames))
     }
-    return new CelEnvironment(environment)
+    return new CelEnvironment(environment, this.#libraries)
+  }
+
+  withLibrary(library: CelLibrary): CelEnvironment {
+    const environment = this.#environment.clone()
+    registerLibrary(environment, library)
+    return new CelEnvironment(environment, [...this.#libraries, library])
   }
 
   compile(expression: string): CelCompileResult {
+    const source = maskCelInitializers(expression)
+    const types = this.#resolveMessageTypes(source)
+    if (types.size === 0) return this.#compile(expression, source, types)
+    const environment = this.#environment.clone()
+    for (const [name, { ctor }] of types) environment.registerType(name, ctor as never)
+    return new CelEnvironment(environment, this.#libraries).#compile(expression, source, types)
+  }
+
+  #resolveMessageTypes({ literals }: MaskedCelSource): ReadonlyMap<string, ResolvedCelMessageType> {
+    const types = new Map<string, ResolvedCelMessageType>()
+    for (const { typeName } of literals.values()) {
+      if (typeName === undefined) continue
+      const [type] = this.#libraries.flatMap(({ findMessageType }) => findMessageType?.(typeName) ?? [])
+      // cel-js tells the types of values apart by their class.
+      if (type !== undefined) types.set(typeName, { ...type, ctor: class extends CelMessage {} })
+    }
+    return types
+  }
+
+  #compile(
+    expression: string,
+    source: MaskedCelSource,
+    types: ReadonlyMap<string, ResolvedCelMessageType>,
+  ): CelCompileResult {
     let parsed: ParseResult
     try {
-      parsed = this.#environment.parse(expression)
+      parsed = this.#environment.parse(source.text)
     } catch (error) {
       return { problem: formatCelSyntaxError(expression, error) }
     }
     const root = parsed.ast as unknown as CelAstNode
+    restoreCelInitializers(root, source, types)
     redirectOverriddenCelCalls(root)
     allowCelHasOnAnyExpression(root)
     const isChecked = parsed.check().valid

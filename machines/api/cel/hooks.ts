@@ -1,6 +1,7 @@
 /** Hooks into the syntax tree of cel-js, which has no public API for observing evaluation. They depend on its pinned version. */
 import { parseDuration } from '#base/time/duration'
 import { type CelAstNode, getCelChildNodes, getCelFunctionName } from './ast.ts'
+import type { CelMacro } from './macro.ts'
 
 interface Evaluable {
   evaluate(evaluator: unknown, self: unknown, context: unknown): unknown
@@ -14,6 +15,15 @@ interface InternalNode extends CelAstNode, Evaluable {
   readonly meta: Evaluable & { readonly alternate?: Evaluable; readonly macro?: Macro }
   /** Applies the function or operator to its evaluated operands. The type checker sets it. */
   handle?: (...parameters: unknown[]) => unknown
+  setMeta(key: string, value: unknown): void
+}
+
+/** Makes `macro` check and evaluate a node. It must be called before type checking. */
+export const setCelMacro = (node: CelAstNode, macro: CelMacro): void => (node as InternalNode).setMeta('macro', macro)
+
+export function isCelMacro(node: CelAstNode): boolean {
+  const { alternate, macro } = (node as InternalNode).meta
+  return (alternate ?? macro) !== undefined
 }
 
 /** Calls `listener` each time a type-checked node is about to be evaluated. */

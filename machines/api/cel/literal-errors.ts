@@ -12,6 +12,7 @@ import {
   getCelFunctionName,
   getCelNodeErrorOffset,
 } from './ast.ts'
+import { isCelMacro } from './hooks.ts'
 
 interface LiteralCheckContext {
   /** Returns whether evaluating an expression without variables throws. */
@@ -23,7 +24,7 @@ export function formatCelLiteralErrors(expression: string, root: CelAstNode, con
   const issues: CelIssue[] = []
   const visit = (node: CelAstNode, allowMixedTypes: boolean): void => {
     issues.push(...checkLiteralArgument(expression, node, context), ...checkHasField(expression, node, context))
-    if (!allowMixedTypes) issues.push(...checkHomogeneousLiteral(expression, node))
+    if (!allowMixedTypes && !isCelMacro(node)) issues.push(...checkHomogeneousLiteral(expression, node))
     const isFormat = node.op === 'rcall' && getCelFunctionName(node) === 'format'
     for (const [i, part] of getCelChildNodes(node).entries()) visit(part, isFormat && i > 0)
   }

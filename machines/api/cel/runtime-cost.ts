@@ -102,7 +102,7 @@ function positionCost(parent: CelAstNode, parts: readonly CelAstNode[], index: n
 }
 
 const upstreamCost = (name: string, values: readonly unknown[]): number =>
-  computeCelCallCost(name, values.map(toOperand))
+  name === 'range' ? Math.max(1, Number(values[1])) : computeCelCallCost(name, values.map(toOperand))
 function toOperand(value: unknown): CelCostOperand {
   if (typeof value === 'string' || value instanceof Uint8Array) return { kind: 'string', size: value.length }
   return Array.isArray(value) ? { kind: 'list', size: value.length } : { kind: 'other', size: 1 }

@@ -1,6 +1,5 @@
 /** Translates cel-js type errors into the messages of cel-go (checker/errors.go). */
 
-import { getOwnProperty } from '#base/collections/own-property'
 import {
   type CelAstNode,
   type CelIssue,
@@ -11,6 +10,8 @@ import {
   getCelFunctionName,
   getCelNodeErrorOffset,
 } from './ast.ts'
+import { CEL_ITERATION_COSTS } from './call-cost.ts'
+import { isCelMacro } from './hooks.ts'
 
 /** The access to the CEL environment that error translation needs. */
 export interface CelTypeCheckContext {
@@ -38,24 +39,11 @@ function collectIssues(expression: string, node: CelAstNode, context: CelTypeChe
   return translateError(expression, error, culprit, context)
 }
 
-/** The allowed argument counts of each CEL macro. */
-const MACRO_ARITIES: Readonly<Record<string, readonly number[]>> = {
-  has: [1],
-  all: [2],
-  exists: [2],
-  exists_one: [2],
-  map: [2, 3],
-  filter: [2],
-  optMap: [2],
-  optFlatMap: [2],
-}
-const isMacro = (node: CelAstNode): boolean =>
-  getOwnProperty(MACRO_ARITIES, getCelFunctionName(node))?.includes(
-    getCelChildNodes(node).length - (node.op === 'rcall' ? 1 : 0),
-  ) === true
+/** With other argument counts than the environment's, these names are undeclared. */
+const MACRO_NAMES: ReadonlySet<string> = new Set([...CEL_ITERATION_COSTS.keys(), 'has', 'optMap', 'optFlatMap'])
+const isMacro = (node: CelAstNode): boolean => MACRO_NAMES.has(getCelFunctionName(node)) && isCelMacro(node)
 const isDeclared = (node: CelAstNode, { functions }: CelTypeCheckContext): boolean =>
-  isMacro(node) ||
-  (functions.has(getCelFunctionName(node)) && getOwnProperty(MACRO_ARITIES, getCelFunctionName(node)) === undefined)
+  isMacro(node) || (functions.has(getCelFunctionName(node)) && !MACRO_NAMES.has(getCelFunctionName(node)))
 
 /**
  * Returns the children that can be type-checked in isolation. Macro arguments cannot, because they may use the macro's

@@ -331,4 +331,11 @@ export const UNGATED_CHANGES = {
   ResizeLowersMemoryLimit: '1.34',
   /** The API server refuses a resize that the pod's node could never fit. */
   PodResizeValidator: '1.36',
+  /** New CEL expressions may use a library one release after it was added, so that a cluster can be rolled back. */
+  CELTwoVariableComprehensions: '1.33',
+  CELSemver: '1.34',
+  CELListExtensions: '1.35',
+  /** These CEL functions came with updates of cel-go. */
+  CELFirstAndLast: '1.33',
+  CELUnwrapOptionals: '1.33',
 } as const satisfies Record<string, KubernetesVersion>

@@ -1,4 +1,6 @@
 /** CEL functions for optional values (cel-go/cel/library.go). */
+import type { CelAstNode } from '../ast.ts'
+import type { CelMacro, CelMacroCall, CelScope } from '../macro.ts'
 import { type CelLibrary, toCelOptional, unwrapCelOptional } from '../engine.ts'
 
 function isZero(value: unknown): boolean {
@@ -7,45 +9,23 @@ function isZero(value: unknown): boolean {
   return value.constructor === Object && Object.keys(value).length === 0
 }
 
-/** The subset of cel-js's variable scope that the optional macros use. */
-interface Scope {
-  forkWithVariable(name: string, type: unknown): Scope
-  reuse(outer: Scope): Scope
-  setIterValue(value: unknown, evaluator: unknown): Scope
-}
-interface Type {
-  readonly kind: string
-  readonly valueType: unknown
-}
-interface AstNode {
-  readonly op: string
-  readonly args: unknown
-}
-interface Checker {
-  readonly registry: { getOptionalType(valueType: unknown): unknown }
-  check(node: AstNode, scope: Scope): Type
-  getType(name: string): Type
-}
-interface Evaluator {
-  run(node: AstNode, scope: Scope): unknown
-}
-
 /**
  * Implements `optMap(name, expression)` and `optFlatMap`, which bind the optional's value to `name`.
  *
  * @param wrapResult Whether to wrap the result in an optional, as `optMap` does.
  */
 function createOptMapMacro(wrapResult: boolean) {
-  return ({ receiver, args: [name, body] }: { receiver: AstNode; args: readonly [AstNode, AstNode] }) => {
-    let inner: Scope
+  return ({ receiver, args }: CelMacroCall): CelMacro => {
+    const [name, body] = args as [CelAstNode, CelAstNode]
+    let inner: CelScope
     return {
-      typeCheck(checker: Checker, _: unknown, scope: Scope): unknown {
+      typeCheck(checker, _, scope) {
         const { kind, valueType } = checker.check(receiver, scope)
-        inner = scope.forkWithVariable(name.args as string, kind === 'optional' ? valueType : checker.getType('dyn'))
+        inner = scope.forkWithVariable(name.args as string, (kind === 'optional' && valueType) || checker.getType('dyn'))
         const type = checker.check(body, inner)
         return wrapResult ? checker.registry.getOptionalType(type) : type
       },
-      evaluate(evaluator: Evaluator, _: unknown, scope: Scope): unknown {
+      evaluate(evaluator, _, scope) {
         const value = unwrapCelOptional(evaluator.run(receiver, scope))
         if (value === undefined) return toCelOptional(undefined)
         const result = evaluator.run(body, inner.reuse(scope).setIterValue(value, evaluator))
@@ -61,5 +41,21 @@ export const CEL_OPTIONALS_LIBRARY: CelLibrary = {
       toCelOptional(isZero(value) ? undefined : value),
     'optional.optMap(ast, ast): optional<dyn>': createOptMapMacro(true),
     'optional.optFlatMap(ast, ast): optional<dyn>': createOptMapMacro(false),
+  },
+}
+
+export const CEL_FIRST_AND_LAST_LIBRARY: CelLibrary = {
+  functions: {
+    'list<A>.first(): optional<A>': (list: readonly unknown[]) => toCelOptional(list[0]),
+    'list<A>.last(): optional<A>': (list: readonly unknown[]) => toCelOptional(list.at(-1)),
+  },
+}
+
+const unwrapAll = (list: readonly unknown[]) => list.map(unwrapCelOptional).filter((value) => value !== undefined)
+
+export const CEL_UNWRAP_OPTIONALS_LIBRARY: CelLibrary = {
+  functions: {
+    'list.unwrapOpt(): list': unwrapAll,
+    'OptionalNamespace.unwrap(list): list': (_: unknown, list: readonly unknown[]) => unwrapAll(list),
   },
 }

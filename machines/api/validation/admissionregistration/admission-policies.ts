@@ -1,4 +1,5 @@
 /** Validation of ValidatingAdmissionPolicies and their bindings (pkg/apis/admissionregistration/validation). */
+import type { Features } from '../../versions/features.ts'
 import type { ApiObject, LabelSelector } from '#protocol/objects'
 import {
   validateDns1035Label,
@@ -46,7 +47,7 @@ interface AdmissionPolicy extends ApiObject {
 }
 
 /** Ports `ValidateValidatingAdmissionPolicy`. The caller validates ObjectMeta first. */
-export function validateAdmissionPolicy(errors: ErrorList, { metadata, spec = {} }: AdmissionPolicy): void {
+export function validateAdmissionPolicy(errors: ErrorList, { metadata, spec = {} }: AdmissionPolicy, features: Features): void {
   const { paramKind, matchConstraints, validations = [], auditAnnotations = [] } = spec
   validateRequiredEnum(errors, 'spec.failurePolicy', spec.failurePolicy, ADMISSION_FAILURE_POLICIES)
   if (paramKind !== undefined) validateParamKind(errors, 'spec.paramKind', paramKind)
@@ -56,8 +57,9 @@ export function validateAdmissionPolicy(errors: ErrorList, { metadata, spec = {}
     if ((matchConstraints.resourceRules ?? []).length === 0)
       errors.push(fieldRequired('spec.matchConstraints.resourceRules'))
   }
-  validateMatchConditions(errors, 'spec.matchConditions', spec.matchConditions ?? [], paramKind !== undefined)
-  const scope = validateVariables(errors, spec.variables ?? [], paramKind !== undefined)
+  const requestScope = { features, params: paramKind !== undefined, authorizer: true }
+  validateMatchConditions(errors, 'spec.matchConditions', spec.matchConditions ?? [], requestScope)
+  const scope = validateVariables(errors, spec.variables ?? [], requestScope)
   if (validations.length + auditAnnotations.length === 0) {
     const detail = 'validations or auditAnnotations must contain at least one item'
     errors.push(fieldRequired('spec.validations', detail), fieldRequired('spec.auditAnnotations', detail))
@@ -112,9 +114,9 @@ function validateParamKind(
 function validateVariables(
   errors: ErrorList,
   variables: readonly NamedCelExpression[],
-  params: boolean,
+  requestScope: AdmissionCelScope,
 ): AdmissionCelScope {
-  let scope: AdmissionCelScope = { params, authorizer: true, ...(variables.length === 0 ? {} : { variables: {} }) }
+  let scope: AdmissionCelScope = { ...requestScope, ...(variables.length === 0 ? {} : { variables: {} }) }
   for (const [i, variable] of variables.entries()) {
     validateVariable(errors, `spec.variables[${i}]`, variable)
     const { name = '', expression = '' } = variable

@@ -15,7 +15,7 @@ import {
   validateRequiredEnum,
 } from '../field-errors.ts'
 import { toGoStringSlice, toGoTypedSlice } from '../go-values.ts'
-import { validateCelExpression } from './expressions.ts'
+import { type AdmissionCelScope, validateCelExpression } from './expressions.ts'
 
 export interface RuleWithOperations {
   readonly operations?: readonly string[]
@@ -112,16 +112,12 @@ export interface NamedCelExpression {
 }
 const MAX_CONDITIONS = 64
 
-/**
- * Validates the `matchConditions` of a webhook or admission policy.
- *
- * @param params Whether expressions may reference the `params` variable.
- */
+/** Validates the `matchConditions` of a webhook or admission policy. */
 export function validateMatchConditions(
   errors: ErrorList,
   field: string,
   conditions: readonly NamedCelExpression[],
-  params: boolean,
+  scope: AdmissionCelScope,
 ): void {
   if (conditions.length > MAX_CONDITIONS)
     errors.push({
@@ -133,7 +129,7 @@ export function validateMatchConditions(
   for (const [i, { name = '', expression = '' }] of conditions.entries()) {
     const childPath = `${field}[${i}].expression`
     if (expression.trim() === '') errors.push(fieldRequired(childPath))
-    else validateCelExpression(errors, childPath, expression.trim(), { params, authorizer: true }, ['bool'])
+    else validateCelExpression(errors, childPath, expression.trim(), scope, ['bool'])
     if (name === '') errors.push(fieldRequired(`${field}[${i}].name`))
     else addInvalidFieldErrors(errors, `${field}[${i}].name`, name, validateQualifiedName(name))
     if (seen.has(name) && name !== '') errors.push(fieldDuplicate(`${field}[${i}].name`, name))

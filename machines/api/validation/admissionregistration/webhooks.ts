@@ -1,4 +1,5 @@
 /** Validation of admission webhook configurations (pkg/apis/admissionregistration/validation). */
+import type { Features } from '../../versions/features.ts'
 import type { ApiObject, LabelSelector } from '#protocol/objects'
 import { validateDns1035Label, validateDns1123Subdomain } from '../common/formats.ts'
 import { validateLabelSelector } from '../common/labels.ts'
@@ -42,11 +43,12 @@ interface Webhook {
 export function validateWebhookConfiguration(
   errors: ErrorList,
   { webhooks = [] }: ApiObject & { readonly webhooks?: readonly Webhook[] },
+  features: Features,
 ) {
   const names = new Set<string>()
   for (const [i, hook] of webhooks.entries()) {
     const [field, { name = '' }] = [`webhooks[${i}]`, hook]
-    validateWebhook(errors, field, hook)
+    validateWebhook(errors, field, hook, features)
     const versions = hook.admissionReviewVersions ?? []
     validateWebhookReviewVersions(
       errors,
@@ -62,7 +64,7 @@ export function validateWebhookConfiguration(
 export const ADMISSION_FAILURE_POLICIES = ['Fail', 'Ignore']
 const NO_SIDE_EFFECTS = ['None', 'NoneOnDryRun']
 
-function validateWebhook(errors: ErrorList, field: string, hook: Webhook): void {
+function validateWebhook(errors: ErrorList, field: string, hook: Webhook, features: Features): void {
   const { sideEffects, timeoutSeconds = 10 } = hook
   validateFullyQualifiedName(errors, `${field}.name`, hook.name ?? '')
   for (const [i, rule] of (hook.rules ?? []).entries()) validateRuleWithOperations(errors, `${field}.rules[${i}]`, rule)
@@ -87,7 +89,7 @@ function validateWebhook(errors: ErrorList, field: string, hook: Webhook): void 
   validateLabelSelector(errors, `${field}.objectSelector`, hook.objectSelector)
   validateEnum('reinvocationPolicy', ['IfNeeded', 'Never'])
   validateWebhookClientConfig(errors, `${field}.clientConfig`, hook.clientConfig ?? {})
-  validateMatchConditions(errors, `${field}.matchConditions`, hook.matchConditions ?? [], false)
+  validateMatchConditions(errors, `${field}.matchConditions`, hook.matchConditions ?? [], { features, params: false, authorizer: true })
 }
 
 /** Ports upstream's `IsFullyQualifiedName`. */

@@ -3,6 +3,7 @@
  * `ValidateCustomResourceDefinitionOpenAPISchema`).
  */
 
+import type { Features } from '../../versions/features.ts'
 import type { CelCompileResult, CelTypeDeclaration } from '../../cel/engine.ts'
 import { computeMaxSchemaCardinality, estimateCelCost } from '../../cel/estimated-cost.ts'
 import { getKubernetesCelEnvironment } from '../../cel/kubernetes.ts'
@@ -13,6 +14,7 @@ import { type CrdValidationRule, iterateChildSchemas, type JsonSchemaProps } fro
 import { CelRuleCostChecker } from './rule-costs.ts'
 
 interface Scope {
+  readonly features: Features
   readonly schema: Schema
   readonly costs: CelRuleCostChecker
   /** How often a value of this schema can occur in one object; undefined inside an unbounded list or map. */
@@ -22,19 +24,19 @@ interface Scope {
 }
 
 /** Compiles every rule of a root schema and checks its estimated cost. */
-export function validateCrdCelRules(errors: ErrorList, field: string, schema: JsonSchemaProps): void {
+export function validateCrdCelRules(errors: ErrorList, field: string, schema: JsonSchemaProps, features: Features): void {
   const costs = new CelRuleCostChecker(errors)
-  validateSubtree(errors, field, { schema: schema as Schema, costs, cardinality: 1, uncorrelatable: undefined }, true)
+  validateSubtree(errors, field, { features, schema: schema as Schema, costs, cardinality: 1, uncorrelatable: undefined }, true)
   costs.checkTotal(field)
 }
 
 function validateSubtree(errors: ErrorList, field: string, scope: Scope, isRoot = false): void {
-  const { schema, costs } = scope
+  const { schema } = scope
   const isList = schema.items !== undefined && schema['x-kubernetes-list-type'] !== 'map'
   const uncorrelatable = scope.uncorrelatable ?? (isList ? field : undefined)
   const cardinality = childCardinality(scope)
   for (const [childPath, child] of iterateChildSchemas(field, schema as JsonSchemaProps))
-    validateSubtree(errors, childPath, { schema: child as Schema, costs, cardinality, uncorrelatable })
+    validateSubtree(errors, childPath, { ...scope, schema: child as Schema, cardinality, uncorrelatable })
   const rules = schema['x-kubernetes-validations'] ?? []
   if (rules.length === 0) return
   const self = schemaToCelType(schema, isRoot)
@@ -60,7 +62,7 @@ function validateRule(
   const { rule = '', messageExpression = '', optionalOldSelf } = validationRule
   const oldSelf: CelTypeDeclaration = optionalOldSelf === true ? ['optional', self] : self
   const compile = (expression: string): CelCompileResult =>
-    getKubernetesCelEnvironment().withVariables({ self, oldSelf }).compile(expression)
+    getKubernetesCelEnvironment(scope.features).withVariables({ self, oldSelf }).compile(expression)
   const program = compile(rule)
   const ruleError = findCompileError(program, 'bool', '', 'cel expression must evaluate to a bool')
   if (ruleError !== undefined) {
@@ -77,7 +79,7 @@ function validateRule(
     errors.push(fieldInvalid(`${field}.messageExpression`, toGoValidationRule(validationRule), messageError))
   else if (message !== undefined && 'ast' in message)
     costs.checkExpression(field, 'messageExpression', estimateCelCost(message.ast, schema))
-  const usesOldSelf = 'problem' in getKubernetesCelEnvironment().withVariables({ self }).compile(rule)
+  const usesOldSelf = 'problem' in getKubernetesCelEnvironment(scope.features).withVariables({ self }).compile(rule)
   if (usesOldSelf && uncorrelatable !== undefined)
     errors.push(
       fieldInvalid(

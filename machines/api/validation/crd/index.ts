@@ -1,4 +1,5 @@
 /** Validation of CustomResourceDefinitions (apiextensions-apiserver pkg/apis/apiextensions/validation). */
+import type { Features } from '../../versions/features.ts'
 import type { ApiObject } from '#protocol/objects'
 import { validateDns1035Label, validateDns1123Subdomain } from '../common/formats.ts'
 import {
@@ -31,11 +32,11 @@ interface Crd extends ApiObject {
 }
 
 /** Validates a new CRD. The caller runs the generic ObjectMeta validation first. */
-export function validateCustomResourceDefinition(errors: ErrorList, crd: Crd): void {
+export function validateCustomResourceDefinition(errors: ErrorList, crd: Crd, features: Features): void {
   const { metadata, spec = {} } = crd
   if (metadata.name !== '' && metadata.name !== `${spec.names?.plural}.${spec.group}`)
     errors.push(fieldInvalid('metadata.name', metadata.name, 'must be spec.names.plural+"."+spec.group'))
-  validateSpecAndStatus(errors, crd)
+  validateSpecAndStatus(errors, crd, features)
   validateApiApproval(errors, spec.group ?? '', metadata.annotations?.[API_APPROVAL_ANNOTATION] ?? '')
   if (spec.preserveUnknownFields !== true) return
   const detail =
@@ -44,8 +45,8 @@ export function validateCustomResourceDefinition(errors: ErrorList, crd: Crd): v
 }
 
 /** Validates a CRD update. Group and plural are immutable, as are kind and scope once the CRD is established. */
-export function validateCustomResourceDefinitionUpdate(errors: ErrorList, next: Crd, previous: Crd): void {
-  validateSpecAndStatus(errors, next)
+export function validateCustomResourceDefinitionUpdate(errors: ErrorList, next: Crd, previous: Crd, features: Features): void {
+  validateSpecAndStatus(errors, next, features)
   const [newSpec, oldSpec] = [next.spec ?? {}, previous.spec ?? {}]
   const requireUnchanged = (field: string, value = '', old = ''): void => {
     if (value !== old) errors.push(fieldInvalid(`spec.${field}`, value, FIELD_IMMUTABLE_MESSAGE))
@@ -61,7 +62,7 @@ export function validateCustomResourceDefinitionUpdate(errors: ErrorList, next: 
   requireUnchanged('names.plural', newSpec.names?.plural, oldSpec.names?.plural)
 }
 
-function validateSpecAndStatus(errors: ErrorList, { spec = {}, status = {} }: Crd): void {
+function validateSpecAndStatus(errors: ErrorList, { spec = {}, status = {} }: Crd, features: Features): void {
   const { group = '', names = {} } = spec
   const declaredVersions = spec.versions ?? []
   const { common, versions } = hoistCommonCrdVersionFields(declaredVersions)
@@ -72,12 +73,13 @@ function validateSpecAndStatus(errors: ErrorList, { spec = {}, status = {} }: Cr
     versions,
     common.schema?.openAPIV3Schema !== undefined,
     common.subresources?.status !== undefined,
+    features,
   )
   for (const name of ['plural', 'singular', 'kind', 'listKind'] as const)
     if (!names[name]) errors.push(fieldRequired(`spec.names.${name}`))
   validateCrdNames(errors, 'spec.names', names)
   const hasStatus = declaredVersions.some(({ subresources }) => subresources?.status !== undefined)
-  validateCrdVersionFields(errors, 'spec', common, 'validation', hasStatus)
+  validateCrdVersionFields(errors, 'spec', common, 'validation', hasStatus, features)
   validateCustomResourceConversion(errors, 'spec.conversion', spec.conversion)
   validateCrdNames(errors, 'status.acceptedNames', status.acceptedNames ?? {})
   validateStoredVersions(errors, status.storedVersions ?? [], declaredVersions)
@@ -96,6 +98,7 @@ function validateVersions(
   versions: readonly CrdVersion[],
   hasSchema: boolean,
   hasStatus: boolean,
+  features: Features,
 ): void {
   for (const [i, { schema }] of versions.entries())
     if (!hasSchema && schema?.openAPIV3Schema === undefined)
@@ -111,6 +114,7 @@ function validateVersions(
       version,
       'schema',
       hasStatus || version.subresources?.status !== undefined,
+      features,
     )
   }
   const toGoValue = (): ReturnType<typeof toGoCrdVersions> => toGoCrdVersions(versions)

@@ -1,5 +1,6 @@
 /** Validation of a CRD's per-version fields: schema, subresources, printer columns and selectable fields. */
 
+import type { Features } from '../../versions/features.ts'
 import { getOwnProperty } from '#base/collections/own-property'
 import type { Schema } from '../../schema/schema.ts'
 import { validateValueAgainstSchema } from '../custom-resources/validate.ts'
@@ -24,10 +25,11 @@ export function validateCrdVersionFields(
   versionFields: CrdVersionFields,
   schemaFieldName: string,
   hasStatus: boolean,
+  features: Features,
 ): void {
   const rootSchema = versionFields.schema?.openAPIV3Schema
   if (rootSchema !== undefined)
-    validateRootSchema(errors, `${field}.${schemaFieldName}.openAPIV3Schema`, rootSchema, hasStatus)
+    validateRootSchema(errors, `${field}.${schemaFieldName}.openAPIV3Schema`, rootSchema, hasStatus, features)
   validateSubresources(errors, `${field}.subresources`, versionFields.subresources ?? {})
   for (const [i, column] of (versionFields.additionalPrinterColumns ?? []).entries())
     validateColumn(errors, `${field}.additionalPrinterColumns[${i}]`, column)
@@ -35,7 +37,7 @@ export function validateCrdVersionFields(
 }
 
 /** Ports upstream's `validateCustomResourceDefinitionValidation`. */
-function validateRootSchema(errors: ErrorList, field: string, schema: JsonSchemaProps, hasStatus: boolean): void {
+function validateRootSchema(errors: ErrorList, field: string, schema: JsonSchemaProps, hasStatus: boolean, features: Features): void {
   if (hasStatus && (schema.type ?? '') !== '' && schema.type !== 'object') {
     const detail = 'only "object" is allowed as the type at the root of the schema if the status subresource is enabled'
     errors.push(fieldInvalid(`${field}.type`, schema.type, detail))
@@ -45,7 +47,7 @@ function validateRootSchema(errors: ErrorList, field: string, schema: JsonSchema
   if (canConvertToStructuralSchema(schema)) validateStructuralSchema(errors, field, schema)
   if (canConvertToStructuralSchema(schema) && errors.length === previousCount) validateDefaults(errors, field, schema)
   validateCrdOpenApiSchema(errors, field, schema)
-  if (errors.length === previousCount) validateCrdCelRules(errors, field, schema)
+  if (errors.length === previousCount) validateCrdCelRules(errors, field, schema, features)
 }
 
 /** Each `default` value must satisfy the schema that declares it. */

@@ -1,3 +1,4 @@
+import { resolveFeatures } from '#api/versions/features'
 import { readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
 import type { CelProgram, CelTypeDeclaration } from '#api/cel/engine'
@@ -27,7 +28,7 @@ describe('the static estimate', () => {
 
   function collectErrors(spec: Schema): readonly string[] {
     const errors: ErrorList = []
-    validateCrdCelRules(errors, 'schema', { type: 'object', properties: { spec } })
+    validateCrdCelRules(errors, 'schema', { type: 'object', properties: { spec } }, resolveFeatures({ kubernetesVersion: '1.32' }))
     return errors.map(({ message }) => message.replace(/ \(try.*/, ''))
   }
   test('rejects nested loops over an unbounded list only', () => {

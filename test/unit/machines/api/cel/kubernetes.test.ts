@@ -1,3 +1,4 @@
+import { resolveFeatures } from '#api/versions/features'
 import { readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
 import { getAdmissionCelCompileEnvironment, getAdmissionCelRuntimeEnvironment } from '#api/cel/admission'
@@ -21,7 +22,7 @@ const variables = Object.fromEntries(
 )
 
 function evaluate(expression: string): RecordedResult {
-  const checked = getAdmissionCelCompileEnvironment({ params: true, authorizer: false }).compile(expression)
+  const checked = getAdmissionCelCompileEnvironment({ features: resolveFeatures({ kubernetesVersion: '1.32' }), params: true, authorizer: false }).compile(expression)
   if ('problem' in checked) return { expression, refused: checked.problem }
   const program = getAdmissionCelRuntimeEnvironment().compile(expression)
   const result = 'problem' in program ? program : program.run(variables)

@@ -1,3 +1,4 @@
+import { resolveFeatures } from '#api/versions/features'
 import { expect, test } from 'vitest'
 import { validateCrdCelRules } from '#api/validation/crd/cel-rules'
 import type { CrdValidationRule, JsonSchemaProps } from '#api/validation/crd/json-schema-props'
@@ -9,7 +10,7 @@ const schemaWithRule = (rule: CrdValidationRule): JsonSchemaProps => ({
   'x-kubernetes-validations': [rule],
 })
 const validate = (schema: JsonSchemaProps) =>
-  collectValidationErrors((errorList) => validateCrdCelRules(errorList, 's', schema))
+  collectValidationErrors((errorList) => validateCrdCelRules(errorList, 's', schema, resolveFeatures({ kubernetesVersion: '1.32' })))
 const RULE_PATH = 's.properties[p].x-kubernetes-validations[0]'
 const wrapInObject = (p: JsonSchemaProps): JsonSchemaProps => ({ type: 'object', properties: { p } })
 

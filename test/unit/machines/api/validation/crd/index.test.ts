@@ -1,3 +1,4 @@
+import { resolveFeatures } from '#api/versions/features'
 import { expect, test } from 'vitest'
 import { validateCustomResourceDefinition, validateCustomResourceDefinitionUpdate } from '#api/validation/crd/index'
 import { collectValidationErrors } from '../collect-errors.ts'
@@ -12,7 +13,7 @@ const createCrd = (spec: object = {}, storedVersions = ['v1'], metadata: object 
     status: { storedVersions, conditions: [{ type: 'Established', status: 'True' }] },
   }) as never
 const validate = (...args: Parameters<typeof createCrd>) =>
-  collectValidationErrors((errorList) => validateCustomResourceDefinition(errorList, createCrd(...args)))
+  collectValidationErrors((errorList) => validateCustomResourceDefinition(errorList, createCrd(...args), resolveFeatures({ kubernetesVersion: '1.32' })))
 
 test('a CRD requires the name <plural>.<group>, valid names and a valid scope', () => {
   expect(validate()).toEqual([])
@@ -67,7 +68,7 @@ test('Webhook conversion requires a client config and review versions', () => {
 test('the scope and group of an established CRD are immutable', () => {
   const validateUpdate = (spec: object) =>
     collectValidationErrors((errorList) =>
-      validateCustomResourceDefinitionUpdate(errorList, createCrd(spec), createCrd()),
+      validateCustomResourceDefinitionUpdate(errorList, createCrd(spec), createCrd(), resolveFeatures({ kubernetesVersion: '1.32' })),
     )
   expect(validateUpdate({})).toEqual([])
   expect(validateUpdate({ scope: 'Namespaced', group: 'b.example.com' })).toEqual([
