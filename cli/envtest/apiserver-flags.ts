@@ -28,6 +28,7 @@ const ENABLED_PLUGINS = [
   'MutatingAdmissionWebhook',
   'PodSecurity',
   'ResourceQuota',
+  'MutatingAdmissionPolicy',
   'ValidatingAdmissionPolicy',
   'ValidatingAdmissionWebhook',
 ]

@@ -7,6 +7,7 @@ import type { Features } from '../versions/features.ts'
 import type { CelEnvironment, CelTypeDeclaration } from './engine.ts'
 import { getKubernetesCelEnvironment } from './kubernetes.ts'
 import { CEL_AUTHORIZER_TYPE } from './library/authorizer.ts'
+import { CEL_MUTATION_LIBRARY } from './library/mutation.ts'
 
 const KIND = { group: 'string', version: 'string', kind: 'string' }
 const RESOURCE = { group: 'string', version: 'string', resource: 'string' }
@@ -79,7 +80,7 @@ let runtimeEnvironment: CelEnvironment | undefined
  * write.
  */
 export function getAdmissionCelRuntimeEnvironment(): CelEnvironment {
-  runtimeEnvironment ??= getKubernetesCelEnvironment().withVariables({
+  runtimeEnvironment ??= getKubernetesCelEnvironment().withLibrary(CEL_MUTATION_LIBRARY).withVariables({
     object: 'dyn',
     oldObject: 'dyn',
     request: 'dyn',

@@ -167,8 +167,7 @@ const createMessage = (
 
 function checkField({ fields }: CelMessageType, field: string, actual: string): string | undefined {
   if (field === '') return 'Syntax error: expected a field name'
-  const expected = fields === undefined ? 'dyn' : getOwnProperty(fields, field)
-  if (expected === undefined) return `undefined field '${field}'`
-  if (expected === actual || expected === 'dyn' || actual === 'dyn') return undefined
+  const expected = fields === undefined ? 'dyn' : (getOwnProperty(fields, field) ?? '')
+  if (expected === actual || expected === 'dyn' || (actual === 'dyn' && expected !== '')) return undefined
   return `expected type of field '${field}' is '${expected}' but provided type is '${actual}'`
 }

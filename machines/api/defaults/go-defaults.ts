@@ -116,6 +116,7 @@ const FIELD_DEFAULTS: Readonly<Record<string, JsonObject>> = {
   'admissionregistration.v1.NamedRuleWithOperations': { scope: '*' },
   'admissionregistration.v1.ServiceReference': { port: 443 },
   'apiregistration.v1.ServiceReference': { port: 443 },
+  'admissionregistration.v1.MutatingAdmissionPolicySpec': { failurePolicy: 'Fail' },
   'admissionregistration.v1.ValidatingAdmissionPolicySpec': { failurePolicy: 'Fail' },
   'admissionregistration.v1.MatchResources': MATCH_ALL_DEFAULTS,
   'flowcontrol.v1.ExemptPriorityLevelConfiguration': { nominalConcurrencyShares: 0, lendablePercent: 0 },

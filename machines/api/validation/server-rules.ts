@@ -1,5 +1,6 @@
 /** The validators of resources that configure the API server, and of CSI resources. */
 
+import { validateMutatingPolicy, validateMutatingPolicyBinding } from './admissionregistration/mutating-policies.ts'
 import { validateAdmissionPolicy, validateAdmissionPolicyBinding } from './admissionregistration/admission-policies.ts'
 import { validateWebhookConfiguration } from './admissionregistration/webhooks.ts'
 import { validateApiService } from './apiregistration/api-services.ts'
@@ -42,6 +43,8 @@ export const API_SERVER_AND_CSI_VALIDATORS: Readonly<Record<string, ResourceVali
     status: validateAdmissionPolicyStatus,
   },
   'validatingadmissionpolicybindings.admissionregistration.k8s.io': { create: validateAdmissionPolicyBinding },
+  'mutatingadmissionpolicies.admissionregistration.k8s.io': { create: validateMutatingPolicy },
+  'mutatingadmissionpolicybindings.admissionregistration.k8s.io': { create: validateMutatingPolicyBinding },
   'apiservices.apiregistration.k8s.io': {
     name: validatePathSegmentName,
     create: validateApiService,

@@ -178,7 +178,7 @@ export const FEATURE_GATES = {
   MutablePVNodeAffinity: { since: '1.35' },
   MutablePodResourcesForSuspendedJobs: { since: '1.35', on: '1.36', modelled: true },
   MutableSchedulingDirectivesForSuspendedJobs: { since: '1.35', on: '1.36', modelled: true },
-  MutatingAdmissionPolicy: { on: '1.36' },
+  MutatingAdmissionPolicy: { on: '1.36', modelled: true },
   NFTablesProxyMode: { on: '1.32', locked: '1.33' },
   NativeHistograms: { since: '1.36' },
   NodeDeclaredFeatures: { since: '1.35', on: '1.36' },

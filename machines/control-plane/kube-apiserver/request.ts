@@ -17,7 +17,7 @@ import { writeRequestGuards } from './request/guards.ts'
 import { webhookActions, webhookGuards } from './request/webhooks.ts'
 import { findConversionWebhook } from './webhooks/conversion.ts'
 import { NO_WEBHOOK_CALLS } from './webhooks/exchange.ts'
-import { mayMatchWebhooks } from './webhooks/matching.ts'
+import { mayMatchMutatingPolicies, mayMatchWebhooks } from './webhooks/matching.ts'
 
 export const apiWriteRequestMachine = setup({
   types: { context: {} as WriteRequestContext, events: {} as WriteRequestEvent, input: {} as WriteRequestInput },
@@ -43,7 +43,7 @@ export const apiWriteRequestMachine = setup({
       memberIndex: 0,
       budgetDecision: undefined,
       step: undefined,
-      needsWebhooks: mayMatchWebhooks(input.cache, input.request),
+      needsWebhooks: mayMatchWebhooks(input.cache, input.request) || mayMatchMutatingPolicies(input.cache, input.request),
       converter: findConversionWebhook(input.cache, input.request.resource),
       stored: undefined,
       convertedValue: undefined,

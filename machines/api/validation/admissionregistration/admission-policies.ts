@@ -34,13 +34,15 @@ interface PolicyValidation {
   readonly messageExpression?: string
   readonly reason?: string
 }
-interface AdmissionPolicy extends ApiObject {
-  readonly spec?: {
+export interface CommonPolicySpec {
     readonly failurePolicy?: string
     readonly paramKind?: { readonly apiVersion?: string; readonly kind?: string }
     readonly matchConstraints?: MatchResources
     readonly matchConditions?: readonly NamedCelExpression[]
     readonly variables?: readonly NamedCelExpression[]
+}
+interface AdmissionPolicy extends ApiObject {
+  readonly spec?: CommonPolicySpec & {
     readonly validations?: readonly PolicyValidation[]
     readonly auditAnnotations?: readonly { readonly key?: string; readonly valueExpression?: string }[]
   }
@@ -48,18 +50,8 @@ interface AdmissionPolicy extends ApiObject {
 
 /** Ports `ValidateValidatingAdmissionPolicy`. The caller validates ObjectMeta first. */
 export function validateAdmissionPolicy(errors: ErrorList, { metadata, spec = {} }: AdmissionPolicy, features: Features): void {
-  const { paramKind, matchConstraints, validations = [], auditAnnotations = [] } = spec
-  validateRequiredEnum(errors, 'spec.failurePolicy', spec.failurePolicy, ADMISSION_FAILURE_POLICIES)
-  if (paramKind !== undefined) validateParamKind(errors, 'spec.paramKind', paramKind)
-  if (matchConstraints === undefined) errors.push(fieldRequired('spec.matchConstraints'))
-  else {
-    validateMatchResources(errors, 'spec.matchConstraints', matchConstraints)
-    if ((matchConstraints.resourceRules ?? []).length === 0)
-      errors.push(fieldRequired('spec.matchConstraints.resourceRules'))
-  }
-  const requestScope = { features, params: paramKind !== undefined, authorizer: true }
-  validateMatchConditions(errors, 'spec.matchConditions', spec.matchConditions ?? [], requestScope)
-  const scope = validateVariables(errors, spec.variables ?? [], requestScope)
+  const { validations = [], auditAnnotations = [] } = spec
+  const scope = validateCommonPolicyFields(errors, spec, features)
   if (validations.length + auditAnnotations.length === 0) {
     const detail = 'validations or auditAnnotations must contain at least one item'
     errors.push(fieldRequired('spec.validations', detail), fieldRequired('spec.auditAnnotations', detail))
@@ -77,6 +69,32 @@ export function validateAdmissionPolicy(errors: ErrorList, { metadata, spec = {}
     if (keys.has(key)) errors.push(fieldDuplicate(`${childPath}.key`, key))
     keys.add(key)
   }
+}
+
+/**
+ * Validates what validating and mutating policies share.
+ *
+ * @returns The CEL scope for the policy's other expressions.
+ */
+export function validateCommonPolicyFields(
+  errors: ErrorList,
+  spec: CommonPolicySpec,
+  features: Features,
+  validateOperations?: (errors: ErrorList, field: string, match: MatchResources) => void,
+): AdmissionCelScope {
+  const { paramKind, matchConstraints } = spec
+  validateRequiredEnum(errors, 'spec.failurePolicy', spec.failurePolicy, ADMISSION_FAILURE_POLICIES)
+  if (paramKind !== undefined) validateParamKind(errors, 'spec.paramKind', paramKind)
+  if (matchConstraints === undefined) errors.push(fieldRequired('spec.matchConstraints'))
+  else {
+    validateMatchResources(errors, 'spec.matchConstraints', matchConstraints)
+    if ((matchConstraints.resourceRules ?? []).length === 0)
+      errors.push(fieldRequired('spec.matchConstraints.resourceRules'))
+    validateOperations?.(errors, 'spec.matchConstraints', matchConstraints)
+  }
+  const requestScope = { features, params: paramKind !== undefined, authorizer: true }
+  validateMatchConditions(errors, 'spec.matchConditions', spec.matchConditions ?? [], requestScope)
+  return validateVariables(errors, spec.variables ?? [], requestScope)
 }
 
 function validateParamKind(
@@ -168,7 +186,7 @@ interface ParamRef {
   readonly selector?: LabelSelector
   readonly parameterNotFoundAction?: string
 }
-interface AdmissionPolicyBinding extends ApiObject {
+export interface AdmissionPolicyBinding extends ApiObject {
   readonly spec?: {
     readonly policyName?: string
     readonly paramRef?: ParamRef
@@ -179,12 +197,16 @@ interface AdmissionPolicyBinding extends ApiObject {
 
 /** Ports `ValidateValidatingAdmissionPolicyBinding`. The caller validates ObjectMeta first. */
 export function validateAdmissionPolicyBinding(errors: ErrorList, { spec = {} }: AdmissionPolicyBinding): void {
-  const { policyName = '', paramRef, matchResources, validationActions = [] } = spec
+  validateCommonBindingFields(errors, spec)
+  validateActions(errors, 'spec.validationActions', spec.validationActions ?? [])
+}
+
+export function validateCommonBindingFields(errors: ErrorList, spec: NonNullable<AdmissionPolicyBinding['spec']>): void {
+  const { policyName = '', paramRef, matchResources } = spec
   if (policyName === '') errors.push(fieldRequired('spec.policyName'))
   else addInvalidFieldErrors(errors, 'spec.policyName', policyName, validateDns1123Subdomain(policyName))
   if (paramRef !== undefined) validateParamRef(errors, 'spec.paramRef', paramRef)
   if (matchResources !== undefined) validateMatchResources(errors, 'spec.matchResources', matchResources)
-  validateActions(errors, 'spec.validationActions', validationActions)
 }
 
 function validateParamRef(

@@ -4,6 +4,7 @@
  */
 import { type AdmissionCelOptions, getAdmissionCelCompileEnvironment } from '../../cel/admission.ts'
 import type { CelCompileResult, CelTypeDeclaration } from '../../cel/engine.ts'
+import { CEL_MUTATION_LIBRARY } from '../../cel/library/mutation.ts'
 import { type ErrorList, fieldInvalid } from '../field-errors.ts'
 
 /**
@@ -12,16 +13,16 @@ import { type ErrorList, fieldInvalid } from '../field-errors.ts'
  */
 export interface AdmissionCelScope extends AdmissionCelOptions {
   readonly variables?: Readonly<Record<string, CelTypeDeclaration>>
+  /** Whether the `Object` and `JSONPatch` types are declared. */
+  readonly isMutation?: true
 }
 
-export const compileAdmissionExpression = (
-  expression: string,
-  { variables, ...options }: AdmissionCelScope,
-): CelCompileResult =>
-  (variables === undefined
-    ? getAdmissionCelCompileEnvironment(options)
-    : getAdmissionCelCompileEnvironment(options).withVariables({ variables })
-  ).compile(expression)
+export function compileAdmissionExpression(expression: string, scope: AdmissionCelScope): CelCompileResult {
+  const { variables, isMutation } = scope
+  const base = getAdmissionCelCompileEnvironment(scope)
+  const environment = isMutation ? base.withLibrary(CEL_MUTATION_LIBRARY) : base
+  return (variables === undefined ? environment : environment.withVariables({ variables })).compile(expression)
+}
 
 /** @param types The allowed result types of the expression. */
 export function validateCelExpression(

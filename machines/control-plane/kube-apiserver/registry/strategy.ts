@@ -130,6 +130,8 @@ const WITH_GENERATION: ReadonlySet<ResourceName> = new Set([
   'mutatingwebhookconfigurations.admissionregistration.k8s.io',
   'validatingadmissionpolicies.admissionregistration.k8s.io',
   'validatingadmissionpolicybindings.admissionregistration.k8s.io',
+  'mutatingadmissionpolicies.admissionregistration.k8s.io',
+  'mutatingadmissionpolicybindings.admissionregistration.k8s.io',
   'customresourcedefinitions.apiextensions.k8s.io',
 ])
 const REQUIRES_RESOURCE_VERSION: ReadonlySet<ResourceName> = new Set([

@@ -5,7 +5,9 @@ import { deepEqual } from '#base/collections/equality'
 import type { Status } from '#protocol/api'
 import type { ApiObject } from '#protocol/objects'
 import { BUILT_IN_MUTATING_PLUGINS, REGISTRY_MUTATIONS, runMutatingAdmission } from '../admission/index.ts'
-import { type AdmissionAttributes, buildAdmissionAttributes } from '../admission/policies/attributes.ts'
+import { type AdmissionAttributes, buildDraftAttributes } from '../admission/policies/attributes.ts'
+import { decodeMutatedObject } from '../admission/mutated-object.ts'
+import { type PolicyMutationState, runMutatingPolicies } from '../admission/policies/mutating.ts'
 import {
   type EtcdObjectReadRequest,
   type PreAdmissionObject,
@@ -14,8 +16,6 @@ import {
   toPreAdmissionObject,
   type WriteRejection,
 } from '../registry/attempt.ts'
-import { decodeRequestObject } from '../registry/decoding.ts'
-import { prepareWriteForAdmission } from '../registry/index.ts'
 import { newWebhookInternalError, readAdmissionVerdict } from './admission-response.ts'
 import { convertObject, findConversionWebhook } from './conversion.ts'
 import { prepareInvocation, type WebhookInvocation } from './invocation.ts'
@@ -23,20 +23,15 @@ import { type AdmissionPhase, listAdmissionWebhooks } from './matching.ts'
 import { explainPatchFailure } from './patch-error.ts'
 import type { AdmissionWebhook, WebhookExchange, WebhookResult } from './types.ts'
 
-/** The state of mutating admission, which its steps modify. */
-interface Mutation {
-  readonly attempt: RegistryWriteAttempt
-  readonly current: ApiObject | undefined
+interface Mutation extends PolicyMutationState {
   readonly warnings: string[]
   /** For each webhook with `reinvocationPolicy: IfNeeded`, the object after its call. */
   readonly outputs: Map<AdmissionWebhook, ApiObject>
-  /** Keeps its identity until its content changes. */
-  object: ApiObject
 }
 
 /**
- * Calls the mutating webhooks one at a time. If any changes the object, the built-in plugins run once more, followed by
- * the `IfNeeded` webhooks whose output has changed since.
+ * Runs the mutating policies, then calls the mutating webhooks one at a time. If any changes the object, the built-in
+ * plugins run once more, followed by the `IfNeeded` policies and the `IfNeeded` webhooks whose output has changed since.
  *
  * @param warnings Receives the webhooks' warnings.
  */
@@ -46,7 +41,9 @@ export function* dispatchMutatingWebhooks(
   current: ApiObject | undefined,
   warnings: string[],
 ): WebhookExchange<PreAdmissionObject | WriteRejection | EtcdObjectReadRequest> {
-  const mutation: Mutation = { attempt, current, warnings, outputs: new Map(), object }
+  const mutation: Mutation = { attempt, current, warnings, outputs: new Map(), reinvocable: new Set(), object }
+  const denial = runMutatingPolicies(mutation, 'first')
+  if (denial !== undefined) return rejectWrite(denial)
   for (const webhook of listAdmissionWebhooks(attempt.cache, 'mutating')) {
     const rejection = yield* callMutatingWebhook(mutation, webhook)
     if (rejection !== undefined) return rejectWrite(rejection)
@@ -55,6 +52,8 @@ export function* dispatchMutatingWebhooks(
     const step = runMutatingAdmission(attempt, mutation.object, current, BUILT_IN_MUTATING_PLUGINS)
     if (step.actionType !== 'draft') return step
     if (!deepEqual(step.object, mutation.object)) mutation.object = step.object
+    const secondDenial = runMutatingPolicies(mutation, 'reinvocation')
+    if (secondDenial !== undefined) return rejectWrite(secondDenial)
     for (const [webhook, output] of mutation.outputs) {
       const rejection = output === mutation.object ? undefined : yield* callMutatingWebhook(mutation, webhook)
       if (rejection !== undefined) return rejectWrite(rejection)
@@ -69,7 +68,7 @@ function* callMutatingWebhook(mutation: Mutation, webhook: AdmissionWebhook): We
   const { attempt, object, current } = mutation
   const invocation = yield* prepareInvocation(
     webhook,
-    buildAdmissionAttributes(attempt, { actionType: 'keep', object }, current),
+    buildDraftAttributes(attempt, object, current),
   )
   if (invocation === undefined || 'code' in invocation) return invocation
   const { review } = invocation
@@ -92,26 +91,16 @@ function* applyWebhookPatch(
   { webhook, review, version }: WebhookInvocation,
   patch: readonly unknown[],
 ): WebhookExchange<PreAdmissionObject | WriteRejection | string> {
-  const { object, kind, operation } = review.request
+  const { object, kind } = review.request
   if (object === null)
     return `admission webhook "${webhook.name}" attempted to modify the object, which is not supported for this operation`
   const { value: body, error } = applyJsonPatch(object, patch)
   if (error !== undefined) return (error.code === 422 && explainPatchFailure(object, patch)) || error.message
   const { profile, cache, resourceInfo } = attempt
-  const { patchType: _, ...request } = attempt.request
-  if (kind.kind !== version.kind) {
-    const verb = operation === 'CREATE' ? 'create' : 'update'
-    return prepareWriteForAdmission({ ...attempt, request: { ...request, verb, body } }, current)
-  }
-  const converter = findConversionWebhook(cache, version.name)
-  const decoded = decodeRequestObject({
-    profile,
-    resourceInfo: converter === undefined ? resourceInfo : version,
-    request: { ...request, verb: 'create', apiVersion: version.apiVersion, body },
-  })
-  if (decoded.actionType === 'refuse')
-    return /cannot be handled as a \w+: (.*)/s.exec(decoded.status.message)?.[1] ?? decoded
-  if (converter === undefined) return decoded
+  const converter = kind.kind === version.kind ? findConversionWebhook(cache, version.name) : undefined
+  const target = converter === undefined ? attempt : { ...attempt, resourceInfo: version }
+  const decoded = decodeMutatedObject(target, current, review.request, body, version.apiVersion)
+  if (converter === undefined || typeof decoded === 'string' || decoded.actionType === 'refuse') return decoded
   const converted = yield* convertObject(converter, profile, decoded.object, resourceInfo.apiVersion)
   return typeof converted === 'string' ? converted : toPreAdmissionObject(converted)
 }

@@ -11,7 +11,8 @@ import type { SortedMap } from '#runtime/sorted-map'
 import type { AdmissionAttributes } from '../admission/policies/attributes.ts'
 import { evaluateMatchConditions } from '../admission/policies/evaluate.ts'
 import { compileExpression } from '../admission/policies/expressions.ts'
-import { createAuthorizer, getNamespaceObject } from '../admission/policies/index.ts'
+import { getPolicyHooks } from '../admission/policies/hooks.ts'
+import { createAuthorizer, getNamespaceObject } from '../admission/policies/inputs.ts'
 import { matchesAdmissionRequest, resourceMatches, ruleMatches } from '../admission/policies/matching.ts'
 import type { WatchCache } from '../watch-cache/watch-cache.ts'
 import type { AdmissionWebhook } from './types.ts'
@@ -43,7 +44,14 @@ export const mayMatchWebhooks = (cache: WatchCache, request: ApiRequest): boolea
     namesResource(listAdmissionWebhooks(cache, 'validating'), request)) &&
   !request.resource.endsWith('.admissionregistration.k8s.io')
 
-function namesResource(webhooks: readonly AdmissionWebhook[], { resource, subresource }: ApiRequest): boolean {
+/** Mutating policies are dispatched together with mutating webhooks, because they are reinvoked together. */
+export function mayMatchMutatingPolicies(cache: WatchCache, request: ApiRequest): boolean {
+  const hooks = getPolicyHooks(cache, 'mutating')
+  if (hooks.length === 0 || request.resource.endsWith('.admissionregistration.k8s.io')) return false
+  return namesResource(hooks.map(({ policy }) => ({ rules: policy.spec.matchConstraints?.resourceRules ?? [] })), request)
+}
+
+function namesResource(webhooks: readonly Pick<AdmissionWebhook, 'rules'>[], { resource, subresource }: ApiRequest): boolean {
   if (webhooks.length === 0) return false
   const [plural = '', group = ''] = resource.split(/\.(.*)/)
   // Events are served in two groups.

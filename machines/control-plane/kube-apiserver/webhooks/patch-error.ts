@@ -2,21 +2,26 @@
 import { applyJsonPatch } from '#api/patch/json'
 import { stringOrEmpty } from '#base/encoding/go-format'
 
-/** Describes the first operation that does not apply, if there is one. */
-export function explainPatchFailure(object: unknown, patch: readonly unknown[]): string | undefined {
-  const fails = (operations: readonly unknown[]) => applyJsonPatch(object, operations).error !== undefined
+/** Finds the first operation of a failed patch that does not apply. */
+export function findFailedOperation(object: unknown, patch: readonly unknown[]) {
   let [applied, failed] = [0, patch.length]
   while (failed - applied > 1) {
     const middle = (applied + failed) >> 1
-    if (fails(patch.slice(0, middle))) failed = middle
+    if (fails(object, patch.slice(0, middle))) failed = middle
     else applied = middle
   }
   const operation = (patch[applied] ?? {}) as Record<string, unknown>
-  const [op, path] = [stringOrEmpty(operation.op), stringOrEmpty(operation.path)]
+  return { index: applied, op: stringOrEmpty(operation.op), path: stringOrEmpty(operation.path) }
+}
+const fails = (object: unknown, patch: readonly unknown[]) => applyJsonPatch(object, patch).error !== undefined
+
+/** Describes the first operation that does not apply, if there is one. */
+export function explainPatchFailure(object: unknown, patch: readonly unknown[]): string | undefined {
+  const { index, op, path } = findFailedOperation(object, patch)
   if (op === 'test') return `testing value ${path} failed: test failed`
   if (!['add', 'remove', 'replace'].includes(op)) return undefined
   const key = path.slice(path.lastIndexOf('/') + 1)
-  const lacksParent = fails([...patch.slice(0, applied), { op: 'add', path: path.replace(/[^/]*$/, '-') }])
+  const lacksParent = fails(object, [...patch.slice(0, index), { op: 'add', path: path.replace(/[^/]*$/, '-') }])
   if (lacksParent)
     return `${op} operation does not apply: doc is missing path: ${op === 'replace' ? path : `"${path}"`}: missing value`
   const cause = /^-?\d+$/.test(key)

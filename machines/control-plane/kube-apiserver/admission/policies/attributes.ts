@@ -70,6 +70,13 @@ export function buildAdmissionAttributes(
   return { ...common, operation, kind: resourceKind, object: updated, oldObject: attempt.isNew ? undefined : previous }
 }
 
+/** Builds the attributes that mutating admission sees. */
+export const buildDraftAttributes = (
+  attempt: RegistryWriteAttempt,
+  object: ApiObject,
+  current: ApiObject | undefined,
+): AdmissionAttributes => buildAdmissionAttributes(attempt, { actionType: 'keep', object }, current)
+
 const OPTIONS_KINDS = { CREATE: 'CreateOptions', UPDATE: 'UpdateOptions', DELETE: 'DeleteOptions' }
 
 /** Builds the CEL `request` variable, omitting empty fields. */

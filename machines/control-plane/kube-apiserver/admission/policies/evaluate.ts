@@ -11,7 +11,7 @@ import {
   type PolicyCelExpression,
   withPolicyVariables,
 } from './expressions.ts'
-import type { AdmissionPolicyValidation, ValidatingAdmissionPolicy } from './types.ts'
+import type { AdmissionPolicyValidation, AdmissionPolicy } from './types.ts'
 
 /** A failed validation or an evaluation error of an admission policy. */
 export interface AdmissionPolicyViolation {
@@ -25,7 +25,7 @@ export interface AdmissionPolicyViolation {
 const MATCH_CONDITIONS_BUDGET = 2_500_000
 
 export function findAdmissionPolicyViolations(
-  policy: ValidatingAdmissionPolicy,
+  policy: AdmissionPolicy,
   inputs: CelVariables,
 ): readonly AdmissionPolicyViolation[] {
   const budget = createCelCostBudget()

@@ -7,7 +7,7 @@ import { getAdmissionCelRuntimeEnvironment } from '#api/cel/admission'
 import type { CelCompileResult, CelResult, CelVariables } from '#api/cel/engine'
 import type { CelCostBudget } from '#api/cel/runtime-cost'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
-import type { AdmissionPolicyValidation, ValidatingAdmissionPolicy } from './types.ts'
+import type { AdmissionPolicyValidation, AdmissionPolicy } from './types.ts'
 
 export interface PolicyCelExpression {
   readonly text: string
@@ -21,11 +21,12 @@ interface CompiledPolicy {
     readonly compiledMessage?: PolicyCelExpression
   })[]
   readonly annotations: readonly PolicyCelExpression[]
+  readonly mutations: readonly (PolicyCelExpression & { readonly isJsonPatch: boolean })[]
 }
 
-export const compileAdmissionPolicy: (policy: ValidatingAdmissionPolicy) => CompiledPolicy = memoizeByIdentity(
-  ({ spec }: ValidatingAdmissionPolicy): CompiledPolicy => {
-    const { matchConditions = [], variables = [], validations = [], auditAnnotations = [] } = spec
+export const compileAdmissionPolicy: (policy: AdmissionPolicy) => CompiledPolicy = memoizeByIdentity(
+  ({ spec }: AdmissionPolicy): CompiledPolicy => {
+    const { matchConditions = [], variables = [], validations = [], auditAnnotations = [], mutations = [] } = spec
     return {
       conditions: matchConditions.map(({ expression }) => compileExpression(expression)),
       variables: variables.map(({ name, expression }) => ({ name, ...compileExpression(expression) })),
@@ -35,6 +36,10 @@ export const compileAdmissionPolicy: (policy: ValidatingAdmissionPolicy) => Comp
         ...(validation.messageExpression ? { compiledMessage: compileExpression(validation.messageExpression) } : {}),
       })),
       annotations: auditAnnotations.map(({ valueExpression }) => compileExpression(valueExpression)),
+      mutations: mutations.map(({ jsonPatch, applyConfiguration }) => ({
+        ...compileExpression((jsonPatch ?? applyConfiguration)?.expression ?? ''),
+        isJsonPatch: jsonPatch !== undefined,
+      })),
     }
   },
 )
@@ -55,7 +60,7 @@ export function evaluatePolicyExpression(
 
 /** Adds the policy's `variables` to the CEL inputs. Each is evaluated on first use and may refer to the others. */
 export function withPolicyVariables(
-  policy: ValidatingAdmissionPolicy,
+  policy: AdmissionPolicy,
   inputs: CelVariables,
   budget: CelCostBudget,
 ): CelVariables {

@@ -5,26 +5,15 @@
  * uses Go's random map order.
  */
 
-import { CelAuthorizer } from '#api/cel/library/authorizer'
-import { toCelValue } from '#api/cel/values'
-import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import { getOwnProperty } from '#base/collections/own-property'
-import type { Status, UserInfo } from '#protocol/api'
+import type { Status } from '#protocol/api'
 import type { ApiObject } from '#protocol/objects'
-import type { SortedMap } from '#runtime/sorted-map'
-import { authorize } from '../../auth/authorization.ts'
-import type { RegistryWriteAttempt, RegistryWriteOutcome, WriteRejection } from '../../registry/attempt.ts'
-import { rejectWrite } from '../../registry/attempt.ts'
-import { newForbidden } from '../../statuses.ts'
-import { getResourceCache, type WatchCache } from '../../watch-cache/watch-cache.ts'
-import { type AdmissionAttributes, buildAdmissionAttributes, createAdmissionRequest } from './attributes.ts'
+import { type RegistryWriteAttempt, type RegistryWriteOutcome, rejectWrite, type WriteRejection } from '../../registry/attempt.ts'
+import { type AdmissionAttributes, buildAdmissionAttributes } from './attributes.ts'
 import { type AdmissionPolicyViolation, findAdmissionPolicyViolations } from './evaluate.ts'
-import { matchesAdmissionRequest } from './matching.ts'
-import { checkParamKindExists, collectPolicyParams } from './params.ts'
-import type { ValidatingAdmissionPolicy, ValidatingAdmissionPolicyBinding } from './types.ts'
-
-const POLICIES_RESOURCE = 'validatingadmissionpolicies.admissionregistration.k8s.io'
-const BINDINGS_RESOURCE = 'validatingadmissionpolicybindings.admissionregistration.k8s.io'
+import { getPolicyHooks, listPolicyInvocations, newPolicyDenial, type PolicyFailure, type PolicyInvocation } from './hooks.ts'
+import { buildCelInputs } from './inputs.ts'
+import type { AdmissionPolicyBinding } from './types.ts'
 
 export interface AdmissionPolicyResult {
   /** The rejection for the first policy violation whose action is Deny. */
@@ -38,10 +27,10 @@ export function evaluateAdmissionPolicies(
   outcome: RegistryWriteOutcome,
   previous: ApiObject | undefined,
 ): AdmissionPolicyResult {
-  const hooks = getPolicyHooks(attempt.cache)
+  const hooks = getPolicyHooks(attempt.cache, 'validating')
   if (hooks.length === 0) return ALLOWED
   const attributes = buildAdmissionAttributes(attempt, outcome, previous)
-  const decisions = hooks.flatMap((hook) => evaluateHook(hook, attributes))
+  const decisions = listPolicyInvocations(hooks, attributes).flatMap((invocation) => decide(invocation, attributes))
   const denied = decisions.find(({ action }) => action === 'Deny')
   return {
     rejection: denied === undefined ? undefined : rejectWrite(toDenialStatus(attributes, denied)),
@@ -49,108 +38,23 @@ export function evaluateAdmissionPolicies(
   }
 }
 
-interface PolicyHook {
-  readonly policy: ValidatingAdmissionPolicy
-  readonly bindings: readonly ValidatingAdmissionPolicyBinding[]
-}
-const NO_HOOKS: readonly PolicyHook[] = []
-
-/** Returns the policies that have bindings. The result is memoized until a policy or binding changes. */
-function getPolicyHooks({ resources }: WatchCache): readonly PolicyHook[] {
-  const bindings = resources.get(BINDINGS_RESOURCE)?.objects
-  if (bindings === undefined || bindings.size === 0) return NO_HOOKS
-  const policies = resources.get(POLICIES_RESOURCE)?.objects
-  return policies === undefined ? NO_HOOKS : hooksForPolicies(policies).forBindings(bindings)
-}
-const hooksForPolicies = memoizeByIdentity((policies: SortedMap<ApiObject>) => ({
-  forBindings: memoizeByIdentity((bindings: SortedMap<ApiObject>): readonly PolicyHook[] => {
-    const allBindings = bindings.values() as unknown as readonly ValidatingAdmissionPolicyBinding[]
-    return (policies.values() as unknown as readonly ValidatingAdmissionPolicy[])
-      .map((policy) => ({
-        policy,
-        bindings: allBindings.filter(({ spec }) => spec.policyName === policy.metadata.name),
-      }))
-      .filter((hook) => hook.bindings.length > 0)
-  }),
-}))
-
-interface PolicyDecision extends AdmissionPolicyViolation {
-  readonly policy: ValidatingAdmissionPolicy
-  readonly binding?: ValidatingAdmissionPolicyBinding
+interface PolicyDecision extends PolicyFailure {
   readonly action: 'Deny' | 'Warn'
 }
 
-function evaluateHook({ policy, bindings }: PolicyHook, attributes: AdmissionAttributes): readonly PolicyDecision[] {
-  const { matchConstraints = {}, paramKind, failurePolicy } = policy.spec
-  const namespace = getNamespaceObject(attributes)
-  if (!matchesAdmissionRequest(matchConstraints, attributes, namespace)) return []
-  const reportConfigError = (
-    subject: string,
-    reason: string,
-    binding?: ValidatingAdmissionPolicyBinding,
-  ): readonly PolicyDecision[] => {
-    const message = `failed to configure ${subject}: ${reason}`
-    return failurePolicy === 'Ignore' ? [] : [{ policy, action: 'Deny', message, ...(binding && { binding }) }]
-  }
-  const paramKindError = checkParamKindExists(paramKind, attributes)
-  if (paramKindError !== undefined) return reportConfigError('policy', paramKindError)
-  return bindings.flatMap((binding) => {
-    if (!matchesAdmissionRequest(binding.spec.matchResources ?? {}, attributes, namespace)) return []
-    const params = collectPolicyParams(paramKind, binding.spec.paramRef, attributes)
-    if (typeof params === 'string') return reportConfigError('binding', params, binding)
-    return params.flatMap((param) =>
-      findAdmissionPolicyViolations(policy, buildCelInputs(attributes, param, namespace)).flatMap((violation) =>
-        getValidationActions(violation, binding).map((action) => ({ ...violation, policy, binding, action })),
-      ),
-    )
-  })
+function decide(invocation: PolicyInvocation | PolicyFailure, attributes: AdmissionAttributes): readonly PolicyDecision[] {
+  if ('message' in invocation) return [{ ...invocation, action: 'Deny' }]
+  const { policy, binding, params } = invocation
+  return findAdmissionPolicyViolations(policy, buildCelInputs(attributes, params)).flatMap((violation) =>
+    getValidationActions(violation, binding).map((action) => ({ ...violation, policy, binding, action })),
+  )
 }
 
 const getValidationActions = (
   { alwaysDeny }: AdmissionPolicyViolation,
-  { spec }: ValidatingAdmissionPolicyBinding,
+  { spec }: AdmissionPolicyBinding,
 ): readonly ('Deny' | 'Warn')[] =>
   alwaysDeny ? ['Deny'] : (spec.validationActions ?? []).filter((action) => action !== 'Audit')
-
-export const getNamespaceObject = ({ attempt, namespace }: AdmissionAttributes): ApiObject | undefined =>
-  namespace === ''
-    ? undefined
-    : (attempt.lookupResults.namespace ?? getResourceCache(attempt.cache, 'namespaces').objects.get(namespace))
-
-function buildCelInputs(
-  attributes: AdmissionAttributes,
-  params: ApiObject | undefined,
-  namespace: ApiObject | undefined,
-) {
-  const isNamespace = attributes.attempt.resourceInfo.name === 'namespaces'
-  return {
-    object: toCelValue(attributes.object),
-    oldObject: toCelValue(attributes.oldObject),
-    request: toCelValue(createAdmissionRequest(attributes)),
-    params: toCelValue(params),
-    namespaceObject: isNamespace ? null : toCelValue(namespace),
-    authorizer: createAuthorizer(attributes),
-  }
-}
-
-export function createAuthorizer({ attempt, subresource, name, namespace }: AdmissionAttributes): CelAuthorizer {
-  const { cache, resourceInfo, request } = attempt
-  const requestResource = { group: resourceInfo.group, resource: resourceInfo.plural, subresource, namespace, name }
-  return new CelAuthorizer(
-    (check, account) => authorize(cache, account === undefined ? request.user : toServiceAccountUser(account), check),
-    requestResource,
-  )
-}
-const toServiceAccountUser = ({
-  namespace,
-  name,
-}: {
-  readonly namespace: string
-  readonly name: string
-}): UserInfo => ({
-  name: `system:serviceaccount:${namespace}:${name}`,
-  groups: ['system:serviceaccounts', `system:serviceaccounts:${namespace}`, 'system:authenticated'],
-})
 
 const STATUS_CODES_BY_REASON: Readonly<Record<string, number>> = {
   Forbidden: 403,
@@ -159,14 +63,13 @@ const STATUS_CODES_BY_REASON: Readonly<Record<string, number>> = {
 }
 
 function toDenialStatus(
-  { attempt, name, object }: AdmissionAttributes,
+  attributes: AdmissionAttributes,
   { policy, binding, message, reason = 'Invalid' }: PolicyDecision,
 ): Status {
   const bindingClause = binding === undefined ? '' : ` with binding '${binding.metadata.name}'`
   const denialMessage = `ValidatingAdmissionPolicy '${policy.metadata.name}'${bindingClause} denied request: ${message}`
-  const objectName = name || object?.metadata?.name || object?.metadata?.generateName || 'Unknown'
   return {
-    ...newForbidden(attempt.resourceInfo.name, objectName, denialMessage, [{ message: denialMessage }]),
+    ...newPolicyDenial(attributes, [denialMessage]),
     reason,
     code: getOwnProperty(STATUS_CODES_BY_REASON, reason) ?? 422,
   }

@@ -1,4 +1,5 @@
 /** Types of the stored admission policy objects (admissionregistration.k8s.io/v1). */
+import type { PolicyMutation } from '#api/validation/admissionregistration/mutating-policies'
 import type { RuleWithOperations } from '#api/validation/admissionregistration/match-rules'
 import type { ApiObject, LabelSelector } from '#protocol/objects'
 
@@ -22,7 +23,8 @@ export interface PolicyParamKind {
   readonly apiVersion: string
   readonly kind: string
 }
-export interface ValidatingAdmissionPolicy extends ApiObject {
+/** A validating or a mutating policy. */
+export interface AdmissionPolicy extends ApiObject {
   readonly spec: {
     readonly failurePolicy?: 'Fail' | 'Ignore'
     readonly paramKind?: PolicyParamKind
@@ -31,6 +33,8 @@ export interface ValidatingAdmissionPolicy extends ApiObject {
     readonly variables?: readonly NamedExpression[]
     readonly validations?: readonly AdmissionPolicyValidation[]
     readonly auditAnnotations?: readonly { readonly key: string; readonly valueExpression: string }[]
+    readonly mutations?: readonly PolicyMutation[]
+    readonly reinvocationPolicy?: 'IfNeeded' | 'Never'
   }
 }
 export interface PolicyParamRef {
@@ -39,7 +43,7 @@ export interface PolicyParamRef {
   readonly selector?: LabelSelector
   readonly parameterNotFoundAction?: 'Allow' | 'Deny'
 }
-export interface ValidatingAdmissionPolicyBinding extends ApiObject {
+export interface AdmissionPolicyBinding extends ApiObject {
   readonly spec: {
     readonly policyName: string
     readonly paramRef?: PolicyParamRef
