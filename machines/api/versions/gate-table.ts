@@ -211,7 +211,7 @@ export const FEATURE_GATES = {
   PortForwardWebsockets: { on: '1.32' },
   PreferSameTrafficDistribution: { since: '1.33', on: '1.34', locked: '1.35', modelled: true },
   PreventStaticPodAPIReferences: { since: '1.34', on: '1.34' },
-  ProbeHostPodSecurityStandards: { since: '1.34', until: '1.34', on: '1.34', locked: '1.34' },
+  ProbeHostPodSecurityStandards: { since: '1.34', until: '1.34', on: '1.34', locked: '1.34', modelled: true },
   ProcMountType: { on: '1.33', locked: '1.36' },
   QOSReserved: {},
   RecoverVolumeExpansionFailure: { on: '1.32', locked: '1.34' },
@@ -286,7 +286,7 @@ export const FEATURE_GATES = {
   UnknownVersionInteroperabilityProxy: { on: '1.36' },
   UnlockWhileProcessingFIFO: { since: '1.36', on: '1.36' },
   UserNamespacesHostNetworkSupport: { since: '1.35' },
-  UserNamespacesPodSecurityStandards: { until: '1.34' },
+  UserNamespacesPodSecurityStandards: { until: '1.34', modelled: true },
   UserNamespacesSupport: { on: '1.33', locked: '1.36' },
   VolumeAttributesClass: { on: '1.34', locked: '1.36' },
   VolumeCapacityPriority: { until: '1.32' },
@@ -338,4 +338,6 @@ export const UNGATED_CHANGES = {
   /** These CEL functions came with updates of cel-go. */
   CELFirstAndLast: '1.33',
   CELUnwrapOptionals: '1.33',
+  /** The restricted Pod Security Standard allows image volumes, whatever version a namespace names. */
+  RestrictedImageVolumes: '1.33',
 } as const satisfies Record<string, KubernetesVersion>

@@ -206,10 +206,11 @@ function getObjectWarnings(context: WriteRequestContext): readonly string[] {
   if (request.subresource !== undefined || object === undefined) return NO_WARNINGS
   if (request.verb === 'delete') return getDeletionWarnings(request)
   const previous = isCreatingObject(context) ? undefined : current
+  const { features } = getRequestedResourceOrThrow(context)
   return [
     ...getAppArmorWarnings(request),
     ...getWarningsForObject(request.resource, object, previous),
-    ...getPodSecurityWarnings(context, object, previous),
+    ...getPodSecurityWarnings(context, object, previous, features),
   ]
 }
 

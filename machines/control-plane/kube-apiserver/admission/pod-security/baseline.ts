@@ -1,5 +1,6 @@
 /** The checks of the baseline Pod Security Standard, which prevents known privilege escalations (policy/check_*.go). */
 
+import type { core } from '#protocol/objects'
 import { appArmorProfileCheck, baselineSeccompCheck } from './apparmor-seccomp.ts'
 import {
   formatPodAndContainers,
@@ -9,6 +10,7 @@ import {
   type PodSecurityCheck,
   pluralize,
   sortUnique,
+  withUserNamespaceExemption,
 } from './check.ts'
 import { safeSysctlsCheck } from './sysctls.ts'
 
@@ -65,6 +67,24 @@ const hostPortsCheck: PodSecurityCheck = {
   },
 }
 
+const listProbeHosts = ({ livenessProbe, readinessProbe, startupProbe, lifecycle }: core.Container): readonly string[] =>
+  [livenessProbe, readinessProbe, startupProbe, lifecycle?.postStart, lifecycle?.preStop]
+    .flatMap((handler) => [handler?.httpGet?.host, handler?.tcpSocket?.host])
+    .flatMap((host) => host || [])
+
+const probeHostsCheck: PodSecurityCheck = {
+  sinceMinorVersion: 34,
+  findViolation({ spec }) {
+    const offenders = listAllContainers(spec).filter((container) => listProbeHosts(container).length > 0)
+    if (offenders.length === 0) return undefined
+    const reason = 'probe or lifecycle host'
+    const names = sortUnique(offenders.map(({ name }) => name))
+    const hosts = sortUnique(offenders.flatMap(listProbeHosts))
+    const subject = `${pluralize('container', names)} ${joinQuoted(names)} ${names.length === 1 ? 'uses' : 'use'}`
+    return { reason, detail: `${subject} ${pluralize(reason, hosts)} ${joinQuoted(hosts)}` }
+  },
+}
+
 const privilegedCheck: PodSecurityCheck = {
   findViolation({ spec }) {
     const offenders = listAllContainers(spec).filter(({ securityContext }) => securityContext?.privileged === true)
@@ -76,7 +96,7 @@ const privilegedCheck: PodSecurityCheck = {
   },
 }
 
-const procMountCheck: PodSecurityCheck = {
+export const procMountCheck: PodSecurityCheck = {
   findViolation({ spec }) {
     const getProcMount = ({ securityContext }: (typeof spec.containers)[number]) =>
       securityContext?.procMount ?? 'Default'
@@ -89,6 +109,8 @@ const procMountCheck: PodSecurityCheck = {
     }
   },
 }
+
+export const baselineProcMountCheck = withUserNamespaceExemption(procMountCheck)
 
 const seLinuxOptionsCheck: PodSecurityCheck = {
   findViolation({ spec }, minor) {
@@ -130,8 +152,9 @@ export const POD_SECURITY_BASELINE_CHECKS: readonly PodSecurityCheck[] = [
   hostNamespacesCheck,
   hostPathVolumesCheck,
   hostPortsCheck,
+  probeHostsCheck,
   privilegedCheck,
-  procMountCheck,
+  baselineProcMountCheck,
   seLinuxOptionsCheck,
   baselineSeccompCheck,
   safeSysctlsCheck,

@@ -1,4 +1,5 @@
 /** Types and message formatting shared by the Pod Security checks. */
+import { type Features, isEnabled } from '#api/versions/features'
 import type { core } from '#protocol/objects'
 
 /** A Pod or the Pod template of a workload. */
@@ -16,8 +17,17 @@ export interface PodSecurityCheck {
   readonly sinceMinorVersion?: number
   /** The baseline check that this stricter check overrides. */
   readonly replaces?: PodSecurityCheck
-  readonly findViolation: (pod: Required<PodOrTemplate>, minor: number) => PodSecurityViolation | undefined
+  readonly findViolation: (pod: Required<PodOrTemplate>, minor: number, features: Features) => PodSecurityViolation | undefined
 }
+
+/** Exempts Pods in a user namespace, whose root is not the host's. Before v1.35, only a feature gate does so. */
+export const withUserNamespaceExemption = (check: PodSecurityCheck): PodSecurityCheck => ({
+  ...check,
+  findViolation(pod, minor, features) {
+    const isRelaxed = minor >= 35 || isEnabled(features, 'UserNamespacesPodSecurityStandards')
+    return isRelaxed && pod.spec.hostUsers === false ? undefined : check.findViolation(pod, minor, features)
+  },
+})
 
 /** A container or, if `name` is absent, the Pod spec itself. */
 export interface SecurityContextHolder {

@@ -1,4 +1,5 @@
 /** Warns about existing Pods that violate a namespace's new enforce level (upstream's `EvaluatePodsInNamespace`). */
+import type { Features } from '#api/versions/features'
 import type { ApiObject, Pod } from '#protocol/objects'
 import { getResourceCache, type WatchCache } from '../../watch-cache/watch-cache.ts'
 import {
@@ -16,13 +17,14 @@ export function checkExistingPodSecurity(
   cache: WatchCache,
   namespace: ApiObject,
   previous: ApiObject,
+  features: Features,
 ): readonly string[] {
   const { enforce } = parsePodSecurityLabels(namespace.metadata.labels)
   if (!mayBeStricterPodSecurityStandard(enforce, parsePodSecurityLabels(previous.metadata.labels).enforce)) return []
   const { name } = namespace.metadata
   // '0' follows '/' in ASCII, so this range covers all keys in the namespace.
   const pods = getResourceCache(cache, 'pods').objects.between(`${name}/`, `${name}0`).values()
-  const podWarnings = summarizeViolations(prioritizePods(pods as Pod[]).slice(0, MAX_PODS_TO_CHECK), enforce)
+  const podWarnings = summarizeViolations(prioritizePods(pods as Pod[]).slice(0, MAX_PODS_TO_CHECK), enforce, features)
   return [
     ...(pods.length <= MAX_PODS_TO_CHECK
       ? []
@@ -49,10 +51,10 @@ function prioritizePods(pods: readonly Pod[]): readonly Pod[] {
 }
 
 /** Returns one warning for each group of Pods with the same violations, naming the group's first Pod. */
-function summarizeViolations(pods: readonly Pod[], standard: PodSecurityStandard): readonly string[] {
+function summarizeViolations(pods: readonly Pod[], standard: PodSecurityStandard, features: Features): readonly string[] {
   const podsByReasons = new Map<string, string[]>()
   for (const pod of pods) {
-    const reasons = findPodSecurityViolations(pod, standard).map(({ reason }) => reason)
+    const reasons = findPodSecurityViolations(pod, standard, features).map(({ reason }) => reason)
     if (reasons.length === 0) continue
     const names = podsByReasons.get(reasons.join(', '))
     if (names === undefined) podsByReasons.set(reasons.join(', '), [pod.metadata.name])

@@ -2,6 +2,7 @@
  * The PodSecurity admission plugin: applies the Pod Security Standard selected by namespace labels
  * (plugin/pkg/admission/security/podsecurity).
  */
+import type { Features } from '#api/versions/features'
 import type { ApiRequest } from '#protocol/api'
 import type { ApiObject, core, Pod, ResourceName } from '#protocol/objects'
 import type { EtcdLookupResults } from '../../registry/attempt.ts'
@@ -24,7 +25,7 @@ export const enforcePodSecurity: ValidatingAdmissionPlugin = (attempt, object, p
   const { enforce } = getNamespaceLevels(attempt)
   if (enforce.level === 'privileged' || !isSignificantPodUpdate(object as Pod, previous as Pod | undefined))
     return undefined
-  const reason = formatPodSecurityViolations(findPodSecurityViolations(object as Pod, enforce))
+  const reason = formatPodSecurityViolations(findPodSecurityViolations(object as Pod, enforce, attempt.profile.features))
   return reason === ''
     ? undefined
     : rejectAdmission(attempt, object, `violates PodSecurity ${formatPodSecurityStandard(enforce)}: ${reason}`)
@@ -39,10 +40,11 @@ export function getPodSecurityWarnings(
   context: PodSecurityRequest,
   object: ApiObject,
   previous: ApiObject | undefined,
+  features: Features,
 ): readonly string[] {
   const { resource } = context.request
   if (resource === 'namespaces')
-    return previous === undefined ? [] : checkExistingPodSecurity(context.cache, object, previous)
+    return previous === undefined ? [] : checkExistingPodSecurity(context.cache, object, previous, features)
   const pod = extractPodSpec(resource, object)
   if (pod === undefined) return []
   const { warn } = getNamespaceLevels(context)
@@ -51,7 +53,7 @@ export function getPodSecurityWarnings(
     (resource === 'pods' && !isSignificantPodUpdate(object as Pod, previous as Pod | undefined))
   )
     return []
-  const reason = formatPodSecurityViolations(findPodSecurityViolations(pod, warn))
+  const reason = formatPodSecurityViolations(findPodSecurityViolations(pod, warn, features))
   return reason === '' ? [] : [`would violate PodSecurity ${formatPodSecurityStandard(warn)}: ${reason}`]
 }
 

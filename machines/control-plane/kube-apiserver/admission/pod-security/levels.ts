@@ -1,4 +1,5 @@
 /** Reads the Pod Security levels from namespace labels (`PolicyToEvaluate` in pod-security-admission/api). */
+import type { Features } from '#api/versions/features'
 
 /** The Pod Security levels, from least to most restrictive. */
 const LEVELS = ['privileged', 'baseline', 'restricted'] as const
@@ -44,11 +45,11 @@ const isLevel = (text: string | undefined): text is Level => LEVELS.includes(tex
 const parseVersion = (text: string | undefined, fallback = 'latest'): string =>
   text === undefined ? fallback : /^v1\.(\d|[1-9]\d+)$/.test(text) ? text : 'latest'
 
-/** The last minor version that changed the Pod Security Standards. Later versions are treated like it. */
-const LATEST_MINOR_VERSION = 32
-/** Returns the minor version, such as 20 for `v1.20`, capped at `LATEST_MINOR_VERSION`. */
-export const getPodSecurityMinorVersion = ({ version }: PodSecurityStandard): number =>
-  version === 'latest' ? LATEST_MINOR_VERSION : Math.min(LATEST_MINOR_VERSION, Number(version.slice('v1.'.length)))
+/** Returns the minor version, such as 20 for `v1.20`. `latest` and future versions mean the cluster's release. */
+export function getPodSecurityMinorVersion({ version }: PodSecurityStandard, { release }: Features): number {
+  const latest = Number(release.slice('1.'.length))
+  return version === 'latest' ? latest : Math.min(latest, Number(version.slice('v1.'.length)))
+}
 
 export const formatPodSecurityStandard = ({ level, version }: PodSecurityStandard): string => `"${level}:${version}"`
 

@@ -1,7 +1,8 @@
 /** The checks of the restricted Pod Security Standard (policy/check_*.go). */
+import { isEnabled } from '#api/versions/features'
 import type { core } from '#protocol/objects'
 import { restrictedSeccompCheck } from './apparmor-seccomp.ts'
-import { baselineCapabilitiesCheck, hostPathVolumesCheck } from './baseline.ts'
+import { baselineCapabilitiesCheck, baselineProcMountCheck, hostPathVolumesCheck, procMountCheck } from './baseline.ts'
 import {
   formatPodAndContainers,
   joinQuoted,
@@ -10,13 +11,14 @@ import {
   type PodSecurityCheck,
   pluralize,
   sortUnique,
+  withUserNamespaceExemption,
 } from './check.ts'
 
 /** Exempts Windows Pods from a Linux-only check, from v1.25 on. */
 const withWindowsExemption = (check: PodSecurityCheck): PodSecurityCheck => ({
   ...check,
-  findViolation: (pod, minor) =>
-    minor >= 25 && pod.spec.os?.name === 'windows' ? undefined : check.findViolation(pod, minor),
+  findViolation: (pod, minor, features) =>
+    minor >= 25 && pod.spec.os?.name === 'windows' ? undefined : check.findViolation(pod, minor, features),
 })
 
 const allowPrivilegeEscalationCheck: PodSecurityCheck = {
@@ -67,8 +69,11 @@ const getVolumeType = (volume: core.Volume): string =>
   Object.keys(volume).find((key) => key !== 'name' && key !== 'image') ?? 'unknown'
 const restrictedVolumesCheck: PodSecurityCheck = {
   replaces: hostPathVolumesCheck,
-  findViolation({ spec }) {
-    const offenders = (spec.volumes ?? []).filter((volume) => !ALLOWED_VOLUME_TYPES.includes(getVolumeType(volume)))
+  findViolation({ spec }, _, features) {
+    const isAllowed = (volume: core.Volume): boolean =>
+      ALLOWED_VOLUME_TYPES.includes(getVolumeType(volume)) ||
+      ('image' in volume && isEnabled(features, 'RestrictedImageVolumes'))
+    const offenders = (spec.volumes ?? []).filter((volume) => !isAllowed(volume))
     if (offenders.length === 0) return undefined
     const types = sortUnique(offenders.map(getVolumeType))
     const subject = `${pluralize('volume', offenders)} ${joinQuoted(offenders.map(({ name }) => name))} ${offenders.length === 1 ? 'uses' : 'use'}`
@@ -110,8 +115,9 @@ const runAsUserCheck: PodSecurityCheck = {
 export const POD_SECURITY_RESTRICTED_CHECKS: readonly PodSecurityCheck[] = [
   withWindowsExemption(allowPrivilegeEscalationCheck),
   withWindowsExemption(restrictedCapabilitiesCheck),
+  { ...procMountCheck, sinceMinorVersion: 35, replaces: baselineProcMountCheck },
   restrictedVolumesCheck,
-  runAsNonRootCheck,
-  runAsUserCheck,
+  withUserNamespaceExemption(runAsNonRootCheck),
+  withUserNamespaceExemption(runAsUserCheck),
   withWindowsExemption(restrictedSeccompCheck),
 ]

@@ -7,6 +7,9 @@ import {
   makeWatchCache,
   makeWriteAttempt,
 } from '#test/unit/machines/control-plane/kube-apiserver/fixtures'
+import { resolveFeatures } from '#api/versions/features'
+
+const FEATURES = resolveFeatures({ kubernetesVersion: '1.32' })
 
 const buildAttempt = (
   resource: string,
@@ -46,8 +49,7 @@ describe('a pod', () => {
     const warnings = getPodSecurityWarnings(
       buildAttempt('pods', { warn: 'baseline', 'warn-version': 'v1.20' }),
       violatingPod,
-      undefined,
-    )
+      undefined, FEATURES)
     expect(getRejection({ warn: 'baseline' })).toBeUndefined()
     expect(warnings).toEqual([`would violate PodSecurity "baseline:v1.20": ${violation}`])
   })
@@ -56,7 +58,7 @@ describe('a pod', () => {
     expect(getRejection({ enforce: 'baseline' }, pod({ hostPID: true }), violatingPod)).toBeUndefined()
     expect(getRejection({ enforce: 'baseline' }, pod({ hostPID: true }, 'j'), violatingPod)).toMatch(violation)
     expect(
-      getPodSecurityWarnings(buildAttempt('pods', { warn: 'baseline' }, 'update'), { ...violatingPod }, violatingPod),
+      getPodSecurityWarnings(buildAttempt('pods', { warn: 'baseline' }, 'update'), { ...violatingPod }, violatingPod, FEATURES),
     ).toEqual([])
   })
 })
@@ -68,20 +70,19 @@ test.each([
 ])('%s with a violating Pod template are admitted with a warning', (resource, fields) => {
   const workload = makeApiObject('Any', fields)
   expect(enforcePodSecurity(buildAttempt(resource, { enforce: 'baseline' }), workload)).toBeUndefined()
-  expect(getPodSecurityWarnings(buildAttempt(resource, { enforce: 'baseline' }), workload, workload)).toEqual([
+  expect(getPodSecurityWarnings(buildAttempt(resource, { enforce: 'baseline' }), workload, workload, FEATURES)).toEqual([
     `would violate PodSecurity "baseline:latest": ${violation}`,
   ])
 })
 
 test('objects without a Pod template get no warnings', () => {
   expect(
-    getPodSecurityWarnings(buildAttempt('services', { enforce: 'baseline' }), makeApiObject('Service'), undefined),
+    getPodSecurityWarnings(buildAttempt('services', { enforce: 'baseline' }), makeApiObject('Service'), undefined, FEATURES),
   ).toEqual([])
   expect(
     getPodSecurityWarnings(
       buildAttempt('replicationcontrollers', { enforce: 'baseline' }),
       makeApiObject('Any'),
-      undefined,
-    ),
+      undefined, FEATURES),
   ).toEqual([])
 })

@@ -5,6 +5,9 @@ import {
   mayBeStricterPodSecurityStandard,
   parsePodSecurityLabels,
 } from '#control-plane/kube-apiserver/admission/pod-security/levels'
+import { resolveFeatures } from '#api/versions/features'
+
+const FEATURES = resolveFeatures({ kubernetesVersion: '1.32' })
 
 const PREFIX = 'pod-security.kubernetes.io/'
 test.each([
@@ -56,7 +59,7 @@ test.each([
 
 test('future versions are treated as the latest known version', () => {
   expect(
-    ['v1.0', 'v1.31', 'v1.99', 'latest'].map((version) => getPodSecurityMinorVersion({ level: 'baseline', version })),
+    ['v1.0', 'v1.31', 'v1.99', 'latest'].map((version) => getPodSecurityMinorVersion({ level: 'baseline', version }, FEATURES)),
   ).toEqual([0, 31, 32, 32])
 })
 

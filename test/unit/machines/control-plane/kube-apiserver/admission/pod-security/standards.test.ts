@@ -1,3 +1,4 @@
+import { resolveFeatures } from '#api/versions/features'
 import { expect, test } from 'vitest'
 import { checkPodSecurity, containerWithSecurityContext } from './fixtures.ts'
 
@@ -22,4 +23,18 @@ test('older versions have fewer checks', () => {
   expect(getReasons('restricted', 'v1.21')).toBe(
     `${baselineReasons}, allowPrivilegeEscalation != false, restricted volume types, runAsNonRoot != true, seccompProfile`,
   )
+})
+
+test.each([
+  ['1.34', 'latest', 'baseline', ['procMount']],
+  ['1.34', 'v1.35', 'baseline', ['procMount']],
+  ['1.35', 'v1.34', 'baseline', ['procMount']],
+  ['1.35', 'latest', 'baseline', []],
+  ['1.35', 'v1.34', 'restricted', ['procMount', 'runAsNonRoot != true', 'runAsUser=0']],
+  ['1.35', 'latest', 'restricted', ['procMount']],
+] as const)('on %s, the %s %s standard finds %j in a user namespace', (kubernetesVersion, version, level, reasons) => {
+  const securityContext = { procMount: 'Unmasked', runAsUser: 0 }
+  const spec = { hostUsers: false, containers: [{ name: 'c', securityContext }] }
+  const violations = checkPodSecurity(level, spec, version, {}, resolveFeatures({ kubernetesVersion }))
+  expect(violations.match(/procMount(?= \()|runAsNonRoot != true|runAsUser=0(?= \()/g) ?? []).toEqual(reasons)
 })
