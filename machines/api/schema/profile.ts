@@ -25,6 +25,7 @@ export interface GeneratedResource {
   readonly verbs: readonly string[]
   readonly subresources?: readonly SubresourceInfo[]
   readonly storageVersionHash?: string
+  readonly deprecationWarning?: string
   readonly definition?: string
   readonly columns?: readonly TableColumnDefinition[]
 }

@@ -340,4 +340,9 @@ export const UNGATED_CHANGES = {
   CELUnwrapOptionals: '1.33',
   /** The restricted Pod Security Standard allows image volumes, whatever version a namespace names. */
   RestrictedImageVolumes: '1.33',
+  /** Warnings. */
+  DeprecatedEndpoints: '1.33',
+  HeadlessServiceWarnings: '1.34',
+  DeprecatedPreferClose: '1.35',
+  DeprecatedExternalIPs: '1.36',
 } as const satisfies Record<string, KubernetesVersion>

@@ -20,7 +20,7 @@ export const getApiProfile = memoizeByIdentity(
     createApiProfile(
       features,
       selectRelease(definitions, features.release),
-      listBuiltInResources(features.release).map((resource) => applyResizeGate(resource, features)),
+      listBuiltInResources(features.release).map((resource) => applyDeprecation(applyResizeGate(resource, features), features)),
     ),
 )
 
@@ -37,3 +37,8 @@ function applyResizeGate(resource: GeneratedResource, features: Features): Gener
   const subresources = isEnabled(features, 'InPlacePodVerticalScaling') ? [...others, RESIZE] : others
   return { ...resource, subresources: subresources.sort((a, b) => (a.name < b.name ? -1 : 1)) }
 }
+
+const applyDeprecation = (resource: GeneratedResource, features: Features): GeneratedResource =>
+  resource.plural === 'endpoints' && isEnabled(features, 'DeprecatedEndpoints')
+    ? { ...resource, deprecationWarning: 'v1 Endpoints is deprecated in v1.33+; use discovery.k8s.io/v1 EndpointSlice' }
+    : resource

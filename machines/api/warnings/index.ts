@@ -1,4 +1,5 @@
 /** API server warnings for accepted writes (the registry strategies' `WarningsOnCreate` and `WarningsOnUpdate`). */
+import type { Features } from '../versions/features.ts'
 import type { ApiObject, core, ResourceName } from '#protocol/objects'
 import { validateDns1123Label } from '../validation/common/formats.ts'
 import { getNonWorkloadWarnings } from './non-workload.ts'
@@ -36,6 +37,7 @@ export function getWarningsForObject(
   resource: ResourceName,
   object: ApiObject,
   previous: ApiObject | undefined,
+  features: Features,
 ): readonly string[] {
   const isNew = previous === undefined
   if (!isNew && (resource === 'pods' || object.metadata.generation === previous.metadata.generation)) return []
@@ -46,7 +48,7 @@ export function getWarningsForObject(
       ...getPodSpecWarnings('spec', spec as never, object.metadata.annotations),
     ]
   const path = POD_TEMPLATE_PATHS[resource]
-  if (path === undefined) return getNonWorkloadWarnings(resource, object, spec)
+  if (path === undefined) return getNonWorkloadWarnings(resource, object, spec, features)
   const template = path.reduce<unknown>((part, name) => (part as Spec | undefined)?.[name], object) as Spec | undefined
   const nameWarnings =
     isNew && !RESOURCES_WITHOUT_NAME_WARNING.has(resource) ? getNameWarnings(object, 'Pod names and hostnames') : []

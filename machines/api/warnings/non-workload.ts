@@ -2,6 +2,7 @@
  * Warnings for resources that have no Pod template
  * (pkg/api/{service,persistentvolume,persistentvolumeclaim,storage,node}).
  */
+import { type Features, isEnabled } from '../versions/features.ts'
 import type { ApiObject, core, ObjectMeta, ResourceName, Secret } from '#protocol/objects'
 import { getTlsSecretWarnings } from './certificates.ts'
 import { getNodeLabelDeprecationMessage, getNodeSelectorTermWarnings } from './node-labels.ts'
@@ -12,10 +13,10 @@ type Spec = Readonly<Record<string, unknown>>
 const INGRESS_CLASS = 'kubernetes.io/ingress.class'
 const STORAGE_CLASS = 'volume.beta.kubernetes.io/storage-class'
 
-export const getNonWorkloadWarnings = (resource: ResourceName, object: ApiObject, spec: Spec): readonly string[] =>
-  WARNINGS_BY_RESOURCE[resource]?.(object, spec) ?? []
+export const getNonWorkloadWarnings = (resource: ResourceName, object: ApiObject, spec: Spec, features: Features): readonly string[] =>
+  WARNINGS_BY_RESOURCE[resource]?.(object, spec, features) ?? []
 
-const WARNINGS_BY_RESOURCE: Readonly<Record<ResourceName, (object: ApiObject, spec: Spec) => readonly string[]>> = {
+const WARNINGS_BY_RESOURCE: Readonly<Record<ResourceName, (object: ApiObject, spec: Spec, features: Features) => readonly string[]>> = {
   'ingresses.networking.k8s.io': ({ metadata }) =>
     metadata.annotations?.[INGRESS_CLASS] === undefined
       ? []
@@ -24,7 +25,7 @@ const WARNINGS_BY_RESOURCE: Readonly<Record<ResourceName, (object: ApiObject, sp
     const { type, data = {} } = object as Secret
     return type === 'kubernetes.io/tls' ? getTlsSecretWarnings(data) : []
   },
-  services: ({ metadata }, spec) => getServiceWarnings(spec, metadata.annotations),
+  services: ({ metadata }, spec, features) => getServiceWarnings(spec, metadata.annotations, features),
   persistentvolumeclaims: (object, spec) => [
     ...getStorageClassAnnotationWarnings(object),
     ...getPvcSpecWarnings('spec', spec as PvcSpecResources),
@@ -63,18 +64,36 @@ const RECYCLE_WARNING =
   'spec.persistentVolumeReclaimPolicy: The Recycle reclaim policy is deprecated. Instead, the recommended approach is to use dynamic provisioning.'
 
 /** Ports `GetWarningsForService`, except for the warnings about IPv6 address notation. */
-function getServiceWarnings({ type, externalName, externalIPs }: Spec, annotations: ObjectMeta['annotations']) {
+function getServiceWarnings(spec: core.ServiceSpec, annotations: ObjectMeta['annotations'], features: Features) {
+  const { type, externalName, externalIPs = [], trafficDistribution } = spec
   const isExternalName = type === 'ExternalName'
+  const isHeadless = type === 'ClusterIP' && spec.clusterIP === 'None'
+  const usesExternalIps = externalIPs.length > 0 && !isHeadless && !isExternalName
   return [
     ...(annotations?.[TOPOLOGY_HINTS_ANNOTATION] === undefined
       ? []
       : [`annotation ${TOPOLOGY_HINTS_ANNOTATION} is deprecated, please use ${TOPOLOGY_MODE_ANNOTATION} instead`]),
-    ...(isExternalName && Array.isArray(externalIPs) && externalIPs.length > 0
+    ...(isHeadless && isEnabled(features, 'HeadlessServiceWarnings') ? getHeadlessServiceWarnings(spec) : []),
+    ...(usesExternalIps && isEnabled(features, 'DeprecatedExternalIPs')
+      ? ['spec.externalIPs is deprecated and may no longer be implemented in some clusters']
+      : []),
+    ...(isExternalName && externalIPs.length > 0
       ? ['spec.externalIPs is ignored when spec.type is "ExternalName"']
       : []),
     ...(!isExternalName && externalName ? ['spec.externalName is ignored when spec.type is not "ExternalName"'] : []),
+    ...(trafficDistribution === 'PreferClose' && isEnabled(features, 'DeprecatedPreferClose')
+      ? ['spec.trafficDistribution: "PreferClose" is deprecated; use "PreferSameZone"']
+      : []),
   ]
 }
+
+const getHeadlessServiceWarnings = ({ loadBalancerIP, externalIPs = [], sessionAffinity }: core.ServiceSpec) =>
+  [
+    ...(loadBalancerIP ? ['loadBalancerIP'] : []),
+    ...(externalIPs.length > 0 ? ['externalIPs'] : []),
+    ...(sessionAffinity === 'ClientIP' ? ['SessionAffinity'] : []),
+  ].map((field) => `spec.${field} is ignored for headless services`)
+
 const TOPOLOGY_HINTS_ANNOTATION = 'service.kubernetes.io/topology-aware-hints'
 const TOPOLOGY_MODE_ANNOTATION = 'service.kubernetes.io/topology-mode'
 

@@ -209,7 +209,7 @@ function getObjectWarnings(context: WriteRequestContext): readonly string[] {
   const { features } = getRequestedResourceOrThrow(context)
   return [
     ...getAppArmorWarnings(request),
-    ...getWarningsForObject(request.resource, object, previous),
+    ...getWarningsForObject(request.resource, object, previous, features),
     ...getPodSecurityWarnings(context, object, previous, features),
   ]
 }
