@@ -206,7 +206,7 @@ export const FEATURE_GATES = {
   PodObservedGenerationTracking: { since: '1.33', on: '1.34', locked: '1.35', modelled: true },
   PodReadyToStartContainersCondition: { on: '1.32' },
   PodSchedulingReadiness: { on: '1.32', locked: '1.32' },
-  PodTopologyLabelsAdmission: { since: '1.33', on: '1.35' },
+  PodTopologyLabelsAdmission: { since: '1.33', on: '1.35', modelled: true },
   PodsAPI: { since: '1.36' },
   PortForwardWebsockets: { on: '1.32' },
   PreferSameTrafficDistribution: { since: '1.33', on: '1.34', locked: '1.35', modelled: true },

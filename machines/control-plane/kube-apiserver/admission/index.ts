@@ -22,6 +22,7 @@ import { namespaceLifecyclePlugin } from './namespace-lifecycle.ts'
 import { isAdmittedObject, type MutatingAdmissionPlugin, type ValidatingAdmissionPlugin } from './plugin.ts'
 import { validatePodResizeFitsNode } from './pod-resize.ts'
 import { enforcePodSecurity } from './pod-security/index.ts'
+import { podTopologyLabelsPlugin } from './pod-topology-labels.ts'
 import { evaluateAdmissionPolicies } from './policies/index.ts'
 import { priorityAdmissionPlugin, rejectSecondDefaultPriorityClass } from './priority.ts'
 import { runtimeClassPlugin } from './runtime-class.ts'
@@ -75,6 +76,7 @@ const PLUGINS_BY_NAME: Readonly<Record<string, readonly AdmissionPlugin[]>> = {
   StorageObjectInUseProtection: [storageObjectInUseProtectionPlugin],
   PersistentVolumeClaimResize: [validateClaimResize],
   RuntimeClass: [runtimeClassPlugin],
+  PodTopologyLabels: [podTopologyLabelsPlugin],
   DefaultIngressClass: [defaultIngressClassPlugin],
 }
 /** The upstream names of the plugins that can be disabled. */
