@@ -94,6 +94,8 @@ const RULES: ReadonlyMap<string, readonly Rule[]> = new Map(
     'storageclasses.storage.k8s.io': [rule('storage-parameter', 'parameters', hasUnknownStorageParameter)],
     'csidrivers.storage.k8s.io': [rule('csi-driver', 'spec.attachRequired', (required) => required === false)],
     'networkpolicies.networking.k8s.io': [rule('network-policy', 'spec')],
+    'servicecidrs.networking.k8s.io': [rule('service-cidr', 'metadata.name', (name) => name !== 'kubernetes')],
+    'ipaddresses.networking.k8s.io': [rule('service-cidr', 'spec')],
     'ingresses.networking.k8s.io': [rule('ingress', 'spec')],
     'apiservices.apiregistration.k8s.io': [rule('api-service', 'spec.service')],
     'customresourcedefinitions.apiextensions.k8s.io': [

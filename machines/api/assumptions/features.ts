@@ -85,6 +85,12 @@ export const SIMULATION_GAPS = {
     assumed: 'The load balancer ignores most provider annotations, such as those for TLS and health check timing.',
     override: 'Pass a `cloud` provider whose `ensureLoadBalancer` reads them.',
   },
+  'service-cidr': {
+    category: 'unmodelled',
+    assumed:
+      'An added ServiceCIDR is usable at once, but gets no Ready condition or finalizer. Cluster IPs have no IPAddress objects.',
+    override: 'Read `spec.clusterIPs` of Services; test the removal of a range on a real cluster.',
+  },
   'attached-volume': {
     category: 'unmodelled',
     assumed: 'Inline disks and block volumes without a CSI driver mount at once, without Multi-Attach errors.',

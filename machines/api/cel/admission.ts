@@ -58,7 +58,11 @@ export interface AdmissionCelOptions {
 
 const compileEnvironments = new Map<string, CelEnvironment>()
 /** Returns the CEL environment that type-checks expressions when a policy or webhook configuration is written. */
-export function getAdmissionCelCompileEnvironment({ features, params, authorizer }: AdmissionCelOptions): CelEnvironment {
+export function getAdmissionCelCompileEnvironment({
+  features,
+  params,
+  authorizer,
+}: AdmissionCelOptions): CelEnvironment {
   const key = `${features.release} ${params} ${authorizer}`
   const environment =
     compileEnvironments.get(key) ??

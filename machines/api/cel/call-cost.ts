@@ -40,9 +40,13 @@ export function computeCelCallCost(
   // The receiver of a set function is the namespace `sets`.
   return third?.kind === 'list' ? 1 + second.size * third.size * (name === 'equivalent' ? 2 : 1) : 1
 }
-const LIST_SCANS: ReadonlySet<string> = new Set('isSorted sum min max indexOf lastIndexOf slice reverse flatten'.split(' '))
+const LIST_SCANS: ReadonlySet<string> = new Set(
+  'isSorted sum min max indexOf lastIndexOf slice reverse flatten'.split(' '),
+)
 const STRING_SCANS: ReadonlySet<string> = new Set(
-  'lowerAscii upperAscii substring trim indexOf lastIndexOf url quantity isQuantity ip isIP cidr isCIDR semver isSemver'.split(' '),
+  'lowerAscii upperAscii substring trim indexOf lastIndexOf url quantity isQuantity ip isIP cidr isCIDR semver isSemver'.split(
+    ' ',
+  ),
 )
 
 function computeStringCallCost(name: string, size: number, argumentSize: number): number {

@@ -4,11 +4,18 @@
  * (k8s.io/apiserver/pkg/cel/environment).
  */
 
-import { CelMessage, type CelMessageType, type MaskedCelSource, maskCelInitializers, type ResolvedCelMessageType, restoreCelInitializers } from './initializers.ts'
 import { Environment, Optional, type ParseResult } from '@marcbachmann/cel-js'
 import { getOwnProperty } from '#base/collections/own-property'
 import { type CelAstNode, formatCelType, stripCelOverridePrefix } from './ast.ts'
 import { allowCelHasOnAnyExpression, guardCelDurationCalls } from './hooks.ts'
+import {
+  CelMessage,
+  type CelMessageType,
+  type MaskedCelSource,
+  maskCelInitializers,
+  type ResolvedCelMessageType,
+  restoreCelInitializers,
+} from './initializers.ts'
 import { formatCelLiteralErrors } from './literal-errors.ts'
 import { redirectOverriddenCelCalls, toCelOverrideSignature } from './overrides.ts'
 import { type CelCostBudget, CelCostTracker, createCelCostBudget } from './runtime-cost.ts'

@@ -83,7 +83,9 @@ function estimateComprehension(node: CelAstNode, iterationCost: number, scope: S
   const inner = new Map(scope).set(variable.args as string, schema?.items)
   // Of the macros with one variable, only `map` can have two further arguments.
   if (body.length > 1 && getCelFunctionName(node) !== 'map')
-    inner.set(variable.args as string, undefined).set(body.shift()?.args as string, schema?.items ?? valueSchema(schema))
+    inner
+      .set(variable.args as string, undefined)
+      .set(body.shift()?.args as string, schema?.items ?? valueSchema(schema))
   const stepCost = iterationCost + totalCost(body.map((part) => estimate(part, inner)))
   const accumulatorCost = node.checkedType?.kind === 'list' ? 11 : getCelFunctionName(node) === 'exists_one' ? 2 : 1
   return { cost: cost + accumulatorCost + (size === 0 ? 0 : size * stepCost), size }

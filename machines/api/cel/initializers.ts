@@ -53,7 +53,12 @@ export function maskCelInitializers(expression: string): MaskedCelSource {
     const mask = (text: string) => characters.splice(index, token.length, ...text.padEnd(token.length))
     const literal = open.at(-1)
     if (token === '{' || (token === '[' && !endsOperand(previous))) {
-      const opened = { optionalEntries: [], fieldNames: [], entryIndex: 0, ...(isName(previous) && { typeName: previous }) }
+      const opened = {
+        optionalEntries: [],
+        fieldNames: [],
+        entryIndex: 0,
+        ...(isName(previous) && { typeName: previous }),
+      }
       literals.set(index, opened)
       open.push(opened)
     } else if (token === '(' || token === '[') open.push(undefined)
@@ -160,7 +165,9 @@ const createMessage = (
     return checker.getType(typeName)
   },
   evaluate(evaluator, _, scope) {
-    const fields = entries.map((entry) => [entry.field, toEntryValue(entry, evaluator.run(entry.value, scope))] as const)
+    const fields = entries.map(
+      (entry) => [entry.field, toEntryValue(entry, evaluator.run(entry.value, scope))] as const,
+    )
     return new (type as ResolvedCelMessageType).ctor(typeName, toRecord(fields))
   },
 })

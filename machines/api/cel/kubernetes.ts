@@ -1,18 +1,18 @@
 /** The base CEL environment of Kubernetes (k8s.io/apiserver/pkg/cel/environment/base.go). */
 
 import { type Feature, type Features, isEnabled } from '../versions/features.ts'
-import { CEL_TWO_VARIABLE_COMPREHENSIONS_LIBRARY } from './library/comprehensions.ts'
-import { CEL_LIST_EXTENSIONS_LIBRARY } from './library/list-extensions.ts'
-import { CEL_SEMVER_LIBRARY } from './library/semver.ts'
 import { CelEnvironment, type CelLibrary } from './engine.ts'
 import { CEL_AUTHORIZATION_LIBRARY } from './library/authorizer.ts'
+import { CEL_TWO_VARIABLE_COMPREHENSIONS_LIBRARY } from './library/comprehensions.ts'
 import { CEL_CONVERSIONS_LIBRARY } from './library/conversions.ts'
 import { CEL_IP_LIBRARY } from './library/ip.ts'
+import { CEL_LIST_EXTENSIONS_LIBRARY } from './library/list-extensions.ts'
 import { CEL_LISTS_LIBRARY, CEL_SETS_LIBRARY } from './library/lists.ts'
 import { CEL_NAMED_FORMATS_LIBRARY } from './library/named-formats.ts'
 import { CEL_FIRST_AND_LAST_LIBRARY, CEL_OPTIONALS_LIBRARY, CEL_UNWRAP_OPTIONALS_LIBRARY } from './library/optionals.ts'
 import { CEL_QUANTITY_LIBRARY } from './library/quantities.ts'
 import { CEL_REGEX_LIBRARY } from './library/regex.ts'
+import { CEL_SEMVER_LIBRARY } from './library/semver.ts'
 import { CEL_STRINGS_LIBRARY } from './library/strings.ts'
 import { CEL_URL_LIBRARY } from './library/urls.ts'
 

@@ -1,7 +1,7 @@
 /** The validators of resources that configure the API server, and of CSI resources. */
 
-import { validateMutatingPolicy, validateMutatingPolicyBinding } from './admissionregistration/mutating-policies.ts'
 import { validateAdmissionPolicy, validateAdmissionPolicyBinding } from './admissionregistration/admission-policies.ts'
+import { validateMutatingPolicy, validateMutatingPolicyBinding } from './admissionregistration/mutating-policies.ts'
 import { validateWebhookConfiguration } from './admissionregistration/webhooks.ts'
 import { validateApiService } from './apiregistration/api-services.ts'
 import { validateCsrApproval, validateCsrStatusUpdate } from './certificates/signing-request-status.ts'

@@ -173,7 +173,7 @@ export const FEATURE_GATES = {
   MaxUnavailableStatefulSet: { modelled: true },
   MemoryManager: { until: '1.35', on: '1.32', locked: '1.32' },
   MemoryQoS: {},
-  MultiCIDRServiceAllocator: { on: '1.33', locked: '1.34' },
+  MultiCIDRServiceAllocator: { on: '1.33', locked: '1.34', modelled: true },
   MutableCSINodeAllocatableCount: { since: '1.33', on: '1.35', locked: '1.36' },
   MutablePVNodeAffinity: { since: '1.35' },
   MutablePodResourcesForSuspendedJobs: { since: '1.35', on: '1.36', modelled: true },

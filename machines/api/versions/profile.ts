@@ -20,7 +20,9 @@ export const getApiProfile = memoizeByIdentity(
     createApiProfile(
       features,
       selectRelease(definitions, features.release),
-      listBuiltInResources(features.release).map((resource) => applyDeprecation(applyResizeGate(resource, features), features)),
+      listBuiltInResources(features.release).map((resource) =>
+        applyDeprecation(applyResizeGate(resource, features), features),
+      ),
     ),
 )
 

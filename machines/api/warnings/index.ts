@@ -1,7 +1,8 @@
 /** API server warnings for accepted writes (the registry strategies' `WarningsOnCreate` and `WarningsOnUpdate`). */
-import type { Features } from '../versions/features.ts'
+
 import type { ApiObject, core, ResourceName } from '#protocol/objects'
 import { validateDns1123Label } from '../validation/common/formats.ts'
+import type { Features } from '../versions/features.ts'
 import { getNonWorkloadWarnings } from './non-workload.ts'
 import { getPodSpecWarnings } from './pod-spec.ts'
 import { getPvcSpecWarnings, type PvcSpecResources } from './volumes.ts'

@@ -2,8 +2,9 @@
  * Warnings for resources that have no Pod template
  * (pkg/api/{service,persistentvolume,persistentvolumeclaim,storage,node}).
  */
-import { type Features, isEnabled } from '../versions/features.ts'
+
 import type { ApiObject, core, ObjectMeta, ResourceName, Secret } from '#protocol/objects'
+import { type Features, isEnabled } from '../versions/features.ts'
 import { getTlsSecretWarnings } from './certificates.ts'
 import { getNodeLabelDeprecationMessage, getNodeSelectorTermWarnings } from './node-labels.ts'
 import { getPersistentVolumeSourceWarnings, getPvcSpecWarnings, type PvcSpecResources } from './volumes.ts'
@@ -13,10 +14,16 @@ type Spec = Readonly<Record<string, unknown>>
 const INGRESS_CLASS = 'kubernetes.io/ingress.class'
 const STORAGE_CLASS = 'volume.beta.kubernetes.io/storage-class'
 
-export const getNonWorkloadWarnings = (resource: ResourceName, object: ApiObject, spec: Spec, features: Features): readonly string[] =>
-  WARNINGS_BY_RESOURCE[resource]?.(object, spec, features) ?? []
+export const getNonWorkloadWarnings = (
+  resource: ResourceName,
+  object: ApiObject,
+  spec: Spec,
+  features: Features,
+): readonly string[] => WARNINGS_BY_RESOURCE[resource]?.(object, spec, features) ?? []
 
-const WARNINGS_BY_RESOURCE: Readonly<Record<ResourceName, (object: ApiObject, spec: Spec, features: Features) => readonly string[]>> = {
+const WARNINGS_BY_RESOURCE: Readonly<
+  Record<ResourceName, (object: ApiObject, spec: Spec, features: Features) => readonly string[]>
+> = {
   'ingresses.networking.k8s.io': ({ metadata }) =>
     metadata.annotations?.[INGRESS_CLASS] === undefined
       ? []

@@ -43,7 +43,8 @@ export const apiWriteRequestMachine = setup({
       memberIndex: 0,
       budgetDecision: undefined,
       step: undefined,
-      needsWebhooks: mayMatchWebhooks(input.cache, input.request) || mayMatchMutatingPolicies(input.cache, input.request),
+      needsWebhooks:
+        mayMatchWebhooks(input.cache, input.request) || mayMatchMutatingPolicies(input.cache, input.request),
       converter: findConversionWebhook(input.cache, input.request.resource),
       stored: undefined,
       convertedValue: undefined,

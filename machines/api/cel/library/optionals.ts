@@ -1,7 +1,7 @@
 /** CEL functions for optional values (cel-go/cel/library.go). */
 import type { CelAstNode } from '../ast.ts'
-import type { CelMacro, CelMacroCall, CelScope } from '../macro.ts'
 import { type CelLibrary, toCelOptional, unwrapCelOptional } from '../engine.ts'
+import type { CelMacro, CelMacroCall, CelScope } from '../macro.ts'
 
 function isZero(value: unknown): boolean {
   if (typeof value !== 'object' || value === null) return !value
@@ -21,7 +21,10 @@ function createOptMapMacro(wrapResult: boolean) {
     return {
       typeCheck(checker, _, scope) {
         const { kind, valueType } = checker.check(receiver, scope)
-        inner = scope.forkWithVariable(name.args as string, (kind === 'optional' && valueType) || checker.getType('dyn'))
+        inner = scope.forkWithVariable(
+          name.args as string,
+          (kind === 'optional' && valueType) || checker.getType('dyn'),
+        )
         const type = checker.check(body, inner)
         return wrapResult ? checker.registry.getOptionalType(type) : type
       },

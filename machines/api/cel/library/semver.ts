@@ -34,7 +34,7 @@ function parse(text: string, shouldNormalize: boolean): Semver | undefined {
 function normalize(text: string): string {
   const [, numbers = '', suffix = ''] = /^v?([\d.]*)(.*)$/s.exec(text) ?? []
   const parts = numbers.split('.').map((part) => part.replace(/^0+(?=\d)/, ''))
-  while (suffix === '' && parts.length < 3) parts.push('0')
+  if (suffix === '') parts.push(...['0', '0'].slice(parts.length - 1))
   return parts.join('.') + suffix
 }
 

@@ -1,6 +1,7 @@
 /** Validation of ValidatingAdmissionPolicies and their bindings (pkg/apis/admissionregistration/validation). */
-import type { Features } from '../../versions/features.ts'
+
 import type { ApiObject, LabelSelector } from '#protocol/objects'
+import type { Features } from '../../versions/features.ts'
 import {
   validateDns1035Label,
   validateDns1123Subdomain,
@@ -35,11 +36,11 @@ interface PolicyValidation {
   readonly reason?: string
 }
 export interface CommonPolicySpec {
-    readonly failurePolicy?: string
-    readonly paramKind?: { readonly apiVersion?: string; readonly kind?: string }
-    readonly matchConstraints?: MatchResources
-    readonly matchConditions?: readonly NamedCelExpression[]
-    readonly variables?: readonly NamedCelExpression[]
+  readonly failurePolicy?: string
+  readonly paramKind?: { readonly apiVersion?: string; readonly kind?: string }
+  readonly matchConstraints?: MatchResources
+  readonly matchConditions?: readonly NamedCelExpression[]
+  readonly variables?: readonly NamedCelExpression[]
 }
 interface AdmissionPolicy extends ApiObject {
   readonly spec?: CommonPolicySpec & {
@@ -49,7 +50,11 @@ interface AdmissionPolicy extends ApiObject {
 }
 
 /** Ports `ValidateValidatingAdmissionPolicy`. The caller validates ObjectMeta first. */
-export function validateAdmissionPolicy(errors: ErrorList, { metadata, spec = {} }: AdmissionPolicy, features: Features): void {
+export function validateAdmissionPolicy(
+  errors: ErrorList,
+  { metadata, spec = {} }: AdmissionPolicy,
+  features: Features,
+): void {
   const { validations = [], auditAnnotations = [] } = spec
   const scope = validateCommonPolicyFields(errors, spec, features)
   if (validations.length + auditAnnotations.length === 0) {
@@ -201,7 +206,10 @@ export function validateAdmissionPolicyBinding(errors: ErrorList, { spec = {} }:
   validateActions(errors, 'spec.validationActions', spec.validationActions ?? [])
 }
 
-export function validateCommonBindingFields(errors: ErrorList, spec: NonNullable<AdmissionPolicyBinding['spec']>): void {
+export function validateCommonBindingFields(
+  errors: ErrorList,
+  spec: NonNullable<AdmissionPolicyBinding['spec']>,
+): void {
   const { policyName = '', paramRef, matchResources } = spec
   if (policyName === '') errors.push(fieldRequired('spec.policyName'))
   else addInvalidFieldErrors(errors, 'spec.policyName', policyName, validateDns1123Subdomain(policyName))

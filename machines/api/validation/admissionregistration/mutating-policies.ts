@@ -1,8 +1,19 @@
 /** Validation of MutatingAdmissionPolicies and their bindings (pkg/apis/admissionregistration/validation). */
 import type { ApiObject } from '#protocol/objects'
 import type { Features } from '../../versions/features.ts'
-import { type ErrorList, fieldInvalid, fieldNotSupported, fieldRequired, validateRequiredEnum } from '../field-errors.ts'
-import { type AdmissionPolicyBinding, type CommonPolicySpec, validateCommonBindingFields, validateCommonPolicyFields } from './admission-policies.ts'
+import {
+  type ErrorList,
+  fieldInvalid,
+  fieldNotSupported,
+  fieldRequired,
+  validateRequiredEnum,
+} from '../field-errors.ts'
+import {
+  type AdmissionPolicyBinding,
+  type CommonPolicySpec,
+  validateCommonBindingFields,
+  validateCommonPolicyFields,
+} from './admission-policies.ts'
 import { type AdmissionCelScope, validateCelExpression } from './expressions.ts'
 import type { MatchResources } from './match-rules.ts'
 
@@ -55,5 +66,6 @@ function validateMutation(errors: ErrorList, field: string, mutation: PolicyMuta
   if (mutation[own] === undefined) errors.push(fieldRequired(`${field}.${own}`, `must ${condition}`))
   else if (!expression) errors.push(fieldRequired(`${field}.${own}.expression`))
   else validateCelExpression(errors, `${field}.${own}.expression`, expression, scope, [resultType])
-  if (mutation[other] !== undefined) errors.push(fieldInvalid(`${field}.${other}`, `{${other}}`, `must not ${condition}`))
+  if (mutation[other] !== undefined)
+    errors.push(fieldInvalid(`${field}.${other}`, `{${other}}`, `must not ${condition}`))
 }

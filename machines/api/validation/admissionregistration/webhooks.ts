@@ -1,6 +1,7 @@
 /** Validation of admission webhook configurations (pkg/apis/admissionregistration/validation). */
-import type { Features } from '../../versions/features.ts'
+
 import type { ApiObject, LabelSelector } from '#protocol/objects'
+import type { Features } from '../../versions/features.ts'
 import { validateDns1035Label, validateDns1123Subdomain } from '../common/formats.ts'
 import { validateLabelSelector } from '../common/labels.ts'
 import {
@@ -89,7 +90,11 @@ function validateWebhook(errors: ErrorList, field: string, hook: Webhook, featur
   validateLabelSelector(errors, `${field}.objectSelector`, hook.objectSelector)
   validateEnum('reinvocationPolicy', ['IfNeeded', 'Never'])
   validateWebhookClientConfig(errors, `${field}.clientConfig`, hook.clientConfig ?? {})
-  validateMatchConditions(errors, `${field}.matchConditions`, hook.matchConditions ?? [], { features, params: false, authorizer: true })
+  validateMatchConditions(errors, `${field}.matchConditions`, hook.matchConditions ?? [], {
+    features,
+    params: false,
+    authorizer: true,
+  })
 }
 
 /** Ports upstream's `IsFullyQualifiedName`. */

@@ -3,12 +3,12 @@
  * `ValidateCustomResourceDefinitionOpenAPISchema`).
  */
 
-import type { Features } from '../../versions/features.ts'
 import type { CelCompileResult, CelTypeDeclaration } from '../../cel/engine.ts'
 import { computeMaxSchemaCardinality, estimateCelCost } from '../../cel/estimated-cost.ts'
 import { getKubernetesCelEnvironment } from '../../cel/kubernetes.ts'
 import { schemaToCelType } from '../../cel/structural.ts'
 import type { Schema } from '../../schema/schema.ts'
+import type { Features } from '../../versions/features.ts'
 import { type ErrorList, fieldInvalid, GoLiteral } from '../field-errors.ts'
 import { type CrdValidationRule, iterateChildSchemas, type JsonSchemaProps } from './json-schema-props.ts'
 import { CelRuleCostChecker } from './rule-costs.ts'
@@ -24,9 +24,19 @@ interface Scope {
 }
 
 /** Compiles every rule of a root schema and checks its estimated cost. */
-export function validateCrdCelRules(errors: ErrorList, field: string, schema: JsonSchemaProps, features: Features): void {
+export function validateCrdCelRules(
+  errors: ErrorList,
+  field: string,
+  schema: JsonSchemaProps,
+  features: Features,
+): void {
   const costs = new CelRuleCostChecker(errors)
-  validateSubtree(errors, field, { features, schema: schema as Schema, costs, cardinality: 1, uncorrelatable: undefined }, true)
+  validateSubtree(
+    errors,
+    field,
+    { features, schema: schema as Schema, costs, cardinality: 1, uncorrelatable: undefined },
+    true,
+  )
   costs.checkTotal(field)
 }
 

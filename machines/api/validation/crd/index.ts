@@ -1,6 +1,7 @@
 /** Validation of CustomResourceDefinitions (apiextensions-apiserver pkg/apis/apiextensions/validation). */
-import type { Features } from '../../versions/features.ts'
+
 import type { ApiObject } from '#protocol/objects'
+import type { Features } from '../../versions/features.ts'
 import { validateDns1035Label, validateDns1123Subdomain } from '../common/formats.ts'
 import {
   type ErrorList,
@@ -45,7 +46,12 @@ export function validateCustomResourceDefinition(errors: ErrorList, crd: Crd, fe
 }
 
 /** Validates a CRD update. Group and plural are immutable, as are kind and scope once the CRD is established. */
-export function validateCustomResourceDefinitionUpdate(errors: ErrorList, next: Crd, previous: Crd, features: Features): void {
+export function validateCustomResourceDefinitionUpdate(
+  errors: ErrorList,
+  next: Crd,
+  previous: Crd,
+  features: Features,
+): void {
   validateSpecAndStatus(errors, next, features)
   const [newSpec, oldSpec] = [next.spec ?? {}, previous.spec ?? {}]
   const requireUnchanged = (field: string, value = '', old = ''): void => {

@@ -1,8 +1,8 @@
 /** Validation of a CRD's per-version fields: schema, subresources, printer columns and selectable fields. */
 
-import type { Features } from '../../versions/features.ts'
 import { getOwnProperty } from '#base/collections/own-property'
 import type { Schema } from '../../schema/schema.ts'
+import type { Features } from '../../versions/features.ts'
 import { validateValueAgainstSchema } from '../custom-resources/validate.ts'
 import {
   type ErrorList,
@@ -37,7 +37,13 @@ export function validateCrdVersionFields(
 }
 
 /** Ports upstream's `validateCustomResourceDefinitionValidation`. */
-function validateRootSchema(errors: ErrorList, field: string, schema: JsonSchemaProps, hasStatus: boolean, features: Features): void {
+function validateRootSchema(
+  errors: ErrorList,
+  field: string,
+  schema: JsonSchemaProps,
+  hasStatus: boolean,
+  features: Features,
+): void {
   if (hasStatus && (schema.type ?? '') !== '' && schema.type !== 'object') {
     const detail = 'only "object" is allowed as the type at the root of the schema if the status subresource is enabled'
     errors.push(fieldInvalid(`${field}.type`, schema.type, detail))

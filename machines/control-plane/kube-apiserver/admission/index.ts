@@ -42,6 +42,7 @@ export const BUILT_IN_MUTATING_PLUGINS: readonly MutatingAdmissionPlugin[] = [
   storageObjectInUseProtectionPlugin,
   runtimeClassPlugin,
   defaultIngressClassPlugin,
+  podTopologyLabelsPlugin,
 ]
 /** Upstream makes these changes in the registry, so they follow the mutating webhooks. */
 export const REGISTRY_MUTATIONS: readonly MutatingAdmissionPlugin[] = [

@@ -5,7 +5,7 @@
  */
 
 import { formatIpAddress, parseIpSloppy } from '#base/net/ip-address'
-import { type Cidr, cidrContains, getIndexedIp, parseCidr } from '#base/net/ipv4'
+import { type Cidr, cidrContains, getIndexedIp } from '#base/net/ipv4'
 import { type ApiObject, objectKey, type Service } from '#protocol/objects'
 import { deriveRandom } from '#runtime/contract'
 import { type RegistryWriteAttempt, rejectWrite } from '../registry/attempt.ts'
@@ -17,6 +17,7 @@ import type { AllocatedIpsAndPorts, ServiceAllocationResult, ServiceSpec } from 
 import { allocateServiceNodePorts } from './node-ports.ts'
 import type { MutatingAdmissionPlugin } from './plugin.ts'
 import { validateIpFamiliesForCluster } from './service-ip-families.ts'
+import { listReservedAddresses, listServiceRanges, usesServiceCidrs } from './service-ranges.ts'
 
 export const allocateServiceIpsAndPorts: MutatingAdmissionPlugin = (attempt, object, previous) => {
   const { request, resourceInfo } = attempt
@@ -33,16 +34,19 @@ export const allocateServiceIpsAndPorts: MutatingAdmissionPlugin = (attempt, obj
   const allocations = collectOtherAllocations(attempt, service)
   // Validation rejects a change to an allocated IP.
   const hasClusterIp = Boolean((previous as Service | undefined)?.spec.clusterIP)
-  const ipResult = hasClusterIp ? service.spec : allocateClusterIp(attempt, service, allocations)
+  const ipResult = hasClusterIp
+    ? service.spec
+    : allocateClusterIp(attempt, service, previous as Service | undefined, allocations)
   if ('actionType' in ipResult) return ipResult
   const portResult = allocateServiceNodePorts(attempt, { ...service, spec: ipResult }, allocations)
   return 'actionType' in portResult ? portResult : { ...service, spec: portResult }
 }
 
 /** Scans all other Services on every write, which is cheap because Services are few and rarely change. */
-function collectOtherAllocations({ cache, request }: RegistryWriteAttempt, service: Service): AllocatedIpsAndPorts {
+function collectOtherAllocations(attempt: RegistryWriteAttempt, service: Service): AllocatedIpsAndPorts {
+  const { cache, request } = attempt
   const serviceKey = `${request.namespace}/${service.metadata.name}`
-  const addresses = new Set<string>()
+  const addresses = new Set(listReservedAddresses(attempt))
   const ports = new Set<string>()
   getResourceCache(cache, 'services').objects.forEach((object: ApiObject) => {
     if (objectKey(object) === serviceKey) return
@@ -57,6 +61,7 @@ function collectOtherAllocations({ cache, request }: RegistryWriteAttempt, servi
 function allocateClusterIp(
   attempt: RegistryWriteAttempt,
   service: Service,
+  previous: Service | undefined,
   allocations: AllocatedIpsAndPorts,
 ): ServiceAllocationResult {
   const { spec, metadata } = service
@@ -65,7 +70,9 @@ function allocateClusterIp(
   if (requestedIp === 'None')
     return { ...spec, clusterIP: 'None', clusterIPs: ['None'], ...families, ...defaultHeadlessIpFamilies(spec) }
   if (requestedIp === undefined || requestedIp === '') {
-    const address = findFreeClusterIp(attempt, allocations, objectKey(service))
+    const [address] = listServiceRanges(attempt).flatMap(
+      (range) => findFreeClusterIp(attempt, range, allocations, objectKey(service)) ?? [],
+    )
     if (address === undefined)
       return rejectWrite(
         newFailureStatus(
@@ -76,7 +83,8 @@ function allocateClusterIp(
       )
     return { ...spec, clusterIP: address, clusterIPs: [address], ...families }
   }
-  const reason = checkRequestedIp(requestedIp, attempt.flags.serviceCidr, allocations)
+  const isOwn = previous?.spec.clusterIP === requestedIp
+  const reason = isOwn ? undefined : checkRequestedIp(attempt, requestedIp, allocations)
   if (reason === undefined)
     return { ...spec, clusterIP: requestedIp, clusterIPs: spec.clusterIPs ?? [requestedIp], ...families }
   const message = `Invalid value: []string{"${requestedIp}"}: failed to allocate IP ${requestedIp}: ${reason}`
@@ -94,16 +102,19 @@ const defaultHeadlessIpFamilies = ({ selector, ipFamilyPolicy }: ServiceSpec): P
     : { ipFamilies: ['IPv4', 'IPv6'], ipFamilyPolicy: 'RequireDualStack' }
 
 function checkRequestedIp(
+  attempt: RegistryWriteAttempt,
   address: string,
-  serviceCidr: string,
   { addresses }: AllocatedIpsAndPorts,
 ): string | undefined {
-  const cidr = parseCidr(serviceCidr)
-  const ip = parseIpSloppy(address)
-  if (cidr === undefined || ip?.bits !== 32 || !cidrContains(cidr, Number(ip.value))) {
-    return `the provided IP (${address}) is not in the valid range. The range of valid IPs is ${serviceCidr}`
-  }
-  return addresses.has(formatIpAddress(ip)) ? 'provided IP is already allocated' : undefined
+  const parsed = parseIpSloppy(address)
+  const ip = parsed?.bits === 32 ? Number(parsed.value) : -1
+  const ranges = listServiceRanges(attempt).filter((range) => cidrContains(range, ip))
+  const isHostAddress = ranges.some(({ base, size }) => ip > base && ip < base + size - 1)
+  if (usesServiceCidrs(attempt.profile) && !isHostAddress)
+    return 'the provided network does not match the current range'
+  if (parsed === undefined || ranges.length === 0)
+    return `the provided IP (${address}) is not in the valid range. The range of valid IPs is ${attempt.flags.serviceCidr}`
+  return addresses.has(formatIpAddress(parsed)) ? 'provided IP is already allocated' : undefined
 }
 
 /**
@@ -111,11 +122,11 @@ function checkRequestedIp(
  * until the upper one is full.
  */
 function findFreeClusterIp(
-  { seed, attempt, flags }: RegistryWriteAttempt,
+  { seed, attempt }: RegistryWriteAttempt,
+  cidr: Cidr,
   { addresses }: AllocatedIpsAndPorts,
   key: string,
 ): string | undefined {
-  const cidr = parseCidr(flags.serviceCidr) as Cidr
   const lowerSize = cidr.size <= 16 ? 0 : Math.min(Math.max(16, cidr.size / 16), 256)
   const upperSize = cidr.size - lowerSize - 2
   const start = deriveRandom(seed, 'clusterIP', key, attempt) % upperSize

@@ -9,6 +9,7 @@ import type { ApiProfile } from '#api/schema/schema'
 import { md5 } from '#base/encoding/md5'
 import { type Cidr, getIndexedIp, parseCidr } from '#base/net/ipv4'
 import { formatRfc3339, formatRfc3339Micro } from '#base/time/time'
+import { SERVICE_CIDRS_RESOURCE, usesServiceCidrs } from '../admission/service-ranges.ts'
 import { DEFAULT_APISERVER_FLAGS } from '../flags.ts'
 import { type BootstrapManifest, type BootstrapObject, toBootstrapObject } from './default-objects.ts'
 
@@ -43,6 +44,14 @@ export const buildApiserverObjects = ({
     metadata: { name: 'kube-apiserver-legacy-service-account-token-tracking', namespace: 'kube-system' },
     data: { since: formatRfc3339(at).slice(0, '2026-01-01'.length) },
   }),
+  ...(usesServiceCidrs(profile)
+    ? [
+        toBootstrapObject(profile, SERVICE_CIDRS_RESOURCE, {
+          metadata: { name: 'kubernetes' },
+          spec: { cidrs: [serviceCidr] },
+        }),
+      ]
+    : []),
   toBootstrapObject(profile, 'services', buildKubernetesService(getIndexedIp(parseCidr(serviceCidr) as Cidr, 1))),
   toBootstrapObject(profile, 'endpoints', {
     metadata: buildServiceMetadata({ 'endpointslice.kubernetes.io/skip-mirror': 'true' }),

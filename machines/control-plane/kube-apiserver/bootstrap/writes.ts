@@ -46,11 +46,15 @@ function prepareNewObject(
   const identity = { uid: generateUid(seed, resourceInfo.name, path, at), creationTimestamp: formatRfc3339(at) }
   const metadata = shallowMerge(object.metadata, strategy.hasGeneration ? { ...identity, generation: 1 } : identity)
   const prepared = strategy.prepareForCreate(shallowMerge(object, { metadata }) as ApiObject)
-  return deepFreeze(
-    (resourceInfo.kind === 'FlowSchema'
-      ? shallowMerge(prepared, buildFlowSchemaStatus(prepared as FlowSchema, at))
-      : prepared) as ApiObject,
-  )
+  if (resourceInfo.kind === 'FlowSchema')
+    return deepFreeze(shallowMerge(prepared, buildFlowSchemaStatus(prepared as FlowSchema, at)))
+  return deepFreeze(resourceInfo.kind === 'ServiceCIDR' ? shallowMerge(prepared, buildServiceCidrStatus(at)) : prepared)
+}
+
+function buildServiceCidrStatus(at: number) {
+  const message = 'Kubernetes default Service CIDR is ready'
+  const condition = { type: 'Ready', status: 'True', lastTransitionTime: formatRfc3339(at), reason: '', message }
+  return { status: { conditions: [condition] } }
 }
 
 /**

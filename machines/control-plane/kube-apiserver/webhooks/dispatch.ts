@@ -5,8 +5,8 @@ import { deepEqual } from '#base/collections/equality'
 import type { Status } from '#protocol/api'
 import type { ApiObject } from '#protocol/objects'
 import { BUILT_IN_MUTATING_PLUGINS, REGISTRY_MUTATIONS, runMutatingAdmission } from '../admission/index.ts'
-import { type AdmissionAttributes, buildDraftAttributes } from '../admission/policies/attributes.ts'
 import { decodeMutatedObject } from '../admission/mutated-object.ts'
+import { type AdmissionAttributes, buildDraftAttributes } from '../admission/policies/attributes.ts'
 import { type PolicyMutationState, runMutatingPolicies } from '../admission/policies/mutating.ts'
 import {
   type EtcdObjectReadRequest,
@@ -66,10 +66,7 @@ export function* dispatchMutatingWebhooks(
 
 function* callMutatingWebhook(mutation: Mutation, webhook: AdmissionWebhook): WebhookExchange<Status | undefined> {
   const { attempt, object, current } = mutation
-  const invocation = yield* prepareInvocation(
-    webhook,
-    buildDraftAttributes(attempt, object, current),
-  )
+  const invocation = yield* prepareInvocation(webhook, buildDraftAttributes(attempt, object, current))
   if (invocation === undefined || 'code' in invocation) return invocation
   const { review } = invocation
   const [result] = yield [{ webhook, review }]

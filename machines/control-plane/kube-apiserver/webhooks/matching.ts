@@ -48,10 +48,16 @@ export const mayMatchWebhooks = (cache: WatchCache, request: ApiRequest): boolea
 export function mayMatchMutatingPolicies(cache: WatchCache, request: ApiRequest): boolean {
   const hooks = getPolicyHooks(cache, 'mutating')
   if (hooks.length === 0 || request.resource.endsWith('.admissionregistration.k8s.io')) return false
-  return namesResource(hooks.map(({ policy }) => ({ rules: policy.spec.matchConstraints?.resourceRules ?? [] })), request)
+  return namesResource(
+    hooks.map(({ policy }) => ({ rules: policy.spec.matchConstraints?.resourceRules ?? [] })),
+    request,
+  )
 }
 
-function namesResource(webhooks: readonly Pick<AdmissionWebhook, 'rules'>[], { resource, subresource }: ApiRequest): boolean {
+function namesResource(
+  webhooks: readonly Pick<AdmissionWebhook, 'rules'>[],
+  { resource, subresource }: ApiRequest,
+): boolean {
   if (webhooks.length === 0) return false
   const [plural = '', group = ''] = resource.split(/\.(.*)/)
   // Events are served in two groups.

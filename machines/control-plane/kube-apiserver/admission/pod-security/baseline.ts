@@ -67,7 +67,12 @@ const hostPortsCheck: PodSecurityCheck = {
   },
 }
 
-const listProbeHosts = ({ livenessProbe, readinessProbe, startupProbe, lifecycle }: core.Container): readonly string[] =>
+const listProbeHosts = ({
+  livenessProbe,
+  readinessProbe,
+  startupProbe,
+  lifecycle,
+}: core.Container): readonly string[] =>
   [livenessProbe, readinessProbe, startupProbe, lifecycle?.postStart, lifecycle?.preStop]
     .flatMap((handler) => [handler?.httpGet?.host, handler?.tcpSocket?.host])
     .flatMap((host) => host || [])

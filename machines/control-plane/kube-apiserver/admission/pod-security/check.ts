@@ -17,7 +17,11 @@ export interface PodSecurityCheck {
   readonly sinceMinorVersion?: number
   /** The baseline check that this stricter check overrides. */
   readonly replaces?: PodSecurityCheck
-  readonly findViolation: (pod: Required<PodOrTemplate>, minor: number, features: Features) => PodSecurityViolation | undefined
+  readonly findViolation: (
+    pod: Required<PodOrTemplate>,
+    minor: number,
+    features: Features,
+  ) => PodSecurityViolation | undefined
 }
 
 /** Exempts Pods in a user namespace, whose root is not the host's. Before v1.35, only a feature gate does so. */

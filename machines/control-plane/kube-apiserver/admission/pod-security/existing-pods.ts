@@ -51,7 +51,11 @@ function prioritizePods(pods: readonly Pod[]): readonly Pod[] {
 }
 
 /** Returns one warning for each group of Pods with the same violations, naming the group's first Pod. */
-function summarizeViolations(pods: readonly Pod[], standard: PodSecurityStandard, features: Features): readonly string[] {
+function summarizeViolations(
+  pods: readonly Pod[],
+  standard: PodSecurityStandard,
+  features: Features,
+): readonly string[] {
   const podsByReasons = new Map<string, string[]>()
   for (const pod of pods) {
     const reasons = findPodSecurityViolations(pod, standard, features).map(({ reason }) => reason)

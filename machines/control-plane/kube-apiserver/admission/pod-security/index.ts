@@ -25,7 +25,9 @@ export const enforcePodSecurity: ValidatingAdmissionPlugin = (attempt, object, p
   const { enforce } = getNamespaceLevels(attempt)
   if (enforce.level === 'privileged' || !isSignificantPodUpdate(object as Pod, previous as Pod | undefined))
     return undefined
-  const reason = formatPodSecurityViolations(findPodSecurityViolations(object as Pod, enforce, attempt.profile.features))
+  const reason = formatPodSecurityViolations(
+    findPodSecurityViolations(object as Pod, enforce, attempt.profile.features),
+  )
   return reason === ''
     ? undefined
     : rejectAdmission(attempt, object, `violates PodSecurity ${formatPodSecurityStandard(enforce)}: ${reason}`)

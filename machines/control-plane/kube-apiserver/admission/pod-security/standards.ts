@@ -12,14 +12,17 @@ export function findPodSecurityViolations(
 ): readonly PodSecurityViolation[] {
   if (spec === undefined) return []
   const minor = getPodSecurityMinorVersion(standard, features)
-  return selectChecks(standard, minor).flatMap((check) => check.findViolation({ metadata, spec }, minor, features) ?? [])
+  return selectChecks(standard, minor).flatMap(
+    (check) => check.findViolation({ metadata, spec }, minor, features) ?? [],
+  )
 }
 
 function selectChecks({ level }: PodSecurityStandard, minor: number): readonly PodSecurityCheck[] {
   if (level === 'privileged') return []
-  const checks = [...POD_SECURITY_BASELINE_CHECKS, ...(level === 'restricted' ? POD_SECURITY_RESTRICTED_CHECKS : [])].filter(
-    ({ sinceMinorVersion = 0 }) => sinceMinorVersion <= minor,
-  )
+  const checks = [
+    ...POD_SECURITY_BASELINE_CHECKS,
+    ...(level === 'restricted' ? POD_SECURITY_RESTRICTED_CHECKS : []),
+  ].filter(({ sinceMinorVersion = 0 }) => sinceMinorVersion <= minor)
   const replaced = checks.map(({ replaces }) => replaces)
   return checks.filter((check) => !replaced.includes(check))
 }

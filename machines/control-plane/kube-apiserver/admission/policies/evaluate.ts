@@ -11,7 +11,7 @@ import {
   type PolicyCelExpression,
   withPolicyVariables,
 } from './expressions.ts'
-import type { AdmissionPolicyValidation, AdmissionPolicy } from './types.ts'
+import type { AdmissionPolicy, AdmissionPolicyValidation } from './types.ts'
 
 /** A failed validation or an evaluation error of an admission policy. */
 export interface AdmissionPolicyViolation {

@@ -7,7 +7,7 @@ import { getAdmissionCelRuntimeEnvironment } from '#api/cel/admission'
 import type { CelCompileResult, CelResult, CelVariables } from '#api/cel/engine'
 import type { CelCostBudget } from '#api/cel/runtime-cost'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
-import type { AdmissionPolicyValidation, AdmissionPolicy } from './types.ts'
+import type { AdmissionPolicy, AdmissionPolicyValidation } from './types.ts'
 
 export interface PolicyCelExpression {
   readonly text: string

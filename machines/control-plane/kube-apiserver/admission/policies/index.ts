@@ -8,10 +8,21 @@
 import { getOwnProperty } from '#base/collections/own-property'
 import type { Status } from '#protocol/api'
 import type { ApiObject } from '#protocol/objects'
-import { type RegistryWriteAttempt, type RegistryWriteOutcome, rejectWrite, type WriteRejection } from '../../registry/attempt.ts'
+import {
+  type RegistryWriteAttempt,
+  type RegistryWriteOutcome,
+  rejectWrite,
+  type WriteRejection,
+} from '../../registry/attempt.ts'
 import { type AdmissionAttributes, buildAdmissionAttributes } from './attributes.ts'
 import { type AdmissionPolicyViolation, findAdmissionPolicyViolations } from './evaluate.ts'
-import { getPolicyHooks, listPolicyInvocations, newPolicyDenial, type PolicyFailure, type PolicyInvocation } from './hooks.ts'
+import {
+  getPolicyHooks,
+  listPolicyInvocations,
+  newPolicyDenial,
+  type PolicyFailure,
+  type PolicyInvocation,
+} from './hooks.ts'
 import { buildCelInputs } from './inputs.ts'
 import type { AdmissionPolicyBinding } from './types.ts'
 
@@ -42,7 +53,10 @@ interface PolicyDecision extends PolicyFailure {
   readonly action: 'Deny' | 'Warn'
 }
 
-function decide(invocation: PolicyInvocation | PolicyFailure, attributes: AdmissionAttributes): readonly PolicyDecision[] {
+function decide(
+  invocation: PolicyInvocation | PolicyFailure,
+  attributes: AdmissionAttributes,
+): readonly PolicyDecision[] {
   if ('message' in invocation) return [{ ...invocation, action: 'Deny' }]
   const { policy, binding, params } = invocation
   return findAdmissionPolicyViolations(policy, buildCelInputs(attributes, params)).flatMap((violation) =>

@@ -16,7 +16,13 @@ import { decodeMutatedObject } from '../mutated-object.ts'
 import { type AdmissionAttributes, buildDraftAttributes } from './attributes.ts'
 import { evaluateMatchConditions } from './evaluate.ts'
 import { compileAdmissionPolicy, evaluatePolicyExpression, withPolicyVariables } from './expressions.ts'
-import { getPolicyHooks, listPolicyInvocations, newPolicyDenial, type PolicyFailure, type PolicyInvocation } from './hooks.ts'
+import {
+  getPolicyHooks,
+  listPolicyInvocations,
+  newPolicyDenial,
+  type PolicyFailure,
+  type PolicyInvocation,
+} from './hooks.ts'
 import { buildCelInputs } from './inputs.ts'
 import { applyPolicyConfiguration, applyPolicyJsonPatch } from './patches.ts'
 
@@ -101,7 +107,9 @@ function adoptObject(state: PolicyMutationState, attributes: AdmissionAttributes
   const schema = attempt.resourceInfo.custom === true ? undefined : getSchema(attributes)
   const unknown = schema === undefined ? [] : decodeObject(schema, body).unknown
   if (unknown.length > 0)
-    return newWebhookInternalError(`strict decoding error: ${unknown.map((path) => `unknown field "${path}"`).join(', ')}`)
+    return newWebhookInternalError(
+      `strict decoding error: ${unknown.map((path) => `unknown field "${path}"`).join(', ')}`,
+    )
   const step = decodeMutatedObject(attempt, current, attributes, body)
   if (typeof step === 'string') return newWebhookInternalError(step)
   if (step.actionType === 'refuse') return step.status

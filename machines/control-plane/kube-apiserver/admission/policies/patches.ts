@@ -29,7 +29,11 @@ export function applyPolicyJsonPatch(object: unknown, result: unknown): PolicyPa
 }
 
 /** Merges like server-side apply, except that nothing is removed and no manager is recorded. */
-export function applyPolicyConfiguration(schema: Schema | undefined, object: ApiObject, result: unknown): PolicyPatchResult {
+export function applyPolicyConfiguration(
+  schema: Schema | undefined,
+  object: ApiObject,
+  result: unknown,
+): PolicyPatchResult {
   const [mismatch] = checkTypeNames(result, 'Object')
   if (mismatch !== undefined) return { problem: mismatch }
   const config = toJson(result)

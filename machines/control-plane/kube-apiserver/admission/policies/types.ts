@@ -1,6 +1,7 @@
 /** Types of the stored admission policy objects (admissionregistration.k8s.io/v1). */
-import type { PolicyMutation } from '#api/validation/admissionregistration/mutating-policies'
+
 import type { RuleWithOperations } from '#api/validation/admissionregistration/match-rules'
+import type { PolicyMutation } from '#api/validation/admissionregistration/mutating-policies'
 import type { ApiObject, LabelSelector } from '#protocol/objects'
 
 export interface PolicyMatchResources {

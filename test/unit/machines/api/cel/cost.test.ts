@@ -1,4 +1,3 @@
-import { resolveFeatures } from '#api/versions/features'
 import { readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
 import type { CelProgram, CelTypeDeclaration } from '#api/cel/engine'
@@ -10,6 +9,7 @@ import type { Schema } from '#api/schema/schema'
 import { validateCrdCelRules } from '#api/validation/crd/cel-rules'
 import { validateCustomResourceCelRules } from '#api/validation/custom-resources/cel-rules'
 import type { ErrorList } from '#api/validation/field-errors'
+import { resolveFeatures } from '#api/versions/features'
 
 const compile = (rule: string, self: CelTypeDeclaration = 'dyn') =>
   getKubernetesCelEnvironment().withVariables({ self }).compile(rule) as CelProgram
@@ -28,7 +28,12 @@ describe('the static estimate', () => {
 
   function collectErrors(spec: Schema): readonly string[] {
     const errors: ErrorList = []
-    validateCrdCelRules(errors, 'schema', { type: 'object', properties: { spec } }, resolveFeatures({ kubernetesVersion: '1.32' }))
+    validateCrdCelRules(
+      errors,
+      'schema',
+      { type: 'object', properties: { spec } },
+      resolveFeatures({ kubernetesVersion: '1.32' }),
+    )
     return errors.map(({ message }) => message.replace(/ \(try.*/, ''))
   }
   test('rejects nested loops over an unbounded list only', () => {

@@ -1,10 +1,10 @@
-import { resolveFeatures } from '#api/versions/features'
 import { readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
 import { getAdmissionCelCompileEnvironment, getAdmissionCelRuntimeEnvironment } from '#api/cel/admission'
 import { getKubernetesCelEnvironment } from '#api/cel/kubernetes'
 import { celValueToString } from '#api/cel/library/conversions'
 import { toCelValue } from '#api/cel/values'
+import { resolveFeatures } from '#api/versions/features'
 
 /** A result recorded from cel-go v0.22.0 in the k8s.io/apiserver v0.32.5 environment for new expressions. */
 interface RecordedResult {
@@ -22,7 +22,11 @@ const variables = Object.fromEntries(
 )
 
 function evaluate(expression: string): RecordedResult {
-  const checked = getAdmissionCelCompileEnvironment({ features: resolveFeatures({ kubernetesVersion: '1.32' }), params: true, authorizer: false }).compile(expression)
+  const checked = getAdmissionCelCompileEnvironment({
+    features: resolveFeatures({ kubernetesVersion: '1.32' }),
+    params: true,
+    authorizer: false,
+  }).compile(expression)
   if ('problem' in checked) return { expression, refused: checked.problem }
   const program = getAdmissionCelRuntimeEnvironment().compile(expression)
   const result = 'problem' in program ? program : program.run(variables)

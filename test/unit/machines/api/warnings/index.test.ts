@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
+import { resolveFeatures } from '#api/versions/features'
 import { getWarningsForObject } from '#api/warnings/index'
 import { makeApiObject } from '#test/unit/machines/control-plane/kube-apiserver/fixtures'
-import { resolveFeatures } from '#api/versions/features'
 
 const FEATURES = resolveFeatures({ kubernetesVersion: '1.32' })
 
@@ -16,7 +16,9 @@ const DNS_LABEL_ADVICE = 'which can result in surprising behavior; a DNS label i
 
 test('warns on create and on updates that change the generation', () => {
   const createDeployment = (generation: number) => makeApiObject('Deployment', { spec: { template } }, { generation })
-  expect(getWarningsForObject('deployments.apps', createDeployment(1), undefined, FEATURES)).toEqual([DUPLICATE_ENV_WARNING])
+  expect(getWarningsForObject('deployments.apps', createDeployment(1), undefined, FEATURES)).toEqual([
+    DUPLICATE_ENV_WARNING,
+  ])
   expect(getWarningsForObject('deployments.apps', createDeployment(2), createDeployment(1), FEATURES)).toEqual([
     DUPLICATE_ENV_WARNING,
   ])

@@ -1,11 +1,19 @@
-import { resolveFeatures } from '#api/versions/features'
 import { expect, test } from 'vitest'
 import { type AdmissionCelScope, validateCelExpression } from '#api/validation/admissionregistration/expressions'
+import { resolveFeatures } from '#api/versions/features'
 import { collectValidationErrors } from '../collect-errors.ts'
 
 const scope: Omit<AdmissionCelScope, 'features'> = { params: false, authorizer: true }
 const validate = (expression: string, celScope: Omit<AdmissionCelScope, 'features'> = scope, types = ['bool']) =>
-  collectValidationErrors((errorList) => validateCelExpression(errorList, 'e', expression, { ...celScope, features: resolveFeatures({ kubernetesVersion: '1.32' }) }, types))
+  collectValidationErrors((errorList) =>
+    validateCelExpression(
+      errorList,
+      'e',
+      expression,
+      { ...celScope, features: resolveFeatures({ kubernetesVersion: '1.32' }) },
+      types,
+    ),
+  )
 
 test('an expression must compile to the required type', () => {
   expect(validate('object.spec.replicas <= 3')).toEqual([])

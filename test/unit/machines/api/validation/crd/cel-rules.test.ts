@@ -1,7 +1,7 @@
-import { resolveFeatures } from '#api/versions/features'
 import { expect, test } from 'vitest'
 import { validateCrdCelRules } from '#api/validation/crd/cel-rules'
 import type { CrdValidationRule, JsonSchemaProps } from '#api/validation/crd/json-schema-props'
+import { resolveFeatures } from '#api/versions/features'
 import { collectValidationErrors } from '../collect-errors.ts'
 
 const schemaWithRule = (rule: CrdValidationRule): JsonSchemaProps => ({
@@ -10,7 +10,9 @@ const schemaWithRule = (rule: CrdValidationRule): JsonSchemaProps => ({
   'x-kubernetes-validations': [rule],
 })
 const validate = (schema: JsonSchemaProps) =>
-  collectValidationErrors((errorList) => validateCrdCelRules(errorList, 's', schema, resolveFeatures({ kubernetesVersion: '1.32' })))
+  collectValidationErrors((errorList) =>
+    validateCrdCelRules(errorList, 's', schema, resolveFeatures({ kubernetesVersion: '1.32' })),
+  )
 const RULE_PATH = 's.properties[p].x-kubernetes-validations[0]'
 const wrapInObject = (p: JsonSchemaProps): JsonSchemaProps => ({ type: 'object', properties: { p } })
 

@@ -1,6 +1,6 @@
-import { resolveFeatures } from '#api/versions/features'
 import { expect, test } from 'vitest'
 import { validateCustomResourceDefinition, validateCustomResourceDefinitionUpdate } from '#api/validation/crd/index'
+import { resolveFeatures } from '#api/versions/features'
 import { collectValidationErrors } from '../collect-errors.ts'
 
 const schema = { openAPIV3Schema: { type: 'object' } }
@@ -13,7 +13,9 @@ const createCrd = (spec: object = {}, storedVersions = ['v1'], metadata: object 
     status: { storedVersions, conditions: [{ type: 'Established', status: 'True' }] },
   }) as never
 const validate = (...args: Parameters<typeof createCrd>) =>
-  collectValidationErrors((errorList) => validateCustomResourceDefinition(errorList, createCrd(...args), resolveFeatures({ kubernetesVersion: '1.32' })))
+  collectValidationErrors((errorList) =>
+    validateCustomResourceDefinition(errorList, createCrd(...args), resolveFeatures({ kubernetesVersion: '1.32' })),
+  )
 
 test('a CRD requires the name <plural>.<group>, valid names and a valid scope', () => {
   expect(validate()).toEqual([])
@@ -68,7 +70,12 @@ test('Webhook conversion requires a client config and review versions', () => {
 test('the scope and group of an established CRD are immutable', () => {
   const validateUpdate = (spec: object) =>
     collectValidationErrors((errorList) =>
-      validateCustomResourceDefinitionUpdate(errorList, createCrd(spec), createCrd(), resolveFeatures({ kubernetesVersion: '1.32' })),
+      validateCustomResourceDefinitionUpdate(
+        errorList,
+        createCrd(spec),
+        createCrd(),
+        resolveFeatures({ kubernetesVersion: '1.32' }),
+      ),
     )
   expect(validateUpdate({})).toEqual([])
   expect(validateUpdate({ scope: 'Namespaced', group: 'b.example.com' })).toEqual([

@@ -1,10 +1,19 @@
-import { resolveFeatures } from '#api/versions/features'
 import { expect, test } from 'vitest'
 import { validateCrdVersionFields } from '#api/validation/crd/version-fields'
+import { resolveFeatures } from '#api/versions/features'
 import { collectValidationErrors } from '../collect-errors.ts'
 
 const validate = (versionFields: object) =>
-  collectValidationErrors((errors) => validateCrdVersionFields(errors, 'spec', versionFields, 'validation', false, resolveFeatures({ kubernetesVersion: '1.32' })))
+  collectValidationErrors((errors) =>
+    validateCrdVersionFields(
+      errors,
+      'spec',
+      versionFields,
+      'validation',
+      false,
+      resolveFeatures({ kubernetesVersion: '1.32' }),
+    ),
+  )
 const SCHEMA_PATH = 'spec.validation.openAPIV3Schema'
 const validateSpecSchema = (spec: object) =>
   validate({ schema: { openAPIV3Schema: { type: 'object', properties: { spec } } } }).map((text) =>

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
+import { resolveFeatures } from '#api/versions/features'
 import { checkExistingPodSecurity } from '#control-plane/kube-apiserver/admission/pod-security/existing-pods'
 import { makeApiObject, makeWatchCache } from '#test/unit/machines/control-plane/kube-apiserver/fixtures'
-import { resolveFeatures } from '#api/versions/features'
 
 const FEATURES = resolveFeatures({ kubernetesVersion: '1.32' })
 
@@ -39,7 +39,9 @@ test('warns about violating Pods, with one line for Pods that have the same viol
 test('does not warn if the level is no stricter or all Pods comply', () => {
   expect(checkExistingPodSecurity(cache, namespace('baseline'), namespace('restricted'), FEATURES)).toEqual([])
   expect(checkExistingPodSecurity(cache, namespace('baseline'), namespace('baseline'), FEATURES)).toEqual([])
-  expect(checkExistingPodSecurity(makeWatchCache(pod('good')), namespace('baseline'), namespace(), FEATURES)).toEqual([])
+  expect(checkExistingPodSecurity(makeWatchCache(pod('good')), namespace('baseline'), namespace(), FEATURES)).toEqual(
+    [],
+  )
 })
 test('checks at most 3000 Pods, starting with one of each controller', () => {
   const metadata = { ownerReferences: [{ uid: 'u', controller: true }] }

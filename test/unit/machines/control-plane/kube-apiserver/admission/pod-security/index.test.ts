@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest'
+import { resolveFeatures } from '#api/versions/features'
 import { enforcePodSecurity, getPodSecurityWarnings } from '#control-plane/kube-apiserver/admission/pod-security/index'
 import type { ApiObject } from '#protocol/objects'
 import {
@@ -7,7 +8,6 @@ import {
   makeWatchCache,
   makeWriteAttempt,
 } from '#test/unit/machines/control-plane/kube-apiserver/fixtures'
-import { resolveFeatures } from '#api/versions/features'
 
 const FEATURES = resolveFeatures({ kubernetesVersion: '1.32' })
 
@@ -49,7 +49,9 @@ describe('a pod', () => {
     const warnings = getPodSecurityWarnings(
       buildAttempt('pods', { warn: 'baseline', 'warn-version': 'v1.20' }),
       violatingPod,
-      undefined, FEATURES)
+      undefined,
+      FEATURES,
+    )
     expect(getRejection({ warn: 'baseline' })).toBeUndefined()
     expect(warnings).toEqual([`would violate PodSecurity "baseline:v1.20": ${violation}`])
   })
@@ -58,7 +60,12 @@ describe('a pod', () => {
     expect(getRejection({ enforce: 'baseline' }, pod({ hostPID: true }), violatingPod)).toBeUndefined()
     expect(getRejection({ enforce: 'baseline' }, pod({ hostPID: true }, 'j'), violatingPod)).toMatch(violation)
     expect(
-      getPodSecurityWarnings(buildAttempt('pods', { warn: 'baseline' }, 'update'), { ...violatingPod }, violatingPod, FEATURES),
+      getPodSecurityWarnings(
+        buildAttempt('pods', { warn: 'baseline' }, 'update'),
+        { ...violatingPod },
+        violatingPod,
+        FEATURES,
+      ),
     ).toEqual([])
   })
 })
@@ -70,19 +77,26 @@ test.each([
 ])('%s with a violating Pod template are admitted with a warning', (resource, fields) => {
   const workload = makeApiObject('Any', fields)
   expect(enforcePodSecurity(buildAttempt(resource, { enforce: 'baseline' }), workload)).toBeUndefined()
-  expect(getPodSecurityWarnings(buildAttempt(resource, { enforce: 'baseline' }), workload, workload, FEATURES)).toEqual([
-    `would violate PodSecurity "baseline:latest": ${violation}`,
-  ])
+  expect(getPodSecurityWarnings(buildAttempt(resource, { enforce: 'baseline' }), workload, workload, FEATURES)).toEqual(
+    [`would violate PodSecurity "baseline:latest": ${violation}`],
+  )
 })
 
 test('objects without a Pod template get no warnings', () => {
   expect(
-    getPodSecurityWarnings(buildAttempt('services', { enforce: 'baseline' }), makeApiObject('Service'), undefined, FEATURES),
+    getPodSecurityWarnings(
+      buildAttempt('services', { enforce: 'baseline' }),
+      makeApiObject('Service'),
+      undefined,
+      FEATURES,
+    ),
   ).toEqual([])
   expect(
     getPodSecurityWarnings(
       buildAttempt('replicationcontrollers', { enforce: 'baseline' }),
       makeApiObject('Any'),
-      undefined, FEATURES),
+      undefined,
+      FEATURES,
+    ),
   ).toEqual([])
 })

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest'
+import { resolveFeatures } from '#api/versions/features'
 import {
   formatPodSecurityStandard,
   getPodSecurityMinorVersion,
   mayBeStricterPodSecurityStandard,
   parsePodSecurityLabels,
 } from '#control-plane/kube-apiserver/admission/pod-security/levels'
-import { resolveFeatures } from '#api/versions/features'
 
 const FEATURES = resolveFeatures({ kubernetesVersion: '1.32' })
 
@@ -59,7 +59,9 @@ test.each([
 
 test('future versions are treated as the latest known version', () => {
   expect(
-    ['v1.0', 'v1.31', 'v1.99', 'latest'].map((version) => getPodSecurityMinorVersion({ level: 'baseline', version }, FEATURES)),
+    ['v1.0', 'v1.31', 'v1.99', 'latest'].map((version) =>
+      getPodSecurityMinorVersion({ level: 'baseline', version }, FEATURES),
+    ),
   ).toEqual([0, 31, 32, 32])
 })
 

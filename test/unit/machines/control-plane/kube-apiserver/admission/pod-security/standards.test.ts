@@ -1,5 +1,5 @@
-import { resolveFeatures } from '#api/versions/features'
 import { expect, test } from 'vitest'
+import { resolveFeatures } from '#api/versions/features'
 import { checkPodSecurity, containerWithSecurityContext } from './fixtures.ts'
 
 const SPEC = {

@@ -1,0 +1,76 @@
+import { expect, test } from 'vitest'
+import { createCluster } from '#cluster/create'
+
+const POLICY = `
+apiVersion: admissionregistration.k8s.io/v1
+kind: MutatingAdmissionPolicy
+metadata: { name: proxy }
+spec:
+  reinvocationPolicy: Never
+  matchConstraints:
+    resourceRules: [{ apiGroups: [''], apiVersions: [v1], operations: [CREATE], resources: [pods] }]
+  mutations:
+    - patchType: ApplyConfiguration
+      applyConfiguration:
+        expression: >
+          Object{spec: Object.spec{containers: [Object.spec.containers{name: 'proxy', image: 'envoy'}]}}
+    - patchType: JSONPatch
+      jsonPatch:
+        expression: >
+          [JSONPatch{op: 'replace', path: '/spec/tolerations',
+            value: object.spec.tolerations + [Object.spec.tolerations{key: 'spot', operator: 'Exists'}]}]
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: MutatingAdmissionPolicyBinding
+metadata: { name: proxy }
+spec: { policyName: proxy }
+`
+const WORKLOAD = `
+apiVersion: networking.k8s.io/v1
+kind: ServiceCIDR
+metadata: { name: extra }
+spec: { cidrs: [10.200.0.0/24] }
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata: { labels: { app: web } }
+    spec:
+      containers:
+        - name: web
+          image: busybox
+          command: [sh, -c, 'echo $ZONE; sleep 3600']
+          env:
+            - name: ZONE
+              valueFrom: { fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" } }
+`
+
+test("a controller's pod is mutated by a policy, and reads its node's zone", () => {
+  const cluster = createCluster({ kubernetesVersion: '1.36', nodes: 1 })
+  for (const { metadata } of cluster.get('nodes'))
+    cluster.kubectl.label(`node/${metadata.name}`, { 'topology.kubernetes.io/zone': 'north' })
+  cluster.apply(`${POLICY}---${WORKLOAD}`)
+  cluster.runUntil(() => cluster.get('pods')[0]?.status?.phase === 'Running')
+  const [pod] = cluster.get('pods')
+  expect(pod?.spec.containers.map(({ name }) => name)).toEqual(['web', 'proxy'])
+  expect(pod?.spec.tolerations?.at(-1)).toEqual({ key: 'spot', operator: 'Exists' })
+  expect(cluster.logs('deployment/web', { container: 'web' })).toBe('north\n')
+  expect(cluster.assumptions.map(({ feature }) => feature)).toContain('service-cidr')
+})
+
+test('a refused CEL function names the release that accepts it', () => {
+  const cluster = createCluster({ kubernetesVersion: '1.32', apiOnly: true })
+  const policy = `
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata: { name: versions }
+spec:
+  matchConstraints:
+    resourceRules: [{ apiGroups: [''], apiVersions: [v1], operations: [CREATE], resources: [pods] }]
+  validations: [{ expression: "isSemver('1.0.0')" }]
+`
+  expect(() => cluster.apply(policy)).toThrow('Kubernetes 1.34 accepts spec.validations[0].expression')
+})
