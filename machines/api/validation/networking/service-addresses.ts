@@ -1,5 +1,5 @@
 /** Validation of IPAddresses and ServiceCIDRs (pkg/apis/networking/validation). */
-import { formatIpAddress, parseCidrSloppy, parseIpSloppy } from '#base/net/ip-address'
+import { formatIpAddress, formatIpNetwork, parseCidrSloppy, parseIpNetwork, parseIpSloppy } from '#base/net/ip-address'
 import type { networking } from '#protocol/objects'
 import { resolveFeatures } from '../../versions/features.ts'
 import { isDualStack, validateCidr } from '../common/addresses.ts'
@@ -10,6 +10,7 @@ import {
   validateImmutableField,
   validateRequiredFields,
 } from '../field-errors.ts'
+import { toGoStringSlice } from '../go-values.ts'
 import type { ResourceValidators } from '../resource-validators.ts'
 
 export const SERVICE_ADDRESS_VALIDATORS: Readonly<Record<string, ResourceValidators>> = {
@@ -45,12 +46,19 @@ function validateIpAddressName(name: string): readonly string[] {
 /** ServiceCIDRs have never accepted the ambiguous forms that older fields do. */
 const STRICT = resolveFeatures({ featureGates: { StrictIPCIDRValidation: true } })
 
+function validateCanonicalCidr(errors: ErrorList, field: string, cidr: string): void {
+  validateCidr(errors, field, cidr, STRICT)
+  const network = parseIpNetwork(cidr)
+  if (network !== undefined && formatIpNetwork(network) !== cidr)
+    errors.push(fieldInvalid(field, cidr, `must be in canonical form ("${formatIpNetwork(network)}")`))
+}
+
 function validateServiceCidr(errors: ErrorList, { spec }: networking.ServiceCIDR): void {
   const cidrs = spec?.cidrs ?? []
-  const reject = (detail: string): void => void errors.push(fieldInvalid('spec.cidrs', cidrs, detail))
+  const reject = (detail: string): void => void errors.push(fieldInvalid('spec.cidrs', toGoStringSlice(cidrs), detail))
   if (cidrs.length === 0) return void errors.push(fieldRequired('spec.cidrs', 'at least one CIDR required'))
   if (cidrs.length > 2) return reject('may only hold up to 2 values')
-  for (const [i, cidr] of cidrs.entries()) validateCidr(errors, `spec.cidrs[${i}]`, cidr, STRICT)
+  for (const [i, cidr] of cidrs.entries()) validateCanonicalCidr(errors, `spec.cidrs[${i}]`, cidr)
   if (cidrs.length === 2 && !isDualStack(cidrs.map((cidr) => parseCidrSloppy(cidr)?.address)))
     reject('may specify no more than one IP for each IP family, i.e 192.168.0.0/24 and 2001:db8::/64')
 }

@@ -40,7 +40,13 @@ const cases = SERVERS.flatMap(({ featureGates, conversations }) =>
 )
 
 test.each(cases)('%s answers %s like a real API server', async (kubernetesVersion, name, converse, featureGates) => {
-  const cluster = createCluster({ apiOnly: true, kubernetesVersion, featureGates, serviceCidr: '10.96.0.0/12' })
+  const cluster = createCluster({
+    apiOnly: true,
+    kubernetesVersion,
+    featureGates,
+    disabledAdmissionPlugins: [],
+    serviceCidr: '10.96.0.0/12',
+  })
   const results = await converse(createClient(new HttpClient(cluster)))
   expect(parse(JSON.stringify(results))).toEqual(recorded[`${kubernetesVersion} ${name}`])
 })
