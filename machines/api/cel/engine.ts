@@ -7,7 +7,7 @@
 import { Environment, Optional, type ParseResult } from '@marcbachmann/cel-js'
 import { getOwnProperty } from '#base/collections/own-property'
 import { type CelAstNode, formatCelType, stripCelOverridePrefix } from './ast.ts'
-import { allowCelHasOnAnyExpression, guardCelDurationCalls } from './hooks.ts'
+import { allowCelHasOnAnyExpression, bindCelTypeParameters, guardCelDurationCalls } from './hooks.ts'
 import {
   CelMessage,
   type CelMessageType,
@@ -133,6 +133,7 @@ export class CelEnvironment {
     restoreCelInitializers(root, source, types)
     redirectOverriddenCelCalls(root)
     allowCelHasOnAnyExpression(root)
+    bindCelTypeParameters(root)
     const isChecked = parsed.check().valid
     const problem = (isChecked ? formatCelLiteralErrors : formatCelTypeErrors)(expression, root, {
       functions: isChecked ? NO_FUNCTIONS : this.#functions(),

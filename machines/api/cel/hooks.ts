@@ -1,7 +1,7 @@
 /** Hooks into the syntax tree of cel-js, which has no public API for observing evaluation. They depend on its pinned version. */
 import { parseDuration } from '#base/time/duration'
-import { type CelAstNode, getCelChildNodes, getCelFunctionName } from './ast.ts'
-import type { CelMacro } from './macro.ts'
+import { type CelAstNode, type CelType, getCelChildNodes, getCelFunctionName } from './ast.ts'
+import type { CelChecker, CelMacro } from './macro.ts'
 
 interface Evaluable {
   evaluate(evaluator: unknown, self: unknown, context: unknown): unknown
@@ -11,10 +11,15 @@ interface Macro extends Evaluable {
   /** For `has`: the field selections from the outermost inwards, then the expression that they start from. */
   macroHasProps?: readonly CelAstNode[]
 }
+interface TemplateType extends CelType {
+  readonly hasPlaceholderType: boolean
+  templated(registry: unknown, bindings: ReadonlyMap<string, string>): TemplateType
+}
 interface InternalNode extends CelAstNode, Evaluable {
   readonly meta: Evaluable & { readonly alternate?: Evaluable; readonly macro?: Macro }
   /** Applies the function or operator to its evaluated operands. The type checker sets it. */
   handle?: (...parameters: unknown[]) => unknown
+  check(checker: CelChecker, self: CelAstNode, scope: unknown): TemplateType
   setMeta(key: string, value: unknown): void
 }
 
@@ -67,6 +72,25 @@ export function allowCelHasOnAnyExpression(node: CelAstNode): void {
 }
 const selectionChain = (node: CelAstNode): readonly CelAstNode[] =>
   node.op === '.' || node.op === '.?' ? [node, ...selectionChain(getCelChildNodes(node)[0] as CelAstNode)] : [node]
+
+const DYNAMIC_BINDINGS = new Map([['A', 'dyn']])
+
+/**
+ * Makes the element type `dyn` in the result of a list method whose receiver is `dyn`, as in `object.items.first()`.
+ * cel-js leaves it a type parameter, whose fields cannot be selected. It must be called before type checking.
+ */
+export function bindCelTypeParameters(node: CelAstNode): void {
+  const parts = getCelChildNodes(node)
+  for (const part of parts) bindCelTypeParameters(part)
+  if (node.op !== 'rcall') return
+  const internal = node as InternalNode
+  const check = internal.check.bind(internal)
+  internal.check = (checker, self, scope) => {
+    const type = check(checker, self, scope)
+    const isUnbound = type.hasPlaceholderType && parts[0]?.checkedType?.kind === 'dyn'
+    return isUnbound ? type.templated(checker.registry, DYNAMIC_BINDINGS) : type
+  }
+}
 
 /** Validates arguments of `duration` up front, because cel-js takes cubic time to reject a long run of digits. */
 export function guardCelDurationCalls(node: CelAstNode): void {

@@ -57,3 +57,14 @@ describe('results match the recordings from cel-go', () => {
 test('the Kubernetes environment is created only once', () => {
   expect(getKubernetesCelEnvironment()).toBe(getKubernetesCelEnvironment())
 })
+
+test.each([
+  'object.items.first().value().n == 2',
+  'object.items.reverse()[0].n == 1',
+  'object.items.slice(0, 1).all(item, item.n == 2)',
+  'object.items.distinct().sortBy(item, item.n)[0].n == 1',
+])('selects fields of the elements in %s', (expression) => {
+  const program = getAdmissionCelRuntimeEnvironment().compile(expression)
+  const object = { items: [{ n: 2n }, { n: 1n }] }
+  expect('problem' in program ? program : program.run({ object })).toEqual({ value: true })
+})
