@@ -164,6 +164,7 @@ const CONTROLLER_SOURCES: Readonly<Record<string, string>> = {
   'pod-eviction': 'control-plane/kube-controller-manager/controllers/taint-eviction/pod-eviction.ts',
   'node-ttl': 'client/controller/reconciler.ts',
   'default-service-account': 'client/controller/reconciler.ts',
+  'pod-resource-claims': 'client/controller/reconciler.ts',
   'resource-quota': 'control-plane/kube-controller-manager/controllers/resourcequota/resource-quota.ts',
   'root-certificate': 'client/controller/reconciler.ts',
   'mirrored-endpoints': 'client/controller/reconciler.ts',

@@ -102,6 +102,7 @@ import { pvProtectionMachine } from './control-plane/kube-controller-manager/con
 import { pvcProtectionMachine } from './control-plane/kube-controller-manager/controllers/persistentvolumeclaim-protection/protected-claim.ts'
 import { podGarbageCollectorMachine } from './control-plane/kube-controller-manager/controllers/pod-gc/pod-gc.ts'
 import type { createReplicaSetMachine } from './control-plane/kube-controller-manager/controllers/replicaset/replica-set.ts'
+import { podResourceClaimsMachine } from './control-plane/kube-controller-manager/controllers/resourceclaim/index.ts'
 import { resourceQuotaMachine } from './control-plane/kube-controller-manager/controllers/resourcequota/resource-quota.ts'
 import { defaultServiceAccountMachine } from './control-plane/kube-controller-manager/controllers/serviceaccount/index.ts'
 import { tokenSecretMachine } from './control-plane/kube-controller-manager/controllers/serviceaccount-token/token-secret.ts'
@@ -206,6 +207,8 @@ export const endpointsliceControllerMachine: ReturnType<typeof createControllerM
 export const endpointsliceMirroringControllerMachine: ReturnType<typeof createControllerMachine> = getMachine(
   'endpointslice-mirroring-controller',
 )
+export const resourceClaimControllerMachine: ReturnType<typeof createControllerMachine> =
+  getMachine('resource-claim-controller')
 export const ephemeralVolumeControllerMachine: ReturnType<typeof createControllerMachine> =
   getMachine('ephemeral-volume-controller')
 export const garbageCollectorControllerMachine: ReturnType<typeof createGarbageCollectorMachine> =
@@ -383,6 +386,7 @@ export {
   podLogHandlerMachine,
   podProxyHandlerMachine,
   podResizeMachine,
+  podResourceClaimsMachine,
   podSandboxMachine,
   podUnitMachine,
   podVolumeMachine,
@@ -509,6 +513,8 @@ export type MachinesById = {
   readonly 'replicationcontroller-controller': typeof replicationcontrollerControllerMachine
   readonly replicationcontroller: typeof replicationcontrollerMachine
   readonly 'resourcequota-controller': typeof resourcequotaControllerMachine
+  readonly 'resource-claim-controller': typeof resourceClaimControllerMachine
+  readonly 'pod-resource-claims': typeof podResourceClaimsMachine
   readonly 'resource-quota': typeof resourceQuotaMachine
   readonly 'root-ca-certificate-publisher-controller': typeof rootCaCertificatePublisherControllerMachine
   readonly 'root-certificate': typeof rootCertificateMachine

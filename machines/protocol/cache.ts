@@ -79,6 +79,7 @@ export interface CacheSubscriber {
    * - `ownership`: changes that affect owners and dependents (the garbage collector).
    * - `placement`: nodes added or removed, and changes to their labels or taints.
    * - `pods-with-claims`: pods that use PersistentVolumeClaims.
+   * - `pods-with-resource-claims`: pods that use ResourceClaims.
    * - `nodes-with-volumes`: nodes added or removed, nodes with attached volumes, and changes to who attaches them.
    * - `initial-list`: the initial list only; the subscriber requests the cache on demand.
    * - `{ controlledBy }`: objects controlled by that kind, and orphans it could adopt.
@@ -89,6 +90,7 @@ export interface CacheSubscriber {
     | 'ownership'
     | 'placement'
     | 'pods-with-claims'
+    | 'pods-with-resource-claims'
     | 'nodes-with-volumes'
     | 'initial-list'
     | { readonly controlledBy: string }

@@ -48,6 +48,7 @@ function podRules(kind: string): readonly Rule[] {
     ...volumeRules(`${spec}.volumes.*`),
     ...CLOUD_DISK_SOURCES.map((source) => rule('attached-volume', `${spec}.volumes.*.${source}`)),
     rule('remote-volume', `${spec}.volumes.*.csi`),
+    rule('device-allocation', `${spec}.resourceClaims.*`),
   ]
 }
 

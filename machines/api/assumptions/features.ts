@@ -121,6 +121,11 @@ export const SIMULATION_GAPS = {
     assumed: 'StorageClass parameters are valid and, except for those that select a regional disk, have no effect.',
     override: 'Restrict zones with `allowedTopologies`, or create the PersistentVolume yourself.',
   },
+  'device-allocation': {
+    category: 'guess',
+    assumed: 'The devices of a ResourceClaim are available on every node. The claim is neither allocated nor reserved.',
+    override: 'Restrict the pod to the nodes with such devices, or request an extended resource of a node pool.',
+  },
   'tmpfs-limit': {
     category: 'unmodelled',
     assumed: 'Writes to a memory-backed emptyDir succeed beyond its sizeLimit and the memory limit.',

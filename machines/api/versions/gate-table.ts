@@ -109,7 +109,7 @@ export const FEATURE_GATES = {
   DisableCloudProviders: { until: '1.32', on: '1.32', locked: '1.32' },
   DisableKubeletCloudCredentialProviders: { until: '1.32', on: '1.32', locked: '1.32' },
   DisableNodeKubeProxyVersion: { on: '1.33', locked: '1.36', modelled: true },
-  DynamicResourceAllocation: { on: '1.34', locked: '1.35' },
+  DynamicResourceAllocation: { on: '1.34', locked: '1.35', modelled: true },
   EfficientWatchResumption: { until: '1.32', on: '1.32', locked: '1.32' },
   ElasticIndexedJob: { until: '1.33', on: '1.32', locked: '1.32' },
   EnvFiles: { since: '1.34', on: '1.35' },
@@ -345,4 +345,6 @@ export const UNGATED_CHANGES = {
   HeadlessServiceWarnings: '1.34',
   DeprecatedPreferClose: '1.35',
   DeprecatedExternalIPs: '1.36',
+  /** `resource.k8s.io/v1` is served. Its earlier versions are not simulated. */
+  ResourceApiV1: '1.34',
 } as const satisfies Record<string, KubernetesVersion>

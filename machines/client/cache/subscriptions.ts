@@ -36,6 +36,8 @@ const DELTA_PREDICATES: Readonly<
     previous === undefined || current === undefined || affectsPlacement(previous as Node, current as Node),
   'nodes-with-volumes': ({ previous, current }) =>
     previous === undefined || current === undefined || affectsVolumes(previous as Node, current as Node),
+  'pods-with-resource-claims': ({ previous, current }) =>
+    ((current ?? previous) as Pod).spec.resourceClaims !== undefined,
   'pods-with-claims': ({ previous, current }) => podHasClaims((current ?? previous) as Pod),
 }
 

@@ -60,7 +60,7 @@ export interface ControllerClient {
   /** As `update`, for the status subresource. */
   updateStatus<T extends ApiObject>(object: T): T
   updateStatus(object: Manifest): ApiObject
-  /** As `update`, for the resize subresource (Kubernetes 1.33). Only CPU, memory and `resizePolicy` are taken from the pod. */
+  /** As `update`, for the resize subresource (Kubernetes 1.33). Only CPU and memory may change. */
   resize(pod: Pod): Pod
   /** Sends a JSON merge patch. */
   patch<T extends ApiObject>(object: T, patch: object): T

@@ -3,7 +3,9 @@
 import { IPAM_BLOCK_RESOURCE } from '#addons/calico/blocks'
 import { csiRegistrations } from '#addons/csi/index'
 import { localPathProvisionerRegistrations } from '#addons/local-path-provisioner/index'
+import { hasResourceClaims } from '#api/scheduling/resource-claims'
 import type { CustomResourceOptions } from '#api/schema/custom-resource'
+import { resolveFeatures } from '#api/versions/features'
 import { DEFAULT_KUBERNETES_VERSION, type KubernetesVersion } from '#api/versions/releases'
 import { memoize } from '#base/collections/memoize'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
@@ -22,6 +24,7 @@ import {
   createNamespaceRegistration,
   namespaceRegistration,
 } from '#control-plane/kube-controller-manager/controllers/namespace/index'
+import { resourceClaimRegistration } from '#control-plane/kube-controller-manager/controllers/resourceclaim/index'
 import {
   createResourceQuotaRegistration,
   resourceQuotaRegistration,
@@ -44,11 +47,16 @@ export const listClusterControllers = ({
   controllers,
   cni,
   csi,
+  featureGates,
   kubernetesVersion,
   localVolumes,
   resources,
 }: ClusterOptions): readonly ControllerRegistration[] => [
-  ...getBuiltInControllers(kubernetesVersion)(listStoredCustomResources({ resources, cni })),
+  ...getBuiltInControllers(kubernetesVersion)(listStoredCustomResources({ resources, cni })).filter(
+    (controller) =>
+      controller !== resourceClaimRegistration ||
+      hasResourceClaims(resolveFeatures({ kubernetesVersion, featureGates })),
+  ),
   ...(csi ? csiRegistrations : []),
   ...(localVolumes ? localPathProvisionerRegistrations : []),
   ...controllers,

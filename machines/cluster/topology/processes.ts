@@ -3,6 +3,7 @@
 import { createIngressControllerImage } from '#addons/ingress/manifests'
 import { createMetricsApiResources } from '#addons/metrics-server/kinds'
 import type { CustomResourceOptions } from '#api/schema/custom-resource'
+import { resolveFeatures } from '#api/versions/features'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import { getOwnProperty } from '#base/collections/own-property'
 import { spawnCrdControllers } from '#control-plane/apiextensions/index'
@@ -44,6 +45,7 @@ export const createProcessInputFactories = (options: ClusterOptions): ProcessInp
       apiserver,
       resolveSchedulerConfiguration(options),
       options.permitPlugins.map(({ id }) => id),
+      resolveFeatures(options),
     )
     return {
       lease: 'kube-scheduler',

@@ -3,7 +3,10 @@
  * controller starts (`getOrCreateServiceAccount` in controller-manager/pkg/clientbuilder); this model creates them
  * concurrently.
  */
+
 import { setup } from 'xstate'
+import { hasResourceClaims } from '#api/scheduling/resource-claims'
+import { getFeatures } from '#api/versions/features'
 import { buildCreateRequest, getErrorReason, isSuccessResponse } from '#client/requests'
 import type { ApiResponse, ApiServerAddress, UserInfo } from '#protocol/api'
 import {
@@ -96,7 +99,13 @@ export const controllerServiceAccountsMachine = setup({
 }).createMachine({
   id: 'controller-accounts',
   context: initialContext(
-    (input: ControllerServiceAccountsInput): Context => ({ ...input, pending: SERVICE_ACCOUNT_NAMES }),
+    (input: ControllerServiceAccountsInput, delivery): Context => ({
+      ...input,
+      pending: [
+        ...SERVICE_ACCOUNT_NAMES,
+        ...(hasResourceClaims(getFeatures(delivery)) ? ['resource-claim-controller'] : []),
+      ],
+    }),
   ),
   initial: 'creating',
   states: {

@@ -1,7 +1,8 @@
 /** Applies informer events to the scheduler cache and the scheduling queue (eventhandlers.go). */
 
+import { findResourceClaimProblem, hasResourceClaims, RESOURCE_CLAIMS } from '#api/scheduling/resource-claims'
 import type { CacheDelta, InformerCacheChanged } from '#protocol/cache'
-import { type Namespace, type Node, objectKey, type Pod, type Service } from '#protocol/objects'
+import { type ApiObject, type Namespace, type Node, objectKey, type Pod, type Service } from '#protocol/objects'
 import { SortedMap } from '#runtime/sorted-map'
 import {
   forgetAssumedPod,
@@ -47,7 +48,7 @@ export interface SchedulerHandlerState {
 }
 
 export interface SchedulerHandlerOptions {
-  readonly profiles: readonly Pick<SchedulerProfile, 'schedulerName'>[]
+  readonly profiles: readonly Pick<SchedulerProfile, 'schedulerName' | 'features'>[]
   readonly at: number
 }
 export function handleInformerChanges(
@@ -59,6 +60,8 @@ export function handleInformerChanges(
     return deltas.reduce((next, delta) => handlePodChange(next, delta as CacheDelta<Pod>, options), state)
   if (resource === 'nodes')
     return deltas.reduce((next, delta) => handleNodeChange(next, delta as CacheDelta<Node>, options), state)
+  if (resource === RESOURCE_CLAIMS)
+    return deltas.reduce((next, delta) => handleResourceClaimChange(next, delta, options), state)
   return deltas.reduce((next, delta) => handleOtherChange(next, resource, delta, options), state)
 }
 
@@ -154,9 +157,13 @@ function handlePendingPodChange(
     return { ...state, queue: updateQueuedPod(state.queue, current) }
   if (previous === undefined || !state.queue.pods.has(key)) {
     const cache = withNominations(state.cache, addNominatedPod(state.cache.nominations, current))
-    return { ...state, queue: addPodToQueue(state.queue, current, at, findGatingPlugin(current)), cache }
+    return {
+      ...state,
+      queue: addPodToQueue(state.queue, current, at, findGatingPlugin(current, cache, profiles)),
+      cache,
+    }
   }
-  return handlePendingPodUpdate(state, key, previous, current, at)
+  return handlePendingPodUpdate(state, key, previous, current, { profiles, at })
 }
 
 const clearNomination = (cache: SchedulerCache, key: string): SchedulerCache =>
@@ -183,7 +190,7 @@ function handlePendingPodUpdate(
   key: string,
   previous: Pod,
   current: Pod,
-  at: number,
+  { profiles, at }: SchedulerHandlerOptions,
 ): SchedulerHandlerState {
   const updatedQueue = updateQueuedPod(state.queue, current)
   const queued = updatedQueue.pods.get(key) as QueuedPod
@@ -192,12 +199,12 @@ function handlePendingPodUpdate(
   )
   if (queued.subQueue === 'inFlight') return { ...recordInFlightEvents(state, events), queue: updatedQueue }
   const cache = withNominations(state.cache, updateNominatedPod(state.cache.nominations, previous, current))
-  const shouldRequeue = events.some((event) => isPodWorthRequeuing(queued, event, cache))
+  const shouldRequeue = queued.subQueue === 'gated' || events.some((event) => isPodWorthRequeuing(queued, event, cache))
   return {
     ...state,
     cache,
     queue:
-      shouldRequeue && findGatingPlugin(current) === undefined
+      shouldRequeue && findGatingPlugin(current, cache, profiles) === undefined
         ? movePodToActiveOrBackoffQueue(updatedQueue, key, at)
         : updatedQueue,
   }
@@ -209,8 +216,33 @@ const recordInFlightEvents = (
 ): SchedulerHandlerState =>
   state.inFlightEvents === undefined ? state : { ...state, inFlightEvents: [...state.inFlightEvents, ...events] }
 
-const findGatingPlugin = (pod: Pod): string | undefined =>
-  schedulingGatesPlugin.preEnqueue?.(toPodInfo(pod)) === undefined ? undefined : schedulingGatesPlugin.name
+function findGatingPlugin(
+  pod: Pod,
+  { resourceClaims }: SchedulerCache,
+  [profile]: SchedulerHandlerOptions['profiles'],
+): string | undefined {
+  if (schedulingGatesPlugin.preEnqueue?.(toPodInfo(pod)) !== undefined) return schedulingGatesPlugin.name
+  if (pod.spec.resourceClaims === undefined || !hasResourceClaims(profile?.features)) return undefined
+  return findResourceClaimProblem(pod, (name) => resourceClaims?.get(`${pod.metadata.namespace}/${name}`)) === undefined
+    ? undefined
+    : 'DynamicResources'
+}
+
+/** Activates the pods that waited only for their ResourceClaims. Their devices are assumed to be available. */
+function handleResourceClaimChange(
+  state: SchedulerHandlerState,
+  { key, current }: CacheDelta,
+  { profiles, at }: SchedulerHandlerOptions,
+): SchedulerHandlerState {
+  const resourceClaims = (state.cache.resourceClaims ?? SortedMap.of<ApiObject>()).update(key, () => current)
+  const cache = { ...state.cache, resourceClaims }
+  let { queue } = state
+  for (const podKey of listPodsRejectedByPlugins(queue, ['DynamicResources', schedulingGatesPlugin.name])) {
+    const { pod } = queue.pods.get(podKey) as QueuedPod
+    if (findGatingPlugin(pod, cache, profiles) === undefined) queue = movePodToActiveOrBackoffQueue(queue, podKey, at)
+  }
+  return { ...state, cache, queue }
+}
 
 /** Requeues every unschedulable pod that the events may help. */
 export function moveAllToActiveOrBackoffQueue(

@@ -2,6 +2,8 @@
  * Explains a scheduling decision: every plugin's result for every node, with raw, normalized and weighted scores. The
  * explanation is computed on demand from the scheduler cache.
  */
+
+import { findResourceClaimProblem } from '#api/scheduling/resource-claims'
 import type { Pod } from '#protocol/objects'
 import { removeCachedPod, type SchedulerCache } from './cache/cache.ts'
 import type { ExistingNodeInfo } from './cache/node-info.ts'
@@ -17,6 +19,7 @@ import {
   runPreFilterPlugins,
 } from './framework/find-nodes.ts'
 import type { PluginStatus, SchedulerPlugin } from './framework/plugin.ts'
+import { createUnresolvableStatus } from './framework/plugin.ts'
 import { DEFAULT_SCHEDULER_PROFILE, type SchedulerProfile } from './framework/profile.ts'
 import { getFrameworkForProfile } from './framework/registry.ts'
 import { findHighestScoringNodes, type NodeScoreResult, runScorePlugins } from './framework/scoring.ts'
@@ -102,7 +105,7 @@ export function explainScheduling(
   return {
     pod: pod.key,
     profile: profile.schedulerName,
-    gated: runPreEnqueuePlugins(pod, profile),
+    gated: runPreEnqueuePlugins(pod, cache, profile),
     preFilter: explainPreFilter(pod, snapshot, preFilterResult, profile),
     nodes: listNodesInOrder(snapshot).map((node) =>
       explainNode(node, { pod, snapshot, preFilterResult, profile, filterResult, scores }),
@@ -128,12 +131,17 @@ interface PhaseResults {
   readonly scores: NodeScoreResult | undefined
 }
 
-function runPreEnqueuePlugins(pod: PodInfo, profile: SchedulerProfile): PluginRejection | undefined {
+function runPreEnqueuePlugins(
+  pod: PodInfo,
+  cache: SchedulerCache,
+  profile: SchedulerProfile,
+): PluginRejection | undefined {
   for (const { name, preEnqueue } of getFrameworkForProfile(profile).preEnqueue) {
     const verdict = preEnqueue?.(pod)
     if (verdict !== undefined) return { plugin: name, ...verdict }
   }
-  return undefined
+  const problem = findResourceClaimProblem(pod.pod, (name) => cache.resourceClaims?.get(`${pod.namespace}/${name}`))
+  return problem === undefined ? undefined : { plugin: 'DynamicResources', ...createUnresolvableStatus(problem) }
 }
 
 function explainPreFilter(

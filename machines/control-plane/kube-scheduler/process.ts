@@ -1,11 +1,12 @@
 /** Lists the actors of a kube-scheduler process. The `leading-process` machine starts them. */
 
+import type { Features } from '#api/versions/features'
 import type { ApiServerAddress, UserInfo } from '#protocol/api'
 import { type EventRecorderInput, eventRecorderActor, type ReflectorInput, reflectorActor } from '#protocol/cache'
 import { permitPluginActor } from '#protocol/extender'
 import type { ResourceName } from '#protocol/objects'
 import { type ActorSpec, type Address, describeActor, getAddressHost } from '#runtime/contract'
-import { SCHEDULER_WATCHED_RESOURCES, type SchedulerInput } from './scheduling-cycle.ts'
+import { listWatchedResources, type SchedulerInput } from './scheduling-cycle.ts'
 import { schedulerActor } from './states/events.ts'
 
 export interface SchedulerProcessActors {
@@ -28,6 +29,7 @@ export function createSchedulerActorSpecs(
   apiserver: ApiServerAddress,
   settings: SchedulerSettings = {},
   permitPlugins: readonly string[] = [],
+  features?: Features,
 ): SchedulerProcessActors {
   const scheduler = schedulerActor.at(host)
   const input: SchedulerInput = {
@@ -43,7 +45,7 @@ export function createSchedulerActorSpecs(
         describeActor(permitPluginActor.at(host, machine), machine, { apiserver, user: SCHEDULER_USER }),
       ),
       describeActor(scheduler, 'scheduler', input),
-      ...SCHEDULER_WATCHED_RESOURCES.map((resource) => createReflectorSpec(resource, apiserver, scheduler)),
+      ...listWatchedResources(features).map((resource) => createReflectorSpec(resource, apiserver, scheduler)),
     ],
   }
 }

@@ -1,5 +1,6 @@
 /** The scheduler's context and the phases of a scheduling cycle, from starting an attempt to requeueing the pod. */
 
+import { hasResourceClaims, RESOURCE_CLAIMS } from '#api/scheduling/resource-claims'
 import type { Features } from '#api/versions/features'
 import { getOwnProperty } from '#base/collections/own-property'
 import type { ApiServerAddress, UserInfo } from '#protocol/api'
@@ -127,6 +128,9 @@ export const SCHEDULER_WATCHED_RESOURCES: readonly ResourceName[] = [
   ...STORAGE_RESOURCES,
   'pods',
 ]
+
+export const listWatchedResources = (features: Features | undefined): readonly ResourceName[] =>
+  hasResourceClaims(features) ? [RESOURCE_CLAIMS, ...SCHEDULER_WATCHED_RESOURCES] : SCHEDULER_WATCHED_RESOURCES
 
 export const createSchedulerContext = (input: SchedulerInput, at: number, features?: Features): SchedulerContext => ({
   apiserver: input.apiserver,

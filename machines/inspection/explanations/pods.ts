@@ -1,6 +1,8 @@
 /** Why a pod is not scheduled, not ready or not gone. */
+
 import { parseQuantityValue } from '#api/meta/quantity'
 import { describeUntoleratedTaints, omitPostFilterMessage } from '#api/scheduling/fit-error'
+import { findResourceClaimProblem, RESOURCE_CLAIMS } from '#api/scheduling/resource-claims'
 import { tolerationsTolerateTaint } from '#api/scheduling/tolerations'
 import { getPodClaims } from '#api/storage/pod-claims'
 import { getObjectCondition, isReady } from '#cluster/queries/views'
@@ -74,6 +76,13 @@ function findSchedulingBlocker(moment: TraceMoment, pod: Pod): Blocker {
     const gates = schedulingGates.map((gate) => gate.name).join(', ')
     return { changes: [], notes: [`${name} is not scheduled until the scheduling gate ${gates} is removed`] }
   }
+  const claimProblem = findResourceClaimProblem(pod, (claim) =>
+    moment.read(`${RESOURCE_CLAIMS}/${pod.metadata.namespace}/${claim}`),
+  )
+  if (claimProblem !== undefined) {
+    const event = moment.describeEvent([pod], ({ reason }) => reason === 'FailedResourceClaimCreation')
+    return { changes: [], notes: [`${name} is not scheduled: ${claimProblem}`, event] }
+  }
   const { message, reason } = getObjectCondition(pod, 'PodScheduled') ?? {}
   const outage =
     schedulerName === DEFAULT_SCHEDULER ? findSchedulerOutage(moment, reason === 'Unschedulable') : undefined
@@ -112,7 +121,7 @@ function findSchedulerOutage(moment: TraceMoment, isUnschedulable: boolean): Blo
 function isExcludedOnlyByTaint(pod: Pod, node: Node): boolean {
   const { containers, tolerations } = pod.spec
   const taints = (node.spec?.taints ?? []).filter(({ effect }) => effect !== 'PreferNoSchedule')
-  const isTooSmall = containers
+  const isTooSmall = [pod.spec, ...containers]
     .flatMap(({ resources }) => Object.entries(resources?.requests ?? {}))
     .some(
       ([resource, request]) => parseQuantityValue(request) > parseQuantityValue(node.status?.allocatable?.[resource]),

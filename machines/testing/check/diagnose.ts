@@ -1,6 +1,7 @@
 /** Derives the cause of an unready workload, and a fix, from the statuses and Events that Kubernetes produced. */
 
 import { describeUntoleratedTaints, omitPostFilterMessage } from '#api/scheduling/fit-error'
+import { findResourceClaimProblem, RESOURCE_CLAIMS } from '#api/scheduling/resource-claims'
 import { getPodClaims } from '#api/storage/pod-claims'
 import type { Cluster } from '#cluster/cluster'
 import { getObjectCondition } from '#cluster/queries/views'
@@ -89,6 +90,11 @@ const CAUSES: readonly Cause[] = [
     cause: 'node-selection',
     reasons: ['Unschedulable'],
     fix: 'Correct the node selector and tolerations, or describe your nodes with the nodePools option.',
+  },
+  {
+    cause: 'unbound-claim',
+    reasons: ['ResourceClaimMissing'],
+    fix: 'Add the ResourceClaim or ResourceClaimTemplate that spec.resourceClaims names.',
   },
   { cause: 'out-of-memory', reasons: ['OOMKilled'], fix: 'Raise resources.limits.memory.' },
   { cause: 'evicted', reasons: ['Evicted'], fix: 'Raise the requests and limits of the resource that ran out.' },
@@ -219,6 +225,10 @@ function listSchedulingSymptoms(cluster: Cluster, pod: Pod): Symptom[] {
 
 function listPodSymptoms(cluster: Cluster, pod: Pod): Symptom[] {
   const scheduled = getObjectCondition(pod, 'PodScheduled')
+  const claimProblem = pod.spec.nodeName
+    ? undefined
+    : findResourceClaimProblem(pod, (name) => cluster.reader.find(RESOURCE_CLAIMS, name, pod.metadata.namespace))
+  if (claimProblem !== undefined) return [{ reason: 'ResourceClaimMissing', message: claimProblem }]
   if (scheduled?.reason === 'Unschedulable') return [scheduled, ...listSchedulingSymptoms(cluster, pod)]
   return [
     pod.status ?? {},

@@ -16,6 +16,7 @@ import * as housekeeping from './fixtures/housekeeping.ts'
 import * as jobs from './fixtures/jobs.ts'
 import * as nodes from './fixtures/nodes.ts'
 import * as quotas from './fixtures/quotas.ts'
+import { resourceClaimFixture } from './fixtures/resource-claims.ts'
 import * as roles from './fixtures/roles.ts'
 import * as services from './fixtures/services.ts'
 import * as statefulSets from './fixtures/stateful-sets.ts'
@@ -62,6 +63,7 @@ export const CONVERGENCE_FIXTURES: Readonly<Record<string, ConvergenceFixture>> 
   persistentvolume: volumes.pvReclaimFixture,
   'persistentvolume-protection': volumes.pvProtectionFixture,
   'persistentvolumeclaim-protection': volumes.pvcProtectionFixture,
+  'resource-claim': resourceClaimFixture,
   'ephemeral-volume': volumes.ephemeralVolumeFixture,
   'local-path-provisioning': volumes.localPathProvisioningFixture,
   'local-path-deletion': volumes.localPathDeletionFixture,

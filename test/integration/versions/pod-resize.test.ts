@@ -107,6 +107,14 @@ test.each([
   expect(() => resize(deploy('1.36', requesting('1')), resources)).toThrow(message)
 })
 
+test('refuses a change of resizePolicy', () => {
+  const containers = [{ name: 'c', resizePolicy: [{ resourceName: 'cpu', restartPolicy: 'RestartContainer' }] }]
+  const { kubectl } = deploy('1.34', requesting('1'))
+  expect(() => kubectl.patch('pod/a', { spec: { containers } }, { subresource: 'resize' })).toThrow(
+    'only cpu and memory',
+  )
+})
+
 test('quotas and LimitRanges apply to a resize', () => {
   const quota = '{apiVersion: v1, kind: ResourceQuota, metadata: {name: q}, spec: {hard: {cpu: "2"}}}'
   const cluster = deploy('1.36', requesting('1'), quota)

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { getPodStatus } from '../kubelet/helpers.ts'
+import { getPodStatus, listEvents } from '../kubelet/helpers.ts'
 import { deploy, getCondition, podYaml } from './pod-helpers.ts'
 
 const NGINX = 'containers: [{name: c, image: nginx}]'
@@ -131,4 +131,27 @@ test('hostnameOverride sets the hostname, and a variable from a file stays unset
     podYaml(`hostnameOverride: db.example, volumes: [{name: v}], containers: [${sh('c', 'sleep 999', env)}]`),
   )
   expect(cluster.exec('a', 'hostname; echo ${V-unset}').stdout).toBe('db.example\nunset\n')
+})
+
+describe('dynamic resource allocation', () => {
+  const DEVICES = 'devices: {requests: [{name: gpu, exactly: {deviceClassName: gpu}}]}'
+  const define = (kind: string, spec: string) =>
+    `{apiVersion: resource.k8s.io/v1, kind: ${kind}, metadata: {name: gpu}, spec: {${spec}}}`
+
+  test.each([
+    ['resourceClaimName', define('ResourceClaim', DEVICES), 1],
+    ['resourceClaimTemplateName', define('ResourceClaimTemplate', `spec: {${DEVICES}}`), 0],
+  ])('a pod with a %s is not scheduled until that exists', (field, manifest, remainingClaims) => {
+    const cluster = deploy('1.34', podYaml(`resourceClaims: [{name: g, ${field}: gpu}], ${NGINX}`))
+    expect(getPodStatus(cluster, 'a')).toEqual({ phase: 'Pending', qosClass: 'BestEffort' })
+    expect(listEvents(cluster, 'FailedResourceClaimCreation').length > 0).toBe(field !== 'resourceClaimName')
+    cluster.apply(manifest)
+    cluster.run('45s')
+    expect(getCondition(cluster, 'Ready')?.status).toBe('True')
+    expect(cluster.assumptions.map(({ feature }) => feature)).toEqual(['device-allocation'])
+    expect(cluster.get('resourceclaims')).toHaveLength(1)
+    cluster.kubectl.delete('pod/a')
+    cluster.run('10s')
+    expect(cluster.get('resourceclaims')).toHaveLength(remainingClaims)
+  })
 })

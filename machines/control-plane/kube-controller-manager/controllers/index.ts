@@ -29,6 +29,7 @@ import { podGcRegistration } from './pod-gc/index.ts'
 import { createReplicaSetController, replicaSetController } from './replicaset/controller.ts'
 import { replicaSetKind, replicationControllerKind } from './replicaset/kind.ts'
 import { createReplicaSetMachine } from './replicaset/replica-set.ts'
+import { resourceClaimRegistration } from './resourceclaim/index.ts'
 import { resourceQuotaRegistration } from './resourcequota/index.ts'
 import { rootCaPublisherRegistration } from './root-ca-cert-publisher/index.ts'
 import { serviceAccountRegistration } from './serviceaccount/index.ts'
@@ -71,6 +72,7 @@ export const builtInControllers: readonly ControllerRegistration[] = [
     createReplicaSetController(replicationControllerKind),
     createReplicaSetMachine(replicationControllerKind),
   ),
+  resourceClaimRegistration,
   resourceQuotaRegistration,
   rootCaPublisherRegistration,
   serviceAccountRegistration,

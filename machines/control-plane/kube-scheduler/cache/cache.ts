@@ -44,6 +44,8 @@ export interface SchedulerSnapshot {
   readonly nominations: PodNominations
   readonly budgets: SortedMap<PodDisruptionBudget>
   readonly storage: SchedulerStorageCache
+  /** Undefined until the first one is seen. */
+  readonly resourceClaims?: SortedMap<ApiObject>
   readonly namespaces: SortedMap<Namespace>
   /** Services by namespace, then key. Their selectors define the default topology spread constraints. */
   readonly services: SortedMap<SortedMap<Service>>

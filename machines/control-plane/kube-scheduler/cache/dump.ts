@@ -1,5 +1,6 @@
 /** Builds a scheduler cache from a cluster dump (`kubectl get nodes,pods,… -A -o yaml`). */
 
+import { RESOURCE_CLAIMS } from '#api/scheduling/resource-claims'
 import { type ApiObject, objectKey, type Pod, type ResourceName } from '#protocol/objects'
 import { SortedMap } from '#runtime/sorted-map'
 import { handleInformerChanges } from '../event-handlers.ts'
@@ -15,7 +16,7 @@ export interface ClusterDumpEntry {
 /** Builds the cache, ignoring terminal pods and resources that the scheduler does not watch. */
 export function buildSchedulerCache(objects: readonly ClusterDumpEntry[]): SchedulerCache {
   const options = { profiles: [], at: 0 }
-  return SCHEDULER_WATCHED_RESOURCES.reduce((cache, resource) => {
+  return [RESOURCE_CLAIMS, ...SCHEDULER_WATCHED_RESOURCES].reduce((cache, resource) => {
     const deltas = objects
       .filter((entry) => entry.resource === resource && !isTerminalPod(entry))
       .map(({ object: current }) => ({ key: objectKey(current), previous: undefined, current }))

@@ -45,11 +45,14 @@ const API_READY_MS = 8_000
 /** Boots the test cluster without a controller manager. Each run starts from a fork of it. */
 export function bootTestCluster(convergenceTest: ConvergenceTest, seed?: number): Cluster {
   const registrations = [convergenceTest.controller, ...(convergenceTest.dependencies ?? [])]
-  const builtInNames = listClusterControllers(resolveClusterOptions({})).map(({ descriptor }) => descriptor.name)
+  const { kubernetesVersion } = convergenceTest
+  const release = kubernetesVersion === undefined ? {} : { kubernetesVersion }
+  const builtInNames = listClusterControllers(resolveClusterOptions(release)).map(({ descriptor }) => descriptor.name)
   const isBuiltIn = ({ descriptor }: ControllerRegistration): boolean => builtInNames.includes(descriptor.name)
   const options = resolveClusterOptions({
     nodes: convergenceTest.cloud?.instances ?? 0,
     cloud: convergenceTest.cloud?.provider,
+    ...release,
     controlPlanes: 2,
     etcd: 1,
     ...(seed !== undefined && { seed }),

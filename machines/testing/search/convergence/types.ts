@@ -13,6 +13,8 @@ export interface ConvergenceTest {
   readonly dependencies?: readonly ControllerRegistration[]
   /** Runs a cloud API with this many instances, named `node-1` and so on. They have no kubelets. */
   readonly cloud?: { readonly provider: ClusterOptions['cloud']; readonly instances: number }
+  /** The release of the API server. Default: that of `createCluster`. */
+  readonly kubernetesVersion?: ClusterOptions['kubernetesVersion']
   /** The external systems that the controllers call. */
   readonly externalSystems?: ClusterOptions['externalSystems']
   /** Custom resources that the API server must serve. */

@@ -12,6 +12,7 @@ import {
   addInvalidFieldErrors,
   type ErrorList,
   fieldInvalid,
+  fieldNotFound,
   fieldNotSupported,
   fieldRequired,
   memoizeValidator,
@@ -40,8 +41,7 @@ function validateEnvVarValueFrom(
     validateResourceFieldSelector(errors, `${field}.resourceFieldRef`, resourceFieldRef, false)
   if (configMapKeyRef !== undefined) validateKeySelector(errors, `${field}.configMapKeyRef`, configMapKeyRef)
   if (secretKeyRef !== undefined) validateKeySelector(errors, `${field}.secretKeyRef`, secretKeyRef)
-  for (const name of ['key', 'volumeName', 'path'] as const)
-    if (fileKeyRef !== undefined && !fileKeyRef[name]) errors.push(fieldRequired(`${field}.fileKeyRef.${name}`))
+  if (fileKeyRef !== undefined) validateFileKeySelector(errors, `${field}.fileKeyRef`, fileKeyRef)
   const count = [fieldRef, resourceFieldRef, configMapKeyRef, secretKeyRef, fileKeyRef].filter(
     (ref) => ref !== undefined,
   ).length
@@ -55,6 +55,32 @@ function validateEnvVarValueFrom(
     )
   } else if (value) errors.push(fieldInvalid(field, '', 'may not be specified when `value` is not empty'))
   else if (count > 1) errors.push(fieldInvalid(field, '', 'may not have more than one field specified at a time'))
+}
+
+function validateFileKeySelector(errors: ErrorList, field: string, selector: core.FileKeySelector): void {
+  for (const name of ['key', 'volumeName', 'path'] as const)
+    if (!selector[name]) errors.push(fieldRequired(`${field}.${name}`))
+  if (selector.key) addInvalidFieldErrors(errors, `${field}.key`, selector.key, validateRelaxedEnvVarName(selector.key))
+  if (selector.path?.split('/').includes('..'))
+    errors.push(fieldInvalid(`${field}.path`, selector.path, "must not contain '..'"))
+}
+
+/** An env file must be in an emptyDir volume of the pod. */
+export function validateEnvFileVolumes(
+  errors: ErrorList,
+  field: string,
+  { env = [] }: Pick<core.Container, 'env'>,
+  volumes: readonly core.Volume[] = [],
+): void {
+  for (const [i, { valueFrom }] of env.entries()) {
+    if (valueFrom?.fileKeyRef === undefined) continue
+    const { volumeName = '' } = valueFrom.fileKeyRef
+    const path = `${field}.env[${i}].valueFrom.fileKeyRef.volumeName`
+    const volume = volumes.find(({ name }) => name === volumeName)
+    if (volume === undefined) errors.push(fieldNotFound(path, volumeName))
+    else if (volume.emptyDir === undefined)
+      errors.push(fieldInvalid(path, volumeName, 'referenced volume must be of type emptyDir'))
+  }
 }
 
 function validateKeySelector(errors: ErrorList, field: string, { name = '', key }: core.ConfigMapKeySelector): void {

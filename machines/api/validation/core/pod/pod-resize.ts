@@ -111,7 +111,7 @@ function validateContainerResize(
   const field = `spec.${list}[${index}].resources`
   validateNoneRemoved(errors, field, next, previous, 'resource')
   if (!isEnabled(features, 'ResizeLowersMemoryLimit')) validateMemoryLimitNotLowered(errors, field, next, previous)
-  if (changesOtherResources(next, previous))
+  if (changesOtherResources(next, previous) || !deepEqual(next.resizePolicy, previous.resizePolicy))
     errors.push(
       fieldForbidden('spec', `only cpu and memory resources ${isInit ? 'for sidecar containers ' : ''}are mutable`),
     )

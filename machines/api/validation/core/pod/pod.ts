@@ -26,6 +26,7 @@ import { toGoStringSlice } from '../../go-values.ts'
 import { validateResourceRequirements } from '../resources.ts'
 import { validateAffinity, validateTolerations, validateTopologySpreadConstraints } from './affinity.ts'
 import { validateContainerImages, validateContainers, validateInitContainers } from './containers.ts'
+import { validateEnvFileVolumes } from './environment.ts'
 import { validateEphemeralContainers } from './ephemeral-containers.ts'
 import { listContainers } from './list-containers.ts'
 import { validateHostProcess, validateOs } from './operating-system.ts'
@@ -112,6 +113,7 @@ function validatePodSpecFields(errors: ErrorList, field: string, spec: core.PodS
   validateInitContainers(errors, `${field}.initContainers`, spec, volumes, features)
   validateEphemeralContainers(errors, `${field}.ephemeralContainers`, spec, volumes)
   for (const [path, container] of listContainers(field, spec)) {
+    validateEnvFileVolumes(errors, path, container, spec.volumes)
     if (container.volumeDevices === undefined) continue
     const validVolumes = (spec.volumes ?? []).filter(({ name }) => volumes.has(name))
     validateVolumeDevices(errors, `${path}.volumeDevices`, container, validVolumes)
