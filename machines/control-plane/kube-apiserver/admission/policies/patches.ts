@@ -1,4 +1,5 @@
 /** Applies the result of a mutation's expression (k8s.io/apiserver/pkg/admission/plugin/policy/mutating/patch). */
+import type { CelResult } from '#api/cel/engine'
 import { CelMessage } from '#api/cel/initializers'
 import { applyJsonPatch } from '#api/patch/json'
 import type { Schema } from '#api/schema/schema'
@@ -11,9 +12,7 @@ import { mergeApplyConfiguration } from '../../managed-fields/merge.ts'
 import { validateApplyConfiguration } from '../../managed-fields/validate.ts'
 import { explainPatchFailure, findFailedOperation } from '../../webhooks/patch-error.ts'
 
-export type PolicyPatchResult = { readonly value: unknown } | { readonly problem: string }
-
-export function applyPolicyJsonPatch(object: unknown, result: unknown): PolicyPatchResult {
+export function applyPolicyJsonPatch(object: unknown, result: unknown): CelResult {
   if (!Array.isArray(result) || !result.every((operation) => operation instanceof CelMessage))
     return { problem: 'type mismatch: JSONPatchType.expression should evaluate to array of JSONPatch' }
   const [mismatch] = result.flatMap(({ fields: { value } }) =>
@@ -29,11 +28,7 @@ export function applyPolicyJsonPatch(object: unknown, result: unknown): PolicyPa
 }
 
 /** Merges like server-side apply, except that nothing is removed and no manager is recorded. */
-export function applyPolicyConfiguration(
-  schema: Schema | undefined,
-  object: ApiObject,
-  result: unknown,
-): PolicyPatchResult {
+export function applyPolicyConfiguration(schema: Schema | undefined, object: ApiObject, result: unknown): CelResult {
   const [mismatch] = checkTypeNames(result, 'Object')
   if (mismatch !== undefined) return { problem: mismatch }
   const config = toJson(result)
