@@ -26,6 +26,7 @@ export const kubeApiserverMachine = kubeApiserverSetup.createMachine({
       apiServiceControllerStarted: false,
       member: 0,
       membersTried: 0,
+      hasRedialled: false,
       cache: EMPTY_WATCH_CACHE,
       watchers: NO_WATCHERS,
       revisionWaiters: SortedMap.of(),
@@ -49,7 +50,15 @@ export const kubeApiserverMachine = kubeApiserverSetup.createMachine({
           entry: 'dial etcd member',
           on: {
             'etcd.response': 'fillingCaches',
-            'etcd.failed': 'connectionFailed',
+            'etcd.failed': [
+              {
+                guard: 'preferred etcd member has a retry left',
+                target: 'dialling',
+                reenter: true,
+                actions: 'use the retry',
+              },
+              { target: 'connectionFailed' },
+            ],
             'call.lost': 'connectionFailed',
           },
           after: { 'dial timeout': 'connectionFailed' },

@@ -96,6 +96,8 @@ export interface ApiserverContext extends Required<Omit<ApiserverInput, 'customR
   readonly apiServiceControllerStarted: boolean
   /** Number of etcd members tried since the last response. */
   readonly membersTried: number
+  /** Whether the preferred etcd member has been dialled again after it answered with an error. */
+  readonly hasRedialled: boolean
   readonly watchers: IndexedWatchers
   /** Readers waiting for the watch cache to reach a revision, ordered by revision. */
   readonly revisionWaiters: SortedMap<WatchCacheRevisionWaiter>
@@ -130,6 +132,10 @@ export const kubeApiserverSetup = setup({
   delays: { 'dial timeout': 20_000, 'list timeout': 60_000, 'reconnect delay': 1_000 },
   guards: {
     'another etcd member is available': when(({ membersTried, etcd }) => membersTried + 1 < etcd.length),
+    // The first election fails every pending read. Moving on then would leave each server on another host's member.
+    'preferred etcd member has a retry left': when(
+      ({ etcd, member, hasRedialled }) => etcd.length > 1 && member === 0 && !hasRedialled,
+    ),
     'untried etcd members remain': when(({ membersTried, etcd }) => membersTried < etcd.length),
     'start revision is compacted': when(
       'etcd.watchResponse',
@@ -180,6 +186,7 @@ export const kubeApiserverSetup = setup({
       membersTried: membersTried + 1,
       member: (index + 1) % etcd.length,
     })),
+    'use the retry': update(() => ({ hasRedialled: true })),
     'select first etcd member': update(() => ({ membersTried: 0, member: 0 })),
     'fill watch cache': updateWithEffects('etcd.response', ({ servedApi }, { reply, revision }) => {
       const cache = buildWatchCache((reply as RangeReply).kvs, revision, getServedResources(servedApi).prefixes)

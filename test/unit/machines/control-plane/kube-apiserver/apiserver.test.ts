@@ -78,6 +78,12 @@ describe('startup', () => {
     expect(retrying.effectsOfType('call')[0]?.to).toBe('etcd/cp-1')
     expect(retrying.after('dial timeout').effectsOfType('call')[0]?.to).toBe('etcd/cp-2')
   })
+  test('asks its own etcd member twice if that answers with an error, as during the first election', () => {
+    const failed = { type: 'etcd.failed', code: 14, error: 'etcdserver: leader changed' }
+    const again = startServer().on(failed)
+    expect(again.effectsOfType('call')[0]?.to).toBe('etcd/cp-1')
+    expect(again.on(failed).effectsOfType('call')[0]?.to).toBe('etcd/cp-2')
+  })
   test('moves to the next etcd member if the list fails, is reset or times out', () => {
     const filling = startServer().on(rangeResponse(1))
     const lost = { type: 'call.lost', channel: 'etcd', reason: 'reset' }
