@@ -20,9 +20,18 @@ interface ObjectWithStatus extends ApiObject {
   readonly status?: { readonly phase?: unknown; readonly conditions?: readonly Condition[] | null }
 }
 
-/** @throws {UsageError} When `state` returns neither a string nor undefined. */
+/**
+ * An object that exists and calls itself `Absent` or `Deleted` is in the state `Absent (status)` or `Deleted (status)`.
+ *
+ * @throws {UsageError} When `state` returns neither a string nor undefined.
+ */
 export function getStateNames(object: ApiObject, state?: StateFunction): StateNames {
-  if (state === undefined) return getDefaultStateNames(object)
+  const names = state === undefined ? getDefaultStateNames(object) : callStateFunction(state, object)
+  const [name] = names
+  return name === ABSENT || name === DELETED ? [`${name} (status)`, ...names] : names
+}
+
+function callStateFunction(state: StateFunction, object: ApiObject): StateNames {
   const name: unknown = state(object) ?? ''
   assertSynchronousResult(name, 'the state function')
   if (typeof name !== 'string')

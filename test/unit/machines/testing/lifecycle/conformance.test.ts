@@ -8,7 +8,7 @@ import {
   nodeLifecycleMachine,
   podLifecycleMachine,
 } from '#inspection/lifecycle/machines'
-import { observeLifecycle } from '#inspection/lifecycle/observe'
+import { ObservedLifecycle, observeLifecycle } from '#inspection/lifecycle/observe'
 import { getStateNames } from '#inspection/lifecycle/states'
 import type { ApiObject } from '#protocol/objects'
 import { ConformanceChecker } from '#testing/lifecycle/conformance'
@@ -27,6 +27,21 @@ function allows(machine: AnyStateMachine, from: string, to: string): boolean {
   ]
   return changes.every((change) => checker.check(change) === undefined)
 }
+
+test('a phase named Absent or Deleted is not the state of an object that does not exist', () => {
+  const tracker = new StateTracker()
+  const lifecycle = new ObservedLifecycle('Thing')
+  const inPhase = (phase: string) => ({ apiVersion: 'v1', kind: 'Thing', metadata: { name: 'a' }, status: { phase } })
+  const changes = [
+    ...tracker.add({ type: 'created', object: inPhase('Absent') }),
+    ...tracker.add({ type: 'updated', object: inPhase('Deleted') }),
+    ...tracker.add({ type: 'deleted', object: inPhase('Deleted') }),
+  ]
+  for (const change of changes) lifecycle.add(change)
+  expect(Object.keys(lifecycle.config.states)).toEqual(['Absent', 'Absent (status)', 'Deleted (status)', 'Deleted'])
+  const checker = new ConformanceChecker(lifecycle.machine, String)
+  expect([changes.flatMap((change) => checker.check(change) ?? []), checker.checked]).toEqual([[], 3])
+})
 
 const NODE_STATES = 'NotReady Ready Unknown Deleted'
 const JOB_ENDINGS = 'SuccessCriteriaMet FailureTarget Complete Failed Deleted'
