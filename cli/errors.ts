@@ -104,7 +104,7 @@ export function reportError(thrown: unknown): number {
     printErrorLine(message)
     return exitCode
   }
-  const failure = { name: 'internal error', messages: [message], internal: true }
+  const failure = { name: 'internal error', messages: [message], kind: 'internal' }
   const args = process.argv.slice(2).map((argument) => argument.replace(/(?<=:\/\/).*@/, '***@'))
   const file = saveResultFile(failure.name, { ...JSON.parse(recording), failure, args, stack })
   const attachment = file === undefined ? stack : `Recording: ${file}`

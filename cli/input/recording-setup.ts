@@ -95,7 +95,7 @@ export interface RunRecording extends Recording<RecordedClusterSetup> {
   readonly failure?: {
     readonly name: string
     readonly messages: readonly string[]
-    readonly internal: boolean
+    readonly kind: Diagnostic['kind']
     readonly object?: string
     readonly model?: ModelSummary
   }
@@ -104,7 +104,7 @@ export interface RunRecording extends Recording<RecordedClusterSetup> {
 export const toRecordedFailure = (name: string, { kind, property, object, message, details }: Diagnostic) => ({
   name,
   messages: [message, ...(kind === 'assertion' ? [`Failed ${property}`] : []), ...details],
-  internal: kind === 'internal',
+  kind,
   ...(object !== null && { object }),
 })
 

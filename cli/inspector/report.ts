@@ -5,8 +5,10 @@ import { Writable } from 'node:stream'
 import { isDeepStrictEqual } from 'node:util'
 import { Option } from '@commander-js/extra-typings'
 import type { Cluster } from '#cluster/cluster'
+import { usesExternalEtcd } from '#cluster/topology/topology'
 import { MAX_TRACE_STEPS } from '#inspection/live-session'
 import { TraceRecorder } from '#inspection/recorder'
+import { toFailedCheck } from '#testing/engine/explain'
 import type { VerdictStatus } from '#testing/engine/verdict'
 import type { Scenario } from '#testing/scenario/scenario'
 import { replayRecording } from '../input/recording.ts'
@@ -68,7 +70,10 @@ function traceReplay(cluster: Cluster, recording: RunRecording, outcome?: TestOu
   if (failure === undefined) recorder.mark('note', 'Run ends', outcome)
   else {
     const status = outcome?.status === 'inconclusive' ? 'inconclusive' : 'failed'
-    recorder.mark('failure', failure.messages.join('\n'), { status, name: failure.name, object: failure.object })
+    // A finding is about a workload that did not get or stay ready, and which may have recovered by now.
+    const kind = recording.test?.kind === 'experiment' ? 'wait' : failure.kind
+    const check = usesExternalEtcd(cluster.options) ? undefined : toFailedCheck(cluster, { ...failure, kind })
+    recorder.mark('failure', failure.messages.join('\n'), { status, name: failure.name, check })
   }
   return { ...recorder.takeChunk(), ...(failure?.model && { model: failure.model }) }
 }

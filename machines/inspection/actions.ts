@@ -1,5 +1,6 @@
 /** Recognizes the steps that matter to a user although they change no API object. */
 import type { EventObject } from 'xstate'
+import type { HpaSyncContext } from '#control-plane/kube-controller-manager/controllers/horizontal-pod-autoscaler/sync'
 import type { Interception } from '#faults/interceptions'
 import type { ApiRequest, ApiResponse, WatchEvents } from '#protocol/api'
 import type { RecordEventMessage } from '#protocol/cache'
@@ -64,6 +65,14 @@ export function findAction(
     default:
       return findExternalCall(record)
   }
+}
+
+/** Returns the reason that an actor has for the write that it sends in a step, if its context states one. */
+export function findStatedReason(record: TraceRecord, context: unknown): string | undefined {
+  if (record.machine !== 'horizontal-pod-autoscaler') return undefined
+  const request = findSentEvent<ApiRequest>(record, 'api.request')
+  const isRescale = request?.verb === 'update' && request.subresource === 'scale'
+  return isRescale ? (context as HpaSyncContext).rescaleReason : undefined
 }
 
 const formatCall = ({ system, call }: ExternalRequest): string => `${system}.${call}`

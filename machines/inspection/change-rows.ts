@@ -5,6 +5,7 @@ import { listChanges } from './changes/changes.ts'
 import type { Change } from './changes/types.ts'
 import { listExternalCallRows } from './external-call-rows.ts'
 import { parseRevision } from './objects.ts'
+import { formatOutage, getPartitionKey } from './outages.ts'
 import type { ClusterTrace } from './trace.ts'
 
 type Group = [Change, ...Change[]]
@@ -33,6 +34,7 @@ function getSignature(trace: ClusterTrace, change: Change): string {
   const { key, component, topic, label, isFailure = false } = change
   const resource = getResource(change)
   const isCount = topic === 'readiness' && resource !== 'pods' && resource !== 'nodes'
+  if (isIntervention(change)) return getPartitionKey(change.outage, change.atMs) ?? `${change.id}`
   if (change.callee !== undefined) return `${change.id}`
   if (isCount) return [component, key, isFailure].join()
   const first = trace.objects.get(key)?.[0]
@@ -49,8 +51,8 @@ function groupChanges(trace: ClusterTrace, changes: readonly Change[]): Group[] 
   const rowsByChange = new Map<number, number>()
   const rowsByObject = new Map<string, number>()
   for (const change of changes) {
-    if (isIntervention(change)) rowsBySignature.clear()
-    const signature = isIntervention(change) ? `${change.id}` : getSignature(trace, change)
+    const signature = getSignature(trace, change)
+    if (isIntervention(change) && !rowsBySignature.has(signature)) rowsBySignature.clear()
     const candidate = rowsBySignature.get(signature) ?? -1
     const group = groups[candidate]
     const earliestRow = Math.max(rowsByChange.get(change.cause) ?? 0, rowsByObject.get(change.key) ?? 0)
@@ -92,9 +94,10 @@ function formatLabels(group: Group): string {
 
 function toRow(group: Group): SequenceMessage {
   const [first] = group
-  const { step, atMs, kind, component, reason } = first
+  const { step, atMs, kind, component, reason, outage } = first
   if (kind === 'command' || kind === 'fault') {
-    const label = truncateText(first.sentence, 2 * MAX_TEXT_WIDTH_PX)
+    const links = group.length > 1 && outage && { ...outage, hosts: outage.hosts.with(1, `${group.length} hosts`) }
+    const label = truncateText(links ? formatOutage(links) : first.sentence, 2 * MAX_TEXT_WIDTH_PX)
     return { step, atMs, from: API_SERVER, to: API_SERVER, kind, label }
   }
   const sharesReason = group.every((change) => change.reason === reason)

@@ -125,6 +125,8 @@ function listStops(trace: ClusterTrace, change: Change): (Place | undefined)[] {
       return [pod, locateRuntime(trace, host), kubelet]
     case 'probe':
       return [kubelet, pod]
+    case 'interception':
+      return [locateInterceptedClient(trace, change) ?? actor]
     case 'call':
       return [actor, locateExternalSystem(trace, step)]
     default:
@@ -135,6 +137,12 @@ function listStops(trace: ClusterTrace, change: Change): (Place | undefined)[] {
 function locateFault(trace: ClusterTrace, step: number): Place | undefined {
   const { hosts: [host] = [], process } = trace.markers.find((marker) => marker.step === step)?.outage ?? {}
   return host === undefined ? undefined : { id: process ?? `host/${host}`, host }
+}
+
+/** An interception has no actor. If a relay passed the request on, the decision step has the client. */
+function locateInterceptedClient(trace: ClusterTrace, { step, decisionStep }: Change): Place | undefined {
+  const client = trace.actions.find((action) => action.step === step)?.interception?.client
+  return decisionStep === step ? locateActor(trace, client, step) : undefined
 }
 
 function locateRuntime(trace: ClusterTrace, host: string): Place | undefined {

@@ -64,3 +64,7 @@ export function formatOutage({ kind, hosts: [host, peer], process, isOver }: Out
       return `${process?.replace('/', ' on ')} was ${isOver ? 'resumed' : 'paused'}`
   }
 }
+
+/** Each link of a partition is a fault. Those that cut a host off at one time have the same key, and are shown as one. */
+export const getPartitionKey = (outage: Outage | undefined, atMs: number): string | undefined =>
+  outage?.kind === 'partition' ? `${atMs} ${outage.hosts[0]} ${outage.isOver}` : undefined

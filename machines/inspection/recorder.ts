@@ -18,7 +18,7 @@ import { describeStatechart, listActiveStatePaths, listTransitionDefinitions } f
 import { Simulation } from '#runtime/simulation/simulation'
 import { ACTOR_START_EVENT, type ActorStepSnapshots, type TraceRecord } from '#runtime/trace'
 import { abbreviateValue, diffActorContexts } from './abbreviate.ts'
-import { describeInterception, findAction } from './actions.ts'
+import { describeInterception, findAction, findStatedReason } from './actions.ts'
 import { CauseTracker } from './causes.ts'
 import {
   formatEventType,
@@ -175,6 +175,8 @@ export class TraceRecorder {
     const senderStep = this.stepsByDelivery.get(record.cause) ?? -1
     const cause = this.causes?.addDelivery(record, snapshots, this.stepCount, senderStep) ?? senderStep
     const isBackground = this.cluster && isBackgroundMessage(event)
+    const details = this.hasPayloads ? toStepDetails(record, snapshots) : toRequestDetails(record)
+    const reason = this.cluster && findStatedReason(record, after?.context)
     const step = this.addStep(
       {
         actor,
@@ -186,7 +188,7 @@ export class TraceRecorder {
         isRequest: call > 0,
         isBackground: isBackground ?? (from !== to && this.backgroundSteps[cause] === true),
       },
-      this.hasPayloads ? toStepDetails(record, snapshots) : toRequestDetails(record),
+      reason ? { ...details, reason } : details,
     )
     this.stepsByDelivery.set(record.n, step)
     this.lastAddress = to

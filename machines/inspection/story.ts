@@ -1,12 +1,10 @@
 /** What the inspector shows of a run before the user has selected anything. */
 import { findOrigin, listChanges } from './changes/changes.ts'
 import type { Change, Explanation } from './changes/types.ts'
-import { explainChange, explainProblem } from './explanations/explain.ts'
-import { findKeyOfObjectId } from './explanations/subject.ts'
+import { explainChange } from './explanations/explain.ts'
+import { explainFailedCheck } from './explanations/failure.ts'
 import { isSystemKey } from './ownership.ts'
 import type { ClusterTrace } from './trace.ts'
-
-const WORKLOAD_RESOURCES = ['deployments.apps', 'statefulsets.apps', 'daemonsets.apps', 'jobs.batch', 'pods']
 
 const isUserChange = ({ isBackground, key }: Change): boolean => !isBackground && !isSystemKey(key)
 
@@ -43,20 +41,9 @@ export function explainStep(trace: ClusterTrace, step: number, preferred?: numbe
 
 /** Explains the failure at its step, and the latest change at any other. */
 export function explainRun(trace: ClusterTrace, step: number): Explanation | undefined {
-  const failure = trace.markers.find(({ kind }) => kind === 'failure')
-  const problem =
-    failure?.step === step ? explainProblem(trace, listSuspects(trace, failure.verdict?.object)) : undefined
+  const check = trace.markers.find((marker) => marker.kind === 'failure' && marker.step === step)?.verdict?.check
+  const problem = check && explainFailedCheck(trace, check)
   if (problem !== undefined) return problem
   const latest = listChanges(trace).findLast((change) => change.step <= step && !change.isBackground)
   return latest && explainChange(trace, latest)
-}
-
-/** Lists the object that a failure names, and then the others that may have a problem. */
-function listSuspects(trace: ClusterTrace, objectId = ''): string[] {
-  const named = findKeyOfObjectId(trace, objectId)
-  if (named !== undefined) return [named]
-  return [...WORKLOAD_RESOURCES, 'nodes']
-    .flatMap((resource) => trace.listObjects(resource, Infinity))
-    .map(({ key }) => key)
-    .filter((key) => !isSystemKey(key))
 }

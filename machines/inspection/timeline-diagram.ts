@@ -10,6 +10,7 @@ import type {
   TimelineTone,
 } from '#runtime/diagrams/timeline/types'
 import { listNodeLanes, listPodLanes, type PodLane } from './object-lanes.ts'
+import { getPartitionKey } from './outages.ts'
 import type { ClusterTrace, TimelineMarker } from './trace.ts'
 
 export interface TimelineFilter {
@@ -86,17 +87,24 @@ const clipSegments = (segments: readonly TimelineSegment[], fromMs: number, toMs
     }))
     .filter(({ startMs, endMs }) => startMs <= endMs)
 
-/** A host that is cut off from several others gets one mark, although each link is a fault. */
-function listMarks(trace: ClusterTrace): TimelineMark[] {
-  const getGroup = ({ step, outage }: TimelineMarker, index: number): string =>
-    outage?.kind === 'partition' ? `${trace.getTimeMs(step)} ${outage.hosts[0]} ${outage.isOver}` : `${index}`
-  const groups = groupBy([...trace.markers.entries()], ([index, marker]) => getGroup(marker, index))
-  return groups.flatMap(([[, { kind, step, text, outage }], ...others]) => {
-    if (kind !== 'command' && kind !== 'fault' && kind !== 'failure') return []
-    const links = `${outage?.isOver ? 'heal' : 'partition'} ${outage?.hosts[0]} – ${others.length + 1} hosts`
-    return { kind, step, atMs: trace.getTimeMs(step), label: others.length > 0 ? links : (text.split('\n')[0] ?? '') }
+/** Replaces the markers of a host's links by one, such as `partition node-1 – 4 hosts`. */
+export function foldPartitionMarkers(trace: ClusterTrace): TimelineMarker[] {
+  const groups = groupBy(
+    trace.markers,
+    (marker) => getPartitionKey(marker.outage, trace.getTimeMs(marker.step)) ?? marker,
+  )
+  return groups.map(([first, ...others]) => {
+    const { hosts: [host] = [], isOver } = first.outage ?? {}
+    if (others.length === 0) return first
+    return { ...first, text: `${isOver ? 'heal' : 'partition'} ${host} – ${others.length + 1} hosts` }
   })
 }
+
+const listMarks = (trace: ClusterTrace): TimelineMark[] =>
+  foldPartitionMarkers(trace).flatMap(({ kind, step, text }) => {
+    if (kind !== 'command' && kind !== 'fault' && kind !== 'failure') return []
+    return { kind, step, atMs: trace.getTimeMs(step), label: text.split('\n')[0] ?? '' }
+  })
 
 const hasFailed = ({ segments }: TimelineLane): boolean => segments.some(({ tone }) => tone === 'failed')
 

@@ -4,6 +4,7 @@ import type { ResourceInfo } from '#api/schema/schema'
 import type { CloudLoadBalancerView } from '#cluster/queries/cloud-view'
 import type { Interception } from '#faults/interceptions'
 import type { Statechart } from '#runtime/diagrams/statechart/model'
+import type { DiagnosticKind } from '#runtime/verdict'
 import type { Outage } from './outages.ts'
 
 /** One incarnation of an actor. Actors and steps are identified by their index in the trace; -1 means none. */
@@ -47,6 +48,8 @@ export interface TraceStepDetails {
   readonly patches?: readonly ActorContextPatch[]
   /** The timers that were set or, without a due time, cancelled. */
   readonly timers?: readonly (readonly [key: string, dueMs?: number])[]
+  /** Why the actor sent a write, if neither the write nor its causes show that. */
+  readonly reason?: string
 }
 
 /** One stored version of an API object. */
@@ -62,6 +65,15 @@ export interface ObjectRevision {
   readonly json?: string
 }
 
+/** What is known of a failure besides its trace. Objects are given as `Kind/namespace/name` or `Kind/name`. */
+export interface FailedCheck {
+  readonly kind: DiagnosticKind
+  /** The object that the failure names. */
+  readonly object: string | undefined
+  /** The first of the user's workloads that was not ready when the run ended. */
+  readonly unreadyWorkload: string | undefined
+}
+
 export interface TimelineMarker {
   readonly step: number
   readonly kind: 'command' | 'fault' | 'event' | 'warning' | 'failure' | 'assumption' | 'note'
@@ -73,8 +85,7 @@ export interface TimelineMarker {
     readonly status: 'passed' | 'failed' | 'inconclusive'
     /** The name of the test. */
     readonly name: string
-    /** The object that the failure is about, as `Kind/namespace/name` or `Kind/name`. */
-    readonly object?: string | undefined
+    readonly check?: FailedCheck | undefined
   }
   /** What a fault takes out of service or restores. */
   readonly outage?: Outage

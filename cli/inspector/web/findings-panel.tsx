@@ -1,15 +1,14 @@
-/** The result of a manifest check: the table of experiments, the findings, and the plot of the selected run. */
+/** The result of a manifest check: the table of experiments, the findings, and the timeline of the selected run. */
 import { useMemo } from 'preact/hooks'
 import { plotTimeSeries } from '#inspection/timeline-diagram'
 import type { CheckSummary } from '../protocol.ts'
-import type { PanelProps } from './state.ts'
+import { type PanelProps, VERDICT_LABELS } from './state.ts'
 import { TimelineView, TraceTimeline } from './timeline-view.tsx'
 
 type Props = PanelProps & { readonly check: CheckSummary }
 
 const LABELS = { passed: 'ok', warning: 'warn', error: 'FAIL', untested: '?' }
 const VERDICT_STATUSES = { passed: 'passed', failed: 'error', inconclusive: 'warning' }
-const VERDICT_LABELS = { passed: 'PASS', failed: 'FAIL', inconclusive: 'INCONCLUSIVE' }
 
 function ExperimentTable({ check: { experiments, workloads, runs }, select }: Props) {
   const findRun = (name: string, object: string, field: 'workloads' | 'failedObjects') =>

@@ -42,7 +42,8 @@ export function useSelection() {
           .sort(),
       )}`
     const timer = setTimeout(() => {
-      const isSeek = format({ ...readSelection(), step: selection.step }) === format(selection)
+      const isSeek =
+        format({ ...readSelection(), step: selection.step, change: selection.change }) === format(selection)
       history[isSeek ? 'replaceState' : 'pushState'](null, '', format(selection))
     }, URL_UPDATE_DELAY_MS)
     return () => clearTimeout(timer)
@@ -59,6 +60,8 @@ export function findCurrentChange({ trace, step, selection }: PanelProps): Chang
   const selected = changes[Number(selection.change)]
   return selected?.step === step ? selected : changes.findLast((change) => change.step <= step && !change.isBackground)
 }
+
+export const VERDICT_LABELS = { passed: 'PASS', failed: 'FAIL', inconclusive: 'INCONCLUSIVE' }
 
 export const showActor = (actor: string): InspectorSelection => ({ view: 'actor', actor, focus: undefined })
 export const showObject = (object: string): InspectorSelection => ({ view: 'objects', object })

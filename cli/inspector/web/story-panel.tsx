@@ -1,9 +1,10 @@
 /** The first screen: the verdict, the scenario's steps, the explanation and the timeline diagram. */
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
+import { foldPartitionMarkers } from '#inspection/timeline-diagram'
 import { type ClusterTrace, findLastAtMost, type TimelineMarker } from '#inspection/trace'
 import { formatShortTime } from '#runtime/diagrams/text'
 import type { ScriptStep } from '../protocol.ts'
-import type { PanelProps } from './state.ts'
+import { type PanelProps, VERDICT_LABELS } from './state.ts'
 import { TraceTimeline } from './timeline-view.tsx'
 import { findQuestion, WhyPanel } from './why-panel.tsx'
 
@@ -21,7 +22,7 @@ interface StoryRow {
 export function VerdictBanner({ trace, select, hasDetails }: PanelProps & { hasDetails: boolean }) {
   const marker = trace.markers.findLast(({ verdict }) => verdict !== undefined)
   if (marker?.verdict === undefined) return null
-  const status = { passed: 'PASS', failed: 'FAIL', inconclusive: 'INCONCLUSIVE' }[marker.verdict.status]
+  const status = VERDICT_LABELS[marker.verdict.status]
   const [message, ...details] = marker.text.split('\n')
   return (
     <section class="verdict" role={status === 'PASS' ? 'status' : 'alert'} data-status={status}>
@@ -57,7 +58,7 @@ export function StoryPanel({ script, ...props }: PanelProps & { script: readonly
 
 /** Lists the scenario's calls, and what else was done to the cluster, such as generated faults. */
 function listSteps(trace: ClusterTrace, script: readonly ScriptStep[]): StoryRow[] {
-  const markers = new Set(trace.markers.filter(({ kind }) => STORY_MARKERS.has(kind)))
+  const markers = new Set(foldPartitionMarkers(trace).filter(({ kind }) => STORY_MARKERS.has(kind)))
   let previousStep = 0
   const calls = script.map((call): StoryRow => {
     const isWithinCall = ({ kind, step }: TimelineMarker) =>

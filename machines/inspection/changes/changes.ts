@@ -219,7 +219,7 @@ function toIntervention(trace: ClusterTrace, { kind, step, text, outage }: Timel
   if (kind !== 'command' && kind !== 'fault') return []
   const sentence =
     outage === undefined ? `${kind === 'fault' ? 'fault: ' : ''}${shortenCommand(text)}` : formatOutage(outage)
-  const subject = { key: '', subject: '' }
+  const subject = { key: '', subject: '', ...(outage && { outage }) }
   return [{ ...locate(trace, step, step), ...subject, kind, topic: kind, label: text, sentence, isBackground: false }]
 }
 
@@ -288,7 +288,8 @@ function toWrite(trace: ClusterTrace, revision: ObjectRevision, previous: Object
   const isEviction = description.label === 'delete' && isEvictionRequest(trace, revision.cause, location.decisionStep)
   const { label, predicate } = isEviction ? { label: 'evict', predicate: `evicted ${OBJECT}` } : description
   const isHeartbeatMissing = trace.steps[location.decisionStep]?.label === 'heartbeat.stopped'
-  const reason = isHeartbeatMissing ? describeMissingHeartbeat(previous) : description.reason
+  const statedReason = description.topic === 'spec' ? trace.getDetails(location.decisionStep).reason : undefined
+  const reason = isHeartbeatMissing ? describeMissingHeartbeat(previous) : (description.reason ?? statedReason)
   return {
     ...location,
     kind: 'write',

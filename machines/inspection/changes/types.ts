@@ -1,4 +1,5 @@
 /** What happened in a run, in terms of objects and decisions. `why`, the diagrams and the inspector all read it. */
+import type { Outage } from '../outages.ts'
 import type { ObjectRevision, TracedAction } from '../trace.ts'
 import type { WriteDescription } from './describe-write.ts'
 
@@ -43,6 +44,8 @@ export interface Change {
   readonly isNewTemplate?: boolean
   /** What a rejected or intercepted request was to do, such as `create` or `evict`. */
   readonly verb?: string
+  /** What a fault takes out of service or restores. */
+  readonly outage?: Outage
   /** For an interception, the step at which its fault began. */
   readonly faultStep?: number
   /** The program that an external call goes to. */

@@ -154,11 +154,9 @@ export class TraceMoment {
         const [peer = ''] = hosts.filter((other) => other !== actor.host)
         return hosts.includes(actor.host) && (kind !== 'partition' || apiHosts.has(peer))
       })
-    const faults = new Map(this.changes.filter(({ kind }) => kind === 'fault').map((change) => [change.step, change]))
-    return this.trace.markers.flatMap(({ outage, step }) => {
-      const change = faults.get(step)
-      return outage !== undefined && change !== undefined && affects(outage) ? { outage, change } : []
-    })
+    return this.changes.flatMap((change) =>
+      change.outage !== undefined && affects(change.outage) ? { outage: change.outage, change } : [],
+    )
   }
 
   /**

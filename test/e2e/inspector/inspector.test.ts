@@ -17,7 +17,7 @@ import { recordTrace } from '#inspection/recorder'
 import { builtInMachines as machines } from '#machines/catalogue'
 import { createSimulation } from '#runtime/index'
 import { createTempDirectory, runCliCommand } from '#test/unit/cli/helpers'
-import { click, closeBrowser, expectText, getRegion, openPage, poll } from './pages.ts'
+import { click, closeBrowser, expectText, getRegion, listMapDefects, openPage, poll } from './pages.ts'
 
 const directory = createTempDirectory()
 const report = join(directory, 'report.html')
@@ -193,12 +193,17 @@ test('the playground runs its walkthroughs and lists every statechart, with no s
   ]
   const caption = getRegion(page, 'Map').locator('.caption')
   for (const [i, { title, steps }] of WALKTHROUGHS.entries()) {
+    // The walkthroughs take turns, so that each theme is seen at each width.
+    await page.emulateMedia({ colorScheme: i % 2 === 0 ? 'light' : 'dark' })
+    await page.setViewportSize({ width: i % 4 < 2 ? 1_024 : 1_440, height: 768 })
     for (const [step, [, text]] of steps.entries()) {
       const previous = await caption.textContent()
       await click(page, step === 0 ? title : 'Next')
       await expectText(getRegion(page, 'Walkthroughs')).toContain(text)
       // A step that finds nothing in the run would leave the map as it was.
       await expectText(caption).not.toBe(previous)
+      await page.locator('.flow-label.main').waitFor()
+      await poll(() => listMapDefects(page)).toEqual([])
     }
     await expectText(caption).toMatch(endings[i] as RegExp)
     if (i === 2) await page.locator('.active[data-state="serving.role.leader"]').waitFor()

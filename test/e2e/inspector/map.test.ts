@@ -11,7 +11,7 @@ import { recordTrace } from '#inspection/recorder'
 import type { RecordedTrace } from '#inspection/trace'
 import { createTempDirectory } from '#test/unit/cli/helpers'
 import { startTransaction } from '../../../docs/examples/two-phase-commit/transaction.ts'
-import { click, closeBrowser, expectText, getRegion, openPage, poll } from './pages.ts'
+import { click, closeBrowser, expectText, getRegion, listMapDefects, openPage, poll } from './pages.ts'
 
 const directory = createTempDirectory()
 /** The binding of a pod, in a cloud cluster with three control planes and more nodes than get a card. */
@@ -39,25 +39,6 @@ const listLegs = async (page: Page) =>
     (leg) => leg.replaceAll(/\/cp-\d/g, ''),
   )
 
-/** Lists what is wrong with the geometry of the map view. */
-const listDefects = (page: Page) =>
-  page.evaluate(`{
-    const box = (element) => element.getBoundingClientRect()
-    const all = (selector) => [...document.querySelectorAll(selector)]
-    const touches = (point, { left, right, top, bottom }) =>
-      point.x > left - 2 && point.x < right + 2 && point.y > top - 2 && point.y < bottom + 2
-    const detached = all('[data-leg]').filter((leg) => {
-      const line = leg.querySelector('.line')
-      return leg.dataset.leg.split(' ').some((place, i) => {
-        const end = line.getPointAtLength(i * line.getTotalLength()).matrixTransform(line.getScreenCTM())
-        return !touches(end, box(document.querySelector('[data-place="' + place + '"]')))
-      })
-    })
-    const overflowing = all('html, .map-panel .scroll, .canvas').filter((element) => element.scrollWidth > element.clientWidth)
-    const tooTall = all('html, .canvas').filter((element) => element.scrollHeight > element.clientHeight)
-    ;[...detached, ...overflowing, ...tooTall].map((element) => element.outerHTML.slice(0, 80))
-  }`)
-
 test('a change travels from its writer to its watchers, in light and dark at both widths', async (context) => {
   const page = await openPage(context, url, { reducedMotion: 'reduce' })
   await expectText(page.locator('.flow-label.main')).toMatch(/^bind to node-8 Pod web-/)
@@ -82,7 +63,7 @@ test('a change travels from its writer to its watchers, in light and dark at bot
     for (const width of [1_440, 1_024]) {
       await page.emulateMedia({ colorScheme })
       await page.setViewportSize({ width, height: 768 })
-      await poll(() => listDefects(page)).toEqual([])
+      await poll(() => listMapDefects(page)).toEqual([])
       expect(await page.evaluate(`getComputedStyle(document.querySelector('.leg .line')).stroke`)).toBe(accent)
     }
 })
@@ -128,5 +109,5 @@ test('without Kubernetes, the map shows each actor with its state', async (conte
   await poll(() => listLegs(page)).toEqual([`coordinator/c ${receiver?.address}`])
   await expectText(getRegion(page, String(receiver?.host))).toContain('participant committed')
   await page.locator('.canvas .active[data-state=committed]').waitFor()
-  await poll(() => listDefects(page)).toEqual([])
+  await poll(() => listMapDefects(page)).toEqual([])
 })

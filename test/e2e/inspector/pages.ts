@@ -33,3 +33,22 @@ export const poll = (read: () => unknown): Polling => expect.poll(read, { timeou
 export const expectText = (locator: Locator): Polling => poll(() => locator.textContent())
 export const click = (page: Page, name: string) => page.getByRole('button', { name, exact: true }).click()
 export const getRegion = (page: Page, name: string) => page.locator(`section[aria-label="${name}"]`)
+
+/** Lists what is wrong with the geometry of the map view. */
+export const listMapDefects = (page: Page) =>
+  page.evaluate(`{
+    const box = (element) => element.getBoundingClientRect()
+    const all = (selector) => [...document.querySelectorAll(selector)]
+    const touches = (point, { left, right, top, bottom }) =>
+      point.x > left - 2 && point.x < right + 2 && point.y > top - 2 && point.y < bottom + 2
+    const detached = all('[data-leg]').filter((leg) => {
+      const line = leg.querySelector('.line')
+      return leg.dataset.leg.split(' ').some((place, i) => {
+        const end = line.getPointAtLength(i * line.getTotalLength()).matrixTransform(line.getScreenCTM())
+        return !touches(end, box(document.querySelector('[data-place="' + place + '"]')))
+      })
+    })
+    const overflowing = all('html, .map-panel .scroll, .canvas').filter((element) => element.scrollWidth > element.clientWidth)
+    const tooTall = all('html, .canvas').filter((element) => element.scrollHeight > element.clientHeight)
+    ;[...detached, ...overflowing, ...tooTall].map((element) => element.outerHTML.slice(0, 80))
+  }`)

@@ -91,6 +91,14 @@ test('Why follows the selection, and playback steps by change unless asked other
   await expectText(getRegion(page, 'Why')).toContain('kubectl apply')
 })
 
+test('stepping adds nothing to the history of the browser', async (context) => {
+  const page = await openPage(context, `${await createReport('node-loss', NODE_LOSS)}#step=0`)
+  const length = await page.evaluate('history.length')
+  await click(page, 'Step forward')
+  await poll(() => page.url()).toContain('change=')
+  expect(await page.evaluate('history.length')).toBe(length)
+})
+
 test('objects are listed under their owners, and an unknown one has a message', async (context) => {
   const page = await openPage(context, `${await createReport('node-loss', NODE_LOSS)}#view=objects&object=pods/a/b`)
   await expectText(page.locator('main .empty')).toBe('This run has no object pods/a/b.')

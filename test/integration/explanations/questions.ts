@@ -64,6 +64,12 @@ const BUDGET = object(
   'name: web',
   'spec: { minAvailable: 1, selector: { matchLabels: { app: web } } }',
 )
+const AUTOSCALER = object(
+  'autoscaling/v2',
+  'HorizontalPodAutoscaler',
+  'name: web',
+  'spec: { minReplicas: 2, maxReplicas: 3, scaleTargetRef: { apiVersion: apps/v1, kind: Deployment, name: web } }',
+)
 const BROKEN_WEBHOOK = object(
   'admissionregistration.k8s.io/v1',
   'ValidatingWebhookConfiguration',
@@ -514,6 +520,13 @@ export const QUESTIONS: Readonly<Record<string, Question>> = {
     script: after(web() + service(), (c) => c.kubectl.scale('deployment/web', 0), 'service/web'),
     question: /no ready endpoints\?$/,
     lines: [/^kubectl scale .*--replicas=0/, /deleted Pod/, /0 ready endpoints/],
+  },
+  'an autoscaler': {
+    script: after(web(), (c) => c.apply(AUTOSCALER), 'deployment/web'),
+    question: /2\/2 ready/,
+    lines: [
+      /^horizontal-pod-autoscaler.* scaled the Deployment to 2: Current number of replicas below Spec.MinReplicas$/,
+    ],
   },
   'a stopped scheduler': {
     script(c) {

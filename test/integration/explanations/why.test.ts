@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
+import { traceCluster } from '#cli/inspector/report'
 import { defineController } from '#cluster/controller-runtime/define-controller'
 import { createCluster } from '#cluster/create'
 import { defineExternalSystem } from '#cluster/external-systems/define-external-system'
@@ -8,6 +9,7 @@ import { listChanges } from '#inspection/changes/changes'
 import { explainChange, explainObject } from '#inspection/explanations/explain'
 import { formatExplanation } from '#inspection/explanations/format'
 import { TraceRecorder } from '#inspection/recorder'
+import { explainRun, findOpeningStep } from '#inspection/story'
 import { ClusterTrace } from '#inspection/trace'
 import { checkManifests } from '#testing/check/check-manifests'
 import { formatDiagnostics } from '#testing/engine/verdict'
@@ -188,6 +190,17 @@ describe('reports', () => {
     })
     expect(unnamed).toBeUndefined()
     expect(explain(() => void expect(1).toBe(2))?.question).toContain('default/junk')
+  })
+  test.each([
+    ['blames the unready workload', 0, /default\/junk not ready/],
+    ['spares a workload that the last command did not affect', 1, /default\/web/],
+  ])('like the terminal, the inspector %s', (_, commands, question) => {
+    const cluster = forkCluster()
+    cluster.apply(web() + web({ name: 'junk' }).replace('nginx', 'missing'))
+    cluster.run('10s')
+    if (commands > 0) cluster.kubectl.label('deployment/web', { a: 'b' })
+    const trace = new ClusterTrace().append(traceCluster(cluster, { name: 'junk', kind: 'assertion', messages: [] }))
+    expect(explainRun(trace, findOpeningStep(trace))?.question).toMatch(question)
   })
   test('a drain that times out is explained by its budget', () => {
     const drain = scenario('drain', { nodes: 1 }, ({ apply, run, cluster }) => {

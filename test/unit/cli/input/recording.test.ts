@@ -15,6 +15,6 @@ test('a replay passes a failed assertion only if the recorded run failed', () =>
   const recording: RunRecording = cluster.recording
   expect(() => replayRecording(base.fork().system, recording)).toThrow('the recording cannot be replayed')
   const { system } = base.fork()
-  replayRecording(system, { ...recording, failure: { name: 'test', messages: [], internal: false } })
+  replayRecording(system, { ...recording, failure: { name: 'test', messages: [], kind: 'assertion' } })
   expect(system.now).toBe(cluster.now)
 })

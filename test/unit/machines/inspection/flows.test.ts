@@ -33,11 +33,24 @@ test('a write goes through the API server to etcd, and on to the watchers that r
   ])
 })
 
-test('with several API servers, every arrow starts where another has ended', () => {
+test('with several API servers, each uses its own etcd member, and every arrow starts where another has ended', () => {
   const flows = traceDeployment(3).map(({ flow }) => flow)
   const isRelayed = ({ legs }: (typeof flows)[number]) => legs.some(({ from }) => from.id.startsWith('etcd/'))
   expect(flows.some(isRelayed)).toBe(true)
+  const etcdLegs = flows.flatMap(({ legs }) => legs).filter(({ from, to }) => `${from.id} ${to.id}`.includes('etcd/'))
+  expect(etcdLegs.filter(({ from, to }) => from.host !== to.host)).toEqual([])
   for (const { legs, origin, sentence } of flows)
     for (const { from } of legs.filter((leg) => !leg.from.id.startsWith('etcd/')))
       expect([origin?.id, ...legs.map(({ to }) => to.id)], sentence).toContain(from.id)
+})
+
+test('an intercepted request starts at its client', () => {
+  const cluster = createCluster({ nodes: 1 })
+  const trace = recordTrace(cluster, () => {
+    cluster.faults.inject({ kind: 'fail-request', verb: 'create', resource: 'pods' })
+    cluster.apply(createSampleManifest(1))
+    cluster.run('1s')
+  })
+  const interception = listChanges(trace).find(({ topic }) => topic === 'interception') as Change
+  expect(getChangeFlow(trace, interception).origin).toMatchObject({ controller: 'replicaset-controller' })
 })

@@ -78,6 +78,18 @@ test('changes on both sides of a command keep their own rows', () => {
   expect(creations).toHaveLength(2)
 })
 
+test('a partition from all hosts is one row', () => {
+  const fork = cluster.fork()
+  const partitioned = recordTrace(fork, () => {
+    fork.faults.partition('node-1', '*')
+    fork.faults.powerOff('node-3')
+  })
+  expect(selectSequence(partitioned).messages.map(({ label }) => label)).toEqual([
+    expect.stringMatching(/^node-1 was partitioned from \d hosts$/),
+    'node-3 lost power',
+  ])
+})
+
 test('messages are drawn on request', () => {
   expect(listRows({ object, messages: true }).join()).toMatch(/create pods\/binding.*put \(rev \d+\)/)
 })
