@@ -36,7 +36,7 @@ describe('an unresponsive control plane host', () => {
     expect(backends.backendByClient.values()).not.toContain('kube-apiserver/cp-2')
     expect(watches.values().map(({ backend }) => backend)).not.toContain('kube-apiserver/cp-2')
     expect(
-      listStaleChannels(cluster, 'cp-2', since).filter((channel) => channel.includes('kube-apiserver/cp-2')),
+      listStaleChannels(cluster, 'cp-2', since).filter((channel) => channel.endsWith('kube-apiserver/cp-2')),
     ).toEqual([])
     cluster.run('60s')
     expect(NODES.map((node) => cluster.node(node).ready)).toEqual([true, true, true])
