@@ -6,6 +6,7 @@
 import { deepEqual } from '#base/collections/equality'
 import type { ApiObject, core, LabelSelector } from '#protocol/objects'
 import { matchesLabelSelector } from '../../selectors/selector.ts'
+import { type Features, isEnabled } from '../../versions/features.ts'
 import { isValidLabelSelector, validateAnnotations, validateLabelSelector, validateLabels } from '../common/labels.ts'
 import { validatePodAnnotations } from '../core/pod/pod.ts'
 import {
@@ -120,18 +121,27 @@ const MUTABLE_FIELDS = [
   'ordinals',
   'template',
   'updateStrategy',
+  'revisionHistoryLimit',
   'persistentVolumeClaimRetentionPolicy',
   'minReadySeconds',
 ]
-const IMMUTABLE_SPEC_MESSAGE =
-  "updates to statefulset spec for fields other than 'replicas', 'ordinals', 'template', 'updateStrategy', 'persistentVolumeClaimRetentionPolicy' and 'minReadySeconds' are forbidden"
 
-export function validateStatefulSetUpdate(errors: ErrorList, next: StatefulSet, previous: StatefulSet): void {
+export function validateStatefulSetUpdate(
+  errors: ErrorList,
+  next: StatefulSet,
+  previous: StatefulSet,
+  features: Features,
+): void {
   validateStatefulSet(errors, next)
+  const mutableFields = MUTABLE_FIELDS.filter(
+    (name) => name !== 'revisionHistoryLimit' || isEnabled(features, 'MutableRevisionHistoryLimit'),
+  )
   const getImmutableFields = ({ spec = {} }: StatefulSet) =>
-    Object.fromEntries(Object.entries(spec).filter(([name]) => !MUTABLE_FIELDS.includes(name)))
-  if (!deepEqual(getImmutableFields(next), getImmutableFields(previous)))
-    errors.push(fieldForbidden('spec', IMMUTABLE_SPEC_MESSAGE))
+    Object.fromEntries(Object.entries(spec).filter(([name]) => !mutableFields.includes(name)))
+  if (deepEqual(getImmutableFields(next), getImmutableFields(previous))) return
+  const names = mutableFields.map((name) => `'${name}'`)
+  const list = `${names.slice(0, -1).join(', ')} and ${names.at(-1)}`
+  errors.push(fieldForbidden('spec', `updates to statefulset spec for fields other than ${list} are forbidden`))
 }
 
 const STATUS_COUNT_FIELDS = ['replicas', 'readyReplicas', 'currentReplicas', 'updatedReplicas', 'availableReplicas']

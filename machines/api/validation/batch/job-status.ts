@@ -1,6 +1,7 @@
 /** Validation of Job status (`validateJobStatus` in pkg/apis/batch/validation). */
 
 import type { batch } from '#protocol/objects'
+import { type Features, isEnabled } from '../../versions/features.ts'
 import {
   type ErrorList,
   elideGoStruct,
@@ -16,7 +17,7 @@ import type { Job } from './jobs.ts'
 
 type Status = batch.JobStatus
 
-export function validateJobStatus(errors: ErrorList, { status = {} }: Job, previous: Job): void {
+export function validateJobStatus(errors: ErrorList, { status = {} }: Job, previous: Job, features: Features): void {
   validateNonNegativeFields(errors, 'status', { ...status }, ['active', 'succeeded', 'failed', 'ready', 'terminating'])
   const { conditions = [], completionTime, startTime, active = 0, ready = 0, terminating = 0 } = status
   validateUncountedPods(errors, status)
@@ -50,7 +51,8 @@ export function validateJobStatus(errors: ErrorList, { status = {} }: Job, previ
     errors.push(fieldInvalid('status.ready', ready, 'cannot set more ready pods than active'))
   validateStatusIndexes(errors, status, previous)
   validateProgress(errors, status, previous)
-  validateStartTime(errors, status, previous)
+  const isResuming = getSuspendedStatus(previous.status) === 'True' && getSuspendedStatus(status) === 'False'
+  if (!isResuming || !isEnabled(features, 'JobStartTimeResetOnResume')) validateStartTime(errors, status, previous)
   if (!complete && !failed) return
   if (terminating > 0)
     errors.push(fieldInvalid('status.terminating', terminating, 'terminating>0 is invalid for finished job'))
@@ -62,6 +64,9 @@ export function validateJobStatus(errors: ErrorList, { status = {} }: Job, previ
   if (active > 0) errors.push(fieldInvalid('status.active', active, 'active>0 is invalid for finished job'))
   if (startTime === undefined) errors.push(fieldRequired('status.startTime', 'startTime is required for finished job'))
 }
+
+const getSuspendedStatus = ({ conditions }: Status = {}): string | undefined =>
+  conditions?.find(({ type }) => type === 'Suspended')?.status
 
 /** Ports the `RejectStartTimeUpdateForUnsuspendedJob` check of `ValidateJobStatusUpdate`. */
 function validateStartTime(errors: ErrorList, { startTime }: Status, { spec, status }: Job): void {

@@ -66,6 +66,11 @@ const WORKLOADS = [
     setImage(4, 'StatefulSet/web'),
   ]),
   statefulSet('sts-no-service-name', 5, [create(0, workload('StatefulSet', { replicas: 2 }, { script: 'ready=1' }))]),
+  statefulSet('sts-history-limit-update', 7, [
+    create(0, workload('StatefulSet', { replicas: 1, serviceName: 'web' })),
+    patch(2, 'StatefulSet/web', { spec: { revisionHistoryLimit: 1 } }),
+    patch(4, 'StatefulSet/web', { spec: { serviceName: 'other' } }),
+  ]),
   statefulSet('sts-max-unavailable-dropped', 10, [
     create(0, workload('StatefulSet', { replicas: 2, ...rollingUpdate({ maxUnavailable: 2 }) }, { script: 'ready=1' })),
     setImage(4, 'StatefulSet/web'),
@@ -101,6 +106,10 @@ const WORKLOADS = [
     create(0, job({ suspend: true }, 'stop=0.5')),
     patch(2, 'Job/j', { spec: { suspend: false } }),
     patch(6, 'Job/j', { spec: { suspend: true } }),
+  ]),
+  batch('job-resume-twice', 15, [
+    create(0, job({ suspend: true }, 'stop=0.5')),
+    ...[false, true, false].map((suspend, i) => patch(2 + i * 4, 'Job/j', { spec: { suspend } })),
   ]),
   batch('job-deadline', 9, [create(0, job({ activeDeadlineSeconds: 3 }, 'stop=1.5;stopcode=137'))]),
   ...(['Foreground', 'Background', 'Orphan'] as const).map((propagationPolicy) =>

@@ -78,7 +78,8 @@ describe('a StatefulSet', () => {
     expect(collectObjectValidationErrors(validateStatefulSet, set(overrides))).toEqual(expected)
   })
   test('can change only its mutable fields', () => {
-    const update = (errors: ErrorList, next: never): void => validateStatefulSetUpdate(errors, next, set({}) as never)
+    const update = (errors: ErrorList, next: never): void =>
+      validateStatefulSetUpdate(errors, next, set({}) as never, FEATURES_1_32)
     expect(collectObjectValidationErrors(update, set({ replicas: 3 }))).toEqual([])
     expect(collectObjectValidationErrors(update, set({ serviceName: 't' }))).toEqual([
       expect.stringMatching(/^spec: Forbidden: updates to statefulset spec for fields other than 'replicas'/),

@@ -130,7 +130,7 @@ describe('a Job', () => {
     const status = (...types: string[]) => ({
       status: { active: -1, conditions: types.map((type) => ({ type, status: 'True' })) },
     })
-    const update = (errors: ErrorList, next: Job): void => validateJobStatus(errors, next, job({}))
+    const update = (errors: ErrorList, next: Job): void => validateJobStatus(errors, next, job({}), FEATURES_1_32)
     expect(collectObjectValidationErrors(update, status('Complete', 'Failed'))).toEqual([
       'status.active: Invalid value: -1: must be greater than or equal to 0',
       'status.conditions: Invalid value: cannot set Complete=True and Failed=true conditions',
@@ -146,7 +146,7 @@ test('the startTime of a Job is immutable unless it is suspended', () => {
   const status = (startTime?: string) => ({ status: startTime === undefined ? {} : { startTime } })
   const validateUpdate = (previous: object, next: object) =>
     collectObjectValidationErrors(
-      (errors: ErrorList, object: Job) => validateJobStatus(errors, object, previous as Job),
+      (errors: ErrorList, object: Job) => validateJobStatus(errors, object, previous as Job, FEATURES_1_32),
       next,
     )
   const running = { ...job({}), ...status('2026-01-01T00:00:00Z') }
