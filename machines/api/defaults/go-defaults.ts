@@ -3,9 +3,12 @@
  * defaults are in tables; the others are functions that model upstream's `SetDefaults_*`.
  */
 
+import { deepEqual } from '#base/collections/equality'
 import { shallowMerge } from '#base/collections/shallow-merge'
+import { omitFields } from '../schema/omit-fields.ts'
 import type { Schema } from '../schema/schema.ts'
 import type { Features } from '../versions/features.ts'
+import { isEnabled } from '../versions/features.ts'
 import { findDisabledFieldDropper } from '../versions/gated-fields.ts'
 import { applyPodDefaults, applyPodStatusDefaults, getDefaultImagePullPolicy } from './pod-defaults.ts'
 import { applySecretDefaults } from './secret-defaults.ts'
@@ -163,6 +166,8 @@ const DEFAULTERS: Readonly<Record<string, Defaulter>> = {
   'apps.v1.DeploymentStrategy': applyDeploymentStrategyDefaults,
   'apps.v1.DaemonSetUpdateStrategy': applyDaemonSetStrategyDefaults,
   'apps.v1.StatefulSetSpec': applyStatefulSetDefaults,
+  // Writes in discovery.k8s.io/v1 cannot set this field.
+  'discovery.v1.Endpoint': (endpoint) => omitFields(endpoint, 'deprecatedTopology'),
   'batch.v1.Job': applyJobDefaults,
   'discovery.v1.EndpointPort': (port) =>
     withDefaultFields('name' in port ? port : { ...port, name: '' }, { protocol: 'TCP' }),
@@ -176,16 +181,17 @@ const DEFAULTERS: Readonly<Record<string, Defaulter>> = {
   'resource.v1.DeviceSubRequest': applyDeviceRequestDefaults,
 }
 
-function applyDeviceRequestDefaults(input: JsonObject): JsonObject {
-  const request = withDefaultFields(input, { allocationMode: 'ExactCount' })
-  return request.allocationMode === 'ExactCount' ? defaultZeroFields(request, { count: 1 }) : request
-}
-
 function applyPodSpecDefaults(spec: JsonObject): JsonObject {
   return syncServiceAccountAlias(withDefaultFields(spec, POD_SPEC_DEFAULTS))
 }
 
-function applyContainerDefaults(object: JsonObject): JsonObject {
+function applyContainerDefaults(input: JsonObject, features: Features): JsonObject {
+  // Dropping a disabled stop signal also removes a lifecycle that is empty.
+  const dropsLifecycle =
+    deepEqual(input.lifecycle, EMPTY) &&
+    isEnabled(features, 'DropEmptyLifecycle') &&
+    !isEnabled(features, 'ContainerStopSignals')
+  const object = dropsLifecycle ? omitFields(input, 'lifecycle') : input
   if (
     object.imagePullPolicy !== undefined &&
     object.terminationMessagePath !== undefined &&
@@ -198,6 +204,11 @@ function applyContainerDefaults(object: JsonObject): JsonObject {
     terminationMessagePath: '/dev/termination-log',
     terminationMessagePolicy: 'File',
   })
+}
+
+function applyDeviceRequestDefaults(input: JsonObject): JsonObject {
+  const request = withDefaultFields(input, { allocationMode: 'ExactCount' })
+  return request.allocationMode === 'ExactCount' ? defaultZeroFields(request, { count: 1 }) : request
 }
 
 /** A volume without any source is an emptyDir. */

@@ -86,7 +86,7 @@ class Patcher {
   }
 
   private put(path: readonly string[], value: unknown, op: 'add' | 'replace'): void {
-    if (path.length === 0) this.document = value
+    if (path.length === 0) this.document = value ?? this.document
     else setChild(this.writableParent(path), path.at(-1) as string, value, op)
   }
 

@@ -17,6 +17,4 @@ export interface ResourceValidators {
   readonly ephemeralcontainers?: (errors: ErrorList, next: never, previous: never, features: Features) => void
   readonly approval?: (errors: ErrorList, next: never, previous: never, features: Features) => void
   readonly resize?: (errors: ErrorList, next: never, previous: never, features: Features) => void
-  /** An update also runs the metadata validation of a create. */
-  readonly revalidatesMetadata?: true
 }

@@ -2,6 +2,7 @@
 
 import type { ApiObject } from '#protocol/objects'
 import type { ResourceInfo } from '../schema/schema.ts'
+import { isEnabled } from '../versions/features.ts'
 import {
   validateControllerRevision,
   validateControllerRevisionUpdate,
@@ -29,7 +30,12 @@ import {
   validateDns1123Subdomain,
   validatePathSegmentName,
 } from './common/formats.ts'
-import { type NameValidator, validateNamespaceFinalizers, validateObjectMeta } from './common/metadata.ts'
+import {
+  getServiceNameValidator,
+  type NameValidator,
+  validateNamespaceFinalizers,
+  validateObjectMeta,
+} from './common/metadata.ts'
 import { validateLease } from './coordination/leases.ts'
 import {
   validateConfigMap,
@@ -66,7 +72,6 @@ import { SERVICE_ADDRESS_VALIDATORS } from './networking/service-addresses.ts'
 import { validateRuntimeClass, validateRuntimeClassUpdate } from './node/runtime-classes.ts'
 import { validatePodDisruptionBudget, validatePodDisruptionBudgetStatus } from './policy/disruption-budgets.ts'
 import { validateRole, validateRoleBinding, validateRoleBindingUpdate } from './rbac/roles.ts'
-import { DEVICE_VALIDATORS } from './resource/devices.ts'
 import type { ResourceValidators } from './resource-validators.ts'
 import { validatePriorityClass, validatePriorityClassUpdate } from './scheduling/priority-classes.ts'
 import { API_SERVER_AND_CSI_VALIDATORS } from './server-rules.ts'
@@ -82,7 +87,6 @@ import {
 
 const VALIDATORS: Readonly<Record<string, ResourceValidators>> = {
   ...API_SERVER_AND_CSI_VALIDATORS,
-  ...DEVICE_VALIDATORS,
   ...SERVICE_ADDRESS_VALIDATORS,
   pods: {
     create: validatePodCreate,
@@ -93,14 +97,12 @@ const VALIDATORS: Readonly<Record<string, ResourceValidators>> = {
       validatePodMetadataAndSpec(errors, next, features)
       validatePodResize(errors, next, previous, features)
     },
-    revalidatesMetadata: true,
   },
   services: {
-    name: validateDns1035Label,
     create: validateService,
     update: (errors, next, previous, features) => {
       validateServiceUpdate(errors, next, previous)
-      revalidateMetadata(errors, next, validateDns1035Label)
+      if (!isEnabled(features, 'SkipRepeatedValidation')) revalidateMetadata(errors, next, validateDns1035Label)
       validateService(errors, next, features)
     },
     status: validateServiceStatus,
@@ -121,7 +123,6 @@ const VALIDATORS: Readonly<Record<string, ResourceValidators>> = {
       validateSecret(errors, next)
     },
   },
-  serviceaccounts: { update: () => undefined, revalidatesMetadata: true },
   namespaces: {
     name: validateDns1123Label,
     create: (errors, namespace: ApiObject & { spec?: { finalizers?: readonly string[] } }) => {
@@ -129,11 +130,10 @@ const VALIDATORS: Readonly<Record<string, ResourceValidators>> = {
       if (errors.length === 0) validatePodSecurityLabels(errors, namespace)
     },
     update: validatePodSecurityLabelsUpdate,
-    revalidatesMetadata: true,
     status: validateNamespaceStatus,
   },
   nodes: { create: validateNode, update: validateNodeSpecUpdate, status: validateNodeUpdate },
-  endpoints: { create: validateEndpoints, revalidatesMetadata: true },
+  endpoints: { create: validateEndpoints },
   events: { skipsMetadata: true, create: validateCoreEvent },
   'events.events.k8s.io': { skipsMetadata: true, create: validateEventsV1Event, update: validateEventsV1EventUpdate },
   replicationcontrollers: { create: validateReplicationController, status: validateReplicaSetStatus },
@@ -194,7 +194,7 @@ const VALIDATORS: Readonly<Record<string, ResourceValidators>> = {
   },
   'ingresses.networking.k8s.io': {
     create: validateIngress,
-    update: validateIngressSpec,
+    update: (errors, next, _, features) => validateIngressSpec(errors, next, features),
     status: validateIngressStatus,
   },
   'networkpolicies.networking.k8s.io': { create: validateNetworkPolicy },
@@ -221,11 +221,29 @@ export const getResourceValidators = ({ name, custom }: ResourceInfo): ResourceV
   custom === true ? NO_VALIDATORS : (VALIDATORS[name] ?? NO_VALIDATORS)
 
 /** Names default to DNS subdomains, except that RBAC names may be any valid path segment. */
-export const getNameValidator = ({ group }: ResourceInfo, { name }: ResourceValidators): NameValidator =>
-  name ?? (group === 'rbac.authorization.k8s.io' ? validatePathSegmentName : validateDns1123Subdomain)
+export function getNameValidator(
+  { group, name, features }: ResourceInfo,
+  validators: ResourceValidators,
+): NameValidator {
+  if (name === 'services') return getServiceNameValidator(features)
+  return validators.name ?? (group === 'rbac.authorization.k8s.io' ? validatePathSegmentName : validateDns1123Subdomain)
+}
 
-export function revalidateMetadata(errors: ErrorList, object: ApiObject, name: NameValidator, namespaced = true): void {
-  validateObjectMeta(errors, object.metadata, { namespaced, name, standardFinalizers: true })
+/** The resources, by their plural, whose updates repeat the metadata validation of a create. */
+const REVALIDATED: ReadonlySet<string> = new Set(
+  `pods serviceaccounts namespaces endpoints limitranges nodes persistentvolumes persistentvolumeclaims
+  replicationcontrollers controllerrevisions jobs ipaddresses ingressclasses ingresses networkpolicies endpointslices
+  csinodes csistoragecapacities storageclasses volumeattachments volumeattributesclasses runtimeclasses apiservices
+  mutatingwebhookconfigurations validatingwebhookconfigurations validatingadmissionpolicies
+  validatingadmissionpolicybindings deviceclasses resourceclaims resourceclaimtemplates flowschemas
+  prioritylevelconfigurations`.split(/\s+/),
+)
+export const revalidatesMetadata = ({ plural, features }: ResourceInfo): boolean =>
+  REVALIDATED.has(plural) ||
+  (['replicasets', 'daemonsets'].includes(plural) && !isEnabled(features, 'SkipRepeatedValidation'))
+
+export function revalidateMetadata(errors: ErrorList, object: ApiObject, name: NameValidator): void {
+  validateObjectMeta(errors, object.metadata, { namespaced: true, name, standardFinalizers: true })
 }
 
 function validateNamespaceStatus(errors: ErrorList, next: ApiObject & { status?: { phase?: string } }): void {

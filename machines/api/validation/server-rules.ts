@@ -1,4 +1,4 @@
-/** The validators of resources that configure the API server, and of CSI resources. */
+/** The validators of resources that configure the API server, of CSI resources and of devices. */
 
 import { validateAdmissionPolicy, validateAdmissionPolicyBinding } from './admissionregistration/admission-policies.ts'
 import { validateMutatingPolicy, validateMutatingPolicyBinding } from './admissionregistration/mutating-policies.ts'
@@ -21,6 +21,14 @@ import {
 } from './field-errors.ts'
 import { validateFlowSchema } from './flowcontrol/flow-schemas.ts'
 import { validatePriorityLevelConfiguration } from './flowcontrol/priority-levels.ts'
+import { validateResourceClaimStatus } from './resource/claim-status.ts'
+import {
+  validateResourceClaim,
+  validateResourceClaimTemplate,
+  validateResourceClaimTemplateUpdate,
+  validateResourceClaimUpdate,
+} from './resource/claims.ts'
+import { validateDeviceClass, validateResourceSlice, validateResourceSliceUpdate } from './resource/devices.ts'
 import type { ResourceValidators } from './resource-validators.ts'
 import {
   validateCsiDriver,
@@ -72,6 +80,17 @@ export const API_SERVER_AND_CSI_VALIDATORS: Readonly<Record<string, ResourceVali
     status: (errors, { status }: { readonly status?: { readonly acceptedNames?: CrdNames } }) =>
       validateCrdNames(errors, 'status.acceptedNames', status?.acceptedNames ?? {}),
   },
+  'deviceclasses.resource.k8s.io': { create: validateDeviceClass },
+  'resourceclaims.resource.k8s.io': {
+    create: validateResourceClaim,
+    update: validateResourceClaimUpdate,
+    status: validateResourceClaimStatus,
+  },
+  'resourceclaimtemplates.resource.k8s.io': {
+    create: validateResourceClaimTemplate,
+    update: validateResourceClaimTemplateUpdate,
+  },
+  'resourceslices.resource.k8s.io': { create: validateResourceSlice, update: validateResourceSliceUpdate },
   'csidrivers.storage.k8s.io': { create: validateCsiDriver, update: validateCsiDriverUpdate },
   'csistoragecapacities.storage.k8s.io': {
     create: validateCsiStorageCapacity,

@@ -1,6 +1,7 @@
 /** Rules for the storage fields that the scheduler reads (pkg/apis/core/validation, pkg/apis/storage/validation). */
 
 import type { core, LabelSelector } from '#protocol/objects'
+import type { Features } from '../versions/features.ts'
 import { validateDns1123Subdomain } from './common/formats.ts'
 import { validateLabelName, validateLabelSelector } from './common/labels.ts'
 import { checkNodeSelector } from './core/pod/affinity.ts'
@@ -13,10 +14,14 @@ import {
   validateImmutableField,
 } from './field-errors.ts'
 
-export function validateVolumeNodeAffinity(errors: ErrorList, affinity: core.VolumeNodeAffinity): void {
+export function validateVolumeNodeAffinity(
+  errors: ErrorList,
+  affinity: core.VolumeNodeAffinity,
+  features: Features,
+): void {
   const field = 'spec.nodeAffinity.required'
   if (affinity.required === undefined) errors.push(fieldRequired(field, 'must specify required node constraints'))
-  else checkNodeSelector(errors, field, affinity.required)
+  else checkNodeSelector(errors, field, affinity.required, features)
 }
 
 export function validateAllowedTopologies(errors: ErrorList, terms: readonly core.TopologySelectorTerm[]): void {

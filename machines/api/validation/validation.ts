@@ -14,7 +14,7 @@ import {
   validateTypeMeta,
 } from './custom-resources/validate.ts'
 import type { ErrorList, FieldError } from './field-errors.ts'
-import { getNameValidator, getResourceValidators, revalidateMetadata } from './rules.ts'
+import { getNameValidator, getResourceValidators, revalidatesMetadata } from './rules.ts'
 
 export type { FieldError }
 
@@ -24,19 +24,20 @@ export function validateObjectCreate(resource: ResourceInfo, object: ApiObject):
   const validators = getResourceValidators(resource)
   if (resource.custom === true) validateTypeMeta(errors, resource.kind, object)
   if (errors.length > 0) return errors
-  if (validators.skipsMetadata !== true) {
-    const standardFinalizers = usesCoreMetadataRules(resource)
-    validateObjectMeta(errors, object.metadata, {
-      namespaced: resource.namespaced,
-      name: getNameValidator(resource, validators),
-      standardFinalizers,
-    })
-  }
+  if (validators.skipsMetadata !== true) validateNewMetadata(errors, resource, object)
   if (resource.custom === true) validateCustomResource(errors, resource.schema, object)
   else validators.create?.(errors, object as never, resource.features)
   if (resource.scale !== undefined) validateScaleFields(errors, resource.scale, object)
   if (validators.skipsMetadata === true && errors.length === 0) validateCommonMetadata(errors, resource, object)
   return errors
+}
+
+function validateNewMetadata(errors: ErrorList, resource: ResourceInfo, { metadata }: ApiObject): void {
+  validateObjectMeta(errors, metadata, {
+    namespaced: resource.namespaced,
+    name: getNameValidator(resource, getResourceValidators(resource)),
+    standardFinalizers: usesCoreMetadataRules(resource),
+  })
 }
 
 /** `rest.BeforeCreate` validates the metadata of every object, even if the resource's validators skip it. */
@@ -80,8 +81,7 @@ export function validateObjectUpdate(
   )
     validators[subresource]?.(errors, next as never, previous as never, resource.features)
   else {
-    if (validators.revalidatesMetadata === true)
-      revalidateMetadata(errors, next, getNameValidator(resource, validators), namespaced)
+    if (revalidatesMetadata(resource)) validateNewMetadata(errors, resource, next)
     if (validators.update === undefined) validators.create?.(errors, next as never, resource.features)
     else validators.update(errors, next as never, previous as never, resource.features)
   }
@@ -94,6 +94,7 @@ const usesCoreMetadataRules = ({ custom, group }: ResourceInfo): boolean =>
 const GENERIC_METADATA_GROUPS: ReadonlySet<string> = new Set([
   'coordination.k8s.io',
   'node.k8s.io',
+  'policy',
   'admissionregistration.k8s.io',
   'apiextensions.k8s.io',
   'apiregistration.k8s.io',

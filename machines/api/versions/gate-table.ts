@@ -119,7 +119,7 @@ export const FEATURE_GATES = {
   ExternalServiceAccountTokenSigner: { on: '1.34', locked: '1.36' },
   GangScheduling: { since: '1.35' },
   GenericWorkload: { since: '1.35' },
-  GitRepoVolumeDriver: { since: '1.33', locked: '1.36' },
+  GitRepoVolumeDriver: { since: '1.33', locked: '1.36', modelled: true },
   GracefulNodeShutdown: { on: '1.32' },
   GracefulNodeShutdownBasedOnPodPriority: { on: '1.32' },
   HPAConfigurableTolerance: { since: '1.33', on: '1.35', modelled: true },
@@ -219,7 +219,7 @@ export const FEATURE_GATES = {
   ReduceDefaultCrashLoopBackOffDecay: { since: '1.33' },
   RelaxedDNSSearchValidation: { on: '1.33', locked: '1.34', modelled: true },
   RelaxedEnvironmentVariableValidation: { on: '1.32', locked: '1.34' },
-  RelaxedServiceNameValidation: { since: '1.34', on: '1.36' },
+  RelaxedServiceNameValidation: { since: '1.34', on: '1.36', modelled: true },
   ReloadKubeletClientCAFile: { since: '1.36', on: '1.36' },
   ReloadKubeletServerCertificateFile: { on: '1.32' },
   RemainingItemCount: { until: '1.32', on: '1.32', locked: '1.32' },
@@ -351,4 +351,32 @@ export const UNGATED_CHANGES = {
   MutableRevisionHistoryLimit: '1.33',
   /** The status update that resumes a Job may change `startTime`. Before, it is refused. */
   JobStartTimeResetOnResume: '1.34',
+  /** The values in a required node selector must be label values. */
+  ValidateNodeSelectorValues: '1.33',
+  /** A StatefulSet's `serviceName` and pod template are validated. */
+  ValidateStatefulSetTemplate: '1.33',
+  /** A StatefulSet's claim templates are validated, and a negative `revisionHistoryLimit` gets a warning. */
+  ValidateStatefulSetClaims: '1.34',
+  /** The `apiVersion` in an HPA's object references is validated. */
+  ValidateAutoscalerApiVersions: '1.34',
+  /** Updates of Services, ReplicaSets and DaemonSets no longer repeat the metadata checks of a creation. */
+  SkipRepeatedValidation: '1.34',
+  /** Errors in a pod's status and in a CSINode are reported at the paths of their fields. */
+  CorrectValidationPaths: '1.34',
+  /** A new pod's AppArmor fields are no longer copied to annotations. */
+  OmitAppArmorAnnotations: '1.34',
+  /** All fields with IP addresses warn about ambiguous forms, in a new wording. */
+  WarnAboutAmbiguousIPs: '1.33',
+  /** Without the gate ContainerRestartRules, a container's `restartPolicy` is dropped instead of rejected. */
+  DropContainerRestartPolicy: '1.34',
+  /** Without the gate ResourceHealthStatus, `allocatedResourcesStatus` is dropped. */
+  DropResourceHealthStatus: '1.34',
+  /** Without the gate ContainerStopSignals, an empty `lifecycle` is dropped. */
+  DropEmptyLifecycle: '1.33',
+  /** The `data` of a ControllerRevision must be an object. */
+  ValidateRevisionData: '1.34',
+  /** In an apply, an item of a list with several keys may omit some of them. */
+  OptionalListKeys: '1.34',
+  /** The kubelet mounts `gitRepo` volumes only with the gate GitRepoVolumeDriver. */
+  GateGitRepoVolumes: '1.33',
 } as const satisfies Record<string, KubernetesVersion>

@@ -2,7 +2,7 @@
 import { getOwnProperty } from '#base/collections/own-property'
 import { dropImageVolumes, omitFields, omitNestedFields } from '../schema/omit-fields.ts'
 import type { Schema } from '../schema/schema.ts'
-import { type FeatureGate, type Features, isEnabled } from './features.ts'
+import { type Feature, type FeatureGate, type Features, isEnabled } from './features.ts'
 
 type Json = Readonly<Record<string, unknown>>
 
@@ -12,6 +12,8 @@ interface GatedField {
   /** A field of that type, or of one of its structs: `spec.volumeAttributesClassName`. */
   readonly path: string
   readonly gate: FeatureGate
+  /** The change from which on the field is dropped. */
+  readonly since?: Feature
   /** Restricts the gate to some values of the field. */
   readonly when?: (value: never) => boolean
   /** The value that means the same as omitting the field. */
@@ -86,6 +88,57 @@ const GATED_FIELDS: readonly GatedField[] = [
     strategy: 'CoordinatedLeaderElection',
     preferredHolder: 'CoordinatedLeaderElection',
   }),
+  ...(['containers', 'initContainers'] as const).map((path): GatedField => {
+    const isGated = ({ restartPolicy: policy }: Json) =>
+      policy !== undefined && (path === 'containers' || policy !== 'Always')
+    return {
+      type: 'core.v1.PodSpec',
+      path,
+      gate: 'ContainerRestartRules',
+      since: 'DropContainerRestartPolicy',
+      when: (containers: readonly (Json | null)[]) =>
+        Array.isArray(containers) && containers.some((each) => each && isGated(each)),
+      drop: (spec) => ({
+        ...spec,
+        [path]: (spec[path] as Json[]).map((each) => (isGated(each) ? omitFields(each, 'restartPolicy') : each)),
+      }),
+    }
+  }),
+  {
+    type: 'core.v1.ContainerStatus',
+    path: 'allocatedResourcesStatus',
+    gate: 'ResourceHealthStatus',
+    since: 'DropResourceHealthStatus',
+  },
+  ...fieldsOf(['core.v1.PodStatus'], { extendedResourceClaimStatus: 'DRAExtendedResource' }),
+  ...fieldsOf(['core.v1.NodeStatus'], { features: 'SupplementalGroupsPolicy' }),
+  ...fieldsOf(['resource.v1.ResourceSliceSpec'], {
+    sharedCounters: 'DRAPartitionableDevices',
+    perDeviceNodeSelection: 'DRAPartitionableDevices',
+  }),
+  ...fieldsOf(['resource.v1.Device'], {
+    consumesCounters: 'DRAPartitionableDevices',
+    nodeName: 'DRAPartitionableDevices',
+    nodeSelector: 'DRAPartitionableDevices',
+    allNodes: 'DRAPartitionableDevices',
+    taints: 'DRADeviceTaints',
+    bindsToNode: 'DRADeviceBindingConditions',
+    allowMultipleAllocations: 'DRAConsumableCapacity',
+  }),
+  ...fieldsOf(['resource.v1.Device', 'resource.v1.DeviceRequestAllocationResult'], {
+    bindingConditions: 'DRADeviceBindingConditions',
+    bindingFailureConditions: 'DRADeviceBindingConditions',
+  }),
+  ...fieldsOf(['resource.v1.AllocationResult'], { allocationTimestamp: 'DRADeviceBindingConditions' }),
+  ...fieldsOf(['resource.v1.DeviceCapacity'], { requestPolicy: 'DRAConsumableCapacity' }),
+  ...fieldsOf(['resource.v1.ExactDeviceRequest', 'resource.v1.DeviceSubRequest'], {
+    capacity: 'DRAConsumableCapacity',
+  }),
+  ...fieldsOf(['resource.v1.DeviceRequestAllocationResult'], { consumedCapacity: 'DRAConsumableCapacity' }),
+  ...fieldsOf(['resource.v1.DeviceRequestAllocationResult', 'resource.v1.AllocatedDeviceStatus'], {
+    shareID: 'DRAConsumableCapacity',
+  }),
+  ...fieldsOf(['resource.v1.DeviceClassSpec'], { extendedResourceName: 'DRAExtendedResource' }),
   ...fieldsOf(['discovery.v1.EndpointHints'], { forNodes: 'PreferSameTrafficDistribution' }),
   ...fieldsOf(['storage.v1.CSIDriverSpec'], {
     nodeAllocatableUpdatePeriodSeconds: 'MutableCSINodeAllocatableCount',
@@ -111,7 +164,9 @@ function dropField(object: Json, field: GatedField): Json {
 
 /** Returns the function that drops the disabled fields of a Go type, or undefined if it has none. */
 export function findDisabledFieldDropper(definition: string, features: Features): ((object: Json) => Json) | undefined {
-  const disabled = FIELDS_BY_DEFINITION.get(definition)?.filter(({ gate }) => !isEnabled(features, gate))
+  const disabled = FIELDS_BY_DEFINITION.get(definition)?.filter(
+    ({ gate, since }) => !isEnabled(features, gate) && (since === undefined || isEnabled(features, since)),
+  )
   return disabled?.length ? (object) => disabled.reduce(dropField, object) : undefined
 }
 

@@ -3,6 +3,8 @@
 import type { ApiObject, core, ResourceName } from '#protocol/objects'
 import { validateDns1123Label } from '../validation/common/formats.ts'
 import type { Features } from '../versions/features.ts'
+import { isEnabled } from '../versions/features.ts'
+import { getPodAddressWarnings } from './networking.ts'
 import { getNonWorkloadWarnings } from './non-workload.ts'
 import { getPodSpecWarnings } from './pod-spec.ts'
 import { getPvcSpecWarnings, type PvcSpecResources } from './volumes.ts'
@@ -29,8 +31,16 @@ const RESOURCES_WITHOUT_NAME_WARNING: ReadonlySet<ResourceName> = new Set([
   'podtemplates',
 ])
 
+const WARN_ON_EVERY_UPDATE: ReadonlySet<ResourceName> = new Set([
+  'services',
+  'endpoints',
+  'nodes',
+  'persistentvolumes',
+  'persistentvolumeclaims',
+])
+
 /**
- * Returns the warnings for a create or update. An update that does not change `generation` produces none.
+ * Returns the warnings for a create or update. Most updates that do not change `generation` produce none.
  *
  * @param previous The stored object, or undefined on create.
  */
@@ -41,12 +51,14 @@ export function getWarningsForObject(
   features: Features,
 ): readonly string[] {
   const isNew = previous === undefined
-  if (!isNew && (resource === 'pods' || object.metadata.generation === previous.metadata.generation)) return []
+  const hasSameGeneration = object.metadata.generation === previous?.metadata.generation
+  if (!isNew && (resource === 'pods' || (hasSameGeneration && !WARN_ON_EVERY_UPDATE.has(resource)))) return []
   const spec = (object as ObjectWithSpec).spec ?? {}
   if (resource === 'pods')
     return [
       ...getNameWarnings(object, "the Pod's hostname"),
       ...getPodSpecWarnings('spec', spec as never, object.metadata.annotations),
+      ...getPodAddressWarnings('spec', spec as never, features),
     ]
   const path = POD_TEMPLATE_PATHS[resource]
   if (path === undefined) return getNonWorkloadWarnings(resource, object, spec, features)
@@ -59,9 +71,18 @@ export function getWarningsForObject(
     ...nameWarnings,
     ...(resource.endsWith('.batch') ? getJobSpecWarnings(path.slice(0, -1).join('.'), getJobSpec(spec)) : []),
     ...getPodSpecWarnings(`${path.join('.')}.spec`, template?.['spec'] as core.PodSpec, annotations),
+    ...getPodAddressWarnings(`${path.join('.')}.spec`, template?.['spec'] as core.PodSpec, features),
+    ...(resource === 'statefulsets.apps' &&
+    Number(spec['revisionHistoryLimit']) < 0 &&
+    isEnabled(features, 'ValidateStatefulSetClaims')
+      ? [NEGATIVE_HISTORY_WARNING]
+      : []),
     ...claims.flatMap((claim, i) => getPvcSpecWarnings(`spec.volumeClaimTemplates[${i}]`, claim.spec)),
   ]
 }
+
+const NEGATIVE_HISTORY_WARNING =
+  'spec.revisionHistoryLimit: a negative value retains all historical revisions; a value >= 0 is recommended'
 
 type ClaimTemplates = readonly { readonly spec?: PvcSpecResources }[]
 

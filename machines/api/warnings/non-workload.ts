@@ -3,9 +3,16 @@
  * (pkg/api/{service,persistentvolume,persistentvolumeclaim,storage,node}).
  */
 
-import type { ApiObject, core, ObjectMeta, ResourceName, Secret } from '#protocol/objects'
-import { type Features, isEnabled } from '../versions/features.ts'
+import type { ApiObject, core, EndpointSlice, Endpoints, ResourceName, Secret, Service } from '#protocol/objects'
+import type { Features } from '../versions/features.ts'
+import { getCidrWarnings, getListWarnings } from './addresses.ts'
 import { getTlsSecretWarnings } from './certificates.ts'
+import {
+  getEndpointSliceWarnings,
+  getEndpointsWarnings,
+  getNetworkPolicyWarnings,
+  getServiceWarnings,
+} from './networking.ts'
 import { getNodeLabelDeprecationMessage, getNodeSelectorTermWarnings } from './node-labels.ts'
 import { getPersistentVolumeSourceWarnings, getPvcSpecWarnings, type PvcSpecResources } from './volumes.ts'
 
@@ -32,7 +39,15 @@ const WARNINGS_BY_RESOURCE: Readonly<
     const { type, data = {} } = object as Secret
     return type === 'kubernetes.io/tls' ? getTlsSecretWarnings(data) : []
   },
-  services: ({ metadata }, spec, features) => getServiceWarnings(spec, metadata.annotations, features),
+  services: (object, _, features) => getServiceWarnings(object as Service, features),
+  endpoints: (object, _, features) => getEndpointsWarnings(object as Endpoints, features),
+  'endpointslices.discovery.k8s.io': (object, _, features) =>
+    getEndpointSliceWarnings(object as EndpointSlice, features),
+  'networkpolicies.networking.k8s.io': (object, _, features) => getNetworkPolicyWarnings(object, features),
+  nodes: (_, { externalID, podCIDRs }, features) => [
+    ...(externalID ? ['spec.externalID: this field is deprecated, and is unused by Kubernetes'] : []),
+    ...getListWarnings(getCidrWarnings, 'spec.podCIDRs', podCIDRs as string[] | undefined, features),
+  ],
   persistentvolumeclaims: (object, spec) => [
     ...getStorageClassAnnotationWarnings(object),
     ...getPvcSpecWarnings('spec', spec as PvcSpecResources),
@@ -69,40 +84,6 @@ const MOUNT_OPTIONS = 'volume.beta.kubernetes.io/mount-options'
 const MOUNT_OPTIONS_WARNING = `metadata.annotations[${MOUNT_OPTIONS}]: deprecated since v1.31; use "mountOptions" attribute instead`
 const RECYCLE_WARNING =
   'spec.persistentVolumeReclaimPolicy: The Recycle reclaim policy is deprecated. Instead, the recommended approach is to use dynamic provisioning.'
-
-/** Ports `GetWarningsForService`, except for the warnings about IPv6 address notation. */
-function getServiceWarnings(spec: core.ServiceSpec, annotations: ObjectMeta['annotations'], features: Features) {
-  const { type, externalName, externalIPs = [], trafficDistribution } = spec
-  const isExternalName = type === 'ExternalName'
-  const isHeadless = type === 'ClusterIP' && spec.clusterIP === 'None'
-  const usesExternalIps = externalIPs.length > 0 && !isHeadless && !isExternalName
-  return [
-    ...(annotations?.[TOPOLOGY_HINTS_ANNOTATION] === undefined
-      ? []
-      : [`annotation ${TOPOLOGY_HINTS_ANNOTATION} is deprecated, please use ${TOPOLOGY_MODE_ANNOTATION} instead`]),
-    ...(isHeadless && isEnabled(features, 'HeadlessServiceWarnings') ? getHeadlessServiceWarnings(spec) : []),
-    ...(usesExternalIps && isEnabled(features, 'DeprecatedExternalIPs')
-      ? ['spec.externalIPs is deprecated and may no longer be implemented in some clusters']
-      : []),
-    ...(isExternalName && externalIPs.length > 0
-      ? ['spec.externalIPs is ignored when spec.type is "ExternalName"']
-      : []),
-    ...(!isExternalName && externalName ? ['spec.externalName is ignored when spec.type is not "ExternalName"'] : []),
-    ...(trafficDistribution === 'PreferClose' && isEnabled(features, 'DeprecatedPreferClose')
-      ? ['spec.trafficDistribution: "PreferClose" is deprecated; use "PreferSameZone"']
-      : []),
-  ]
-}
-
-const getHeadlessServiceWarnings = ({ loadBalancerIP, externalIPs = [], sessionAffinity }: core.ServiceSpec) =>
-  [
-    ...(loadBalancerIP ? ['loadBalancerIP'] : []),
-    ...(externalIPs.length > 0 ? ['externalIPs'] : []),
-    ...(sessionAffinity === 'ClientIP' ? ['SessionAffinity'] : []),
-  ].map((field) => `spec.${field} is ignored for headless services`)
-
-const TOPOLOGY_HINTS_ANNOTATION = 'service.kubernetes.io/topology-aware-hints'
-const TOPOLOGY_MODE_ANNOTATION = 'service.kubernetes.io/topology-mode'
 
 function getStorageClassAnnotationWarnings({ metadata }: ApiObject): readonly string[] {
   if (metadata.annotations?.[STORAGE_CLASS] === undefined) return []

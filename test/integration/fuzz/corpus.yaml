@@ -28,6 +28,7 @@ v1:
       csi: {driver: disk.example.com, volumeHandle: handle$N}
       nodeAffinity:
         required: &nodes {nodeSelectorTerms: [{matchExpressions: [{key: kubernetes.io/os, operator: In, values: [linux]}]}]}
+  - {kind: PersistentVolume, metadata: {name: host$N}, spec: {capacity: {storage: 1Gi}, accessModes: [ReadOnlyMany], hostPath: {path: /data}}}
   - kind: PersistentVolumeClaim
     metadata: {name: claim$N}
     spec: {accessModes: [ReadWriteOnce], storageClassName: manual$N, resources: {requests: {storage: 1Gi}}}
@@ -183,6 +184,8 @@ certificates.k8s.io/v1:
       usages: [client auth]
       request: LS0tLS1CRUdJTiBDRVJUSUZJQ0FURSBSRVFVRVNULS0tLS0KTUlHT01FSUNBUUF3RHpFTk1Bc0dBMVVFQXd3RVpuVjZlakFxTUFVR0F5dGxjQU1oQUtLTFlvVk9pMmRPdHp1Vwpxd1QyMGw0ZGNPQlV2Q1dWUlNnRUo4bVVRcmZXb0FBd0JRWURLMlZ3QTBFQTBwaXBtdzUxN2lvbGhIMGhBUmZ1ClY5SU9lZjEvZjFnZlV4blF1MThSdnp4YmZYeStUSUtlcjFpVWw4SXhIcXE4ejNFblNJbTNFamRoazgrbmMvS1YKQmc9PQotLS0tLUVORCBDRVJUSUZJQ0FURSBSRVFVRVNULS0tLS0K
 networking.k8s.io/v1:
+  - {kind: ServiceCIDR, metadata: {name: range$N}, spec: {cidrs: [10.200.0.0/24]}}
+  - {kind: IPAddress, metadata: {name: 10.200.0.9}, spec: {parentRef: {resource: services, namespace: default, name: web}}}
   - {kind: IngressClass, metadata: {name: class$N}, spec: {controller: example.com/ingress}}
   - kind: Ingress
     metadata: {name: ingress$N}
@@ -205,6 +208,7 @@ storage.k8s.io/v1:
     provisioner: disk.example.com
     volumeBindingMode: WaitForFirstConsumer
     allowedTopologies: [{matchLabelExpressions: [{key: kubernetes.io/os, values: [linux]}]}]
+  - {kind: VolumeAttributesClass, metadata: {name: fast$N}, driverName: disk.example.com, parameters: {iops: '500'}}
   - {kind: VolumeAttachment, metadata: {name: attachment$N}, spec: {attacher: disk.example.com, nodeName: node-1, source: {persistentVolumeName: volume}}}
 admissionregistration.k8s.io/v1:
   - kind: MutatingWebhookConfiguration
@@ -227,6 +231,40 @@ admissionregistration.k8s.io/v1:
   - kind: ValidatingAdmissionPolicyBinding
     metadata: {name: policy$N}
     spec: {policyName: policy, validationActions: [Warn], paramRef: {name: config, parameterNotFoundAction: Allow}}
+  - kind: MutatingAdmissionPolicy
+    metadata: {name: policy$N}
+    spec:
+      matchConstraints: {resourceRules: [{apiGroups: [''], apiVersions: [v1], operations: [CREATE], resources: [configmaps]}]}
+      reinvocationPolicy: Never
+      mutations: [{patchType: ApplyConfiguration, applyConfiguration: {expression: "Object{metadata: Object.metadata{labels: {'mutated': 'yes'}}}"}}]
+  - {kind: MutatingAdmissionPolicyBinding, metadata: {name: policy$N}, spec: {policyName: policy}}
+resource.k8s.io/v1:
+  - kind: DeviceClass
+    metadata: {name: gpu$N}
+    spec:
+      selectors: &selectors [{cel: {expression: device.driver == 'gpu.example.com'}}]
+      config: [{opaque: &opaque {driver: gpu.example.com, parameters: {mode: shared}}}]
+  - kind: ResourceClaim
+    metadata: {name: gpu$N}
+    spec: &devices
+      devices:
+        requests:
+          - {name: main, exactly: {deviceClassName: gpu, selectors: *selectors}}
+          - {name: other, firstAvailable: [{name: large, deviceClassName: gpu, count: 2}]}
+        constraints: [{requests: [main, other/large], matchAttribute: gpu.example.com/model}]
+        config: [{requests: [main], opaque: *opaque}]
+    status:
+      allocation: {devices: {results: [{request: main, driver: gpu.example.com, pool: node-1, device: gpu-0}]}}
+      reservedFor: [{resource: pods, name: pending, uid: a}]
+      devices: [{driver: gpu.example.com, pool: node-1, device: gpu-0, networkData: {ips: [10.0.0.1/24]}}]
+  - {kind: ResourceClaimTemplate, metadata: {name: gpu$N}, spec: {metadata: {labels: {app: web}}, spec: *devices}}
+  - kind: ResourceSlice
+    metadata: {name: gpus$N}
+    spec:
+      driver: gpu.example.com
+      nodeName: node-1
+      pool: {name: node-1, generation: 1, resourceSliceCount: 1}
+      devices: [{name: gpu-0, attributes: {model: {string: a}}, capacity: {memory: {value: 1Gi}}}]
 apiregistration.k8s.io/v1:
   - {kind: APIService, metadata: {name: v1.api$N.example.com}, spec: {group: api$N.example.com, version: v1, groupPriorityMinimum: 1, versionPriority: 1}}
 scheduling.k8s.io/v1:

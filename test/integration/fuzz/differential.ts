@@ -5,6 +5,7 @@
  * stored, so cases are independent of each other and one disagreement does not cause more.
  */
 
+import { setTimeout as sleep } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
 import { isObject } from '#api/patch/result'
 import type { ApiProfile } from '#api/schema/schema'
@@ -13,6 +14,7 @@ import type { KubernetesVersion } from '#api/versions/releases'
 import { createCluster } from '#cluster/create'
 import type { Status } from '#protocol/api'
 import type { ApiObject } from '#protocol/objects'
+import { startRealApiServer } from '#test/support/real-kubernetes'
 import { Client, type Request } from './client.ts'
 import { collectionPath, findResource, instantiate, listServedTemplates } from './corpus.ts'
 import { seedBatch } from './fuzzer.ts'
@@ -35,6 +37,17 @@ export interface Answer {
   readonly message?: string
 }
 
+/** Requests on which the two servers once disagreed, with the real answers. */
+export const ANSWERS_FILE = 'test/integration/fuzz/answers.jsonl'
+export interface RecordedCase {
+  readonly version: KubernetesVersion
+  readonly request: Request
+  readonly answer: Answer
+}
+
+/** The real releases that the simulator is compared with. */
+export const COMPARED_VERSIONS: readonly KubernetesVersion[] = ['1.32', '1.34']
+
 /** The ways in which two answers can differ, the most serious first. */
 export const ASPECTS = ['acceptance', 'status code', 'field paths', 'stored object', 'warnings'] as const
 export type Aspect = (typeof ASPECTS)[number]
@@ -46,13 +59,6 @@ export function findDifference(real: Answer, simulated: Answer): Aspect | undefi
   if (!isDeepStrictEqual(real.object, simulated.object)) return 'stored object'
   return isDeepStrictEqual(real.warnings, simulated.warnings) ? undefined : 'warnings'
 }
-
-/** The flags that make a real server equal to the simulated one. */
-export const REAL_SERVER_FLAGS = [
-  '--authorization-mode=RBAC',
-  '--allow-privileged',
-  '--service-cluster-ip-range=10.96.0.0/16',
-]
 
 /** Requests contain these in place of the values that each server chose for the object in the path. */
 const UID = '00000000-0000-4000-8000-000000000000'
@@ -123,6 +129,28 @@ export async function startSimulatedServer(kubernetesVersion: KubernetesVersion,
   return { server, profile: client.cluster.profile }
 }
 
+/** Starts a real server that is configured like the simulated one. The caller must be in a loopback-only namespace. */
+export async function startRealServer(release: string, profile: ApiProfile) {
+  const flags = ['--authorization-mode=RBAC', '--allow-privileged', '--service-cluster-ip-range=10.96.0.0/16']
+  const { send, stop } = await startRealApiServer(release, { flags, featureGates: profile.features.gates })
+  const server = new ServerUnderTest(async ({ method, path, headers, body }) => {
+    const request = {
+      method,
+      path,
+      headers: { 'content-type': 'application/json', ...headers },
+      body: JSON.stringify(body),
+    }
+    // A handler that panics closes the connection.
+    const response = await send(request).catch((error) => ({ code: 500, headers: {}, body: String(error) }))
+    return { ...response, body: response.body.toString() }
+  })
+  await server.install(
+    () => profile,
+    () => sleep(1_000),
+  )
+  return { server, stop }
+}
+
 /** Fixes what a server would otherwise choose at random, so that both hold the same object. */
 function withoutRandomChoices(object: ApiObject, index: number): ApiObject {
   const { spec } = object as { spec?: { type?: string; ports?: object[] } }
@@ -155,6 +183,6 @@ function normalize(object: unknown): unknown {
     return (isGenerated ? value.replace(/[b-z2-9]{5}$/, '') : value)
       .replace(/[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}/g, UID)
       .replace(/^kube-api-access-.*/, 'kube-api-access')
-      .replace(/^10\.96\.([1-9]\d*\.\d+|0\.0)$/, '10.96.1.1')
+      .replace(/^10\.(96\.([1-9]\d*\.\d+|0\.0)|200\.0\.0)$/, '10.96.1.1')
   })
 }

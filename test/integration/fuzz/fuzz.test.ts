@@ -2,7 +2,7 @@
 import { beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import type { Cluster } from '#cluster/cluster'
 import { Client } from './client.ts'
-import { CORPUS, collectionPath, createBaseCluster, findResource, instantiate } from './corpus.ts'
+import { CORPUS, collectionPath, createBaseCluster, findResource, instantiate, listServedTemplates } from './corpus.ts'
 import { BATCH_SIZE, Fuzzer, formatFailure } from './fuzzer.ts'
 
 const CORE = '/api/v1/namespaces/default'
@@ -34,7 +34,7 @@ const failure = (code: number, text: string) => ({ code, message: expect.stringC
 
 describe('the fuzzer', () => {
   test('has an object of every kind that can be created', () => {
-    const covered = new Set(CORPUS.map((each) => findResource(base.profile, each)))
+    const covered = new Set(listServedTemplates(base.profile).map((each) => findResource(base.profile, each)))
     const missing = base.profile.resources.filter((each) => each.verbs.includes('create') && !covered.has(each))
     expect(missing.map(({ name }) => name)).toEqual([])
   })

@@ -103,7 +103,9 @@ function compareResponse(
   { resources }: ApiProfile,
 ): void {
   comparison.compare(status, actualResponse.code, 'code')
-  comparison.compare(headers['Warning'], actualResponse.headers['warning'], 'warning')
+  // Only the simulator says which other release accepts a refused value.
+  const warning = actualResponse.headers['warning']?.replace(/(, )?299 - "Kubernetes [\d.]+ accepts [^"]*"/, '')
+  comparison.compare(headers['Warning'], warning || undefined, 'warning')
   if (body === undefined || body === null || body === '<long>' || body === '<created>') return
   const read = headers['Content-Type']?.includes('yaml') === true ? parse : String
   if (typeof body === 'string') comparison.compare(read(body), read(actualResponse.body))

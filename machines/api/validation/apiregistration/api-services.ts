@@ -27,10 +27,13 @@ type ApiServiceSpec = NonNullable<APIService['spec']>
 export function validateApiService(errors: ErrorList, { metadata, spec = {} }: APIService): void {
   const { group = '', version = '', groupPriorityMinimum = 0, versionPriority = 0 } = spec
   const name = `${version}.${group}`
-  if (metadata.name !== name && metadata.name !== '' && validatePathSegmentName(metadata.name).length === 0)
-    errors.push(
-      fieldInvalid('metadata.name', metadata.name, `must be \`spec.version+"."+spec.group\`: ${JSON.stringify(name)}`),
-    )
+  for (const field of ['generateName', 'name'] as const) {
+    const value = metadata[field]
+    if (value && value !== name && validatePathSegmentName(value).length === 0)
+      errors.push(
+        fieldInvalid(`metadata.${field}`, value, `must be \`spec.version+"."+spec.group\`: ${JSON.stringify(name)}`),
+      )
+  }
   if (group !== '') addInvalidFieldErrors(errors, 'spec.group', group, validateDns1123Subdomain(group))
   else if (version !== 'v1')
     errors.push(fieldRequired('spec.group', 'only v1 may have an empty group and it better be legacy kube'))

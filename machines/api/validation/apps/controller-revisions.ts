@@ -2,7 +2,8 @@
 
 import { deepEqual } from '#base/collections/equality'
 import type { ApiObject, core } from '#protocol/objects'
-import type { Features } from '../../versions/features.ts'
+import { getJsonKind } from '../../schema/unmarshal-error.ts'
+import { type Features, isEnabled } from '../../versions/features.ts'
 import { validatePodTemplateSpec } from '../core/pod/pod.ts'
 import {
   type ErrorList,
@@ -18,17 +19,24 @@ export interface ControllerRevision extends ApiObject {
   readonly data?: unknown
 }
 
-export function validateControllerRevision(errors: ErrorList, { revision, data }: ControllerRevision): void {
+export function validateControllerRevision(
+  errors: ErrorList,
+  { revision, data }: ControllerRevision,
+  features: Features,
+): void {
   validateNonNegativeField(errors, 'revision', revision)
   if (data === undefined || data === null) errors.push(fieldRequired('data', 'data is mandatory'))
+  else if (getJsonKind(data) !== 'object' && isEnabled(features, 'ValidateRevisionData'))
+    errors.push(fieldRequired('data', 'data must be a valid JSON object'))
 }
 
 export function validateControllerRevisionUpdate(
   errors: ErrorList,
   next: ControllerRevision,
   previous: ControllerRevision,
+  features: Features,
 ): void {
-  validateControllerRevision(errors, next)
+  validateControllerRevision(errors, next, features)
   if (!deepEqual(next.data ?? null, previous.data ?? null))
     errors.push(fieldInvalid('data', new GoLiteral('{...}'), FIELD_IMMUTABLE_MESSAGE))
 }

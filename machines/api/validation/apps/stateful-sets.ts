@@ -1,24 +1,30 @@
 /**
- * Validation of StatefulSets (`ValidateStatefulSetSpec` in pkg/apis/apps/validation). The Pod template's metadata is
- * validated, but not its full spec.
+ * Validation of StatefulSets (`ValidateStatefulSetSpec` in pkg/apis/apps/validation).
  */
 
 import { deepEqual } from '#base/collections/equality'
 import type { ApiObject, core, LabelSelector } from '#protocol/objects'
+import { omitFields } from '../../schema/omit-fields.ts'
 import { matchesLabelSelector } from '../../selectors/selector.ts'
-import { type Features, isEnabled } from '../../versions/features.ts'
+import type { Features } from '../../versions/features.ts'
+import { isEnabled } from '../../versions/features.ts'
+import { validateDns1123Label } from '../common/formats.ts'
 import { isValidLabelSelector, validateAnnotations, validateLabelSelector, validateLabels } from '../common/labels.ts'
-import { validatePodAnnotations } from '../core/pod/pod.ts'
+import { validatePodAnnotations, validatePodTemplateSpec } from '../core/pod/pod.ts'
 import {
+  addInvalidFieldErrors,
   type ErrorList,
   fieldForbidden,
   fieldInvalid,
   fieldNotSupported,
   fieldRequired,
   GoLiteral,
+  validateNested,
   validateNonNegativeFields,
 } from '../field-errors.ts'
 import { toGoIntOrString, toGoLabelSelector, toGoStringMap } from '../go-values.ts'
+import type { PersistentVolumeClaim } from '../storage/persistent-volumes.ts'
+import { validatePersistentVolumeClaim } from '../storage/persistent-volumes.ts'
 import { validateLongRunningPodTemplate } from './daemon-sets.ts'
 import {
   getIntOrPercentValue,
@@ -32,6 +38,8 @@ interface RollingUpdate {
   readonly maxUnavailable?: number | string
 }
 interface Spec {
+  readonly serviceName?: string
+  readonly volumeClaimTemplates?: readonly PersistentVolumeClaim[]
   readonly podManagementPolicy?: string
   readonly updateStrategy?: { readonly type?: string; readonly rollingUpdate?: RollingUpdate }
   readonly persistentVolumeClaimRetentionPolicy?: { readonly whenDeleted?: string; readonly whenScaled?: string }
@@ -44,7 +52,7 @@ export interface StatefulSet extends ApiObject {
   readonly status?: Readonly<Record<string, unknown>>
 }
 
-export function validateStatefulSet(errors: ErrorList, { spec = {} }: StatefulSet): void {
+export function validateStatefulSet(errors: ErrorList, { spec = {} }: StatefulSet, features: Features): void {
   const { podManagementPolicy: policy = '' } = spec
   if (policy === '') errors.push(fieldRequired('spec.podManagementPolicy'))
   else if (policy !== 'OrderedReady' && policy !== 'Parallel')
@@ -53,7 +61,12 @@ export function validateStatefulSet(errors: ErrorList, { spec = {} }: StatefulSe
   validateRetention(errors, spec.persistentVolumeClaimRetentionPolicy)
   validateNonNegativeFields(errors, 'spec', { ...spec }, ['replicas', 'minReadySeconds'])
   validateNonNegativeFields(errors, 'spec.ordinals', spec.ordinals, ['start'])
-  validateSelector(errors, spec)
+  const { serviceName, volumeClaimTemplates = [] } = spec
+  if (serviceName && isEnabled(features, 'ValidateStatefulSetTemplate'))
+    addInvalidFieldErrors(errors, 'spec.serviceName', serviceName, validateDns1123Label(serviceName))
+  for (const [i, claim] of isEnabled(features, 'ValidateStatefulSetClaims') ? volumeClaimTemplates.entries() : [])
+    validateNested(errors, `spec.volumeClaimTemplates[${i}]`, (causes) => validatePersistentVolumeClaim(causes, claim))
+  validateSelector(errors, spec, features)
   validateLongRunningPodTemplate(errors, spec.template, 'StatefulSet')
 }
 
@@ -93,7 +106,19 @@ function validateRetention(errors: ErrorList, policy: Spec['persistentVolumeClai
   }
 }
 
-function validateSelector(errors: ErrorList, { selector, template }: Spec): void {
+/** The controller replaces the hostname and subdomain of a pod, and adds a volume for each claim template. */
+function withClaimVolumes({ template, volumeClaimTemplates = [] }: Spec): core.PodTemplateSpec {
+  const { hostname: _, subdomain: __, volumes = [], ...spec } = template?.spec ?? { containers: [] }
+  const names = [...new Set(volumeClaimTemplates.map(({ metadata }) => metadata.name ?? ''))]
+  const claims = names.map((name) => ({ name, persistentVolumeClaim: { claimName: name } }))
+  return {
+    ...template,
+    spec: { ...spec, volumes: [...claims, ...volumes.filter(({ name }) => !names.includes(name))] },
+  }
+}
+
+function validateSelector(errors: ErrorList, spec: Spec, features: Features): void {
+  const { selector, template } = spec
   if (selector === undefined) errors.push(fieldRequired('spec.selector'))
   else {
     validateLabelSelector(errors, 'spec.selector', selector)
@@ -107,24 +132,16 @@ function validateSelector(errors: ErrorList, { selector, template }: Spec): void
     return
   }
   const { labels, annotations } = template?.metadata ?? {}
-  if (selector !== undefined && !isEmptyLabelSelector(selector) && !matchesLabelSelector(selector, labels)) {
+  if ((selector === undefined || !isEmptyLabelSelector(selector)) && !matchesLabelSelector(selector, labels)) {
     const detail = '`selector` does not match template `labels`'
     errors.push(fieldInvalid('spec.template.metadata.labels', toGoStringMap(labels), detail))
   }
+  if (isEnabled(features, 'ValidateStatefulSetTemplate'))
+    return validatePodTemplateSpec(errors, 'spec.template', withClaimVolumes(spec), features)
   validateLabels(errors, 'spec.template.labels', labels)
   validateAnnotations(errors, 'spec.template.annotations', annotations)
   validatePodAnnotations(errors, 'spec.template.annotations', annotations, template?.spec)
 }
-
-const MUTABLE_FIELDS = [
-  'replicas',
-  'ordinals',
-  'template',
-  'updateStrategy',
-  'revisionHistoryLimit',
-  'persistentVolumeClaimRetentionPolicy',
-  'minReadySeconds',
-]
 
 export function validateStatefulSetUpdate(
   errors: ErrorList,
@@ -132,16 +149,19 @@ export function validateStatefulSetUpdate(
   previous: StatefulSet,
   features: Features,
 ): void {
-  validateStatefulSet(errors, next)
-  const mutableFields = MUTABLE_FIELDS.filter(
-    (name) => name !== 'revisionHistoryLimit' || isEnabled(features, 'MutableRevisionHistoryLimit'),
-  )
-  const getImmutableFields = ({ spec = {} }: StatefulSet) =>
-    Object.fromEntries(Object.entries(spec).filter(([name]) => !mutableFields.includes(name)))
+  validateStatefulSet(errors, next, features)
+  const mutableFields = [
+    'replicas',
+    'ordinals',
+    'template',
+    'updateStrategy',
+    ...(isEnabled(features, 'MutableRevisionHistoryLimit') ? ['revisionHistoryLimit'] : []),
+    'persistentVolumeClaimRetentionPolicy',
+  ]
+  const getImmutableFields = ({ spec }: StatefulSet) => omitFields({ ...spec }, ...mutableFields, 'minReadySeconds')
   if (deepEqual(getImmutableFields(next), getImmutableFields(previous))) return
-  const names = mutableFields.map((name) => `'${name}'`)
-  const list = `${names.slice(0, -1).join(', ')} and ${names.at(-1)}`
-  errors.push(fieldForbidden('spec', `updates to statefulset spec for fields other than ${list} are forbidden`))
+  const names = `${mutableFields.map((name) => `'${name}'`).join(', ')} and 'minReadySeconds'`
+  errors.push(fieldForbidden('spec', `updates to statefulset spec for fields other than ${names} are forbidden`))
 }
 
 const STATUS_COUNT_FIELDS = ['replicas', 'readyReplicas', 'currentReplicas', 'updatedReplicas', 'availableReplicas']

@@ -6,6 +6,8 @@
 import { getOwnProperty } from '#base/collections/own-property'
 import type { ApiObject } from '#protocol/objects'
 import { parseMilliValue } from '../../meta/quantity.ts'
+import type { Features } from '../../versions/features.ts'
+import { isEnabled } from '../../versions/features.ts'
 import { validateDns1123Label, validatePathSegmentName } from '../common/formats.ts'
 import { validateContainerResourceName } from '../core/resources.ts'
 import {
@@ -35,6 +37,7 @@ interface CustomMetricSource {
   readonly target?: MetricTarget
 }
 interface ObjectReference {
+  readonly apiVersion?: string
   readonly kind?: string
   readonly name?: string
 }
@@ -62,7 +65,11 @@ export interface HorizontalPodAutoscaler extends ApiObject {
   }
 }
 
-export function validateHorizontalPodAutoscaler(errors: ErrorList, { spec = {} }: HorizontalPodAutoscaler): void {
+export function validateHorizontalPodAutoscaler(
+  errors: ErrorList,
+  { spec = {} }: HorizontalPodAutoscaler,
+  features: Features,
+): void {
   const { minReplicas: min, maxReplicas: max = 0, metrics = [], behavior } = spec
   if (min !== undefined && min < 1)
     errors.push(fieldInvalid('spec.minReplicas', min, 'must be greater than or equal to 1'))
@@ -70,6 +77,14 @@ export function validateHorizontalPodAutoscaler(errors: ErrorList, { spec = {} }
   if (min !== undefined && max < min)
     errors.push(fieldInvalid('spec.maxReplicas', max, 'must be greater than or equal to `minReplicas`'))
   validateObjectReference(errors, 'spec.scaleTargetRef', spec.scaleTargetRef)
+  if (isEnabled(features, 'ValidateAutoscalerApiVersions')) {
+    const { apiVersion = '', kind } = spec.scaleTargetRef ?? {}
+    validateApiVersion(errors, 'spec.scaleTargetRef', apiVersion)
+    if (!/^[^/]+\//.test(apiVersion) && kind !== 'ReplicationController')
+      errors.push(fieldInvalid('spec.scaleTargetRef.apiVersion', apiVersion, 'apiVersion must specify API group'))
+    for (const [i, { object }] of metrics.entries())
+      validateApiVersion(errors, `spec.metrics[${i}].object.describedObject`, object?.describedObject?.apiVersion)
+  }
   for (const [i, metric] of metrics.entries()) validateMetric(errors, `spec.metrics[${i}]`, metric)
   if (min === 0 && !metrics.some(({ type }) => type === 'Object' || type === 'External')) {
     const detail = 'must specify at least one Object or External metric to support scaling to zero replicas'
@@ -77,6 +92,11 @@ export function validateHorizontalPodAutoscaler(errors: ErrorList, { spec = {} }
   }
   for (const direction of ['scaleUp', 'scaleDown'] as const)
     validateScalingRules(errors, `spec.behavior.${direction}`, behavior?.[direction])
+}
+
+function validateApiVersion(errors: ErrorList, field: string, apiVersion = ''): void {
+  if (apiVersion.split('/').length > 2)
+    errors.push(fieldInvalid(`${field}.apiVersion`, apiVersion, `unexpected GroupVersion string: ${apiVersion}`))
 }
 
 function validateObjectReference(errors: ErrorList, field: string, reference: ObjectReference = {}): void {

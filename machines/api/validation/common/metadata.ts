@@ -1,5 +1,8 @@
 /** Validation of ObjectMeta on create and update (apimachinery/pkg/api/validation/objectmeta.go). */
+
 import type { ApiObject, ObjectMeta } from '#protocol/objects'
+import type { Features } from '../../versions/features.ts'
+import { isEnabled } from '../../versions/features.ts'
 import {
   addInvalidFieldErrors,
   type ErrorList,
@@ -16,7 +19,7 @@ import {
   toGoStringSlice,
   toGoTimeLiteral,
 } from '../go-values.ts'
-import { validateDns1123Label, validateQualifiedName } from './formats.ts'
+import { validateDns1035Label, validateDns1123Label, validateQualifiedName } from './formats.ts'
 import { validateAnnotations, validateLabels } from './labels.ts'
 
 /** Returns the format errors of an object name. The trailing dash of a `generateName` is masked before the call. */
@@ -170,3 +173,16 @@ function validateNoNewFinalizers(errors: ErrorList, newMeta: ObjectMeta, oldMeta
   const detail = `no new finalizers can be added if the object is being deleted, found new finalizers ${formatGoStringSlice([...added].sort())}`
   errors.push(fieldForbidden('metadata.finalizers', detail))
 }
+
+/** The template of a claim may have only labels and annotations (`ValidateTemplateObjectMeta`). */
+export function validateTemplateMetadata(errors: ErrorList, field: string, metadata: Partial<ObjectMeta> = {}): void {
+  const { labels, annotations, ...others } = metadata
+  validateAnnotations(errors, `${field}.annotations`, annotations)
+  validateLabels(errors, `${field}.labels`, labels)
+  // Upstream derives these paths from the Go names of the fields.
+  for (const [name, value] of Object.entries(others))
+    if (value !== null) errors.push(fieldForbidden(`${field}.${name === 'uid' ? 'uID' : name}`, 'cannot be set'))
+}
+
+export const getServiceNameValidator = (features: Features): NameValidator =>
+  isEnabled(features, 'RelaxedServiceNameValidation') ? validateDns1123Label : validateDns1035Label

@@ -22,6 +22,8 @@ import { validateResourceQuantityValue } from './resources.ts'
 export function validateNode(errors: ErrorList, node: Node, features: Features): void {
   validateTaints(errors, node.spec?.taints ?? [])
   validateNodeResources(errors, node)
+  const { capacity: swap = 1 } = node.status?.nodeInfo?.swap ?? {}
+  if (swap <= 0) errors.push(fieldInvalid('metadata.nodeSwapStatus.capacity', swap, 'must be greater than zero'))
   const ranges = (node.spec as { podCIDRs?: readonly string[] } | undefined)?.podCIDRs ?? []
   for (const [i, range] of ranges.entries()) validateCidr(errors, `spec.podCIDRs[${i}]`, range, features)
   if (ranges.length > 1 && !isDualStack(ranges.map((range) => parseCidrSloppy(range)?.address)))

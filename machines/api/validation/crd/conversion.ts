@@ -5,7 +5,7 @@ import {
   type WebhookClientConfig,
 } from '../admissionregistration/webhook-client-config.ts'
 import { validateWebhookReviewVersions } from '../admissionregistration/webhooks.ts'
-import { type ErrorList, fieldRequired, validateRequiredEnum } from '../field-errors.ts'
+import { type ErrorList, fieldForbidden, fieldRequired, validateRequiredEnum } from '../field-errors.ts'
 
 export interface CustomResourceConversion {
   readonly strategy?: string
@@ -23,8 +23,14 @@ export function validateCustomResourceConversion(
   if (conversion === undefined) return
   const { strategy, webhook } = conversion
   validateRequiredEnum(errors, `${field}.strategy`, strategy, ['None', 'Webhook'])
-  if (strategy !== 'Webhook') return
   const childPath = `${field}.webhookClientConfig`
+  if (strategy !== 'Webhook') {
+    const detail = 'should not be set when strategy is not set to Webhook'
+    if (webhook?.clientConfig !== undefined) errors.push(fieldForbidden(childPath, detail))
+    if (webhook?.conversionReviewVersions?.length)
+      errors.push(fieldForbidden(`${field}.conversionReviewVersions`, detail))
+    return
+  }
   if (webhook?.clientConfig === undefined)
     errors.push(fieldRequired(childPath, 'required when strategy is set to Webhook'))
   else validateWebhookClientConfig(errors, childPath, webhook.clientConfig)

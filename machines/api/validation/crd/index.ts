@@ -39,6 +39,10 @@ export function validateCustomResourceDefinition(errors: ErrorList, crd: Crd, fe
     errors.push(fieldInvalid('metadata.name', metadata.name, 'must be spec.names.plural+"."+spec.group'))
   validateSpecAndStatus(errors, crd, features)
   validateApiApproval(errors, spec.group ?? '', metadata.annotations?.[API_APPROVAL_ANNOTATION] ?? '')
+  validatePreserveUnknownFields(errors, crd)
+}
+
+function validatePreserveUnknownFields(errors: ErrorList, { spec = {} }: Crd): void {
   if (spec.preserveUnknownFields !== true) return
   const detail =
     'cannot set to true, set x-kubernetes-preserve-unknown-fields to true in spec.versions[*].schema instead'
@@ -64,6 +68,7 @@ export function validateCustomResourceDefinitionUpdate(
     requireUnchanged('scope', newSpec.scope, oldSpec.scope)
     requireUnchanged('names.kind', newSpec.names?.kind, oldSpec.names?.kind)
   }
+  validatePreserveUnknownFields(errors, next)
   requireUnchanged('group', newSpec.group, oldSpec.group)
   requireUnchanged('names.plural', newSpec.names?.plural, oldSpec.names?.plural)
 }

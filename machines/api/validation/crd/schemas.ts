@@ -1,4 +1,5 @@
 /** Validation of the keywords in a CRD schema (`ValidateCustomResourceDefinitionOpenAPISchema`). */
+import { getOwnProperty } from '#base/collections/own-property'
 import {
   addInvalidFieldErrors,
   type ErrorList,
@@ -16,7 +17,15 @@ import {
 import { validateCrdListType } from './list-types.ts'
 
 const TYPES = ['array', 'boolean', 'integer', 'number', 'object', 'string']
-const UNSUPPORTED_KEYWORDS = ['id', 'additionalItems', 'patternProperties', 'definitions', 'dependencies', '$ref']
+const UNSUPPORTED_KEYWORDS = [
+  'id',
+  'additionalItems',
+  'patternProperties',
+  'definitions',
+  'dependencies',
+  '$ref',
+  '$schema',
+]
 const META_FIELDS = new Set(['apiVersion', 'kind', 'metadata'])
 
 /** Returns whether upstream's `NewStructural` would accept the schema. */
@@ -65,7 +74,7 @@ export function validateCrdOpenApiSchema(
   validateMapType(errors, field, schema)
   validateCrdListType(errors, field, schema)
   for (const [i, rule] of (schema['x-kubernetes-validations'] ?? []).entries())
-    validateRule(errors, `${field}.x-kubernetes-validations[${i}]`, rule)
+    validateRule(errors, `${field}.x-kubernetes-validations[${i}]`, rule, schema)
 }
 const UNIQUE_ITEMS_MESSAGE = 'uniqueItems cannot be set to true since the runtime complexity becomes quadratic'
 
@@ -96,7 +105,12 @@ function validateMapType(errors: ErrorList, field: string, schema: JsonSchemaPro
 const REASONS = ['FieldValueDuplicate', 'FieldValueForbidden', 'FieldValueInvalid', 'FieldValueRequired']
 const hasLineBreaks = (text: string): boolean => /[\n\r]/.test(text)
 
-function validateRule(errors: ErrorList, field: string, validationRule: CrdValidationRule): void {
+function validateRule(
+  errors: ErrorList,
+  field: string,
+  validationRule: CrdValidationRule,
+  schema: JsonSchemaProps,
+): void {
   const { rule = '', message = '', messageExpression = '', reason, fieldPath = '' } = validationRule
   if (rule.trim() === '') errors.push(fieldRequired(`${field}.rule`, 'rule is not specified'))
   else if (message !== '' && message.trim() === '')
@@ -112,5 +126,15 @@ function validateRule(errors: ErrorList, field: string, validationRule: CrdValid
   addInvalidFieldErrors(errors, `${field}.fieldPath`, fieldPath, [
     ...(fieldPath !== '' && fieldPath.trim() === '' ? ['fieldPath must be non-empty if specified'] : []),
     ...(hasLineBreaks(fieldPath) ? ['fieldPath must not contain line breaks'] : []),
+    ...(isFieldPath(fieldPath, schema) ? [] : ['fieldPath must be a valid path']),
   ])
+}
+
+/** Whether a path such as `.a['b.c']` leads to a field or a map key of the schema. */
+function isFieldPath(path: string, schema: JsonSchemaProps | boolean | undefined): boolean {
+  if (path === '' || typeof schema !== 'object') return path === '' && schema !== undefined
+  const [step, name, quoted] = /^(?:\.([^.[\]]+)|\['((?:\\.|[^'\\])*)'\])/.exec(path) ?? []
+  if (step === undefined) return false
+  const key = name ?? quoted?.replace(/\\(.)/g, '$1') ?? ''
+  return isFieldPath(path.slice(step.length), getOwnProperty(schema.properties, key) ?? schema.additionalProperties)
 }

@@ -6,6 +6,7 @@ import type { Features } from '../../versions/features.ts'
 import { validateValueAgainstSchema } from '../custom-resources/validate.ts'
 import {
   type ErrorList,
+  elideGoStruct,
   fieldDuplicate,
   fieldForbidden,
   fieldInvalid,
@@ -36,6 +37,12 @@ export function validateCrdVersionFields(
   validateSelectableFields(errors, `${field}.selectableFields`, versionFields.selectableFields ?? [], rootSchema ?? {})
 }
 
+/** With a status subresource, the root may have no keyword that would be lost when only the status is validated. */
+const ROOT_KEYWORDS =
+  /^(description|format|title|(exclusiveM|m)(ax|in)imum|(max|min)(Length|Items)|pattern|uniqueItems|multipleOf|required|items|properties|externalDocs|example|x-kubernetes-(preserve-unknown-fields|validations))$/
+const ROOT_KEYWORDS_MESSAGE =
+  'only [Description Type Format Title Maximum ExclusiveMaximum Minimum ExclusiveMinimum MaxLength MinLength Pattern MaxItems MinItems UniqueItems MultipleOf Required Items Properties ExternalDocs Example XPreserveUnknownFields XValidations] fields are allowed at the root of the schema if the status subresource is enabled'
+
 /** Ports upstream's `validateCustomResourceDefinitionValidation`. */
 function validateRootSchema(
   errors: ErrorList,
@@ -48,6 +55,9 @@ function validateRootSchema(
     const detail = 'only "object" is allowed as the type at the root of the schema if the status subresource is enabled'
     errors.push(fieldInvalid(`${field}.type`, schema.type, detail))
   }
+  const keywords = hasStatus ? Object.keys(schema).filter((name) => name !== 'type') : []
+  if (!keywords.every((name) => ROOT_KEYWORDS.test(name)))
+    errors.push(fieldInvalid(field, elideGoStruct('apiextensions.JSONSchemaProps'), ROOT_KEYWORDS_MESSAGE))
   if (schema.nullable === true) errors.push(fieldForbidden(`${field}.nullable`, 'nullable cannot be true at the root'))
   const previousCount = errors.length
   if (canConvertToStructuralSchema(schema)) validateStructuralSchema(errors, field, schema)

@@ -5,7 +5,6 @@ import type { ApiObject } from '#protocol/objects'
 import type { Features } from '../../versions/features.ts'
 import { validateIp } from '../common/addresses.ts'
 import {
-  validateDns1035Label,
   validateDns1123Label,
   validateDns1123Subdomain,
   validateDomainPrefixedPath,
@@ -14,6 +13,7 @@ import {
   validatePortNumber,
   validateWildcardDns1123Subdomain,
 } from '../common/formats.ts'
+import { getServiceNameValidator } from '../common/metadata.ts'
 import {
   addInvalidFieldErrors,
   type ErrorList,
@@ -58,8 +58,8 @@ export interface Ingress extends ApiObject {
 
 const INGRESS_CLASS_ANNOTATION = 'kubernetes.io/ingress.class'
 
-export function validateIngress(errors: ErrorList, ingress: Ingress): void {
-  validateIngressSpec(errors, ingress)
+export function validateIngress(errors: ErrorList, ingress: Ingress, features: Features): void {
+  validateIngressSpec(errors, ingress, features)
   const annotationClass = ingress.metadata.annotations?.[INGRESS_CLASS_ANNOTATION]
   const specClass = ingress.spec?.ingressClassName
   if (annotationClass !== undefined && specClass !== undefined && annotationClass !== specClass)
@@ -93,14 +93,14 @@ export function validateIngressStatus(
  * Validates an Ingress spec. Updates use only this check, so they may have a class annotation that differs from
  * `ingressClassName`.
  */
-export function validateIngressSpec(errors: ErrorList, { spec = {} }: Ingress): void {
+export function validateIngressSpec(errors: ErrorList, { spec = {} }: Ingress, features: Features): void {
   const { rules = [], defaultBackend, tls = [], ingressClassName } = spec
   if (rules.length === 0 && defaultBackend === undefined) {
     const goValue = new GoLiteral('[]networking.IngressRule(nil)')
     errors.push(fieldInvalid('spec', goValue, 'either `defaultBackend` or `rules` must be specified'))
   }
-  if (defaultBackend !== undefined) validateBackend(errors, 'spec.defaultBackend', defaultBackend)
-  for (const [i, rule] of rules.entries()) validateRule(errors, `spec.rules[${i}]`, rule)
+  if (defaultBackend !== undefined) validateBackend(errors, 'spec.defaultBackend', defaultBackend, features)
+  for (const [i, rule] of rules.entries()) validateRule(errors, `spec.rules[${i}]`, rule, features)
   for (const [i, { hosts = [], secretName = '' }] of tls.entries()) {
     for (const [j, host] of hosts.entries()) validateHost(errors, `spec.tls[${i}].hosts[${j}]`, host)
     if (secretName !== '')
@@ -112,7 +112,7 @@ export function validateIngressSpec(errors: ErrorList, { spec = {} }: Ingress): 
 
 const IS_IP = /^(\d{1,3}(\.\d{1,3}){3}|[0-9a-fA-F]*:[0-9a-fA-F:.]*)$/
 
-function validateRule(errors: ErrorList, field: string, { host = '', http }: Rule): void {
+function validateRule(errors: ErrorList, field: string, { host = '', http }: Rule, features: Features): void {
   if (host !== '') {
     if (IS_IP.test(host)) errors.push(fieldInvalid(`${field}.host`, host, 'must be a DNS name, not an IP address'))
     else validateHost(errors, `${field}.host`, host)
@@ -120,7 +120,7 @@ function validateRule(errors: ErrorList, field: string, { host = '', http }: Rul
   if (http === undefined) return
   const paths = http.paths ?? []
   if (paths.length === 0) errors.push(fieldRequired(`${field}.http.paths`))
-  for (const [i, path] of paths.entries()) validatePath(errors, `${field}.http.paths[${i}]`, path)
+  for (const [i, path] of paths.entries()) validatePath(errors, `${field}.http.paths[${i}]`, path, features)
 }
 
 const validateHost = (errors: ErrorList, field: string, host: string): void =>
@@ -135,7 +135,12 @@ const INVALID_PATH_SEQUENCES = ['//', '/./', '/../', '%2f', '%2F']
 const INVALID_PATH_SUFFIXES = ['/..', '/.']
 const PATH_TYPES = ['Exact', 'ImplementationSpecific', 'Prefix']
 
-function validatePath(errors: ErrorList, field: string, { path = '', pathType, backend = {} }: Path): void {
+function validatePath(
+  errors: ErrorList,
+  field: string,
+  { path = '', pathType, backend = {} }: Path,
+  features: Features,
+): void {
   if (pathType === undefined) {
     errors.push(fieldRequired(`${field}.pathType`, 'pathType must be specified'))
     return
@@ -150,14 +155,14 @@ function validatePath(errors: ErrorList, field: string, { path = '', pathType, b
     for (const end of INVALID_PATH_SUFFIXES)
       if (path.endsWith(end)) errors.push(fieldInvalid(`${field}.path`, path, `cannot end with '${end}'`))
   }
-  validateBackend(errors, `${field}.backend`, backend)
+  validateBackend(errors, `${field}.backend`, backend, features)
 }
 
-function validateBackend(errors: ErrorList, field: string, { resource, service }: Backend): void {
+function validateBackend(errors: ErrorList, field: string, { resource, service }: Backend, features: Features): void {
   if (resource !== undefined && service !== undefined)
     errors.push(fieldInvalid(field, '', 'cannot set both resource and service backends'))
   else if (resource !== undefined) validateReference(errors, `${field}.resource`, resource)
-  else if (service !== undefined) validateServiceBackend(errors, field, service)
+  else if (service !== undefined) validateServiceBackend(errors, field, service, features)
   else errors.push(fieldInvalid(field, '', 'resource or service backend is required'))
 }
 
@@ -165,9 +170,10 @@ function validateServiceBackend(
   errors: ErrorList,
   field: string,
   { name = '', port = {} }: NonNullable<Backend['service']>,
+  features: Features,
 ): void {
   if (name === '') errors.push(fieldRequired(`${field}.service.name`))
-  else addInvalidFieldErrors(errors, `${field}.service.name`, name, validateDns1035Label(name))
+  else addInvalidFieldErrors(errors, `${field}.service.name`, name, getServiceNameValidator(features)(name))
   const { name: servicePortName = '', number = 0 } = port
   if (servicePortName !== '' && number !== 0)
     errors.push(fieldInvalid(field, '', 'cannot set both port name & port number'))

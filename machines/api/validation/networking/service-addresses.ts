@@ -1,9 +1,12 @@
 /** Validation of IPAddresses and ServiceCIDRs (pkg/apis/networking/validation). */
+
 import { formatIpAddress, formatIpNetwork, parseCidrSloppy, parseIpNetwork, parseIpSloppy } from '#base/net/ip-address'
 import type { networking } from '#protocol/objects'
 import { resolveFeatures } from '../../versions/features.ts'
 import { isDualStack, validateCidr } from '../common/addresses.ts'
+import { validateDns1123Subdomain, validatePathSegmentName } from '../common/formats.ts'
 import {
+  addInvalidFieldErrors,
   type ErrorList,
   fieldInvalid,
   fieldRequired,
@@ -16,24 +19,34 @@ import type { ResourceValidators } from '../resource-validators.ts'
 export const SERVICE_ADDRESS_VALIDATORS: Readonly<Record<string, ResourceValidators>> = {
   'ipaddresses.networking.k8s.io': {
     name: validateIpAddressName,
-    create: (errors, { spec }: networking.IPAddress) =>
-      spec?.parentRef === undefined
-        ? errors.push(fieldRequired('spec.parentRef'))
-        : validateRequiredFields(errors, 'spec.parentRef', spec.parentRef, ['resource', 'name']),
-    update: (errors, { spec }: networking.IPAddress, previous: networking.IPAddress) =>
+    create: validateIpAddress,
+    update: (errors, next: networking.IPAddress, previous: networking.IPAddress) => {
+      validateIpAddress(errors, next)
       validateImmutableField(
         errors,
         'spec.parentRef',
-        spec?.parentRef,
+        next.spec?.parentRef,
         previous.spec?.parentRef,
         'networking.ParentReference',
-      ),
+      )
+    },
   },
   'servicecidrs.networking.k8s.io': {
     create: validateServiceCidr,
     update: validateServiceCidrUpdate,
     status: () => undefined,
   },
+}
+
+function validateIpAddress(errors: ErrorList, { spec }: networking.IPAddress): void {
+  const reference = spec?.parentRef
+  if (reference === undefined) return void errors.push(fieldRequired('spec.parentRef'))
+  validateRequiredFields(errors, 'spec.parentRef', reference, ['resource', 'name'])
+  for (const name of ['group', 'resource', 'name', 'namespace'] as const) {
+    const value = reference[name]
+    const validate = name === 'group' ? validateDns1123Subdomain : validatePathSegmentName
+    if (value) addInvalidFieldErrors(errors, `spec.parentRef.${name}`, value, validate(value))
+  }
 }
 
 function validateIpAddressName(name: string): readonly string[] {

@@ -1,107 +1,134 @@
-/**
- * Validation of the objects of dynamic resource allocation (pkg/apis/resource/validation). Devices are not simulated,
- * so their attributes, CEL selectors and allocation results are stored unchecked.
- */
-import type { resource } from '#protocol/objects'
-import { validateDns1123Label, validateDns1123Subdomain } from '../common/formats.ts'
+/** Validation of DeviceClasses and ResourceSlices (pkg/apis/resource/validation). */
+
+import type { core } from '#protocol/objects'
+import type { Features } from '../../versions/features.ts'
+import { validateDns1123Subdomain } from '../common/formats.ts'
+import { checkNodeSelector } from '../core/pod/affinity.ts'
+import type { ErrorList } from '../field-errors.ts'
 import {
   addInvalidFieldErrors,
-  type ErrorList,
-  fieldDuplicate,
+  elideGoStruct,
   fieldInvalid,
-  fieldNotSupported,
   fieldRequired,
+  fieldTooLong,
   validateImmutableField,
-  validateRequiredFields,
 } from '../field-errors.ts'
-import type { ResourceValidators } from '../resource-validators.ts'
 import { validateCsiDriverName } from '../storage/csi-drivers.ts'
+import {
+  type DeviceConfiguration,
+  type DeviceSelector,
+  validateAttributeName,
+  validateBoundedList,
+  validateDeviceConfiguration,
+  validateDeviceSelectors,
+  validateLabelFormat,
+  validatePoolName,
+} from './device-parts.ts'
 
-export const DEVICE_VALIDATORS: Readonly<Record<string, ResourceValidators>> = {
-  'deviceclasses.resource.k8s.io': {
-    create: (errors, { spec }: resource.DeviceClass) => validateSelectors(errors, 'spec', spec.selectors),
-  },
-  'resourceclaims.resource.k8s.io': {
-    create: (errors, { spec }: resource.ResourceClaim) => validateClaimSpec(errors, 'spec', spec),
-    update: (errors, next: resource.ResourceClaim, previous: resource.ResourceClaim) =>
-      validateImmutableField(errors, 'spec', next.spec, previous.spec, 'resource.ResourceClaimSpec'),
-    status: () => undefined,
-  },
-  'resourceclaimtemplates.resource.k8s.io': {
-    create: (errors, { spec }: resource.ResourceClaimTemplate) => validateClaimSpec(errors, 'spec.spec', spec.spec),
-    update: (errors, next: resource.ResourceClaimTemplate, previous: resource.ResourceClaimTemplate) =>
-      validateImmutableField(errors, 'spec', next.spec, previous.spec, 'resource.ResourceClaimTemplateSpec'),
-  },
-  'resourceslices.resource.k8s.io': { create: validateResourceSlice, update: validateResourceSliceUpdate },
+interface DeviceClass {
+  readonly spec?: { readonly selectors?: readonly DeviceSelector[]; readonly config?: readonly DeviceConfiguration[] }
 }
 
-function validateSelectors(errors: ErrorList, field: string, selectors: readonly resource.DeviceSelector[] = []): void {
-  for (const [i, { cel }] of selectors.entries())
-    if (cel === undefined) errors.push(fieldRequired(`${field}.selectors[${i}].cel`))
+export function validateDeviceClass(errors: ErrorList, { spec = {} }: DeviceClass, features: Features): void {
+  validateDeviceSelectors(errors, 'spec.selectors', spec.selectors, features)
+  validateBoundedList(errors, 'spec.config', spec.config, (field, entry) =>
+    validateDeviceConfiguration(errors, field, entry),
+  )
 }
 
-/** Validates each item of a list whose items have unique names that are DNS labels. */
-function validateNamedItems<Item extends { readonly name: string }>(
-  errors: ErrorList,
-  field: string,
-  items: readonly Item[] | null | undefined,
-  validateItem?: (errors: ErrorList, field: string, item: Item) => void,
-): void {
-  const names = items?.map(({ name }) => name) ?? []
-  for (const [i, item] of items?.entries() ?? []) {
-    addInvalidFieldErrors(errors, `${field}[${i}].name`, item.name, validateDns1123Label(item.name))
-    validateItem?.(errors, `${field}[${i}]`, item)
+interface Device {
+  readonly name?: string
+  readonly attributes?: Readonly<Record<string, { readonly string?: string; readonly version?: string }>>
+  readonly capacity?: Readonly<Record<string, unknown>>
+}
+interface ResourceSlice {
+  readonly spec?: {
+    readonly driver?: string
+    readonly pool?: { readonly name?: string; readonly generation?: number; readonly resourceSliceCount?: number }
+    readonly nodeName?: string
+    readonly nodeSelector?: core.NodeSelector
+    readonly allNodes?: boolean
+    readonly perDeviceNodeSelection?: boolean
+    readonly devices?: readonly Device[]
   }
-  for (const [i, name] of names.entries())
-    if (names.indexOf(name) < i) errors.push(fieldDuplicate(`${field}[${i}].name`, name))
 }
 
-const validateClaimSpec = (errors: ErrorList, field: string, { devices }: resource.ResourceClaimSpec): void =>
-  validateNamedItems(errors, `${field}.devices.requests`, devices?.requests, validateDeviceRequest)
-
-function validateDeviceRequest(errors: ErrorList, field: string, request: resource.DeviceRequest): void {
-  const { exactly, firstAvailable } = request
-  const rule = 'exactly one of `exactly` or `firstAvailable` is required'
-  if (exactly !== undefined && firstAvailable !== undefined)
-    errors.push(fieldInvalid(field, null, `${rule}, but multiple fields are set`))
-  else if (exactly !== undefined) validateExactRequest(errors, `${field}.exactly`, exactly)
-  else if (firstAvailable === undefined) errors.push(fieldRequired(field, rule))
-  else validateNamedItems(errors, `${field}.firstAvailable`, firstAvailable, validateExactRequest)
+export function validateResourceSlice(errors: ErrorList, { spec = {} }: ResourceSlice, features: Features): void {
+  const { name, generation = 0, resourceSliceCount: count = 0 } = spec.pool ?? {}
+  validateCsiDriverName(errors, 'spec.driver', spec.driver ?? '')
+  validatePoolName(errors, 'spec.pool.name', name)
+  if (count <= 0) errors.push(fieldInvalid('spec.pool.resourceSliceCount', count, 'must be greater than zero'))
+  if (generation < 0)
+    errors.push(fieldInvalid('spec.pool.generation', generation, 'must be greater than or equal to zero'))
+  validateNodeSelection(errors, spec, features)
+  validateBoundedList(errors, 'spec.devices', spec.devices, (field, device) => validateDevice(errors, field, device), {
+    max: 128,
+    key: 'name',
+  })
 }
 
-function validateExactRequest(errors: ErrorList, field: string, request: resource.ExactDeviceRequest): void {
-  const { deviceClassName: name, allocationMode, count = 0 } = request
-  if (name === '') errors.push(fieldRequired(`${field}.deviceClassName`))
-  else addInvalidFieldErrors(errors, `${field}.deviceClassName`, name, validateDns1123Subdomain(name))
-  validateSelectors(errors, field, request.selectors)
-  if (allocationMode !== 'All' && allocationMode !== 'ExactCount')
-    errors.push(fieldNotSupported(`${field}.allocationMode`, allocationMode, ['All', 'ExactCount']))
-  else if (allocationMode === 'All' && count !== 0)
-    errors.push(fieldInvalid(`${field}.count`, count, "must not be specified when allocationMode is 'All'"))
-  else if (allocationMode === 'ExactCount' && count <= 0)
-    errors.push(fieldInvalid(`${field}.count`, count, 'must be greater than zero'))
-}
-
-function validateResourceSlice(errors: ErrorList, { spec }: resource.ResourceSlice): void {
-  validateCsiDriverName(errors, 'spec.driver', spec.driver)
-  validateRequiredFields(errors, 'spec.pool', spec.pool, ['name'])
-  const { resourceSliceCount } = spec.pool
-  if (resourceSliceCount <= 0)
-    errors.push(fieldInvalid('spec.pool.resourceSliceCount', resourceSliceCount, 'must be greater than zero'))
-  const selections = [spec.nodeName, spec.nodeSelector, spec.allNodes, spec.perDeviceNodeSelection].filter(Boolean)
-  const rule = 'exactly one of `nodeName`, `nodeSelector`, `allNodes`, `perDeviceNodeSelection` is required'
-  if (selections.length === 0) errors.push(fieldRequired('spec', rule))
-  if (selections.length > 1) errors.push(fieldInvalid('spec', null, `${rule}, but multiple fields are set`))
-  validateNamedItems(errors, 'spec.devices', spec.devices)
-}
-
-function validateResourceSliceUpdate(
+export function validateResourceSliceUpdate(
   errors: ErrorList,
-  next: resource.ResourceSlice,
-  previous: resource.ResourceSlice,
+  next: ResourceSlice,
+  previous: ResourceSlice,
+  features: Features,
 ): void {
-  validateResourceSlice(errors, next)
-  validateImmutableField(errors, 'spec.pool.name', next.spec.pool.name, previous.spec.pool.name)
-  validateImmutableField(errors, 'spec.driver', next.spec.driver, previous.spec.driver)
-  validateImmutableField(errors, 'spec.nodeName', next.spec.nodeName, previous.spec.nodeName)
+  validateResourceSlice(errors, next, features)
+  validateImmutableField(errors, 'spec.pool.name', next.spec?.pool?.name, previous.spec?.pool?.name)
+  for (const name of ['driver', 'nodeName'] as const)
+    validateImmutableField(errors, `spec.${name}`, next.spec?.[name], previous.spec?.[name])
+}
+
+const NODE_FIELDS = ['nodeName', 'nodeSelector', 'allNodes', 'perDeviceNodeSelection'] as const
+const EXACTLY_ONE_MESSAGE = `exactly one of ${NODE_FIELDS.map((name) => `\`${name}\``).join(', ')} is required`
+
+function validateNodeSelection(errors: ErrorList, spec: NonNullable<ResourceSlice['spec']>, features: Features): void {
+  const { nodeName, nodeSelector } = spec
+  if (nodeName !== undefined)
+    addInvalidFieldErrors(errors, 'spec.nodeName', nodeName, validateDns1123Subdomain(nodeName))
+  if (nodeSelector !== undefined) {
+    checkNodeSelector(errors, 'spec.nodeSelector', nodeSelector, features)
+    if (nodeSelector.nodeSelectorTerms?.length !== 1) {
+      const terms = elideGoStruct('[]core.NodeSelectorTerm')
+      errors.push(
+        fieldInvalid('spec.nodeSelector.nodeSelectorTerms', terms, 'must have exactly one node selector term'),
+      )
+    }
+  }
+  for (const name of NODE_FIELDS)
+    if (spec[name] === false) errors.push(fieldInvalid(`spec.${name}`, false, 'must be either unset or set to true'))
+  const chosen = NODE_FIELDS.filter((name) => spec[name]).map((name) => `\`${name}\``)
+  if (chosen.length === 0) errors.push(fieldRequired('spec', EXACTLY_ONE_MESSAGE))
+  if (chosen.length > 1)
+    errors.push(fieldInvalid('spec', `{${chosen.join(', ')}}`, `${EXACTLY_ONE_MESSAGE}, but multiple fields are set`))
+}
+
+const MAX_ATTRIBUTES = 32
+const MAX_VALUE_LENGTH = 64
+const IS_SEMANTIC_VERSION = /^(0|[1-9]\d*)(\.(0|[1-9]\d*)){2}(-[\da-z-]+(\.[\da-z-]+)*)?(\+[\da-z-]+(\.[\da-z-]+)*)?$/i
+
+function validateDevice(errors: ErrorList, field: string, { name, attributes = {}, capacity = {} }: Device): void {
+  validateLabelFormat(errors, `${field}.name`, name)
+  const total = Object.keys(attributes).length + Object.keys(capacity).length
+  if (total > MAX_ATTRIBUTES)
+    errors.push(
+      fieldInvalid(field, total, `the total number of attributes and capacities must not exceed ${MAX_ATTRIBUTES}`),
+    )
+  for (const [key, attribute] of Object.entries(attributes)) {
+    const childPath = `${field}.attributes[${key}]`
+    validateAttributeName(errors, childPath, key)
+    const { version } = attribute
+    if (version !== undefined && !IS_SEMANTIC_VERSION.test(version))
+      errors.push(
+        fieldInvalid(`${childPath}.version`, version, 'must be a string compatible with semver.org spec 2.0.0'),
+      )
+    for (const type of ['string', 'version'] as const)
+      if ((attribute[type]?.length ?? 0) > MAX_VALUE_LENGTH)
+        errors.push(fieldTooLong(`${childPath}.${type}`, MAX_VALUE_LENGTH))
+    const detail = 'exactly one value must be specified'
+    const count = Object.keys(attribute).length
+    if (count === 0) errors.push(fieldRequired(childPath, detail))
+    if (count > 1) errors.push(fieldInvalid(childPath, elideGoStruct('resource.DeviceAttribute'), detail))
+  }
+  for (const key in capacity) validateAttributeName(errors, `${field}.capacity[${key}]`, key)
 }

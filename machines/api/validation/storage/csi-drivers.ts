@@ -113,7 +113,7 @@ export function validateCsiNodeUpdate(errors: ErrorList, next: CSINode, previous
     for (const driver of (next.spec?.drivers ?? []).filter(({ name }) => name === old.name))
       validateImmutableField(
         errors,
-        'CSINodeDriver',
+        isEnabled(features, 'CorrectValidationPaths') ? 'spec.drivers' : 'CSINodeDriver',
         { ...driver, ...ignored },
         { ...old, ...ignored },
         'storage.CSINodeDriver',

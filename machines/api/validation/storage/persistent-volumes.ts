@@ -6,6 +6,8 @@
 import { deepEqual } from '#base/collections/equality'
 import type { ApiObject, core, LabelSelector } from '#protocol/objects'
 import { compareQuantities, formatQuantity, parseQuantity, parseQuantityValue } from '../../meta/quantity.ts'
+import type { Features } from '../../versions/features.ts'
+import { isEnabled } from '../../versions/features.ts'
 import { validateDns1123Subdomain, validateQualifiedName } from '../common/formats.ts'
 import { validateLabelSelector } from '../common/labels.ts'
 import {
@@ -47,7 +49,11 @@ const READ_WRITE_ONCE_POD = 'ReadWriteOncePod'
 const RECLAIM_POLICIES = ['Delete', 'Recycle', 'Retain']
 const VOLUME_MODES = ['Block', 'Filesystem']
 
-export function validatePersistentVolume(errors: ErrorList, { spec = {} }: Pick<PersistentVolume, 'spec'>): void {
+export function validatePersistentVolume(
+  errors: ErrorList,
+  { spec = {} }: Pick<PersistentVolume, 'spec'>,
+  features: Features,
+): void {
   const { storageClassName = '', volumeAttributesClassName: attributesClass } = spec
   validateVolumeAccessModes(errors, spec)
   validateCapacity(errors, spec.capacity ?? {})
@@ -57,7 +63,7 @@ export function validatePersistentVolume(errors: ErrorList, { spec = {} }: Pick<
     spec.persistentVolumeReclaimPolicy,
     RECLAIM_POLICIES,
   )
-  if (spec.nodeAffinity !== undefined) validateVolumeNodeAffinity(errors, spec.nodeAffinity)
+  if (spec.nodeAffinity !== undefined) validateVolumeNodeAffinity(errors, spec.nodeAffinity, features)
   validateSource(errors, spec)
   if (storageClassName !== '')
     addInvalidFieldErrors(errors, 'spec.storageClassName', storageClassName, validateDns1123Subdomain(storageClassName))
@@ -96,8 +102,9 @@ export function validatePersistentVolumeUpdate(
   errors: ErrorList,
   next: PersistentVolume,
   previous: PersistentVolume,
+  features: Features,
 ): void {
-  validatePersistentVolume(errors, next)
+  validatePersistentVolume(errors, next, features)
   const [spec, old] = [next.spec ?? {}, previous.spec ?? {}]
   // The secret for expansion may be added later.
   const csi = old.csi?.controllerExpandSecretRef
@@ -110,7 +117,8 @@ export function validatePersistentVolumeUpdate(
       fieldForbidden('spec.persistentvolumesource', 'spec.persistentvolumesource is immutable after creation'),
     )
   validateImmutableField(errors, 'volumeMode', spec.volumeMode, old.volumeMode)
-  if (old.nodeAffinity !== undefined && !deepEqual(spec.nodeAffinity, old.nodeAffinity)) {
+  const isAffinityFixed = old.nodeAffinity !== undefined && !isEnabled(features, 'MutablePVNodeAffinity')
+  if (isAffinityFixed && !deepEqual(spec.nodeAffinity, old.nodeAffinity)) {
     const detail = 'field is immutable, except for updating from beta label to GA'
     errors.push(fieldInvalid('nodeAffinity', elideGoStruct('core.VolumeNodeAffinity'), detail))
   }
@@ -229,7 +237,10 @@ const RESIZE_STATUSES = [
 export function validatePersistentVolumeClaimStatus(
   errors: ErrorList,
   { status = {} }: { readonly status?: core.PersistentVolumeClaimStatus },
+  _previous: unknown,
+  features: Features,
 ): void {
+  const statusesPath = `status.allocatedResourceStatus${isEnabled(features, 'CorrectValidationPaths') ? 'es' : ''}`
   const validateAmount = (field: string, text: string | undefined): void => {
     if (text?.startsWith('-'))
       errors.push(fieldInvalid(field, parseQuantityValue(text), 'must be a valid resource quantity'))
@@ -243,18 +254,17 @@ export function validatePersistentVolumeClaimStatus(
   }
   for (const [name, text] of Object.entries(status.capacity ?? {})) validateAmount(`status.capacity[${name}]`, text)
   for (const [name, state] of Object.entries(status.allocatedResourceStatuses ?? {})) {
-    validateName('status.allocatedResourceStatuses', name)
-    if (!RESIZE_STATUSES.includes(state))
-      errors.push(fieldNotSupported('status.allocatedResourceStatuses', name, RESIZE_STATUSES))
+    validateName(statusesPath, name)
+    if (!RESIZE_STATUSES.includes(state)) errors.push(fieldNotSupported(statusesPath, name, RESIZE_STATUSES))
   }
   for (const [name, text] of Object.entries(status.allocatedResources ?? {})) {
     validateName('status.allocatedResources', name)
-    validateAmount(`status.allocatedResources[${name}]`, text)
+    if (name === 'storage' || name.includes('/')) validateAmount(`status.allocatedResources[${name}]`, text)
   }
 }
 
 function validateResize(errors: ErrorList, spec: ClaimSpec, previous: PersistentVolumeClaim): void {
-  const size = (claimSpec: ClaimSpec | undefined) => parseQuantity(claimSpec?.resources?.requests?.['storage'] ?? '')
+  const size = (claimSpec: ClaimSpec | undefined) => parseQuantity(claimSpec?.resources?.requests?.['storage'] ?? '0')
   const [next, old, actual] = [
     size(spec),
     size(previous.spec),

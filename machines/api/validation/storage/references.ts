@@ -8,6 +8,9 @@ export type ClaimDataSources = Pick<core.PersistentVolumeClaimSpec, 'dataSource'
 export function validateDataSources(errors: ErrorList, { dataSource, dataSourceRef }: ClaimDataSources): void {
   if (dataSource) validateDataSource(errors, 'spec.dataSource', dataSource)
   if (dataSourceRef) validateDataSource(errors, 'spec.dataSourceRef', dataSourceRef)
+  const { namespace } = dataSourceRef ?? {}
+  if (namespace)
+    addInvalidFieldErrors(errors, 'spec.dataSourceRef.namespace', namespace, validateDns1123Label(namespace))
   if (!dataSource || !dataSourceRef) return
   if ((['apiGroup', 'kind', 'name'] as const).every((key) => dataSource[key] === dataSourceRef[key])) return
   // Upstream prints a memory address as the parent.

@@ -17,6 +17,7 @@ import { validateClaimResize } from './claim-resize.ts'
 import { defaultIngressClassPlugin } from './default-ingress-class.ts'
 import { defaultStorageClassPlugin } from './default-storage-class.ts'
 import { defaultTolerationSecondsPlugin } from './default-toleration-seconds.ts'
+import { restrictDeviceAdminAccess } from './device-admin-access.ts'
 import { applyLimitRangeDefaults, enforceLimitRanges } from './limit-ranger.ts'
 import { namespaceLifecyclePlugin } from './namespace-lifecycle.ts'
 import { isAdmittedObject, type MutatingAdmissionPlugin, type ValidatingAdmissionPlugin } from './plugin.ts'
@@ -55,6 +56,7 @@ const MUTATING_PLUGINS = [...BUILT_IN_MUTATING_PLUGINS, ...REGISTRY_MUTATIONS]
 
 /** Validating admission plugins run after the object itself has been validated. */
 const VALIDATING_PLUGINS: readonly ValidatingAdmissionPlugin[] = [
+  restrictDeviceAdminAccess,
   preventRbacEscalation,
   enforceLimitRanges,
   enforcePodSecurity,

@@ -1,7 +1,9 @@
 /** Decides whether a request is rejected, served from the watch cache, or delegated to a handler actor. */
 
+import { omitNestedFields } from '#api/schema/omit-fields'
 import type { ResourceInfo } from '#api/schema/schema'
 import type { ApiRequest, ApiResponse, Status, WatchFailed } from '#protocol/api'
+import type { ApiObject } from '#protocol/objects'
 import { type Address, type CallId, type Effect, endStream, pushToStream, respond } from '#runtime/contract'
 import { isAuthenticated, isRequestAuthorized, newAuthorizationFailure } from '../auth/authorization.ts'
 import { handleReviewRequest, isReviewResource } from '../auth/reviews.ts'
@@ -53,8 +55,9 @@ const COLLECTION_VERBS: ReadonlySet<string> = new Set(['list', 'watch', 'deletec
 /** Rewrites the legacy `POST bindings` as `POST pods/<name>/binding`. */
 export function normalizeBindingRequest(request: ApiRequest): ApiRequest {
   if (request.resource !== 'bindings') return request
-  const { metadata } = (request.body ?? {}) as { readonly metadata?: { readonly name?: string } }
-  return { ...request, resource: 'pods', subresource: 'binding', name: metadata?.name ?? '' }
+  // Unlike the subresource, this endpoint discards the UID, as any creation does.
+  const body = omitNestedFields((request.body ?? {}) as Partial<ApiObject>, 'metadata', 'uid')
+  return { ...request, body, resource: 'pods', subresource: 'binding', name: body.metadata?.name ?? '' }
 }
 
 const validateResourceVersion = (request: ApiRequest): Status | undefined => {

@@ -10,6 +10,8 @@ import { type FieldSet, getChildPathElements } from './field-set.ts'
 export function mergeApplyConfiguration(schema: Schema, live: unknown, config: unknown): unknown {
   if (config === undefined) return live
   const [liveChildren, configChildren] = [getManagedChildFields(schema, live), getManagedChildFields(schema, config)]
+  // Null is an empty map or list, which leaves the fields of other managers in place.
+  if (config === null && liveChildren !== undefined && !isNullOrEmpty(live)) return live
   if (liveChildren === undefined || configChildren === undefined || isNullOrEmpty(live)) return config
   const mergeChild = (element: string): unknown => {
     const child = (configChildren.get(element) ?? liveChildren.get(element)) as ManagedChildField

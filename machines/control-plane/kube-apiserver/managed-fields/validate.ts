@@ -1,6 +1,7 @@
 /** Type-checks an apply configuration, with the error messages of structured-merge-diff (typed/validate.go). */
 
 import type { Schema } from '#api/schema/schema'
+import { isEnabled } from '#api/versions/features'
 import { getOwnProperty } from '#base/collections/own-property'
 import { formatGoSyntax, formatGoValue, getGoTypeName } from '#base/encoding/go-format'
 import { roundLargeInteger } from '#base/encoding/int64'
@@ -85,6 +86,9 @@ function validateListMapItem(schema: Schema, item: unknown): string | undefined 
   const { 'x-kubernetes-list-map-keys': keys = [] } = schema
   const missing = keys.find((key) => getKeyValue(schema, item, key) === undefined)
   if (missing === undefined) return undefined
+  const { features } = schema.items ?? {}
+  const hasSomeKey = keys.some((key) => getKeyValue(schema, item, key) !== undefined)
+  if (hasSomeKey && features !== undefined && isEnabled(features, 'OptionalListKeys')) return undefined
   return `associative list with keys has an element that omits key field ${JSON.stringify(missing)} (and doesn't have default value)`
 }
 

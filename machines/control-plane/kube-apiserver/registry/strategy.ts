@@ -42,7 +42,8 @@ const STRATEGY_EXTENSIONS: Readonly<
   persistentvolumes: withVolumePhaseTransitionTime,
   pods: (base, { features }) => ({
     ...withPreservedObservedGeneration({ ...base, ...withPreservedQosClass(base) }),
-    prepareForCreate: (object) => base.prepareForCreate(applySpreadLabelKeys(object as Pod, features)),
+    prepareForCreate: (object) =>
+      base.prepareForCreate(applyAppArmorVersionSkew(applySpreadLabelKeys(object as Pod, features), features)),
   }),
 }
 
@@ -156,6 +157,7 @@ const CREATED_BY_UPDATE: ReadonlySet<ResourceName> = new Set([
   'endpoints',
   'events',
   'limitranges',
+  'runtimeclasses.node.k8s.io',
   'services',
   'clusterroles.rbac.authorization.k8s.io',
   'clusterrolebindings.rbac.authorization.k8s.io',
@@ -243,7 +245,7 @@ const STRATEGY_OVERRIDES: Readonly<Record<ResourceName, Partial<RegistryStrategy
       const gated = buildSchedulingGatedCondition(object as Pod)
       const conditions = gated === undefined ? {} : { conditions: [gated] }
       const status = { phase: 'Pending', qosClass: computePodQosClass(object as Pod), ...conditions }
-      return shallowMerge(applyAppArmorVersionSkew(applyAffinityLabelKeys(normalizeGracePeriod(object as Pod))), {
+      return shallowMerge(applyAffinityLabelKeys(normalizeGracePeriod(object as Pod)), {
         status,
       }) as ApiObject
     },

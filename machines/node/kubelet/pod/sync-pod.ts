@@ -1,5 +1,7 @@
 /** The steps of a pod sync other than starting containers (`SyncPod` in kubelet.go and kuberuntime_manager.go). */
 
+import type { Features } from '#api/versions/features'
+import { isEnabled } from '#api/versions/features'
 import { getOwnProperty } from '#base/collections/own-property'
 import { buildGetRequest } from '#client/requests'
 import { CONTAINER_RUNTIMES, parseRuntimeName, type RuntimeAddress } from '#protocol/container-runtimes'
@@ -325,6 +327,17 @@ export function getVolumeMountError({ pod, objects }: Context): string | undefin
   }
   return undefined
 }
+
+/** Returns the FailedMount message if the pod has a volume whose plugin is disabled. */
+export function getDisabledVolumeError({ pod }: Context, features: Features): string | undefined {
+  const volume = pod.spec.volumes?.find(({ gitRepo }) => gitRepo !== undefined)
+  if (volume === undefined || !isEnabled(features, 'GateGitRepoVolumes') || isEnabled(features, 'GitRepoVolumeDriver'))
+    return undefined
+  const reason =
+    'git-repo volume plugin has been disabled; if necessary, it may be re-enabled by enabling the feature-gate `GitRepoVolumeDriver`'
+  return `MountVolume.SetUp failed for volume "${volume.name}" : ${reason}`
+}
+
 /** Records a warning for missing image pull secrets. The pull is still attempted (`getPullSecretsForPod`). */
 export function recordMissingPullSecrets(context: Context): Effect[] {
   const missing = getImagePullSecretKeys(context.pod).filter(

@@ -2,6 +2,7 @@
 
 import type { core } from '#protocol/objects'
 import type { Features } from '../../../versions/features.ts'
+import { isEnabled } from '../../../versions/features.ts'
 import { validateDns1123Label, validateDns1123Subdomain, validateLabelValue } from '../../common/formats.ts'
 import { validateLabelName, validateLabelSelector, validateSelectorRequirement } from '../../common/labels.ts'
 import {
@@ -22,24 +23,47 @@ import {
 const REQUIRED = 'requiredDuringSchedulingIgnoredDuringExecution'
 const PREFERRED = 'preferredDuringSchedulingIgnoredDuringExecution'
 
-export function validateAffinity(errors: ErrorList, field: string, affinity: core.Affinity | undefined): void {
+export function validateAffinity(
+  errors: ErrorList,
+  field: string,
+  affinity: core.Affinity | undefined,
+  features: Features,
+): void {
   if (affinity === undefined) return
-  if (affinity.nodeAffinity !== undefined) validateNodeAffinity(errors, `${field}.nodeAffinity`, affinity.nodeAffinity)
+  if (affinity.nodeAffinity !== undefined)
+    validateNodeAffinity(errors, `${field}.nodeAffinity`, affinity.nodeAffinity, features)
   if (affinity.podAffinity !== undefined) validatePodAffinity(errors, `${field}.podAffinity`, affinity.podAffinity)
   if (affinity.podAntiAffinity !== undefined)
     validatePodAffinity(errors, `${field}.podAntiAffinity`, affinity.podAntiAffinity)
 }
 
 /** ValidateNodeSelector */
-export function checkNodeSelector(errors: ErrorList, field: string, selector: core.NodeSelector): void {
+export function checkNodeSelector(
+  errors: ErrorList,
+  field: string,
+  selector: core.NodeSelector,
+  features: Features,
+): void {
   const terms = selector.nodeSelectorTerms ?? []
   if (terms.length === 0)
     errors.push(fieldRequired(`${field}.nodeSelectorTerms`, 'must have at least one node selector term'))
-  for (const [i, term] of terms.entries()) validateNodeSelectorTerm(errors, `${field}.nodeSelectorTerms[${i}]`, term)
+  for (const [i, term] of terms.entries()) {
+    const childPath = `${field}.nodeSelectorTerms[${i}]`
+    validateNodeSelectorTerm(errors, childPath, term)
+    if (!isEnabled(features, 'ValidateNodeSelectorValues')) continue
+    for (const [j, { values = [] }] of (term.matchExpressions ?? []).entries())
+      for (const [k, value] of values.entries())
+        addInvalidFieldErrors(
+          errors,
+          `${childPath}.matchExpressions[${j}].values[${k}]`,
+          value,
+          validateLabelValue(value),
+        )
+  }
 }
 
-function validateNodeAffinity(errors: ErrorList, field: string, affinity: core.NodeAffinity): void {
-  if (affinity[REQUIRED] !== undefined) checkNodeSelector(errors, `${field}.${REQUIRED}`, affinity[REQUIRED])
+function validateNodeAffinity(errors: ErrorList, field: string, affinity: core.NodeAffinity, features: Features): void {
+  if (affinity[REQUIRED] !== undefined) checkNodeSelector(errors, `${field}.${REQUIRED}`, affinity[REQUIRED], features)
   for (const [i, { weight, preference }] of (affinity[PREFERRED] ?? []).entries()) {
     validateWeight(errors, `${field}.${PREFERRED}[${i}].weight`, weight)
     validateNodeSelectorTerm(errors, `${field}.${PREFERRED}[${i}].preference`, preference)

@@ -3,6 +3,7 @@
 import { parseIpSloppy } from '#base/net/ip-address'
 import type { core, Pod } from '#protocol/objects'
 import type { Features } from '../../../versions/features.ts'
+import { isEnabled } from '../../../versions/features.ts'
 import { isDualStack, validateIp } from '../../common/addresses.ts'
 import { validateDns1123Subdomain } from '../../common/formats.ts'
 import { validateLabelName } from '../../common/labels.ts'
@@ -15,12 +16,25 @@ import {
   fieldInvalid,
   validateOptionalEnum,
 } from '../../field-errors.ts'
+import { validateId } from './security-context.ts'
 
 const SYSTEM_CONDITIONS = ['PodScheduled', 'Ready', 'Initialized', 'ContainersReady', 'PodReadyToStartContainers']
 
 export function validatePodStatus(errors: ErrorList, { spec, status = {} }: Pod, features: Features): void {
+  const hasCorrectPaths = isEnabled(features, 'CorrectValidationPaths')
   for (const [i, { type = '' }] of (status.conditions ?? []).entries())
-    if (!SYSTEM_CONDITIONS.includes(type)) validateLabelName(errors, `metadata.conditions[${i}].Type`, type)
+    if (!SYSTEM_CONDITIONS.includes(type))
+      validateLabelName(errors, `${hasCorrectPaths ? 'status' : 'metadata'}.conditions[${i}].Type`, type)
+  const validateGeneration = (
+    field: string,
+    { observedGeneration = 0 }: { readonly observedGeneration?: number },
+  ): void => {
+    if (observedGeneration < 0)
+      errors.push(fieldInvalid(`${field}.observedGeneration`, observedGeneration, 'must be a non-negative integer'))
+  }
+  validateGeneration('status', status)
+  for (const [i, condition] of (status.conditions ?? []).entries())
+    validateGeneration(`status.conditions[${i}]`, condition)
   validateClaimStatuses(errors, spec, status.resourceClaimStatuses ?? [])
   validateIps(errors, 'status.podIPs', status.podIPs ?? [], features)
   const [first] = status.hostIPs ?? []
@@ -28,8 +42,10 @@ export function validatePodStatus(errors: ErrorList, { spec, status = {} }: Pod,
     errors.push(fieldInvalid('status.hostIPs[0].ip', first.ip ?? '', 'must be equal to `hostIP`'))
   validateIps(errors, 'status.hostIPs', status.hostIPs ?? [], features)
   for (const list of ['containerStatuses', 'initContainerStatuses', 'ephemeralContainerStatuses'] as const)
-    for (const [i, container] of (status[list] ?? []).entries())
+    for (const [i, container] of (status[list] ?? []).entries()) {
+      validateContainerUser(errors, `status.${list}[${i}]${hasCorrectPaths ? '.user' : ''}.linux`, container)
       validateContainerStatus(errors, list, i, container, spec)
+    }
 }
 
 function validateIps(
@@ -57,6 +73,14 @@ function validateClaimStatuses(
     if (statuses.findIndex((other) => other.name === name) < i) errors.push(fieldDuplicate(field, name))
     if (claim !== undefined) addInvalidFieldErrors(errors, field, claim, validateDns1123Subdomain(claim))
   }
+}
+
+function validateContainerUser(errors: ErrorList, field: string, { user }: core.ContainerStatus): void {
+  if (user?.linux === undefined) return
+  const { uid, gid, supplementalGroups = [] } = user.linux
+  validateId(errors, `${field}.uid`, uid)
+  validateId(errors, `${field}.gid`, gid)
+  for (const [i, group] of supplementalGroups.entries()) validateId(errors, `${field}.supplementalGroups[${i}]`, group)
 }
 
 function validateContainerStatus(

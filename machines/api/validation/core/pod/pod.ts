@@ -126,7 +126,7 @@ function validatePodSpecFields(errors: ErrorList, field: string, spec: core.PodS
   validateRequiredEnum(errors, `${field}.dnsPolicy`, spec.dnsPolicy, DNS_POLICIES)
   validateLabels(errors, `${field}.nodeSelector`, spec.nodeSelector)
   validatePodSecurityContext(errors, `${field}.securityContext`, spec, features)
-  validateAffinity(errors, `${field}.affinity`, spec.affinity)
+  validateAffinity(errors, `${field}.affinity`, spec.affinity, features)
   validateDns(errors, `${field}.dnsConfig`, spec, features)
   validateGates(errors, field, spec)
   validateTopologySpreadConstraints(

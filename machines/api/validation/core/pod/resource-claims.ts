@@ -43,7 +43,7 @@ export function validatePodResourceClaims(errors: ErrorList, field: string, spec
         validateDns1123Subdomain(claim[source] ?? ''),
       )
   }
-  for (const [path, { resources }] of listContainers(field, spec))
+  for (const [path, { resources }] of [...listContainers(field, spec), [field, spec] as const])
     validateClaimUses(errors, `${path}.resources.claims`, resources?.claims ?? [], names)
 }
 

@@ -21,7 +21,7 @@ import { validateLocalDescendingPath } from './volumes.ts'
 
 const MAX_ID = 2_147_483_647
 
-function validateId(errors: ErrorList, field: string, id: number | undefined): void {
+export function validateId(errors: ErrorList, field: string, id: number | undefined): void {
   if (id !== undefined && (id < 0 || id > MAX_ID))
     errors.push(fieldInvalid(field, id, formatInclusiveRangeError(0, MAX_ID)))
 }

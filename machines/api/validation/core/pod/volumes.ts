@@ -2,7 +2,7 @@
 
 import type { core } from '#protocol/objects'
 import { validateDns1123Label, validateDns1123Subdomain } from '../../common/formats.ts'
-import { validateAnnotations, validateLabels } from '../../common/labels.ts'
+import { validateTemplateMetadata } from '../../common/metadata.ts'
 import {
   addInvalidFieldErrors,
   type ErrorList,
@@ -114,13 +114,7 @@ function validateEphemeralVolume(errors: ErrorList, parent: string, source: core
   const field = `${parent}.volumeClaimTemplate`
   const { volumeClaimTemplate: template } = source
   if (template === undefined) return void errors.push(fieldRequired(field))
-  const { labels, annotations, ...others } = template.metadata ?? {}
-  validateAnnotations(errors, `${field}.metadata.annotations`, annotations)
-  validateLabels(errors, `${field}.metadata.labels`, labels)
-  // Upstream derives these paths from the Go names of the fields.
-  for (const [name, value] of Object.entries(others))
-    if (value !== null)
-      errors.push(fieldForbidden(`${field}.metadata.${name === 'uid' ? 'uID' : name}`, 'cannot be set'))
+  validateTemplateMetadata(errors, `${field}.metadata`, template.metadata)
   validateNested(errors, field, (causes) => validatePersistentVolumeClaim(causes, template))
 }
 

@@ -3,6 +3,8 @@
  * (`applyAppArmorVersionSkew` in pkg/registry/core/pod).
  */
 
+import type { Features } from '#api/versions/features'
+import { isEnabled } from '#api/versions/features'
 import { getOwnProperty } from '#base/collections/own-property'
 import { shallowMerge } from '#base/collections/shallow-merge'
 import type { ApiRequest } from '#protocol/api'
@@ -15,10 +17,11 @@ type Annotations = Readonly<Record<string, string>>
 /** The pod has not been validated yet, so a container list can be missing. */
 type Containers = readonly core.Container[] | null | undefined
 
-export function applyAppArmorVersionSkew(pod: Pod): Pod {
+export function applyAppArmorVersionSkew(pod: Pod, features: Features): Pod {
   const { spec, metadata } = pod
   if (spec === undefined || !usesAppArmor(pod) || spec.os?.name === 'windows') return pod
-  const annotations = { ...metadata.annotations, ...deriveAnnotations(pod) }
+  const derived = isEnabled(features, 'OmitAppArmorAnnotations') ? {} : deriveAnnotations(pod)
+  const annotations = { ...metadata.annotations, ...derived }
   const newMetadata = Object.keys(annotations).length === 0 ? metadata : shallowMerge(metadata, { annotations })
   const [initContainers, containers] = [spec.initContainers, spec.containers].map((list: Containers) =>
     list?.map((container) =>

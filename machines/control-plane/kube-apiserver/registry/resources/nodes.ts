@@ -4,8 +4,7 @@ import type { RegistryStrategy } from './registry-strategy.ts'
 
 export const withoutDisabledNodeFields = (base: RegistryStrategy): Partial<RegistryStrategy> => ({
   // Unlike other kinds, a Node keeps the status that it is created with.
-  prepareForCreate: (node) =>
-    omitNestedFields(omitNestedFields(node, 'spec', 'configSource'), 'status', 'config', 'features'),
+  prepareForCreate: (node) => omitNestedFields(omitNestedFields(node, 'spec', 'configSource'), 'status', 'config'),
   prepareForUpdate: (next, previous) => omitNestedFields(base.prepareForUpdate(next, previous), 'spec', 'configSource'),
   prepareForStatus: (next, previous, at) =>
     omitNestedFields(base.prepareForStatus(next, previous, at), 'status', 'config'),

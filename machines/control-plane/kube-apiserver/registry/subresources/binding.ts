@@ -27,6 +27,10 @@ export function preparePodBinding(attempt: RegistryWriteAttempt, pod: Pod): PreA
   const reason =
     checkBodyKind(request.body, BINDING_GVK, profile) ?? (metadata?.name === name ? undefined : NAME_MISMATCH_MESSAGE)
   if (reason !== undefined) return rejectWrite(newBadRequest(reason))
+  if (metadata?.namespace && metadata.namespace !== request.namespace)
+    return rejectWrite(
+      newBadRequest('the namespace of the provided object does not match the namespace sent on the request'),
+    )
   const kind = target?.kind ?? ''
   if (kind !== '' && kind !== 'Node') {
     return rejectWrite(

@@ -6,7 +6,7 @@ import {
   updateDisruptionAllowedCondition,
   withPdbStatus,
 } from '#api/scheduling/disruption-budget'
-import { fieldInvalid } from '#api/validation/field-errors'
+import { fieldInvalid, fieldNotSupported } from '#api/validation/field-errors'
 import { deepEqual } from '#base/collections/equality'
 import { formatRfc3339 } from '#base/time/time'
 import type { ApiRequest, RequestOptions, Status } from '#protocol/api'
@@ -37,6 +37,11 @@ export function checkEvictionOptions(request: ApiRequest): Status | undefined {
     const detail = 'can not be set for pod eviction, try after removing the option'
     const cause = fieldInvalid('deleteOptions.ignoreStoreReadErrorWithClusterBreakingPotential', true, detail)
     return newInvalidStatus('Eviction', '', request.name ?? '', [cause])
+  }
+  const { propagationPolicy: policy } = getDeleteOptions(request)
+  if (policy !== undefined && !['Foreground', 'Background', 'Orphan'].includes(policy)) {
+    const cause = fieldNotSupported('propagationPolicy', policy, ['Foreground', 'Background', 'Orphan', 'nil'])
+    return newInvalidStatus('DeleteOptions', 'meta.k8s.io', '', [cause])
   }
   if (request.options?.dryRun !== true || dryRun.length === 0 || deepEqual(dryRun, ['All'])) return undefined
   return newInternalError(`Non-matching dry-run options in request and content: [All] and [${dryRun.join(' ')}]`)

@@ -115,7 +115,11 @@ export function prepareScaleUpdate(
   const { name } = current.metadata
   const nameError = checkNameMatchesUrl(requested.metadata?.name, request)
   if (nameError !== undefined) return rejectWrite(newBadRequest(nameError))
-  if (uid !== current.metadata.uid) {
+  if ((requested.metadata.namespace ?? request.namespace) !== request.namespace && resourceInfo.namespaced)
+    return rejectWrite(
+      newBadRequest('the namespace of the provided object does not match the namespace sent on the request'),
+    )
+  if (uid !== current.metadata.uid && resourceInfo.custom !== true) {
     const reason = `Precondition failed: UID in precondition: ${uid}, UID in object meta: ${current.metadata.uid}`
     return rejectWrite(newConflict(resourceInfo.name, name, reason))
   }
@@ -154,13 +158,13 @@ function decodeRequestedScale(attempt: RegistryWriteAttempt, current: ApiObject)
   }
   const type = request.patchType ?? 'merge'
   const patched = applyPatchByType(
-    type === 'strategic' ? 'merge' : type,
+    type,
     {
       ...toScale(current, resourceInfo.scale),
       ...(lacksSpecReplicas(current, resourceInfo.scale) && { spec: { replicas: UNSET_REPLICAS } }),
     },
     request.body,
-    resourceInfo,
+    { ...resourceInfo, schema },
   )
   if (patched.error !== undefined) return toPatchFailureStatus(patched.error)
   const { value, error } = decodeObject(schema, patched.value)

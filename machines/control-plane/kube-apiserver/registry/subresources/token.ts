@@ -91,8 +91,9 @@ export function admitTokenRequest(
   if (rejection !== undefined) return rejection
   const reference = tokenRequest.spec.boundObjectRef
   if (reference === null) return tokenRequest
-  const resource =
-    (reference.apiVersion ?? 'v1') === 'v1' ? getOwnProperty(BINDABLE_RESOURCES, reference.kind ?? '') : undefined
+  const resource = !/^[^/]+\//.test(reference.apiVersion ?? '')
+    ? getOwnProperty(BINDABLE_RESOURCES, reference.kind ?? '')
+    : undefined
   if (resource === undefined) {
     const { apiVersion = 'v1', kind: name = '' } = reference
     const kind = `${apiVersion.includes('/') ? '' : '/'}${apiVersion}, Kind=${name}`

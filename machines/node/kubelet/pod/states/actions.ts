@@ -1,6 +1,7 @@
 /** The actions of the pod worker machine. */
 
 import { observePodGeneration } from '#api/meta/conditions'
+import { getFeatures } from '#api/versions/features'
 import { getOwnProperty } from '#base/collections/own-property'
 import type { ContainerStatus, ExecResult, ProbeResponse, RunPodSandboxResponse } from '#protocol/cri'
 import { containerKillerActor } from '#protocol/kubelet'
@@ -45,6 +46,7 @@ import {
   fetchNextConfigMapOrSecret,
   finishPodSync,
   formatGrpcError,
+  getDisabledVolumeError,
   getVolumeMountError,
   handlePodRelisted,
   handleProbeResult,
@@ -142,12 +144,14 @@ export const podWorkerActions = {
   })),
   'unmount persistent volumes': effect((context, _, { self }) => unmountPodVolumes(context, self)),
   'mark volumes mounted': update(() => ({ mounted: true })),
-  'record FailedMount': effect((context) =>
+  'record FailedMount': effect((context, _event, delivery) =>
     recordPodEvent(
       context,
       'Warning',
       'FailedMount',
-      getVolumeMountError(context) ?? 'failed to sync cache: timed out',
+      getDisabledVolumeError(context, getFeatures(delivery)) ??
+        getVolumeMountError(context) ??
+        'failed to sync cache: timed out',
     ),
   ),
   'record missing pull secrets': effect(recordMissingPullSecrets),

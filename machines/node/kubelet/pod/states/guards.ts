@@ -1,5 +1,6 @@
 /** The guards of the pod worker machine. */
 
+import { getFeatures } from '#api/versions/features'
 import { getErrorReason, isSuccessResponse } from '#client/requests'
 import type { ExecResult, ProbeResponse } from '#protocol/cri'
 import { isPodPhaseTerminal } from '../../status/phase.ts'
@@ -19,7 +20,12 @@ import {
   isInRestartBackoff,
   shouldPullImage,
 } from '../start-container.ts'
-import { areContainersReadyForReset, getReadySandboxId, getVolumeMountError } from '../sync-pod.ts'
+import {
+  areContainersReadyForReset,
+  getDisabledVolumeError,
+  getReadySandboxId,
+  getVolumeMountError,
+} from '../sync-pod.ts'
 import { hasRelistedSinceLastSync, shouldPodTerminate } from '../worker.ts'
 import { when } from './events.ts'
 
@@ -42,7 +48,11 @@ export const podWorkerGuards = {
     'api.response',
     (_, response) => isSuccessResponse(response) || getErrorReason(response) === 'NotFound',
   ),
-  'a volume cannot be mounted': when((context) => !context.mounted && getVolumeMountError(context) !== undefined),
+  'a volume cannot be mounted': when(
+    (context, _event, delivery) =>
+      !context.mounted &&
+      (getDisabledVolumeError(context, getFeatures(delivery)) ?? getVolumeMountError(context)) !== undefined,
+  ),
   'persistent volumes are pending': when((context) => !arePodVolumesMounted(context)),
   'persistent volumes are mounted': when(arePodVolumesMounted),
   'pod is failing or terminating': when((context) => context.failure !== undefined || shouldPodTerminate(context)),

@@ -4,7 +4,7 @@ import {
   validateControllerRevisionUpdate,
   validatePodTemplate,
 } from '#api/validation/apps/controller-revisions'
-import { collectValidationErrors } from '../collect-errors.ts'
+import { collectValidationErrors, FEATURES_1_32 } from '../collect-errors.ts'
 import { collectObjectValidationErrors } from '../collect-object-errors.ts'
 
 test('a ControllerRevision requires a non-negative revision and immutable data', () => {
@@ -18,7 +18,9 @@ test('a ControllerRevision requires a non-negative revision and immutable data',
     { revision: 2, data: { a: 2 } },
   ]
   expect(
-    collectValidationErrors((errors) => validateControllerRevisionUpdate(errors, next as never, previous as never)),
+    collectValidationErrors((errors) =>
+      validateControllerRevisionUpdate(errors, next as never, previous as never, FEATURES_1_32),
+    ),
   ).toEqual(['data: Invalid value: {...}: field is immutable'])
 })
 test('validates the Pod spec of a PodTemplate', () => {

@@ -6,7 +6,8 @@ import {
 } from '#api/validation/core/pod/affinity'
 import { collectValidationErrors, FEATURES_1_32 } from '#test/unit/machines/api/validation/collect-errors'
 
-const affinity = (spec: object) => collectValidationErrors((errors) => validateAffinity(errors, 'a', spec))
+const affinity = (spec: object) =>
+  collectValidationErrors((errors) => validateAffinity(errors, 'a', spec, FEATURES_1_32))
 test('node affinity', () => {
   expect(
     affinity({ nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [] } } })[0],

@@ -4,6 +4,7 @@ import {
   getAppArmorWarnings,
 } from '#control-plane/kube-apiserver/registry/resources/app-armor'
 import type { Pod } from '#protocol/objects'
+import { FEATURES_1_32 } from '#test/unit/machines/api/validation/collect-errors'
 import { makeApiObject, makeWriteAttempt } from '#test/unit/machines/control-plane/kube-apiserver/fixtures'
 
 const key = (name: string) => `container.apparmor.security.beta.kubernetes.io/${name}`
@@ -13,9 +14,9 @@ const pod = (spec: object, annotations?: object) =>
 
 test('leaves a pod without AppArmor settings unchanged', () => {
   const plain = pod({ containers: [{ name: 'a', securityContext: {} }] }, { a: 'b' })
-  expect(applyAppArmorVersionSkew(plain)).toBe(plain)
+  expect(applyAppArmorVersionSkew(plain, FEATURES_1_32)).toBe(plain)
   const empty = pod({ containers: null })
-  expect(applyAppArmorVersionSkew(empty)).toBe(empty)
+  expect(applyAppArmorVersionSkew(empty, FEATURES_1_32)).toBe(empty)
 })
 
 test('copies container-level and pod-level profiles to annotations', () => {
@@ -23,6 +24,7 @@ test('copies container-level and pod-level profiles to annotations', () => {
   const securityContext = profile('Localhost', { localhostProfile: 'p' })
   const { metadata, spec } = applyAppArmorVersionSkew(
     pod({ securityContext, containers, initContainers: [{ name: 'i' }] }),
+    FEATURES_1_32,
   )
   expect(metadata.annotations).toEqual({
     [key('i')]: 'localhost/p',
@@ -37,6 +39,7 @@ test('copies annotations to container fields unless the pod-level profile is the
   const annotations = { [key('a')]: 'runtime/default', [key('b')]: 'unconfined' }
   const { metadata, spec } = applyAppArmorVersionSkew(
     pod({ securityContext: profile('Unconfined'), containers }, annotations),
+    FEATURES_1_32,
   )
   expect(metadata.annotations).toEqual(annotations)
   expect(spec.containers).toEqual([{ name: 'a', securityContext: profile('RuntimeDefault') }, { name: 'b' }])
