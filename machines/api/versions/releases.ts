@@ -6,7 +6,7 @@ export const KUBERNETES_VERSIONS = ['1.32', '1.33', '1.34', '1.35', '1.36'] as c
 /** A minor version of Kubernetes. */
 export type KubernetesVersion = (typeof KUBERNETES_VERSIONS)[number]
 
-export const DEFAULT_KUBERNETES_VERSION: KubernetesVersion = '1.32'
+export const DEFAULT_KUBERNETES_VERSION: KubernetesVersion = '1.36'
 
 export const NEWEST_KUBERNETES_VERSION = KUBERNETES_VERSIONS.at(-1) as KubernetesVersion
 
