@@ -1,5 +1,5 @@
 /** Runs the API fuzzer at full size, printing progress and each distinct failure when it is first found. */
-import { getGitVersion, type KubernetesVersion } from '#api/versions/releases'
+import type { KubernetesVersion } from '#api/versions/releases'
 import { createBaseCluster } from '../integration/fuzz/corpus.ts'
 import {
   ASPECTS,
@@ -7,6 +7,7 @@ import {
   findDifference,
   startRealServer,
   startSimulatedServer,
+  toRealRelease,
 } from '../integration/fuzz/differential.ts'
 import { BATCH_SIZE, Fuzzer, formatFailure } from '../integration/fuzz/fuzzer.ts'
 import { type SoakTotals, ThrottledLogger } from './outcome.ts'
@@ -42,7 +43,7 @@ export async function compareWithRealApiServer(
   cases: number,
   firstBatch: number,
 ): Promise<void> {
-  const release = getGitVersion(version).slice(1)
+  const release = toRealRelease(version)
   if (!canRunHere(outcome, release, ['--only', 'real-api', '--release', version])) return
   const { server: simulated, profile } = await startSimulatedServer(version)
   const { server: real, stop } = await startRealServer(release, profile)

@@ -45,6 +45,10 @@ export interface RecordedCase {
   readonly answer: Answer
 }
 
+const REAL_RELEASES: Readonly<Record<string, string>> = { '1.32': '1.32.3', '1.33': '1.33.4', '1.34': '1.34.3' }
+/** The patch release of the real server, which can differ from the one that the simulator reports. */
+export const toRealRelease = (version: KubernetesVersion): string => REAL_RELEASES[version] ?? `${version}.0`
+
 /** The real releases that the simulator is compared with. */
 export const COMPARED_VERSIONS: readonly KubernetesVersion[] = ['1.32', '1.34']
 

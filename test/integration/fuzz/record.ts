@@ -5,7 +5,6 @@
  */
 import { writeFileSync } from 'node:fs'
 import { gzipSync } from 'node:zlib'
-import { getGitVersion, type KubernetesVersion } from '#api/versions/releases'
 import { readJsonLines } from '#test/reference/recording-files'
 import { isolateScript } from '#test/support/real-kubernetes'
 import {
@@ -14,17 +13,17 @@ import {
   type RecordedCase,
   startRealServer,
   startSimulatedServer,
+  toRealRelease,
 } from './differential.ts'
 
-const toRelease = (version: KubernetesVersion): string => getGitVersion(version).slice(1)
-isolateScript(COMPARED_VERSIONS.map(toRelease))
+isolateScript(COMPARED_VERSIONS.map(toRealRelease))
 const cases = [ANSWERS_FILE, ...process.argv.slice(2)].flatMap(
   (file) => readJsonLines<Partial<RecordedCase> & Pick<RecordedCase, 'request'>>(file) ?? [],
 )
 const lines: string[] = []
 for (const version of COMPARED_VERSIONS) {
   const { profile } = await startSimulatedServer(version)
-  const { server, stop } = await startRealServer(toRelease(version), profile)
+  const { server, stop } = await startRealServer(toRealRelease(version), profile)
   for (const { request } of cases.filter((each) => (each.version ?? version) === version)) {
     const { code, fields, warnings } = await server.answer(request)
     lines.push(JSON.stringify({ version, request, answer: { code, fields, warnings } }))
