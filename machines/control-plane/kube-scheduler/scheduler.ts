@@ -157,16 +157,21 @@ export const schedulerMachine = schedulerSetup.createMachine({
                 'Requeues the pod to wait for its victims to terminate, another cluster event or its backoff.',
               entry: 'requeue pod',
               always: [
-                { guard: 'pod status needs update', target: 'waitingForRateLimiter' },
+                { guard: 'pod status needs update', target: 'reportingFailure' },
                 { target: '#scheduler.loop.idle', description: 'The pod status already reports this failure.' },
               ],
             },
-            waitingForRateLimiter: { after: { 'client rate limit': 'reportingFailure' } },
             reportingFailure: {
               description: 'Blocks the loop until the PodScheduled=False condition is written, as upstream does.',
-              entry: 'set PodScheduled condition',
-              on: { 'api.response': '#scheduler.loop.idle', 'call.lost': '#scheduler.loop.idle' },
-              after: { 'request timeout': '#scheduler.loop.idle' },
+              initial: 'waitingForRateLimiter',
+              states: {
+                waitingForRateLimiter: { after: { 'client rate limit': 'patchingStatus' } },
+                patchingStatus: {
+                  entry: 'set PodScheduled condition',
+                  on: { 'api.response': '#scheduler.loop.idle', 'call.lost': '#scheduler.loop.idle' },
+                  after: { 'request timeout': '#scheduler.loop.idle' },
+                },
+              },
             },
           },
         },

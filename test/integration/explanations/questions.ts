@@ -194,7 +194,7 @@ export const QUESTIONS: Readonly<Record<string, Question>> = {
       return askAboutPod({})(c)
     },
     question: /Pending\?$/,
-    lines: [/added the taint gpu:NoSchedule to Node node-1/, /untolerated taint \{gpu/],
+    lines: [/added the taint gpu:NoSchedule to Node node-1/, /does not tolerate gpu:NoSchedule/],
   },
   'a pod with a node selector': {
     script: askAboutPod({ pod: 'nodeSelector: { disk: ssd },' }),

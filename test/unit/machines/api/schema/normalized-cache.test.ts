@@ -43,7 +43,7 @@ describe('a value marked as normalized', () => {
 })
 
 test('decoding and defaulting leave stored objects unchanged', () => {
-  const cluster = createCluster({ nodes: 2 })
+  const cluster = createCluster({ nodes: 2, kubernetesVersion: profile.features.release })
   cluster.apply(WORKLOADS)
   cluster.runUntil(() => cluster.get('pods').length >= 4, { within: '5m' })
   cluster.run('1m')

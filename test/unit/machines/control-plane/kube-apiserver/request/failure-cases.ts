@@ -39,22 +39,32 @@ export default (): void => {
         kind: 'Service',
         apiVersion: 'v1',
         metadata: { name: 's', namespace: 'default', uid: 'u-3' },
-        spec: { clusterIP: '10.96.9.9', clusterIPs: ['10.96.9.9'], ports: [{ port: 80 }] },
+        spec: {
+          type: 'NodePort',
+          clusterIP: '10.96.9.9',
+          clusterIPs: ['10.96.9.9'],
+          ports: [{ port: 80, nodePort: 30_009 }],
+        },
       }
       const other = {
         ...service,
         metadata: { ...service.metadata, name: 't', uid: 'u-4' },
-        spec: { ...service.spec, clusterIP: '10.96.9.8', clusterIPs: ['10.96.9.8'] },
+        spec: {
+          ...service.spec,
+          clusterIP: '10.96.9.8',
+          clusterIPs: ['10.96.9.8'],
+          ports: [{ port: 80, nodePort: 30_008 }],
+        },
       }
       const cache = makeCacheFromKvs(
         toKeyValue('/registry/services/specs/default/s', service, 5),
         toKeyValue('/registry/services/specs/default/t', other, 6),
       )
-      const duplicateIp = { ...other, spec: service.spec }
-      const actor = startWriteRequest({ ...baseRequest, resource: 'services', name: 't', body: duplicateIp }, cache)
+      const duplicatePort = { ...other, spec: { ...other.spec, ports: service.spec.ports } }
+      const actor = startWriteRequest({ ...baseRequest, resource: 'services', name: 't', body: duplicatePort }, cache)
       expect(actor.state).toBe('handling.loading.readingCurrent')
       const rejected = actor.on(rangeResponse(toKeyValue('/registry/services/specs/default/t', other, 6)))
-      expect(getStatusMessage(rejected)).toMatch(/provided IP is already allocated/)
+      expect(getStatusMessage(rejected)).toMatch(/provided port is already allocated/)
     })
   })
 

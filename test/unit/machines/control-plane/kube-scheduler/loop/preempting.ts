@@ -40,7 +40,7 @@ export default (): void => {
     })
     test('is nominated in memory immediately and then in its status', () => {
       const actor = finishEvictions(startPreemption())
-      expect(getLoopState(actor)).toBe('loop.scheduling.waitingForRateLimiter')
+      expect(getLoopState(actor)).toBe('loop.scheduling.reportingFailure.waitingForRateLimiter')
       expect(getEventMessages(actor)).toEqual(['0/1 nodes are available: 1 Insufficient cpu.'])
       expect(actor.context.cache.nominations.nodes.get('default/high')).toBe('node-1')
       expect(actor.after('client rate limit').effectsOfType('call')[0]?.event).toMatchObject({
@@ -91,9 +91,13 @@ export default (): void => {
         name: 'mid',
         body: { status: { nominatedNodeName: null } },
       })
-      expect(getLoopState(clearing.on(makeApiResponse(200)))).toBe('loop.scheduling.waitingForRateLimiter')
-      expect(getLoopState(clearing.on(CALL_LOST_EVENT))).toBe('loop.scheduling.waitingForRateLimiter')
-      expect(getLoopState(clearing.after('request timeout'))).toBe('loop.scheduling.waitingForRateLimiter')
+      expect(getLoopState(clearing.on(makeApiResponse(200)))).toBe(
+        'loop.scheduling.reportingFailure.waitingForRateLimiter',
+      )
+      expect(getLoopState(clearing.on(CALL_LOST_EVENT))).toBe('loop.scheduling.reportingFailure.waitingForRateLimiter')
+      expect(getLoopState(clearing.after('request timeout'))).toBe(
+        'loop.scheduling.reportingFailure.waitingForRateLimiter',
+      )
     })
     test('loses its nomination when preemption can no longer help', () => {
       const cordoned = { ...makeNode('node-1'), spec: { unschedulable: true } }

@@ -21,10 +21,10 @@ export default (): void => {
       '0/1 nodes are available: 1 Insufficient cpu. preemption: 0/1 nodes are available: 1 No preemption victims found for incoming pod.'
     test('gets a FailedScheduling event and the PodScheduled=False condition', () => {
       const actor = failed()
-      expect(getLoopState(actor)).toBe('loop.scheduling.waitingForRateLimiter')
+      expect(getLoopState(actor)).toBe('loop.scheduling.reportingFailure.waitingForRateLimiter')
       expect(getEventMessages(actor)).toEqual([MESSAGE])
       const reporting = actor.after('client rate limit')
-      expect(getLoopState(reporting)).toBe('loop.scheduling.reportingFailure')
+      expect(getLoopState(reporting)).toBe('loop.scheduling.reportingFailure.patchingStatus')
       expect(reporting.effectsOfType('call')[0]?.event).toMatchObject({
         verb: 'patch',
         resource: 'pods',
