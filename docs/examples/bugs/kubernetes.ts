@@ -17,7 +17,7 @@ spec:
 /** Exposes kubernetes/kubernetes#59848. */
 export const movePod = scenario(
   'a StatefulSet pod moves to another node',
-  { controlPlanes: 3, nodes: 2 },
+  { kubernetesVersion: '1.32', controlPlanes: 3, nodes: 2 },
   ({ apply, cluster, kubectl, runUntil }) => {
     const getNode = () => cluster.pod('web-0').object?.spec.nodeName ?? ''
     apply(STATEFUL_SET)
@@ -40,8 +40,12 @@ spec:
 `
 
 /** Exposes kubernetes/kubernetes#130103. */
-export const runJob = scenario('a Job runs once', { nodes: 1 }, ({ apply, always, eventually }) => {
-  always('the Job has at most one pod', (c) => c.get('pods', 'default').length <= 1)
-  apply(JOB)
-  eventually('the pod succeeds', (c) => c.get('pods', 'default')[0]?.status?.phase === 'Succeeded')
-})
+export const runJob = scenario(
+  'a Job runs once',
+  { kubernetesVersion: '1.32', nodes: 1 },
+  ({ apply, always, eventually }) => {
+    always('the Job has at most one pod', (c) => c.get('pods', 'default').length <= 1)
+    apply(JOB)
+    eventually('the pod succeeds', (c) => c.get('pods', 'default')[0]?.status?.phase === 'Succeeded')
+  },
+)

@@ -40,7 +40,7 @@ spec: { selector: { app: web }, ports: [{ port: 80 }] }
 
 describe('cluster information', () => {
   test('version, api-resources and api-versions use discovery', async () => {
-    expect(await kubectl.getOutput('version')).toContain('Server Version: v1.32.5')
+    expect(await kubectl.getOutput('version')).toContain('Server Version: v1.36.0')
     const resources = await kubectl.getOutput('api-resources')
     expect(resources).toMatch(/^deployments +deploy +apps\/v1 +true +Deployment$/m)
     expect(await kubectl.getOutput('api-versions')).toContain('apps/v1\n')
@@ -50,7 +50,7 @@ describe('cluster information', () => {
     expect(await kubectl.getOutput('explain pod.spec.containers --recursive')).toContain('livenessProbe')
   })
   test('get lists nodes in default and wide format', async () => {
-    expect(await kubectl.getOutput('get nodes')).toMatch(/^node-1 +Ready +<none> +\d+[sm]\w* +v1\.32\.5$/m)
+    expect(await kubectl.getOutput('get nodes')).toMatch(/^node-1 +Ready +<none> +\d+[sm]\w* +v1\.36\.0$/m)
     expect(await kubectl.getOutput('get nodes -o wide')).toMatch(
       /^node-1 .* 192\.168\.1\.1 .* containerd:\/\/1\.6\.20$/m,
     )
