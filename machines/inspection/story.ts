@@ -45,5 +45,7 @@ export function explainRun(trace: ClusterTrace, step: number): Explanation | und
   const problem = check && explainFailedCheck(trace, check)
   if (problem !== undefined) return problem
   const latest = listChanges(trace).findLast((change) => change.step <= step && !change.isBackground)
-  return latest && explainChange(trace, latest)
+  const explanation = latest && explainChange(trace, latest)
+  if (explanation === undefined || check === undefined) return explanation
+  return { ...explanation, question: `No cause of the failure was found. The latest change: ${explanation.question}` }
 }

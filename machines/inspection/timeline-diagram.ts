@@ -9,6 +9,7 @@ import type {
   TimelineSegment,
   TimelineTone,
 } from '#runtime/diagrams/timeline/types'
+import { listChanges } from './changes/changes.ts'
 import { listNodeLanes, listPodLanes, type PodLane } from './object-lanes.ts'
 import { getPartitionKey } from './outages.ts'
 import type { ClusterTrace, TimelineMarker } from './trace.ts'
@@ -88,7 +89,7 @@ const clipSegments = (segments: readonly TimelineSegment[], fromMs: number, toMs
     .filter(({ startMs, endMs }) => startMs <= endMs)
 
 /** Replaces the markers of a host's links by one, such as `partition node-1 – 4 hosts`. */
-export function foldPartitionMarkers(trace: ClusterTrace): TimelineMarker[] {
+function foldPartitionMarkers(trace: ClusterTrace): TimelineMarker[] {
   const groups = groupBy(
     trace.markers,
     (marker) => getPartitionKey(marker.outage, trace.getTimeMs(marker.step)) ?? marker,
@@ -100,8 +101,17 @@ export function foldPartitionMarkers(trace: ClusterTrace): TimelineMarker[] {
   })
 }
 
+/** Lists the markers, with partitions folded and with a command for each direct write, such as that of `kubectl.patch`. */
+export function listStoryMarkers(trace: ClusterTrace): TimelineMarker[] {
+  const writes = (trace.isCluster ? listChanges(trace) : [])
+    .filter(({ kind, component, host }) => kind === 'write' && component === 'kubectl' && host === '')
+    .filter(({ isBackground }) => !isBackground)
+    .map(({ step, sentence }): TimelineMarker => ({ kind: 'command', step, text: sentence }))
+  return [...foldPartitionMarkers(trace), ...writes].sort((a, b) => a.step - b.step)
+}
+
 const listMarks = (trace: ClusterTrace): TimelineMark[] =>
-  foldPartitionMarkers(trace).flatMap(({ kind, step, text }) => {
+  listStoryMarkers(trace).flatMap(({ kind, step, text }) => {
     if (kind !== 'command' && kind !== 'fault' && kind !== 'failure') return []
     return { kind, step, atMs: trace.getTimeMs(step), label: text.split('\n')[0] ?? '' }
   })

@@ -18,7 +18,12 @@ export function ActorPanel(props: PanelProps) {
   const id = trace.findActor(selection.actor ?? '', step)
   const actor = trace.actors[id]
   const statechart = trace.statecharts.get(actor?.machine ?? '')
-  if (actor === undefined || statechart === undefined) return <p class="empty">Select an actor in the tree.</p>
+  if (actor === undefined || statechart === undefined)
+    return (
+      <p class="empty">
+        {selection.actor && `There is no actor ${selection.actor} at this time. `}Select an actor in the tree.
+      </p>
+    )
   const focus =
     listFocusableStates(statechart).findLast(({ path }) => isWithinState(selection.focus ?? '', path))?.path ?? ''
   const isInView = statechart.transitions.map(

@@ -100,6 +100,7 @@ function App({ config, source }: { config: InspectorPageConfig; source: TraceSou
   const views = listViews(config, trace)
   const view = views.find((id) => id === selection.view) ?? views[0]
   const props = { trace, step, selection, select }
+  const isObjectUnknown = selection.object !== undefined && !trace.objects.has(selection.object)
   const question = ['findings', 'model', 'story', 'statecharts'].includes(view) ? undefined : findQuestion(props)
   return (
     <>
@@ -122,6 +123,7 @@ function App({ config, source }: { config: InspectorPageConfig; source: TraceSou
           {error}
         </pre>
       )}
+      {isObjectUnknown && view !== 'objects' && <p class="banner">This run has no object {selection.object}.</p>}
       {view !== 'findings' && <VerdictBanner {...props} hasDetails={view === views[0] || view === 'story'} />}
       {config.source === 'playground' && <WalkthroughBar {...props} source={source} />}
       <div class="workspace">

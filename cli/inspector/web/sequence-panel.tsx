@@ -1,4 +1,5 @@
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
+import { formatObjectKey } from '#inspection/changes/changes'
 import { selectSequence } from '#inspection/sequence'
 import { renderSequenceSvg } from '#runtime/diagrams/sequence'
 import type { PanelProps } from './state.ts'
@@ -43,7 +44,7 @@ export function SequencePanel({ trace, step, selection, select }: PanelProps) {
             .sort()
             .map((key) => (
               <option key={key} value={key}>
-                {key.replace('//', '/')}
+                {formatObjectKey(trace, key)}
               </option>
             ))}
         </select>

@@ -1,6 +1,6 @@
 /** The first screen: the verdict, the scenario's steps, the explanation and the timeline diagram. */
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
-import { foldPartitionMarkers } from '#inspection/timeline-diagram'
+import { listStoryMarkers } from '#inspection/timeline-diagram'
 import { type ClusterTrace, findLastAtMost, type TimelineMarker } from '#inspection/trace'
 import { formatShortTime } from '#runtime/diagrams/text'
 import type { ScriptStep } from '../protocol.ts'
@@ -58,7 +58,7 @@ export function StoryPanel({ script, ...props }: PanelProps & { script: readonly
 
 /** Lists the scenario's calls, and what else was done to the cluster, such as generated faults. */
 function listSteps(trace: ClusterTrace, script: readonly ScriptStep[]): StoryRow[] {
-  const markers = new Set(foldPartitionMarkers(trace).filter(({ kind }) => STORY_MARKERS.has(kind)))
+  const markers = new Set(listStoryMarkers(trace).filter(({ kind }) => STORY_MARKERS.has(kind)))
   let previousStep = 0
   const calls = script.map((call): StoryRow => {
     const isWithinCall = ({ kind, step }: TimelineMarker) =>
@@ -77,7 +77,7 @@ function listSteps(trace: ClusterTrace, script: readonly ScriptStep[]): StoryRow
 function StepList({ trace, step, select, script }: PanelProps & { script: readonly ScriptStep[] }) {
   const [showsEvents, setShowsEvents] = useState(false)
   const [query, setQuery] = useState('')
-  const steps = useMemo(() => listSteps(trace, script), [trace, trace.markers.length])
+  const steps = useMemo(() => listSteps(trace, script), [trace, trace.steps.length])
   const matches = ({ kind, text }: StoryRow) => `${kind} ${text}`.toLowerCase().includes(query.toLowerCase())
   const rows: readonly StoryRow[] = showsEvents ? trace.markers.filter(matches) : steps
   const index = findLastAtMost(rows, step, (row) => row.step)

@@ -39,15 +39,24 @@ export function TimelineView({ diagram, nowMs, object, onClick }: TimelineViewPr
     const box = lane?.getBBox()
     setSelectedLane(box && { top: `${box.y - 3}px`, height: `${box.height + 6}px` })
   }, [svg, object])
-  const handleClick = ({ target, offsetX }: MouseEvent) => {
+  useLayoutEffect(() => {
+    const segments = onClick && container.current?.querySelectorAll('[data-object] [data-step]')
+    for (const segment of segments ?? []) segment.setAttribute('tabindex', '0')
+  }, [svg])
+  const activate = ({ target }: Event, atMs?: number) => {
     const read = (name: string) => (target as Element).closest(`[${name}]`)?.getAttribute(name) ?? undefined
-    const atMs = offsetX < scale.toX(diagram.startMs) ? undefined : scale.toMs(offsetX)
     onClick?.({ atMs, step: read('data-step'), object: read('data-object') })
   }
+  const handleClick = (event: MouseEvent) =>
+    activate(event, event.offsetX < scale.toX(diagram.startMs) ? undefined : scale.toMs(event.offsetX))
   return (
     <div ref={container} class="timeline" style={{ cursor: onClick ? undefined : 'auto' }}>
       {diagram.sections.length === 0 && <p class="empty">This run has no nodes or pods to show.</p>}
-      <div onClick={handleClick} dangerouslySetInnerHTML={{ __html: svg }} />
+      <div
+        onClick={handleClick}
+        onKeyDown={(event) => event.key === 'Enter' && activate(event)}
+        dangerouslySetInnerHTML={{ __html: svg }}
+      />
       {selectedLane && <div class="selected-lane" style={selectedLane} />}
       {isDrawn && nowMs !== undefined && <div class="playhead" style={{ left: `${scale.toX(nowMs)}px` }} />}
     </div>

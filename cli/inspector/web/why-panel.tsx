@@ -1,5 +1,5 @@
 /** The short explanation of the selection, with the messages behind it one click below. */
-import { useMemo, useState } from 'preact/hooks'
+import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { listChanges } from '#inspection/changes/changes'
 import type { Explanation } from '#inspection/changes/types'
 import { explainObject } from '#inspection/explanations/explain'
@@ -42,11 +42,17 @@ export function WhyPanel({ question, ...props }: PanelProps & { question: Questi
   const object =
     question.about === 'object' ? question.reference : links.findLast(({ key }) => trace.objects.has(key))?.key
   const hasFault = links.some(({ kind }) => kind === 'fault')
+  const panel = useRef<HTMLElement>(null)
+  // The root cause is the first fault or else the last blocker, which may be below the edge of the panel.
+  useLayoutEffect(() => {
+    const causes = [...(panel.current?.querySelectorAll('.root-cause') ?? [])]
+    causes.at(hasFault ? 0 : -1)?.parentElement?.scrollIntoView({ block: 'nearest' })
+  }, [explanation?.question, lines.length])
   // The question stays while the user visits the steps of its answer.
   const visit = (target: number, more?: InspectorSelection) =>
     select({ ...more, step: String(target), askedAt: String(askedAt) })
   return (
-    <section class="why" aria-label="Why">
+    <section ref={panel} class="why" aria-label="Why">
       <h3>
         <span class="wrap">{explanation?.question ?? 'Why'}</span>
         {object && selection.view !== 'objects' && (

@@ -29,9 +29,12 @@ const getQuestion = (page: Page) => getRegion(page, 'Why').getByRole('heading')
 test.for(Object.entries(KNOWN_FAILURES))(
   'the first screen of %s has the root cause and the source lines',
   async ([name, failure], context) => {
-    const page = await openPage(context, await createReport(name, failure))
+    const page = await openPage(context, await createReport(name, failure), { viewport: { width: 1_024, height: 600 } })
     await expectText(page.getByRole('alert')).toContain(`FAIL ${name}`)
     await expectText(getRegion(page, 'Why')).toMatch(failure.rootCause)
+    const cause = page.locator('.root-cause').last()
+    const [line, story] = [await cause.boundingBox(), await page.locator('.story').boundingBox()]
+    expect(Number(line?.y) + Number(line?.height)).toBeLessThanOrEqual(Number(story?.y) + Number(story?.height))
     const calls = ['apply(manifests)', ...failure.body].filter((statement) => !statement.startsWith('assert'))
     const steps = getRegion(page, 'Steps')
     expect(await steps.locator('code').allTextContents()).toEqual(calls)
@@ -72,6 +75,9 @@ test('Why follows the selection, and playback steps by change unless asked other
   await page.locator('.selected-lane').waitFor()
   const getX = async (locator: Locator) => (await locator.boundingBox())?.x ?? Number.NaN
   expect(Math.abs((await getX(page.locator('.playhead'))) - (await getX(segment)))).toBeLessThan(3)
+  await page.locator('[data-object="nodes//node-1"] [data-step]').last().press('Enter')
+  await expectText(getQuestion(page)).toContain('Node node-1')
+  await segment.press('Enter')
   await expectText(getQuestion(page)).toContain('Node node-2')
   const question = await getQuestion(page).textContent()
   await getRegion(page, 'Why').getByText('node-2 lost power').click()
@@ -102,6 +108,9 @@ test('stepping adds nothing to the history of the browser', async (context) => {
 test('objects are listed under their owners, and an unknown one has a message', async (context) => {
   const page = await openPage(context, `${await createReport('node-loss', NODE_LOSS)}#view=objects&object=pods/a/b`)
   await expectText(page.locator('main .empty')).toBe('This run has no object pods/a/b.')
+  await click(page, 'Map')
+  await expectText(page.locator('.banner')).toBe('This run has no object pods/a/b.')
+  await click(page, 'Objects')
   const tree = getRegion(page, 'Objects')
   expect(await tree.locator('b').allTextContents()).toEqual(expect.arrayContaining(['default', 'kube-system']))
   await expectText(tree.locator('b').first()).toBe('default')

@@ -65,6 +65,19 @@ test('the loss of a node shows the fault, the time until it is noticed, and the 
   expect(() => drawTimeline(recorded, { namespace: 'shop' })).toThrow('no pod in namespace "shop"; choose from')
 })
 
+test('a patch is marked as a command, and an apply only once', () => {
+  const { marks } = selectTimeline(
+    trace((cluster) => {
+      cluster.apply({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a' } })
+      cluster.kubectl.patch('configmap/a', { data: { b: 'c' } })
+    }),
+  )
+  expect(marks).toMatchObject([
+    { label: 'kubectl apply ConfigMap/a' },
+    { kind: 'command', label: expect.stringMatching(/^kubectl .*ConfigMap default\/a/) },
+  ])
+})
+
 test('a partition from all hosts is one mark', () => {
   const { marks } = selectTimeline(
     trace(({ faults }) => {

@@ -193,7 +193,7 @@ describe('reports', () => {
   })
   test.each([
     ['blames the unready workload', 0, /default\/junk not ready/],
-    ['spares a workload that the last command did not affect', 1, /default\/web/],
+    ['spares a workload that the last command did not affect', 1, /^No cause .*default\/web/],
   ])('like the terminal, the inspector %s', (_, commands, question) => {
     const cluster = forkCluster()
     cluster.apply(web() + web({ name: 'junk' }).replace('nginx', 'missing'))
