@@ -5,7 +5,15 @@ import { runApiRequests, runControlPlaneChanges, runScheduling, SCHEDULING_OPTIO
 import { runDataPath } from './data-path.ts'
 import { runCloud, runNodeBootstrap, runNodePressure, runStorage, runSystemPods } from './infrastructure.ts'
 import { runWebhooks } from './webhooks.ts'
-import { runAutoscaling, runFakeNodes, runJobs, runNodeFailure, runPods, runRollouts } from './workloads.ts'
+import {
+  runAutoscaling,
+  runFakeNodes,
+  runJobs,
+  runNodeFailure,
+  runPodResources,
+  runPods,
+  runRollouts,
+} from './workloads.ts'
 
 interface BuiltInRun extends SampleRun {
   /** Matches `component/id` of the machines that benefit. Others use the run only if no matching run starts them. */
@@ -28,6 +36,7 @@ export const BUILT_IN_RUNS: readonly BuiltInRun[] = [
   { machines: /traffic|network-client|router|ingress/, options: { nodes: 1, ingress: true }, run: runDataPath },
   { machines: /webhook|api-(request|service|connect|converting)/, options: { nodes: 1 }, run: runWebhooks },
   { machines: /job/, options: { nodes: 1 }, run: runJobs },
+  { machines: /pod-resize|resource-?claim/, options: { nodes: 1 }, run: runPodResources },
   { machines: /^host|\/node-|pod-(eviction|garbage)/, run: runNodeFailure },
   { machines: /^kube-scheduler/, options: SCHEDULING_OPTIONS, run: runScheduling },
   {

@@ -154,3 +154,21 @@ export function runFakeNodes(cluster: Cluster): void {
   cluster.kubectl.delete('node/kwok-node-0')
   cluster.run('2s')
 }
+
+/** A pod with a claim from a template is resized, first within the node's free resources and then beyond them. */
+export function runPodResources(cluster: Cluster): void {
+  const define = (name: string, cpu: string, fields = '') => `{apiVersion: v1, kind: Pod, metadata: {name: ${name}},
+  spec: {${fields} containers: [{name: app, image: nginx, resources: {requests: {cpu: ${cpu}}}}]}}`
+  cluster.apply(define('trainer', '100m', 'resourceClaims: [{name: gpu, resourceClaimTemplateName: gpu}],'))
+  cluster.apply(define('neighbour', '2'))
+  cluster.run('1s')
+  cluster.apply(`{apiVersion: resource.k8s.io/v1, kind: ResourceClaimTemplate, metadata: {name: gpu},
+  spec: {spec: {devices: {requests: [{name: gpu, exactly: {deviceClassName: gpu}}]}}}}`)
+  cluster.run('30s')
+  for (const cpu of ['1', '3']) {
+    const containers = [{ name: 'app', resources: { requests: { cpu } } }]
+    cluster.kubectl.patch('pod/trainer', { spec: { containers } }, { subresource: 'resize' })
+    cluster.run('6s')
+  }
+  cluster.kubectl.delete('pod/trainer')
+}

@@ -8,6 +8,7 @@ import { toJsonInteger } from '#base/encoding/int64'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import { replayRecording } from '#runtime/record'
+import { RECORDED_RELEASE } from '#test/reference/recorded-release'
 import { type ClusterServerOptions, serveCluster } from '../../../../cli/serve/serve-cluster.ts'
 import { createConfigMap, register, rule } from '../../../integration/webhooks/fixtures.ts'
 import { runWebhookConversation } from './conversation.ts'
@@ -37,7 +38,9 @@ async function serve(cluster: Cluster, options: Partial<ClusterServerOptions> = 
 }
 
 test('answers like kube-apiserver 1.32.3', { timeout: 60_000 }, async () => {
-  const results = await runWebhookConversation(await serve(createCluster({ apiOnly: true })), () => sleep(100))
+  const results = await runWebhookConversation(await serve(createCluster({ apiOnly: true, ...RECORDED_RELEASE })), () =>
+    sleep(100),
+  )
   expect(results).toEqual(JSON.parse(readFileSync('test/e2e/differential/webhooks/responses.json', 'utf8')))
 })
 
