@@ -10,7 +10,7 @@ import {
   computePodResourceUsage,
   subtractResourceUsage,
 } from './node/admission.ts'
-import type { PodManagerResult, PodManagerState } from './pod-manager.ts'
+import type { PodManagerResult, PodManagerState } from './pod-manager-state.ts'
 
 /** Queues a pod's desired resources. An update of a queued pod keeps its place. */
 export function pushPendingResize(pods: PodManagerState, desired: Pod): PodManagerState {

@@ -39,16 +39,15 @@ import { buildInitialNode, INITIAL_NODE_NOT_READY_MESSAGE } from './node/node-ob
 import { nodeLeaseActor } from './node-lease.ts'
 import { nodeStatusActor } from './node-status.ts'
 import {
-  EMPTY_POD_MANAGER_STATE,
   handlePodTerminated,
   handleServiceChanges,
   killOrphanedPods,
   listActivePods,
-  type PodManagerState,
   releasePodResources,
   sendFullRelistToWorkers,
   storeRuntimePods,
 } from './pod-manager.ts'
+import { EMPTY_POD_MANAGER_STATE, type PodManagerState } from './pod-manager-state.ts'
 import { handleKubeletHttpRequest } from './server.ts'
 import { shutdownManagerActor } from './shutdown-manager.ts'
 import {

@@ -20,8 +20,7 @@ import {
   podWorkerActor,
   type RuntimePodsListed,
 } from '#protocol/kubelet'
-import type { NodePressureCondition } from '#protocol/node-pressure'
-import { type ApiObject, type Node, objectKey, type Pod } from '#protocol/objects'
+import { type Node, objectKey, type Pod } from '#protocol/objects'
 import { type Effect, send, spawn } from '#runtime/contract'
 import { SortedMap } from '#runtime/sorted-map'
 import { pushPendingResize, retryPendingResizes } from './allocation.ts'
@@ -30,52 +29,13 @@ import {
   addResourceUsage,
   checkPodAdmission,
   computePodResourceUsage,
-  EMPTY_RESOURCE_USAGE,
-  type PodResourceUsage,
   subtractResourceUsage,
 } from './node/admission.ts'
 import { EMPTY_POD_RUNTIME_STATE, mergePodRuntimeState } from './pod/runtime-state.ts'
 import { API_SERVICE_KEY, toServiceEnvVars } from './pod/service-env.ts'
+import type { PodManagerResult, PodManagerState, TrackedPod } from './pod-manager-state.ts'
 import { isKubeletOwnedCondition } from './status/conditions.ts'
 import { isPodPhaseTerminal } from './status/phase.ts'
-
-interface TrackedPod {
-  readonly uid: string
-  /** The pod's resource usage. Undefined if the pod was rejected or has terminated. */
-  readonly usage: PodResourceUsage | undefined
-  /** The pod as it was admitted or last resized. Orphans have none. */
-  readonly pod?: Pod
-  /** Set once the pod has a `pod-resize` actor. */
-  readonly wasResized?: true
-  /** Set once the pod's resources have been released. */
-  readonly stopped?: true
-  readonly removed: boolean
-  /** A pod with the same name that starts once this pod has terminated. */
-  readonly replacement: Pod | undefined
-}
-export interface PodManagerState {
-  /** Tracked pods, keyed by `namespace/name`. */
-  readonly byKey: SortedMap<TrackedPod>
-  readonly used: PodResourceUsage
-  /** The pods whose desired resources are not allocated yet. */
-  readonly pendingResizes: readonly Pod[]
-  readonly pressure: readonly NodePressureCondition[]
-  readonly isShuttingDown: boolean
-  /** Sandboxes and containers found in the runtime at kubelet startup, keyed by pod UID. */
-  readonly runtimePods: SortedMap<PodRuntimeState>
-  /** Undefined until the first list. */
-  readonly services?: SortedMap<ApiObject>
-}
-export const EMPTY_POD_MANAGER_STATE: PodManagerState = {
-  byKey: SortedMap.of(),
-  used: EMPTY_RESOURCE_USAGE,
-  pendingResizes: [],
-  pressure: [],
-  isShuttingDown: false,
-  runtimePods: SortedMap.of(),
-}
-
-export type PodManagerResult = readonly [PodManagerState, readonly Effect[]]
 
 export function storeRuntimePods(pods: PodManagerState, { sandboxes, containers }: RuntimePodsListed): PodManagerState {
   let runtimePods: SortedMap<PodRuntimeState> = SortedMap.of()

@@ -4,11 +4,10 @@
  */
 
 import { getRestartPolicy, shouldRestartAfterExit } from '#api/meta/restart-policy'
-import type { ContainerStatus } from '#protocol/cri'
+import type { ContainerResources, ContainerStatus } from '#protocol/cri'
 import type { PodRuntimeState } from '#protocol/kubelet'
 import type { core, Pod } from '#protocol/objects'
 import type { ProbeResults } from '../status/container-statuses.ts'
-import { type ContainerToUpdate, resizeRequiresRestart } from './resize.ts'
 import {
   checkPodSandboxChanged,
   findLatestContainer,
@@ -27,6 +26,10 @@ export interface ContainerToKill {
   readonly failedProbeKind: 'liveness' | 'startup' | undefined
   /** Overrides every other grace period. */
   readonly graceSeconds?: number
+}
+export interface ContainerToUpdate {
+  readonly containerId: string
+  readonly resources: ContainerResources
 }
 export interface PodActions {
   /** Whether to kill all of the pod's containers and its sandbox. */
@@ -117,6 +120,18 @@ function decideContainerAction(
   const message = `Container ${name} ${reason}${restarts ? ', will be restarted' : ''}`
   return { name, keep: false, start: restarts, kill: { name, containerId: last.id, message, failedProbeKind } }
 }
+
+/** Whether a resource changes whose `resizePolicy` is RestartContainer. The default is NotRequired. */
+const resizeRequiresRestart = (
+  { resizePolicy = [], resources: allocated }: core.Container,
+  { resources: actual }: ContainerStatus,
+): boolean =>
+  actual !== undefined &&
+  resizePolicy.some(
+    ({ resourceName: name, restartPolicy }) =>
+      restartPolicy === 'RestartContainer' &&
+      (allocated?.requests?.[name] !== actual.requests?.[name] || allocated?.limits?.[name] !== actual.limits?.[name]),
+  )
 
 function findResizeKill(container: core.Container, last: ContainerStatus): ContainerToKill | undefined {
   if (!resizeRequiresRestart(container, last)) return undefined

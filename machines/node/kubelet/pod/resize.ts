@@ -1,30 +1,13 @@
 /** Applies a pod's allocated resources to its running containers (`computePodResizeAction`, `doPodResizeAction`). */
 import { RESIZE_IN_PROGRESS } from '#api/scheduling/pod-resize'
 import { deepEqual } from '#base/collections/equality'
-import type { ContainerResources, ContainerStatus } from '#protocol/cri'
 import { type PodRuntimeState, podResizeActor } from '#protocol/kubelet'
-import { type core, objectKey, type Pod } from '#protocol/objects'
+import { objectKey, type Pod } from '#protocol/objects'
 import { type Effect, send } from '#runtime/contract'
 import { toCriResources } from './container-config.ts'
+import type { ContainerToUpdate } from './pod-actions.ts'
 import { findLatestContainer, getInitAndRegularContainers } from './runtime-state.ts'
 import type { PodWorkerContext } from './worker.ts'
-
-export interface ContainerToUpdate {
-  readonly containerId: string
-  readonly resources: ContainerResources
-}
-
-/** Whether a resource changes whose `resizePolicy` is RestartContainer. The default is NotRequired. */
-export const resizeRequiresRestart = (
-  { resizePolicy = [], resources: allocated }: core.Container,
-  { resources: actual }: ContainerStatus,
-): boolean =>
-  actual !== undefined &&
-  resizePolicy.some(
-    ({ resourceName: name, restartPolicy }) =>
-      restartPolicy === 'RestartContainer' &&
-      (allocated?.requests?.[name] !== actual.requests?.[name] || allocated?.limits?.[name] !== actual.limits?.[name]),
-  )
 
 /** Lists the running containers whose resources are not the allocated ones. */
 export const listContainersToUpdate = (pod: Pod, runtimeState: PodRuntimeState): ContainerToUpdate[] =>

@@ -16,7 +16,8 @@ import {
   writeDisk,
 } from '#runtime/contract'
 import { SortedMap } from '#runtime/sorted-map'
-import { handlePodDeltas, type PodManagerState } from '../pod-manager.ts'
+import { handlePodDeltas } from '../pod-manager.ts'
+import type { PodManagerState } from '../pod-manager-state.ts'
 import { mirrorPodActor } from './mirror-pod.ts'
 
 interface StaticPodEntry {

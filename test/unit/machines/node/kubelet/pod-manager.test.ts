@@ -1,14 +1,13 @@
 import { expect, test } from 'vitest'
 import {
-  EMPTY_POD_MANAGER_STATE,
   handlePodDeltas,
   handlePodTerminated,
   killOrphanedPods,
-  type PodManagerState,
   podUpdateNeedsSync,
   sendFullRelistToWorkers,
   storeRuntimePods,
 } from '#node/kubelet/pod-manager'
+import { EMPTY_POD_MANAGER_STATE, type PodManagerState } from '#node/kubelet/pod-manager-state'
 import type { Node, Pod } from '#protocol/objects'
 import { createContainerStatus, createPod, createSandboxStatus, KUBELET_DEPENDENCIES } from './fixtures.ts'
 

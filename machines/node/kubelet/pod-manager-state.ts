@@ -1,0 +1,45 @@
+/** What a kubelet knows about its pods and the resources that they hold. */
+import type { PodRuntimeState } from '#protocol/kubelet'
+import type { NodePressureCondition } from '#protocol/node-pressure'
+import type { ApiObject, Pod } from '#protocol/objects'
+import type { Effect } from '#runtime/contract'
+import { SortedMap } from '#runtime/sorted-map'
+import { EMPTY_RESOURCE_USAGE, type PodResourceUsage } from './node/admission.ts'
+
+export interface TrackedPod {
+  readonly uid: string
+  /** The pod's resource usage. Undefined if the pod was rejected or has terminated. */
+  readonly usage: PodResourceUsage | undefined
+  /** The pod as it was admitted or last resized. Orphans have none. */
+  readonly pod?: Pod
+  /** Set once the pod has a `pod-resize` actor. */
+  readonly wasResized?: true
+  /** Set once the pod's resources have been released. */
+  readonly stopped?: true
+  readonly removed: boolean
+  /** A pod with the same name that starts once this pod has terminated. */
+  readonly replacement: Pod | undefined
+}
+export interface PodManagerState {
+  /** Tracked pods, keyed by `namespace/name`. */
+  readonly byKey: SortedMap<TrackedPod>
+  readonly used: PodResourceUsage
+  /** The pods whose desired resources are not allocated yet. */
+  readonly pendingResizes: readonly Pod[]
+  readonly pressure: readonly NodePressureCondition[]
+  readonly isShuttingDown: boolean
+  /** Sandboxes and containers found in the runtime at kubelet startup, keyed by pod UID. */
+  readonly runtimePods: SortedMap<PodRuntimeState>
+  /** Undefined until the first list. */
+  readonly services?: SortedMap<ApiObject>
+}
+export const EMPTY_POD_MANAGER_STATE: PodManagerState = {
+  byKey: SortedMap.of(),
+  used: EMPTY_RESOURCE_USAGE,
+  pendingResizes: [],
+  pressure: [],
+  isShuttingDown: false,
+  runtimePods: SortedMap.of(),
+}
+
+export type PodManagerResult = readonly [PodManagerState, readonly Effect[]]
