@@ -111,7 +111,6 @@ const GATED_FIELDS: readonly GatedField[] = [
     since: 'DropResourceHealthStatus',
   },
   ...fieldsOf(['core.v1.PodStatus'], { extendedResourceClaimStatus: 'DRAExtendedResource' }),
-  ...fieldsOf(['core.v1.NodeStatus'], { features: 'SupplementalGroupsPolicy' }),
   ...fieldsOf(['resource.v1.ResourceSliceSpec'], {
     sharedCounters: 'DRAPartitionableDevices',
     perDeviceNodeSelection: 'DRAPartitionableDevices',
