@@ -4,6 +4,7 @@ import { listChanges } from '#inspection/changes/changes'
 import type { Change } from '#inspection/changes/types'
 import type { ClusterTrace } from '#inspection/trace'
 import type { Pod } from '#protocol/objects'
+import { etcdPeerActor } from '#protocol/raft'
 import type { InspectorSelection } from './protocol.ts'
 
 /** Finds what a caption describes, at or after a step. Returns undefined if the run has no such moment. */
@@ -162,7 +163,7 @@ export const WALKTHROUGHS: readonly Walkthrough[] = [
     options: { controlPlanes: 3 },
     run(cluster) {
       const findLeader = () =>
-        ['cp-1', 'cp-2', 'cp-3'].find((host) => cluster.state(`etcd/${host}`)?.includes('role.leader'))
+        ['cp-1', 'cp-2', 'cp-3'].find((host) => cluster.state(etcdPeerActor.at(host))?.includes('role.leader'))
       cluster.apply({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'settings' } })
       cluster.run('100ms')
       cluster.faults.powerOff(findLeader() ?? 'cp-1')

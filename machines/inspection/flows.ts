@@ -1,6 +1,8 @@
 /** The way that a change or a message takes between components, for the inspector's map. */
 import type { CloudRequest } from '#protocol/cloud'
 import { EXTERNAL_SYSTEMS_HOST } from '#protocol/external-system'
+import { hostActor } from '#protocol/host'
+import { kubeletActor } from '#protocol/kubelet'
 import type { Packet, PacketReply } from '#protocol/packet'
 import { getActorState } from './actor-state.ts'
 import { findWatchedWrite, isApiRequest } from './change-rows.ts'
@@ -111,7 +113,7 @@ function listStops(trace: ClusterTrace, change: Change): (Place | undefined)[] {
   const actor = host === '' ? { id: component, host } : locateReceiver(trace, decisionStep)
   if (revision !== undefined) return [actor, locateSender(trace, revision.cause), locateReceiver(trace, revision.cause)]
   if (isApiRequest(change)) return [actor, locateReceiver(trace, step)]
-  const kubelet = { id: `kubelet/${host}`, host }
+  const kubelet = { id: kubeletActor.at(host), host }
   const pod = { id: key, host }
   switch (topic) {
     case 'fault':
@@ -136,7 +138,7 @@ function listStops(trace: ClusterTrace, change: Change): (Place | undefined)[] {
 
 function locateFault(trace: ClusterTrace, step: number): Place | undefined {
   const { hosts: [host] = [], process } = trace.markers.find((marker) => marker.step === step)?.outage ?? {}
-  return host === undefined ? undefined : { id: process ?? `host/${host}`, host }
+  return host === undefined ? undefined : { id: process ?? hostActor.at(host), host }
 }
 
 /** An interception has no actor. If a relay passed the request on, the decision step has the client. */
