@@ -164,13 +164,14 @@ export function describeInterception(
   const changes = event.type === 'watch.events' ? (event as WatchEvents).changes : undefined
   if (changes?.length === 0) return undefined
   const message = event === request ? 'request' : changes === undefined ? 'response' : 'watch event'
+  const revisions = changes?.map(({ object }) => Number(object.metadata.resourceVersion))
   const toAction = (key: string, verb: string): Action => ({
     type: 'interception',
     key,
     verb,
     label: `${verb}: ${message} ${outcome}`,
     isFailure: true,
-    interception: { ...actors, message, outcome },
+    interception: { ...actors, message, outcome, ...(revisions && { revisions }) },
   })
   if (isExternalRequest(request)) return toAction('', `call ${formatCall(request)}`)
   if (request.type !== 'api.request') return toAction('', `call ${(request as CloudRequest).call}`)

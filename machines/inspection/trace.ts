@@ -119,6 +119,8 @@ export interface TracedInterception {
   readonly client: number
   /** The step at which the fault began; -1 if that was before the trace. */
   readonly faultStep: number
+  /** The revisions that a watch event reports. */
+  readonly revisions?: readonly number[]
 }
 
 /** The hosts and active faults from a step onwards. */

@@ -259,7 +259,7 @@ function toAction(trace: ClusterTrace, action: TracedAction): UnlinkedChange {
 }
 
 function toInterception(trace: ClusterTrace, change: UnlinkedChange, interception: TracedInterception): UnlinkedChange {
-  const { message, outcome, client, faultStep } = interception
+  const { message, outcome, client, faultStep, revisions } = interception
   const { step, subject, verb } = change
   const { component = '', host = '' } = trace.actors[client] ?? {}
   // The causes of a watch event lead to the writer instead of the watcher.
@@ -272,7 +272,8 @@ function toInterception(trace: ClusterTrace, change: UnlinkedChange, interceptio
     response: `the response to ${request}`,
     'watch event': `the watch event for ${subject} to ${location.component}`,
   }
-  return { ...change, ...location, faultStep, sentence: `a fault ${outcome} ${objects[message]}` }
+  const sentence = `a fault ${outcome} ${objects[message]}`
+  return { ...change, ...location, faultStep, sentence, ...(revisions && { watchedRevisions: revisions }) }
 }
 
 function toWrite(trace: ClusterTrace, revision: ObjectRevision, previous: ObjectRevision | undefined): UnlinkedChange {

@@ -229,7 +229,7 @@ const ROUTINE_FIELDS = new Set([
 const FULLY_DESCRIBED_KINDS = new Set(['Pod', 'Node', 'ReplicaSet', 'Deployment', 'StatefulSet', 'DaemonSet'])
 const MAX_LABEL_VALUE_LENGTH = 24
 
-const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
+export const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null
 
 /** Lists the changed fields down to the second level, as `spec.size=3` or `spec.ports`. */

@@ -48,6 +48,8 @@ export interface Change {
   readonly outage?: Outage
   /** For an interception, the step at which its fault began. */
   readonly faultStep?: number
+  /** For an intercepted watch event, the revisions that it reports. */
+  readonly watchedRevisions?: readonly number[]
   /** The program that an external call goes to. */
   readonly callee?: string
   /** Whether it is routine, as a Lease renewal, a heartbeat or an Event is. */

@@ -7,15 +7,18 @@ import { getController, WORKLOAD_RESOURCES } from '#cluster/queries/workloads'
 import type { ApiObject, Node, ObjectTypeByResource, Pod, Service } from '#protocol/objects'
 import type { Change } from '../changes/types.ts'
 import {
+  awaitControllerManager,
   type Blocker,
   CONTROLLER_MANAGER,
   type Diagnosis,
   isIntent,
   isTerminating,
+  isWatchEvent,
   mergeBlockers,
   type TraceMoment,
 } from './moment.ts'
-import { findBindingBlocker, findNodeOutage, findPodBlocker, formatLabels } from './pods.ts'
+import { awaitFinalizers, findBindingBlocker, findNodeOutage, findPodBlocker, formatLabels } from './pods.ts'
+import { findHeldWatchEvent, isDelivered } from './watches.ts'
 import { diagnoseWorkload, findBackendBlocker, findScheduleBlocker } from './workloads.ts'
 
 /** Deletions can wait for each other in a cycle. */
@@ -30,7 +33,8 @@ export function diagnose(moment: TraceMoment, object: ApiObject): Diagnosis | un
   const diagnosis = diagnoseByResource(moment, object)
   if (diagnosis === undefined) return undefined
   const changes = diagnosis.changes.filter((change) => change !== undefined)
-  return { ...diagnosis, changes: [...changes, moment.findInterception(moment.getKey(object), changes)] }
+  const request = moment.findInterception(moment.getKey(object), changes)
+  return { ...diagnosis, changes: [...changes, request, findHeldWatchEvent(moment, diagnosis.awaited ?? [])] }
 }
 
 function diagnoseByResource(moment: TraceMoment, object: ApiObject): Diagnosis | undefined {
@@ -107,7 +111,7 @@ function listBudgetBlockers(moment: TraceMoment, { metadata }: Pod): Partial<Blo
         .filter((pod) => matchesLabelSelector(budget.spec?.selector, pod.metadata.labels))
       const unhealthy = findFirst(covered, (pod) => findPodBlocker(moment, pod))
       const note = `${moment.getName(budget)} allows ${disruptionsAllowed} disruptions: ${counts}`
-      return [{ notes: [note] }, unhealthy ?? {}]
+      return [{ notes: [note] }, unhealthy ?? awaitControllerManager(moment.listWrites([budget, ...covered]))]
     })
 }
 
@@ -123,7 +127,7 @@ function findServiceBlocker(moment: TraceMoment, service: Service): Blocker | un
     (port) => !serving.some((slice) => slice.ports?.some((each) => (each.name ?? '') === (port.name ?? ''))),
   )
   if (type === 'ExternalName' || (serving.length > 0 && unserved === undefined)) return undefined
-  const intent = { changes: [moment.findChange(service, isIntent)] }
+  const intent = { changes: [moment.findEdit(service, ({ spec }) => spec?.selector)] }
   if (selector === undefined)
     return mergeBlockers(intent, { notes: [`${name} has no selector, and no EndpointSlice has addresses for it`] })
   const all = moment.list('pods', namespace)
@@ -145,10 +149,14 @@ function findServiceBlocker(moment: TraceMoment, service: Service): Blocker | un
       portNames.filter((each) => each !== undefined),
     )
     const hint = nearest === undefined ? '' : `; the nearest is ${nearest}`
-    return mergeBlockers(intent, { notes: [`no pod of ${name} has a port named ${targetPort}, its targetPort${hint}`] })
+    const edit = moment.findEdit(service, ({ spec }) => spec?.ports?.some((port) => port.targetPort === targetPort))
+    return { changes: [edit], notes: [`no pod of ${name} has a port named ${targetPort}, its targetPort${hint}`] }
   }
   const podBlocker = pods.some(isReady) ? undefined : findFirst(pods.toReversed(), (pod) => findPodBlocker(moment, pod))
-  if (podBlocker === undefined) return mergeBlockers(history, moment.blameControlPlane(CONTROLLER_MANAGER))
+  if (podBlocker === undefined) {
+    const watch = awaitControllerManager(moment.listWrites([service, ...pods]))
+    return mergeBlockers(history, moment.blameControlPlane(CONTROLLER_MANAGER), watch)
+  }
   return mergeBlockers(podBlocker, { notes: [`none of the pods that ${name} selects is ready`] })
 }
 
@@ -156,7 +164,8 @@ function findLoadBalancerBlocker(moment: TraceMoment, service: Service): Blocker
   if (service.spec?.type !== 'LoadBalancer' || service.status?.loadBalancer?.ingress?.length) return undefined
   const event = moment.describeEvent([service]) ?? moment.describeEvent([service], () => true)
   const notes = [event ?? `no controller provides a load balancer for ${moment.getName(service)}`]
-  return { changes: [moment.findChange(service, isIntent)], notes }
+  const changes = [moment.findEdit(service, ({ spec }) => spec?.type)]
+  return { changes, notes, awaited: [{ writes: changes }] }
 }
 
 function describeSelectorMiss(name: string, selector: Readonly<Record<string, string>>, pods: readonly Pod[]): string {
@@ -174,16 +183,22 @@ function findDeletionBlocker(moment: TraceMoment, object: ApiObject, depth = 0):
   const deletion = { changes: [moment.findDeletion(object)] }
   const prefix = `${moment.getName(object)} is still Terminating`
   const outage = moment.blameControlPlane(CONTROLLER_MANAGER)
+  const watch = object.kind === 'Namespace' ? awaitControllerManager(deletion.changes) : awaitFinalizers(moment, object)
   const { relation, objects } = listAwaitedObjects(moment, object)
   const awaited = objects.find(isTerminating) ?? objects[0]
   if (awaited === undefined) {
     const { finalizers = [] } = object.metadata
     const reason = finalizers.length === 0 ? '' : `: it waits for the finalizer ${finalizers.join(', ')}`
-    return mergeBlockers(deletion, outage, { notes: [`${prefix}${reason}`, moment.describeEvent([object])] })
+    return mergeBlockers(deletion, outage, watch, { notes: [`${prefix}${reason}`, moment.describeEvent([object])] })
   }
   const canDescend = isTerminating(awaited) && depth < MAX_DELETION_DEPTH
   const notes = [`${prefix}: ${relation} ${moment.getName(awaited)}`]
-  return mergeBlockers(deletion, outage, { notes }, canDescend ? findDeletionBlocker(moment, awaited, depth + 1) : {})
+  return mergeBlockers(
+    deletion,
+    outage,
+    { notes },
+    canDescend ? findDeletionBlocker(moment, awaited, depth + 1) : watch,
+  )
 }
 
 /** Lists the objects that a built-in finalizer waits for. */
@@ -205,9 +220,18 @@ function listAwaitedObjects(moment: TraceMoment, { kind, metadata }: ApiObject) 
   }
 }
 
+/** The controller manager watches a custom resource only to collect garbage and to count objects. */
+function isHarmlessWatchEvent(moment: TraceMoment, change: Change): boolean {
+  if (!isWatchEvent(change)) return false
+  const [resource] = change.key.split('/')
+  const isCustom = moment.get('customresourcedefinitions.apiextensions.k8s.io', resource) !== undefined
+  return (isCustom && change.component === CONTROLLER_MANAGER) || isDelivered(moment, change)
+}
+
 /** Returns a blocker if the last thing that a change has led to is a request or call that failed. */
 function findFailedAttempt(moment: TraceMoment, change: Change | undefined): Blocker | undefined {
-  const last = change && moment.listEffects([change]).findLast(({ isBackground }) => !isBackground)
+  const effects = change === undefined ? [] : moment.listEffects([change])
+  const last = effects.findLast((each) => !each.isBackground && !isHarmlessWatchEvent(moment, each))
   if (last === undefined || (last.verb === undefined && last.topic !== 'call')) return undefined
   const outages = last.callee === undefined ? [] : moment.findOutages([last.callee])
   return last.isFailure || outages.length > 0 ? { changes: [...outages, last], notes: [] } : undefined

@@ -3,7 +3,7 @@ import { findOrigin, formatObjectKey } from '../changes/changes.ts'
 import type { Change, Explanation, ExplanationLine } from '../changes/types.ts'
 import { type ClusterTrace, findLastAtMost } from '../trace.ts'
 import { diagnose } from './blockers.ts'
-import { type Diagnosis, TraceMoment } from './moment.ts'
+import { type Diagnosis, isWatchEvent, TraceMoment } from './moment.ts'
 import { resolveObjectKey } from './subject.ts'
 
 const MAX_LINES = 12
@@ -76,7 +76,9 @@ function describeHistory(moment: TraceMoment, key: string): Diagnosis {
 /** A new spec is only the beginning of its story, which ends with the last thing that it caused. */
 function findLastEffect(moment: TraceMoment, change: Change): Change | undefined {
   if (change.topic !== 'spec' && change.topic !== 'create') return undefined
-  return moment.listEffects([change]).findLast((each) => !each.isBackground && rankLink(each, moment.changes) > 1)
+  return moment
+    .listEffects([change])
+    .findLast((each) => !each.isBackground && !isWatchEvent(each) && rankLink(each, moment.changes) > 1)
 }
 
 const findEnd = (moment: TraceMoment, key: string): Change | undefined =>

@@ -1,11 +1,21 @@
 /** The objects, changes and outages of a trace as of one step. */
+import { deepEqual } from '#base/collections/equality'
 import { getControllerOf } from '#client/controller/owner-references'
-import type { ApiObject, Event, ObjectTypeByResource, Pod } from '#protocol/objects'
+import { assessWorkloadReadiness, WORKLOAD_RESOURCES, type Workload } from '#cluster/queries/workloads'
+import type { ApiObject, Event, ObjectTypeByResource } from '#protocol/objects'
 import { formatObjectKey, listChanges } from '../changes/changes.ts'
 import type { Change } from '../changes/types.ts'
 import { parseRevision } from '../objects.ts'
 import { getOutageKey, type Outage } from '../outages.ts'
 import { type ClusterTrace, findLastAtMost } from '../trace.ts'
+
+/** Writes that a program must see before an object can make progress. */
+export interface AwaitedWrites {
+  /** Default: any controller that is not built in. */
+  readonly program?: string | undefined
+  readonly host?: string | undefined
+  readonly writes: readonly (Change | undefined)[]
+}
 
 /** What keeps an object from its goal. */
 export interface Blocker {
@@ -13,6 +23,7 @@ export interface Blocker {
   readonly changes: readonly (Change | undefined)[]
   /** Sentences about the present state. */
   readonly notes: readonly (string | undefined)[]
+  readonly awaited?: readonly AwaitedWrites[]
 }
 
 export interface Diagnosis extends Blocker {
@@ -22,12 +33,19 @@ export interface Diagnosis extends Blocker {
 }
 
 export const CONTROLLER_MANAGER = 'kube-controller-manager'
+export const SCHEDULER = 'kube-scheduler'
+export const isWatchEvent = ({ watchedRevisions }: Change): boolean => watchedRevisions !== undefined
 export const isTerminating = ({ metadata }: ApiObject): boolean => metadata.deletionTimestamp !== undefined
 export const isIntent = ({ topic }: Change): boolean => topic === 'spec' || topic === 'create'
 
 export const mergeBlockers = (...blockers: readonly (Partial<Blocker> | undefined)[]): Blocker => ({
   changes: blockers.flatMap((blocker) => blocker?.changes ?? []),
   notes: blockers.flatMap((blocker) => blocker?.notes ?? []),
+  awaited: blockers.flatMap((blocker) => blocker?.awaited ?? []),
+})
+
+export const awaitControllerManager = (writes: AwaitedWrites['writes']): Partial<Blocker> => ({
+  awaited: [{ program: CONTROLLER_MANAGER, writes }],
 })
 
 type ObjectOf<R> = R extends keyof ObjectTypeByResource ? ObjectTypeByResource[R] : ApiObject
@@ -70,6 +88,11 @@ export class TraceMoment {
     return resources.flatMap((resource) => this.list(resource, namespace))
   }
 
+  listWorkloads(namespace: string | undefined): readonly Workload[] {
+    const objects = WORKLOAD_RESOURCES.flatMap((resource) => this.list(resource, namespace))
+    return assessWorkloadReadiness(objects, this.trace.epochMs + this.trace.getTimeMs(this.step))
+  }
+
   /** The object must come from this moment. */
   getKey(object: ApiObject): string {
     return this.keys.get(object) ?? ''
@@ -80,13 +103,43 @@ export class TraceMoment {
     return formatObjectKey(this.trace, this.getKey(object))
   }
 
-  /** Finds the latest change of an object, back to its creation. */
+  /** Finds the latest change of an object, back to its creation. What happened to its watch events does not count. */
   findChange(object: ApiObject | string, matches: (change: Change) => boolean = () => true): Change | undefined {
     const key = typeof object === 'string' ? object : this.getKey(object)
     const change = this.changes.findLast(
-      (each) => each.key === key && ((!each.isBackground && matches(each)) || each.topic === 'create'),
+      (each) =>
+        each.key === key && ((!each.isBackground && !isWatchEvent(each) && matches(each)) || each.topic === 'create'),
     )
     return change && matches(change) ? change : undefined
+  }
+
+  /** Returns the object as it was before a write and after it. */
+  readVersions<T extends ApiObject>({ key, revision }: Change): { before: T | undefined; after: T | undefined } {
+    const revisions = this.trace.objects.get(key) ?? []
+    const index = revision === undefined ? -1 : revisions.lastIndexOf(revision)
+    const [before, after] = [revisions[index - 1], revisions[index]].map((each) => each && parseRevision(each))
+    return { before: before as T | undefined, after: after as T | undefined }
+  }
+
+  /** Finds the latest write that made a condition true of an object. Later writes that left it true are not its cause. */
+  findOnset<T extends ApiObject>(key: string, holds: (object: T) => boolean): Change | undefined {
+    return this.findChange(key, (change) => {
+      const { before, after } = this.readVersions<T>(change)
+      return after !== undefined && holds(after) && (before === undefined || !holds(before))
+    })
+  }
+
+  /** Finds the write that gave a part of an object its present value. */
+  findEdit<T extends ApiObject>(object: T, select: (version: T) => unknown): Change | undefined {
+    return this.findOnset<T>(this.getKey(object), (version) => deepEqual(select(version), select(object)))
+  }
+
+  /** Lists the writes of the objects and of those that they control or have controlled. */
+  listWrites(objects: readonly ApiObject[]): Change[] {
+    const uids = new Set(objects.map(({ metadata }) => metadata.uid))
+    const dependents = this.changes.filter(({ ownerUid }) => uids.has(ownerUid)).map(({ key }) => key)
+    const keys = new Set([...objects.map((object) => this.getKey(object)), ...dependents])
+    return this.changes.filter(({ kind, key, isBackground }) => kind === 'write' && !isBackground && keys.has(key))
   }
 
   /** Finds the request to delete an object, rather than its later removal. */
@@ -100,13 +153,13 @@ export class TraceMoment {
     return this.changes.slice(Math.min(...ids)).filter(({ id, cause }) => ids.has(cause) && ids.add(id))
   }
 
-  /** Finds the latest interception that is about an object or that followed from the changes, unless a retry overcame it. */
+  /** Finds the latest intercepted request about an object or following from the changes, unless a retry overcame it. */
   findInterception(key: string, changes: readonly Change[]): Change | undefined {
     const keys = new Set([key, ...changes.map((change) => change.key)].filter(Boolean))
     const effects = new Set(this.listEffects(changes))
-    const latest = this.changes.findLast(
-      (each) => each.topic === 'interception' && !each.isBackground && (keys.has(each.key) || effects.has(each)),
-    )
+    const latest = this.changes
+      .filter((each) => each.topic === 'interception' && !each.isBackground && !isWatchEvent(each))
+      .findLast((each) => keys.has(each.key) || effects.has(each))
     if (latest === undefined) return undefined
     const resource = latest.key.split('/')[0]
     const isRetry = (each: Change): boolean =>
@@ -176,16 +229,10 @@ export class TraceMoment {
     return changes.length === 0 ? undefined : { changes, notes: [] }
   }
 
-  /** Finds the change that gave the controller of a pod the template from which it was made. */
-  findTemplateChange(pod: Pod): Change | undefined {
-    const { namespace } = pod.metadata
-    const { kind, name } = getControllerOf(pod) ?? {}
+  findController(object: ApiObject): ApiObject | undefined {
+    const { kind, name } = getControllerOf(object) ?? {}
     const resource = [...this.trace.resources.values()].find((each) => each.kind === kind)
-    const creation = this.findChange(pod, ({ topic }) => topic === 'create')
-    return this.findChange(
-      `${resource?.name}/${namespace}/${name}`,
-      ({ id, topic, isNewTemplate }) => id < (creation?.id ?? -1) && (topic === 'create' || isNewTemplate === true),
-    )
+    return resource && this.get(resource.name, name, object.metadata.namespace)
   }
 }
 

@@ -1,19 +1,25 @@
 /** Why a pod is not scheduled, not ready or not gone. */
 
-import { parseQuantityValue } from '#api/meta/quantity'
 import { describeUntoleratedTaints, omitPostFilterMessage } from '#api/scheduling/fit-error'
 import { findResourceClaimProblem, RESOURCE_CLAIMS } from '#api/scheduling/resource-claims'
-import { tolerationsTolerateTaint } from '#api/scheduling/tolerations'
 import { getPodClaims } from '#api/storage/pod-claims'
 import { getObjectCondition, isReady } from '#cluster/queries/views'
 import { findPodProblem, getContainerStatuses } from '#cluster/queries/workloads'
-import { matchesRequiredNodeAffinity } from '#control-plane/kube-scheduler/framework/node-selector'
 import { CONTAINER_RUNTIME_NAMES } from '#protocol/container-runtimes'
-import type { Node, ObjectTypeByResource, Pod } from '#protocol/objects'
+import type { ApiObject, ObjectTypeByResource, Pod } from '#protocol/objects'
 import type { Change } from '../changes/types.ts'
-import { type Blocker, CONTROLLER_MANAGER, mergeBlockers, type TraceMoment } from './moment.ts'
+import {
+  awaitControllerManager,
+  type Blocker,
+  CONTROLLER_MANAGER,
+  isIntent,
+  mergeBlockers,
+  SCHEDULER,
+  type TraceMoment,
+} from './moment.ts'
+import { listNodeExclusions, listObstacles } from './nodes.ts'
+import { listTemplateChanges } from './templates.ts'
 
-const MAX_BLAMED_NODES = 2
 const DEFAULT_SCHEDULER = 'default-scheduler'
 
 export const formatLabels = (labels: Readonly<Record<string, string>> = {}): string =>
@@ -29,14 +35,16 @@ export function findPodBlocker(moment: TraceMoment, pod: Pod): Blocker | undefin
   const creation = { changes: [moment.findChange(pod, ({ topic }) => topic === 'create')] }
   // Whatever created a replica that fails, its template may be what is wrong.
   const failure = moment.findChange(pod, ({ isFailure }) => isFailure === true) ?? moment.describeEvent([pod])
-  const template = failure === undefined ? undefined : { changes: [moment.findTemplateChange(pod)] }
+  const controller = failure === undefined ? undefined : moment.findController(pod)
+  const template = { changes: listTemplateChanges(moment, controller, creation.changes[0]) }
   if (!nodeName) return mergeBlockers(template, creation, findSchedulingBlocker(moment, pod))
   if (pod.status?.phase === 'Failed') {
     const exit = moment.findChange(pod, ({ topic, isFailure }) => topic === 'exit' && isFailure === true)
     return { changes: [exit, moment.findChange(pod, ({ label }) => label === 'Failed')], notes: [] }
   }
   const nodeBlocker = findNodeOutage(moment, nodeName)
-  if (nodeBlocker === undefined) return mergeBlockers(template, findContainerBlocker(moment, pod))
+  if (nodeBlocker === undefined)
+    return mergeBlockers(template, findContainerBlocker(moment, pod), awaitKubelet(moment, pod))
   const readiness = moment.findChange(pod, ({ topic }) => topic === 'readiness')
   const notes = [`${moment.getName(pod)} is not ready, and ${nodeName} does not report on it`]
   return mergeBlockers(readiness === undefined ? creation : { changes: [readiness] }, nodeBlocker, { notes })
@@ -54,19 +62,38 @@ export function findNodeOutage(moment: TraceMoment, name: string): Blocker | und
   return { changes: hasCause ? [readiness] : [...outages, readiness], notes: [] }
 }
 
+const BUILT_IN_FINALIZERS = new Set([
+  'foregroundDeletion',
+  'orphan',
+  'batch.kubernetes.io/job-tracking',
+  'kubernetes.io/pv-protection',
+  'kubernetes.io/pvc-protection',
+])
+
+/** The controller that removes a finalizer must first see the deletion. */
+export function awaitFinalizers(moment: TraceMoment, object: ApiObject): Partial<Blocker> {
+  const { finalizers = [] } = object.metadata
+  const writes = [moment.findDeletion(object)]
+  const getProgram = (finalizer: string) => (BUILT_IN_FINALIZERS.has(finalizer) ? CONTROLLER_MANAGER : undefined)
+  return { awaited: finalizers.map((finalizer) => ({ program: getProgram(finalizer), writes })) }
+}
+
 function findTerminationBlocker(moment: TraceMoment, pod: Pod): Blocker {
   const { deletionGracePeriodSeconds, finalizers = [] } = pod.metadata
   const { nodeName = '' } = pod.spec
   const deletion = { changes: [moment.findDeletion(pod)] }
   const prefix = `${moment.getName(pod)} is still Terminating`
   if (deletionGracePeriodSeconds === 0 && finalizers.length > 0)
-    return mergeBlockers(deletion, { notes: [`${prefix}: it waits for the finalizer ${finalizers.join(', ')}`] })
+    return mergeBlockers(deletion, awaitFinalizers(moment, pod), {
+      notes: [`${prefix}: it waits for the finalizer ${finalizers.join(', ')}`],
+    })
   const outage = findNodeOutage(moment, nodeName)
   const reason =
     outage === undefined
       ? `its containers have up to ${deletionGracePeriodSeconds}s to stop`
       : `the kubelet on ${nodeName} cannot confirm that its containers have stopped`
-  return mergeBlockers(deletion, outage, { notes: [`${prefix}: ${reason}`] })
+  const awaited = [{ program: 'kubelet', host: nodeName, writes: deletion.changes }]
+  return mergeBlockers(deletion, outage, { notes: [`${prefix}: ${reason}`], awaited })
 }
 
 function findSchedulingBlocker(moment: TraceMoment, pod: Pod): Blocker {
@@ -86,8 +113,15 @@ function findSchedulingBlocker(moment: TraceMoment, pod: Pod): Blocker {
   const { message, reason } = getObjectCondition(pod, 'PodScheduled') ?? {}
   const outage =
     schedulerName === DEFAULT_SCHEDULER ? findSchedulerOutage(moment, reason === 'Unschedulable') : undefined
-  if (message === undefined)
-    return mergeBlockers(outage, { notes: [`${name} is Pending: ${schedulerName} has not tried to schedule it`] })
+  const program = schedulerName === DEFAULT_SCHEDULER ? SCHEDULER : undefined
+  // The API server sets the reason SchedulingGated, and leaves it when the last gate is removed.
+  if (message === undefined || reason === 'SchedulingGated') {
+    const awaited = [{ program, writes: [moment.findChange(pod, isIntent)] }]
+    return mergeBlockers(outage, {
+      notes: [`${name} is Pending: ${schedulerName} has not tried to schedule it`],
+      awaited,
+    })
+  }
   if (reason === 'SchedulerError')
     return mergeBlockers(outage, { notes: [`${name} could not be scheduled: ${message}`] })
   const claims = getPodClaims(pod).map((claim) => findClaimBlocker(moment, claim.name, pod.metadata.namespace))
@@ -100,34 +134,29 @@ function findSchedulingBlocker(moment: TraceMoment, pod: Pod): Blocker {
   }
   if (claim !== undefined) return mergeBlockers(outage, rejection, claim)
   const constraints = listConstraints(pod)
-  const changes = moment
-    .list('nodes')
-    .filter((node) => isExcludedOnlyByTaint(pod, node))
-    .flatMap((node) => moment.findChange(node, ({ topic }) => topic === 'spec') ?? [])
-    .slice(0, MAX_BLAMED_NODES)
+  const changes = listNodeExclusions(moment, pod)
+  const awaited = [{ program, writes: listOpenings(moment, pod) }]
   const notes = constraints.length === 0 ? [] : [`${name} asks for ${constraints.join('; ')}`]
-  return mergeBlockers(outage, rejection, { changes, notes })
+  return mergeBlockers(outage, rejection, { changes, notes, awaited })
 }
 
 /** An outage does not hold up a pod that was found unschedulable, unless there may be room for it since. */
 function findSchedulerOutage(moment: TraceMoment, isUnschedulable: boolean): Blocker | undefined {
-  const outage = moment.blameControlPlane('kube-scheduler')
+  const outage = moment.blameControlPlane(SCHEDULER)
   const makesRoom = ({ key, topic, isBackground }: Change): boolean =>
     !isBackground && (key.startsWith('nodes/') || (key.startsWith('pods/') && topic === 'delete'))
   return !isUnschedulable || moment.changes.slice(outage?.changes[0]?.id).some(makesRoom) ? outage : undefined
 }
 
-/** Returns whether a node would suit the pod, apart from its taints and its other pods. */
-function isExcludedOnlyByTaint(pod: Pod, node: Node): boolean {
-  const { containers, tolerations } = pod.spec
-  const taints = (node.spec?.taints ?? []).filter(({ effect }) => effect !== 'PreferNoSchedule')
-  const isTooSmall = [pod.spec, ...containers]
-    .flatMap(({ resources }) => Object.entries(resources?.requests ?? {}))
-    .some(
-      ([resource, request]) => parseQuantityValue(request) > parseQuantityValue(node.status?.allocatable?.[resource]),
-    )
-  const isTainted = taints.some((taint) => !tolerationsTolerateTaint(tolerations, taint))
-  return isTainted && !isTooSmall && matchesRequiredNodeAffinity(pod, node)
+/** Lists the writes that may have made room for a pod: those of a node that suits it, and removals of pods from there. */
+function listOpenings(moment: TraceMoment, pod: Pod): Change[] {
+  const nodes = moment.list('nodes').filter((node) => listObstacles(pod, node).length === 0)
+  const names = new Set(nodes.map(({ metadata }) => metadata.name))
+  const removals = moment.changes.filter(({ key, revision }) => key.startsWith('pods/') && revision && !revision.json)
+  return [
+    ...moment.listWrites(nodes),
+    ...removals.filter((removal) => names.has(moment.readVersions<Pod>(removal).before?.spec.nodeName ?? '')),
+  ]
 }
 
 function listConstraints({ spec }: Pod): string[] {
@@ -175,28 +204,65 @@ const waitsForConsumer = (moment: TraceMoment, claim: Claim): boolean =>
 export function findBindingBlocker(moment: TraceMoment, claim: Claim): Blocker | undefined {
   if (claim.status?.phase === 'Bound') return undefined
   const className = claim.spec?.storageClassName
-  const note =
-    className && getStorageClass(moment, claim) === undefined
-      ? `${moment.getName(claim)} is not bound: there is no StorageClass ${className}, and no volume of that class fits`
-      : (moment.describeEvent([claim], () => true) ?? `${moment.getName(claim)} is not bound`)
+  const lacksClass = className && getStorageClass(moment, claim) === undefined
+  const note = lacksClass
+    ? `${moment.getName(claim)} is not bound: there is no StorageClass ${className}, and no volume of that class fits`
+    : (moment.describeEvent([claim], () => true) ?? `${moment.getName(claim)} is not bound`)
   const creation = moment.findChange(claim, ({ topic }) => topic === 'create')
-  return mergeBlockers({ changes: [creation], notes: [note] }, moment.blameControlPlane(CONTROLLER_MANAGER))
+  const watch = lacksClass ? undefined : awaitControllerManager([creation])
+  return mergeBlockers({ changes: [creation], notes: [note] }, moment.blameControlPlane(CONTROLLER_MANAGER), watch)
 }
 
-/** Lists the keys of the Secrets and ConfigMaps that a pod refers to. */
-function listConfigurationKeys({ metadata, spec }: Pod): string[] {
+/** A Secret or ConfigMap, and the entries that a pod needs from it. */
+interface ConfigurationReference {
+  readonly key: string
+  readonly entries: readonly string[]
+}
+
+function listConfigurationReferences({ metadata, spec }: Pod): ConfigurationReference[] {
   const containers = [...(spec.initContainers ?? []), ...spec.containers]
-  const sources = [
-    ...(spec.volumes ?? []).map(({ secret, configMap }) => [secret?.secretName, configMap?.name]),
-    ...containers.flatMap(({ envFrom = [], env = [] }) => [
-      ...envFrom.map(({ secretRef, configMapRef }) => [secretRef?.name, configMapRef?.name]),
-      ...env.map(({ valueFrom }) => [valueFrom?.secretKeyRef?.name, valueFrom?.configMapKeyRef?.name]),
+  const refer = (resource: string, name: string | undefined, items: readonly ({ key: string } | undefined)[] = []) =>
+    name
+      ? [{ key: `${resource}/${metadata.namespace}/${name}`, entries: items.flatMap((item) => item?.key ?? []) }]
+      : []
+  return [
+    ...(spec.volumes ?? []).flatMap(({ secret, configMap }) => [
+      ...refer('secrets', secret?.secretName, secret?.items),
+      ...refer('configmaps', configMap?.name, configMap?.items),
     ]),
+    ...containers
+      .flatMap(({ envFrom = [] }) => envFrom)
+      .flatMap(({ secretRef, configMapRef }) => [
+        ...refer('secrets', secretRef?.name),
+        ...refer('configmaps', configMapRef?.name),
+      ]),
+    ...containers
+      .flatMap(({ env = [] }) => env.flatMap(({ valueFrom }) => valueFrom ?? []))
+      .flatMap(({ secretKeyRef, configMapKeyRef }) => [
+        ...refer('secrets', secretKeyRef?.name, [secretKeyRef]),
+        ...refer('configmaps', configMapKeyRef?.name, [configMapKeyRef]),
+      ]),
   ]
-  return sources.flatMap(([secret, configMap]) => [
-    ...(secret ? [`secrets/${metadata.namespace}/${secret}`] : []),
-    ...(configMap ? [`configmaps/${metadata.namespace}/${configMap}`] : []),
-  ])
+}
+
+type Configuration = ObjectTypeByResource['configmaps']
+
+/** Finds the deletion of a Secret or ConfigMap, or the edit that removed an entry. */
+function findConfigurationLoss(moment: TraceMoment, { key, entries }: ConfigurationReference): Change | undefined {
+  const object = moment.read(key) as Configuration | undefined
+  if (object === undefined) return moment.findDeletion(key)
+  const lacksEntry = ({ data, binaryData }: Configuration): boolean =>
+    entries.some((entry) => !Object.hasOwn({ ...data, ...binaryData }, entry))
+  return lacksEntry(object) ? moment.findOnset(key, lacksEntry) : undefined
+}
+
+/** The kubelet must see the pod and, while a container waits, its configuration. */
+function awaitKubelet(moment: TraceMoment, pod: Pod): Partial<Blocker> {
+  const reasons = getContainerStatuses(pod).map(({ state }) => state?.waiting?.reason ?? '')
+  const isWaiting = reasons.some((reason) => STARTING_REASONS.has(reason) || reason === 'CreateContainerConfigError')
+  const keys = isWaiting ? listConfigurationReferences(pod).map(({ key }) => key) : []
+  const writes = [pod, ...keys].map((object) => moment.findChange(object, isIntent))
+  return { awaited: [{ program: 'kubelet', host: pod.spec.nodeName, writes }] }
 }
 
 /** These reasons only say that the kubelet is at work. */
@@ -214,10 +280,8 @@ function findContainerBlocker(moment: TraceMoment, pod: Pod): Blocker {
   })
   const start = moment.findChange(pod, ({ topic }) => topic === 'start' || topic === 'spec' || topic === 'create')
   const event = moment.describeEvent([pod], ({ type, reason }) => type === 'Warning' && reason !== 'FailedScheduling')
-  const mayLackKey = latest === undefined && event !== undefined
-  const edits = (waiting === undefined ? [] : listConfigurationKeys(pod)).map((key) =>
-    moment.findChange(key, ({ topic }) => topic === 'delete' || (mayLackKey && topic === 'spec')),
-  )
+  const references = waiting === undefined ? [] : listConfigurationReferences(pod)
+  const edits = references.map((reference) => findConfigurationLoss(moment, reference))
   const changes = [latest ?? start, ...edits]
   if (status === undefined) return { changes, notes: [event ?? `${name} is ${findPodProblem(pod)}`] }
   const container = `container ${status.name} of ${name}`

@@ -1,16 +1,11 @@
 /** Why a workload is not ready, not rolled out or not running. */
 import { matchesLabelSelector } from '#api/selectors/selector'
 import { getObjectCondition, toDeploymentView } from '#cluster/queries/views'
-import {
-  assessWorkloadReadiness,
-  countReplicas,
-  findPodProblem,
-  WORKLOAD_RESOURCES,
-  type Workload,
-} from '#cluster/queries/workloads'
+import { countReplicas, findPodProblem, type Workload } from '#cluster/queries/workloads'
 import type { ApiObject, DaemonSet, Deployment, Job, ObjectTypeByResource, Pod, StatefulSet } from '#protocol/objects'
 import type { Change } from '../changes/types.ts'
 import {
+  awaitControllerManager,
   type Blocker,
   CONTROLLER_MANAGER,
   type Diagnosis,
@@ -19,17 +14,13 @@ import {
   mergeBlockers,
   type TraceMoment,
 } from './moment.ts'
+import { listNodeExclusions } from './nodes.ts'
 import { findNodeOutage, findPodBlocker } from './pods.ts'
-
-function listWorkloads(moment: TraceMoment, namespace: string | undefined): readonly Workload[] {
-  const { trace, step } = moment
-  const objects = WORKLOAD_RESOURCES.flatMap((resource) => moment.list(resource, namespace))
-  return assessWorkloadReadiness(objects, trace.epochMs + trace.getTimeMs(step))
-}
+import { listTemplateChanges } from './templates.ts'
 
 export function diagnoseWorkload(moment: TraceMoment, object: ApiObject): Diagnosis | undefined {
   const name = moment.getName(object)
-  const workload = listWorkloads(moment, object.metadata.namespace).find((each) => each.object === object) as Workload
+  const workload = moment.listWorkloads(object.metadata.namespace).find((each) => each.object === object) as Workload
   const deployment = object.kind === 'Deployment' ? (object as Deployment) : undefined
   if (deployment?.spec.paused && !toDeploymentView(deployment).rolledOut) {
     const changes = [moment.findChange(object, ({ label }) => label === 'pause'), moment.findChange(object, isIntent)]
@@ -46,20 +37,36 @@ export function diagnoseWorkload(moment: TraceMoment, object: ApiObject): Diagno
 /** Such a workload counts as ready, but may not do what its author expects. */
 function diagnoseIdleWorkload(moment: TraceMoment, { object }: Workload): Diagnosis | undefined {
   const name = moment.getName(object)
-  const changes = [moment.findChange(object, isIntent)]
   if (object.kind === 'Job' && (object as Job).spec.suspend)
-    return { question: `Why is ${name} not complete?`, changes, notes: [`${name} is suspended`] }
+    return {
+      question: `Why is ${name} not complete?`,
+      changes: [moment.findEdit(object as Job, ({ spec }) => spec.suspend)],
+      notes: [`${name} is suspended`],
+    }
   if (object.kind !== 'StatefulSet' && object.kind !== 'DaemonSet') return undefined
   const { desired } = countReplicas(object)
   if (object.kind === 'DaemonSet' && desired === 0) {
     const note = `no node matches the node selector, affinity and tolerations of ${name}`
-    return { question: `Why does ${name} have no pods?`, changes, notes: [note] }
+    return {
+      question: `Why does ${name} have no pods?`,
+      changes: listPlacementChanges(moment, object as DaemonSet),
+      notes: [note],
+    }
   }
   const { updatedReplicas, updatedNumberScheduled } = (object as StatefulSet & DaemonSet).status ?? {}
   const isOutdated = (updatedReplicas ?? updatedNumberScheduled ?? 0) < desired
   if (!isOutdated || (object as StatefulSet).spec.updateStrategy?.type !== 'OnDelete') return undefined
   const notes = [`${name} has the update strategy OnDelete, so a pod is updated only when it is deleted`]
+  const changes = [moment.findEdit(object as StatefulSet, ({ spec }) => spec.template)]
   return { question: `Why is ${name} not rolled out?`, changes, notes }
+}
+
+function listPlacementChanges(moment: TraceMoment, daemonSet: DaemonSet): (Change | undefined)[] {
+  const edit = moment.findEdit(daemonSet, ({ spec: { template } }) => {
+    const { nodeSelector, affinity, tolerations } = template.spec ?? {}
+    return [nodeSelector, affinity, tolerations]
+  })
+  return [edit, ...listNodeExclusions(moment, daemonSet.spec.template as Pod)]
 }
 
 /** A StatefulSet does not replace a pod of an earlier revision until that pod is ready. */
@@ -82,7 +89,11 @@ function findWorkloadBlocker(moment: TraceMoment, { object, members, pods }: Wor
   const pod = candidates.find((each) => findPodProblem(each) !== undefined)
   const outage = moment.blameControlPlane(CONTROLLER_MANAGER)
   const hasFailed = getObjectCondition(object, 'Failed')?.status === 'True'
-  if (rejection !== undefined) return mergeBlockers({ changes: [rejection] }, outage)
+  const specs = awaitControllerManager(controllers.map((each) => moment.findChange(each, isIntent)))
+  if (rejection !== undefined) {
+    const controller = controllers.find(({ metadata }) => metadata.uid === rejection.ownerUid)
+    return mergeBlockers({ changes: [...listTemplateChanges(moment, controller, rejection), rejection] }, outage, specs)
+  }
   if (pod !== undefined) {
     const isDecline = setback?.topic === 'readiness' || hasFailed
     // A controller can replace a lost pod or roll out a new spec, but it cannot repair a pod.
@@ -93,13 +104,23 @@ function findWorkloadBlocker(moment: TraceMoment, { object, members, pods }: Wor
       findOutdatedPodBlocker(moment, object, pod),
       isLost || hasNewSpec || isTerminating(pod) ? outage : undefined,
       { changes: isDecline ? [setback] : [] },
+      specs,
+      isLost
+        ? awaitControllerManager([
+            moment.findChange(`nodes//${pod.spec.nodeName}`, ({ topic }) => topic === 'readiness'),
+          ])
+        : undefined,
     )
   }
   const note =
     outage === undefined
       ? (describeMinReadyWait(moment, object, pods) ?? moment.describeEvent(controllers))
       : `${CONTROLLER_MANAGER} cannot act on ${moment.getName(object)}`
-  return mergeBlockers({ changes: [setback ?? intent], notes: [note] }, outage)
+  return mergeBlockers(
+    { changes: [setback ?? intent], notes: [note] },
+    outage,
+    awaitControllerManager(moment.listWrites(controllers)),
+  )
 }
 
 function describeMinReadyWait(moment: TraceMoment, object: ApiObject, pods: readonly Pod[]): string | undefined {
@@ -118,9 +139,13 @@ function findRejectedCreation(moment: TraceMoment, controllers: readonly ApiObje
 }
 
 export function findScheduleBlocker(moment: TraceMoment, object: ApiObject): Blocker | undefined {
-  const { spec, status, metadata } = object as ObjectTypeByResource['cronjobs.batch']
+  const cronJob = object as ObjectTypeByResource['cronjobs.batch']
+  const { spec, status, metadata } = cronJob
   if (spec?.suspend)
-    return { changes: [moment.findChange(object, isIntent)], notes: [`${moment.getName(object)} is suspended`] }
+    return {
+      changes: [moment.findEdit(cronJob, (version) => version.spec?.suspend)],
+      notes: [`${moment.getName(object)} is suspended`],
+    }
   const job = moment.get('jobs.batch', status?.active?.[0]?.name, metadata.namespace)
   const skipped = moment.describeEvent([object], ({ reason }) => reason === 'JobAlreadyActive')
   if (job === undefined || skipped === undefined) return undefined
@@ -133,7 +158,7 @@ export function findBackendBlocker(
   matchLabels: Readonly<Record<string, string>>,
   namespace?: string,
 ) {
-  const backend = listWorkloads(moment, namespace).find(({ object, topLevel, problem }) => {
+  const backend = moment.listWorkloads(namespace).find(({ object, topLevel, problem }) => {
     const labels = (object as Partial<Deployment>).spec?.template?.metadata?.labels
     return topLevel && problem !== undefined && matchesLabelSelector({ matchLabels }, labels)
   })

@@ -119,6 +119,46 @@ const drainLostNode =
     return `node/${node}`
   }
 
+const HOLD_PODS: Fault = { kind: 'hold-watch', resource: 'pods' }
+const HOLD_CONTROLLERS: Fault = { ...HOLD_PODS, user: 'system:kube-controller-manager' }
+
+type Action = (cluster: Cluster) => unknown
+/** Leaves five seconds after each action. */
+const inTurn =
+  (...actions: Action[]): Action =>
+  (cluster) => {
+    for (const act of actions) {
+      act(cluster)
+      cluster.run('5s')
+    }
+  }
+const patch =
+  (reference: string, body: Parameters<Cluster['kubectl']['patch']>[1]): Action =>
+  (cluster) =>
+    cluster.kubectl.patch(reference, body)
+const setImage =
+  (image: string): Action =>
+  (cluster) =>
+    cluster.kubectl.setImage('deploy/web', { web: image })
+const inject =
+  (fault: Fault): Action =>
+  (cluster) =>
+    cluster.faults.inject(fault)
+const apply =
+  (manifests: string): Action =>
+  (cluster) =>
+    deploy(cluster, manifests)
+const restart: Action = (cluster) => cluster.kubectl.rolloutRestart('deploy/web')
+const scaleUp: Action = (cluster) => cluster.kubectl.scale('deploy/web', 2)
+const labelDisk = (disk: string | null, node = 'node-1') => patch(`node/${node}`, { metadata: { labels: { disk } } })
+const ON_SSD = web({ pod: 'nodeSelector: { disk: ssd },' })
+const askAfter =
+  (subject: string, ...actions: Action[]) =>
+  (cluster: Cluster): string => {
+    inTurn(...actions)(cluster)
+    return subject
+  }
+
 export const QUESTIONS: Readonly<Record<string, Question>> = {
   'a Deployment that became ready beside another': {
     script: askAbout('deployment/web', web({ name: 'other', replicas: 3 }) + web({ replicas: 3 })),
@@ -334,6 +374,134 @@ export const QUESTIONS: Readonly<Record<string, Question>> = {
     script: askDuring({ kind: 'hold-watch', resource: 'pods', user: 'system:kube-scheduler' }),
     question: /not ready/,
     lines: [/^fault: hold watch/, /^a fault delayed the watch event for Pod \S+ to kube-scheduler$/],
+  },
+  'a watch that a fault holds for every component': {
+    script: askDuring(HOLD_PODS),
+    question: /not ready/,
+    lines: [/^fault: hold watch/, /watch event for Pod \S+ to kube-scheduler$/],
+    never: /to kube-controller-manager/,
+  },
+  'a watch that a fault holds for the kubelet': {
+    script(c) {
+      c.faults.inject(HOLD_PODS)
+      return askAboutPod({ pod: 'nodeName: node-1,' })(c)
+    },
+    question: /Pending\?$/,
+    lines: [/^fault: hold watch/, /watch event for the pod to kubelet$/],
+    never: /to kube-/,
+  },
+  'a watch that a fault holds for the controller manager': {
+    script: askDuring(HOLD_CONTROLLERS),
+    question: /not ready/,
+    lines: [/^fault: hold watch/, /watch event for Pod \S+ to kube-controller-manager$/],
+  },
+  'a held watch that hides a new label from the scheduler': {
+    script: askAfter('deploy/web', apply(ON_SSD), inject({ kind: 'hold-watch', resource: 'nodes' }), labelDisk('ssd')),
+    question: /not ready/,
+    lines: [/^fault: hold watch/, /watch event for Node node-1 to kube-scheduler$/],
+  },
+  'a held watch that hides a deletion from the kubelet': {
+    script: after(
+      web(),
+      inTurn(inject(HOLD_PODS), (c) => remove(podOf(c))(c)),
+      undefined,
+      0,
+    ),
+    question: /deleted\?$/,
+    lines: [/^fault: hold watch/, /watch event for the pod to kubelet$/],
+    never: /to kube-/,
+  },
+  'a pod of another scheduler, beside a held watch': {
+    script: askAfter('deploy/web', inject(HOLD_PODS), apply(web({ pod: 'schedulerName: volcano,' }))),
+    question: /not ready/,
+    lines: [/volcano has not tried/],
+    never: /fault:|a fault/,
+  },
+  'a missing image, beside a held watch': {
+    script: askAfter('deploy/web', inject(HOLD_CONTROLLERS), apply(web().replace('nginx', 'missing'))),
+    question: /not ready/,
+    lines: [/could not pull/],
+    never: /fault:|a fault/,
+  },
+  'a missing image, before harmless changes of the template': {
+    script: askAfter('deploy/web', apply(web()), setImage('missing:1'), setImage('missing:2'), restart, restart),
+    question: /not ready/,
+    lines: [/^kubectl set image.*missing:2/, /could not pull/],
+    never: /missing:1|kubectl apply/,
+  },
+  'a missing image, after a change of the template that worked': {
+    script: after(
+      web(),
+      inTurn(restart, (c) => c.run('15s'), setImage('missing:1')),
+      'deploy/web',
+      0,
+    ),
+    question: /not ready/,
+    lines: [/^kubectl set image/, /could not pull/],
+    never: /restart|kubectl apply/,
+  },
+  'a template over quota, after a restart': {
+    script: askAfter(
+      'deploy/web',
+      apply(object('v1', 'ResourceQuota', 'name: small', 'spec: { hard: { cpu: 1 } }')),
+      apply(web({ container: 'resources: { requests: { cpu: 2 } },' })),
+      restart,
+    ),
+    question: /not ready/,
+    lines: [/^kubectl apply Deployment/, /exceeded quota/],
+  },
+  'a label that was removed from a node, before harmless changes': {
+    script: askAfter(
+      'deploy/web',
+      labelDisk('ssd'),
+      apply(ON_SSD),
+      labelDisk(null),
+      labelDisk('hdd'),
+      labelDisk('hdd', 'node-2'),
+      scaleUp,
+    ),
+    question: /1\/2 available/,
+    lines: [/removed the label disk=ssd from Node node-1/, /asks for a node with disk=ssd/],
+    never: /hdd/,
+  },
+  'the deletion of the only node that suits a pod': {
+    script: askAfter('deploy/web', labelDisk('ssd'), remove('node/node-2'), remove('node/node-1'), apply(ON_SSD)),
+    question: /not ready/,
+    lines: [/deleted Node node-1/, /disk=ssd/],
+    never: /node-2/,
+  },
+  'a DaemonSet whose node lost its label': {
+    script: askAfter(
+      'ds/web',
+      labelDisk('ssd'),
+      apply(ON_SSD.replace('Deployment', 'DaemonSet').replace('replicas: 1', '')),
+      labelDisk(null),
+    ),
+    question: /no pods\?$/,
+    lines: [/removed the label disk=ssd/, /no node matches/],
+  },
+  'a key that was removed from a ConfigMap, before a harmless edit': {
+    script: askAfter(
+      'deploy/web',
+      apply(object('v1', 'ConfigMap', 'name: env', 'data: { a: b, c: d }')),
+      patch('cm/env', { data: { a: null } }),
+      patch('cm/env', { data: { c: 'e' } }),
+      apply(web({ container: 'env: [{ name: A, valueFrom: { configMapKeyRef: { name: env, key: a } } }],' })),
+    ),
+    question: /not ready/,
+    lines: [/changed data\.a of ConfigMap/, /couldn't find key a/],
+    never: /data\.c/,
+  },
+  'a misspelled port, before a harmless edit of the Service': {
+    script: askAfter(
+      'svc/web',
+      apply(web() + service()),
+      patch('svc/web', { spec: { ports: [{ port: 80, targetPort: 'htpp' }] } }),
+      patch('svc/web', { spec: { sessionAffinity: 'ClientIP' } }),
+    ),
+    question: /no ready endpoints\?$/,
+    lines: [/changed spec\.ports/, /port named htpp/],
+    never: /sessionAffinity/,
   },
   'a request that a fault delayed': {
     script: askDuring({ kind: 'delay-request', verb: 'create', resource: 'pods', times: 1, delay: '2s' }),

@@ -129,6 +129,11 @@ describe('a custom resource', () => {
       /not making progress\?\nexternal lost power[^]*called storage.create$/,
     )
   })
+  test('is stuck on the held watch of the controller manager, which runs its controller', () => {
+    expect(ask('logs', { kind: 'hold-watch', resource: 'buckets' })).toMatch(
+      /watch event for the Bucket to kube-controller-manager$/,
+    )
+  })
   test('is reconciled twice after a lost response', () => {
     expect(ask('logs', { kind: 'lose-response', system: 'storage', times: 1 })).toMatch(
       /fault: lose the response[^]*dropped the response to the request of bucket-controller to call storage.create\n.*\(2 times\)/,

@@ -1,0 +1,58 @@
+/** Finds the changes of a pod template that may be why its pods fail. */
+import { deepEqual } from '#base/collections/equality'
+import { getContainerStatuses } from '#cluster/queries/workloads'
+import type { ApiObject, Deployment } from '#protocol/objects'
+import { isRecord } from '../changes/describe-write.ts'
+import type { Change } from '../changes/types.ts'
+import { TraceMoment } from './moment.ts'
+
+const MAX_EARLIER_CHANGES = 3
+
+const getTemplate = (object: ApiObject | undefined): unknown => (object as Partial<Deployment>)?.spec?.template
+
+/**
+ * Lists the change that gave a controller the template that it had at `attempt`, which is the request for a pod. If the
+ * workload was failing even before that change, also lists the earlier ones since it last worked, unless they were undone.
+ */
+export function listTemplateChanges(
+  moment: TraceMoment,
+  controller: ApiObject | undefined,
+  attempt: Change | undefined,
+): (Change | undefined)[] {
+  const findPrevious = (object: ApiObject | undefined, change: Change | undefined): Change | undefined =>
+    object &&
+    change &&
+    moment.findChange(
+      object,
+      ({ id, topic, isNewTemplate }) => id < change.id && (topic === 'create' || !!isNewTemplate),
+    )
+  const latest = findPrevious(controller, attempt)
+  const deployment = controller?.kind === 'ReplicaSet' ? moment.findController(controller) : undefined
+  const edit = deployment === undefined ? latest : findPrevious(deployment, latest)
+  const template = edit && getTemplate(moment.readVersions(edit).after)
+  const earlier: Change[] = []
+  for (let later = edit; later !== undefined; ) {
+    const change = findPrevious(deployment ?? controller, later)
+    if (change === undefined || workedBefore(moment, later)) break
+    const { before, after } = moment.readVersions(change)
+    if (isStillInEffect(getTemplate(before), getTemplate(after), template)) earlier.unshift(change)
+    later = change
+  }
+  return [...earlier.slice(0, MAX_EARLIER_CHANGES), latest]
+}
+
+/** A workload in a crash loop can be ready for a moment, so one whose containers have restarted does not count. */
+function workedBefore({ trace }: TraceMoment, { key, step }: Change): boolean {
+  const moment = new TraceMoment(trace, step - 1)
+  const workloads = moment.listWorkloads(key.split('/')[1])
+  const { problem, pods = [] } = workloads.find(({ object }) => moment.getKey(object) === key) ?? {}
+  return problem === undefined && pods.flatMap(getContainerStatuses).every(({ restartCount }) => restartCount === 0)
+}
+
+/** Returns whether `current` keeps any of the values in which `after` differs from `before`. */
+function isStillInEffect(before: unknown, after: unknown, current: unknown): boolean {
+  if (deepEqual(before, after)) return false
+  if (!isRecord(after) || !isRecord(current)) return deepEqual(after, current)
+  const previous = isRecord(before) ? before : {}
+  return Object.keys({ ...previous, ...after }).some((key) => isStillInEffect(previous[key], after[key], current[key]))
+}
