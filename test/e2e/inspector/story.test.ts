@@ -100,7 +100,8 @@ test('Why follows the selection, and playback steps by change unless asked other
 test('stepping adds nothing to the history of the browser', async (context) => {
   const page = await openPage(context, `${await createReport('node-loss', NODE_LOSS)}#step=0`)
   const length = await page.evaluate('history.length')
-  await click(page, 'Step forward')
+  // The first stop is the scenario's note, and the next ones are changes.
+  for (let i = 0; i < 3; i++) await click(page, 'Step forward')
   await poll(() => page.url()).toContain('change=')
   expect(await page.evaluate('history.length')).toBe(length)
 })
