@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import type { FeatureGates } from '#api/versions/features'
 import { parseCidr } from '#base/net/ipv4'
 import { OPTIONAL_ADMISSION_PLUGINS } from '#control-plane/kube-apiserver/admission/index'
-import { InvalidInputError } from '../errors.ts'
+import { getErrorMessage, InvalidInputError } from '../errors.ts'
 import { readTextFile } from '../input/manifests.ts'
 import { parseFeatureGatesFlag } from '../options.ts'
 import type { ServingCertificates } from '../serve/certificates.ts'
@@ -38,7 +38,6 @@ const ACCEPTED_FLAGS: ReadonlySet<string> = new Set([
   'cert-dir',
   'client-ca-file',
   'etcd-servers',
-  'feature-gates',
   'secure-port',
   'service-account-issuer',
   'service-account-key-file',
@@ -58,6 +57,9 @@ const ACCEPTED_VALUES: ReadonlyMap<string, readonly string[]> = new Map([
 ])
 const SERVICE_RANGE_FLAG = 'service-cluster-ip-range'
 const ENVTEST_SERVICE_RANGE = '10.0.0.0/24'
+const GATES_FLAG = 'feature-gates'
+/** The gate table does not record whether a gate is alpha or beta. */
+const GATE_GROUP = /^\s*(kube:)?All(Alpha|Beta)\s*=/
 
 type Flag = readonly [name: string, value: string]
 
@@ -74,10 +76,22 @@ const parseFlags = (args: readonly string[]): readonly Flag[] =>
 function isSupported([name, value]: Flag, apiOnly: boolean): boolean {
   // A full cluster keeps its own range, which matters only to tests that have chosen one.
   if (name === SERVICE_RANGE_FLAG) return apiOnly ? parseCidr(value) !== undefined : value === ENVTEST_SERVICE_RANGE
+  if (name === GATES_FLAG) return !GATE_GROUP.test(value)
   return ACCEPTED_FLAGS.has(name) || ACCEPTED_VALUES.get(name)?.includes(value) === true
 }
 
-/** @throws {InvalidInputError} When the port or a certificate is missing, or with `strict` when a flag is unsupported. */
+function parseGates(text: string, previous: FeatureGates | undefined): FeatureGates {
+  try {
+    return parseFeatureGatesFlag(text, previous)
+  } catch (error) {
+    throw new InvalidInputError(`kube-apiserver: --${GATES_FLAG}=${text} is invalid. ${getErrorMessage(error)}`)
+  }
+}
+
+/**
+ * @throws {InvalidInputError} When the port or a certificate is missing, a gate is malformed, or with `strict` when a
+ * flag is unsupported.
+ */
 export function translateApiserverFlags(
   args: readonly string[],
   {
@@ -105,11 +119,11 @@ export function translateApiserverFlags(
   }
   const readPem = (name: string, file: string): string =>
     readTextFile(list(name).at(-1) ?? join(getRequired('cert-dir'), file))
+  const gates = parseGates(list(GATES_FLAG).join(), featureGates)
   const port = Number(getRequired('secure-port'))
   if (!Number.isInteger(port) || port < 1)
     throw new InvalidInputError('kube-apiserver: --secure-port must be a port number, for example 6443')
   const serviceCidr = list(SERVICE_RANGE_FLAG).at(-1)
-  const gates = list('feature-gates').join()
   return {
     port,
     tls: {
@@ -121,7 +135,7 @@ export function translateApiserverFlags(
     },
     disableAdmissionPlugins: list('disable-admission-plugins'),
     ...(apiOnly && serviceCidr !== undefined && { serviceCidr }),
-    ...(gates !== '' && { featureGates: parseFeatureGatesFlag(gates, featureGates) }),
+    ...(Object.keys(gates).length > 0 && { featureGates: gates }),
     warnings,
   }
 }

@@ -21,20 +21,39 @@ it.each([
   { timeout: 120_000 },
   async ({ nodes, clusterIP }) => {
     const directory = createDirectory()
-    writeEnvtestAssets(directory, nodes === undefined ? {} : { nodes })
+    writeEnvtestAssets(directory, {
+      kubernetesVersion: '1.34',
+      featureGates: { ImageVolume: true, PodLevelResources: true },
+      ...(nodes !== undefined && { nodes }),
+    })
     const plane = new TestControlPlane()
     onTestFinished(() => plane.stop())
-    await plane.start(join(directory, 'etcd'), join(directory, 'kube-apiserver'), ['--feature-gates', 'Some=true'])
+    await plane.start(join(directory, 'etcd'), join(directory, 'kube-apiserver'), [
+      '--feature-gates',
+      'PodLevelResources=false',
+      '--feature-gates=ContainerRestartRules=true',
+      '--runtime-config=api/all=true',
+    ])
     const read = async (path: string) => JSON.parse((await plane.request(`/api/v1/${path}`)).body.toString())
     expect((await read('nodes')).items).toHaveLength(nodes ?? 0)
     expect((await read('services')).items).toMatchObject([{ spec: { clusterIP } }])
+    const restartPolicyRules = [{ action: 'Restart', exitCodes: { operator: 'In', values: [42] } }]
     const pod = {
       metadata: { name: 'p' },
-      spec: { serviceAccountName: 'missing', containers: [{ name: 'c', image: 'nginx' }] },
+      spec: {
+        serviceAccountName: 'missing',
+        resources: { limits: { cpu: '1' } },
+        volumes: [{ name: 'v', image: { reference: 'data:1' } }],
+        containers: [{ name: 'c', image: 'nginx', restartPolicy: 'Never', restartPolicyRules }],
+      },
     }
     expect((await plane.request('/api/v1/namespaces/default/pods', pod)).status).toBe(201)
+    // The gates that envtest passes are added to those of the stand-in, and override them.
+    const { spec } = await read('namespaces/default/pods/p')
+    expect(spec).not.toHaveProperty('resources')
+    expect(spec).toMatchObject({ volumes: pod.spec.volumes, containers: [{ restartPolicyRules }] })
     expect((await plane.request('/apis')).headers.warning).toBe(
-      '299 - "kube-orrery ignores the kube-apiserver flag --feature-gates=Some=true"',
+      '299 - "kube-orrery ignores the kube-apiserver flag --runtime-config=api/all=true"',
     )
   },
 )
@@ -59,6 +78,8 @@ it('forwards kubectl to the real one, even if the stand-in comes first in PATH',
 it.each([
   [['--authorization-mode=Node,RBAC'], /--authorization-mode=Node$/],
   [['--service-cluster-ip-range=10.1.0.0/16'], /ignores .*10\.1\.0\.0/],
+  [['--feature-gates=AllAlpha=true,ImageVolume=true'], /ignores .*--feature-gates=AllAlpha=true$/],
+  [['--feature-gates=ImageVolume'], /--feature-gates=ImageVolume is invalid/],
   [['--secure-port=x'], /must be a port number/],
   [['--secure-port', '1'], /--client-ca-file is required/],
 ])('rejects %j in strict mode', (args, message) => {
