@@ -102,13 +102,18 @@ const pickDefined = <K extends keyof CustomResourceOptions>(
     fields.flatMap((field) => (options[field] === undefined ? [] : [[field, options[field]]])),
   ) as Pick<CustomResourceOptions, K>
 
-/** Every object has `apiVersion`, `kind` and `metadata`, regardless of its structural schema. */
-const withMetadata = (schema: Schema, profile: ApiProfile): Schema => ({
-  ...schema,
-  properties: {
-    ...schema.properties,
-    apiVersion: { type: 'string' },
-    kind: { type: 'string' },
-    metadata: profile.definitions['io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta'] ?? { type: 'object' },
-  },
-})
+/** Every object has `apiVersion`, `kind` and `metadata`. Its schema may constrain the first two, and the names. */
+function withMetadata(schema: Schema, profile: ApiProfile): Schema {
+  const { apiVersion, kind, metadata } = schema.properties ?? {}
+  const objectMeta = profile.definitions['io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta'] ?? { type: 'object' }
+  const names = metadata?.properties
+  return {
+    ...schema,
+    properties: {
+      ...schema.properties,
+      apiVersion: { ...apiVersion, type: 'string' },
+      kind: { ...kind, type: 'string' },
+      metadata: names ? { ...objectMeta, properties: { ...objectMeta.properties, ...names } } : objectMeta,
+    },
+  }
+}

@@ -18,14 +18,20 @@ const META_FIELDS: ReadonlySet<string> = new Set(['apiVersion', 'kind', 'metadat
 const withoutMeta = (object: object): Json =>
   Object.fromEntries(Object.entries(object).filter(([key]) => !META_FIELDS.has(key)))
 
+/** A CRD can constrain only the names. The rest of the metadata is validated as for any other object. */
+function withOnlyNamesInMetadata(schema: Schema): Schema {
+  const { name = {}, generateName = {} } = schema.properties?.['metadata']?.properties ?? {}
+  return { ...schema, properties: { ...schema.properties, metadata: { properties: { name, generateName } } } }
+}
+
 /** @param previous The object before the update. Unchanged fields may remain invalid (CRDValidationRatcheting). */
 export function validateCustomResource(errors: ErrorList, schema: Schema, object: object, previous?: object): void {
   const contentSchema = {
     ...schema,
     properties: withoutMeta(schema.properties ?? {}) as NonNullable<Schema['properties']>,
   }
-  const [content, oldContent] = [withoutMeta(object), previous && withoutMeta(previous)]
-  validateAgainstSchema(errors, contentSchema, { path: '', value: content, oldValue: oldContent })
+  const content = withoutMeta(object)
+  validateAgainstSchema(errors, withOnlyNamesInMetadata(schema), { path: '', value: object, oldValue: previous })
   validateEmbeddedResources(errors, contentSchema, '', content)
   validateListSetsAndMaps(errors, contentSchema, '', content)
   validateCustomResourceCelRules(errors, schema, object, previous)

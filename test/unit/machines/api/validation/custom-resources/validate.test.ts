@@ -1,6 +1,10 @@
 import { expect, test } from 'vitest'
+import { withCustomResources } from '#api/schema/custom-resource'
 import type { Schema } from '#api/schema/schema'
 import { validateCustomResource } from '#api/validation/custom-resources/validate'
+import type { ErrorList } from '#api/validation/field-errors'
+import { resolveFeatures } from '#api/versions/features'
+import { getApiProfile } from '#api/versions/profile'
 import { collectValidationErrors } from '../collect-errors.ts'
 
 const schema: Schema = {
@@ -84,4 +88,40 @@ test('an update may keep unchanged invalid values', () => {
     collectValidationErrors((errorList) => validateCustomResource(errorList, schema, { spec }, previous))
   expect(validateUpdate({ size: 99, color: 'red', map: [{ k: 'b' }, { k: 1 }] })).toEqual([])
   expect(validateUpdate({ size: 98 })).toHaveLength(1)
+})
+
+const validateRoot = (root: Schema, metadata: object, previousMetadata?: object) => {
+  const widgets = { plural: 'widgets', group: 'g.io', version: 'v1', kind: 'W', namespaced: true, schema: root }
+  const profile = withCustomResources(getApiProfile(resolveFeatures({ kubernetesVersion: '1.34' })), [widgets])
+  const typeMeta = { apiVersion: 'g.io/v1', kind: 'W' }
+  const errors: ErrorList = []
+  validateCustomResource(
+    errors,
+    profile.resources.at(-1)?.schema ?? {},
+    { ...typeMeta, metadata },
+    previousMetadata && { ...typeMeta, metadata: previousMetadata },
+  )
+  return errors.map(({ field }) => field)
+}
+const withShortNames: Schema = {
+  properties: {
+    metadata: {
+      type: 'object',
+      properties: { name: { type: 'string', maxLength: 3 }, generateName: { type: 'string', pattern: '^a' } },
+    },
+  },
+}
+test.each<[string, Schema, object, string[]]>([
+  ['required', { required: ['apiVersion', 'kind', 'metadata', 'spec'] }, { name: 'a' }, ['spec']],
+  ['minProperties', { minProperties: 3 }, { name: 'a' }, []],
+  ['allOf', { allOf: [{ required: ['metadata'] }] }, { name: 'a' }, []],
+  ['an enum of kinds', { properties: { kind: { type: 'string', enum: ['X'] } } }, { name: 'a' }, ['kind']],
+  ['valid names', withShortNames, { name: 'abc', generateName: 'a', creationTimestamp: null }, []],
+  ['invalid names', withShortNames, { name: 'bcde', generateName: 'b' }, ['metadata.name', 'metadata.generateName']],
+])('the root schema sees apiVersion, kind and metadata: %s', (_, root, metadata, fields) => {
+  expect(validateRoot(root, metadata)).toEqual(fields)
+})
+
+test('an existing object keeps a name that its schema no longer allows', () => {
+  expect(validateRoot(withShortNames, { name: 'abcd', labels: { a: 'b' } }, { name: 'abcd' })).toEqual([])
 })
