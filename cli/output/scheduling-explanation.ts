@@ -35,11 +35,11 @@ const formatPreemption = ({ preemption }: SchedulingExplanation): readonly strin
   )
 
 /** Lists feasible nodes first, by descending score. */
-function formatNodeTable({ nodes, best }: SchedulingExplanation): string {
+function formatNodeTable({ nodes, best, gated }: SchedulingExplanation): string {
   const plugins = [...new Set(nodes.flatMap(({ scores }) => Object.keys(scores)))]
   const sorted = [...nodes].sort((a, b) => rankNode(b) - rankNode(a))
   const rows = sorted.map((node) => [
-    best.includes(node.node) ? `* ${node.node}` : `  ${node.node}`,
+    gated === undefined && best.includes(node.node) ? `* ${node.node}` : `  ${node.node}`,
     node.total === undefined ? '' : String(node.total),
     ...plugins.map((plugin) => {
       const score = node.scores[plugin]

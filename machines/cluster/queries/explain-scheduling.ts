@@ -3,6 +3,7 @@
  * scheduler's state, and earlier attempts are recovered by replay.
  */
 
+import { resolveFeatures } from '#api/versions/features'
 import type { BindingCycleInput } from '#control-plane/kube-scheduler/binding/types'
 import { buildSchedulerCache } from '#control-plane/kube-scheduler/cache/dump'
 import {
@@ -10,7 +11,11 @@ import {
   type SchedulingDecisionInput,
   type SchedulingExplanation,
 } from '#control-plane/kube-scheduler/explain'
-import { getInFlightPod, SCHEDULER_WATCHED_RESOURCES } from '#control-plane/kube-scheduler/scheduling-cycle'
+import {
+  getInFlightPod,
+  listWatchedResources,
+  SCHEDULER_WATCHED_RESOURCES,
+} from '#control-plane/kube-scheduler/scheduling-cycle'
 import { type SchedulerProtocol, schedulerActor } from '#control-plane/kube-scheduler/states/events'
 import type { ApiObject, Pod } from '#protocol/objects'
 import type { ActorSystem } from '#runtime/actor-system'
@@ -71,12 +76,13 @@ function getSchedulerState(cluster: ClusterView): SchedulingDecisionInput {
     )
       return context
   }
-  const objects = SCHEDULER_WATCHED_RESOURCES.flatMap((resource) =>
+  const features = resolveFeatures(cluster.options)
+  const objects = listWatchedResources(features).flatMap((resource) =>
     cluster.get(resource).map((object) => ({ resource, object })),
   )
   return {
     cache: buildSchedulerCache(objects),
-    profiles: resolveSchedulerConfiguration(cluster.options).profiles,
+    profiles: resolveSchedulerConfiguration(cluster.options).profiles.map((profile) => ({ ...profile, features })),
     nextNode: 0,
   }
 }

@@ -311,6 +311,7 @@ export function podUpdateNeedsSync(previous: Pod, current: Pod): boolean {
     deepEqual(a.annotations, b.annotations) &&
     a.deletionTimestamp === b.deletionTimestamp &&
     a.deletionGracePeriodSeconds === b.deletionGracePeriodSeconds &&
+    deepEqual(before?.resourceClaimStatuses, after?.resourceClaimStatuses) &&
     deepEqual(getExternalConditions(before), getExternalConditions(after))
   )
 }

@@ -14,6 +14,7 @@ import {
   createTextFile,
   DIRECTORY_ENTRY,
   emptyFileSystem,
+  findMountForPath,
   getFileEntry,
   resolveAbsolutePath,
   UNKNOWN_CONTENT_KEY,
@@ -59,16 +60,23 @@ export function resolveContainerProgram(
   const builtIn = findBuiltInImageBehaviour(image) ?? {}
   const behaviour = { ...known, ...inferFromPodSpec(builtIn, config, argv), ...profile }
   const program = { argv, behaviour, profile }
+  const isFromVolume = mayBeInVolume(argv, files, config.workingDir)
   if (!replacesCommand(profile, annotation, config)) {
     // As an argument of an unknown entry point, `test` is a subcommand and not test(1).
     const isSubcommand = entrypoint.length === 0 && !behaviour.toolsOnly && args[0] === 'test'
     if (!isSubcommand && runsInShell(argv, behaviour, files, config.workingDir)) return { ...program, runs: 'script' }
-    if (behaviour.toolsOnly && annotation === '' && profile.serves === undefined) return { ...program, runs: 'nothing' }
+    const isMissing = behaviour.toolsOnly && !isFromVolume
+    if (isMissing && annotation === '' && profile.serves === undefined) return { ...program, runs: 'nothing' }
   }
-  const guess = findProgramGuess(builtIn, config, argv)
+  const guess = findProgramGuess(builtIn, config, argv, isFromVolume)
   const assumption = describesProgram(profile) ? undefined : guess
   return { ...program, runs: 'behaviour', assumption, writesUnknownFiles: guess !== undefined }
 }
+
+/** Whether the command is a path in a volume whose files are unknown, such as an image volume. */
+const mayBeInVolume = ([name = '']: readonly string[], files: ContainerFileSystem, directory = '/'): boolean =>
+  name.includes('/') &&
+  findMountForPath(files, resolveAbsolutePath(name, directory))?.files.has(UNKNOWN_CONTENT_KEY) === true
 
 const ASSUMED_STARTUP_MS = 50
 
@@ -104,9 +112,11 @@ function findProgramGuess(
   { serves, logs }: Partial<ImageBehaviour>,
   { image }: ContainerConfig,
   argv: readonly string[],
+  isFromVolume: boolean,
 ): ContainerSimulationGap | undefined {
   const [name = ''] = argv
   const feature = classifyUnsimulatedProgram(name)
+  if (isFromVolume) return { feature, detail: name }
   if (feature !== 'network-client' && (serves ?? logs) === undefined) return { feature: 'unknown-image', detail: image }
   return startsBuiltInServer(argv) ? undefined : { feature, detail: name }
 }

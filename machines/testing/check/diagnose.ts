@@ -225,7 +225,7 @@ function listSchedulingSymptoms(cluster: Cluster, pod: Pod): Symptom[] {
 
 function listPodSymptoms(cluster: Cluster, pod: Pod): Symptom[] {
   const scheduled = getObjectCondition(pod, 'PodScheduled')
-  const claimProblem = pod.spec.nodeName
+  const claimProblem = pod.status?.podIP
     ? undefined
     : findResourceClaimProblem(pod, (name) => cluster.reader.find(RESOURCE_CLAIMS, name, pod.metadata.namespace))
   if (claimProblem !== undefined) return [{ reason: 'ResourceClaimMissing', message: claimProblem }]

@@ -111,3 +111,19 @@ test.each<[keyof ControllerClient, unknown[], string]>([
 ])('%s rejects invalid arguments (%#)', (method, args, message) => {
   expect(() => run((client) => Reflect.apply(client[method], client, args))).toThrow(message)
 })
+
+test('resizes', () => {
+  const requesting = (cpu: string) => [{ name: 'web', image: 'nginx', resources: { requests: { cpu } } }]
+  const cluster = run((client) => {
+    const manifest: Pod = {
+      apiVersion: 'v1',
+      kind: 'Pod',
+      metadata: { name: 'sized', namespace: 'default' },
+      spec: { schedulerName: 'mine', containers: requesting('100m') },
+    }
+    const pod = client.create(manifest)
+    client.resize({ ...pod, spec: { ...pod.spec, containers: requesting('200m') } })
+  })
+  expect(outcome).toBe('ok')
+  expect(cluster.pod('sized').object?.spec.containers).toMatchObject(requesting('200m'))
+})

@@ -73,6 +73,13 @@ test('an autoscaler is inactive if one of its metrics lacks a request', () => {
   expect(findings).toMatchObject([{ cause: 'inactive', severity: 'warning' }])
 })
 
+test.each([
+  [{ cpu: '100m' }, []],
+  [{ memory: '64Mi' }, [{ cause: 'inactive' }]],
+])('a CPU autoscaler of pods with the pod-level requests %j has the findings %j', (requests, findings) => {
+  expect(check([web({}, { resources: { requests } }), autoscaler('web')]).findings).toMatchObject(findings)
+})
+
 test('a scheduling failure that was overcome is neither the cause nor evidence', () => {
   const blocker = pod('blocker', { restartPolicy: 'Never' }, { ...script('sleep 5'), ...requesting('3') })
   const unready = web({ replicas: 1 }, {}, { ...requesting('3'), readinessProbe: { tcpSocket: { port: 81 } } })

@@ -1,10 +1,20 @@
 import { describe, expect, test } from 'vitest'
+import { formatSchedulingExplanation } from '#cli/output/scheduling-explanation'
+import type { Cluster } from '#cluster/cluster'
+import { createCluster } from '#cluster/create'
+import { listWorkloads } from '#cluster/queries/readiness'
+import { diagnoseUnready } from '#testing/check/diagnose'
 import { getPodStatus, listEvents } from '../kubelet/helpers.ts'
 import { deploy, getCondition, podYaml } from './pod-helpers.ts'
 
 const NGINX = 'containers: [{name: c, image: nginx}]'
 const sh = (name: string, script: string, fields = '') =>
   `{name: ${name}, image: busybox, command: [sh, -c, '${script}'], ${fields}}`
+
+function diagnose(cluster: Cluster, name = 'a') {
+  const workload = listWorkloads(cluster).find(({ object }) => object.metadata.name === name)
+  return diagnoseUnready(cluster, workload as NonNullable<typeof workload>)
+}
 
 describe('pod-level resources', () => {
   const big = `resources: {limits: {cpu: "500", memory: 1Gi}}, ${NGINX}`
@@ -25,6 +35,23 @@ describe('pod-level resources', () => {
     const cluster = deploy('1.34', podYaml(`resources: {limits: {cpu: "1", memory: 64Mi}}, containers: [${container}]`))
     expect(cluster.pod('a').object?.spec.resources?.requests).toEqual({ cpu: '100m', memory: '64Mi' })
     expect(cluster.exec('a', 'echo $M').stdout).toBe('64\n')
+  })
+
+  test('protect a pod from eviction up to its request', () => {
+    const using = (name: string, request: string, usage: string) =>
+      podYaml(
+        `resources: {requests: {memory: ${request}}}, containers: [{name: c, image: app}]`,
+        name,
+        `memory: ${usage}`,
+      )
+    const cluster = createCluster({ kubernetesVersion: '1.34', nodes: 1, capacity: { memory: '4Gi' } })
+    cluster.apply(using('within', '3Gi', '3Gi'))
+    cluster.apply(using('above', '100Mi', '1Gi'))
+    cluster.run('1m')
+    expect(getPodStatus(cluster, 'within').phase).toBe('Running')
+    expect(listEvents(cluster, 'Evicted')).toMatchObject([
+      { message: expect.stringMatching(/Pod above was using .*, request is 100Mi/) },
+    ])
   })
 
   test('are at least those of the containers', () => {
@@ -76,10 +103,19 @@ describe('container restart rules', () => {
     expect([status.phase, status.containerStatuses?.[0]?.restartCount !== 0]).toEqual([phase, restarts])
   })
 
+  test("a container's own policy restarts it in a new sandbox, although the pod's is Never", () => {
+    const manifest = podYaml(`restartPolicy: Never, containers: [${sh('c', 'sleep 999', 'restartPolicy: Always')}]`)
+    const cluster = deploy('1.35', manifest)
+    cluster.faults.powerOff('node-1')
+    cluster.faults.powerOn('node-1')
+    cluster.run('1m')
+    expect(getPodStatus(cluster, 'a').containerStatuses).toMatchObject([{ ready: true, restartCount: 1 }])
+  })
+
   test('an init container that may not restart fails its pod', () => {
     const manifest = podYaml(`initContainers: [${sh('i', 'exit 1', 'restartPolicy: Never')}], ${NGINX}`)
     expect(getPodStatus(deploy('1.35', manifest), 'a').phase).toBe('Failed')
-    expect(() => deploy('1.34', manifest)).toThrow('Unsupported value')
+    expect(() => deploy('1.33', manifest)).toThrow('Unsupported value')
   })
 
   test('RestartAllContainers starts over from the init containers, with the same volumes', () => {
@@ -113,6 +149,19 @@ describe('image volumes', () => {
     expect(cluster.events().map(({ message }) => message)).toContain('Pulling image "models:1"')
     expect(getCondition(cluster, 'Ready')?.status).toBe('True')
     expect(cluster.exec('a', 'touch /v/x').stderr).toContain('Read-only file system')
+  })
+
+  test.each([
+    ['/v/tool', true, ['unknown-program']],
+    ['/tool', false, []],
+  ])('may hold the command: %s', (command, ready, assumptions) => {
+    const container = `{name: c, image: busybox, command: [${command}], volumeMounts: [{name: v, mountPath: /v}]}`
+    const cluster = deploy(
+      '1.35',
+      podYaml(`volumes: [{name: v, image: {reference: tools}}], containers: [${container}]`),
+    )
+    expect(getPodStatus(cluster, 'a').containerStatuses).toMatchObject([{ ready }])
+    expect(cluster.assumptions.map(({ feature }) => feature)).toEqual(assumptions)
   })
 
   test('block only the containers that mount them', () => {
@@ -153,5 +202,30 @@ describe('dynamic resource allocation', () => {
     cluster.kubectl.delete('pod/a')
     cluster.run('10s')
     expect(cluster.get('resourceclaims')).toHaveLength(remainingClaims)
+  })
+
+  test.each([
+    ['resourceClaimName', define('ResourceClaim', DEVICES)],
+    ['resourceClaimTemplateName', define('ResourceClaimTemplate', `spec: {${DEVICES}}`)],
+  ])('a pod with a node name and a %s is not started until that exists', (field, manifest) => {
+    const cluster = deploy('1.34', podYaml(`nodeName: node-1, resourceClaims: [{name: g, ${field}: gpu}], ${NGINX}`))
+    expect(getPodStatus(cluster, 'a').phase).toBe('Pending')
+    expect(listEvents(cluster, 'FailedPrepareDynamicResources')).not.toEqual([])
+    expect(diagnose(cluster).fix).toContain('spec.resourceClaims')
+    cluster.apply(manifest)
+    cluster.run('1m')
+    expect(getCondition(cluster, 'Ready')?.status).toBe('True')
+  })
+
+  test('an existing claim is not reported as missing while no scheduler runs', () => {
+    const cluster = deploy('1.34', define('ResourceClaim', DEVICES))
+    cluster.faults.stop('kube-scheduler/cp-1')
+    for (const name of ['gpu', 'other'])
+      cluster.apply(podYaml(`resourceClaims: [{name: g, resourceClaimName: ${name}}], ${NGINX}`, name))
+    cluster.run('1s')
+    expect(cluster.explain('pod/gpu').gated).toBeUndefined()
+    expect(cluster.explain('pod/other').gated?.plugin).toBe('DynamicResources')
+    expect(formatSchedulingExplanation(cluster.explain('pod/other')).join()).not.toContain('* node-1')
+    expect(diagnose(cluster, 'other').fix).toContain('spec.resourceClaims')
   })
 })

@@ -53,7 +53,7 @@ export function computePodActions(pod: Pod, runtimeState: PodRuntimeState, probe
 /** Starts the pod from the beginning in a new sandbox, unless no container is left to run. */
 function computeActionsForNewSandbox(pod: Pod, runtimeState: PodRuntimeState, attempt: number): PodActions {
   const killOnly: PodActions = { killPod: true, createSandbox: false, attempt, kill: [], start: [] }
-  const neverRestarts = pod.spec.restartPolicy === 'Never'
+  const neverRestarts = pod.spec.restartPolicy === 'Never' && !hasContainerToRestartByOwnPolicy(pod, runtimeState)
   if (neverRestarts && attempt !== 0 && runtimeState.containers.length > 0) return killOnly
   const toStart = pod.spec.containers.filter(
     (container) =>
@@ -65,6 +65,10 @@ function computeActionsForNewSandbox(pod: Pod, runtimeState: PodRuntimeState, at
   const start = first === undefined ? toStart.map(({ name }) => name) : [first.name]
   return { ...killOnly, createSandbox: true, start }
 }
+const hasContainerToRestartByOwnPolicy = (pod: Pod, runtimeState: PodRuntimeState): boolean =>
+  [...(pod.spec.initContainers ?? []).filter((container) => !isSidecar(container)), ...pod.spec.containers].some(
+    (container) => container.restartPolicy !== undefined && shouldContainerBeRestarted(container, pod, runtimeState),
+  )
 const hasSucceeded = (status: ContainerStatus | undefined): boolean =>
   status?.state === 'EXITED' && status.exitCode === 0
 

@@ -292,16 +292,14 @@ export function finishPodSync({ failed, parts }: Context, seed: number, at: numb
   return { syncedAt: at, retryAt: at + getDelayToKubeletTickAtOrAfterMs(parts.startedAt, due, at) }
 }
 
-/** Queues the tokens, volume sources and image pull secrets that are not cached. They are fetched one at a time. */
-export function queueVolumeSourceFetches({ pod, objects, mounted }: Context, at: number): Partial<Context> {
+/** Lists the tokens, volume sources and image pull secrets that are not cached. They are fetched one at a time. */
+export function listVolumeSourcesToFetch({ pod, objects, mounted }: Context, at: number): string[] {
   const tokens = listPodTokenProjections(pod).map(getTokenKey)
-  return {
-    keysToFetch: [
-      ...tokens.filter((key) => (objects[key] === undefined ? !mounted : getTokenRefreshTime(objects[key]) <= at)),
-      ...(mounted ? [] : getVolumeSourceKeys(pod)),
-      ...getImagePullSecretKeys(pod).filter((key) => objects[key] === undefined),
-    ],
-  }
+  return [
+    ...tokens.filter((key) => (objects[key] === undefined ? !mounted : getTokenRefreshTime(objects[key]) <= at)),
+    ...(mounted ? [] : getVolumeSourceKeys(pod)),
+    ...getImagePullSecretKeys(pod).filter((key) => objects[key] === undefined),
+  ]
 }
 export function fetchNextConfigMapOrSecret({ keysToFetch, parts, pod }: Context): Effect[] {
   const key = keysToFetch[0]

@@ -10,6 +10,7 @@ import { buildRejectedPodStatus } from '../../status/pod-status.ts'
 import { startPodVolumes, unmountPodVolumes } from '../persistent-volumes.ts'
 import { getAllContainersToKill } from '../pod-actions.ts'
 import { listContainersToUpdate, markContainerUpdated, reportResizeOutcome } from '../resize.ts'
+import { getResourceClaimError, listResourceClaimKeys } from '../resource-claims.ts'
 import {
   findPendingImageVolume,
   getContainerConfigError,
@@ -50,10 +51,10 @@ import {
   getVolumeMountError,
   handlePodRelisted,
   handleProbeResult,
+  listVolumeSourcesToFetch,
   notifyProbesOfExistingContainers,
   PROBE_KINDS,
   planPodSync,
-  queueVolumeSourceFetches,
   recordMissingPullSecrets,
   requestRunPodSandbox,
   requestStopPodSandbox,
@@ -130,7 +131,7 @@ export const podWorkerActions = {
   'finish sync': update((context, _, { seed, at }) => finishPodSync(context, seed, at)),
   'queue volume sources': update((context, _, { at }) => ({
     mountAttempts: context.mountAttempts + 1,
-    ...queueVolumeSourceFetches(context, at),
+    keysToFetch: [...listVolumeSourcesToFetch(context, at), ...listResourceClaimKeys(context)],
   })),
   'queue env sources': update(queueEnvSourceFetches),
   'fetch next ConfigMap or Secret': effect(fetchNextConfigMapOrSecret),
@@ -200,6 +201,10 @@ export const podWorkerActions = {
       `Failed to create pod sandbox: ${formatGrpcError(toCriError(event, context.parts.runtime))}`,
     ),
   ]),
+  'record FailedPrepareDynamicResources': updateWithEffects((context) => {
+    const message = `Failed to prepare dynamic resources: ${getResourceClaimError(context)}`
+    return [{ failed: true }, recordPodEvent(context, 'Warning', 'FailedPrepareDynamicResources', message)]
+  }),
   'fail the sync': update(() => ({ failed: true })),
 
   'record BackOff': updateWithEffects(reportCrashLoopBackOff),

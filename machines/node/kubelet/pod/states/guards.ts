@@ -5,6 +5,7 @@ import { getErrorReason, isSuccessResponse } from '#client/requests'
 import type { ExecResult, ProbeResponse } from '#protocol/cri'
 import { isPodPhaseTerminal } from '../../status/phase.ts'
 import { arePodVolumesMounted } from '../persistent-volumes.ts'
+import { getResourceClaimError } from '../resource-claims.ts'
 import { isPodBeingDeleted } from '../runtime-state.ts'
 import {
   findPendingImageVolume,
@@ -61,6 +62,7 @@ export const podWorkerGuards = {
   'all container kills finished': when(({ killing }) => killing.length === 0),
   'sandbox must be stopped': when((context) => context.actions.killPod && getReadySandboxId(context) !== undefined),
   'sandbox is ready': when((context) => getReadySandboxId(context) !== undefined),
+  'a ResourceClaim is missing': when((context) => getResourceClaimError(context) !== undefined),
   'a sandbox is needed': when(({ actions, sandbox }) => actions.createSandbox && sandbox === undefined),
   'containers remain to resize': when(({ actions }) => (actions.update ?? []).length > 0),
   'containers remain to start': when(({ actions }) => actions.start.length > 0),

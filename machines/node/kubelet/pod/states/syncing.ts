@@ -44,6 +44,11 @@ export const podSyncingState = podWorkerSetup.createStateConfig({
       always: [
         { guard: 'containers must be killed', target: 'killing' },
         { guard: 'sandbox must be stopped', target: 'stoppingSandbox' },
+        {
+          guard: 'a ResourceClaim is missing',
+          target: 'finishingSync',
+          actions: 'record FailedPrepareDynamicResources',
+        },
         { guard: 'a sandbox is needed', target: 'creatingSandbox' },
         { guard: 'containers remain to resize', target: 'resizingContainer' },
         { guard: 'containers remain to start', target: 'startingContainer' },

@@ -59,3 +59,22 @@ test('/version gives the emulated version', () => {
     minCompatibilityMinor: '33',
   })
 })
+
+test('a pod is resized only through its subresource', () => {
+  const harness = new ApiServerHttpHarness(features)
+  const path = '/api/v1/namespaces/default/pods'
+  const requesting = (cpu: string) => ({ containers: [{ name: 'c', image: 'i', resources: { requests: { cpu } } }] })
+  const headers = { 'content-type': 'application/strategic-merge-patch+json' }
+  const send = (request: Parameters<typeof harness.send>[0]) => JSON.parse(harness.send(request).body)
+  send({ method: 'POST', path: '/api/v1/namespaces/default/serviceaccounts', body: { metadata: { name: 'default' } } })
+  send({ method: 'POST', path, body: { metadata: { name: 'a' }, spec: requesting('1') } })
+  const body = { spec: requesting('2') }
+  expect(send({ method: 'PATCH', path: `${path}/a`, headers, body }).reason).toBe('Invalid')
+  expect(send({ method: 'PATCH', path: `${path}/a/resize`, headers, body })).toMatchObject(body)
+  const pod = send({ path: `${path}/a/resize` })
+  pod.spec.containers[0].resources.requests.cpu = '3'
+  expect(send({ method: 'PUT', path: `${path}/a/resize`, body: pod })).toMatchObject({
+    metadata: { generation: 3 },
+    spec: requesting('3'),
+  })
+})

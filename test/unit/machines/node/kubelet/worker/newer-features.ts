@@ -1,15 +1,20 @@
 /** Pod worker tests for in-place resize, image volumes and RestartAllContainers. */
 import { describe, expect, test } from 'vitest'
+import { resolveFeatures } from '#api/versions/features'
+import { podWorkerMachine } from '#node/kubelet/pod-worker'
 import type { core } from '#protocol/objects'
+import { startMachine } from '#test/support/machine-harness'
 import {
   callLostEvent,
   createContainerStatus,
   createExitedContainer,
   createPod,
   createPodRuntimeState,
+  createPodWorkerInput,
   criFailure,
   criResponse,
   NGINX_IMAGE,
+  POD_WORKER_ADDRESS,
 } from '../fixtures.ts'
 import {
   advancePastSandbox,
@@ -74,6 +79,14 @@ export default (): void => {
       expect(getSentEvents(findVolumeImage('nginx:1').effects, 'cri.request')).toMatchObject([{ image: 'nginx:1' }])
       expect(getEventReasons(findVolumeImage('NGINX'))).toContain('InspectFailed')
     })
+  })
+
+  test('creates no sandbox until the claims from templates are generated', () => {
+    const pod = podWith({}, { resourceClaims: [{ name: 'gpu', resourceClaimTemplateName: 'gpu' }] })
+    const environment = resolveFeatures({ kubernetesVersion: '1.34' })
+    const actor = startMachine(podWorkerMachine, createPodWorkerInput(pod), POD_WORKER_ADDRESS, { environment })
+    expect(getSentEvents(actor.effects, 'cri.request')).toEqual([])
+    expect(getSentEvents(actor.effects, 'event.record')).toMatchObject([{ reason: 'FailedPrepareDynamicResources' }])
   })
 
   test('RestartAllContainers removes the containers, and counts a restart', () => {
