@@ -9,7 +9,7 @@ import { judgeFinding } from '#testing/check/report'
 import type { ExperimentJob, ExperimentResult, VerificationJob } from '#testing/check/types'
 import type { Diagnostic } from '#testing/engine/verdict'
 import { trackRunForCrashReport } from '../errors.ts'
-import { omitConfigCode, restoreConfigCode, withConfig } from '../input/config.ts'
+import { restoreConfigCode, toRecordedOptions, withConfig } from '../input/config.ts'
 import type { ManifestInput } from '../input/manifests.ts'
 import { type RecordedTest, type RunRecording, toRecordedFailure } from '../input/recording-setup.ts'
 import { decodeReplayToken, encodeReplayToken } from '../input/token.ts'
@@ -34,7 +34,7 @@ const deploy = ({ input: { manifests, assumeMissing }, settings, options }: Omit
 
 const record = (check: ManifestCheck, recording: Omit<Recording, 'setting'>, test: ExperimentTest): RunRecording => ({
   ...recording,
-  setting: omitConfigCode(check.clusterOptions),
+  setting: toRecordedOptions(check.clusterOptions),
   test,
 })
 
@@ -49,7 +49,7 @@ export const markFailure = (
 })
 
 export function createManifestJobs({ input, overrides, settings }: ManifestJobSetup) {
-  const test = { kind: 'experiment', options: omitConfigCode(withConfig(overrides)), input, settings } as const
+  const test = { kind: 'experiment', options: toRecordedOptions(withConfig(overrides)), input, settings } as const
   const track = (job?: ExperimentJob) => trackRunForCrashReport(() => ({ setting: test.options, input, settings, job }))
   track()
   const check = deploy(test)

@@ -7,6 +7,7 @@ import { withCustomResources } from '#api/schema/custom-resource'
 import type { ApiProfile } from '#api/schema/schema'
 import { resolveFeatures } from '#api/versions/features'
 import { getApiProfile } from '#api/versions/profile'
+import { DEFAULT_KUBERNETES_VERSION } from '#api/versions/releases'
 import type { Cluster } from '#cluster/cluster'
 import { type ParsedConfig, parseConfig } from '#cluster/options/config'
 import type { OptionPath } from '#cluster/options/invalid-options-error'
@@ -85,11 +86,16 @@ export const containsCode = (value: unknown): boolean =>
     value !== null &&
     ('getInitialSnapshot' in value || Object.values(value).some(containsCode)))
 
-/** Makes options serializable. `restoreConfigCode` reverses it. */
-export const omitConfigCode = (options: ClusterOptionsInput): ClusterOptionsInput =>
-  Object.fromEntries(
+/** Makes options serializable, and names the release, whose default may change. `restoreConfigCode` reverses it. */
+export const toRecordedOptions = ({
+  kubernetesVersion = DEFAULT_KUBERNETES_VERSION,
+  ...options
+}: ClusterOptionsInput): ClusterOptionsInput => ({
+  kubernetesVersion,
+  ...Object.fromEntries(
     Object.entries(options).map(([name, value]) => [name, containsCode(value) ? CODE_PLACEHOLDER : value]),
-  )
+  ),
+})
 
 export const needsConfigCode = (options: object): boolean => Object.values(options).includes(CODE_PLACEHOLDER)
 
@@ -106,7 +112,10 @@ export function restoreConfigCode(options: ClusterOptionsInput): ClusterOptionsI
   )
 }
 
-export const recordCluster = ({ recording }: Cluster) => ({ ...recording, setting: omitConfigCode(recording.setting) })
+export const recordCluster = ({ recording }: Cluster) => ({
+  ...recording,
+  setting: toRecordedOptions(recording.setting),
+})
 
 /** The built-in resources of the selected release, and the config file's custom ones. */
 export function getConfiguredProfile(flags: ClusterOptionsInput = {}): ApiProfile {

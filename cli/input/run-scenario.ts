@@ -14,7 +14,7 @@ import { getErrorMessage, InvalidInputError, JobError, trackRunForCrashReport } 
 import type { ScriptStep } from '../inspector/protocol.ts'
 import { recordScript } from '../inspector/script.ts'
 import { applyManifestInput } from './apply-manifests.ts'
-import { omitConfigCode, restoreConfigCode, withConfig } from './config.ts'
+import { restoreConfigCode, toRecordedOptions, withConfig } from './config.ts'
 import { interceptExit } from './intercept-exit.ts'
 import type { LoadedScenario } from './load.ts'
 import { type RunRecording, type ScenarioSetup, toRecordedFailure, toScenarioSetting } from './recording-setup.ts'
@@ -24,7 +24,7 @@ export const createScenarioSetup = (
   { initialManifests }: LoadedScenario,
   overrides: Partial<ClusterOptions>,
   strategy: ScenarioSetup['strategy'],
-): ScenarioSetup => ({ defaults: omitConfigCode(withConfig({})), overrides, initialManifests, strategy })
+): ScenarioSetup => ({ defaults: toRecordedOptions(withConfig({})), overrides, initialManifests, strategy })
 
 /** A scenario from a file, with its setup. */
 export class ScenarioRunner {

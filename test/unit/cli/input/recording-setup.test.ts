@@ -16,7 +16,10 @@ test('options that are plain data are recorded, so the operations replay without
   const runner = new ScenarioRunner(loaded, createScenarioSetup(loaded, { nodes: 3 }, { kind: 'once' }))
   const { cluster } = runner.run({ seed: 8 })
   const recording = runner.record(cluster.recording)
-  expect(recording.setting).toEqual({ ...scenario?.options, nodes: 3, seed: 8 })
+  // The release is named although it is the default, which may change.
+  const { kubernetesVersion } = cluster.options
+  expect(recording.setting).toEqual({ ...scenario?.options, kubernetesVersion, nodes: 3, seed: 8 })
+  expect(recording.test).toMatchObject({ setup: { defaults: { kubernetesVersion } } })
   const replayed = await createClusterForReplay(JSON.parse(JSON.stringify(recording.setting)))
   replayRecording(replayed.system, recording)
   expect([replayed.now, replayed.get('nodes')]).toEqual([cluster.now, cluster.get('nodes')])
