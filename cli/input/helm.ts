@@ -59,6 +59,12 @@ export function renderChart(
   }
 }
 
+/** The values of Helm's flags. Helm adds its own list of built-in API versions to `apiVersions`. */
+export const getHelmCapabilities = ({ features, resources }: ApiProfile) => ({
+  kubeVersion: getGitVersion(features.release),
+  apiVersions: [...new Set(resources.flatMap(({ apiVersion, kind }) => [apiVersion, `${apiVersion}/${kind}`]))].join(),
+})
+
 function runHelmTemplate(
   chart: string,
   flags: readonly string[],
@@ -67,9 +73,7 @@ function runHelmTemplate(
   options: HelmOptions,
 ): string {
   const { namespace = 'default', values = [], set = [], release = getReleaseName(chart) } = options
-  const apiVersions = new Set(
-    profile.resources.flatMap(({ apiVersion, kind }) => [apiVersion, `${apiVersion}/${kind}`]),
-  )
+  const { kubeVersion, apiVersions } = getHelmCapabilities(profile)
   const output = runTool(
     chart,
     'helm',
@@ -77,8 +81,8 @@ function runHelmTemplate(
       'template',
       '--include-crds',
       '--skip-tests',
-      `--kube-version=${getGitVersion(profile.features.release)}`,
-      `--api-versions=${[...apiVersions].join()}`,
+      `--kube-version=${kubeVersion}`,
+      `--api-versions=${apiVersions}`,
       `--namespace=${namespace}`,
       ...values.map((file) => `--values=${file}`),
       ...set.map((value) => `--set=${value}`),

@@ -1,10 +1,13 @@
 /** Builds kustomizations, and traces each object to the file that defines it. */
+
 import { existsSync, mkdtempSync, readFileSync, realpathSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, relative, resolve } from 'node:path'
 import { parseDocument } from 'yaml'
+import type { ApiProfile } from '#api/schema/schema'
 import type { ManifestText } from '#manifests/manifests'
 import { InvalidInputError } from '../errors.ts'
+import { getHelmCapabilities } from './helm.ts'
 import { findKustomization, KustomizationAudit, listBases } from './kustomize-audit.ts'
 import { type InputPermissions, runTool } from './run-tool.ts'
 
@@ -46,8 +49,10 @@ export function omitKustomizeBases(folder: string, paths: readonly string[]): st
   return paths.filter(isRoot)
 }
 
-function build(input: string, folder: string, permissions: InputPermissions): string {
-  const args = permissions.enableHelm ? ['--enable-helm', folder] : [folder]
+function build(input: string, folder: string, profile: ApiProfile, permissions: InputPermissions): string {
+  const { kubeVersion, apiVersions } = getHelmCapabilities(profile)
+  const helmFlags = ['--enable-helm', `--helm-kube-version=${kubeVersion}`, `--helm-api-versions=${apiVersions}`]
+  const args = [...(permissions.enableHelm ? helmFlags : []), folder]
   const output =
     runTool(input, 'kustomize', ['build', ...args], permissions) ??
     runTool(input, 'kubectl', ['kustomize', ...args], permissions)
@@ -61,9 +66,10 @@ function build(input: string, folder: string, permissions: InputPermissions): st
 export function renderKustomization(
   folder: string,
   root: string,
+  profile: ApiProfile,
   permissions: InputPermissions,
 ): readonly ManifestText[] {
-  new KustomizationAudit(root, permissions, (path) => build(folder, path, permissions)).checkFolder(folder)
+  new KustomizationAudit(root, permissions, (path) => build(folder, path, profile, permissions)).checkFolder(folder)
   const kustomization = findKustomization(folder) ?? folder
   // Only a kustomization can ask for origins, so a temporary one includes the user's.
   const wrapper = realpathSync(mkdtempSync(join(tmpdir(), 'orrery-kustomize-')))
@@ -73,10 +79,10 @@ export function renderKustomization(
     const sortOptions = parseDocument(readFileSync(kustomization, 'utf8')).get('sortOptions')
     const content = { resources: [relative(wrapper, target)], buildMetadata: ['originAnnotations'], sortOptions }
     writeFileSync(join(wrapper, 'kustomization.yaml'), JSON.stringify(content))
-    output = build(folder, wrapper, permissions)
+    output = build(folder, wrapper, profile, permissions)
   } catch {
     // This gives an error without the wrapper in it, and supports versions that have no `buildMetadata`.
-    output = build(folder, target, permissions)
+    output = build(folder, target, profile, permissions)
   } finally {
     rmSync(wrapper, { recursive: true })
   }

@@ -78,7 +78,7 @@ function readInput(path: string, root: string, profile: ApiProfile, flags: Input
   if (!isManifestPath(path))
     throw new InvalidInputError(`${path}: not a manifest (.yaml, .yml, .json) or a folder of manifests`)
   if (isStandardInput(path)) return [{ file: '<stdin>', text: readStandardInput() }]
-  if (findKustomization(path) !== undefined && !isChart(path)) return renderKustomization(path, root, flags)
+  if (findKustomization(path) !== undefined && !isChart(path)) return renderKustomization(path, root, profile, flags)
   return isChart(path) ? renderChart(path, root, profile, flags) : [{ file: path, text: readTextFile(path) }]
 }
 

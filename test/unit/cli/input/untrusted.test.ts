@@ -197,6 +197,11 @@ test('Helm inflation needs --enable-helm, and even then runs no program and fetc
   expect(() => loadNames(inflate('releaseName: r', link), flags)).toThrow('is a link that leaves')
   skipUnlessInstalled(context, 'helm and kustomize', isInstalled('helm') && isInstalled('kustomize'))
   expect(loadNames(inflate('releaseName: r'), flags)).toEqual(['a'])
+  const probe = '{{ .Capabilities.KubeVersion.Minor }}-{{ .Capabilities.APIVersions.Has "apps/v1/Deployment" }}'
+  const capabilities = {
+    'app/charts/c/templates/a.yaml': `apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: v${probe}`,
+  }
+  expect(loadNames(inflate('releaseName: r', capabilities), flags)).toEqual(['v32-true'])
 })
 
 test.each(['enableHelm: true', 'allowRemote: true', 'allowedWebhookHosts: [example.invalid]'])(
