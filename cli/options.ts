@@ -9,7 +9,7 @@ import {
   type OptionValues,
 } from '@commander-js/extra-typings'
 import type { FeatureGates } from '#api/versions/features'
-import { getNewestApiProfile } from '#api/versions/profile'
+import { createMergedApiProfile } from '#api/versions/profile'
 import { DEFAULT_KUBERNETES_VERSION, KUBERNETES_VERSIONS } from '#api/versions/releases'
 import type { NodePool } from '#cluster/options/node-options'
 import { parseOptions } from '#cluster/options/parse'
@@ -68,7 +68,7 @@ function readFileFlag(file: string): string {
 
 /** @throws {InvalidInputError} When the dump is not a valid manifest. */
 function readClusterDumpFlag(file: string): readonly ApiObject[] {
-  const objects = loadManifestPaths([file], getNewestApiProfile()).manifests.map(({ object }) => object)
+  const objects = loadManifestPaths([file], createMergedApiProfile()).manifests.map(({ object }) => object)
   if (getNodesFromClusterDump(objects).size === 0) throw new InvalidArgumentError('The dump contains no Node.')
   return objects
 }

@@ -1,11 +1,15 @@
 /** `orrery schedule`: explains where the scheduler would place a pod, without running a cluster. */
+
 import { Command, Option } from '@commander-js/extra-typings'
 import { parse } from 'yaml'
 import { applyDefaults } from '#api/defaults/defaults'
-import { findResourceByAlias } from '#api/schema/schema'
-import { getNewestApiProfile } from '#api/versions/profile'
-import { resolveClusterOptions } from '#cluster/options/options'
+import { type ApiProfile, findResourceByAlias } from '#api/schema/schema'
+import { resolveFeatures } from '#api/versions/features'
+import { createMergedApiProfile, getApiProfile } from '#api/versions/profile'
+import { type ClusterOptions, resolveClusterOptions } from '#cluster/options/options'
 import { resolveSchedulerConfiguration } from '#cluster/options/scheduler-options'
+import { toSimulatorAssumption } from '#cluster/queries/assumptions'
+import { detectGatedFieldsInDump, detectOtherDumpRelease } from '#cluster/topology/dump'
 import { buildSchedulerCache } from '#control-plane/kube-scheduler/cache/dump'
 import { parseSchedulerConfiguration } from '#control-plane/kube-scheduler/configuration/configuration'
 import { formatConfigProblem } from '#control-plane/kube-scheduler/configuration/field-reader'
@@ -17,11 +21,13 @@ import type { ApiObject, Pod } from '#protocol/objects'
 import { getErrorMessage, InvalidInputError } from '../errors.ts'
 import { activateConfig, findDefaultConfigFile, withConfig } from '../input/config.ts'
 import { loadManifestPaths, readTextFile } from '../input/manifests.ts'
+import { addVersionFlags, toClusterOptions } from '../options.ts'
+import { formatAssumptionSummary } from '../output/assumptions.ts'
 import { formatSchedulingExplanation } from '../output/scheduling-explanation.ts'
-import { printJson, printLine } from '../output/terminal.ts'
+import { printErrorLine, printJson, printLine } from '../output/terminal.ts'
 
 export const scheduleCommand = () =>
-  new Command('schedule')
+  addVersionFlags(new Command('schedule'))
     .description('explain which node a pod would be scheduled on, and why other nodes are rejected')
     .requiredOption('--cluster <dump>', 'a cluster dump (kubectl get nodes,pods,… -A -o yaml) or manifests')
     .requiredOption('--pod <manifest>', 'the pods to schedule; each is evaluated independently')
@@ -32,8 +38,12 @@ export const scheduleCommand = () =>
       new Option('--annotations', 'print the results as kube-scheduler-simulator annotations').conflicts('json'),
     )
     .action(async (flags) => {
-      const profiles = await loadSchedulerProfiles(flags.config)
-      const explanations = explainSchedulingFromFiles(flags.cluster, flags.pod, profiles)
+      const { config } = flags
+      const isModule = typeof config === 'string' && /\.[cm]?[jt]s$/.test(config)
+      if (config !== false) await activateConfig(isModule ? config : findDefaultConfigFile())
+      const options = resolveClusterOptions(withConfig(toClusterOptions(flags)))
+      const profiles = loadSchedulerProfiles(options, isModule || typeof config !== 'string' ? undefined : config)
+      const explanations = explainSchedulingFromFiles(flags.cluster, flags.pod, profiles, resolveFeatures(options))
       if (flags.json === true) printJson(explanations)
       else if (flags.annotations === true)
         printJson(explanations.map((explanation) => toSchedulerSimulatorAnnotations(explanation, explanation.best[0])))
@@ -42,7 +52,8 @@ export const scheduleCommand = () =>
     })
 
 /**
- * Explains the placement of each pod in `podFile` on the cluster in `dumpFile`.
+ * Explains the placement of each pod in `podFile` on the cluster in `dumpFile`. Fields that the release drops are
+ * reported on standard error.
  *
  * @throws {InvalidInputError} When a file is invalid or `podFile` has no Pod.
  */
@@ -50,24 +61,28 @@ export function explainSchedulingFromFiles(
   dumpFile: string,
   podFile: string,
   profiles: readonly SchedulerProfile[] = [DEFAULT_SCHEDULER_PROFILE],
+  features = resolveFeatures(),
 ): readonly SchedulingExplanation[] {
-  const cluster = loadManifestPaths([dumpFile], getNewestApiProfile()).manifests
-  const pods = extractPods(loadManifestPaths([podFile], getNewestApiProfile()).manifests, podFile)
-  const schedulerState = { cache: buildSchedulerCache(cluster.map(withApiDefaults)), profiles, nextNode: 0 }
-  return pods.map((pod) => explainScheduling(schedulerState, withPriority(pod, cluster)))
+  const api = getApiProfile(features)
+  const cluster = loadManifestPaths([dumpFile], createMergedApiProfile()).manifests
+  const pods = loadManifestPaths([podFile], api).manifests.filter(({ resource }) => resource === 'pods')
+  if (pods.length === 0) throw new InvalidInputError(`${podFile}: has no Pod`)
+  const objects = [...cluster, ...pods].map(({ object }) => object)
+  const uses = [...detectOtherDumpRelease(objects, features.release), ...detectGatedFieldsInDump(objects, api)]
+  for (const line of formatAssumptionSummary(uses.map(toSimulatorAssumption))) printErrorLine(line)
+  const schedulerState = {
+    cache: buildSchedulerCache(cluster.map((entry) => withApiDefaults(entry, api))),
+    profiles: profiles.map((profile) => ({ ...profile, features })),
+    nextNode: 0,
+  }
+  return pods.map((pod) =>
+    explainScheduling(schedulerState, withPriority(withApiDefaults(pod, api).object as Pod, cluster)),
+  )
 }
 
-function extractPods(objects: readonly ManifestObject[], file: string): readonly Pod[] {
-  const pods = objects
-    .filter(({ resource }) => resource === 'pods')
-    .map((entry) => withApiDefaults(entry).object as Pod)
-  if (pods.length === 0) throw new InvalidInputError(`${file}: has no Pod`)
-  return pods
-}
-
-/** Applies the defaults that the API server would set. */
-function withApiDefaults({ resource, object }: ManifestObject): ManifestObject {
-  const resourceInfo = findResourceByAlias(getNewestApiProfile(), resource)
+/** Applies the defaults that the API server would set, and drops the fields of disabled gates. */
+function withApiDefaults({ resource, object }: ManifestObject, api: ApiProfile): ManifestObject {
+  const resourceInfo = findResourceByAlias(api, resource)
   return { resource, object: (resourceInfo === undefined ? object : applyDefaults(resourceInfo, object)) as ApiObject }
 }
 
@@ -86,11 +101,8 @@ function withPriority(pod: Pod, cluster: readonly ManifestObject[]): Pod {
 }
 
 /** A KubeSchedulerConfiguration replaces that of the default config file, whose plugins it may name. */
-async function loadSchedulerProfiles(file: string | false | undefined): Promise<readonly SchedulerProfile[]> {
-  const isModule = typeof file === 'string' && /\.[cm]?[jt]s$/.test(file)
-  if (file !== false) await activateConfig(isModule ? file : findDefaultConfigFile())
-  const options = resolveClusterOptions(withConfig({}))
-  if (isModule || typeof file !== 'string') return resolveSchedulerConfiguration(options).profiles
+function loadSchedulerProfiles(options: ClusterOptions, file: string | undefined): readonly SchedulerProfile[] {
+  if (file === undefined) return resolveSchedulerConfiguration(options).profiles
   const permitPlugins = options.permitPlugins.map(({ id }) => id)
   const { configuration, problems } = parseSchedulerConfiguration(
     readYaml(file),

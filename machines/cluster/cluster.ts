@@ -40,8 +40,9 @@ import { type ActorFilter, getActor, listActors, spawnActor } from './queries/ac
 import {
   isModelledWithOptions,
   isUnmodelledBehaviour,
+  listOptionAssumptions,
   listSimulatorAssumptions,
-  listStoredGateAssumptions,
+  mergeSimulatorAssumptions,
   UnmodelledFeatureError,
 } from './queries/assumptions.ts'
 import { type CloudView, readCloud } from './queries/cloud-view.ts'
@@ -174,7 +175,7 @@ export class Cluster {
    * cluster.assumptions.filter(({ category }) => category === 'unmodelled')
    */
   get assumptions(): readonly SimulatorAssumption[] {
-    const all = [...listStoredGateAssumptions(this.options), ...listSimulatorAssumptions(this.system)]
+    const all = mergeSimulatorAssumptions(listOptionAssumptions(this.options), listSimulatorAssumptions(this.system))
     return all.filter(({ feature }) => !isModelledWithOptions(feature, this.options))
   }
 

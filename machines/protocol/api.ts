@@ -122,7 +122,7 @@ export interface Status {
    * over HTTP. Every failure of a conversion webhook counts.
    */
   readonly unavailableBackend?: 'etcd' | 'kubelet' | 'webhook'
-  /** Names another Kubernetes release that accepts an invalid field. Over HTTP it is sent as a warning. */
+  /** Names another Kubernetes release that accepts what was refused. Over HTTP it is sent as a warning. */
   readonly releaseHint?: string
 }
 export interface StatusDetails {

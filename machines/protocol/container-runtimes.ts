@@ -19,11 +19,11 @@ export const CONTAINER_RUNTIME_NAMES = ['containerd', 'cri-o', 'docker'] as cons
 /** `docker` is Docker Engine behind cri-dockerd. */
 export type ContainerRuntimeName = (typeof CONTAINER_RUNTIME_NAMES)[number]
 
-/** The Node's `containerRuntimeVersion` and the kubelet's `--container-runtime-endpoint`. */
+/** The Node's `containerRuntimeVersion` and the kubelet's `--container-runtime-endpoint`. CRI-O follows Kubernetes' releases. */
 export const CONTAINER_RUNTIMES = {
-  containerd: { version: 'containerd://1.6.20', socket: '/run/containerd/containerd.sock' },
-  'cri-o': { version: 'cri-o://1.32.4', socket: '/var/run/crio/crio.sock' },
-  docker: { version: 'docker://27.5.1', socket: '/var/run/cri-dockerd.sock' },
+  containerd: { getVersion: () => 'containerd://1.6.20', socket: '/run/containerd/containerd.sock' },
+  'cri-o': { getVersion: (release: string) => `cri-o://${release}.0`, socket: '/var/run/crio/crio.sock' },
+  docker: { getVersion: () => 'docker://27.5.1', socket: '/var/run/cri-dockerd.sock' },
 } as const
 
 export const isContainerRuntimeName = (name: string): boolean => Object.hasOwn(CONTAINER_RUNTIMES, name)

@@ -1,4 +1,5 @@
 /** Static pods, which a kubelet runs from its manifest directory, and the mirror pods that show them in the API. */
+import type { RecordDiagnosticNoteEffect } from '#runtime/contract'
 import type { ApiObject, Pod } from './objects.ts'
 
 /** On a mirror pod, the UID of its static pod. */
@@ -19,4 +20,6 @@ export interface StaticPodManifestChanged {
   readonly key: string
   /** Defaulted and validated, with its hash as UID. */
   readonly pod?: Pod
+  /** Reports the fields of the manifest that the release drops or only stores. */
+  readonly notes?: readonly RecordDiagnosticNoteEffect[]
 }

@@ -96,6 +96,11 @@ const RULES: ReadonlyMap<string, readonly Rule[]> = new Map(
     'csidrivers.storage.k8s.io': [rule('csi-driver', 'spec.attachRequired', (required) => required === false)],
     'networkpolicies.networking.k8s.io': [rule('network-policy', 'spec')],
     'servicecidrs.networking.k8s.io': [rule('service-cidr', 'metadata.name', (name) => name !== 'kubernetes')],
+    resourcequotas: [
+      rule('device-allocation', 'spec.hard', (hard) =>
+        Object.keys(hard as object).some((name) => name.endsWith('.deviceclass.resource.k8s.io/devices')),
+      ),
+    ],
     'ipaddresses.networking.k8s.io': [rule('service-cidr', 'spec')],
     'ingresses.networking.k8s.io': [rule('ingress', 'spec')],
     'apiservices.apiregistration.k8s.io': [rule('api-service', 'spec.service')],

@@ -10,13 +10,19 @@ const DESCRIBE_CONTAINER = 'Describe the container with the `orrery.dev/behaviou
 export const SIMULATION_GAPS = {
   'dropped-field': {
     category: 'unmodelled',
-    assumed: 'The API server of this Kubernetes version drops a field whose feature gate is off, so it has no effect.',
+    assumed:
+      'This Kubernetes version lacks a field or kind, or its feature gate is off, so it is dropped and has no effect.',
     override: 'Set `kubernetesVersion` (`--kube-version`) or `featureGates` (`--feature-gates`) as in your cluster.',
   },
   'stored-feature': {
     category: 'unmodelled',
     assumed: 'A feature gate decides which fields are stored, but the behaviour behind it is not simulated.',
     override: 'Test this feature on a real cluster.',
+  },
+  'dump-release': {
+    category: 'guess',
+    assumed: 'The nodes of the dump ran another release, but the simulated one applies to all its objects.',
+    override: 'Set `kubernetesVersion` (`--kube-version`) as in your cluster.',
   },
   'admission-webhook': {
     category: 'guess',
@@ -123,7 +129,8 @@ export const SIMULATION_GAPS = {
   },
   'device-allocation': {
     category: 'guess',
-    assumed: 'The devices of a ResourceClaim are available on every node. The claim is neither allocated nor reserved.',
+    assumed:
+      'The devices of a ResourceClaim are available on every node. It is not allocated, reserved or counted in device quotas.',
     override: 'Restrict the pod to the nodes with such devices, or request an extended resource of a node pool.',
   },
   'tmpfs-limit': {

@@ -1,13 +1,12 @@
 /** The fields that the API server drops while their gate is disabled (`dropDisabledFields` in pkg/api/pod and others). */
-import { getOwnProperty } from '#base/collections/own-property'
+import { memoize } from '#base/collections/memoize'
 import { dropImageVolumes, omitFields, omitNestedFields } from '../schema/omit-fields.ts'
-import type { Schema } from '../schema/schema.ts'
 import { type Feature, type FeatureGate, type Features, isEnabled } from './features.ts'
 
 type Json = Readonly<Record<string, unknown>>
 
 interface GatedField {
-  /** The Go type, without `io.k8s.api.`. */
+  /** The Go type with its package and version, such as `core.v1.Pod`. */
   readonly type: string
   /** A field of that type, or of one of its structs: `spec.volumeAttributesClassName`. */
   readonly path: string
@@ -31,12 +30,14 @@ const GATED_FIELDS: readonly GatedField[] = [
     hostnameOverride: 'HostnameOverride',
     resources: 'PodLevelResources',
     resourceClaims: 'DynamicResourceAllocation',
+    workloadRef: 'GenericWorkload',
+    schedulingGroup: 'GenericWorkload',
   }),
   {
     type: 'core.v1.PodSpec',
     path: 'volumes',
     gate: 'ImageVolume',
-    when: (volumes: readonly (Json | null)[]) => volumes.some((volume) => Boolean(volume?.image)),
+    when: (volumes: unknown) => Array.isArray(volumes) && volumes.some((volume: Json | null) => volume?.image),
     drop: dropImageVolumes,
   },
   {
@@ -46,6 +47,14 @@ const GATED_FIELDS: readonly GatedField[] = [
     neutral: 'Merge',
   },
   ...fieldsOf(['core.v1.PodStatus', 'core.v1.PodCondition'], { observedGeneration: 'PodObservedGenerationTracking' }),
+  ...fieldsOf(['core.v1.PodStatus'], {
+    resources: 'InPlacePodLevelResourcesVerticalScaling',
+    allocatedResources: 'InPlacePodLevelResourcesVerticalScaling',
+    nodeAllocatableResourceClaimStatuses: 'DRANodeAllocatableResources',
+  }),
+  ...fieldsOf(['core.v1.ResourceHealth'], { message: 'ResourceHealthStatusMessage' }),
+  ...fieldsOf(['core.v1.VolumeMountStatus'], { volumeStatus: 'ImageVolumeWithDigest' }),
+  ...fieldsOf(['core.v1.NodeStatus'], { declaredFeatures: 'NodeDeclaredFeatures' }),
   ...fieldsOf(['core.v1.PodSecurityContext'], { seLinuxChangePolicy: 'SELinuxChangePolicy' }),
   ...fieldsOf(['core.v1.Container', 'core.v1.EphemeralContainer'], {
     resizePolicy: 'InPlacePodVerticalScaling',
@@ -141,21 +150,43 @@ const GATED_FIELDS: readonly GatedField[] = [
   ...fieldsOf(['discovery.v1.EndpointHints'], { forNodes: 'PreferSameTrafficDistribution' }),
   ...fieldsOf(['storage.v1.CSIDriverSpec'], {
     nodeAllocatableUpdatePeriodSeconds: 'MutableCSINodeAllocatableCount',
+    serviceAccountTokenInSecrets: 'CSIServiceAccountTokenSecrets',
+    preventPodSchedulingIfMissing: 'VolumeLimitScaling',
   }),
   ...fieldsOf(['storage.v1.VolumeError'], { errorCode: 'MutableCSINodeAllocatableCount' }),
+  ...fieldsOf(
+    ['apiextensions.v1.CustomResourceDefinitionStatus', 'apiextensions.v1.CustomResourceDefinitionCondition'],
+    { observedGeneration: 'CRDObservedGenerationTracking' },
+  ),
+  ...fieldsOf(['resource.v1.DeviceRequest'], { firstAvailable: 'DRAPrioritizedList' }),
+  ...fieldsOf(['resource.v1.ExactDeviceRequest'], { adminAccess: 'DRAAdminAccess' }),
+  ...fieldsOf(['resource.v1.ExactDeviceRequest', 'resource.v1.DeviceSubRequest'], { tolerations: 'DRADeviceTaints' }),
+  ...fieldsOf(['resource.v1.DeviceConstraint'], { distinctAttribute: 'DRAConsumableCapacity' }),
+  ...fieldsOf(['resource.v1.Device'], { nodeAllocatableResourceMappings: 'DRANodeAllocatableResources' }),
+  ...fieldsOf(['resource.v1.DeviceAttribute'], {
+    bools: 'DRAListTypeAttributes',
+    ints: 'DRAListTypeAttributes',
+    strings: 'DRAListTypeAttributes',
+    versions: 'DRAListTypeAttributes',
+  }),
 ]
 
-const FIELDS_BY_DEFINITION = new Map<string | undefined, readonly GatedField[]>(
-  GATED_FIELDS.map(({ type }) => [`io.k8s.api.${type}`, GATED_FIELDS.filter((field) => field.type === type)]),
+/** @param definition The OpenAPI name of a Go type, such as `io.k8s.api.core.v1.PodSpec`. */
+export const listGatedFields = memoize((definition: string): readonly GatedField[] =>
+  GATED_FIELDS.filter(({ type }) => definition.endsWith(`.${type}`)),
 )
 
-function isUsed({ path, when }: GatedField, object: Json): boolean {
+/** Returns undefined unless the object has a value that needs the gate. */
+export function getGatedValue({ path, when }: GatedField, object: object): unknown {
   const value = path.split('.').reduce<unknown>((parent, name) => (parent as Json | undefined)?.[name], object)
-  return value !== undefined && value !== null && when?.(value as never) !== false
+  return value === undefined || value === null || when?.(value as never) === false ? undefined : value
 }
 
+export const isDropped = ({ gate, since }: GatedField, features: Features): boolean =>
+  !isEnabled(features, gate) && (since === undefined || isEnabled(features, since))
+
 function dropField(object: Json, field: GatedField): Json {
-  if (!isUsed(field, object)) return object
+  if (getGatedValue(field, object) === undefined) return object
   if (field.drop !== undefined) return field.drop(object)
   const [name = '', nested] = field.path.split('.')
   return nested === undefined ? omitFields(object, name) : omitNestedFields(object, name, nested)
@@ -163,38 +194,6 @@ function dropField(object: Json, field: GatedField): Json {
 
 /** Returns the function that drops the disabled fields of a Go type, or undefined if it has none. */
 export function findDisabledFieldDropper(definition: string, features: Features): ((object: Json) => Json) | undefined {
-  const disabled = FIELDS_BY_DEFINITION.get(definition)?.filter(
-    ({ gate, since }) => !isEnabled(features, gate) && (since === undefined || isEnabled(features, since)),
-  )
-  return disabled?.length ? (object) => disabled.reduce(dropField, object) : undefined
-}
-
-interface GatedFieldUse {
-  /** Such as `spec.template.spec.containers[0].resizePolicy`. */
-  readonly field: string
-  readonly gate: FeatureGate
-  /** The value means the same as omitting the field. */
-  readonly isNeutral: boolean
-}
-
-/** Lists the gated fields that an object or a merge patch sets, whether or not their gates are enabled. */
-export function listGatedFieldUses(schema: Schema, value: unknown, path = ''): GatedFieldUse[] {
-  if (typeof value !== 'object' || value === null) return []
-  const { items, properties, definition } = schema
-  if (Array.isArray(value))
-    return items ? value.flatMap((item, i) => listGatedFieldUses(items, item, `${path}[${i}]`)) : []
-  const prefix = path === '' ? '' : `${path}.`
-  const own = (FIELDS_BY_DEFINITION.get(definition) ?? []).filter((field) => isUsed(field, value as Json))
-  const nested = Object.entries(value).flatMap(([name, child]) => {
-    const property = name === 'metadata' ? undefined : getOwnProperty(properties, name)
-    return property ? listGatedFieldUses(property, child, prefix + name) : []
-  })
-  return [
-    ...own.map(({ path: name, gate, neutral }) => ({
-      field: prefix + name,
-      gate,
-      isNeutral: neutral !== undefined && (value as Json)[name] === neutral,
-    })),
-    ...nested,
-  ]
+  const disabled = listGatedFields(definition).filter((field) => isDropped(field, features))
+  return disabled.length > 0 ? (object) => disabled.reduce(dropField, object) : undefined
 }

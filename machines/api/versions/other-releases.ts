@@ -1,8 +1,12 @@
 /** Recognizes fields and kinds that only other releases have, so that errors can name those releases. */
+
+import { memoize } from '#base/collections/memoize'
 import { getOwnProperty } from '#base/collections/own-property'
 import { guessPlural } from '../meta/plural.ts'
 import { formatApiVersion, type Schema, type SchemaWithUnresolvedRefs } from '../schema/schema.ts'
 import { definitions } from './data/definitions.generated.ts'
+import { describeGateDefault, type Features, isEnabled, resolveFeatures } from './features.ts'
+import { listGatedFields } from './gated-fields.ts'
 import { selectRelease } from './marks.ts'
 import { listBuiltInResources } from './profile.ts'
 import { KUBERNETES_VERSIONS, type KubernetesVersion, NEWEST_KUBERNETES_VERSION } from './releases.ts'
@@ -26,14 +30,39 @@ export function getFieldReleaseHint(schema: Schema, path: string): string | unde
       name.startsWith('[') ? outer?.items : (getOwnProperty(outer?.properties, name) ?? outer?.additionalProperties),
     schema,
   )
-  if (parent?.definition === undefined || parent.features === undefined) return undefined
-  const table = { parent: definitions[parent.definition] }
-  const releases = KUBERNETES_VERSIONS.filter((release) => {
-    const { parent: selected } = selectRelease<SchemaWithUnresolvedRefs>(table, release)
-    return getOwnProperty(selected?.properties, field) !== undefined
-  })
-  return releases.length === 0 ? undefined : `"${path}" ${describeReleases(releases, parent.features.release)}`
+  const releases = parent && describeFieldReleases(parent, field)
+  return releases && `"${path}" ${releases}`
 }
+
+/** Says which releases have a field that `parent` lacks, or returns undefined if none has. */
+export function describeFieldReleases({ definition, features }: Schema, field: string): string | undefined {
+  if (definition === undefined || features === undefined) return undefined
+  const releases = KUBERNETES_VERSIONS.filter((release) => listFieldNames(definition)(release).includes(field))
+  const [first] = releases
+  if (first === undefined) return undefined
+  const gate = listGatedFields(definition).find(({ path }) => path === field)?.gate
+  const isDroppedAtFirst = gate !== undefined && !isEnabled(resolveFeatures({ kubernetesVersion: first }), gate)
+  return (
+    describeReleases(releases, features.release) + (isDroppedAtFirst ? `; ${describeGateDefault(features, gate)}` : '')
+  )
+}
+
+const listFieldNames = memoize((definition: string) =>
+  memoize((release: KubernetesVersion) => {
+    const { schema } = selectRelease<SchemaWithUnresolvedRefs>({ schema: definitions[definition] }, release)
+    return Object.keys(schema?.properties ?? {})
+  }),
+)
+
+/** Says where a subresource exists that the cluster does not serve. */
+export const getSubresourceReleaseHint = (
+  features: Features,
+  resource: string,
+  subresource: string,
+): string | undefined =>
+  resource === 'pods' && subresource === 'resize'
+    ? `pods/resize is not served: ${describeGateDefault(features, 'InPlacePodVerticalScaling')}`
+    : undefined
 
 /** The kinds that no supported release serves by default, by API group. */
 const PRERELEASE_KINDS: Readonly<Record<string, readonly string[]>> = {

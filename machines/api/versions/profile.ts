@@ -30,6 +30,14 @@ export const getApiProfile = memoizeByIdentity(
 export const getNewestApiProfile = (): ApiProfile =>
   getApiProfile(resolveFeatures({ kubernetesVersion: NEWEST_KUBERNETES_VERSION }))
 
+/** Has the fields of all releases, to read a dump that may come from any of them. Restoring it applies the chosen one. */
+export const createMergedApiProfile = (): ApiProfile =>
+  createApiProfile(
+    resolveFeatures({ kubernetesVersion: NEWEST_KUBERNETES_VERSION }),
+    selectRelease(definitions, 'any'),
+    Object.values(selectRelease<GeneratedResource>(resources, 'any')),
+  )
+
 const RESIZE = { name: 'resize', kind: 'Pod', verbs: ['get', 'patch', 'update'] }
 
 /** `pods/resize` is the only part of a stable API group that a gate switches on and off. */

@@ -6,11 +6,15 @@ import {
   type SimulatorAssumption,
 } from '#api/assumptions/assumption'
 import { SIMULATION_GAPS, type SimulationGapId } from '#api/assumptions/features'
-import { findGateSpec, isEnabledByDefault } from '#api/versions/features'
+import { findGateSpec, isEnabledByDefault, resolveFeatures } from '#api/versions/features'
+import { getApiProfile } from '#api/versions/profile'
+import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import type { ActorSystem } from '#runtime/actor-system'
 import { MAX_DIAGNOSTIC_NOTES_PER_TOPIC } from '#runtime/contract'
 import { getCloudProvider } from '../options/cloud-options.ts'
 import type { ClusterOptions } from '../options/options.ts'
+import { detectGatedFieldsInDump, detectOtherDumpRelease, getNodesFromClusterDump } from '../topology/dump.ts'
+import { parseStaticPod } from '../topology/static-pods.ts'
 import { UsageError } from '../usage-error.ts'
 
 /** Thrown with the option `unmodelled: 'error'` when the cluster has met a feature that is not modelled. */
@@ -33,16 +37,32 @@ export const listSimulatorAssumptions = ({ notes }: Pick<ActorSystem, 'notes'>):
     (notes.get(id)?.values() ?? []).map((use) => ({ ...(use as SimulationGapOccurrence), ...feature })),
   )
 
-/** One assumption for each gate that the options change although the simulation does not follow it. */
-export const listStoredGateAssumptions = ({
-  kubernetesVersion,
-  featureGates,
-}: ClusterOptions): readonly SimulatorAssumption[] =>
+/** The assumptions that no request reveals: those about gates, a dump and static pods. */
+export const listOptionAssumptions = memoizeByIdentity((options: ClusterOptions): readonly SimulatorAssumption[] => {
+  const { objects, staticPods } = options
+  const features = resolveFeatures(options)
+  const uses = [
+    ...detectStoredGates(options),
+    ...detectOtherDumpRelease(objects, features.release),
+    ...(getNodesFromClusterDump(objects).size > 0 ? detectGatedFieldsInDump(objects, getApiProfile(features)) : []),
+    ...Object.entries(staticPods).flatMap(([node, manifests]) =>
+      manifests.flatMap((manifest) => parseStaticPod(manifest, node, features).gatedFields),
+    ),
+  ]
+  return uses.map(toSimulatorAssumption)
+})
+
+export const toSimulatorAssumption = (use: SimulationGapOccurrence): SimulatorAssumption => ({
+  ...use,
+  ...SIMULATION_GAPS[use.feature],
+})
+
+/** Finds the gates that the options change although the simulation does not follow them. */
+const detectStoredGates = ({ kubernetesVersion, featureGates }: ClusterOptions): readonly SimulationGapOccurrence[] =>
   Object.entries(featureGates).flatMap(([gate, value]) => {
     const spec = findGateSpec(gate) ?? {}
     if (spec.modelled || value === isEnabledByDefault(kubernetesVersion, spec)) return []
-    const feature = 'stored-feature'
-    return [{ feature, object: 'Cluster', field: `featureGates.${gate}`, ...SIMULATION_GAPS[feature] }]
+    return [{ feature: 'stored-feature', object: 'Cluster', field: `featureGates.${gate}` }]
   })
 
 /** The API server records these features without knowing that an option installs the component for them. */

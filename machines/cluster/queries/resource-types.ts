@@ -48,6 +48,11 @@ export type ResourceTypes = api.ObjectTypeByResource &
   Named<'resourceclaims' | 'resourceclaim', Stored<api.resource.ResourceClaim>> &
   Named<'resourceclaimtemplates' | 'resourceclaimtemplate', Stored<api.resource.ResourceClaimTemplate>> &
   Named<'resourceslices' | 'resourceslice', Stored<api.resource.ResourceSlice>> &
+  Named<'mutatingadmissionpolicies' | 'mutatingadmissionpolicy', Stored<api.admission.MutatingAdmissionPolicy>> &
+  Named<
+    'mutatingadmissionpolicybindings' | 'mutatingadmissionpolicybinding',
+    Stored<api.admission.MutatingAdmissionPolicyBinding>
+  > &
   Named<'csinodes' | 'csinode', Stored<api.storage.CSINode>> &
   Named<'csidrivers' | 'csidriver', Stored<api.storage.CSIDriver>> &
   Named<
@@ -77,6 +82,11 @@ type WithKind<T> = T extends { apiVersion?: infer Version; kind?: infer Kind }
   ? Input<Omit<T, 'apiVersion' | 'kind'>> & { readonly apiVersion: Version; readonly kind: Kind }
   : never
 
+/** kubernetes-types requires `serviceName`, which the API server does not. */
+interface StatefulSetManifest extends Omit<api.apps.StatefulSet, 'spec'> {
+  spec?: Omit<api.apps.StatefulSetSpec, 'serviceName'> & { serviceName?: string }
+}
+
 type BuiltInManifest = WithKind<
   | api.core.Pod
   | api.core.Node
@@ -95,7 +105,7 @@ type BuiltInManifest = WithKind<
   | api.core.PodTemplate
   | api.apps.Deployment
   | api.apps.ReplicaSet
-  | api.apps.StatefulSet
+  | StatefulSetManifest
   | api.apps.DaemonSet
   | api.apps.ControllerRevision
   | api.batch.Job

@@ -96,7 +96,7 @@ function withNodeAddons(base: Units, node: string, options: ClusterOptions, proc
   const units = options.logging ? [...base, createUnit(logAgentActor.at(node), 'log-agent', agent)] : base
   return addStaticPods(options.systemPods ? withSystemPods(units, node, options, processes) : units, [
     ...listDumpedStaticPods(features)(options.objects).filter(({ spec }) => spec.nodeName === node),
-    ...(getOwnProperty(options.staticPods, node) ?? []).map((manifest) => parseStaticPod(manifest, node, features)),
+    ...(getOwnProperty(options.staticPods, node) ?? []).map((manifest) => parseStaticPod(manifest, node, features).pod),
   ])
 }
 

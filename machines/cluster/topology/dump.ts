@@ -3,11 +3,17 @@
  * Objects specific to the source cluster are dropped.
  */
 
+import { formatObjectId, type SimulationGapOccurrence } from '#api/assumptions/assumption'
+import { detectGatedFields } from '#api/assumptions/gated-fields'
+import { findWorkloadOwner } from '#api/assumptions/origin'
 import { convertToStorageVersion, getStorageResourceInfo } from '#api/conversion/index'
 import { getEstablishedCrdResources } from '#api/crd/served-resources'
 import { applyDefaults } from '#api/defaults/defaults'
 import { withCustomResources } from '#api/schema/custom-resource'
-import { type ApiProfile, findResourceByKind } from '#api/schema/schema'
+import { decodeObject } from '#api/schema/decoding'
+import { type ApiProfile, findResourceByKind, type ResourceInfo } from '#api/schema/schema'
+import { getKindReleaseHint } from '#api/versions/other-releases'
+import type { KubernetesVersion } from '#api/versions/releases'
 import { formatRfc3339, parseTime } from '#base/time/time'
 import { toEtcdKey } from '#control-plane/kube-apiserver/storage/etcd-keys'
 import { deepFreeze } from '#control-plane/kube-apiserver/storage/versioner'
@@ -75,11 +81,57 @@ export function toEtcdRestoreEntries(
       storageInfo,
       normalizeMetadata(object, resourceInfo.namespaced, uids, at),
     )
-    const storedObject = applyDefaults(storageInfo, withInitialState(converted))
+    const storedObject = applyDefaults(storageInfo, withInitialState(withoutUnknownFields(storageInfo, converted)))
     return [{ key: toEtcdKey(storageInfo, objectKey(storedObject)), value: deepFreeze(storedObject) }]
   })
   const restoredKeys = new Set(restored.map(({ key }) => key))
   return [...createNamespaceEntries(portable, profile, at).filter(({ key }) => !restoredKeys.has(key)), ...restored]
+}
+
+/** The dump may come from another release. */
+function withoutUnknownFields({ schema, custom }: ResourceInfo, object: ApiObject): ApiObject {
+  if (custom === true) return object
+  const { value, unknown, error } = decodeObject(schema, object)
+  return unknown.length === 0 || error !== undefined ? object : (value as ApiObject)
+}
+
+/** Reports the kinds and fields of a dump that `profile` drops, and the fields that it keeps without simulating them. */
+export function detectGatedFieldsInDump(
+  objects: readonly ApiObject[],
+  profile: ApiProfile,
+): readonly SimulationGapOccurrence[] {
+  const items = flattenManifestLists(objects).filter((object) => !isClusterSpecific(object))
+  const uids = new Set(items.flatMap(({ metadata }) => metadata.uid ?? []))
+  return items.flatMap((object) => {
+    const { apiVersion, kind, metadata } = object
+    // The workload's template is reported instead.
+    if (uids.has(findWorkloadOwner(object)?.uid ?? '')) return []
+    const resourceInfo = findResourceByKind(profile, apiVersion, kind)
+    if (resourceInfo !== undefined) return detectGatedFields(resourceInfo, object)
+    const detail = getKindReleaseHint(profile.features.release, apiVersion.split('/')[0] ?? '', kind)
+    return detail === undefined
+      ? []
+      : [{ feature: 'dropped-field', object: formatObjectId(kind, metadata), field: 'kind', detail }]
+  })
+}
+
+/** Reports a dump in which no node runs the simulated release. Kubelets may lag behind their control plane. */
+export function detectOtherDumpRelease(
+  objects: readonly ApiObject[],
+  release: KubernetesVersion,
+): readonly SimulationGapOccurrence[] {
+  const versions = [...getNodesFromClusterDump(objects).values()].flatMap(
+    ({ node }) => node.status?.nodeInfo?.kubeletVersion || [],
+  )
+  if (versions.length === 0 || versions.some((version) => version.startsWith(`v${release}.`))) return []
+  return [
+    {
+      feature: 'dump-release',
+      object: 'Cluster',
+      field: 'kubernetesVersion',
+      detail: `${release}, not ${versions[0]}`,
+    },
+  ]
 }
 
 /** Adds the ServiceAccounts that the dump omits although its pods mount their tokens. */

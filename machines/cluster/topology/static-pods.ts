@@ -1,4 +1,7 @@
 /** Turns manifests into static pods, and edits the manifest directories of running nodes. */
+
+import { recordSimulatorAssumption, type SimulationGapOccurrence } from '#api/assumptions/assumption'
+import { detectGatedFields } from '#api/assumptions/gated-fields'
 import { applyDefaults } from '#api/defaults/defaults'
 import { computePodQosClass } from '#api/scheduling/quality-of-service'
 import { findResourceByName, type ResourceInfo } from '#api/schema/schema'
@@ -43,8 +46,16 @@ function withDefaults(manifest: Pod, features: Features): Pod {
   return { ...pod, status: { phase: 'Pending', qosClass: computePodQosClass(pod) } }
 }
 
-/** @throws {UsageError} When the manifest is not exactly one valid Pod. */
-export function parseStaticPod(manifest: string | Manifest, node: string, features: Features): Pod {
+/**
+ * Returns the static pod, and the fields of its manifest that the release drops or only stores.
+ *
+ * @throws {UsageError} When the manifest is not exactly one valid Pod.
+ */
+export function parseStaticPod(
+  manifest: string | Manifest,
+  node: string,
+  features: Features,
+): { readonly pod: Pod; readonly gatedFields: readonly SimulationGapOccurrence[] } {
   const where = `static pod on ${node}`
   const { objects, problems } = readManifests(
     typeof manifest === 'string' ? manifest : JSON.stringify(toApiObject(manifest)),
@@ -59,7 +70,7 @@ export function parseStaticPod(manifest: string | Manifest, node: string, featur
   const causes = validateObjectCreate(getPodResource(features), pod)
   if (causes.length > 0)
     throw new UsageError(`${where}: ${formatInvalidObjectMessage('Pod', '', pod.metadata.name, causes)}`)
-  return pod
+  return { pod, gatedFields: detectGatedFields(getPodResource(features), { ...object, metadata: pod.metadata }) }
 }
 
 /** Recovers the static pods behind the mirror pods of a cluster dump, which the kubelet would otherwise delete. */
@@ -99,8 +110,13 @@ export class StaticPodManifests {
    */
   write<V extends string = never>(node: string, manifest: string | Manifest | UntypedManifest<V>): void {
     this.getKubelet(node)
-    const pod = parseStaticPod(manifest, node, this.features)
-    this.notify(node, { type: 'manifest.changed', key: objectKey(pod), pod })
+    const { pod, gatedFields } = parseStaticPod(manifest, node, this.features)
+    this.notify(node, {
+      type: 'manifest.changed',
+      key: objectKey(pod),
+      pod,
+      notes: gatedFields.map(recordSimulatorAssumption),
+    })
   }
 
   /**

@@ -48,7 +48,8 @@ export class Client {
   send({ method, path, headers = {}, body }: Request): HttpResponse {
     const { system, profile, options } = this.cluster
     const cache = findLatestWatchCache(system, listApiServers(options)) ?? EMPTY_WATCH_CACHE
-    const request = { method, path, headers, body: new TextEncoder().encode(JSON.stringify(body)) }
+    const bytes = body instanceof Uint8Array ? body : new TextEncoder().encode(JSON.stringify(body))
+    const request = { method, path, headers, body: bytes }
     const route = routeHttpRequest({ profile, cache, now: this.now, tokenKey: SIMULATION_SIGNING_KEY }, request, ADMIN)
     if (route.actionType === 'respond') return route.response
     if (route.actionType === 'health') return route.healthyResponse

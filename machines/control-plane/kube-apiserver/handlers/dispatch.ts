@@ -2,6 +2,7 @@
 
 import { omitNestedFields } from '#api/schema/omit-fields'
 import type { ResourceInfo } from '#api/schema/schema'
+import { getSubresourceReleaseHint } from '#api/versions/other-releases'
 import type { ApiRequest, ApiResponse, Status, WatchFailed } from '#protocol/api'
 import type { ApiObject } from '#protocol/objects'
 import { type Address, type CallId, type Effect, endStream, pushToStream, respond } from '#runtime/contract'
@@ -78,8 +79,11 @@ function validateVerb(
   if (subresource === undefined) return resourceInfo.verbs.includes(verb) ? undefined : newMethodNotAllowed()
   const subresourceInfo = resourceInfo.subresourceInfos.find(({ name }) => name === subresource)
   const isCustom = resourceInfo.custom === true
-  if (subresourceInfo === undefined)
-    return isCustom ? newNotFound(resourceInfo.name, objectName) : newResourceNotFound()
+  if (subresourceInfo === undefined) {
+    if (isCustom) return newNotFound(resourceInfo.name, objectName)
+    const releaseHint = getSubresourceReleaseHint(resourceInfo.features, resourceInfo.name, subresource)
+    return { ...newResourceNotFound(), ...(releaseHint && { releaseHint }) }
+  }
   if (!subresourceInfo.verbs.includes(verb))
     return isCustom ? newMethodNotSupported(resourceInfo.name, verb) : newMethodNotAllowed()
   return SERVED_SUBRESOURCES.has(subresource) || isConnectRequest({ subresource }) ? undefined : newResourceNotFound()

@@ -1,5 +1,6 @@
 /** Validates creates and updates, and reports errors as a 422 Invalid Status. */
 
+import { detectGatedFieldsInRequest } from '#api/assumptions/gated-fields'
 import { getRequestedResourceInfo } from '#api/conversion/index'
 import type { ResourceInfo } from '#api/schema/schema'
 import {
@@ -28,15 +29,26 @@ export function rejectInvalidCreate(attempt: RegistryWriteAttempt, object: ApiOb
 function rejectInvalid(
   attempt: RegistryWriteAttempt,
   kind: string,
-  { metadata }: ApiObject,
+  object: ApiObject,
   validate: (resource: ResourceInfo) => readonly FieldError[],
 ): WriteRejection | undefined {
   const resource = getRequestedVersionInfo(attempt)
   const causes = validate(resource)
   if (causes.length === 0) return undefined
-  const status = newInvalidStatus(kind, attempt.resourceInfo.group, metadata.name, causes)
-  const releaseHint = explainRefusal(resource.features, causes, (features) => validate({ ...resource, features }))
+  const status = newInvalidStatus(kind, attempt.resourceInfo.group, object.metadata.name, causes)
+  if (resource.custom === true) return rejectWrite(status)
+  const releaseHint =
+    explainRefusal(resource.features, (features) =>
+      validate({ ...resource, features }).map(({ field = '' }) => field),
+    ) ?? describeDroppedField(attempt, object)
   return rejectWrite(releaseHint === undefined ? status : { ...status, releaseHint })
+}
+
+/** Dropping a field may leave the object invalid, as when it was the only source of a variable. */
+function describeDroppedField({ resourceInfo, request }: RegistryWriteAttempt, object: ApiObject): string | undefined {
+  const uses = detectGatedFieldsInRequest(resourceInfo, request, object)
+  const dropped = uses.find(({ feature }) => feature === 'dropped-field')
+  return dropped && `${dropped.field} was dropped: ${dropped.detail}`
 }
 
 /** Errors for a custom resource use the kind in the object itself. */

@@ -1,7 +1,7 @@
 /** Actions of the write request machine. */
 
 import { recordSimulatorAssumption } from '#api/assumptions/assumption'
-import { detectGatedFields } from '#api/assumptions/gated-fields'
+import { detectGatedFieldsInRequest } from '#api/assumptions/gated-fields'
 import type { ApiResponse, Status } from '#protocol/api'
 import type { EtcdAddress, LeaseReply } from '#protocol/etcd'
 import type { ApiObject } from '#protocol/objects'
@@ -74,7 +74,7 @@ export const writeRequestActions = {
     const attempt = buildRegistryWriteAttempt(context, at)
     const step = prepareWriteForAdmission(attempt, context.current)
     const uses =
-      step.actionType === 'draft' ? detectGatedFields(attempt.resourceInfo, attempt.request, step.object) : []
+      step.actionType === 'draft' ? detectGatedFieldsInRequest(attempt.resourceInfo, attempt.request, step.object) : []
     return [{ step }, uses.map(recordSimulatorAssumption)]
   }),
   'run admission plugins': update((context, _, { at }) => ({

@@ -1,5 +1,5 @@
 /** The actions and guards with which a write request calls webhooks. */
-import { recordSimulatorAssumption } from '#api/assumptions/assumption'
+import { recordSimulatorAssumption, type SimulationGapOccurrence } from '#api/assumptions/assumption'
 import { deepEqual } from '#base/collections/equality'
 import type { ApiObject } from '#protocol/objects'
 import { buildAdmissionAttributes } from '../admission/policies/attributes.ts'
@@ -27,13 +27,18 @@ import { update, updateWithEffects, when } from './events.ts'
 
 type RequestExchange = WebhookExchange<Partial<WriteRequestContext>>
 
-function* mutate(context: WriteRequestContext, attempt: RegistryWriteAttempt): RequestExchange {
+function* mutate(
+  context: WriteRequestContext,
+  attempt: RegistryWriteAttempt,
+  gatedFields: SimulationGapOccurrence[],
+): RequestExchange {
   const webhookWarnings: string[] = []
   const step = yield* dispatchMutatingWebhooks(
     attempt,
     getPreAdmissionObject(context),
     context.current,
     webhookWarnings,
+    gatedFields,
   )
   return { step, webhookWarnings }
 }
@@ -103,7 +108,12 @@ const advance = (start: (context: WriteRequestContext, attempt: RegistryWriteAtt
   )
 
 export const webhookActions = {
-  'call next mutating webhook': advance(mutate),
+  'call next mutating webhook': updateWithEffects((context, _, delivery) => {
+    const gatedFields: SimulationGapOccurrence[] = []
+    const exchange = mutate(context, buildRegistryWriteAttempt(context, delivery.at), gatedFields)
+    const [changes, calls] = advanceWebhookExchange(context, exchange, delivery)
+    return [changes, [...calls, ...gatedFields.map(recordSimulatorAssumption)]]
+  }),
   'call validating webhooks': advance(validate),
   'discard draft': update(() => ({ step: undefined })),
   'convert current object': advance(convertCurrent),

@@ -1,5 +1,7 @@
 /** Calls the matching admission webhooks (the mutating and validating dispatchers in apiserver/pkg/admission/plugin/webhook). */
 
+import type { SimulationGapOccurrence } from '#api/assumptions/assumption'
+import { detectAddedGatedFields } from '#api/assumptions/gated-fields'
 import { applyJsonPatch } from '#api/patch/json'
 import { deepEqual } from '#base/collections/equality'
 import type { Status } from '#protocol/api'
@@ -34,14 +36,24 @@ interface Mutation extends PolicyMutationState {
  * plugins run once more, followed by the `IfNeeded` policies and the `IfNeeded` webhooks whose output has changed since.
  *
  * @param warnings Receives the webhooks' warnings.
+ * @param gatedFields Receives the gated fields that mutations add.
  */
 export function* dispatchMutatingWebhooks(
   attempt: RegistryWriteAttempt,
   object: ApiObject,
   current: ApiObject | undefined,
   warnings: string[],
+  gatedFields: SimulationGapOccurrence[],
 ): WebhookExchange<PreAdmissionObject | WriteRejection | EtcdObjectReadRequest> {
-  const mutation: Mutation = { attempt, current, warnings, outputs: new Map(), reinvocable: new Set(), object }
+  const mutation: Mutation = {
+    attempt,
+    current,
+    warnings,
+    gatedFields,
+    outputs: new Map(),
+    reinvocable: new Set(),
+    object,
+  }
   const denial = runMutatingPolicies(mutation, 'first')
   if (denial !== undefined) return rejectWrite(denial)
   for (const webhook of listAdmissionWebhooks(attempt.cache, 'mutating')) {
@@ -84,7 +96,7 @@ function* callMutatingWebhook(mutation: Mutation, webhook: AdmissionWebhook): We
 
 /** The patched object is decoded and defaulted again. A string is the message of an internal error. */
 function* applyWebhookPatch(
-  { attempt, current }: Mutation,
+  { attempt, current, object: original, gatedFields }: Mutation,
   { webhook, review, version }: WebhookInvocation,
   patch: readonly unknown[],
 ): WebhookExchange<PreAdmissionObject | WriteRejection | string> {
@@ -94,6 +106,7 @@ function* applyWebhookPatch(
   const { value: body, error } = applyJsonPatch(object, patch)
   if (error !== undefined) return (error.code === 422 && explainPatchFailure(object, patch)) || error.message
   const { profile, cache, resourceInfo } = attempt
+  gatedFields.push(...detectAddedGatedFields(resourceInfo, original, body))
   const converter = kind.kind === version.kind ? findConversionWebhook(cache, version.name) : undefined
   const target = converter === undefined ? attempt : { ...attempt, resourceInfo: version }
   const decoded = decodeMutatedObject(target, current, review.request, body, version.apiVersion)

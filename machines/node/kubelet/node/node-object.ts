@@ -128,7 +128,7 @@ export function buildNodeStatus(
     nodeInfo: {
       architecture: 'amd64',
       ...ids,
-      containerRuntimeVersion: CONTAINER_RUNTIMES[parseRuntimeName(input.runtime)].version,
+      containerRuntimeVersion: CONTAINER_RUNTIMES[parseRuntimeName(input.runtime)].getVersion(features.release),
       kernelVersion: '6.1.0-18-amd64',
       kubeProxyVersion: isEnabled(features, 'DisableNodeKubeProxyVersion') ? '' : version,
       kubeletVersion: version,

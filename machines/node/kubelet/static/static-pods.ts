@@ -60,10 +60,13 @@ export function loadStaticPods(installed: readonly Pod[] = [], disk?: SortedMap<
   return entries
 }
 
-export function storeManifest({ pods, staticPods }: Kubelet, { key, pod }: StaticPodManifestChanged): Result {
+export function storeManifest(
+  { pods, staticPods }: Kubelet,
+  { key, pod, notes = [] }: StaticPodManifestChanged,
+): Result {
   return [
     { pods, staticPods: staticPods.update(key, (entry) => ({ ...entry, manifest: pod })) },
-    [writeDisk(DISK_PREFIX + key, { manifest: pod }), syncDisk()],
+    [writeDisk(DISK_PREFIX + key, { manifest: pod }), syncDisk(), ...notes],
   ]
 }
 

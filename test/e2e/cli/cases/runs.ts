@@ -132,6 +132,8 @@ const SCHEDULING = {
 const PLUGIN_CONFIG = `export default { schedulerPlugins: [
   { name: 'SmallOnly', filter: (_, { node }) => (node.metadata.name === 'small' ? undefined : 'too large') },
 ] }`
+const HUGE_POD = `{apiVersion: v1, kind: Pod, metadata: {name: web},
+  spec: {resources: {requests: {cpu: 500}}, containers: [{name: web, image: nginx}]}}`
 const SCHEDULE_POD = 'schedule --cluster=nodes.yaml --pod=pod.yaml'
 
 const SCHEDULE: readonly Case[] = [
@@ -150,6 +152,20 @@ const SCHEDULE: readonly Case[] = [
     flags: {
       '--annotations': ({ json }) => expect(Object.keys(json[0]).join()).toContain('kube-scheduler-simulator'),
       '--config=packing.yaml': prints(/selected-node": "small"/),
+    },
+  },
+  {
+    command: SCHEDULE_POD,
+    files: { ...SCHEDULING, 'pod.yaml': HUGE_POD },
+    flags: {
+      '--kube-version=1.32': prints('scheduled on large'),
+    },
+  },
+  {
+    command: SCHEDULE_POD,
+    files: { ...SCHEDULING, 'pod.yaml': HUGE_POD },
+    flags: {
+      '--feature-gates=PodLevelResources=false': prints('scheduled on large'),
     },
   },
   {

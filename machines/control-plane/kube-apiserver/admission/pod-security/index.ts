@@ -2,7 +2,9 @@
  * The PodSecurity admission plugin: applies the Pod Security Standard selected by namespace labels
  * (plugin/pkg/admission/security/podsecurity).
  */
+
 import type { Features } from '#api/versions/features'
+import { explainRefusal } from '#api/versions/refusals'
 import type { ApiRequest } from '#protocol/api'
 import type { ApiObject, core, Pod, ResourceName } from '#protocol/objects'
 import type { EtcdLookupResults } from '../../registry/attempt.ts'
@@ -25,12 +27,17 @@ export const enforcePodSecurity: ValidatingAdmissionPlugin = (attempt, object, p
   const { enforce } = getNamespaceLevels(attempt)
   if (enforce.level === 'privileged' || !isSignificantPodUpdate(object as Pod, previous as Pod | undefined))
     return undefined
-  const reason = formatPodSecurityViolations(
-    findPodSecurityViolations(object as Pod, enforce, attempt.profile.features),
+  const findViolations = (features: Features) => findPodSecurityViolations(object as Pod, enforce, features)
+  const { features } = attempt.profile
+  const reason = formatPodSecurityViolations(findViolations(features))
+  if (reason === '') return undefined
+  const rejection = rejectAdmission(
+    attempt,
+    object,
+    `violates PodSecurity ${formatPodSecurityStandard(enforce)}: ${reason}`,
   )
-  return reason === ''
-    ? undefined
-    : rejectAdmission(attempt, object, `violates PodSecurity ${formatPodSecurityStandard(enforce)}: ${reason}`)
+  const releaseHint = explainRefusal(features, (other) => findViolations(other).map(() => 'this pod'))
+  return releaseHint === undefined ? rejection : { ...rejection, status: { ...rejection.status, releaseHint } }
 }
 
 /**

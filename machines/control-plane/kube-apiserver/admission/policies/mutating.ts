@@ -2,6 +2,9 @@
  * Runs MutatingAdmissionPolicies (dispatcher.go in k8s.io/apiserver/pkg/admission/plugin/policy/mutating). Policies
  * and bindings run in name order, whereas upstream guarantees no order.
  */
+
+import type { SimulationGapOccurrence } from '#api/assumptions/assumption'
+import { detectAddedGatedFields } from '#api/assumptions/gated-fields'
 import type { CelVariables } from '#api/cel/engine'
 import { type CelCostBudget, createCelCostBudget } from '#api/cel/runtime-cost'
 import { decodeObject } from '#api/schema/decoding'
@@ -32,6 +35,8 @@ export interface PolicyMutationState {
   readonly current: ApiObject | undefined
   /** The keys of the invocations with `reinvocationPolicy: IfNeeded` that have run. */
   readonly reinvocable: Set<string>
+  /** Receives the gated fields that mutations add. */
+  readonly gatedFields: SimulationGapOccurrence[]
   /** Keeps its identity until its content changes. */
   object: ApiObject
 }
@@ -110,6 +115,7 @@ function adoptObject(state: PolicyMutationState, attributes: AdmissionAttributes
     return newWebhookInternalError(
       `strict decoding error: ${unknown.map((path) => `unknown field "${path}"`).join(', ')}`,
     )
+  state.gatedFields.push(...detectAddedGatedFields(attempt.resourceInfo, state.object, body))
   const step = decodeMutatedObject(attempt, current, attributes, body)
   if (typeof step === 'string') return newWebhookInternalError(step)
   if (step.actionType === 'refuse') return step.status

@@ -3,7 +3,7 @@ import { WireType } from '@bufbuild/protobuf/wire'
 import { base64 } from '@scure/base'
 import { exceedsNestingDepth, MAX_NESTING_DEPTH } from '#api/meta/request-limits'
 import type { ApiProfile, Schema } from '#api/schema/schema'
-import { getProtobufMessages, type ProtobufField } from '#api/versions/protobuf'
+import { getAllProtobufMessages, getProtobufMessages, type ProtobufField } from '#api/versions/protobuf'
 import { setOwnProperty } from '#base/collections/own-property'
 import { parseExactJson, toJsonInteger } from '#base/encoding/int64'
 import { formatRfc3339, formatRfc3339Micro } from '#base/time/time'
@@ -82,7 +82,12 @@ function decodeFields(profile: ApiProfile, message: string, bytes: Uint8Array, d
   const object: Fields = {}
   for (const field of readProtobufFields(bytes, getGoTypeName(message))) {
     const definition = known?.[field.number]
-    if (definition === undefined) continue
+    if (definition === undefined) {
+      // As in JSON, the registry drops a field of another release and reports it. Its content does not matter.
+      const [name] = getAllProtobufMessages()[message]?.[field.number] ?? []
+      if (name !== undefined && (field.value !== 0n || field.bytes.length > 0)) object[name] = true
+      continue
+    }
     const [name, type, form] = definition
     const isPacked =
       form === 'many' && getProtobufWireType(type) === WireType.Varint && field.wireType === WireType.LengthDelimited

@@ -25,6 +25,8 @@ export interface ParsedRequestBody {
   readonly patchType?: PatchType
   /** The source text of a JSON body, kept to detect duplicate fields. */
   readonly text?: string
+  /** Field validation does not apply to protobuf. */
+  readonly isProtobuf?: true
   /** The errors for duplicate keys in a YAML body. */
   readonly duplicateKeyErrors?: readonly string[]
 }
@@ -111,7 +113,7 @@ function parseProtobufBody(
   kind: string,
 ): ParsedRequestBody | Status {
   const result = decodeProtobuf(profile, body, { apiVersion, kind })
-  if ('value' in result) return { body: result.value }
+  if ('value' in result) return { body: result.value, isProtobuf: true }
   const { error, type } = result
   if (kind === 'DeleteOptions') return newInternalError(error)
   if (type === undefined) return newBadRequest(formatUnrecognizedObject(kind, error, body))

@@ -38,7 +38,7 @@ export function applyFieldValidation(
   resourceInfo: ResourceInfo,
   input: FieldValidationInput,
 ): readonly string[] | Status {
-  if (!HTTP_WRITE_METHODS.includes(input.method) || mode === 'Ignore') return []
+  if (!HTTP_WRITE_METHODS.includes(input.method) || mode === 'Ignore' || input.isProtobuf) return []
   const { duplicateKeyErrors = [] } = input
   const fieldErrors = input.patchType === 'apply' ? [] : findFieldErrors(mode, resourceInfo, input)
   if (mode !== 'Strict' || duplicateKeyErrors.length + fieldErrors.length === 0)

@@ -45,12 +45,12 @@ test.each(cases.filter(({ stored }) => stored))('$body.kind is stored, printed a
   )
 })
 
-test('protobuf carries a newer field only to a release that has it', () => {
+test('protobuf decodes a newer field only in a release that has it, and otherwise marks it for the registry to drop', () => {
   const pod = { apiVersion: 'v1', kind: 'Pod', spec: { hostnameOverride: 'a' } }
   const decode = (kubernetesVersion: '1.33' | '1.34') =>
     decodeProtobuf(getApiProfile(resolveFeatures({ kubernetesVersion })), encodeProtobuf(pod), pod)
   expect(decode('1.34')).toEqual({ value: pod })
-  expect(decode('1.33')).toEqual({ value: { ...pod, spec: {} } })
+  expect(decode('1.33')).toEqual({ value: { ...pod, spec: { hostnameOverride: true } } })
 })
 
 test('/version gives the emulated version', () => {
