@@ -31,6 +31,7 @@ import {
   writeExceptionResponse,
   writeHttpResponse,
 } from './transport.ts'
+import { paceDeletions } from './watch-pacing.ts'
 
 /**
  * A watch or exec that has not been rejected within this much virtual time, a little over a round trip, counts as
@@ -162,15 +163,16 @@ export class ApiHttpHandlers {
       send(encodeWatchFrames(resourceInfo, format, event, this.now, hasSentEvents))
       hasSentEvents = true
     }
+    const deliver = (event: EventObject): void => this.guard(response, () => onEvent(event))
+    const needsPacing = this.cluster.options.apiOnly && this.live.speed === 'real'
+    const receive = needsPacing ? paceDeletions(deliver) : deliver
     const fail = (status: Status): void => {
-      this.guard(response, () => onEvent({ type: 'watch.failed', status } as WatchFailed))
-      this.guard(response, () => onEvent(STREAM_ENDED))
+      receive({ type: 'watch.failed', status } as WatchFailed)
+      receive(STREAM_ENDED)
     }
     const rejection = this.validate(request)
     if (rejection !== undefined) return fail(rejection)
-    const number = this.gateway.stream(withUserAgent(request, response), (event) =>
-      this.guard(response, () => onEvent(event)),
-    )
+    const number = this.gateway.stream(withUserAgent(request, response), receive)
     this.live.setVirtualTimeout(STREAM_ACCEPT_DELAY_MS, () => {
       this.gateway.markEstablished(number)
       sendHeaders()
