@@ -121,7 +121,7 @@ test('resizes', () => {
       metadata: { name: 'sized', namespace: 'default' },
       spec: { schedulerName: 'mine', containers: requesting('100m') },
     }
-    const pod = client.create(manifest)
+    const pod = client.create(manifest) as Pod
     client.resize({ ...pod, spec: { ...pod.spec, containers: requesting('200m') } })
   })
   expect(outcome).toBe('ok')
