@@ -53,7 +53,8 @@ function buildHeartbeatStatus({ metadata, status }: Node, { nodeIP, nodeName, no
       status: value,
       type,
     })),
-    addresses: (status?.addresses ?? []).length > 0 ? status?.addresses : defaultAddresses,
+    // Addresses are merged by type, so a patch that repeated two of one type would make them duplicates.
+    ...((status?.addresses ?? []).length > 0 ? {} : { addresses: defaultAddresses }),
     ...(nodePort === 0 ? {} : { daemonEndpoints: { kubeletEndpoint: { Port: nodePort } } }),
   }
 }

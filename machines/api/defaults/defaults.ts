@@ -146,9 +146,12 @@ function applyStructuralDefaults(schema: Schema, value: unknown): unknown {
     return schema.items === undefined ? value : mapItems(schema.items, value, applyStructuralDefaults)
   const object =
     schema.properties === undefined ? (value as Json) : applyStructuralFieldDefaults(schema.properties, value as Json)
-  return schema.additionalProperties === undefined
-    ? object
-    : mapValues(schema.additionalProperties, object, applyStructuralDefaults)
+  const { additionalProperties: values } = schema
+  if (values === undefined) return object
+  // An entry of a typed map that is null is treated like a field that is null.
+  const nullKeys = values.type === undefined ? [] : Object.keys(object).filter((key) => object[key] === null)
+  const map = applyStructuralFieldDefaults(Object.fromEntries(nullKeys.map((key) => [key, values])), object)
+  return mapValues(values, map, applyStructuralDefaults)
 }
 
 function applyStructuralFieldDefaults(properties: NonNullable<Schema['properties']>, object: Json): Json {

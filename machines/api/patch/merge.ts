@@ -21,6 +21,8 @@ const getJsonTypeName = (patch: unknown): string =>
   Array.isArray(patch) ? 'array' : getGoTypeName(patch) === 'int64' ? 'number' : getGoTypeName(patch)
 
 function mergeValue(document: unknown, patch: unknown): unknown {
+  // Unlike RFC 7386, upstream's library also removes null fields from the objects in a list.
+  if (Array.isArray(patch) && !isObject(document)) return patch.map((item) => mergeValue(undefined, item))
   if (!isObject(patch)) return patch
   const result: Record<string, unknown> = isObject(document) ? { ...document } : {}
   for (const [key, value] of Object.entries(patch)) {

@@ -203,8 +203,12 @@ function decodeKnownField(state: DecoderState, property: CompiledSchema, input: 
   const next = nullIfEmptyList(property, decodeValue(state, property, input, previous))
   if (state.custom) return next
   if (next === null && property.default !== null) return ABSENT
-  return property.omitZero && isGoZeroValue(next) ? ABSENT : next
+  if (!property.omitZero || !isGoZeroValue(next)) return next
+  return Array.isArray(next) && state.struct === TYPE_WITH_EMPTY_LISTS ? next : ABSENT
 }
+
+/** Defaulting replaces only missing `policies`. An empty list reaches validation, which rejects it. */
+const TYPE_WITH_EMPTY_LISTS = 'io.k8s.api.autoscaling.v2.HPAScalingRules'
 
 /** An empty list without `omitempty` becomes null, because storage does not preserve empty lists. */
 const nullIfEmptyList = (property: CompiledSchema, value: unknown): unknown =>

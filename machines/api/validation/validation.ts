@@ -3,6 +3,7 @@
  * validators and custom resources use their structural schema. For a resource without validators, only metadata is
  * checked.
  */
+import { deepEqual } from '#base/collections/equality'
 import type { ApiObject } from '#protocol/objects'
 import type { ResourceInfo } from '../schema/schema.ts'
 import { validatePathSegmentName } from './common/formats.ts'
@@ -82,10 +83,24 @@ export function validateObjectUpdate(
     validators[subresource]?.(errors, next as never, previous as never, resource.features)
   else {
     if (revalidatesMetadata(resource)) validateNewMetadata(errors, resource, next)
-    if (validators.update === undefined) validators.create?.(errors, next as never, resource.features)
-    else validators.update(errors, next as never, previous as never, resource.features)
+    errors.push(...findNewErrors(resource, next, previous))
   }
   return errors
+}
+
+/**
+ * Validates an update, except for what the stored object has wrong already. Upstream ratchets each rule that it
+ * tightens, so that controllers can still update an object from a dump or from an earlier release.
+ */
+function findNewErrors(resource: ResourceInfo, next: ApiObject, previous: ApiObject): readonly FieldError[] {
+  const { create, update } = getResourceValidators(resource)
+  const errors: ErrorList = []
+  if (update === undefined) create?.(errors, next as never, resource.features)
+  else update(errors, next as never, previous as never, resource.features)
+  if (errors.length === 0) return errors
+  const existing: ErrorList = []
+  create?.(existing, previous as never, resource.features)
+  return errors.filter((error) => !existing.some((other) => deepEqual(other, error)))
 }
 
 /** The core API's metadata rules apply to all built-in resources except those of a few newer groups. */

@@ -57,7 +57,7 @@ export function getWarningsForObject(
   if (resource === 'pods')
     return [
       ...getNameWarnings(object, "the Pod's hostname"),
-      ...getPodSpecWarnings('spec', spec as never, object.metadata.annotations),
+      ...getPodSpecWarnings('spec', spec as never, features, object.metadata.annotations),
       ...getPodAddressWarnings('spec', spec as never, features),
     ]
   const path = POD_TEMPLATE_PATHS[resource]
@@ -70,7 +70,7 @@ export function getWarningsForObject(
   return [
     ...nameWarnings,
     ...(resource.endsWith('.batch') ? getJobSpecWarnings(path.slice(0, -1).join('.'), getJobSpec(spec)) : []),
-    ...getPodSpecWarnings(`${path.join('.')}.spec`, template?.['spec'] as core.PodSpec, annotations),
+    ...getPodSpecWarnings(`${path.join('.')}.spec`, template?.['spec'] as core.PodSpec, features, annotations),
     ...getPodAddressWarnings(`${path.join('.')}.spec`, template?.['spec'] as core.PodSpec, features),
     ...(resource === 'statefulsets.apps' &&
     Number(spec['revisionHistoryLimit']) < 0 &&

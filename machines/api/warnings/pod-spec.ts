@@ -1,5 +1,6 @@
 /** Warnings for valid but probably unintended Pod spec settings (pkg/api/pod/warnings.go). */
 import type { core } from '#protocol/objects'
+import type { Features } from '../versions/features.ts'
 import {
   getContainerSecurityWarnings,
   getDeprecatedAnnotationWarnings,
@@ -15,20 +16,22 @@ import { getPodVolumeWarnings } from './volumes.ts'
 export const getPodSpecWarnings = (
   field: string,
   spec: core.PodSpec | undefined,
+  features: Features,
   annotations?: Readonly<Record<string, string>>,
 ): readonly string[] =>
   spec === undefined
     ? []
-    : collectWarnings(field, spec, { field: `${field.slice(0, -4)}metadata.annotations`, annotations })
+    : collectWarnings(field, spec, { field: `${field.slice(0, -4)}metadata.annotations`, annotations }, features)
 
 const collectWarnings = (
   field: string,
   spec: core.PodSpec,
   podAnnotations: PodAnnotationsWithPath,
+  features: Features,
 ): readonly string[] => [
   ...getNodeLabelWarnings(field, spec),
   ...getDeprecatedAnnotationWarnings(podAnnotations),
-  ...getPodVolumeWarnings(`${field}.volumes`, spec.volumes ?? []),
+  ...getPodVolumeWarnings(`${field}.volumes`, spec.volumes ?? [], features),
   ...findDuplicates(spec.hostAliases, ({ ip }) => ip).map(
     ([i, ip]) => `${field}.hostAliases[${i}].ip: duplicate ip "${ip}"`,
   ),

@@ -1,5 +1,6 @@
 /** Warnings for deprecated volume plugins (pkg/api/pod/warnings.go, pkg/api/persistentvolume/util.go). */
 import type { core } from '#protocol/objects'
+import { type Features, isEnabled } from '../versions/features.ts'
 import { getFractionalByteWarnings } from './fractional-bytes.ts'
 import { getOverlappingVolumePathWarnings } from './overlapping-paths.ts'
 
@@ -26,22 +27,39 @@ const PERSISTENT_VOLUME_PLUGINS: readonly string[] = [
   'rbd',
 ]
 
-const getPluginWarnings = (field: string, names: readonly string[], source: object): readonly string[] =>
+const DEPRECATED_PLUGINS_WITH_GATED_GIT_REPO = {
+  ...DEPRECATED_PLUGINS,
+  gitRepo: 'deprecated in v1.11, and disabled by default in v1.33+',
+}
+
+const getPluginWarnings = (
+  field: string,
+  names: readonly string[],
+  source: object,
+  messages = DEPRECATED_PLUGINS,
+): readonly string[] =>
   names
     .filter((name) => name in source)
-    .map((name) => `${field}.${REPORTED_FIELD_NAMES[name] ?? name}: ${DEPRECATED_PLUGINS[name]}`)
+    .map((name) => `${field}.${REPORTED_FIELD_NAMES[name] ?? name}: ${messages[name]}`)
 
 export const getPersistentVolumeSourceWarnings = (spec: object): readonly string[] =>
   getPluginWarnings('spec', PERSISTENT_VOLUME_PLUGINS, spec)
 
-export const getPodVolumeWarnings = (field: string, volumes: readonly core.Volume[]): readonly string[] => [
+export const getPodVolumeWarnings = (
+  field: string,
+  volumes: readonly core.Volume[],
+  features: Features,
+): readonly string[] => [
   ...volumes.flatMap((volume, i) => {
     const childPath = `${field}[${i}]`
     const { ephemeral } = volume as {
       readonly ephemeral?: { readonly volumeClaimTemplate?: { readonly spec?: PvcSpecResources } }
     }
+    const messages = isEnabled(features, 'GateGitRepoVolumes')
+      ? DEPRECATED_PLUGINS_WITH_GATED_GIT_REPO
+      : DEPRECATED_PLUGINS
     return [
-      ...getPluginWarnings(childPath, Object.keys(DEPRECATED_PLUGINS), volume),
+      ...getPluginWarnings(childPath, Object.keys(messages), volume, messages),
       ...getPvcSpecWarnings(`${childPath}.ephemeral.volumeClaimTemplate.spec`, ephemeral?.volumeClaimTemplate?.spec),
     ]
   }),

@@ -155,3 +155,6 @@ export const newSuccessStatus = (code: number, details?: StatusDetails): Status 
   code,
   ...(details === undefined ? {} : { details }),
 })
+
+export const NAMESPACE_MISMATCH_MESSAGE =
+  'the namespace of the provided object does not match the namespace sent on the request'

@@ -21,7 +21,7 @@ export interface Request {
   readonly method: string
   readonly path: string
   readonly headers?: Readonly<Record<string, string>>
-  /** Sent as JSON. */
+  /** Sent as JSON, unless it is a `Uint8Array`. */
   readonly body?: unknown
 }
 

@@ -6,6 +6,7 @@
 import { deepEqual } from '#base/collections/equality'
 import { getOwnProperty } from '#base/collections/own-property'
 import { findRegexpError } from '#base/encoding/go-regexp'
+import { omitFields } from '../../schema/omit-fields.ts'
 import { type ErrorList, fieldForbidden, fieldInvalid, fieldRequired } from '../field-errors.ts'
 import { iterateChildSchemas, iterateCombinatorSchemas, type JsonSchemaProps } from './json-schema-props.ts'
 
@@ -69,16 +70,20 @@ function validateIntOrString(errors: ErrorList, field: string, schema: JsonSchem
 
 /** The int-or-string pattern. It is allowed in `anyOf` and `allOf[0].anyOf`, where `type` is otherwise forbidden. */
 const INT_OR_STRING_ANY_OF = [{ type: 'integer' }, { type: 'string' }]
+const isIntOrStringPattern = (anyOf: readonly JsonSchemaProps[] = []): boolean =>
+  deepEqual(
+    anyOf.map((each) => omitFields({ ...each }, 'externalDocs', 'example')),
+    INT_OR_STRING_ANY_OF,
+  )
+
 function withoutIntOrStringPattern(schema: JsonSchemaProps): JsonSchemaProps {
   const { anyOf, allOf, ...rest } = schema
   const [first, ...others] = allOf ?? []
   const { anyOf: firstAnyOf, ...firstRest } = first ?? {}
   return {
     ...rest,
-    ...(anyOf === undefined || deepEqual(anyOf, INT_OR_STRING_ANY_OF) ? {} : { anyOf }),
-    ...(allOf === undefined
-      ? {}
-      : { allOf: deepEqual(firstAnyOf, INT_OR_STRING_ANY_OF) ? [firstRest, ...others] : allOf }),
+    ...(anyOf === undefined || isIntOrStringPattern(anyOf) ? {} : { anyOf }),
+    ...(allOf === undefined ? {} : { allOf: isIntOrStringPattern(firstAnyOf) ? [firstRest, ...others] : allOf }),
   }
 }
 

@@ -2,7 +2,7 @@
 
 import { getEmptyObjectMeta } from '#api/schema/empty-metadata'
 import type { ApiProfile, ResourceInfo, SubresourceInfo } from '#api/schema/schema'
-import { createNotAcceptableStatus, createUnsupportedFormatStatus } from './response/errors.ts'
+import { createUnsupportedFormatStatus } from './response/errors.ts'
 import { encodeHttpResponse, statusToHttpResponse } from './response/index.ts'
 import { type AcceptHeaderClause, negotiateResponseFormat, parseAcceptHeader } from './response/negotiation.ts'
 import type { HttpResponse } from './types.ts'
@@ -25,7 +25,7 @@ export function serveApiDiscovery(
   if ('code' in format) return statusToHttpResponse(createUnsupportedFormatStatus())
   const acceptsPlain =
     request.accept === '' || parseAcceptHeader(request.accept).some(({ parameters }) => !parameters['as'])
-  if (!acceptsPlain) return statusToHttpResponse(createNotAcceptableStatus())
+  if (!acceptsPlain) return statusToHttpResponse(createUnsupportedFormatStatus())
   return format.media === 'application/json'
     ? response
     : encodeHttpResponse(response.code, JSON.parse(response.body), format)

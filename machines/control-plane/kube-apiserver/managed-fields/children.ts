@@ -26,7 +26,8 @@ const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
  */
 export function getManagedChildFields(schema: Schema, value: unknown): ManagedChildFields | undefined {
   if (Array.isArray(value)) return getListChildren(schema, value)
-  if (!isObject(value) || schema['x-kubernetes-map-type'] === 'atomic') return undefined
+  const isAtomic = schema['x-kubernetes-map-type'] === 'atomic' || schema.definition === RAW_EXTENSION
+  if (!isObject(value) || isAtomic) return undefined
   const { properties, additionalProperties = EMPTY_SCHEMA } = schema
   const children = new Map<string, ManagedChildField>()
   for (const name of Object.keys(value)) {
@@ -40,6 +41,8 @@ export function getManagedChildFields(schema: Schema, value: unknown): ManagedCh
   }
   return children
 }
+
+const RAW_EXTENSION = 'io.k8s.apimachinery.pkg.runtime.RawExtension'
 
 function getListChildren(schema: Schema, list: readonly unknown[]): ManagedChildFields | undefined {
   const { items = EMPTY_SCHEMA, 'x-kubernetes-list-type': type, 'x-kubernetes-list-map-keys': keys = [] } = schema

@@ -73,7 +73,9 @@ function validateItems(schema: Schema, list: readonly unknown[], path: string): 
 
 const getListMapKeys = ({ 'x-kubernetes-list-map-keys': keys = [] }: Schema): readonly string[] => [...keys].sort()
 const getKeyValue = ({ items }: Schema, item: unknown, key: string): unknown =>
-  getOwnProperty(item as Json, key) ?? getOwnProperty(items?.properties, key)?.default
+  getOwnProperty(item as Json, key) === undefined
+    ? getOwnProperty(items?.properties, key)?.default
+    : (item as Json)[key]
 
 const toPathElement = (schema: Schema, item: unknown): string =>
   schema['x-kubernetes-list-type'] === 'set'

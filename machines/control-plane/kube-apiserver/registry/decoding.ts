@@ -8,7 +8,7 @@ import type { ResourceInfo } from '#api/schema/schema'
 import { shallowMerge } from '#base/collections/shallow-merge'
 import type { ApiRequest } from '#protocol/api'
 import type { ApiObject } from '#protocol/objects'
-import { newBadRequest } from '../statuses.ts'
+import { NAMESPACE_MISMATCH_MESSAGE, newBadRequest } from '../statuses.ts'
 import {
   type PreAdmissionObject,
   type RegistryWriteAttempt,
@@ -88,7 +88,7 @@ function checkNamespaceAndName(
 ): string | undefined {
   const { name, namespace } = metadata
   if (resourceInfo.namespaced && namespace !== undefined && namespace !== '' && namespace !== request.namespace) {
-    return 'the namespace of the provided object does not match the namespace sent on the request'
+    return NAMESPACE_MISMATCH_MESSAGE
   }
   return request.verb === 'create' ? undefined : checkNameMatchesUrl(name, request)
 }

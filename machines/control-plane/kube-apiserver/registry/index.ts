@@ -75,11 +75,12 @@ function prepareWrite(
       request.verb === 'update' &&
       request.subresource === undefined &&
       getRegistryStrategy(resourceInfo).allowsCreateOnUpdate
-    if (creates) return prepareCreateForAdmission(attempt)
+    const uid = request.verb === 'update' ? stringOrEmpty((request.body as Partial<ApiObject>)?.metadata?.uid) : ''
+    // A UID is a precondition, so an update does not bring back an object that was deleted.
+    if (creates && uid === '') return prepareCreateForAdmission(attempt)
     const decodeResult =
       request.verb === 'update' && request.subresource !== 'scale' ? decodeRequestObject(attempt) : undefined
     if (decodeResult?.actionType === 'refuse') return decodeResult
-    const uid = request.verb === 'update' ? stringOrEmpty((request.body as Partial<ApiObject>)?.metadata?.uid) : ''
     if (uid === '') return rejectWrite(newNotFoundForRequest(request))
     const key = toEtcdKey(resourceInfo, getRequestObjectKey(request))
     return rejectWrite(

@@ -36,7 +36,7 @@ export function checkKindConversion(
   expected: GroupVersionKind,
   profile: ApiProfile,
 ): string | undefined {
-  const declaredVersion = body.apiVersion || toApiVersion(expected)
+  const declaredVersion = !body.apiVersion || body.apiVersion === '/' ? toApiVersion(expected) : body.apiVersion
   const kind = body.kind || expected.kind
   const apiVersion = getOwnProperty(EQUIVALENT_VERSIONS, declaredVersion) ?? declaredVersion
   if (kind === expected.kind && apiVersion === toApiVersion(expected)) return undefined

@@ -16,7 +16,7 @@ import { shallowMerge } from '#base/collections/shallow-merge'
 import { formatGoValue, quoteGoString } from '#base/encoding/go-format'
 import type { PatchType, Status } from '#protocol/api'
 import type { ApiObject } from '#protocol/objects'
-import { newBadRequest, newFailureStatus } from '../statuses.ts'
+import { NAMESPACE_MISMATCH_MESSAGE, newBadRequest, newFailureStatus } from '../statuses.ts'
 import {
   type PreAdmissionObject,
   type RegistryWriteAttempt,
@@ -43,9 +43,7 @@ export function preparePatchForAdmission(
   if (next.actionType === 'refuse') return next
   const { name, namespace = '' } = next.object.metadata ?? {}
   if (resourceInfo.namespaced && namespace !== '' && namespace !== current.metadata.namespace) {
-    return rejectWrite(
-      newBadRequest('the namespace of the provided object does not match the namespace sent on the request'),
-    )
+    return rejectWrite(newBadRequest(NAMESPACE_MISMATCH_MESSAGE))
   }
   const nameError = name === current.metadata.name ? undefined : checkNameMatchesUrl(name, request)
   if (nameError !== undefined) return rejectWrite(newBadRequest(nameError))

@@ -2,7 +2,7 @@
 import { shallowMerge } from '#base/collections/shallow-merge'
 import { formatRfc3339 } from '#base/time/time'
 import type { core, ObjectMeta, Pod } from '#protocol/objects'
-import { newBadRequest, newConflict, newInternalError } from '../../statuses.ts'
+import { NAMESPACE_MISMATCH_MESSAGE, newBadRequest, newConflict, newInternalError } from '../../statuses.ts'
 import { toEtcdKey } from '../../storage/etcd-keys.ts'
 import { getRequestObjectKey } from '../../watch-cache/reads.ts'
 import {
@@ -28,9 +28,7 @@ export function preparePodBinding(attempt: RegistryWriteAttempt, pod: Pod): PreA
     checkBodyKind(request.body, BINDING_GVK, profile) ?? (metadata?.name === name ? undefined : NAME_MISMATCH_MESSAGE)
   if (reason !== undefined) return rejectWrite(newBadRequest(reason))
   if (metadata?.namespace && metadata.namespace !== request.namespace)
-    return rejectWrite(
-      newBadRequest('the namespace of the provided object does not match the namespace sent on the request'),
-    )
+    return rejectWrite(newBadRequest(NAMESPACE_MISMATCH_MESSAGE))
   const kind = target?.kind ?? ''
   if (kind !== '' && kind !== 'Node') {
     return rejectWrite(

@@ -10,7 +10,7 @@ import { revalidateMetadata } from '#api/validation/rules'
 import { getOwnProperty } from '#base/collections/own-property'
 import type { Status } from '#protocol/api'
 import type { ApiObject, LabelSelector } from '#protocol/objects'
-import { newBadRequest, newConflict } from '../../statuses.ts'
+import { NAMESPACE_MISMATCH_MESSAGE, newBadRequest, newConflict } from '../../statuses.ts'
 import {
   type PreAdmissionObject,
   type RegistryWriteAttempt,
@@ -116,9 +116,7 @@ export function prepareScaleUpdate(
   const nameError = checkNameMatchesUrl(requested.metadata?.name, request)
   if (nameError !== undefined) return rejectWrite(newBadRequest(nameError))
   if ((requested.metadata.namespace ?? request.namespace) !== request.namespace && resourceInfo.namespaced)
-    return rejectWrite(
-      newBadRequest('the namespace of the provided object does not match the namespace sent on the request'),
-    )
+    return rejectWrite(newBadRequest(NAMESPACE_MISMATCH_MESSAGE))
   if (uid !== current.metadata.uid && resourceInfo.custom !== true) {
     const reason = `Precondition failed: UID in precondition: ${uid}, UID in object meta: ${current.metadata.uid}`
     return rejectWrite(newConflict(resourceInfo.name, name, reason))

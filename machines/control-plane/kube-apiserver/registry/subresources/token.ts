@@ -14,7 +14,7 @@ import { fieldInvalid } from '#api/validation/field-errors'
 import { getOwnProperty } from '#base/collections/own-property'
 import { formatRfc3339 } from '#base/time/time'
 import type { ApiObject, Pod } from '#protocol/objects'
-import { newBadRequest, newConflict, newNotFound } from '../../statuses.ts'
+import { NAMESPACE_MISMATCH_MESSAGE, newBadRequest, newConflict, newNotFound } from '../../statuses.ts'
 import { getResourceCache } from '../../watch-cache/watch-cache.ts'
 import {
   type EtcdObjectReadRequest,
@@ -59,10 +59,7 @@ export function prepareTokenRequest(
   { metadata }: ApiObject,
 ): PreAdmissionObject | WriteRejection {
   const { name, namespace } = (request.body as Partial<TokenRequest> | undefined)?.metadata ?? {}
-  if (namespace && namespace !== metadata.namespace)
-    return rejectWrite(
-      newBadRequest('the namespace of the provided object does not match the namespace sent on the request'),
-    )
+  if (namespace && namespace !== metadata.namespace) return rejectWrite(newBadRequest(NAMESPACE_MISMATCH_MESSAGE))
   if (name && name !== metadata.name) {
     const cause = fieldInvalid('metadata.name', name, 'must match the service account name if specified')
     return rejectWrite(newInvalidStatus('TokenRequest', 'authentication.k8s.io', metadata.name, [cause]))

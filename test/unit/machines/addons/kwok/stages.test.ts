@@ -65,14 +65,13 @@ test('keeps the existing addresses, capacity and system info of a node', () => {
     },
   })
   expect(buildKwokNodeStageStatus('node-initialize', presetNode, { ...KWOK_INPUT, nodePort: 0 }, AT)).toMatchObject({
-    addresses: [{ address: '10.1.1.1' }],
     capacity: { cpu: '4' },
     allocatable: { cpu: '3' },
     nodeInfo: { kubeletVersion: 'v1.32.5' },
   })
-  expect(
-    buildKwokNodeStageStatus('node-heartbeat-with-lease', presetNode, { ...KWOK_INPUT, nodePort: 0 }, AT),
-  ).not.toHaveProperty('daemonEndpoints')
+  expect(buildKwokNodeStageStatus('node-heartbeat-with-lease', presetNode, { ...KWOK_INPUT, nodePort: 0 }, AT)).toEqual(
+    { conditions: expect.any(Array) },
+  )
 })
 
 test('matches the pod-ready, pod-complete and pod-delete stages', () => {

@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest'
 import { getPodSpecWarnings } from '#api/warnings/pod-spec'
+import { FEATURES_1_32 } from '../validation/collect-errors.ts'
 
-const warnings = (spec: object) => getPodSpecWarnings('spec', { containers: [], ...spec } as never)
+const warnings = (spec: object) => getPodSpecWarnings('spec', { containers: [], ...spec } as never, FEATURES_1_32)
 const withContainer = (container: object) => warnings({ containers: [{ name: 'c', ...container }] })
 
 test('warns about duplicate host aliases and image pull secrets', () => {

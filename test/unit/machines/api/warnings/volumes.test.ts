@@ -1,7 +1,9 @@
 import { expect, test } from 'vitest'
 import { getPodVolumeWarnings } from '#api/warnings/volumes'
+import { FEATURES_1_32 } from '../validation/collect-errors.ts'
 
-const warnings = (volume: object) => getPodVolumeWarnings('spec.volumes', [{ name: 'v', ...volume }] as never)
+const warnings = (volume: object) =>
+  getPodVolumeWarnings('spec.volumes', [{ name: 'v', ...volume }] as never, FEATURES_1_32)
 
 test('warns about deprecated volume plugins', () => {
   expect(warnings({ rbd: {} })).toEqual(['spec.volumes[0].rbd: deprecated in v1.28, non-functional in v1.31+'])
