@@ -103,8 +103,9 @@ function compareResponse(
   { resources }: ApiProfile,
 ): void {
   comparison.compare(status, actualResponse.code, 'code')
-  // Only the simulator says which other release accepts a refused value.
-  const warning = actualResponse.headers['warning']?.replace(/(, )?299 - "Kubernetes [\d.]+ accepts [^"]*"/, '')
+  // Only the simulator says which other release accepts a refused value or serves a missing subresource.
+  const hint = /(, )?299 - "(Kubernetes [\d.]+ accepts|pods\/resize is not served:) [^"]*"/
+  const warning = actualResponse.headers['warning']?.replace(hint, '')
   comparison.compare(headers['Warning'], warning || undefined, 'warning')
   if (body === undefined || body === null || body === '<long>' || body === '<created>') return
   const read = headers['Content-Type']?.includes('yaml') === true ? parse : String
