@@ -139,7 +139,7 @@ test.each<[string, Manifest[], object[]]>([
 
 test('a broken release counts the requests that the stopping pods drop', () => {
   const hasty = web({ replicas: 4, strategy: { rollingUpdate: { maxUnavailable: 2 } } }, {}, { lifecycle: undefined })
-  // On a fast network the endpoints lag by less than the 10 ms between requests, so the seed would decide.
+  // The race is sampled every 10 ms. A slower network widens it, although some seeds still miss it.
   const cluster = { ...SMALL.cluster, latencies: { lan: { baseMs: 10 } } }
   const { findings } = check([hasty, service()], 'bad-release', { cluster })
   expect(findings).toMatchObject([{ cause: 'dropped-requests', experiment: 'bad-release' }])
