@@ -207,8 +207,6 @@ export const endpointsliceControllerMachine: ReturnType<typeof createControllerM
 export const endpointsliceMirroringControllerMachine: ReturnType<typeof createControllerMachine> = getMachine(
   'endpointslice-mirroring-controller',
 )
-export const resourceClaimControllerMachine: ReturnType<typeof createControllerMachine> =
-  getMachine('resource-claim-controller')
 export const ephemeralVolumeControllerMachine: ReturnType<typeof createControllerMachine> =
   getMachine('ephemeral-volume-controller')
 export const garbageCollectorControllerMachine: ReturnType<typeof createGarbageCollectorMachine> =
@@ -255,6 +253,8 @@ export const replicationcontrollerControllerMachine: ReturnType<typeof createCon
 )
 export const replicationcontrollerMachine: ReturnType<typeof createReplicaSetMachine> =
   getMachine('replicationcontroller')
+export const resourceClaimControllerMachine: ReturnType<typeof createControllerMachine> =
+  getMachine('resource-claim-controller')
 export const resourcequotaControllerMachine: ReturnType<typeof createControllerMachine> =
   getMachine('resourcequota-controller')
 export const rootCaCertificatePublisherControllerMachine: ReturnType<typeof createControllerMachine> = getMachine(
@@ -512,9 +512,9 @@ export type MachinesById = {
   readonly replicaset: typeof replicasetMachine
   readonly 'replicationcontroller-controller': typeof replicationcontrollerControllerMachine
   readonly replicationcontroller: typeof replicationcontrollerMachine
-  readonly 'resourcequota-controller': typeof resourcequotaControllerMachine
   readonly 'resource-claim-controller': typeof resourceClaimControllerMachine
   readonly 'pod-resource-claims': typeof podResourceClaimsMachine
+  readonly 'resourcequota-controller': typeof resourcequotaControllerMachine
   readonly 'resource-quota': typeof resourceQuotaMachine
   readonly 'root-ca-certificate-publisher-controller': typeof rootCaCertificatePublisherControllerMachine
   readonly 'root-certificate': typeof rootCertificateMachine
