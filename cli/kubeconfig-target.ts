@@ -3,8 +3,8 @@
 import { execFile, spawnSync } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { UsageError } from '#cluster/usage-error'
 import { listApiObjects } from '#manifests/typed-objects'
+import { UsageError } from '#runtime/options/usage-error'
 import type { ModelTarget } from '#testing/model/target'
 
 const MAX_OUTPUT_BYTES = 2 ** 28

@@ -1,8 +1,9 @@
 /** Scenarios as test cases, for any test framework. */
 import * as v from 'valibot'
+import { closedObject } from '#base/schema'
 import type { ClusterOptionsInput } from '#cluster/options/options'
-import { closedObject, parseOptions } from '#cluster/options/parse'
-import { UsageError } from '#cluster/usage-error'
+import { parseOptions } from '#runtime/options/parse'
+import { UsageError } from '#runtime/options/usage-error'
 import type { Scenario, ScenarioBody } from '#testing/scenario/scenario'
 import { runSearch } from '#testing/search/search'
 import { type CheckScenarioOptions, checkScenarioEntries } from '#testing/search/seeds'

@@ -5,6 +5,8 @@
  */
 
 export type { ActorHandle } from '#runtime/actor-handle'
+export type { Duration } from '#runtime/options/duration'
+export { UsageError } from '#runtime/options/usage-error'
 export type { TraceRecord } from '#runtime/trace'
 export type { PendingActor } from '#runtime/xstate/pending'
 export type { SpawnOptions } from '#runtime/xstate/spawn-options'
@@ -36,9 +38,7 @@ export { getObjectCondition, isReady } from './cluster/queries/views.ts'
 export type { WatchEvent } from './cluster/queries/watch.ts'
 export type { CronJobView, JobView, NodeView, PodView, ReplicatedView } from './cluster/queries/workload-views.ts'
 export { InvalidManifestError } from './cluster/read-manifests.ts'
-export type { Duration } from './cluster/time.ts'
 export type { RequestOptions, Traffic, TrafficOptions } from './cluster/traffic.ts'
-export { UsageError } from './cluster/usage-error.ts'
 export type { WaitOptions } from './cluster/waiting.ts'
 export type { SchedulingExplanation } from './control-plane/kube-scheduler/explain.ts'
 export type { CustomSchedulerPlugin, SchedulerNodeInfo } from './control-plane/kube-scheduler/plugins/custom.ts'

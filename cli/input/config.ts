@@ -10,13 +10,13 @@ import { getApiProfile } from '#api/versions/profile'
 import { DEFAULT_KUBERNETES_VERSION } from '#api/versions/releases'
 import type { Cluster } from '#cluster/cluster'
 import { type ParsedConfig, parseConfig } from '#cluster/options/config'
-import type { OptionPath } from '#cluster/options/invalid-options-error'
 import {
   type ClusterOptions,
   type ClusterOptionsInput,
   InvalidOptionsError,
   resolveClusterOptions,
 } from '#cluster/options/options'
+import type { OptionPath } from '#runtime/options/invalid-options-error'
 import { getErrorMessage, InvalidInputError } from '../errors.ts'
 import { learnUntrustedText } from '../output/filter.ts'
 import { findUnsafeReason, reportSkipped } from './confine.ts'

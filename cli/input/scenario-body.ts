@@ -1,7 +1,7 @@
 /** Detects scenario bodies whose checks would run after the verdict. */
 import { createHook } from 'node:async_hooks'
 import { assertSynchronousResult } from '#cluster/condition'
-import { UsageError } from '#cluster/usage-error'
+import { UsageError } from '#runtime/options/usage-error'
 import type { ScenarioBody } from '#testing/scenario/scenario'
 
 /** `TickObject` is absent because Node.js creates one for many synchronous calls. */

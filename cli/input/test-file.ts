@@ -2,7 +2,7 @@
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import type { AnyStateMachine } from 'xstate'
-import { UsageError } from '#cluster/usage-error'
+import { UsageError } from '#runtime/options/usage-error'
 import type { ModelTest } from '#testing/model/test-options'
 import { type Scenario, scenario } from '#testing/scenario/scenario'
 import { getErrorMessage } from '../errors.ts'

@@ -23,6 +23,8 @@ import type { Address } from '#runtime/contract'
 import { formatStateValue } from '#runtime/inspect/state'
 import { trace$ } from '#runtime/inspect/trace'
 import { SynchronousObservable, withSynchronousErrors } from '#runtime/observable'
+import { type Duration, toMilliseconds } from '#runtime/options/duration'
+import { UsageError } from '#runtime/options/usage-error'
 import { createRecording, type Recording } from '#runtime/record'
 import { rewindToTime } from '#runtime/rewind'
 import type { TraceRecord } from '#runtime/trace'
@@ -68,7 +70,6 @@ import {
   type ReplicatedView,
 } from './queries/workload-views.ts'
 import { readApplication, readLocatedManifests } from './read-manifests.ts'
-import { type Duration, toMilliseconds } from './time.ts'
 import {
   type AddNodeOptions,
   addWorker,
@@ -79,7 +80,6 @@ import {
 import { StaticPodManifests } from './topology/static-pods.ts'
 import { getControlPlaneEndpoint, usesExternalEtcd } from './topology/topology.ts'
 import { type RequestOptions, sendRequest, startTraffic, type Traffic, type TrafficOptions } from './traffic.ts'
-import { UsageError } from './usage-error.ts'
 import { resolveWait, type WaitOptions } from './waiting.ts'
 
 /** Thrown when a wait reaches its limit. The message gives the seed, the virtual time and the unready workloads. */

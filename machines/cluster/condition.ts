@@ -1,6 +1,6 @@
 /** Run-time checks of user-supplied functions, which may come from plain JavaScript. */
 import { isAssertionError } from '#runtime/contract'
-import { UsageError } from './usage-error.ts'
+import { UsageError } from '#runtime/options/usage-error'
 
 const PROGRAMMING_ERRORS = [TypeError, ReferenceError, RangeError, UsageError]
 

@@ -16,9 +16,9 @@ import {
 } from '#protocol/kubectl'
 import type { ActorSystem } from '#runtime/actor-system'
 import { type Address, type CallLostEvent, describeActor } from '#runtime/contract'
+import { type Duration, toMilliseconds } from '#runtime/options/duration'
+import { UsageError } from '#runtime/options/usage-error'
 import type { ClusterClock } from './clock.ts'
-import { type Duration, toMilliseconds } from './time.ts'
-import { UsageError } from './usage-error.ts'
 
 /** The exit code and output of a kubectl command. The other fields are absent on success. */
 export interface KubectlResult {

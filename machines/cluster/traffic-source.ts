@@ -13,9 +13,9 @@ import { OUTSIDE_CLIENT_HOST, ROUTER_ADDRESS } from '#protocol/packet'
 import { containerActor } from '#protocol/workload'
 import type { ActorSystem } from '#runtime/actor-system'
 import { getAddressHost } from '#runtime/contract'
+import { UsageError } from '#runtime/options/usage-error'
 import { readContext } from './queries/actor-context.ts'
 import { isReady } from './queries/views.ts'
-import { UsageError } from './usage-error.ts'
 
 /** The part of a `Cluster` that traffic needs. */
 export interface TrafficCluster {

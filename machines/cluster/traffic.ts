@@ -10,11 +10,11 @@ import {
 } from '#node/workload/network/traffic'
 import type { RequestResult } from '#node/workload/network/types'
 import { type ActorAddress, deriveRandom, describeActor } from '#runtime/contract'
+import { type Duration, toMilliseconds } from '#runtime/options/duration'
+import { UsageError } from '#runtime/options/usage-error'
 import type { ClusterClock } from './clock.ts'
 import { readContext } from './queries/actor-context.ts'
-import { type Duration, toMilliseconds } from './time.ts'
 import { resolveTrafficSource, type TrafficCluster } from './traffic-source.ts'
-import { UsageError } from './usage-error.ts'
 
 export interface RequestOptions {
   /**

@@ -1,15 +1,16 @@
 /** The options and defaults that every wait shares, and the check that a status is current. See docs/guides/verdicts.md. */
 import * as v from 'valibot'
+import { closedObject } from '#base/schema'
 import { formatDuration } from '#base/time/duration'
 import type { ApiObject } from '#protocol/objects'
 import type { ActorSystem } from '#runtime/actor-system'
+import { type Duration, toMilliseconds } from '#runtime/options/duration'
+import { durationSchema, parseOptions } from '#runtime/options/parse'
 import type { ClusterClock } from './clock.ts'
 import type { ClusterOptions } from './options/options.ts'
-import { closedObject, durationSchema, parseOptions } from './options/parse.ts'
 import type { ObjectReader } from './queries/object-reader.ts'
 import { isReady } from './queries/views.ts'
 import { acceptsWrites } from './queries/write-probe.ts'
-import { type Duration, toMilliseconds } from './time.ts'
 
 /** Durations are in virtual time: milliseconds or a Go duration. */
 export interface WaitOptions {

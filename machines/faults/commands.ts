@@ -1,9 +1,10 @@
 /** Faults as command lines, such as `partition node-1 cp-1 duration=30s`, for `orrery fault` and the inspector. */
 import * as v from 'valibot'
 import { getOwnProperty } from '#base/collections/own-property'
+import { closedObject } from '#base/schema'
 import type { Cluster } from '#cluster/cluster'
-import { closedObject, durationSchema, parseOptions } from '#cluster/options/parse'
-import { UsageError } from '#cluster/usage-error'
+import { durationSchema, parseOptions } from '#runtime/options/parse'
+import { UsageError } from '#runtime/options/usage-error'
 import { FAULT_KINDS, type Fault, type FaultKind, getFaultDefinition, parseFault } from './kinds.ts'
 import type { FaultHandle } from './schedule.ts'
 import { createUnknownNameError, isRunning } from './targets.ts'

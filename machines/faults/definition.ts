@@ -2,7 +2,7 @@
 
 import * as v from 'valibot'
 import type { EventObject } from 'xstate'
-import { closedObject } from '#cluster/options/parse'
+import { closedObject } from '#base/schema'
 import type { ClusterHosts } from '#cluster/topology/node-membership'
 import type { ApiRequest, ApiVerb } from '#protocol/api'
 import type { EventQueueItem, ExternalOperation } from '#runtime/actor-system'

@@ -1,11 +1,12 @@
 /** The table of fault kinds. To add a kind, add an entry to the file of its family in `kinds/`. */
 
 import * as v from 'valibot'
-import { closedObject, durationSchema } from '#cluster/options/parse'
-import { type Duration, toMilliseconds } from '#cluster/time'
+import { closedObject } from '#base/schema'
 import type { ClusterHosts } from '#cluster/topology/node-membership'
-import { UsageError } from '#cluster/usage-error'
+import { type Duration, toMilliseconds } from '#runtime/options/duration'
 import { parseFaultFields, requireFaultKind } from '#runtime/options/faults'
+import { durationSchema } from '#runtime/options/parse'
+import { UsageError } from '#runtime/options/usage-error'
 import {
   type FaultDefinition,
   nameSchema,

@@ -1,11 +1,11 @@
 /** The schedule of faults. It is part of the actor system's state, so it forks, rewinds and replays with the system. */
 import type { EventObject } from 'xstate'
-import { toMilliseconds } from '#cluster/time'
 import type { ClusterHosts } from '#cluster/topology/node-membership'
-import { UsageError } from '#cluster/usage-error'
 import type { ActorSystem, EventQueueItem } from '#runtime/actor-system'
 import { createLocalQueueItem } from '#runtime/actor-system/scheduling'
 import type { Address } from '#runtime/contract'
+import { toMilliseconds } from '#runtime/options/duration'
+import { UsageError } from '#runtime/options/usage-error'
 import type { FaultAnnouncement } from './announcement.ts'
 import type { FaultContext, FaultEffect, FaultOwner } from './definition.ts'
 import { describeFault, type Fault, type FaultKind, getFaultDefinition, getTrigger } from './kinds.ts'

@@ -7,12 +7,12 @@ import type { LeaderElectedProcessInput } from '#client/leader-election/leader-e
 import { findServedApi } from '#cluster/queries/objects'
 import { type ClusterHosts, listWorkers } from '#cluster/topology/node-membership'
 import { listApiServers } from '#cluster/topology/topology'
-import { UsageError } from '#cluster/usage-error'
 import { getServedResources, toServedApi } from '#control-plane/kube-apiserver/served-resources'
 import type { ApiRequest } from '#protocol/api'
 import { type ExternalRequest, isExternalRequest } from '#protocol/external-system'
 import type { HostInput } from '#protocol/host'
 import type { ActorSpec, Address } from '#runtime/contract'
+import { UsageError } from '#runtime/options/usage-error'
 import { REQUEST_FILTER_FIELDS, type RequestFilter } from './definition.ts'
 
 /** A request that a `RequestFilter` can select. */

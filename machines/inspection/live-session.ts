@@ -1,6 +1,5 @@
 /** The commands that the inspector's controls send to a running cluster, and the trace that it gets back. */
 import type { Cluster } from '#cluster/cluster'
-import { UsageError } from '#cluster/usage-error'
 import {
   endFaults,
   type FaultCommandHelp,
@@ -9,6 +8,7 @@ import {
   runFaultCommand,
 } from '#faults/commands'
 import { describeFault } from '#faults/kinds'
+import { UsageError } from '#runtime/options/usage-error'
 import { TraceRecorder } from './recorder.ts'
 import type { TraceChunk } from './trace.ts'
 

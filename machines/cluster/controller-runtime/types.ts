@@ -2,9 +2,9 @@
 import type { CustomResourceOptions } from '#api/schema/custom-resource'
 import type { Status } from '#protocol/api'
 import type { ApiObject, Pod } from '#protocol/objects'
+import type { Duration } from '#runtime/options/duration'
 import type { ExternalClient, ExternalSystem } from '../external-systems/types.ts'
 import type { Manifest, ResourceTypes, VersionedManifest } from '../queries/resource-types.ts'
-import type { Duration } from '../time.ts'
 
 /** An object of a custom resource, such as `CustomObject<{ replicas: number }, { ready: boolean }>`. */
 export interface CustomObject<Spec = Record<string, unknown>, ObjectStatus = Record<string, unknown>>

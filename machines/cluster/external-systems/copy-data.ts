@@ -1,4 +1,4 @@
-import { UsageError } from '../usage-error.ts'
+import { UsageError } from '#runtime/options/usage-error'
 
 /**
  * Copies a state, an argument or a result. Anything but JSON data could not be forked or compared.

@@ -12,8 +12,8 @@ import {
   syncDisk,
   writeDisk,
 } from '#runtime/contract'
+import { UsageError } from '#runtime/options/usage-error'
 import { assertSynchronousResult, isProgrammingError } from '../condition.ts'
-import { UsageError } from '../usage-error.ts'
 import { copyData, isPlainObject } from './copy-data.ts'
 
 /** The state is kept on disk, so that it outlasts an outage of the system. */

@@ -1,8 +1,8 @@
 /** Reads the external systems of a cluster. Their state can be read during an outage too. */
 import { toExternalSystemAddress } from '#protocol/external-system'
 import type { ActorSystem } from '#runtime/actor-system'
+import { UsageError } from '#runtime/options/usage-error'
 import type { ClusterOptions } from '../options/options.ts'
-import { UsageError } from '../usage-error.ts'
 import { copyData } from './copy-data.ts'
 import { STATE_DISK_KEY } from './machine.ts'
 import type { ExternalSystem } from './types.ts'

@@ -11,7 +11,7 @@ import {
   stringSchema,
   wholeNumber,
 } from '#base/schema'
-import { durationSchema, parseOptions } from './parse.ts'
+import { durationSchema, parseOptions } from '#runtime/options/parse'
 
 export const EXPERIMENT_NAMES = [
   'deploy',

@@ -1,8 +1,8 @@
 import * as v from 'valibot'
 import { closedObject, stringSchema } from '#base/schema'
+import { parseOptions } from '#runtime/options/parse'
 import { type CheckSettings, checkSettingsSchema } from './check-settings.ts'
 import { type ClusterOptions, type ClusterOptionsInput, resolveClusterOptions } from './options.ts'
-import { parseOptions } from './parse.ts'
 import { clusterOptionsSchema } from './schema.ts'
 
 const checkSectionSchema: v.GenericSchema<CheckSettings> = checkSettingsSchema

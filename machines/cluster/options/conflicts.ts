@@ -2,11 +2,11 @@
 
 import { resolveFeatures } from '#api/versions/features'
 import { DEFAULT_APISERVER_FLAGS } from '#control-plane/kube-apiserver/flags'
+import type { OptionPath } from '#runtime/options/invalid-options-error'
+import { UsageError } from '#runtime/options/usage-error'
 import { getNodesFromClusterDump } from '../topology/dump.ts'
 import { parseStaticPod } from '../topology/static-pods.ts'
-import { UsageError } from '../usage-error.ts'
 import { DEFAULT_NODE_POOL, listAvailableZones, listZones } from './cloud-options.ts'
-import type { OptionPath } from './invalid-options-error.ts'
 import type { ClusterOptions } from './schema.ts'
 import { findGateProblem } from './version-options.ts'
 

@@ -2,10 +2,10 @@
 
 import { isSystemWorkload } from '#addons/kubeadm/manifests'
 import type { ApiObject, Pod } from '#protocol/objects'
+import { InvalidOptionsError } from '#runtime/options/invalid-options-error'
+import { parseOptions } from '#runtime/options/parse'
 import { findLatestCreationTime, flattenManifestLists, getNodesFromClusterDump } from '../topology/dump.ts'
 import { findConflicts } from './conflicts.ts'
-import { InvalidOptionsError } from './invalid-options-error.ts'
-import { parseOptions } from './parse.ts'
 import { resolveSchedulerConfiguration } from './scheduler-options.ts'
 import { type ClusterOptions, type ClusterOptionsInput, clusterOptionsSchema } from './schema.ts'
 

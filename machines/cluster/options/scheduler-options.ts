@@ -7,7 +7,7 @@ import {
 } from '#control-plane/kube-scheduler/configuration/configuration'
 import { formatConfigProblem } from '#control-plane/kube-scheduler/configuration/field-reader'
 import { EXTENSION_POINTS_BY_PLUGIN } from '#control-plane/kube-scheduler/framework/profile'
-import { InvalidOptionsError } from './invalid-options-error.ts'
+import { InvalidOptionsError } from '#runtime/options/invalid-options-error'
 import type { ClusterOptions } from './schema.ts'
 
 /**

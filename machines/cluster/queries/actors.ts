@@ -2,9 +2,9 @@
 import type { AnyActorLogic, AnyStateMachine } from 'xstate'
 import { ActorHandle, findActorHandle } from '#runtime/actor-handle'
 import type { ActorSystem } from '#runtime/actor-system'
+import { UsageError } from '#runtime/options/usage-error'
 import { spawnProcess } from '#runtime/xstate/spawn'
 import { parseSpawnOptions, type SpawnOptions } from '#runtime/xstate/spawn-options'
-import { UsageError } from '../usage-error.ts'
 
 /** Selects running actors. All given fields must match. */
 export interface ActorFilter<M extends AnyStateMachine = AnyStateMachine> {

@@ -11,11 +11,11 @@ import { getApiProfile } from '#api/versions/profile'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import type { ActorSystem } from '#runtime/actor-system'
 import { MAX_DIAGNOSTIC_NOTES_PER_TOPIC } from '#runtime/contract'
+import { UsageError } from '#runtime/options/usage-error'
 import { getCloudProvider } from '../options/cloud-options.ts'
 import type { ClusterOptions } from '../options/options.ts'
 import { detectGatedFieldsInDump, detectOtherDumpRelease, getNodesFromClusterDump } from '../topology/dump.ts'
 import { parseStaticPod } from '../topology/static-pods.ts'
-import { UsageError } from '../usage-error.ts'
 
 /** Thrown with the option `unmodelled: 'error'` when the cluster has met a feature that is not modelled. */
 export class UnmodelledFeatureError extends UsageError {

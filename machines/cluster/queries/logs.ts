@@ -3,8 +3,8 @@ import { matchesWildcard } from '#node/workload/wildcard'
 import { LOG_STORE_ADDRESS, type LogRecord, type LogSource } from '#protocol/logging'
 import type { ActorSystem } from '#runtime/actor-system'
 import { getAddressHost } from '#runtime/contract'
-import { type Duration, toMilliseconds } from '../time.ts'
-import { UsageError } from '../usage-error.ts'
+import { type Duration, toMilliseconds } from '#runtime/options/duration'
+import { UsageError } from '#runtime/options/usage-error'
 import { readContext } from './actor-context.ts'
 
 /** Selects log lines. All given fields must match. Names may contain `*` and `?`. */

@@ -4,7 +4,7 @@ import { formatIptablesRules } from '#node/kube-proxy/print/iptables'
 import { formatIpvsRules } from '#node/kube-proxy/print/ipvs'
 import { formatNftablesRules } from '#node/kube-proxy/print/nftables'
 import type { ActorSystem } from '#runtime/actor-system'
-import { UsageError } from '../usage-error.ts'
+import { UsageError } from '#runtime/options/usage-error'
 import { readContext } from './actor-context.ts'
 
 /** @throws {UsageError} When the node does not exist, is powered off or has not started kube-proxy. */

@@ -8,9 +8,9 @@ import type { WatchCache } from '#control-plane/kube-apiserver/watch-cache/watch
 import type { ApiObject } from '#protocol/objects'
 import type { ActorSystem } from '#runtime/actor-system'
 import type { Address } from '#runtime/contract'
+import { UsageError } from '#runtime/options/usage-error'
 import type { ClusterOptions } from '../options/options.ts'
 import { listApiServers, listEtcdMembers, usesExternalEtcd } from '../topology/topology.ts'
-import { UsageError } from '../usage-error.ts'
 import {
   findCommittedEtcdStore,
   findLatestWatchCache,

@@ -18,9 +18,9 @@ import { kubeletActor } from '#protocol/kubelet'
 import { type ApiObject, objectKey, type Pod } from '#protocol/objects'
 import { getMirroredUid, POD_SOURCE_ANNOTATION, type StaticPodManifestChanged } from '#protocol/static-pods'
 import type { ActorSystem } from '#runtime/actor-system'
+import { UsageError } from '#runtime/options/usage-error'
 import { readContext } from '../queries/actor-context.ts'
 import type { Manifest, UntypedManifest } from '../queries/resource-types.ts'
-import { UsageError } from '../usage-error.ts'
 import { flattenManifestLists } from './dump.ts'
 
 const getPodResource = (features: Features) => findResourceByName(getApiProfile(features), 'pods') as ResourceInfo

@@ -4,12 +4,12 @@ import { kubeControllerManagerActor } from '#client/leader-election/leader-elect
 import { readContext } from '#cluster/queries/actor-context'
 import type { ClusterHosts } from '#cluster/topology/node-membership'
 import { LOAD_BALANCER_ADDRESS, listApiServers, listControlPlaneHosts } from '#cluster/topology/topology'
-import { UsageError } from '#cluster/usage-error'
 import type { AssignClients } from '#control-plane/apiserver-load-balancer/load-balancer'
 import { newFailureStatus } from '#control-plane/kube-apiserver/statuses'
 import type { WatchFailed } from '#protocol/api'
 import type { InformerCacheChanged } from '#protocol/cache'
 import { type Address, getAddressHost } from '#runtime/contract'
+import { UsageError } from '#runtime/options/usage-error'
 import {
   afterLastFault,
   defineFault,

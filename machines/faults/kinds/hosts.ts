@@ -3,10 +3,7 @@
 import * as v from 'valibot'
 import { parseQuantity, parseQuantityValue } from '#api/meta/quantity'
 import { getInstanceAddress } from '#cloud/provider/messages'
-import { durationSchema } from '#cluster/options/parse'
-import { type Duration, isDuration, toMilliseconds } from '#cluster/time'
 import type { ClusterHosts } from '#cluster/topology/node-membership'
-import { UsageError } from '#cluster/usage-error'
 import { hostActor } from '#protocol/host'
 import { kubeletActor } from '#protocol/kubelet'
 import {
@@ -15,7 +12,10 @@ import {
   type MemoryAndDiskUsage,
   type NodeShutdownRequest,
 } from '#protocol/node-pressure'
+import { type Duration, isDuration, toMilliseconds } from '#runtime/options/duration'
 import { HOST_FIELDS } from '#runtime/options/faults'
+import { durationSchema } from '#runtime/options/parse'
+import { UsageError } from '#runtime/options/usage-error'
 import {
   afterLastFault,
   defineFault,

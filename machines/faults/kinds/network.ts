@@ -1,7 +1,7 @@
 /** Faults of the network between hosts. */
 
-import { toMilliseconds } from '#cluster/time'
 import type { ClusterHosts } from '#cluster/topology/node-membership'
+import { toMilliseconds } from '#runtime/options/duration'
 import {
   checkHostPair,
   DELAY_FIELDS,

@@ -1,11 +1,11 @@
 /** Faults of single processes. */
 
 import type { ClusterHosts } from '#cluster/topology/node-membership'
-import { UsageError } from '#cluster/usage-error'
 import { unitActor } from '#protocol/host'
 import { kubeletActor } from '#protocol/kubelet'
 import { type Address, getAddressHost } from '#runtime/contract'
 import { PROCESS_FIELDS } from '#runtime/options/faults'
+import { UsageError } from '#runtime/options/usage-error'
 import {
   afterLastFault,
   defineFault,

@@ -2,9 +2,7 @@
 
 import * as v from 'valibot'
 import type { EventObject } from 'xstate'
-import { durationSchema } from '#cluster/options/parse'
 import { findLatestEtcdStore, findLatestWatchCache } from '#cluster/queries/objects'
-import { toMilliseconds } from '#cluster/time'
 import type { ClusterHosts } from '#cluster/topology/node-membership'
 import { listApiServers, listEtcdMembers } from '#cluster/topology/topology'
 import { rejectRequest } from '#control-plane/kube-apiserver/handlers/dispatch'
@@ -12,6 +10,8 @@ import { newFailureStatus } from '#control-plane/kube-apiserver/statuses'
 import type { ApiRequest, ApiResponse } from '#protocol/api'
 import { type ExternalFailure, isExternalRequest } from '#protocol/external-system'
 import { reset, respond, type StreamEndedEvent } from '#runtime/contract'
+import { toMilliseconds } from '#runtime/options/duration'
+import { durationSchema } from '#runtime/options/parse'
 import {
   CALL_FILTER_FIELDS,
   defineFault,

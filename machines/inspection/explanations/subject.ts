@@ -1,6 +1,6 @@
 /** Finds the object that a question is about. */
 import { findNearestName } from '#base/collections/nearest'
-import { UsageError } from '#cluster/usage-error'
+import { UsageError } from '#runtime/options/usage-error'
 import { findObjectKeys, findResourceNames } from '../objects.ts'
 import type { ClusterTrace } from '../trace.ts'
 

@@ -1,8 +1,8 @@
 /** Names the state that an API object is in. See docs/guides/lifecycles.md. */
 import { assertSynchronousResult } from '#cluster/condition'
 import { type Condition, getObjectCondition, hasTrueCondition } from '#cluster/queries/views'
-import { UsageError } from '#cluster/usage-error'
 import type { ApiObject, Job, Node, Pod } from '#protocol/objects'
+import { UsageError } from '#runtime/options/usage-error'
 
 /** Returns the name of an object's state, or undefined if it has none yet. */
 export type StateFunction<T = ApiObject> = (object: T) => string | undefined

@@ -2,10 +2,10 @@
 import type { ResourceInfo } from '#api/schema/schema'
 import type { Cluster } from '#cluster/cluster'
 import { usesExternalEtcd } from '#cluster/topology/topology'
-import { UsageError } from '#cluster/usage-error'
 import type { ApiRequest } from '#protocol/api'
 import type { TxnRequest } from '#protocol/etcd'
 import type { ApiObject } from '#protocol/objects'
+import { UsageError } from '#runtime/options/usage-error'
 import { ObjectRecorder } from '../object-recorder.ts'
 import type { ObjectVersion } from './history.ts'
 

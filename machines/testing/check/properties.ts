@@ -1,7 +1,7 @@
 /** The properties that hold during any disruption: availability, successful requests and undisturbed bystanders. */
 import type { Workload } from '#cluster/queries/workloads'
-import { toMilliseconds } from '#cluster/time'
 import type { core } from '#protocol/objects'
+import { toMilliseconds } from '#runtime/options/duration'
 import type { Probe } from './connectivity.ts'
 import { listWarningEvents } from './diagnose.ts'
 import type { ExperimentRun, Property } from './experiment-run.ts'

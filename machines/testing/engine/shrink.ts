@@ -1,6 +1,7 @@
 /** The one shrinker. It reduces what was generated, such as faults and paths, and never a hand-written script. */
-import { toMilliseconds } from '#cluster/time'
+
 import type { Fault } from '#faults/kinds'
+import { toMilliseconds } from '#runtime/options/duration'
 import { isAuthoringError } from './errors.ts'
 import type { FinishedRun } from './run.ts'
 import { getDiagnosticKey, type RunResult } from './verdict.ts'

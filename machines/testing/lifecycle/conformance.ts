@@ -1,9 +1,9 @@
 /** Checks changes of state against an XState machine. See docs/guides/lifecycles.md. */
 import type { AnyStateMachine, AnyStateNode, AnyTransitionDefinition } from 'xstate'
-import { UsageError } from '#cluster/usage-error'
 import type { StateChange } from '#inspection/lifecycle/history'
 import { ABSENT, NO_STATUS, type StateNames } from '#inspection/lifecycle/states'
 import { listStateNodes } from '#runtime/coverage'
+import { UsageError } from '#runtime/options/usage-error'
 import type { DiagnosticInput } from '../engine/verdict.ts'
 
 /** A change that the machine does not allow. */

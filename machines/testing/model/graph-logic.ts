@@ -7,8 +7,8 @@ import {
   type EventObject,
 } from 'xstate'
 import { deepEqual } from '#base/collections/equality'
-import { UsageError } from '#cluster/usage-error'
 import { formatStateValue } from '#runtime/inspect/state'
+import { UsageError } from '#runtime/options/usage-error'
 import { ACTOR_START_EVENT } from '#runtime/trace'
 import { createEventKeys } from './identity.ts'
 import type { ModelGraph } from './search.ts'

@@ -4,9 +4,9 @@
  */
 import type { EventObject } from 'xstate'
 import { deepEqual } from '#base/collections/equality'
-import { UsageError } from '#cluster/usage-error'
 import { listStateNodes } from '#runtime/coverage'
 import { formatStateValue } from '#runtime/inspect/state'
+import { UsageError } from '#runtime/options/usage-error'
 import { ACTOR_START_EVENT } from '#runtime/trace'
 import type { RunSamples } from './record.ts'
 import { listBareEvents, listRuntimeStimuli, type ModelGraph, type SearchSettings, tryStep } from './search.ts'

@@ -8,9 +8,9 @@ import type {
   SnapshotFrom,
   StateMachine,
 } from 'xstate'
-import { UsageError } from '#cluster/usage-error'
 import { machineCatalog } from '#machines/catalogue'
 import { formatStatePath, listStateNodes } from '#runtime/coverage'
+import { UsageError } from '#runtime/options/usage-error'
 import { ACTOR_START_EVENT } from '#runtime/trace'
 import { type ModelCoverage, measureCoverage } from './coverage.ts'
 import { createGraphLogic } from './graph-logic.ts'

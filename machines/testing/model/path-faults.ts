@@ -1,9 +1,9 @@
 /** Makes a path of a model the subject of a fault search. */
 import type { Cluster } from '#cluster/cluster'
 import { acceptsWrites } from '#cluster/queries/write-probe'
-import { toMilliseconds } from '#cluster/time'
 import { DEFAULT_WITHIN } from '#cluster/waiting'
 import { type Fault, getTrigger } from '#faults/kinds'
+import { toMilliseconds } from '#runtime/options/duration'
 import type { TestRun } from '../engine/run.ts'
 import { type Diagnostic, getDiagnosticKey, type RunResult, type TestDiagnostics } from '../engine/verdict.ts'
 import type { RunScenarioOptions } from '../scenario/scenario.ts'

@@ -1,7 +1,7 @@
 /** Draws and shrinks event payloads with fast-check's arbitraries, without importing fast-check. */
 import type { EventObject } from 'xstate'
-import { UsageError } from '#cluster/usage-error'
 import { deriveRandom } from '#runtime/contract'
+import { UsageError } from '#runtime/options/usage-error'
 import { formatValue, isJsonData } from './identity.ts'
 
 interface GeneratedValue<T> {

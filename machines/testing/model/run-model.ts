@@ -1,9 +1,9 @@
 /** Runs the paths of a model, shrinks those that fail, and judges them. */
 import type { AnyStateMachine, EventObject } from 'xstate'
 import type { ClusterOptions } from '#cluster/options/options'
-import { UsageError } from '#cluster/usage-error'
 import type { Fault } from '#faults/kinds'
 import type { StatechartOverlay } from '#runtime/diagrams/statechart/render-svg'
+import { UsageError } from '#runtime/options/usage-error'
 import type { Recording } from '#runtime/record'
 import { isAuthoringError } from '../engine/errors.ts'
 import { mergeNames, type NameUse } from '../engine/names.ts'

@@ -1,6 +1,6 @@
 /** Registers the paths of a model as test cases. */
 import type { AnyStateMachine } from 'xstate'
-import { UsageError } from '#cluster/usage-error'
+import { UsageError } from '#runtime/options/usage-error'
 import { formatDiagnostics } from '../engine/verdict.ts'
 import { formatModelCoverage } from './coverage.ts'
 import { formatPath, type PlannedPath } from './path.ts'

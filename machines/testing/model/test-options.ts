@@ -1,10 +1,10 @@
 /** The options of a model test. */
 import * as v from 'valibot'
 import type { AnyStateMachine, EventFromLogic, EventObject, SnapshotFrom } from 'xstate'
-import { booleanSchema, expecting, listOf, mapOf, oneOf, stringSchema, wholeNumber } from '#base/schema'
-import { closedObject, parseOptions } from '#cluster/options/parse'
-import { UsageError } from '#cluster/usage-error'
+import { booleanSchema, closedObject, expecting, listOf, mapOf, oneOf, stringSchema, wholeNumber } from '#base/schema'
 import { type WaitOptions, waitEntries } from '#cluster/waiting'
+import { parseOptions } from '#runtime/options/parse'
+import { UsageError } from '#runtime/options/usage-error'
 import { type CheckScenarioOptions, checkScenarioEntries } from '../search/seeds.ts'
 import { type ExploreFaultsOptions, exploreFaultsEntries } from '../search/systematic/explore-faults.ts'
 import type { MachineModelOptions } from './machine-model.ts'

@@ -1,7 +1,7 @@
 /** Validates a model test and generates its paths. */
 import type { AnyStateMachine } from 'xstate'
-import { UsageError } from '#cluster/usage-error'
 import { formatStatePath, listStateNodes, listTransitions } from '#runtime/coverage'
+import { UsageError } from '#runtime/options/usage-error'
 import { createDiagnostic, type Diagnostic } from '../engine/verdict.ts'
 import type { ModelCoverage } from './coverage.ts'
 import { enumeratePaths } from './enumerated-paths.ts'

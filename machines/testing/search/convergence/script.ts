@@ -3,11 +3,11 @@
 import { findResourceByKind } from '#api/schema/schema'
 import { buildCreateRequest, buildPatchRequest, keyToObjectRequestTarget } from '#client/requests'
 import type { Cluster } from '#cluster/cluster'
-import { UsageError } from '#cluster/usage-error'
 import type { ApiRequest, ApiResponse } from '#protocol/api'
 import { type ApiObject, objectKey } from '#protocol/objects'
 import type { EventQueueItem } from '#runtime/actor-system'
 import type { Address } from '#runtime/contract'
+import { UsageError } from '#runtime/options/usage-error'
 import { normalizeClusterState } from '../normalized-state.ts'
 import {
   bootTestCluster,

@@ -1,7 +1,6 @@
 /** Observes the API writes and external calls of a run, and lists the faults that can be injected at each. */
 import { findResourceByName } from '#api/schema/schema'
 import type { Cluster } from '#cluster/cluster'
-import { toMilliseconds } from '#cluster/time'
 import type { RequestFilter } from '#faults/definition'
 import { type Fault, getTrigger, type RequestTrigger } from '#faults/kinds'
 import { chooseApiServerToFreeze } from '#faults/kinds/caches'
@@ -12,6 +11,7 @@ import type { ReflectorInput } from '#protocol/cache'
 import { isExternalRequest } from '#protocol/external-system'
 import type { ApiObject } from '#protocol/objects'
 import { type Address, getAddressHost } from '#runtime/contract'
+import { toMilliseconds } from '#runtime/options/duration'
 import type { TraceRecord } from '#runtime/trace'
 import { EXTERNAL_SYSTEM_KIND } from '../normalized-state.ts'
 

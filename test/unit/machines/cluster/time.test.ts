@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { toMilliseconds } from '#cluster/time'
+import { toMilliseconds } from '#runtime/options/duration'
 
 test.each([
   ['90s', 90_000],

@@ -1,9 +1,9 @@
 /** Mutates every value of a full config, and expects each mutation to be rejected with its path. */
 import { expect, test } from 'vitest'
 import { configSchema, type OrreryConfig, parseConfig } from '#cluster/options/config'
-import { InvalidOptionsError, type OptionPath } from '#cluster/options/invalid-options-error'
 import { resolveClusterOptions } from '#cluster/options/options'
 import type { ImageBehaviour } from '#protocol/workload'
+import { InvalidOptionsError, type OptionPath } from '#runtime/options/invalid-options-error'
 
 const PROFILE: Required<ImageBehaviour> = {
   image: 'shop/*',

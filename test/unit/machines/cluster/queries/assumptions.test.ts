@@ -2,8 +2,8 @@ import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { FIDELITY_DOC_URL, updateFidelityDocTable } from '#cli/tools/generate/fidelity'
 import { formatSimulatorAssumptions } from '#cluster/queries/assumptions'
-import type { Duration } from '#cluster/time'
 import { type Cluster, createCluster, UnmodelledFeatureError } from '#machines/index'
+import type { Duration } from '#runtime/options/duration'
 
 const base = createCluster({ nodes: 1 })
 const manifest = (apiVersion: string, kind: string, body: string, name = 'a') =>

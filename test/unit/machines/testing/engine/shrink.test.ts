@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { UsageError } from '#cluster/usage-error'
 import type { Fault } from '#faults/kinds'
+import { UsageError } from '#runtime/options/usage-error'
 import { shrinkFaults, shrinkList } from '#testing/engine/shrink'
 import { createDiagnostic, createRunResult } from '#testing/engine/verdict'
 

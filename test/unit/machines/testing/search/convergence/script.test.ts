@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { buildPatchRequest } from '#client/requests'
-import { UsageError } from '#cluster/usage-error'
+import { UsageError } from '#runtime/options/usage-error'
 import { createObjectAction, makeObject, makePod } from '#test/integration/convergence/builders'
 import { ConvergenceScript, TEST_ADMIN_USER } from '#testing/search/convergence/script'
 import { CONTROLLER_MANAGER_ADDRESS, listReflectorAddresses } from '#testing/search/convergence/test-cluster'

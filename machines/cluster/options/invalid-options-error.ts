@@ -1,1 +1,0 @@
-export * from '#runtime/options/invalid-options-error'

@@ -1,2 +1,0 @@
-export { closedObject } from '#base/schema'
-export * from '#runtime/options/parse'
