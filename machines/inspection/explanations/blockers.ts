@@ -220,13 +220,8 @@ function listAwaitedObjects(moment: TraceMoment, { kind, metadata }: ApiObject) 
   }
 }
 
-/** The controller manager watches a custom resource only to collect garbage and to count objects. */
-function isHarmlessWatchEvent(moment: TraceMoment, change: Change): boolean {
-  if (!isWatchEvent(change)) return false
-  const [resource] = change.key.split('/')
-  const isCustom = moment.get('customresourcedefinitions.apiextensions.k8s.io', resource) !== undefined
-  return (isCustom && change.component === CONTROLLER_MANAGER) || isDelivered(moment, change)
-}
+const isHarmlessWatchEvent = (moment: TraceMoment, change: Change): boolean =>
+  isWatchEvent(change) && isDelivered(moment, change)
 
 /** Returns a blocker if the last thing that a change has led to is a request or call that failed. */
 function findFailedAttempt(moment: TraceMoment, change: Change | undefined): Blocker | undefined {

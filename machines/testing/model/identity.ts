@@ -1,5 +1,5 @@
 /** Tells the snapshots and events of a model apart. Two values that merely print alike are different. */
-import type { EventObject } from 'xstate'
+import { type EventObject, StateMachine } from 'xstate'
 import { DataDescription, isOpaque, type Reference } from '#runtime/explore/data-description'
 import { fingerprintText } from '#runtime/fingerprint'
 
@@ -10,15 +10,23 @@ import { fingerprintText } from '#runtime/fingerprint'
 export function fingerprintValue(value: unknown): string {
   const description = new DataDescription({ identify, getLabel })
   description.write(value)
+  // An action may have changed an instance in place. The loop also visits the references that it adds.
+  for (const reference of description.references.keys())
+    if (isUserInstance(reference)) description.write(Object.entries(reference))
   return fingerprintText(description.tokens.join())
 }
 
 function getLabel(reference: Reference): string {
   if (typeof reference !== 'symbol' && !isOpaque(reference)) return ''
   // A model starts no actor, so a reference is only its ID, although each `spawn` creates another object.
-  const isActor = typeof reference === 'object' && 'sessionId' in reference && 'getSnapshot' in reference
-  return isActor ? `actor ${JSON.stringify(Reflect.get(reference, 'id'))}` : `${identify(reference)}`
+  return isActor(reference) ? `actor ${JSON.stringify(Reflect.get(reference, 'id'))}` : `${identify(reference)}`
 }
+
+const isActor = (reference: Reference): reference is object =>
+  typeof reference === 'object' && 'sessionId' in reference && 'getSnapshot' in reference
+
+const isUserInstance = (reference: Reference): reference is object =>
+  typeof reference === 'object' && isOpaque(reference) && !(reference instanceof StateMachine) && !isActor(reference)
 
 const objectIds = new WeakMap<object, number>()
 const symbolIds = new Map<symbol, number>()
