@@ -65,8 +65,14 @@ export function logSimulatorAssumptions(cluster: Cluster, flags: StrictModeFlag)
       )
     }
     const [error] = findStrictModeErrors(added, flags)
-    if (error !== undefined) printErrorLine(error, () => process.exit(EXIT_CODES.invalidInput))
+    if (error === undefined) return
+    process.exitCode = EXIT_CODES.invalidInput
+    printErrorLine(error, () => process.exit())
   }
   poll()
   setInterval(poll, POLL_INTERVAL_MS).unref()
+  if (flags.strict !== true) return
+  // A server that is stopped between two polls must not exit with success.
+  process.on('exit', poll)
+  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => process.exit())
 }

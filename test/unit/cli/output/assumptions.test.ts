@@ -67,6 +67,25 @@ test('the server log and the report list each assumption once', async () => {
   ).toHaveLength(1)
 })
 
+test('a strict server that exits between two polls fails', () => {
+  const cluster = createCluster({ nodes: 0 })
+  const write = vi.spyOn(process.stderr, 'write').mockReturnValue(true)
+  const on = vi.spyOn(process, 'on').mockReturnValue(process)
+  vi.useFakeTimers()
+  onTestFinished(() => {
+    vi.useRealTimers()
+    write.mockRestore()
+    on.mockRestore()
+    process.exitCode = undefined
+  })
+  logSimulatorAssumptions(cluster, { strict: true })
+  cluster.apply(POLICY)
+  const listeners = new Map<unknown, () => void>(on.mock.calls as [string, () => void][])
+  expect(listeners.has('SIGINT')).toBe(true)
+  listeners.get('exit')?.()
+  expect(process.exitCode).toBe(2)
+})
+
 test('run includes assumptions made during the stability window', async () => {
   const late = join(directory, 'late.yaml')
   writeFileSync(
