@@ -49,13 +49,28 @@ function searchArchive(file: string, archive: Buffer, depth: number): boolean {
   if (depth > MAX_ARCHIVE_DEPTH) return true
   try {
     return listTarEntries(file, gunzipSync(archive, { maxOutputLength: MAX_UNPACKED_BYTES })).some((entry) => {
-      const isGzip = entry[0] === 0x1f && entry[1] === 0x8b
-      if (isGzip) return searchArchive(file, entry, depth + 1)
+      if (isGzip(entry)) return searchArchive(file, entry, depth + 1)
       return /^\s*\{\s*"/.test(new TextDecoder().decode(entry)) && searchSchema(entry)
     })
   } catch (error) {
     if (error instanceof InvalidInputError) throw error
     return true
+  }
+}
+
+const isGzip = (content: Buffer): boolean => content[0] === 0x1f && content[1] === 0x8b
+
+/** Visits the files in an archive and in its nested archives. It stops at the first archive that cannot be read. */
+export function visitArchive(file: string, visit: (content: Buffer) => void): void {
+  const unpack = (content: Buffer, depth: number): void => {
+    if (!isGzip(content) || depth > MAX_ARCHIVE_DEPTH) return visit(content)
+    const tar = gunzipSync(content, { maxOutputLength: MAX_UNPACKED_BYTES })
+    for (const entry of listTarEntries(file, tar)) unpack(entry, depth + 1)
+  }
+  try {
+    unpack(readFileSync(file), 1)
+  } catch {
+    // Helm reports a damaged archive itself.
   }
 }
 

@@ -8,6 +8,7 @@ import type { ManifestText } from '#manifests/manifests'
 import { InvalidInputError } from '../errors.ts'
 import { hasExternalSchemaReference } from './chart-schemas.ts'
 import { isInside, listFolder, reportSkipped } from './confine.ts'
+import { reportUnservedVersions } from './helm-capabilities.ts'
 import { type InputPermissions, runTool } from './run-tool.ts'
 
 export interface HelmOptions extends InputPermissions {
@@ -46,6 +47,7 @@ export function renderChart(
       schema,
       'values are not validated, because a schema refers to another document; to fetch it, pass --allow-remote',
     )
+  reportUnservedVersions(chart, files, profile)
   const flags = schema === undefined ? [] : ['--skip-schema-validation']
   if (unsafe.length === 0) return splitOutput(chart, runHelmTemplate(chart, flags, chart, profile, options))
   // Helm follows every link, so it gets a copy without the unsafe ones.

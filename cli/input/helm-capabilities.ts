@@ -1,0 +1,51 @@
+/** Reports the checks of `.Capabilities.APIVersions` that Helm answers from its own list, which no flag can shorten. */
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join, sep } from 'node:path'
+import type { ApiProfile } from '#api/schema/schema'
+import { learnUntrustedText } from '../output/filter.ts'
+import { printErrorLine } from '../output/terminal.ts'
+import { visitArchive } from './chart-schemas.ts'
+import { runTool } from './run-tool.ts'
+
+/** Helm's list has no kinds, so only a bare group version can get a wrong answer. */
+const GROUP_VERSION_CHECK = /APIVersions\.Has\s+["`]([a-z\d.-]+\/v[a-z\d]+)["`]/g
+
+/** @param files The files of the chart, or its archive. */
+export function reportUnservedVersions(chart: string, files: readonly string[], profile: ApiProfile): void {
+  const served = new Set(profile.resources.map(({ apiVersion }) => apiVersion))
+  const checks = files.flatMap((file) =>
+    [...findCheckedVersions(file)].filter((version) => !served.has(version)).map((version) => ({ file, version })),
+  )
+  if (checks.length === 0) return
+  const builtIn = listBuiltInVersions(chart)
+  for (const { file, version } of checks.filter((check) => builtIn.includes(check.version))) {
+    learnUntrustedText(file)
+    printErrorLine(
+      `${file}: Helm says that ${version} is available, but Kubernetes ${profile.features.release} does not serve it, so the chart may render differently on a real cluster; check for ${version}/KIND instead`,
+    )
+  }
+}
+
+function findCheckedVersions(file: string): ReadonlySet<string> {
+  const versions = new Set<string>()
+  const search = (content: Buffer): void => {
+    for (const [, version = ''] of content.toString().matchAll(GROUP_VERSION_CHECK)) versions.add(version)
+  }
+  if (file.endsWith('.tgz')) visitArchive(file, search)
+  else if (file.split(sep).includes('templates')) search(readFileSync(file))
+  return versions
+}
+
+/** The list depends on the version of Helm, so a temporary chart prints it. */
+function listBuiltInVersions(chart: string): readonly string[] {
+  const probe = mkdtempSync(join(tmpdir(), 'orrery-capabilities-'))
+  try {
+    mkdirSync(join(probe, 'templates'))
+    writeFileSync(join(probe, 'Chart.yaml'), 'apiVersion: v2\nname: probe\nversion: 1.0.0\n')
+    writeFileSync(join(probe, 'templates', 'versions.yaml'), 'versions: {{ join " " .Capabilities.APIVersions }}\n')
+    return runTool(chart, 'helm', ['template', 'probe', probe], {})?.split(/\s+/) ?? []
+  } finally {
+    rmSync(probe, { recursive: true })
+  }
+}
