@@ -347,6 +347,8 @@ export const UNGATED_CHANGES = {
   DeprecatedExternalIPs: '1.36',
   /** `resource.k8s.io/v1` is served. Its earlier versions are not simulated. */
   ResourceApiV1: '1.34',
+  /** A ResourceQuota may have the scope `VolumeAttributesClass`, whatever the gate of that name says. */
+  VolumeAttributesClassQuotaScope: '1.33',
   /** A StatefulSet's `revisionHistoryLimit` can be updated. */
   MutableRevisionHistoryLimit: '1.33',
   /** The status update that resumes a Job may change `startTime`. Before, it is refused. */

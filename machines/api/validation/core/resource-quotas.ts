@@ -2,6 +2,7 @@
 
 import { deepEqual } from '#base/collections/equality'
 import type { ApiObject } from '#protocol/objects'
+import type { Features } from '../../versions/features.ts'
 import { validateQualifiedName } from '../common/formats.ts'
 import {
   addInvalidFieldErrors,
@@ -29,15 +30,21 @@ export interface ResourceQuota extends ApiObject {
   readonly status?: { readonly hard?: ResourceList; readonly used?: ResourceList }
 }
 
-export function validateResourceQuota(errors: ErrorList, { spec = {} }: ResourceQuota): void {
+export function validateResourceQuota(errors: ErrorList, { spec = {} }: ResourceQuota, features: Features): void {
   validateResourceList(errors, 'spec.hard', spec.hard)
   const resources = Object.keys(spec.hard ?? {})
-  validateScopes(errors, spec.scopes ?? [], resources)
-  if (spec.scopeSelector !== undefined) validateQuotaScopeSelector(errors, spec.scopeSelector, spec.scopes, resources)
+  validateScopes(errors, spec.scopes ?? [], resources, features)
+  if (spec.scopeSelector !== undefined)
+    validateQuotaScopeSelector(errors, spec.scopeSelector, spec.scopes, resources, features)
 }
 
-export function validateResourceQuotaUpdate(errors: ErrorList, next: ResourceQuota, previous: ResourceQuota): void {
-  validateResourceQuota(errors, next)
+export function validateResourceQuotaUpdate(
+  errors: ErrorList,
+  next: ResourceQuota,
+  previous: ResourceQuota,
+  features: Features,
+): void {
+  validateResourceQuota(errors, next, features)
   const scopes = ({ spec }: ResourceQuota) => [...(spec?.scopes ?? [])].sort()
   if (!deepEqual(scopes(next), scopes(previous)))
     errors.push(fieldInvalid('spec.scopes', toGoQuotaScopes(next.spec?.scopes ?? []), FIELD_IMMUTABLE_MESSAGE))
@@ -66,13 +73,18 @@ function validateResourceList(errors: ErrorList, field: string, resourceList: Re
   }
 }
 
-function validateScopes(errors: ErrorList, scopes: readonly string[], resources: readonly string[]): void {
+function validateScopes(
+  errors: ErrorList,
+  scopes: readonly string[],
+  resources: readonly string[],
+  features: Features,
+): void {
   const addError = (detail: string): void =>
     void errors.push(fieldInvalid('spec.scopes', toGoQuotaScopes(scopes), detail))
   for (const scope of scopes) {
-    if (!isStandardQuotaScope(scope)) addError('unsupported scope')
+    if (!isStandardQuotaScope(scope, features)) addError('unsupported scope')
     for (const resource of resources)
-      if (!isQuotaScopeValidForResource(scope, resource)) addError('unsupported scope applied to resource')
+      if (!isQuotaScopeValidForResource(scope, resource, features)) addError('unsupported scope applied to resource')
   }
   for (const pair of CONFLICTING_QUOTA_SCOPES)
     if (pair.every((scope) => scopes.includes(scope))) addError('conflicting scopes')

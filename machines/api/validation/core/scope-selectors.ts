@@ -1,4 +1,5 @@
 /** Validation of a ResourceQuota's scope selector (`validateScopedResourceSelectorRequirement`). */
+import type { Features } from '../../versions/features.ts'
 import { type ErrorList, fieldInvalid, fieldRequired, GoLiteral } from '../field-errors.ts'
 import { toGoStringSlice } from '../go-values.ts'
 import {
@@ -28,14 +29,15 @@ export function validateQuotaScopeSelector(
   { matchExpressions = [] }: QuotaScopeSelector,
   scopes: readonly string[] | undefined,
   resources: readonly string[],
+  features: Features,
 ): void {
   const field = 'spec.scopeSelector.matchExpressions'
   for (const requirement of matchExpressions) {
     const { scopeName = '', operator = '' } = requirement
-    if (!isStandardQuotaScope(scopeName))
+    if (!isStandardQuotaScope(scopeName, features))
       errors.push(fieldInvalid(`${field}.scopeName`, scopeName, 'unsupported scope'))
     for (const resource of resources)
-      if (!isQuotaScopeValidForResource(scopeName, resource))
+      if (!isQuotaScopeValidForResource(scopeName, resource, features))
         errors.push(fieldInvalid(field, toGoScopeSelector(matchExpressions), 'unsupported scope applied to resource'))
     if (EXISTS_ONLY_SCOPES.includes(scopeName) && operator !== 'Exists')
       errors.push(fieldInvalid(`${field}.operator`, operator, EXISTS_ONLY_MESSAGE))

@@ -7,6 +7,7 @@ import {
 } from '#api/validation/core/resource-quotas'
 import type { ErrorList } from '#api/validation/field-errors'
 import { validateRuntimeClass, validateRuntimeClassUpdate } from '#api/validation/node/runtime-classes'
+import { FEATURES_1_32 } from '../collect-errors.ts'
 import { collectObjectValidationErrors } from '../collect-object-errors.ts'
 
 describe('a ResourceQuota', () => {
@@ -46,7 +47,7 @@ describe('a ResourceQuota', () => {
   test('cannot change its scopes', () => {
     const previous = { spec: { hard: { pods: '1' }, scopes: ['BestEffort'] } }
     const update = (errors: ErrorList, next: never): void =>
-      validateResourceQuotaUpdate(errors, next, previous as never)
+      validateResourceQuotaUpdate(errors, next, previous as never, FEATURES_1_32)
     expect(collectObjectValidationErrors(update, previous)).toEqual([])
     expect(collectObjectValidationErrors(update, { spec: { hard: { pods: '1' } } })).toEqual([
       'spec.scopes: Invalid value: []core.ResourceQuotaScope{}: field is immutable',

@@ -1,9 +1,11 @@
 import { expect, test } from 'vitest'
 import { validateQuotaScopeSelector } from '#api/validation/core/scope-selectors'
-import { collectValidationErrors } from '../collect-errors.ts'
+import { collectValidationErrors, FEATURES_1_32 } from '../collect-errors.ts'
 
 const validate = (resource: string, ...matchExpressions: object[]) =>
-  collectValidationErrors((errors) => validateQuotaScopeSelector(errors, { matchExpressions }, undefined, [resource]))
+  collectValidationErrors((errors) =>
+    validateQuotaScopeSelector(errors, { matchExpressions }, undefined, [resource], FEATURES_1_32),
+  )
 const FIELD_PATH = 'spec.scopeSelector.matchExpressions'
 
 test('the values of a PriorityClass scope must fit its operator', () => {
