@@ -71,8 +71,9 @@ export function validateHorizontalPodAutoscaler(
   features: Features,
 ): void {
   const { minReplicas: min, maxReplicas: max = 0, metrics = [], behavior } = spec
-  if (min !== undefined && min < 1)
-    errors.push(fieldInvalid('spec.minReplicas', min, 'must be greater than or equal to 1'))
+  const lowest = isEnabled(features, 'HPAScaleToZero') ? 0 : 1
+  if (min !== undefined && min < lowest)
+    errors.push(fieldInvalid('spec.minReplicas', min, `must be greater than or equal to ${lowest}`))
   if (max < 1) errors.push(fieldInvalid('spec.maxReplicas', max, 'must be greater than 0'))
   if (min !== undefined && max < min)
     errors.push(fieldInvalid('spec.maxReplicas', max, 'must be greater than or equal to `minReplicas`'))

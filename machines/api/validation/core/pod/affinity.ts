@@ -158,31 +158,54 @@ export function validateTopologySpreadConstraints(
 }
 
 export const TAINT_EFFECTS = ['NoSchedule', 'PreferNoSchedule', 'NoExecute']
-export const validateTolerations = memoizeValidator<readonly core.Toleration[]>((errors, field, tolerations) => {
-  for (const [i, { key, operator = '', value = '', effect, tolerationSeconds }] of tolerations.entries()) {
-    const childPath = `${field}[${i}]`
-    if (key) validateLabelName(errors, `${childPath}.key`, key)
-    else if (operator !== 'Exists') {
-      const detail = 'operator must be Exists when `key` is empty, which means "match all values and all keys"'
-      errors.push(fieldInvalid(`${childPath}.operator`, operator, detail))
+const createTolerationsValidator = (operators: readonly string[]) =>
+  memoizeValidator<readonly core.Toleration[]>((errors, field, tolerations) => {
+    for (const [i, { key, operator = '', value = '', effect, tolerationSeconds }] of tolerations.entries()) {
+      const childPath = `${field}[${i}]`
+      if (key) validateLabelName(errors, `${childPath}.key`, key)
+      else if (operator !== 'Exists') {
+        const detail = 'operator must be Exists when `key` is empty, which means "match all values and all keys"'
+        errors.push(fieldInvalid(`${childPath}.operator`, operator, detail))
+      }
+      if (tolerationSeconds !== undefined && effect !== 'NoExecute') {
+        errors.push(
+          fieldInvalid(
+            `${childPath}.effect`,
+            effect ?? '',
+            "effect must be 'NoExecute' when `tolerationSeconds` is set",
+          ),
+        )
+      }
+      validateTolerationOperator(errors, childPath, operator, value, operators)
+      if (effect && !TAINT_EFFECTS.includes(effect))
+        errors.push(fieldNotSupported(`${childPath}.effect`, effect, TAINT_EFFECTS))
     }
-    if (tolerationSeconds !== undefined && effect !== 'NoExecute') {
-      errors.push(
-        fieldInvalid(`${childPath}.effect`, effect ?? '', "effect must be 'NoExecute' when `tolerationSeconds` is set"),
-      )
-    }
-    validateTolerationOperator(errors, `${childPath}.operator`, operator, value)
-    if (effect && !TAINT_EFFECTS.includes(effect))
-      errors.push(fieldNotSupported(`${childPath}.effect`, effect, TAINT_EFFECTS))
-  }
-})
+  })
 
-function validateTolerationOperator(errors: ErrorList, field: string, operator: string, value: string): void {
-  if (operator === 'Exists') {
+export const validateTolerations = createTolerationsValidator(['Equal', 'Exists'])
+const validateComparingTolerations = createTolerationsValidator(['Equal', 'Exists', 'Lt', 'Gt'])
+
+export const getTolerationsValidator = (features: Features): typeof validateTolerations =>
+  isEnabled(features, 'TaintTolerationComparisonOperators') ? validateComparingTolerations : validateTolerations
+
+const isCanonicalInt64 = (text: string): boolean =>
+  /^-?\d+$/.test(text) && String(BigInt.asIntN(64, BigInt(text))) === text
+
+function validateTolerationOperator(
+  errors: ErrorList,
+  path: string,
+  operator: string,
+  value: string,
+  operators: readonly string[],
+): void {
+  const field = `${path}.operator`
+  if (operator !== '' && !operators.includes(operator)) errors.push(fieldNotSupported(field, operator, operators))
+  else if (operator === 'Exists') {
     if (value !== '') errors.push(fieldInvalid(field, value, "value must be empty when `operator` is 'Exists'"))
-  } else if (operator !== '' && operator !== 'Equal')
-    errors.push(fieldNotSupported(field, operator, ['Equal', 'Exists']))
-  else {
+  } else if (operator === 'Lt' || operator === 'Gt') {
+    if (!isCanonicalInt64(value))
+      errors.push(fieldInvalid(`${path}.value`, value, 'must be a valid decimal integer in canonical form'))
+  } else {
     const messages = validateLabelValue(value)
     if (messages.length > 0) errors.push(fieldInvalid(field, value, messages.join(';')))
   }

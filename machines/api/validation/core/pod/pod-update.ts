@@ -17,7 +17,7 @@ import {
   fieldRequired,
 } from '../../field-errors.ts'
 import { toGoStringMap } from '../../go-values.ts'
-import { validateTolerations } from './affinity.ts'
+import { getTolerationsValidator } from './affinity.ts'
 import { validatePodAnnotations, validatePodMetadataAndSpec } from './pod.ts'
 import { validatePodStatus } from './pod-status.ts'
 
@@ -39,7 +39,7 @@ export function validatePodUpdate(errors: ErrorList, next: Pod, previous: Pod, f
   if (!validateContainerUpdates(errors, 'spec.initContainers', next.spec.initContainers, previous.spec.initContainers))
     return
   if (!validateDeadline(errors, next.spec, previous.spec)) return
-  validateOnlyAddedTolerations(errors, next.spec, previous.spec)
+  validateOnlyAddedTolerations(errors, next.spec, previous.spec, features)
   validateOnlyDeletedSchedulingGates(errors, next.spec, previous.spec)
   if (previous.spec.schedulingGates?.length) validateOnlyNarrowedPlacement(errors, next.spec, previous.spec)
   validateImmutableFields(errors, next.spec, previous.spec)
@@ -87,12 +87,13 @@ function validateOnlyAddedTolerations(
   errors: ErrorList,
   { tolerations: next = [] }: Spec,
   { tolerations: previous = [] }: Spec,
+  features: Features,
 ): void {
   const withoutSeconds = ({ tolerationSeconds: _seconds, ...rest }: core.Toleration) => rest
   const keepsExisting = previous.every((old) =>
     next.some((candidate) => deepEqual(withoutSeconds(old), withoutSeconds(candidate))),
   )
-  if (keepsExisting) validateTolerations(errors, 'spec.tolerations', next)
+  if (keepsExisting) getTolerationsValidator(features)(errors, 'spec.tolerations', next)
   else
     errors.push(
       fieldForbidden('spec.tolerations', 'existing toleration can not be modified except its tolerationSeconds'),

@@ -24,7 +24,7 @@ import {
 } from '../../field-errors.ts'
 import { toGoStringSlice } from '../../go-values.ts'
 import { validateResourceRequirements } from '../resources.ts'
-import { validateAffinity, validateTolerations, validateTopologySpreadConstraints } from './affinity.ts'
+import { getTolerationsValidator, validateAffinity, validateTopologySpreadConstraints } from './affinity.ts'
 import { validateContainerImages, validateContainers, validateInitContainers } from './containers.ts'
 import { validateEnvFileVolumes } from './environment.ts'
 import { validateEphemeralContainers } from './ephemeral-containers.ts'
@@ -136,10 +136,10 @@ function validatePodSpecFields(errors: ErrorList, field: string, spec: core.PodS
     features,
   )
   validateHostProcess(errors, field, spec)
-  validateHostUsers(errors, field, spec)
+  validateHostUsers(errors, field, spec, features)
   validateNames(errors, field, spec)
   validateHostnameOverride(errors, `${field}.hostnameOverride`, spec)
-  validateTolerations(errors, `${field}.tolerations`, spec.tolerations)
+  getTolerationsValidator(features)(errors, `${field}.tolerations`, spec.tolerations)
   validateHostAliases(errors, `${field}.hostAliases`, spec.hostAliases, features)
   validateClassesAndOs(errors, field, spec)
 }

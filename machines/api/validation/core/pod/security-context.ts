@@ -138,10 +138,11 @@ function validateAppArmor(errors: ErrorList, field: string, profile: core.AppArm
 }
 
 /** A Pod in its own user namespace cannot share other namespaces with the host, and only it may unmask `/proc`. */
-export function validateHostUsers(errors: ErrorList, field: string, spec: core.PodSpec): void {
+export function validateHostUsers(errors: ErrorList, field: string, spec: core.PodSpec, features: Features): void {
   if (spec.hostUsers === false) {
     const detail = 'when `hostUsers` is false'
-    if (spec.hostNetwork === true) errors.push(fieldForbidden(`${field}.hostNetwork`, detail))
+    if (spec.hostNetwork === true && !isEnabled(features, 'UserNamespacesHostNetworkSupport'))
+      errors.push(fieldForbidden(`${field}.hostNetwork`, detail))
     if (spec.hostPID === true) errors.push(fieldForbidden(`${field}.HostPID`, detail))
     if (spec.hostIPC === true) errors.push(fieldForbidden(`${field}.HostIPC`, detail))
     for (const [path, { volumeDevices }] of listContainers(field, spec))
