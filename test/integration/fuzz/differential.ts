@@ -20,7 +20,7 @@ import { collectionPath, findResource, instantiate, listServedTemplates } from '
 import { seedBatch } from './fuzzer.ts'
 import { generateRequest } from './requests.ts'
 
-export type Send = (request: Request) => Promise<{
+type Send = (request: Request) => Promise<{
   readonly code: number
   readonly headers: Readonly<Record<string, unknown>>
   readonly body: string
@@ -70,7 +70,7 @@ const RESOURCE_VERSION = '987654321'
 const TIME = '2020-02-02T02:02:02Z'
 
 /** One of the two servers, with the corpus installed. */
-export class ServerUnderTest {
+class ServerUnderTest {
   private readonly send: Send
   private readonly objectsByPath = new Map<string, ApiObject>()
 
