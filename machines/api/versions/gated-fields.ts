@@ -160,7 +160,6 @@ const GATED_FIELDS: readonly GatedField[] = [
   ),
   ...fieldsOf(['resource.v1.DeviceRequest'], { firstAvailable: 'DRAPrioritizedList' }),
   ...fieldsOf(['resource.v1.ExactDeviceRequest'], { adminAccess: 'DRAAdminAccess' }),
-  ...fieldsOf(['resource.v1.ExactDeviceRequest', 'resource.v1.DeviceSubRequest'], { tolerations: 'DRADeviceTaints' }),
   ...fieldsOf(['resource.v1.DeviceConstraint'], { distinctAttribute: 'DRAConsumableCapacity' }),
   ...fieldsOf(['resource.v1.Device'], { nodeAllocatableResourceMappings: 'DRANodeAllocatableResources' }),
   ...fieldsOf(['resource.v1.DeviceAttribute'], {

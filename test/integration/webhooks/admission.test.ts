@@ -113,7 +113,7 @@ test('matchPolicy Equivalent converts the object to the version in the rule', ()
   const v1 = rule('horizontalpodautoscalers', 'CREATE', ['v1'])
   register(cluster, 'Validating', { spy: v1, deny: { ...v1, matchPolicy: 'Exact' } })
   cluster.apply(`{apiVersion: autoscaling/v2, kind: HorizontalPodAutoscaler, metadata: {name: a},
-    spec: {maxReplicas: 2, scaleTargetRef: {kind: Deployment, name: a}}}`)
+    spec: {maxReplicas: 2, scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: a}}}`)
   expect(seen).toMatchObject([
     { requestKind: { version: 'v2' }, object: { spec: { targetCPUUtilizationPercentage: 80 } } },
   ])

@@ -59,9 +59,13 @@ test('the code asks for each modelled gate and each ungated change, and for no s
   expect(gates.filter((gate) => !isModelled(gate) && isAskedFor(gate))).toEqual([
     'ContainerStopSignals',
     'DRAConsumableCapacity',
+    'HPAScaleToZero',
     'MutableCSINodeAllocatableCount',
     'MutablePVNodeAffinity',
     'SELinuxMount',
+    'SupplementalGroupsPolicy',
+    'TaintTolerationComparisonOperators',
+    'UserNamespacesHostNetworkSupport',
   ])
   expect(Object.keys(UNGATED_CHANGES).filter((change) => !isAskedFor(change))).toEqual([])
 })

@@ -73,7 +73,11 @@ describe('a StatefulSet', () => {
       ],
     ],
     ['whose selector does not match its template', { selector: { matchLabels: { a: 'z' } } }, [NO_MATCH]],
-    ['without a selector', { selector: undefined }, ['spec.selector: Required value']],
+    [
+      'without a selector',
+      { selector: undefined },
+      ['spec.selector: Required value', expect.stringContaining('`selector` does not match template `labels`')],
+    ],
   ])('%s', (_, overrides, expected) => {
     expect(collectObjectValidationErrors(validateStatefulSet, set(overrides))).toEqual(expected)
   })
