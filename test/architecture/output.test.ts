@@ -32,6 +32,7 @@ test('only the modules for filtered and private files write output files', () =>
     // Fixed templates.
     'cli/commands/init.ts',
     'cli/envtest/assets.ts',
+    'cli/input/helm-capabilities.ts',
     // Temporary input for Helm and kustomize, in folders of mode 0700.
     'cli/input/helm.ts',
     'cli/input/kustomize.ts',
