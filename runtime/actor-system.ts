@@ -19,6 +19,7 @@ import {
   forkSystemState,
   type PendingNondeterministicChoice,
 } from './actor-system/state.ts'
+import type { StepCache } from './actor-system/step-cache.ts'
 import { ActorStepper, EVENT_QUEUE_ITEM_DEFAULTS, type MachineCrashedError } from './actor-system/stepper.ts'
 import { type Address, deriveRandom, getAddressHost } from './contract.ts'
 import type { ActorSnapshot, MachineLogic } from './logic.ts'
@@ -99,6 +100,15 @@ export class ActorSystem {
   /** Returns an independent copy of the system. Observers are not copied. */
   fork(): ActorSystem {
     return new ActorSystem(this.state.logics, {}, this)
+  }
+
+  /**
+   * Makes this system, but not its forks, share steps with the other users of `cache`.
+   *
+   * @internal
+   */
+  useStepCache(cache: StepCache): void {
+    this.stepper.cachedSteps = cache.startRun()
   }
 
   /**

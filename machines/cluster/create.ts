@@ -6,6 +6,7 @@ import { withCustomResources } from '#api/schema/custom-resource'
 import type { ApiProfile } from '#api/schema/schema'
 import { resolveFeatures } from '#api/versions/features'
 import { getApiProfile } from '#api/versions/profile'
+import { MemoCache } from '#base/collections/memoize'
 import { createCloudApiMachine } from '#cloud/provider/cloud-api'
 import { respondToRequestAfterException } from '#control-plane/kube-apiserver/handlers/recovery'
 import { createWebhookCallMachine } from '#control-plane/kube-apiserver/webhooks/call'
@@ -25,6 +26,7 @@ import {
   InvalidOptionsError,
   resolveClusterOptions,
 } from './options/options.ts'
+import { toOptionsKey } from './options/options-key.ts'
 import {
   type PodSchedulingAttempt,
   parsePodReference,
@@ -48,8 +50,13 @@ const READY_TIMEOUT_MS = 300_000
 /** Extra start-up time per node, because large clusters create their nodes one after another. */
 const READY_TIMEOUT_PER_NODE_MS = 100
 
+/** The latest boots, by their options. Larger clusters are not kept, because they would hold too much memory. */
+const bootedClusters = new MemoCache<string, Cluster>(8)
+const MAX_SHARED_NODES = 100
+
 /**
- * Creates a simulated cluster and advances virtual time until all nodes are Ready, unless `ready` is false.
+ * Creates a simulated cluster and advances virtual time until all nodes are Ready, unless `ready` is false. A further
+ * call with the same options forks the cluster that has booted, so your controllers may not see the boot again.
  *
  * @param options By default, one control plane host and three workers.
  * @param sink Receives every trace record from power-on, including those of the boot.
@@ -67,19 +74,32 @@ export function createCluster(
   beforeBoot?: (system: ActorSystem) => void,
 ): Cluster {
   const resolved = resolveClusterOptions(options)
-  const cluster = bootCluster(resolved, sink, beforeBoot)
-  if (resolved.ready) {
-    const nodes = [...listWorkerHosts(resolved), ...listFakeNodeNames(resolved)]
-    cluster.runUntil(createNodesReadyCondition(cluster, nodes), {
-      within: READY_TIMEOUT_MS + READY_TIMEOUT_PER_NODE_MS * nodes.length,
-    })
-    if (resolved.systemPods) waitForSystemPods(cluster)
-    if (nodes.length === 0) waitForApiServer(cluster)
-    if (resolved.objects.length > 0 && getNodesFromClusterDump(resolved.objects).size === 0)
-      cluster.apply(resolved.objects)
+  const boot = (): Cluster => {
+    const cluster = powerOn(resolved, sink, beforeBoot)
+    if (resolved.ready) awaitBoot(cluster)
+    return cluster.startRecording()
   }
+  const isObserved = sink !== undefined || beforeBoot !== undefined
+  const isShared = resolved.ready && !isObserved && listNodeNames(resolved).length <= MAX_SHARED_NODES
+  const cluster = isShared ? bootedClusters.getOrCompute(toOptionsKey(resolved), boot).fork() : boot()
   if (inspect !== undefined) emitInspectionEvents(cluster.system, inspect)
-  return cluster.startRecording()
+  return cluster
+}
+
+const listNodeNames = (options: ClusterOptions): readonly string[] => [
+  ...listWorkerHosts(options),
+  ...listFakeNodeNames(options),
+]
+
+function awaitBoot(cluster: Cluster): void {
+  const { systemPods, objects } = cluster.options
+  const nodes = listNodeNames(cluster.options)
+  cluster.runUntil(createNodesReadyCondition(cluster, nodes), {
+    within: READY_TIMEOUT_MS + READY_TIMEOUT_PER_NODE_MS * nodes.length,
+  })
+  if (systemPods) waitForSystemPods(cluster)
+  if (nodes.length === 0) waitForApiServer(cluster)
+  if (objects.length > 0 && getNodesFromClusterDump(objects).size === 0) cluster.apply(objects)
 }
 
 /**
@@ -121,7 +141,7 @@ export function waitForApiServer(cluster: Cluster): void {
   cluster.clock.advance(() => cluster.kubectl.attempt(command).code === 0, { withinMs: READY_TIMEOUT_MS, every: 500 })
 }
 
-function bootCluster(options: ClusterOptions, sink?: TraceSink, beforeBoot?: (system: ActorSystem) => void): Cluster {
+function powerOn(options: ClusterOptions, sink?: TraceSink, beforeBoot?: (system: ActorSystem) => void): Cluster {
   const { seed, epochMs, latencies, diskMs, strict } = options
   const features = resolveFeatures(options)
   const profile: ApiProfile = withCustomResources(getApiProfile(features), options.resources)
@@ -191,7 +211,8 @@ export function buildMachineRegistry(options: ClusterOptions): ReadonlyMap<strin
   return new Map(allMachines.map((machine) => [machine.id, getCompiledLogic(machine)]))
 }
 
-const BUILT_IN_MACHINES: ReadonlySet<AnyStateMachine> = new Set(machines)
+/** These run none of the user's code, except for scheduler plugins and the cloud's instance metadata. */
+export const BUILT_IN_MACHINES: ReadonlySet<AnyStateMachine> = new Set(machines)
 
 /** Compiles a machine once. Only users' machines are validated here; the test suite validates the built-in ones. */
 function getCompiledLogic(machine: AnyStateMachine): MachineLogic {

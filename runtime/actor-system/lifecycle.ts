@@ -2,7 +2,6 @@
 import type { EventObject } from 'xstate'
 import { type Address, deriveRandom, getAddressHost, type PeerLostEvent } from '../contract.ts'
 import { EMPTY_DISK } from '../disk.ts'
-import type { MachineStepResult } from '../logic.ts'
 import type { OpenChannel } from './channel-table.ts'
 import { ChannelTable } from './channel-table.ts'
 import { adjustInboundChannelCount, createChannelLostEvent } from './channels.ts'
@@ -16,7 +15,7 @@ import {
   getWritableActor,
   NO_TIMERS,
 } from './state.ts'
-import { withEventDeliveryMetadata } from './with-delivery.ts'
+import type { StepInput } from './step-cache.ts'
 
 export interface SpawnRequest {
   readonly address: Address
@@ -70,19 +69,18 @@ function nextGeneration(state: ActorSystemState, address: Address, root: Address
   return generation
 }
 
-/** Computes a new actor's initial snapshot and effects. Exceptions from the machine propagate. */
-export function runInitialActorStep(
+/** Returns what a new actor's initial snapshot and effects are computed from. */
+export function createInitialStepInput(
   state: ActorSystemState,
   incarnation: ActorIncarnation,
   { address, input, parent }: SpawnRequest,
-  transitions?: object[],
-): MachineStepResult {
+): StepInput {
   const at = getHostTime(state, incarnation.host)
   const disk = incarnation.process === address ? (state.disks.get(address) ?? EMPTY_DISK).written : undefined
   const { seed } = incarnation
   const { environment } = state.options
   const delivery = { self: address, at, from: parent ?? '', seed, call: 0, channel: '', disk, environment }
-  return withEventDeliveryMetadata(delivery, () => incarnation.logic.start(input, transitions, state))
+  return { logic: incarnation.logic, snapshot: undefined, event: input, delivery }
 }
 
 /** Returns a host's wall-clock time, including skew, in ms since the Unix epoch. */

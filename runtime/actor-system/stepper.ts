@@ -9,8 +9,8 @@ import { applyEffect } from './apply-effects.ts'
 import {
   createActorIncarnation,
   createActorRecord,
+  createInitialStepInput,
   getHostTime,
-  runInitialActorStep,
   type SpawnRequest,
   terminateActor,
 } from './lifecycle.ts'
@@ -18,6 +18,7 @@ import type { EventQueueItem } from './queue-item.ts'
 import type { DeliverableActorEvent } from './resolved-delivery.ts'
 import { maybeSweepStaleTimers } from './scheduling.ts'
 import { type ActorIncarnation, type ActorRecord, type ActorSystemState, getWritableActor } from './state.ts'
+import type { StepInput, StepSource } from './step-cache.ts'
 import { withEventDeliveryMetadata } from './with-delivery.ts'
 
 /** Thrown in strict mode when a machine throws. The message gives the actor, time, delivery number, seed and event. */
@@ -37,6 +38,7 @@ export class ActorStepper {
   /** Replaced on each change, so that a sink can unsubscribe while it is being called. */
   private sinks: readonly TraceSink[] = []
   readonly errorListeners: ((error: MachineCrashedError) => void)[] = []
+  cachedSteps: StepSource | undefined
   private deferred: { readonly error: unknown } | undefined
   private isNotifying = false
 
@@ -86,9 +88,7 @@ export class ActorStepper {
     const transitions = this.sinks.length > 0 ? [] : undefined
     let result: MachineStepResult
     try {
-      result = withEventDeliveryMetadata(delivery, () =>
-        incarnation.logic.step(actor.snapshot, event, transitions, state),
-      )
+      result = this.runStep({ logic: incarnation.logic, snapshot: actor.snapshot, event, delivery }, transitions)
     } catch (error) {
       // The delivery has consumed its timer or call, which must not be released again when the actor ends.
       Object.assign(getWritableActor(state, item.to, actor), { timers: resolved.timers, channels: resolved.channels })
@@ -112,7 +112,7 @@ export class ActorStepper {
     const transitions = this.sinks.length > 0 ? [] : undefined
     let result: MachineStepResult
     try {
-      result = runInitialActorStep(state, incarnation, request, transitions)
+      result = this.runStep(createInitialStepInput(state, incarnation, request), transitions)
     } catch (error) {
       const parent = state.actors.get(request.parent ?? '')
       if (parent !== undefined)
@@ -130,6 +130,21 @@ export class ActorStepper {
     state.actors.set(request.address, actor)
     this.applyEffects(request.address, actor, effects)
     state.cause = cause
+  }
+
+  private runStep(input: StepInput, transitions: object[] | undefined): MachineStepResult {
+    const { cachedSteps, state } = this
+    if (cachedSteps === undefined) return this.computeStep(input, transitions)
+    return cachedSteps(state.count, input, (taken) => this.computeStep(input, taken), transitions)
+  }
+
+  /** Runs the machine. Its exceptions propagate. */
+  computeStep({ logic, snapshot, event, delivery }: StepInput, transitions?: object[]): MachineStepResult {
+    return withEventDeliveryMetadata(delivery, () =>
+      snapshot === undefined
+        ? logic.start(event, transitions, this.state)
+        : logic.step(snapshot, event as EventObject, transitions, this.state),
+    )
   }
 
   private applyEffects(address: Address, writableActor: ActorRecord, effects: readonly Effect[]): void {

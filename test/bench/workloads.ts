@@ -10,6 +10,7 @@ import type { Duration } from '#runtime/options/duration'
 import { measureFaultRuns } from './fault-search.ts'
 import { generateApplication, measureChangeCheck, measureManifestCheck } from './manifest-check.ts'
 import { measureRandomPaths } from './random-paths.ts'
+import { measureScenarioTests } from './scenario-tests.ts'
 import { measureServeStartup } from './serve-startup.ts'
 
 /** The client rate limit and the number of concurrent clients with which the real control plane was measured. */
@@ -30,6 +31,7 @@ export const WORKLOADS = new Map<string, () => number | Promise<number> | [elaps
   ['idle-10-ha', () => measureIdle({ nodes: 10, controlPlanes: 3 }, '1h')],
   ['idle-100', () => measureIdle({ nodes: 100 }, '30m')],
   ['fork', measureForks],
+  ['scenario-tests-20', () => measureScenarioTests(20)],
   ['faults-500', () => measureFaultRuns(500)],
   ['model-200', () => measureRandomPaths(200, 10)],
   ['check-shop', () => measureManifestCheck('docs/examples/shop')],

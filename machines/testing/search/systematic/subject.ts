@@ -1,7 +1,8 @@
 /** Adapts scenarios and convergence tests to what a fault search needs: repeatable runs and comparable states. */
 import type { Cluster } from '#cluster/cluster'
-import { createCluster } from '#cluster/create'
+import { BUILT_IN_MACHINES, createCluster } from '#cluster/create'
 import type { ApiObject } from '#protocol/objects'
+import { StepCache } from '#runtime/actor-system/step-cache'
 import type { FinishedRun } from '../../engine/run.ts'
 import { executeScenario, type RunScenarioOptions, type Scenario } from '../../scenario/scenario.ts'
 import { CONVERGENCE_TIMEOUT, ConvergenceScript } from '../convergence/script.ts'
@@ -27,12 +28,20 @@ export function createScenarioSubject(
   ignoredFields: readonly string[] = [],
 ): SearchSubject {
   const booted = createCluster({ ...scenario.options, seed })
-  return createClusterSubject(
-    booted,
-    (options) => executeScenario(scenario, { ...options, cluster: booted.fork() }),
-    ignoredFields,
-  )
+  const cache = createStepCache()
+  const run: SearchSubject['run'] = (options) => {
+    const cluster = booted.fork()
+    cluster.system.useStepCache(cache)
+    return executeScenario(scenario, { ...options, cluster })
+  }
+  return createClusterSubject(booted, run, ignoredFields)
 }
+
+/**
+ * Lets each run reuse the steps of the first, which has no faults, up to its own fault. The script and the user's
+ * controllers run in full, because a closure cannot be forked.
+ */
+const createStepCache = (): StepCache => new StepCache(({ machine }) => BUILT_IN_MACHINES.has(machine))
 
 /** @param run Runs the subject on a cluster that starts out like `booted`. */
 export function createClusterSubject(
@@ -59,10 +68,12 @@ export function createConvergenceSubject(
 ): SearchSubject {
   const initial = ConvergenceScript.create(test, seed).startController()
   const { name } = test.controller.descriptor
+  const cache = createStepCache()
   return {
     ownControllers: [name],
     run(options) {
       const script = initial.fork()
+      script.cluster.system.useStepCache(cache)
       const body: Scenario['body'] = ({ eventually }) => eventually(test.expectedState, () => script.isConverged)
       const within = options.within ?? CONVERGENCE_TIMEOUT
       return executeScenario({ name, options: {}, body }, { ...options, within, cluster: script.cluster })

@@ -1,0 +1,124 @@
+/** A shared boot and the steps that fault runs share must change nothing but the amount of work. */
+import { expect, test, vi } from 'vitest'
+import { type Cluster, type ClusterOptionsInput, createCluster, defineController, scenario } from '#machines/index'
+import { formatTraceRecord } from '#runtime/inspect/log'
+import { countComputedSteps } from '#test/support/step-count'
+import { executeScenario, type RunScenarioOptions } from '#testing/scenario/scenario'
+import { runSearchJob, sampleEvenly } from '#testing/search/search'
+import { createSystematicStrategy } from '#testing/search/systematic/explore-faults'
+import { createScenarioSubject } from '#testing/search/systematic/subject'
+import { createLogHasher } from './digest.ts'
+
+const createWeb = (image = 'nginx') => ({
+  apiVersion: 'apps/v1',
+  kind: 'Deployment',
+  metadata: { name: 'web' },
+  spec: {
+    replicas: 2,
+    selector: { matchLabels: { app: 'web' } },
+    template: { metadata: { labels: { app: 'web' } }, spec: { containers: [{ name: 'web', image }] } },
+  },
+})
+
+function hashLog({ system }: Cluster): () => string {
+  const { line, hex } = createLogHasher()
+  system.observe((record, { transitions }) =>
+    line(`${formatTraceRecord(record)} ${JSON.stringify(record.event)} ${transitions?.length}`),
+  )
+  return hex
+}
+
+/** A trace sink must see the boot, so this cluster never shares one. */
+const bootAlone = (options: ClusterOptionsInput): Cluster => createCluster(options, () => undefined)
+
+test('a second cluster does not boot again, and runs as one that has', () => {
+  const options = { nodes: 2, seed: 71 }
+  const deploy = (cluster: Cluster) => {
+    const hex = hashLog(cluster)
+    cluster.apply(createWeb())
+    cluster.waitForReady()
+    return [hex(), cluster.now, cluster.recording]
+  }
+  const expected = deploy(bootAlone(options))
+  expect(deploy(createCluster(options))).toEqual(expected)
+  expect(countComputedSteps(() => createCluster({ ...options }))).toBe(0)
+  expect(deploy(createCluster(options))).toEqual(expected)
+})
+
+test('another seed, changed data or another function boots again', () => {
+  const labels = { tier: 'a' }
+  const options = { nodePools: [{ name: 'pool', size: 1, labels }] }
+  const readTier = () => createCluster(options).get('nodes').at(-1)?.metadata.labels?.tier
+  expect(readTier()).toBe('a')
+  labels.tier = 'b'
+  expect(readTier()).toBe('b')
+  expect(createCluster({ ...options, seed: 72 }).system.seed).toBe(72)
+  const labelNamespaces = (tier: string) => {
+    const controller = defineController({
+      name: 'labeller',
+      for: 'namespaces',
+      reconcile(namespace, { client }) {
+        const { metadata } = namespace
+        if (metadata.labels?.tier === undefined)
+          client.update({ ...namespace, metadata: { ...metadata, labels: { tier } } })
+      },
+    })
+    const cluster = createCluster({ nodes: 1, controllers: [controller] })
+    return cluster.object('namespaces', 'default')?.metadata.labels?.tier
+  }
+  expect(['a', 'b'].map(labelNamespaces)).toEqual(['a', 'b'])
+})
+
+test('a fault run that shares steps has the same log and result, with less work', () => {
+  const webStarts = scenario('web starts', { nodes: 1 }, ({ apply, eventually }) => {
+    apply(createWeb())
+    eventually('web is available', (c) => c.deployment('web').available, { stableFor: 0 })
+  })
+  const strategy = createSystematicStrategy(webStarts, { depth: 1 })
+  const jobs = strategy.planJobs(strategy.planJobs([]).map((job) => runSearchJob(strategy, job)))
+  const subject = createScenarioSubject(webStarts, 1)
+  const runPlainly = (options: RunScenarioOptions) => executeScenario(webStarts, { ...options, seed: 1 })
+  const [shared, plain] = [subject.run, runPlainly].map((run) => {
+    const outcomes: unknown[] = []
+    const steps = countComputedSteps(() => {
+      for (const { faults } of [{ faults: [] }, ...sampleEvenly(jobs, 16)]) {
+        let hex = (): string => ''
+        const { result } = run({ faults, before: ({ cluster }) => void (hex = hashLog(cluster)) })
+        outcomes.push([hex(), result])
+      }
+    })
+    return { outcomes, steps }
+  })
+  expect(shared?.outcomes).toEqual(plain?.outcomes)
+  expect(shared?.steps).toBeLessThan(0.9 * Number(plain?.steps))
+})
+
+test('a script that sends something else in a later run does not get the steps of the first', () => {
+  let image = 'nginx:1'
+  const changing = scenario('web starts', { nodes: 1 }, ({ apply, waitForReady }) => {
+    apply(createWeb(image))
+    waitForReady()
+  })
+  const subject = createScenarioSubject(changing, 1)
+  const readImage = () => subject.run({}).cluster.get('pods', 'default')[0]?.spec?.containers[0]?.image
+  expect(readImage()).toBe('nginx:1')
+  image = 'nginx:2'
+  expect(readImage()).toBe('nginx:2')
+})
+
+test("the user's controller runs in every fault run", () => {
+  const reconcile = vi.fn()
+  const controllers = [defineController({ name: 'spy', for: 'deployments', reconcile: () => void reconcile() })]
+  const subject = createScenarioSubject(
+    scenario('web starts', { nodes: 1, controllers }, ({ apply, waitForReady }) => {
+      apply(createWeb())
+      waitForReady()
+    }),
+    1,
+  )
+  subject.run({})
+  const calls = reconcile.mock.calls.length
+  subject.run({})
+  expect(calls).toBeGreaterThan(0)
+  expect(reconcile).toHaveBeenCalledTimes(2 * calls)
+})

@@ -1,0 +1,19 @@
+import { ActorStepper } from '#runtime/actor-system/stepper'
+
+/** Returns how many statechart steps `work` computes, in all actor systems together. Cached steps do not count. */
+export function countComputedSteps(work: () => unknown): number {
+  const { prototype } = ActorStepper
+  const { computeStep } = prototype
+  let steps = 0
+  // A spy would keep the arguments of every call.
+  prototype.computeStep = function (...args) {
+    steps++
+    return computeStep.apply(this, args)
+  }
+  try {
+    work()
+  } finally {
+    prototype.computeStep = computeStep
+  }
+  return steps
+}
