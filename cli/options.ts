@@ -102,6 +102,7 @@ const addClusterFlags = <Flags extends OptionValues>(command: Command<[], Flags>
       'comma-separated (default with --api-only: ServiceAccount)',
       parseListFlag,
     )
+    .option('--max-objects <n>', 'the most objects of one kind, to fit in memory (default 50000)', parseWholeNumberFlag)
     .option('--seed <n>', 'seed for all random choices', parseWholeNumberFlag)
     .option('--scheduler-config <file>', 'a KubeSchedulerConfiguration', readFileFlag)
     .addOption(

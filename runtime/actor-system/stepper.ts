@@ -4,6 +4,7 @@ import { isAssertionError } from '../assertion.ts'
 import type { Address, Effect } from '../contract.ts'
 import { DiskFullError } from '../disk.ts'
 import type { ActorSnapshot, MachineStepResult } from '../logic.ts'
+import { LimitExceededError } from '../options/usage-error.ts'
 import { ACTOR_START_EVENT, type ActorStepSnapshots, type TraceRecord, type TraceSink } from '../trace.ts'
 import { applyEffect } from './apply-effects.ts'
 import {
@@ -188,12 +189,12 @@ export class ActorStepper {
 
   /**
    * Handles a step that threw. Strict mode rethrows; otherwise the process crashes unless it recovers. In either mode,
-   * a failed assertion is handled like a crash and then reaches the caller as it is.
+   * a failed assertion or an exceeded limit is handled like a crash and then reaches the caller as it is.
    */
   private handleCrash(item: EventQueueItem, actor: ActorBeforeStep, error: unknown): void {
     const { process, logic } = actor.incarnation
     const { now, cause, options } = this.state
-    if (isAssertionError(error)) this.deferred ??= { error }
+    if (isAssertionError(error) || error instanceof LimitExceededError) this.deferred ??= { error }
     else if (!(error instanceof DiskFullError)) {
       const location = `${item.to} (${logic.id}) at ${now} ms, delivery ${cause}, seed ${options.seed}`
       const message = `${location} crashed on ${item.event.type} from ${item.from}: ${getErrorMessage(error)}`

@@ -38,7 +38,7 @@ export const WORKLOADS = new Map<string, () => number | Promise<number> | [elaps
   ['check-12-services-base', () => measureChangeCheck(12)],
   ['check-50-services-base', () => measureChangeCheck(50)],
   ['check-12-services', () => measureManifestCheck('-', generateApplication(12))],
-  ['pods-150000', () => measureRollout(createLargeCluster({ fakeNodes: 5_000 }), 150_000)],
+  ['pods-150000', () => measureRollout(createLargeCluster({ fakeNodes: 5_000, maxObjects: 200_000 }), 150_000)],
 ])
 
 /** Rows that run only when `--only` names them. */

@@ -7,6 +7,7 @@ import { UsageError } from '#runtime/options/usage-error'
 import { getNodesFromClusterDump } from '../topology/dump.ts'
 import { parseStaticPod } from '../topology/static-pods.ts'
 import { DEFAULT_NODE_POOL, listAvailableZones, listZones } from './cloud-options.ts'
+import { findNodeCountProblem } from './node-options.ts'
 import type { ClusterOptions } from './schema.ts'
 import { findGateProblem } from './version-options.ts'
 
@@ -33,6 +34,7 @@ export function* findConflicts(options: ClusterOptions): Conflicts {
   yield* findDumpConflicts(options)
   yield* findCloudConflicts(options)
   yield* findNodePoolConflicts(options)
+  yield* findExcessNodes(options)
   yield* findEtcdConflicts(options)
   yield* findInvalidStaticPods(options)
   for (const name of FULL_CLUSTER_OPTIONS)
@@ -42,6 +44,14 @@ export function* findConflicts(options: ClusterOptions): Conflicts {
     yield [['serviceCidr'], 'can be changed only with apiOnly']
   if (ipvsScheduler !== 'rr' && proxyMode !== 'ipvs')
     yield [['ipvsScheduler'], `has no effect in ${proxyMode} mode; set proxyMode to "ipvs"`]
+}
+
+function* findExcessNodes(options: ClusterOptions): Conflicts {
+  const { nodePools, nodes, objects } = options
+  const dumped = getNodesFromClusterDump(objects).size
+  const workers = dumped || nodePools.reduce((sum, { size }) => sum + size, nodes)
+  const problem = findNodeCountProblem(workers, options)
+  if (problem !== undefined) yield [['maxObjects'], problem]
 }
 
 function* findInvalidGates({ kubernetesVersion, featureGates }: ClusterOptions): Conflicts {

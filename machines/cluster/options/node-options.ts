@@ -17,9 +17,26 @@ import {
   stringSchema,
   wholeNumber,
 } from '#base/schema'
+import { formatObjectLimitProblem, NODE_WEIGHT } from '#control-plane/kube-apiserver/admission/object-limit'
 import type { Node } from '#protocol/objects'
 
 export const MAX_NODE_POOL_SIZE = 10_000
+
+/** How many objects a worker counts as, with its kubelet, container runtime, kube-proxy and their caches. */
+const WORKER_WEIGHT = 100
+
+/** Returns why this many workers, with the fake nodes, exceed `maxObjects`; undefined if they do not. */
+export function findNodeCountProblem(
+  workers: number,
+  { fakeNodes, maxObjects }: { readonly fakeNodes: number; readonly maxObjects: number },
+): string | undefined {
+  const weight = workers * WORKER_WEIGHT + fakeNodes * NODE_WEIGHT
+  if (weight <= maxObjects) return undefined
+  return formatObjectLimitProblem(
+    `${workers} workers and ${fakeNodes} fake nodes count as ${weight} objects`,
+    maxObjects,
+  )
+}
 
 /** Rejects a value that the API server would reject, with the API server's message. */
 const acceptedByApi = <T>(validate: (errors: ErrorList, value: T) => void) =>

@@ -281,6 +281,12 @@ export const clusterOptionsSchema = closedObject({
    */
   strict: v.optional(booleanSchema, true),
   /**
+   * The most objects of one kind that the cluster holds, so that it fits in memory. A Node counts as 5, and one with a
+   * kubelet as 100. A write beyond the limit, or a workload that asks for more pods, ends the run with a `UsageError`;
+   * without `strict`, as in `orrery serve`, it is Forbidden instead. Default 50,000.
+   */
+  maxObjects: v.optional(wholeNumber(500), DEFAULT_APISERVER_FLAGS.maxObjects),
+  /**
    * What happens when the cluster meets a feature that is not modelled. `'report'` (default) lists it in
    * `cluster.assumptions`. With `'error'`, `apply`, `run` and `runUntil` also throw an `UnmodelledFeatureError`.
    */

@@ -9,7 +9,7 @@ import type { Duration } from '#runtime/options/duration'
 import { UsageError } from '#runtime/options/usage-error'
 import type { Kubectl } from '../kubectl.ts'
 import { listZones } from '../options/cloud-options.ts'
-import { MAX_NODE_POOL_SIZE, type NodePool } from '../options/node-options.ts'
+import { findNodeCountProblem, MAX_NODE_POOL_SIZE, type NodePool } from '../options/node-options.ts'
 import type { ClusterOptions } from '../options/options.ts'
 import { getNodesFromClusterDump } from './dump.ts'
 import { getCloudInstance, getNodePlacement, listNodePools, type NodePlacement } from './node-placement.ts'
@@ -88,10 +88,16 @@ function chooseZone(cluster: ClusterHosts, pool: NodePool): string | undefined {
   return [...(pool.zones ?? listZones(cluster.options))].sort((a, b) => getCost(a) - getCost(b))[0]
 }
 
+function requireRoomForWorkers(cluster: ClusterHosts, added: number): void {
+  const problem = findNodeCountProblem(listWorkers(cluster).length + added, cluster.options)
+  if (problem !== undefined) throw new UsageError(problem)
+}
+
 export function addWorker(cluster: ClusterHosts, request: AddNodeOptions): string {
   const { system, options } = cluster
   if (getNodesFromClusterDump(options.objects).size > 0)
     throw new UsageError('nodes cannot join a cluster that was restored from a dump')
+  requireRoomForWorkers(cluster, 1)
   const pools = listNodePools(options)
   const firstPool = options.nodes > 0 ? pools[0] : (pools[1] ?? pools[0])
   const pool = requireNamed('node pool', request.pool ?? firstPool.name, pools)
@@ -138,6 +144,7 @@ export function resizeNodePool(cluster: ClusterWithKubectl, pool: string, size: 
   if (!Number.isInteger(size) || size < 0 || size > MAX_NODE_POOL_SIZE)
     throw new UsageError(`the size of a node pool must be a whole number from 0 to ${MAX_NODE_POOL_SIZE}, not ${size}`)
   const members = listWorkers(cluster).flatMap((worker) => (worker.pool.name === pool ? [worker.name] : []))
+  requireRoomForWorkers(cluster, size - members.length)
   for (const name of members.splice(size).reverse()) removeWorker(cluster, name, {})
   while (members.length < size) members.push(addWorker(cluster, { pool }))
   return members

@@ -9,6 +9,12 @@ export interface ApiserverFlags {
   readonly waitsForNewCrds: boolean
   /** Whether a new ServiceCIDR is Ready. Upstream leaves this to kube-controller-manager. */
   readonly marksServiceCidrsReady: boolean
+  /** Whether controllers create the pods that a workload asks for. */
+  readonly hasControllers: boolean
+  /** The cluster option of this name. */
+  readonly maxObjects: number
+  /** Whether a write beyond `maxObjects` ends the run. Otherwise it is Forbidden. */
+  readonly throwsAtObjectLimit: boolean
 }
 
 export const DEFAULT_APISERVER_FLAGS: ApiserverFlags = {
@@ -16,4 +22,7 @@ export const DEFAULT_APISERVER_FLAGS: ApiserverFlags = {
   serviceCidr: '10.96.0.0/16',
   waitsForNewCrds: true,
   marksServiceCidrsReady: false,
+  hasControllers: false,
+  maxObjects: 50_000,
+  throwsAtObjectLimit: false,
 }

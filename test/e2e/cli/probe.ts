@@ -9,6 +9,7 @@ const RESOURCES = ['nodes', 'pods', 'services', 'configmaps', 'secrets'] as cons
 
 export type ObservedCluster = { readonly [R in (typeof RESOURCES)[number]]: readonly ResourceTypes[R][] } & {
   readonly seed: number
+  readonly maxObjects: number
   /** Of all actors. */
   readonly addresses: readonly string[]
   /** The kube-proxy rules of `node-1`. */
@@ -35,7 +36,7 @@ process.on('exit', () => {
   const { seed, addresses } = cluster.system
   const rules = addresses.includes('kube-proxy/node-1') ? cluster.proxyRules('node-1') : ''
   const objects = Object.fromEntries(${JSON.stringify(RESOURCES)}.map((name) => [name, cluster.get(name)]))
-  writeFileSync('cluster.json', JSON.stringify({ ...objects, seed, addresses, rules }))
+  writeFileSync('cluster.json', JSON.stringify({ ...objects, seed, maxObjects: cluster.options.maxObjects, addresses, rules }))
 })
 export default ${JSON.stringify(options)}`
 

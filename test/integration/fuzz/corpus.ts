@@ -33,7 +33,7 @@ export function collectionPath({ group, apiVersion, namespaced, plural }: Resour
 
 /** Creates a strict cluster that runs the whole corpus. @throws When a corpus object is rejected. */
 export function createBaseCluster(): Cluster {
-  const client = new Client(createCluster({ nodes: 2, metricsServer: true, strict: true }))
+  const client = new Client(createCluster({ nodes: 2, metricsServer: true, strict: true, maxObjects: 2 ** 31 }))
   client.advance(5_000)
   for (const template of listServedTemplates(client.cluster.profile)) {
     // The Binding is a dry run so that its pod stays available for the fuzzer's own bindings.

@@ -2,9 +2,10 @@
  * CPU and memory use must depend on the objects that exist, never on a number in a spec. A regression makes these tests
  * time out or run out of memory.
  */
-import { beforeAll, expect, test } from 'vitest'
+import { beforeAll, describe, expect, test } from 'vitest'
 import { type Cluster, createCluster } from '#machines/index'
 import type { ApiObject } from '#protocol/objects'
+import { UsageError } from '#runtime/options/usage-error'
 
 const MAX = 2 ** 31 - 1
 const labels = { app: 'a' }
@@ -26,11 +27,11 @@ const podManagementPolicy = 'Parallel'
 
 let base: Cluster
 beforeAll(() => {
-  base = createCluster({ nodes: 1 })
+  base = createCluster({ nodes: 1, maxObjects: MAX })
   base.run('15s')
 })
 
-test.each<[string, readonly ApiObject[], number]>([
+const HUGE_WORKLOADS: readonly [string, readonly ApiObject[], number][] = [
   ['StatefulSet replicas', [workload('StatefulSet', { replicas: MAX, revisionHistoryLimit: MAX })], 3],
   ['Parallel StatefulSet replicas', [workload('StatefulSet', { replicas: MAX, podManagementPolicy })], 40],
   ['ordinals.start', [workload('StatefulSet', { replicas: MAX, podManagementPolicy, ordinals: { start: MAX } })], 40],
@@ -62,7 +63,9 @@ test.each<[string, readonly ApiObject[], number]>([
     40,
   ],
   ['HorizontalPodAutoscaler bounds', [workload('Deployment', {}), autoscaler], 40],
-])('pods are created gradually with huge %s', (_, objects, count) => {
+]
+
+test.each(HUGE_WORKLOADS)('pods are created gradually with huge %s', (_, objects, count) => {
   const cluster = base.fork()
   const countPods = (): number => cluster.get('pods', 'default').length
   cluster.apply(objects)
@@ -82,4 +85,63 @@ test.each([
     cluster.run('1m')
     expect(cluster.get('pods', 'default')).toMatchObject([{ spec: { containers: [{ image }] } }])
   }
+})
+
+describe('maxObjects', () => {
+  const ADVICE = 'raise maxObjects (--max-objects)'
+  const configMaps = (count: number) =>
+    Array.from({ length: count }, (_, i) => ({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: `c-${i}` } }))
+  let limited: Cluster
+  beforeAll(() => {
+    limited = createCluster({ nodes: 1, maxObjects: 500 })
+  })
+
+  test.each(HUGE_WORKLOADS)('huge %s end the run at once', (_, objects) => {
+    const apply = () => limited.fork().apply(objects)
+    expect(apply).toThrow(UsageError)
+    expect(apply).toThrow(/^\w+ default\/a: it asks for \d+ pods, but .* at most 500 objects/)
+  })
+
+  test('a workload may ask for the limit, and not be scaled beyond it', () => {
+    const cluster = limited.fork()
+    cluster.apply([workload('Deployment', { replicas: 500 }), job({ parallelism: MAX, completions: 1 })])
+    expect(() => cluster.kubectl.scale('deployment/a', 501)).toThrow(ADVICE)
+  })
+
+  test('workloads that exceed the limit together end the run when it is reached', () => {
+    const cluster = createCluster({ nodes: 0, maxObjects: 500, controllerRate: 'unlimited' })
+    const unscheduled = template('Always')
+    const spec = { replicas: 300, template: { ...unscheduled, spec: { ...unscheduled.spec, schedulerName: 'none' } } }
+    cluster.apply(workload('ReplicaSet', spec))
+    cluster.run('5s')
+    expect(() => {
+      cluster.apply(workload('Deployment', spec))
+      cluster.run('5s')
+    }).toThrow(/there are already 5\d\d (pods|events)/)
+  })
+
+  test('a cluster that is not strict refuses the write and goes on', () => {
+    const cluster = createCluster({ nodes: 1, strict: false })
+    expect(() => cluster.apply(workload('Deployment', { replicas: 50_001 }))).toThrow(/Forbidden.*raise maxObjects/)
+    cluster.apply(workload('Deployment', {}))
+    cluster.waitForReady({ stableFor: 0 })
+  })
+
+  test('without controllers, only stored objects count', () => {
+    const cluster = createCluster({ apiOnly: true, strict: false, maxObjects: 500 })
+    cluster.apply(workload('Deployment', { replicas: MAX }))
+    expect(() => cluster.apply(configMaps(501))).toThrow('there are already 500 configmaps')
+    expect(cluster.get('configmaps')).toHaveLength(500)
+    cluster.kubectl.delete('configmap/c-0')
+    cluster.apply(configMaps(1))
+  })
+
+  test('nodes count as several objects', () => {
+    expect(() => createCluster({ nodes: 501 })).toThrow('501 workers and 0 fake nodes count as 50100 objects')
+    expect(() => createCluster({ nodes: 0, fakeNodes: 10_001 })).toThrow(ADVICE)
+    const cluster = limited.fork()
+    expect(() => cluster.scaleNodePool('default', 6)).toThrow(ADVICE)
+    expect(cluster.scaleNodePool('default', 5)).toHaveLength(5)
+    expect(() => cluster.addNode()).toThrow(ADVICE)
+  })
 })

@@ -20,6 +20,7 @@ import { defaultTolerationSecondsPlugin } from './default-toleration-seconds.ts'
 import { restrictDeviceAdminAccess } from './device-admin-access.ts'
 import { applyLimitRangeDefaults, enforceLimitRanges } from './limit-ranger.ts'
 import { namespaceLifecyclePlugin } from './namespace-lifecycle.ts'
+import { enforceObjectLimit } from './object-limit.ts'
 import { isAdmittedObject, type MutatingAdmissionPlugin, type ValidatingAdmissionPlugin } from './plugin.ts'
 import { validatePodResizeFitsNode } from './pod-resize.ts'
 import { enforcePodSecurity } from './pod-security/index.ts'
@@ -65,6 +66,7 @@ const VALIDATING_PLUGINS: readonly ValidatingAdmissionPlugin[] = [
   validatePodResizeFitsNode,
   authorizeForSigner,
   restrictCertificateSubject,
+  enforceObjectLimit,
 ]
 
 type AdmissionPlugin = MutatingAdmissionPlugin | ValidatingAdmissionPlugin

@@ -76,6 +76,7 @@ const DUMP: FlagSet = {
     '--no-csi': (cluster) => expect(listActors(cluster, 'csi-attacher-controller')).toEqual([]),
     '--disable-admission-plugins=ServiceAccount': ({ pods }) =>
       expect(pods.map(({ spec }) => spec.serviceAccountName)).toEqual([undefined]),
+    '--max-objects=9000': ({ maxObjects }) => expect(maxObjects).toBe(9_000),
     '--seed=7': ({ seed }) => expect(seed).toBe(7),
   },
 }

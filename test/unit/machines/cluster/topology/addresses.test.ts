@@ -12,7 +12,7 @@ test('control plane hosts and workers get addresses from separate subnets', () =
 })
 
 test('host addresses are unique', () => {
-  const options = resolveClusterOptions({ nodes: 600, controlPlanes: 5 })
+  const options = resolveClusterOptions({ nodes: 600, maxObjects: 60_000, controlPlanes: 5 })
   const hosts = planClusterHosts(options, createProcessInputFactories(options)).filter(({ name }) =>
     /^(cp|node)-/.test(name),
   )
