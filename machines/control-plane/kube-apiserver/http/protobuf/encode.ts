@@ -11,10 +11,25 @@ import { concatBytes, encodeProtobufMessageField, encodeProtobufStringField } fr
 type Fields = Readonly<Record<string, unknown>>
 
 /** @throws When the kind has no protobuf message, which content negotiation rules out. */
-export function encodeProtobuf(object: unknown): Uint8Array {
-  const { apiVersion = 'v1', kind } = object as { readonly apiVersion?: string; readonly kind: string }
+function requireMessageName(apiVersion: string, kind: string): string {
   const type = findProtobufMessageName(apiVersion, kind)
   if (type === undefined) throw new Error(`${apiVersion} ${kind} has no protobuf encoding`)
+  return type
+}
+
+/** Returns a function that encodes an object of this kind as an item of a list, which `encodeProtobuf` copies as is. */
+export function createProtobufItemEncoder(apiVersion: string, kind: string): (object: unknown) => Uint8Array {
+  const type = requireMessageName(apiVersion, kind)
+  return (object) => {
+    const writer = new BinaryWriter()
+    writeFields(writer, type, object)
+    return writer.finish()
+  }
+}
+
+export function encodeProtobuf(object: unknown): Uint8Array {
+  const { apiVersion = 'v1', kind } = object as { readonly apiVersion?: string; readonly kind: string }
+  const type = requireMessageName(apiVersion, kind)
   const writer = new BinaryWriter()
     .raw(PROTOBUF_MAGIC_BYTES)
     .raw(encodeProtobufMessageField(1, [encodeProtobufStringField(1, apiVersion), encodeProtobufStringField(2, kind)]))
@@ -49,6 +64,7 @@ function writeField(writer: BinaryWriter, number: number, type: string, value: u
     case 'double':
       return writer.double(value as number)
     default:
+      if (value instanceof Uint8Array) return writer.bytes(value)
       writeFields(writer.fork(), type, value)
       return writer.join()
   }

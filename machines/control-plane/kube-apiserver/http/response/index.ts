@@ -6,10 +6,11 @@ import { convertToRequestedVersion } from '#api/conversion/index'
 import { exceedsNestingDepth } from '#api/meta/request-limits'
 import type { TableColumnDefinition } from '#api/printers/table'
 import type { ResourceInfo } from '#api/schema/schema'
+import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import { isLargeInteger, stringifyExactJson } from '#base/encoding/int64'
 import type { ApiResponse, ListResult, Status } from '#protocol/api'
 import type { ApiObject } from '#protocol/objects'
-import { encodeProtobuf } from '../protobuf/encode.ts'
+import { createProtobufItemEncoder, encodeProtobuf } from '../protobuf/encode.ts'
 import { PROTOBUF_MEDIA_TYPE } from '../protobuf/messages.ts'
 import type { HttpResponse, ResponseFormat, ResponseMediaType, RoutedApiRequest } from '../types.ts'
 import { listFieldReleaseHints } from '../version-hints.ts'
@@ -190,7 +191,7 @@ function buildListBody(resourceInfo: ResourceInfo, format: ResponseFormat, list:
     kind: resourceInfo.listKind,
     apiVersion: resourceInfo.apiVersion,
     metadata: listMetadata,
-    items: objects.map(createItemMapper(resourceInfo)),
+    items: objects.map((format.media === PROTOBUF_MEDIA_TYPE ? getProtobufItemMapper : createItemMapper)(resourceInfo)),
   }
 }
 
@@ -203,6 +204,12 @@ const createItemMapper =
     const { kind: _, apiVersion: __, ...item } = converted
     return item
   }
+
+/** Stored objects are immutable, so each is encoded once. Its bytes are freed together with it. */
+const getProtobufItemMapper = memoizeByIdentity((resourceInfo: ResourceInfo) => {
+  const encode = createProtobufItemEncoder(resourceInfo.apiVersion, resourceInfo.kind)
+  return memoizeByIdentity((object: ApiObject): unknown => encode(toFullObject(resourceInfo, object)))
+})
 
 /** The Go type as `%T` prints it: `core.ConfigMapList`. */
 const formatGoType = ({ group }: ResourceInfo, kind: string): string =>
