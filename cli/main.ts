@@ -1,7 +1,30 @@
 /** Entry point of `orrery`. Only the requested command is imported, to keep startup fast. */
-import { COMMANDS } from './commands/index.ts'
-import { runCli } from './program.ts'
+import { COMMANDS, loadCommands } from './commands/index.ts'
+import { createProgram } from './program.ts'
 
-const [commandName = ''] = process.argv.slice(2)
-const loaders = Object.hasOwn(COMMANDS, commandName) ? [COMMANDS[commandName]] : Object.values(COMMANDS)
-await runCli(await Promise.all(loaders.flatMap((load) => load?.() ?? [])))
+// A closed pipe (`| head`) must not change the exit code.
+process.stdout.on('error', (error: NodeJS.ErrnoException) => {
+  if (error.code !== 'EPIPE') throw error
+})
+
+const requested = process.argv.slice(2).find((argument) => Object.hasOwn(COMMANDS, argument))
+const program = createProgram(await loadCommands((name) => name === requested))
+// Without a command, this prints the help, the version or a usage error. None of them needs the simulator.
+if (requested === undefined) program.parse()
+else await runCommand()
+
+/** Exit codes: 0 success, 1 failed check, 2 invalid input, 3 internal error. */
+async function runCommand(): Promise<void> {
+  const { EXIT_CODES, reportError } = await import('./errors.ts')
+  process.on('uncaughtException', (error) => {
+    // Callbacks of a rejected scenario may still throw; the cause has been reported.
+    if (process.exitCode === EXIT_CODES.invalidInput) process.exit()
+    // `serve` installs its own handler and keeps running.
+    if (process.listenerCount('uncaughtException') === 1) process.exit(reportError(error))
+  })
+  try {
+    await program.parseAsync()
+  } catch (error) {
+    process.exitCode = reportError(error)
+  }
+}

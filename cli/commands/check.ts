@@ -41,9 +41,6 @@ function removeStaleReports(command: CommandUnknownOpts): void {
 
 const createCommandWithManifestFlags = () =>
   createCommandWithInputFlags('check', removeStaleReports)
-    .description(
-      'find what breaks manifests in rollouts, drains and node losses, or run scenarios under random or systematic faults',
-    )
     .argument('<paths...>', 'manifests to check; or scenario files, and manifests to apply before each run')
     .addOption(createStrictModeOption())
     .addOption(createReportOption())

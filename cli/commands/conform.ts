@@ -18,7 +18,6 @@ import { formatRemarks, formatVerdict, getExitCode } from '../output/verdict.ts'
 
 export const conformCommand = () =>
   new Command('conform')
-    .description("check that the objects in a real cluster's watch log follow a lifecycle")
     .argument(
       '<machine>',
       'pod-lifecycle, node-lifecycle, job-lifecycle, claim-lifecycle, FILE.ts[#export] or FILE.json',

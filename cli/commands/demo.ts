@@ -22,7 +22,6 @@ const SHOP = 'docs/examples/shop'
 
 export const demoCommand = () =>
   new Command('demo')
-    .description('deploy an example shop and roll it out while a node fails (npm start)')
     .option('--seed <n>', 'the random seed', parseWholeNumberFlag)
     .option('--report <file>', 'where to write the inspector report', 'report.html')
     .option('--no-system-pods', 'run the control plane and add-ons as plain processes')

@@ -60,7 +60,6 @@ const STATECHART_FLAGS = ['all', 'focus', 'depth', 'detail', 'overlay']
 
 const defineCommand = () =>
   createCommandWithClusterFlags('draw')
-    .description('draw the statechart of a machine, or the timeline, sequence or architecture diagram of a run')
     .argument(
       '[inputs...]',
       'a machine id (see orrery machines) or FILE.ts[#export]; for a run: manifests, a scenario or a recording',

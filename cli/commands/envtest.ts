@@ -15,7 +15,6 @@ The stand-ins read these variables when the tests run:
 
 export const envtestCommand = () =>
   addVersionFlags(new Command('envtest'))
-    .description("write stand-ins for envtest's binaries, so that Go tests run against a simulated cluster")
     .argument('<directory>', 'the directory to use as KUBEBUILDER_ASSETS')
     .option('--nodes <n>', 'also run the controllers, the scheduler and this many nodes', parseWholeNumberFlag)
     .addHelpText('after', ENVIRONMENT_HELP)

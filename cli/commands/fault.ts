@@ -20,7 +20,6 @@ const formatHelp = (title: string, commands: readonly FaultCommandHelp[]): strin
 
 export function faultCommand() {
   const command = new Command('fault')
-    .description('inject, list or end request, process, network, disk, power and cloud faults in a served cluster')
     .argument('<fault>', 'a fault or a command, as listed below')
     .argument('[targets...]', 'its arguments, and any field as name=value; for example: node-1 cp-1 oneWay=true')
     .addHelpText('after', () =>

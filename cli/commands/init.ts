@@ -31,29 +31,26 @@ const readStarterFile = (name: string): string =>
   readFileSync(join(PACKAGE_ROOT, 'docs/examples/starter', name), 'utf8')
 
 export const initCommand = () =>
-  new Command('init')
-    .description('create a vitest project with an example manifest and tests; existing files are kept')
-    .argument('[folder]', 'the project folder', '.')
-    .action((folder) => {
-      mkdirSync(folder, { recursive: true })
-      extendPackageManifest(folder)
-      const files = {
-        'tsconfig.json': formatJson({ compilerOptions: COMPILER_OPTIONS }),
-        '.gitignore': 'node_modules\norrery-results\n',
-        ...(findDefaultConfigFile(folder) === undefined && {
-          'orrery.config.yaml': readStarterFile('orrery.config.yaml'),
-        }),
-        'k8s/web.yaml': readStarterFile('k8s/web.yaml'),
-        'web.test.ts': readStarterFile('web.test.ts'),
-      }
-      for (const [name, content] of Object.entries(files)) {
-        const path = join(folder, name)
-        printLine(`${existsSync(path) ? 'kept   ' : 'created'} ${path}`)
-        mkdirSync(dirname(path), { recursive: true })
-        if (!existsSync(path)) writeFileSync(path, content)
-      }
-      printLine(`\nNext: ${folder === '.' ? '' : `cd ${folder} && `}npm install && npx vitest run`)
-    })
+  new Command('init').argument('[folder]', 'the project folder', '.').action((folder) => {
+    mkdirSync(folder, { recursive: true })
+    extendPackageManifest(folder)
+    const files = {
+      'tsconfig.json': formatJson({ compilerOptions: COMPILER_OPTIONS }),
+      '.gitignore': 'node_modules\norrery-results\n',
+      ...(findDefaultConfigFile(folder) === undefined && {
+        'orrery.config.yaml': readStarterFile('orrery.config.yaml'),
+      }),
+      'k8s/web.yaml': readStarterFile('k8s/web.yaml'),
+      'web.test.ts': readStarterFile('web.test.ts'),
+    }
+    for (const [name, content] of Object.entries(files)) {
+      const path = join(folder, name)
+      printLine(`${existsSync(path) ? 'kept   ' : 'created'} ${path}`)
+      mkdirSync(dirname(path), { recursive: true })
+      if (!existsSync(path)) writeFileSync(path, content)
+    }
+    printLine(`\nNext: ${folder === '.' ? '' : `cd ${folder} && `}npm install && npx vitest run`)
+  })
 
 function extendPackageManifest(folder: string): void {
   const path = join(folder, 'package.json')

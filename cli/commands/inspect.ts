@@ -25,7 +25,6 @@ import { LiveClock } from '../serve/live-clock.ts'
 
 export const inspectCommand = () =>
   createCommandWithInputFlags('inspect')
-    .description('open the inspector in a browser: on a live cluster, or on the run of a scenario or recording')
     .argument('[paths...]', 'manifests for a live cluster, a scenario file, or a recording')
     .option('--port <n>', 'the loopback port; 0 takes any free port', parseWholeNumberFlag, 0)
     .option('--no-open', 'only print the URL')

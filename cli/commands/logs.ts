@@ -8,7 +8,6 @@ import { postToControlApi, resolveKubeconfigPath } from '../serve/control-client
 
 export const logsCommand = () =>
   new Command('logs')
-    .description('search the container logs of a served cluster, including those of deleted pods')
     .argument('[pod]', "a pod name or a pattern such as 'web-*' (default: all pods)")
     .option('-n, --namespace <name>', 'only this namespace (default: all)')
     .option('-c, --container <name>', 'only this container')

@@ -7,13 +7,10 @@ import { type ComponentMachines, groupMachines } from '../output/machine-groups.
 import { colorize, printJson, printLine } from '../output/terminal.ts'
 
 export const machinesCommand = () =>
-  new Command('machines')
-    .description('list all state machines, by component')
-    .option('--json', 'print the list as JSON')
-    .action(({ json }) => {
-      if (json === true) printJson(machineCatalog.map(summarizeMachine))
-      else printLine(groupMachines().map(formatComponent).join('\n\n'))
-    })
+  new Command('machines').option('--json', 'print the list as JSON').action(({ json }) => {
+    if (json === true) printJson(machineCatalog.map(summarizeMachine))
+    else printLine(groupMachines().map(formatComponent).join('\n\n'))
+  })
 
 /** A state machine with its number of states (excluding the root) and transitions. */
 export interface MachineSummary {

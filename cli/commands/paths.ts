@@ -15,7 +15,6 @@ type Options = MachineModelOptions<AnyStateMachine>
 
 export const pathsCommand = () =>
   new Command('paths')
-    .description('print a path to each state of a machine, and the states that were not reached')
     .argument('[machine]', 'a machine id (see orrery machines) or FILE.ts[#export]')
     .addOption(new Option('--all', 'print the coverage of every built-in machine').conflicts(['input', 'events']))
     .option('--input <json>', 'the input of your machine', parseJsonFlag)

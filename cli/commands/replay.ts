@@ -21,7 +21,6 @@ import { formatChecks, formatCodeArguments, formatVerdict, formatVerdictLines, g
 
 export const replayCommand = () =>
   new Command('replay')
-    .description('repeat a recorded run, and judge it again with the present code')
     .argument('<recording>', 'a replay token, or a file that contains a token or a recording')
     .argument(
       '[scenario]',

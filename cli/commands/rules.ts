@@ -11,7 +11,6 @@ import { postToControlApi, resolveKubeconfigPath } from '../serve/control-client
 
 export const rulesCommand = () =>
   createCommandWithFullClusterFlags('rules')
-    .description("print a node's kube-proxy rules, as iptables-save, ipvsadm -Ln or nft list table would")
     .argument('<node>', 'name of the node, for example node-1')
     .argument(
       '[paths...]',

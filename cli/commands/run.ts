@@ -35,7 +35,6 @@ import { evaluateCurrentReadiness, recordReadinessRun, runReadinessTest } from '
 
 export const runCommand = () =>
   createCommandWithInputFlags('run')
-    .description('apply manifests or run scenarios on a simulated cluster, and show what happened')
     .argument(
       '[paths...]',
       'manifests, folders, kustomizations, Helm charts, - (stdin) or scenario files; none are needed with --from',

@@ -28,7 +28,6 @@ import { printErrorLine, printJson, printLine } from '../output/terminal.ts'
 
 export const scheduleCommand = () =>
   addVersionFlags(new Command('schedule'))
-    .description('explain which node a pod would be scheduled on, and why other nodes are rejected')
     .requiredOption('--cluster <dump>', 'a cluster dump (kubectl get nodes,pods,… -A -o yaml) or manifests')
     .requiredOption('--pod <manifest>', 'the pods to schedule; each is evaluated independently')
     .option('--config <file>', 'a KubeSchedulerConfiguration, or a TypeScript config file with schedulerPlugins')

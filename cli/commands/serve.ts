@@ -40,7 +40,6 @@ import { serveCluster } from '../serve/serve-cluster.ts'
 
 export const serveCommand = () =>
   createCommandWithInputFlags('serve')
-    .description('serve a simulated cluster to kubectl over HTTPS on the loopback interface')
     .addOption(
       new Option('--speed <speed>', 'real, 10x, max, paused or lockstep')
         .argParser(parseSpeedFlag)

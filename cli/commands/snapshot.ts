@@ -7,7 +7,6 @@ import type { SnapshotInfo } from '../serve/snapshots.ts'
 
 export const snapshotCommand = () =>
   new Command('snapshot')
-    .description('save the state of a served cluster, or return to it between tests')
     .addArgument(new Argument('<action>', 'what to do').choices(['save', 'restore', 'list', 'delete'] as const))
     .argument('[name]', 'the name of the snapshot')
     .option('--kubeconfig <file>', 'kubeconfig of the cluster (default: $KUBECONFIG, otherwise orrery.kubeconfig)')

@@ -8,7 +8,6 @@ import { postToControlApi, resolveKubeconfigPath } from '../serve/control-client
 
 export const timeCommand = () =>
   new Command('time')
-    .description('show or control the clock of a served cluster: pause, resume, speed 10x, advance 1h')
     .argument('[action]', 'pause, resume, speed or advance')
     .argument('[value]', 'for speed: real, 10x, max, paused or lockstep; for advance: a duration')
     .option('--kubeconfig <file>', 'kubeconfig of the cluster (default: $KUBECONFIG, otherwise orrery.kubeconfig)')

@@ -31,7 +31,6 @@ import { colorize, formatVirtualTime, printErrorLine, printJson, printLine } fro
 
 export const whyCommand = () =>
   createCommandWithClusterFlags('why')
-    .description('explain why an object (deployment/web) or an actor (kubelet/node-1) is in its state, or is stuck')
     .argument('<subject>', 'kind/name, namespace/kind/name, or the address of an actor')
     .argument('[paths...]', 'manifests, a scenario, or a recording and the scenario file if it needs one')
     .option('--replay <token>', 'explain a recorded run; the same as passing it as the first path')

@@ -6,7 +6,6 @@ import { parseDurationFlag } from '../options.ts'
 
 export const workerCommand = () =>
   new Command('worker')
-    .description('run the jobs of orrery check --queue; scenario code comes only from the working directory')
     .addOption(createQueueOption('the Redis server, as redis://host:port').makeOptionMandatory())
     .addOption(createWorkersOption())
     .option(

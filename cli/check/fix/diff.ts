@@ -1,6 +1,6 @@
 /** The preview of a fix. It shows no line of a Secret, whose short or escaped values the output filter would miss. */
 import { relative, resolve, sep } from 'node:path'
-import { FILE_HEADERS_ONLY, formatPatch, structuredPatch } from 'diff'
+import { FILE_HEADERS_ONLY, formatPatch, structuredPatch } from 'diff/lib/patch/create.js'
 import { visit } from 'yaml'
 import { isInside } from '../../input/confine.ts'
 import { parseYamlDocuments } from './edit-yaml.ts'

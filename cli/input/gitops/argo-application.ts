@@ -1,7 +1,7 @@
 /** Renders an Argo CD Application, as argocd-repo-server does. */
 import { existsSync } from 'node:fs'
 import { extname, join, posix, relative, sep } from 'node:path'
-import semver from 'semver'
+import validRange from 'semver/ranges/valid.js'
 import * as v from 'valibot'
 import type { ManifestText } from '#manifests/manifests'
 import { matchesWildcard } from '#node/workload/wildcard'
@@ -87,7 +87,7 @@ function isKnownAsLocal(url: string, { definitions }: RenderContext): boolean {
 /** Returns what `matchWorkingTree` does. Only the form of a revision tells a commit or a tag from a branch. */
 function matchSource({ repoURL: url, chart, targetRevision: revision }: Source, { file }: Definition): string[] {
   if (chart !== undefined) return []
-  const isPinned = /^[\da-f]{7,64}$|^refs\/tags\//.test(revision) || (revision !== '' && semver.validRange(revision))
+  const isPinned = /^[\da-f]{7,64}$|^refs\/tags\//.test(revision) || (revision !== '' && validRange(revision))
   return matchWorkingTree(file, isPinned ? { url, pin: revision } : { url, branch: revision })
 }
 

@@ -2,7 +2,7 @@
 import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { join, posix } from 'node:path'
-import semver from 'semver'
+import maxSatisfying from 'semver/ranges/max-satisfying.js'
 import type { ManifestText } from '#manifests/manifests'
 import { InvalidInputError } from '../../errors.ts'
 import { isChart, listMissingDependencies, renderChart } from '../helm.ts'
@@ -39,7 +39,7 @@ function findArchive(folder: string, { name, version }: RemoteChart): string | u
   const versions = (existsSync(folder) ? readdirSync(folder) : [])
     .filter((file) => file.startsWith(`${name}-`) && file.endsWith('.tgz'))
     .map((file) => file.slice(name.length + 1, -'.tgz'.length))
-  const best = versions.includes(version) ? version : semver.maxSatisfying(versions, version.replaceAll(',', ' '))
+  const best = versions.includes(version) ? version : maxSatisfying(versions, version.replaceAll(',', ' '))
   return best === null ? undefined : join(folder, `${name}-${best}.tgz`)
 }
 

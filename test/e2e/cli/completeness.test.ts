@@ -1,12 +1,12 @@
 /** Compares the table of cases with the commands and flags that exist. It runs none of them. */
 import type { CommandUnknownOpts } from '@commander-js/extra-typings'
 import { expect, test } from 'vitest'
-import { COMMANDS } from '#cli/commands/index'
+import { loadCommands } from '#cli/commands/index'
 import { createProgram } from '#cli/program'
 import type { Case } from './case.ts'
 import { CASES } from './table.ts'
 
-const program = createProgram(await Promise.all(Object.values(COMMANDS).map((load) => load())))
+const program = createProgram(await loadCommands())
 const cases = Object.values(CASES).flat()
 
 const getPath = (command: CommandUnknownOpts): string =>

@@ -62,6 +62,40 @@ test('kube-orrery/runtime loads no Kubernetes code', () => {
   expect(browser.join('').length).toBeLessThan(250_000)
 })
 
+const toModuleUrl = (source: string): string => `data:text/javascript,${encodeURIComponent(source)}`
+const LOGGING_HOOK = `import { writeSync } from 'node:fs'
+export const load = (url, context, next) => (writeSync(1, '\\nloaded ' + url + '\\n'), next(url, context))`
+
+/** Runs Node, and returns the dependencies that it imported and the size of the package's own files among its imports. */
+function measureImports(...args: readonly string[]) {
+  const register = `import { register } from 'node:module'; register(${JSON.stringify(toModuleUrl(LOGGING_HOOK))})`
+  const output = run(process.execPath, ['--import', toModuleUrl(register), ...args], installed)
+  const urls = output.match(/(?<=^loaded )file:.*/gm) ?? []
+  const names = urls.map((url) => /.*node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(url)?.[1] ?? 'kube-orrery')
+  const ownFiles = urls.filter((_, i) => names[i] === 'kube-orrery').map((url) => readFileSync(new URL(url)))
+  const packages = [...new Set(names)].filter((name) => name !== 'kube-orrery').sort()
+  return { packages, ownBytes: Buffer.concat(ownFiles).length }
+}
+
+test.each(['--help', '--version'])('orrery %s loads neither the simulator nor a command', (flag) => {
+  const { packages, ownBytes } = measureImports('cli/orrery.js', flag)
+  expect(packages).toEqual(['@commander-js/extra-typings', '@scure/base'])
+  expect(ownBytes).toBeLessThan(100_000)
+})
+
+test.each([
+  'dist/machines/index.js',
+  'dist/cli/node-test.js',
+  'dist/cli/jobs/thread.js',
+  'cli/orrery.js draw --help',
+  'cli/orrery.js serve --help',
+])('node %s leaves the dependencies of other features until they are needed', (args) => {
+  const onDemand = ['@peculiar/x509', 'bullmq', 'diff', 'elkjs', 'ioredis', 'jiti', 'lmdb', 'open', 'piscina', 'ws']
+  const { packages } = measureImports(...args.split(' '))
+  expect(packages).toContain('xstate')
+  expect(packages.filter((name) => onDemand.includes(name))).toEqual([])
+})
+
 test('the installed CLI runs the bundled example', () => {
   const shop = join(installed, 'docs/examples/shop')
   const printed = run(executable, ['run', shop, '--json'], folder)

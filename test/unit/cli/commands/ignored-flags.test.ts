@@ -20,7 +20,7 @@ test.each([
   ['time pause 5s', 'pause takes no value'],
 ])('orrery %s is rejected, because a part of it would be ignored', async (commandLine, message) => {
   const [name = '', ...args] = commandLine.split(' ')
-  const { code, err } = await runCliCommand((await COMMANDS[name]?.()) as never, ...args)
+  const { code, err } = await runCliCommand((await COMMANDS[name]?.load()) as never, ...args)
   expect(err).toContain(message)
   expect(code).toBe(2)
 })

@@ -7,7 +7,9 @@ import {
   routeHttpRequest,
   toHttpResponse,
 } from '#control-plane/kube-apiserver/http'
+import { encodeProtobuf } from '#control-plane/kube-apiserver/http/protobuf/encode'
 import { EMPTY_WATCH_CACHE } from '#control-plane/kube-apiserver/watch-cache/watch-cache'
+import { SortedMap } from '#runtime/sorted-map'
 import { profile } from '#test/support/profile'
 import { ApiServerHttpHarness } from './http/http-harness.ts'
 
@@ -160,6 +162,31 @@ describe('responses', () => {
     const list = JSON.parse(client.send({ path: '/api/v1/nodes' }).body)
     expect(list).toMatchObject({ kind: 'NodeList', apiVersion: 'v1', items: [{ metadata: { name: 'n1' } }] })
     expect(list.items[0].kind).toBeUndefined()
+  })
+  test('a protobuf list has the items of the JSON list, and encodes each version of an object once', () => {
+    let reads = 0
+    const createConfigMap = (name: string, value: string) => ({
+      apiVersion: 'v1',
+      kind: 'ConfigMap',
+      metadata: { name },
+      get data() {
+        reads++
+        return { value }
+      },
+    })
+    const respond = (accept: string, objects: SortedMap<unknown>) => {
+      const request = route('GET', '/api/v1/configmaps', { headers: { accept } }) as RoutedApiRequest
+      const list = { resourceVersion: '7', objects }
+      return toHttpResponse(request, { type: 'api.response', code: 200, list } as never, 0)
+    }
+    const first = SortedMap.of<unknown>().set('a', createConfigMap('a', '1')).set('b', createConfigMap('b', '1'))
+    for (const objects of [first, first.set('b', createConfigMap('b', '2'))]) {
+      const expected = encodeProtobuf(JSON.parse(respond('application/json', objects).body))
+      expect(respond('application/vnd.kubernetes.protobuf', objects).bytes).toEqual(expected)
+      reads = 0
+      expect(respond('application/vnd.kubernetes.protobuf', objects).bytes).toEqual(expected)
+      expect(reads).toBe(0)
+    }
   })
   test('a Table has a row with metadata for each object', () => {
     const table = JSON.parse(client.send({ path: '/api/v1/nodes', headers: { accept: ACCEPT_TABLE } }).body)
