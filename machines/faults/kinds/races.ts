@@ -23,7 +23,7 @@ import { describeRequests, findResource, isRunning, matchesRequest, type ServedR
 import { ANY_REQUEST, COUNT_FIELDS, FILTERED, withhold } from './requests.ts'
 
 /** The other client. Nobody reads its responses. */
-const RACING_CLIENT = 'racing-client/workstation'
+export const RACING_CLIENT = 'racing-client/workstation'
 /** Enough for the other write to be stored. */
 const HEAD_START_MS = 100
 

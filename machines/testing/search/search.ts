@@ -34,7 +34,7 @@ export interface SearchJobResult<F = unknown> {
 export interface SearchStrategy<C extends Coverage = Coverage, F = unknown> {
   /** Whether the jobs after a failed one are skipped. */
   readonly stopsAtFailure: boolean
-  /** For runs that depend on real time: how often a failure is tried again. One that never recurs is only a warning. */
+  /** For runs that depend on real time: how often a failure is tried again. One that never recurs is inconclusive. */
   readonly repeats?: number
   /** Returns the jobs that follow those whose results are given, which may be in any order. None ends the search. */
   planJobs(results: readonly SearchJobResult<F>[]): readonly SearchJob[]
@@ -95,8 +95,16 @@ export function concludeSearch<C extends Coverage, F>(
   const groups = strategy.groupFailures(results.filter(hasFailed))
   const confirm = strategy.repeats === undefined ? shrinkFailure : repeatFailure
   const confirmed = groups.map((group) => confirm(strategy, group, onProgress))
-  const unconfirmed = new Set(groups.filter((_, i) => confirmed[i] === undefined).flat())
-  const judged = results.map((each) => (unconfirmed.has(each) ? demoteFailures(each) : each))
+  const unconfirmed = groups.filter((_, i) => confirmed[i] === undefined)
+  const judged = results.map((each) => {
+    const group = unconfirmed.find((members) => members.includes(each))
+    if (group === undefined) return each
+    const repeats = group
+      .slice(0, MAX_REPEATED_RUNS)
+      .reduce((sum, { result }) => sum + countRepeats(strategy, result), 0)
+    const inconclusive = describeUnrepeated(each.result, group.length, repeats)
+    return { ...each, result: { ...each.result, failures: [], inconclusive } }
+  })
   const { coverage, ...diagnostics } = strategy.summarize(judged)
   const verdict = judge(
     judged.map(({ result }) => result),
@@ -145,6 +153,10 @@ function shrinkFailure<F>(
 /** How many runs of a group are repeated before it counts as unrepeatable. */
 const MAX_REPEATED_RUNS = 3
 
+/** The strategy has repeated the run without faults already. */
+const countRepeats = ({ repeats = 1 }: Pick<SearchStrategy, 'repeats'>, { faults }: RunResult): number =>
+  faults.length === 0 ? 1 : repeats
+
 /** Returns the first failure of the group that recurs. Durations are not shrunk, which would make it recur less often. */
 function repeatFailure<F>(
   strategy: SearchStrategy<Coverage, F>,
@@ -153,8 +165,7 @@ function repeatFailure<F>(
 ): Counterexample | undefined {
   for (const { job, result } of group.slice(0, MAX_REPEATED_RUNS)) {
     const { faults } = result
-    // The strategy has repeated the run without faults already.
-    const repeats = faults.length === 0 ? 1 : (strategy.repeats ?? 1)
+    const repeats = countRepeats(strategy, result)
     const reruns = Array.from({ length: repeats }, (_, i) => {
       onProgress(`a run failed; repeating it, ${i + 1} of ${repeats}`)
       return strategy.run({ ...job, faults })
@@ -169,18 +180,19 @@ function repeatFailure<F>(
   return undefined
 }
 
-/** Turns the failures of a run that could not be repeated into warnings. */
-export function demoteFailures<R extends Pick<SearchJobResult, 'result'>>(run: R): R {
-  const { result } = run
+/** A failure that does not recur may be a rare race or a slow machine, so it is a reason for an inconclusive verdict. */
+export function describeUnrepeated(result: RunResult, runs: number, repeats: number): readonly Diagnostic[] {
   const faults = result.faults.map((fault) => `Fault: ${describeFault(fault)}`)
-  const warnings = result.failures.map((failure) => ({
+  return [...result.failures, ...result.inconclusive].map((failure) => ({
     ...failure,
-    message: `a run failed, but not when it was repeated: ${failure.message}`,
-    details: [...faults, ...failure.details],
+    message: `${formatRunCount(runs)} failed, but 0 of ${repeats} repeats did: ${failure.message}`,
+    details: [...faults, ...failure.details, UNREPEATED_ADVICE],
   }))
-  return { ...run, result: { ...result, failures: [], warnings: [...result.warnings, ...warnings] } }
 }
 
+export const formatRunCount = (count: number): string => `${count} ${count === 1 ? 'run' : 'runs'}`
+
+const UNREPEATED_ADVICE = 'Look for a race in the operator. On a busy machine, raise --quiet-time and --requeue-time.'
 const UNREPEATABLE =
   'The same run did not fail like this again. A scenario must not use the real clock, Math.random or state from other runs.'
 

@@ -2,7 +2,7 @@
 import { findNearestName } from '#base/collections/nearest'
 import type { Fault } from '#faults/kinds'
 import { type Coverage, createDiagnostic, type Diagnostic, type Verdict } from '../../engine/verdict.ts'
-import { hasFailed, type SearchJobResult, type SearchStrategy } from '../search.ts'
+import { formatRunCount, hasFailed, type SearchJobResult, type SearchStrategy } from '../search.ts'
 import { getSystematicKind } from './fault-points.ts'
 import type { SystematicFaultKind } from './writes.ts'
 
@@ -46,7 +46,11 @@ export interface WriteFindings {
     readonly writers: readonly string[]
     readonly writtenKinds: readonly string[]
     readonly hasFinalState: boolean
+    /** The resources that are not searched for a surplus. */
+    readonly periodic: readonly string[]
     readonly varying?: readonly string[]
+    /** What went wrong in one run without faults of an external operator, but not in the others. */
+    readonly unrepeated?: readonly Diagnostic[]
   }
 }
 export type WriteResult = SearchJobResult<WriteFindings>
@@ -63,6 +67,11 @@ export const countFaults = ({ job }: WriteResult): number => job.faults?.length 
 export const hasPassed = ({ result }: Pick<WriteResult, 'result'>): boolean =>
   result.failures.length + result.inconclusive.length === 0
 
+/** The property of a warning about a run whose final state may rightly differ, or has nothing to be compared with. */
+export const UNJUDGED_RUN = 'unjudged run'
+const isUnjudged = (each: WriteResult): boolean =>
+  !hasFailed(each) && each.result.warnings.some(({ property }) => property === UNJUDGED_RUN)
+
 export function summarizeSearch(
   results: readonly WriteResult[],
   request: Request,
@@ -71,7 +80,7 @@ export function summarizeSearch(
   const countAdded = (depth: number, kind?: string): FaultCount => {
     const matches = (fault: Fault | undefined): boolean =>
       kind === undefined || (fault !== undefined && getSystematicKind(fault) === kind)
-    const fired = withFaults(depth).filter(({ result }) => result.faults.length === depth)
+    const fired = withFaults(depth).filter((each) => each.result.faults.length === depth && !isUnjudged(each))
     return {
       run: fired.filter(({ result }) => matches(result.faults.at(-1))).length,
       total: withFaults(depth - 1).flatMap(({ found }) => found?.nextFaults.filter(matches) ?? []).length,
@@ -83,11 +92,15 @@ export function summarizeSearch(
   for (const name of baselines.flatMap((baseline) => baseline.writes)) writes.set(name, (writes.get(name) ?? 0) + 1)
   const hasStarted = withFaults(0).some(hasPassed)
   const isCompared = request.compareFinalState && baselines.every(({ hasFinalState }) => hasFinalState)
-  const missed = results.filter((each) => each.result.faults.length < countFaults(each)).length
   const unusable = request.faults
     .filter((kind) => countAdded(1, kind).total === 0)
     .map((kind) => `${kind} ${NEEDS[kind]}`)
-  const skipped = [...unusable, ...(missed > 0 ? [`${missed} runs in which a fault did not fire`] : [])]
+  const periodic = new Set(isCompared ? baselines.flatMap((baseline) => baseline.periodic) : [])
+  const skipped = [
+    ...unusable,
+    ...describeUncoveredRuns(results),
+    ...[...periodic].map((resource) => `the search for surplus ${resource}, which are also created on a timer`),
+  ]
   const coverage = {
     seeds: withFaults(0)
       .map(({ job }) => job.seed)
@@ -110,13 +123,23 @@ export function summarizeSearch(
   const reason =
     writers.length === 0 ? 'no controller sends an API write. Apply or change an object.' : skipped.join('; ')
   const isUntested = singles.run === 0 && idle.length === 0
-  const gaps = isUntested ? [describeGap('systematic faults', `no fault was injected: ${reason}`)] : idle
+  const problem = results.some(isUnjudged) ? 'no fault was covered' : 'no fault was injected'
+  const gaps = isUntested ? [describeGap('systematic faults', `${problem}: ${reason}`)] : idle
   const untried = judgeBudget(results.some(hasFailed) ? [] : results, request)
   return {
     coverage,
-    inconclusive: [...gaps, ...untried.inconclusive],
+    inconclusive: [...gaps, ...untried.inconclusive, ...baselines.flatMap(({ unrepeated = [] }) => unrepeated)],
     warnings: [...(request.compareFinalState && !isCompared ? [NO_FINAL_STATE] : []), ...untried.warnings],
   }
+}
+
+function describeUncoveredRuns(results: readonly WriteResult[]): readonly string[] {
+  const fired = results.filter((each) => each.result.faults.length >= countFaults(each))
+  const counts = {
+    'in which a fault did not fire': results.length - fired.length,
+    'that could not be judged': fired.filter(isUnjudged).length,
+  }
+  return Object.entries(counts).flatMap(([text, count]) => (count > 0 ? `${formatRunCount(count)} ${text}` : []))
 }
 
 /** The property of a diagnostic about the faults that exceed the budget. */

@@ -3,9 +3,11 @@
  * so it is not run. The final state is compared with that of a run in which the action waits for the controllers.
  */
 import { formatObjectId } from '#api/assumptions/assumption'
+import { RACING_CLIENT } from '#faults/kinds/races'
 import type { ApiObject } from '#protocol/objects'
 import type { TestRun } from '../../engine/run.ts'
 import { diffClusterStates, EXTERNAL_SYSTEM_KIND, type StateDifference } from '../normalized-state.ts'
+import { hasSucceeded, type WriteObserver } from './writes.ts'
 
 export const EARLY_ACTION_PROPERTY = 'an early action has the effect of a late one'
 
@@ -26,6 +28,9 @@ export function replaceScript(run: TestRun, isDue: () => boolean, rest: () => vo
   })
   run.onFinish(stop)
 }
+
+export const hasActionSucceeded = ({ scriptWrites }: WriteObserver): boolean =>
+  scriptWrites.some((write) => write.client === RACING_CLIENT && hasSucceeded(write))
 
 /**
  * An early action may rightly skip work, and so leave less behind and a shorter history. Only two things are wrong in

@@ -3,14 +3,15 @@ import * as v from 'valibot'
 import { closedObject } from '#base/schema'
 import type { Cluster } from '#cluster/cluster'
 import { nameSchema, wholeNumberSchema } from '#faults/definition'
-import { type Fault, getTrigger } from '#faults/kinds'
-import { sendAction } from '#faults/kinds/races'
+import { describeFault, type Fault, getTrigger } from '#faults/kinds'
+import { RACE_FAULTS, sendAction } from '#faults/kinds/races'
 import { listScheduledFaults } from '#faults/schedule'
 import { OPERATOR_CONTROLLER } from '#faults/senders'
 import { type Duration, toMilliseconds } from '#runtime/options/duration'
 import { durationSchema, parseOptions } from '#runtime/options/parse'
 import { UsageError } from '#runtime/options/usage-error'
 import type { FinishedRun, TestRun } from '../../engine/run.ts'
+import type { DiagnosticInput } from '../../engine/verdict.ts'
 import type { Scenario } from '../../scenario/scenario.ts'
 import type { ConvergenceTest } from '../convergence/types.ts'
 import { requireFinalState } from '../final-state.ts'
@@ -29,15 +30,22 @@ import {
   type FaultCoverage,
   hasPassed,
   summarizeSearch,
+  UNJUDGED_RUN,
   type WriteFindings,
   type WriteResult,
 } from './coverage.ts'
-import { type ActionEffect, diffEarlyAction, EARLY_ACTION_PROPERTY, replaceScript } from './early-action.ts'
+import {
+  type ActionEffect,
+  diffEarlyAction,
+  EARLY_ACTION_PROPERTY,
+  hasActionSucceeded,
+  replaceScript,
+} from './early-action.ts'
 import { type FaultPointOptions, findTriggeringWrite, listFaults } from './fault-points.ts'
 import { learnVariation } from './learn.ts'
 import { createConvergenceSubject, createScenarioSubject, type SearchSubject } from './subject.ts'
-import { findSurplus } from './surplus.ts'
-import { hasSucceeded, SYSTEMATIC_FAULT_KINDS, type SystematicFaultKind, WriteObserver } from './writes.ts'
+import { findSurplus, listPeriodicResources } from './surplus.ts'
+import { SYSTEMATIC_FAULT_KINDS, type SystematicFaultKind, WriteObserver } from './writes.ts'
 
 /** The options correspond to the flags of `orrery check --systematic`. */
 export interface ExploreFaultsOptions extends Omit<CheckScenarioOptions, 'seeds' | 'faults' | 'every' | 'until'> {
@@ -46,13 +54,14 @@ export interface ExploreFaultsOptions extends Omit<CheckScenarioOptions, 'seeds'
    * `kube-scheduler`. Default: your own controllers if there are any, otherwise every component that writes.
    */
   readonly controllers?: readonly string[] | undefined
-  /** Default: all kinds; `fail-request` only if the cluster has external systems. */
+  /** Default: all kinds; `fail-request` only if the cluster has external systems, and `early-action` only with `compareFinalState`. */
   readonly faults?: readonly SystematicFaultKind[] | undefined
   /** The most faults in one run: 1, or 2 to try pairs after the single faults. Default 2. */
   readonly depth?: number | undefined
   /**
-   * The most runs with faults per seed, excluding those that shrink failures. Default 500. Setting it accepts a sample:
-   * otherwise the verdict is inconclusive if the single faults do not fit.
+   * The most runs with faults per seed, excluding those that shrink failures. Setting it accepts a sample:
+   * otherwise the verdict is inconclusive if the single faults do not fit. Default 500, which the single faults of
+   * `conflict`, `hold-request` and `early-action` get apart from the others.
    */
   readonly budget?: number | undefined
   /** How long a cache stays stale: milliseconds or a Go duration. Default `'30s'`. */
@@ -66,6 +75,7 @@ export interface ExploreFaultsOptions extends Omit<CheckScenarioOptions, 'seeds'
 }
 
 const DEFAULT_BUDGET = 500
+const RACE_KINDS: ReadonlySet<string> = new Set(Object.keys(RACE_FAULTS))
 
 const listOf = <S extends v.GenericSchema>(item: S) => v.pipe(v.array(item), v.minLength(1, 'must not be empty'))
 export const exploreFaultsEntries = {
@@ -122,7 +132,10 @@ export function createSystematicStrategy(
     throw new UsageError("exploreFaults takes a scenario or a convergence test: exploreFaults(scenario('…', {}, body))")
   const parsed = parseOptions(optionsSchema, input)
   const { externalSystems = [] } = 'body' in test ? test.options : test
-  const defaultFaults = SYSTEMATIC_FAULT_KINDS.filter((kind) => kind !== 'fail-request' || externalSystems.length > 0)
+  const defaultFaults = SYSTEMATIC_FAULT_KINDS.filter((kind) => {
+    if (kind === 'fail-request') return externalSystems.length > 0
+    return kind !== 'early-action' || parsed.compareFinalState
+  })
   const options = { ...parsed, faults: parsed.faults ?? defaultFaults }
   const { seeds = 1, seed: firstSeed = ('body' in test ? test.options.seed : undefined) ?? 1, ignoredFields } = options
   const createSubject = (seed: number): SearchSubject => {
@@ -149,7 +162,7 @@ export function createSystematicStrategy(
 }
 
 /** Extends the runs with the most faults by one fault. What exceeds the budget is sampled evenly. */
-function planOrdering(seed: number, results: readonly WriteResult[], budget = DEFAULT_BUDGET): readonly SearchJob[] {
+function planOrdering(seed: number, results: readonly WriteResult[], budget: number | undefined): readonly SearchJob[] {
   const last = results.at(-1)
   if (last === undefined) return [{ seed, faults: [] }]
   const jobs = results
@@ -157,7 +170,10 @@ function planOrdering(seed: number, results: readonly WriteResult[], budget = DE
     .flatMap(
       ({ job, found }) => found?.nextFaults.map((next) => ({ seed, faults: [...(job.faults ?? []), next] })) ?? [],
     )
-  return sampleEvenly(jobs, budget - (results.length - 1))
+  if (budget !== undefined || countFaults(last) > 0)
+    return sampleEvenly(jobs, (budget ?? DEFAULT_BUDGET) - (results.length - 1))
+  const isRace = ({ faults }: (typeof jobs)[number]): boolean => faults.some(({ kind }) => RACE_KINDS.has(kind))
+  return [jobs.filter((job) => !isRace(job)), jobs.filter(isRace)].flatMap((each) => sampleEvenly(each, DEFAULT_BUDGET))
 }
 
 /** Orders results by their jobs alone: fewer and earlier faults first. */
@@ -200,7 +216,7 @@ class Ordering {
   private readonly options: Options
   private readonly chosen: readonly string[]
   private readonly finalStates = new Map<string, readonly string[]>()
-  private readonly effects = new Map<string, ActionEffect | undefined>()
+  private readonly periodic: readonly string[]
   private hasFinalState = false
 
   constructor(subject: SearchSubject, options: Options) {
@@ -214,6 +230,9 @@ class Ordering {
     this.otherBaselines = learned?.others ?? []
     if (learned !== undefined)
       this.subject = { ...subject, normalize: (...args) => learned.state.mask(subject.normalize(...args)) }
+    this.periodic = [run.observer, ...this.otherBaselines].flatMap((observer) =>
+      listPeriodicResources(observer, listOwnControllers(subject)),
+    )
     const { writes, writers, writtenKinds } = run.observer
     const { chosen, hasFinalState } = this
     const baseline = {
@@ -222,7 +241,8 @@ class Ordering {
       writers: [...writers],
       writtenKinds,
       hasFinalState,
-      ...(learned && { varying: learned.descriptions }),
+      periodic: this.periodic,
+      ...(learned && { varying: learned.descriptions, unrepeated: learned.unrepeated }),
     }
     this.baseline = { ...run, found: { ...run.found, baseline } }
   }
@@ -296,43 +316,55 @@ class Ordering {
           cluster.now >= (endsAtMs ?? startedAtMs ?? baseline.observer.lastWriteAtMs) + RECOVERY_MS,
       )
     cluster.clock.advance(hasRecovered)
-    if (!options.compareFinalState || !this.hasFinalState || hasOtherInput(observer, baseline.observer)) return
+    if (!options.compareFinalState || !this.hasFinalState) return
     const findDifferences = () => {
       const kinds = [...new Set([...baseline.observer.writtenKinds, ...observer.writtenKinds])]
       const expected = this.finalStates.get(kinds.join()) ?? subject.normalize(baseline.cluster, kinds)
       this.finalStates.set(kinds.join(), expected)
       return diffClusterStates(subject.normalize(cluster, kinds), expected)
     }
+    if (hasOtherInput(observer, baseline.observer)) {
+      const details = [
+        ...findDifferences().map(({ message }) => message),
+        ...(this.findSurplus(observer)?.details ?? []),
+      ]
+      if (details.length > 0)
+        reportUnjudged(run, 'the fault changed the outcome or order of writes of the script', details)
+      return
+    }
     requireFinalState(run, findDifferences, { stableFor: options.stableFor ?? 0 })
     run.onFinish(() => {
-      const [surplus, ...others] = [baseline.observer, ...this.otherBaselines].map((expected) =>
-        findSurplus(observer, expected, listOwnControllers(subject), baseline.cluster.now),
-      )
-      if (surplus !== undefined && !others.includes(undefined) && !run.hasEnded) run.report('failed', surplus)
+      const surplus = this.findSurplus(observer)
+      if (surplus !== undefined && !run.hasEnded) run.report('failed', surplus)
     })
+  }
+
+  /** Returns a surplus only if the run has one over every run without faults. */
+  private findSurplus(observer: WriteObserver): DiagnosticInput | undefined {
+    const { baseline, periodic } = this
+    const scope = { controllers: listOwnControllers(this.subject), untilMs: baseline.cluster.now, periodic }
+    const all = [baseline.observer, ...this.otherBaselines].map((expected) => findSurplus(observer, expected, scope))
+    return all.includes(undefined) ? undefined : all[0]
   }
 
   /** Runs the script up to the write of an early action, and sends the action when the controllers are done. */
   private findEffect({ action, start }: Fault<'early-action'>): ActionEffect | undefined {
     if (!this.options.compareFinalState) return undefined
-    const { observer: baseline } = this.baseline
-    const position = findTriggeringWrite(baseline, getTrigger({ start }))?.scriptPosition
-    const key = JSON.stringify([position, action])
-    if (position === undefined || this.effects.has(key)) return this.effects.get(key)
-    this.effects.set(key, undefined)
+    const { writtenKinds } = this.baseline.observer
+    let effect: ActionEffect | undefined
     const before: RunHook = (run, observer) => {
       const readQuietState = () =>
-        this.awaitQuiet(run, observer) ? this.subject.normalize(run.cluster, baseline.writtenKinds) : undefined
-      const isDue = (): boolean => (observer.writes.at(-1)?.scriptPosition ?? 0) >= position
+        this.awaitQuiet(run, observer) ? this.subject.normalize(run.cluster, writtenKinds) : undefined
+      const isDue = (): boolean => findTriggeringWrite(observer, getTrigger({ start })) !== undefined
       replaceScript(run, isDue, () => {
         const earlier = readQuietState()
         sendAction(run.cluster, action)
         const after = readQuietState()
-        if (earlier !== undefined && after !== undefined) this.effects.set(key, { before: earlier, after })
+        if (earlier && after && hasActionSucceeded(observer)) effect = { before: earlier, after }
       })
     }
     this.observe([], { before })
-    return this.effects.get(key)
+    return effect
   }
 
   private judgeEarlyAction(run: TestRun, observer: WriteObserver, effect: ActionEffect | undefined): void {
@@ -340,10 +372,9 @@ class Ordering {
     const hasFired = (): boolean =>
       listGeneratedFaults(cluster).some(({ fault, injected }) => fault.kind === 'early-action' && injected > 0)
     replaceScript(run, hasFired, () => {
-      const position = observer.scriptWrites.length
       cluster.run(RECOVERY_MS)
-      const action = observer.scriptWrites[position]
-      if (effect === undefined || action === undefined || !hasSucceeded(action)) return
+      if (!hasActionSucceeded(observer)) return reportUnjudged(run, 'the API server rejected the early action')
+      if (effect === undefined) return reportUnjudged(run, 'the early action has no final state to be compared with')
       const readState = () => this.subject.normalize(cluster, this.baseline.observer.writtenKinds)
       const wait = { stableFor: this.options.stableFor ?? 0 }
       requireFinalState(run, () => diffEarlyAction(readState(), effect), wait, EARLY_ACTION_PROPERTY)
@@ -368,6 +399,12 @@ function hasOtherInput(observer: WriteObserver, baseline: WriteObserver): boolea
       .map(({ request }) => `${request.verb} ${request.resource}`)
       .join()
   return isScriptHeld || listRejections(observer) !== listRejections(baseline)
+}
+
+function reportUnjudged(run: TestRun, reason: string, details: readonly string[] = []): void {
+  const faults = listGeneratedFaults(run.cluster).map(({ fault }) => `Fault: ${describeFault(fault)}`)
+  const message = `the final state of a run was not judged, because ${reason}`
+  run.report('warning', { kind: 'coverage', property: UNJUDGED_RUN, message, details: [...faults, ...details] })
 }
 
 const listGeneratedFaults = ({ system }: Cluster) =>

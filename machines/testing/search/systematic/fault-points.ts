@@ -195,8 +195,8 @@ function listEarlyActions({ observer, write, start }: FaultPoint): readonly Faul
   const previous = observer.scriptWrites[write.scriptPosition - 1]
   const next = observer.scriptWrites[write.scriptPosition]
   if (previous === undefined || next === undefined || !hasSucceeded(next)) return []
-  // A running kubectl command sends its other writes by itself.
-  if (next.client === previous.client && getRole(next.client) === 'kubectl') return []
+  // A running kubectl command sends its writes by itself.
+  if ((observer.commandStartsMs.get(next.client) ?? Infinity) <= write.atMs) return []
   const { verb, resource, subresource, namespace, apiVersion, patchType, body, options } = next.request
   const name = getObjectName(next.request)
   if (!name || hasVersionPrecondition(next.request)) return []

@@ -1,7 +1,8 @@
 /** Repeats the run without faults of an external operator, whose threads, clock and random numbers are not simulated. */
 import { getTrigger } from '#faults/kinds'
+import type { ApiObject } from '#protocol/objects'
 import type { FinishedRun } from '../../engine/run.ts'
-import { demoteFailures } from '../search.ts'
+import { describeUnrepeated } from '../search.ts'
 import { hasPassed, type WriteFindings } from './coverage.ts'
 import { type FaultPointOptions, findTriggeringWrite, listFaults } from './fault-points.ts'
 import type { SearchSubject } from './subject.ts'
@@ -36,9 +37,10 @@ export function learnVariation(
   }
   const observers = passed.map(({ observer }) => observer)
   const kinds = [...new Set(observers.flatMap(({ writtenKinds }) => writtenKinds))]
-  const state = new StateVariation(passed.map(({ cluster }) => subject.normalize(cluster, kinds)))
+  const states = passed.map(({ cluster }) => subject.normalize(cluster, kinds))
+  const state = new StateVariation(states, observers.map(listCreatedObjects))
   const others = observers.slice(1)
-  if (failed.length === FAILING_RUNS) return { run: failed[0] as Run, others, state, descriptions: [] }
+  if (failed.length === FAILING_RUNS) return { run: failed[0] as Run, others, state, descriptions: [], unrepeated: [] }
   const run = passed[0] as Run
   const names = observers.map(listWrittenNames)
   const all = listFaults(run.observer, { ...options, isStableName: (name) => names.every((each) => each.has(name)) })
@@ -49,17 +51,24 @@ export function learnVariation(
     )
   })
   const omitted = new Set(all.filter((fault) => !nextFaults.includes(fault)).map(({ start }) => JSON.stringify(start)))
-  const warnings = [run, ...failed.map(demoteFailures)].flatMap(({ result }) => result.warnings)
   return {
-    run: { ...run, result: { ...run.result, warnings }, found: { ...run.found, nextFaults } },
+    run: { ...run, found: { ...run.found, nextFaults } },
     others,
     state,
+    unrepeated: failed.flatMap(({ result }) => describeUnrepeated(result, failed.length, passed.length)),
     descriptions: [
       ...(omitted.size > 0 ? [`${omitted.size} of ${run.observer.writes.length} writes`] : []),
       ...state.descriptions,
     ],
   }
 }
+
+/** Names that the API server has generated are normalized already. */
+const listCreatedObjects = ({ writes }: WriteObserver): readonly ApiObject[] =>
+  writes.flatMap(({ response }) => {
+    const object = response?.code === 201 ? response.object : undefined
+    return object?.metadata?.name && !object.metadata.generateName ? [object] : []
+  })
 
 const listWrittenNames = ({ writes }: WriteObserver): ReadonlySet<string | undefined> =>
   new Set(

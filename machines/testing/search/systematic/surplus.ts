@@ -5,25 +5,31 @@ import { hasSucceeded, type ObservedWrite, type WriteObserver } from './writes.t
 
 const SURPLUS_PROPERTY = 'no more objects are created and deleted than without faults'
 const MAX_LISTED_NAMES = 8
+/** A write that comes this long after the last one is no reaction to it. */
+const REACTION_MS = 500
 
 type ApiWrite = ObservedWrite<ApiRequest>
 
-/**
- * Compares the numbers of creations and deletions for each resource. Names are not compared, since they may be random.
- *
- * @param controllers The user's own. The built-in controllers make surplus objects under faults, as they do upstream.
- * @param untilMs The end of the run without faults. A periodic controller does more in a longer run.
- */
+interface SurplusScope {
+  /** The user's own. The built-in controllers make surplus objects under faults, as they do upstream. */
+  readonly controllers: readonly string[]
+  /** The end of the run without faults. A controller with a long period does more in a longer run. */
+  readonly untilMs: number
+  /** The result of `listPeriodicResources`. */
+  readonly periodic: readonly string[]
+}
+
+/** Compares the numbers of creations and deletions for each resource. Names are not compared, since they may be random. */
 export function findSurplus(
   actual: WriteObserver,
   expected: WriteObserver,
-  controllers: readonly string[],
-  untilMs: number,
+  { controllers, untilMs, periodic }: SurplusScope,
 ): DiagnosticInput | undefined {
   const writes = actual.apiWrites.filter(({ atMs }) => atMs <= untilMs)
   const isOwn = ({ controller }: ApiWrite): boolean => controller !== undefined && controllers.includes(controller)
   const [found, normal] = [listChanges(writes), listChanges(expected.apiWrites)]
   for (const resource of new Set(writes.filter(isOwn).map(({ request }) => request.resource))) {
+    if (periodic.includes(resource)) continue
     const select = (all: readonly ApiWrite[]) => all.filter(({ request }) => request.resource === resource)
     // Whether a controller or the garbage collector deletes an object is a matter of timing.
     if (select(found.created).length <= select(normal.created).length) continue
@@ -36,6 +42,29 @@ export function findSurplus(
     if (details.length > 0) return { kind: 'invariant', property: SURPLUS_PROPERTY, message: SURPLUS_PROPERTY, details }
   }
   return undefined
+}
+
+/**
+ * Lists the resources that a controller creates again because a timer has expired, with no write of the script in
+ * between. Their number depends on how long the run takes and on how often the controller restarts.
+ */
+export function listPeriodicResources(observer: WriteObserver, controllers: readonly string[]): readonly string[] {
+  const { apiWrites, scriptWrites } = observer
+  const creations = new Set(listChanges(apiWrites).created)
+  const lastCreationsMs = new Map<string, number>()
+  const periodic = new Set<string>()
+  let timerExpiredAtMs = -Infinity
+  for (const [i, write] of apiWrites.entries()) {
+    const { controller = '', request, atMs } = write
+    const isOwn = controllers.includes(controller)
+    const isSpontaneous = atMs - (apiWrites[i - 1]?.atMs ?? atMs) > REACTION_MS
+    if (isSpontaneous) timerExpiredAtMs = isOwn ? atMs : -Infinity
+    if (scriptWrites.includes(write)) lastCreationsMs.clear()
+    if (!isOwn || !creations.has(write)) continue
+    if ((lastCreationsMs.get(request.resource) ?? Infinity) < timerExpiredAtMs) periodic.add(request.resource)
+    lastCreationsMs.set(request.resource, atMs)
+  }
+  return [...periodic]
 }
 
 /**

@@ -18,8 +18,9 @@ export class StateVariation {
   /** By object ID. An empty path stands for the whole object. */
   private readonly paths = new Map<string, readonly Path[]>()
 
-  constructor(states: readonly State[]) {
-    const named = states.map((state) => state.map(parse))
+  /** @param created The objects that each run has created, including those that are gone at its end. */
+  constructor(states: readonly State[], created: readonly (readonly ApiObject[])[] = []) {
+    const named = states.map((state, i) => [...state.map(parse), ...(created[i] ?? [])])
     for (const kind of new Set(named.flat().map((object) => object.kind))) {
       const names = named.map((objects) => objects.flatMap((each) => (each.kind === kind ? each.metadata.name : [])))
       const isStable = (name: string): boolean => names.every((list) => list.includes(name))

@@ -13,7 +13,7 @@ import type { ApiRequest, ApiResponse, ApiServerAddress, WatchEvents } from '#pr
 import type { ReflectorInput } from '#protocol/cache'
 import { isExternalRequest } from '#protocol/external-system'
 import type { Address } from '#runtime/contract'
-import type { TraceRecord } from '#runtime/trace'
+import { ACTOR_START_EVENT, type TraceRecord } from '#runtime/trace'
 import { EXTERNAL_SYSTEM_KIND } from '../normalized-state.ts'
 
 /** The kinds of fault that `exploreFaults` injects at an API write or external call. See docs/guides/systematic-faults.md. */
@@ -69,6 +69,8 @@ export class WriteObserver {
   readonly apiWrites: ObservedWrite<ApiRequest>[] = []
   /** Those of the administrator, as whom the script acts. */
   readonly scriptWrites: ObservedWrite<ApiRequest>[] = []
+  /** When each kubectl command started. */
+  readonly commandStartsMs = new Map<Address, number>()
   /** Every controller that has written. */
   readonly writers = new Set<string>()
   /** The simulated reflectors that have received a change. */
@@ -79,6 +81,8 @@ export class WriteObserver {
   private readonly operatorUser: string | undefined
   /** By call number. */
   private readonly unanswered = new Map<number, ObservedWrite>()
+  /** The latest write with each request, which the load balancer forwards unchanged. */
+  private readonly byRequest = new WeakMap<ServedRequest, ObservedWrite>()
 
   /**
    * @param controllers The chosen controllers, or undefined for all.
@@ -92,6 +96,8 @@ export class WriteObserver {
       const { machine, event } = record
       const isApiRequest = event.type === 'api.request' && API_ENDPOINTS.has(machine)
       if (isApiRequest || isExternalRequest(event)) this.recordWrite(record, call)
+      if (event.type === ACTOR_START_EVENT && getRole(record.to) === 'kubectl')
+        this.commandStartsMs.set(record.to, record.at)
       if (this.unanswered.size > 0) this.recordResponses(record)
       if (machine !== 'reflector' || event.type !== 'watch.events' || after === undefined) return
       if ((event as WatchEvents).changes.length === 0) return
@@ -117,6 +123,9 @@ export class WriteObserver {
     const process = this.cluster.system.internals.actors.get(client)?.incarnation.process
     const role = getRole(process ?? client)
     if (role !== 'kube-apiserver') this.lastWriteAtMs = atMs
+    // If a fault resets the connection to the load balancer, only the API server has a response.
+    const forwarded = role === 'load-balancer' ? this.byRequest.get(request) : undefined
+    if (forwarded !== undefined) this.unanswered.set(call, forwarded)
     if (API_ENDPOINTS.has(role)) return
     const sender = this.identifySender(client, request, atMs)
     const isChosen = sender !== undefined && this.controllers?.includes(sender.controller) !== false
@@ -126,6 +135,7 @@ export class WriteObserver {
     if (!isApiWrite(write)) return
     this.apiWrites.push(write)
     this.unanswered.set(call, write)
+    this.byRequest.set(request, write)
     if (sender === undefined && write.request.user.name === ADMIN_USER.name) this.scriptWrites.push(write)
   }
 

@@ -95,6 +95,17 @@ describe('a search that its budget cuts short', () => {
     expect(summary).toMatchObject({ inconclusive: [], warnings: untried('1 of 2 single faults') })
   })
 
+  test.each([
+    [undefined, 500, 500],
+    [100, 50, 50],
+  ])('shares a budget of %s between %i races and %i other single faults', (budget, races, others) => {
+    const nextFaults = ['conflict', 'lose-response'].flatMap((kind) => Array<unknown>(600).fill({ kind }))
+    const large = { ...baseline, found: { ...baseline.found, nextFaults } } as WriteResult
+    const jobs = createSystematicStrategy(task, { ...options, budget }).planJobs([large])
+    const count = (kind: string): number => jobs.filter(({ faults }) => faults?.[0]?.kind === kind).length
+    expect([count('conflict'), count('lose-response')]).toEqual([races, others])
+  })
+
   test('warns if it leaves out only pairs', () => {
     const summary = search.summarize([baseline, ...singles])
     expect(summary).toMatchObject({ inconclusive: [], warnings: untried('0 of 2 pairs') })

@@ -3,15 +3,15 @@ import { ExternalClientGateway } from '#cli/serve/client-gateway'
 import type { Cluster } from '#cluster/cluster'
 import { getControlPlaneEndpoint } from '#cluster/topology/topology'
 import { observeClientCrashes } from '#faults/kinds/clients'
-import { createCluster, scenario } from '#machines/index'
+import { createCluster, defineController, scenario } from '#machines/index'
 import type { ApiRequest, ApiResponse, WatchEvents } from '#protocol/api'
 import type { ApiObject } from '#protocol/objects'
 import { formatDiagnostics } from '#testing/index'
-import { executeScenario } from '#testing/scenario/scenario'
+import { executeScenario, type Scenario } from '#testing/scenario/scenario'
 import { runSearch } from '#testing/search/search'
-import { createSystematicStrategy } from '#testing/search/systematic/explore-faults'
-import { createClusterSubject } from '#testing/search/systematic/subject'
-import type { SystematicFaultKind } from '#testing/search/systematic/writes'
+import { createSystematicStrategy, type ExploreFaultsOptions } from '#testing/search/systematic/explore-faults'
+import { createClusterSubject, createScenarioSubject } from '#testing/search/systematic/subject'
+import { type SystematicFaultKind, WriteObserver } from '#testing/search/systematic/writes'
 
 const user = { name: 'op', groups: ['system:masters', 'system:authenticated'] }
 const BASE = { type: 'api.request', user, userAgent: '', namespace: 'default' } as const
@@ -95,6 +95,17 @@ describe.each([1, 3])('an external client of %i API servers', (controlPlanes) =>
     expect(faults?.map((fault) => Reflect.get(fault, 'name'))).toEqual([undefined, undefined, 'db'])
   })
 
+  test('has created an object even if the response was lost', () => {
+    const cluster = booted.fork()
+    const observer = new WriteObserver(cluster, ['operator'], 'op')
+    cluster.faults.inject({ kind: 'lose-response', verb: 'create', resource: 'secrets' })
+    const log: string[] = []
+    startOperator(cluster, log)
+    executeScenario(mirror, { cluster, stableFor: 0 })
+    expect(log).toContain('create lost')
+    expect(observer.writes.map(({ response }) => response?.code)).toEqual([201])
+  })
+
   test('gets a conflict, and the event of the other write', () => {
     expect(search(booted, 'conflict').logs).toEqual(['create 201, delete 200, MODIFIED new, update 409'])
   })
@@ -116,5 +127,61 @@ describe('an external client', () => {
     const { coverage, logs } = search(booted, kind)
     expect(coverage.singlesByKind[kind]).toEqual({ run: 3, total: 3 })
     expect(logs[0]).toBe(first)
+  })
+})
+
+describe('a controller that differs from run to run', () => {
+  const task = { apiVersion: 'example.com/v1', kind: 'Task', metadata: { name: 't' } }
+  let runs = 0
+  const controller = defineController({
+    for: { group: 'example.com', kind: 'Task' },
+    reconcile({ metadata }, { client, setControllerReference }) {
+      const name = `${metadata.labels?.['step'] ?? 'first'}-${runs}`
+      client.apply(setControllerReference({ apiVersion: 'v1', kind: 'Secret', metadata: { name } }))
+      client.apply(setControllerReference({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'done' } }))
+    },
+  })
+
+  function searchLikeOperator(body: Scenario['body'], options: ExploreFaultsOptions) {
+    runs = 0
+    const counted = scenario('varying', { nodes: 0, controllers: [controller] }, (context) => {
+      runs++
+      return body(context)
+    })
+    const subject = { ...createScenarioSubject(counted, 1), operator: { user: 'op' } }
+    const strategy = createSystematicStrategy(subject, { depth: 1, within: '1m', stableFor: 0, ...options })
+    return runSearch({ ...strategy, repeats: 3 })
+  }
+
+  test('may use random names for objects that do not last until the end', () => {
+    const verdict = searchLikeOperator(
+      ({ apply, kubectl, runUntil }) => {
+        apply(task)
+        runUntil((c) => c.exists('configmaps', 'done'))
+        kubectl.patch('task/t', { metadata: { labels: { step: 'second' } } }, { type: 'merge' })
+        runUntil((c) => c.get('secrets', 'default').length === 2)
+        kubectl.delete('task/t')
+      },
+      { faults: ['early-action'] },
+    )
+    expect(verdict.status, formatDiagnostics(verdict)).toBe('passed')
+    expect(verdict.coverage).toMatchObject({ varying: expect.arrayContaining(['Secret names']), skipped: [] })
+  })
+
+  test.each([
+    ['with', 4, '1 run failed, but 0 of 3 repeats did'],
+    ['without', 2, '1 run failed, but 0 of 3 repeats did'],
+  ])('is inconclusive if a run %s faults fails only once', (_, failingRun, message) => {
+    const verdict = searchLikeOperator(
+      ({ apply, run, always }) => {
+        apply(task)
+        run('1s')
+        always('it is lucky', () => runs !== failingRun)
+      },
+      { faults: ['lose-response'] },
+    )
+    expect(verdict.status).toBe('inconclusive')
+    expect(verdict.inconclusive).toMatchObject([{ property: 'it is lucky', message: expect.stringContaining(message) }])
+    expect(verdict.coverage.singles.run).toBeGreaterThan(0)
   })
 })

@@ -51,6 +51,33 @@ describe('harm that heals', () => {
     })
     expectPass(deleted, ['stale-cache'])
   })
+
+  test.each([
+    ['to the end', false],
+    ['until its object is deleted', true],
+  ])('does not include what a controller replaces periodically %s', (_, isDeleted) => {
+    const controller = defineController<Pool>({
+      for: POOL,
+      reconcile(__, { client, setControllerReference }) {
+        for (const each of client.list('secrets')) client.delete(each)
+        client.create(setControllerReference(secret({ name: '', generateName: 'token-' })))
+        return { requeueAfter: '70s' }
+      },
+    })
+    const subject = scenario(
+      'rotation',
+      { nodes: 0, controllers: [controller] },
+      ({ apply, kubectl, run, runUntil }) => {
+        apply(pool(1))
+        runUntil((c) => c.get('secrets', 'default').length > 0)
+        run('110s')
+        if (isDeleted) kubectl.delete('pool/a')
+      },
+    )
+    const verdict = search(subject, ['crash'], { budget: 2 })
+    expect(verdict.status, formatDiagnostics(verdict)).toBe('passed')
+    expect(verdict.coverage.skipped).toEqual(['the search for surplus secrets, which are also created on a timer'])
+  })
 })
 
 test.each([
@@ -111,6 +138,34 @@ describe('the race between the garbage collector and an adoption (kubernetes#114
   })
 })
 
+test('a run in which a write of the script misses its object is reported, and not covered', () => {
+  const controller = defineController<Pool>({
+    for: POOL,
+    reconcile(_, { client }) {
+      if (client.get('secrets', 'a') !== undefined) return
+      client.create(secret({ name: 'a' }))
+      client.create({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a' } })
+    },
+  })
+  const subject = scenario('optional', { nodes: 0, controllers: [controller] }, ({ apply, kubectl, run, runUntil }) => {
+    apply(pool(1))
+    runUntil((c) => c.exists('secrets', 'a'))
+    run('1m')
+    try {
+      kubectl.patch('configmap/a', { data: { seen: 'true' } }, { type: 'merge' })
+    } catch {
+      // The script does not insist on the ConfigMap.
+    }
+  })
+  const verdict = search(subject, ['crash'])
+  expect(formatDiagnostics(verdict)).toMatch(/^WARN.*not judged.*script\n {2}Fault: crash.*missing ConfigMap/s)
+  expect(verdict.coverage).toMatchObject({
+    singles: { run: 1, total: 2 },
+    exhausted: false,
+    skipped: ['1 run that could not be judged'],
+  })
+})
+
 describe('an early action', () => {
   const FINALIZER = 'example.com/cleanup'
 
@@ -166,6 +221,34 @@ describe('an early action', () => {
   })
 
   test('may skip work', () => expectPass(createSubject('none'), ['early-action']))
+
+  test('is not covered if there is nothing to compare it with', () => {
+    expect(search(createSubject('late finalizer'), ['early-action'], { compareFinalState: false })).toMatchObject({
+      status: 'inconclusive',
+      coverage: { singles: { run: 0 } },
+    })
+  })
+
+  test('is compared with a run that has got as far', () => {
+    const controller = defineController<Pool>({
+      for: POOL,
+      reconcile(object, { client }) {
+        if (object.status === undefined) client.updateStatus({ ...object, status: { seen: 1 } })
+        // The archive is meant to outlive the Pool.
+        if (client.get('nodes', 'node-2') !== undefined) client.apply(secret({ name: 'archive' }))
+        else return { requeueAfter: '10s' }
+        return undefined
+      },
+    })
+    const subject = scenario('archive', { nodes: 1, controllers: [controller] }, (context) => {
+      context.apply(pool(1))
+      context.run('5s')
+      context.cluster.addNode()
+      context.runUntil((c) => c.exists('secrets', 'archive'))
+      context.kubectl.delete('pool/a')
+    })
+    expectPass(subject, ['early-action'])
+  })
 
   test('finds nothing in a rollout, a scale-down and a deletion', () => {
     const labels = { app: 'web' }
