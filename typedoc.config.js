@@ -1,4 +1,4 @@
-/** Generates the API reference, one page per entry point. The machines have the statechart reference instead. */
+/** Generates the API reference, one page per export. The machines have the statechart reference instead. */
 export default {
   name: 'API reference',
   entryPoints: [
@@ -13,9 +13,8 @@ export default {
   ],
   tsconfig: 'tsconfig.build.json',
   out: 'docs/reference/api',
-  plugin: ['typedoc-plugin-markdown'],
-  router: 'module',
-  flattenOutputFiles: true,
+  plugin: ['typedoc-plugin-markdown', './cli/tools/generate/typedoc-plugin.js'],
+  router: 'member',
   readme: 'none',
   skipErrorChecking: true,
   disableSources: true,
@@ -23,8 +22,11 @@ export default {
   excludeInternal: true,
   maxTypeConversionDepth: 3,
   validation: false,
+  treatWarningsAsErrors: true,
   hidePageHeader: true,
   sort: ['source-order'],
+  sortEntryPoints: false,
+  indexFormat: 'table',
   groupOrder: ['Functions', 'Classes', '*'],
   parametersFormat: 'table',
   interfacePropertiesFormat: 'table',

@@ -37,6 +37,7 @@ export interface Scenario {
  * Defines a scenario. Pass it to `runScenario` or `scenarioTest`, or export it from a file for the CLI.
  *
  * @param options The options of the cluster that is created for each run.
+ * @param defaults Settings for random faults, which command-line flags and test options override.
  * @example
  * export default scenario('web survives a node loss', { nodes: 3 }, ({ apply, waitForReady, faults, eventually }) => {
  *   apply(manifests)
