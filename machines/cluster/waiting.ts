@@ -2,6 +2,7 @@
 import * as v from 'valibot'
 import { closedObject } from '#base/schema'
 import { formatDuration } from '#base/time/duration'
+import { kubeControllerManagerActor } from '#client/leader-election/leader-elected-process'
 import type { ApiObject } from '#protocol/objects'
 import type { ActorSystem } from '#runtime/actor-system'
 import { type Duration, toMilliseconds } from '#runtime/options/duration'
@@ -90,13 +91,16 @@ export class StatusFreshness {
   isStale = false
   /** A node that has stopped sending heartbeats but is still Ready. */
   silentNode: string | undefined
-  /** Whether the controller manager has stopped renewing its Lease. */
+  /** Whether the controller manager has stopped renewing its Lease or, without leader election, running. */
   isControllerManagerSilent = false
   /** Until then, the loss of a node may not have reached the status of its workloads. */
   nodeLossPendingUntilMs = -Infinity
   private readonly reader: ObjectReader
   private readonly clock: ClusterClock
   private readonly acceptsWrites: () => boolean
+  /** Undefined if the controller manager has a Lease, or if there is none. */
+  private readonly isControllerManagerRunning: (() => boolean) | undefined
+  private controllerManagerSeenAtMs = -Infinity
   private lastWriteMs = -Infinity
   private lastProbeMs = -Infinity
   private readonly samples: { readonly atMs: number; readonly revision: number }[] = []
@@ -105,6 +109,9 @@ export class StatusFreshness {
     this.reader = reader
     this.clock = clock
     this.acceptsWrites = () => acceptsWrites(system, options)
+    const manager = kubeControllerManagerActor.at('cp-1')
+    const isRunning = (): boolean => system.snapshot(manager) !== undefined && !system.internals.paused.has(manager)
+    this.isControllerManagerRunning = options.leaderElect || options.apiOnly ? undefined : isRunning
   }
 
   /**
@@ -129,6 +136,7 @@ export class StatusFreshness {
 
   private checkLeases(nowMs: number): void {
     this.samples.push({ atMs: nowMs, revision: this.reader.revision })
+    if (this.isControllerManagerRunning?.()) this.controllerManagerSeenAtMs = nowMs
     const earlier = this.samples.findLast(({ atMs }) => atMs <= nowMs - SILENT_NODE_MS)
     if (earlier === undefined) return
     const { reader } = this
@@ -136,7 +144,10 @@ export class StatusFreshness {
       Number(lease?.metadata.resourceVersion) <= earlier.revision
     const isSilent = (lease: ApiObject): boolean =>
       hasLapsed(lease) && isReady(reader.find('nodes', lease.metadata.name))
-    this.isControllerManagerSilent = hasLapsed(reader.find('leases', 'kube-controller-manager', 'kube-system'))
+    this.isControllerManagerSilent =
+      this.isControllerManagerRunning === undefined
+        ? hasLapsed(reader.find('leases', 'kube-controller-manager', 'kube-system'))
+        : this.controllerManagerSeenAtMs < earlier.atMs
     this.silentNode = reader.list('leases', 'kube-node-lease').find(isSilent)?.metadata.name
     if (this.silentNode !== undefined) this.nodeLossPendingUntilMs = nowMs + NODE_CHECK_INTERVAL_MS + STATUS_LAG_MS
   }
