@@ -4,6 +4,7 @@ import type { EventObject } from 'xstate'
 import type { Cluster } from '#cluster/cluster'
 import { getControlPlaneEndpoint } from '#cluster/topology/topology'
 import { ANONYMOUS_USER } from '#control-plane/kube-apiserver/http'
+import { OPERATOR_ADDRESS } from '#faults/senders'
 import type { ApiRequest, UserInfo } from '#protocol/api'
 import type { Address } from '#runtime/contract'
 import { ApiHttpHandlers } from '../serve/api-handlers.ts'
@@ -11,8 +12,6 @@ import { ExternalClientGateway } from '../serve/client-gateway.ts'
 import type { RelayEvent } from './protocol.ts'
 import type { Relay } from './relay.ts'
 import { RelayedResponse } from './relayed-response.ts'
-
-const OPERATOR_ADDRESS: Address = 'operator/workstation'
 
 type DeliveryListener = (request: ApiRequest, event: EventObject) => void
 

@@ -1,15 +1,50 @@
-/** Runs a shell command in a process group that cannot outlive this thread, however the thread ends. */
-import { type ChildProcess, spawn as spawnChild } from 'node:child_process'
+/** Runs a command in the platform's shell. Its processes cannot outlive this thread, however the thread ends. */
+import { type ChildProcess, type StdioOptions, spawn as spawnChild } from 'node:child_process'
 import { once } from 'node:events'
 import { readdirSync, readFileSync } from 'node:fs'
 import type { Readable } from 'node:stream'
 import { setTimeout as sleep } from 'node:timers/promises'
 
-/** A terminated thread and a killed process run no exit handlers, but their end of descriptor 3 is always closed. */
-const SUPERVISOR = '(read -r _ <&3; kill -s KILL 0) >/dev/null 2>&1 & exec sh -c "$0" 3<&-'
+/**
+ * Runs the command, and kills its processes when a pipe is closed. A terminated thread and a killed process run no
+ * exit handlers, but their pipes are always closed.
+ */
+interface Supervisor {
+  readonly program: string
+  /** The command follows these. */
+  readonly args: readonly string[]
+  readonly stdio: StdioOptions
+  /** How long to wait for the output to end after `kill`. A process that has escaped may keep the pipes open. */
+  readonly drainLimitMs: number
+  kill(child: ChildProcess): void
+}
+
+const POSIX_SUPERVISOR: Supervisor = {
+  program: '/bin/sh',
+  args: ['-c', '(read -r _ <&3; kill -s KILL 0) >/dev/null 2>&1 & exec sh -c "$0" 3<&-'],
+  stdio: ['ignore', 'pipe', 'pipe', 'pipe'],
+  drainLimitMs: 500,
+  kill: ({ pid }) => pid !== undefined && process.kill(-pid, 'SIGKILL'),
+}
+
+/** Windows has no process groups. `taskkill /T` finds the descendants of the shell, for as long as that is alive. */
+const WINDOWS_SCRIPT = `
+const { spawn, spawnSync } = require('node:child_process')
+const shell = spawn(process.argv[1], { shell: true, windowsHide: true, stdio: ['ignore', 'inherit', 'inherit'] })
+shell.on('exit', (code) => process.exit(code ?? 1))
+process.stdin.resume().on('close', () => {
+  spawnSync('taskkill', ['/T', '/F', '/PID', String(shell.pid)], { windowsHide: true })
+})`
+
+const WINDOWS_SUPERVISOR: Supervisor = {
+  program: process.execPath,
+  args: ['--input-type=commonjs', '--eval', WINDOWS_SCRIPT, '--'],
+  stdio: 'pipe',
+  drainLimitMs: 10_000,
+  kill: ({ stdin }) => stdin?.destroy(),
+}
+
 const MAX_LINE_LENGTH = 2_000
-/** A process that has left the group may keep the pipes open. */
-const DRAIN_LIMIT_MS = 500
 
 export interface ProcessListener {
   onLines(lines: readonly string[]): void
@@ -18,17 +53,16 @@ export interface ProcessListener {
 }
 
 export class ProcessGroup {
+  private readonly supervisor: Supervisor
   private readonly child: ChildProcess
   private readonly closed: Promise<unknown>
   private ended: Promise<unknown> | undefined
   private isKilled = false
 
-  constructor(command: string, env: NodeJS.ProcessEnv, listener: ProcessListener) {
-    const child = spawnChild('/bin/sh', ['-c', SUPERVISOR, command], {
-      env,
-      detached: true,
-      stdio: ['ignore', 'pipe', 'pipe', 'pipe'],
-    })
+  constructor(command: string, env: NodeJS.ProcessEnv, listener: ProcessListener, platform = process.platform) {
+    this.supervisor = platform === 'win32' ? WINDOWS_SUPERVISOR : POSIX_SUPERVISOR
+    const { program, args, stdio } = this.supervisor
+    const child = spawnChild(program, [...args, command], { env, stdio, detached: true, windowsHide: true })
     this.child = child
     this.closed = once(child, 'close')
     for (const stream of [child.stdout, child.stderr]) readLines(stream as Readable, listener.onLines)
@@ -55,13 +89,13 @@ export class ProcessGroup {
   }
 
   private async killAndDrain(): Promise<void> {
-    const { child } = this
+    const { child, supervisor } = this
     try {
-      if (child.pid !== undefined) process.kill(-child.pid, 'SIGKILL')
+      supervisor.kill(child)
     } catch {
       // The group has no process left.
     }
-    await Promise.race([this.closed, sleep(DRAIN_LIMIT_MS)])
+    await Promise.race([this.closed, sleep(supervisor.drainLimitMs, undefined, { ref: false })])
     for (const stream of child.stdio) stream?.destroy()
     await this.closed
   }
@@ -97,9 +131,16 @@ function attempt(test: () => boolean): boolean {
   }
 }
 
+const REMOVAL_SCRIPT = `
+process.stdin.resume().on('close', () => {
+  require('node:fs').rmSync(process.argv[1], { recursive: true, force: true, maxRetries: 10 })
+})`
+
 /** Removes a directory when this thread ends, however it ends. */
 export function removeOnExit(directory: string): void {
-  spawnChild('/bin/sh', ['-c', 'read -r _; rm -rf "$0"', directory], {
+  spawnChild(process.execPath, ['--eval', REMOVAL_SCRIPT, directory], {
+    env: {},
+    windowsHide: true,
     detached: true,
     stdio: ['pipe', 'ignore', 'ignore'],
   })

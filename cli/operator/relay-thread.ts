@@ -68,7 +68,7 @@ async function start(command: string, webhookPort: number): Promise<void> {
   const env = {
     ...inherited,
     KUBECONFIG: kubeconfig,
-    TMPDIR: temporary,
+    [process.platform === 'win32' ? 'TMP' : 'TMPDIR']: temporary,
     ORRERY_WEBHOOK_PORT: String(webhookPort),
     ORRERY_WEBHOOK_CERT_DIR: certificateDirectory,
   }

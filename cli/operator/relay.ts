@@ -25,8 +25,6 @@ export class Relay {
   }
 
   private constructor() {
-    if (process.platform === 'win32')
-      throw new InvalidInputError('--operator needs process groups, which Windows lacks. Run the check in WSL.')
     const { port1, port2 } = new MessageChannel()
     const workerData: RelayData = { port: port2, sentCount: this.sentCount }
     new Worker(join(PACKAGE_ROOT, ENTRY), { workerData, transferList: [port2], execArgv: [] }).unref()

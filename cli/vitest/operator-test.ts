@@ -56,7 +56,8 @@ export function operatorTest<M extends AnyStateMachine, S>(input: OperatorTestOp
     })
 }
 
-async function assertOperator(scenario: LoadedScenario, strategy: ScenarioSetup['strategy']): Promise<void> {
+/** The body of a case. */
+export async function assertOperator(scenario: LoadedScenario, strategy: ScenarioSetup['strategy']): Promise<void> {
   const runner = new ScenarioRunner(scenario, createScenarioSetup(scenario, {}, strategy))
   const verdict = withoutFailureReports(() => runner.withStrategy((search) => runSearch(search)))
   await assertVerdict(scenario.name, verdict, (failure) => {

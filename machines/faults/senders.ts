@@ -12,6 +12,9 @@ export const API_ENDPOINTS: ReadonlySet<string> = new Set(['kube-apiserver', 'lo
 /** The controller that every client outside the simulation counts as. Their user names tell them apart. */
 export const OPERATOR_CONTROLLER = 'operator'
 
+/** The sender of the requests of an operator that a search runs as a process. */
+export const OPERATOR_ADDRESS: Address = `${OPERATOR_CONTROLLER}/workstation`
+
 export interface RequestSender {
   readonly process: Address
   /** A controller of kube-controller-manager, such as `job`, or another program, such as `kubelet`. */

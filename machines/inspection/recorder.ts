@@ -8,6 +8,7 @@ import { formatSimulationGapOccurrence } from '#cluster/queries/assumptions'
 import { usesExternalEtcd } from '#cluster/topology/topology'
 import { getAnnouncement } from '#faults/announcement'
 import { type Interception, observeInterceptions } from '#faults/interceptions'
+import { OPERATOR_ADDRESS, OPERATOR_CONTROLLER } from '#faults/senders'
 import { CLOUD_HOST } from '#protocol/cloud'
 import type { TxnRequest } from '#protocol/etcd'
 import type { KubectlFinished, KubectlInput } from '#protocol/kubectl'
@@ -188,7 +189,7 @@ export class TraceRecorder {
         isRequest: call > 0,
         isBackground: isBackground ?? (from !== to && this.backgroundSteps[cause] === true),
       },
-      reason ? { ...details, reason } : details,
+      { ...details, ...(reason && { reason }), ...(from === OPERATOR_ADDRESS && { client: OPERATOR_CONTROLLER }) },
     )
     this.stepsByDelivery.set(record.n, step)
     this.lastAddress = to

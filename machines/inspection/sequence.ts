@@ -27,7 +27,7 @@ export interface SequenceDiagramFilter {
 const ROUTINE_LABEL = /^(get |response (2|404)|etcd\.|cri\.response)/
 const DEFAULT_LIMIT = 300
 const OUTSIDE_LANE = 'outside'
-const LEADING_LANES = ['kubectl', 'external client', 'etcd', 'kube-apiserver']
+const LEADING_LANES = ['kubectl', 'operator', 'external client', 'etcd', 'kube-apiserver']
 const NODE_COMPONENTS = new Set([
   'kubelet',
   ...CONTAINER_RUNTIME_NAMES,
@@ -129,7 +129,8 @@ function toMessage(trace: ClusterTrace, id: number, hasEtcdLanes: boolean): Sequ
   const step = trace.steps[id] as TraceStep
   const receiver = trace.actors[step.actor]
   if (receiver === undefined || isRelay(receiver) || receiver.firstStep === id) return undefined
-  const origin = isRelay(trace.actors[step.sender]) ? trace.steps[step.cause] : step
+  const originId = isRelay(trace.actors[step.sender]) ? step.cause : id
+  const origin = trace.steps[originId]
   const sender = trace.actors[origin?.sender ?? -1]
   if (
     origin === undefined ||
@@ -140,6 +141,7 @@ function toMessage(trace: ClusterTrace, id: number, hasEtcdLanes: boolean): Sequ
     return undefined
   const getLane = ({ component, host }: TracedActor): string =>
     NODE_COMPONENTS.has(component) || (hasEtcdLanes && component === 'etcd') ? `${component}/${host}` : component
-  const [from, to] = [sender === undefined ? 'external client' : getLane(sender), getLane(receiver)]
+  const from = sender === undefined ? (trace.getDetails(originId).client ?? 'external client') : getLane(sender)
+  const to = getLane(receiver)
   return from === to ? undefined : { step: id, atMs: step.atMs, from, to, label: origin.label }
 }

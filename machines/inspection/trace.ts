@@ -50,6 +50,8 @@ export interface TraceStepDetails {
   readonly timers?: readonly (readonly [key: string, dueMs?: number])[]
   /** Why the actor sent a write, if neither the write nor its causes show that. */
   readonly reason?: string
+  /** The name of a sender outside the simulation, if it is known without a User-Agent. */
+  readonly client?: string
 }
 
 /** One stored version of an API object. */

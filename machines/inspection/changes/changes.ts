@@ -342,8 +342,9 @@ function findDecisionStep(trace: ClusterTrace, writeStep: number): number {
 
 /** The `patch` and `request` methods of the simulated kubectl send no User-Agent. */
 function getClientName(trace: ClusterTrace, step: number): string {
-  const { userAgent = 'kubectl' } = (trace.getDetails(step).event ?? {}) as Partial<ApiRequest>
-  return userAgent.split(/[/ ]/)[0] || 'external client'
+  const { client, event = {} } = trace.getDetails(step)
+  const { userAgent = 'kubectl' } = event as Partial<ApiRequest>
+  return client ?? (userAgent.split(/[/ ]/)[0] || 'external client')
 }
 
 function locate(trace: ClusterTrace, step: number, decisionStep: number) {

@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 
 export const getCommand = (...behaviours: readonly string[]): string =>
-  [`'${process.execPath}'`, `'${fileURLToPath(new URL('widget-operator.mjs', import.meta.url))}'`, ...behaviours].join(
+  [`"${process.execPath}"`, `"${fileURLToPath(new URL('widget-operator.mjs', import.meta.url))}"`, ...behaviours].join(
     ' ',
   )
 

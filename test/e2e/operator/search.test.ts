@@ -1,14 +1,18 @@
 /** Searches a real process, on the test's own thread. The flags are tested in test/e2e/cli. */
+import { readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
 import { createMachine } from 'xstate'
+import { replayCommand } from '#cli/commands/replay'
 import type { LoadedScenario } from '#cli/input/load'
 import { listPathScenarios } from '#cli/input/model-scenarios'
 import { createScenarioSetup, ScenarioRunner } from '#cli/input/run-scenario'
 import { createLifecycleScenario } from '#cli/operator/manifests'
 import { type OperatorOptions, parseOperatorSettings } from '#cli/operator/options'
 import { operatorTest } from '#cli/vitest/index'
+import { assertOperator } from '#cli/vitest/operator-test'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
+import { runCliCommand } from '#test/unit/cli/helpers'
 import { formatDiagnostics } from '#testing/engine/verdict'
 import { type Scenario, scenario } from '#testing/scenario/scenario'
 import { runSearch, type SearchVerdict } from '#testing/search/search'
@@ -150,5 +154,18 @@ describe('an operator that cannot be tested', () => {
     )
   })
 })
+
+test('a failed operatorTest shows the fault and the log, and saves a report and a recording', async () => {
+  const loaded = { ...createLifecycleScenario(read(CRD, WIDGET)), operatorCommand: getCommand('bug') }
+  const operator = parseOperatorSettings({ requeueTime: '200ms' })
+  const options = { faults: ['crash'], budget: 2 } as const
+  const message = await assertOperator(loaded, { kind: 'systematic', options, operator }).then(String, String)
+  expect(message).toMatch(/FAIL.*missing ConfigMap.*killed.*3 of 3 repeats of\s+crash the client/s)
+  const [, recording = '', report = ''] = /orrery replay (\S+) --operator .*\n +Inspect: (.*)/.exec(message) ?? []
+  expect(readFileSync(report, 'utf8')).toContain('<html')
+  const replay = (command: string) => runCliCommand(replayCommand(), recording, '--operator', command)
+  expect((await replay(getCommand('bug'))).out).toContain('missing ConfigMap')
+  expect((await replay(getCommand())).out).toContain('PASS')
+}, 600_000)
 
 operatorTest({ command: getCommand(), scenario: provisioning, faults: ['crash'], requeueTime: '200ms' })

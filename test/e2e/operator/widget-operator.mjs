@@ -82,6 +82,7 @@ function serveWebhook() {
 }
 
 if (process.env.PID_FILE) appendFileSync(process.env.PID_FILE, `${process.pid}\n`)
+if (has('stall') && readFileSync(process.env.PID_FILE, 'utf8').match(/\d+/g).length > 5) await sleep(600_000)
 if (has('webhook')) serveWebhook()
 if (has('leader')) await lead()
 if (has('poll')) void repeat(() => call('GET', WIDGETS), 10)

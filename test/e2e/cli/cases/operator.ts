@@ -50,7 +50,11 @@ export const OPERATOR_CASES: readonly Case[] = [
       const [, recording] = /orrery replay (\S+) --operator /.exec(output) ?? []
       await workspace.run(`draw ${recording} --lifecycle widgets --out widgets.svg`)
       expect(workspace.read('widgets.svg')).toContain('Ready')
-      expect((await workspace.run(`draw ${recording} --sequence`)).output).toMatch(/>\s*external client\s*</)
+      for (const view of ['--sequence', '--sequence --messages']) {
+        const { output: diagram } = await workspace.run(`draw ${recording} ${view}`)
+        expect(diagram).toMatch(/>\s*operator\s*</)
+        expect(diagram).not.toContain('external client')
+      }
       const { length } = listPids(workspace)
       expect((await workspace.run(`replay ${recording}`, 2)).output).toContain('they need the operator')
       expect(listPids(workspace)).toHaveLength(length)
@@ -95,6 +99,17 @@ export const OPERATOR_CASES: readonly Case[] = [
     exitCode: 2,
     flags: { [`${flag}=1m`]: prints('must be longer than the quiet time and the requeue time') },
   })),
+  {
+    // The sixth process, that of the second fault, never connects.
+    command: `${QUICK_CHECK} --workers=1 --operator-timeout=5m --job-timeout=30s`,
+    files,
+    prepare: withOperator('bug', 'stall'),
+    exitCode: 1,
+    async effect(check) {
+      expect(check.output).toMatch(/NOT CHECKED.*timed out after 30s.*missing ConfigMap.*killed.*crash the client/s)
+      await expectNoProcess(check)
+    },
+  },
   interruptsWith('SIGINT', ({ output }) => expect(output).toMatch(/INCOMPLETE.*[1-9] generated fault/)),
   interruptsWith('SIGKILL', ({ output }) => expect(output).not.toContain('PASS')),
   {
