@@ -2,19 +2,15 @@
 import type { EventObject } from 'xstate'
 import type { ApiRequest, ApiResponse, WatchEvents } from '#protocol/api'
 import { MUTATING_VERBS } from '#testing/search/systematic/writes'
+import { LEASES } from './leader-locks.ts'
 import type { OperatorSettings } from './options.ts'
 
-export const LEASES = 'leases.coordination.k8s.io'
 /** client-go checks every 100 ms whether an informer has synced. */
 const CACHE_SYNC_MS = 130
 /** A later retry is still awaited before a condition fails. */
 const RETRY_MS = 500
 /** Failures may go on for as long as a fault lasts, which takes virtual time. */
 const MAX_AWAITED_RETRIES = 4
-
-/** Renewing a lease, or watching one, is not work. Acquiring it starts the controllers. */
-export const isHeartbeat = (request: ApiRequest | undefined): boolean =>
-  request?.resource === LEASES && request.verb !== 'create'
 
 const isRetried = ({ code, status }: ApiResponse): boolean =>
   code === 429 || code >= 500 || status?.reason === 'Conflict'
@@ -98,7 +94,6 @@ export class Idleness {
 
   /** Returns whether the operator may react to what it has received. */
   noteDelivery(request: ApiRequest, event: EventObject): boolean {
-    if (isHeartbeat(request)) return false
     if (event.type === 'watch.events') {
       const { changes, initialEventsEnd } = event as WatchEvents
       if (initialEventsEnd) this.awaitCacheSync()

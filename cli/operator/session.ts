@@ -2,20 +2,19 @@
 import type { EventObject } from 'xstate'
 import type { RealTimePeer } from '#cluster/clock'
 import type { Cluster } from '#cluster/cluster'
-import { ADMIN_USER } from '#cluster/kubectl'
 import { getControlPlaneEndpoint } from '#cluster/topology/topology'
 import type { HttpRequest } from '#control-plane/kube-apiserver/http'
 import { observeClientCrashes } from '#faults/kinds/clients'
 import { listScheduledFaults } from '#faults/schedule'
-import type { ApiRequest, ApiResponse, UserInfo } from '#protocol/api'
-import type { ApiObject } from '#protocol/objects'
+import type { ApiRequest, UserInfo } from '#protocol/api'
 import { WEBHOOK_GATEWAY_ADDRESS, type WebhookHttpRequest } from '#protocol/webhook'
 import type { EventQueueItem } from '#runtime/actor-system'
 import { RunEndedError } from '#testing/engine/errors'
 import type { TestRun } from '#testing/engine/run'
 import { InvalidInputError } from '../errors.ts'
 import { OperatorConnection } from './connection.ts'
-import { Idleness, isHeartbeat, LEASES } from './idleness.ts'
+import { Idleness } from './idleness.ts'
+import { LeaderLocks } from './leader-locks.ts'
 import { OperatorLog } from './log.ts'
 import type { OperatorSettings } from './options.ts'
 import type { RelayEvent } from './protocol.ts'
@@ -55,7 +54,7 @@ export class OperatorSession implements RealTimePeer {
   /** The webhook calls in flight, by number, and those that wait for the operator to start. */
   private readonly webhookCalls = new Map<number, EventQueueItem>()
   private readonly waitingWebhookCalls: EventQueueItem[] = []
-  private readonly heldLeases = new Map<string, ApiObject['metadata']>()
+  private readonly locks = new LeaderLocks()
   private readonly denials = new Set<string>()
   private exits = 0
   private wakeups = 0
@@ -195,7 +194,7 @@ export class OperatorSession implements RealTimePeer {
     if (this.state === 'connecting') this.state = 'starting'
     const { request, isForbidden } = this.connection.serve(event)
     if (isForbidden) this.reportDenial(event.request)
-    if (!isHeartbeat(request)) {
+    if (!this.locks.isHeartbeat(request)) {
       this.idleness.noteRequest(request)
       this.lastActivityAtMs = this.cluster.now
     } else if (this.reactsAtMs === undefined) return true
@@ -216,10 +215,8 @@ export class OperatorSession implements RealTimePeer {
   }
 
   private noteDelivery(request: ApiRequest, event: EventObject): void {
-    const { object } = event as Partial<ApiResponse>
-    const isLeaseWrite = request.resource === LEASES && request.verb !== 'get'
-    if (isLeaseWrite && object !== undefined) this.heldLeases.set(object.metadata.uid ?? '', object.metadata)
-    if (this.idleness.noteDelivery(request, event)) this.expectReaction()
+    const isHeartbeat = this.locks.noteDelivery(request, event)
+    if (!isHeartbeat && this.idleness.noteDelivery(request, event)) this.expectReaction()
   }
 
   /** Without a permission, an operator may do nothing at all, and that would survive every fault. */
@@ -282,20 +279,15 @@ export class OperatorSession implements RealTimePeer {
     this.waitingWebhookCalls.push(...this.webhookCalls.values())
     this.webhookCalls.clear()
     // A renewal that is still on its way must not follow the release.
-    connection.setTimer(RESTART_DELAY_MS / 2, () => this.releaseLeases())
+    connection.setTimer(RESTART_DELAY_MS / 2, () => this.releaseLocks())
     connection.setTimer(RESTART_DELAY_MS, () => this.spawn())
     return true
   }
 
-  /** The next process would otherwise wait in real time for its predecessor's lease to expire. */
-  private releaseLeases(): void {
+  private releaseLocks(): void {
     const { system, options } = this.cluster
-    for (const { name, namespace = '' } of this.heldLeases.values()) {
-      const patch = { verb: 'patch', patchType: 'merge', body: { spec: { holderIdentity: '' } } } as const
-      const request: ApiRequest = { type: 'api.request', user: ADMIN_USER, resource: LEASES, namespace, name, ...patch }
+    for (const request of this.locks.listReleases())
       system.call(getControlPlaneEndpoint(options), request, 'client/workstation')
-    }
-    this.heldLeases.clear()
   }
 
   private addLog(lines: readonly string[]): void {

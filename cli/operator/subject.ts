@@ -110,7 +110,7 @@ function createOperatorSubject(
       if (!hasFaults) longestSleepMs = Math.max(longestSleepMs ?? 0, session?.idleness.longestSleepMs ?? 0)
       const withLog = (failure: Diagnostic) => ({
         ...failure,
-        details: [...failure.details, ...(session?.formatLog() ?? [])],
+        details: [...failure.details, ...formatPatience(failure, settings), ...(session?.formatLog() ?? [])],
       })
       const { result } = finished
       const assumptions = result.assumptions.filter(({ feature }) => feature !== 'operator')
@@ -118,6 +118,12 @@ function createOperatorSubject(
     },
   }
 }
+
+/** The limit of a wait is virtual time, which says nothing about how long the operator had. */
+const formatPatience = ({ kind }: Diagnostic, { requeueTime }: OperatorSettings): string[] =>
+  kind === 'wait' || kind === 'eventually'
+    ? [`A retry after more than ${requeueTime / 1_000}s of real time was not awaited (--requeue-time).`]
+    : []
 
 interface AccountName {
   readonly namespace: string

@@ -63,7 +63,7 @@ describe('a search', { timeout: 600_000 }, () => {
         recurrence: { failed: 3, repeats: 3 },
       },
     ])
-    expect(failures[0]?.details.join('\n')).toMatch(/missing ConfigMap.*reconciling a.*killed.*reconciling a/s)
+    expect(failures[0]?.details.join('\n')).toMatch(/missing ConfigMap.*more than 0.7s.*reconciling a.*killed.*reconciling a/s)
   })
 
   test('learns which fields are random, and starts the operator after the CRDs of the body', () => {
@@ -81,8 +81,8 @@ describe('a search', { timeout: 600_000 }, () => {
     expect(failures).toMatchObject([{ object: 'ConfigMap/default/late' }])
   })
 
-  test('ignores lease renewals, and releases the lease of a killed leader', () => {
-    expectPass(search(provisioning, getCommand('leader'), { faults: ['crash'] }, PATIENT), 3)
+  test.each(['leader', 'configmap-leader'])('ignores renewals, and releases the lock of a killed %s', (behaviour) => {
+    expectPass(search(provisioning, getCommand(behaviour), { faults: ['crash'] }, PATIENT), 3)
   })
 
   test('restarts an operator that exits after a fault, with a warning', () => {

@@ -71,6 +71,20 @@ async function lead() {
   void repeat(renew, 20)
 }
 
+/** The same with a ConfigMap, as older versions of client-go do it. */
+async function leadWithConfigMap() {
+  const annotation = 'control-plane.alpha.kubernetes.io/leader'
+  const path = `${CORE}/configmaps/leader`
+  const toLock = (record) => ({ metadata: { name: 'leader', annotations: { [annotation]: JSON.stringify(record) } } })
+  const readHolder = async () => JSON.parse((await call('GET', path)).metadata.annotations[annotation]).holderIdentity
+  await call('POST', `${CORE}/configmaps`, toLock({}))
+  while (await readHolder()) await sleep(1_000)
+  const renew = () => call('PUT', path, toLock({ holderIdentity: 'me', renewTime: randomUUID() }))
+  await renew()
+  void repeat(() => readHolder().then(renew), 20)
+  void open('GET', `${CORE}/configmaps?watch=true`).then((response) => response.resume())
+}
+
 function serveWebhook() {
   const [cert, key] = ['crt', 'key'].map((type) => readFileSync(`${process.env.ORRERY_WEBHOOK_CERT_DIR}/tls.${type}`))
   const patch = btoa(JSON.stringify([{ op: 'add', path: '/spec', value: { port: process.env.ORRERY_WEBHOOK_PORT } }]))
@@ -85,6 +99,7 @@ if (process.env.PID_FILE) appendFileSync(process.env.PID_FILE, `${process.pid}\n
 if (has('stall') && readFileSync(process.env.PID_FILE, 'utf8').match(/\d+/g).length > 5) await sleep(600_000)
 if (has('webhook')) serveWebhook()
 if (has('leader')) await lead()
+if (has('configmap-leader')) await leadWithConfigMap()
 if (has('poll')) void repeat(() => call('GET', WIDGETS), 10)
 let queue = Promise.resolve()
 for (;;) {

@@ -3,6 +3,7 @@
 import type { ControllerDefinition } from '#client/controller/definition'
 import { type ControllerRegistration, defineQueueController } from '#client/controller/registration'
 import { getObjectsInNamespace } from '#client/namespace-objects'
+import { LEADER_ANNOTATION } from '#protocol/leader-election'
 import type { CacheDelta, InformerCaches } from '#protocol/cache'
 import type { Pod } from '#protocol/objects'
 import { getServicesToUpdateOnPodChange } from '../../endpoint-tracking/affected-services.ts'
@@ -41,7 +42,6 @@ function listLeftoverEndpoints({ endpoints }: InformerCaches): readonly string[]
   })
   return keys
 }
-const LEADER_ANNOTATION = 'control-plane.alpha.kubernetes.io/leader'
 
 export const endpointsRegistration: ControllerRegistration = defineQueueController(
   endpointsController,

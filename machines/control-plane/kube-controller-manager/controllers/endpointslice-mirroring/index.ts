@@ -5,6 +5,7 @@ import { createReconcilerMachine, type PlannedApiWrite, type ReconcilePlan } fro
 import { type ControllerRegistration, defineQueueController } from '#client/controller/registration'
 import { buildEvent } from '#client/controller/sync'
 import { buildCreateRequest, buildDeleteRequest, buildUpdateRequest, toObjectRequestTarget } from '#client/requests'
+import { LEADER_ANNOTATION } from '#protocol/leader-election'
 import type { InformerCaches, ObjectReconcilerInput, RecordEventMessage } from '#protocol/cache'
 import { type ApiObject, type EndpointSlice, type Endpoints, type Service, toNamespacedKey } from '#protocol/objects'
 import {
@@ -18,7 +19,6 @@ import {
 
 const SLICES = 'endpointslices.discovery.k8s.io'
 const SKIP_MIRROR_LABEL = 'endpointslice.kubernetes.io/skip-mirror'
-const LEADER_ANNOTATION = 'control-plane.alpha.kubernetes.io/leader'
 
 export const mirroredEndpointsMachine = createReconcilerMachine({
   id: 'mirrored-endpoints',

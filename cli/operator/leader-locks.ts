@@ -1,0 +1,42 @@
+/** The objects with which an operator elects its leader: Leases and, before client-go 0.24, ConfigMaps or Endpoints. */
+import type { EventObject } from 'xstate'
+import { ADMIN_USER } from '#cluster/kubectl'
+import type { ApiRequest, ApiResponse, WatchEvents } from '#protocol/api'
+import { hasLeaderRecord, LEADER_ANNOTATION } from '#protocol/leader-election'
+
+export const LEASES = 'leases.coordination.k8s.io'
+
+const getKey = (resource: string, namespace = '', name = ''): string => `${resource}/${namespace}/${name}`
+
+export class LeaderLocks {
+  /** The request that releases each lock that the operator has written. */
+  private readonly releases = new Map<string, ApiRequest>()
+
+  /** Renewing a lock, or watching one, is not work. Acquiring it starts the controllers. */
+  isHeartbeat(request: ApiRequest | undefined): boolean {
+    if (request === undefined || request.verb === 'create') return false
+    return request.resource === LEASES || this.releases.has(getKey(request.resource, request.namespace, request.name))
+  }
+
+  /** Returns whether the event is only about a heartbeat. */
+  noteDelivery(request: ApiRequest, event: EventObject): boolean {
+    const { resource, verb } = request
+    const { object, changes = [], isInitial } = event as Partial<Omit<ApiResponse, 'type'> & Omit<WatchEvents, 'type'>>
+    const isLock = resource === LEASES || hasLeaderRecord(object)
+    if (isLock && verb !== 'get' && object !== undefined) {
+      const { name, namespace = '' } = object.metadata
+      const record = { holderIdentity: '' }
+      const annotations = { [LEADER_ANNOTATION]: JSON.stringify(record) }
+      const body = resource === LEASES ? { spec: record } : { metadata: { annotations } }
+      const patch = { type: 'api.request', user: ADMIN_USER, verb: 'patch', patchType: 'merge', body } as const
+      this.releases.set(getKey(resource, namespace, name), { ...patch, resource, namespace, name })
+    }
+    const showsRenewals = !isInitial && changes.length > 0 && changes.every((change) => hasLeaderRecord(change.object))
+    return showsRenewals || this.isHeartbeat(request)
+  }
+
+  /** The next process would otherwise wait in real time for its predecessor's locks to expire. */
+  listReleases(): ApiRequest[] {
+    return [...this.releases.values()]
+  }
+}

@@ -1,0 +1,7 @@
+import type { ApiObject } from './objects.ts'
+
+/** Holds the record of a leader election that uses a ConfigMap or Endpoints instead of a Lease. */
+export const LEADER_ANNOTATION = 'control-plane.alpha.kubernetes.io/leader'
+
+export const hasLeaderRecord = (object: Partial<ApiObject> | undefined): boolean =>
+  object?.metadata?.annotations?.[LEADER_ANNOTATION] !== undefined
