@@ -3,12 +3,15 @@ import type { Http2ServerResponse } from 'node:http2'
 import type { EventObject } from 'xstate'
 import type { Cluster } from '#cluster/cluster'
 import { getControlPlaneEndpoint } from '#cluster/topology/topology'
-import { ANONYMOUS_USER } from '#control-plane/kube-apiserver/http'
+import { ANONYMOUS_USER, routeHttpRequest, toHttpResponse } from '#control-plane/kube-apiserver/http'
+import type { PodExecOptions } from '#control-plane/kube-apiserver/pod-subresources/exec-location'
 import { OPERATOR_ADDRESS } from '#faults/senders'
 import type { ApiRequest, UserInfo } from '#protocol/api'
 import type { Address } from '#runtime/contract'
 import { ApiHttpHandlers } from '../serve/api-handlers.ts'
 import { ExternalClientGateway } from '../serve/client-gateway.ts'
+import { toExecResult } from '../serve/pod-streams.ts'
+import { writeHttpResponse } from '../serve/transport.ts'
 import type { RelayEvent } from './protocol.ts'
 import type { Relay } from './relay.ts'
 import { RelayedResponse } from './relayed-response.ts'
@@ -98,14 +101,32 @@ export class OperatorConnection {
     timer?.callback()
   }
 
-  /** Returns the API request that it has sent into the cluster, if any, and whether it was refused before that. */
+  /** Returns the API request that it has sent into the cluster, if any, and why it was refused before that. */
   serve({ id, request, hasCertificate }: Extract<RelayEvent, { type: 'request' }>) {
     const response = new RelayedResponse(this.relay, id, request)
     this.responses.set(id, response)
     response.once('finish', () => this.finishedIds.push(id))
     const user = hasCertificate ? this.user : ANONYMOUS_USER
-    this.handlers.serve(request, user, response as unknown as Http2ServerResponse)
-    return { request: this.gateway.takeLastRequest(), isForbidden: response.statusCode === 403 }
+    const isSupported = this.dispatch(response, user)
+    return { request: this.gateway.takeLastRequest(), isForbidden: response.statusCode === 403, isSupported }
+  }
+
+  /** Returns false for an upgrade other than an `exec` without input, which needs no stream. */
+  private dispatch(relayed: RelayedResponse, user: UserInfo): boolean {
+    const { handlers } = this
+    const response = relayed as unknown as Http2ServerResponse
+    const route = 'upgrade' in relayed.req.headers ? routeHttpRequest(handlers, relayed.req, user) : undefined
+    if (route?.actionType !== 'exec' || (route.request.body as PodExecOptions).stdin) {
+      handlers.serve(relayed.req, user, response)
+      return !['exec', 'attach', 'forward'].includes(route?.actionType ?? '')
+    }
+    handlers.sendRequest(route.request, response, (answer) => {
+      // A node's error arrives on the error stream.
+      const result = answer.code === 500 ? toExecResult(answer) : answer.execResult
+      if (result === undefined) writeHttpResponse(response, toHttpResponse(route, answer, handlers.now))
+      else relayed.endExec(route.request.body as PodExecOptions, result)
+    })
+    return true
   }
 
   close(id: number): void {

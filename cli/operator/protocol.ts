@@ -2,6 +2,8 @@
 import type { OutgoingHttpHeaders } from 'node:http'
 import type { MessagePort } from 'node:worker_threads'
 import type { HttpRequest } from '#control-plane/kube-apiserver/http'
+import type { PodExecOptions } from '#control-plane/kube-apiserver/pod-subresources/exec-location'
+import type { PodExecResult } from '#protocol/api'
 import type { WebhookHttpRequest, WebhookHttpResponse } from '#protocol/webhook'
 import type { ClusterCertificates } from '../serve/certificates.ts'
 
@@ -29,6 +31,8 @@ export type RelayCommand =
   | { readonly type: 'head'; readonly id: number; readonly code: number; readonly headers: OutgoingHttpHeaders }
   | { readonly type: 'write' | 'end'; readonly id: number; readonly chunk: string | Uint8Array | undefined }
   | { readonly type: 'abort'; readonly id: number }
+  /** Accepts the upgrade that a request has asked for, and sends the outcome of its command. */
+  | { readonly type: 'exec'; readonly id: number; readonly options: PodExecOptions; readonly result: PodExecResult }
   | { readonly type: 'webhook'; readonly id: number; readonly request: WebhookHttpRequest }
 
 export type RelayEvent =

@@ -4,11 +4,13 @@
  */
 import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import type { IncomingMessage } from 'node:http'
 import type { Http2ServerRequest, Http2ServerResponse } from 'node:http2'
 import { Agent } from 'node:https'
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import type { Duplex } from 'node:stream'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { TLSSocket } from 'node:tls'
 import { workerData } from 'node:worker_threads'
@@ -16,6 +18,7 @@ import type { WebhookHttpRequest } from '#protocol/webhook'
 import { generateClusterCertificates } from '../serve/certificates.ts'
 import { createHttpsListener, toHttpRequest } from '../serve/https-listener.ts'
 import { abortHttpResponse, isResponseClosed, readRequestBody } from '../serve/transport.ts'
+import type { HttpUpgradeRequest } from '../serve/upgrade.ts'
 import { callWebhook } from '../serve/webhook-client.ts'
 import { ProcessGroup, removeOnExit } from './process-group.ts'
 import { OPERATOR_WEBHOOK_ORIGIN, type RelayCommand, type RelayData, type RelayEvent } from './protocol.ts'
@@ -40,6 +43,7 @@ const certificates = await generateClusterCertificates({ commonName: 'operator' 
 const agent = new Agent({ keepAlive: true })
 const sockets = new Set<Socket>()
 const responses = new Map<number, Http2ServerResponse>()
+const upgrades = new Map<number, HttpUpgradeRequest>()
 let lastRequestId = 0
 let operator: { readonly group: ProcessGroup; readonly webhookPort: number } | undefined
 
@@ -84,6 +88,7 @@ async function stop(): Promise<void> {
   operator = undefined
   await stopped?.group.kill()
   responses.clear()
+  upgrades.clear()
   for (const socket of sockets) socket.destroy()
   agent.destroy()
   send({ type: 'stopped' })
@@ -110,6 +115,27 @@ async function forwardRequest(request: Http2ServerRequest, response: Http2Server
   responses.set(id, response)
   response.once('close', () => responses.delete(id) && send({ type: 'closed', id }))
   send({ type: 'request', id, request: { ...toHttpRequest(request), body: new Uint8Array(body) }, hasCertificate })
+}
+
+function forwardUpgrade(request: IncomingMessage, socket: Duplex, head: Buffer): void {
+  socket.on('error', () => socket.destroy())
+  if (operator === undefined) return void socket.destroy()
+  const id = ++lastRequestId
+  upgrades.set(id, { request, socket, head })
+  socket.once('close', () => upgrades.delete(id) && send({ type: 'closed', id }))
+  send({ type: 'request', id, request: toHttpRequest(request), hasCertificate: (socket as TLSSocket).authorized })
+}
+
+/** An `exec` accepts the upgrade, and any other answer declines it. */
+async function answer(command: Extract<RelayCommand, { type: 'head' | 'write' | 'end' | 'abort' | 'exec' }>) {
+  const upgrade = upgrades.get(command.id)
+  if (upgrade !== undefined) {
+    upgrades.delete(command.id)
+    const { answerExec, createNonUpgradeResponse } = await import('./relayed-upgrade.ts')
+    if (command.type === 'exec') return answerExec(upgrade, command)
+    responses.set(command.id, createNonUpgradeResponse(upgrade))
+  }
+  if (command.type !== 'exec') respond(command)
 }
 
 function toOperatorWebhook(request: WebhookHttpRequest): WebhookHttpRequest {
@@ -142,13 +168,14 @@ async function execute(command: RelayCommand): Promise<void> {
         send({ type: 'webhook', id: command.id, response }),
       )
     default:
-      return respond(command)
+      return answer(command)
   }
 }
 
 const server = createHttpsListener(certificates)
 server.on('connection', (socket: Socket) => sockets.add(socket.once('close', () => sockets.delete(socket))))
 server.on('request', forwardRequest)
+server.on('upgrade', forwardUpgrade)
 let previous = Promise.resolve()
 port.on('message', (command: RelayCommand) => {
   previous = previous.then(() => execute(command))

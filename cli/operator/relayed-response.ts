@@ -1,6 +1,8 @@
 import { EventEmitter } from 'node:events'
 import type { OutgoingHttpHeaders } from 'node:http'
 import type { HttpRequest } from '#control-plane/kube-apiserver/http'
+import type { PodExecOptions } from '#control-plane/kube-apiserver/pod-subresources/exec-location'
+import type { PodExecResult } from '#protocol/api'
 import type { Relay } from './relay.ts'
 
 /** The part of `Http2ServerResponse` that the API handlers use, for a response that the relay thread holds. */
@@ -42,6 +44,12 @@ export class RelayedResponse extends EventEmitter {
   end(chunk?: string | Uint8Array): void {
     this.writableEnded = true
     this.relay.send({ type: 'end', id: this.id, chunk })
+    this.emit('finish')
+  }
+
+  endExec(options: PodExecOptions, result: PodExecResult): void {
+    this.writableEnded = true
+    this.relay.send({ type: 'exec', id: this.id, options, result })
     this.emit('finish')
   }
 

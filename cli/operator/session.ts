@@ -192,8 +192,9 @@ export class OperatorSession implements RealTimePeer {
     if (event.type === 'webhook') this.answerWebhook(event.id, event.response)
     if (event.type !== 'request') return true
     if (this.state === 'connecting') this.state = 'starting'
-    const { request, isForbidden } = this.connection.serve(event)
+    const { request, isForbidden, isSupported } = this.connection.serve(event)
     if (isForbidden) this.reportDenial(event.request)
+    if (!isSupported) this.reportUnsupported(event.request)
     if (!this.locks.isHeartbeat(request)) {
       this.idleness.noteRequest(request)
       this.lastActivityAtMs = this.cluster.now
@@ -230,6 +231,12 @@ export class OperatorSession implements RealTimePeer {
     const message = `${problem} to ${this.launch.user.name}. Add the permission to its roles.`
     const isEvent = resourcePath.split('/').slice(-2).includes('events')
     this.run.require(property, { kind: 'name', property, message }, isEvent ? 'warning' : 'inconclusive')
+  }
+
+  private reportUnsupported({ path }: HttpRequest): void {
+    const property = 'the operator needs no attach, port-forward or exec with input'
+    const message = `the operator requested ${path.split('?')[0]}, but attach, port-forward and exec with input are not available to it`
+    this.run.require(property, { kind: 'name', property, message }, 'inconclusive')
   }
 
   private expectReaction(): void {

@@ -112,7 +112,7 @@ export class ApiHttpHandlers {
   }
 
   /** Sends a request to the API server. It is cancelled on timeout or when the client disconnects. */
-  private sendRequest(
+  sendRequest(
     request: ApiRequest,
     response: Http2ServerResponse,
     onResponse: (apiResponse: ApiResponse) => void,

@@ -100,5 +100,5 @@ export class PodStreamHandlers {
   }
 }
 
-const toExecResult = ({ execResult, status: failure }: Partial<ApiResponse>): PodExecResult | undefined =>
+export const toExecResult = ({ execResult, status: failure }: Partial<ApiResponse>): PodExecResult | undefined =>
   execResult ?? (failure && { stdout: '', stderr: '', failure })

@@ -24,7 +24,9 @@ const reader = createCluster({ apiOnly: true })
 reader.apply(CRD)
 const read = (...objects: readonly object[]) => ({ manifests: reader.read(objects as never) })
 const readWidget = (cluster: Cluster) =>
-  cluster.object('widgets', 'a') as { status?: { phase: string }; spec?: { port: string } } | undefined
+  cluster.object('widgets', 'a') as
+    | { status?: { phase: string; outputs: string[] }; spec?: { port: string } }
+    | undefined
 const isReady = (cluster: Cluster): boolean => readWidget(cluster)?.status?.phase === 'Ready'
 
 const provisioning = scenario('a Widget gets ready', { nodes: 0 }, ({ apply, runUntil }) => {
@@ -63,7 +65,9 @@ describe('a search', { timeout: 600_000 }, () => {
         recurrence: { failed: 3, repeats: 3 },
       },
     ])
-    expect(failures[0]?.details.join('\n')).toMatch(/missing ConfigMap.*more than 0.7s.*reconciling a.*killed.*reconciling a/s)
+    expect(failures[0]?.details.join('\n')).toMatch(
+      /missing ConfigMap.*more than 0.7s.*reconciling a.*killed.*reconciling a/s,
+    )
   })
 
   test('learns which fields are random, and starts the operator after the CRDs of the body', () => {
@@ -113,6 +117,29 @@ describe('a search', { timeout: 600_000 }, () => {
     ])
   })
 
+  const searchWithExecs = (execs: readonly string[], outputs: readonly unknown[]) => {
+    const executing = scenario('execs', { nodes: 1 }, ({ cluster, apply, runUntil }) => {
+      const spec = { containers: [{ name: 'web', image: 'nginx' }] }
+      apply([CRD, { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'web' }, spec }] as never)
+      runUntil((c) => c.pod('web').ready)
+      apply({ ...WIDGET, spec: { execs } } as never)
+      runUntil(isReady)
+      expect(readWidget(cluster)?.status?.outputs).toEqual(outputs)
+    })
+    return search(executing, getCommand(), { faults: ['crash'], budget: 1 })
+  }
+
+  test('lets the operator run a command in a pod', () => {
+    const execs = ['web/exec?command=echo&command=hello', 'absent/exec?command=true']
+    const verdict = searchWithExecs(execs, ['hello\n', expect.stringContaining('404')])
+    expect(verdict.status, formatDiagnostics(verdict)).toBe('passed')
+  })
+
+  test('is inconclusive if the operator needs a stream to a pod', () => {
+    const verdict = searchWithExecs(['web/exec?command=cat&stdin=true'], [expect.stringContaining('400')])
+    expect(verdict.inconclusive).toMatchObject([{ message: expect.stringContaining('exec with input') }])
+  })
+
   test('runs the paths of a model', () => {
     const [path] = listPathScenarios({
       machine: createMachine({
@@ -158,7 +185,7 @@ describe('an operator that cannot be tested', () => {
 test('a failed operatorTest shows the fault and the log, and saves a report and a recording', async () => {
   const loaded = { ...createLifecycleScenario(read(CRD, WIDGET)), operatorCommand: getCommand('bug') }
   const operator = parseOperatorSettings({ requeueTime: '200ms' })
-  const options = { faults: ['crash'], budget: 2 } as const
+  const options = { faults: ['crash'] } as const
   const message = await assertOperator(loaded, { kind: 'systematic', options, operator }).then(String, String)
   expect(message).toMatch(/FAIL.*missing ConfigMap.*killed.*3 of 3 repeats of\s+crash the client/s)
   const [, recording = '', report = ''] = /orrery replay (\S+) --operator .*\n +Inspect: (.*)/.exec(message) ?? []

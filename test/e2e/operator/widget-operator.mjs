@@ -33,6 +33,18 @@ async function repeat(send, pauseMs) {
   for (;;) await send().then(() => sleep(pauseMs))
 }
 
+/** Returns the output of a command in a pod, or the HTTP error. */
+async function exec(query) {
+  const { WebSocket } = await import('ws')
+  const url = `${read('server')}${CORE}/pods/${query}&stdout=true`
+  const socket = new WebSocket(url, 'v4.channel.k8s.io', { ca, cert, key })
+  let output = ''
+  socket.on('message', (message) => (output += message[0] === 1 ? message.subarray(1) : ''))
+  socket.on('error', ({ message }) => (output = message))
+  await new Promise((resolve) => socket.on('close', resolve))
+  return output
+}
+
 async function reconcile(name) {
   const widget = await call('GET', `${WIDGETS}/${name}`)
   if (widget.kind !== 'Widget' || widget.status?.phase === 'Ready') return
@@ -43,7 +55,9 @@ async function reconcile(name) {
   if (has('requeue')) await sleep(400)
   const isSkipped = has('bug') && secret.reason === 'AlreadyExists'
   if (!isSkipped) await call('POST', `${CORE}/configmaps`, { metadata: { name, ownerReferences } })
-  await call('PATCH', `${WIDGETS}/${name}`, { status: { phase: 'Ready' } }).catch(async (error) => {
+  const outputs = []
+  for (const query of widget.spec?.execs ?? []) outputs.push(await exec(query))
+  await call('PATCH', `${WIDGETS}/${name}`, { status: { phase: 'Ready', outputs } }).catch(async (error) => {
     if (!has('late-harm')) throw error
     await sleep(1_500)
     await call('POST', `${CORE}/configmaps`, { metadata: { name: 'late' } })

@@ -5,8 +5,8 @@ import { createReconcilerMachine, type PlannedApiWrite, type ReconcilePlan } fro
 import { type ControllerRegistration, defineQueueController } from '#client/controller/registration'
 import { buildEvent } from '#client/controller/sync'
 import { buildCreateRequest, buildDeleteRequest, buildUpdateRequest, toObjectRequestTarget } from '#client/requests'
-import { LEADER_ANNOTATION } from '#protocol/leader-election'
 import type { InformerCaches, ObjectReconcilerInput, RecordEventMessage } from '#protocol/cache'
+import { LEADER_ANNOTATION } from '#protocol/leader-election'
 import { type ApiObject, type EndpointSlice, type Endpoints, type Service, toNamespacedKey } from '#protocol/objects'
 import {
   MANAGED_BY_LABEL,
