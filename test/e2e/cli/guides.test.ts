@@ -1,26 +1,163 @@
-/** The guides quote the output of `orrery check`. They may leave out lines. */
-import { readFileSync } from 'node:fs'
+/** The commands and the output that the guides quote are current. A quotation may leave out lines. */
+import { appendFileSync, cpSync, readFileSync, writeFileSync } from 'node:fs'
+import { basename, join, sep } from 'node:path'
 import { afterEach, expect, test, vi } from 'vitest'
 import { checkCommand } from '#cli/commands/check'
+import { conformCommand } from '#cli/commands/conform'
+import { COMMANDS } from '#cli/commands/index'
+import { rulesCommand } from '#cli/commands/rules'
+import { runCommand } from '#cli/commands/run'
+import { importModule, loadScenarios, loadTestFile } from '#cli/input/load'
+import { runScenarioTest } from '#cli/scenario-test'
+import { testModelWithReports } from '#cli/vitest/model-test'
+import { extractExamples, listGuides, listQuotedOutputs } from '#test/support/guides'
 import { createTempDirectory, runCliCommand } from '../../unit/cli/helpers.ts'
 
-createTempDirectory()
-afterEach(() => vi.unstubAllEnvs())
+const directory = createTempDirectory()
+afterEach(() => {
+  vi.unstubAllEnvs()
+  vi.restoreAllMocks()
+})
 
-/** The path of a recording depends on the results folder and on the whole run. */
+function write(name: string, text: string): string {
+  writeFileSync(join(directory, name), text)
+  return join(directory, name)
+}
+
+async function runCli(...args: Parameters<typeof runCliCommand>): Promise<string> {
+  const { out, err } = await runCliCommand(...args)
+  return out + err
+}
+
+/** Returns what one of the page's examples prints. */
+async function runExample(name: string): Promise<string> {
+  const log = vi.spyOn(console, 'log').mockReturnValue()
+  await importModule(join(directory, name))
+  return log.mock.calls.join('\n')
+}
+
+async function failStarterTest(): Promise<string> {
+  cpSync('docs/examples/starter', directory, { recursive: true })
+  appendFileSync(join(directory, 'k8s/web.yaml'), '  strategy: { type: Recreate }\n')
+  const scenarios = await loadScenarios(join(directory, 'web.test.ts'), { includeTests: true })
+  return Promise.all(scenarios.map((scenario) => runScenarioTest(scenario, {}))).then(String, ({ message }) => message)
+}
+
+/** Returns the name or the error of each case of the first model in the guide. */
+async function runModelCases(events: object = {}): Promise<string> {
+  const filepath = join(directory, 'maintenance.test.ts')
+  const cases = new Map<string, (context: object) => Promise<void>>()
+  for (const model of (await loadTestFile(filepath)).models)
+    testModelWithReports({
+      ...model,
+      events: { ...model.events, ...events },
+      test: (name, run) => cases.set(name, run),
+    })
+  const lines: string[] = []
+  for (const [name, run] of cases) {
+    const result = run({ task: { name, file: { filepath } } })
+    lines.push(await result.then(() => `✓ ${name}`).catch(({ message }) => message))
+  }
+  return lines.join('\n')
+}
+
+function writeWatchLog(): string {
+  const events = ['Running', 'Succeeded', 'Running'].map((phase, i) => {
+    const managedFields = [{ manager: i === 2 ? 'rogue' : 'kubelet', time: `2026-01-01T00:00:0${i}Z` }]
+    const metadata = { name: 'task', namespace: 'default', uid: 'a', managedFields }
+    const object = { apiVersion: 'v1', kind: 'Pod', metadata, spec: { nodeName: 'node-1' }, status: { phase } }
+    return `${JSON.stringify({ type: i === 0 ? 'ADDED' : 'MODIFIED', object })}\n`
+  })
+  return write('pods.json', events.join(''))
+}
+
+const POD_WITHOUT_SECRET = `apiVersion: v1
+kind: Pod
+metadata: { name: app }
+spec:
+  containers: [{ name: app, image: nginx }]
+  volumes:
+    - { name: tls, secret: { secretName: tls } }
+`
+const INVALID_SERVICE = `apiVersion: v1
+kind: Service
+metadata: { name: web }
+spec:
+  ports:
+    - port: 70000
+`
+
+/** What prints each quotation of a page, in order. */
+const OUTPUTS: Record<string, readonly (() => Promise<string>)[]> = {
+  'check-changes.md': [
+    () => runCli(checkCommand(), 'docs/examples/upgrade/after.yaml', '--base=docs/examples/upgrade/before.yaml'),
+  ],
+  'check-manifests.md': [() => runCli(checkCommand(), 'docs/examples/shop')],
+  'external-systems.md': [() => runExample('example-2.ts')],
+  'getting-started.md': [
+    failStarterTest,
+    () => {
+      const config = readFileSync(join(directory, 'example-1.yaml'), 'utf8').replace('nodes: 5', 'nodes: five')
+      return runCli(runCommand(), 'docs/examples/pod', '--config', write('orrery.config.yaml', config))
+    },
+  ],
+  'inputs.md': [
+    () => runCli(runCommand(), write('app.yaml', POD_WITHOUT_SECRET), '--for=10s', '--stable-for=0'),
+    () => runCli(runCommand(), write('web.yaml', INVALID_SERVICE)),
+  ],
+  'lifecycles.md': [() => runCli(conformCommand(), 'pod-lifecycle', writeWatchLog())],
+  'model-based-testing.md': [
+    () => runModelCases(),
+    () => runModelCases({ uncordon: () => undefined }),
+    () => runExample('example-3.ts'),
+  ],
+  'proxy-and-cni.md': [() => runCli(rulesCommand(), 'node-1', 'docs/examples/shop', '--proxy-mode=ipvs')],
+  'systematic-faults.md': [() => runExample('example-1.ts')],
+  'why.md': [() => runExample('example-0.ts')],
+}
+
+/** The operator of the first runs in real time, so its output varies. The example of the second has its own test. */
+const SKIPPED_PAGES = ['external-operator.md', 'two-phase-commit.md']
+
+const QUOTATIONS = listGuides('.')
+  .filter((page) => !SKIPPED_PAGES.includes(basename(page)))
+  .flatMap((page) => listQuotedOutputs(page).map((quoted, index) => [basename(page), index, page, quoted] as const))
+
+/** The path of a result depends on the results folder and on the whole run. */
 const listLines = (text: string): string[] =>
   text
-    .replaceAll(/\S*\/([\w-]+)-[\da-f]{8}\.json/g, '$1.json')
+    .replaceAll(/\S*[\\/]([\w-]+)-[\da-f]{8}\.(json|html)/g, '$1.$2')
+    .replaceAll(new RegExp(`\\S*${basename(directory)}\\${sep}`, 'g'), '')
     .split('\n')
     .filter((line) => line.trim() !== '' && line.trim() !== '…')
 
-test.each([
-  ['check-manifests.md', 'docs/examples/shop'],
-  ['check-changes.md', 'docs/examples/upgrade/after.yaml --base docs/examples/upgrade/before.yaml'],
-])('%s quotes the present output', async (guide, args) => {
-  vi.stubEnv('CI', '')
-  const quoted = listLines(/\n\n```\n(.*?)```/s.exec(readFileSync(`docs/guides/${guide}`, 'utf8'))?.[1] ?? '')
-  const printed = listLines((await runCliCommand(checkCommand(), ...args.split(' '))).out)
-  expect(quoted.at(-1)).toBe(printed.at(-1))
-  expect(printed).toEqual(expect.arrayContaining(quoted))
+test.each(QUOTATIONS)(
+  '%s quotes the present output in block %i',
+  { timeout: 600_000 },
+  async (name, index, page, quoted) => {
+    const print = OUTPUTS[name]?.[index]
+    if (print === undefined) throw new Error('add what prints this block to OUTPUTS')
+    vi.stubEnv('CI', '')
+    extractExamples(page, directory)
+    const printed = listLines(await print())
+    const lines = listLines(quoted)
+    expect(
+      lines.filter((line) => !printed.includes(line)),
+      `the output is:\n${printed.join('\n')}\n`,
+    ).toEqual([])
+  },
+)
+
+test.each(listGuides('.'))('the commands in %s and their flags exist', async (page) => {
+  const commands = readFileSync(page, 'utf8').matchAll(/(?<=npx orrery |`orrery )([a-z]+)([^`#\n]*)/g)
+  for (const [line, name = '', args = ''] of commands) {
+    const command = await COMMANDS[name]?.()
+    expect(command, line).toBeDefined()
+    const flags = args.replaceAll(/'[^']*'/g, 'quoted').matchAll(/ (--[\w-]+)(?: ([a-z][^\s]*))?/g)
+    for (const [, flag, value] of flags) {
+      const option = command?.options.find(({ long }) => long === flag)
+      expect(option, `${flag} in ${line}`).toBeDefined()
+      if (value !== undefined && option?.argChoices !== undefined) expect(option.argChoices, line).toContain(value)
+    }
+  }
 })

@@ -1,4 +1,4 @@
-/** `npm run pictures`: the README's animation and the pictures in the inspector's guide. */
+/** `npm run pictures`: the README's animation and the screenshots in the guides. */
 import { spawnSync } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -103,6 +103,14 @@ async function photographFailure(page: Page, folder: string): Promise<void> {
   writePng('inspector-objects.png', [{ png: await page.screenshot(), durationMs: 0 }])
 }
 
+async function photographCheck(page: Page, file: string): Promise<Frame> {
+  spawnSync('npx', ['tsx', 'cli/main.ts', 'check', 'docs/examples/shop', '--report', file])
+  await page.setViewportSize({ width: 1_440, height: 860 })
+  await page.goto(pathToFileURL(file).href)
+  await page.waitForSelector('section[aria-label=Run] svg')
+  return { png: await page.screenshot(), durationMs: 0 }
+}
+
 if (CHROMIUM === undefined) throw new Error('Chromium is not on the PATH')
 const folder = mkdtempSync(join(tmpdir(), 'orrery-pictures-'))
 const browser = await chromium.launch({ executablePath: CHROMIUM, args: ['--disable-lcd-text'] })
@@ -111,6 +119,7 @@ try {
   writePng('inspector.png', await recordWalkthrough(page, join(folder, 'playground.html')))
   writePng('inspector-map.png', [await photographMap(page, join(folder, 'report.html'))])
   await photographFailure(page, folder)
+  writePng('check-report.png', [await photographCheck(page, join(folder, 'check.html'))])
 } finally {
   await browser.close()
   rmSync(folder, { recursive: true })

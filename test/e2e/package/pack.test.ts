@@ -2,13 +2,14 @@
 
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { createContext, runInContext } from 'node:vm'
 import { buildSync } from 'esbuild'
 import { expect, test } from 'vitest'
 import { API_REPORT_PATH, renderApiReport } from '#cli/tools/generate/api-report'
+import { extractExamples, listGuides } from '#test/support/guides'
 import { installPackage, runCommand as run } from '#test/support/installed-package'
 import { findBrokenLinks } from '#test/support/links'
 
@@ -116,20 +117,6 @@ function createReadmeProject(name: string, manifest: object = {}): string {
   return project
 }
 
-/** Saves each code block under the name in its first line. Unnamed TypeScript is numbered; `ts fragment` is skipped. */
-function extractExamples(page: string, target: string): string[] {
-  mkdirSync(target, { recursive: true })
-  return [...readFileSync(page, 'utf8').matchAll(/^```(ts|yaml)\n(.*?)^```/gms)].flatMap(
-    ([, language, code = ''], i) => {
-      const name =
-        /^(?:#|\/\/) ([\w.-]+\.(?:ts|yaml))/.exec(code)?.[1] ??
-        `example-${i}${code.includes("vitest'") ? '.test' : ''}.${language}`
-      writeFileSync(join(target, name), code)
-      return language === 'ts' ? [name] : []
-    },
-  )
-}
-
 function checkReadmeScenario(project: string): string {
   const args = /npx orrery (.+)/.exec(readFileSync(join(project, 'rollout.ts'), 'utf8'))?.[1]?.split(' ') ?? []
   return run(process.execPath, [join(installed, 'cli/orrery.js'), ...args, '--seeds', '1'], project)
@@ -146,8 +133,8 @@ test("the README's scenario detects a full outage", () => {
 })
 
 test('the project of `orrery init` and every example in the README and guides type-check and run', () => {
-  const guides = readdirSync(join(installed, 'docs/guides')).filter((name) => name.endsWith('.md'))
-  const examples = ['README.md', ...guides.map((name) => `docs/guides/${name}`)].flatMap((page) => {
+  const guides = listGuides(installed)
+  const examples = guides.flatMap((page) => {
     const name = basename(page, '.md')
     return extractExamples(join(installed, page), join(folder, 'examples', name)).map((file) => `./${name}/${file}`)
   })

@@ -1,4 +1,3 @@
-import { readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
 import { traceCluster } from '#cli/inspector/report'
 import { defineController } from '#cluster/controller-runtime/define-controller'
@@ -150,17 +149,6 @@ test('a control plane that has failed over is not blamed', () => {
   )
   cluster.run('61s')
   expect(formatExplanation(cluster.why('pod/big'))).not.toContain('was stopped')
-})
-
-test('the guide prints what its example does', () => {
-  const guide = readFileSync('docs/guides/why.md', 'utf8')
-  const [, manifest = '', printed] = /cluster\.apply\(`(.*?)`\).*?```text\n(.*?)\n```/s.exec(guide) ?? []
-  const cluster = createCluster({ nodes: 2 })
-  cluster.apply(manifest)
-  cluster.run('30s')
-  cluster.faults.powerOff('node-2')
-  cluster.run('7m')
-  expect(formatExplanation(cluster.why('pod/api'))).toBe(printed)
 })
 
 describe('reports', () => {
