@@ -2,7 +2,7 @@
 import { type CheckSettings, listExperimentNames, type ResolvedCheckSettings } from '#cluster/options/check-settings'
 import type { ClusterOptions } from '#cluster/options/options'
 import { attachManifestSource } from '#manifests/source-position'
-import { changeClusterOptions, ManifestCheck } from '#testing/check/check-manifests'
+import { ManifestCheck } from '#testing/check/check-manifests'
 import { judgeFinding } from '#testing/check/report'
 import type { CheckHandlers } from '#testing/check/steps'
 import type { ExperimentJob, ExperimentResult } from '#testing/check/types'
@@ -72,11 +72,11 @@ function deploy({
 
 const record = (
   check: ManifestCheck,
-  { recording, clusterChanges, job }: ExperimentResult,
+  { recording, job }: ExperimentResult,
   test: Omit<ExperimentTest, 'job'>,
 ): RunRecording => ({
   ...recording,
-  setting: toRecordedOptions(changeClusterOptions(check.clusterOptions, clusterChanges)),
+  setting: toRecordedOptions(check.clusterOptions),
   test: { ...test, job },
 })
 

@@ -4,12 +4,12 @@ import type { ApiProfile } from '#api/schema/schema'
 import { deepEqual } from '#base/collections/equality'
 import { getOwnProperty } from '#base/collections/own-property'
 import type { ApiObject } from '#protocol/objects'
+import { applyPatch } from '#testing/check/apply-patch'
 import { InvalidInputError } from '../../errors.ts'
 import { readChartFiles } from '../../input/chart-files.ts'
 import { type HelmOptions, renderChart } from '../../input/helm.ts'
 import { readTextFile } from '../../input/manifests.ts'
 import type { HelmValues } from '../types.ts'
-import { applyPatch } from './apply-patch.ts'
 import { type ChartValue, listChartValues, parseLeniently, scoreValue } from './chart-values.ts'
 
 /** A field of an object. A number is the index of a list item. */

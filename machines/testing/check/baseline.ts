@@ -4,7 +4,6 @@ import type { Cluster } from '#cluster/cluster'
 import { type ApplyOptions, planInstall } from '#cluster/install'
 import { KubectlError } from '#cluster/kubectl'
 import type { ResolvedCheckSettings } from '#cluster/options/check-settings'
-import type { ClusterOptionsInput } from '#cluster/options/options'
 import { awaitReadiness, listWorkloads } from '#cluster/queries/readiness'
 import type { Workload } from '#cluster/queries/workloads'
 import { flattenManifestLists } from '#cluster/topology/dump'
@@ -20,13 +19,6 @@ import { isForeign, listForeignObjects } from './foreign-objects.ts'
 import { runInstallSteps } from './hooks.ts'
 import { countRestarts, getId, isLongRunning } from './objects.ts'
 import type { Violation } from './types.ts'
-
-/** What distinguishes a deployment from the one that the user asked for. */
-export interface DeploymentChanges {
-  readonly manifests?: readonly LocatedManifest[]
-  /** JSON data. Each option replaces that of the check, except `images`, which come before its profiles. */
-  readonly cluster?: ClusterOptionsInput
-}
 
 /** How the input differs from its base. */
 export interface InputChange {
@@ -45,9 +37,8 @@ export interface Baseline extends Pick<ApplyOptions, 'assumeMissing'> {
   readonly change?: InputChange | undefined
   /** In an upgrade, which starts from the base: the deployment of the new version. */
   readonly upgradesTo?: Baseline
-  /** Deploys again on a new cluster, which is as costly as `deploy`. @throws {KubectlError} As `createBaseline`. */
-  redeploy(changes: DeploymentChanges): Baseline
-  readonly clusterChanges: ClusterOptionsInput
+  /** Deploys other manifests on an empty cluster. @throws {KubectlError} As `createBaseline`. */
+  redeploy(manifests: readonly LocatedManifest[]): Baseline
   readonly cluster: Cluster
   /** The whole input. `objects` lacks the hooks that an installation does not run. */
   readonly manifests: readonly LocatedManifest[]
@@ -79,7 +70,7 @@ export function createBaseline(
   manifests: readonly LocatedManifest[],
   settings: ResolvedCheckSettings,
   options: ApplyOptions,
-): Omit<Baseline, 'redeploy' | 'clusterChanges'> {
+): Omit<Baseline, 'redeploy'> {
   const objects = listInstalledManifests(manifests).map(({ object }) => object)
   const timeoutMs = toMilliseconds(settings.timeout)
   const foreign = listForeignObjects(cluster, objects)

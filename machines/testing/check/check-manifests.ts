@@ -1,7 +1,5 @@
 /** Deploys manifests once, and runs each experiment on a fork. */
 
-import { applyStrategicMergePatch } from '#api/patch/strategic'
-import { findResourceByKind } from '#api/schema/schema'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import { type ApplyOptions, ManifestRejectedError } from '#cluster/install'
@@ -19,10 +17,10 @@ import { getNodesFromClusterDump } from '#cluster/topology/dump'
 import type { Explanation } from '#inspection/changes/types'
 import type { LocatedManifest } from '#manifests/problems'
 import { findManifestSource, getManifestId } from '#manifests/source-position'
-import type { ApiObject } from '#protocol/objects'
 import { UsageError } from '#runtime/options/usage-error'
 import { explainObjectIds, tryTraceRun } from '../engine/explain.ts'
-import { type Baseline, createBaseline, type DeploymentChanges, type InputChange } from './baseline.ts'
+import { applyPatch } from './apply-patch.ts'
+import { type Baseline, createBaseline, type InputChange } from './baseline.ts'
 import { listChangedObjects, listUnaffectedWorkloads } from './change.ts'
 import { conductCheck } from './conduct.ts'
 import { actsOnlyOn, getExperiment, planExperiments, runExperiment } from './experiments/index.ts'
@@ -53,15 +51,6 @@ export interface CheckManifestsOptions extends CheckSettings, ApplyOptions {
    */
   readonly base?: Manifests | undefined
 }
-
-export const changeClusterOptions = (
-  options: ClusterOptionsInput,
-  changes: ClusterOptionsInput,
-): ClusterOptionsInput => ({
-  ...options,
-  ...changes,
-  images: [...(changes.images ?? []), ...(options.images ?? [])],
-})
 
 /** What only the CLI knows about a change, because it loads and renders both versions. */
 interface LoadedChange {
@@ -104,15 +93,11 @@ export class ManifestCheck {
       images: [BROKEN_IMAGE, ...parser.options.images],
     }
     const empty = createCluster(this.clusterOptions)
-    const deploy = ({ manifests: input = located, cluster: changes }: DeploymentChanges): Baseline => {
-      const target = changes ? createCluster(changeClusterOptions(this.clusterOptions, changes)) : empty.fork()
-      return {
-        ...createBaseline(target, input, this.settings, { assumeMissing }),
-        clusterChanges: changes ?? {},
-        redeploy: (next) => deploy({ manifests: input, ...next }),
-      }
-    }
-    const baseline = deploy({})
+    const deploy = (input: readonly LocatedManifest[]): Baseline => ({
+      ...createBaseline(empty.fork(), input, this.settings, { assumeMissing }),
+      redeploy: deploy,
+    })
+    const baseline = deploy(located)
     const applied = upgraded ? readApplication(upgraded, parser.profile, { file, namespace }) : located
     this.baseline = {
       ...baseline,
@@ -151,7 +136,6 @@ export class ManifestCheck {
         .map(getId)
         .filter((id) => !baseline.foreign.has(id)),
       recording,
-      clusterChanges: run.baseline.clusterChanges,
     }
   }
 
@@ -163,10 +147,9 @@ export class ManifestCheck {
   /** Replays the `recording` of a run, and returns an explanation or null for each of its findings. */
   explain(
     { job, findings }: ExplanationJob,
-    { recording, clusterChanges }: Pick<ExperimentResult, 'recording' | 'clusterChanges'>,
+    { recording }: Pick<ExperimentResult, 'recording'>,
   ): (Explanation | null)[] {
-    const setting = changeClusterOptions(this.clusterOptions, clusterChanges)
-    const trace = tryTraceRun(this.baseline.cluster, { ...recording, setting })
+    const trace = tryTraceRun(this.baseline.cluster, { ...recording, setting: this.clusterOptions })
     return findings.map(({ property, object, workload = object }) => {
       // A drain that does not complete is stuck on its node, although the workload is healthy.
       const node =
@@ -212,7 +195,7 @@ interface DeploymentAttempt {
 
 function tryToDeploy(original: Baseline, manifests: readonly LocatedManifest[]): DeploymentAttempt {
   try {
-    return { baseline: original.redeploy({ manifests }), problems: [] }
+    return { baseline: original.redeploy(manifests), problems: [] }
   } catch (error) {
     if (!(error instanceof KubectlError)) throw error
     return { problems: error instanceof ManifestRejectedError ? error.problems : [error.message] }
@@ -256,11 +239,9 @@ function applyPatches(
     const index = manifests.findIndex((each) => getManifestId(each) === id)
     const manifest = manifests[index]
     if (manifest === undefined) return undefined
-    const { object } = manifest
-    const schema = findResourceByKind(profile, object.apiVersion, object.kind)?.schema
-    const result = schema && applyStrategicMergePatch(schema, object, patch)
-    if (result === undefined || !('value' in result)) return undefined
-    manifests[index] = { ...manifest, object: result.value as ApiObject }
+    const object = applyPatch(manifest.object, patch, profile)
+    if (object === undefined) return undefined
+    manifests[index] = { ...manifest, object }
   }
   return manifests
 }

@@ -16,7 +16,7 @@ import type { Measurement, UntestedObject, Violation } from './types.ts'
 export interface Experiment {
   /** Lists the runs. There are none if the input has nothing to act on. */
   plan(baseline: Baseline): readonly RunPlan[]
-  /** Returns the deployment to fork, if the run needs another one. See `Baseline.redeploy`. */
+  /** Returns the deployment to fork, if the run needs another one, such as that of the base. */
   prepare?(baseline: Baseline, plan: RunPlan): Baseline
   /** Sends requests during the run, also to each pod that starts or stops if none may fail. Default: no requests. */
   readonly traffic?: 'voluntary' | 'involuntary'

@@ -1,7 +1,6 @@
 /** The options, jobs and results of `checkManifests`. Jobs and results are JSON data. */
 
 import type { ExperimentName, ManifestProperty } from '#cluster/options/check-settings'
-import type { ClusterOptionsInput } from '#cluster/options/options'
 import type { Explanation } from '#inspection/changes/types'
 import type { Recording } from '#runtime/record'
 import type { Coverage, RunResult, Verdict } from '../engine/verdict.ts'
@@ -89,8 +88,6 @@ export interface ExperimentResult {
   readonly customObjects: readonly string[]
   /** It lacks the cluster options, which may contain code. */
   readonly recording: Omit<Recording, 'setting'>
-  /** How the options of the run's cluster differ from those of the check. */
-  readonly clusterChanges: ClusterOptionsInput
 }
 
 /** Selects what to deploy: the input as it is, its base, or the input with patches. */

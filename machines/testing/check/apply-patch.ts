@@ -1,4 +1,4 @@
-/** Applies a suggested patch as the check does when it verifies it. */
+/** Applies a suggested patch, both to verify it and to fix a file. */
 import { applyStrategicMergePatch } from '#api/patch/strategic'
 import { type ApiProfile, findResourceByKind } from '#api/schema/schema'
 import type { ApiObject } from '#protocol/objects'
