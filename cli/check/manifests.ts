@@ -1,7 +1,7 @@
 /** `orrery check MANIFESTS`: runs the experiments and writes the reports. */
 
 import { type CheckSettings, type ResolvedCheckSettings, resolveCheckSettings } from '#cluster/options/check-settings'
-import { conductCheck } from '#testing/check/conduct'
+import { coordinateCheck } from '#testing/check/coordinate'
 import { InvalidInputError } from '../errors.ts'
 import { activeConfig, getConfiguredProfile } from '../input/config.ts'
 import { type JobRunner, type RunnerFlags, withJobRunner } from '../jobs/runner.ts'
@@ -40,7 +40,7 @@ function resolveSettings(flags: ManifestCheckFlags): ResolvedCheckSettings {
 
 async function runExperiments(runner: JobRunner, setup: ManifestJobSetup, { strict }: StrictModeFlag) {
   const batch = runner.open('manifests', omitExperimentCode(setup))
-  const steps = conductCheck<RecordedExperiment>(setup.settings, { strict })
+  const steps = coordinateCheck<RecordedExperiment>(setup.settings, { strict })
   let step = steps.next()
   while (!step.done) {
     const { handler, inputs, labels } = step.value

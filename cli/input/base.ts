@@ -43,7 +43,7 @@ export function loadBase(
 }
 
 /** `helm template` always renders revision 1, but a Job that is named after the revision is new in each upgrade. */
-function ageJob(manifest: LocatedManifest): LocatedManifest {
+function renameRevisionJob(manifest: LocatedManifest): LocatedManifest {
   const { object, source } = manifest
   if (
     object.kind !== 'Job' ||
@@ -62,7 +62,7 @@ function tryLoading(expand: () => ReadonlyMap<string, string>, profile: ApiProfi
   try {
     const roots = expand()
     const helmFlags = [...roots.keys()].some(isChart) ? {} : { values: [], set: [], release: undefined }
-    return { manifests: loadExpandedPaths(roots, profile, { ...flags, ...helmFlags }).manifests.map(ageJob) }
+    return { manifests: loadExpandedPaths(roots, profile, { ...flags, ...helmFlags }).manifests.map(renameRevisionJob) }
   } catch (error) {
     if (!(error instanceof InvalidInputError)) throw error
     return { problems: error.message.split('\n') }
@@ -150,8 +150,10 @@ function loadRevision(ref: string, paths: readonly string[], profile: ApiProfile
 const isTracked = (root: string, path: string): boolean =>
   runGit(['-C', root, 'ls-files', '--error-unmatch', '--', path]).ok
 
-/** `helm dependency build` writes archives that Git usually ignores. They fit the base if its lock file is the same,
- * except those of local dependencies, whose sources may have changed. */
+/**
+ * `helm dependency build` writes archives that Git usually ignores. They fit the base if its lock file is the same,
+ * except those of local dependencies, whose sources may have changed.
+ */
 function copyChartDependencies(root: string, copy: string): void {
   const archives = runGit(['-C', root, 'ls-files', '-z', '--others', '--', ':(glob)**/charts/*.tgz']).output
   for (const archive of archives.split('\0').filter(Boolean)) {

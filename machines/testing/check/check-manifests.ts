@@ -22,7 +22,7 @@ import { explainObjectIds, tryTraceRun } from '../engine/explain.ts'
 import { applyPatch } from './apply-patch.ts'
 import { type Baseline, createBaseline, type InputChange } from './baseline.ts'
 import { listChangedObjects, listUnaffectedWorkloads } from './change.ts'
-import { conductCheck } from './conduct.ts'
+import { coordinateCheck } from './coordinate.ts'
 import { actsOnlyOn, getExperiment, planExperiments, runExperiment } from './experiments/index.ts'
 import { BROKEN_IMAGE } from './experiments/releases.ts'
 import type { ExplanationJob } from './explain.ts'
@@ -275,7 +275,7 @@ export function checkManifests(manifests: Manifests, options: CheckManifestsOpti
     run: ({ job, version }) => check.run(job, version),
     explain: (job) => check.explain(job, job.result),
   }
-  const steps = conductCheck(check.settings)
+  const steps = coordinateCheck(check.settings)
   let step = steps.next()
   while (!step.done) {
     const { handler, inputs } = step.value

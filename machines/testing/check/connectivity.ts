@@ -10,7 +10,7 @@ import { getId, getNamespace, getPodSpec, isMetricsPort, listContainers, selects
 import { findOperatorAssumption } from './operators.ts'
 import { checkUndeclaredPorts, describePorts } from './ports.ts'
 import { findLabelAssumption, isGuessed } from './programs.ts'
-import { checkSelectedWorkloads, getTargetPort, listStrays } from './selectors.ts'
+import { checkSelectedWorkloads, getTargetPort, listWorkloadsWithoutPort } from './selectors.ts'
 import type { Measurement, Violation } from './types.ts'
 
 /** A request that succeeds at rest, and that the experiments repeat. */
@@ -21,8 +21,8 @@ export interface Probe {
   readonly options: RequestOptions
   readonly targetPort: number | string
   readonly backends: readonly string[]
-  /** The backends that the Service may select by mistake. Requests that fail there are only measured. */
-  readonly strays: readonly string[]
+  /** The backends that do not declare the port, and may be selected by mistake. Requests that fail there are only measured. */
+  readonly backendsWithoutPort: readonly string[]
   /** The workload that sends the requests, if NetworkPolicies admit no other client. */
   readonly sender?: string | undefined
   /** Clients of a headless Service cache pod addresses, so its failures in a disruption are only measured. */
@@ -71,10 +71,12 @@ export class ConnectivityCheck {
     this.checkIngresses()
     this.violations.push(...checkHttpRoutes(cluster))
     // The port of a Service that also selects a worker is right. Its selector is tried under the other guess.
-    const isStray = ({ object, workload = '' }: Violation) =>
-      this.probes.some(({ service, strays }) => service === object && strays.includes(workload))
+    const isBackendWithoutPort = ({ object, workload = '' }: Violation) =>
+      this.probes.some(
+        ({ service, backendsWithoutPort }) => service === object && backendsWithoutPort.includes(workload),
+      )
     const undeclared = running.flatMap((workload) => checkUndeclaredPorts(cluster, workload, services))
-    this.violations.push(...undeclared.filter((violation) => !isStray(violation)))
+    this.violations.push(...undeclared.filter((violation) => !isBackendWithoutPort(violation)))
   }
 
   private skip(object: string, reason: string): void {
@@ -151,7 +153,7 @@ export class ConnectivityCheck {
       options,
       targetPort: getTargetPort(servicePort),
       backends,
-      strays: (isShared ? listStrays(service, servicePort, this.running) : [])
+      backendsWithoutPort: (isShared ? listWorkloadsWithoutPort(service, servicePort, this.running) : [])
         .filter(({ object }) => isGuessed(cluster, object, 'serves'))
         .map(({ id }) => id),
       sender: sender?.id,

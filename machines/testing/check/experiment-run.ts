@@ -72,7 +72,7 @@ export class ExperimentRun {
   readonly affected: readonly string[]
   readonly experiment: ExperimentName
   /** The workloads whose downtime is only measured, so that the requests that it fails are no finding either. */
-  readonly excused = new Set<string>()
+  readonly exempted = new Set<string>()
 
   constructor(baseline: Baseline, experiment: ExperimentName, { target = '', description, affected }: RunPlan) {
     this.baseline = baseline

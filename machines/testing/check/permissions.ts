@@ -129,8 +129,9 @@ function reportDenial(
   if (symptom === undefined) violations.push(violation)
   else violations[index] = violation
   // A warning lets the check pass, so it must not count the workload as tested.
-  const isExcused = symptom?.severity === 'error' && !isCertain
-  if (isExcused && !run.untested.some(({ object }) => object === id)) run.skip(id, 'it did not become ready or finish')
+  const isDowngraded = symptom?.severity === 'error' && !isCertain
+  if (isDowngraded && !run.untested.some(({ object }) => object === id))
+    run.skip(id, 'it did not become ready or finish')
 }
 
 function reportDangling(run: ExperimentRun, account: BoundAccount): void {

@@ -28,7 +28,7 @@ import type { Violation } from './types.ts'
 import { listExclusiveVolumes } from './volumes.ts'
 
 const hasViolation = (run: ExperimentRun, id: string): boolean =>
-  run.excused.has(id) || run.violations.some(({ object, workload }) => object === id || workload === id)
+  run.exempted.has(id) || run.violations.some(({ object, workload }) => object === id || workload === id)
 
 /** No request may fail during a disruption that the cluster was told about. */
 export function checkRequests(run: ExperimentRun): void {
@@ -44,7 +44,7 @@ export function checkRequests(run: ExperimentRun): void {
       const [first] = group
       const workload = first.history?.workload
       const message = `${countFailed(group)} of ${sent} requests to ${probe.service} failed during ${description}`
-      if (isTolerated || workload === undefined || probe.strays.includes(workload.id)) {
+      if (isTolerated || workload === undefined || probe.backendsWithoutPort.includes(workload.id)) {
         run.measure(probe.service, message)
         continue
       }
@@ -196,7 +196,7 @@ export const checkAvailability =
       if (hasViolation(run, workload.id) && !isIndependent) continue
       const replicas = getDesiredReplicas(workload)
       const downtime = `0 of ${replicas} replicas were ready for ${formatSeconds(downtimeMs)} during ${run.description}`
-      if (cause.cause !== 'bare-pod' && excuseDowntime(run, workload, downtime)) continue
+      if (cause.cause !== 'bare-pod' && exemptDowntime(run, workload, downtime)) continue
       const shrinks = cause.cause === 'single-replica' && replicas > 1
       const nodes = new Set(workload.pods.map(({ spec }) => spec.nodeName))
       run.violations.push({
@@ -217,12 +217,12 @@ export const checkAvailability =
   }
 
 /** Measures downtime that harms nothing, or that a second replica cannot prevent. Returns whether it did. */
-export function excuseDowntime(run: ExperimentRun, workload: Workload, message: string): boolean {
+export function exemptDowntime(run: ExperimentRun, workload: Workload, message: string): boolean {
   const { cluster, running } = run.baseline
   const isBound = getDesiredReplicas(workload) === 1 && listExclusiveVolumes(cluster, workload).length > 0
   if (!isBound && hasDependents(cluster, workload, running)) return false
   run.measure(workload.id, `${message}; ${isBound ? 'its claim allows only one replica' : 'nothing depends on it'}`)
-  run.excused.add(workload.id)
+  run.exempted.add(workload.id)
   return true
 }
 

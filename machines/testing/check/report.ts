@@ -101,7 +101,7 @@ export interface BaseResults {
  * Whether a warning about a workload that the change cannot affect depends on where its pods happened to land. The
  * experiments on nodes can meet it with either version, so it is neither new nor fixed.
  */
-const isChanceOfPlacement = ({ summary }: BaseResults, violation: Violation): boolean =>
+const dependsOnPlacement = ({ summary }: BaseResults, violation: Violation): boolean =>
   violation.severity === 'warning' &&
   summary.skipped.includes(getSubject(violation)) &&
   ['available', 'no-failed-requests', 'spread'].includes(violation.property)
@@ -113,7 +113,7 @@ const isStuckUpgrade = ({ run, violation }: Occurrence): boolean =>
 const isExisting = (base: BaseResults | undefined, { run, violation }: Occurrence): boolean =>
   base !== undefined &&
   !isStuckUpgrade({ run, violation }) &&
-  (isChanceOfPlacement(base, violation) || base.results.some(({ violations }) => isCoveredBy(violations, violation)))
+  (dependsOnPlacement(base, violation) || base.results.some(({ violations }) => isCoveredBy(violations, violation)))
 
 /** Returns the violation that represents each finding, except those of the base. */
 export const listNewViolations = (
@@ -136,7 +136,7 @@ function listFixed(results: readonly RunOutcome[], settings: ResolvedCheckSettin
     )
   return listOccurrences(base.results, settings).active.filter(
     (each) =>
-      !remaining.has(getCauseKey(each.violation)) && !isChanceOfPlacement(base, each.violation) && !isHidden(each),
+      !remaining.has(getCauseKey(each.violation)) && !dependsOnPlacement(base, each.violation) && !isHidden(each),
   )
 }
 

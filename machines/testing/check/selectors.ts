@@ -28,10 +28,14 @@ export const declaresTargetPort = (object: ApiObject, port: core.ServicePort): b
   listContainers(getTemplatePod(object).spec).some((container) => declaresPort(container, getTargetPort(port)))
 
 /** The selected workloads that do not declare the target port, although another one does. */
-export function listStrays(service: Service, port: core.ServicePort, workloads: readonly Workload[]): Workload[] {
+export function listWorkloadsWithoutPort(
+  service: Service,
+  port: core.ServicePort,
+  workloads: readonly Workload[],
+): Workload[] {
   const selected = listSelected(service, workloads)
-  const strays = selected.filter(({ object }) => !declaresTargetPort(object, port))
-  return strays.length < selected.length ? strays : []
+  const withoutPort = selected.filter(({ object }) => !declaresTargetPort(object, port))
+  return withoutPort.length < selected.length ? withoutPort : []
 }
 
 /** Whether a Service, a host port or a disruption budget shows that the workload's availability matters. */
@@ -39,7 +43,7 @@ export function hasDependents(cluster: Cluster, workload: Workload, workloads: r
   const serves = (service: Service) => {
     const { ports = [] } = service.spec
     const isServed = (port: core.ServicePort) =>
-      !isMetricsPort(port) && !listStrays(service, port, workloads).includes(workload)
+      !isMetricsPort(port) && !listWorkloadsWithoutPort(service, port, workloads).includes(workload)
     return listSelected(service, [workload]).length > 0 && (ports.length === 0 || ports.some(isServed))
   }
   return (

@@ -1,4 +1,4 @@
-/** The options, jobs and results of `checkManifests`. Jobs and results are JSON data. */
+/** The jobs and results of `checkManifests`. They are JSON data. */
 
 import type { ExperimentName, ManifestProperty } from '#cluster/options/check-settings'
 import type { Explanation } from '#inspection/changes/types'

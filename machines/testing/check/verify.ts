@@ -25,8 +25,8 @@ interface Attempt {
   readonly alternatives: readonly SuggestedPatch[]
 }
 
-/** What speaks against a set of patches. */
-interface Objections {
+/** Why a set of patches is not verified. */
+interface Rejection {
   /** The attempts whose finding is still there. */
   readonly ineffective: readonly Attempt[]
   readonly appeared: readonly Violation[]
@@ -72,7 +72,7 @@ class Verification {
     this.settings = settings
   }
 
-  /** Adds to `accepted` the attempts that pass with it. Where no objection points to one patch, it bisects. */
+  /** Adds to `accepted` the attempts that pass with it. Where no finding points to one patch, it bisects. */
   *extend(accepted: readonly Attempt[], attempts: readonly Attempt[]): CheckSteps<readonly Attempt[]> {
     const all = [...accepted, ...attempts]
     const overruled = attempts.find((attempt) =>
@@ -86,9 +86,9 @@ class Verification {
       )
     }
     if (attempts.length === 0 || this.trials++ >= MAX_TRIALS) return accepted
-    const objections = yield* this.runTrial(all)
-    if (objections === undefined) return all
-    const { ineffective, appeared } = objections
+    const rejection = yield* this.runTrial(all)
+    if (rejection === undefined) return all
+    const { ineffective, appeared } = rejection
     const isOnlySuspect = (attempt: Attempt) =>
       appeared.some((other) => attempts.every((each) => concerns(other, each) === (each === attempt)))
     const culprits = attempts.filter(
@@ -111,8 +111,8 @@ class Verification {
     )
   }
 
-  /** Returns undefined if the check passes with the patches. The runs that are most likely to object come first. */
-  private *runTrial(attempts: readonly Attempt[]): CheckSteps<Objections | undefined> {
+  /** Returns undefined if the check passes with the patches. The runs that are most likely to fail come first. */
+  private *runTrial(attempts: readonly Attempt[]): CheckSteps<Rejection | undefined> {
     const version = { patches: [...new Set(attempts.map(({ patch }) => patch))] }
     const { jobs } = yield* requestPlan(version)
     if (jobs.length === 0) return { ineffective: [], appeared: [] }
@@ -121,13 +121,13 @@ class Verification {
     const isRevealing = ({ experiment }: RunOutcome['job']) =>
       revealing.some(({ job }) => job.experiment === experiment)
     for (const stage of [jobs.filter(isRevealing), jobs.filter((job) => !isRevealing(job))]) {
-      const objections = this.findObjections(yield* requestRuns(version, stage), attempts)
-      if (objections !== undefined) return objections
+      const rejection = this.findRejection(yield* requestRuns(version, stage), attempts)
+      if (rejection !== undefined) return rejection
     }
     return undefined
   }
 
-  private findObjections(results: readonly RunOutcome[], attempts: readonly Attempt[]): Objections | undefined {
+  private findRejection(results: readonly RunOutcome[], attempts: readonly Attempt[]): Rejection | undefined {
     const failures = results.flatMap(({ result }) => result.failures)
     // The report has no place for these runs, so a bug of the simulator would pass for a patch that does not help.
     const bug = failures.find(({ kind }) => kind === 'internal')

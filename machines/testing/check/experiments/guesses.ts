@@ -34,7 +34,7 @@ import { listExclusiveVolumes, usesDefaultStorage } from '../volumes.ts'
 import { changeTemplate } from './releases.ts'
 
 /** A workload for which the other guess is plausible. */
-interface Doubt {
+interface Candidate {
   readonly object: ApiObject
   /** The workload is known to behave so, and only has to run. */
   readonly isCertain?: boolean
@@ -49,8 +49,8 @@ interface Guess extends Pick<Experiment, 'traffic'> {
   /** Completes "fails if …". */
   readonly condition: string
   /** How the user settles the question. */
-  readonly settle: string
-  find(baseline: Baseline): Doubt[]
+  readonly resolution: string
+  find(baseline: Baseline): Candidate[]
 }
 
 const SLOW_START = '10s'
@@ -60,7 +60,7 @@ const GUESSES: Readonly<Record<string, Guess>> = {
     experiment: 'rollout',
     cause: 'missing-readiness-probe',
     condition: `the program needs ${SLOW_START} to start`,
-    settle: 'Give its start-up time in a profile (readyAfter).',
+    resolution: 'Give its start-up time in a profile (readyAfter).',
     traffic: 'voluntary',
     find: findUnprobedServers,
   },
@@ -68,33 +68,33 @@ const GUESSES: Readonly<Record<string, Guess>> = {
     experiment: 'rollout',
     cause: 'multi-attach',
     condition: 'its volume is a disk that attaches to one node at a time',
-    settle: 'Describe your storage with --cloud, or add its StorageClass to the input.',
+    resolution: 'Describe your storage with --cloud, or add its StorageClass to the input.',
     find: findSharedClaims,
   },
   'not-listening': {
     experiment: 'deploy',
     cause: 'broad-selector',
     condition: 'the program listens only on the ports that it declares',
-    settle: 'Declare the port, or list it in a profile (serves).',
-    find: findStrays,
+    resolution: 'Declare the port, or list it in a profile (serves).',
+    find: findBackendsWithoutPort,
   },
   'waits-for-peers': {
     experiment: 'deploy',
     cause: 'unpublished-peers',
     condition: 'the pods are ready only once they find each other',
-    settle: 'If they start alone, give their start-up time in a profile (readyAfter).',
+    resolution: 'If they start alone, give their start-up time in a profile (readyAfter).',
     find: findPeers,
   },
   'slow-scrape': {
     experiment: 'deploy',
     cause: 'sidecar-readiness',
     condition: 'a scrape of its metrics takes more than a second',
-    settle: 'If it never does, give the start-up time of that container in a profile (readyAfter).',
+    resolution: 'If it never does, give the start-up time of that container in a profile (readyAfter).',
     find: findGatingExporters,
   },
 }
 
-const toExperiment = ({ cause, condition, settle, traffic, find, experiment }: Guess): Experiment => ({
+const toExperiment = ({ cause, condition, resolution, traffic, find, experiment }: Guess): Experiment => ({
   plan: (baseline) =>
     [...new Map(find(baseline).map(({ object }) => [getId(object), object]))].map(([id, { metadata }]) => ({
       target: id,
@@ -103,10 +103,10 @@ const toExperiment = ({ cause, condition, settle, traffic, find, experiment }: G
     })),
   ...(traffic && { traffic }),
   disrupt(run) {
-    const doubt = find(run.baseline).find(({ object }) => getId(object) === run.target)
+    const candidate = find(run.baseline).find(({ object }) => getId(object) === run.target)
     let obstacle: string | undefined
     try {
-      doubt?.act(run)
+      candidate?.act(run)
     } catch (error) {
       if (!(error instanceof KubectlError || error instanceof CannotActError)) throw error
       obstacle = error.message
@@ -114,12 +114,12 @@ const toExperiment = ({ cause, condition, settle, traffic, find, experiment }: G
     const guessed = run.violations
       .filter((violation) => violation.cause === cause)
       .map((violation) =>
-        doubt?.isCertain
+        candidate?.isCertain
           ? violation
           : {
               ...violation,
               message: `fails if ${condition}: ${violation.message}`,
-              assumption: `This is a guess. ${settle}`,
+              assumption: `This is a guess. ${resolution}`,
             },
       )
     run.violations.splice(0, Infinity, ...guessed.slice(0, 1))
@@ -159,11 +159,11 @@ function annotate(
 const listCheckedProbes = ({ connectivity }: Baseline) =>
   connectivity.probes.filter(({ isHeadless, isMetrics }) => !isHeadless && !isMetrics)
 
-function findUnprobedServers(baseline: Baseline): Doubt[] {
+function findUnprobedServers(baseline: Baseline): Candidate[] {
   return baseline.running.filter(hasRollouts).flatMap((workload) => {
     const { id, object } = workload
     const servers = listCheckedProbes(baseline)
-      .filter(({ backends, strays }) => backends.includes(id) && !strays.includes(id))
+      .filter(({ backends, backendsWithoutPort }) => backends.includes(id) && !backendsWithoutPort.includes(id))
       .flatMap(({ targetPort }) => findUnprobedServer(getPodSpec(workload), targetPort) ?? [])
       .filter((container) => isGuessed(baseline.cluster, object, 'readyAfterMs', container))
     const act = (run: ExperimentRun) => {
@@ -195,7 +195,7 @@ function createDisk(namespace: string): object[] {
   ]
 }
 
-function findSharedClaims(baseline: Baseline): Doubt[] {
+function findSharedClaims(baseline: Baseline): Candidate[] {
   return baseline.running.flatMap((workload) => {
     const { object } = workload
     const exclusive = listExclusiveVolumes(baseline.cluster, workload)
@@ -262,10 +262,10 @@ function startJob({ cluster }: ExperimentRun, object: ApiObject, annotations: ob
   return getId(job)
 }
 
-function findStrays(baseline: Baseline): Doubt[] {
+function findBackendsWithoutPort(baseline: Baseline): Candidate[] {
   const { cluster, running } = baseline
   const services = new Map(cluster.get('services').map((service) => [getId(service), service]))
-  return listCheckedProbes(baseline).flatMap(({ service: id, targetPort, strays, backends, options }) => {
+  return listCheckedProbes(baseline).flatMap(({ service: id, targetPort, backendsWithoutPort, backends, options }) => {
     const service = services.get(id) as Service
     const port = service.spec.ports?.find((each) => getTargetPort(each) === targetPort)
     // A pod that lacks a named port is no endpoint for it.
@@ -279,8 +279,10 @@ function findStrays(baseline: Baseline): Doubt[] {
         !served.some((each) => each.port === targetPort)
       )
     })
-    const workers = running.filter((each) => strays.includes(each.id) && hasRollouts(each)).map(({ object }) => object)
-    return [...workers, ...jobs].map((object): Doubt => {
+    const workers = running
+      .filter((each) => backendsWithoutPort.includes(each.id) && hasRollouts(each))
+      .map(({ object }) => object)
+    return [...workers, ...jobs].map((object): Candidate => {
       const guessed = getTemplatePod(object).spec.containers.filter((each) =>
         isGuessed(cluster, object, 'serves', each),
       )
@@ -306,7 +308,7 @@ function findStrays(baseline: Baseline): Doubt[] {
   })
 }
 
-function findPeers({ cluster, running }: Baseline): Doubt[] {
+function findPeers({ cluster, running }: Baseline): Candidate[] {
   return running.flatMap((workload) => {
     const { object } = workload
     const replicas = getDesiredReplicas(workload)
@@ -336,7 +338,7 @@ function findPeers({ cluster, running }: Baseline): Doubt[] {
 const HEALTHY_SECONDS = 60
 
 /** A pod is ready only if all its containers are, even one that serves no requests and is probed by a whole scrape. */
-function findGatingExporters(baseline: Baseline): Doubt[] {
+function findGatingExporters(baseline: Baseline): Candidate[] {
   return baseline.running.filter(hasRollouts).flatMap((workload) => {
     const { id, object } = workload
     const { containers } = getPodSpec(workload)

@@ -17,10 +17,10 @@ import { cronOverlap } from './cron-jobs.ts'
 import { toExperiment } from './custom.ts'
 import { listGuesses } from './guesses.ts'
 import { consecutiveDrains, controlPlaneOutage, drain, nodeLoss, zoneLoss } from './infrastructure.ts'
-import { dataLoss, expiredJob, reboot } from './later-starts.ts'
 import { configChange, deploy, reapply, teardown } from './lifecycle.ts'
 import { newNode } from './new-node.ts'
 import { BROKEN_IMAGE, badRelease, cordonedRollout, podDeletion, rollout, scale, totalPodLoss } from './releases.ts'
+import { dataLoss, expiredJob, reboot } from './restarts.ts'
 import { oldPodReplacement, upgrade } from './upgrade.ts'
 
 interface ExperimentEntry {
@@ -121,7 +121,7 @@ export function runExperiment(deployed: Baseline, job: ExperimentJob): { run: Ex
       for (const id of run.affected) run.skip(id, reason)
     }
   })
-  excuseForeignObjects(run)
+  exemptForeignObjects(run)
   run.violations.splice(0, Infinity, ...run.violations.map((violation) => limitSeverity(baseline, violation)))
   return { run, result }
 }
@@ -135,15 +135,15 @@ function perform({ traffic, keepsPods, disrupt, properties }: Experiment, run: E
 }
 
 /** Turns the violations that concern only foreign objects into measurements. */
-function excuseForeignObjects(run: ExperimentRun): void {
+function exemptForeignObjects(run: ExperimentRun): void {
   const { foreign } = run.baseline
-  const isExcused = ({ object, workload = object }: Violation) => foreign.has(object) && foreign.has(workload)
-  for (const { object, property, message } of run.violations.filter(isExcused)) {
+  const isExempt = ({ object, workload = object }: Violation) => foreign.has(object) && foreign.has(workload)
+  for (const { object, property, message } of run.violations.filter(isExempt)) {
     run.measure(object, `not in the input: ${message}`)
     // A drain that another workload blocks may not have reached the input's pods.
     if (property === 'completes') for (const id of run.affected) run.skip(id, `${object} blocks ${run.description}`)
   }
-  run.violations.splice(0, Infinity, ...run.violations.filter((violation) => !isExcused(violation)))
+  run.violations.splice(0, Infinity, ...run.violations.filter((violation) => !isExempt(violation)))
 }
 
 function explainObstacle(error: unknown, description: string): string | undefined {

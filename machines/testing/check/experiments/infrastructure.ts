@@ -18,7 +18,7 @@ import {
   checkRecovery,
   checkRequests,
   DOWNTIME_CAUSES,
-  excuseDowntime,
+  exemptDowntime,
 } from '../properties.ts'
 import type { Violation } from '../types.ts'
 import { addSpareNode, usesDefaultStorage } from '../volumes.ts'
@@ -109,7 +109,7 @@ function checkUnprotectedWorkloads(run: ExperimentRun): void {
       .some(({ status }) => status?.desiredHealthy)
     if (downtimeMs === 0 || !spansNodes(workload) || isProtected) continue
     const message = `0 of ${workload.pods.length} replicas were ready for ${formatSeconds(downtimeMs)} during ${run.description}`
-    if (excuseDowntime(run, workload, message)) continue
+    if (exemptDowntime(run, workload, message)) continue
     run.violations.push({
       property: 'available',
       severity: 'warning',

@@ -33,7 +33,7 @@ function countPossiblePods(cluster: Cluster, workload: Workload): number {
   return autoscaler === undefined ? replicas : autoscaler.spec.maxReplicas - replicas
 }
 
-interface Contest {
+interface ResourceContention {
   /** The node that the new one resembles. */
   readonly node: string
   readonly daemonSets: readonly Workload[]
@@ -42,7 +42,7 @@ interface Contest {
 }
 
 /** Finds a node whose DaemonSets request a resource that the input's other pods can use up. */
-function findContest({ cluster, running }: Baseline): Contest | undefined {
+function findContention({ cluster, running }: Baseline): ResourceContention | undefined {
   const scalable = running.filter(({ object }) => ['Deployment', 'StatefulSet'].includes(object.kind))
   for (const { metadata } of cluster.get('nodes')) {
     const node = metadata.name
@@ -70,15 +70,15 @@ function findContest({ cluster, running }: Baseline): Contest | undefined {
 
 export const newNode: Experiment = {
   plan(baseline) {
-    const contest = findContest(baseline)
-    if (contest === undefined) return []
+    const contention = findContention(baseline)
+    if (contention === undefined) return []
     const isDump = getNodesFromClusterDump(baseline.cluster.options.objects).size > 0
     const obstacle = isDump ? 'nodes cannot join a cluster that was restored from a dump' : undefined
-    return [{ description: 'the start of a new node while pods wait', affected: contest.daemonSets, obstacle }]
+    return [{ description: 'the start of a new node while pods wait', affected: contention.daemonSets, obstacle }]
   },
   disrupt(run) {
     const { cluster } = run
-    const { node: model, daemonSets, waiting } = findContest(run.baseline) as Contest
+    const { node: model, daemonSets, waiting } = findContention(run.baseline) as ResourceContention
     // Cordoning stands for a full cluster, and takes fewer pods than filling it.
     for (const { name } of listWorkers(cluster)) cluster.kubectl.cordon(name)
     for (const { workload, count } of waiting) scaleWorkload(cluster, workload, getDesiredReplicas(workload) + count)

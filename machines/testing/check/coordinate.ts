@@ -9,7 +9,7 @@ import type { ManifestCheckReport } from './types.ts'
 import { verifyPatches } from './verify.ts'
 
 /** Returns the report, and the results of the runs on the input as it is. After an interruption, both are partial. */
-export function* conductCheck<Result extends RunOutcome>(
+export function* coordinateCheck<Result extends RunOutcome>(
   settings: ResolvedCheckSettings,
   { strict }: Pick<ReportOptions, 'strict'> = {},
 ): CheckSteps<{ report: ManifestCheckReport; results: Result[] }> {

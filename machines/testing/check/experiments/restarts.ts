@@ -38,9 +38,9 @@ function reportStuck(
 const REBOOT = '10s'
 
 /** Whether a command names a path on a volume that outlives its container. */
-function usesLastingFiles(workload: Workload): boolean {
+function usesPersistentFiles(workload: Workload): boolean {
   const spec = getPodSpec(workload)
-  const isLasting = ({ name, readOnly }: core.VolumeMount) => {
+  const isPersistent = ({ name, readOnly }: core.VolumeMount) => {
     const { configMap, secret, projected, downwardAPI, emptyDir } =
       spec.volumes?.find((each) => each.name === name) ?? {}
     return !readOnly && emptyDir?.medium !== 'Memory' && (configMap ?? secret ?? projected ?? downwardAPI) === undefined
@@ -48,7 +48,7 @@ function usesLastingFiles(workload: Workload): boolean {
   // A script without these commands is unlikely to fail over files that it has left behind.
   const scripts = listContainers(spec).filter((each) => /\b(?:mkdir(?! +-\w*p)|mv|exit)\b/.test(getCommandLine(each)))
   return scripts.some((each) =>
-    each.volumeMounts?.some((mount) => isLasting(mount) && getCommandLine(each).includes(mount.mountPath)),
+    each.volumeMounts?.some((mount) => isPersistent(mount) && getCommandLine(each).includes(mount.mountPath)),
   )
 }
 
@@ -59,7 +59,7 @@ const findWorkerNode = ({ options }: Cluster, { pods }: Workload): string | unde
 export const reboot: Experiment = {
   plan: ({ running, cluster }) =>
     running
-      .filter((each) => usesLastingFiles(each) && findWorkerNode(cluster, each) !== undefined)
+      .filter((each) => usesPersistentFiles(each) && findWorkerNode(cluster, each) !== undefined)
       .map((each) => ({ target: each.id, description: 'a reboot of its node', affected: [each] })),
   disrupt(run) {
     const { cluster, workload, monitor } = run
