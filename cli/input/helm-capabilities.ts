@@ -1,12 +1,11 @@
 /** Reports the checks of `.Capabilities.APIVersions` that Helm answers from its own list, which no flag can shorten. */
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join, sep } from 'node:path'
 import type { ApiProfile } from '#api/schema/schema'
 import { learnUntrustedText } from '../output/filter.ts'
 import { printErrorLine } from '../output/terminal.ts'
 import { visitArchive } from './chart-schemas.ts'
-import { runTool } from './run-tool.ts'
+import { runTool, withTemporaryFolder } from './run-tool.ts'
 
 /** Helm's list has no kinds, so only a bare group version can get a wrong answer. */
 const GROUP_VERSION_CHECK = /APIVersions\.Has\s+["`]([a-z\d.-]+\/v[a-z\d]+)["`]/g
@@ -39,13 +38,10 @@ function findCheckedVersions(file: string): ReadonlySet<string> {
 
 /** The list depends on the version of Helm, so a temporary chart prints it. */
 function listBuiltInVersions(chart: string): readonly string[] {
-  const probe = mkdtempSync(join(tmpdir(), 'orrery-capabilities-'))
-  try {
+  return withTemporaryFolder((probe) => {
     mkdirSync(join(probe, 'templates'))
     writeFileSync(join(probe, 'Chart.yaml'), 'apiVersion: v2\nname: probe\nversion: 1.0.0\n')
     writeFileSync(join(probe, 'templates', 'versions.yaml'), 'versions: {{ join " " .Capabilities.APIVersions }}\n')
     return runTool(chart, 'helm', ['template', 'probe', probe], {})?.split(/\s+/) ?? []
-  } finally {
-    rmSync(probe, { recursive: true })
-  }
+  })
 }

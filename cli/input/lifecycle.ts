@@ -50,7 +50,7 @@ function readTrace(resource: string, trace: ClusterTrace): ObjectVersion[] {
   if (info !== undefined) return listTracedVersions(trace, info.name)
   const nearest = findNearestName(
     resource,
-    [...traced, ...Object.values(profile.resources)].map(({ plural }) => plural),
+    [...traced, ...profile.resources].map(({ plural }) => plural),
   )
   throw new InvalidInputError(
     `unknown kind "${resource}", or the run has none of its objects; did you mean ${nearest}?`,

@@ -8,7 +8,7 @@ import { getErrorMessage, InvalidInputError } from '../errors.ts'
 import type { ModelSummary } from '../inspector/protocol.ts'
 import { learnUntrustedText } from '../output/filter.ts'
 import { readTextFile } from './manifests.ts'
-import { type RunRecording } from './recording-setup.ts'
+import type { RunRecording } from './recording-setup.ts'
 import { decodeReplayToken, InvalidReplayTokenError } from './token.ts'
 
 /** @throws {InvalidInputError} When the run does not match the recording. */

@@ -1,6 +1,7 @@
 /** Reads the output of `kubectl get --watch --output-watch-events -o json`, one event at a time. */
 import { closeSync, createReadStream, openSync, readSync, statSync } from 'node:fs'
 import { createInterface } from 'node:readline'
+import { isJson } from '#base/encoding/json'
 import type { WatchEvent } from '#cluster/queries/watch'
 import type { ObjectVersion } from '#inspection/lifecycle/history'
 import { WatchEventReader } from '#inspection/lifecycle/watch-log'
@@ -156,13 +157,4 @@ function isIndentedLine(text: string, next = '}'): boolean {
   if (!opens && text.endsWith(',') === /^[\]}]/.test(next)) return false
   const member = opens ? text + (text.endsWith('{') ? '}' : ']') : text.replace(/,$/, '')
   return member === '}' || member === ']' || isJson(member) || isJson(`{${member}}`)
-}
-
-function isJson(text: string): boolean {
-  try {
-    JSON.parse(text)
-    return true
-  } catch {
-    return false
-  }
 }

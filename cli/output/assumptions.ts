@@ -9,6 +9,7 @@ import {
 } from '#cluster/queries/assumptions'
 import { createDiagnostic, type Verdict } from '#testing/engine/verdict'
 import { EXIT_CODES } from '../errors.ts'
+import { onExit } from '../on-exit.ts'
 import { colorize, printErrorLine, printLine } from './terminal.ts'
 
 export interface StrictModeFlag {
@@ -77,8 +78,6 @@ export function logSimulatorAssumptions(cluster: Cluster, flags: StrictModeFlag)
   }
   poll()
   setInterval(poll, POLL_INTERVAL_MS).unref()
-  if (flags.strict !== true) return
   // A server that is stopped between two polls must not exit with success.
-  process.on('exit', poll)
-  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => process.exit())
+  if (flags.strict === true) onExit(poll)
 }

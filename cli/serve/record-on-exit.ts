@@ -2,6 +2,7 @@
 import type { Cluster } from '#cluster/cluster'
 import { getErrorMessage, InvalidInputError } from '../errors.ts'
 import { recordCluster } from '../input/config.ts'
+import { onExit } from '../on-exit.ts'
 import { assertSafeOutputs } from '../output/overwrite.ts'
 import { updateOwnerOnlyFile } from '../output/private-file.ts'
 
@@ -14,6 +15,5 @@ export function recordOnExit(cluster: Cluster, file: string, inputs: readonly st
   } catch (error) {
     throw new InvalidInputError(`${file}: cannot be written (${getErrorMessage(error)}); choose another file`)
   }
-  process.once('exit', save)
-  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => process.exit())
+  onExit(save)
 }

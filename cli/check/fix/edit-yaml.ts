@@ -19,6 +19,7 @@ import { isObject, type JsonObject } from '#api/patch/result'
 import { deepEqual } from '#base/collections/equality'
 import { getOwnProperty } from '#base/collections/own-property'
 import { withExactYamlIntegers } from '#base/encoding/int64'
+import { isJson } from '#base/encoding/json'
 
 /** The text cannot be changed safely. The message says why. */
 export class UnsafeEditError extends Error {
@@ -40,15 +41,6 @@ const OUTPUT_OPTIONS = { version: '1.1', lineWidth: 0, aliasDuplicateObjects: fa
 
 export const parseYamlDocuments = (text: string): readonly Document.Parsed[] =>
   parseAllDocuments(text, { version: '1.1', merge: true, customTags: withExactYamlIntegers, keepSourceTokens: true })
-
-function isJson(text: string): boolean {
-  try {
-    JSON.parse(text.trim())
-    return true
-  } catch {
-    return false
-  }
-}
 
 const getStart = (node: unknown): number => (node as Node).range?.[0] ?? 0
 

@@ -9,7 +9,7 @@ import { checkHttpRoutes } from './http-routes.ts'
 import { getId, getNamespace, getPodSpec, isMetricsPort, listContainers, selectsPod, toReference } from './objects.ts'
 import { findOperatorAssumption } from './operators.ts'
 import { checkUndeclaredPorts, describePorts } from './ports.ts'
-import { findLabelAssumption, isGuessed } from './programs.ts'
+import { findLabelAssumption, isGuessed, PROGRAM_GUESSES } from './programs.ts'
 import { checkSelectedWorkloads, getTargetPort, listWorkloadsWithoutPort } from './selectors.ts'
 import type { Measurement, Violation } from './types.ts'
 
@@ -31,6 +31,8 @@ export interface Probe {
   readonly isMetrics: boolean
 }
 
+export const isOnlyMeasured = ({ isHeadless, isMetrics }: Probe): boolean => isHeadless || isMetrics
+
 /** A Service port that has ready pods, but to which no request can be sent. */
 export interface UnprobedPort extends Pick<Probe, 'service' | 'backends'> {
   readonly reason: string
@@ -41,7 +43,6 @@ const fromWorkload = ({ object }: Workload) =>
 const describeFailure = (url: string, { failure }: RequestResult): string =>
   `${url} failed at ${failure?.hop}: ${failure?.reason}`
 const isDenied = ({ failure }: RequestResult): boolean => failure?.policies !== undefined
-const PROGRAM_GUESSES = ['unknown-image', 'unknown-program']
 
 export class ConnectivityCheck {
   readonly probes: Probe[] = []
@@ -84,8 +85,8 @@ export class ConnectivityCheck {
   }
   /** Failures on headless Services and metrics ports are only measured, so no property is left unchecked. */
   private skipPort(service: Service, port: core.ServicePort, backends: readonly string[], reason: string): void {
-    const isOnlyMeasured = service.spec.clusterIP === 'None' || isMetricsPort(port)
-    if (isOnlyMeasured || backends.length === 0) this.skip(getId(service), reason)
+    const hasNoProperty = service.spec.clusterIP === 'None' || isMetricsPort(port)
+    if (hasNoProperty || backends.length === 0) this.skip(getId(service), reason)
     else this.unprobed.push({ service: getId(service), backends, reason })
   }
   private report(violation: Omit<Violation, 'property'>): void {

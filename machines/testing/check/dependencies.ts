@@ -104,19 +104,25 @@ export function listConfiguration(cluster: Cluster, workload: Workload): Configu
   ]
 }
 
+/** A number that is no part of a word or a version, and the end of the host name before it, if there is one. */
+const PORT = /([a-z]\d*:)?(?<![\w.])([1-9]\d{0,4})\b/g
+
+/** Lists the numbers that may be ports. One that follows a host name, as in `db:5432`, is usually that of a peer. */
+export const listPortMentions = (text: string) =>
+  [...text.matchAll(PORT)].map(([, host, port]) => ({ port: Number(port), hasHost: host !== undefined }))
+
+/** Whether the text has the port without a host name, as in `--port=80` or `0.0.0.0:80`. */
+export const mentionsPort = (text: string, port: number): boolean =>
+  listPortMentions(text).some((each) => each.port === port && !each.hasHost)
+
 /** An optional scheme with credentials, a host name, and an optional port. */
 const ADDRESS =
   /(?:\b([a-z+]{2,20}):\/\/(?:[^\s/@]*@)?|(?<![\w./$})*@:-]))([a-z][a-z0-9.-]{0,250})(?::(\d{2,5}))?(?![\w.:@$({-])/g
 const SCHEME_PORTS: Readonly<Record<string, number>> = { http: 80, https: 443 }
 const ADDRESS_WORDS = ['HOST', 'PGHOST', 'ADDR', 'ADDRESS', 'URL', 'URI', 'ENDPOINT', 'SERVER', 'SERVERS']
+const splitWords = (variable: string): string[] => variable.split(/[_.-]|(?<=[a-z])(?=[A-Z])/)
 /** Whether the last word of a name such as `DB_HOST` or `apiUrl` announces an address. */
-const isAddressVariable = (name = ''): boolean =>
-  ADDRESS_WORDS.includes(
-    name
-      .split(/[_.-]|(?<=[a-z])(?=[A-Z])/)
-      .at(-1)
-      ?.toUpperCase() ?? '',
-  )
+const isAddressVariable = (name = ''): boolean => ADDRESS_WORDS.includes(splitWords(name).at(-1)?.toUpperCase() ?? '')
 
 export interface Dependency {
   readonly address: string
@@ -131,12 +137,11 @@ export function findDependencies(cluster: Cluster, workload: Workload): Dependen
   const found = new Map<string, Dependency>()
   const configuration = listConfiguration(cluster, workload)
   // `API_PORT` belongs to `API_URL`, but `PORT` does not.
-  const getPrefix = (variable = '') => variable.split(/[_.-]|(?<=[a-z])(?=[A-Z])/)[0]
+  const getPrefix = (variable = '') => splitWords(variable)[0]
   const isMentioned = (port: number, beside: string | undefined) =>
     configuration.some(
       ({ text, variable }) =>
-        (!variable || !beside || getPrefix(variable) === getPrefix(beside)) &&
-        new RegExp(`(?<![\\w.]|[a-z]\\d*:)${port}\\b`).test(text),
+        (!variable || !beside || getPrefix(variable) === getPrefix(beside)) && mentionsPort(text, port),
     )
   for (const { origin, text, variable } of configuration)
     for (const [, scheme, host = '', port] of text.matchAll(ADDRESS)) {

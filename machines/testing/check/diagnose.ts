@@ -11,7 +11,7 @@ import type { Event, PersistentVolumeClaim, Pod, StatefulSet } from '#protocol/o
 import type { FindingCause } from './causes.ts'
 import { findUnpublishedPeerService, lacksConfiguration } from './dependencies.ts'
 import { addStartupProbe, replaceBeforeCreating, useParallelPods, useRecreate } from './fixes.ts'
-import { getId, isTerminating, listContainers } from './objects.ts'
+import { getArguments, getId, isTerminating, listContainers } from './objects.ts'
 import type { SuggestedPatch, Violation } from './types.ts'
 import { EXCLUSIVE_ACCESS_MODES } from './volumes.ts'
 
@@ -179,7 +179,7 @@ function listGatingCommands(pod: Pod): string[] {
     getContainerStatuses(pod).some((each) => each.name === name && each.state?.terminated?.exitCode !== 0)
   return [
     ...containers.flatMap(({ readinessProbe }) => readinessProbe?.exec?.command ?? []),
-    ...initContainers.filter(isRunning).flatMap(({ command = [], args = [] }) => [...command, ...args]),
+    ...initContainers.filter(isRunning).flatMap(getArguments),
   ]
 }
 

@@ -22,6 +22,7 @@ export const listContainers = ({ initContainers = [], containers }: core.PodSpec
   ...initContainers,
   ...containers,
 ]
+export const getArguments = ({ command = [], args = [] }: core.Container): string[] => [...command, ...args]
 export const getDesiredReplicas = ({ object }: Workload): number =>
   object.kind === 'Pod' ? 1 : countReplicas(object).desired
 export const isLongRunning = (workload: Workload): boolean =>

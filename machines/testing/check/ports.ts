@@ -3,7 +3,7 @@ import type { Cluster } from '#cluster/cluster'
 import type { Workload } from '#cluster/queries/workloads'
 import { describePortGuess } from '#node/workload/assumptions'
 import type { Service } from '#protocol/objects'
-import { listConfiguration } from './dependencies.ts'
+import { listConfiguration, mentionsPort } from './dependencies.ts'
 import { getId, getPodSpec, listContainers, selectsPod } from './objects.ts'
 import type { Violation } from './types.ts'
 
@@ -44,7 +44,7 @@ export function checkUndeclaredPorts(cluster: Cluster, workload: Workload, servi
     // Ports need no declaration, so a second mention counts as evidence that the number is intended.
     const isConfirmed =
       uses.some((other) => other.port === port && other.origin !== origin) ||
-      listConfiguration(cluster, workload).some(({ text }) => new RegExp(`(?<!\\w|[a-z]:)${port}\\b`).test(text))
+      listConfiguration(cluster, workload).some(({ text }) => mentionsPort(text, Number(port)))
     if (isConfirmed) return []
     return [
       {

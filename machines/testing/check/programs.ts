@@ -8,11 +8,12 @@ import { resolveUserProfile } from '#node/workload/behaviour'
 import { findBuiltInImageBehaviour, startsBuiltInServer } from '#node/workload/images'
 import type { ApiObject, core, Pod, Service } from '#protocol/objects'
 import type { FindingCause } from './causes.ts'
-import { listConfiguration } from './dependencies.ts'
-import { getTemplatePod } from './objects.ts'
+import { listConfiguration, listPortMentions } from './dependencies.ts'
+import { getArguments, getTemplatePod } from './objects.ts'
 import type { Violation } from './types.ts'
 
-const getArguments = ({ command = [], args = [] }: core.Container): string[] => [...command, ...args]
+/** The features of the assumptions that are made about a program which is not simulated. */
+export const PROGRAM_GUESSES = ['unknown-image', 'unknown-program']
 
 /** The fields of a container's profile that the user has set. */
 export function getUserProfile({ options }: Cluster, { metadata }: Pod, container: core.Container) {
@@ -99,8 +100,8 @@ function findProgramAssumption({ cluster, workloads }: DeployedWorkloads, violat
   if (workload === undefined || !PROGRAM_CAUSES.includes(violation.cause)) return undefined
   const own = cluster.assumptions.filter(({ object }) => object === workload.id)
   // The configuration may move a well-known server to a port that its built-in profile lacks.
-  const numbers = listConfiguration(cluster, workload).flatMap(({ text }) => text.match(/\b\d{2,5}\b/g) ?? [])
-  const closed = numbers.map((port) => describePortGuess(Number(port), 'closed'))
+  const mentions = listConfiguration(cluster, workload).flatMap(({ text }) => listPortMentions(text))
+  const closed = mentions.map(({ port }) => describePortGuess(port, 'closed'))
   const port = own.find(({ feature, detail = '' }) => feature === 'undeclared-port' && closed.includes(detail))
   if (port !== undefined) return `The program listens only on its usual and declared ports: ${port.detail}.`
   return violation.cause === 'port-not-served'

@@ -1,6 +1,7 @@
 /** Finds the settings with which an outage lasts longer than Kubernetes needs to deal with a lost node. */
 import type { Workload } from '#cluster/queries/workloads'
 import type { core } from '#protocol/objects'
+import { isOnlyMeasured } from './connectivity.ts'
 import type { ExperimentRun } from './experiment-run.ts'
 import { formatChanges, measureDowntimeMs } from './monitor.ts'
 import { formatSeconds, getId, getPodSpec, isOnLiveNode, isServing } from './objects.ts'
@@ -16,7 +17,7 @@ export function checkDeadEndpoints({ cluster, monitor, violations, description }
   for (const probe of monitor.traffic.keys()) {
     const service = cluster.get('services').find((each) => getId(each) === probe.service)
     // Peers find each other through a headless Service, which therefore needs the setting.
-    if (!service?.spec.publishNotReadyAddresses || probe.isHeadless || probe.isMetrics) continue
+    if (!service?.spec.publishNotReadyAddresses || isOnlyMeasured(probe)) continue
     const { sent, failed, spanMs, outages } = monitor.summarizeRequests(probe)
     const backend = monitor.histories.find(
       ({ workload: { id, pods } }) =>

@@ -3,7 +3,7 @@ import { groupBy } from '#base/collections/group-by'
 import type { Workload } from '#cluster/queries/workloads'
 import type { core, StatefulSet } from '#protocol/objects'
 import { toMilliseconds } from '#runtime/options/duration'
-import type { Probe } from './connectivity.ts'
+import { isOnlyMeasured, type Probe } from './connectivity.ts'
 import { listWarningEvents } from './diagnose.ts'
 import type { ExperimentRun, Property } from './experiment-run.ts'
 import { addPreStopSleep, addReadinessProbe, addReplica, createBeforeReplacing, extendGracePeriod } from './fixes.ts'
@@ -38,7 +38,7 @@ export function checkRequests(run: ExperimentRun): void {
   for (const probe of monitor.traffic.keys()) {
     const { sent, outages } = monitor.summarizeRequests(probe)
     const unexplained = outages.filter(({ history }) => !explained.some((each) => each === history))
-    const isTolerated = probe.isHeadless || probe.isMetrics || countFailed(unexplained) <= maxFailedRequests
+    const isTolerated = isOnlyMeasured(probe) || countFailed(unexplained) <= maxFailedRequests
     const getKey = (each: FailedRequests) => `${each.history?.workload.id} ${lacksReadinessProbe(probe, each)}`
     for (const group of groupBy(unexplained, getKey)) {
       const [first] = group
@@ -107,7 +107,7 @@ export function checkRecovery(run: ExperimentRun): void {
     const message = `${failed} of ${sent} requests failed over ${formatSeconds(spanMs)} after ${description}`
     run.measure(probe.service, message, { outageMs: spanMs })
     const isExplained = probe.backends.some((id) => hasViolation(run, id))
-    const recovered = isExplained || probe.isHeadless || probe.isMetrics || canReach(run, probe)
+    const recovered = isExplained || isOnlyMeasured(probe) || canReach(run, probe)
     if (recovered && spanMs <= toMilliseconds(maxOutage)) continue
     run.violations.push({
       property: 'recovers',

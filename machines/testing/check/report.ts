@@ -72,8 +72,7 @@ function skipSuppressedWorkloads(run: RunOutcome, settings: ResolvedCheckSetting
 
 /** Groups by cause: new before existing, and errors first. The first occurrence of a group represents it. */
 function groupByCause(occurrences: readonly Occurrence[], base?: BaseResults): [Occurrence, ...Occurrence[]][] {
-  const rank = ({ run, violation }: Occurrence) =>
-    2 * Number(isExisting(base, { run, violation })) + Number(violation.severity === 'warning')
+  const rank = (each: Occurrence) => 2 * Number(isExisting(base, each)) + Number(each.violation.severity === 'warning')
   const sorted = occurrences.toSorted((a, b) => rank(a) - rank(b))
   return groupBy(sorted, ({ violation }) => getCauseKey(violation))
 }

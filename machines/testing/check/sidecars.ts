@@ -3,32 +3,26 @@ import { parseOptionalTime } from '#base/time/time'
 import type { core, Pod } from '#protocol/objects'
 import type { ExperimentRun } from './experiment-run.ts'
 import { delayShutdown } from './fixes.ts'
-import { declaresPort } from './objects.ts'
+import { declaresPort, getArguments } from './objects.ts'
 
 const LOOPBACK_ADDRESS = /\b(?:127\.0\.0\.1|localhost):(\d{2,5})\b/g
 /** Statuses give whole seconds, so a shorter gap may be none. */
 const MIN_GAP_MS = 2_000
 
-const listSettings = ({ env = [], command = [], args = [] }: core.Container): string[] => [
-  ...env.map(({ value = '' }) => value),
-  ...command,
-  ...args,
+const listSettings = (container: core.Container): string[] => [
+  ...(container.env ?? []).map(({ value = '' }) => value),
+  ...getArguments(container),
 ]
 
 /** The other containers that the client's settings name by a loopback address. */
 function listLocalServers({ spec }: Pod, client: core.Container) {
   const addresses = listSettings(client).flatMap((text) => [...text.matchAll(LOOPBACK_ADDRESS)])
-  return addresses.flatMap(([address, port]) => {
+  return addresses.flatMap(([address, port = '']) => {
     if (declaresPort(client, Number(port))) return []
     const others = spec.containers.filter((each) => each !== client)
     const server =
       others.find((each) => declaresPort(each, Number(port))) ??
-      others.find(({ command = [], args = [] }) =>
-        [...command, ...args]
-          .join(' ')
-          .split(/\W+/)
-          .includes(port ?? ''),
-      )
+      others.find((each) => getArguments(each).join(' ').split(/\W+/).includes(port))
     return server === undefined ? [] : { client, server, address }
   })
 }

@@ -133,13 +133,9 @@ export class NameTracker implements QueryListener {
     }
   }
 
-  private stop(): void {
-    for (const cleanup of this.cleanups.splice(0)) cleanup()
-  }
-
   /** Stops tracking, and returns the names that were used. See `RunOptions.names`. */
   finish(selection: boolean | 'queries'): NameUse[] {
-    this.stop()
+    for (const cleanup of this.cleanups.splice(0)) cleanup()
     if (selection === false) for (const names of [this.objects, this.addresses]) names.clear()
     return [
       ...[...this.objects].map(([id, missing]) => this.checkObject(id, missing)),

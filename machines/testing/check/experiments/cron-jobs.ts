@@ -18,6 +18,7 @@ import { containerActor } from '#protocol/workload'
 import type { Baseline } from '../baseline.ts'
 import { CannotActError, type Experiment, type ExperimentRun } from '../experiment-run.ts'
 import { countRestarts, formatSeconds, getId, getNamespace, toReference } from '../objects.ts'
+import { PROGRAM_GUESSES } from '../programs.ts'
 import type { SuggestedPatch } from '../types.ts'
 
 /** The controller starts at most one run per minute, so this is the time that two runs take to start. */
@@ -240,7 +241,7 @@ function checkHangingRuns(run: ExperimentRun, cronJob: CronJob, job: string, per
   const { concurrencyPolicy, jobTemplate } = cronJob.spec
   const deadline = jobTemplate.spec?.activeDeadlineSeconds ?? jobTemplate.spec?.template.spec?.activeDeadlineSeconds
   const isGuessed = cluster.assumptions.some(
-    ({ feature, object }) => ['unknown-image', 'unknown-program'].includes(feature) && object === job,
+    ({ feature, object }) => PROGRAM_GUESSES.includes(feature) && object === job,
   )
   if (!isGuessed || concurrencyPolicy !== 'Allow' || deadline !== undefined || periodMs > FREQUENT_PERIOD_MS) return
   const template = { metadata: { annotations: { 'orrery.dev/behaviour': 'exitAfter: never' } } }

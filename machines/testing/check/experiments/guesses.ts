@@ -9,6 +9,7 @@ import { listWorkloads } from '#cluster/queries/readiness'
 import type { ApiObject, CronJob, core, Deployment, Job, Service } from '#protocol/objects'
 import type { Baseline } from '../baseline.ts'
 import type { FindingCause } from '../causes.ts'
+import { isOnlyMeasured } from '../connectivity.ts'
 import { findUnpublishedPeerService, listConfiguration } from '../dependencies.ts'
 import { CannotActError, type Experiment, type ExperimentRun } from '../experiment-run.ts'
 import { removeReadinessProbe } from '../fixes.ts'
@@ -156,8 +157,7 @@ function annotate(
   )
 }
 
-const listCheckedProbes = ({ connectivity }: Baseline) =>
-  connectivity.probes.filter(({ isHeadless, isMetrics }) => !isHeadless && !isMetrics)
+const listCheckedProbes = ({ connectivity }: Baseline) => connectivity.probes.filter((probe) => !isOnlyMeasured(probe))
 
 function findUnprobedServers(baseline: Baseline): Candidate[] {
   return baseline.running.filter(hasRollouts).flatMap((workload) => {

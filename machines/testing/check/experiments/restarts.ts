@@ -10,11 +10,20 @@ import type { Baseline } from '../baseline.ts'
 import { explainCrash } from '../crashes.ts'
 import { listConfiguration } from '../dependencies.ts'
 import { CannotActError, type Experiment, type ExperimentRun } from '../experiment-run.ts'
-import { countRestarts, getId, getNamespace, getPodSpec, hasRollouts, listContainers, toReference } from '../objects.ts'
+import {
+  countRestarts,
+  getArguments,
+  getId,
+  getNamespace,
+  getPodSpec,
+  hasRollouts,
+  listContainers,
+  toReference,
+} from '../objects.ts'
 import { limitSeverity } from '../programs.ts'
 import type { Violation } from '../types.ts'
 
-const getCommandLine = ({ command = [], args = [] }: core.Container): string => [...command, ...args].join(' ')
+const getCommandLine = (container: core.Container): string => getArguments(container).join(' ')
 
 /** Deletes the workload's first pod, and returns the workload if it does not become ready again. */
 function replaceFirstPod(run: ExperimentRun): Workload | undefined {

@@ -15,7 +15,7 @@ import type { LocatedManifest } from '#manifests/problems'
 import { getManifestId } from '#manifests/source-position'
 import type { ApiObject, Deployment, Job, Service } from '#protocol/objects'
 import type { Baseline, InputChange } from '../baseline.ts'
-import type { Probe } from '../connectivity.ts'
+import { isOnlyMeasured, type Probe } from '../connectivity.ts'
 import { type Dependency, findDependencies } from '../dependencies.ts'
 import type { Experiment, ExperimentRun, RunPlan } from '../experiment-run.ts'
 import { runLaterInstallSteps } from '../hooks.ts'
@@ -206,8 +206,8 @@ function checkMixedVersions(
   const isReported = (id: string) => violations.some(({ object }) => object === id)
   const common = { property: 'no-failed-requests', cause: 'mixed-versions', ...basis } as const
   for (const probe of monitor.traffic.keys()) {
-    const { service, url, options, backends, isHeadless, isMetrics } = probe
-    if (isHeadless || isMetrics || isReported(service) || monitor.summarizeRequests(probe).failed === 0) continue
+    const { service, url, options, backends } = probe
+    if (isOnlyMeasured(probe) || isReported(service) || monitor.summarizeRequests(probe).failed === 0) continue
     const { failure } = cluster.request(url, options)
     if (failure === undefined) continue
     violations.push({

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { createCluster } from '#cluster/create'
 import type { Workload } from '#cluster/queries/workloads'
 import { configMap, configured, object, web } from '#test/integration/manifest-check/fixtures'
-import { findDependencies, listMountedFiles } from '#testing/check/dependencies'
+import { findDependencies, listMountedFiles, mentionsPort } from '#testing/check/dependencies'
 
 const cluster = createCluster({ nodes: 0 })
 const service = (name: string, spec: object) => object('v1', 'Service', spec, { name })
@@ -50,4 +50,16 @@ test('a mount has every key of its ConfigMap, unless it has a subPath', () => {
     { key: 'b', path: '/v/b' },
   ])
   expect(list({ subPath: 'b' })).toMatchObject([{ key: 'b', path: '/v', usesSubPath: true }])
+})
+
+test.each([
+  ['--port=80', true],
+  ['0.0.0.0:80', true],
+  ['$(POD_IP):80', true],
+  ['db:80', false],
+  ['db1:80', false],
+  ['version 1.80', false],
+  ['8080 800 80s', false],
+])('whether %s mentions port 80 is %s', (text, expected) => {
+  expect(mentionsPort(text, 80)).toBe(expected)
 })

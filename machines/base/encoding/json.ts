@@ -1,0 +1,10 @@
+/** Tests on JSON text. */
+
+export function isJson(text: string): boolean {
+  try {
+    JSON.parse(text.trim())
+    return true
+  } catch {
+    return false
+  }
+}
