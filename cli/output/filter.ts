@@ -19,6 +19,8 @@ export interface OutputFilterState {
 
 /** Stands for the escape character in the CLI's own colours. An input cannot guess it. */
 export const TRUSTED_ESCAPE = `<${randomUUID()}>`
+/** Likewise for the carriage return at the end of a line of a diff. */
+export const TRUSTED_CARRIAGE_RETURN = `<${randomUUID()}>`
 
 /** Control characters other than tab and line feed, line and paragraph separators, and bidirectional controls. */
 const UNSAFE_CHARACTER = /(?![\t\n])[\p{Cc}\p{Zl}\p{Zp}\p{Bidi_Control}]/gu
@@ -142,7 +144,8 @@ export const toSingleLine = (text: string): string => redactor.redactText(text).
 
 const filterString = (text: string): string => escapeCharacters(redactor.redactText(text))
 
-const escapeCharacters = (text: string): string => text.replaceAll(UNSAFE_CHARACTER, escapeCharacter)
+const escapeCharacters = (text: string): string =>
+  text.replaceAll(UNSAFE_CHARACTER, escapeCharacter).replaceAll(TRUSTED_CARRIAGE_RETURN, '\r')
 
 const escapeCharacter = (character: string): string => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`
 

@@ -19,15 +19,26 @@ export const listUnrenderedApplications = (manifests: readonly LocatedManifest[]
     return reason === undefined ? [] : { object: getManifestId(manifest), reason }
   })
 
+const findApplication = ({ source }: LocatedManifest, input: readonly LocatedManifest[]): ApiObject | undefined =>
+  input.find((each) => getManifestId(each) === source?.application)?.object
+
 interface PruningSettings {
   readonly prune?: boolean
   readonly syncPolicy?: { readonly automated?: { readonly prune?: boolean } }
 }
 
 /** Whether it is certain that an object is deleted once the input is `after`, which lacks it. Helm always prunes. */
-export function isKnownToBePruned({ source }: LocatedManifest, after: readonly LocatedManifest[]): boolean {
-  const application = after.find((each) => getManifestId(each) === source?.application)?.object
-  if (application === undefined || application.kind === 'HelmRelease') return source?.renderedBy === 'helm'
+export function isKnownToBePruned(manifest: LocatedManifest, after: readonly LocatedManifest[]): boolean {
+  const application = findApplication(manifest, after)
+  if (application === undefined || application.kind === 'HelmRelease') return manifest.source?.renderedBy === 'helm'
   const { spec } = application as { readonly spec?: PruningSettings }
   return (spec?.prune ?? spec?.syncPolicy?.automated?.prune) === true
+}
+
+/** Whether the Flux Kustomization that installs an object recreates it when an immutable field changes. */
+export function isForcedByApplication(manifest: LocatedManifest, input: readonly LocatedManifest[]): boolean {
+  const application = findApplication(manifest, input) as
+    | (ApiObject & { readonly spec?: { readonly force?: boolean } })
+    | undefined
+  return application?.kind === 'Kustomization' && application.spec?.force === true
 }

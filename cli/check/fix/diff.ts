@@ -3,6 +3,7 @@ import { relative, resolve, sep } from 'node:path'
 import { FILE_HEADERS_ONLY, formatPatch, structuredPatch } from 'diff/lib/patch/create.js'
 import { visit } from 'yaml'
 import { isInside } from '../../input/confine.ts'
+import { TRUSTED_CARRIAGE_RETURN } from '../../output/filter.ts'
 import { parseYamlDocuments } from './edit-yaml.ts'
 
 /** The numbers of unchanged lines around each change, in order of preference. */
@@ -27,15 +28,13 @@ function listSecretLines(text: string): { readonly first: number; readonly last:
 
 export function formatDiff(file: string, before: string, after: string): string {
   const path = (isInside(resolve(), resolve(file)) ? relative('.', file) : file.replace(/^\//, '')).split(sep).join('/')
-  // The output filter would show carriage returns as escapes.
-  const [from = '', to = ''] = [before, after].map((text) => text.replaceAll('\r\n', '\n'))
-  const secrets = listSecretLines(from)
+  const secrets = listSecretLines(before)
   for (const context of CONTEXT_SIZES) {
-    const patch = structuredPatch(`a/${path}`, `b/${path}`, from, to, undefined, undefined, { context })
+    const patch = structuredPatch(`a/${path}`, `b/${path}`, before, after, undefined, undefined, { context })
     const showsSecret = patch.hunks.some(({ oldStart, oldLines }) =>
       secrets.some(({ first, last }) => oldLines > 0 && oldStart <= last && oldStart + oldLines > first),
     )
-    if (!showsSecret) return formatPatch(patch, FILE_HEADERS_ONLY)
+    if (!showsSecret) return formatPatch(patch, FILE_HEADERS_ONLY).replaceAll('\r\n', `${TRUSTED_CARRIAGE_RETURN}\n`)
   }
   return `The change to ${path} is not shown, because it shares a line with a Secret.`
 }

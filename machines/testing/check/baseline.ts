@@ -76,7 +76,7 @@ export function createBaseline(
   const foreign = listForeignObjects(cluster, objects)
   let deployed = NOTHING_DEPLOYED
   const { error } = runCheckScript(cluster, () => {
-    const hookFailures = runInstallSteps(cluster, planInstall(cluster, manifests, options))
+    const hookFailures = runInstallSteps(cluster, planInstall(cluster, manifests, options), manifests)
     deployed = awaitDeployment(cluster, foreign, objects, timeoutMs, hookFailures)
   })
   if (error instanceof KubectlError) throw error

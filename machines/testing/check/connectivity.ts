@@ -21,7 +21,7 @@ export interface Probe {
   readonly options: RequestOptions
   readonly targetPort: number | string
   readonly backends: readonly string[]
-  /** The backends that do not declare the port, and may be selected by mistake. Requests that fail there are only measured. */
+  /** The backends that do not declare the port, and may be selected by mistake. Their failures are only measured. */
   readonly backendsWithoutPort: readonly string[]
   /** The workload that sends the requests, if NetworkPolicies admit no other client. */
   readonly sender?: string | undefined

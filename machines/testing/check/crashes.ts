@@ -2,9 +2,10 @@
 import type { Cluster } from '#cluster/cluster'
 import { KubectlError } from '#cluster/kubectl'
 import { getContainerStatuses, type Workload } from '#cluster/queries/workloads'
-import type { Pod } from '#protocol/objects'
+import { API_SERVICE_KEY, toServiceEnvVars } from '#node/kubelet/pod/service-env'
+import { objectKey, type Pod } from '#protocol/objects'
 import { disableServiceLinks } from './fixes.ts'
-import { getId, getNamespace } from './objects.ts'
+import { getId, getNamespace, getPodSpec } from './objects.ts'
 import type { Violation } from './types.ts'
 
 const MAX_LINE_LENGTH = 500
@@ -21,12 +22,14 @@ function readLastLine(cluster: Cluster, pod: Pod, container: string): string {
 
 /** If the line shows the value of a Service's `NAME_PORT` variable, the program may have taken it for a setting. */
 function blameServiceLink(cluster: Cluster, workload: Workload, line: string): Partial<Violation> {
-  const service = cluster
+  if (getPodSpec(workload).enableServiceLinks === false) return {}
+  const link = cluster
     .get('services', workload.object.metadata.namespace)
-    .find(({ spec }) => line.includes(`tcp://${spec.clusterIP}:`))
-  if (service === undefined) return {}
-  const variable = `${service.metadata.name.toUpperCase().replaceAll('-', '_')}_PORT`
-  const fix = `Set enableServiceLinks: false. The kubelet sets ${variable} to the address of ${getId(service)}.`
+    .filter((service) => objectKey(service) !== API_SERVICE_KEY)
+    .flatMap((service) => toServiceEnvVars(service).map((variable) => ({ ...variable, service })))
+    .find(({ key, value }) => key.endsWith('_PORT') && value.includes('://') && line.includes(value))
+  if (link === undefined) return {}
+  const fix = `Set enableServiceLinks: false. The kubelet sets ${link.key} to the address of ${getId(link.service)}.`
   return { fix, patches: disableServiceLinks(workload, fix) }
 }
 

@@ -2,6 +2,7 @@
 import { decodeBase64 } from '#base/encoding/base64'
 import type { Cluster } from '#cluster/cluster'
 import type { Workload } from '#cluster/queries/workloads'
+import type { ManifestObject } from '#protocol/kubectl'
 import type { ConfigMap, core, Pod, Service } from '#protocol/objects'
 import { getPodSpec, listContainers, selectsPod } from './objects.ts'
 
@@ -53,13 +54,30 @@ export function listMountedFiles(cluster: Cluster, workload: Workload): MountedF
   )
 }
 
-/** Whether the pod requires a ConfigMap or Secret, or a key of one, that does not exist. */
-export function lacksConfiguration({ metadata, spec }: Pod, { reader }: Cluster): boolean {
+/**
+ * Whether the pod requires a ConfigMap or Secret, or a key of one, that does not exist.
+ *
+ * @param pending Objects that count as if they had been applied.
+ */
+export function lacksConfiguration(
+  { metadata, spec }: Pod,
+  { reader }: Cluster,
+  pending: readonly ManifestObject[] = [],
+): boolean {
+  const { namespace } = metadata
+  const find = (resource: string, name = '') =>
+    pending.find(
+      (each) =>
+        each.resource === resource &&
+        each.object.metadata.name === name &&
+        each.object.metadata.namespace === namespace,
+    )?.object ?? reader.find(resource, name, namespace)
   const isMissing = (resource: string, reference?: core.ConfigMapProjection & { readonly key?: string }) => {
     if (reference === undefined || reference.optional) return false
-    const source = reader.find(resource, reference.name ?? '', metadata.namespace) as ConfigMap | undefined
+    const source = find(resource, reference.name) as (ConfigMap & { readonly stringData?: object }) | undefined
+    const entries = { ...source?.data, ...source?.binaryData, ...source?.stringData }
     const keys = reference.key === undefined ? (reference.items ?? []).map(({ key }) => key) : [reference.key]
-    return source === undefined || keys.some((key) => !Object.hasOwn({ ...source.data, ...source.binaryData }, key))
+    return source === undefined || keys.some((key) => !Object.hasOwn(entries, key))
   }
   const inVariables = listContainers(spec).flatMap(({ env = [], envFrom = [] }) => [
     ...env.map(({ valueFrom }) => ({ configMap: valueFrom?.configMapKeyRef, secret: valueFrom?.secretKeyRef })),

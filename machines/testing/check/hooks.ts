@@ -2,21 +2,33 @@
 import type { Cluster } from '#cluster/cluster'
 import { HookFailedError, type InstallSteps, ManifestRejectedError } from '#cluster/install'
 import { listWorkloads } from '#cluster/queries/readiness'
+import type { LocatedManifest } from '#manifests/problems'
+import { lacksConfiguration } from './dependencies.ts'
 import { diagnoseUnready } from './diagnose.ts'
 import type { Violation } from './types.ts'
 
-export function runInstallSteps(cluster: Cluster, steps: InstallSteps): readonly Violation[] {
+const PRE_INSTALL_ADVICE =
+  'A pre-install hook runs before the other objects exist. Make what it needs a hook with a lower weight, or run it post-install.'
+
+/** @param input The manifests that the steps install. */
+export function runInstallSteps(
+  cluster: Cluster,
+  steps: InstallSteps,
+  input: readonly LocatedManifest[],
+): readonly Violation[] {
   try {
     cluster.runSteps(steps)
     return []
   } catch (error) {
     if (!(error instanceof HookFailedError)) throw error
-    const { object, summary: message } = error
-    const [diagnosis] = listWorkloads(cluster, object).map((workload) => diagnoseUnready(cluster, workload))
-    const fix =
-      error.event === 'pre-install'
-        ? 'A pre-install hook runs before the other objects exist. Make what it needs a hook with a lower weight, or run it post-install.'
-        : (diagnosis?.fix ?? 'Make the hook finish.')
+    const { object, event, summary: message } = error
+    const [hook] = listWorkloads(cluster, object)
+    const diagnosis = hook && diagnoseUnready(cluster, hook)
+    const needsConfiguration = diagnosis?.cause === 'missing-configuration'
+    let fix = diagnosis?.fix ?? 'Make the hook finish.'
+    if (needsConfiguration && !hook?.pods.some((pod) => lacksConfiguration(pod, cluster, input)))
+      fix = `The hook runs before the ConfigMap or Secret that it needs is applied. Make that a ${event} hook with a lower weight.`
+    else if (!needsConfiguration && event === 'pre-install') fix = PRE_INSTALL_ADVICE
     const { evidence = [], assumption } = diagnosis ?? {}
     return [
       { property: 'completes', severity: 'error', object, cause: 'hook-failed', message, evidence, fix, assumption },
@@ -24,13 +36,24 @@ export function runInstallSteps(cluster: Cluster, steps: InstallSteps): readonly
   }
 }
 
+interface Input {
+  readonly manifests: readonly LocatedManifest[]
+}
+/** A part of `ExperimentRun`, which depends on this module. */
+interface InstallRun {
+  readonly cluster: Cluster
+  readonly violations: Violation[]
+  readonly description: string
+  readonly baseline: Input & { readonly upgradesTo?: Input }
+}
+
 /** These writes are the user's own manifests, so their rejection is a finding. */
 export function runLaterInstallSteps(
-  { cluster, violations, description }: { cluster: Cluster; violations: Violation[]; description: string },
+  { cluster, violations, description, baseline }: InstallRun,
   steps: InstallSteps,
 ): void {
   try {
-    violations.push(...runInstallSteps(cluster, steps))
+    violations.push(...runInstallSteps(cluster, steps, (baseline.upgradesTo ?? baseline).manifests))
   } catch (error) {
     if (!(error instanceof ManifestRejectedError)) throw error
     for (const { object, message } of error.rejections)

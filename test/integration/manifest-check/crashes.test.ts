@@ -25,3 +25,9 @@ test("a crash over a Service's variable is fixed by disabling the service links"
     { cause: 'crash', verified: true, fix: expect.stringContaining('WEB_PORT') },
   ])
 })
+
+test.each(['$KUBERNETES_PORT', 'tcp://$WEB_SERVICE_HOST:5432'])('a crash over %s is no fault of the links', (value) => {
+  expect(check(`echo "cannot reach ${value}"; exit 1`)).toMatchObject([
+    { cause: 'crash', fix: expect.not.stringContaining('enableServiceLinks') },
+  ])
+})

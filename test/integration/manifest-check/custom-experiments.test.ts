@@ -39,6 +39,21 @@ test('its own findings have verified patches, and can be suppressed by its name'
   })
 })
 
+test('a workload that stays scaled to zero has not recovered', () => {
+  const scaleTo = (...counts: number[]) =>
+    check({
+      traffic: 'involuntary',
+      disrupt({ cluster }) {
+        for (const count of counts) {
+          cluster.kubectl.scale('deployment/web', count)
+          cluster.run('10s')
+        }
+      },
+    })
+  expect(scaleTo(0).failures).toMatchObject([{ property: 'recovers', object }])
+  expect(scaleTo(0, 2).failures).toEqual([])
+})
+
 test('a failed assertion is a finding', () => {
   expect(check({ disrupt: () => assert.fail('no leader') }).findings).toMatchObject([
     { object, severity: 'error', message: 'no leader' },

@@ -4,7 +4,7 @@ import { NOT_RENDERED_ANNOTATION } from '#manifests/applications'
 import { attachManifestSource } from '#manifests/source-position'
 import { ManifestCheck } from '#testing/check/check-manifests'
 import { type CheckManifestsOptions, checkManifests } from '#testing/index'
-import { autoscaler, budget, configMap, networkPolicy, object, release, service, web } from './fixtures.ts'
+import { autoscaler, budget, configMap, job, networkPolicy, object, release, service, web } from './fixtures.ts'
 import { app, calling, hook, KEEP, reading, rename, UPGRADE_CASES } from './upgrade-cases.ts'
 
 const SMALL: CheckManifestsOptions = { verify: false, timeout: '1m', cluster: { nodes: 1, zones: 1 } }
@@ -42,6 +42,35 @@ test('pruning is no assumption for a chart', () => {
   expect(listNew(checkUpgrade(base, [rename(web(), 'site'), service()]))).toEqual([
     'error mixed-versions Service/default/web',
   ])
+})
+
+test.each([
+  [true, []],
+  [false, ['error rejected Job/default/web']],
+])('a Flux Kustomization with force: %s', (force, findings) => {
+  const source = { file: 'job.yaml', line: 1, column: 1, application: 'Kustomization/default/web' }
+  const createInput = (command: string) => [
+    web(),
+    object('kustomize.toolkit.fluxcd.io/v1', 'Kustomization', { force }),
+    attachManifestSource({
+      resource: 'jobs.batch',
+      object: object('batch/v1', 'Job', job(command), { namespace: 'default' }),
+      source,
+    }),
+  ]
+  expect(listNew(checkUpgrade(createInput('true'), createInput('echo')))).toEqual(findings)
+})
+
+test('the advice for a hook that lacks a ConfigMap depends on whether the input has it', () => {
+  const containers = [{ name: 'c', image: 'busybox', envFrom: [{ configMapRef: { name: 'web' } }] }]
+  const createHook = (event: string) => ({
+    ...hook(event, ''),
+    spec: { template: { spec: { restartPolicy: 'Never', containers } } },
+  })
+  const getAdvice = (manifests: Manifest[], experiment: 'deploy' | 'upgrade') =>
+    new ManifestCheck(manifests, { ...SMALL, base: [service()] }).run({ experiment }).violations[0]?.fix
+  expect(getAdvice([createHook('pre-install')], 'deploy')).toContain('Add it to the input')
+  expect(getAdvice([createHook('pre-upgrade'), configMap()], 'upgrade')).toContain('Make that a pre-upgrade hook')
 })
 
 test('the upgrade applies what a chart renders for upgrades', () => {

@@ -11,6 +11,7 @@ import type {
   ExperimentFinding,
   ExperimentProperty,
 } from '#cluster/options/custom-experiment'
+import { listWorkloads } from '#cluster/queries/readiness'
 import { isAssertionError } from '#runtime/contract'
 import { parseOptions } from '#runtime/options/parse'
 import { UsageError } from '#runtime/options/usage-error'
@@ -18,15 +19,41 @@ import { isClusterError } from '../../engine/errors.ts'
 import type { Baseline } from '../baseline.ts'
 import { checkBudgets } from '../declarations.ts'
 import type { Experiment, ExperimentRun, Property, RunPlan } from '../experiment-run.ts'
-import { getId } from '../objects.ts'
+import { formatChanges } from '../monitor.ts'
+import { getDesiredReplicas, getId } from '../objects.ts'
 import { checkAvailability, checkBystanders, checkRecovery, checkRequests, DOWNTIME_CAUSES } from '../properties.ts'
 
 const PROPERTIES: Readonly<Record<ExperimentProperty, Property>> = {
   bystanders: checkBystanders,
   available: checkAvailability(DOWNTIME_CAUSES.placement),
   'no-failed-requests': checkRequests,
-  recovers: checkRecovery,
+  recovers(run) {
+    checkRecovery(run)
+    checkScaledToZero(run)
+  },
   budget: checkBudgets,
+}
+
+/** A workload that wants no pods counts as ready, so waiting for it shows nothing. */
+function checkScaledToZero({ cluster, monitor, violations, description }: ExperimentRun): void {
+  for (const {
+    workload: { id },
+    log,
+  } of monitor.histories) {
+    const isReported = violations.some(
+      ({ severity, object, workload = object }) => severity === 'error' && workload === id,
+    )
+    if (isReported || !listWorkloads(cluster, id).some((each) => getDesiredReplicas(each) === 0)) continue
+    violations.push({
+      property: 'recovers',
+      severity: 'error',
+      object: id,
+      cause: 'lasting-outage',
+      message: `is still scaled to 0 replicas after ${description}`,
+      evidence: formatChanges(log),
+      fix: 'Scale it up again before disrupt returns, or wait there for what should do so.',
+    })
+  }
 }
 
 const text = stringOf('some text')

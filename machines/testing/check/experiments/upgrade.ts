@@ -9,12 +9,13 @@ import { CRD_RESOURCE } from '#api/crd/crd'
 import { listUnusedManifests, planHooks, planInstall, planPrune } from '#cluster/install'
 import { listWorkloads } from '#cluster/queries/readiness'
 import type { Workload } from '#cluster/queries/workloads'
-import { isKnownToBePruned, listUnrenderedApplications } from '#manifests/applications'
+import { isForcedByApplication, isKnownToBePruned, listUnrenderedApplications } from '#manifests/applications'
 import { isHook } from '#manifests/hooks'
 import type { LocatedManifest } from '#manifests/problems'
 import { getManifestId } from '#manifests/source-position'
 import type { ApiObject, Deployment, Job, Service } from '#protocol/objects'
 import type { Baseline, InputChange } from '../baseline.ts'
+import { listChangedObjects } from '../change.ts'
 import { isOnlyMeasured, type Probe } from '../connectivity.ts'
 import { type Dependency, findDependencies } from '../dependencies.ts'
 import type { Experiment, ExperimentRun, RunPlan } from '../experiment-run.ts'
@@ -86,7 +87,12 @@ function mayBeRecreated(object: ApiObject): boolean {
 }
 
 function deleteImmutable(run: ExperimentRun, manifests: readonly LocatedManifest[], isUpgrade: boolean): void {
-  const marked = getTarget(run).objects.filter(mayBeRecreated).map(getId)
+  const { objects, manifests: input } = getTarget(run)
+  const changed = listChangedObjects(run.baseline.manifests, input)
+  const forced = input.filter(
+    (each) => changed.includes(each.object) && !isHook(each) && isForcedByApplication(each, input),
+  )
+  const marked = [...objects.filter(mayBeRecreated).map(getId), ...forced.map(getManifestId)]
   for (const { resource, object } of manifests.filter((each) => marked.includes(getManifestId(each)))) {
     const { status } = run.cluster.kubectl.attempt({ command: 'apply', objects: [{ resource, object }] })
     if (status?.reason !== 'Invalid') continue

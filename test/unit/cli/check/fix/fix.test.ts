@@ -16,7 +16,7 @@ import { fixFiles, formatFixResult, readSourceFiles } from '#cli/check/fix/fix'
 import { checkCommand } from '#cli/commands/check'
 import { getConfiguredProfile } from '#cli/input/config'
 import { loadManifestPaths } from '#cli/input/manifests'
-import { filterText } from '#cli/output/filter'
+import { filterJson, filterText } from '#cli/output/filter'
 import type { Finding } from '#testing/check/types'
 import { createTempDirectory, runCliCommand, WEB_DEPLOYMENT_YAML as WEB } from '../../helpers.ts'
 
@@ -63,6 +63,14 @@ test('the printed diff keeps the lines of a block scalar', () => {
   const text = WEB.replace('name: web', 'name: web\n  annotations:\n    note: |\n      one\n      two')
   const printed = formatFixResult(load(write('block.yaml', text))([THREE_REPLICAS], false), false).map(filterText)
   expect(applyPatch(text, printed.join('\n'))).toBe(text.replace('2', '3'))
+})
+
+test('a diff keeps the carriage returns at the ends of lines, in text and in JSON', () => {
+  const text = WEB.replaceAll('\n', '\r\n')
+  const result = load(write('crlf.yaml', text))([THREE_REPLICAS], false)
+  const printed = formatFixResult(result, false).map(filterText).join('\n')
+  for (const diff of [printed, JSON.parse(filterJson(result)).files[0].diff])
+    expect(applyPatch(text, diff, { autoConvertLineEndings: false })).toBe(text.replace('2', '3'))
 })
 
 test('a diff shows no line of a Secret', () => {
