@@ -3,6 +3,7 @@
  * blocks and annotates pods with their IPs. The real plugin does both while the sandbox is created.
  */
 import { setup } from 'xstate'
+import { toServiceAccountUser } from '#api/authentication/service-account-token'
 import {
   buildCreateRequest,
   buildPatchRequest,
@@ -10,7 +11,7 @@ import {
   REQUEST_TIMEOUT_MS,
   toObjectRequestTarget,
 } from '#client/requests'
-import type { ApiRequest, ApiResponse, UserInfo } from '#protocol/api'
+import type { ApiRequest, ApiResponse } from '#protocol/api'
 import { type InformerCacheChanged, type InformerCaches, type ReflectorInput, reflectorActor } from '#protocol/cache'
 import type { CalicoNodeInput, CalicoNodeProtocol, CniAddressesAssigned } from '#protocol/cni'
 import type { Pod } from '#protocol/objects'
@@ -43,10 +44,7 @@ interface CalicoNodeContext extends CalicoNodeInput, Pick<CniAddressesAssigned, 
 type Events = ProtocolEvent<CalicoNodeProtocol> | ApiResponse | CallLostEvent | SendRefusedEvent
 const { update, effect, updateWithEffects, when } = createActionHelpers<CalicoNodeContext, Events, CalicoNodeProtocol>()
 
-const USER: UserInfo = {
-  name: 'system:serviceaccount:kube-system:calico-node',
-  groups: ['system:serviceaccounts', 'system:serviceaccounts:kube-system', 'system:authenticated'],
-}
+const USER = toServiceAccountUser('kube-system', 'calico-node')
 /** The next block is claimed while this many addresses are still free, so that no sandbox has to wait for it. */
 const SPARE_ADDRESSES = 8
 

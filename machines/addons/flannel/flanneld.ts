@@ -3,7 +3,8 @@
  * (real flannel writes /etc/cni/net.d, which containerd watches). It announces the CIDR to the other nodes.
  */
 import { setup } from 'xstate'
-import type { ApiServerAddress, UserInfo } from '#protocol/api'
+import { toServiceAccountUser } from '#api/authentication/service-account-token'
+import type { ApiServerAddress } from '#protocol/api'
 import { type InformerCacheChanged, reflectorActor } from '#protocol/cache'
 import { nodeNetworkActor } from '#protocol/cni'
 import type { RuntimeAddress } from '#protocol/container-runtimes'
@@ -38,10 +39,7 @@ interface FlanneldContext extends FlanneldInput {
 type Events = ProtocolEvent<FlanneldProtocol> | SendRefusedEvent
 const { update, effect, when } = createActionHelpers<FlanneldContext, Events, FlanneldProtocol>()
 
-const FLANNEL_USER: UserInfo = {
-  name: 'system:serviceaccount:kube-flannel:flannel',
-  groups: ['system:serviceaccounts', 'system:serviceaccounts:kube-flannel', 'system:authenticated'],
-}
+const FLANNEL_USER = toServiceAccountUser('kube-flannel', 'flannel')
 
 export const flanneldMachine = setup({
   types: { context: {} as FlanneldContext, events: {} as Events, input: {} as FlanneldInput },

@@ -3,8 +3,8 @@
  * with `kwok.x-k8s.io/node: fake`. It runs one actor per node, one per node Lease and one for all pods.
  */
 import { setup } from 'xstate'
+import { toServiceAccountUser } from '#api/authentication/service-account-token'
 import { generateUid } from '#api/meta/names'
-import type { UserInfo } from '#protocol/api'
 import { type CacheDelta, type InformerCacheChanged, type ReflectorInput, reflectorActor } from '#protocol/cache'
 import type { FakeNodeChanged, KwokInput, KwokProtocol } from '#protocol/kwok'
 import type { Node } from '#protocol/objects'
@@ -26,10 +26,7 @@ import { type KwokPodsInput, kwokPodsActor } from './pods.ts'
 
 /** The value of `--manage-nodes-with-annotation-selector`. */
 const [ANNOTATION, FAKE] = ['kwok.x-k8s.io/node', 'fake']
-const USER: UserInfo = {
-  name: 'system:serviceaccount:kube-system:kwok-controller',
-  groups: ['system:serviceaccounts', 'system:serviceaccounts:kube-system', 'system:authenticated'],
-}
+const USER = toServiceAccountUser('kube-system', 'kwok-controller')
 
 interface KwokContext extends KwokInput {
   /** The Lease holder identity, which changes when the process restarts. */

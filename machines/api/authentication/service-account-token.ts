@@ -1,6 +1,7 @@
 /** Claims and signing of ServiceAccount tokens (pkg/serviceaccount/claims.go, legacy.go). */
 
 import { decodeBase64 } from '#base/encoding/base64'
+import type { UserInfo } from '#protocol/api'
 import type { ApiObject, Secret } from '#protocol/objects'
 import { type JwtClaims, signJwt } from './jwt.ts'
 
@@ -18,6 +19,11 @@ export const signServiceAccountToken = (claims: JwtClaims): string => signJwt(cl
 
 export const makeServiceAccountUsername = (namespace: string, name: string): string =>
   `system:serviceaccount:${namespace}:${name}`
+
+export const toServiceAccountUser = (namespace: string, name: string): UserInfo => ({
+  name: makeServiceAccountUsername(namespace, name),
+  groups: ['system:serviceaccounts', `system:serviceaccounts:${namespace}`, 'system:authenticated'],
+})
 
 /** Returns the decoded `data.token` of a Secret, or an empty string. */
 export const readSecretToken = ({ data }: Secret): string =>

@@ -3,6 +3,9 @@ import { findStatusCondition, isStatusConditionTrue } from '#api/meta/conditions
 import { parseTime } from '#base/time/time'
 import type { Pod } from '#protocol/objects'
 
+/** Whether the pod has succeeded or failed (`IsPodTerminal`). */
+export const isPodTerminal = ({ status }: Pod): boolean => status?.phase === 'Succeeded' || status?.phase === 'Failed'
+
 /** Whether the pod is neither in a terminal phase nor being deleted (`IsPodActive`). */
 export const isPodActive = ({ metadata, status }: Pod): boolean =>
   metadata.deletionTimestamp === undefined && status?.phase !== 'Succeeded' && status?.phase !== 'Failed'

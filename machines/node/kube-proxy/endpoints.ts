@@ -31,9 +31,6 @@ interface Candidate extends Endpoint {
   readonly zones: readonly string[] | undefined
   readonly nodes: readonly string[] | undefined
 }
-interface NodeHints {
-  readonly forNodes?: readonly { readonly name: string }[]
-}
 
 /**
  * Splits a Service port's usable endpoints by traffic policy.
@@ -84,7 +81,7 @@ function collectEndpoints(
         ready: conditions?.ready ?? true,
         servesTerminating: serving && conditions?.terminating === true,
         zones: hints?.forZones?.map(({ name }) => name),
-        nodes: (hints as NodeHints | undefined)?.forNodes?.map(({ name }) => name),
+        nodes: hints?.forNodes?.map(({ name }) => name),
       }
       const address = formatEndpoint(candidate)
       const previous = byAddress.get(address)

@@ -1,4 +1,7 @@
-/** Validation of ValidatingAdmissionPolicies and their bindings (pkg/apis/admissionregistration/validation). */
+/**
+ * Validation of ValidatingAdmissionPolicies and their bindings, and of the fields that mutating policies share
+ * (pkg/apis/admissionregistration/validation).
+ */
 
 import type { ApiObject, LabelSelector } from '#protocol/objects'
 import type { Features } from '../../versions/features.ts'

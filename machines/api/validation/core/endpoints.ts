@@ -99,21 +99,17 @@ function validateEndpoint(
     addInvalidFieldErrors(errors, `${field}.nodeName`, nodeName, validateDns1123Subdomain(nodeName))
   if (hostname !== undefined)
     addInvalidFieldErrors(errors, `${field}.hostname`, hostname, validateDns1123Label(hostname))
-  const { forZones, forNodes } = (endpoint as EndpointWithHints).hints ?? {}
+  const { forZones, forNodes } = endpoint.hints ?? {}
   validateHints(errors, `${field}.hints.forZones`, forZones, validateLabelValue)
   validateHints(errors, `${field}.hints.forNodes`, forNodes, validateDns1123Subdomain)
 }
 
-type Hints = readonly { readonly name: string }[]
-interface EndpointWithHints {
-  readonly hints?: { readonly forZones?: Hints; readonly forNodes?: Hints }
-}
 const MAX_HINTS = 8
 
 function validateHints(
   errors: ErrorList,
   field: string,
-  hints: Hints | undefined,
+  hints: readonly { readonly name: string }[] | undefined,
   validateName: (name: string) => readonly string[],
 ): void {
   const names = (hints ?? []).map(({ name }) => name)

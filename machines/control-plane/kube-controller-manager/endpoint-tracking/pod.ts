@@ -5,10 +5,10 @@
 
 import { isStatusConditionTrue } from '#api/meta/conditions'
 import { getOwnProperty } from '#base/collections/own-property'
+import { isPodTerminal } from '#client/controller/pod-utils'
 import type { core, Pod, Service } from '#protocol/objects'
 
 export const isPodReady = ({ status }: Pod): boolean => isStatusConditionTrue(status, 'Ready')
-const isPodTerminal = ({ status }: Pod): boolean => status?.phase === 'Succeeded' || status?.phase === 'Failed'
 export const isPodTerminating = ({ metadata }: Pod): boolean => metadata.deletionTimestamp !== undefined
 
 /** Whether the pod has an IP and is not in a terminal phase (`ShouldPodBeInEndpoints`). */

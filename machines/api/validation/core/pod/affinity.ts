@@ -37,7 +37,7 @@ export function validateAffinity(
     validatePodAffinity(errors, `${field}.podAntiAffinity`, affinity.podAntiAffinity)
 }
 
-/** ValidateNodeSelector */
+/** Ports `ValidateNodeSelector`. */
 export function checkNodeSelector(
   errors: ErrorList,
   field: string,

@@ -40,7 +40,10 @@ export function validateResizePolicies(errors: ErrorList, field: string, spec: c
   }
 }
 
-/** The caller validates the new pod first. The registry has already reverted changes to other fields. */
+/**
+ * The caller validates the new pod first. The registry has already reverted changes to other fields. If the pod cannot
+ * be resized at all, that error replaces those in `errors`.
+ */
 export function validatePodResize(errors: ErrorList, next: Pod, previous: Pod, features: Features): void {
   const refusal = explainUnresizable(next, previous, features)
   if (refusal !== undefined) {

@@ -13,16 +13,11 @@ import {
 } from '../../field-errors.ts'
 import { listContainers } from './list-containers.ts'
 
-interface PodResourceClaim {
-  readonly name?: string
-  readonly resourceClaimName?: string
-  readonly resourceClaimTemplateName?: string
-}
 const SOURCES = ['resourceClaimName', 'resourceClaimTemplateName'] as const
 
 export function validatePodResourceClaims(errors: ErrorList, field: string, spec: core.PodSpec): void {
   const names = new Set<string>()
-  for (const [i, claim] of ((spec.resourceClaims ?? []) as readonly PodResourceClaim[]).entries()) {
+  for (const [i, claim] of (spec.resourceClaims ?? []).entries()) {
     const childPath = `${field}.resourceClaims[${i}]`
     const { name = '' } = claim
     if (name === '') errors.push(fieldRequired(`${childPath}.name`))

@@ -52,18 +52,13 @@ export function validateSecurityContext(
   validateAppArmor(errors, `${field}.appArmorProfile`, context.appArmorProfile)
 }
 
-type PodSecurityContext = core.PodSecurityContext & {
-  readonly supplementalGroupsPolicy?: string
-  readonly seLinuxChangePolicy?: string
-}
-
 export function validatePodSecurityContext(
   errors: ErrorList,
   field: string,
   spec: core.PodSpec,
   features: Features,
 ): void {
-  const context: PodSecurityContext | undefined = spec.securityContext
+  const context = spec.securityContext
   if (context === undefined) return
   validateId(errors, `${field}.fsGroup`, context.fsGroup)
   validateId(errors, `${field}.runAsUser`, context.runAsUser)

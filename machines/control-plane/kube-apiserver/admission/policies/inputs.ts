@@ -1,7 +1,7 @@
 /** The values that the CEL expressions of admission policies and webhooks can read. */
+import { toServiceAccountUser } from '#api/authentication/service-account-token'
 import { CelAuthorizer } from '#api/cel/library/authorizer'
 import { toCelValue } from '#api/cel/values'
-import type { UserInfo } from '#protocol/api'
 import type { ApiObject } from '#protocol/objects'
 import { authorize } from '../../auth/authorization.ts'
 import { getResourceCache } from '../../watch-cache/watch-cache.ts'
@@ -28,17 +28,12 @@ export function createAuthorizer({ attempt, subresource, name, namespace }: Admi
   const { cache, resourceInfo, request } = attempt
   const requestResource = { group: resourceInfo.group, resource: resourceInfo.plural, subresource, namespace, name }
   return new CelAuthorizer(
-    (check, account) => authorize(cache, account === undefined ? request.user : toServiceAccountUser(account), check),
+    (check, account) =>
+      authorize(
+        cache,
+        account === undefined ? request.user : toServiceAccountUser(account.namespace, account.name),
+        check,
+      ),
     requestResource,
   )
 }
-const toServiceAccountUser = ({
-  namespace,
-  name,
-}: {
-  readonly namespace: string
-  readonly name: string
-}): UserInfo => ({
-  name: `system:serviceaccount:${namespace}:${name}`,
-  groups: ['system:serviceaccounts', `system:serviceaccounts:${namespace}`, 'system:authenticated'],
-})

@@ -43,8 +43,7 @@ function setHintsOnAllSlices(
 }
 
 /** Returns the Service's `trafficDistribution`. The API server refuses the values that its release lacks. */
-export const getTrafficDistribution = ({ spec }: Service): string | undefined =>
-  (spec as { trafficDistribution?: string }).trafficDistribution
+export const getTrafficDistribution = ({ spec }: Service): string | undefined => spec.trafficDistribution
 
 /**
  * Hints each ready endpoint to its own zone and, for PreferSameNode, to its own node. Without a traffic distribution,

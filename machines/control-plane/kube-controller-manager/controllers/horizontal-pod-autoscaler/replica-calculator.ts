@@ -18,11 +18,10 @@ export interface Tolerances {
   readonly scaleUp: number
 }
 export const getTolerances = ({ spec: { behavior } }: HorizontalPodAutoscaler): Tolerances => ({
-  scaleDown: parseTolerance(behavior?.scaleDown),
-  scaleUp: parseTolerance(behavior?.scaleUp),
+  scaleDown: parseTolerance(behavior?.scaleDown?.tolerance),
+  scaleUp: parseTolerance(behavior?.scaleUp?.tolerance),
 })
-function parseTolerance(rules: object = {}): number {
-  const { tolerance } = rules as { readonly tolerance?: string }
+function parseTolerance(tolerance: string | undefined): number {
   const quantity = tolerance === undefined ? undefined : parseQuantity(tolerance)
   return quantity === undefined ? DEFAULT_TOLERANCE : Number(quantity.nano) / 1e9
 }

@@ -1,6 +1,7 @@
 /** Finds the names of the unscheduled pods that use a claim (`findNonScheduledPodsByPVC`). */
 
 import { getPodClaims, podHasClaims } from '#api/storage/pod-claims'
+import { isPodTerminal } from '#client/controller/pod-utils'
 import { getObjectsInNamespace } from '#client/namespace-objects'
 import type { InformerCaches } from '#protocol/cache'
 import type { PersistentVolumeClaim as Claim, Pod } from '#protocol/objects'
@@ -14,8 +15,7 @@ export const findUnscheduledPodsForClaim = ({ metadata }: Claim, { pods }: Infor
 /** A memoized fold, because few pods are unscheduled even in a large namespace. */
 const UNSCHEDULED_PODS = new MemoizedTreeFold<Pod, readonly Pod[]>(
   [],
-  (pod) => (podHasClaims(pod) && !hasNode(pod) && !isTerminal(pod) ? [pod] : []),
+  (pod) => (podHasClaims(pod) && !hasNode(pod) && !isPodTerminal(pod) ? [pod] : []),
   (left, right) => (left.length === 0 ? right : right.length === 0 ? left : [...left, ...right]),
 )
 const hasNode = ({ spec }: Pod): boolean => (spec.nodeName ?? '') !== ''
-const isTerminal = ({ status }: Pod): boolean => status?.phase === 'Succeeded' || status?.phase === 'Failed'

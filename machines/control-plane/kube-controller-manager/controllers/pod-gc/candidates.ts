@@ -1,6 +1,7 @@
 /** Selects the pods that the pod garbage collector deletes (pkg/controller/podgc/gc_controller.go). */
 
 import { isStatusConditionTrue } from '#api/meta/conditions'
+import { isPodTerminal } from '#client/controller/pod-utils'
 import type { Node, Pod } from '#protocol/objects'
 import { MemoizedTreeFold, type SortedMap } from '#runtime/sorted-map'
 
@@ -20,12 +21,11 @@ const concatPods = (a: readonly Pod[], b: readonly Pod[]): readonly Pod[] => {
   if (a.length === 0) return b
   return b.length === 0 ? a : [...a, ...b]
 }
-const isTerminated = ({ status }: Pod): boolean => status?.phase === 'Succeeded' || status?.phase === 'Failed'
 const isTerminating = ({ metadata }: Pod): boolean => metadata.deletionTimestamp !== undefined
 
 const TERMINATED_PODS = new MemoizedTreeFold<Pod, readonly Pod[]>(
   NO_PODS,
-  (pod) => (isTerminated(pod) ? [pod] : NO_PODS),
+  (pod) => (isPodTerminal(pod) ? [pod] : NO_PODS),
   concatPods,
 )
 const TERMINATING_PODS = new MemoizedTreeFold<Pod, readonly Pod[]>(
@@ -88,4 +88,4 @@ export const findUncachedNodeNames = (
 
 const toCandidate = (pod: Pod): PodGcCandidate => ({ pod, isOrphaned: false })
 
-export const mustMarkPodFailed = ({ pod }: PodGcCandidate): boolean => !isTerminated(pod)
+export const mustMarkPodFailed = ({ pod }: PodGcCandidate): boolean => !isPodTerminal(pod)

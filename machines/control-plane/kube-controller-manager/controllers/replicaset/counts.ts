@@ -2,7 +2,7 @@
 
 import { type Labels, matchesLabelSet } from '#api/selectors/selector'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
-import { isPodActive, isPodAvailable, isPodReady } from '#client/controller/pod-utils'
+import { isPodActive, isPodAvailable, isPodReady, isPodTerminal } from '#client/controller/pod-utils'
 import type { Pod, ReplicaSet } from '#protocol/objects'
 import { SortedMap } from '#runtime/sorted-map'
 
@@ -61,8 +61,7 @@ const countPod = (pod: Pod, labels: Labels): CachedCounts =>
         fullyLabeled: matchesLabelSet(labels, pod.metadata.labels) ? 1 : 0,
         terminating: 0,
       }
-    : { ...ZERO_COUNTS, terminating: isFinished(pod) ? 0 : 1 }
-const isFinished = ({ status }: Pod): boolean => status?.phase === 'Succeeded' || status?.phase === 'Failed'
+    : { ...ZERO_COUNTS, terminating: isPodTerminal(pod) ? 0 : 1 }
 
 const addCounts = (a: CachedCounts, b: CachedCounts, sign: 1 | -1): CachedCounts => ({
   active: a.active + sign * b.active,
