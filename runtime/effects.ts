@@ -82,6 +82,8 @@ export interface SetTimerEffect {
   readonly key: string
   readonly afterMs: number
   readonly event: EventObject
+  /** The period of the ticks that the timer skips. See {@link withSkippedTicks}. */
+  readonly periodMs?: number
 }
 /** Cancels a timer. See {@link cancelTimer}. */
 export interface CancelTimerEffect {
@@ -278,6 +280,11 @@ export const setTimer = <E extends EventObject>(key: string, afterMs: number, ev
   afterMs,
   event,
 })
+/**
+ * Makes a timer stand for a tick every `periodMs` up to its due time, so that a loop can sleep while its result cannot
+ * change. An actor cannot see a fault such as a pause coming, so any fault brings the timer forward to its next tick.
+ */
+export const withSkippedTicks = (timer: SetTimerEffect, periodMs: number): SetTimerEffect => ({ ...timer, periodMs })
 /** Cancels this actor's timer with the given key, if it exists. */
 export const cancelTimer = (key: string): CancelTimerEffect => ({ do: 'cancel', key })
 /**

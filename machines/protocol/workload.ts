@@ -346,6 +346,11 @@ export interface CniConfigured {
   readonly ipamBlocks?: readonly string[]
 }
 
+/** Like `container.inspect`, but is answered only once the main process no longer runs. */
+export interface ContainerWaitRequest {
+  readonly type: 'container.wait'
+}
+
 export interface ContainerProtocol {
   readonly machine: 'container'
   readonly input: ContainerInput
@@ -360,7 +365,7 @@ export interface ContainerProtocol {
     | Packet
   readonly calls:
     | Exchange<ContainerExecRequest | ContainerTerminalInput, CriResponse | CriErrorResponse>
-    | Exchange<ContainerInspectRequest, ContainerInspectResponse>
+    | Exchange<ContainerInspectRequest | ContainerWaitRequest, ContainerInspectResponse>
     | Exchange<LogRequest, LogResponse>
     | Exchange<ProbeRequest, ProbeResponse>
     | Exchange<HttpRequest, HttpResponse>

@@ -21,7 +21,7 @@ import {
   setNetworkDelay,
 } from './faults.ts'
 import { terminateActor } from './lifecycle.ts'
-import { enqueueMessage } from './scheduling.ts'
+import { enqueueMessage, resumeSkippedTicks } from './scheduling.ts'
 import type { ActorSystemState, HostState } from './state.ts'
 
 export type ExternalOperation =
@@ -118,6 +118,7 @@ export function applyExternalOperation(state: ActorSystemState, operation: Exter
       return {}
     default:
       applyFault(state, operation)
+      resumeSkippedTicks(state)
       return {}
   }
 }

@@ -20,6 +20,9 @@ export interface EventQueueItem {
   readonly link: string
   /** The `startSeq` of the intended receiver, or 0 for any incarnation. A mismatch makes the item a dead letter. */
   readonly receiverStartSeq: number
-  /** For a disk sync, the write count that becomes durable. For a health check, the ID of the outage. */
+  /**
+   * For a disk sync, the write count that becomes durable. For a health check, the ID of the outage. For a timer, the
+   * period of the ticks that it skips, or 0.
+   */
   readonly upTo: number
 }

@@ -1,6 +1,6 @@
 /** Adds messages, timers and runtime notices to the event queue. */
 import type { EventObject } from 'xstate'
-import { type Address, mixHashes } from '../contract.ts'
+import { type Address, mixHashes, type SetTimerEffect } from '../contract.ts'
 import {
   getProcessNetworkLink,
   type ProcessNetworkLink,
@@ -8,7 +8,14 @@ import {
   roundToMicroseconds,
 } from '../network.ts'
 import type { EventQueueItem } from './queue-item.ts'
-import { type ActorRecord, type ActorSystemState, type ActorTimer, type DisconnectNotice, NO_TIMERS } from './state.ts'
+import {
+  type ActorRecord,
+  type ActorSystemState,
+  type ActorTimer,
+  type DisconnectNotice,
+  getWritableActor,
+  NO_TIMERS,
+} from './state.ts'
 
 /** A message between actors. `number` is the ID of its call or stream, if any. */
 export interface ActorMessage {
@@ -93,14 +100,46 @@ export function scheduleTimer(
   state: ActorSystemState,
   address: Address,
   actor: ActorRecord,
-  timer: Omit<LocalItemOptions, 'seq'>,
+  timer: Omit<SetTimerEffect, 'do'>,
 ): void {
-  const { key, afterMs, event } = timer
+  const { key, event, periodMs = 0 } = timer
+  // The actor may have decided to skip ticks on information from before the fault.
+  const skipsTicks = periodMs > 0 && state.now - state.lastFaultAt > periodMs
+  const afterMs = periodMs === 0 || skipsTicks ? timer.afterMs : getDelayToNextTickMs(timer.afterMs, periodMs)
   if (Number.isNaN(afterMs)) throw new Error(`Timer "${key}" has an invalid delay: NaN`)
   unscheduleTimer(state, actor, key)
-  const item = createLocalQueueItem(state, 'timer', address, { seq: state.seq++, key, afterMs, event }, actor)
+  const item = createLocalQueueItem(
+    state,
+    'timer',
+    address,
+    { seq: state.seq++, key, afterMs, event, upTo: skipsTicks ? periodMs : 0 },
+    actor,
+  )
   actor.timers = [...actor.timers, item]
   state.eventQueue.add(item)
+}
+
+const getDelayToNextTickMs = (afterMs: number, periodMs: number): number =>
+  roundToMicroseconds(afterMs) % periodMs || Math.min(afterMs, periodMs)
+
+/** Brings each timer that skips ticks forward to its next tick. */
+export function resumeSkippedTicks(state: ActorSystemState): void {
+  const { now, cause } = state
+  if (state.lastFaultAt === now) return
+  state.lastFaultAt = now
+  for (const [address, actor] of state.actors)
+    for (const timer of actor.timers) {
+      const { key, event, due, upTo: periodMs } = timer
+      if (periodMs === 0 || due - now < periodMs) continue
+      state.cause = timer.cause
+      scheduleTimer(state, address, getWritableActor(state, address, state.actors.get(address) ?? actor), {
+        key,
+        event,
+        afterMs: due - now,
+        periodMs,
+      })
+    }
+  state.cause = cause
 }
 
 export function unscheduleTimer(state: ActorSystemState, actor: ActorRecord, key: string): void {

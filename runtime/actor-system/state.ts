@@ -179,6 +179,8 @@ export interface ActorSystemState {
   readonly externalChannels: Map<number, ExternalChannel>
   /** Whether any host's clock was ever skewed. If not, reading the time skips the host lookup. */
   skewed: boolean
+  /** The virtual time of the last operation that injected or ended a fault. */
+  lastFaultAt: number
   /** The immutable data of the `FaultScheduler`. Undefined until the first fault. */
   faultSchedule: unknown
   /** Whether the `FaultScheduler` sees each message between processes. */
@@ -222,6 +224,7 @@ export const createSystemState = (
   externalHandlers: new Map(),
   externalChannels: new Map(),
   skewed: false,
+  lastFaultAt: -Infinity,
   faultSchedule: undefined,
   interceptsMessages: false,
   pendingChoices: [],

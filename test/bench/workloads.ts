@@ -30,6 +30,8 @@ export const WORKLOADS = new Map<string, () => number | Promise<number> | [elaps
   ['idle-10', () => measureIdle({ nodes: 10 }, '1h')],
   ['idle-10-ha', () => measureIdle({ nodes: 10, controlPlanes: 3 }, '1h')],
   ['idle-100', () => measureIdle({ nodes: 100 }, '30m')],
+  ['idle-day', () => measureIdleDay({})],
+  ['idle-day-no-election', () => measureIdleDay({ leaderElect: false })],
   ['fork', measureForks],
   ['scenario-tests-20', () => measureScenarioTests(20)],
   ['faults-500', () => measureFaultRuns(500)],
@@ -102,13 +104,27 @@ function measureIdle(options: Partial<ClusterOptions>, duration: Duration): numb
   return measure(() => cluster.run(duration))
 }
 
+/** Returns a cluster with ten available pods that have readiness and liveness probes. */
+export function createProbedCluster(options: Partial<ClusterOptions>): Cluster {
+  const cluster = createCluster(options)
+  const probe = { httpGet: { path: '/', port: 80 } }
+  cluster.apply(deployment('web', 10, {}, { readinessProbe: probe, livenessProbe: probe }))
+  cluster.runUntil(() => cluster.deployment('web').available)
+  return cluster
+}
+
+function measureIdleDay(options: Partial<ClusterOptions>): number {
+  const cluster = createProbedCluster(options)
+  return measure(() => cluster.run('24h'))
+}
+
 function measureForks(): number {
   const cluster = createLargeCluster({ nodes: 20 })
   measureRollout(cluster, 1_000)
   return measure(() => Array.from({ length: 100 }, () => cluster.fork()))
 }
 
-const deployment = (name: string, replicas: number, resources = {}) => ({
+const deployment = (name: string, replicas: number, resources = {}, probes = {}) => ({
   apiVersion: 'apps/v1',
   kind: 'Deployment',
   metadata: { name, namespace: 'default' },
@@ -117,7 +133,7 @@ const deployment = (name: string, replicas: number, resources = {}) => ({
     selector: { matchLabels: { app: name } },
     template: {
       metadata: { labels: { app: name } },
-      spec: { containers: [{ name: 'web', image: 'nginx', resources }] },
+      spec: { containers: [{ name: 'web', image: 'nginx', resources, ...probes }] },
     },
   },
 })

@@ -1,14 +1,17 @@
 /**
  * Runs one probe of one container (pkg/kubelet/prober/worker.go). The ticker starts at the pod's first sync and
  * survives container restarts. The pod worker is notified when the success or failure threshold is reached.
+ * Unlike upstream, the worker skips the probes that are known to succeed again.
  */
 import { setup } from 'xstate'
 import type { CriErrorResponse, CriResponse, ProbeResponse } from '#protocol/cri'
 import type { ProbeResultUpdate, ProbeWorkerInput, ProbeWorkerProtocol } from '#protocol/kubelet'
 import { toObjectReference } from '#protocol/objects'
-import { containerActor } from '#protocol/workload'
+import { type ContainerInspectResponse, containerActor } from '#protocol/workload'
 import {
   type CallLostEvent,
+  call,
+  cancelTimer,
   closeChannel,
   createActionHelpers,
   deriveRandom,
@@ -16,15 +19,19 @@ import {
   initialContext,
   type ProtocolEvent,
   send,
+  setTimer,
+  withSkippedTicks,
 } from '#runtime/contract'
 import { getContainerFieldPath } from './pod/runtime-state.ts'
 import {
+  getDelayToLastSteadyTickMs,
   getDelayToNextProbeMs,
   getLastProbeTickTime,
   getProbeSpec,
   hasProbedContainerExited,
   INITIAL_PROBE_RESULTS,
   INITIAL_PROBE_STATE,
+  isProbeSteady,
   isWithinInitialProbeDelay,
   type ProbeState,
   recordProbeResult,
@@ -42,11 +49,19 @@ import {
   sendProbeRequest,
   shouldProbeRedial,
 } from './probe/prober.ts'
+import { parseContainerId } from './status/container-statuses.ts'
 
 interface ProbeWorkerContext extends ProbeWorkerInput, ProbeState {
   readonly podIP: string
 }
-type Events = ProtocolEvent<ProbeWorkerProtocol> | CriResponse | CriErrorResponse | ProbeResponse | CallLostEvent
+type Events =
+  | ProtocolEvent<ProbeWorkerProtocol>
+  | CriResponse
+  | CriErrorResponse
+  | ProbeResponse
+  | ContainerInspectResponse
+  | CallLostEvent
+  | { readonly type: 'probe.due' }
 
 const { update, effect, updateWithEffects, when, delay } = createActionHelpers<
   ProbeWorkerContext,
@@ -64,6 +79,9 @@ const toProbeOutcome = (context: ProbeWorkerContext, event: { readonly type: str
   (event.type.startsWith('xstate.after')
     ? getProbeTimeoutOutcome(getProbeTarget(context))
     : evaluateProbeResponse(getProbeTarget(context), event as CallLostEvent))
+const isProbingSameContainer = (context: ProbeWorkerContext): boolean =>
+  shouldProbeContainer(context, context.kind) &&
+  parseContainerId(context.containerStatus?.containerID) === context.containerId
 const PROBE_KIND_LABELS = { liveness: 'Liveness', readiness: 'Readiness', startup: 'Startup' } as const
 
 const recordUnhealthyEvent = ({ parts, pod, container, kind }: ProbeWorkerContext, { result, output }: ProbeOutcome) =>
@@ -111,6 +129,12 @@ export const probeWorkerMachine = setup({
     'immediate probe is queued': when(
       (context) => context.rerunRequested && shouldProbeContainer(context, context.kind),
     ),
+    'success will repeat': when(
+      (context, _, { at }) => isProbeSteady(context, getProbeSpec(context), at) && isProbingSameContainer(context),
+    ),
+    'same container is running': when('container.statusUpdated', (context, { status, deleting }) =>
+      isProbingSameContainer({ ...context, containerStatus: status, deleting }),
+    ),
     'probe succeeded': when((context, event) => toProbeOutcome(context, event).result === 'success'),
     'probe retries connection': when((context, event) => shouldProbeRedial(getProbeTarget(context), event)),
     'probe errored': when((context, event) => toProbeOutcome(context, event).result === 'error'),
@@ -122,13 +146,7 @@ export const probeWorkerMachine = setup({
       deleting,
     })),
     'start ticker': update((_, __, { at }) => ({ tickedAt: at })),
-    'advance ticker': update((context, _, { at }) => ({
-      tickedAt:
-        context.tickedAt +
-        Math.max(1, Math.floor((at - context.tickedAt) / getProbePeriodMs(getProbeSpec(context)))) *
-          getProbePeriodMs(getProbeSpec(context)),
-    })),
-    'skip elapsed ticks': update(({ tickedAt, ...spec }, _, { at }) => ({
+    'advance ticker': update(({ tickedAt, ...spec }, _, { at }) => ({
       tickedAt: getLastProbeTickTime(tickedAt, getProbeSpec(spec), at),
     })),
     'reset ticker': update((_, __, { at }) => ({ tickedAt: at })),
@@ -138,7 +156,7 @@ export const probeWorkerMachine = setup({
       sendResult(context, context.containerId, 'failure'),
     ]),
     'track current container': updateWithEffects((context) => {
-      const change = { ...resetProbeForNewContainer(context), rerunRequested: false }
+      const change = { ...resetProbeForNewContainer(context), rerunRequested: false, steadyUntil: 0 }
       const { containerId } = change
       if (containerId === undefined || context.kind === 'liveness') return [change, []]
       const initialResult = INITIAL_PROBE_RESULTS[context.kind]
@@ -150,6 +168,18 @@ export const probeWorkerMachine = setup({
         container: containerActor.at(getAddressHost(self), context.containerId),
       }),
     ),
+    'sleep while success repeats': effect((context, _, { self, at }) => {
+      const probe = getProbeSpec(context)
+      const timer = setTimer('steady', getDelayToLastSteadyTickMs(context, probe, at), { type: 'probe.due' })
+      return [
+        withSkippedTicks(timer, getProbePeriodMs(probe)),
+        call(containerActor.at(getAddressHost(self), context.containerId), { type: 'container.wait' }, 'exit'),
+      ]
+    }),
+    'stop sleeping': updateWithEffects(() => [{ steadyUntil: 0 }, [cancelTimer('steady'), closeChannel('exit')]]),
+    'store steady time': update('probe.response', (_, { steadyForMs = 0 }, { at }) => ({
+      steadyUntil: at + steadyForMs,
+    })),
     'cancel request': effect(() => closeChannel('probe')),
     'count a success': updateWithEffects((context) => {
       const change = recordProbeResult(context, 'success', getProbeSpec(context), context.kind)
@@ -192,6 +222,7 @@ export const probeWorkerMachine = setup({
       description: 'No running container currently needs this probe.',
       always: [
         { guard: 'immediate probe is queued', target: 'probing', actions: 'reset ticker' },
+        { guard: 'success will repeat', target: 'steady' },
         { guard: 'container needs probing', target: 'waiting' },
       ],
       on: {
@@ -201,7 +232,7 @@ export const probeWorkerMachine = setup({
             target: 'probing',
             actions: ['store container status', 'reset ticker'],
           },
-          { actions: ['store container status', 'skip elapsed ticks'] },
+          { actions: ['store container status', 'advance ticker'] },
         ],
       },
     },
@@ -228,6 +259,26 @@ export const probeWorkerMachine = setup({
         ],
       },
     },
+    steady: {
+      description:
+        'The probe would succeed at each tick. The worker sleeps until the container exits or its health changes, or a fault occurs.',
+      entry: 'sleep while success repeats',
+      exit: 'stop sleeping',
+      on: {
+        'probe.due': { target: 'probing', actions: 'advance ticker' },
+        'container.inspected': { target: 'idle', actions: 'advance ticker' },
+        'call.lost': { target: 'idle', actions: 'advance ticker' },
+        'container.statusUpdated': [
+          {
+            guard: 'immediate probe requested',
+            target: 'probing',
+            actions: ['store container status', 'reset ticker'],
+          },
+          { guard: 'same container is running', actions: 'store container status' },
+          { target: 'idle', actions: ['store container status', 'advance ticker'] },
+        ],
+      },
+    },
     probing: {
       entry: ['track current container', 'probe'],
       on: {
@@ -241,7 +292,7 @@ export const probeWorkerMachine = setup({
         ],
         'probe.response': [
           { guard: 'probe retries connection' },
-          { guard: 'probe succeeded', target: 'idle', actions: 'count a success' },
+          { guard: 'probe succeeded', target: 'idle', actions: ['count a success', 'store steady time'] },
           { target: 'idle', actions: 'count a failure' },
         ],
         'cri.failed': [

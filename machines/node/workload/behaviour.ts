@@ -86,6 +86,12 @@ export function getContainerHealth(
   return current
 }
 
+/** Returns the time from `ageMs` until a container's health can next change, or Infinity. */
+export function getTimeToHealthChangeMs({ health = [], readyAfterMs }: ResolvedImageBehaviour, ageMs: number): number {
+  const changesMs = [readyAfterMs, ...health.map(({ afterMs }) => afterMs)]
+  return Math.min(...changesMs.filter((afterMs) => afterMs > ageMs)) - ageMs
+}
+
 /** Returns the status of an HTTP request, or undefined if the container does not listen on the port. */
 export function getServedHttpStatus(
   { serves }: ResolvedImageBehaviour,

@@ -9,6 +9,7 @@ import { type ContainerUsage, type ContainerUsageChanged, NO_MEMORY_OR_DISK_USAG
 import type {
   ContainerExitStatus,
   ContainerInput,
+  ContainerInspectResponse,
   LogAppended,
   LogLine,
   LogResponse,
@@ -76,6 +77,8 @@ export interface ContainerContext extends Omit<ContainerInput, 'behaviours' | 'v
   readonly execs: Readonly<Record<string, PendingContainerCaller>>
   /** The probes that another container or host must answer, by the address of their network client. */
   readonly probes: Readonly<Record<Address, PendingContainerCaller>>
+  /** The pending `container.wait` calls, by caller. */
+  readonly exitWaiters: Readonly<Record<Address, CallId<ContainerInspectResponse>>>
   readonly log: readonly LogLine[]
   /** The stream on which the logging agent follows the log. */
   readonly logStream?: CallId<LogAppended | LogResponse> | undefined
@@ -108,6 +111,7 @@ export function createContainerContext(containerInput: ContainerInput, at: numbe
     usage: undefined,
     execs: {},
     probes: {},
+    exitWaiters: {},
     log: [],
     exit: undefined,
     ...input,

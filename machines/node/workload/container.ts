@@ -189,6 +189,12 @@ export const containerMachine = setup({
     'respond with container status': effect((context, _, { from, call }) =>
       respond(from, call, createInspectResponse(context)),
     ),
+    'store exit waiter': update('container.wait', ({ exitWaiters }, _, { from, call }) => ({
+      exitWaiters: { ...exitWaiters, [from]: call },
+    })),
+    'respond to exit waiters': effect((context) =>
+      Object.entries(context.exitWaiters).map(([from, call]) => respond(from, call, createInspectResponse(context))),
+    ),
     'respond with container log': effect((context, _, { from, call, at }) =>
       respond(from, call, { type: 'log.response', lines: getContainerLog(context, at) }),
     ),
@@ -221,6 +227,10 @@ export const containerMachine = setup({
     'limits.changed': { actions: 'update resource limits' },
     'usage.request': { actions: 'repeat usage report' },
     'container.inspect': { actions: 'respond with container status' },
+    'container.wait': [
+      { guard: 'main process is running', actions: 'store exit waiter' },
+      { actions: 'respond with container status' },
+    ],
     'log.follow': { actions: ['store log stream', 'stream the log'] },
     'log.due': { actions: 'stream the log' },
     'log.request': { actions: 'respond with container log' },
@@ -351,7 +361,13 @@ export const containerMachine = setup({
     },
     exited: {
       description: 'The shim keeps the exit status until the runtime deletes the container.',
-      entry: ['cancel program timers', 'stop component', 'report container exited', 'report changed usage'],
+      entry: [
+        'cancel program timers',
+        'stop component',
+        'report container exited',
+        'report changed usage',
+        'respond to exit waiters',
+      ],
       on: { 'container.delete': 'deleted' },
     },
     deleted: { type: 'final' },

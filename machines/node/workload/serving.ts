@@ -24,7 +24,7 @@ import {
   setTimer,
 } from '#runtime/contract'
 import { listPortGaps, recordContainerSimulationGap } from './assumptions.ts'
-import { getContainerHealth, getServedHttpStatus } from './behaviour.ts'
+import { getContainerHealth, getServedHttpStatus, getTimeToHealthChangeMs } from './behaviour.ts'
 import {
   applyShellResult,
   type ContainerContext,
@@ -69,8 +69,21 @@ export function handleContainerProbe(
     return [{ ...change, ...pending }, [effects, request].flat()]
   }
   const reply = toProbeResponse(probe.kind, response)
-  return [change, reply === undefined ? effects : [...effects, respond(caller.from, caller.call, reply)]]
+  if (reply === undefined) return [change, effects]
+  return [change, [...effects, respond(caller.from, caller.call, withSteadyTime(context, reply, at))]]
 }
+
+/** Keeps the time finite, for traces in JSON. */
+const MAX_STEADY_MS = 86_400_000
+
+/** A profile's response depends only on the container's age. A script's may change with anything that it does. */
+function withSteadyTime({ program, startedAt }: ContainerContext, reply: ProbeResponse, at: number): ProbeResponse {
+  if (reply.error !== undefined || !isServedByProfile(program)) return reply
+  return { ...reply, steadyForMs: Math.min(getTimeToHealthChangeMs(program.behaviour, at - startedAt), MAX_STEADY_MS) }
+}
+
+const isServedByProfile = ({ runs, profile }: ContainerContext['program']): boolean =>
+  runs !== 'script' || profile.serves !== undefined
 
 /** The kubelet's loopback interface is also that of pods on the host network. */
 const isOwnHost = ({ network }: ContainerContext, host: string | undefined): boolean =>
@@ -237,13 +250,12 @@ function handleConnection(
   path: string,
   at: number,
 ): readonly [Partial<ContainerContext>, ConnectionOutcome, readonly Effect[]] {
-  const { runs, profile, behaviour } = context.program
+  const { profile, behaviour } = context.program
   const notes = recordContainerSimulationGap(context.config, listPortGaps(context, port))
   const isUnhealthy =
     (profile.readyAfterMs ?? profile.health) !== undefined &&
     getContainerHealth(behaviour, at - context.startedAt) !== 'healthy'
-  if (runs !== 'script' || profile.serves !== undefined || isUnhealthy)
-    return [{}, respondByProfile(context, port, path, at), notes]
+  if (isServedByProfile(context.program) || isUnhealthy) return [{}, respondByProfile(context, port, path, at), notes]
   const [shell, result, served] = connectToShellPort(getCurrentShellState(context, at), at, port, path)
   const [change, shellEffects] = applyShellResult(context, [shell, result], at)
   const effects = shellEffects as readonly Effect[]

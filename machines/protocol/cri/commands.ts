@@ -64,6 +64,8 @@ export interface ProbeResponse {
   readonly body?: string
   /** The gRPC health status: SERVING succeeds. */
   readonly serving?: 'SERVING' | 'NOT_SERVING' | 'SERVICE_UNKNOWN' | 'UNIMPLEMENTED'
+  /** For how long the same probe would get the same response, unless the container exits. Undefined if unknown. */
+  readonly steadyForMs?: number
   /** The connection error, such as `connection refused`, `connection reset by peer` or `EOF`. */
   readonly error?: string
 }

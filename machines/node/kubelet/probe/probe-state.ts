@@ -20,6 +20,8 @@ export interface ProbeState {
   readonly tickedAt: number
   /** Whether an immediate probe was requested while another was in flight. */
   readonly rerunRequested: boolean
+  /** Until when the last probe's success is known to repeat, in ms since the epoch. */
+  readonly steadyUntil: number
 }
 export const INITIAL_PROBE_STATE: Omit<ProbeState, 'tickedAt'> = {
   containerStatus: undefined,
@@ -30,6 +32,7 @@ export const INITIAL_PROBE_STATE: Omit<ProbeState, 'tickedAt'> = {
   consecutiveResults: 0,
   onHold: false,
   rerunRequested: false,
+  steadyUntil: 0,
 }
 
 type ProbeSelector = Pick<ProbeWorkerInput, 'container' | 'kind'>
@@ -58,12 +61,29 @@ export const hasProbedContainerExited = ({ containerStatus, containerId, reporte
   containerStatus?.state?.running === undefined &&
   reportedResult !== 'failure'
 
-/**
- * Returns the time of the last probe tick at or before `at`. Used to discard ticks that elapsed while there was nothing
- * to probe.
- */
+/** Timers are rounded to microseconds, so one may fire just before its tick. */
+const ROUNDING_MS = 0.001
+
+/** Returns the time of the last probe tick at or before `at`. */
 export const getLastProbeTickTime = (tickedAt: number, probe: core.Probe, at: number): number =>
-  tickedAt + Math.floor((at - tickedAt) / getProbePeriodMs(probe)) * getProbePeriodMs(probe)
+  tickedAt + Math.floor((at + ROUNDING_MS - tickedAt) / getProbePeriodMs(probe)) * getProbePeriodMs(probe)
+
+/**
+ * Returns the time in ms until the last tick that is known to succeed. That tick is probed, so that a change is never
+ * missed by the latency of a probe.
+ */
+export function getDelayToLastSteadyTickMs(state: ProbeState, probe: core.Probe, at: number): number {
+  const periodMs = getProbePeriodMs(probe)
+  const nextMs = getDelayToNextProbeMs(state, probe, at)
+  return nextMs + Math.max(0, Math.floor((state.steadyUntil - at - nextMs) / periodMs)) * periodMs
+}
+
+/** Whether further successes would change nothing, and at least one probe could be skipped. */
+export const isProbeSteady = (state: ProbeState, probe: core.Probe, at: number): boolean =>
+  state.reportedResult === 'success' &&
+  state.consecutiveResults >= (probe.successThreshold ?? 1) &&
+  state.steadyUntil - at >= 2 * getProbePeriodMs(probe) &&
+  getDelayToNextProbeMs(state, probe, at) > 0
 
 /** Returns the time in ms until the next tick after `initialDelaySeconds`. A missed tick is due immediately. */
 export function getDelayToNextProbeMs(
@@ -73,7 +93,8 @@ export function getDelayToNextProbeMs(
 ): number {
   const period = getProbePeriodMs(probe)
   const startedAt = parseTime(containerStatus?.state?.running?.startedAt ?? '')
-  let tick = tickedAt + period
+  // A ticker does not stall when the clock is set back.
+  let tick = Math.min(tickedAt, getLastProbeTickTime(tickedAt, probe, at)) + period
   const delay = (probe.initialDelaySeconds ?? 0) * 1_000
   const earliestAt = containerStatus?.state?.running === undefined ? at : startedAt + delay
   if (tick < earliestAt) tick += Math.ceil((earliestAt - tick) / period) * period

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { getProcessAddress } from '#runtime/actor-system/scheduling'
-import { cancelTimer, send, setTimer, spawn, stop } from '#runtime/contract'
+import { cancelTimer, send, setTimer, spawn, stop, withSkippedTicks } from '#runtime/contract'
 import { RuntimeHarness } from '#test/support/systems/runtime-harness'
 
 const TICK = { type: 'tick' }
@@ -108,4 +108,34 @@ test('cancelling a timer or stopping an actor does not affect a fork', () => {
   expect(harness.receivedTypes('one/a')).toEqual([])
   expect(JSON.stringify(fork.snapshot('one/a')?.context)).toContain('tick')
   expect(fork.internals.actors.get('one/a')?.children).toEqual(new Set(['part/a']))
+})
+
+describe('a timer that skips ticks', () => {
+  const TIMER = withSkippedTicks(setTimer('t', 97, TICK), 10)
+  const injectFault = (harness: RuntimeHarness): RuntimeHarness => {
+    harness.system.operate({ op: 'slowDisk', host: 'b', ms: 5 })
+    return harness
+  }
+  const listTicks = (harness: RuntimeHarness) =>
+    harness
+      .wait(500)
+      .received('one/a')
+      .map(({ at }) => at)
+
+  test('fires only at its due time', () => {
+    expect(listTicks(createHarness().perform('one/a', TIMER))).toEqual([97])
+  })
+  test.each([
+    [36, 37],
+    [37, 47],
+    [96, 97],
+  ])('is brought forward by a fault at %i ms to the tick at %i ms', (faultMs, tickMs) => {
+    expect(listTicks(injectFault(createHarness().perform('one/a', TIMER).wait(faultMs)))).toEqual([tickMs])
+  })
+  test.each([
+    [10, 17],
+    [11, 108],
+  ])('that is set %i ms after a fault fires at %i ms', (delayMs, tickMs) => {
+    expect(listTicks(injectFault(createHarness()).wait(delayMs).perform('one/a', TIMER))).toEqual([tickMs])
+  })
 })

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest'
+import { getDelayToNextProbeMs } from '#node/kubelet/probe/probe-state'
 import { probeWorkerMachine } from '#node/kubelet/probe-worker'
 import type { ProbeKind } from '#protocol/kubelet'
 import type { core } from '#protocol/objects'
@@ -182,6 +183,40 @@ describe('results', () => {
     expect(once.effectsOfType('send')).toHaveLength(1)
     expect(once.after('next probe tick', atSeconds(4)).on(execSuccess).effectsOfType('send')).toHaveLength(0)
   })
+})
+
+describe('a success that will repeat', () => {
+  const HTTP = { exec: undefined as never, httpGet: { port: 80 } }
+  const succeed = (steadyForMs: number, probe: core.Probe = {}, statusCode = 200) =>
+    startProbeWorker('readiness', { ...HTTP, ...probe })
+      .on(statusEvent(containerStatus('a'), { trigger: true }))
+      .on({ type: 'probe.response', statusCode, steadyForMs }, atSeconds(0.5))
+
+  test('sleeps until the last tick before the response can change', () => {
+    const actor = succeed(60_000)
+    expect(actor.effectsOfType('setTimer')).toMatchObject([{ afterMs: 59_500, periodMs: 2_000 }])
+    expect(actor.on(statusEvent(containerStatus('a'))).state).toBe('steady')
+    expect(actor.on({ type: 'probe.due' }, atSeconds(60)).state).toBe('probing')
+    expect(actor.on(statusEvent(containerStatus('a'), { trigger: true })).state).toBe('probing')
+  })
+  test('does not sleep after a failure, below successThreshold or for less than two periods', () => {
+    expect(succeed(60_000, {}, 500).state).toBe('waiting')
+    expect(succeed(60_000, { successThreshold: 2 }).state).toBe('waiting')
+    expect([succeed(3_999).state, succeed(4_000).state]).toEqual(['waiting', 'steady'])
+  })
+  test.each([{ type: 'container.inspected' }, callLostEvent('exit'), statusEvent(containerStatus('b'))])(
+    'resumes at the next tick after $type',
+    (event) => {
+      const actor = succeed(60_000).on(event, atSeconds(31))
+      expect([actor.state, actor.context.tickedAt]).toEqual(['waiting', atSeconds(30).at])
+    },
+  )
+})
+
+test('keeps probing when the clock is set back', () => {
+  const actor = startProbeWorker('liveness').on(statusEvent(containerStatus('a')))
+  const state = actor.context
+  expect(getDelayToNextProbeMs(state, { periodSeconds: 2 }, atSeconds(-0.5).at)).toBe(500)
 })
 
 expectFullCoverage(probeWorkerMachine)

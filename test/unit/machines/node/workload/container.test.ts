@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { containerMachine } from '#node/workload/container'
-import type { ContainerConfig, CriResponse, ExecResult } from '#protocol/cri'
+import type { ContainerConfig, CriResponse, ExecResult, ProbeResponse } from '#protocol/cri'
 import type { ContainerInput, ImageBehaviour } from '#protocol/workload'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import { createTestPacket, getPacketOutcome } from '#test/support/packets'
@@ -66,7 +66,7 @@ describe('a container with the default behaviour', () => {
       startContainer()
         .on({ ...probe, kind: 'tcp' }, fromKubelet)
         .effectsOfType('respond')[0]?.event,
-    ).toEqual({ type: 'probe.response' })
+    ).toEqual({ type: 'probe.response', steadyForMs: 86_400_000 })
     expect(
       startContainer()
         .on({ ...probe, kind: 'grpc' }, fromKubelet)
@@ -344,6 +344,27 @@ test('an unstarted container accepts volume changes and deletion, and refuses co
   ).toMatchObject({
     status: 0,
   })
+})
+
+test('a probe response says how long it holds, unless a script gave it', () => {
+  const getSteadyForMs = (actor: ReturnType<typeof startContainer>, ageMs: number) =>
+    (
+      actor.on(probe, { ...fromKubelet, at: at + ageMs }).effectsOfType('respond')[0]?.event as
+        | ProbeResponse
+        | undefined
+    )?.steadyForMs
+  const actor = startContainer({}, [{ image: 'app:*', health: [{ afterMs: 9_000, is: 'failing' }] }])
+  expect([8_999, 9_000].map((ageMs) => getSteadyForMs(actor, ageMs))).toEqual([1, 86_400_000])
+  expect(getSteadyForMs(startContainer({ command: ['sh', '-c', 'server; sleep 1'] }), 0)).toBeUndefined()
+})
+
+test('container.wait is answered once the main process has exited', () => {
+  const waiting = startContainer().on({ type: 'container.wait' }, fromKubelet)
+  expect(waiting.effects).toEqual([])
+  const exited = waiting.on(stop(0))
+  const response = { to: fromKubelet.from, call: 7, event: { state: 'EXITED' } }
+  expect(exited.effectsOfType('respond')).toMatchObject([response])
+  expect(exited.on({ type: 'container.wait' }, fromKubelet).effectsOfType('respond')).toMatchObject([response])
 })
 
 test('container.inspect returns the current state', () => {

@@ -1,0 +1,167 @@
+/** Runs generated scenarios with and without the shortcuts of docs/decisions/0028-steady-probes-sleep.md, and compares the runs. */
+import assert from 'node:assert/strict'
+import fc from 'fast-check'
+import type { Cluster } from '#cluster/cluster'
+import type { ClusterOptionsInput } from '#cluster/options/options'
+import { isReady } from '#cluster/queries/views'
+import type { Fault } from '#faults/kinds'
+import { generateRandomFaults, listApplicableFaultKinds } from '#faults/random'
+import { probeWorkerMachine } from '#node/kubelet/probe-worker'
+import type { Pod } from '#protocol/objects'
+import { createActionHelpers } from '#runtime/contract'
+import { executeScenario, scenario } from '#testing/scenario/scenario'
+
+const { constant, constantFrom: pick, record } = fc
+const milliseconds = (min: number, max: number) => fc.integer({ min, max })
+const NAMES = ['a', 'b'] as const
+const SCRIPT_MS = 180_000
+
+const probe = fc
+  .tuple(
+    pick({ httpGet: { port: 80 } }, { tcpSocket: { port: 80 } }, { grpc: { port: 80 } }),
+    record({
+      periodSeconds: pick(1, 3, 10),
+      timeoutSeconds: pick(1, 5),
+      failureThreshold: pick(1, 3),
+      initialDelaySeconds: pick(0, 7),
+    }),
+  )
+  .map(([handler, timing]) => ({ ...handler, ...timing }))
+const healthChange = record({
+  afterMs: milliseconds(20_000, 150_000),
+  is: pick('healthy', 'failing', 'unresponsive', 'connection-refused'),
+})
+const template = record({
+  readinessProbe: fc.tuple(probe, pick(1, 2)).map(([each, successThreshold]) => ({ ...each, successThreshold })),
+  livenessProbe: fc.option(probe, { nil: undefined }),
+  behaviour: record(
+    {
+      readyAfterMs: pick(0, 0, 4_500),
+      health: fc.array(healthChange, { maxLength: 2 }).map((each) => each.toSorted((a, b) => a.afterMs - b.afterMs)),
+      exits: record({ afterMs: milliseconds(30_000, 400_000), code: constant(1) }),
+      onTerm: pick('ignored', { afterMs: 4_000, code: 0 }),
+    },
+    { requiredKeys: [] },
+  ),
+})
+const action = record({
+  type: pick(
+    'update',
+    'delete pod',
+    'pause container',
+    'crash container',
+    'pause kubelet',
+    'stop runtime',
+    'skew',
+    'lose node',
+  ),
+  name: pick(...NAMES),
+  template,
+  durationMs: milliseconds(2_000, 60_000),
+})
+const generatedCase = record({
+  templates: fc.tuple(template, template),
+  actions: fc.array(action, { minLength: 4, maxLength: 4 }),
+})
+
+type ValueOf<A> = A extends fc.Arbitrary<infer T> ? T : never
+
+function createDeployment(name: string, { behaviour, ...probes }: ValueOf<typeof template>) {
+  const metadata = { labels: { app: name }, annotations: { 'orrery.dev/behaviour': JSON.stringify(behaviour) } }
+  const tolerations = [
+    { key: 'node.kubernetes.io/unreachable', operator: 'Exists', effect: 'NoExecute', tolerationSeconds: 10 },
+  ]
+  const spec = { tolerations, terminationGracePeriodSeconds: 15, containers: [{ name, image: 'app', ...probes }] }
+  return JSON.stringify({
+    apiVersion: 'apps/v1',
+    kind: 'Deployment',
+    metadata: { name },
+    spec: { replicas: 2, selector: { matchLabels: { app: name } }, template: { metadata, spec } },
+  })
+}
+
+/** Returns the fault of an action, which hits the first running container of its Deployment. */
+function toFault(
+  cluster: Cluster,
+  { type, durationMs: duration }: ValueOf<typeof action>,
+  pod: Pod,
+): Fault | undefined {
+  const host = pod.spec.nodeName ?? ''
+  const process = `container/${host}/${pod.status?.containerStatuses?.[0]?.containerID?.split('//')[1]}`
+  if (cluster.state(process) === undefined) return undefined
+  if (type === 'pause container') return { kind: 'pause', process, duration }
+  if (type === 'crash container') return { kind: 'crash', process }
+  if (type === 'pause kubelet') return { kind: 'pause', process: `kubelet/${host}`, duration }
+  if (type === 'stop runtime') return { kind: 'stop', process: `containerd/${host}`, duration }
+  if (type === 'skew') return { kind: 'skew', host, offset: duration - 30_000, duration }
+  return { kind: 'power', host, duration: 60_000 + duration }
+}
+
+/** The jitter of a message depends on how many were sent before it, so only runs without jitter can agree exactly. */
+const OPTIONS: ClusterOptionsInput = { nodes: 2, latencies: { loopback: { jitterMs: 0 }, lan: { jitterMs: 0 } } }
+
+export const WITH_EVERY_PROBE: ClusterOptionsInput = {
+  machines: [
+    probeWorkerMachine.provide({ guards: { 'success will repeat': createActionHelpers().when(() => false) } }),
+  ],
+}
+
+/** Runs the scenario of a seed. The timeline has each change of readiness, restart, eviction and failed probe. */
+export function runGeneratedScenario(seed: number, options: ClusterOptionsInput = {}) {
+  const [{ templates, actions }] = fc.sample(generatedCase, { seed, numRuns: 1 }) as [ValueOf<typeof generatedCase>]
+  const timeline: string[] = []
+  const generated = scenario(`seed ${seed}`, { ...OPTIONS, ...options, seed }, (context) => {
+    const { cluster, apply, kubectl, withRetry, eventually } = context
+    recordTimeline(cluster, timeline)
+    for (const [i, name] of NAMES.entries()) withRetry(() => apply(createDeployment(name, templates[i as 0 | 1])))
+    for (const each of actions) {
+      cluster.run(SCRIPT_MS / actions.length)
+      const pod = cluster
+        .get<Pod>('pods')
+        .find((other) => other.metadata.labels?.['app'] === each.name && isReady(other))
+      if (each.type === 'update') withRetry(() => apply(createDeployment(each.name, each.template)))
+      else if (pod === undefined) continue
+      else if (each.type === 'delete pod') withRetry(() => kubectl.delete(`pod/${pod.metadata.name}`, { wait: false }))
+      else {
+        const fault = toFault(cluster, each, pod)
+        if (fault !== undefined) cluster.faults.inject(fault)
+      }
+    }
+    cluster.run('2m')
+    eventually('a is available', (c) => c.deployment('a').available, { within: '1m' })
+  })
+  const faults = (cluster: Cluster) =>
+    generateRandomFaults(cluster, { kinds: listApplicableFaultKinds(cluster), everyMs: 50_000, untilMs: SCRIPT_MS })
+  const { status, failures, cluster } = executeScenario(generated, { faults })
+  const verdict = { status, failures: failures.map(({ kind, property }) => `${kind} ${property}`) }
+  return { verdict, timeline, steps: cluster.system.counts.steps }
+}
+
+/** @throws {AssertionError} When sleeping probes change the timeline, or either shortcut changes the verdict. */
+export function assertShortcutsAgree(seed: number): void {
+  const plain = runGeneratedScenario(seed, WITH_EVERY_PROBE)
+  const sleeping = runGeneratedScenario(seed)
+  assert.deepEqual(sleeping.timeline, plain.timeline)
+  assert.deepEqual(sleeping.verdict, plain.verdict)
+  assert.deepEqual(runGeneratedScenario(seed, { leaderElect: false }).verdict, plain.verdict)
+}
+
+function recordTimeline(cluster: Cluster, timeline: string[]): void {
+  const states = new Map<string | undefined, string>()
+  const add = (name: string | undefined, state: string): void => {
+    if (states.get(name) !== state) timeline.push(`${cluster.now} ${name} ${state}`)
+    states.set(name, state)
+  }
+  cluster.watch$('nodes').subscribe(({ object }) => add(object.metadata.name, `ready=${isReady(object)}`))
+  cluster.watch$('pods').subscribe(({ type, object: pod }) => {
+    const { name, deletionTimestamp } = pod.metadata
+    const restarts = pod.status?.containerStatuses?.[0]?.restartCount ?? 0
+    add(
+      name,
+      type === 'DELETED' ? 'deleted' : `ready=${isReady(pod)} restarts=${restarts} deletion=${deletionTimestamp}`,
+    )
+  })
+  cluster.watch$('events').subscribe(({ object: { reason, involvedObject, message, count } }) => {
+    if (reason === 'Unhealthy') add(`${involvedObject.name} ${message}`, `count=${count}`)
+  })
+}
