@@ -9,7 +9,7 @@ import { toClusterOptions } from '../options.ts'
 import { applyStrictMode, type StrictModeFlag } from '../output/assumptions.ts'
 import { readSourceFiles } from './fix/fix.ts'
 import { type ManifestJobSetup, omitExperimentCode, type RecordedExperiment } from './manifest-jobs.ts'
-import { type OutputFlags, reportCheck } from './output.ts'
+import { type OutputFlags, reportCheck, showsDetails } from './output.ts'
 
 export interface ManifestCheckFlags extends RunnerFlags, StrictModeFlag, OutputFlags {
   readonly experiment?: readonly string[] | undefined
@@ -38,9 +38,10 @@ function resolveSettings(flags: ManifestCheckFlags): ResolvedCheckSettings {
   })
 }
 
-async function runExperiments(runner: JobRunner, setup: ManifestJobSetup, { strict }: StrictModeFlag) {
+async function runExperiments(runner: JobRunner, setup: ManifestJobSetup, flags: ManifestCheckFlags) {
+  const { strict } = flags
   const batch = runner.open('manifests', omitExperimentCode(setup))
-  const steps = coordinateCheck<RecordedExperiment>(setup.settings, { strict })
+  const steps = coordinateCheck<RecordedExperiment>(setup.settings, { strict, explains: showsDetails(flags) })
   let step = steps.next()
   while (!step.done) {
     const { handler, inputs, labels } = step.value

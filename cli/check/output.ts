@@ -55,6 +55,10 @@ export interface OutputFlags extends InputFlags {
   readonly given: readonly GivenFlag[]
 }
 
+/** Whether any output has the details of findings. The summary in the terminal does not. */
+export const showsDetails = ({ verbose, json, junit, sarif, markdown, report }: OutputFlags): boolean =>
+  [verbose, json, junit, sarif, markdown, report].some(Boolean)
+
 interface FinishedCheck {
   readonly paths: readonly string[]
   readonly input: ManifestInput

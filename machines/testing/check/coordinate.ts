@@ -8,10 +8,15 @@ import { CheckInterruptedError, type CheckSteps, requestPlan, requestRuns } from
 import type { ManifestCheckReport } from './types.ts'
 import { verifyPatches } from './verify.ts'
 
+interface CoordinateOptions extends Pick<ReportOptions, 'strict'> {
+  /** Whether findings get explanations, which cost a traced replay of each of their runs. Default true. */
+  readonly explains?: boolean
+}
+
 /** Returns the report, and the results of the runs on the input as it is. After an interruption, both are partial. */
 export function* coordinateCheck<Result extends RunOutcome>(
   settings: ResolvedCheckSettings,
-  { strict }: Pick<ReportOptions, 'strict'> = {},
+  { strict, explains = true }: CoordinateOptions = {},
 ): CheckSteps<{ report: ManifestCheckReport; results: Result[] }> {
   const results: Result[] = []
   let options: ReportOptions = { strict }
@@ -30,6 +35,7 @@ export function* coordinateCheck<Result extends RunOutcome>(
     return { report: buildManifestReport(results, settings, { ...options, complete: false }), results }
   }
   const report = buildManifestReport(results, settings, options)
+  if (!explains) return { report, results }
   const inputs = planExplanations(report).map((each) => ({
     ...each,
     result: results.find(({ job }) => job === each.job),
