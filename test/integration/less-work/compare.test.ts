@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest'
-import { assertShortcutsAgree, runGeneratedScenario, WITH_EVERY_PROBE } from './compare.ts'
+import { test } from 'vitest'
+import { assertShortcutsAgree } from './compare.ts'
 
-test.each([1, 2])('the scenario of seed %i agrees with and without shortcuts', assertShortcutsAgree)
+test.each([1, 7])('the scenario of seed %i agrees with and without shortcuts', assertShortcutsAgree)

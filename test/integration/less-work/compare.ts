@@ -100,14 +100,14 @@ function toFault(
 /** The jitter of a message depends on how many were sent before it, so only runs without jitter can agree exactly. */
 const OPTIONS: ClusterOptionsInput = { nodes: 2, latencies: { loopback: { jitterMs: 0 }, lan: { jitterMs: 0 } } }
 
-export const WITH_EVERY_PROBE: ClusterOptionsInput = {
+const WITH_EVERY_PROBE: ClusterOptionsInput = {
   machines: [
     probeWorkerMachine.provide({ guards: { 'success will repeat': createActionHelpers().when(() => false) } }),
   ],
 }
 
 /** Runs the scenario of a seed. The timeline has each change of readiness, restart, eviction and failed probe. */
-export function runGeneratedScenario(seed: number, options: ClusterOptionsInput = {}) {
+function runGeneratedScenario(seed: number, options: ClusterOptionsInput = {}) {
   const [{ templates, actions }] = fc.sample(generatedCase, { seed, numRuns: 1 }) as [ValueOf<typeof generatedCase>]
   const timeline: string[] = []
   const generated = scenario(`seed ${seed}`, { ...OPTIONS, ...options, seed }, (context) => {
@@ -132,9 +132,9 @@ export function runGeneratedScenario(seed: number, options: ClusterOptionsInput 
   })
   const faults = (cluster: Cluster) =>
     generateRandomFaults(cluster, { kinds: listApplicableFaultKinds(cluster), everyMs: 50_000, untilMs: SCRIPT_MS })
-  const { status, failures, cluster } = executeScenario(generated, { faults })
+  const { status, failures } = executeScenario(generated, { faults })
   const verdict = { status, failures: failures.map(({ kind, property }) => `${kind} ${property}`) }
-  return { verdict, timeline, steps: cluster.system.counts.steps }
+  return { verdict, timeline }
 }
 
 /** @throws {AssertionError} When sleeping probes change the timeline, or either shortcut changes the verdict. */
@@ -142,6 +142,7 @@ export function assertShortcutsAgree(seed: number): void {
   const plain = runGeneratedScenario(seed, WITH_EVERY_PROBE)
   const sleeping = runGeneratedScenario(seed)
   assert.deepEqual(sleeping.timeline, plain.timeline)
+  assert.notEqual(plain.timeline.length, 0)
   assert.deepEqual(sleeping.verdict, plain.verdict)
   assert.deepEqual(runGeneratedScenario(seed, { leaderElect: false }).verdict, plain.verdict)
 }
