@@ -35,10 +35,11 @@ export const buildListResult = (
   resourceVersion: String(revision),
 })
 
-/** Returns the matching objects. If nothing is filtered, this is the cache's own map. */
+/** Returns the matching objects. Without selectors, the result shares the cache's own tree. */
 export function selectCachedObjects(cache: ResourceCache, selection: SelectionPredicate): SortedMap<ApiObject> {
   const { namespace, node, name } = selection
-  if (namespace === undefined && hasNoSelectors(selection)) return cache.objects
+  if (hasNoSelectors(selection))
+    return namespace === undefined ? cache.objects : cache.objects.between(`${namespace}/`, `${namespace}0`)
   let matches: SortedMap<ApiObject> = SortedMap.of()
   const addIfMatching = (object: ApiObject, key: string): boolean => {
     if (matchesSelectionPredicate(selection, object)) matches = matches.set(key, object)

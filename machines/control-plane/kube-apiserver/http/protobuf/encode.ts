@@ -6,7 +6,12 @@ import { memoize } from '#base/collections/memoize'
 import { stringifyExactJson } from '#base/encoding/int64'
 import { parseTime } from '#base/time/time'
 import { findProtobufMessageName, getGoTypeName, getProtobufWireType, PROTOBUF_MAGIC_BYTES } from './messages.ts'
-import { concatBytes, encodeProtobufMessageField, encodeProtobufStringField } from './wire-writer.ts'
+import {
+  concatBytes,
+  encodeProtobufFieldHeader,
+  encodeProtobufMessageField,
+  encodeProtobufStringField,
+} from './wire-writer.ts'
 
 type Fields = Readonly<Record<string, unknown>>
 
@@ -17,23 +22,26 @@ function requireMessageName(apiVersion: string, kind: string): string {
   return type
 }
 
-/** Returns a function that encodes an object of this kind as an item of a list, which `encodeProtobuf` copies as is. */
-export function createProtobufItemEncoder(apiVersion: string, kind: string): (object: unknown) => Uint8Array {
-  const type = requireMessageName(apiVersion, kind)
-  return (object) => {
-    const writer = new BinaryWriter()
-    writeFields(writer, type, object)
-    return writer.finish()
-  }
+/** Returns a function that encodes an object as one `items` field of a list. `encodeProtobuf` copies such items as is. */
+export function createProtobufItemEncoder(apiVersion: string, listKind: string): (object: unknown) => Uint8Array {
+  const items = getMessageLayout(requireMessageName(apiVersion, listKind)).members.find(({ name }) => name === 'items')
+  if (items === undefined) throw new Error(`${apiVersion} ${listKind} is not a list`)
+  return (object) => writeField(new BinaryWriter(), items.number, items.type, object).finish()
 }
 
 export function encodeProtobuf(object: unknown): Uint8Array {
   const { apiVersion = 'v1', kind } = object as { readonly apiVersion?: string; readonly kind: string }
-  const type = requireMessageName(apiVersion, kind)
+  const { items, ...withoutItems } = object as Fields
+  const encodedItems: readonly Uint8Array[] = Array.isArray(items) && items[0] instanceof Uint8Array ? items : []
   const writer = new BinaryWriter()
-    .raw(PROTOBUF_MAGIC_BYTES)
-    .raw(encodeProtobufMessageField(1, [encodeProtobufStringField(1, apiVersion), encodeProtobufStringField(2, kind)]))
-  return writeField(writer, 2, type, object).finish()
+  writeFields(writer, requireMessageName(apiVersion, kind), encodedItems.length > 0 ? withoutItems : object)
+  const message = [writer.finish(), ...encodedItems]
+  return concatBytes([
+    PROTOBUF_MAGIC_BYTES,
+    encodeProtobufMessageField(1, [encodeProtobufStringField(1, apiVersion), encodeProtobufStringField(2, kind)]),
+    encodeProtobufFieldHeader(2, message),
+    ...message,
+  ])
 }
 
 /** A `metav1.WatchEvent`, prefixed with its length. */
@@ -64,7 +72,6 @@ function writeField(writer: BinaryWriter, number: number, type: string, value: u
     case 'double':
       return writer.double(value as number)
     default:
-      if (value instanceof Uint8Array) return writer.bytes(value)
       writeFields(writer.fork(), type, value)
       return writer.join()
   }

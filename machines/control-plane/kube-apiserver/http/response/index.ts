@@ -207,7 +207,7 @@ const createItemMapper =
 
 /** Stored objects are immutable, so each is encoded once. Its bytes are freed together with it. */
 const getProtobufItemMapper = memoizeByIdentity((resourceInfo: ResourceInfo) => {
-  const encode = createProtobufItemEncoder(resourceInfo.apiVersion, resourceInfo.kind)
+  const encode = createProtobufItemEncoder(resourceInfo.apiVersion, resourceInfo.listKind)
   return memoizeByIdentity((object: ApiObject): unknown => encode(toFullObject(resourceInfo, object)))
 })
 
