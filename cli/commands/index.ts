@@ -89,6 +89,10 @@ export const COMMANDS: Readonly<Record<string, CommandEntry>> = {
     description: 'save the state of a served cluster, or return to it between tests',
     load: async () => (await import('./snapshot.ts')).snapshotCommand(),
   },
+  completion: {
+    description: 'print a script that completes commands, flags and their choices; --help shows how to load it',
+    load: async () => (await import('./completion.ts')).completionCommand(loadCommands),
+  },
 }
 
 /**

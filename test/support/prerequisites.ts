@@ -1,5 +1,6 @@
-/** Handles tests that depend on optional external tools. */
-import type { TestContext } from 'vitest'
+/** Handles tests that depend on optional external tools, or on a POSIX system. */
+import { statSync, symlinkSync } from 'node:fs'
+import { expect, type TestContext, TestRunner } from 'vitest'
 
 /**
  * Skips the test if a tool is missing.
@@ -10,4 +11,19 @@ export function skipUnlessInstalled({ skip }: TestContext, toolName: string, isI
   if (isInstalled) return
   if (process.env['CI'] === 'true') throw new Error(`${toolName} is missing, and under CI=true nothing may be skipped`)
   skip(`${toolName} is missing`)
+}
+
+/** On Windows, skips the rest of the running test. */
+export function skipOnWindows(feature: string): void {
+  if (process.platform === 'win32') TestRunner.getCurrentTest()?.context.skip(`Windows lacks ${feature}`)
+}
+
+export function createSymbolicLink(target: string, path: string): void {
+  skipOnWindows('unprivileged symbolic links')
+  symlinkSync(target, path)
+}
+
+export function expectFileMode(file: string, mode: number): void {
+  skipOnWindows('file modes')
+  expect(statSync(file).mode & 0o777).toBe(mode)
 }

@@ -183,6 +183,7 @@ const SCHEDULE: readonly Case[] = [
 
 const OTHERS: readonly Case[] = [
   { command: '', flags: { '--version': ({ stdout }) => expect(stdout).toMatch(/^\d+\.\d+\.\d+\n$/) } },
+  { command: 'completion bash', effect: prints(/draw:--theme\) words='auto light dark'/) },
   {
     command: 'init shop',
     async effect({ workspace }) {

@@ -1,0 +1,18 @@
+/** `orrery completion`: prints a completion script. */
+import { Argument, Command, type CommandUnknownOpts } from '@commander-js/extra-typings'
+import { renderCompletionScript, SHELLS } from '../output/completion.ts'
+import { printLine } from '../output/terminal.ts'
+import { createProgram } from '../program.ts'
+
+const SETUP = `
+Add the line for your shell to its startup file:
+  bash        eval "$(orrery completion bash)"
+  zsh         eval "$(orrery completion zsh)"    # after compinit
+  fish        orrery completion fish | source
+  powershell  orrery completion powershell | Out-String | Invoke-Expression`
+
+export const completionCommand = (loadCommands: () => Promise<readonly CommandUnknownOpts[]>) =>
+  new Command('completion')
+    .addArgument(new Argument('<shell>', 'the shell').choices(SHELLS))
+    .addHelpText('after', SETUP)
+    .action(async (shell) => printLine(renderCompletionScript(createProgram(await loadCommands()), shell)))

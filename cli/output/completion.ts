@@ -1,0 +1,131 @@
+/**
+ * Generates completion scripts from the command definitions. A script holds all its candidates, so completing starts
+ * no process. Where there are no candidates, the shell completes file names.
+ */
+import type { CommandUnknownOpts } from '@commander-js/extra-typings'
+import { quotePosix, quotePowerShell } from './shell.ts'
+
+interface Candidate {
+  readonly word: string
+  readonly description: string
+}
+
+/**
+ * Candidates by `COMMAND:CONTEXT`. The context is `-` while a flag is typed, and otherwise the previous word.
+ * In the first word, the command and the previous word are empty.
+ */
+type CompletionTable = readonly (readonly [key: string, candidates: readonly Candidate[]])[]
+
+function buildTable(program: CommandUnknownOpts): CompletionTable {
+  const help = program.createHelp()
+  const toCandidates = (words: readonly string[] = []) => words.map((word) => ({ word, description: '' }))
+  const listEntries = (command: CommandUnknownOpts, name: string): CompletionTable => {
+    const flags = help
+      .visibleOptions(command)
+      .flatMap(({ long, short, description, argChoices }) =>
+        [long, short].filter((word) => word !== undefined).map((word) => ({ word, description, argChoices })),
+      )
+    const subcommands = help.visibleCommands(command).map((each) => ({
+      word: each.name(),
+      description: each.description(),
+    }))
+    return [
+      [`${name}:${name}`, [...subcommands, ...toCandidates(command.registeredArguments[0]?.argChoices)]],
+      [`${name}:-`, flags],
+      ...flags.map(({ word, argChoices }) => [`${name}:${word}`, toCandidates(argChoices)] as const),
+    ]
+  }
+  const entries = [...listEntries(program, ''), ...program.commands.flatMap((each) => listEntries(each, each.name()))]
+  return entries.filter(([, candidates]) => candidates.length > 0)
+}
+
+const toSingleLine = (description: string): string => description.replaceAll(/\s+/g, ' ')
+
+function renderBash(table: CompletionTable): string {
+  const cases = table.map(
+    ([key, candidates]) => `    ${key}) words=${quotePosix(candidates.map(({ word }) => word).join(' '))} ;;`,
+  )
+  return `_orrery() {
+  local word=\${COMP_WORDS[COMP_CWORD]} command= context= words=
+  if ((COMP_CWORD > 1)); then command=\${COMP_WORDS[1]} context=\${COMP_WORDS[COMP_CWORD - 1]}; fi
+  # Bash splits --flag=value into three words.
+  if [[ $word == = ]]; then word=; elif [[ $context == = ]]; then context=\${COMP_WORDS[COMP_CWORD - 2]}; fi
+  if [[ $word == -* ]]; then context=-; fi
+  case $command:$context in
+${cases.join('\n')}
+  esac
+  COMPREPLY=($(compgen -W "$words" -- "$word"))
+}
+complete -o default -F _orrery orrery`
+}
+
+function renderZsh(table: CompletionTable): string {
+  const format = ({ word, description }: Candidate) =>
+    quotePosix(description === '' ? word : `${word}:${toSingleLine(description)}`)
+  const cases = table.map(([key, candidates]) => `    ${key}) candidates=(${candidates.map(format).join(' ')}) ;;`)
+  return `#compdef orrery
+_orrery() {
+  local subcommand= previous= candidates=()
+  if ((CURRENT > 2)); then subcommand=$words[2] previous=$words[CURRENT-1]; fi
+  if compset -P 1 '--*='; then previous=\${IPREFIX%=}; elif [[ $PREFIX == -* ]]; then previous=-; fi
+  case $subcommand:$previous in
+${cases.join('\n')}
+  esac
+  if (($#candidates)); then _describe orrery candidates; else _files; fi
+}
+if [[ $funcstack[1] == _orrery ]]; then _orrery; else compdef _orrery orrery; fi`
+}
+
+function renderFish(table: CompletionTable): string {
+  const quote = (text: string) => `'${text.replaceAll(/['\\]/g, '\\$&')}'`
+  const format = ({ word, description }: Candidate) => `${quote(word)} ${quote(toSingleLine(description))}`
+  const cases = table.map(
+    ([key, candidates]) => `    case ${key}\n      printf "$prefix%s\\t%s\\n" ${candidates.map(format).join(' ')}`,
+  )
+  return `function __orrery_candidates
+  set -l words (commandline -opc)[2..]
+  set -l prefix (string match -r -- '^--[\\w-]+=' (commandline -ct))
+  set -l context $words[-1]
+  if set -q prefix[1]
+    set context (string trim -r -c = -- $prefix)
+  else if string match -q -- '-*' (commandline -ct)
+    set context -
+  end
+  switch "$words[1]:$context"
+${cases.join('\n')}
+    case '*'
+      return 1
+  end
+end
+complete -c orrery -n '__orrery_candidates >/dev/null' -f -a '(__orrery_candidates)'`
+}
+
+function renderPowerShell(table: CompletionTable): string {
+  const format = ({ word, description }: Candidate) =>
+    `${quotePowerShell(word)} = ${quotePowerShell(toSingleLine(description) || word)}`
+  const entries = table.map(([key, candidates]) => `    '${key}' = [ordered]@{ ${candidates.map(format).join('; ')} }`)
+  return `Register-ArgumentCompleter -Native -CommandName orrery -ScriptBlock {
+  param($word, $ast, $cursor)
+  $table = @{
+${entries.join('\n')}
+  }
+  $words = @($ast.CommandElements | Select-Object -Skip 1 | Where-Object { $_.Extent.EndOffset -lt $cursor })
+  $prefix = ''
+  $context = $words | Select-Object -Last 1
+  if ($word -match '^(--[\\w-]+)=') { $prefix, $context = $Matches[0], $Matches[1] } elseif ($word -like '-*') { $context = '-' }
+  $candidates = $table["$($words | Select-Object -First 1):$context"]
+  foreach ($name in $candidates.Keys) {
+    if (-not "$prefix$name".StartsWith($word)) { continue }
+    [System.Management.Automation.CompletionResult]::new("$prefix$name", $name, 'ParameterValue', $candidates[$name])
+  }
+}`
+}
+
+const RENDERERS = { bash: renderBash, zsh: renderZsh, fish: renderFish, powershell: renderPowerShell }
+
+type Shell = keyof typeof RENDERERS
+
+export const SHELLS = Object.keys(RENDERERS) as Shell[]
+
+export const renderCompletionScript = (program: CommandUnknownOpts, shell: Shell): string =>
+  RENDERERS[shell](buildTable(program))
