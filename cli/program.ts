@@ -2,6 +2,7 @@
 import { Command, type CommandUnknownOpts } from '@commander-js/extra-typings'
 import type { EXIT_CODES } from './errors.ts'
 import { printErrorLine, reserveStdout } from './output/terminal.ts'
+import { PACKAGE_VERSION } from './package-root.ts'
 
 /** Importing the value would load the simulator, whose errors that module classifies. */
 const INVALID_INPUT: typeof EXIT_CODES.invalidInput = 2
@@ -9,7 +10,7 @@ const INVALID_INPUT: typeof EXIT_CODES.invalidInput = 2
 export function createProgram(commands: readonly CommandUnknownOpts[]): CommandUnknownOpts {
   const program = new Command('orrery')
     .description('A deterministic Kubernetes simulator: run manifests, inject faults and inspect what happened.')
-    .version('0.1.0')
+    .version(PACKAGE_VERSION)
     .showHelpAfterError('(orrery --help shows the commands)')
     .configureHelp({ subcommandTerm: (command) => command.name() })
     .configureOutput({ outputError: (text) => printErrorLine(text.trimEnd().replace(/^error: /, 'orrery: ')) })

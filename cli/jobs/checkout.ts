@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto'
 import { readdirSync, readFileSync, realpathSync, statSync } from 'node:fs'
 import { dirname, isAbsolute, join, relative, resolve, sep } from 'node:path'
 import { InvalidInputError } from '../errors.ts'
-import { PACKAGE_ROOT } from '../package-root.ts'
+import { PACKAGE_ROOT, PACKAGE_VERSION } from '../package-root.ts'
 import type { JobContext } from './types.ts'
 
 const RELATIVE_IMPORT = /\b(?:from|import|require)\s*\(?\s*['"](\.\.?\/[^'"]*)['"]/g
@@ -25,14 +25,13 @@ function hashFiles(files: Iterable<string>): string {
 
 /** Returns the package version with a digest of its code, because two builds of one version can differ. */
 export function getBuildVersion(): string {
-  const { version } = JSON.parse(readFileSync(join(PACKAGE_ROOT, 'package.json'), 'utf8')) as { version: string }
   const folders = import.meta.url.endsWith('.ts') ? ['cli', 'machines', 'runtime'] : ['dist/cli', 'dist/node']
   const files = folders.flatMap((folder) =>
     readdirSync(join(PACKAGE_ROOT, folder), { recursive: true, encoding: 'utf8' })
       .filter((file) => /\.[jt]s$/.test(file))
       .map((file) => join(PACKAGE_ROOT, folder, file)),
   )
-  return `${version}+${hashFiles(files.sort()).slice(0, 8)}`
+  return `${PACKAGE_VERSION}+${hashFiles(files.sort()).slice(0, 8)}`
 }
 
 /** @throws {InvalidInputError} Unless the file, after following links, is project code below the working directory. */

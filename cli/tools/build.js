@@ -1,7 +1,7 @@
 /** `npm run build`: writes the Node bundles, type declarations and browser bundles to `dist/`; with `--types`, only the declarations. */
 import { spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { dirname, join, relative, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { createBrowserBuildConfig, createNodeBuildConfig } from './bundle.js'
 
@@ -13,18 +13,20 @@ const typesOnly = process.argv.includes('--types')
 rmSync(join(root, typesOnly ? 'dist/types' : 'dist'), { recursive: true, force: true })
 const compiled = spawnSync(process.execPath, [compiler, '-p', 'tsconfig.build.json'], { cwd: root, stdio: 'inherit' })
 if (compiled.status !== 0) process.exit(compiled.status ?? 1)
-// Inferred types import kubernetes-types without the extension that ES modules need.
+const { imports } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
 for (const name of readdirSync(join(root, 'dist/types'), { recursive: true })) {
   if (!name.endsWith('.d.ts')) continue
   const file = join(root, 'dist/types', name)
-  writeFileSync(file, readFileSync(file, 'utf8').replaceAll(/("kubernetes-types\/[\w/]+)"/g, '$1.js"'))
+  const text = readFileSync(file, 'utf8')
+    // Inferred types import kubernetes-types without the extension that ES modules need.
+    .replaceAll(/("kubernetes-types\/[\w/]+)"/g, '$1.js"')
+    // Subpath imports resolve to the sources, which are not packed.
+    .replaceAll(/(?<=(?:from |import\(|import |module )['"])(#[\w-]+\/)([^'"]+)/g, (_, prefix, path) => {
+      const target = imports[`${prefix}*`].replace('*', path)
+      return `./${relative(dirname(name), target).replaceAll(sep, '/')}`.replace('./../', '../')
+    })
+  writeFileSync(file, text)
 }
-// The declarations keep their subpath imports, which must resolve to other declarations.
-const { imports } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
-writeFileSync(
-  join(root, 'dist/types/package.json'),
-  JSON.stringify({ type: 'module', imports }).replaceAll('*.ts', '*.d.ts'),
-)
 if (typesOnly) process.exit(0)
 
 const { build } = await import('vite')

@@ -2,16 +2,19 @@
  * Installs the output of `npm pack` without a registry or the npm cache. A project gets only the dependencies that it
  * and the package declare, from the repository's locked `node_modules`, so an undeclared dependency cannot be imported.
  */
-import { spawnSync } from 'node:child_process'
+
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join, relative } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
+import { extract } from 'tar'
+import { xSync } from 'tinyexec'
 
 export interface InstalledPackage {
   /** A project made by `orrery init`, with its dependencies. It is removed when the test run ends. */
   readonly project: string
+  readonly tarball: string
   /** The package's folder in the project's `node_modules`. */
   readonly packageRoot: string
   /** The installed `orrery` executable. */
@@ -49,10 +52,11 @@ export async function installPackage(optionalPeers: readonly string[] = []): Pro
   if (folder === undefined) throw new Error('installPackage needs the global setup of vitest.config.ts')
   const project = mkdtempSync(join(folder, 'project-'))
   cpSync(await packOnce(folder), project, { recursive: true })
-  const { [PACKAGE_NAME]: tarball = '', ...projectDependencies } = readManifest(project).devDependencies ?? {}
+  const { [PACKAGE_NAME]: specifier = '', ...projectDependencies } = readManifest(project).devDependencies ?? {}
+  const tarball = join(project, specifier.replace('file:', ''))
   const packageRoot = join(project, 'node_modules', PACKAGE_NAME)
   mkdirSync(packageRoot, { recursive: true })
-  runCommand('tar', ['-xzf', tarball.replace('file:', ''), '--strip-components=1', '-C', packageRoot], project)
+  extract({ file: tarball, cwd: packageRoot, strip: 1, sync: true })
   const { dependencies, peerDependencies = {}, peerDependenciesMeta = {} } = readManifest(packageRoot)
   const requiredPeers = Object.keys(peerDependencies).filter((name) => !peerDependenciesMeta[name]?.optional)
   const names = new Set([
@@ -62,7 +66,7 @@ export async function installPackage(optionalPeers: readonly string[] = []): Pro
   ])
   for (const name of names) link(join(ROOT, 'node_modules', name), join(project, 'node_modules', name))
   for (const name of [...names, PACKAGE_NAME]) linkExecutables(project, name)
-  return { project, packageRoot, executable: join(project, 'node_modules/.bin/orrery') }
+  return { project, tarball, packageRoot, executable: join(project, 'node_modules/.bin/orrery') }
 }
 
 /** Returns the folder of a starter project that has the tarball. Test files run in parallel, and only one builds. */
@@ -97,15 +101,19 @@ const readManifest = (folder: string): PackageManifest => JSON.parse(readFileSyn
 
 function link(target: string, path: string): void {
   mkdirSync(dirname(path), { recursive: true })
-  symlinkSync(target, path)
+  symlinkSync(target, path, 'junction')
 }
 
 function linkExecutables(project: string, name: string): void {
   const folder = join(project, 'node_modules', name)
   const { bin } = readManifest(folder)
   if (typeof bin !== 'object') return
-  for (const [command, file] of Object.entries(bin))
-    link(join(folder, file), join(project, 'node_modules/.bin', command))
+  mkdirSync(join(project, 'node_modules/.bin'), { recursive: true })
+  for (const [command, file] of Object.entries(bin)) {
+    const path = join(project, 'node_modules/.bin', command)
+    if (process.platform === 'win32') writeFileSync(`${path}.cmd`, `@node "${join(folder, file)}" %*`)
+    else link(join(folder, file), path)
+  }
 }
 
 /**
@@ -115,9 +123,13 @@ function linkExecutables(project: string, name: string): void {
  */
 export function runCommand(command: string, args: readonly string[], cwd: string): string {
   const env = { ...process.env, NODE_OPTIONS: '', npm_config_offline: 'true', npm_config_update_notifier: 'false' }
-  const { status, stdout, stderr } = spawnSync(command, args, { cwd, env, encoding: 'utf8', maxBuffer: 2 ** 28 })
-  if (status === 0) return stdout
+  // Unlike `spawnSync`, this can run the .cmd scripts that stand for npm and for executables on Windows.
+  const { exitCode, stdout, stderr } = xSync(command, args, {
+    nodePath: false,
+    nodeOptions: { cwd, env, maxBuffer: 2 ** 28 },
+  })
+  if (exitCode === 0) return stdout
   throw new Error(
-    `${command} ${args.join(' ')} ended with ${status}:\n${stdout?.slice(-4_000)}\n${stderr?.slice(-4_000)}`,
+    `${command} ${args.join(' ')} ended with ${exitCode}:\n${stdout.slice(-4_000)}\n${stderr.slice(-4_000)}`,
   )
 }

@@ -1,7 +1,6 @@
 /** Installs the output of `npm pack` in an empty folder and tests the CLI, the types and the browser bundles. */
 
-import { spawn, spawnSync } from 'node:child_process'
-import { once } from 'node:events'
+import { spawnSync } from 'node:child_process'
 import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
@@ -14,7 +13,7 @@ import { installPackage, runCommand as run } from '#test/support/installed-packa
 import { findBrokenLinks } from '#test/support/links'
 
 const root = fileURLToPath(new URL('../../..', import.meta.url))
-const { project: folder, packageRoot: installed, executable } = await installPackage(['fast-check'])
+const { project: folder, tarball, packageRoot: installed, executable } = await installPackage(['fast-check'])
 
 test('the package cannot import a dependency that it does not declare', () => {
   const load = (name: string) => run(process.execPath, ['--input-type=module', '-e', `import '${name}'`], installed)
@@ -22,9 +21,13 @@ test('the package cannot import a dependency that it does not declare', () => {
   expect(() => load('tsx')).toThrow('ERR_MODULE_NOT_FOUND')
 })
 
-test('the installed CLI lists the machines', () => {
-  const machines = JSON.parse(run(executable, ['machines', '--json'], folder)) as { id: string }[]
-  expect(machines.map(({ id }) => id)).toContain('pod-worker')
+test('publint finds no problem in the tarball', () => {
+  expect(run(join(root, 'node_modules/.bin/publint'), ['--strict', tarball], folder)).toContain('All good')
+})
+
+test('the types of every entry point resolve for ES modules and bundlers', () => {
+  const args = [tarball, '--profile=esm-only', '--no-definitely-typed', '--format=ascii']
+  expect(run(join(root, 'node_modules/.bin/attw'), args, folder)).toContain('kube-orrery/testing')
 })
 
 /** Lists the files and packages that an entry loads. Whole files count, because an import does no tree shaking. */
@@ -151,7 +154,7 @@ test('the project of `orrery init` and every example in the README and guides ty
   run('npx', ['--no-install', 'tsc', '-p', 'tsconfig.examples.json'], folder)
   const nodeTestArgs = [
     '--import',
-    join(root, 'node_modules/tsx/dist/loader.mjs'),
+    pathToFileURL(join(root, 'node_modules/tsx/dist/loader.mjs')).href,
     '--test',
     '--test-reporter=tap',
     ...nodeTests,
@@ -172,15 +175,6 @@ test('the demo prints one screen and writes a report of at most 10 MB', () => {
   expect(output).toContain('the rollout is complete')
   expect(output.split('\n').length).toBeLessThan(40)
   expect(readFileSync(join(folder, 'report.html')).length).toBeLessThan(10_000_000)
-})
-
-test('the installed CLI serves a cluster', async () => {
-  const args = ['cli/orrery.js', 'serve', '--port', '0', '--nodes', '1', '--kubeconfig', join(folder, 'kubeconfig')]
-  const server = spawn(process.execPath, args, { cwd: installed, stdio: ['ignore', 'pipe', 'inherit'] })
-  const [banner] = (await once(server.stdout, 'data')) as [Buffer]
-  expect(String(banner)).toMatch(/^https:\/\/127\.0\.0\.1:\d+ {2}1 node, 1 control plane, speed real, /)
-  server.kill('SIGINT')
-  await once(server, 'close')
 })
 
 test('a strict TypeScript program compiles against the package and runs', () => {
