@@ -1,32 +1,34 @@
 import { fileURLToPath } from 'node:url'
-import { defineConfig } from 'vitest/config'
+import { defineConfig, type TestUserConfig } from 'vitest/config'
 import tsconfig from './tsconfig.json' with { type: 'json' }
 
-const resolvePath = (path: string): string => fileURLToPath(new URL(path, import.meta.url))
+/** Vite identifies modules by paths with forward slashes. */
+const resolvePath = (path: string): string => fileURLToPath(new URL(path, import.meta.url)).replaceAll('\\', '/')
 
+/**
+ * `npm test` has five minutes on two cores, so it leaves out the tests of whole clusters and real programs, apart from
+ * the samples below, and the longest searches. CI and `npm run soak` set `ORRERY_SLOW_TESTS`, and run everything.
+ */
+const SLOW = [
+  'test/{e2e,integration,reference}/**/*.test.ts',
+  'test/architecture/static-analysis.test.ts',
+  'test/unit/**/{search/convergence,search/systematic}/*.test.ts',
+  'test/unit/**/{check/fix/placement,check/systematic,etcd/faults,etcd/model-check}.test.ts',
+]
+/** With the unit tests, these exercise every component. */
+const SAMPLES = [
+  'test/integration/{certificates,cloud,kubelet,library,networking,nodes,versions,webhooks}/*.test.ts',
+  'test/integration/{api-only,storage,manifest-check/crashes,determinism/cluster-coverage}.test.ts',
+  'test/unit/**/search/systematic/explore-faults.test.ts',
+  'test/e2e/cli/completeness.test.ts',
+]
 /** Tests that start servers or browsers get a process each, so that leaked resources are released. */
 const ISOLATED = [
-  'test/e2e/**/*.test.ts',
-  'test/integration/determinism/*.test.ts',
+  'test/e2e/{inspector/inspector,kubectl/client-libraries}.test.ts',
   'test/unit/cli/commands/serve.test.ts',
 ]
 /** Tests that spy on a module's exports, which native modules do not allow. */
 const MOCKING = ['test/unit/**/handlers/recovery.test.ts']
-/** The longest files would take `npm test` over its time budget. CI and `npm run soak` set `ORRERY_SLOW_TESTS`. */
-const SLOW = [
-  'test/integration/scenarios/negation.test.ts',
-  'test/integration/explanations/seeds.test.ts',
-  'test/e2e/cli/{guides,invocations}.test.ts',
-  'test/e2e/operator/*.test.ts',
-  'test/e2e/inspector/{map,story}.test.ts',
-  'test/e2e/package/safety.test.ts',
-  'test/reference/{controllers/controllers,node/node,etcd/etcd}.test.ts',
-  'test/integration/{convergence/convergence,equivalence/machines}.test.ts',
-  'test/integration/manifest-check/{causes,distinctions,upgrade}.test.ts',
-  'test/integration/model/faults.test.ts',
-  'test/unit/cli/check/fix/placement.test.ts',
-  'test/unit/machines/control-plane/etcd/model-check.test.ts',
-]
 
 /** Takes many minutes of real time, and needs Go. Only `npm run soak -- --only operators` runs it. */
 const SOAK_ONLY = process.env.ORRERY_OPERATOR_SEARCHES ? [] : ['test/e2e/operator/examples.test.ts']
@@ -39,38 +41,39 @@ const nativeModules = {
   },
 }
 
+// The examples import the package by name, as users do.
+const alias = Object.entries(tsconfig.compilerOptions.paths).map(([name, [file = '']]) => ({
+  find: new RegExp(`^${name}$`),
+  replacement: resolvePath(file),
+}))
+
+/** A project that extended the root would also inherit `maxWorkers`, and ignore `--maxWorkers`. */
+const defineProject = (name: string, options: TestUserConfig) => ({
+  resolve: { alias },
+  test: { name, testTimeout: 120_000, hookTimeout: 120_000, setupFiles: ['test/support/setup.ts'], ...options },
+})
+
+/** Isolation is off because reloading the modules for each of 900 files would dominate the run time. */
+const shared = { ...nativeModules, isolate: false }
+
 export default defineConfig({
-  // The examples import the package by name, as users do.
-  resolve: {
-    alias: Object.entries(tsconfig.compilerOptions.paths).map(([name, [file = '']]) => ({
-      find: new RegExp(`^${name}$`),
-      replacement: resolvePath(file),
-    })),
-  },
   test: {
     reporters: ['./test/support/reporter.ts'],
-    testTimeout: 120_000,
-    hookTimeout: 120_000,
+    silent: 'passed-only',
     maxWorkers: 2,
-    setupFiles: ['test/support/setup.ts'],
     globalSetup: ['test/support/installed-package.ts'],
     projects: [
-      { extends: true, test: { name: 'isolated', include: ISOLATED, exclude: SLOW, ...nativeModules } },
-      { extends: true, test: { name: 'mocking', include: MOCKING } },
+      defineProject('isolated', { ...nativeModules, include: ISOLATED }),
+      defineProject('mocking', { include: MOCKING }),
+      defineProject('samples', { ...shared, include: SAMPLES }),
+      defineProject('shared', {
+        ...shared,
+        include: ['{test,docs/examples}/**/*.test.ts'],
+        exclude: [...ISOLATED, ...MOCKING, ...SLOW],
+      }),
       ...(process.env.ORRERY_SLOW_TESTS
-        ? [{ extends: true as const, test: { name: 'slow', include: SLOW, exclude: SOAK_ONLY, ...nativeModules } }]
+        ? [defineProject('slow', { ...nativeModules, include: SLOW, exclude: [...ISOLATED, ...SAMPLES, ...SOAK_ONLY] })]
         : []),
-      // Isolation is off because reloading the modules for each of 900 files would dominate the run time.
-      {
-        extends: true,
-        test: {
-          name: 'shared',
-          include: ['{test,docs/examples}/**/*.test.ts'],
-          exclude: [...ISOLATED, ...MOCKING, ...SLOW],
-          isolate: false,
-          ...nativeModules,
-        },
-      },
     ],
   },
 })

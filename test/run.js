@@ -7,10 +7,15 @@ import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)))
-const run = (command, args) => spawnSync(command, args, { cwd: root, stdio: 'inherit' }).status ?? 1
+const options = { cwd: root, stdio: 'inherit' }
 
 if (!existsSync(join(root, 'node_modules/vitest'))) {
-  const exitCode = run('npm', ['ci'])
-  if (exitCode !== 0) process.exit(exitCode)
+  // On Windows, npm is a script that only a shell can run.
+  const { status } = spawnSync('npm ci --loglevel=error', { ...options, shell: true })
+  if (status !== 0) process.exit(status ?? 1)
 }
-process.exit(run(process.execPath, [join(root, 'node_modules/vitest/vitest.mjs'), 'run', ...process.argv.slice(2)]))
+const args = process.argv.slice(2)
+// A file that is asked for runs even if it is slow.
+if (/^[^-]/.test(args[0] ?? '')) process.env.ORRERY_SLOW_TESTS = '1'
+const vitest = [join(root, 'node_modules/vitest/vitest.mjs'), 'run', ...args]
+process.exit(spawnSync(process.execPath, vitest, options).status ?? 1)

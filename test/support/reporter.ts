@@ -1,9 +1,10 @@
 /**
- * The Vitest reporter for `npm test`. It adds the reason for each skip, each machine's coverage by unit tests and by
- * cluster runs, and a final `N passed, N failed` line.
+ * The Vitest reporter for `npm test`. It prints failures in full, the reasons for skips and a final `N passed, N failed`
+ * line, and on a terminal the progress. `ORRERY_MACHINE_COVERAGE=1` adds each machine's coverage.
  */
 
-import type { SerializedError, TestCase, TestModule, TestRunEndReason } from 'vitest/node'
+import { basename } from 'node:path'
+import type { SerializedError, TestCase, TestModule, TestModuleState, TestRunEndReason } from 'vitest/node'
 import { DefaultReporter } from 'vitest/node'
 import type { CoverageReport } from '#runtime/coverage'
 
@@ -15,6 +16,16 @@ interface CoverageMeta {
 }
 
 export default class Reporter extends DefaultReporter {
+  /** The slow files are listed too, so that a CI log shows progress. */
+  protected override printTestModule(module: TestModule): void {
+    if (module.state() === 'failed' || module.project.name === 'slow') super.printTestModule(module)
+  }
+
+  /** Lists a test only if it has failed, and not for being slow. */
+  protected override printTestCase(state: TestModuleState, test: TestCase): void {
+    if (test.result().state === 'failed') super.printTestCase(state, test)
+  }
+
   override onTestRunEnd(
     modules: readonly TestModule[],
     errors: readonly SerializedError[],
@@ -22,7 +33,8 @@ export default class Reporter extends DefaultReporter {
   ): void {
     super.onTestRunEnd(modules as TestModule[], errors as SerializedError[], reason)
     const tests = modules.flatMap((module) => [...module.children.allTests()])
-    for (const line of [...formatMachineCoverage(tests), ...formatSkips(tests)]) this.log(line)
+    const coverage = process.env['ORRERY_MACHINE_COVERAGE'] ? formatMachineCoverage(tests) : []
+    for (const line of [...coverage, ...formatSkips(tests)]) this.log(line)
     const otherFailures = modules.filter((module) => failedOutsideTests(module)).length
     this.log(formatSummary(tests, otherFailures + errors.length))
   }
@@ -39,12 +51,18 @@ function formatSummary(tests: readonly TestCase[], otherFailures: number): strin
   return `${count('passed')} passed, ${count('failed') + otherFailures} failed${suffix}`
 }
 
+/** Returns one line for each reason. */
 function formatSkips(tests: readonly TestCase[]): string[] {
-  return tests.flatMap((test) => {
+  const filesByReason = new Map<string, string[]>()
+  for (const test of tests) {
     const result = test.result()
-    if (result.state !== 'skipped') return []
-    return [`skipped: ${test.fullName}${result.note === undefined ? '' : `: ${result.note}`}`]
-  })
+    if (result.state !== 'skipped') continue
+    const reason = result.note ?? 'not selected'
+    filesByReason.set(reason, [...(filesByReason.get(reason) ?? []), basename(test.module.moduleId)])
+  }
+  return [...filesByReason].map(
+    ([reason, files]) => `${files.length} skipped: ${reason} (${[...new Set(files)].join(', ')})`,
+  )
 }
 
 function formatMachineCoverage(tests: readonly TestCase[]): string[] {

@@ -4,3 +4,10 @@ import { resetMachineCoverage } from './machine-harness.ts'
 
 resetMachineCoverage()
 resetFilter()
+
+// The CLI warns on stderr. Through the console, Vitest shows that only for a test that fails.
+process.stderr.write = (text: string | Uint8Array, ...rest: unknown[]) => {
+  console.error(Buffer.from(text).toString().trimEnd())
+  for (const onWritten of rest) if (typeof onWritten === 'function') onWritten()
+  return true
+}

@@ -1,4 +1,4 @@
-/** Measures each machine's coverage by whole-cluster runs. The reporter prints it next to the unit test coverage. */
+/** Measures each machine's coverage by whole-cluster runs. The reporter prints it on request. */
 
 import { expect, test } from 'vitest'
 import { machineCatalog } from '#machines/catalogue'

@@ -224,6 +224,7 @@ describe.each(['transitions', 'random'] as const)('with %s paths, values that pr
         },
       }),
       paths,
+      ...(paths === 'random' && { count: 4 }),
       traversal: { events: [good, bad].map((value) => ({ type: 'set', value })) },
       setup: ignore,
       events: { set: ignore, use: ignore },
