@@ -5,15 +5,16 @@ import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)))
-const run = (command, args, cwd = root) => spawnSync(command, args, { cwd, stdio: 'inherit' }).status ?? 1
 
 if (!existsSync(join(root, 'node_modules/xstate'))) {
-  const exitCode = run('npm', ['ci', '--no-fund', '--no-audit'])
-  if (exitCode !== 0) process.exit(exitCode)
+  // On Windows, npm is a script that only a shell can run.
+  const { status } = spawnSync('npm ci', { cwd: root, stdio: 'inherit', shell: true })
+  if (status !== 0) process.exit(status ?? 1)
 }
 const [cli, args] = [join(root, 'cli/orrery.js'), process.argv.slice(2)]
 const DEMO_FLAGS_WITH_VALUE = ['--seed', '--report']
 const hasPath = args.some((arg, i) => !/^-./.test(arg) && !DEMO_FLAGS_WITH_VALUE.includes(args[i - 1]))
 // npm runs scripts in the package root, but the paths are relative to where the user typed them.
 const cwd = hasPath ? (process.env.npm_lifecycle_event === 'start' && process.env.INIT_CWD) || process.cwd() : root
-process.exit(run(process.execPath, [cli, hasPath ? 'check' : 'demo', ...args], cwd))
+const command = [cli, hasPath ? 'check' : 'demo', ...args]
+process.exit(spawnSync(process.execPath, command, { cwd, stdio: 'inherit' }).status ?? 1)

@@ -5,8 +5,8 @@ import { formatExplanation } from '#inspection/explanations/format'
 import type { Finding, ManifestCheckReport } from '#testing/check/types'
 import type { CheckSummary } from '../inspector/protocol.ts'
 import { redactSecrets, toSingleLine } from '../output/filter.ts'
+import { quoteForShell } from '../output/shell.ts'
 import { pluralize } from '../output/terminal.ts'
-import { quoteForShell } from '../output/verdict.ts'
 import type { ReportedCheck, ReportedFinding } from './types.ts'
 
 export const LABEL_WIDTH = 10

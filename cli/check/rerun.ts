@@ -5,7 +5,7 @@ import { REDACTED } from '#inspection/redact'
 import type { ApiObject } from '#protocol/objects'
 import type { Finding } from '#testing/check/types'
 import { redactSecrets } from '../output/filter.ts'
-import { quoteForShell } from '../output/verdict.ts'
+import { quoteForShell } from '../output/shell.ts'
 
 /** A flag as it was typed, before its value was parsed. */
 export type GivenFlag = readonly [flag: string, value?: string]

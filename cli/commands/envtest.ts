@@ -3,9 +3,10 @@
 import { resolve } from 'node:path'
 import { Command } from '@commander-js/extra-typings'
 import { resolveClusterOptions } from '#cluster/options/options'
-import { quoteShellWord, writeEnvtestAssets } from '../envtest/assets.ts'
+import { writeEnvtestAssets } from '../envtest/assets.ts'
 import { InvalidInputError } from '../errors.ts'
 import { addVersionFlags, parseWholeNumberFlag, toClusterOptions } from '../options.ts'
+import { formatEnvironmentAssignment } from '../output/shell.ts'
 import { printLine } from '../output/terminal.ts'
 
 const ENVIRONMENT_HELP = `
@@ -26,5 +27,5 @@ export const envtestCommand = () =>
       const options = toClusterOptions(versionFlags)
       resolveClusterOptions(options)
       writeEnvtestAssets(directory, { ...options, ...(nodes !== undefined && { nodes }) })
-      printLine(`export KUBEBUILDER_ASSETS=${quoteShellWord(resolve(directory))}`)
+      printLine(formatEnvironmentAssignment('KUBEBUILDER_ASSETS', resolve(directory)))
     })

@@ -6,6 +6,7 @@ import { dirname, join, resolve } from 'node:path'
 import { Command } from '@commander-js/extra-typings'
 import { getErrorMessage, InvalidInputError } from '../errors.ts'
 import { findDefaultConfigFile } from '../input/config.ts'
+import { quoteForShell } from '../output/shell.ts'
 import { printLine } from '../output/terminal.ts'
 import { PACKAGE_ROOT } from '../package-root.ts'
 
@@ -49,7 +50,7 @@ export const initCommand = () =>
       mkdirSync(dirname(path), { recursive: true })
       if (!existsSync(path)) writeFileSync(path, content)
     }
-    printLine(`\nNext: ${folder === '.' ? '' : `cd ${folder} && `}npm install && npx vitest run`)
+    printLine(`\nNext: ${folder === '.' ? '' : `cd ${quoteForShell(folder)} && `}npm install && npx vitest run`)
   })
 
 function extendPackageManifest(folder: string): void {

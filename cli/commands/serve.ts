@@ -25,6 +25,7 @@ import {
   toClusterOptions,
 } from '../options.ts'
 import { createStrictModeOption, logSimulatorAssumptions, type StrictModeFlag } from '../output/assumptions.ts'
+import { formatEnvironmentAssignment } from '../output/shell.ts'
 import { colorize, printErrorLine, printLine } from '../output/terminal.ts'
 import { toLiveClusterOptions } from '../serve/cluster-options.ts'
 import { DEFAULT_KUBECONFIG } from '../serve/control-client.ts'
@@ -207,7 +208,7 @@ function formatStartupBanner(
   ]
   return [
     `${colorize('bold', `https://127.0.0.1:${port}`)}  ${parts.join(', ')}`,
-    ...(tls === undefined ? [`export KUBECONFIG=${resolve(kubeconfig)}`] : warnings),
+    ...(tls === undefined ? [formatEnvironmentAssignment('KUBECONFIG', resolve(kubeconfig))] : warnings),
   ].join('\n')
 }
 

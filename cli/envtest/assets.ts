@@ -4,11 +4,10 @@ import { lstatSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { ClusterOptions } from '#cluster/options/options'
 import { getErrorMessage, InvalidInputError } from '../errors.ts'
+import { quotePosix } from '../output/shell.ts'
 import { PACKAGE_ROOT } from '../package-root.ts'
 
 const HEADER = '#!/bin/sh\n# Written by "orrery envtest".\n'
-
-export const quoteShellWord = (word: string): string => `'${word.replaceAll("'", "'\\''")}'`
 
 /** envtest searches the output of `--help` for optional flags before every start, so the shell answers by itself. */
 const HELP = 'case "$1" in ""|-h|--help|--version) echo "A stand-in for envtest, from kube-orrery."; exit 0;; esac'
@@ -37,14 +36,14 @@ function buildScripts({ nodes, kubernetesVersion, featureGates = {} }: AssetOpti
     ...(kubernetesVersion === undefined ? [] : [` --kube-version ${kubernetesVersion}`]),
     ...Object.entries(featureGates).map(([gate, value]) => ` --feature-gates ${gate}=${value}`),
   ].join('')
-  const node = quoteShellWord(process.execPath)
+  const node = quotePosix(process.execPath)
   return {
-    etcd: `${HELP}\nexec ${node} -e ${quoteShellWord(ETCD_PROGRAM)} -- "$@"`,
+    etcd: `${HELP}\nexec ${node} -e ${quotePosix(ETCD_PROGRAM)} -- "$@"`,
     'kube-apiserver': `${HELP}
 nodes=\${ORRERY_NODES-${nodes ?? ''}}
 if [ -n "$nodes" ]; then mode="--nodes $nodes --no-system-pods"; else mode=--api-only; fi
 for flag; do shift; set -- "$@" "--apiserver-flag=$flag"; done
-exec ${node} ${quoteShellWord(join(PACKAGE_ROOT, 'cli/orrery.js'))} serve $mode${versionFlags} $ORRERY_FLAGS "$@"`,
+exec ${node} ${quotePosix(join(PACKAGE_ROOT, 'cli/orrery.js'))} serve $mode${versionFlags} $ORRERY_FLAGS "$@"`,
     kubectl: KUBECTL,
   }
 }

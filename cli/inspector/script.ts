@@ -1,6 +1,6 @@
 /** Records the calls of a scenario with their source lines. Stack traces are slow, so only a report asks for them. */
 import { readFileSync } from 'node:fs'
-import { isAbsolute, join, relative, sep } from 'node:path'
+import { isAbsolute, join, normalize, relative, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import type { ApiRequest } from '#protocol/api'
 import type { ManifestObject } from '#protocol/kubectl'
@@ -109,7 +109,7 @@ function findCaller(): Pick<Call, 'file' | 'line'> | undefined {
   Error.stackTraceLimit = stackTraceLimit
   for (const frame of stack.split('\n')) {
     const [, location = '', line] = FRAME.exec(frame) ?? []
-    const file = location.startsWith('file:') ? fileURLToPath(location) : location
+    const file = location.startsWith('file:') ? fileURLToPath(location) : normalize(location)
     const isOwn = OWN_FOLDERS.some((folder) => file.startsWith(folder))
     if (isOwn && /\bat runTest\b/.test(frame)) return undefined
     if (!isOwn && isAbsolute(file) && !file.includes(`${sep}node_modules${sep}`)) return { file, line: Number(line) }

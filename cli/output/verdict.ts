@@ -10,6 +10,7 @@ import { activeConfig, needsConfigCode } from '../input/config.ts'
 import { isScenarioReference, type RunRecording, toRecordedFailure } from '../input/recording-setup.ts'
 import { encodeReplayToken } from '../input/token.ts'
 import { saveResultFile } from './results.ts'
+import { quoteForShell } from './shell.ts'
 import { colorize, formatVirtualTime, pluralize } from './terminal.ts'
 
 export function getExitCode({ status, failures }: Verdict): number {
@@ -136,6 +137,3 @@ export const formatCodeArguments = (test: RunRecording['test']): string[] => [
   ...listTestFile(test).map(quoteForShell),
   ...formatOperatorFlag(test),
 ]
-
-export const quoteForShell = (argument: string): string =>
-  /^[\w./-][\w./=,:@-]*$/.test(argument) ? argument : `'${argument.replaceAll("'", "'\\''")}'`

@@ -14,7 +14,9 @@ const isRecording = (path: string): boolean => path.startsWith('test/reference/'
 test('no file contains a local path or a private registry URL', () => {
   const paths = [
     ...listFiles('.', { recursive: false }),
-    ...['.ci', 'cli', 'docs', 'machines', 'runtime', 'test'].flatMap((directory) => listFiles(directory)),
+    ...['.changeset', '.ci', '.github', 'cli', 'docs', 'machines', 'runtime', 'test'].flatMap((directory) =>
+      listFiles(directory),
+    ),
   ].filter((path) => TEXT_FILE.test(path) && !isRecording(path))
   const matches = paths.flatMap((path) =>
     readText(path)
@@ -34,4 +36,40 @@ test('the lock file lists the optional packages of every platform, so that `npm 
   }
   const names = Object.values(packages).flatMap(({ optionalDependencies }) => Object.keys(optionalDependencies ?? {}))
   expect(names.filter((name) => packages[`node_modules/${name}`] === undefined)).toEqual([])
+})
+
+const POSIX_ASSUMPTIONS = {
+  'a program that Windows lacks, or has only as a script':
+    /\b(spawn|execFile)(Sync)?\(\s*'(npm|npx|sh|bash|tar|ps|mkfifo|script|which)'/,
+  'an executable of a package, which is a .cmd script on Windows': /\b(spawn|execFile)(Sync)?\([^\n]*\.bin\//,
+  'the path of a URL in place of fileURLToPath': /import\.meta\.url\)\.pathname/,
+  'a URL made without pathToFileURL': /file:\/\/\$\{/,
+  'an import of a path that is no URL': /\bimport\((join|resolve)\(/,
+  '/tmp in place of tmpdir()': /\b(join|resolve|mkdtemp|\w+Sync)\(['`]\/tmp\b/,
+  'a symbolic link that is no junction': /\bsymlinkSync\((?![^\n]*'junction')/,
+  'a file mode': /\.mode & 0o\d+\)\.to/,
+  'a signal that only ends a process on Windows': /\.kill\('SIG(INT|HUP|STOP)'\)/,
+}
+/** Benchmarks, long runs and recorders are for maintainers. The other files serve tests that are skipped on Windows. */
+const POSIX_ONLY =
+  /^test\/(bench|soak)\/|^test\/support\/(real-\w+|install-node)\.ts|^test\/e2e\/(cli\/workspace|kubectl\/session|operator\/fixtures)\.ts/
+
+test('code that assumes a POSIX system handles Windows, or is skipped there', () => {
+  const paths = ['cli', 'test'].flatMap((directory) => listFiles(directory))
+  const problems = paths
+    .filter((path) => /\.[tj]s$/.test(path) && !POSIX_ONLY.test(path))
+    .flatMap((path) => {
+      const text = readText(path)
+      if (/skipOnWindows\(|'win32'/.test(text)) return []
+      return Object.entries(POSIX_ASSUMPTIONS).flatMap(([name, pattern]) =>
+        pattern.test(text) ? `${path}: ${name}` : [],
+      )
+    })
+  expect(problems).toEqual([])
+})
+
+test('npm scripts also run in cmd.exe', () => {
+  const scripts: string[] = Object.values(JSON.parse(readText('package.json')).scripts)
+  const posixSyntax = /['$;`]|(^|&& )(\w+=|(rm|cp|mv|mkdir|cat|sh|bash) |\.)/
+  expect(scripts.filter((script) => posixSyntax.test(script))).toEqual([])
 })

@@ -1,8 +1,4 @@
-import { existsSync } from 'node:fs'
-import { delimiter, join } from 'node:path'
+import { findOnPath } from './find-on-path.ts'
 
 /** The Chromium or Chrome on the PATH, if there is one. */
-export const CHROMIUM = (process.env.PATH ?? '')
-  .split(delimiter)
-  .flatMap((folder) => ['chromium', 'chromium-browser', 'google-chrome'].map((name) => join(folder, name)))
-  .find(existsSync)
+export const CHROMIUM = findOnPath('chromium', 'chromium-browser', 'google-chrome', 'chrome')

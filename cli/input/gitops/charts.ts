@@ -1,6 +1,6 @@
 /** Finds and renders the charts that HelmReleases and Applications name. */
 import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs'
-import { homedir } from 'node:os'
+import { homedir, tmpdir } from 'node:os'
 import { join, posix } from 'node:path'
 import maxSatisfying from 'semver/ranges/max-satisfying.js'
 import type { ManifestText } from '#manifests/manifests'
@@ -30,7 +30,8 @@ export interface Release {
 /** As `helm env HELM_REPOSITORY_CACHE`. */
 function getDefaultCache(): string {
   const { HELM_REPOSITORY_CACHE, HELM_CACHE_HOME, XDG_CACHE_HOME } = process.env
-  const caches = XDG_CACHE_HOME || join(homedir(), process.platform === 'darwin' ? 'Library/Caches' : '.cache')
+  const ownCaches = join(homedir(), process.platform === 'darwin' ? 'Library/Caches' : '.cache')
+  const caches = XDG_CACHE_HOME || (process.platform === 'win32' ? tmpdir() : ownCaches)
   return HELM_REPOSITORY_CACHE || join(HELM_CACHE_HOME || join(caches, 'helm'), 'repository')
 }
 

@@ -5,7 +5,7 @@ import type { TraceChunk } from '#inspection/trace'
 import type { Assertion, Case } from './case.ts'
 import type { Invocation } from './workspace.ts'
 
-export const SERVING = /export KUBECONFIG=/
+export const SERVING = /KUBECONFIG ?=/
 export const INSPECTING = /Inspector: (\S+)\s/
 
 export const toYaml = (...objects: readonly object[]): string =>

@@ -1,8 +1,9 @@
 /** Runs the table of cases through the installed executable. */
-import { spawnSync } from 'node:child_process'
+
 import { afterAll, describe, expect, test } from 'vitest'
+import { findOnPath } from '#test/support/find-on-path'
 import { installPackage } from '#test/support/installed-package'
-import { skipUnlessInstalled } from '#test/support/prerequisites'
+import { skipOnWindows, skipUnlessInstalled } from '#test/support/prerequisites'
 import { type Case, formatCommandLine } from './case.ts'
 import { sharedServer } from './shared-server.ts'
 import { CASES } from './table.ts'
@@ -11,8 +12,6 @@ import { type Invocation, Workspace } from './workspace.ts'
 const installed = await installPackage(['bullmq', 'ioredis'])
 /** Gives every flag a control of its own, which is several times slower. */
 const controlsEveryFlag = process.env['ORRERY_CONTROL_EVERY_FLAG'] !== undefined
-
-const isInstalled = (program: string): boolean => spawnSync('sh', ['-c', `command -v ${program}`]).status === 0
 
 const findError = (assertion: () => unknown): Promise<string | undefined> =>
   Promise.resolve()
@@ -55,9 +54,10 @@ afterAll(() => sharedServer.close())
 describe.each(Object.entries(CASES))('%s', (_, cases) => {
   for (const testCase of cases)
     test(`orrery ${formatCommandLine(testCase)}`, { timeout: controlsEveryFlag ? 0 : 300_000 }, async (context) => {
+      skipOnWindows('POSIX signals and executable scripts')
       const { needs = [], terminal, flags = {}, control } = testCase
       for (const program of terminal ? [...needs, 'script'] : needs)
-        skipUnlessInstalled(context, program, isInstalled(program))
+        skipUnlessInstalled(context, program, findOnPath(program) !== undefined)
       await expectEffects(testCase)
       if (control !== undefined) await expectNoEffects(testCase, control)
       if (controlsEveryFlag) for (const flag of Object.keys(flags)) await expectNoEffects(testCase, [flag])

@@ -8,7 +8,7 @@ import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import type { Deployment, Node, Pod } from '#protocol/objects'
 import { type Recording, replayRecording } from '#runtime/record'
-import { skipUnlessInstalled } from '#test/support/prerequisites'
+import { skipOnWindows, skipUnlessInstalled } from '#test/support/prerequisites'
 import { getInstalledEtcdVersion, type RealEtcd, startEtcd } from '#test/support/real-etcd'
 import { createTempDirectory } from '#test/unit/cli/helpers'
 
@@ -152,6 +152,7 @@ test('advancing time by ten minutes evicts the pods of a powered-off node', asyn
 }, 120_000)
 
 test('API servers recover after etcd is killed or paused', async (context) => {
+  skipOnWindows('POSIX signals')
   skipUnlessInstalled(context, 'etcd', realEtcd !== undefined)
   const etcd = realEtcd as RealEtcd
   const here = await served(etcd.url)

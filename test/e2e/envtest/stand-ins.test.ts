@@ -6,8 +6,10 @@ import { expect, it, onTestFinished } from 'vitest'
 import { translateApiserverFlags } from '#cli/envtest/apiserver-flags'
 import { writeEnvtestAssets } from '#cli/envtest/assets'
 import { TestControlPlane } from '#test/support/envtest'
+import { skipOnWindows } from '#test/support/prerequisites'
 
 function createDirectory(): string {
+  skipOnWindows('the POSIX shell in which the stand-ins run')
   const directory = mkdtempSync(join(tmpdir(), "orrery's assets-"))
   onTestFinished(() => rmSync(directory, { recursive: true }))
   return directory

@@ -90,7 +90,7 @@ async function photographMap(page: Page, file: string): Promise<Frame> {
 async function photographFailure(page: Page, folder: string): Promise<void> {
   const [scenario, report] = [join(folder, 'node-loss.ts'), join(folder, 'node-loss.html')]
   writeFileSync(scenario, createScenarioSource('node-loss', KNOWN_FAILURES['node-loss']))
-  spawnSync('npx', ['tsx', 'cli/main.ts', 'run', scenario, '--quiet', '--report', report])
+  spawnSync(process.execPath, ['--import', 'tsx', 'cli/main.ts', 'run', scenario, '--quiet', '--report', report])
   await page.setViewportSize({ width: 1_440, height: 760 })
   await page.goto(pathToFileURL(report).href)
   await page.waitForSelector('.timeline svg')

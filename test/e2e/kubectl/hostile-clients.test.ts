@@ -1,4 +1,5 @@
 /** `orrery serve` as a process, against clients that break the protocol, stall or disconnect. */
+
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, rmSync } from 'node:fs'
@@ -11,6 +12,7 @@ import { buffer, text } from 'node:stream/consumers'
 import { connect } from 'node:tls'
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest'
 import { readKubeconfig } from '#cli/serve/kubeconfig'
+import { skipOnWindows } from '#test/support/prerequisites'
 
 const CONFIGMAPS = '/api/v1/namespaces/default/configmaps'
 const PODS = '/api/v1/namespaces/default/pods'
@@ -154,6 +156,7 @@ test.each([
 })
 
 test('requests and Ctrl-C work during a long advance', async () => {
+  skipOnWindows('POSIX signals')
   const now = async (): Promise<number> => JSON.parse((await send('GET', '/orrery/time')).body).virtualMs
   const before = await now()
   openStream('POST', '/orrery/time').end('{"advanceMs":1e11}')

@@ -5,7 +5,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
-import { skipUnlessInstalled } from '#test/support/prerequisites'
+import { skipOnWindows, skipUnlessInstalled } from '#test/support/prerequisites'
 import { hasKubectl, KubectlSession } from './session.ts'
 
 const isKubectlInstalled = hasKubectl()
@@ -204,12 +204,14 @@ describe('a container', () => {
       expect(readFileSync(join(kubectl.folder, name.replace('kept', 'back')), 'utf8')).toBe(text)
   })
   test('provides an interactive shell through exec -it', async () => {
+    skipOnWindows('the `script` program')
     const keys = `(${['cd /tmp', 'echo $A in $(pwd)', 'sleep 1d', '\\003', 'exit 5'].map((line) => `printf '${line}\\r'; sleep 0.3`).join('; ')})`
     const { code, out } = await kubectl.runInTerminal('kubectl exec -it box -- sh', keys)
     expect(out).toContain('hello in /tmp\r\n/tmp # sleep 1d\r\n^C\r\n')
     expect(code).toBe(5)
   })
   test('attaches the terminal to its main process with run -it', async () => {
+    skipOnWindows('the `script` program')
     const line = (text: string) => `printf '${text}\\r'; sleep 0.5`
     const keys = `sleep 3; ${['', 'echo made by $HOSTNAME', 'exit'].map(line).join('; ')}`
     const { code, out } = await kubectl.runInTerminal(

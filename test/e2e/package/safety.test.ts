@@ -1,19 +1,23 @@
 /** Tests, through the installed executable, what depends on its launcher, its threads or its working directory. */
+
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { chmodSync, mkdtempSync, readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
+import { chmodSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { stripVTControlCharacters } from 'node:util'
-import { expect, onTestFinished, test } from 'vitest'
+import { beforeEach, expect, onTestFinished, test } from 'vitest'
 import { readKubeconfig } from '#cli/serve/kubeconfig'
 import { installPackage } from '#test/support/installed-package'
+import { createSymbolicLink, expectFileMode, skipOnWindows } from '#test/support/prerequisites'
 import { createClient } from '../serve/client.ts'
 
 const { project, executable } = await installPackage()
 const env = { ...process.env, NODE_OPTIONS: '' }
 const POD = 'apiVersion: v1\nkind: Pod\nmetadata: { name: web }\nspec: { containers: [{ name: web, image: nginx }] }'
+
+beforeEach(() => skipOnWindows('POSIX signals and executable scripts'))
 
 function createFolder(files: Record<string, string> = {}): string {
   const folder = mkdtempSync(join(project, 'case-'))
@@ -56,7 +60,7 @@ test('serve --record saves the run on each signal, replaces its own file, and ca
     child.kill(signal)
     expect(await closed).toEqual([0, null])
     expect(readFileSync(file, 'utf8').includes(event.note)).toBe(true)
-    expect(statSync(file).mode & 0o777).toBe(0o600)
+    expectFileMode(file, 0o600)
   }
   const { stdout, stderr } = orrery(folder, 'replay', 'run.json')
   expect(stderr).toBe('')
@@ -111,7 +115,7 @@ test('run --from starts from a dump of a healthy cluster, and ignores a config f
   }
   const dump = JSON.stringify({ apiVersion: 'v1', kind: 'Node', metadata: { name: 'n1' }, status })
   const folder = createFolder({ 'dump.yaml': dump, 'pod.yaml': POD })
-  symlinkSync('/dev/zero', join(folder, 'orrery.config.yaml'))
+  createSymbolicLink('/dev/zero', join(folder, 'orrery.config.yaml'))
   const result = orrery(folder, 'run', '--from=dump.yaml', 'pod.yaml')
   expect(result.stderr).toMatch(/^Skipping orrery.config.yaml: a link that leaves.*\n$/)
   expect(result.stdout).toMatch(/web +1\/1 +Running/)

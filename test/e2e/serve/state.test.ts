@@ -1,8 +1,9 @@
-import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { type StartServerOptions, startServer } from '#cli/serve/start-server'
+import { expectFileMode } from '#test/support/prerequisites'
 import { CONFIG_MAPS, createClient } from './client.ts'
 
 const DATABASE = `
@@ -113,7 +114,7 @@ describe('a data directory', () => {
     await poll(() => events).toEqual(['ERROR 410', 'end'])
     const robot = createClient({ url, tls: { ca: tls.ca } }, { authorization: `Bearer ${token}` })
     expect((await robot.send('GET', CONFIG_MAPS)).message).toContain('"system:serviceaccount:default:robot" cannot')
-    expect(statSync(join(dataDir, 'cluster.mdb')).mode & 0o077).toBe(0)
+    expectFileMode(join(dataDir, 'cluster.mdb'), 0o600)
   })
 
   test.each<StartServerOptions>([{ systemPods: true }, { cloud: 'aws', controlPlanes: 3 }])(

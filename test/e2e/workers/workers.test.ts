@@ -9,7 +9,7 @@ import { build } from 'vite'
 import { afterAll, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest'
 import { checkCommand } from '#cli/commands/check'
 import { PACKAGE_ROOT } from '#cli/package-root'
-import { skipUnlessInstalled } from '#test/support/prerequisites'
+import { skipOnWindows, skipUnlessInstalled } from '#test/support/prerequisites'
 import { createTempDirectory, runCliCommand, WEB_DEPLOYMENT_YAML } from '#test/unit/cli/helpers'
 import { createNodeBuildConfig } from '../../../cli/tools/bundle.js'
 
@@ -59,7 +59,7 @@ beforeAll(async () => {
     }),
   )
   cpSync(join(PACKAGE_ROOT, 'package.json'), join(directory, 'package.json'))
-  symlinkSync(join(PACKAGE_ROOT, 'node_modules'), join(directory, 'node_modules'))
+  symlinkSync(join(PACKAGE_ROOT, 'node_modules'), join(directory, 'node_modules'), 'junction')
   mkdirSync(project)
   for (const [name, text] of Object.entries(FILES)) writeFileSync(join(project, name), text)
   cpSync(project, workerCheckout, { recursive: true })
@@ -88,6 +88,7 @@ test('two threads give the result of the main thread', async () => {
 })
 
 test('Ctrl-C prints partial results, even during an endless run', async () => {
+  skipOnWindows('POSIX signals')
   const check = orrery(`check ${ENDLESS} --workers=1`)
   await check.waitFor('looping')
   check.child.kill('SIGINT')
@@ -157,6 +158,7 @@ describe('on a queue', () => {
   })
 
   test('a check says that it has no worker, and ends when Redis does', async () => {
+    skipOnWindows('POSIX signals')
     worker.child.kill('SIGINT')
     expect(await worker.result).toMatchObject({ code: 0 })
     const { result, waitFor } = check('web.yaml')

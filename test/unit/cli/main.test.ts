@@ -1,17 +1,12 @@
 /** Tests the CLI as a subprocess. Each takes about a second to start, so other CLI tests run in-process. */
-import { spawnSync } from 'node:child_process'
+
+import { spawn, spawnSync } from 'node:child_process'
+import { once } from 'node:events'
+import { text } from 'node:stream/consumers'
 import { expect, test } from 'vitest'
 
-const orrery = (...args: readonly string[]) => {
-  const { status, stdout, stderr } = spawnSync(
-    process.execPath,
-    ['--import', './test/support/strip-types.js', 'cli/main.ts', ...args],
-    {
-      encoding: 'utf8',
-    },
-  )
-  return { status, stdout, stderr }
-}
+const CLI = ['--import', './test/support/strip-types.js', 'cli/main.ts']
+const orrery = (...args: readonly string[]) => spawnSync(process.execPath, [...CLI, ...args], { encoding: 'utf8' })
 
 test('--help lists the commands and exits with 0', () => {
   const { status, stdout } = orrery('--help')
@@ -37,13 +32,8 @@ test('output has no colours without a TTY', () => {
   expect(stdout).not.toContain('\u001b')
 })
 
-test('a closed stdout pipe causes no error', () => {
-  const result = spawnSync(
-    'sh',
-    ['-c', `"${process.execPath}" --import ./test/support/strip-types.js cli/main.ts machines --json | head -n 1`],
-    {
-      encoding: 'utf8',
-    },
-  )
-  expect([result.stdout, result.stderr.replace(/^npm warn.*\n/gm, '')]).toEqual(['[\n', ''])
+test('a closed stdout pipe causes no error', async () => {
+  const child = spawn(process.execPath, [...CLI, 'machines', '--json'])
+  child.stdout.destroy()
+  expect(await Promise.all([text(child.stderr), once(child, 'exit')])).toEqual(['', [0, null]])
 })

@@ -174,7 +174,7 @@ const SERVE: readonly Case[] = [
   },
   {
     command: 'envtest assets',
-    effect: prints(/^export KUBEBUILDER_ASSETS='.*\/assets'/),
+    effect: prints(/^export KUBEBUILDER_ASSETS=.*\/assets/),
     flags: {
       async '--nodes=2'({ workspace }) {
         expect((await getFromStandIns(workspace, '/api/v1/nodes')).items).toHaveLength(2)

@@ -2,6 +2,7 @@ import { execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { loadBase } from '../../../../cli/input/base.ts'
 import { getConfiguredProfile } from '../../../../cli/input/config.ts'
@@ -25,7 +26,7 @@ beforeAll(() => {
   git('commit', '-m', 'First')
   write('app/k8s/a.yaml', 'second')
   git('commit', '-am', 'Second')
-  git('clone', '--depth=1', `file://${process.cwd()}`, '../shallow')
+  git('clone', '--depth=1', pathToFileURL('.').href, '../shallow')
   write('app/k8s/a.yaml', 'edited')
   write('app/new.yaml', 'staged')
   git('add', 'app/new.yaml')

@@ -1,5 +1,5 @@
 import { execFileSync, spawnSync } from 'node:child_process'
-import { existsSync, mkdirSync, mkdtempSync, symlinkSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, mkdtempSync, writeFileSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
 import { beforeEach, describe, expect, onTestFinished, test } from 'vitest'
 import { stringify } from 'yaml'
@@ -14,7 +14,7 @@ import {
   UNKNOWN_VALUES_ANNOTATION,
 } from '#manifests/applications'
 import { attachManifestSource, getManifestId } from '#manifests/source-position'
-import { skipUnlessInstalled } from '#test/support/prerequisites'
+import { createSymbolicLink, skipUnlessInstalled } from '#test/support/prerequisites'
 import { profile } from '#test/support/profile'
 import { checkManifests } from '#testing/check/check-manifests'
 import { createTempDirectory } from '../helpers.ts'
@@ -54,7 +54,7 @@ function createRepository(files: Record<string, string>, { git = true } = {}) {
   const all = { '../outside/a.yaml': configMap('outside'), ...(git && { '.git/HEAD': '' }), ...files }
   for (const [name, content] of Object.entries(all)) {
     mkdirSync(dirname(join(root, name)), { recursive: true })
-    if (content.startsWith('-> ')) symlinkSync(content.slice(3), join(root, name))
+    if (content.startsWith('-> ')) createSymbolicLink(content.slice(3), join(root, name))
     else writeFileSync(join(root, name), content)
   }
   const load = (path = 'cluster', flags: InputFlags = {}) =>

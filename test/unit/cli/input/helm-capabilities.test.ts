@@ -1,6 +1,7 @@
-import { execFileSync, spawnSync } from 'node:child_process'
+import { spawnSync } from 'node:child_process'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { create as createArchive } from 'tar'
 import { expect, test } from 'vitest'
 import { runCommand } from '#cli/commands/run'
 import { skipUnlessInstalled } from '#test/support/prerequisites'
@@ -25,7 +26,7 @@ test('reports the group versions that a chart asks for and only Helm has', async
   const chart = createChart('app', ['policy/v1', 'policy/v1beta1', 'batch/v1beta1/CronJob', 'example.com/v1'])
   createChart('sub', ['batch/v1beta1'])
   mkdirSync(join(chart, 'charts'))
-  execFileSync('tar', ['-czf', join(chart, 'charts/sub-1.0.0.tgz'), '-C', directory, 'sub'])
+  createArchive({ file: join(chart, 'charts/sub-1.0.0.tgz'), cwd: directory, gzip: true, sync: true }, ['sub'])
   const { code, err } = await runCliCommand(runCommand(), chart, '--api-only', '--kube-version', '1.32')
   expect(code).toBe(0)
   expect(err.match(/\S+: Helm says .*? serve it/g)).toEqual([

@@ -1,13 +1,15 @@
 /** The promises of docs/SECURITY.md about input. Remote addresses are closed loopback ports or never reached. */
+
 import { execFileSync, spawnSync } from 'node:child_process'
-import { mkdirSync, mkdtempSync, symlinkSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { gzipSync } from 'node:zlib'
+import { create as createArchive } from 'tar'
 import { expect, test } from 'vitest'
 import { runCommand } from '#cli/commands/run'
 import { hasExternalSchemaReference } from '#cli/input/chart-schemas'
 import { type InputFlags, loadManifestPaths } from '#cli/input/manifests'
-import { skipUnlessInstalled } from '#test/support/prerequisites'
+import { createSymbolicLink, skipOnWindows, skipUnlessInstalled } from '#test/support/prerequisites'
 import { profile as v132 } from '#test/support/profile'
 import { createTempDirectory, runCliCommand } from '../helpers.ts'
 
@@ -27,7 +29,7 @@ function createInput(files: Record<string, string>): string {
   for (const [name, content] of Object.entries({ ...outside, ...files })) {
     const path = join(root, name)
     mkdirSync(dirname(path), { recursive: true })
-    if (content.startsWith('-> ')) symlinkSync(content.slice(3), path)
+    if (content.startsWith('-> ')) createSymbolicLink(content.slice(3), path)
     else writeFileSync(path, content)
   }
   return root
@@ -43,6 +45,7 @@ async function run(path: string): Promise<{ err: string; applied: string[] }> {
 }
 
 test('a folder is read without links that leave it, loops and special files', async () => {
+  skipOnWindows('special files')
   const root = createInput({
     'a.yaml': toConfigMap('a'),
     '.data/b': toConfigMap('b'),
@@ -89,7 +92,7 @@ test('Helm does not fetch the references of a values schema, even from an archiv
       'values.schema.json': JSON.stringify(schema),
     })
   const root = createChart({ $ref: URL })
-  execFileSync('tar', ['-czf', 'c.tgz', 'in'], { cwd: dirname(root) })
+  createArchive({ file: join(root, '../c.tgz'), cwd: dirname(root), gzip: true, sync: true }, ['in'])
   for (const chart of [root, join(root, '../c.tgz')]) {
     expect(loadNames(chart)).toEqual(['a'])
     expect(() => loadNames(chart, { allowRemote: true })).toThrow('127.0.0.1:1')

@@ -1,4 +1,4 @@
-import { readFileSync, symlinkSync, writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { checkCommand } from '#cli/commands/check'
@@ -6,6 +6,7 @@ import { drawCommand } from '#cli/commands/draw'
 import { inspectCommand } from '#cli/commands/inspect'
 import { replayCommand } from '#cli/commands/replay'
 import { runCommand } from '#cli/commands/run'
+import { createSymbolicLink } from '#test/support/prerequisites'
 import { createTempDirectory, runCliCommand, WEB_DEPLOYMENT_YAML } from '../helpers.ts'
 
 const directory = createTempDirectory()
@@ -53,7 +54,7 @@ const cronJob = (schedule: string) => ({
 test('output flags refuse inputs, manifests and source files', async () => {
   const [web, source, token] = [write('web.yaml', WEB_DEPLOYMENT_YAML), write('a.ts', '1'), write('token.txt', 'x')]
   const [link, fresh] = [join(directory, 'link.html'), join(directory, 'fresh')]
-  symlinkSync(source, link)
+  createSymbolicLink(source, link)
   write('deployment.json', '{"kind":"Deployment"}')
   for (const [command, ...args] of [
     [runCommand, web, '--log', web],

@@ -1,4 +1,4 @@
-import { chmodSync, readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
+import { chmodSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import { beforeEach, expect, test } from 'vitest'
@@ -8,12 +8,12 @@ import { filterDocument, filterError, filterJson, filterText, learnManifest, res
 import { getResultPath, saveResultFile } from '#cli/output/results'
 import { createCluster } from '#cluster/create'
 import type { ApiObject } from '#protocol/objects'
+import { createSymbolicLink, expectFileMode } from '#test/support/prerequisites'
 import { createTempDirectory, runCliCommand } from '../helpers.ts'
 
 const directory = createTempDirectory()
 const toSecret = (stringData: object) => ({ apiVersion: 'v1', kind: 'Secret', metadata: { name: 'db' }, stringData })
 const learnSecret = (...values: string[]) => learnManifest(toSecret({ ...values }) as ApiObject)
-const getMode = (file: string): number => statSync(file).mode & 0o777
 
 function writeManifests(name: string, ...objects: object[]): string {
   const file = join(directory, name)
@@ -135,13 +135,13 @@ test('--log has mode 0600, also when it replaces a file', async () => {
   chmodSync(log, 0o644)
   const input = writeManifests('secret.yaml', toSecret({ PASSWORD: 'canary-value' }))
   await runCliCommand(runCommand(), input, '--nodes=1', '--log', log)
-  expect(getMode(log)).toBe(0o600)
+  expectFileMode(log, 0o600)
 })
 
 test('a recording has mode 0600, and replaces a link instead of writing through it', () => {
   const victim = writeManifests('victim')
   saveResultFile('other', {})
-  symlinkSync(victim, getResultPath('run', {}, 'json'))
-  expect(getMode(saveResultFile('run', {}) ?? '')).toBe(0o600)
+  createSymbolicLink(victim, getResultPath('run', {}, 'json'))
+  expectFileMode(saveResultFile('run', {}) ?? '', 0o600)
   expect(readFileSync(victim, 'utf8')).toBe('')
 })

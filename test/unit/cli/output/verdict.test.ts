@@ -204,7 +204,7 @@ test.each<[string, Parameters<typeof orrery>]>([
   ['invalid options', ['replay', encodeReplayToken({ ...RECORDING, setting: null })]],
   ['cannot be replayed', ['replay', encodeReplayToken({ ...RECORDING, end: { at: 1, count: 1e15, steps: 1e15 } })]],
   ['neither a manifest', ['draw', '--sequence', write('list.log', '[1,2]')]],
-  ['/dev/null', ['draw', 'unit', '--out=/dev/null/out']],
+  [web, ['draw', 'unit', `--out=${web}/out`]],
   ['config.yaml: ', ['schedule', '--cluster', web, '--pod', web, '--config', write('config.yaml', 'a: *b')]],
 ])('invalid input exits with 2 and no stack trace: %s', async (message, args) => {
   const { code, err } = await orrery(...args)

@@ -1,13 +1,4 @@
-import {
-  lstatSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  statSync,
-  symlinkSync,
-  writeFileSync,
-} from 'node:fs'
+import { lstatSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { hostname, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { beforeEach, expect, test } from 'vitest'
@@ -15,6 +6,7 @@ import { parse } from 'yaml'
 import { InvalidInputError } from '#cli/errors'
 import { postToControlApi } from '#cli/serve/control-client'
 import { readKubeconfig, selectKubeconfig, writeKubeconfig } from '#cli/serve/kubeconfig'
+import { createSymbolicLink, expectFileMode } from '#test/support/prerequisites'
 
 const EXISTING = `# my clusters
 kind: Config
@@ -49,8 +41,8 @@ test('merging keeps other entries and comments, and replaces its own entries', (
   })
   expect(content).toContain('# my clusters')
   expect(readKubeconfig(file)).toEqual({ server: 'https://127.0.0.1:2', authority: 'ca', client })
-  expect(statSync(file).mode & 0o777).toBe(0o600)
   expect(readdirSync(directory)).toEqual(['config'])
+  expectFileMode(file, 0o600)
 })
 test.each(['', '---\n', '{"kind":"Config","users":[]}', EXISTING])(
   '%j cannot be used until it is merged into',
@@ -79,7 +71,7 @@ test.each([
   expect(readdirSync(directory)).toEqual(['config'])
 })
 test('a symbolic link is followed, whether or not its target exists', () => {
-  symlinkSync('target', file)
+  createSymbolicLink('target', file)
   for (const server of ['https://a', 'https://b']) {
     write(server)
     expect(lstatSync(file).isSymbolicLink()).toBe(true)
@@ -92,10 +84,10 @@ test("another program's lock is respected", () => {
   expect(readdirSync(directory)).toEqual(['config.lock'])
 })
 test("a server's lock is removed only if that server is dead", () => {
-  symlinkSync(`${process.pid}@${hostname()}`, `${file}.lock`)
+  createSymbolicLink(`${process.pid}@${hostname()}`, `${file}.lock`)
   expect(write).toThrow('another program is changing it')
   rmSync(`${file}.lock`)
-  symlinkSync(`${2 ** 30}@${hostname()}`, `${file}.lock`)
+  createSymbolicLink(`${2 ** 30}@${hostname()}`, `${file}.lock`)
   write()
   expect(readdirSync(directory)).toEqual(['config'])
 })

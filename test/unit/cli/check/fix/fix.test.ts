@@ -1,13 +1,4 @@
-import {
-  chmodSync,
-  lstatSync,
-  mkdirSync,
-  readdirSync,
-  readFileSync,
-  statSync,
-  symlinkSync,
-  writeFileSync,
-} from 'node:fs'
+import { chmodSync, lstatSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { applyPatch } from 'diff'
 import { expect, test } from 'vitest'
@@ -17,6 +8,7 @@ import { checkCommand } from '#cli/commands/check'
 import { getConfiguredProfile } from '#cli/input/config'
 import { loadManifestPaths } from '#cli/input/manifests'
 import { filterJson, filterText } from '#cli/output/filter'
+import { createSymbolicLink, expectFileMode } from '#test/support/prerequisites'
 import type { Finding } from '#testing/check/types'
 import { createTempDirectory, runCliCommand, WEB_DEPLOYMENT_YAML as WEB } from '../../helpers.ts'
 
@@ -48,8 +40,8 @@ test('applies several patches to the right item of a List, and keeps the mode', 
   const container = createFinding({ template: { spec: { containers: [{ name: 'web', stdin: true }] } } })
   expect(load(file)([THREE_REPLICAS, container, THREE_REPLICAS])).toMatchObject({ files: [{ file }], refused: [] })
   expect(read(file)).toBe(header + toItem(`${WEB.replace('2', '3')}          stdin: true`))
-  expect(statSync(file).mode & 0o777).toBe(0o664)
   expect(readdirSync(dirname(file))).toEqual(['web.yaml'])
+  expectFileMode(file, 0o664)
 })
 
 test('a preview writes nothing, and its diff gives the fixed file', () => {
@@ -122,8 +114,8 @@ test('refuses contradicting patches, and bytes that it could not write back', ()
 
 test('writes through a link only inside the input', () => {
   const [outside, inside] = [write('outside.yaml', WEB), write('tree/real/web.yaml', WEB)]
-  symlinkSync(outside, join(directory, 'tree/out.yaml'))
-  symlinkSync(inside, join(directory, 'tree/in.yaml'))
+  createSymbolicLink(outside, join(directory, 'tree/out.yaml'))
+  createSymbolicLink(inside, join(directory, 'tree/in.yaml'))
   expect(load(join(directory, 'tree/out.yaml'))([THREE_REPLICAS]).refused).toHaveLength(1)
   load(join(directory, 'tree/in.yaml'))([THREE_REPLICAS])
   expect([read(outside), read(inside)]).toEqual([WEB, WEB.replace('2', '3')])
