@@ -12,13 +12,14 @@ const resolvePath = (path: string): string => fileURLToPath(new URL(path, import
 const SLOW = [
   'test/{e2e,integration,reference}/**/*.test.ts',
   'test/architecture/static-analysis.test.ts',
-  'test/unit/**/{search/convergence,search/systematic}/*.test.ts',
-  'test/unit/**/{check/fix/placement,check/systematic,etcd/faults,etcd/model-check}.test.ts',
+  'test/unit/**/{search/convergence,search/systematic,tools/generate}/*.test.ts',
+  'test/unit/**/{commands/check,check/systematic,fix/placement,output/verdict,etcd/faults,etcd/model-check}.test.ts',
+  'docs/examples/bugs/*.test.ts',
 ]
 /** With the unit tests, these exercise every component. */
 const SAMPLES = [
-  'test/integration/{certificates,cloud,kubelet,library,networking,nodes,versions,webhooks}/*.test.ts',
-  'test/integration/{api-only,storage,manifest-check/crashes,determinism/cluster-coverage}.test.ts',
+  'test/integration/{certificates,kubelet,networking,nodes,versions,webhooks}/*.test.ts',
+  'test/integration/{api-only,storage,cloud/nodes,library/cluster-api,library/define-controller}.test.ts',
   'test/unit/**/search/systematic/explore-faults.test.ts',
   'test/e2e/cli/completeness.test.ts',
 ]
