@@ -151,7 +151,7 @@ test.each(QUOTATIONS)(
 test.each(listGuides('.'))('the commands in %s and their flags exist', async (page) => {
   const commands = readFileSync(page, 'utf8').matchAll(/(?<=npx orrery |`orrery )([a-z]+)([^`#\n]*)/g)
   for (const [line, name = '', args = ''] of commands) {
-    const command = await COMMANDS[name]?.()
+    const command = await COMMANDS[name]?.load()
     expect(command, line).toBeDefined()
     const flags = args.replaceAll(/'[^']*'/g, 'quoted').matchAll(/ (--[\w-]+)(?: ([a-z][^\s]*))?/g)
     for (const [, flag, value] of flags) {
