@@ -108,8 +108,8 @@ export type ProtocolDelivery<P extends ActorProtocol, Type extends string = stri
   ? EventDeliveryMetadata
   : EventDeliveryMetadata<ActorAddress<P>, CallId<ProtocolResponse<P, Type>>>
 /**
- * The delivery of the step in progress. XState offers no way to pass it to guards and actions, so `withDelivery` sets
- * it for the duration of a step. A machine that runs outside an actor system sees these defaults.
+ * The delivery of the step in progress. XState offers no way to pass it to guards and actions, so
+ * `withEventDeliveryMetadata` sets it during a step. A machine that runs outside an actor system sees these defaults.
  */
 export const currentEventDeliveryMetadata: { -readonly [K in keyof EventDeliveryMetadata]: EventDeliveryMetadata[K] } =
   {

@@ -165,7 +165,7 @@ export const send = <E extends EventObject = AnyEventObject>(to: Recipient<E>, e
  * The call is closed by a later call on the same channel, by `closeChannel`, or when either actor terminates. A
  * response to a closed call is a dead letter.
  *
- * @param channel A name chosen by the caller, passed back in `Delivery.channel`. Concurrent calls need distinct
+ * @param channel A name chosen by the caller, passed back in `delivery.channel`. Concurrent calls need distinct
  *   channels.
  */
 export const call = <E extends EventObject = AnyEventObject>(
@@ -178,7 +178,7 @@ export const call = <E extends EventObject = AnyEventObject>(
   event,
   channel,
 })
-/** Responds to a call. `to` and `call` are the request's `Delivery.from` and `Delivery.call`. */
+/** Responds to a call. `to` and `call` are the request's `delivery.from` and `delivery.call`. */
 export const respond = <E extends EventObject = AnyEventObject>(
   to: Address,
   call: CallId<E>,
@@ -195,7 +195,7 @@ export const respond = <E extends EventObject = AnyEventObject>(
  */
 export const closeChannel = (channel?: string): CloseChannelEffect => ({ do: 'closeChannel', channel })
 /**
- * Opens a stream, such as a watch. The server receives `event` with the stream ID in `Delivery.call`, and the events
+ * Opens a stream, such as a watch. The server receives `event` with the stream ID in `delivery.call`, and the events
  * that it pushes arrive on `channel`.
  */
 export const openStream = <E extends EventObject = AnyEventObject>(

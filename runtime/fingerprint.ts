@@ -6,6 +6,7 @@
  * are evaluated again.
  */
 import { hashString, mixHashes } from './contract.ts'
+import { hasPlainPrototype } from './plain-data.ts'
 import { SortedMap } from './sorted-map.ts'
 
 /** Defines which values are normalized before state is fingerprinted. */
@@ -150,14 +151,12 @@ const isDate = (value: object): value is { getTime(): number } =>
 const isCollection = (value: object): value is Iterable<unknown> =>
   Array.isArray(value) || value instanceof Map || value instanceof Set
 
-const isPlain = (value: object): boolean => [Object.prototype, null].includes(Object.getPrototypeOf(value))
-
 const isBuiltIn = (value: object): boolean => isCollection(value) || isDate(value) || value instanceof Error
 
 /** Closures, and class instances without public fields, keep their state out of sight. */
 function isOpaque(value: object): boolean {
   if (typeof value === 'function') return true
-  return !isPlain(value) && !isBuiltIn(value) && Object.keys(value).length === 0
+  return !hasPlainPrototype(value) && !isBuiltIn(value) && Object.keys(value).length === 0
 }
 
 /** Hashes a string twice in one pass: with FNV-1a, and with another multiplier. */

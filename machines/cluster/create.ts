@@ -211,7 +211,7 @@ export function buildMachineRegistry(options: ClusterOptions): ReadonlyMap<strin
   return new Map(allMachines.map((machine) => [machine.id, getCompiledLogic(machine)]))
 }
 
-/** These run none of the user's code, except for scheduler plugins and the cloud's instance metadata. */
+/** These run none of the user's code, except for `schedulerPlugins`, which must be pure. */
 export const BUILT_IN_MACHINES: ReadonlySet<AnyStateMachine> = new Set(machines)
 
 /** Compiles a machine once. Only users' machines are validated here; the test suite validates the built-in ones. */

@@ -1,13 +1,11 @@
 /** Checks the names in a fault, and matches requests. */
 
 import { findResourceByAlias, findResourceByName, type ResourceInfo } from '#api/schema/schema'
-import { resolveFeatures } from '#api/versions/features'
 import { findNearestName } from '#base/collections/nearest'
 import type { LeaderElectedProcessInput } from '#client/leader-election/leader-elected-process'
-import { findServedApi } from '#cluster/queries/objects'
+import { ObjectReader } from '#cluster/queries/object-reader'
 import { type ClusterHosts, listWorkers } from '#cluster/topology/node-membership'
 import { listApiServers } from '#cluster/topology/topology'
-import { getServedResources, toServedApi } from '#control-plane/kube-apiserver/served-resources'
 import type { ApiRequest } from '#protocol/api'
 import { type ExternalRequest, isExternalRequest } from '#protocol/external-system'
 import type { HostInput } from '#protocol/host'
@@ -81,9 +79,7 @@ export function requireActor(cluster: ClusterHosts, address: Address): void {
 export const getRole = (process: Address): string => process.slice(0, process.indexOf('/'))
 
 export function findResource({ system, options }: ClusterHosts, name: string) {
-  const { profile } = getServedResources(
-    findServedApi(system, listApiServers(options)) ?? toServedApi(resolveFeatures(options), options.resources),
-  )
+  const { profile } = new ObjectReader(system, options)
   return { profile, info: findResourceByName(profile, name) ?? findResourceByAlias(profile, name) }
 }
 

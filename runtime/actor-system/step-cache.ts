@@ -1,6 +1,7 @@
 /** Lets runs that begin alike share the computation of their common steps. See docs/decisions/0027-runs-share-their-beginning.md. */
 import type { EventDeliveryMetadata } from '../contract.ts'
 import type { ActorSnapshot, MachineLogic, MachineStepResult } from '../logic.ts'
+import { isPlainData } from '../plain-data.ts'
 
 /** Everything that the result of a step depends on. */
 export interface StepInput {
@@ -84,8 +85,3 @@ function isSameData(a: unknown, b: unknown): boolean {
   const otherKeys = Object.keys(b)
   return keys.length === otherKeys.length && keys.every((key, i) => key === otherKeys[i] && isSameData(a[key], b[key]))
 }
-
-/** Whether the value is an array or an object literal. */
-export const isPlainData = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  Array.isArray(value) ||
-  (typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === Object.prototype)

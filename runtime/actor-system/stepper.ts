@@ -283,4 +283,4 @@ function createStartItem(
   return { ...EVENT_QUEUE_ITEM_DEFAULTS, due, to: address, from: parent ?? '', event, cause }
 }
 
-const getErrorMessage = (error: unknown): string => (error instanceof Error ? error.message : String(error))
+export const getErrorMessage = (error: unknown): string => (error instanceof Error ? error.message : String(error))

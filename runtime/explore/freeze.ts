@@ -1,6 +1,7 @@
 /** Makes the mutation of a context an error. The states of a search share contexts, so it would corrupt them all. */
 /* oxlint-disable no-restricted-globals -- `Date` is only a class of users' data here, and the clock is not read. */
 import type { ActorSystem } from '../actor-system.ts'
+import { hasPlainPrototype } from '../plain-data.ts'
 import { mapNestedObjects } from '../xstate/actor-reference.ts'
 import { isXStateSnapshot } from '../xstate/step.ts'
 
@@ -35,7 +36,7 @@ function freezeDeeply(value: unknown, frozen: WeakSet<object>): void {
   frozen.add(value)
   const isCollection = value instanceof Map || value instanceof Set
   const mutators = isCollection ? COLLECTION_MUTATORS : value instanceof Date ? DATE_MUTATORS : []
-  const isPlain = Array.isArray(value) || [Object.prototype, null].includes(Object.getPrototypeOf(value))
+  const isPlain = Array.isArray(value) || hasPlainPrototype(value)
   if (!isPlain && mutators.length === 0) return
   for (const name of mutators) Reflect.defineProperty(value, name, { value: rejectMutation })
   Object.freeze(value)

@@ -1,5 +1,6 @@
 /** Breadth-first search of the states of a simulation, which yields shortest counterexamples. */
 import * as v from 'valibot'
+import { getErrorMessage } from '../actor-system/stepper.ts'
 import type { ActorSystem } from '../actor-system.ts'
 import { parseOptions } from '../options/parse.ts'
 import { closedObject, expecting, functionSchema, listOf, mapOf, wholeNumber } from '../options/schema.ts'
@@ -176,7 +177,7 @@ export class StateSpaceSearch {
       return {
         kind: 'invariant',
         property: 'no machine throws',
-        reason: describeError(error),
+        reason: getErrorMessage(error),
         path,
         atMs: state.system.now,
       }
@@ -320,8 +321,6 @@ function findFailureReason(evaluate: () => unknown): string | undefined {
     const value = evaluate()
     return value === true ? undefined : `returned ${String(value)}`
   } catch (error) {
-    return `threw ${describeError(error)}`
+    return `threw ${getErrorMessage(error)}`
   }
 }
-
-const describeError = (error: unknown): string => (error instanceof Error ? error.message : String(error))

@@ -18,6 +18,7 @@ export const expecting =
 const suggest = (name: string, names: readonly string[]): string =>
   `did you mean "${findNearestName(name, names)}"? Choose from ${names.join(', ')}`
 
+/** Also true for a class instance, such as a machine, and for an object of another realm. */
 const isPlainObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
   Object.prototype.toString.call(value) === '[object Object]'
 

@@ -1,5 +1,5 @@
 /** Identifies a set of cluster options, so that clusters with the same options can share one boot. */
-import { isPlainData } from '#runtime/actor-system/step-cache'
+import { isPlainData } from '#runtime/plain-data'
 import type { ClusterOptions } from './options.ts'
 
 const identities = new WeakMap<object, number>()

@@ -14,10 +14,10 @@ import {
   getSchedulerRecorderAddress,
   SCHEDULER_USER,
 } from '#control-plane/kube-scheduler/process'
-import type { UserInfo } from '#protocol/api'
 import { getRuntimeAddress } from '#protocol/container-runtimes'
 import type { KubeletInput } from '#protocol/kubelet'
 import type { EtcdPeerAddress } from '#protocol/raft'
+import { ADMIN_USER } from '../kubectl.ts'
 import type { ClusterOptions } from '../options/options.ts'
 import { resolveSchedulerConfiguration } from '../options/scheduler-options.ts'
 import { getHostIp } from './addresses.ts'
@@ -144,8 +144,6 @@ const withMetricsResources = memoizeByIdentity((resources: readonly CustomResour
   ...resources,
   ...createMetricsApiResources(METRICS_SERVER_ADDRESS),
 ])
-
-const ADMIN_USER: UserInfo = { name: 'kubernetes-admin', groups: ['system:masters', 'system:authenticated'] }
 
 function createKubeletInput(host: string, options: ClusterOptions): KubeletInput {
   const { capacity, allocatable } = (getNodesFromClusterDump(options.objects).get(host)?.node.status ?? {}) as Partial<

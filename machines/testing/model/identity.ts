@@ -2,6 +2,7 @@
 import { type EventObject, StateMachine } from 'xstate'
 import { DataDescription, isOpaque, type Reference } from '#runtime/explore/data-description'
 import { fingerprintText } from '#runtime/fingerprint'
+import { hasPlainPrototype } from '#runtime/plain-data'
 
 /**
  * Equal for equal data. A function, symbol or class instance equals only itself, so the result is valid only in this
@@ -72,7 +73,5 @@ export function isJsonData(value: unknown): boolean {
   const fieldCount = Reflect.ownKeys(value).length
   if (Array.isArray(value)) return fieldCount === value.length + 1 && [...value].every(isJsonData)
   const values = Object.values(value)
-  return isPlainObject(value) && values.length === fieldCount && values.every(isJsonData)
+  return hasPlainPrototype(value) && values.length === fieldCount && values.every(isJsonData)
 }
-
-const isPlainObject = (value: object): boolean => [null, Object.prototype].includes(Object.getPrototypeOf(value))
