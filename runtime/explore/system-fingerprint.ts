@@ -1,5 +1,5 @@
 /**
- * Fingerprints an actor system so that equal fingerprints imply equal futures. Seeded randomness is excluded, so a
+ * Describes an actor system so that equal descriptions imply equal futures. Seeded randomness is excluded, so a
  * search with `ordered` timing is exact only if latencies have no jitter.
  */
 import type { AnyMachineSnapshot } from 'xstate'
@@ -8,20 +8,11 @@ import type { EventQueueItem } from '../actor-system/queue-item.ts'
 import type { ActorMonitor, ActorSystemState } from '../actor-system/state.ts'
 import type { ActorSystem } from '../actor-system.ts'
 import type { CompiledSnapshot } from '../compile/compile.ts'
-import { MachineData, StateFingerprinter } from '../fingerprint.ts'
+import { MachineData } from '../fingerprint.ts'
 import type { ActorSnapshot } from '../logic.ts'
 import { isLostToConnectionReset } from '../network.ts'
 import { isXStateSnapshot } from '../xstate/step.ts'
 import { type ExplorationTiming, isStaleQueueItem } from './choices.ts'
-
-/** Hashes the state of an actor system into 16 hexadecimal digits, to detect states that were already explored. */
-export function fingerprintSystem(
-  system: ActorSystem,
-  timing: ExplorationTiming,
-  fingerprinter: StateFingerprinter = DEFAULT_FINGERPRINTER,
-): string {
-  return fingerprinter.compute(normalizeSystem(system, timing), system.internals.options.epochMs + system.now)
-}
 
 /** Lists everything that determines the future of a system, in a canonical order. */
 export const normalizeSystem = (system: ActorSystem, timing: ExplorationTiming): readonly unknown[] => [
@@ -29,8 +20,6 @@ export const normalizeSystem = (system: ActorSystem, timing: ExplorationTiming):
   normalizeEventQueue(system, timing),
   normalizeEnvironment(system.internals, timing),
 ]
-
-const DEFAULT_FINGERPRINTER = new StateFingerprinter()
 
 function normalizeActors(state: ActorSystemState, timing: ExplorationTiming): readonly unknown[] {
   const { actors, now } = state

@@ -1,7 +1,11 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { DEFAULT_STATE_FINGERPRINT_RULES, StateFingerprinter, type StateFingerprintRules } from '#runtime/fingerprint'
 import { SortedMap } from '#runtime/sorted-map'
+import {
+  DEFAULT_STATE_FINGERPRINT_RULES,
+  StateFingerprinter,
+  type StateFingerprintRules,
+} from '#test/support/state-fingerprint'
 
 /** Treats `web-xxxxx` and `uid` as random names, `revision` as a revision and `…At` as a timestamp. */
 const RULES: StateFingerprintRules = {

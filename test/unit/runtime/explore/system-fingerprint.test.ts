@@ -18,8 +18,8 @@ import {
   formatExplorationChoice,
   listEnabledExplorationChoices,
 } from '#runtime/explore/choices'
-import { fingerprintSystem } from '#runtime/explore/system-fingerprint'
 import { createCompiledLogic, createInterpretedLogic } from '#runtime/logic'
+import { fingerprintSystem } from '#test/support/state-fingerprint'
 import { counterMachine, incrementerMachine } from '#test/support/systems/counter'
 import { leaseContenderMachine, leaseKeeperMachine } from '#test/support/systems/lease'
 import { countingServerMachine, retryingClientMachine } from '#test/support/systems/request'

@@ -3,8 +3,8 @@ import { assign, createMachine, fromPromise, sendTo, setup } from 'xstate'
 import { parseFault } from '#faults/kinds'
 import { selectSequence } from '#inspection/sequence'
 import { recordTrace } from '#machines/diagrams'
-import { fingerprintSystem } from '#runtime/explore/system-fingerprint'
 import { createActionHelpers, createSimulation, initialContext, syncDisk, writeDisk } from '#runtime/index'
+import { fingerprintSystem } from '#test/support/state-fingerprint'
 
 const { effect } = createActionHelpers<{ saved: unknown }, { type: 'write' | 'sync' }>()
 const store = setup({
