@@ -1,4 +1,4 @@
-/** `orrery draw`: statecharts of machines, and sequence and architecture diagrams of runs. */
+/** `orrery draw`: statecharts of machines and lifecycles, and timeline, sequence and architecture diagrams of runs. */
 
 import { extname, join } from 'node:path'
 import { type CommandUnknownOpts, Option } from '@commander-js/extra-typings'

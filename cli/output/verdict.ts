@@ -111,10 +111,7 @@ export function formatReplayCommands(recording: RunRecording): [replay: string, 
   return [`  Replay:  orrery replay ${replay}`, `  Inspect: orrery inspect ${replayArguments}`]
 }
 
-/** Saves the recording and returns the shell command that replays it, with a token if it cannot be saved. */
-export const saveRecordingForReplay = (recording: RunRecording): string => `orrery replay ${saveRecording(recording)}`
-
-/** Returns the arguments of `orrery replay` and `orrery inspect`. */
+/** Saves the recording and returns the arguments of `orrery replay` and `orrery inspect`, with a token if it cannot. */
 export function saveRecording(recording: RunRecording): string {
   const { failure, setting, test } = recording
   const source = saveResultFile(failure?.name ?? 'run', recording) ?? encodeReplayToken(recording)

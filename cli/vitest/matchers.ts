@@ -16,7 +16,7 @@ import { containsCode } from '../input/config.ts'
 import { hasSpawnedMachines, toRecordedFailure } from '../input/recording-setup.ts'
 import { traceCluster, writeTraceReport } from '../inspector/report.ts'
 import { getResultPath } from '../output/results.ts'
-import { formatFailure, formatRemarks, saveRecordingForReplay } from '../output/verdict.ts'
+import { formatFailure, formatRemarks, formatReplayCommands } from '../output/verdict.ts'
 
 /**
  * The matchers that `kube-orrery/vitest` adds to `expect`. The first three advance virtual time. An inconclusive
@@ -55,7 +55,7 @@ function reportFailure(cluster: Cluster, name: string | undefined, diagnostic: D
   const failure = toRecordedFailure(name ?? 'expectation', diagnostic)
   const lines = formatFailure(failure.name, explainFailure(cluster, diagnostic))
   if (!containsCode(cluster.options) && !hasSpawnedMachines(cluster.recording))
-    lines.push(`  Replay:  ${saveRecordingForReplay({ ...cluster.recording, failure })}`)
+    lines.push(formatReplayCommands({ ...cluster.recording, failure })[0])
   if (name === undefined) return lines.join('\n')
   const [report, failed] = [getResultPath(name, failure, 'html'), cluster.fork()]
   onTestFailed(() => writeTraceReport(report, name, traceCluster(failed, failure)), 600_000)

@@ -1,4 +1,5 @@
 /** Compares two JSON values field by field. */
+import { isObject } from '#api/patch/result'
 import { deepEqual } from '#base/collections/equality'
 
 /** A field that was added, removed or replaced. The side on which it does not exist is undefined. */
@@ -11,9 +12,6 @@ export interface FieldChange {
 
 /** The fields by which Kubernetes identifies the items of a list. */
 const MERGE_KEYS = ['name', 'type', 'key', 'ip']
-
-const isRecord = (value: unknown): value is Record<string, unknown> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value)
 
 export function listFieldChanges(before: unknown, after: unknown, path = ''): FieldChange[] {
   if (deepEqual(before, after)) return []
@@ -30,11 +28,11 @@ export function listFieldChanges(before: unknown, after: unknown, path = ''): Fi
 /** Returns the fields of both values by path, or undefined if the values are compared as a whole. */
 function pairFields(before: unknown, after: unknown, path: string) {
   const pair = <T>(a: T, b: T, list: (value: T) => [string, unknown][]) => [new Map(list(a)), new Map(list(b))] as const
-  if (isRecord(before) && isRecord(after))
+  if (isObject(before) && isObject(after))
     return pair(before, after, (record) =>
       Object.entries(record).map(([name, value]) => [path === '' ? name : `${path}.${name}`, value]),
     )
-  if (!Array.isArray(before) || !Array.isArray(after) || ![...before, ...after].every(isRecord)) return undefined
+  if (!Array.isArray(before) || !Array.isArray(after) || ![...before, ...after].every(isObject)) return undefined
   const identifies = (key: string, items: Record<string, unknown>[]): boolean =>
     new Set(items.map((item) => item[key]).filter((id) => typeof id === 'string')).size === items.length
   const mergeKey = MERGE_KEYS.find((key) => identifies(key, before) && identifies(key, after))

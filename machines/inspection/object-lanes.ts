@@ -2,10 +2,10 @@
 import { isSystemWorkload } from '#addons/kubeadm/manifests'
 import { summarizePod } from '#api/printers/pod-row'
 import { getObjectCondition, isReady } from '#cluster/queries/views'
-import { type ApiObject, type Node, type Pod } from '#protocol/objects'
+import type { ApiObject, Node, Pod } from '#protocol/objects'
 import type { TimelineLane, TimelineSegment } from '#runtime/diagrams/timeline/types'
 import { parseRevision } from './objects.ts'
-import { type ClusterTrace, findLastAtMost, type ObjectRevision } from './trace.ts'
+import { type ClusterTrace, findAtStep, type ObjectRevision } from './trace.ts'
 
 type LaneState = Pick<TimelineSegment, 'label' | 'tone'>
 
@@ -70,9 +70,9 @@ export function listNodeLanes(trace: ClusterTrace): TimelineLane[] {
     const power = powerByHost.get(name) ?? []
     const steps = [...(revisions ?? []), ...power].map(({ step }) => step).sort((a, b) => a - b)
     const describeAt = (step: number): LaneState | undefined => {
-      const isUp = findAt(power, step)?.isUp ?? true
+      const isUp = findAtStep(power, step)?.isUp ?? true
       if (revisions === undefined) return isUp ? { label: 'Up', tone: 'healthy' } : { label: 'Off', tone: 'failed' }
-      const revision = findAt(revisions, step)
+      const revision = findAtStep(revisions, step)
       const node = revision && (parseRevision(revision) as Node | undefined)
       return node && describeNode(node, isUp)
     }
@@ -83,9 +83,6 @@ export function listNodeLanes(trace: ClusterTrace): TimelineLane[] {
     return { label: name, object: revisions && object, segments }
   })
 }
-
-const findAt = <T extends { readonly step: number }>(items: readonly T[], step: number): T | undefined =>
-  items[findLastAtMost(items, step, (item) => item.step)]
 
 const listHistories = (trace: ClusterTrace, resource: string): ObjectRevision[][] =>
   [...trace.objects].flatMap(([key, revisions]) => (key.startsWith(`${resource}/`) ? [revisions] : []))

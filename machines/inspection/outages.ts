@@ -7,9 +7,9 @@ export interface Outage {
   readonly kind: 'power' | 'partition' | 'stop' | 'pause' | 'crash'
   /** One host, or both ends of a link. */
   readonly hosts: readonly string[]
-  /** The address of a stopped or paused process. */
+  /** The address of a stopped, paused or crashed process. */
   readonly process?: string
-  /** True for a crash, after which the process restarts. */
+  /** Whether this ends the outage. Always true for a crash, after which the process restarts. */
   readonly isOver: boolean
 }
 

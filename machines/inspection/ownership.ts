@@ -5,7 +5,7 @@ import { groupBy } from '#base/collections/group-by'
 import { isReady } from '#cluster/queries/views'
 import type { ApiObject, Deployment, Pod } from '#protocol/objects'
 import { parseRevision } from './objects.ts'
-import { type ClusterTrace, findLastAtMost, type ObjectRevision } from './trace.ts'
+import { type ClusterTrace, findAtStep, type ObjectRevision } from './trace.ts'
 
 /** An object or, without a revision, a group such as a namespace. */
 export interface OwnershipNode {
@@ -35,7 +35,7 @@ const readMetadata = (revision: ObjectRevision) => (parseRevision(revision) as A
 /** The user's namespaces come first. An object is listed once, under its controller or else its first owner. */
 export function buildOwnershipTree(trace: ClusterTrace, step: number): OwnershipNode[] {
   const revisions = [...trace.objects].flatMap(([key, history]) => {
-    const latest = history[findLastAtMost(history, step, (revision) => revision.step)]
+    const latest = findAtStep(history, step)
     return latest?.json === undefined || key.startsWith('events/') ? [] : latest
   })
   const byUid = new Map(revisions.map((revision) => [readMetadata(revision).uid, revision]))

@@ -7,7 +7,7 @@ import { listChanges } from './changes/changes.ts'
 import type { Change } from './changes/types.ts'
 import { resolveObjectKey } from './explanations/subject.ts'
 import { listRevisionsWithDependents } from './objects.ts'
-import { type ClusterTrace, findLastAtMost, type TracedActor, type TraceStep } from './trace.ts'
+import { type ClusterTrace, findAtStep, type TracedActor, type TraceStep } from './trace.ts'
 
 export interface SequenceDiagramFilter {
   /** `deployment/web` or `shop/deployment/web`: shows the changes of the object and of what it owns, with their causes. */
@@ -106,7 +106,7 @@ function toActorMessages(trace: ClusterTrace, id: number): SequenceMessage[] {
   const toRow = (from: string, to: string, text: string) => ({ step: id, atMs, from, to, label: text })
   const receiver = trace.actors[actor]
   if (receiver === undefined) {
-    const isFault = trace.markers[findLastAtMost(trace.markers, id, ({ step }) => step)]?.kind === 'fault'
+    const isFault = findAtStep(trace.markers, id)?.kind === 'fault'
     return isFault ? [toRow(OUTSIDE_LANE, OUTSIDE_LANE, label)] : []
   }
   // The steps before the first marker only list the actors that were already running.

@@ -4,7 +4,7 @@ import type { ResourceInfo } from '#api/schema/schema'
 import type { CloudLoadBalancerView } from '#cluster/queries/cloud-view'
 import type { Interception } from '#faults/interceptions'
 import type { Statechart } from '#runtime/diagrams/statechart/model'
-import type { DiagnosticKind } from '#runtime/verdict'
+import type { DiagnosticKind, VerdictStatus } from '#runtime/verdict'
 import type { Outage } from './outages.ts'
 
 /** One incarnation of an actor. Actors and steps are identified by their index in the trace; -1 means none. */
@@ -84,7 +84,7 @@ export interface TimelineMarker {
   readonly cause?: number
   /** Set on the last marker of a test's run. */
   readonly verdict?: {
-    readonly status: 'passed' | 'failed' | 'inconclusive'
+    readonly status: VerdictStatus
     /** The name of the test. */
     readonly name: string
     readonly check?: FailedCheck | undefined
@@ -183,6 +183,10 @@ export function findLastAtMost<T>(items: readonly T[], limit: number, getKey: (i
   return low - 1
 }
 
+/** Returns the last item at or before a step. The items must be ordered by step. */
+export const findAtStep = <T extends { readonly step: number }>(items: readonly T[], step: number): T | undefined =>
+  items[findLastAtMost(items, step, (item) => item.step)]
+
 /** A finished trace, with the data from which a report is written. */
 export interface RecordedTrace extends ClusterTrace {
   readonly chunk: TraceChunk
@@ -274,7 +278,7 @@ export class ClusterTrace {
   listObjects(resource: string, step: number): ObjectRevision[] {
     return [...this.objects].flatMap(([key, revisions]) => {
       if (!key.startsWith(`${resource}/`)) return []
-      const latest = revisions[findLastAtMost(revisions, step, (revision) => revision.step)]
+      const latest = findAtStep(revisions, step)
       return latest?.json === undefined ? [] : latest
     })
   }

@@ -68,7 +68,7 @@ export class ArrowRouter {
   }
 
   /** Finds the place for a label that covers the least and is close to one of `anchors`, preferring the middle one. */
-  placeLabel({ width, height }: Size, anchors: readonly Point[]): { box: Box; anchor: Point } {
+  placeLabel({ width, height }: Size, anchors: readonly Point[]): Box {
     const offsets = [-1, 0, 1].flatMap((x) => [-1, -2, -3, 0, 1, 2, 3].map((y) => ({ x, y })))
     const stride = Math.ceil(anchors.length / 24)
     const candidates = anchors.flatMap((anchor, i) =>
@@ -78,12 +78,12 @@ export class ArrowRouter {
         const box = { x, y, width, height }
         const covered = this.listCells(box).reduce((sum, cell) => sum + this.getCoveringCost(cell), 0)
         const gapPx = Math.hypot(anchor.x - clamp(anchor.x, x, x + width), anchor.y - clamp(anchor.y, y, y + height))
-        return { box, anchor, cost: covered + 80 * gapPx + 6 * Math.abs(i - anchors.length / 2) }
+        return { box, cost: covered + 80 * gapPx + 6 * Math.abs(i - anchors.length / 2) }
       }),
     )
     const best = candidates.reduce((a, b) => (b.cost < a.cost ? b : a))
     this.addCost(inflate(best.box, 2), 4 * COSTS.box)
-    return best
+    return best.box
   }
 
   private getCoveringCost(cell: number): number {

@@ -52,7 +52,7 @@ function draw(map: HTMLElement, flow: Flow): Drawing {
     const anchors = route?.slice(i === 0 ? 0 : route.length / 2) ?? (i === 0 && origin ? listEdgeCentres(origin) : [])
     if (anchors[0] === undefined) return undefined
     const { offsetWidth: width = 0, offsetHeight: height = 0 } = elements[i] ?? {}
-    return { box: router.placeLabel({ width, height }, anchors).box, start: anchors[0] }
+    return { box: router.placeLabel({ width, height }, anchors), start: anchors[0] }
   })
   return { flow, arrows, labels }
 }

@@ -1,4 +1,4 @@
-/** Writes the CLI reference, the config file's JSON Schema and the machines' entry point. Part of `npm run docs`. */
+/** Writes the CLI reference, the config schema, the machines' entry point and the lifecycle diagrams: `npm run docs`. */
 import { writeFileSync } from 'node:fs'
 import { lifecycleMachines } from '#inspection/lifecycle/machines'
 import { drawStatechart } from '#runtime/diagrams/statechart/draw'

@@ -22,13 +22,13 @@ export interface Change {
   readonly host: string
   /** The stored version that a write produced. Its `key` identifies the object. */
   readonly revision?: ObjectRevision
-  /** The object's key in the trace, such as `pods/shop/web-1`. Empty for a command or fault. */
+  /** The object's key in the trace, such as `pods/shop/web-1`. Empty for a command, fault or external call. */
   readonly key: string
   /** The UID of the object's controller. */
   readonly ownerUid?: string | undefined
   /** The name of the container that an action is about. */
   readonly container?: string
-  /** The object, such as `Pod shop/web-1`. Empty for a command or fault. */
+  /** The object, such as `Pod shop/web-1`. Empty if `key` is. */
   readonly subject: string
   /** A label for a diagram, such as `bind to node-2`, `Ready=True` or `kubectl apply Deployment/web`. */
   readonly label: string

@@ -7,7 +7,7 @@ import { formatObjectKey, listChanges } from '../changes/changes.ts'
 import type { Change } from '../changes/types.ts'
 import { parseRevision } from '../objects.ts'
 import { getOutageKey, type Outage } from '../outages.ts'
-import { type ClusterTrace, findLastAtMost } from '../trace.ts'
+import { type ClusterTrace, findAtStep, findLastAtMost } from '../trace.ts'
 
 /** Writes that a program must see before an object can make progress. */
 export interface AwaitedWrites {
@@ -67,8 +67,7 @@ export class TraceMoment {
   }
 
   read(key: string): ApiObject | undefined {
-    const revisions = this.trace.objects.get(key) ?? []
-    const revision = revisions[findLastAtMost(revisions, this.step, ({ step }) => step)]
+    const revision = findAtStep(this.trace.objects.get(key) ?? [], this.step)
     const object = revision && parseRevision(revision)
     if (object !== undefined) this.keys.set(object, key)
     return object

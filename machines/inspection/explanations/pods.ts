@@ -13,6 +13,7 @@ import {
   type Blocker,
   CONTROLLER_MANAGER,
   isIntent,
+  isTerminating,
   mergeBlockers,
   SCHEDULER,
   type TraceMoment,
@@ -30,7 +31,7 @@ export const formatLabels = (labels: Readonly<Record<string, string>> = {}): str
 /** Returns undefined for a pod that is ready or has succeeded. */
 export function findPodBlocker(moment: TraceMoment, pod: Pod): Blocker | undefined {
   if (findPodProblem(pod) === undefined) return undefined
-  if (pod.metadata.deletionTimestamp !== undefined) return findTerminationBlocker(moment, pod)
+  if (isTerminating(pod)) return findTerminationBlocker(moment, pod)
   const { nodeName } = pod.spec
   const creation = { changes: [moment.findChange(pod, ({ topic }) => topic === 'create')] }
   // Whatever created a replica that fails, its template may be what is wrong.

@@ -30,7 +30,8 @@ export type ModelReporter = (judge: () => Promise<JudgedPaths>, context: CaseCon
 
 /**
  * Registers one test case per path of a model, and a last one that judges the whole model: its coverage, its names and
- * its shortest failing path. Random paths have only that one. In Node.js, a failure on a simulated cluster has a replay command and an inspector report.
+ * its shortest failing path. Random paths have only that one. In Node.js, a failure on a simulated cluster has a
+ * replay command and an inspector report.
  *
  * @throws {UsageError} When an option is invalid, an event has no action, a state has neither a condition nor an
  *   assertion, or the model is unbounded.

@@ -1,13 +1,10 @@
 /** Merges one JSON value per release into one value with `since` and `until` marks: the inverse of `selectRelease`. */
+import { isObject, type JsonObject } from '#api/patch/result'
 import type { ReleaseVariant } from '#api/versions/marks'
 import type { KubernetesVersion } from '#api/versions/releases'
 
 /** A value in consecutive releases. It is undefined in those that lack it. */
 type History = readonly (readonly [KubernetesVersion, unknown])[]
-type JsonObject = Readonly<Record<string, unknown>>
-
-const isObject = (value: unknown): value is JsonObject =>
-  typeof value === 'object' && value !== null && !Array.isArray(value)
 
 export function mergeReleases(history: History): unknown {
   const runs = splitIntoRuns(history)
