@@ -25,8 +25,8 @@ export const WORKLOADS = new Map<string, () => number | Promise<number> | [elaps
   ['pods-100', () => measureRollout(createCluster(), 100)],
   ['pods-5000', () => measureRollout(createLargeCluster({ fakeNodes: 1_000 }), 5_000)],
   ['pods-5000-kubelets', () => measureRollout(createLargeCluster({ nodes: 100 }), 5_000)],
-  ['deployments-1000', measureManyDeployments],
-  ['nodes-5000', measureNodeRegistration],
+  ['deployments-1000', () => measureManyDeployments(1_000)],
+  ['nodes-5000', () => measureNodeRegistration(5_000)],
   ['idle-10', () => measureIdle({ nodes: 10 }, '1h')],
   ['idle-10-ha', () => measureIdle({ nodes: 10, controlPlanes: 3 }, '1h')],
   ['idle-100', () => measureIdle({ nodes: 100 }, '30m')],
@@ -64,9 +64,9 @@ export function measureRollout(cluster: Cluster, replicas: number): number {
   })
 }
 
-function measureManyDeployments(): number {
-  const cluster = createLargeCluster({ fakeNodes: 1_000 })
-  const deployments = Array.from({ length: 1_000 }, (_, i) => deployment(`web-${i}`, 1))
+export function measureManyDeployments(count: number): number {
+  const cluster = createLargeCluster({ fakeNodes: count })
+  const deployments = Array.from({ length: count }, (_, i) => deployment(`web-${i}`, 1))
   let checkedAt = 0
   return measureCreation(cluster, deployments, () => {
     // Listing all pods after every write would take longer than the workload.
@@ -77,7 +77,7 @@ function measureManyDeployments(): number {
   })
 }
 
-function measureNodeRegistration(): number {
+export function measureNodeRegistration(count: number): number {
   const cluster = createLargeCluster({ fakeNodes: 1 })
   const register = (from: number, to: number): number => {
     const nodes = Array.from({ length: to - from }, (_, i) =>
@@ -87,7 +87,7 @@ function measureNodeRegistration(): number {
     return measureCreation(cluster, nodes, createNodesReadyCondition(cluster, names))
   }
   // The real control plane was measured in the same two batches.
-  return register(1, 1_000) + register(1_000, 5_000)
+  return register(1, count / 5) + register(count / 5, count)
 }
 
 function measureCreation(cluster: Cluster, manifests: readonly ApiObject[], isDone: () => boolean): number {
@@ -99,7 +99,7 @@ function measureCreation(cluster: Cluster, manifests: readonly ApiObject[], isDo
   })
 }
 
-function measureIdle(options: Partial<ClusterOptions>, duration: Duration): number {
+export function measureIdle(options: Partial<ClusterOptions>, duration: Duration): number {
   const cluster = createCluster(options)
   return measure(() => cluster.run(duration))
 }

@@ -116,7 +116,7 @@ export class ConnectivityCheck {
     const { metadata, spec } = service
     const isHeadless = spec.clusterIP === 'None'
     const address = isHeadless
-      ? `${metadata.name}.${metadata.namespace}.svc.cluster.local:${this.getTargetPort(service, port)}`
+      ? `${metadata.name}.${metadata.namespace}.svc.cluster.local:${this.getTargetPort(service, servicePort)}`
       : `${spec.clusterIP}:${port}`
     const connect = (options: RequestOptions) => cluster.request(`tcp://${address}`, options)
     const first = connect({})
@@ -142,7 +142,7 @@ export class ConnectivityCheck {
     const failed = Array.from({ length: backends.length > 1 ? 30 : 1 }, () => connect(source)).find(
       ({ failure }) => failure,
     )
-    if (failed !== undefined) return this.reportUnreachable(service, port, backends, describeFailure(address, failed))
+    if (failed !== undefined) return this.reportUnreachable(service, servicePort, backends, describeFailure(address, failed))
     if (backends.length === 0) return this.skip(getId(service), 'its pods are not part of the input')
     const response = cluster.request(`http://${address}`, { ...source, timeout: '5m' })
     const [scheme, durationMs] = response.failure === undefined ? ['http', response.durationMs] : ['tcp', 0]
@@ -167,15 +167,13 @@ export class ConnectivityCheck {
   }
 
   /** No proxy translates the ports of a headless Service. */
-  private getTargetPort({ metadata, spec }: Service, port: number): number {
-    const { name } = spec.ports?.find((each) => each.port === port) ?? {}
+  private getTargetPort({ metadata }: Service, { name, port }: core.ServicePort): number {
     const [subset] = this.cluster.object('endpoints', metadata.name, metadata.namespace)?.subsets ?? []
     return subset?.ports?.find((each) => each.name === name)?.port ?? port
   }
 
-  private reportUnreachable(service: Service, port: number, [workload]: readonly string[], evidence: string): void {
+  private reportUnreachable(service: Service, { port, targetPort }: core.ServicePort, [workload]: readonly string[], evidence: string): void {
     const backend = this.running.find(({ id }) => id === workload)
-    const { targetPort } = service.spec.ports?.find((each) => each.port === port) ?? {}
     // Kubernetes resolves a port name from the pod spec, whatever the program does.
     const lacksName =
       backend !== undefined &&

@@ -2,6 +2,7 @@
  * Where a pass rests on a guess and the manifests give a reason to doubt it, the other guess runs too. Each is a
  * variant of an experiment that changes one pod template on its fork, and reports one cause as "fails if …".
  */
+import { isHook, listHookEvents } from '#manifests/hooks'
 import { getBehaviourAnnotation } from '#api/meta/behaviour-annotation'
 import { KubectlError } from '#cluster/kubectl'
 import type { ExperimentName } from '#cluster/options/check-settings'
@@ -221,16 +222,14 @@ function findSharedClaims(baseline: Baseline): Candidate[] {
   })
 }
 
-/** The Helm hooks that run while the application serves. */
+/** The hooks that run while the application serves. */
 const LIVE_HOOKS = ['post-install', 'pre-upgrade', 'post-upgrade', 'pre-rollback', 'post-rollback']
 
 const listBatchWorkloads = ({ manifests }: Baseline): ApiObject[] =>
   manifests
+    .filter((each) => !isHook(each) || listHookEvents(each).some((event) => LIVE_HOOKS.includes(event)))
     .map(({ object }) => object)
-    .filter(({ kind, metadata }) => {
-      const hooks = metadata.annotations?.['helm.sh/hook']?.split(',')
-      return ['Job', 'CronJob'].includes(kind) && (hooks?.some((hook) => LIVE_HOOKS.includes(hook.trim())) ?? true)
-    })
+    .filter(({ kind }) => ['Job', 'CronJob'].includes(kind))
 
 /** A profile's `serves` needs a port, so a container without any gets the discard port. */
 function describeDeclaredPorts(container: core.Container): string {

@@ -79,7 +79,6 @@ function install(run: ExperimentRun, steps: Parameters<typeof runLaterInstallSte
 function mayBeRecreated(object: ApiObject): boolean {
   const { annotations = {} } = object.metadata
   return (
-    annotations['argocd.argoproj.io/hook'] !== undefined ||
     (annotations['argocd.argoproj.io/sync-options'] ?? '').split(/, */).includes('Force=true') ||
     annotations['kustomize.toolkit.fluxcd.io/force'] === 'enabled' ||
     (object.kind === 'Job' && (object as Job).spec?.ttlSecondsAfterFinished !== undefined)
@@ -90,10 +89,10 @@ function deleteImmutable(run: ExperimentRun, manifests: readonly LocatedManifest
   const { objects, manifests: input } = getTarget(run)
   const changed = listChangedObjects(run.baseline.manifests, input)
   const forced = input.filter(
-    (each) => changed.includes(each.object) && !isHook(each) && isForcedByApplication(each, input),
+    (each) => changed.includes(each.object) && isForcedByApplication(each, input),
   )
   const marked = [...objects.filter(mayBeRecreated).map(getId), ...forced.map(getManifestId)]
-  for (const { resource, object } of manifests.filter((each) => marked.includes(getManifestId(each)))) {
+  for (const { resource, object } of manifests.filter((each) => !isHook(each) && marked.includes(getManifestId(each)))) {
     const { status } = run.cluster.kubectl.attempt({ command: 'apply', objects: [{ resource, object }] })
     if (status?.reason !== 'Invalid') continue
     const message = 'it cannot be updated, so it is deleted and created again'
