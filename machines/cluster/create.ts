@@ -51,7 +51,7 @@ const READY_TIMEOUT_MS = 300_000
 const READY_TIMEOUT_PER_NODE_MS = 100
 
 /** The latest boots, by their options. Larger clusters are not kept, because they would hold too much memory. */
-const bootedClusters = new MemoCache<string, Cluster>(8)
+export const bootedClusters = new MemoCache<string, Cluster>(8)
 const MAX_SHARED_NODES = 100
 
 /**

@@ -35,6 +35,7 @@ export const WORKLOADS = new Map<string, () => number | Promise<number> | [elaps
   ['fork', measureForks],
   ['scenario-tests-20', () => measureScenarioTests(20)],
   ['faults-500', () => measureFaultRuns(500)],
+  ['faults-500-no-election', () => measureFaultRuns(500, { leaderElect: false })],
   ['model-200', () => measureRandomPaths(200, 10)],
   ['check-shop', () => measureManifestCheck('docs/examples/shop')],
   ['check-12-services-base', () => measureChangeCheck(12)],

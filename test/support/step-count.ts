@@ -1,7 +1,7 @@
 import { ActorStepper } from '#runtime/actor-system/stepper'
 
 /** Returns how many statechart steps `work` computes, in all actor systems together. Cached steps do not count. */
-export function countComputedSteps(work: () => unknown): number {
+export async function countComputedSteps(work: () => unknown): Promise<number> {
   const { prototype } = ActorStepper
   const { computeStep } = prototype
   let steps = 0
@@ -11,7 +11,7 @@ export function countComputedSteps(work: () => unknown): number {
     return computeStep.apply(this, args)
   }
   try {
-    work()
+    await work()
   } finally {
     prototype.computeStep = computeStep
   }

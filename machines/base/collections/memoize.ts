@@ -21,6 +21,10 @@ export class MemoCache<K extends NonNullable<unknown>, V> {
     this.entries.set(key, { value })
     return value
   }
+
+  clear(): void {
+    this.entries.clear()
+  }
 }
 
 /** Caches the results of a pure function for its `maxEntries` most recently used arguments. Errors are not cached. */

@@ -142,7 +142,8 @@ export class ConnectivityCheck {
     const failed = Array.from({ length: backends.length > 1 ? 30 : 1 }, () => connect(source)).find(
       ({ failure }) => failure,
     )
-    if (failed !== undefined) return this.reportUnreachable(service, servicePort, backends, describeFailure(address, failed))
+    if (failed !== undefined)
+      return this.reportUnreachable(service, servicePort, backends, describeFailure(address, failed))
     if (backends.length === 0) return this.skip(getId(service), 'its pods are not part of the input')
     const response = cluster.request(`http://${address}`, { ...source, timeout: '5m' })
     const [scheme, durationMs] = response.failure === undefined ? ['http', response.durationMs] : ['tcp', 0]
@@ -172,7 +173,12 @@ export class ConnectivityCheck {
     return subset?.ports?.find((each) => each.name === name)?.port ?? port
   }
 
-  private reportUnreachable(service: Service, { port, targetPort }: core.ServicePort, [workload]: readonly string[], evidence: string): void {
+  private reportUnreachable(
+    service: Service,
+    { port, targetPort }: core.ServicePort,
+    [workload]: readonly string[],
+    evidence: string,
+  ): void {
     const backend = this.running.find(({ id }) => id === workload)
     // Kubernetes resolves a port name from the pod spec, whatever the program does.
     const lacksName =

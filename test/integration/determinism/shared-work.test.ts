@@ -31,7 +31,7 @@ function hashLog({ system }: Cluster): () => string {
 /** A trace sink must see the boot, so this cluster never shares one. */
 const bootAlone = (options: ClusterOptionsInput): Cluster => createCluster(options, () => undefined)
 
-test('a second cluster does not boot again, and runs as one that has', () => {
+test('a second cluster does not boot again, and runs as one that has', async () => {
   const options = { nodes: 2, seed: 71 }
   const deploy = (cluster: Cluster) => {
     const hex = hashLog(cluster)
@@ -41,7 +41,7 @@ test('a second cluster does not boot again, and runs as one that has', () => {
   }
   const expected = deploy(bootAlone(options))
   expect(deploy(createCluster(options))).toEqual(expected)
-  expect(countComputedSteps(() => createCluster({ ...options }))).toBe(0)
+  expect(await countComputedSteps(() => createCluster({ ...options }))).toBe(0)
   expect(deploy(createCluster(options))).toEqual(expected)
 })
 
@@ -69,7 +69,7 @@ test('another seed, changed data or another function boots again', () => {
   expect(['a', 'b'].map(labelNamespaces)).toEqual(['a', 'b'])
 })
 
-test('a fault run that shares steps has the same log and result, with less work', () => {
+test('a fault run that shares steps has the same log and result, with less work', async () => {
   const webStarts = scenario('web starts', { nodes: 1 }, ({ apply, eventually }) => {
     apply(createWeb())
     eventually('web is available', (c) => c.deployment('web').available, { stableFor: 0 })
@@ -78,9 +78,9 @@ test('a fault run that shares steps has the same log and result, with less work'
   const jobs = strategy.planJobs(strategy.planJobs([]).map((job) => runSearchJob(strategy, job)))
   const subject = createScenarioSubject(webStarts, 1)
   const runPlainly = (options: RunScenarioOptions) => executeScenario(webStarts, { ...options, seed: 1 })
-  const [shared, plain] = [subject.run, runPlainly].map((run) => {
+  const runAll = async (run: typeof subject.run) => {
     const outcomes: unknown[] = []
-    const steps = countComputedSteps(() => {
+    const steps = await countComputedSteps(() => {
       for (const { faults } of [{ faults: [] }, ...sampleEvenly(jobs, 16)]) {
         let hex = (): string => ''
         const { result } = run({ faults, before: ({ cluster }) => void (hex = hashLog(cluster)) })
@@ -88,9 +88,11 @@ test('a fault run that shares steps has the same log and result, with less work'
       }
     })
     return { outcomes, steps }
-  })
-  expect(shared?.outcomes).toEqual(plain?.outcomes)
-  expect(shared?.steps).toBeLessThan(0.9 * Number(plain?.steps))
+  }
+  const shared = await runAll(subject.run)
+  const plain = await runAll(runPlainly)
+  expect(shared.outcomes).toEqual(plain.outcomes)
+  expect(shared.steps).toBeLessThan(0.9 * plain.steps)
 })
 
 test('a script that sends something else in a later run does not get the steps of the first', () => {

@@ -2,11 +2,12 @@
  * Where a pass rests on a guess and the manifests give a reason to doubt it, the other guess runs too. Each is a
  * variant of an experiment that changes one pod template on its fork, and reports one cause as "fails if …".
  */
-import { isHook, listHookEvents } from '#manifests/hooks'
+
 import { getBehaviourAnnotation } from '#api/meta/behaviour-annotation'
 import { KubectlError } from '#cluster/kubectl'
 import type { ExperimentName } from '#cluster/options/check-settings'
 import { listWorkloads } from '#cluster/queries/readiness'
+import { isHook, listHookEvents } from '#manifests/hooks'
 import type { ApiObject, CronJob, core, Deployment, Job, Service } from '#protocol/objects'
 import type { Baseline } from '../baseline.ts'
 import type { FindingCause } from '../causes.ts'

@@ -88,11 +88,11 @@ function mayBeRecreated(object: ApiObject): boolean {
 function deleteImmutable(run: ExperimentRun, manifests: readonly LocatedManifest[], isUpgrade: boolean): void {
   const { objects, manifests: input } = getTarget(run)
   const changed = listChangedObjects(run.baseline.manifests, input)
-  const forced = input.filter(
-    (each) => changed.includes(each.object) && isForcedByApplication(each, input),
-  )
+  const forced = input.filter((each) => changed.includes(each.object) && isForcedByApplication(each, input))
   const marked = [...objects.filter(mayBeRecreated).map(getId), ...forced.map(getManifestId)]
-  for (const { resource, object } of manifests.filter((each) => !isHook(each) && marked.includes(getManifestId(each)))) {
+  for (const { resource, object } of manifests.filter(
+    (each) => !isHook(each) && marked.includes(getManifestId(each)),
+  )) {
     const { status } = run.cluster.kubectl.attempt({ command: 'apply', objects: [{ resource, object }] })
     if (status?.reason !== 'Invalid') continue
     const message = 'it cannot be updated, so it is deleted and created again'

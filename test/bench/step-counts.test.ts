@@ -1,0 +1,88 @@
+/**
+ * Step counts are deterministic, so a test can notice that the simulator does more work, which times cannot. Each row of
+ * the benchmark runs here at a small size. After an intended change, run `ORRERY_UPDATE_STEPS=1 npm test -- step-counts`.
+ */
+import { readFileSync, writeFileSync } from 'node:fs'
+import { expect, test } from 'vitest'
+import { bootedClusters, createCluster } from '#cluster/create'
+import type { ClusterOptions } from '#cluster/options/options'
+import { SHOP_MANIFESTS } from '#test/integration/determinism/digest'
+import { countComputedSteps } from '#test/support/step-count'
+import { checkManifests } from '#testing/check/check-manifests'
+import { runScenario, scenario } from '#testing/scenario/scenario'
+import { measureFaultRuns } from './fault-search.ts'
+import { generateApplication } from './manifest-check.ts'
+import { measureRandomPaths } from './random-paths.ts'
+import {
+  createLargeCluster,
+  createProbedCluster,
+  measureIdle,
+  measureManyDeployments,
+  measureNodeRegistration,
+  measureRollout,
+  WORKLOADS,
+} from './workloads.ts'
+
+const COUNTS_FILE = new URL('step-counts.json', import.meta.url)
+const TOLERANCE = 1.1
+const committed = JSON.parse(readFileSync(COUNTS_FILE, 'utf8')) as Record<string, number>
+
+const application = generateApplication(1)
+const webStarts = scenario('web starts', { nodes: 3 }, ({ apply, eventually }) => {
+  apply(application)
+  eventually('it is available', (c) => c.deployment('service-0').available)
+})
+
+const SMALL_WORKLOADS: Readonly<Record<string, () => unknown>> = {
+  boot: () => createCluster({ nodes: 0, fakeNodes: 1 }),
+  serve: () => createCluster(),
+  'pods-100': () => measureRollout(createCluster(), 10),
+  'pods-5000': () => measureRollout(createLargeCluster({ fakeNodes: 10 }), 50),
+  'pods-5000-kubelets': () => measureRollout(createLargeCluster({ nodes: 1 }), 50),
+  'pods-150000': () => measureRollout(createLargeCluster({ fakeNodes: 2 }), 60),
+  'deployments-1000': () => measureManyDeployments(24),
+  'nodes-5000': () => measureNodeRegistration(50),
+  'idle-10': () => measureIdle({ nodes: 10 }, '5m'),
+  'idle-10-ha': () => measureIdle({ nodes: 10, controlPlanes: 3 }, '2m'),
+  'idle-100': () => measureIdle({ nodes: 20 }, '2m'),
+  'idle-day': () => createProbedCluster({}).run('20m'),
+  'idle-day-no-election': () => createProbedCluster({ leaderElect: false }).run('1h'),
+  fork: () => createLargeCluster({ nodes: 1 }).fork(),
+  'scenario-tests-20': () => Array.from({ length: 4 }, () => runScenario(webStarts)),
+  'faults-500': () => measureFaultRuns(18),
+  'faults-500-no-election': () => measureFaultRuns(18, { leaderElect: false }),
+  'model-200': () => measureRandomPaths(2, 4),
+  'check-shop': () => checkManifests(SHOP_MANIFESTS.join('\n---\n'), { experiments: ['rollout'], verify: false }),
+  'check-12-services': () => checkManifests(application),
+  'check-12-services-base': () =>
+    checkManifests(application.replace(':1.0', ':1.1'), { base: application, experiments: ['upgrade'] }),
+}
+/** The first depends on real time, and the second is another size of a row above. */
+const UNCOUNTED = ['operator-go', 'check-50-services-base']
+
+test('every row of the benchmark is counted', () => {
+  expect([...Object.keys(SMALL_WORKLOADS), ...UNCOUNTED].sort()).toEqual([...WORKLOADS.keys()].sort())
+})
+
+test.each(Object.entries(SMALL_WORKLOADS))('%s takes the committed number of steps', async (name, work) => {
+  bootedClusters.clear()
+  const steps = await countComputedSteps(work)
+  if (process.env.ORRERY_UPDATE_STEPS)
+    writeFileSync(COUNTS_FILE, `${JSON.stringify(Object.assign(committed, { [name]: steps }), undefined, 2)}\n`)
+  const expected = committed[name] ?? 0
+  expect(steps, 'the simulator does more work').toBeLessThan(expected * TOLERANCE)
+  expect(steps, 'commit the gain, so that it is kept').toBeGreaterThan(expected / TOLERANCE)
+})
+
+test.each([
+  ['fakeNodes', 5],
+  ['nodes', 1],
+] as const)('steps per pod stay level when a cluster of %s grows sixfold', async (option, nodes) => {
+  const countPerPod = async (factor: number): Promise<number> => {
+    const options: Partial<ClusterOptions> = { [option]: nodes * factor }
+    const cluster = createLargeCluster(options)
+    const pods = 40 * factor
+    return (await countComputedSteps(() => measureRollout(cluster, pods))) / pods
+  }
+  expect(await countPerPod(6)).toBeLessThan((await countPerPod(1)) * TOLERANCE)
+})
