@@ -3,7 +3,7 @@
 import type { AnyStateMachine } from 'xstate'
 import { isSystemWorkload } from '#addons/kubeadm/manifests'
 import { withCustomResources } from '#api/schema/custom-resource'
-import type { ApiProfile } from '#api/schema/schema'
+import { type ApiProfile, findResourceByName } from '#api/schema/schema'
 import { resolveFeatures } from '#api/versions/features'
 import { getApiProfile } from '#api/versions/profile'
 import { MemoCache } from '#base/collections/memoize'
@@ -51,12 +51,12 @@ const READY_TIMEOUT_MS = 300_000
 const READY_TIMEOUT_PER_NODE_MS = 100
 
 /** The latest boots, by their options. Larger clusters are not kept, because they would hold too much memory. */
-export const bootedClusters = new MemoCache<string, Cluster>(8)
+export const bootedClusters = new MemoCache<string, Cluster | undefined>(8)
 const MAX_SHARED_NODES = 100
 
 /**
  * Creates a simulated cluster and advances virtual time until all nodes are Ready, unless `ready` is false. A further
- * call with the same options forks the cluster that has booted, so your controllers may not see the boot again.
+ * call with the same options forks the cluster that has booted, unless your own code takes part in the boot.
  *
  * @param options By default, one control plane host and three workers.
  * @param sink Receives every trace record from power-on, including those of the boot.
@@ -80,10 +80,32 @@ export function createCluster(
     return cluster.startRecording()
   }
   const isObserved = sink !== undefined || beforeBoot !== undefined
-  const isShared = resolved.ready && !isObserved && listNodeNames(resolved).length <= MAX_SHARED_NODES
-  const cluster = isShared ? bootedClusters.getOrCompute(toOptionsKey(resolved), boot).fork() : boot()
+  const cluster = isObserved || !mayShareBoot(resolved) ? boot() : forkSharedBoot(resolved, boot)
   if (inspect !== undefined) emitInspectionEvents(cluster.system, inspect)
   return cluster
+}
+
+/** The user's functions may read variables that have changed, so a boot in which they could run is not shared. */
+const mayShareBoot = (options: ClusterOptions): boolean =>
+  options.ready &&
+  listNodeNames(options).length <= MAX_SHARED_NODES &&
+  typeof options.cloud !== 'object' &&
+  [options.objects, options.machines, options.schedulerPlugins, options.permitPlugins].every(
+    ({ length }) => length === 0,
+  )
+
+const haveControllersSeenObjects = ({ options, profile, reader }: Cluster): boolean =>
+  options.controllers
+    .flatMap(({ descriptor }) => descriptor.caches)
+    .some(({ resource }) => findResourceByName(profile, resource) && reader.list(resource).length > 0)
+
+function forkSharedBoot(options: ClusterOptions, boot: () => Cluster): Cluster {
+  let own: Cluster | undefined
+  const shared = bootedClusters.getOrCompute(toOptionsKey(options), () => {
+    own = boot()
+    return haveControllersSeenObjects(own) ? undefined : own
+  })
+  return shared?.fork() ?? own ?? boot()
 }
 
 const listNodeNames = (options: ClusterOptions): readonly string[] => [
@@ -211,7 +233,7 @@ export function buildMachineRegistry(options: ClusterOptions): ReadonlyMap<strin
   return new Map(allMachines.map((machine) => [machine.id, getCompiledLogic(machine)]))
 }
 
-/** These run none of the user's code, except for `schedulerPlugins`, which must be pure. */
+/** These run none of the user's code, except for `schedulerPlugins`. */
 export const BUILT_IN_MACHINES: ReadonlySet<AnyStateMachine> = new Set(machines)
 
 /** Compiles a machine once. Only users' machines are validated here; the test suite validates the built-in ones. */

@@ -139,7 +139,7 @@ const parseDeleteOptions = (options: DeleteOptions | undefined, method: string) 
   parseOptions(deleteOptionsSchema, options ?? {}, `client.${method}`) as RequestOptions
 const scaleSchema = openObject<Partial<Scale>>({ spec: closedObject({ replicas: v.optional(v.number()) }) })
 
-/** Plain JavaScript can pass options that a method does not have. The extra arguments of `forEach` are harmless. */
+/** Plain JavaScript can pass options that a method does not have. */
 function rejectExtraOptions(client: ControllerClient): ControllerClient {
   const methods = Object.entries(client).map(([name, method]) => [
     name,

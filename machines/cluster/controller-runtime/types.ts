@@ -134,7 +134,8 @@ export interface ControllerOptions<T extends ApiObject> {
   readonly maxConcurrentReconciles?: number
   /**
    * Reconciles one existing object; use a finalizer to act on deletion. A thrown error is recorded as a Warning Event
-   * and retried with backoff, but a TypeError or ReferenceError is a crash, and a failed assertion fails the test.
+   * and retried with backoff, but a TypeError, RangeError or ReferenceError is a crash, and a failed assertion
+   * fails the test.
    *
    * The function must be synchronous and depend only on its arguments. After each response it is called again from
    * the start, and earlier requests return their recorded results. This is how a reconcile in progress can be forked.

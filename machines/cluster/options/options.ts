@@ -47,11 +47,13 @@ const deriveDefaults = (options: ClusterOptions): Partial<ClusterOptions> => ({
 })
 
 /** Values derived from these are cached by object identity, so a cluster must not share them with the caller. */
-function copyData({ objects, images, staticPods, resources: declared, controllers }: ClusterOptions) {
+function copyData(options: ClusterOptions) {
+  const { objects, images, staticPods, schedulerConfiguration, resources: declared, controllers } = options
   const all = [...controllers.flatMap((controller) => controller.resources ?? []), ...declared]
   const resources = [...new Map(all.map((each) => [`${each.plural}.${each.version}.${each.group}`, each])).values()]
   return {
     ...structuredClone({ objects: withoutSystemObjects(objects), images, staticPods }),
+    ...(schedulerConfiguration !== undefined && structuredClone({ schedulerConfiguration })),
     resources: resources.length === 0 ? NO_RESOURCES : structuredClone(resources),
   }
 }

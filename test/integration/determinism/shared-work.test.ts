@@ -45,7 +45,7 @@ test('a second cluster does not boot again, and runs as one that has', async () 
   expect(deploy(createCluster(options))).toEqual(expected)
 })
 
-test('another seed, changed data or another function boots again', () => {
+test('another seed or changed data boots again', () => {
   const labels = { tier: 'a' }
   const options = { nodePools: [{ name: 'pool', size: 1, labels }] }
   const readTier = () => createCluster(options).get('nodes').at(-1)?.metadata.labels?.tier
@@ -53,20 +53,34 @@ test('another seed, changed data or another function boots again', () => {
   labels.tier = 'b'
   expect(readTier()).toBe('b')
   expect(createCluster({ ...options, seed: 72 }).system.seed).toBe(72)
-  const labelNamespaces = (tier: string) => {
-    const controller = defineController({
-      name: 'labeller',
-      for: 'namespaces',
-      reconcile(namespace, { client }) {
-        const { metadata } = namespace
-        if (metadata.labels?.tier === undefined)
-          client.update({ ...namespace, metadata: { ...metadata, labels: { tier } } })
-      },
-    })
-    const cluster = createCluster({ nodes: 1, controllers: [controller] })
-    return cluster.object('namespaces', 'default')?.metadata.labels?.tier
-  }
-  expect(['a', 'b'].map(labelNamespaces)).toEqual(['a', 'b'])
+})
+
+test('a boot in which a controller has run is not shared', () => {
+  let tier = 'a'
+  const controller = defineController({
+    name: 'labeller',
+    for: 'namespaces',
+    reconcile(namespace, { client }) {
+      const { metadata } = namespace
+      if (metadata.labels?.tier === undefined)
+        client.update({ ...namespace, metadata: { ...metadata, labels: { tier } } })
+    },
+  })
+  const readTier = () =>
+    createCluster({ nodes: 1, controllers: [controller] }).object('namespaces', 'default')?.metadata.labels?.tier
+  expect(readTier()).toBe('a')
+  tier = 'b'
+  expect(readTier()).toBe('b')
+})
+
+test('a controller without objects shares a boot, but not with another controller', async () => {
+  const create = () => defineController({ for: { group: 'example.com', kind: 'Website' }, reconcile() {} })
+  const [first, second] = [create(), create()]
+  const boot = (controller: typeof first) =>
+    countComputedSteps(() => createCluster({ nodes: 1, controllers: [controller] }))
+  expect(await boot(first)).toBeGreaterThan(0)
+  expect(await boot(first)).toBe(0)
+  expect(await boot(second)).toBeGreaterThan(0)
 })
 
 test('a fault run that shares steps has the same log and result, with less work', async () => {

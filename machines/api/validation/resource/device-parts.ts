@@ -86,7 +86,7 @@ export function validateDeviceSelectors(
     const { expression = '' } = cel
     const expressionPath = `${path}.cel.expression`
     if (expression.length > MAX_TEXT_BYTES) return void errors.push(fieldTooLong(expressionPath, MAX_TEXT_BYTES))
-    const program = getKubernetesCelEnvironment().withVariables({ device }).compile(expression)
+    const program = getKubernetesCelEnvironment(features).withVariables({ device }).compile(expression)
     if ('problem' in program)
       errors.push(fieldInvalid(expressionPath, expression, `compilation failed: ${program.problem}`))
     else if (program.type !== 'bool' && program.type !== 'dyn')

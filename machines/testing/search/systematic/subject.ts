@@ -28,7 +28,7 @@ export function createScenarioSubject(
   ignoredFields: readonly string[] = [],
 ): SearchSubject {
   const booted = createCluster({ ...scenario.options, seed })
-  const cache = createStepCache()
+  const cache = createStepCache(booted)
   const run: SearchSubject['run'] = (options) => {
     const cluster = booted.fork()
     cluster.system.useStepCache(cache)
@@ -41,7 +41,8 @@ export function createScenarioSubject(
  * Lets each run reuse the steps of the first, which has no faults, up to its own fault. The script and the user's
  * controllers run in full, because a closure cannot be forked.
  */
-const createStepCache = (): StepCache => new StepCache(({ machine }) => BUILT_IN_MACHINES.has(machine))
+const createStepCache = ({ options }: Cluster): StepCache =>
+  new StepCache(({ machine }) => options.schedulerPlugins.length === 0 && BUILT_IN_MACHINES.has(machine))
 
 /** @param run Runs the subject on a cluster that starts out like `booted`. */
 export function createClusterSubject(
@@ -68,7 +69,7 @@ export function createConvergenceSubject(
 ): SearchSubject {
   const initial = ConvergenceScript.create(test, seed).startController()
   const { name } = test.controller.descriptor
-  const cache = createStepCache()
+  const cache = createStepCache(initial.cluster)
   return {
     ownControllers: [name],
     run(options) {
