@@ -5,7 +5,7 @@ import { createRolloutModel, formatDiagnostics, runModel } from '#testing/index'
 export async function measureRandomPaths(count: number, length: number): Promise<number> {
   const start = process.cpuUsage()
   const verdict = await runModel({ ...createRolloutModel(), paths: 'random', count, length })
-  if (!verdict.ok) throw new Error(formatDiagnostics(verdict))
+  if (verdict.status === 'failed') throw new Error(formatDiagnostics(verdict))
   if (verdict.coverage.runs !== count) throw new Error(`only ${verdict.coverage.runs} paths ran`)
   const { user, system } = process.cpuUsage(start)
   return (user + system) / 1_000

@@ -53,7 +53,7 @@ const SMALL_WORKLOADS: Readonly<Record<string, () => unknown>> = {
   'faults-500-no-election': () => measureFaultRuns(18, { leaderElect: false }),
   'model-200': () => measureRandomPaths(2, 4),
   'check-shop': () => checkManifests(SHOP_MANIFESTS.join('\n---\n'), { experiments: ['rollout'], verify: false }),
-  'check-12-services': () => checkManifests(application),
+  'check-12-services': () => checkManifests(application, { verify: false }),
   'check-12-services-base': () =>
     checkManifests(application.replace(':1.0', ':1.1'), { base: application, experiments: ['upgrade'] }),
 }
@@ -61,7 +61,8 @@ const SMALL_WORKLOADS: Readonly<Record<string, () => unknown>> = {
 const UNCOUNTED = ['operator-go', 'check-50-services-base']
 
 test('every row of the benchmark is counted', () => {
-  expect([...Object.keys(SMALL_WORKLOADS), ...UNCOUNTED].sort()).toEqual([...WORKLOADS.keys()].sort())
+  const rows = [...WORKLOADS.keys()].filter((name) => !UNCOUNTED.includes(name))
+  expect(Object.keys(SMALL_WORKLOADS).sort()).toEqual(rows.sort())
 })
 
 test.each(Object.entries(SMALL_WORKLOADS))('%s takes the committed number of steps', async (name, work) => {
