@@ -31,7 +31,7 @@ test('the JSON Schema of the config file is up to date, and describes every opti
 
 test('the entry points export fewer than 100 values beside the machines', async () => {
   const files = Object.entries(tsconfig.compilerOptions.paths).filter(([name]) => name !== 'kube-orrery/machines')
-  const modules: object[] = await Promise.all(files.map(([, [file]]) => import(`../../${file}`)))
+  const modules: object[] = await Promise.all(files.map(([, [file]]) => import(/* @vite-ignore */ `../../${file}`)))
   expect(modules.flatMap((module) => Object.keys(module)).length).toBeLessThan(100)
 })
 

@@ -104,7 +104,7 @@ async function photographFailure(page: Page, folder: string): Promise<void> {
 }
 
 async function photographCheck(page: Page, file: string): Promise<Frame> {
-  spawnSync('npx', ['tsx', 'cli/main.ts', 'check', 'docs/examples/shop', '--report', file])
+  spawnSync(process.execPath, ['--import', 'tsx', 'cli/main.ts', 'check', 'docs/examples/shop', '--report', file])
   await page.setViewportSize({ width: 1_440, height: 860 })
   await page.goto(pathToFileURL(file).href)
   await page.waitForSelector('section[aria-label=Run] svg')
