@@ -62,7 +62,7 @@ function formatOrigin({
 }: Partial<Counterexample>): string[] {
   if (recurrence !== undefined)
     return [
-      `  Found in ${pluralize(runs, 'run')}; failed again in ${recurrence.failed} of ${recurrence.repeats} repeats of`,
+      `  Found in ${pluralize(runs, 'run')}; failed again in ${recurrence.failed} of ${recurrence.repeats} repeats${faults.length > 0 ? ' of' : ''}`,
     ]
   const origin = runs > 1 ? `Found in ${runs} runs; reduced` : 'Reduced'
   return originalFaultCount > 0 ? [`  ${origin} to ${faults.length} of ${pluralize(originalFaultCount, 'fault')}`] : []

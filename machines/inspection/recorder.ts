@@ -160,8 +160,10 @@ export class TraceRecorder {
     const { pending } = this
     this.pending = createChunkLists()
     // An external system can hand out a credential, which is known to be one only when a Secret stores it.
-    if (pending.actions.some(({ type }) => type === 'call'))
+    if (pending.actions.some(({ type }) => type === 'call')) {
       pending.details = pending.details.map((json) => this.redactor.stringify(JSON.parse(json)))
+      pending.actions = pending.actions.map((action) => this.redactAction(action))
+    }
     const { seed, epochMs } = this.system.internals.options
     const isCluster = this.cluster !== undefined
     return { firstStep: this.stepCount - pending.steps.length, seed, epochMs, isCluster, ...pending }
@@ -219,8 +221,11 @@ export class TraceRecorder {
 
   private addAction(action: TracedAction): void {
     this.addResource(this.cluster?.profile.resources.find(({ name }) => action.key.startsWith(`${name}/`)))
-    const detail = action.detail && this.redactor.redactText(action.detail)
-    this.pending.actions.push({ ...action, detail })
+    this.pending.actions.push(this.redactAction(action))
+  }
+
+  private redactAction(action: TracedAction): TracedAction {
+    return { ...action, detail: action.detail && this.redactor.redactText(action.detail) }
   }
 
   private recordCommand({ event, effects }: TraceRecord, step: number): void {

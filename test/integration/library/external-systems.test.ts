@@ -133,6 +133,14 @@ test('a trace hides an argument or result that is later stored in a Secret', () 
   expect(details).not.toContain('hunter2-key')
 })
 
+test('a trace hides the message of an exception that is later stored in a Secret', () => {
+  const trace = traceReconcile((_, { client, external }) => {
+    expect(() => external(storage).exceed()).toThrow()
+    client.apply({ apiVersion: 'v1', kind: 'Secret', metadata: { name: 'key' }, stringData: { key: 'over quota' } })
+  })
+  expect(trace.actions.find(({ isFailure }) => isFailure)?.detail).toBe('<redacted>')
+})
+
 test('states, arguments and results are typed', () => {
   expectTypeOf(booted.external(storage).state).toEqualTypeOf<{ buckets: string[] }>()
   run((_, { external }) => {
