@@ -4,6 +4,7 @@ import type { RealTimePeer } from '#cluster/clock'
 import type { Cluster } from '#cluster/cluster'
 import { getControlPlaneEndpoint } from '#cluster/topology/topology'
 import type { HttpRequest } from '#control-plane/kube-apiserver/http'
+import type { Fault } from '#faults/kinds'
 import { observeClientCrashes } from '#faults/kinds/clients'
 import { listScheduledFaults } from '#faults/schedule'
 import type { ApiRequest, UserInfo } from '#protocol/api'
@@ -38,6 +39,8 @@ const MAX_SETTLE_MS = 300_000
 const [PROBE_INTERVAL_MS, MAX_COMPUTING_MS] = [10, 3_000]
 const MAX_EXITS = 5
 const MAX_WAKEUPS = 30
+
+const isStaleRestart = ({ fault }: { readonly fault: Fault }): boolean => fault.kind === 'stale-client-restart'
 
 export class OperatorSession implements RealTimePeer {
   readonly log = new OperatorLog()
@@ -204,7 +207,7 @@ export class OperatorSession implements RealTimePeer {
   }
 
   private computeReactionMs(): number {
-    const isFaultActive = listScheduledFaults(this.cluster.system).some(({ status }) => status === 'active')
+    const isFaultActive = this.listEffectiveFaults().some(({ status }) => status === 'active')
     if (!isFaultActive || this.state !== 'running') return REACTION_MS
     const busySeconds = this.busyMs / 1_000
     return Math.min(MAX_REACTION_MS, Math.max(REACTION_MS, (busySeconds - 1) * MAX_REACTION_MS))
@@ -298,12 +301,17 @@ export class OperatorSession implements RealTimePeer {
   }
 
   private addLog(lines: readonly string[]): void {
-    const { system, now } = this.cluster
-    const fired = listScheduledFaults(system).find(
-      (each) => each.owner === 'generated' && each.startedAtMs !== undefined,
-    )
-    if (fired !== undefined) this.log.markFault(fired.startedAtMs ?? now)
+    const { now } = this.cluster
+    const fired = this.listEffectiveFaults().find(({ owner }) => owner === 'generated')
+    if (fired !== undefined) this.log.markFault(isStaleRestart(fired) ? now : (fired.startedAtMs ?? now))
     this.log.add(now, lines)
+  }
+
+  /** The faults that have started. The operator notices nothing of a stale restart until that ends. */
+  private listEffectiveFaults() {
+    return listScheduledFaults(this.cluster.system).filter(
+      (each) => each.startedAtMs !== undefined && !(isStaleRestart(each) && each.status === 'active'),
+    )
   }
 
   /** Returns the lines that a failure shows. */

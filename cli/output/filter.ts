@@ -47,6 +47,9 @@ function learnObject(object: ApiObject): void {
   // Generated names start with their owner's name, and the system's own names include words such as `admin`.
   const isChosenByUser = namespace === undefined ? object.kind === 'Namespace' : namespace !== 'kube-system'
   if (isChosenByUser && generateName === undefined && name !== undefined) redactor.addPublicName(name)
+  // An operator's Secrets often hold the name of its product, which is also in its resources and their API group.
+  if (object.kind === 'CustomResourceDefinition' && name !== undefined)
+    for (const each of [name, name.slice(name.indexOf('.') + 1)]) redactor.addPublicName(each)
 }
 
 function learnContainerMessages({ status }: Pod): void {

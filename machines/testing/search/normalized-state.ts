@@ -226,6 +226,12 @@ const formatObjectName = (object: ApiObject): string => getId(object).replace('/
 
 /** Describes each differing field with its path. */
 function diffFields(actual: unknown, expected: unknown, path: string): readonly string[] {
+  const areParallelLists = Array.isArray(actual) && Array.isArray(expected) && actual.length === expected.length
+  if (areParallelLists && actual.every(isRecord)) {
+    const differences = actual.flatMap((item, i) => diffFields(item, expected[i], `${path}[${i}]`))
+    // Entries that have changed places would differ in every field.
+    if (differences.length <= 1) return differences
+  }
   if (!isRecord(actual) || !isRecord(expected)) {
     const [a, b] = [JSON.stringify(actual), JSON.stringify(expected)]
     return a === b ? [] : [`${path} is ${a}, not ${b}`]

@@ -89,6 +89,13 @@ describe('a search', { timeout: 600_000 }, () => {
     expectPass(search(provisioning, getCommand(behaviour), { faults: ['crash'] }, PATIENT), 3)
   })
 
+  test('shows the log around a stale restart, not around the earlier freeze', () => {
+    const { failures } = search(provisioning, getCommand('restart-harm'), { faults: ['stale-restart'], budget: 1 })
+    expect(failures[0]?.details.join('\n')).toMatch(
+      /reconciling a.*\s(\S+) +--- the fault starts ---\s+\1 +--- killed/s,
+    )
+  })
+
   test('restarts an operator that exits after a fault, with a warning', () => {
     const verdict = search(provisioning, getCommand('exit-on-error'), { faults: ['lose-response'] }, PATIENT)
     expectPass(verdict, 3)

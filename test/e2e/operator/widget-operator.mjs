@@ -114,6 +114,8 @@ if (has('stall') && readFileSync(process.env.PID_FILE, 'utf8').match(/\d+/g).len
 if (has('webhook')) serveWebhook()
 if (has('leader')) await lead()
 if (has('configmap-leader')) await leadWithConfigMap()
+if (has('restart-harm') && (await call('GET', `${CORE}/secrets/a`)).kind === 'Secret')
+  await call('POST', `${CORE}/configmaps`, { metadata: { name: 'restarted' } })
 if (has('poll')) void repeat(() => call('GET', WIDGETS), 10)
 let queue = Promise.resolve()
 for (;;) {

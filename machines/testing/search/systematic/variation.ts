@@ -2,6 +2,7 @@
 import { formatObjectId } from '#api/assumptions/assumption'
 import { getOwnProperty } from '#base/collections/own-property'
 import type { ApiObject } from '#protocol/objects'
+import { compareAsJson } from '../normalized-state.ts'
 
 /** The normalized objects at the end of a run, as JSON. */
 type State = readonly string[]
@@ -11,6 +12,15 @@ const parse = (text: string): ApiObject => JSON.parse(text)
 const getId = ({ kind, metadata }: ApiObject): string => formatObjectId(kind, metadata)
 const isContainer = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null
+
+/** Go iterates over a map in a random order that favours one, so a few runs cannot show which lists depend on it. */
+const stringifyUnordered = (value: unknown): string | undefined => JSON.stringify(sortLists(value))
+
+function sortLists(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(sortLists).sort(compareAsJson)
+  if (!isContainer(value)) return value
+  return Object.fromEntries(Object.entries(value).map(([key, child]) => [key, sortLists(child)]))
+}
 
 export class StateVariation {
   /** The names that each kind has in every run, for the kinds that also have others. */
@@ -45,12 +55,12 @@ export class StateVariation {
     ]
   }
 
-  /** Replaces what varies with `*`. A varying field must still be present, unless some run lacks it. */
+  /** Replaces what varies with `*`, and sorts lists. A varying field must still be present, unless some run lacks it. */
   mask(state: State): State {
     return this.maskNames(state)
       .flatMap((text) => {
-        const paths = this.paths.get(getId(parse(text)))
-        return paths === undefined ? text : (JSON.stringify(maskPaths(parse(text), paths)) ?? [])
+        const object = parse(text)
+        return stringifyUnordered(maskPaths(object, this.paths.get(getId(object)) ?? [])) ?? []
       })
       .sort()
   }
@@ -72,7 +82,7 @@ const ANY_VALUE = '*'
 
 /** @param runs The values at one path, by run. A run has several if objects share a generated name. */
 function findVaryingPaths(runs: readonly (readonly unknown[])[], path: Path = []): readonly Path[] {
-  const texts = runs.map((values) => String(values.map((value) => JSON.stringify(value)).sort()))
+  const texts = runs.map((values) => String(values.map(stringifyUnordered).sort()))
   if (new Set(texts).size === 1) return []
   if (new Set(runs.map(({ length }) => length)).size > 1) return [path]
   const all = runs.flat()

@@ -145,3 +145,11 @@ test('a recording has mode 0600, and replaces a link instead of writing through 
   expectFileMode(saveResultFile('run', {}) ?? '', 0o600)
   expect(readFileSync(victim, 'utf8')).toBe('')
 })
+
+test('a custom resource and its API group stay readable if a Secret holds a part of their names', () => {
+  learnManifest(toSecret({ provider: 'examplemq' }) as ApiObject)
+  learnManifest({ kind: 'CustomResourceDefinition', metadata: { name: 'examplemqs.examplemq.io' } } as ApiObject)
+  expect(filterText('examplemqs.examplemq.io examplemq.io/v1 examplemq')).toBe(
+    'examplemqs.examplemq.io examplemq.io/v1 <redacted>',
+  )
+})

@@ -69,3 +69,15 @@ describe('the normalized cluster state', () => {
     expect(diffClusterStates(getStateAfter(1, first), getStateAfter(1, second))).toEqual([])
   })
 })
+
+test('a list that differs in one field is reported by that field, and otherwise as a whole', () => {
+  const state = (...ports: number[]) => [
+    JSON.stringify({ kind: 'Service', metadata: { name: 'a' }, ports: ports.map((port) => ({ port })) }),
+  ]
+  expect(diffClusterStates(state(1, 3), state(1, 2))).toMatchObject([
+    { message: 'Service a.ports[1].port is 3, not 2' },
+  ])
+  expect(diffClusterStates(state(2, 1), state(1, 2))).toMatchObject([
+    { message: expect.stringContaining('ports is [') },
+  ])
+})

@@ -25,3 +25,13 @@ test('an object that some runs lack is left out, but no other', () => {
   const variation = new StateVariation([[secret('cache', {})], []])
   expect(variation.mask([secret('cache', {}), secret('db', {})])).toEqual([secret('db', {})])
 })
+
+test('the order of a list is ignored, whether or not it has varied, but its entries are compared', () => {
+  const state = (...ports: number[]) => [secret('db', { ports: ports.map((port) => ({ port })) })]
+  for (const second of [state(1, 2, 3), state(2, 1, 3)]) {
+    const variation = new StateVariation([state(1, 2, 3), second])
+    expect(variation.descriptions).toEqual([])
+    expect(variation.mask(state(3, 2, 1))).toEqual(variation.mask(state(1, 2, 3)))
+    expect(variation.mask(state(4, 2, 3))).not.toEqual(variation.mask(state(1, 2, 3)))
+  }
+})
