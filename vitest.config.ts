@@ -31,9 +31,6 @@ const ISOLATED = [
 /** Tests that spy on a module's exports, which native modules do not allow. */
 const MOCKING = ['test/unit/**/handlers/recovery.test.ts']
 
-/** Takes many minutes of real time, and needs Go. Only `npm run soak -- --only operators` runs it. */
-const SOAK_ONLY = process.env.ORRERY_OPERATOR_SEARCHES ? [] : ['test/e2e/operator/examples.test.ts']
-
 /** Lets Node load the product code itself, which runs much faster than through Vitest's module runner. */
 const nativeModules = {
   execArgv: ['--import', new URL('test/support/strip-types.js', import.meta.url).href],
@@ -73,7 +70,7 @@ export default defineConfig({
         exclude: [...ISOLATED, ...MOCKING, ...SLOW],
       }),
       ...(process.env.ORRERY_SLOW_TESTS
-        ? [defineProject('slow', { ...nativeModules, include: SLOW, exclude: [...ISOLATED, ...SAMPLES, ...SOAK_ONLY] })]
+        ? [defineProject('slow', { ...nativeModules, include: SLOW, exclude: [...ISOLATED, ...SAMPLES] })]
         : []),
     ],
   },

@@ -12,11 +12,18 @@ export function measureManifestCheck(
   input = '',
   flags: readonly string[] = [],
 ): [elapsedMs: number, peakMb: number] {
+  const { elapsedMs, peakMb } = runCheck([path, ...flags], { input })
+  return [elapsedMs, peakMb]
+}
+
+/** @param options.launcher A command that runs its remaining arguments. */
+export function runCheck(args: readonly string[], { input = '', launcher = [] as readonly string[] }) {
+  const node = [process.execPath, '--import', PRINT_PEAK_MEMORY]
+  const [program = '', ...rest] = [...launcher, ...node, 'cli/orrery.js', 'check', ...args]
   const startedAt = performance.now()
-  const args = ['--import', PRINT_PEAK_MEMORY, 'cli/orrery.js', 'check', path, ...flags]
-  const { status, stdout, stderr } = spawnSync(process.execPath, args, { input, encoding: 'utf8' })
-  if (status !== 0) throw new Error(`orrery check exited with ${status}:\n${stdout}${stderr}`)
-  return [performance.now() - startedAt, Number(stderr.trim().split('\n').at(-1)) / 1_024]
+  const { error, status, stdout, stderr } = spawnSync(program, rest, { input, encoding: 'utf8' })
+  if (status !== 0) throw error ?? new Error(`orrery check exited with ${status}:\n${stdout}${stderr}`)
+  return { elapsedMs: performance.now() - startedAt, peakMb: Number(stderr.trim().split('\n').at(-1)) / 1_024, stdout }
 }
 
 /** The change releases a new image of one service. */

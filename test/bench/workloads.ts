@@ -9,6 +9,7 @@ import type { ApiObject, Pod } from '#protocol/objects'
 import type { Duration } from '#runtime/options/duration'
 import { measureFaultRuns } from './fault-search.ts'
 import { generateApplication, measureChangeCheck, measureManifestCheck } from './manifest-check.ts'
+import { measureOperatorSearch } from './operator-search.ts'
 import { measureRandomPaths } from './random-paths.ts'
 import { measureScenarioTests } from './scenario-tests.ts'
 import { measureServeStartup } from './serve-startup.ts'
@@ -36,6 +37,7 @@ export const WORKLOADS = new Map<string, () => number | Promise<number> | [elaps
   ['scenario-tests-20', () => measureScenarioTests(20)],
   ['faults-500', () => measureFaultRuns(500)],
   ['faults-500-no-election', () => measureFaultRuns(500, { leaderElect: false })],
+  ['operator-go', measureOperatorSearch],
   ['model-200', () => measureRandomPaths(200, 10)],
   ['check-shop', () => measureManifestCheck('docs/examples/shop')],
   ['check-12-services-base', () => measureChangeCheck(12)],
@@ -45,7 +47,7 @@ export const WORKLOADS = new Map<string, () => number | Promise<number> | [elaps
 ])
 
 /** Rows that run only when `--only` names them. */
-export const OPTIONAL_WORKLOADS: readonly string[] = ['pods-150000']
+export const OPTIONAL_WORKLOADS: readonly string[] = ['operator-go', 'pods-150000']
 
 function measure(work: () => unknown): number {
   const startedAt = performance.now()

@@ -1,86 +1,94 @@
 /**
- * Searches the example operators. `ORRERY_OPERATOR_SEARCHES`, which the soak sets, is the number of complete searches
- * of each fixed version. With 0, each bug meets only its own kind of fault, and the fixed versions a sample.
+ * Searches the example operators with the installed executable, and with no hint about their bugs. The soak sets
+ * `ORRERY_OPERATOR_SEARCHES`, the number of searches of each fixed version.
  */
-import { execFileSync, spawnSync } from 'node:child_process'
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { execFile, spawnSync } from 'node:child_process'
+import { cpSync } from 'node:fs'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { buildSync } from 'esbuild'
-import { afterAll, beforeEach, describe, expect, test } from 'vitest'
-import { loadManifestPaths } from '#cli/input/manifests'
-import { createScenarioSetup, ScenarioRunner } from '#cli/input/run-scenario'
-import { parseOperatorSettings } from '#cli/operator/options'
-import { createCluster } from '#cluster/create'
+import { beforeAll, beforeEach, describe, test } from 'vitest'
+import { buildGoOperator, GO_OPERATOR_SOURCE } from '#test/support/go-operator'
+import { type InstalledPackage, installPackage } from '#test/support/installed-package'
 import { skipUnlessInstalled } from '#test/support/prerequisites'
 import { formatDiagnostics } from '#testing/engine/verdict'
-import { runSearch } from '#testing/search/search'
-import type { ExploreFaultsOptions } from '#testing/search/systematic/explore-faults'
+import type { SearchVerdict } from '#testing/search/search'
 import { getSystematicKind } from '#testing/search/systematic/fault-points'
-import repeatedBackup from '../../../docs/examples/backup-operator/repeated-backup.ts'
-import databaseLifecycle from '../../../docs/examples/database-operator/scenario.ts'
 
-const EXAMPLES = fileURLToPath(new URL('../../../docs/examples', import.meta.url))
-const FULL_SEARCHES = Number(process.env['ORRERY_OPERATOR_SEARCHES'] ?? 0)
-const SAMPLE = 12
-const BUGS = ['crash', 'lose-response', 'conflict', 'stale-cache', 'missed-event', 'stale-restart'] as const
-
-const folder = mkdtempSync(join(tmpdir(), 'orrery-operators-'))
-afterAll(() => rmSync(folder, { recursive: true, force: true }))
-
-function buildGoOperator(): string {
-  const binary = join(folder, 'database-operator')
-  // Without optimizations, the dependencies compile much faster.
-  const flags = ['-gcflags=all=-N -l', '-ldflags=-s -w', '-o', binary]
-  execFileSync('go', ['build', ...flags, '.'], { cwd: join(EXAMPLES, 'database-operator'), stdio: 'pipe' })
-  return `'${binary}'`
-}
+const SEARCHES = Array.from({ length: Number(process.env['ORRERY_OPERATOR_SEARCHES'] ?? 1) }, (_, i) => i + 1)
+const BUGS = ['crash', 'lose-response', 'conflict', 'stale-cache', 'missed-event', 'stale-restart']
+const NODE_OPERATOR_SOURCE = 'docs/examples/backup-operator'
+/** The limits only end a search that hangs, and leave room for a busy machine. */
+const TIMEOUT_MS = 3_600_000
+const LIMITS = ['--operator-timeout=5m', '--job-timeout=30m']
 
 /** A bundle starts several times faster than the source. */
-function buildNodeOperator(): string {
+function buildNodeOperator(folder: string): string {
   const outfile = join(folder, 'backup-operator.mjs')
   const js = "import { createRequire as forUrl } from 'node:module'; const require = forUrl(import.meta.url)"
-  const entryPoints = [join(EXAMPLES, 'backup-operator/operator.ts')]
+  const entryPoints = [join(NODE_OPERATOR_SOURCE, 'operator.ts')]
   buildSync({ entryPoints, outfile, bundle: true, minify: true, platform: 'node', format: 'esm', banner: { js } })
   return `'${process.execPath}' '${outfile}'`
 }
 
-describe.each([
+let installed: InstalledPackage
+beforeAll(async () => {
+  installed = await installPackage()
+}, TIMEOUT_MS)
+
+// A search mostly waits for its operator, so several run at once.
+describe.concurrent.each([
   {
     tool: 'go',
+    isInstalled: spawnSync('go', ['version']).error === undefined,
     build: buildGoOperator,
-    scenario: databaseLifecycle,
-    manifests: [join(EXAMPLES, 'database-operator/crd.yaml')],
-    bugs: [...BUGS, 'early-action'] as const,
+    source: GO_OPERATOR_SOURCE,
+    files: ['scenario.ts', 'crd.yaml'],
+    bugs: [...BUGS, 'early-action'],
     fixedFlag: '',
   },
-  { tool: 'node', build: buildNodeOperator, scenario: repeatedBackup, manifests: [], bugs: BUGS, fixedFlag: '--fixed' },
-])('the $tool operator', { timeout: 1_800_000 }, ({ tool, build, scenario, manifests, bugs, fixedFlag }) => {
-  let command: string | undefined
-  beforeEach((context) => skipUnlessInstalled(context, tool, spawnSync(tool, ['--help']).error === undefined))
+  {
+    tool: 'node',
+    isInstalled: true,
+    build: buildNodeOperator,
+    source: NODE_OPERATOR_SOURCE,
+    files: ['repeated-backup.ts'],
+    bugs: BUGS,
+    fixedFlag: '--fixed',
+  },
+])('the $tool operator', { timeout: TIMEOUT_MS }, ({ tool, isInstalled, build, source, files, bugs, fixedFlag }) => {
+  let command = ''
+  beforeAll(() => {
+    for (const file of files) cpSync(join(source, file), join(installed.project, file))
+    if (isInstalled) command = build(installed.project)
+  }, TIMEOUT_MS)
+  beforeEach((context) => skipUnlessInstalled(context, tool, isInstalled))
 
-  function search(flag: string, shortcut: ExploreFaultsOptions) {
-    command ??= build()
-    const initialManifests =
-      manifests.length === 0
-        ? { manifests: [] }
-        : loadManifestPaths(manifests, createCluster({ apiOnly: true }).profile)
-    const loaded = { file: '', ...scenario, initialManifests, operatorCommand: `${command} ${flag}` }
-    const options = FULL_SEARCHES > 0 ? {} : shortcut
-    const operator = parseOperatorSettings({})
-    const setup = createScenarioSetup(loaded, {}, { kind: 'systematic', options, operator })
-    return new ScenarioRunner(loaded, setup).withStrategy((strategy) => runSearch(strategy))
+  function search(flag: string, signal: AbortSignal): Promise<SearchVerdict> {
+    const args = [
+      'check',
+      ...files,
+      '--systematic',
+      `--operator=${command} ${flag}`,
+      '--workers=1',
+      '--json',
+      ...LIMITS,
+    ]
+    return new Promise((resolve, reject) => {
+      execFile(installed.executable, args, { cwd: installed.project, signal, maxBuffer: 2 ** 28 }, (error, stdout) => {
+        if (stdout === '') reject(error)
+        else resolve(JSON.parse(stdout)[0])
+      })
+    })
   }
 
-  test.for(bugs)('has a bug that %s exposes', (bug) => {
-    const verdict = search(`--bug ${bug}`, { faults: [bug] })
+  test.for(bugs)('has a bug that %s exposes', async (bug, { expect, signal }) => {
+    const verdict = await search(`--bug ${bug}`, signal)
     const kinds = verdict.failures.flatMap(({ faults }) => faults.map(getSystematicKind))
     expect(kinds, formatDiagnostics(verdict)).toContain(bug)
   })
 
-  test.for(Array.from({ length: FULL_SEARCHES || 1 }, (_, i) => i + 1))('passes search %i when it is fixed', () => {
-    const verdict = search(fixedFlag, { budget: SAMPLE })
+  test.for(SEARCHES)('passes search %i when it is fixed', async (_, { expect, signal }) => {
+    const verdict = await search(fixedFlag, signal)
     expect(verdict.status, formatDiagnostics(verdict)).toBe('passed')
   })
 })
