@@ -13,7 +13,7 @@ import type { CheckSummary, InspectorPageConfig, ReportTrace } from './protocol.
 const builtAssets = new Map<string, string>()
 
 /** Reads a built asset. When the CLI runs from source, the asset is built from source too. */
-async function loadAsset(name: 'app.js' | 'worker.js' | 'style.css'): Promise<string> {
+async function loadAsset(name: 'app.js' | 'editor.js' | 'worker.js' | 'style.css'): Promise<string> {
   if (!import.meta.url.endsWith('.ts')) return readFileSync(join(PACKAGE_ROOT, 'dist/inspector', name), 'utf8')
   const builder = await import(
     /* @vite-ignore */ pathToFileURL(join(PACKAGE_ROOT, 'cli/inspector/build-assets.js')).href
@@ -24,8 +24,9 @@ async function loadAsset(name: 'app.js' | 'worker.js' | 'style.css'): Promise<st
 }
 
 async function renderPage(config: InspectorPageConfig, payload = ''): Promise<string> {
+  const editor = config.source === 'report' ? '' : `${await loadAsset('editor.js')};\n`
   // The HTML parser would act on these sequences even inside a JavaScript string.
-  const script = (await loadAsset('app.js')).replaceAll(/<(?=\/?script|!--)/gi, '\\x3c')
+  const script = (editor + (await loadAsset('app.js'))).replaceAll(/<(?=\/?script|!--)/gi, '\\x3c')
   const policy = [
     "default-src 'none'",
     `script-src 'sha256-${createHash('sha256').update(script).digest('base64')}'`,

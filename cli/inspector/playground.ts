@@ -18,6 +18,8 @@ export class Playground {
 
   execute(command: InspectorCommand | WalkthroughCommand): TraceUpdate {
     if (command.type === 'walkthrough') this.runWalkthrough(command)
+    // Unlike a live session, this waits for the API server, so that a rejected field is reported with its line.
+    else if (command.type === 'apply') this.current.cluster.apply(command.yaml)
     else this.current.session.execute(command)
     return this.takeUpdate()
   }

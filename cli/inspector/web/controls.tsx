@@ -1,7 +1,6 @@
 import { useRef, useState } from 'preact/hooks'
 import { summarizeHosts } from '#inspection/hosts'
 import type { FaultMenu, InspectorCommand } from '#inspection/live-session'
-import { createSampleManifest } from '../walkthroughs.ts'
 import type { TraceSource } from './sources.ts'
 import type { PanelProps } from './state.ts'
 
@@ -91,12 +90,6 @@ export function Controls({
         ))}
       </p>
       <h2>Workloads</h2>
-      <textarea name="YAML" aria-label="YAML" rows={6} spellcheck={false} defaultValue={createSampleManifest(3)} />
-      <p>
-        <button class="primary" onClick={() => send({ type: 'apply', yaml: read('YAML') })}>
-          Apply
-        </button>
-      </p>
       <p>
         <Choice name="Workload" options={workloads} />
         <input name="Replicas" aria-label="Replicas" type="number" min={0} defaultValue="5" />

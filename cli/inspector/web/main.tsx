@@ -10,6 +10,7 @@ import { ActorPanel } from './actor-panel.tsx'
 import { ActorTree } from './actor-tree.tsx'
 import { Controls } from './controls.tsx'
 import { FindingsPanel } from './findings-panel.tsx'
+import { ManifestPanel } from './manifest-panel.tsx'
 import { MapPanel } from './map-panel.tsx'
 import { ModelPanel } from './model-panel.tsx'
 import { ObjectsPanel } from './objects-panel.tsx'
@@ -33,6 +34,9 @@ const VIEW_LABELS = {
   statecharts: 'Statecharts',
 }
 type View = keyof typeof VIEW_LABELS
+
+/** In a narrower window, the editor would leave too little room for the map. */
+const MIN_EDITING_WIDTH_PX = 1_280
 
 /** The first view is the default. */
 function listViews({ check, model, source }: InspectorPageConfig, trace: ClusterTrace): readonly [View, ...View[]] {
@@ -69,6 +73,7 @@ function App({ config, source }: { config: InspectorPageConfig; source: TraceSou
   const [faults, setFaults] = useState<FaultMenu>()
   const [{ trace, speed }, setData] = useState<{ trace?: ClusterTrace; speed?: number | undefined }>({})
   const [error, setError] = useState('')
+  const [isEditing, setEditing] = useState(config.source === 'playground' && innerWidth >= MIN_EDITING_WIDTH_PX)
   useEffect(() => {
     let current = new ClusterTrace()
     source
@@ -116,6 +121,11 @@ function App({ config, source }: { config: InspectorPageConfig; source: TraceSou
         <span class="muted clip">
           {config.title} · seed {trace.seed}
         </span>
+        {isLive && (
+          <button aria-pressed={isEditing} onClick={() => setEditing(!isEditing)}>
+            Manifests
+          </button>
+        )}
         <span class="badge">{config.source}</span>
       </header>
       {error && (
@@ -126,15 +136,18 @@ function App({ config, source }: { config: InspectorPageConfig; source: TraceSou
       {isObjectUnknown && view !== 'objects' && <p class="banner">This run has no object {selection.object}.</p>}
       {view !== 'findings' && <VerdictBanner {...props} hasDetails={view === views[0] || view === 'story'} />}
       {config.source === 'playground' && <WalkthroughBar {...props} source={source} />}
-      <div class="workspace">
-        {(view === 'actor' || (!trace.isCluster && view !== 'map')) && <ActorTree {...props} />}
-        <main class={`view-${view}`}>
-          <Panel {...props} view={view} config={config} />
-        </main>
-        <aside class="side">
-          {question && <WhyPanel {...props} question={question} />}
-          {isLive && <Controls {...props} source={source} speed={speed} faults={faults} />}
-        </aside>
+      <div class="split">
+        {isLive && <ManifestPanel {...props} source={source} isOpen={isEditing} />}
+        <div class="workspace">
+          {(view === 'actor' || (!trace.isCluster && view !== 'map')) && <ActorTree {...props} />}
+          <main class={`view-${view}`}>
+            <Panel {...props} view={view} config={config} />
+          </main>
+          <aside class="side">
+            {question && <WhyPanel {...props} question={question} />}
+            {isLive && <Controls {...props} source={source} speed={speed} faults={faults} />}
+          </aside>
+        </div>
       </div>
       {view !== 'findings' && <Playback {...props} isLive={isLive} />}
     </>

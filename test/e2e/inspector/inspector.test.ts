@@ -156,6 +156,7 @@ test('the controls act on a live cluster', async (context) => {
   })
   const page = await openPage(context, server.url)
   await click(page, '10×')
+  await click(page, 'Manifests')
   await click(page, 'Apply')
   await click(page, 'Scale')
   await poll(() => page.locator('.pod.good').count()).toBe(5)

@@ -1,0 +1,46 @@
+import { useLayoutEffect, useRef, useState } from 'preact/hooks'
+import { createSampleManifest } from '../walkthroughs.ts'
+import type { createEditor, ManifestEditor } from './editor.ts'
+import type { TraceSource } from './sources.ts'
+import type { PanelProps } from './state.ts'
+
+/** The exports of the editor's bundle, which every page with a live cluster includes. */
+declare const orreryEditor: { readonly createEditor: typeof createEditor }
+
+/** Edits manifests and applies them to a live cluster. It keeps its text while it is hidden. */
+export function ManifestPanel({ select, source, isOpen }: PanelProps & { source: TraceSource; isOpen: boolean }) {
+  const container = useRef<HTMLDivElement>(null)
+  const editor = useRef<ManifestEditor>(null)
+  const [error, setError] = useState('')
+  useLayoutEffect(() => {
+    editor.current = orreryEditor.createEditor(container.current as Element, createSampleManifest(3))
+    return editor.current.destroy
+  }, [])
+  const showError = (message: string) => {
+    setError(message)
+    editor.current?.markErrors(message)
+  }
+  const apply = () => {
+    showError('')
+    select({ step: undefined })
+    source
+      .send?.({ type: 'apply', yaml: editor.current?.getText() ?? '' })
+      .catch((failure: Error) => showError(failure.message))
+  }
+  return (
+    <section class="manifests" aria-label="Manifests" hidden={!isOpen}>
+      <div class="toolbar">
+        <span class="muted grow">kubectl apply -f manifest</span>
+        <button class="primary" onClick={apply}>
+          Apply
+        </button>
+      </div>
+      <div class="editor" ref={container} />
+      {error && (
+        <pre class="banner" role="alert">
+          {error}
+        </pre>
+      )}
+    </section>
+  )
+}
