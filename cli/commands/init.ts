@@ -9,6 +9,7 @@ import { findDefaultConfigFile } from '../input/config.ts'
 import { quoteForShell } from '../output/shell.ts'
 import { printLine } from '../output/terminal.ts'
 import { PACKAGE_ROOT } from '../package-root.ts'
+import { unlinkSourcesInPlace } from '../tools/doc-links.ts'
 
 type PackageManifest = Partial<Record<'scripts' | 'dependencies' | 'devDependencies', Record<string, string>>> & {
   type?: string
@@ -86,6 +87,7 @@ function packInto(folder: string): string {
     // npm runs `prepare` even with --ignore-scripts, and an installed package has no build script.
     const { scripts, ...manifest } = readPackageManifest(join(PACKAGE_ROOT, 'package.json'))
     for (const file of manifest.files ?? []) cpSync(join(PACKAGE_ROOT, file), join(staging, file), { recursive: true })
+    unlinkSourcesInPlace(staging)
     writeFileSync(join(staging, 'package.json'), formatJson(manifest))
     const env = { ...process.env, npm_config_pack_destination: resolve(folder) }
     return execSync('npm pack --silent', { cwd: staging, env, encoding: 'utf8' }).trim()

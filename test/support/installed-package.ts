@@ -31,7 +31,7 @@ interface PackageManifest {
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url))
 const PACKAGE_NAME = 'kube-orrery'
-const EXCLUDED_SOURCES = new Set(['node_modules', '.git', 'dist', 'test'])
+const EXCLUDED_SOURCES = new Set(['node_modules', '.git', 'dist', 'site', 'test'])
 const FOLDER_VARIABLE = 'ORRERY_TEST_PACKAGE_DIR'
 
 /** Vitest's global setup: provides the folder in which the test files of one run share the tarball. */

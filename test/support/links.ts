@@ -1,7 +1,8 @@
 /** Checks that relative links in the documentation point to existing files and headings. */
-import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { memoize } from '#base/collections/memoize'
+import { listDocPages, slugify } from '#cli/tools/doc-links'
 
 const readProse = (page: string): string => readFileSync(page, 'utf8').replace(/^```.*?^```/gms, '')
 
@@ -14,12 +15,7 @@ function listRelativeLinks(page: string): string[] {
 /** Returns the anchors that GitHub derives from the page's headings. */
 function listAnchors(page: string): string[] {
   const headings = readProse(page).match(/(?<=^#+ ).+/gm) ?? []
-  const slugs = headings.map((heading) =>
-    heading
-      .toLowerCase()
-      .replace(/[^\p{L}\d_ -]/gu, '')
-      .replaceAll(' ', '-'),
-  )
+  const slugs = headings.map(slugify)
   const counts = new Map<string, number>()
   const numbered = slugs.map((slug) => {
     const count = counts.get(slug) ?? 0
@@ -38,10 +34,7 @@ function isResolvable(page: string, link: string): boolean {
 }
 
 export function findBrokenLinks(root: string): { page: string; link: string }[] {
-  const files = readdirSync(join(root, 'docs'), { recursive: true, encoding: 'utf8' }).map((file) =>
-    join(root, 'docs', file),
-  )
-  const pages = [join(root, 'README.md'), ...files.filter((file) => file.endsWith('.md'))]
+  const pages = listDocPages(root).map((page) => join(root, page))
   const links = pages.flatMap((page) => listRelativeLinks(page).map((link) => ({ page, link })))
   if (links.length < pages.length) throw new Error(`only ${links.length} links found in ${root}`)
   return links.filter(({ page, link }) => !isResolvable(page, link))

@@ -164,10 +164,8 @@ test('the project of `orrery init` and every example in the README and guides ty
   expect(run('npm', ['test', '--', ...flags], folder)).toMatch(/Tests .*\d\d passed/)
 }, 900_000)
 
-test('links in the installed documentation resolve, except those to the source code, which is not packed', () => {
-  const leavesDocs = ({ page, link }: { page: string; link: string }) =>
-    !join(page, '..', link).startsWith(join(installed, 'docs'))
-  expect(findBrokenLinks(installed).filter((link) => !leavesDocs(link))).toEqual([])
+test('links in the installed documentation resolve', () => {
+  expect(findBrokenLinks(installed)).toEqual([])
 })
 
 test('the demo prints one screen and writes a report of at most 10 MB', () => {
