@@ -22,7 +22,7 @@ import type { Node } from '#protocol/objects'
 
 export const MAX_NODE_POOL_SIZE = 10_000
 
-/** How many objects a worker counts as, with its kubelet, container runtime, kube-proxy and their caches. */
+/** How many objects a worker counts as. Most are for its pods, which take five times the memory of those on fake nodes. */
 const WORKER_WEIGHT = 100
 
 /** Returns why this many workers, with the fake nodes, exceed `maxObjects`; undefined if they do not. */
