@@ -76,7 +76,7 @@ const record = (
   test: Omit<ExperimentTest, 'job'>,
 ): RunRecording => ({
   ...recording,
-  setting: toRecordedOptions(check.clusterOptions),
+  setting: toRecordedOptions(check.getClusterOptions(job)),
   test: { ...test, job },
 })
 
