@@ -88,7 +88,7 @@ function toFault(
 ): Fault | undefined {
   const host = pod.spec.nodeName ?? ''
   const process = `container/${host}/${pod.status?.containerStatuses?.[0]?.containerID?.split('//')[1]}`
-  if (cluster.state(process) === undefined) return undefined
+  if (cluster.system.snapshot(process) === undefined) return undefined
   if (type === 'pause container') return { kind: 'pause', process, duration }
   if (type === 'crash container') return { kind: 'crash', process }
   if (type === 'pause kubelet') return { kind: 'pause', process: `kubelet/${host}`, duration }
