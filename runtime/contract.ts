@@ -19,6 +19,7 @@ export { isAssertionError } from './assertion.ts'
 export * from './assumptions.ts'
 export * from './effects.ts'
 export { findNearestName } from './nearest.ts'
+export { LimitExceededError } from './options/usage-error.ts'
 export { deriveRandom, hashString, mixHashes } from './random.ts'
 export type { FailedActorStep } from './recovery.ts'
 
