@@ -16,6 +16,7 @@ if (!existsSync(join(root, 'node_modules/vitest'))) {
 }
 const args = process.argv.slice(2)
 // A file that is asked for runs even if it is slow.
-if (/^[^-]/.test(args[0] ?? '')) process.env.ORRERY_SLOW_TESTS = '1'
+const { parseCLI } = await import('vitest/node')
+if (parseCLI(['vitest', 'run', ...args]).filter.length > 0) process.env.ORRERY_SLOW_TESTS = '1'
 const vitest = [join(root, 'node_modules/vitest/vitest.mjs'), 'run', ...args]
 process.exit(spawnSync(process.execPath, vitest, options).status ?? 1)

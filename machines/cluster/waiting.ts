@@ -3,6 +3,9 @@ import * as v from 'valibot'
 import { closedObject } from '#base/schema'
 import { formatDuration } from '#base/time/duration'
 import { kubeControllerManagerActor } from '#client/leader-election/leader-elected-process'
+import { type FaultState, listScheduledFaults } from '#faults/schedule'
+import { matchesRequest } from '#faults/targets'
+import type { ApiRequest } from '#protocol/api'
 import type { ApiObject } from '#protocol/objects'
 import type { ActorSystem } from '#runtime/actor-system'
 import { type Duration, toMilliseconds } from '#runtime/options/duration'
@@ -85,6 +88,21 @@ export interface ObservedControlPlane {
 export const isFullWindow = (stableForMs: number | undefined): boolean =>
   (stableForMs ?? MIN_WINDOW_MS) >= MIN_WINDOW_MS
 
+const LEASE_RENEWAL: ApiRequest = {
+  type: 'api.request',
+  verb: 'update',
+  resource: 'leases.coordination.k8s.io',
+  namespace: 'kube-system',
+  name: 'kube-controller-manager',
+  user: { name: 'system:kube-controller-manager', groups: ['system:authenticated'] },
+}
+
+/** Whether a fault would cost the controller manager its Lease, if it had one. */
+const wouldBlockRenewal = ({ status, fault }: FaultState): boolean =>
+  status === 'active' &&
+  (fault.kind === 'fail-request' || fault.kind === 'hold-request') &&
+  matchesRequest(fault, LEASE_RENEWAL)
+
 /** Finds out, during a wait, whether the stored status still follows the cluster. Call `update` as time passes. */
 export class StatusFreshness {
   /** Whether the control plane cannot write at present. */
@@ -110,7 +128,10 @@ export class StatusFreshness {
     this.clock = clock
     this.acceptsWrites = () => acceptsWrites(system, options)
     const manager = kubeControllerManagerActor.at('cp-1')
-    const isRunning = (): boolean => system.snapshot(manager) !== undefined && !system.internals.paused.has(manager)
+    const isRunning = (): boolean =>
+      system.snapshot(manager) !== undefined &&
+      !system.internals.paused.has(manager) &&
+      !listScheduledFaults(system).some(wouldBlockRenewal)
     this.isControllerManagerRunning = options.leaderElect || options.apiOnly ? undefined : isRunning
   }
 

@@ -51,7 +51,7 @@ const SMALL_WORKLOADS: Readonly<Record<string, () => unknown>> = {
   'scenario-tests-20': () => Array.from({ length: 4 }, () => runScenario(webStarts)),
   'faults-500': () => measureFaultRuns(18),
   'faults-500-no-election': () => measureFaultRuns(18, { leaderElect: false }),
-  'model-200': () => measureRandomPaths(2, 4),
+  'model-200': () => measureRandomPaths(2, 4, ['resume', 'delete']),
   'check-shop': () => checkManifests(SHOP_MANIFESTS.join('\n---\n'), { experiments: ['rollout'], verify: false }),
   'check-12-services': () => checkManifests(application, { verify: false }),
   'check-12-services-base': () =>

@@ -287,8 +287,9 @@ export const clusterOptionsSchema = closedObject({
    */
   strict: v.optional(booleanSchema, true),
   /**
-   * The most objects of one kind that the cluster holds, so that it fits in memory. A Node counts as 5, and one with a
-   * kubelet as 100. A write beyond the limit, or a workload that asks for more pods, ends the run with a `UsageError`;
+   * The most objects of one kind that the cluster holds, so that it fits in memory. An Event counts as 0.1, a Node
+   * as 5, and one with a kubelet as 100, so more than 500 workers need a higher limit.
+   * A write beyond the limit, or a workload that asks for more pods, ends the run with a `UsageError`;
    * without `strict`, as in `orrery serve`, it is Forbidden instead. Default 50,000.
    */
   maxObjects: v.optional(wholeNumber(500), DEFAULT_APISERVER_FLAGS.maxObjects),

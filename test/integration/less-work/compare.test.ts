@@ -1,4 +1,6 @@
-import { test } from 'vitest'
+import { expect, test } from 'vitest'
 import { assertShortcutsAgree } from './compare.ts'
 
-test.each([1, 7])('the scenario of seed %i agrees with and without shortcuts', assertShortcutsAgree)
+test.each([1, 7])('the scenario of seed %i agrees with and without shortcuts', (seed) => {
+  expect(assertShortcutsAgree(seed), 'probes saved').toBeGreaterThan(0)
+})

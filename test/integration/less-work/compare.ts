@@ -110,9 +110,11 @@ const WITH_EVERY_PROBE: ClusterOptionsInput = {
 function runGeneratedScenario(seed: number, options: ClusterOptionsInput = {}) {
   const [{ templates, actions }] = fc.sample(generatedCase, { seed, numRuns: 1 }) as [ValueOf<typeof generatedCase>]
   const timeline: string[] = []
+  let probes = 0
   const generated = scenario(`seed ${seed}`, { ...OPTIONS, ...options, seed }, (context) => {
     const { cluster, apply, kubectl, withRetry, eventually } = context
     recordTimeline(cluster, timeline)
+    cluster.system.observe(({ event }) => void (probes += Number(event.type === 'probe.request')))
     for (const [i, name] of NAMES.entries()) withRetry(() => apply(createDeployment(name, templates[i as 0 | 1])))
     for (const each of actions) {
       cluster.run(SCRIPT_MS / actions.length)
@@ -134,17 +136,22 @@ function runGeneratedScenario(seed: number, options: ClusterOptionsInput = {}) {
     generateRandomFaults(cluster, { kinds: listApplicableFaultKinds(cluster), everyMs: 50_000, untilMs: SCRIPT_MS })
   const { status, failures } = executeScenario(generated, { faults })
   const verdict = { status, failures: failures.map(({ kind, property }) => `${kind} ${property}`) }
-  return { verdict, timeline }
+  return { verdict, timeline, probes }
 }
 
-/** @throws {AssertionError} When sleeping probes change the timeline, or either shortcut changes the verdict. */
-export function assertShortcutsAgree(seed: number): void {
+/**
+ * Returns the number of probes that sleeping has saved.
+ *
+ * @throws {AssertionError} When sleeping probes change the timeline, or either shortcut changes the verdict.
+ */
+export function assertShortcutsAgree(seed: number): number {
   const plain = runGeneratedScenario(seed, WITH_EVERY_PROBE)
   const sleeping = runGeneratedScenario(seed)
   assert.deepEqual(sleeping.timeline, plain.timeline)
   assert.notEqual(plain.timeline.length, 0)
   assert.deepEqual(sleeping.verdict, plain.verdict)
   assert.deepEqual(runGeneratedScenario(seed, { leaderElect: false }).verdict, plain.verdict)
+  return plain.probes - sleeping.probes
 }
 
 function recordTimeline(cluster: Cluster, timeline: string[]): void {

@@ -117,7 +117,7 @@ describe('maxObjects', () => {
     expect(() => {
       cluster.apply(workload('Deployment', spec))
       cluster.run('5s')
-    }).toThrow(/there are already 5\d\d (pods|events)/)
+    }).toThrow(/there are already 5\d\d pods/)
   })
 
   test('a cluster that is not strict refuses the write and goes on', () => {

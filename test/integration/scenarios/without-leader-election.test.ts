@@ -33,6 +33,19 @@ test.each([
   expect(verdict.status, formatDiagnostics(verdict)).toBe(status)
 })
 
+test.each([true, false])(
+  'failed requests of the controller manager make a status stale (election: %s)',
+  (leaderElect) => {
+    const faulty = scenario('failing', { ...OPTIONS, leaderElect }, ({ apply, waitForReady, faults, eventually }) => {
+      apply(web())
+      waitForReady({ stableFor: 0 })
+      faults.inject({ kind: 'fail-request', user: 'system:kube-controller-manager', code: 500 })
+      eventually('web is available', (c) => c.deployment('web').available, { within: '2m' })
+    })
+    expect(runScenario(faulty).status).toBe('inconclusive')
+  },
+)
+
 test('why blames an outage of the scheduler only until it has had time to recover', () => {
   const cluster = booted.fork()
   const explain = () => formatExplanation(cluster.why('deploy/web'))

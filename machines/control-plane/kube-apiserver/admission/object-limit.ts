@@ -9,6 +9,13 @@ import { rejectAdmission } from './plugin.ts'
 /** How many objects a Node counts as: it has a Lease, heartbeats and an entry in the caches of many components. */
 export const NODE_WEIGHT = 5
 
+/** A pod causes about five Events, which must not use up the limit before the pods do. */
+const EVENT_WEIGHT = 0.1
+const WEIGHTS: ReadonlyMap<string, number> = new Map([
+  ['nodes', NODE_WEIGHT],
+  ['events', EVENT_WEIGHT],
+])
+
 interface PodCounts {
   readonly replicas?: number
   readonly minReplicas?: number
@@ -63,7 +70,7 @@ function describeExcessPods({ flags, resourceInfo }: RegistryWriteAttempt, objec
 function describeExcessObject({ flags, cache, isNew, resourceInfo: { name } }: RegistryWriteAttempt) {
   if (!isNew) return undefined
   const { size } = getResourceCache(cache, name).objects
-  const weight = name === 'nodes' ? NODE_WEIGHT : 1
+  const weight = WEIGHTS.get(name) ?? 1
   if ((size + 1) * weight <= flags.maxObjects) return undefined
-  return `there are already ${size} ${name}${weight > 1 ? `, which count as ${weight} each` : ''}`
+  return `there are already ${size} ${name}${weight !== 1 ? `, which count as ${weight} each` : ''}`
 }

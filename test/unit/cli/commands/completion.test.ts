@@ -59,7 +59,8 @@ test.for(['bash', 'zsh', 'fish', 'powershell'] as const)(
     // PowerShell insists on its extension.
     const file = join(directory, `${shell}.ps1`)
     writeFileSync(file, [SHELLS[shell].driver, script, ...calls].join('\n'))
-    const lines = execFileSync(program, [...flags, file], { encoding: 'utf8' }).split(/\r?\n/)
+    const env = { ...process.env, POWERSHELL_TELEMETRY_OPTOUT: '1', POWERSHELL_UPDATECHECK: 'Off' }
+    const lines = execFileSync(program, [...flags, file], { env, encoding: 'utf8' }).split(/\r?\n/)
     const candidates = lines.map((line) => line.replaceAll('--theme=', '').split(' ').sort().join(' '))
     expect(candidates).toEqual([...Object.values(COMPLETIONS), ''])
   },
