@@ -76,7 +76,7 @@ const record = (
   test: Omit<ExperimentTest, 'job'>,
 ): RunRecording => ({
   ...recording,
-  setting: toRecordedOptions(check.getClusterOptions(job)),
+  setting: toRecordedOptions(check.clusterOptions),
   test: { ...test, job },
 })
 

@@ -42,8 +42,7 @@ import type {
 export interface CheckManifestsOptions extends CheckSettings, ApplyOptions {
   /**
    * The cluster to deploy to. By default it has three nodes in three zones, Calico if the input has a NetworkPolicy,
-   * and metrics-server if it has a HorizontalPodAutoscaler. Unless `leaderElect` is set or there are custom experiments, a
-   * single control plane uses leader election only in `control-plane-outage`.
+   * and metrics-server if it has a HorizontalPodAutoscaler.
    */
   readonly cluster?: ClusterOptionsInput
   /**
@@ -66,7 +65,6 @@ export class ManifestCheck {
   readonly settings: ResolvedCheckSettings
   /** The options of the cluster, which a recording needs. */
   readonly clusterOptions: ClusterOptionsInput
-  private readonly omitsLeaderElection: boolean
   private readonly baseline: Baseline
   /** The latest deployment with patches. It has no baseline if they are rejected. */
   private patched: { readonly key: string; readonly baseline: Baseline | undefined } | undefined
@@ -87,17 +85,11 @@ export class ManifestCheck {
     const previous = baseProblems ? { manifests: [], problems: baseProblems } : readBase(base, parser, namespace)
     const has = (kind: string) =>
       [...located, ...(previous?.manifests ?? [])].some(({ object }) => object.kind === kind)
-    // A custom experiment may interrupt the control plane.
-    this.omitsLeaderElection =
-      cluster?.leaderElect === undefined &&
-      parser.options.controlPlanes === 1 &&
-      !this.settings.customExperiments?.length
     this.clusterOptions = {
       ...(getNodesFromClusterDump(parser.options.objects).size === 0 && { zones: 3 }),
       metricsServer: has('HorizontalPodAutoscaler'),
       ...(has('NetworkPolicy') && { cni: 'calico' }),
       ...cluster,
-      ...(this.omitsLeaderElection && { leaderElect: false }),
       images: [BROKEN_IMAGE, ...parser.options.images],
     }
     const empty = createCluster(this.clusterOptions)
@@ -127,7 +119,7 @@ export class ManifestCheck {
 
   /** @param job One of `plan(version).jobs`. */
   run(job: ExperimentJob, version: InputVersion = {}): ExperimentResult {
-    const baseline = this.prepareControlPlane(this.findBaseline(version) as Baseline, job)
+    const baseline = this.findBaseline(version) as Baseline
     const { run, result } = runExperiment(baseline, job)
     const { cluster, violations, measurements, untested } = run
     const { setting, ...recording } = cluster.recording
@@ -149,7 +141,7 @@ export class ManifestCheck {
 
   /** Runs a finding's `job` and returns the cluster at its end, for `rewind` or `writeReport`. */
   replay(job: ExperimentJob): Cluster {
-    return runExperiment(this.prepareControlPlane(this.baseline, job), job).run.cluster
+    return runExperiment(this.baseline, job).run.cluster
   }
 
   /** Replays the `recording` of a run, and returns an explanation or null for each of its findings. */
@@ -157,34 +149,13 @@ export class ManifestCheck {
     { job, findings }: ExplanationJob,
     { recording }: Pick<ExperimentResult, 'recording'>,
   ): (Explanation | null)[] {
-    const setting = this.getClusterOptions(job)
-    const origin = setting === this.clusterOptions ? this.baseline.cluster : createCluster(setting)
-    const trace = tryTraceRun(origin, { ...recording, setting })
+    const trace = tryTraceRun(this.baseline.cluster, { ...recording, setting: this.clusterOptions })
     return findings.map(({ property, object, workload = object }) => {
       // A drain that does not complete is stuck on its node, although the workload is healthy.
       const node =
         property === 'completes' && getExperiment(this.baseline, job)?.targetsNodes ? [`Node/${job.target}`] : []
       return (trace && explainObjectIds(trace, [...node, workload, object])) ?? null
     })
-  }
-
-  /**
-   * Returns the options of a run's cluster. Without leader election, an outage of the API would not restart the
-   * controller manager, which would then take the nodes for lost.
-   *
-   * @internal
-   */
-  getClusterOptions({ experiment }: ExperimentJob): ClusterOptionsInput {
-    const needsElection = this.omitsLeaderElection && experiment === 'control-plane-outage'
-    return needsElection ? { ...this.clusterOptions, leaderElect: true } : this.clusterOptions
-  }
-
-  /** Deploys again if the run needs other cluster options. */
-  private prepareControlPlane(baseline: Baseline, job: ExperimentJob): Baseline {
-    const options = this.getClusterOptions(job)
-    if (options === this.clusterOptions) return baseline
-    const { manifests, settings, assumeMissing } = baseline
-    return { ...baseline, ...createBaseline(createCluster(options), manifests, settings, { assumeMissing }) }
   }
 
   private findBaseline({ base, patches }: InputVersion): Baseline | undefined {
