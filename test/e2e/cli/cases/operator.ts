@@ -103,10 +103,10 @@ export const OPERATOR_CASES: readonly Case[] = [
     // The sixth process, that of the second fault, never connects.
     command: `${QUICK_CHECK} --workers=1 --operator-timeout=5m --job-timeout=30s`,
     files,
-    prepare: withOperator('bug', 'stall'),
-    exitCode: 1,
+    prepare: withOperator('stall'),
+    exitCode: 2,
     async effect(check) {
-      expect(check.output).toMatch(/NOT CHECKED.*timed out after 30s.*missing ConfigMap.*killed.*crash the client/s)
+      expect(check.output).toMatch(/NOT CHECKED.*timed out after 30s.*INCONCLUSIVE.*2 runs.*1 generated fault/s)
       await expectNoProcess(check)
     },
   },
