@@ -50,7 +50,7 @@ export const OPERATOR_CASES: readonly Case[] = [
       const [, recording] = /orrery replay (\S+) --operator /.exec(output) ?? []
       await workspace.run(`draw ${recording} --lifecycle widgets --out widgets.svg`)
       expect(workspace.read('widgets.svg')).toContain('Ready')
-      for (const view of ['--sequence', '--sequence --messages']) {
+      for (const view of ['--sequence', '--messages --object widgets/a']) {
         const { output: diagram } = await workspace.run(`draw ${recording} ${view}`)
         expect(diagram).toMatch(/>\s*operator\s*</)
         expect(diagram).not.toContain('external client')
