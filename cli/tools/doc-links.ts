@@ -50,15 +50,15 @@ export const unlinkSources = (page: string, markdown: string): string =>
     return isFileName && `/${path}`.endsWith(`/${name}`) ? `\`${path}\`` : `${text} (\`${path}\`)`
   })
 
-/** Applies `unlinkSources` to the pages in `root`. Returns the earlier text of those that changed. */
-export function unlinkSourcesInPlace(root: string): Record<string, string> {
-  const originals: Record<string, string> = {}
-  for (const page of listDocPages(root)) {
-    const original = readFileSync(join(root, page), 'utf8')
-    const unlinked = unlinkSources(page, original)
-    if (unlinked === original) continue
-    originals[page] = original
-    writeFileSync(join(root, page), unlinked)
-  }
-  return originals
+/**
+ * Applies `unlinkSources` to the pages in `root`.
+ *
+ * @param backUp Receives the present text of the pages that will change, before any is written.
+ */
+export function unlinkSourcesInPlace(root: string, backUp?: (originals: Record<string, string>) => void): void {
+  const changed = listDocPages(root)
+    .map((page) => [page, readFileSync(join(root, page), 'utf8')] as const)
+    .filter(([page, original]) => unlinkSources(page, original) !== original)
+  backUp?.(Object.fromEntries(changed))
+  for (const [page, original] of changed) writeFileSync(join(root, page), unlinkSources(page, original))
 }

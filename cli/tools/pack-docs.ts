@@ -9,10 +9,12 @@ const BACKUP = '.unpacked-docs.json'
 
 if (existsSync(BACKUP)) {
   for (const [page, original] of Object.entries<string>(JSON.parse(readFileSync(BACKUP, 'utf8')))) {
-    const isUnedited = existsSync(page) && readFileSync(page, 'utf8') === unlinkSources(page, original)
+    const isUnedited =
+      existsSync(page) && [original, unlinkSources(page, original)].includes(readFileSync(page, 'utf8'))
     if (isUnedited) writeFileSync(page, original)
     else console.warn(`${page} changed after it was packed, so its links to source code were not restored`)
   }
   rmSync(BACKUP)
 }
-if (!process.argv.includes('--restore')) writeFileSync(BACKUP, JSON.stringify(unlinkSourcesInPlace('.')))
+if (!process.argv.includes('--restore'))
+  unlinkSourcesInPlace('.', (originals) => writeFileSync(BACKUP, JSON.stringify(originals)))

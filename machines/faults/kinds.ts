@@ -115,7 +115,11 @@ export function describeFault(fault: Fault): string {
   if (fault.duration !== undefined && !definition.isInstant)
     parts.push(`for ${Math.round(toMilliseconds(fault.duration))} ms`)
   const trigger = getTrigger(fault)
-  if (trigger !== undefined) parts.push(`at request ${trigger.nth ?? 1} of: ${describeRequests(trigger.request)}`)
-  if (trigger?.controller !== undefined) parts.push(`from ${trigger.controller}`)
+  if (trigger === undefined) return parts.join(' ')
+  const { nth = 1, request, controller } = trigger
+  const requests = describeRequests(request)
+  const affectsItsTrigger = 'times' in fault && describeRequests(fault as RequestFilter) === requests
+  parts.push(affectsItsTrigger ? `at occurrence ${nth}` : `at request ${nth} of: ${requests}`)
+  if (controller !== undefined && controller !== request.user) parts.push(`from ${controller}`)
   return parts.join(' ')
 }

@@ -233,6 +233,10 @@ test.each<[Fault, string]>([
     { kind: 'reset', from: 'a', to: 'b', start: { request: { verb: 'patch' }, nth: 3 } },
     'reset a and b at request 3 of: patch',
   ],
+  [
+    { kind: 'lose-response', verb: 'patch', times: 1, start: { request: { verb: 'patch' }, nth: 2 } },
+    'lose the response to patch once at occurrence 2',
+  ],
   [{ kind: 'consume-disk', host, quantity: '1Gi' }, 'consume 1Gi of disk on node-1'],
 ])('describes %j', (fault, description) => expect(describeFault(parseFault(fault))).toBe(description))
 
