@@ -101,7 +101,7 @@ export class OperatorConnection {
     timer?.callback()
   }
 
-  /** Returns the API request that it has sent into the cluster, if any, and why it was refused before that. */
+  /** Returns the API request that it has sent into the cluster, if any, whether RBAC has forbidden it, and whether it is supported. */
   serve({ id, request, hasCertificate }: Extract<RelayEvent, { type: 'request' }>) {
     const response = new RelayedResponse(this.relay, id, request)
     this.responses.set(id, response)

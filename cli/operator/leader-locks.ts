@@ -1,8 +1,7 @@
 /** The objects with which an operator elects its leader: Leases and, before client-go 0.24, ConfigMaps or Endpoints. */
 import type { EventObject } from 'xstate'
-import { ADMIN_USER } from '#cluster/kubectl'
 import type { ApiRequest, ApiResponse, WatchEvents } from '#protocol/api'
-import { hasLeaderRecord, LEADER_ANNOTATION } from '#protocol/leader-election'
+import { hasLeaderRecord, LEADER_ANNOTATION, LOCK_RELEASE_USER } from '#protocol/leader-election'
 
 export const LEASES = 'leases.coordination.k8s.io'
 
@@ -12,7 +11,7 @@ export class LeaderLocks {
   /** The request that releases each lock that the operator has written. */
   private readonly releases = new Map<string, ApiRequest>()
 
-  /** Renewing a lock, or watching one, is not work. Acquiring it starts the controllers. */
+  /** Only the creation of a lock counts as work. An update that acquires one cannot be told from a renewal. */
   isHeartbeat(request: ApiRequest | undefined): boolean {
     if (request === undefined || request.verb === 'create') return false
     return request.resource === LEASES || this.releases.has(getKey(request.resource, request.namespace, request.name))
@@ -28,7 +27,7 @@ export class LeaderLocks {
       const record = { holderIdentity: '' }
       const annotations = { [LEADER_ANNOTATION]: JSON.stringify(record) }
       const body = resource === LEASES ? { spec: record } : { metadata: { annotations } }
-      const patch = { type: 'api.request', user: ADMIN_USER, verb: 'patch', patchType: 'merge', body } as const
+      const patch = { type: 'api.request', user: LOCK_RELEASE_USER, verb: 'patch', patchType: 'merge', body } as const
       this.releases.set(getKey(resource, namespace, name), { ...patch, resource, namespace, name })
     }
     const showsRenewals = !isInitial && changes.length > 0 && changes.every((change) => hasLeaderRecord(change.object))

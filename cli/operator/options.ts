@@ -1,8 +1,8 @@
 /** How an operator is run. The command is kept apart from the settings, which recordings and queues may supply. */
 import * as v from 'valibot'
 import { closedObject, wholeNumber } from '#base/schema'
-import { type Duration, toMilliseconds } from '#runtime/options/duration'
-import { durationSchema, parseOptions } from '#runtime/options/parse'
+import type { Duration } from '#runtime/options/duration'
+import { parseOptions, positiveMillisecondsSchema } from '#runtime/options/parse'
 
 /** An operator to run as a process. The options correspond to the flags of `orrery check --operator`. */
 export interface OperatorOptions {
@@ -20,18 +20,12 @@ export interface OperatorOptions {
   readonly webhookPort?: number | undefined
 }
 
-const realTimeSchema = v.pipe(
-  durationSchema,
-  v.transform((duration) => toMilliseconds(duration)),
-  v.gtValue(0, 'must be greater than zero'),
-)
-
 const settingsSchema = v.pipe(
   closedObject({
     serviceAccount: v.optional(v.pipe(v.string(), v.regex(/^([^/:\s]+\/)?[^/:\s]+$/, 'must be namespace/name'))),
-    quietTime: v.optional(realTimeSchema, '50ms'),
-    requeueTime: v.optional(realTimeSchema, '3s'),
-    operatorTimeout: v.optional(realTimeSchema, '30s'),
+    quietTime: v.optional(positiveMillisecondsSchema, '50ms'),
+    requeueTime: v.optional(positiveMillisecondsSchema, '3s'),
+    operatorTimeout: v.optional(positiveMillisecondsSchema, '30s'),
     webhookPort: v.optional(wholeNumber(1, 65_535)),
   }),
   v.check(

@@ -34,7 +34,8 @@ function send(event: RelayEvent): void {
   Atomics.notify(sentCount, 0)
 }
 
-process.on('uncaughtException', (error) => send({ type: 'error', message: error.message }))
+const sendError = ({ message }: Error): void => send({ type: 'error', message })
+process.on('uncaughtException', sendError)
 
 const directory = mkdtempSync(join(tmpdir(), 'orrery-operator-'))
 removeOnExit(directory)
@@ -72,7 +73,9 @@ async function start(command: string, webhookPort: number): Promise<void> {
   const env = {
     ...inherited,
     KUBECONFIG: kubeconfig,
-    [process.platform === 'win32' ? 'TMP' : 'TMPDIR']: temporary,
+    TMPDIR: temporary,
+    TMP: temporary,
+    TEMP: temporary,
     ORRERY_WEBHOOK_PORT: String(webhookPort),
     ORRERY_WEBHOOK_CERT_DIR: certificateDirectory,
   }
@@ -178,6 +181,6 @@ server.on('request', forwardRequest)
 server.on('upgrade', forwardUpgrade)
 let previous = Promise.resolve()
 port.on('message', (command: RelayCommand) => {
-  previous = previous.then(() => execute(command))
+  previous = previous.then(() => execute(command)).catch(sendError)
 })
 send({ type: 'listening', url: `https://127.0.0.1:${await listen(server)}`, certificates, kubeconfig })

@@ -14,6 +14,7 @@ let shared: Relay | undefined
 
 export class Relay {
   readonly address: RelayAddress
+  private readonly worker: Worker
   private readonly port: MessagePort
   private readonly sentCount = new Int32Array(new SharedArrayBuffer(4))
   private receivedCount = 0
@@ -27,9 +28,15 @@ export class Relay {
   private constructor() {
     const { port1, port2 } = new MessageChannel()
     const workerData: RelayData = { port: port2, sentCount: this.sentCount }
-    new Worker(join(PACKAGE_ROOT, ENTRY), { workerData, transferList: [port2], execArgv: [] }).unref()
+    this.worker = new Worker(join(PACKAGE_ROOT, ENTRY), { workerData, transferList: [port2], execArgv: [] })
+    this.worker.unref()
     this.port = port1
     this.address = this.awaitEvent('listening', () => undefined)
+  }
+
+  /** False after a failure, which has ended the thread and the operator's process. */
+  get isOpen(): boolean {
+    return shared === this
   }
 
   send(command: RelayCommand): void {
@@ -43,8 +50,7 @@ export class Relay {
     this.receivedCount++
     const event = receiveMessageOnPort(this.port)?.message as RelayEvent
     if (event.type !== 'error') return event
-    shared = undefined
-    throw new InvalidInputError(`the operator cannot be run: ${event.message}`)
+    throw this.close(new InvalidInputError(`the operator cannot be run: ${event.message}`))
   }
 
   /** @param onOther Receives the events that arrive before it. */
@@ -56,9 +62,15 @@ export class Relay {
       const deadlineMs = performance.now() + REPLY_TIMEOUT_MS
       let event: RelayEvent | undefined
       while (event === undefined && performance.now() < deadlineMs) event = this.receive(REPLY_TIMEOUT_MS)
-      if (event === undefined) throw new Error(`the operator's relay thread has not sent "${type}"`)
+      if (event === undefined) throw this.close(new Error(`the operator's relay thread has not sent "${type}"`))
       if (event.type === type) return event as Extract<RelayEvent, { type: T }>
       onOther(event)
     }
+  }
+
+  private close(cause: Error): Error {
+    if (this.isOpen) shared = undefined
+    void this.worker.terminate()
+    return cause
   }
 }

@@ -276,6 +276,7 @@ export class OperatorSession implements RealTimePeer {
   private stop(): void {
     this.state = 'down'
     this.reactsAtMs = undefined
+    if (!this.relay.isOpen) return
     this.relay.send({ type: 'stop' })
     this.relay.awaitEvent('stopped', (event) => this.handle(event))
   }

@@ -1,6 +1,6 @@
 /** Validates user input against a Valibot schema. All options, settings and faults are parsed here. */
 import * as v from 'valibot'
-import { type Duration, isDuration } from './duration.ts'
+import { type Duration, isDuration, toMilliseconds } from './duration.ts'
 import { InvalidOptionsError } from './invalid-options-error.ts'
 import { expecting } from './schema.ts'
 
@@ -11,6 +11,13 @@ export const durationSchema: v.GenericSchema<Duration> = v.pipe(
     expecting('a duration such as 90s, 2m or 500ms'),
   ),
   v.metadata({ type: ['string', 'number'], pattern: '^(\\d+(\\.\\d+)?(ms|s|m|h|d))+$', minimum: 0 }),
+)
+
+/** A duration greater than zero, converted to milliseconds. */
+export const positiveMillisecondsSchema = v.pipe(
+  durationSchema,
+  v.transform((duration) => toMilliseconds(duration)),
+  v.gtValue(0, 'must be greater than zero'),
 )
 
 const describeIssue = ({ expected, received }: v.BaseIssue<unknown>): string =>

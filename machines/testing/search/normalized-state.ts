@@ -205,10 +205,9 @@ export interface StateDifference {
 
 /** Describes each difference between two normalized cluster states. */
 export function diffClusterStates(actual: readonly string[], expected: readonly string[]): readonly StateDifference[] {
-  const parse = (text: string): ApiObject => JSON.parse(text)
-  const extra = subtract(actual, expected).map(parse)
+  const extra = subtract(actual, expected).map(parseObject)
   const changed = subtract(expected, actual)
-    .map(parse)
+    .map(parseObject)
     .flatMap((object) => {
       const i = extra.findIndex((other) => getId(other) === getId(object))
       const name = formatObjectName(object)
@@ -221,7 +220,8 @@ export function diffClusterStates(actual: readonly string[], expected: readonly 
   ]
 }
 
-const getId = ({ kind, metadata }: ApiObject): string => formatObjectId(kind, metadata)
+export const parseObject = (text: string): ApiObject => JSON.parse(text)
+export const getId = ({ kind, metadata }: ApiObject): string => formatObjectId(kind, metadata)
 const formatObjectName = (object: ApiObject): string => getId(object).replace('/', ' ')
 
 /** Describes each differing field with its path. */

@@ -85,6 +85,8 @@ export function runSearchJob<F>(strategy: SearchStrategy<Coverage, F>, job: Sear
 }
 
 export const hasFailed = ({ result }: SearchJobResult): boolean => result.failures.length > 0
+export const hasPassed = ({ result }: Pick<SearchJobResult, 'result'>): boolean =>
+  result.failures.length + result.inconclusive.length === 0
 
 /** Shrinks the failures and judges the search. */
 export function concludeSearch<C extends Coverage, F>(
@@ -99,9 +101,7 @@ export function concludeSearch<C extends Coverage, F>(
   const judged = results.map((each) => {
     const group = unconfirmed.find((members) => members.includes(each))
     if (group === undefined) return each
-    const repeats = group
-      .slice(0, MAX_REPEATED_RUNS)
-      .reduce((sum, { result }) => sum + countRepeats(strategy, result), 0)
+    const repeats = group.slice(0, MAX_REPEATED_RUNS).reduce((sum, { job }) => sum + countRepeats(strategy, job), 0)
     const inconclusive = describeUnrepeated(each.result, group.length, repeats)
     return { ...each, result: { ...each.result, failures: [], inconclusive } }
   })
@@ -154,7 +154,7 @@ function shrinkFailure<F>(
 const MAX_REPEATED_RUNS = 3
 
 /** The strategy has repeated the run without faults already. */
-const countRepeats = ({ repeats = 1 }: Pick<SearchStrategy, 'repeats'>, { faults }: RunResult): number =>
+const countRepeats = ({ repeats = 1 }: Pick<SearchStrategy, 'repeats'>, { faults = [] }: SearchJob): number =>
   faults.length === 0 ? 1 : repeats
 
 /** Returns the first failure of the group that recurs. Durations are not shrunk, which would make it recur less often. */
@@ -164,17 +164,16 @@ function repeatFailure<F>(
   onProgress: (text: string) => void,
 ): Counterexample | undefined {
   for (const { job, result } of group.slice(0, MAX_REPEATED_RUNS)) {
-    const { faults } = result
-    const repeats = countRepeats(strategy, result)
+    const repeats = countRepeats(strategy, job)
     const reruns = Array.from({ length: repeats }, (_, i) => {
       onProgress(`a run failed; repeating it, ${i + 1} of ${repeats}`)
-      return strategy.run({ ...job, faults })
+      return strategy.run(job)
     })
     const failed = reruns.filter((rerun) => isSameFailure(rerun.result, result))
     const [first] = failed
     if (first === undefined) continue
     const failure = explainFailure(first.cluster, first.result.failures[0] as Diagnostic)
-    const recurrence = faults.length === 0 ? {} : { recurrence: { failed: failed.length, repeats } }
+    const recurrence = job.faults?.length ? { recurrence: { failed: failed.length, repeats } } : {}
     return { ...toCounterexample(failure, first), runs: group.length, ...recurrence }
   }
   return undefined

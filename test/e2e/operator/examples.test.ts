@@ -63,7 +63,7 @@ describe.concurrent.each([
   }, TIMEOUT_MS)
   beforeEach((context) => skipUnlessInstalled(context, tool, isInstalled))
 
-  function search(flag: string, signal: AbortSignal): Promise<SearchVerdict> {
+  async function search(flag: string, signal: AbortSignal): Promise<SearchVerdict> {
     const args = [
       'check',
       ...files,
@@ -73,12 +73,13 @@ describe.concurrent.each([
       '--json',
       ...LIMITS,
     ]
-    return new Promise((resolve, reject) => {
+    const output = await new Promise<string>((resolve, reject) => {
       execFile(installed.executable, args, { cwd: installed.project, signal, maxBuffer: 2 ** 28 }, (error, stdout) => {
         if (stdout === '') reject(error)
-        else resolve(JSON.parse(stdout)[0])
+        else resolve(stdout)
       })
     })
+    return JSON.parse(output)[0]
   }
 
   test.for(bugs)('has a bug that %s exposes', async (bug, { expect, signal }) => {

@@ -18,6 +18,7 @@ import type { ScenarioResult } from '../../scenario/scenario.ts'
 import { requireFinalState } from '../final-state.ts'
 import { diffClusterStates } from '../normalized-state.ts'
 import {
+  hasPassed,
   runSearch,
   type SearchJob,
   type SearchJobResult,
@@ -129,7 +130,7 @@ class ConvergenceStrategy implements SearchStrategy<ConvergenceCoverage> {
     const { result, cluster, stepTimesMs } = this.baseline
     const { seed } = result
     if (results.length === 0) return [{ seed, variant: NO_FAULTS }]
-    if (results.length > 1 || result.failures.length + result.inconclusive.length > 0) return []
+    if (results.length > 1 || !hasPassed(this.baseline)) return []
     const toJob = ({ name, faults }: ConvergenceFaultScenario, atMs: number): SearchJob => ({
       seed,
       variant: name,

@@ -2,7 +2,7 @@
 import { findNearestName } from '#base/collections/nearest'
 import type { Fault } from '#faults/kinds'
 import { type Coverage, createDiagnostic, type Diagnostic, type Verdict } from '../../engine/verdict.ts'
-import { formatRunCount, hasFailed, type SearchJobResult, type SearchStrategy } from '../search.ts'
+import { formatRunCount, hasFailed, hasPassed, type SearchJobResult, type SearchStrategy } from '../search.ts'
 import { getSystematicKind } from './fault-points.ts'
 import type { SystematicFaultKind } from './writes.ts'
 
@@ -64,8 +64,6 @@ interface Request {
 }
 
 export const countFaults = ({ job }: WriteResult): number => job.faults?.length ?? 0
-export const hasPassed = ({ result }: Pick<WriteResult, 'result'>): boolean =>
-  result.failures.length + result.inconclusive.length === 0
 
 /** The property of a warning about a run whose final state may rightly differ, or has nothing to be compared with. */
 export const UNJUDGED_RUN = 'unjudged run'

@@ -2,11 +2,16 @@
  * Judges a run in which the script's next action comes early. The rest of the script assumes that its waits have ended,
  * so it is not run. The final state is compared with that of a run in which the action waits for the controllers.
  */
-import { formatObjectId } from '#api/assumptions/assumption'
 import { RACING_CLIENT } from '#faults/kinds/races'
 import type { ApiObject } from '#protocol/objects'
 import type { TestRun } from '../../engine/run.ts'
-import { diffClusterStates, EXTERNAL_SYSTEM_KIND, type StateDifference } from '../normalized-state.ts'
+import {
+  diffClusterStates,
+  EXTERNAL_SYSTEM_KIND,
+  getId,
+  parseObject,
+  type StateDifference,
+} from '../normalized-state.ts'
 import { hasSucceeded, type WriteObserver } from './writes.ts'
 
 export const EARLY_ACTION_PROPERTY = 'an early action has the effect of a late one'
@@ -37,15 +42,16 @@ export const hasActionSucceeded = ({ scriptWrites }: WriteObserver): boolean =>
  * any order: a change of the late action that does not happen, and a leftover that no owner will clean up.
  */
 export function diffEarlyAction(actual: readonly string[], effect: ActionEffect): readonly StateDifference[] {
-  const [found, before, after] = [actual.map(parse), effect.before.map(parse), effect.after.map(parse)]
+  const [found, before, after] = [
+    actual.map(parseObject),
+    effect.before.map(parseObject),
+    effect.after.map(parseObject),
+  ]
   const diff = (objects: readonly ApiObject[]) => diffClusterStates(objects.map(dropHistory), after.map(dropHistory))
   const unchanged = new Set(diff(before).map(({ message }) => message))
   const leftovers = new Set(found.filter((object) => isLeftOver(object, found, after)).map(getId))
   return diff(found).filter(({ object, message }) => unchanged.has(message) || leftovers.has(object ?? ''))
 }
-
-const parse = (text: string): ApiObject => JSON.parse(text)
-const getId = ({ kind, metadata }: ApiObject): string => formatObjectId(kind, metadata)
 
 /** Statuses and annotations hold counters and revision numbers. */
 const dropHistory = (object: ApiObject): string =>

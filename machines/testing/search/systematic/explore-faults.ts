@@ -7,10 +7,11 @@ import { describeFault, type Fault, getTrigger } from '#faults/kinds'
 import { RACE_FAULTS, sendAction } from '#faults/kinds/races'
 import { listScheduledFaults } from '#faults/schedule'
 import { OPERATOR_CONTROLLER } from '#faults/senders'
-import { type Duration, toMilliseconds } from '#runtime/options/duration'
-import { durationSchema, parseOptions } from '#runtime/options/parse'
+import type { Duration } from '#runtime/options/duration'
+import { parseOptions, positiveMillisecondsSchema } from '#runtime/options/parse'
+import { listOf } from '#runtime/options/schema'
 import { UsageError } from '#runtime/options/usage-error'
-import type { FinishedRun, TestRun } from '../../engine/run.ts'
+import type { TestRun } from '../../engine/run.ts'
 import type { DiagnosticInput } from '../../engine/verdict.ts'
 import type { Scenario } from '../../scenario/scenario.ts'
 import type { ConvergenceTest } from '../convergence/types.ts'
@@ -18,6 +19,7 @@ import { requireFinalState } from '../final-state.ts'
 import { diffClusterStates } from '../normalized-state.ts'
 import {
   hasFailed,
+  hasPassed,
   runSearch,
   type SearchJob,
   type SearchStrategy,
@@ -28,7 +30,6 @@ import { type CheckScenarioOptions, checkScenarioEntries } from '../seeds.ts'
 import {
   countFaults,
   type FaultCoverage,
-  hasPassed,
   summarizeSearch,
   UNJUDGED_RUN,
   type WriteFindings,
@@ -42,7 +43,7 @@ import {
   replaceScript,
 } from './early-action.ts'
 import { type FaultPointOptions, findTriggeringWrite, listFaults } from './fault-points.ts'
-import { learnVariation } from './learn.ts'
+import { learnVariation, type OrderingRun } from './learn.ts'
 import { createConvergenceSubject, createScenarioSubject, type SearchSubject } from './subject.ts'
 import { findSurplus, listPeriodicResources } from './surplus.ts'
 import { SYSTEMATIC_FAULT_KINDS, type SystematicFaultKind, WriteObserver } from './writes.ts'
@@ -77,26 +78,19 @@ export interface ExploreFaultsOptions extends Omit<CheckScenarioOptions, 'seeds'
 const DEFAULT_BUDGET = 500
 const RACE_KINDS: ReadonlySet<string> = new Set(Object.keys(RACE_FAULTS))
 
-const listOf = <S extends v.GenericSchema>(item: S) => v.pipe(v.array(item), v.minLength(1, 'must not be empty'))
 export const exploreFaultsEntries = {
   ...v.omit(v.object(checkScenarioEntries), ['every', 'until']).entries,
-  controllers: v.optional(listOf(nameSchema)),
+  controllers: v.optional(v.pipe(listOf(nameSchema), v.minLength(1, 'must not be empty'))),
   faults: v.optional(
     v.pipe(
       listOf(v.picklist(SYSTEMATIC_FAULT_KINDS)),
+      v.minLength(1, 'must not be empty'),
       v.transform((kinds) => [...new Set(kinds)]),
     ),
   ),
   depth: v.optional(v.picklist([1, 2]), 2),
   budget: v.optional(wholeNumberSchema(1)),
-  faultDuration: v.optional(
-    v.pipe(
-      durationSchema,
-      v.transform((duration) => toMilliseconds(duration)),
-      v.gtValue(0, 'must be greater than zero'),
-    ),
-    '30s',
-  ),
+  faultDuration: v.optional(positiveMillisecondsSchema, '30s'),
   compareFinalState: v.optional(v.boolean(), true),
   ignoredFields: v.optional(v.array(v.string())),
 }
@@ -106,7 +100,8 @@ type Options = v.InferOutput<typeof optionsSchema> & { readonly faults: readonly
 /**
  * Runs a scenario or convergence test without faults, then once for each fault at each API write of the chosen
  * controllers, then with pairs of faults until the budget is spent. Failures are grouped and shrunk. The verdict is
- * inconclusive if no fault fired, or if a named controller never writes.
+ * inconclusive if the search could not test what it was asked to, as when no fault fired or a named controller never
+ * writes. See docs/guides/systematic-faults.md.
  *
  * @throws {UsageError} When an option or the test is invalid.
  * @example
@@ -204,8 +199,6 @@ const QUIET_MS = 90_000
 const MAX_QUIET_PERIODS = 6
 /** Covers a crashed process's restart and the expiry of its leader lease. */
 const RECOVERY_MS = 30_000
-
-type OrderingRun = FinishedRun & { readonly found: WriteFindings; readonly observer: WriteObserver }
 
 /** The runs of one seed. The constructor performs the one without faults. */
 class Ordering {

@@ -2,8 +2,8 @@
 import { getTrigger } from '#faults/kinds'
 import type { ApiObject } from '#protocol/objects'
 import type { FinishedRun } from '../../engine/run.ts'
-import { describeUnrepeated } from '../search.ts'
-import { hasPassed, type WriteFindings } from './coverage.ts'
+import { describeUnrepeated, hasPassed } from '../search.ts'
+import type { WriteFindings } from './coverage.ts'
 import { type FaultPointOptions, findTriggeringWrite, listFaults } from './fault-points.ts'
 import type { SearchSubject } from './subject.ts'
 import { StateVariation } from './variation.ts'
@@ -15,7 +15,7 @@ const FAILING_RUNS = 2
 /** Each run starts this much later than the last, so that UIDs, versions and times differ as they do under faults. */
 const SHIFT_MS = 11_000
 
-type Run = FinishedRun & { readonly found: WriteFindings; readonly observer: WriteObserver }
+export type OrderingRun = FinishedRun & { readonly found: WriteFindings; readonly observer: WriteObserver }
 
 /**
  * Returns the run that stands for all, with only the faults at the writes that every run has.
@@ -23,13 +23,13 @@ type Run = FinishedRun & { readonly found: WriteFindings; readonly observer: Wri
  * @param rerun Performs another run without faults, after a delay in virtual time.
  */
 export function learnVariation(
-  first: Run,
-  rerun: (delayMs: number) => Run,
+  first: OrderingRun,
+  rerun: (delayMs: number) => OrderingRun,
   subject: SearchSubject,
   options: FaultPointOptions,
 ) {
-  const passed: Run[] = []
-  const failed: Run[] = []
+  const passed: OrderingRun[] = []
+  const failed: OrderingRun[] = []
   for (let i = 0; passed.length < PASSING_RUNS && failed.length < FAILING_RUNS; i++) {
     const run = i === 0 ? first : rerun(i * SHIFT_MS)
     const list = hasPassed(run) ? passed : failed
@@ -40,8 +40,9 @@ export function learnVariation(
   const states = passed.map(({ cluster }) => subject.normalize(cluster, kinds))
   const state = new StateVariation(states, observers.map(listCreatedObjects))
   const others = observers.slice(1)
-  if (failed.length === FAILING_RUNS) return { run: failed[0] as Run, others, state, descriptions: [], unrepeated: [] }
-  const run = passed[0] as Run
+  if (failed.length === FAILING_RUNS)
+    return { run: failed[0] as OrderingRun, others, state, descriptions: [], unrepeated: [] }
+  const run = passed[0] as OrderingRun
   const names = observers.map(listWrittenNames)
   const all = listFaults(run.observer, { ...options, isStableName: (name) => names.every((each) => each.has(name)) })
   const nextFaults = all.filter((fault) => {

@@ -7,6 +7,10 @@ const SURPLUS_PROPERTY = 'no more objects are created and deleted than without f
 const MAX_LISTED_NAMES = 8
 /** A write that comes this long after the last one is no reaction to it. */
 const REACTION_MS = 500
+/** A timer that has not expired within this multiple of its longest interval has stopped. */
+const MAX_JITTER_FACTOR = 1.25
+/** The timers of an external operator use real time and miss the quiet end of a run, so their expiries are counted. */
+const MIN_REAL_TIME_PERIODS = 10
 
 type ApiWrite = ObservedWrite<ApiRequest>
 
@@ -45,26 +49,36 @@ export function findSurplus(
 }
 
 /**
- * Lists the resources that a controller creates again because a timer has expired, with no write of the script in
- * between. Their number depends on how long the run takes and on how often the controller restarts.
+ * Lists the resources that a controller keeps creating on a timer, until the run ends or the script writes again. Their
+ * number depends on how long the run takes and on how often the controller restarts. Creations that stop by themselves,
+ * as in a staged rollout, are not periodic.
  */
 export function listPeriodicResources(observer: WriteObserver, controllers: readonly string[]): readonly string[] {
-  const { apiWrites, scriptWrites } = observer
-  const creations = new Set(listChanges(apiWrites).created)
+  const { apiWrites, scriptWrites, cluster } = observer
+  const isOwn = ({ controller = '' }: ApiWrite): boolean => controllers.includes(controller)
+  const creations = listChanges(apiWrites).created.filter(isOwn)
+  const intervalsMs = new Map<string, number[]>()
   const lastCreationsMs = new Map<string, number>()
-  const periodic = new Set<string>()
   let timerExpiredAtMs = -Infinity
   for (const [i, write] of apiWrites.entries()) {
-    const { controller = '', request, atMs } = write
-    const isOwn = controllers.includes(controller)
+    const { request, atMs } = write
+    const { resource } = request
     const isSpontaneous = atMs - (apiWrites[i - 1]?.atMs ?? atMs) > REACTION_MS
-    if (isSpontaneous) timerExpiredAtMs = isOwn ? atMs : -Infinity
+    if (isSpontaneous) timerExpiredAtMs = isOwn(write) ? atMs : -Infinity
     if (scriptWrites.includes(write)) lastCreationsMs.clear()
-    if (!isOwn || !creations.has(write)) continue
-    if ((lastCreationsMs.get(request.resource) ?? Infinity) < timerExpiredAtMs) periodic.add(request.resource)
-    lastCreationsMs.set(request.resource, atMs)
+    if (!creations.includes(write)) continue
+    const previousMs = lastCreationsMs.get(resource) ?? Infinity
+    if (previousMs < timerExpiredAtMs)
+      intervalsMs.set(resource, [...(intervalsMs.get(resource) ?? []), atMs - previousMs])
+    lastCreationsMs.set(resource, atMs)
   }
-  return [...periodic]
+  return [...intervalsMs].flatMap(([resource, intervals]) => {
+    const last = creations.findLast(({ request }) => request.resource === resource) as ApiWrite
+    const endMs = scriptWrites.find(({ atMs }) => atMs > last.atMs)?.atMs ?? cluster.now
+    const hasStopped = endMs - last.atMs > Math.max(...intervals) * MAX_JITTER_FACTOR
+    const isEndless = last.request.userAgent !== undefined && intervals.length >= MIN_REAL_TIME_PERIODS
+    return hasStopped && !isEndless ? [] : resource
+  })
 }
 
 /**

@@ -12,7 +12,7 @@ import { getRole, matchesRequest, type ServedRequest } from '#faults/targets'
 import type { ApiRequest, ApiResponse, ApiServerAddress, WatchEvents } from '#protocol/api'
 import type { ReflectorInput } from '#protocol/cache'
 import { isExternalRequest } from '#protocol/external-system'
-import { hasLeaderRecord } from '#protocol/leader-election'
+import { hasLeaderRecord, LOCK_RELEASE_USER } from '#protocol/leader-election'
 import type { ApiObject } from '#protocol/objects'
 import type { Address } from '#runtime/contract'
 import { ACTOR_START_EVENT, type TraceRecord } from '#runtime/trace'
@@ -192,7 +192,8 @@ const REVIEW_GROUPS = /\.(authentication|authorization)\.k8s\.io$/
 const RBAC_GROUP = '.rbac.authorization.k8s.io'
 
 /** Events, heartbeats, leader election, token requests, reviews and dry runs are not part of any reconciliation. */
-function isBookkeeping({ resource, subresource, namespace, userAgent, options, body }: ApiRequest): boolean {
+function isBookkeeping({ resource, subresource, namespace, user, userAgent, options, body }: ApiRequest): boolean {
+  if (user.name === LOCK_RELEASE_USER.name) return true
   if (userAgent !== undefined && hasLeaderRecord(body as Partial<ApiObject> | undefined)) return true
   if (resource === 'leases.coordination.k8s.io')
     return namespace === 'kube-system' || namespace === 'kube-node-lease' || userAgent !== undefined

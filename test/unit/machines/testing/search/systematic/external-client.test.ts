@@ -1,10 +1,12 @@
 import { describe, expect, test } from 'vitest'
+import { LEASES, LeaderLocks } from '#cli/operator/leader-locks'
 import { ExternalClientGateway } from '#cli/serve/client-gateway'
 import type { Cluster } from '#cluster/cluster'
 import { getControlPlaneEndpoint } from '#cluster/topology/topology'
 import { observeClientCrashes } from '#faults/kinds/clients'
 import { createCluster, defineController, scenario } from '#machines/index'
 import type { ApiRequest, ApiResponse, WatchEvents } from '#protocol/api'
+import { LEADER_ANNOTATION } from '#protocol/leader-election'
 import type { ApiObject } from '#protocol/objects'
 import { formatDiagnostics } from '#testing/index'
 import { executeScenario, type Scenario } from '#testing/scenario/scenario'
@@ -128,6 +130,21 @@ describe('an external client', () => {
     expect(coverage.singlesByKind[kind]).toEqual({ run: 3, total: 3 })
     expect(logs[0]).toBe(first)
   })
+
+  test.each([LEASES, 'configmaps'])('has its lock among the %s released without a write of the script', (resource) => {
+    const cluster = booted.fork()
+    const observer = new WriteObserver(cluster, ['operator'], 'op')
+    const locks = new LeaderLocks()
+    const object = { metadata: { name: 'lock', namespace: 'default', annotations: { [LEADER_ANNOTATION]: '{}' } } }
+    const response = { type: 'api.response', code: 201, object }
+    locks.noteDelivery({ ...BASE, verb: 'create', resource }, response)
+    expect(locks.listReleases()).toHaveLength(1)
+    for (const request of locks.listReleases())
+      cluster.system.call(getControlPlaneEndpoint(cluster.options), request, 'client/workstation')
+    cluster.run('1s')
+    expect(observer.scriptWrites).toHaveLength(0)
+    expect(observer.apiWrites.filter(({ request }) => request.name === 'lock')).toHaveLength(0)
+  })
 })
 
 describe('a controller that differs from run to run', () => {
@@ -166,6 +183,19 @@ describe('a controller that differs from run to run', () => {
     )
     expect(verdict.status, formatDiagnostics(verdict)).toBe('passed')
     expect(verdict.coverage).toMatchObject({ varying: expect.arrayContaining(['Secret names']), skipped: [] })
+  })
+
+  test('is repeated with its fault if it has failed before that fired', () => {
+    const verdict = searchLikeOperator(
+      ({ apply, run, always }) => {
+        always('it is lucky', () => runs < 4)
+        run('1s')
+        apply(task)
+        run('1s')
+      },
+      { faults: ['lose-response'] },
+    )
+    expect(verdict.failures, formatDiagnostics(verdict)).toMatchObject([{ property: 'it is lucky', faults: [] }])
   })
 
   test.each([

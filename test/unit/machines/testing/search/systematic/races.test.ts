@@ -52,6 +52,27 @@ describe('harm that heals', () => {
     expectPass(deleted, ['stale-cache'])
   })
 
+  test('is reported if a controller creates its objects one at a time, with a timer in between', () => {
+    const controller = defineController<Pool>({
+      for: POOL,
+      owns: ['secrets'],
+      reconcile({ metadata }, { client, nowMs, setControllerReference }) {
+        const size = nowMs < Date.parse(metadata.creationTimestamp ?? '') + 2_000 ? 1 : 2
+        const secrets = client.list('secrets')
+        for (const each of secrets.slice(2)) client.delete(each)
+        if (secrets.length < size) client.create(setControllerReference(secret({ name: '', generateName: 'a-' })))
+        return secrets.length === 2 ? undefined : { requeueAfter: '1s' }
+      },
+    })
+    const subject = scenario('staged', { nodes: 0, controllers: [controller] }, ({ apply, runUntil }) => {
+      apply(pool(2))
+      runUntil((c) => c.get('secrets', 'default').length >= 2)
+    })
+    const verdict = search(subject, ['stale-cache'], { faultDuration: '3s' })
+    expect(verdict.coverage.skipped).toEqual([])
+    expect(formatDiagnostics(verdict)).toMatch(/pool created \d+ secrets, and 2 without faults/)
+  })
+
   test.each([
     ['to the end', false],
     ['until its object is deleted', true],

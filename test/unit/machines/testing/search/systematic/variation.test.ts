@@ -26,7 +26,7 @@ test('an object that some runs lack is left out, but no other', () => {
   expect(variation.mask([secret('cache', {}), secret('db', {})])).toEqual([secret('db', {})])
 })
 
-test('the order of a list is ignored, whether or not it has varied, but its entries are compared', () => {
+test('the order of a keyed list is ignored, whether or not it has varied, but its entries are compared', () => {
   const state = (...ports: number[]) => [secret('db', { ports: ports.map((port) => ({ port })) })]
   for (const second of [state(1, 2, 3), state(2, 1, 3)]) {
     const variation = new StateVariation([state(1, 2, 3), second])
@@ -34,4 +34,31 @@ test('the order of a list is ignored, whether or not it has varied, but its entr
     expect(variation.mask(state(3, 2, 1))).toEqual(variation.mask(state(1, 2, 3)))
     expect(variation.mask(state(4, 2, 3))).not.toEqual(variation.mask(state(1, 2, 3)))
   }
+})
+
+test.each([
+  ['args', ['--from', 'a', '--to', 'b'], ['--from', 'b', '--to', 'a']],
+  ['initContainers', [{ name: 'restore' }, { name: 'migrate' }], [{ name: 'migrate' }, { name: 'restore' }]],
+])('the order of %s is compared', (field, usual, swapped) => {
+  const state = (list: readonly unknown[]) => [secret('db', { [field]: list })]
+  const variation = new StateVariation([state(usual), state(usual)])
+  expect(variation.mask(state(swapped))).not.toEqual(variation.mask(state(usual)))
+})
+
+test('the order of scalars is ignored only where it has varied', () => {
+  const state = (hosts: string, args = 'xy') => [secret('db', { hosts: [...hosts], args: [...args] })]
+  const variation = new StateVariation([state('abc'), state('bac')])
+  const expected = variation.mask(state('abc'))
+  expect(variation.descriptions).toEqual(['Secret/db data.hosts (order)'])
+  expect(variation.mask(state('cba'))).toEqual(expected)
+  expect(variation.mask(state('dbc'))).not.toEqual(expected)
+  expect(variation.mask(state('abc', 'yx'))).not.toEqual(expected)
+})
+
+test('a random value in a shuffled list masks only its own entry', () => {
+  const state = (env: object) => [secret('db', { env: Object.entries(env).map(([name, value]) => ({ name, value })) })]
+  const variation = new StateVariation([state({ TOKEN: '1', MODE: 'a' }), state({ TOKEN: '2', MODE: 'a' })])
+  const expected = variation.mask(state({ TOKEN: '1', MODE: 'a' }))
+  expect(variation.mask(state({ MODE: 'a', TOKEN: '3' }))).toEqual(expected)
+  expect(variation.mask(state({ MODE: 'b', TOKEN: '3' }))).not.toEqual(expected)
 })
