@@ -110,7 +110,9 @@ function serveWebhook() {
 }
 
 if (process.env.PID_FILE) appendFileSync(process.env.PID_FILE, `${process.pid}\n`)
-if (has('stall') && readFileSync(process.env.PID_FILE, 'utf8').match(/\d+/g).length > 5) await sleep(600_000)
+const countStarts = () => readFileSync(process.env.PID_FILE, 'utf8').match(/\d+/g).length
+if (has('stall') && countStarts() > 5) await sleep(600_000)
+if (has('quit') && countStarts() > 5) process.exit(3)
 if (has('webhook')) serveWebhook()
 if (has('leader')) await lead()
 if (has('configmap-leader')) await leadWithConfigMap()

@@ -110,6 +110,17 @@ export const OPERATOR_CASES: readonly Case[] = [
       await expectNoProcess(check)
     },
   },
+  {
+    // An error ends the search as a timeout does, but at the same run on any machine.
+    command: `${QUICK_CHECK} --workers=1 --operator-timeout=5m`,
+    files,
+    prepare: withOperator('bug', 'quit'),
+    exitCode: 1,
+    async effect(check) {
+      expect(check.output).toMatch(/NOT CHECKED.*exited with code 3.*missing ConfigMap.*killed.*crash the client/s)
+      await expectNoProcess(check)
+    },
+  },
   interruptsWith('SIGINT', ({ output }) => expect(output).toMatch(/INCOMPLETE.*[1-9] generated fault/)),
   interruptsWith('SIGKILL', ({ output }) => expect(output).not.toContain('PASS')),
   {
