@@ -4,8 +4,15 @@ import type { ApiRequest } from '#protocol/api'
 import type { ActorSystem } from '#runtime/actor-system'
 import { UsageError } from '#runtime/options/usage-error'
 import type { FaultAnnouncement } from '../announcement.ts'
-import { defineFault, type FaultContext, injectNested, nameSchema, REQUEST_FILTER_FIELDS } from '../definition.ts'
-import { describeRequests, matchesRequest } from '../targets.ts'
+import {
+  defineFault,
+  type FaultContext,
+  injectNested,
+  nameSchema,
+  REQUEST_FILTER_FIELDS,
+  WATCH_FILTER_FIELDS,
+} from '../definition.ts'
+import { checkRequestFilter, describeRequests, matchesRequest } from '../targets.ts'
 import { THAW_AFTER_RESTART_MS } from './caches.ts'
 import { COUNT_FIELDS, FILTERED, findRevision, followResponses } from './requests.ts'
 
@@ -41,14 +48,14 @@ export function listWatchedResources(system: ActorSystem, user: string): readonl
 }
 
 /** Only the lists that fill the informers are stale, so a client that asks the API server again learns the truth. */
-function restartWithStaleLists(context: FaultContext, user: string, revision: number): void {
+function restartWithStaleLists(context: FaultContext, user: string, revision: number, only?: string): void {
   const duration = THAW_AFTER_RESTART_MS
   const watched = listWatchedResources(context.system, user)
-  for (const resource of new Set(watched)) {
+  for (const resource of only === undefined ? new Set(watched) : [only]) {
     const times = watched.filter((other) => other === resource).length
     injectNested(context, { kind: 'stale-list', user, resource, revision, times, duration })
   }
-  injectNested(context, { kind: 'hold-watch', user, duration })
+  injectNested(context, { kind: 'hold-watch', user, resource: only, duration })
   crashClient(context.system, context.faultId, user)
 }
 
@@ -72,22 +79,24 @@ export const CLIENT_FAULTS = {
   ),
 
   'stale-client-restart': defineFault(
-    { user: nameSchema },
+    { user: nameSchema, resource: WATCH_FILTER_FIELDS.resource },
     {
       summary:
-        "After the duration, kills an external client's process. Its informers then list the state at the start of the fault, and catch up 40 s later.",
+        "After the duration, kills an external client's process. Its informers, or only those of `resource`, then list the state at the start of the fault, and catch up 40 s later.",
       positional: ['user'],
       isAnnounced: true,
-      describe: ({ user }) => `restart ${user} against stale lists after freezing them`,
-      check(fault) {
+      describe: ({ user, resource }) =>
+        `restart ${user} against stale lists${resource ? ` of ${resource}` : ''} after freezing them`,
+      check(fault, cluster) {
+        checkRequestFilter(fault, cluster)
         if (!('duration' in fault) || fault.duration === undefined)
           throw new UsageError('stale-client-restart needs a duration, after which the process restarts')
       },
-      plan({ user }, cluster) {
+      plan({ user, resource }, cluster) {
         const revision = findRevision(cluster)
         if (revision === undefined) return []
         const revert = (context: FaultContext): void => {
-          if (context.hasExpired) restartWithStaleLists(context, user, revision)
+          if (context.hasExpired) restartWithStaleLists(context, user, revision, resource)
         }
         return [{ target: `lists ${user}`, apply: () => undefined, revert }]
       },

@@ -157,10 +157,29 @@ function listStaleRestarts({ observer, write, start, duration }: FaultPoint): re
   const { process, apiserver, operator } = write
   const untilEndMs = Math.ceil(observer.lastWriteAtMs - write.atMs) + AFTER_LAST_WRITE_MS
   const durations = untilEndMs > duration ? [duration, untilEndMs] : [untilEndMs]
-  if (operator !== undefined)
-    return durations.map((each) => ({ kind: 'stale-client-restart', user: operator.user, duration: each, start }))
+  if (operator !== undefined) {
+    const restart = { kind: 'stale-client-restart', user: operator.user, start } as const
+    return [
+      ...durations.map((each) => ({ ...restart, duration: each })),
+      ...listOutdatedResources(observer, write).map((resource) => ({ ...restart, resource, duration: untilEndMs })),
+    ]
+  }
   if (apiserver === undefined) return []
   return durations.map((each) => ({ kind: 'stale-restart', process, apiserver, duration: each, start }))
+}
+
+/**
+ * An API server has a watch cache for each resource, so one can lag alone. The operator then applies an old intent to
+ * current objects, and no conflict stops it. This lists the watched resources that the script has written since the
+ * operator's previous write, and writes again later.
+ */
+function listOutdatedResources({ writes, scriptWrites }: WriteObserver, write: Write): readonly string[] {
+  const previous = writes.slice(0, writes.indexOf(write)).findLast(({ operator }) => operator !== undefined)
+  const recent = scriptWrites.slice(previous?.scriptPosition ?? 0, write.scriptPosition)
+  const later = scriptWrites.slice(write.scriptPosition)
+  return (write.operator?.watchedResources ?? [])
+    .filter((resource) => [recent, later].every((each) => each.some(({ request }) => request.resource === resource)))
+    .sort()
 }
 
 /** A write is held if the script acts meanwhile, or if another client writes the same existing object. */

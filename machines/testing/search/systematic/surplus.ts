@@ -3,7 +3,6 @@ import type { ApiRequest } from '#protocol/api'
 import type { DiagnosticInput } from '../../engine/verdict.ts'
 import { hasSucceeded, type ObservedWrite, type WriteObserver } from './writes.ts'
 
-const SURPLUS_PROPERTY = 'no more objects are created and deleted than without faults'
 const MAX_LISTED_NAMES = 8
 /** A write that comes this long after the last one is no reaction to it. */
 const REACTION_MS = 500
@@ -43,7 +42,9 @@ export function findSurplus(
       const summary = `${own[0]?.controller} ${verb} ${own.length} ${resource}, and ${normalCount} without faults`
       return own.length > normalCount ? `${summary}: ${formatNames(own)}` : []
     })
-    if (details.length > 0) return { kind: 'invariant', property: SURPLUS_PROPERTY, message: SURPLUS_PROPERTY, details }
+    // Failures are grouped by property, and one surplus must not hide another.
+    const property = `no more ${resource} are created and deleted than without faults`
+    if (details.length > 0) return { kind: 'invariant', property, message: property, details }
   }
   return undefined
 }

@@ -147,6 +147,75 @@ describe('an external client', () => {
   })
 })
 
+describe('a client that cleans up by name', () => {
+  const metadata = { name: 'db', labels: { app: 'db' } }
+  const owner = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { ...metadata, finalizers: ['example.com/cleanup'] } }
+  const recreation = scenario('recreation', {}, ({ apply, kubectl, runUntil }) => {
+    apply(owner)
+    runUntil((c) => c.exists('secrets', 'db'))
+    kubectl.delete('configmap/db')
+    apply(owner)
+    runUntil((c) => c.exists('secrets', 'db'))
+  })
+
+  /** It updates the Secret before it deletes it, so a conflict protects the next Secret if both caches are stale. */
+  function startCleaner(cluster: Cluster): void {
+    const gateway = new ExternalClientGateway(cluster.system, getControlPlaneEndpoint(cluster.options), () => undefined)
+    const cache = new Map<string, ApiObject | undefined>()
+    const send = (request: Partial<ApiRequest>, next?: () => void) =>
+      gateway.call({ ...BASE, ...request }, (event) => (event as ApiResponse).code < 300 && next?.())
+    const reconcile = (): void => {
+      const [map, secret] = [cache.get('configmaps'), cache.get('secrets')]
+      if (map === undefined) return
+      if (map.metadata.deletionTimestamp === undefined) {
+        if (!secret) send({ verb: 'create', resource: 'secrets', body: { apiVersion: 'v1', kind: 'Secret', metadata } })
+      } else if (secret) {
+        const target = { resource: 'secrets', name: 'db' }
+        send({ ...target, verb: 'update', body: secret }, () => send({ ...target, verb: 'delete' }))
+      } else {
+        const body = { ...map, metadata: { ...map.metadata, finalizers: [] } }
+        send({ verb: 'update', resource: 'configmaps', name: 'db', body })
+      }
+    }
+    const watch = () =>
+      ['configmaps', 'secrets'].map((resource) =>
+        gateway.stream({ ...BASE, verb: 'watch', resource, options: STREAMING_LIST }, (event) => {
+          const change = (event as Partial<WatchEvents>).changes?.at(-1)
+          if (change === undefined) return
+          cache.set(resource, change.type === 'DELETED' ? undefined : change.object)
+          reconcile()
+        }),
+      )
+    let streams = watch()
+    observeClientCrashes(cluster.system, () => {
+      for (const stream of streams) gateway.closeChannel(stream)
+      cache.clear()
+      streams = watch()
+    })
+  }
+
+  test('deletes the next object when only the cache of its owner is stale', () => {
+    const booted = createCluster({ seed: 1, nodes: 0 })
+    const subject = createClusterSubject(booted, (options) => {
+      const cluster = booted.fork()
+      startCleaner(cluster)
+      return executeScenario(recreation, { ...options, cluster })
+    })
+    const options = { faults: ['stale-restart'], depth: 1, stableFor: 0 } as const
+    const strategy = createSystematicStrategy({ ...subject, operator: { user: 'op' } }, options)
+    const verdict = runSearch({ ...strategy, repeats: 1 })
+    expect(verdict.failures, formatDiagnostics(verdict)).toMatchObject([
+      {
+        property: 'no more secrets are created and deleted than without faults',
+        faults: [{ resource: 'configmaps', start: { request: { verb: 'update', resource: 'secrets' } } }],
+        runs: 1,
+      },
+    ])
+    // Each of the five writes has one fault, and the first creation and the deletion add one each.
+    expect(verdict.coverage.singles.total).toBe(7)
+  })
+})
+
 describe('a controller that differs from run to run', () => {
   const task = { apiVersion: 'example.com/v1', kind: 'Task', metadata: { name: 't' } }
   let runs = 0
