@@ -4,7 +4,7 @@ import { parseOptions } from '#runtime/options/parse'
 import type { ExploreFaultsOptions } from '#testing/search/systematic/explore-faults'
 import { InvalidInputError } from '../errors.ts'
 import type { LoadedInputFiles } from '../input/load.ts'
-import { createLifecycleScenario } from '../operator/manifests.ts'
+import { listLifecycleScenarios } from '../operator/manifests.ts'
 import { commandSchema, type OperatorOptions, parseOperatorSettings } from '../operator/options.ts'
 import { checkScenarios, type ScenarioCheckFlags } from './scenarios.ts'
 
@@ -20,7 +20,7 @@ export function checkOperator(
   const operator = parseOperatorSettings({ serviceAccount, quietTime, requeueTime, operatorTimeout, webhookPort })
   if (Object.keys(overrides).length > 0 && scenarios.some(({ createSubject }) => createSubject !== undefined))
     throw new InvalidInputError('a model creates its own cluster; set the cluster options in its setup')
-  const tests = scenarios.length > 0 ? scenarios : [createLifecycleScenario(manifests)]
+  const tests = scenarios.length > 0 ? scenarios : listLifecycleScenarios(manifests)
   const workers = webhookPort === undefined ? flags.workers : Math.min(flags.workers ?? 1, 1)
   return checkScenarios(
     tests.map((test) => ({ ...test, operatorCommand })),

@@ -6,7 +6,7 @@ import { createDiagnostic, judge, type Verdict } from '#testing/engine/verdict'
 import { runSearch } from '#testing/search/search'
 import { repeatExperiment } from '../check/manifest-jobs.ts'
 import { InvalidInputError } from '../errors.ts'
-import { createLifecycleScenario } from '../operator/manifests.ts'
+import { listLifecycleScenarios } from '../operator/manifests.ts'
 import { formatVirtualTime, pluralize } from '../output/terminal.ts'
 import { recordReadinessRun, runReadinessTest } from '../until.ts'
 import { restoreConfigCode } from './config.ts'
@@ -75,7 +75,10 @@ async function runAgain(
     case 'scenario': {
       if (file === undefined && test.file !== '') return undefined
       const scenario =
-        test.file === '' ? createLifecycleScenario(test.setup.initialManifests) : await findScenario(test, file)
+        test.file === ''
+          ? listLifecycleScenarios(test.setup.initialManifests).find(({ name }) => name === test.name)
+          : await findScenario(test, file)
+      if (scenario === undefined) throw new InvalidInputError(`the recorded manifests have no script "${test.name}"`)
       const runner = new ScenarioRunner({ ...scenario, operatorCommand }, test.setup)
       const { result, cluster } = runner.run(test.job)
       const missed = (test.job.faults?.length ?? 0) - result.faults.length

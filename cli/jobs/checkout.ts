@@ -49,7 +49,7 @@ function toCheckoutPath(file: string): string {
 export const confineToCheckout = ({ config, scenario, ...context }: JobContext): JobContext => ({
   ...context,
   config: typeof config === 'string' ? toCheckoutPath(config) : config,
-  scenario: scenario && { ...scenario, file: toCheckoutPath(scenario.file) },
+  scenario: scenario && { ...scenario, file: scenario.file && toCheckoutPath(scenario.file) },
 })
 
 /** Returns a digest for each code file of a context. It covers the modules that the file imports by relative path. */
@@ -65,6 +65,6 @@ export function digestCode({ config, scenario }: JobContext): Record<string, str
     return hashFiles(files)
   }
   return Object.fromEntries(
-    [config, scenario?.file].flatMap((file) => (typeof file === 'string' ? [[file, digest(file)]] : [])),
+    [config, scenario?.file || undefined].flatMap((file) => (typeof file === 'string' ? [[file, digest(file)]] : [])),
   )
 }

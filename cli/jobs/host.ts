@@ -5,7 +5,7 @@ import { createSearchJobs } from '../check/search-jobs.ts'
 import { describeError, InvalidInputError } from '../errors.ts'
 import { loadScenarios } from '../input/load.ts'
 import type { ScenarioSetup } from '../input/recording-setup.ts'
-import { createLifecycleScenario } from '../operator/manifests.ts'
+import { listLifecycleScenarios } from '../operator/manifests.ts'
 import type { Job, JobContext, JobExecutor, JobOutcome, ReportProgress } from './types.ts'
 
 const FACTORIES = { manifests: createManifestJobs, search: createSearchJobs }
@@ -17,9 +17,10 @@ type Handlers = ReadonlyMap<string, (input: never, onProgress: ReportProgress) =
 async function createHandlers({ kind, setup, scenario: reference, operatorCommand }: JobContext): Promise<Handlers> {
   if (kind === 'manifests') return new Map(Object.entries(FACTORIES[kind](setup as never)))
   const includeModels = operatorCommand !== undefined
-  const scenario = reference
-    ? (await loadScenarios(reference.file, { includeModels })).find(({ name }) => name === reference.name)
-    : createLifecycleScenario((setup as ScenarioSetup).initialManifests)
+  const scenarios = reference?.file
+    ? await loadScenarios(reference.file, { includeModels })
+    : listLifecycleScenarios((setup as ScenarioSetup).initialManifests)
+  const scenario = scenarios.find(({ name }) => name === reference?.name)
   if (scenario === undefined)
     throw new InvalidInputError(
       `${reference?.file}: a worker found no scenario "${reference?.name}"; its name must be constant`,

@@ -67,7 +67,7 @@ export class JobRunner {
       kind,
       config,
       setup,
-      scenario: scenario?.file ? { file: scenario.file, name: scenario.name } : undefined,
+      scenario: scenario && { file: scenario.file, name: scenario.name },
       operatorCommand: scenario?.operatorCommand,
     }
     return {

@@ -37,7 +37,7 @@ export class ThreadPool implements JobExecutor {
         if (signal.aborted || error instanceof InvalidInputError) throw error
         if (attempt === 1) continue
         const message = `${job.label}: its thread ended twice: ${getErrorMessage(error)}`
-        if (context.scenario === undefined) throw new Error(message, { cause: error })
+        if (!context.scenario?.file) throw new Error(message, { cause: error })
         throw new InvalidInputError(`${message}. Check the scenario for process.exit and for endless loops.`)
       }
     }

@@ -9,7 +9,7 @@ export interface JobContext {
   readonly kind: 'manifests' | 'search'
   /** The config file's path if it contains code, otherwise its values. */
   readonly config: string | ParsedConfig
-  /** The scenario that the worker loads from its own disk. */
+  /** The scenario that the worker loads from its own disk. The built-in scripts for an operator have the file `''`. */
   readonly scenario?: { readonly file: string; readonly name: string } | undefined
   /** The operator to run. A queue worker accepts only the command that is on its own command line. */
   readonly operatorCommand?: string | undefined

@@ -59,28 +59,38 @@ export function divideManifests(input: ManifestInput = { manifests: [] }) {
 }
 
 /**
- * Returns the scenario for manifests alone. Their custom resources have been created when its body starts.
+ * Returns the scenarios for manifests alone. Their custom resources have been created when a body starts. The second
+ * ends after the deletion, because a recreated resource would adopt what the deletion has left behind.
  *
  * @throws {InvalidInputError} When they have none.
  */
-export function createLifecycleScenario(initialManifests: ManifestInput = { manifests: [] }): LoadedScenario {
+export function listLifecycleScenarios(initialManifests: ManifestInput = { manifests: [] }): LoadedScenario[] {
   const { customResources } = divideManifests(initialManifests)
   const { manifests } = customResources
   if (manifests.length === 0)
     throw new InvalidInputError(
       'the manifests have no custom resource to create and delete. Name a CustomResourceDefinition and an object of its kind, or a scenario.',
     )
-  const body: ScenarioBody = ({ cluster }) => {
-    const { peer } = cluster.clock
-    const settle = () => (peer instanceof OperatorSession ? peer.settle() : undefined)
-    settle()
+  const remove: ScenarioBody = ({ cluster }) => {
+    settle(cluster)
     for (const manifest of manifests.toReversed()) deleteAndWait(cluster, manifest)
-    settle()
-    applyManifestInput(cluster, customResources)
-    settle()
+    settle(cluster)
+  }
+  const recreate: ScenarioBody = (context) => {
+    remove(context)
+    applyManifestInput(context.cluster, customResources)
+    settle(context.cluster)
   }
   const subjects = manifests.length === 1 ? manifests.map(getManifestId).join() : `${manifests.length} custom resources`
-  return { name: `create, delete and recreate ${subjects}`, options: {}, body, file: '', initialManifests }
+  const shared = { options: {}, file: '', initialManifests }
+  return [
+    { ...shared, name: `create, delete and recreate ${subjects}`, body: recreate },
+    { ...shared, name: `create and delete ${subjects}`, body: remove },
+  ]
+}
+
+function settle({ clock: { peer } }: Cluster): void {
+  if (peer instanceof OperatorSession) peer.settle()
 }
 
 function deleteAndWait(cluster: Cluster, { resource, object }: LocatedManifest): void {

@@ -348,7 +348,9 @@ export class OperatorSession implements RealTimePeer {
     const limit = `within ${operatorTimeout / 1_000}s of real time`
     if (this.state === 'connecting')
       throw this.createError('the operator connects', `sent no request ${limit}`, CONNECT_ADVICE)
-    throw this.createError('the operator becomes idle', `did not become idle ${limit}`, IDLE_ADVICE)
+    const [denial] = this.denials
+    const advice = denial === undefined ? IDLE_ADVICE : `It may be retrying what RBAC forbids. Check that ${denial}.`
+    throw this.createError('the operator becomes idle', `did not become idle ${limit}`, advice)
   }
 
   /** What a fault has caused is a failure of that run. Without one, the operator cannot be tested. */

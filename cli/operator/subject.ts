@@ -122,7 +122,7 @@ function createOperatorSubject(
 /** The limit of a wait is virtual time, which says nothing about how long the operator had. */
 const formatPatience = ({ kind }: Diagnostic, { requeueTime }: OperatorSettings): string[] =>
   kind === 'wait' || kind === 'eventually'
-    ? [`A retry after more than ${requeueTime / 1_000}s of real time was not awaited (--requeue-time).`]
+    ? [`If the operator retries after more than ${requeueTime / 1_000}s of real time, raise --requeue-time.`]
     : []
 
 interface AccountName {

@@ -14,7 +14,7 @@ import { listPathScenarios } from '../input/model-scenarios.ts'
 import { replayRecording } from '../input/recording.ts'
 import type { ScenarioSetup } from '../input/recording-setup.ts'
 import { createScenarioSetup, ScenarioRunner } from '../input/run-scenario.ts'
-import { createLifecycleScenario } from '../operator/manifests.ts'
+import { listLifecycleScenarios } from '../operator/manifests.ts'
 import { commandSchema, type OperatorOptions, parseOperatorSettings } from '../operator/options.ts'
 import { withoutFailureReports } from './matchers.ts'
 import { assertVerdict } from './report.ts'
@@ -49,7 +49,7 @@ export function operatorTest<M extends AnyStateMachine, S>(input: OperatorTestOp
   const paths = parseOptions(v.optional(v.array(v.string())), manifests, 'operatorTest: manifests')
   const initialManifests = paths === undefined ? { manifests: [] } : loadManifestPaths(paths, getConfiguredProfile())
   const scripted = [...(scenario ? [scenario] : []), ...(model ? listPathScenarios(model) : [])]
-  for (const each of scripted.length > 0 ? scripted : [createLifecycleScenario(initialManifests)])
+  for (const each of scripted.length > 0 ? scripted : listLifecycleScenarios(initialManifests))
     test(each.name, { timeout: timeoutMs }, ({ task }) => {
       const loaded = { file: task.file.filepath, ...each, guard: countAssertions, initialManifests, operatorCommand }
       return withFilteredErrors(() => assertOperator(loaded, { kind: 'systematic', options, operator }))

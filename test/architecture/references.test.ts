@@ -43,6 +43,8 @@ test('every spawn names its machine, which the compiler compares with the addres
       .map((match) => match.slice(0, match.indexOf(':')))
       .sort(),
   ).toEqual([
+    // A child process, not an actor.
+    'cli/operator/process-group.ts',
     // Controllers, which all have one protocol.
     'machines/client/controller/enqueue.ts',
     'machines/control-plane/apiextensions/index.ts',

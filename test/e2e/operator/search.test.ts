@@ -6,7 +6,7 @@ import { replayCommand } from '#cli/commands/replay'
 import type { LoadedScenario } from '#cli/input/load'
 import { listPathScenarios } from '#cli/input/model-scenarios'
 import { createScenarioSetup, ScenarioRunner } from '#cli/input/run-scenario'
-import { createLifecycleScenario } from '#cli/operator/manifests'
+import { listLifecycleScenarios } from '#cli/operator/manifests'
 import { type OperatorOptions, parseOperatorSettings } from '#cli/operator/options'
 import { operatorTest } from '#cli/vitest/index'
 import { assertOperator } from '#cli/vitest/operator-test'
@@ -28,6 +28,8 @@ const readWidget = (cluster: Cluster) =>
     | { status?: { phase: string; outputs: string[] }; spec?: { port: string } }
     | undefined
 const isReady = (cluster: Cluster): boolean => readWidget(cluster)?.status?.phase === 'Ready'
+
+const [recreation, deletion] = listLifecycleScenarios(read(CRD, WIDGET)) as [LoadedScenario, LoadedScenario]
 
 const provisioning = scenario('a Widget gets ready', { nodes: 0 }, ({ apply, runUntil }) => {
   apply([CRD, WIDGET] as never)
@@ -56,7 +58,7 @@ const PATIENT = { requeueTime: '4s' } as const
 
 describe('a search', { timeout: 600_000 }, () => {
   test('finds a crash bug from manifests alone, and shows the state, the log and the recurrence', () => {
-    const { failures, coverage } = search(createLifecycleScenario(read(CRD, WIDGET)), getCommand('bug'))
+    const { failures, coverage } = search(recreation, getCommand('bug'))
     expect(coverage.writes).toEqual({ operator: 6 })
     expect(failures).toMatchObject([
       {
@@ -68,6 +70,10 @@ describe('a search', { timeout: 600_000 }, () => {
     expect(failures[0]?.details.join('\n')).toMatch(
       /missing ConfigMap.*more than 0.7s.*reconciling a.*killed.*reconciling a/s,
     )
+  })
+
+  test('finds what a deletion leaves behind, which a recreated resource would adopt', () => {
+    expect(search(deletion, getCommand('leak')).failures).toMatchObject([{ object: 'ConfigMap/default/unowned' }])
   })
 
   test('learns which fields are random, and starts the operator after the CRDs of the body', () => {
@@ -190,7 +196,7 @@ describe('an operator that cannot be tested', () => {
 })
 
 test('a failed operatorTest shows the fault and the log, and saves a report and a recording', async () => {
-  const loaded = { ...createLifecycleScenario(read(CRD, WIDGET)), operatorCommand: getCommand('bug') }
+  const loaded = { ...recreation, operatorCommand: getCommand('bug') }
   const operator = parseOperatorSettings({ requeueTime: '200ms' })
   const options = { faults: ['crash'] } as const
   const message = await assertOperator(loaded, { kind: 'systematic', options, operator }).then(String, String)

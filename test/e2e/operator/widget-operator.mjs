@@ -52,6 +52,7 @@ async function reconcile(name) {
   const ownerReferences = [{ apiVersion: widget.apiVersion, kind: 'Widget', name, uid: widget.metadata.uid }]
   const stringData = { password: has('random') ? randomUUID() : 'constant' }
   const secret = await call('POST', `${CORE}/secrets`, { metadata: { name, ownerReferences }, stringData })
+  if (has('leak')) await call('POST', `${CORE}/configmaps`, { metadata: { name: 'unowned' } })
   if (has('requeue')) await sleep(400)
   const isSkipped = has('bug') && secret.reason === 'AlreadyExists'
   if (!isSkipped) await call('POST', `${CORE}/configmaps`, { metadata: { name, ownerReferences } })
@@ -123,6 +124,8 @@ let queue = Promise.resolve()
 for (;;) {
   for await (const line of createInterface(await open('GET', `${WIDGETS}?watch=true`))) {
     const { type, object } = JSON.parse(line)
+    if (type === 'DELETED' && has('leak'))
+      for (const path of ['secrets/a', 'configmaps/unowned']) await call('DELETE', `${CORE}/${path}`)
     if (type !== 'ERROR') queue = queue.then(() => retry(() => reconcile(object.metadata.name)))
   }
 }
