@@ -101,7 +101,7 @@ const LEASE_RENEWAL: ApiRequest = {
 const wouldBlockRenewal = ({ status, fault }: FaultState): boolean =>
   status === 'active' &&
   (fault.kind === 'fail-request' || fault.kind === 'hold-request') &&
-  fault.times === undefined &&
+  !('times' in fault && fault.times !== undefined) &&
   matchesRequest(fault, LEASE_RENEWAL)
 
 /** Finds out, during a wait, whether the stored status still follows the cluster. Call `update` as time passes. */
