@@ -11,6 +11,13 @@ const CHECK = 'check widgets.yaml --nodes=0 --systematic --faults=crash'
 const QUICK_CHECK = `${CHECK} --requeue-time=200ms --operator=$OPERATOR`
 const files = { 'widgets.yaml': toYaml(CRD, WIDGET) }
 
+/** Unlike the default script, it does not recreate the Widget, so the first crash already loses the ConfigMap. */
+const PROVISIONING = `import { scenario } from 'kube-orrery'
+export default scenario('provisioning', {}, ({ apply, runUntil }) => {
+  apply(${JSON.stringify([CRD, WIDGET])})
+  runUntil((cluster) => cluster.object('widgets', 'a')?.status?.phase === 'Ready')
+})`
+
 const withOperator =
   (...behaviours: readonly string[]) =>
   (workspace: Workspace): void => {
@@ -111,9 +118,9 @@ export const OPERATOR_CASES: readonly Case[] = [
     },
   },
   {
-    // An error ends the search as a timeout does, but at the same run on any machine.
-    command: `${QUICK_CHECK} --workers=1 --operator-timeout=5m`,
-    files,
+    // An error ends the search as a timeout does, but at the same run on any machine: the one after the first fault.
+    command: `${QUICK_CHECK.replace('widgets.yaml', 'provisioning.ts')} --workers=1 --operator-timeout=5m`,
+    files: { 'provisioning.ts': PROVISIONING },
     prepare: withOperator('bug', 'quit'),
     exitCode: 1,
     async effect(check) {
