@@ -179,7 +179,7 @@ describe('a client that cleans up by name', () => {
     }
     const watch = () =>
       ['configmaps', 'secrets'].map((resource) =>
-        gateway.stream({ ...BASE, verb: 'watch', resource, options: STREAMING_LIST }, (event) => {
+        gateway.stream({ ...BASE, verb: 'watch', resource, options: STREAMING_LIST } as ApiRequest, (event) => {
           const change = (event as Partial<WatchEvents>).changes?.at(-1)
           if (change === undefined) return
           cache.set(resource, change.type === 'DELETED' ? undefined : change.object)
