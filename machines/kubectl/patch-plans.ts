@@ -1,5 +1,6 @@
 /** Pure functions that compute the patch and output of a kubectl command from the live object. */
 
+import { POD_SPEC_PATHS } from '#api/assumptions/origin'
 import { getOwnProperty } from '#base/collections/own-property'
 import { formatRfc3339 } from '#base/time/time'
 import type { ObjectRequestTarget } from '#client/requests'
@@ -64,6 +65,8 @@ export function planKubectlPatch(
     body,
     line,
   })
+  const refusal = findUnsupportedKindError(command.command, target, object.kind)
+  if (refusal !== undefined) return { do: 'refuse', line: `error: ${refusal}` }
   switch (command.command) {
     case 'scale':
       return {
@@ -98,6 +101,30 @@ export function planKubectlPatch(
   }
 }
 
+/** Returns why a `rollout` command does not apply to the object, if it does not. */
+function findUnsupportedKindError(
+  command: KubectlPatchCommand['command'],
+  { resource, name }: ObjectRequestTarget,
+  kind: string,
+): string | undefined {
+  if (resource === 'deployments.apps') return undefined
+  const hasRevisions = resource === 'statefulsets.apps' || resource === 'daemonsets.apps'
+  switch (command) {
+    case 'rollout restart':
+      return hasRevisions ? undefined : `${resource} "${name}" restarting is not supported`
+    case 'rollout pause':
+      return `${resource} "${name}" pausing is not supported`
+    case 'rollout resume':
+      return `${resource} "${name}" resuming is not supported`
+    case 'rollout undo':
+      return hasRevisions
+        ? `rollout undo is simulated only for Deployments; apply the earlier template of ${kind} "${name}" instead`
+        : `no rollbacker has been implemented for "${kind}"`
+    default:
+      return undefined
+  }
+}
+
 type PatchBuilder = (body: unknown, line: string) => KubectlPatchPlan
 
 function planSetImage(
@@ -106,18 +133,27 @@ function planSetImage(
   subject: string,
   patch: PatchBuilder,
 ): KubectlPatchPlan {
-  const currentContainers = (object as Deployment).spec.template.spec?.containers ?? []
+  const path = (object.kind === 'Pod' ? 'spec' : POD_SPEC_PATHS.get(object.kind))?.split('.') ?? []
+  const spec = path.reduce<unknown>((parent, key) => (parent as Record<string, unknown> | undefined)?.[key], object)
+  if (path.length === 0 || spec === undefined)
+    return { do: 'refuse', line: `error: ${subject} is not a pod and does not have a pod template` }
+  const { containers = [], initContainers = [] } = spec as Partial<core.PodSpec>
+  const currentContainers = [...containers, ...initContainers]
   const unknown = Object.keys(images).filter(
     (name) => name !== '*' && !currentContainers.some((container) => container.name === name),
   )
   if (unknown.length > 0)
     return { do: 'refuse', line: unknown.map((name) => `error: unable to find container named "${name}"`).join('\n') }
-  const containers = currentContainers.flatMap(({ name, image }) => {
-    const newImage = getOwnProperty(images, name) ?? images['*']
-    return newImage === undefined || newImage === image ? [] : [{ name, image: newImage }]
-  })
-  if (containers.length === 0) return { do: 'nothing', line: '' }
-  return patch({ spec: { template: { spec: { containers } } } }, `${subject} image updated`)
+  const listChanges = (list: readonly core.Container[]) =>
+    list.flatMap(({ name, image }) => {
+      const newImage = getOwnProperty(images, name) ?? images['*']
+      return newImage === undefined || newImage === image ? [] : [{ name, image: newImage }]
+    })
+  const changes = Object.entries({ containers: listChanges(containers), initContainers: listChanges(initContainers) })
+  const changed = changes.filter(([, list]) => list.length > 0)
+  if (changed.length === 0) return { do: 'nothing', line: '' }
+  const body = path.reduceRight<object>((child, key) => ({ [key]: child }), Object.fromEntries(changed))
+  return patch(body, `${subject} image updated`)
 }
 
 function planPauseOrResume(

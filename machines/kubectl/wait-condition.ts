@@ -3,8 +3,8 @@
  * (polymorphichelpers/rollout_status.go).
  */
 import { findStatusCondition } from '#api/meta/conditions'
-import type { KubectlCommand } from '#protocol/kubectl'
-import type { ApiObject, Deployment } from '#protocol/objects'
+import type { KubectlCommand, KubectlTarget } from '#protocol/kubectl'
+import type { ApiObject, DaemonSet, Deployment, StatefulSet } from '#protocol/objects'
 
 /** The progress line to print, and an `outcome` once the wait has finished. */
 export interface KubectlWaitStatus {
@@ -23,19 +23,59 @@ export function evaluateKubectlWait(
   name: string,
 ): KubectlWaitStatus {
   if (command.command === 'delete') return { line: '', outcome: object === undefined ? 'succeeded' : undefined }
-  if (object === undefined)
-    return { line: `Error from server (NotFound): deployments.apps "${name}" not found`, outcome: 'failed' }
-  return getRolloutStatus(object as Deployment)
+  const { resource } = command as KubectlTarget
+  if (object === undefined) return failed(`Error from server (NotFound): ${resource} "${name}" not found`)
+  if (resource === 'deployments.apps') return getDeploymentStatus(object as Deployment)
+  if (resource === 'statefulsets.apps') return getStatefulSetStatus(object as StatefulSet)
+  if (resource === 'daemonsets.apps') return getDaemonSetStatus(object as DaemonSet)
+  return failed(`error: no status viewer has been implemented for ${object.kind}`)
 }
 
-function getRolloutStatus({ metadata, spec, status = {} }: Deployment): KubectlWaitStatus {
-  const waiting = (line: string): KubectlWaitStatus => ({ line, outcome: undefined })
+const waiting = (line: string): KubectlWaitStatus => ({ line, outcome: undefined })
+const succeeded = (line: string): KubectlWaitStatus => ({ line, outcome: 'succeeded' })
+const failed = (line: string): KubectlWaitStatus => ({ line, outcome: 'failed' })
+const NOT_ROLLING_UPDATE = failed('error: rollout status is only available for RollingUpdate strategy type')
+
+function getStatefulSetStatus({ metadata, spec, status }: StatefulSet): KubectlWaitStatus {
+  if (spec.updateStrategy?.type === 'OnDelete') return NOT_ROLLING_UPDATE
+  if (status === undefined || (metadata.generation ?? 0) > (status.observedGeneration ?? 0))
+    return waiting('Waiting for statefulset spec update to be observed...')
+  const { replicas = 1 } = spec
+  const { readyReplicas = 0, updatedReplicas = 0, currentReplicas = 0, currentRevision, updateRevision } = status
+  if (readyReplicas < replicas) return waiting(`Waiting for ${replicas - readyReplicas} pods to be ready...`)
+  const partition = spec.updateStrategy?.rollingUpdate?.partition
+  if (partition !== undefined) {
+    const progress = `${updatedReplicas} out of ${replicas - partition} new pods have been updated...`
+    return updatedReplicas < replicas - partition
+      ? waiting(`Waiting for partitioned roll out to finish: ${progress}`)
+      : succeeded(`partitioned roll out complete: ${updatedReplicas} new pods have been updated...`)
+  }
+  return updateRevision === currentRevision
+    ? succeeded(`statefulset rolling update complete ${currentReplicas} pods at revision ${currentRevision}...`)
+    : waiting(
+        `waiting for statefulset rolling update to complete ${updatedReplicas} pods at revision ${updateRevision}...`,
+      )
+}
+
+function getDaemonSetStatus({ metadata, spec, status }: DaemonSet): KubectlWaitStatus {
+  if (spec.updateStrategy?.type === 'OnDelete') return NOT_ROLLING_UPDATE
+  if (status === undefined || (metadata.generation ?? 0) > (status.observedGeneration ?? 0))
+    return waiting('Waiting for daemon set spec update to be observed...')
+  const { desiredNumberScheduled: desired, updatedNumberScheduled: updated = 0, numberAvailable = 0 } = status
+  const rollout = `Waiting for daemon set "${metadata.name}" rollout to finish:`
+  if (updated < desired) return waiting(`${rollout} ${updated} out of ${desired} new pods have been updated...`)
+  if (numberAvailable < desired)
+    return waiting(`${rollout} ${numberAvailable} of ${desired} updated pods are available...`)
+  return succeeded(`daemon set "${metadata.name}" successfully rolled out`)
+}
+
+function getDeploymentStatus({ metadata, spec, status = {} }: Deployment): KubectlWaitStatus {
   const { name, generation = 0 } = metadata
   if (generation > (status.observedGeneration ?? 0))
     return waiting('Waiting for deployment spec update to be observed...')
   const progressing = findStatusCondition(status, 'Progressing')
   if (progressing?.reason === 'ProgressDeadlineExceeded')
-    return { line: `error: deployment "${name}" exceeded its progress deadline`, outcome: 'failed' }
+    return failed(`error: deployment "${name}" exceeded its progress deadline`)
   const { replicas = 0, updatedReplicas = 0, availableReplicas = 0 } = status
   const rollout = `Waiting for deployment "${name}" rollout to finish:`
   if (spec.replicas !== undefined && updatedReplicas < spec.replicas)
@@ -44,5 +84,5 @@ function getRolloutStatus({ metadata, spec, status = {} }: Deployment): KubectlW
     return waiting(`${rollout} ${replicas - updatedReplicas} old replicas are pending termination...`)
   if (availableReplicas < updatedReplicas)
     return waiting(`${rollout} ${availableReplicas} of ${updatedReplicas} updated replicas are available...`)
-  return { line: `deployment "${name}" successfully rolled out`, outcome: 'succeeded' }
+  return succeeded(`deployment "${name}" successfully rolled out`)
 }

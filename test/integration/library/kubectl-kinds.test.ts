@@ -1,0 +1,65 @@
+/** Runs the kubectl commands for workloads on kinds other than Deployment. */
+import { expect, test } from 'vitest'
+import { createCluster } from '#cluster/create'
+
+const spec = { restartPolicy: 'Never', containers: [{ name: 'c', image: 'nginx:1.26' }] }
+const metadata = { name: 'x' }
+const selector = { matchLabels: { app: 'x' } }
+const template = { metadata: { labels: selector.matchLabels }, spec: { containers: spec.containers } }
+
+function createObjects() {
+  const cluster = createCluster({ nodes: 1 })
+  const jobSpec = { template: { spec } }
+  cluster.apply([
+    { apiVersion: 'v1', kind: 'Pod', metadata, spec: { ...spec, initContainers: [{ name: 'i', image: 'busybox' }] } },
+    { apiVersion: 'v1', kind: 'ConfigMap', metadata },
+    { apiVersion: 'batch/v1', kind: 'Job', metadata, spec: jobSpec },
+    { apiVersion: 'batch/v1', kind: 'CronJob', metadata, spec: { schedule: '@daily', jobTemplate: { spec: jobSpec } } },
+    { apiVersion: 'apps/v1', kind: 'StatefulSet', metadata, spec: { selector, template } },
+    { apiVersion: 'apps/v1', kind: 'DaemonSet', metadata, spec: { selector, template } },
+  ])
+  return cluster
+}
+
+test('set image finds the containers of each kind', () => {
+  const cluster = createObjects()
+  const images = { c: 'nginx:1.27' }
+  cluster.kubectl.setImage('pod/x', { ...images, i: 'busybox:1.37' })
+  expect(cluster.object('pods', 'x')?.spec).toMatchObject({
+    containers: [{ image: images.c }],
+    initContainers: [{ image: 'busybox:1.37' }],
+  })
+  cluster.kubectl.setImage('cronjob/x', images)
+  expect(cluster.object('cronjobs.batch', 'x')?.spec.jobTemplate.spec?.template.spec?.containers).toMatchObject([
+    { image: images.c },
+  ])
+  expect(() => cluster.kubectl.setImage('job/x', images)).toThrow('field is immutable')
+  expect(() => cluster.kubectl.setImage('configmap/x', images)).toThrow('does not have a pod template')
+})
+
+test('rollout commands refuse the kinds that they do not support', () => {
+  const { kubectl } = createObjects()
+  for (const object of ['pod/x', 'configmap/x', 'job/x', 'cronjob/x']) {
+    expect(() => kubectl.rolloutRestart(object)).toThrow('restarting is not supported')
+    expect(() => kubectl.rolloutUndo(object)).toThrow('no rollbacker has been implemented')
+    expect(() => kubectl.rolloutStatus(object, { timeout: '5s' })).toThrow('no status viewer has been implemented')
+  }
+  const target = { resource: 'configmaps', namespace: 'default', name: 'x' }
+  expect(() => kubectl.run({ command: 'rollout pause', ...target })).toThrow('pausing is not supported')
+  expect(() => kubectl.run({ command: 'rollout resume', ...target })).toThrow('resuming is not supported')
+  expect(kubectl.rolloutRestart('statefulset/x').lines).toEqual(['statefulset.apps/x restarted'])
+  expect(() => kubectl.rolloutUndo('statefulset/x')).toThrow('simulated only for Deployments')
+})
+
+test.for([
+  ['statefulset', 'partitioned roll out complete: 1 new pods have been updated...'],
+  ['daemonset', 'daemon set "x" successfully rolled out'],
+])('rollout status waits for the new pods of a %s', ([kind, line]) => {
+  const cluster = createObjects()
+  cluster.kubectl.setImage(`${kind}/x`, { c: 'nginx:1.27' })
+  expect(cluster.kubectl.rolloutStatus(`${kind}/x`, { timeout: '5m' }).lines.at(-1)).toBe(line)
+  const pods = cluster.get('pods').filter((pod) => pod.metadata.ownerReferences?.[0]?.kind.toLowerCase() === kind)
+  expect(pods.filter((pod) => pod.metadata.namespace === 'default')).toMatchObject([
+    { spec: { containers: [{ image: 'nginx:1.27' }] }, status: { containerStatuses: [{ ready: true }] } },
+  ])
+})
