@@ -86,6 +86,8 @@ export interface EventDeliveryMetadata<Self extends Address = Address, Call exte
   readonly self: Self
   /** Wall-clock time of the receiver's host, in ms since the epoch; hosts can be skewed. */
   readonly at: number
+  /** The part of `at` that is clock skew, in ms. `at - skewMs` is monotonic, so use it to measure elapsed time. */
+  readonly skewMs: number
   /** The sender's address. It is the actor's own address for timers, and `''` if there is no sending actor. */
   readonly from: Address
   /**
@@ -102,6 +104,10 @@ export interface EventDeliveryMetadata<Self extends Address = Address, Call exte
   /** The `environment` option of the actor system. */
   readonly environment?: unknown
 }
+/** A reading of a host's clock. */
+export type HostClock = Pick<EventDeliveryMetadata, 'at' | 'skewMs'>
+/** Returns the time without skew, in ms since the epoch. Timers follow it, like Go's monotonic clock. */
+export const getMonotonicTime = ({ at, skewMs }: HostClock): number => at - skewMs
 /** The metadata of a request that is answered with `Response`. */
 export type RequestDelivery<Response> = EventDeliveryMetadata<Address, CallId<Response>>
 /** The metadata of an actor of the protocol `P`, whose `call` allows only the responses to a request of type `Type`. */
@@ -116,6 +122,7 @@ export const currentEventDeliveryMetadata: { -readonly [K in keyof EventDelivery
   {
     self: '',
     at: 0,
+    skewMs: 0,
     from: '',
     seed: 0,
     call: 0,

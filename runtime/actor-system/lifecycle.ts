@@ -76,18 +76,21 @@ export function createInitialStepInput(
   { address, input, parent }: SpawnRequest,
 ): StepInput {
   const at = getHostTime(state, incarnation.host)
+  const skewMs = getHostSkewMs(state, incarnation.host)
   const disk = incarnation.process === address ? (state.disks.get(address) ?? EMPTY_DISK).written : undefined
   const { seed } = incarnation
   const { environment } = state.options
-  const delivery = { self: address, at, from: parent ?? '', seed, call: 0, channel: '', disk, environment }
+  const delivery = { self: address, at, skewMs, from: parent ?? '', seed, call: 0, channel: '', disk, environment }
   return { logic: incarnation.logic, snapshot: undefined, event: input, delivery }
 }
 
 /** Returns a host's wall-clock time, including skew, in ms since the Unix epoch. */
 export function getHostTime(state: ActorSystemState, host: string): number {
-  const time = state.options.epochMs + state.now
-  return state.skewed ? time + (state.hosts.get(host)?.skewMs ?? 0) : time
+  return state.options.epochMs + state.now + getHostSkewMs(state, host)
 }
+
+export const getHostSkewMs = (state: ActorSystemState, host: string): number =>
+  state.skewed ? (state.hosts.get(host)?.skewMs ?? 0) : 0
 
 export const createActorRecord = (
   { owner }: ActorSystemState,

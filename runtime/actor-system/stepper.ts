@@ -11,6 +11,7 @@ import {
   createActorIncarnation,
   createActorRecord,
   createInitialStepInput,
+  getHostSkewMs,
   getHostTime,
   type SpawnRequest,
   terminateActor,
@@ -83,9 +84,10 @@ export class ActorStepper {
     state.delivered++
     state.cause = ++state.count
     const at = getHostTime(state, incarnation.host)
+    const skewMs = getHostSkewMs(state, incarnation.host)
     const { seed } = incarnation
     const { environment } = state.options
-    const delivery = { self: item.to, at, from: item.from, seed, call, channel, disk: undefined, environment }
+    const delivery = { self: item.to, at, skewMs, from: item.from, seed, call, channel, disk: undefined, environment }
     const transitions = this.sinks.length > 0 ? [] : undefined
     let result: MachineStepResult
     try {

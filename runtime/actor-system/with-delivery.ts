@@ -11,9 +11,10 @@ export function withEventDeliveryMetadata<T>(current: EventDeliveryMetadata, ste
   }
 }
 
-function setDelivery({ self, at, from, seed, call, channel, disk, environment }: EventDeliveryMetadata): void {
+function setDelivery({ self, at, skewMs, from, seed, call, channel, disk, environment }: EventDeliveryMetadata): void {
   currentEventDeliveryMetadata.self = self
   currentEventDeliveryMetadata.at = at
+  currentEventDeliveryMetadata.skewMs = skewMs
   currentEventDeliveryMetadata.from = from
   currentEventDeliveryMetadata.seed = seed
   currentEventDeliveryMetadata.call = call

@@ -50,6 +50,7 @@ export function startMachine<M extends AnyStateMachine>(
   const stepDelivery = {
     self,
     at: 86_400_000,
+    skewMs: 0,
     from: '',
     seed: hashString(self),
     call: 0,

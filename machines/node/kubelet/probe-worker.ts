@@ -16,6 +16,7 @@ import {
   createActionHelpers,
   deriveRandom,
   getAddressHost,
+  getMonotonicTime,
   initialContext,
   type ProtocolEvent,
   send,
@@ -101,7 +102,7 @@ export const probeWorkerMachine = setup({
     'initial jitter': delay(
       (context, _, { seed }) => (deriveRandom(seed, 'first tick') / 2 ** 32) * getProbePeriodMs(getProbeSpec(context)),
     ),
-    'next probe tick': delay((context, _, { at }) => getDelayToNextProbeMs(context, getProbeSpec(context), at)),
+    'next probe tick': delay((context, _, clock) => getDelayToNextProbeMs(context, getProbeSpec(context), clock)),
     'probe timeout': delay((context) => getProbeTimeoutMs(getProbeSpec(context))),
   },
   guards: {
@@ -114,6 +115,10 @@ export const probeWorkerMachine = setup({
     'container is due for probing': when(
       (context, _, { at }) =>
         shouldProbeContainer(context, context.kind) && !isWithinInitialProbeDelay(context, getProbeSpec(context), at),
+    ),
+    // Without skew, the timer has waited for the initial delay, though rounding may fire it a microsecond early.
+    'initial delay has not passed': when((context, _, { at }) =>
+      isWithinInitialProbeDelay(context, getProbeSpec(context), at + 1),
     ),
     'no container to probe': when(
       (context) => !shouldProbeContainer(context, context.kind) && !hasProbedContainerExited(context),
@@ -130,7 +135,7 @@ export const probeWorkerMachine = setup({
       (context) => context.rerunRequested && shouldProbeContainer(context, context.kind),
     ),
     'success will repeat': when(
-      (context, _, { at }) => isProbeSteady(context, getProbeSpec(context), at) && isProbingSameContainer(context),
+      (context, _, clock) => isProbeSteady(context, getProbeSpec(context), clock) && isProbingSameContainer(context),
     ),
     'same container is running': when('container.statusUpdated', (context, { status, deleting }) =>
       isProbingSameContainer({ ...context, containerStatus: status, deleting }),
@@ -145,11 +150,11 @@ export const probeWorkerMachine = setup({
       podIP,
       deleting,
     })),
-    'start ticker': update((_, __, { at }) => ({ tickedAt: at })),
-    'advance ticker': update(({ tickedAt, ...spec }, _, { at }) => ({
-      tickedAt: getLastProbeTickTime(tickedAt, getProbeSpec(spec), at),
+    'start ticker': update((_, __, clock) => ({ tickedAt: getMonotonicTime(clock) })),
+    'advance ticker': update(({ tickedAt, ...spec }, _, clock) => ({
+      tickedAt: getLastProbeTickTime(tickedAt, getProbeSpec(spec), getMonotonicTime(clock)),
     })),
-    'reset ticker': update((_, __, { at }) => ({ tickedAt: at })),
+    'reset ticker': update((_, __, clock) => ({ tickedAt: getMonotonicTime(clock) })),
     'queue immediate probe': update(() => ({ rerunRequested: true })),
     'report failure on container exit': updateWithEffects((context) => [
       { reportedResult: 'failure' },
@@ -168,17 +173,17 @@ export const probeWorkerMachine = setup({
         container: containerActor.at(getAddressHost(self), context.containerId),
       }),
     ),
-    'sleep while success repeats': effect((context, _, { self, at }) => {
+    'sleep while success repeats': effect((context, _, delivery) => {
       const probe = getProbeSpec(context)
-      const timer = setTimer('steady', getDelayToLastSteadyTickMs(context, probe, at), { type: 'probe.due' })
+      const timer = setTimer('steady', getDelayToLastSteadyTickMs(context, probe, delivery), { type: 'probe.due' })
       return [
         withSkippedTicks(timer, getProbePeriodMs(probe)),
-        call(containerActor.at(getAddressHost(self), context.containerId), { type: 'container.wait' }, 'exit'),
+        call(containerActor.at(getAddressHost(delivery.self), context.containerId), { type: 'container.wait' }, 'exit'),
       ]
     }),
     'stop sleeping': updateWithEffects(() => [{ steadyUntil: 0 }, [cancelTimer('steady'), closeChannel('exit')]]),
-    'store steady time': update('probe.response', (_, { steadyForMs = 0 }, { at }) => ({
-      steadyUntil: at + steadyForMs,
+    'store steady time': update('probe.response', (_, { steadyForMs = 0 }, clock) => ({
+      steadyUntil: getMonotonicTime(clock) + steadyForMs,
     })),
     'cancel request': effect(() => closeChannel('probe')),
     'count a success': updateWithEffects((context) => {
@@ -202,7 +207,12 @@ export const probeWorkerMachine = setup({
 }).createMachine({
   id: 'probe-worker',
   description: 'Runs one liveness, readiness or startup probe of one container.',
-  context: initialContext((input, { at }) => ({ ...input, ...INITIAL_PROBE_STATE, tickedAt: at, podIP: '' })),
+  context: initialContext((input, clock) => ({
+    ...input,
+    ...INITIAL_PROBE_STATE,
+    tickedAt: getMonotonicTime(clock),
+    podIP: '',
+  })),
   initial: 'starting',
   on: { 'container.statusUpdated': { actions: 'store container status' } },
   states: {
@@ -255,6 +265,7 @@ export const probeWorkerMachine = setup({
             target: 'idle',
             actions: ['advance ticker', 'report failure on container exit'],
           },
+          { guard: 'initial delay has not passed', target: 'idle', actions: 'advance ticker' },
           { target: 'probing', actions: 'advance ticker' },
         ],
       },

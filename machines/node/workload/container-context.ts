@@ -23,6 +23,8 @@ import {
   cancelTimer,
   type Effect,
   getAddressHost,
+  getMonotonicTime,
+  type HostClock,
   respond,
   send,
   setTimer,
@@ -69,7 +71,10 @@ export interface ContainerContext extends Omit<ContainerInput, 'behaviours' | 'v
   readonly loopDetector: ShellIdleLoopDetector
   /** The period of the script's idle loop, if one was detected. No timer is set while the script is in it. */
   readonly idleLoopMs: number | undefined
+  /** The wall-clock time of the start, or 0 before it. */
   readonly startedAt: number
+  /** The host's clock skew at the start. */
+  readonly startSkewMs: number
   readonly graceMs: number
   /** The usage last reported to the kubelet. Undefined if it has always been zero. */
   readonly usage: ContainerUsage | undefined
@@ -97,16 +102,17 @@ function rotateLog(log: readonly LogLine[]): readonly LogLine[] {
   return log.slice(-lineCount)
 }
 
-export function createContainerContext(containerInput: ContainerInput, at: number): ContainerContext {
+export function createContainerContext(containerInput: ContainerInput, clock: HostClock): ContainerContext {
   const { behaviours: _, volumes: __, ...input } = containerInput
   const files = createContainerFileSystem(containerInput)
   const program = resolveContainerProgram(containerInput, files)
   return {
     program,
-    shell: createShellState({ files, now: at, ...getProcessEnvironment({ program, ...input }) }),
+    shell: createShellState({ files, now: getMonotonicTime(clock), ...getProcessEnvironment({ program, ...input }) }),
     loopDetector: INITIAL_IDLE_LOOP_DETECTOR,
     idleLoopMs: undefined,
     startedAt: 0,
+    startSkewMs: 0,
     graceMs: 0,
     usage: undefined,
     execs: {},
@@ -135,9 +141,9 @@ export const getProcessEnvironment = ({
 })
 
 /** Starts the container's main process (PID 1). */
-export function startMainProcess(context: ContainerContext, at: number): ActionResult<ContainerContext> {
+export function startMainProcess(context: ContainerContext, clock: HostClock): ActionResult<ContainerContext> {
   const { program, shell } = context
-  const started = { ...context, startedAt: at }
+  const start = { startedAt: clock.at, startSkewMs: clock.skewMs }
   const notes = recordContainerSimulationGap(context.config, listStartupGaps(context))
   if (program.runs === 'script') {
     const { stdin = false, tty = false } = context.config
@@ -145,32 +151,38 @@ export function startMainProcess(context: ContainerContext, at: number): ActionR
       ...getProcessEnvironment(context),
       argv: program.argv,
       files: shell.files,
-      now: at,
+      now: getMonotonicTime(clock),
+      skewMs: clock.skewMs,
       terminal: stdin && tty,
     }
-    const [change, effects] = applyShellResult(started, startShell(mainProcess), at)
-    return [{ startedAt: at, ...change }, [effects, notes].flat()]
+    const [change, effects] = applyShellResult({ ...context, ...start }, startShell(mainProcess), clock)
+    return [{ ...start, ...change }, [effects, notes].flat()]
   }
   const exit = getProgramExit(program.behaviour)
   const timers = exit === undefined ? [] : [setTimer('life', exit.afterMs, { type: 'program.exited' })]
   const [files, changes] = program.writesUnknownFiles ? markContentUnknown(shell.files) : [shell.files, []]
-  return [
-    { startedAt: at, shell: { ...shell, files } },
-    [...timers, ...notes, ...reportVolumeChanges(context, { changes })],
-  ]
+  return [{ ...start, shell: { ...shell, files } }, [...timers, ...notes, ...reportVolumeChanges(context, { changes })]]
 }
 
 /** Creates the exit status of a container whose command runc cannot execute. */
-export function createStartErrorStatus({ program }: ContainerContext, at: number): ContainerExitStatus {
+export function createStartErrorStatus({ program }: ContainerContext, clock: HostClock): ContainerExitStatus {
   const message = `failed to create containerd task: failed to create shim task: OCI runtime create failed: runc create failed: ${formatRuncExecError(program.argv[0] ?? '')}`
-  return { startedAt: 0, finishedAt: at, exitCode: 128, reason: 'StartError', message, terminationMessage: '', log: [] }
+  return {
+    startedAt: 0,
+    finishedAt: clock.at,
+    exitCode: 128,
+    reason: 'StartError',
+    message,
+    terminationMessage: '',
+    log: [],
+  }
 }
 
 export function createExitStatus(
   context: ContainerContext,
   exitCode: number,
   oomKilled: boolean,
-  at: number,
+  clock: HostClock,
 ): ContainerExitStatus {
   const { config, shell, startedAt } = context
   const terminationLog =
@@ -178,12 +190,12 @@ export function createExitStatus(
     findMountedFile(shell, config.terminationMessagePath)
   return {
     startedAt,
-    finishedAt: at,
+    finishedAt: clock.at,
     exitCode,
     reason: oomKilled ? 'OOMKilled' : exitCode === 0 ? 'Completed' : 'Error',
     message: '',
     terminationMessage: terminationLog?.content ?? '',
-    log: getContainerLog(context, at),
+    log: getContainerLog(context, clock),
   }
 }
 
@@ -192,33 +204,46 @@ function findMountedFile({ files }: ShellState, path: string): { readonly conten
   return mount?.files.get(mount.subPath)
 }
 
-/** Returns the container's log up to time `at`. Log lines of an image behaviour are computed on demand. */
-export function getContainerLog({ log, program, startedAt }: ContainerContext, at: number): readonly LogLine[] {
+/** Returns the time since the container started, which clock skew does not change. */
+export const getContainerAgeMs = ({ startedAt, startSkewMs }: ContainerContext, clock: HostClock): number =>
+  getMonotonicTime(clock) - (startedAt - startSkewMs)
+
+/** Returns the container's log so far. Log lines of an image behaviour are computed on demand. */
+export function getContainerLog(
+  { log, program, startedAt, startSkewMs }: ContainerContext,
+  clock: HostClock,
+): readonly LogLine[] {
   const { logs } = program.behaviour
   if (program.runs !== 'behaviour' || logs === undefined || startedAt === 0) return log
   return logs
-    .filter(({ afterMs }) => startedAt + afterMs <= at)
+    .filter(({ afterMs }) => startedAt - startSkewMs + afterMs <= getMonotonicTime(clock))
     .map(({ afterMs, text, stream = 'stdout' }) => ({ at: startedAt + afterMs, stream, text }))
 }
 
 /** Resumes the script when its timer fires, and checks whether it has entered an idle loop. */
-export function resumeContainerScript(context: ContainerContext, at: number): ActionResult<ContainerContext> {
-  const [shell, result] = runShellUntil(context.shell, at)
+export function resumeContainerScript(context: ContainerContext, clock: HostClock): ActionResult<ContainerContext> {
+  const [shell, result] = runShellUntil(withSkew(context.shell, clock), getMonotonicTime(clock))
   const hadNoEffect = result.output.length + result.changes.length + result.finished.length === 0
   const [loopDetector, idleLoopMs] = detectShellIdleLoop(context.loopDetector, shell, hadNoEffect)
-  const [change, effects] = applyShellResult(context, [shell, result], at, idleLoopMs !== undefined)
+  const [change, effects] = applyShellResult(context, [shell, result], clock, idleLoopMs !== undefined)
   return [{ ...change, loopDetector, idleLoopMs }, effects]
 }
 
-/** Returns the shell's state at time `at`, fast-forwarding through an idle loop if necessary. */
-export const getCurrentShellState = ({ shell, idleLoopMs }: ContainerContext, at: number): ShellState =>
-  idleLoopMs === undefined ? shell : fastForwardShellIdleLoop(shell, at, idleLoopMs)
+const withSkew = (shell: ShellState, { skewMs }: HostClock): ShellState =>
+  shell.skewMs === skewMs ? shell : { ...shell, skewMs }
+
+/** Returns the shell's current state, fast-forwarding through an idle loop if necessary. */
+export const getCurrentShellState = ({ shell, idleLoopMs }: ContainerContext, clock: HostClock): ShellState =>
+  withSkew(
+    idleLoopMs === undefined ? shell : fastForwardShellIdleLoop(shell, getMonotonicTime(clock), idleLoopMs),
+    clock,
+  )
 
 /** Converts the result of a shell run into log lines, exec responses, volume changes, timers and an exit status. */
 export function applyShellResult(
   context: ContainerContext,
   [shell, result]: readonly [ShellState, ShellRunOutput],
-  at: number,
+  clock: HostClock,
   isIdleLoop = false,
 ): ActionResult<ContainerContext> {
   const { output, finished, prompted } = result
@@ -248,7 +273,9 @@ export function applyShellResult(
   const exitCode = isGroupKilled ? 137 : shell.exitCode
   // After a group kill, no process was left to write this run's output.
   const exit =
-    exitCode === undefined ? undefined : createExitStatus(isGroupKilled ? context : next, exitCode, shell.oomKilled, at)
+    exitCode === undefined
+      ? undefined
+      : createExitStatus(isGroupKilled ? context : next, exitCode, shell.oomKilled, clock)
   const [usageChange, usageReports] = shell.files === context.shell.files ? [{}, []] : updateContainerUsage(next)
   effects.push(...usageReports)
   const change = {
@@ -260,20 +287,24 @@ export function applyShellResult(
     loopDetector: INITIAL_IDLE_LOOP_DETECTOR,
     idleLoopMs: undefined,
   }
-  return [change, exit === undefined && !isIdleLoop ? [...effects, ...updateScriptTimer(context, shell, at)] : effects]
+  return [
+    change,
+    exit === undefined && !isIdleLoop ? [...effects, ...updateScriptTimer(context, shell, clock)] : effects,
+  ]
 }
 
 /** Sets or cancels the timer for the next sleeping process, if the wake-up time has changed. */
 function updateScriptTimer(
   { shell: previous, idleLoopMs }: ContainerContext,
   shell: ShellState,
-  at: number,
+  clock: HostClock,
 ): readonly Effect[] {
+  const now = getMonotonicTime(clock)
   const due = getNextShellWakeTime(shell)
   if (due === undefined) return getNextShellWakeTime(previous) === undefined ? [] : [cancelTimer('script')]
   const isSet =
-    due === getNextShellWakeTime(previous) && due > at && previous.processes.length > 0 && idleLoopMs === undefined
-  return isSet ? [] : [setTimer('script', due - at, { type: 'script.due' })]
+    due === getNextShellWakeTime(previous) && due > now && previous.processes.length > 0 && idleLoopMs === undefined
+  return isSet ? [] : [setTimer('script', due - now, { type: 'script.due' })]
 }
 
 /** Reports volume writes to the container runtime, because other containers may mount the same volumes. */
@@ -292,37 +323,41 @@ function reportVolumeChanges(
 export const signalContainer = (
   context: ContainerContext,
   name: SignalName,
-  at: number,
+  clock: HostClock,
 ): ActionResult<ContainerContext> =>
-  applyShellResult(context, signalMainProcess(getCurrentShellState(context, at), at, name), at)
+  applyShellResult(
+    context,
+    signalMainProcess(getCurrentShellState(context, clock), getMonotonicTime(clock), name),
+    clock,
+  )
 
 /** Applies another container's writes to a shared volume. */
 export function applyVolumeChange(
   context: ContainerContext,
   { volume, files }: VolumeChanged,
-  at: number,
+  clock: HostClock,
 ): ActionResult<ContainerContext> {
-  const shell = getCurrentShellState(context, at)
+  const shell = getCurrentShellState(context, clock)
   const fileSystem = files.reduce(
     (current, { path, file }) => withVolumeFile(current, { volume, path, file }),
     shell.files,
   )
-  return applyShellResult(context, runShellUntil({ ...shell, files: fileSystem }, at), at)
+  return applyShellResult(context, runShellUntil({ ...shell, files: fileSystem }, getMonotonicTime(clock)), clock)
 }
 
 /** Applies the kubelet's update of ConfigMap, Secret or downward API volumes. */
 export function refreshContainerMounts(
   context: ContainerContext,
   { mounts }: VolumeMountsRefreshed,
-  at: number,
+  clock: HostClock,
 ): ActionResult<ContainerContext> {
-  const shell = getCurrentShellState(context, at)
+  const shell = getCurrentShellState(context, clock)
   const renewed = new Map(mounts.map(toMountedVolume).map((mount) => [mount.path, mount] as const))
   const updatedMounts = shell.files.mounts.map((mount) => renewed.get(mount.path) ?? mount)
   return applyShellResult(
     context,
-    runShellUntil({ ...shell, files: { ...shell.files, mounts: updatedMounts } }, at),
-    at,
+    runShellUntil({ ...shell, files: { ...shell.files, mounts: updatedMounts } }, getMonotonicTime(clock)),
+    clock,
   )
 }
 

@@ -121,39 +121,39 @@ export const containerMachine = setup({
     'program ignores SIGTERM': when(({ program }) => program.behaviour.onTerm === 'ignored'),
   },
   actions: {
-    'start main process': updateWithEffects((context, _, { at }) => startMainProcess(context, at)),
-    'record StartError': update((context, _, { at }) => ({ exit: createStartErrorStatus(context, at) })),
+    'start main process': updateWithEffects((context, _, clock) => startMainProcess(context, clock)),
+    'record StartError': update((context, _, clock) => ({ exit: createStartErrorStatus(context, clock) })),
     'report container started': effect(({ id, runtime, startedAt }) =>
       send(runtime, { type: 'container.started', id, at: startedAt }),
     ),
     'report container exited': effect(reportExit),
-    'resume script': updateWithEffects((context, _, { at }) => resumeContainerScript(context, at)),
-    'record program exit': update((context, _, { at }) => {
+    'resume script': updateWithEffects((context, _, clock) => resumeContainerScript(context, clock)),
+    'record program exit': update((context, _, clock) => {
       const exits = getProgramExit(context.program.behaviour)
-      return { exit: createExitStatus(context, exits?.code ?? 0, exits?.oomKilled === true, at) }
+      return { exit: createExitStatus(context, exits?.code ?? 0, exits?.oomKilled === true, clock) }
     }),
-    'record OOM kill': update((context, _, { at }) => ({ exit: createExitStatus(context, 137, true, at) })),
+    'record OOM kill': update((context, _, clock) => ({ exit: createExitStatus(context, 137, true, clock) })),
     'report changed usage': updateWithEffects(updateContainerUsage),
     'repeat usage report': effect(reportContainerUsage),
     'store grace period': update('container.stop', (_, { graceMs }) => ({ graceMs })),
-    'send SIGTERM': updateWithEffects((context, _, { at }) =>
-      context.program.profile.onTerm === undefined ? signalContainer(context, 'TERM', at) : [{}, []],
+    'send SIGTERM': updateWithEffects((context, _, clock) =>
+      context.program.profile.onTerm === undefined ? signalContainer(context, 'TERM', clock) : [{}, []],
     ),
-    'record exit after SIGTERM': update((context, _, { at }) => {
+    'record exit after SIGTERM': update((context, _, clock) => {
       const { onTerm } = context.program.behaviour
-      return { exit: createExitStatus(context, onTerm === 'ignored' ? 137 : onTerm.code, false, at) }
+      return { exit: createExitStatus(context, onTerm === 'ignored' ? 137 : onTerm.code, false, clock) }
     }),
-    'send SIGKILL': update((context, _, { at }) => ({
-      exit: createExitStatus(context, 137, context.shell.oomKilled, at),
+    'send SIGKILL': update((context, _, clock) => ({
+      exit: createExitStatus(context, 137, context.shell.oomKilled, clock),
     })),
     'start exec': updateWithEffects('container.execute', (context, event, delivery) =>
-      execInContainer(context, toCaller(delivery), event, delivery),
+      execInContainer(context, toCaller(delivery), event, delivery, delivery.seed),
     ),
     'handle terminal input': updateWithEffects('container.input', (context, event, delivery) =>
-      handleTerminalInput(context, toCaller(delivery), event, delivery.at),
+      handleTerminalInput(context, toCaller(delivery), event, delivery),
     ),
-    'kill timed-out exec': updateWithEffects('exec.expired', (context, { pid, timeoutMs }, { at }) =>
-      handleExecTimeout(context, pid, timeoutMs, at),
+    'kill timed-out exec': updateWithEffects('exec.expired', (context, { pid, timeoutMs }, clock) =>
+      handleExecTimeout(context, pid, timeoutMs, clock),
     ),
     'reject exec': effect((_, __, { from, call }) =>
       respond(
@@ -163,13 +163,13 @@ export const containerMachine = setup({
       ),
     ),
     'respond to probe': updateWithEffects('probe.request', (context, probe, delivery) =>
-      handleContainerProbe(context, toCaller(delivery), probe, delivery.at),
+      handleContainerProbe(context, toCaller(delivery), probe, delivery),
     ),
     'refuse probe connection': effect('probe.request', (_, __, { from, call }) =>
       respond(from, call, PROBE_CONNECTION_REFUSED),
     ),
     'respond to HTTP request': updateWithEffects('http.request', (context, { port, path }, delivery) =>
-      handleContainerHttpRequest(context, toCaller(delivery), port, path, delivery.at),
+      handleContainerHttpRequest(context, toCaller(delivery), port, path, delivery),
     ),
     'refuse HTTP connection': effect('http.request', (_, __, { from, call }) =>
       respond(from, call, { type: 'http.response', status: 0, body: '' }),
@@ -180,11 +180,11 @@ export const containerMachine = setup({
     'pass packet on': effect('packet', (_, packet) => offerPacketToNextListener(packet)),
     'send delayed response': effect('response.due', sendDueResponse),
     'handle request result': updateWithEffects('request.finished', handleRequestResult),
-    'apply volume change': updateWithEffects('volume.changed', (context, event, { at }) =>
-      applyVolumeChange(context, event, at),
+    'apply volume change': updateWithEffects('volume.changed', (context, event, clock) =>
+      applyVolumeChange(context, event, clock),
     ),
-    'refresh mounts': updateWithEffects('mounts.renewed', (context, event, { at }) =>
-      refreshContainerMounts(context, event, at),
+    'refresh mounts': updateWithEffects('mounts.renewed', (context, event, clock) =>
+      refreshContainerMounts(context, event, clock),
     ),
     'respond with container status': effect((context, _, { from, call }) =>
       respond(from, call, createInspectResponse(context)),
@@ -195,12 +195,12 @@ export const containerMachine = setup({
     'respond to exit waiters': effect((context) =>
       Object.entries(context.exitWaiters).map(([from, call]) => respond(from, call, createInspectResponse(context))),
     ),
-    'respond with container log': effect((context, _, { from, call, at }) =>
-      respond(from, call, { type: 'log.response', lines: getContainerLog(context, at) }),
+    'respond with container log': effect((context, _, delivery) =>
+      respond(delivery.from, delivery.call, { type: 'log.response', lines: getContainerLog(context, delivery) }),
     ),
     'store log stream': update((_, __, { call }) => ({ logStream: call })),
-    'stream the log': effect((context, _, { at }) =>
-      pushWholeLog(context, context.exit?.log ?? getContainerLog(context, at), at),
+    'stream the log': effect((context, _, clock) =>
+      pushWholeLog(context, context.exit?.log ?? getContainerLog(context, clock), clock),
     ),
     'monitor runtime without live restore': effect(({ runtime, stopsWithRuntime }) =>
       stopsWithRuntime ? monitor(runtime) : [],
@@ -210,8 +210,8 @@ export const containerMachine = setup({
       openStream(unitActor.at(getAddressHost(self), program.role ?? ''), { type: 'unit.attach' }, 'unit'),
     ),
     'stop component': effect(({ program }) => (program.role === undefined ? [] : closeChannel('unit'))),
-    'record component exit': update('process.exited', (context, { exitCode }, { at }) => ({
-      exit: createExitStatus(context, exitCode, false, at),
+    'record component exit': update('process.exited', (context, { exitCode }, clock) => ({
+      exit: createExitStatus(context, exitCode, false, clock),
     })),
     'update resource limits': update('limits.changed', ({ config }, { resources }) => ({
       config: { ...config, resources },
@@ -221,7 +221,7 @@ export const containerMachine = setup({
 }).createMachine({
   id: 'container',
   description: 'The lifecycle of one container and the program that runs in it.',
-  context: initialContext((input: ContainerInput, { at }) => createContainerContext(input, at)),
+  context: initialContext((input: ContainerInput, clock) => createContainerContext(input, clock)),
   initial: 'created',
   on: {
     'limits.changed': { actions: 'update resource limits' },

@@ -2,12 +2,13 @@
 
 import type { CriErrorResponse, CriResponse } from '#protocol/cri'
 import type { ContainerExecRequest, ContainerTerminalInput } from '#protocol/workload'
-import { type ActionResult, deriveRandom, respond, setTimer } from '#runtime/contract'
+import { type ActionResult, deriveRandom, getMonotonicTime, type HostClock, respond, setTimer } from '#runtime/contract'
 import { recordContainerSimulationGap } from './assumptions.ts'
 import { getContainerHealth } from './behaviour.ts'
 import {
   applyShellResult,
   type ContainerContext,
+  getContainerAgeMs,
   getCurrentShellState,
   getProcessEnvironment,
   type PendingContainerCaller,
@@ -27,28 +28,29 @@ export function execInContainer(
   context: ContainerContext,
   caller: PendingContainerCaller,
   { command, timeoutMs, stdin = '', tty, isStdinOpen = false }: ContainerExecRequest,
-  { at, seed }: { readonly at: number; readonly seed: number },
+  clock: HostClock,
+  seed: number,
 ): ActionResult<ContainerContext> {
   if (!runsInShell(command, context.program.behaviour, context.shell.files, context.config.workingDir)) {
     const [name = ''] = command
-    const reply = simulateUnknownCommand(context, command, at, seed + caller.call)
+    const reply = simulateUnknownCommand(context, command, clock, seed + caller.call)
     const assumptions = reply.type === 'cri.failed' ? [] : [{ feature: classifyUnsimulatedProgram(name), detail: name }]
     return [
       {},
       [respond(caller.from, caller.call, reply), ...recordContainerSimulationGap(context.config, assumptions)],
     ]
   }
-  const [shell, result, pid] = startExecProcess(getCurrentShellState(context, at), at, {
+  const [shell, result, pid] = startExecProcess(getCurrentShellState(context, clock), getMonotonicTime(clock), {
     ...getProcessEnvironment(context),
     argv: command,
     isUserCommand: tty !== undefined,
-    assumedStatus: getAssumedExitCode(context, at),
+    assumedStatus: getAssumedExitCode(context, clock),
     stdin,
     terminal: tty === true,
     isStdinOpen,
   })
   const waiting = { ...context, execs: { ...context.execs, [pid]: caller } }
-  const [change, effects] = applyShellResult(waiting, [shell, result], at)
+  const [change, effects] = applyShellResult(waiting, [shell, result], clock)
   const hasResponded = [...result.finished, ...result.prompted].some((process) => process.pid === pid)
   const timer =
     timeoutMs > 0 && !hasResponded ? [setTimer(`exec ${pid}`, timeoutMs, { type: 'exec.expired', pid, timeoutMs })] : []
@@ -63,16 +65,19 @@ export function handleTerminalInput(
   context: ContainerContext,
   caller: PendingContainerCaller,
   { pid, text, interrupts = false }: ContainerTerminalInput,
-  at: number,
+  clock: HostClock,
 ): ActionResult<ContainerContext> {
-  const shell = getCurrentShellState(context, at)
+  const shell = getCurrentShellState(context, clock)
   if (!isProcessRunning(shell, pid))
     return [{}, respond(caller.from, caller.call, createCriError('NotFound', `no process ${pid}`))]
   if (!interrupts) {
-    const run = text === undefined ? closeTerminal(shell, at, pid) : sendTerminalInput(shell, at, pid, text)
-    return applyShellResult({ ...context, execs: { ...context.execs, [pid]: caller } }, run, at)
+    const run =
+      text === undefined
+        ? closeTerminal(shell, getMonotonicTime(clock), pid)
+        : sendTerminalInput(shell, getMonotonicTime(clock), pid, text)
+    return applyShellResult({ ...context, execs: { ...context.execs, [pid]: caller } }, run, clock)
   }
-  const [change, effects] = applyShellResult(context, interruptTerminal(shell, at, pid), at)
+  const [change, effects] = applyShellResult(context, interruptTerminal(shell, getMonotonicTime(clock), pid), clock)
   return [change, [effects, respond(caller.from, caller.call, EMPTY_EXEC_RESPONSE)].flat()]
 }
 const EMPTY_EXEC_RESPONSE: CriResponse = { type: 'cri.response', reply: { exitCode: 0, stdout: '', stderr: '' } }
@@ -81,11 +86,15 @@ export function handleExecTimeout(
   context: ContainerContext,
   pid: number,
   timeoutMs: number,
-  at: number,
+  clock: HostClock,
 ): ActionResult<ContainerContext> {
   const caller = context.execs[pid]
   if (caller === undefined) return [{}, []]
-  const [change, effects] = applyShellResult(context, killExecProcess(getCurrentShellState(context, at), at, pid), at)
+  const [change, effects] = applyShellResult(
+    context,
+    killExecProcess(getCurrentShellState(context, clock), getMonotonicTime(clock), pid),
+    clock,
+  )
   const { [pid]: _, ...execs } = context.execs
   const error = `failed to exec in container: timeout ${timeoutMs / 1_000}s exceeded: context deadline exceeded`
   return [
@@ -103,7 +112,7 @@ export const createCriError = (code: string, error: string): CriErrorResponse =>
 function simulateUnknownCommand(
   context: ContainerContext,
   command: readonly string[],
-  at: number,
+  clock: HostClock,
   seed: number,
 ): CriResponse | CriErrorResponse {
   if (!context.shell.hasOtherPrograms) {
@@ -111,9 +120,9 @@ function simulateUnknownCommand(
     const reason = `OCI runtime exec failed: exec failed: ${formatRuncExecError(command[0] ?? '')}`
     return createCriError('Unknown', `failed to exec in container: failed to start exec "${id}": ${reason}`)
   }
-  const exitCode = getAssumedExitCode(context, at)
+  const exitCode = getAssumedExitCode(context, clock)
   return { type: 'cri.response', reply: { exitCode, stdout: '', stderr: '' } }
 }
 
-const getAssumedExitCode = ({ program, startedAt }: ContainerContext, at: number): number =>
-  getContainerHealth(program.behaviour, at - startedAt) === 'healthy' ? 0 : 1
+const getAssumedExitCode = (context: ContainerContext, clock: HostClock): number =>
+  getContainerHealth(context.program.behaviour, getContainerAgeMs(context, clock)) === 'healthy' ? 0 : 1

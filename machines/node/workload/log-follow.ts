@@ -1,10 +1,11 @@
 /** Streams a container's log to the logging agent. */
 import type { ImageBehaviour, LogAppended, LogLine, LogResponse } from '#protocol/workload'
-import { type CallId, type Effect, pushToStream, setTimer } from '#runtime/contract'
+import { type CallId, type Effect, getMonotonicTime, type HostClock, pushToStream, setTimer } from '#runtime/contract'
 
 interface FollowedContainer {
   readonly logStream?: CallId<LogAppended | LogResponse> | undefined
   readonly startedAt: number
+  readonly startSkewMs: number
   readonly program: { readonly behaviour: ImageBehaviour }
 }
 /** The next line of the image behaviour's log is due. */
@@ -17,12 +18,15 @@ export const pushLogLines = ({ logStream }: FollowedContainer, lines: readonly L
 
 /** Sends the whole log. An image behaviour's lines are computed on demand, so a timer repeats this at the next one. */
 export function pushWholeLog(
-  { logStream, startedAt, program }: FollowedContainer,
+  { logStream, startedAt, startSkewMs, program }: FollowedContainer,
   lines: readonly LogLine[],
-  at: number,
+  clock: HostClock,
 ): readonly Effect[] {
   if (logStream === undefined || startedAt === 0) return []
-  const delays = (program.behaviour.logs ?? []).map(({ afterMs }) => startedAt + afterMs - at).filter((ms) => ms > 0)
+  const now = getMonotonicTime(clock)
+  const delays = (program.behaviour.logs ?? [])
+    .map(({ afterMs }) => startedAt - startSkewMs + afterMs - now)
+    .filter((ms) => ms > 0)
   const push = pushToStream(logStream, { type: 'log.response', lines })
   return delays.length === 0
     ? [push]

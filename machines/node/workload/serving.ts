@@ -19,6 +19,8 @@ import {
   type Effects,
   type EventDeliveryMetadata,
   getAddressHost,
+  getMonotonicTime,
+  type HostClock,
   respond,
   send,
   setTimer,
@@ -28,6 +30,7 @@ import { getContainerHealth, getServedHttpStatus, getTimeToHealthChangeMs } from
 import {
   applyShellResult,
   type ContainerContext,
+  getContainerAgeMs,
   getCurrentShellState,
   type PendingContainerCaller,
 } from './container-context.ts'
@@ -59,27 +62,31 @@ export function handleContainerProbe(
   context: ContainerContext,
   caller: PendingContainerCaller,
   probe: ProbeRequest,
-  at: number,
+  clock: HostClock,
 ): ActionResult<ContainerContext> {
   const canForward = context.network !== undefined && probe.kind !== 'grpc'
   if (canForward && !isOwnHost(context, probe.host)) return forwardProbe(context, caller, probe)
-  const [change, response, effects] = handleConnection(context, probe.port, probe.path ?? '/', at)
+  const [change, response, effects] = handleConnection(context, probe.port, probe.path ?? '/', clock)
   if (canForward && response === 'refused' && !ownsPort(context, probe.port)) {
     const [pending, request] = forwardProbe(context, caller, probe)
     return [{ ...change, ...pending }, [effects, request].flat()]
   }
   const reply = toProbeResponse(probe.kind, response)
   if (reply === undefined) return [change, effects]
-  return [change, [...effects, respond(caller.from, caller.call, withSteadyTime(context, reply, at))]]
+  return [change, [...effects, respond(caller.from, caller.call, withSteadyTime(context, reply, clock))]]
 }
 
 /** Keeps the time finite, for traces in JSON. */
 const MAX_STEADY_MS = 86_400_000
 
 /** A profile's response depends only on the container's age. A script's may change with anything that it does. */
-function withSteadyTime({ program, startedAt }: ContainerContext, reply: ProbeResponse, at: number): ProbeResponse {
+function withSteadyTime(context: ContainerContext, reply: ProbeResponse, clock: HostClock): ProbeResponse {
+  const { program } = context
   if (reply.error !== undefined || !isServedByProfile(program)) return reply
-  return { ...reply, steadyForMs: Math.min(getTimeToHealthChangeMs(program.behaviour, at - startedAt), MAX_STEADY_MS) }
+  return {
+    ...reply,
+    steadyForMs: Math.min(getTimeToHealthChangeMs(program.behaviour, getContainerAgeMs(context, clock)), MAX_STEADY_MS),
+  }
 }
 
 const isServedByProfile = ({ runs, profile }: ContainerContext['program']): boolean =>
@@ -116,11 +123,18 @@ function forwardProbe(
 export function handleRequestResult(
   context: ContainerContext,
   { result }: RequestFinished,
-  { from, at }: EventDeliveryMetadata,
+  delivery: EventDeliveryMetadata,
 ): ActionResult<ContainerContext> {
+  const { from } = delivery
   const wait = listNetworkWaits(context.shell).find(({ id }) => getClientAddress(context, id) === from)
-  if (wait !== undefined)
-    return applyShellResult(context, completeNetworkRequest(getCurrentShellState(context, at), at, wait.id, result), at)
+  if (wait !== undefined) {
+    const shell = getCurrentShellState(context, delivery)
+    return applyShellResult(
+      context,
+      completeNetworkRequest(shell, getMonotonicTime(delivery), wait.id, result),
+      delivery,
+    )
+  }
   const { [from]: caller, ...probes } = context.probes
   if (caller === undefined) return [{}, []]
   const { failure, status = 200, body = '', hops, ip } = result
@@ -177,13 +191,18 @@ const NEGLIGIBLE_REQUEST_MS = 1
 export function handleContainerPacket(
   context: ContainerContext,
   received: Packet,
-  { at, self }: EventDeliveryMetadata,
+  delivery: EventDeliveryMetadata,
 ): ActionResult<ContainerContext> {
   const { payload, port } = received
   if (payload.kind === 'dns' && context.program.role === 'coredns')
-    return [{}, send(corednsActor.at(getAddressHost(self)), received)]
+    return [{}, send(corednsActor.at(getAddressHost(delivery.self)), received)]
   if (payload.kind === 'dns') return [{}, offerPacketToNextListener(received)]
-  const [change, response, effects] = handleConnection(context, port, payload.kind === 'http' ? payload.path : '/', at)
+  const [change, response, effects] = handleConnection(
+    context,
+    port,
+    payload.kind === 'http' ? payload.path : '/',
+    delivery,
+  )
   return [change, [...effects, ...respondToPacket(context, received, response)]]
 }
 
@@ -230,9 +249,9 @@ export function handleContainerHttpRequest(
   caller: PendingContainerCaller,
   port: number,
   path: string,
-  at: number,
+  clock: HostClock,
 ): ActionResult<ContainerContext> {
-  const [change, response, effects] = handleConnection(context, port, path, at)
+  const [change, response, effects] = handleConnection(context, port, path, clock)
   if (response === 'no-response') return [change, effects]
   const reply: HttpResponse =
     response === 'refused'
@@ -248,27 +267,33 @@ function handleConnection(
   context: ContainerContext,
   port: number,
   path: string,
-  at: number,
+  clock: HostClock,
 ): readonly [Partial<ContainerContext>, ConnectionOutcome, readonly Effect[]] {
   const { profile, behaviour } = context.program
   const notes = recordContainerSimulationGap(context.config, listPortGaps(context, port))
   const isUnhealthy =
     (profile.readyAfterMs ?? profile.health) !== undefined &&
-    getContainerHealth(behaviour, at - context.startedAt) !== 'healthy'
-  if (isServedByProfile(context.program) || isUnhealthy) return [{}, respondByProfile(context, port, path, at), notes]
-  const [shell, result, served] = connectToShellPort(getCurrentShellState(context, at), at, port, path)
-  const [change, shellEffects] = applyShellResult(context, [shell, result], at)
+    getContainerHealth(behaviour, getContainerAgeMs(context, clock)) !== 'healthy'
+  if (isServedByProfile(context.program) || isUnhealthy)
+    return [{}, respondByProfile(context, port, path, clock), notes]
+  const [shell, result, served] = connectToShellPort(
+    getCurrentShellState(context, clock),
+    getMonotonicTime(clock),
+    port,
+    path,
+  )
+  const [change, shellEffects] = applyShellResult(context, [shell, result], clock)
   const effects = shellEffects as readonly Effect[]
   if (served === 'no-response') return [change, served, effects]
   if (served !== undefined) return [change, { ...served, isHealthy: true, isScripted: true }, effects]
   if (!shell.processes.some(isRunningUnsimulatedProgram)) return [change, 'refused', effects]
-  return [change, respondByProfile(context, port, path, at), [...effects, ...notes]]
+  return [change, respondByProfile(context, port, path, clock), [...effects, ...notes]]
 }
 
-function respondByProfile(context: ContainerContext, port: number, path: string, at: number): ConnectionOutcome {
-  const { program, startedAt } = context
+function respondByProfile(context: ContainerContext, port: number, path: string, clock: HostClock): ConnectionOutcome {
+  const { program } = context
   if (isSiblingPort(context, port)) return 'refused'
-  const health = getContainerHealth(program.behaviour, at - startedAt)
+  const health = getContainerHealth(program.behaviour, getContainerAgeMs(context, clock))
   const status = getServedHttpStatus(program.behaviour, port, path)
   if (health === 'connection-refused' || status === undefined) return 'refused'
   if (health === 'unresponsive') return 'no-response'

@@ -67,9 +67,11 @@ function toStimulus(
   const disk =
     before === undefined && process === to ? (system.internals.disks.get(to) ?? EMPTY_DISK).written : undefined
   const localCause = kind === 'timer' || kind === 'synced' ? `${kind}:${key}` : undefined
+  const host = getAddressHost(process)
+  const skewMs = system.internals.hosts.get(host)?.skewMs ?? 0
   return {
     event,
-    delivery: { self: to, at: system.clock(getAddressHost(process)), from, seed, call, channel, disk },
+    delivery: { self: to, at: system.clock(host), skewMs, from, seed, call, channel, disk },
     cause: kind === 'respond' || kind === 'push' ? `channel:${channel}` : localCause,
     staysOpen: kind === 'push',
   }

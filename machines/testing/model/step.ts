@@ -47,7 +47,16 @@ export interface ModelNode {
   readonly states: ReadonlySet<AnyStateNode>
 }
 
-const NO_DELIVERY: EventDeliveryMetadata = { self: '', at: 0, from: '', seed: 0, call: 0, channel: '', disk: undefined }
+const NO_DELIVERY: EventDeliveryMetadata = {
+  self: '',
+  at: 0,
+  skewMs: 0,
+  from: '',
+  seed: 0,
+  call: 0,
+  channel: '',
+  disk: undefined,
+}
 
 /** Applies an event to `parent`, or without a parent starts the machine with the event's `input`. Exceptions propagate. */
 export function stepMachine(machine: AnyStateMachine, parent: ModelNode | undefined, stimulus: Stimulus): ModelNode {

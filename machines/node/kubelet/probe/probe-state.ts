@@ -2,6 +2,7 @@
 import { parseTime } from '#base/time/time'
 import type { ProbeKind, ProbeResult, ProbeWorkerInput } from '#protocol/kubelet'
 import type { core } from '#protocol/objects'
+import { getMonotonicTime, type HostClock } from '#runtime/contract'
 import { parseContainerId } from '../status/container-statuses.ts'
 import { getProbePeriodMs } from './prober.ts'
 
@@ -16,11 +17,11 @@ export interface ProbeState {
   readonly consecutiveResults: number
   /** Whether probing is suspended until a new container starts, because this one is about to be killed. */
   readonly onHold: boolean
-  /** Time of the last probe tick, in ms since the epoch. */
+  /** Monotonic time of the last probe tick, in ms. */
   readonly tickedAt: number
   /** Whether an immediate probe was requested while another was in flight. */
   readonly rerunRequested: boolean
-  /** Until when the last probe's success is known to repeat, in ms since the epoch. */
+  /** Until when the last probe's success is known to repeat, in monotonic ms. */
   readonly steadyUntil: number
 }
 export const INITIAL_PROBE_STATE: Omit<ProbeState, 'tickedAt'> = {
@@ -72,31 +73,32 @@ export const getLastProbeTickTime = (tickedAt: number, probe: core.Probe, at: nu
  * Returns the time in ms until the last tick that is known to succeed. That tick is probed, so that a change is never
  * missed by the latency of a probe.
  */
-export function getDelayToLastSteadyTickMs(state: ProbeState, probe: core.Probe, at: number): number {
+export function getDelayToLastSteadyTickMs(state: ProbeState, probe: core.Probe, clock: HostClock): number {
   const periodMs = getProbePeriodMs(probe)
-  const nextMs = getDelayToNextProbeMs(state, probe, at)
-  return nextMs + Math.max(0, Math.floor((state.steadyUntil - at - nextMs) / periodMs)) * periodMs
+  const nextMs = getDelayToNextProbeMs(state, probe, clock)
+  return nextMs + Math.max(0, Math.floor((state.steadyUntil - getMonotonicTime(clock) - nextMs) / periodMs)) * periodMs
 }
 
 /** Whether further successes would change nothing, and at least one probe could be skipped. */
-export const isProbeSteady = (state: ProbeState, probe: core.Probe, at: number): boolean =>
+export const isProbeSteady = (state: ProbeState, probe: core.Probe, clock: HostClock): boolean =>
   state.reportedResult === 'success' &&
   state.consecutiveResults >= (probe.successThreshold ?? 1) &&
-  state.steadyUntil - at >= 2 * getProbePeriodMs(probe) &&
-  getDelayToNextProbeMs(state, probe, at) > 0
+  state.steadyUntil - getMonotonicTime(clock) >= 2 * getProbePeriodMs(probe) &&
+  getDelayToNextProbeMs(state, probe, clock) > 0
 
 /** Returns the time in ms until the next tick after `initialDelaySeconds`. A missed tick is due immediately. */
 export function getDelayToNextProbeMs(
   { tickedAt, containerStatus }: ProbeState,
   probe: core.Probe,
-  at: number,
+  clock: HostClock,
 ): number {
+  const at = getMonotonicTime(clock)
   const period = getProbePeriodMs(probe)
   const startedAt = parseTime(containerStatus?.state?.running?.startedAt ?? '')
-  // A ticker does not stall when the clock is set back.
-  let tick = Math.min(tickedAt, getLastProbeTickTime(tickedAt, probe, at)) + period
+  let tick = tickedAt + period
   const delay = (probe.initialDelaySeconds ?? 0) * 1_000
-  const earliestAt = containerStatus?.state?.running === undefined ? at : startedAt + delay
+  // The initial delay is measured on the wall clock. A skew can end at any time, so no tick is skipped during one.
+  const earliestAt = containerStatus?.state?.running === undefined || clock.skewMs !== 0 ? at : startedAt + delay
   if (tick < earliestAt) tick += Math.ceil((earliestAt - tick) / period) * period
   if (tick + period <= at) tick += Math.floor((at - tick) / period) * period
   return Math.max(0, tick - at)

@@ -8,6 +8,7 @@ import {
   type Effect,
   type EventDeliveryMetadata,
   getAddressHost,
+  getMonotonicTime,
   monitor,
   type Recipient,
   send,
@@ -52,8 +53,9 @@ function pickAddress(records: readonly DnsRecord[], requestId: number): string {
 export function startRequest(
   previous: Pick<Context, 'ip' | 'records' | 'resolvedAt' | 'connection' | 'peer'>,
   current: RequestStarted,
-  { at, from }: EventDeliveryMetadata,
+  delivery: EventDeliveryMetadata,
 ): Context {
+  const at = getMonotonicTime(delivery)
   const { connection, resolvedAt } = previous
   const { id, request } = current
   const records = connection !== 0 || at - resolvedAt < DNS_CACHE_MS ? previous.records : []
@@ -61,7 +63,7 @@ export function startRequest(
     connection !== 0 ? previous.ip : (resolveLocally(request.host, request.resolver) ?? pickAddress(records, id))
   const packetId = id * MAX_PACKETS_PER_REQUEST
   return {
-    owner: from,
+    owner: delivery.from,
     current,
     startedAt: at + (request.delayMs ?? 0),
     ip,
@@ -157,11 +159,8 @@ function describeFailure(context: Context): RequestFailure | undefined {
 }
 
 /** Reports what the last reply implies, and closes the connection unless it is kept alive. */
-export function finishRequest(
-  context: Context,
-  _: unknown,
-  { at, from }: EventDeliveryMetadata,
-): ActionResult<Context> {
+export function finishRequest(context: Context, _: unknown, delivery: EventDeliveryMetadata): ActionResult<Context> {
+  const { from } = delivery
   const { current, reply, ip, records } = context
   const failure = describeFailure(context)
   const response = reply?.outcome.kind === 'response' ? reply.outcome : undefined
@@ -170,7 +169,7 @@ export function finishRequest(
     ip,
     records,
     hops: records[0] === undefined ? path : [{ hop: 'dns', detail: `${records[0].name} → ${ip}` }, ...path],
-    durationMs: Math.round((at - context.startedAt) * 1_000) / 1_000,
+    durationMs: Math.round((getMonotonicTime(delivery) - context.startedAt) * 1_000) / 1_000,
     ...(response && { status: response.status, body: response.body, server: response.server }),
     ...(failure && { failure }),
     ...(context.apiStatus !== undefined && { status: context.apiStatus }),

@@ -7,6 +7,7 @@ import {
   call,
   closeChannel,
   createActionHelpers,
+  getMonotonicTime,
   initialContext,
   monitor,
   type PeerLostEvent,
@@ -92,7 +93,9 @@ export const networkClientMachine = setup({
     'close DNS socket': effect('packet.reply', (_, { packet }) => closeConnection(packet)),
     'try next search name': update(({ nameIndex }) => ({ nameIndex: nameIndex + 1 })),
     'count retry': update(({ retries }) => ({ retries: retries + 1 })),
-    'store DNS answer': update('packet.reply', (context, reply, { at }) => storeDnsAnswer(context, reply, at)),
+    'store DNS answer': update('packet.reply', (context, reply, clock) =>
+      storeDnsAnswer(context, reply, getMonotonicTime(clock)),
+    ),
     'send packet': updateWithEffects((context, _, { self }) => sendRequestPacket(context, self)),
     'store reply': update('packet.reply', (_, reply) => ({ reply })),
     'monitor server': updateWithEffects((_, __, { from }) => [{ peer: from }, monitor(from)]),

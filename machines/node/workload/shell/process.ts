@@ -153,8 +153,10 @@ export interface ContainerSimulationGap {
 }
 /** All processes of one container and their shared state. */
 export interface ShellState {
-  /** The time up to which the processes have run. */
+  /** The monotonic time up to which the processes have run. */
   readonly now: number
+  /** How far the wall clock is ahead of `now`. */
+  readonly skewMs: number
   readonly processes: readonly ShellProcess[]
   readonly files: ContainerFileSystem
   readonly hostname: string
@@ -177,6 +179,8 @@ export interface ShellState {
   /** The exit code of PID 1, once it has exited. */
   readonly exitCode: number | undefined
 }
+
+export const getWallClockTime = ({ now, skewMs }: ShellState): number => now + skewMs
 
 export interface ShellLogEntry {
   readonly at: number
@@ -279,7 +283,7 @@ export function forkProcess(
 
 export function writeToShellOutputSink(run: ShellRunContext, sink: ShellOutputSink, text: string): void {
   consumeShellStepBudgetForText(run, text.length)
-  if (sink.to === 'log') run.output.push({ at: run.now, stream: sink.stream, text })
+  if (sink.to === 'log') run.output.push({ at: getWallClockTime(run), stream: sink.stream, text })
   else if (sink.to === 'file') writeFile(run, sink.path, (previous) => `${previous}${text}`)
   else if (sink.to === 'collector') {
     const collector = findShellProcess(run, sink.pid)

@@ -36,6 +36,7 @@ export interface MainProcessOptions {
   readonly hasOtherPrograms: boolean
   readonly unknownProgram?: UnsimulatedProgramBehaviour
   readonly now: number
+  readonly skewMs?: number
   /** Whether the process has a terminal, which makes a shell interactive. */
   readonly terminal?: boolean
 }
@@ -52,9 +53,11 @@ export function createShellState({
   image = '',
   unknownProgram = {},
   now,
+  skewMs = 0,
 }: Omit<MainProcessOptions, 'argv' | 'terminal'>): ShellState {
   return {
     now,
+    skewMs,
     processes: [],
     files,
     hostname,

@@ -5,6 +5,7 @@ import type { ShellCommandInvocation } from './commands/command.ts'
 import { UnsupportedScriptError } from './limits.ts'
 import {
   findShellProcess,
+  getWallClockTime,
   type Mutable,
   type ProcessBlockReason,
   recordShellSimulationGap,
@@ -109,7 +110,7 @@ export function abandonUnsupportedShellScript(
   const notice = `sh: not simulated: ${message.slice(0, 200)}\n`
   const stream = root.terminal ? 'stdout' : 'stderr'
   if (root.isExec) root.collected = { ...root.collected, [stream]: root.collected[stream] + notice }
-  else run.output.push({ at: run.now, stream, text: notice })
+  else run.output.push({ at: getWallClockTime(run), stream, text: notice })
   root.pendingSignals = []
   if (root.frames[0]?.is === 'prompting') {
     root.frames = root.frames.filter(({ is }) => is === 'prompting' || is === 'restoring')

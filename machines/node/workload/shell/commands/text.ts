@@ -2,6 +2,7 @@
 
 import { formatRfc3339 } from '#base/time/time'
 import { checkShellLimit, UnsupportedScriptError } from '../limits.ts'
+import { getWallClockTime } from '../process.ts'
 import {
   getCommandFlags,
   getCommandOperands,
@@ -66,11 +67,12 @@ export const shellTextCommands: SimulatedPrograms = {
   date(invocation) {
     const { run } = invocation
     const format = getCommandOperands(invocation).find((each) => each.startsWith('+'))
-    const iso = formatRfc3339(run.now)
+    const now = getWallClockTime(run)
+    const iso = formatRfc3339(now)
     const [day = '', clock = ''] = iso.replace('Z', '').split('T')
     const fields: Readonly<Record<string, string>> = {
-      s: String(Math.floor(run.now / 1_000)),
-      N: String(Math.round((run.now % 1_000) * 1_000_000)).padStart(9, '0'),
+      s: String(Math.floor(now / 1_000)),
+      N: String(Math.round((now % 1_000) * 1_000_000)).padStart(9, '0'),
       F: day,
       T: clock,
       H: clock.slice(0, 2),

@@ -213,10 +213,13 @@ describe('a success that will repeat', () => {
   )
 })
 
-test('keeps probing when the clock is set back', () => {
-  const actor = startProbeWorker('liveness').on(statusEvent(containerStatus('a')))
-  const state = actor.context
-  expect(getDelayToNextProbeMs(state, { periodSeconds: 2 }, atSeconds(-0.5).at)).toBe(500)
+test('keeps ticking while the clock is before the start of the container, and then probes again', () => {
+  const setBack = (seconds: number) => ({ ...atSeconds(seconds - 600), skewMs: -600_000 })
+  const waiting = startProbeWorker('liveness').on(statusEvent(containerStatus('a')), setBack(0.5))
+  expect(getDelayToNextProbeMs(waiting.context, { periodSeconds: 2 }, setBack(0.5))).toBe(1_500)
+  const skipped = waiting.after('next probe tick', setBack(2))
+  expect([skipped.state, skipped.context.tickedAt]).toEqual(['waiting', atSeconds(2).at])
+  expect(skipped.after('next probe tick', { ...atSeconds(4), skewMs: 0 }).state).toBe('probing')
 })
 
 expectFullCoverage(probeWorkerMachine)

@@ -9,6 +9,7 @@ export const fromTwo: EventDeliveryMetadata = {
   self: MEMBER_1,
   from: MEMBER_2,
   at: START_TIME_MS,
+  skewMs: 0,
   seed: 1,
   call: 0,
   channel: '',

@@ -28,13 +28,19 @@ const runningSince = (startedAt: string) => ({
 
 test('probes at the first tick after the initial delay', () => {
   const running = createProbeState({ containerStatus: runningSince('1970-01-02T00:00:01Z') })
-  expect(getDelayToNextProbeMs(running, { periodSeconds: 2 }, START_TIME_MS + 500)).toBe(1_500)
-  expect(getDelayToNextProbeMs(running, { periodSeconds: 2, initialDelaySeconds: 8 }, START_TIME_MS + 500)).toBe(9_500)
+  expect(getDelayToNextProbeMs(running, { periodSeconds: 2 }, { at: START_TIME_MS + 500, skewMs: 0 })).toBe(1_500)
+  expect(
+    getDelayToNextProbeMs(
+      running,
+      { periodSeconds: 2, initialDelaySeconds: 8 },
+      { at: START_TIME_MS + 500, skewMs: 0 },
+    ),
+  ).toBe(9_500)
   expect(isWithinInitialProbeDelay(running, { initialDelaySeconds: 8 }, START_TIME_MS + 8_999)).toBe(true)
 })
 test('ticks missed during a probe cause one immediate probe', () => {
   const late = createProbeState({ containerStatus: runningSince('1970-01-02T00:00:00Z') })
-  expect(getDelayToNextProbeMs(late, { periodSeconds: 1 }, START_TIME_MS + 3_500)).toBe(0)
+  expect(getDelayToNextProbeMs(late, { periodSeconds: 1 }, { at: START_TIME_MS + 3_500, skewMs: 0 })).toBe(0)
   expect(getLastProbeTickTime(START_TIME_MS, { periodSeconds: 2 }, START_TIME_MS + 5_000)).toBe(START_TIME_MS + 4_000)
 })
 test('changes the reported result when the threshold is reached', () => {
