@@ -20,7 +20,7 @@ export default {
   disableSources: true,
   excludeExternals: true,
   excludeInternal: true,
-  maxTypeConversionDepth: 3,
+  maxTypeConversionDepth: 7,
   validation: false,
   treatWarningsAsErrors: true,
   hidePageHeader: true,

@@ -41,3 +41,9 @@ test('the API reference has a page per function, and names every parameter', () 
   const unnamed = pages.filter((page) => /_namedParameters/.test(readText(page)))
   expect(unnamed, 'name the destructured parameter with @param, and run npm run docs').toEqual([])
 })
+
+test('the API reference shows the cluster options in full, and no union as a row of ellipses', () => {
+  expect(readText('docs/reference/api/kube-orrery/interfaces/ClusterOptions.md')).not.toMatch(/[ <]\.\.\./)
+  const elided = listFiles('docs/reference/api').filter((page) => /\.\.\.\)? \\?\| \(?\.\.\./.test(readText(page)))
+  expect(elided, 'name the type, or raise maxTypeConversionDepth in typedoc.config.js').toEqual([])
+})

@@ -1,5 +1,5 @@
 /** Corrects TypeDoc's model of the public API before it is rendered. */
-import { Context, Converter, ReflectionKind } from 'typedoc'
+import { Context, Converter, PageEvent, ReflectionKind } from 'typedoc'
 
 /** @param {import('typedoc').Application} app */
 export function load(app) {
@@ -14,6 +14,10 @@ export function load(app) {
     for (const module of project.getReflectionsByKind(ReflectionKind.SomeModule))
       if (module.name.startsWith('kubernetes-types/')) project.removeReflection(module)
     for (const signature of project.getReflectionsByKind(ReflectionKind.SomeSignature)) nameParameters(signature)
+  })
+  // Some types exceed any `maxTypeConversionDepth`. One ellipsis is enough for a union whose members are all cut off.
+  app.renderer.on(PageEvent.END, (page) => {
+    page.contents = page.contents?.replaceAll(/\.\.\.(?: \\\| \.\.\.)+/g, '...')
   })
 }
 
