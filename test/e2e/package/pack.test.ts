@@ -137,6 +137,9 @@ test("the README's scenario detects a full outage", () => {
 
 test('the project of `orrery init` and every example in the README and guides type-check and run', () => {
   const guides = listGuides(installed)
+  // The examples of these pages are pasted into the project, which has no docs/examples.
+  for (const page of ['README.md', 'docs/cheat-sheet.md'])
+    expect(readFileSync(join(installed, page), 'utf8')).not.toContain("'docs/examples/")
   const examples = guides.flatMap((page) => {
     const name = basename(page, '.md')
     return extractExamples(join(installed, page), join(folder, 'examples', name)).map((file) => `./${name}/${file}`)
