@@ -7,10 +7,13 @@ process.stdout.on('error', (error: NodeJS.ErrnoException) => {
   if (error.code !== 'EPIPE') throw error
 })
 
-const requested = process.argv.slice(2).find((argument) => Object.hasOwn(COMMANDS, argument))
+const args = process.argv.slice(2)
+const requested = args.find((argument) => Object.hasOwn(COMMANDS, argument))
 const program = createProgram(await loadCommands((name) => name === requested))
+// Commander would answer `--help` before it looks at the command.
+const isCommandUnknown = args[0] !== 'help' && args[0]?.startsWith('-') === false
 // Without a command, this prints the help, the version or a usage error. None of them needs the simulator.
-if (requested === undefined) program.parse()
+if (requested === undefined) program.parse(isCommandUnknown ? args.slice(0, 1) : args, { from: 'user' })
 else await runCommand()
 
 /** Exit codes: 0 success, 1 failed check, 2 invalid input, 3 internal error. */

@@ -10,6 +10,7 @@ import {
 } from '@commander-js/extra-typings'
 import type { FeatureGates } from '#api/versions/features'
 import { DEFAULT_KUBERNETES_VERSION, KUBERNETES_VERSIONS } from '#api/versions/releases'
+import { cloudProviders } from '#cloud/provider/providers'
 import type { NodePool } from '#cluster/options/node-options'
 import { type ClusterOptions, clusterOptionsSchema } from '#cluster/options/schema'
 import { getNodesFromClusterDump } from '#cluster/topology/dump'
@@ -19,6 +20,7 @@ import { parseOptions } from '#runtime/options/parse'
 import { InvalidInputError } from './errors.ts'
 import { activateConfig, activeConfig, findDefaultConfigFile } from './input/config.ts'
 import { loadClusterDump, readTextFile } from './input/manifests.ts'
+import { withSuggestions } from './output/completion.ts'
 
 export function parseWholeNumberFlag(text: string): number {
   const value = Number(text)
@@ -81,7 +83,12 @@ export const addVersionFlags = <Args extends unknown[], Flags extends OptionValu
 const addClusterFlags = <Flags extends OptionValues>(command: Command<[], Flags>) =>
   addVersionFlags(command)
     .option('--nodes <n>', 'number of worker nodes', parseWholeNumberFlag)
-    .option('--cloud <provider>', 'run on a simulated cloud: aws, gcp or azure')
+    .addOption(
+      withSuggestions(
+        new Option('--cloud <provider>', 'run on a simulated cloud: aws, gcp or azure'),
+        Object.keys(cloudProviders),
+      ),
+    )
     .option('--zones <n>', 'number of zones to spread the nodes over', parseWholeNumberFlag)
     .option('--node-pool <name=size>', 'add a node pool; repeatable', parseNodePoolFlag)
     .option('--fake-nodes <n>', 'number of fake nodes managed by kwok', parseWholeNumberFlag)

@@ -1,7 +1,7 @@
 /** `orrery draw`: statecharts of machines and lifecycles, and timeline, sequence and architecture diagrams of runs. */
 
 import { extname, join } from 'node:path'
-import { type CommandUnknownOpts, Option } from '@commander-js/extra-typings'
+import { Argument, type CommandUnknownOpts, Option } from '@commander-js/extra-typings'
 import type { AnyStateMachine } from 'xstate'
 import { createCluster } from '#cluster/create'
 import {
@@ -33,6 +33,7 @@ import {
   rejectFlags,
   toClusterOptions,
 } from '../options.ts'
+import { withSuggestions } from '../output/completion.ts'
 import { writeImageFile, writeOutputFile } from '../output/files.ts'
 import { filterDocument, type OutputFormat } from '../output/filter.ts'
 import { renderLifecycleMachine } from '../output/lifecycle.ts'
@@ -60,9 +61,14 @@ const STATECHART_FLAGS = ['all', 'focus', 'depth', 'detail', 'overlay']
 
 const defineCommand = () =>
   createCommandWithClusterFlags('draw')
-    .argument(
-      '[inputs...]',
-      'a machine id (see orrery machines) or FILE.ts[#export]; for a run: manifests, a scenario or a recording',
+    .addArgument(
+      withSuggestions(
+        new Argument(
+          '[inputs...]',
+          'a machine id (see orrery machines) or FILE.ts[#export]; for a run: manifests, a scenario or a recording',
+        ),
+        machines.map(({ id }) => id),
+      ),
     )
     .addOption(
       new Option(

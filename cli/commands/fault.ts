@@ -1,10 +1,12 @@
 /** `orrery fault`: injects, lists and ends faults in the cluster of a running `orrery serve`. */
 
-import { Command } from '@commander-js/extra-typings'
+import { Argument, Command } from '@commander-js/extra-typings'
 import { type FaultCommandHelp, listDescribedFields, listFaultKindHelp, listShorthandHelp } from '#faults/commands'
 import { getFaultDefinition } from '#faults/kinds'
 import type { FaultState } from '#faults/schedule'
+import { createUnknownNameError } from '#faults/targets'
 import { InvalidInputError } from '../errors.ts'
+import { withSuggestions } from '../output/completion.ts'
 import { printLine } from '../output/terminal.ts'
 import type { FaultCommandResult } from '../serve/control-api.ts'
 import { postToControlApi, resolveKubeconfigPath } from '../serve/control-client.ts'
@@ -19,8 +21,11 @@ const formatHelp = (title: string, commands: readonly FaultCommandHelp[]): strin
   )
 
 export function faultCommand() {
+  const names = [...listFaultKindHelp(), ...LIST_COMMANDS, ...listShorthandHelp()]
+    .map(({ name }) => name)
+    .filter((name) => !name.includes(' '))
   const command = new Command('fault')
-    .argument('<fault>', 'a fault or a command, as listed below')
+    .addArgument(withSuggestions(new Argument('<fault>', 'a fault or a command, as listed below'), names))
     .argument('[targets...]', 'its arguments, and any field as name=value; for example: node-1 cp-1 oneWay=true')
     .addHelpText('after', () =>
       [
@@ -33,6 +38,7 @@ export function faultCommand() {
   for (const [field, description] of listDescribedFields())
     command.option(`--${field.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)} <value>`, description)
   return command.action(async (fault, targets, { kubeconfig, ...fields }) => {
+    if (!names.includes(fault)) throw createUnknownNameError('fault', fault, names, names.length)
     const args = [...targets, ...Object.entries(fields).map((entry) => entry.join('='))]
     printLine(await sendFault(resolveKubeconfigPath(kubeconfig), fault, args))
   })

@@ -1,14 +1,22 @@
 /** `orrery time`: shows or controls the clock of a running `orrery serve`. */
-import { Command } from '@commander-js/extra-typings'
+import { Argument, Command } from '@commander-js/extra-typings'
 import { InvalidInputError } from '../errors.ts'
 import { parseDurationFlag } from '../options.ts'
+import { withSuggestions } from '../output/completion.ts'
 import { formatVirtualTime, printLine } from '../output/terminal.ts'
 import type { TimeControlRequest, VirtualTimeStatus } from '../serve/control-api.ts'
 import { postToControlApi, resolveKubeconfigPath } from '../serve/control-client.ts'
 
 export const timeCommand = () =>
   new Command('time')
-    .argument('[action]', 'pause, resume, speed or advance')
+    .addArgument(
+      withSuggestions(new Argument('[action]', 'pause, resume, speed or advance'), [
+        'pause',
+        'resume',
+        'speed',
+        'advance',
+      ]),
+    )
     .argument('[value]', 'for speed: real, 10x, max, paused or lockstep; for advance: a duration')
     .option('--kubeconfig <file>', 'kubeconfig of the cluster (default: $KUBECONFIG, otherwise orrery.kubeconfig)')
     .action(async (action, value, { kubeconfig }) => {

@@ -1,8 +1,8 @@
 /**
  * Generates completion scripts from the command definitions. A script holds all its candidates, so completing starts
- * no process. Where there are no candidates, the shell completes file names.
+ * no process. Where no candidate matches, the shell completes file names.
  */
-import type { CommandUnknownOpts } from '@commander-js/extra-typings'
+import type { Argument, CommandUnknownOpts, Option } from '@commander-js/extra-typings'
 import { quotePosix, quotePowerShell } from './shell.ts'
 
 interface Candidate {
@@ -16,26 +16,46 @@ interface Candidate {
  */
 type CompletionTable = readonly (readonly [key: string, candidates: readonly Candidate[]])[]
 
+const suggestions = new WeakMap<Argument | Option, readonly string[]>()
+
+/** Sets the candidates of an argument or option that accepts other values too, or that is validated elsewhere. */
+export function withSuggestions<T extends Argument | Option>(target: T, words: readonly string[]): T {
+  suggestions.set(target, words)
+  return target
+}
+
 function buildTable(program: CommandUnknownOpts): CompletionTable {
   const help = program.createHelp()
-  const toCandidates = (words: readonly string[] = []) => words.map((word) => ({ word, description: '' }))
+  const toCandidates = (target: Argument | Option | undefined) =>
+    ((target && (suggestions.get(target) ?? target.argChoices)) ?? []).map((word) => ({ word, description: '' }))
   const listEntries = (command: CommandUnknownOpts, name: string): CompletionTable => {
     const flags = help
       .visibleOptions(command)
-      .flatMap(({ long, short, description, argChoices }) =>
-        [long, short].filter((word) => word !== undefined).map((word) => ({ word, description, argChoices })),
+      .flatMap((option) =>
+        [option.long, option.short]
+          .filter((word) => word !== undefined)
+          .map((word) => ({ word, description: option.description, option })),
       )
     const subcommands = help.visibleCommands(command).map((each) => ({
       word: each.name(),
       description: each.description(),
     }))
     return [
-      [`${name}:${name}`, [...subcommands, ...toCandidates(command.registeredArguments[0]?.argChoices)]],
+      [`${name}:${name}`, [...subcommands, ...toCandidates(command.registeredArguments[0])]],
       [`${name}:-`, flags],
-      ...flags.map(({ word, argChoices }) => [`${name}:${word}`, toCandidates(argChoices)] as const),
+      ...flags.map(({ word, option }) => [`${name}:${word}`, toCandidates(option)] as const),
+      // One value of a list can be followed by another.
+      ...command.options
+        .filter(({ variadic }) => variadic)
+        .flatMap((option) => toCandidates(option).map(({ word }, _, all) => [`${name}:${word}`, all] as const)),
     ]
   }
-  const entries = [...listEntries(program, ''), ...program.commands.flatMap((each) => listEntries(each, each.name()))]
+  const commands = program.commands.map((each) => ({ word: each.name(), description: each.description() }))
+  const entries = [
+    ['help:help', commands] as const,
+    ...listEntries(program, ''),
+    ...program.commands.flatMap((each) => listEntries(each, each.name())),
+  ]
   return entries.filter(([, candidates]) => candidates.length > 0)
 }
 
@@ -71,7 +91,7 @@ _orrery() {
   case $subcommand:$previous in
 ${cases.join('\n')}
   esac
-  if (($#candidates)); then _describe orrery candidates; else _files; fi
+  (($#candidates)) && _describe orrery candidates || _files
 }
 if [[ $funcstack[1] == _orrery ]]; then _orrery; else compdef _orrery orrery; fi`
 }
@@ -97,7 +117,7 @@ ${cases.join('\n')}
       return 1
   end
 end
-complete -c orrery -n '__orrery_candidates >/dev/null' -f -a '(__orrery_candidates)'`
+complete -c orrery -n '__orrery_candidates | string match -q -- (commandline -ct)"*"' -f -a '(__orrery_candidates)'`
 }
 
 function renderPowerShell(table: CompletionTable): string {

@@ -22,8 +22,9 @@ test('an invalid flag exits with 2 and describes the expected value', () => {
   })
 })
 
-test('an unknown command exits with 2', () => {
-  expect(orrery('rnu')).toMatchObject({ status: 2, stderr: expect.stringMatching(/^orrery: unknown command 'rnu'/) })
+test.for(['rnu', 'rnu --help'])('the unknown command in "%s" exits with 2', (line) => {
+  const stderr = expect.stringMatching(/^orrery: unknown command 'rnu'.*Did you mean run/s)
+  expect(orrery(...line.split(' '))).toMatchObject({ status: 2, stderr })
 })
 
 test('output has no colours without a TTY', () => {

@@ -18,6 +18,12 @@ const COMPLETIONS = {
   'orrery draw unit --theme ': 'auto dark light',
   'orrery draw --theme=d': 'dark',
   'orrery snapshot re': 'restore',
+  'orrery fault parti': 'partition',
+  'orrery time ': 'advance pause resume speed',
+  'orrery draw probe-w': 'probe-worker',
+  'orrery run --cloud ': 'aws azure gcp',
+  'orrery help ch': 'check',
+  'orrery check --faults crash pow': 'power',
   // Without candidates, the shell looks for files.
   'orrery check no-such-file': '',
 }
