@@ -41,10 +41,12 @@ export async function checkScenarios(
   await withJobRunner(flags, async (runner) => {
     for (const scenario of scenarios) {
       const setup = createScenarioSetup(scenario, overrides, strategy)
-      const outcome = applyStrictMode(await searchScenario(runner, scenario, setup, flags), flags)
+      const outcome = applyStrictMode(await searchScenario(runner, scenario, setup, flags, outcomes), flags)
       outcomes.push(outcome)
       if (flags.json !== true) printOutcome(outcome, toExitCode(outcome, runner))
       exitCodes.push(toExitCode(outcome, runner))
+      // What has ended this search early would end the next one too.
+      if (!outcome.complete) break
     }
   })
   if (flags.json === true) printJson(outcomes)
@@ -64,6 +66,7 @@ async function searchScenario(
   scenario: LoadedScenario,
   setup: ScenarioSetup,
   { report }: ScenarioCheckFlags,
+  earlier: readonly ScenarioOutcome[],
 ): Promise<ScenarioOutcome> {
   const { name } = scenario
   const batch = runner.open('search', setup, scenario)
@@ -88,7 +91,8 @@ async function searchScenario(
   const verdict = await search().catch((error: unknown) => {
     // An operator's runs take real time, so those before a timeout are worth keeping.
     const { exitCode, message } = describeError(error)
-    if (scenario.operatorCommand === undefined || finished.length === 0 || exitCode === EXIT_CODES.internal) throw error
+    const hasResults = finished.length > 0 || earlier.length > 0
+    if (scenario.operatorCommand === undefined || !hasResults || exitCode === EXIT_CODES.internal) throw error
     return message
   })
   if (verdict === undefined)

@@ -97,11 +97,14 @@ const LEASE_RENEWAL: ApiRequest = {
   user: { name: 'system:kube-controller-manager', groups: ['system:authenticated'] },
 }
 
+/** A leader tries every two seconds, and gives up after ten. */
+const RENEWAL_ATTEMPTS = 5
+
 /** Whether a fault would cost the controller manager its Lease, if it had one. */
 const wouldBlockRenewal = ({ status, fault }: FaultState): boolean =>
   status === 'active' &&
   (fault.kind === 'fail-request' || fault.kind === 'hold-request') &&
-  !('times' in fault && fault.times !== undefined) &&
+  !('times' in fault && Number(fault.times) < RENEWAL_ATTEMPTS) &&
   matchesRequest(fault, LEASE_RENEWAL)
 
 /** Finds out, during a wait, whether the stored status still follows the cluster. Call `update` as time passes. */

@@ -52,7 +52,7 @@ function restartWithStaleLists(context: FaultContext, user: string, revision: nu
   const duration = THAW_AFTER_RESTART_MS
   const watched = listWatchedResources(context.system, user)
   for (const resource of only === undefined ? new Set(watched) : [only]) {
-    const times = watched.filter((other) => other === resource).length
+    const times = Math.max(1, watched.filter((other) => other === resource).length)
     injectNested(context, { kind: 'stale-list', user, resource, revision, times, duration })
   }
   injectNested(context, { kind: 'hold-watch', user, resource: only, duration })

@@ -135,7 +135,10 @@ export const probeWorkerMachine = setup({
       (context) => context.rerunRequested && shouldProbeContainer(context, context.kind),
     ),
     'success will repeat': when(
-      (context, _, clock) => isProbeSteady(context, getProbeSpec(context), clock) && isProbingSameContainer(context),
+      (context, _, clock) =>
+        isProbeSteady(context, getProbeSpec(context), clock) &&
+        isProbingSameContainer(context) &&
+        !isWithinInitialProbeDelay(context, getProbeSpec(context), clock.at + 1),
     ),
     'same container is running': when('container.statusUpdated', (context, { status, deleting }) =>
       isProbingSameContainer({ ...context, containerStatus: status, deleting }),

@@ -11,7 +11,7 @@ const isContainer = (value: unknown): value is Readonly<Record<string, unknown>>
   typeof value === 'object' && value !== null
 
 /** The fields that identify the entries of a list, by precedence. */
-const LIST_KEYS = ['name', 'type', 'port', 'containerPort']
+const LIST_KEYS = ['name', 'type', 'port', 'containerPort', 'key', 'ip']
 
 const readListKeys = (entry: unknown): readonly unknown[] =>
   LIST_KEYS.map((key) => (isContainer(entry) ? getOwnProperty(entry, key) : undefined))
@@ -22,6 +22,7 @@ const readListKeys = (entry: unknown): readonly unknown[] =>
  */
 function sortKeyedList(field: string, value: unknown): unknown {
   if (!Array.isArray(value) || field === 'initContainers') return value
+  if (field === 'finalizers') return value.toSorted()
   const isKeyed = value.every((entry) => readListKeys(entry).some((key) => key !== undefined))
   return isKeyed ? value.toSorted((a, b) => compareAsJson([readListKeys(a), a], [readListKeys(b), b])) : value
 }
