@@ -14,7 +14,8 @@ const SLOW = [
   'test/architecture/static-analysis.test.ts',
   'test/unit/**/{search/convergence,search/systematic,tools/generate}/*.test.ts',
   'test/unit/**/{commands/check,check/systematic,fix/placement,output/verdict,etcd/faults,etcd/model-check}.test.ts',
-  'docs/examples/bugs/*.test.ts',
+  'test/unit/**/{model/random-paths,http/null-fields}.test.ts',
+  'docs/examples/{bugs,custom-controller}/*.test.ts',
 ]
 /** With the unit tests, these exercise every component. */
 const SAMPLES = [
@@ -25,7 +26,7 @@ const SAMPLES = [
 ]
 /** Tests that start servers or browsers get a process each, so that leaked resources are released. */
 const ISOLATED = [
-  'test/e2e/{inspector/inspector,kubectl/client-libraries}.test.ts',
+  'test/e2e/kubectl/client-libraries.test.ts',
   'test/unit/cli/commands/serve.test.ts',
 ]
 /** Tests that spy on a module's exports, which native modules do not allow. */
