@@ -25,10 +25,7 @@ const SAMPLES = [
   'test/e2e/cli/completeness.test.ts',
 ]
 /** Tests that start servers or browsers get a process each, so that leaked resources are released. */
-const ISOLATED = [
-  'test/e2e/kubectl/client-libraries.test.ts',
-  'test/unit/cli/commands/serve.test.ts',
-]
+const ISOLATED = ['test/e2e/kubectl/client-libraries.test.ts', 'test/unit/cli/commands/serve.test.ts']
 /** Tests that spy on a module's exports, which native modules do not allow. */
 const MOCKING = ['test/unit/**/handlers/recovery.test.ts']
 
