@@ -45,8 +45,6 @@ export async function checkScenarios(
       outcomes.push(outcome)
       if (flags.json !== true) printOutcome(outcome, toExitCode(outcome, runner))
       exitCodes.push(toExitCode(outcome, runner))
-      // What has ended this search early would end the next one too.
-      if (!outcome.complete) break
     }
   })
   if (flags.json === true) printJson(outcomes)
