@@ -96,7 +96,6 @@ const addClusterFlags = <Flags extends OptionValues>(command: Command<[], Flags>
     .option('--no-csi', 'do not simulate CSI drivers, to run your own provisioner or attacher')
     .option('--ingress', 'run an ingress controller')
     .option('--control-planes <n>', 'number of control plane nodes', parseWholeNumberFlag)
-    .option('--no-leader-elect', 'run the scheduler and controller managers of a single control plane without Leases')
     .option('--etcd <n>', 'number of etcd members: 1, 3 or 5', parseWholeNumberFlag)
     .option('--runtime <name>', 'container runtime: containerd (default), cri-o or docker')
     .option('--system-pods', 'run the control plane and add-ons as pods in kube-system (default for serve)')

@@ -2,10 +2,6 @@
 import * as v from 'valibot'
 import { closedObject } from '#base/schema'
 import { formatDuration } from '#base/time/duration'
-import { kubeControllerManagerActor } from '#client/leader-election/leader-elected-process'
-import { type FaultState, listScheduledFaults } from '#faults/schedule'
-import { matchesRequest } from '#faults/targets'
-import type { ApiRequest } from '#protocol/api'
 import type { ApiObject } from '#protocol/objects'
 import type { ActorSystem } from '#runtime/actor-system'
 import { type Duration, toMilliseconds } from '#runtime/options/duration'
@@ -88,41 +84,19 @@ export interface ObservedControlPlane {
 export const isFullWindow = (stableForMs: number | undefined): boolean =>
   (stableForMs ?? MIN_WINDOW_MS) >= MIN_WINDOW_MS
 
-const LEASE_RENEWAL: ApiRequest = {
-  type: 'api.request',
-  verb: 'update',
-  resource: 'leases.coordination.k8s.io',
-  namespace: 'kube-system',
-  name: 'kube-controller-manager',
-  user: { name: 'system:kube-controller-manager', groups: ['system:authenticated'] },
-}
-
-/** A leader tries every two seconds, and gives up after ten. */
-const RENEWAL_ATTEMPTS = 5
-
-/** Whether a fault would cost the controller manager its Lease, if it had one. */
-const wouldBlockRenewal = ({ status, fault }: FaultState): boolean =>
-  status === 'active' &&
-  (fault.kind === 'fail-request' || fault.kind === 'hold-request') &&
-  !('times' in fault && Number(fault.times) < RENEWAL_ATTEMPTS) &&
-  matchesRequest(fault, LEASE_RENEWAL)
-
 /** Finds out, during a wait, whether the stored status still follows the cluster. Call `update` as time passes. */
 export class StatusFreshness {
   /** Whether the control plane cannot write at present. */
   isStale = false
   /** A node that has stopped sending heartbeats but is still Ready. */
   silentNode: string | undefined
-  /** Whether the controller manager has stopped renewing its Lease or, without leader election, running. */
+  /** Whether the controller manager has stopped renewing its Lease. */
   isControllerManagerSilent = false
   /** Until then, the loss of a node may not have reached the status of its workloads. */
   nodeLossPendingUntilMs = -Infinity
   private readonly reader: ObjectReader
   private readonly clock: ClusterClock
   private readonly acceptsWrites: () => boolean
-  /** Undefined if the controller manager has a Lease, or if there is none. */
-  private readonly isControllerManagerRunning: (() => boolean) | undefined
-  private controllerManagerSeenAtMs = -Infinity
   private lastWriteMs = -Infinity
   private lastProbeMs = -Infinity
   private readonly samples: { readonly atMs: number; readonly revision: number }[] = []
@@ -131,12 +105,6 @@ export class StatusFreshness {
     this.reader = reader
     this.clock = clock
     this.acceptsWrites = () => acceptsWrites(system, options)
-    const manager = kubeControllerManagerActor.at('cp-1')
-    const isRunning = (): boolean =>
-      system.snapshot(manager) !== undefined &&
-      !system.internals.paused.has(manager) &&
-      !listScheduledFaults(system).some(wouldBlockRenewal)
-    this.isControllerManagerRunning = options.leaderElect || options.apiOnly ? undefined : isRunning
   }
 
   /**
@@ -161,7 +129,6 @@ export class StatusFreshness {
 
   private checkLeases(nowMs: number): void {
     this.samples.push({ atMs: nowMs, revision: this.reader.revision })
-    if (this.isControllerManagerRunning?.()) this.controllerManagerSeenAtMs = nowMs
     const earlier = this.samples.findLast(({ atMs }) => atMs <= nowMs - SILENT_NODE_MS)
     if (earlier === undefined) return
     const { reader } = this
@@ -169,10 +136,7 @@ export class StatusFreshness {
       Number(lease?.metadata.resourceVersion) <= earlier.revision
     const isSilent = (lease: ApiObject): boolean =>
       hasLapsed(lease) && isReady(reader.find('nodes', lease.metadata.name))
-    this.isControllerManagerSilent =
-      this.isControllerManagerRunning === undefined
-        ? hasLapsed(reader.find('leases', 'kube-controller-manager', 'kube-system'))
-        : this.controllerManagerSeenAtMs < earlier.atMs
+    this.isControllerManagerSilent = hasLapsed(reader.find('leases', 'kube-controller-manager', 'kube-system'))
     this.silentNode = reader.list('leases', 'kube-node-lease').find(isSilent)?.metadata.name
     if (this.silentNode !== undefined) this.nodeLossPendingUntilMs = nowMs + NODE_CHECK_INTERVAL_MS + STATUS_LAG_MS
   }

@@ -1,5 +1,5 @@
 /** The `faults-500` row: single-fault runs of the Website controller from docs/guides/your-own-controller.md. */
-import { type ClusterOptionsInput, type CustomObject, defineController, scenario } from '#machines/index'
+import { type CustomObject, defineController, scenario } from '#machines/index'
 import { runSearchJob, type SearchJob } from '#testing/search/search'
 import { createSystematicStrategy } from '#testing/search/systematic/explore-faults'
 
@@ -31,9 +31,8 @@ const websiteStarts = scenario('a Website starts', { nodes: 1, controllers: [con
 })
 
 /** Cycles through the single faults. Returns milliseconds of CPU time over all threads, which is the time on one core. */
-export function measureFaultRuns(runs: number, options: ClusterOptionsInput = {}): number {
-  const test = { ...websiteStarts, options: { ...websiteStarts.options, ...options } }
-  const strategy = createSystematicStrategy(test, { depth: 1 })
+export function measureFaultRuns(runs: number): number {
+  const strategy = createSystematicStrategy(websiteStarts, { depth: 1 })
   const jobs = strategy.planJobs(strategy.planJobs([]).map((job) => runSearchJob(strategy, job)))
   const start = process.cpuUsage()
   for (let i = 0; i < runs; i++) {

@@ -1,7 +1,6 @@
 /**
  * A leader-elected process such as kube-controller-manager or kube-scheduler. Some actors start with the process, the
  * rest when it becomes leader. On losing leadership it exits with code 1 and the init system restarts it.
- * With `--leader-elect=false`, all actors start with the process, and it keeps running without an API server.
  */
 import { setup } from 'xstate'
 import { generateUid } from '#api/meta/names'
@@ -28,8 +27,6 @@ import {
 export interface LeaderElectedProcessInput {
   /** Name of the Lease in kube-system. */
   readonly lease: string
-  /** The `--leader-elect` flag. Default true. */
-  readonly leaderElect?: boolean
   readonly apiserver: ApiServerAddress
   readonly user: UserInfo
   /** The recorder for the LeaderElection Event. It must be one of the `always` actors. */
@@ -51,7 +48,7 @@ export const cloudControllerManagerActor = defineActor<LeaderElectedProcessProto
 
 type LeadershipEvent = ProtocolEvent<LeaderElectedProcessProtocol>
 
-const { effect, when } = createActionHelpers<LeaderElectedProcessInput, LeadershipEvent, LeaderElectedProcessProtocol>()
+const { effect } = createActionHelpers<LeaderElectedProcessInput, LeadershipEvent, LeaderElectedProcessProtocol>()
 
 export const leaderElectedProcessMachine = setup({
   types: {
@@ -59,7 +56,6 @@ export const leaderElectedProcessMachine = setup({
     events: {} as LeadershipEvent,
     input: {} as LeaderElectedProcessInput,
   },
-  guards: { 'leader election is disabled': when(({ leaderElect }) => leaderElect === false) },
   actions: {
     'start always-on actors': effect(({ always }) => spawnAll(always)),
     'start leader elector': effect((context, _, { self, seed }) => {
@@ -79,11 +75,10 @@ export const leaderElectedProcessMachine = setup({
 }).createMachine({
   id: 'leading-process',
   context: initialContext((input: LeaderElectedProcessInput) => input),
-  entry: 'start always-on actors',
-  initial: 'starting',
+  entry: ['start always-on actors', 'start leader elector'],
+  initial: 'standby',
   states: {
-    starting: { always: [{ guard: 'leader election is disabled', target: 'leading' }, 'standby'] },
-    standby: { entry: 'start leader elector', on: { 'leadership.gained': 'leading' } },
+    standby: { on: { 'leadership.gained': 'leading' } },
     leading: { entry: 'start leader-only actors', on: { 'leadership.lost': 'exited' } },
     exited: { type: 'final' },
   },

@@ -29,7 +29,7 @@ const FULL_CLUSTER_OPTIONS = [
 const isSet = (value: unknown): boolean => [value].flat().some(Boolean)
 
 export function* findConflicts(options: ClusterOptions): Conflicts {
-  const { apiOnly, serviceCidr, ipvsScheduler, proxyMode, leaderElect, controlPlanes } = options
+  const { apiOnly, serviceCidr, ipvsScheduler, proxyMode } = options
   yield* findInvalidGates(options)
   yield* findDumpConflicts(options)
   yield* findCloudConflicts(options)
@@ -42,11 +42,6 @@ export function* findConflicts(options: ClusterOptions): Conflicts {
       yield [[name], 'an API-only cluster has no nodes or controllers; remove this option or apiOnly']
   if (!apiOnly && serviceCidr !== DEFAULT_APISERVER_FLAGS.serviceCidr)
     yield [['serviceCidr'], 'can be changed only with apiOnly']
-  if (!leaderElect && controlPlanes > 1)
-    yield [
-      ['leaderElect'],
-      `cannot be turned off with ${controlPlanes} control planes, whose controllers would all act at once`,
-    ]
   if (ipvsScheduler !== 'rr' && proxyMode !== 'ipvs')
     yield [['ipvsScheduler'], `has no effect in ${proxyMode} mode; set proxyMode to "ipvs"`]
 }

@@ -181,12 +181,6 @@ export const clusterOptionsSchema = closedObject({
   /** The number of hosts with an API server, scheduler and controller manager, named `cp-1` and so on. Default 1. */
   controlPlanes: v.optional(wholeNumber(1, 100), 1),
   /**
-   * The `--leader-elect` of the scheduler and the controller managers. If false, they renew no Lease, which makes long
-   * runs faster; they also act at once after a restart, and outlive an outage of the API server. False requires a single
-   * control plane. Default true.
-   */
-  leaderElect: v.optional(booleanSchema, true),
-  /**
    * The number of etcd members: 1, 3 or 5. Default: the largest of these that fits on the control plane hosts.
    *
    * Alternatively, the client URLs of an external etcd. The cluster is then returned at power-on, and the caller must

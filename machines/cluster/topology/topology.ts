@@ -12,7 +12,6 @@ import {
   kubeControllerManagerActor,
   kubeSchedulerActor,
   type LeaderElectedProcessInput,
-  type LeaderElectedProcessProtocol,
 } from '#client/leader-election/leader-elected-process'
 import { listSupportedCloudControllers } from '#cloud/cloud-controller-manager/index'
 import { CLOUD_CONTROL_ADDRESS } from '#cloud/provider/messages'
@@ -176,7 +175,12 @@ function createControlPlaneUnits(
       processes.apiserver(host, [...local, ...others]),
       STATIC_POD_RESTART_POLICY,
     ),
-    createLeaderElectedUnit(kubeSchedulerActor.at(host), processes.scheduler(host), options),
+    createHostServiceUnit(
+      kubeSchedulerActor.at(host),
+      'leading-process',
+      processes.scheduler(host),
+      STATIC_POD_RESTART_POLICY,
+    ),
     ...(options.metricsServer && METRICS_SERVER_ADDRESS === metricsServerActor.at(host)
       ? [
           createHostServiceUnit(
@@ -198,16 +202,14 @@ function createControlPlaneUnits(
         ]
       : []),
     ...createCloudControllerManagerUnits(host, options),
-    createLeaderElectedUnit(kubeControllerManagerActor.at(host), processes.controllerManager(host), options),
+    createHostServiceUnit(
+      kubeControllerManagerActor.at(host),
+      'leading-process',
+      processes.controllerManager(host),
+      STATIC_POD_RESTART_POLICY,
+    ),
   ]
 }
-
-const createLeaderElectedUnit = (
-  address: ActorAddress<LeaderElectedProcessProtocol>,
-  input: LeaderElectedProcessInput,
-  { leaderElect }: ClusterOptions,
-): HostUnitInput =>
-  createHostServiceUnit(address, 'leading-process', { ...input, leaderElect }, STATIC_POD_RESTART_POLICY)
 
 /** A cluster restored from a dump uses the dump's StorageClasses. */
 const needsDefaultStorageClass = (options: ClusterOptions): boolean =>
@@ -270,7 +272,9 @@ function createCloudControllerManagerUnits(host: string, options: ClusterOptions
   const provider = getCloudProvider(options)
   if (provider === undefined) return []
   const input = buildCloudControllerManagerInput(host, listSupportedCloudControllers(provider), options)
-  return [createLeaderElectedUnit(cloudControllerManagerActor.at(host), input, options)]
+  return [
+    createHostServiceUnit(cloudControllerManagerActor.at(host), 'leading-process', input, STATIC_POD_RESTART_POLICY),
+  ]
 }
 
 const ingressInstallerActor = defineActor<AddonInstallerProtocol>('ingress-installer')

@@ -48,9 +48,6 @@ export const awaitControllerManager = (writes: AwaitedWrites['writes']): Partial
   awaited: [{ program: CONTROLLER_MANAGER, writes }],
 })
 
-/** The longest backoff of a reflector, with its jitter. */
-const MAX_RECONNECT_MS = 60_000
-
 type ObjectOf<R> = R extends keyof ObjectTypeByResource ? ObjectTypeByResource[R] : ApiObject
 
 export class TraceMoment {
@@ -217,7 +214,6 @@ export class TraceMoment {
   /**
    * Explains why a control plane component does nothing: the faults of it or of the API since it last wrote. A leader
    * renews its Lease every few seconds, so this excludes the loss of a standby and includes a restart in progress.
-   * Without leader election it may have nothing to write, so a fault also stops counting once it has had time to recover.
    */
   blameControlPlane(program: string): Blocker | undefined {
     const programs = [program, 'kube-apiserver', 'etcd']
@@ -228,20 +224,8 @@ export class TraceMoment {
       .map(({ change }) => change)
       .filter(isUnanswered)
       .slice(-2)
-    const changes = active.length > 0 || this.hasRecovered(programs, latest.at(-1)) ? active : latest
+    const changes = active.length > 0 ? active : latest
     return changes.length === 0 ? undefined : { changes, notes: [] }
-  }
-
-  private hasRecovered(programs: readonly string[], lastFault: Change | undefined): boolean {
-    const running = this.trace.actors.filter(
-      ({ firstStep, stoppedAt }) => firstStep <= this.step && this.step < stoppedAt,
-    )
-    const runningSinceMs = (program: string): number => {
-      const actor = running.find(({ address, process }) => address === process && process.startsWith(`${program}/`))
-      return actor === undefined ? Infinity : this.trace.getTimeMs(actor.firstStep)
-    }
-    const sinceMs = Math.max(lastFault?.atMs ?? 0, ...programs.map(runningSinceMs))
-    return this.trace.getTimeMs(this.step) - sinceMs > MAX_RECONNECT_MS
   }
 
   findController(object: ApiObject): ApiObject | undefined {

@@ -142,7 +142,7 @@ function runGeneratedScenario(seed: number, options: ClusterOptionsInput = {}) {
 /**
  * Returns the number of probes that sleeping has saved.
  *
- * @throws {AssertionError} When sleeping probes change the timeline, or either shortcut changes the verdict.
+ * @throws {AssertionError} When sleeping probes change the timeline or the verdict.
  */
 export function assertShortcutsAgree(seed: number): number {
   const plain = runGeneratedScenario(seed, WITH_EVERY_PROBE)
@@ -150,7 +150,6 @@ export function assertShortcutsAgree(seed: number): number {
   assert.deepEqual(sleeping.timeline, plain.timeline)
   assert.notEqual(plain.timeline.length, 0)
   assert.deepEqual(sleeping.verdict, plain.verdict)
-  assert.deepEqual(runGeneratedScenario(seed, { leaderElect: false }).verdict, plain.verdict)
   return plain.probes - sleeping.probes
 }
 

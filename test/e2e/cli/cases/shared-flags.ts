@@ -54,7 +54,6 @@ const TOPOLOGY: FlagSet = {
     '--proxy-mode=ipvs': ({ rules }) => expect(rules).toContain('IP Virtual Server'),
     '--ipvs-scheduler=lc': ({ rules }) => expect(rules).toContain(':443 lc'),
     '--logging': runs('log-agent'),
-    '--no-leader-elect': (cluster) => expect(listActors(cluster, 'leader-elector')).toEqual([]),
     '--ingress': ({ services }) => expect(listNames(services)).toContain('ingress-nginx-controller'),
     '--scheduler-config=scheduler.yaml': ({ pods }) =>
       expect(pods.find(({ spec }) => spec.schedulerName === 'custom')?.spec.nodeName).toMatch(/^node-/),

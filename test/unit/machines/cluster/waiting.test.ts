@@ -15,7 +15,7 @@ function startWait() {
   let lastWriteMs = 0
   const clock = { findLastWriteMs: () => lastWriteMs }
   // No trial write is made with an external etcd.
-  const options = { etcd: { endpoints: [] }, leaderElect: true }
+  const options = { etcd: { endpoints: [] } }
   const freshness = new StatusFreshness({ reader, clock, options } as unknown as Cluster)
   freshness.update(0)
   const writeAt = (nowMs: number): void => {

@@ -29,13 +29,4 @@ test('starts its elector first and its leader-only actors after gaining leadersh
   expect(exited.done).toBe(true)
 })
 
-test('starts all its actors and no elector without leader election', () => {
-  const process = startMachine(leaderElectedProcessMachine, { ...input, leaderElect: false }, 'kube-scheduler/cp-1')
-  expect(process.effectsOfType('spawn').map(({ machine }) => machine)).toEqual([
-    'event-recorder',
-    'reflector',
-    'scheduler',
-  ])
-})
-
 expectFullCoverage(leaderElectedProcessMachine)

@@ -66,7 +66,6 @@ test.each([
   [profile({ serves: [{ port: 0 }] }), 'images[0].serves[0].port: expected a whole number from 1 to 65535'],
   [profile({ serves: [{ prot: 80 }] }), 'images[0].serves[0].port: is required, and "prot" is not a field'],
   [{ controlPlanes: 3, etcd: 2 }, 'etcd: expected 1, 3 or 5 members, or a list of client URLs, but got 2'],
-  [{ controlPlanes: 2, leaderElect: false }, 'leaderElect: cannot be turned off with 2 control planes'],
   [{ etcd: [] }, 'etcd: expected at least one client URL, but got an empty list'],
   [{ etcd: ['etcd:2379'] }, 'etcd[0]: expected a client URL such as http://127.0.0.1:2379, but got "etcd:2379"'],
   [{ controlPlanes: 1, etcd: 3 }, 'etcd: 3 members need as many control planes; there are 1'],
