@@ -51,8 +51,7 @@ export class ScenarioRunner {
     this.scenario = {
       ...loaded,
       options: { ...restoreConfigCode(defaults), ...loaded.options, ...overrides },
-      // The engine looks for assertions in the source of the body.
-      body: Object.assign(requireSynchronous(body), { toString: () => String(body) }),
+      body: requireSynchronous(body),
       setup: (cluster) => initialManifests && applyManifestInput(cluster, initialManifests),
       guard: (run, script) => {
         trackRunForCrashReport(() => this.record(run.cluster.recording))

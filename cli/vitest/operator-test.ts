@@ -18,7 +18,7 @@ import { listLifecycleScenarios } from '../operator/manifests.ts'
 import { commandSchema, type OperatorOptions, parseOperatorSettings } from '../operator/options.ts'
 import { withoutFailureReports } from './matchers.ts'
 import { assertVerdict } from './report.ts'
-import { countAssertions, withFilteredErrors } from './scenario-test.ts'
+import { withFilteredErrors } from './scenario-test.ts'
 
 /** The options of `operatorTest`. Without a scenario or a model, the custom resources are created, deleted and recreated. */
 export interface OperatorTestOptions<M extends AnyStateMachine = AnyStateMachine, S = unknown>
@@ -51,7 +51,7 @@ export function operatorTest<M extends AnyStateMachine, S>(input: OperatorTestOp
   const scripted = [...(scenario ? [scenario] : []), ...(model ? listPathScenarios(model) : [])]
   for (const each of scripted.length > 0 ? scripted : listLifecycleScenarios(initialManifests))
     test(each.name, { timeout: timeoutMs }, ({ task }) => {
-      const loaded = { file: task.file.filepath, ...each, guard: countAssertions, initialManifests, operatorCommand }
+      const loaded = { file: task.file.filepath, ...each, initialManifests, operatorCommand }
       return withFilteredErrors(() => assertOperator(loaded, { kind: 'systematic', options, operator }))
     })
 }

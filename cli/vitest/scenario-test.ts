@@ -1,5 +1,4 @@
-import { expect, onTestFailed, test } from 'vitest'
-import type { Scenario } from '#testing/scenario/scenario'
+import { onTestFailed, test } from 'vitest'
 import type { LoadedScenario } from '../input/load.ts'
 import { createScenarioTest, runScenarioTest, type ScenarioTest, type ScenarioTestOptions } from '../scenario-test.ts'
 import { filterTestErrors } from './filter.ts'
@@ -23,7 +22,7 @@ export const scenarioTest: ScenarioTest = createScenarioTest((scenario, options,
 
 /** Runs a scenario. @throws {Error} With the failure report, unless it passes. */
 export const assertScenario = (scenario: LoadedScenario, options: ScenarioTestOptions): Promise<void> =>
-  withFilteredErrors(() => runScenarioTest({ ...scenario, guard: countAssertions }, options, withoutFailureReports))
+  withFilteredErrors(() => runScenarioTest(scenario, options, withoutFailureReports))
 
 /** Keeps Secret values out of the errors of the running test. */
 export async function withFilteredErrors(body: () => Promise<void>): Promise<void> {
@@ -33,11 +32,4 @@ export async function withFilteredErrors(body: () => Promise<void>): Promise<voi
     onTestFailed(filterTestErrors)
     throw error
   }
-}
-
-/** Counts the calls of `expect` in functions outside the body, too. */
-export const countAssertions: NonNullable<Scenario['guard']> = (run, script) => {
-  const { assertionCalls } = expect.getState()
-  script()
-  if (expect.getState().assertionCalls > assertionCalls) run.countCheck('assertions')
 }

@@ -15,6 +15,7 @@ import { UsageError } from '#runtime/options/usage-error'
 import { checkEtcdHistory, createClusterHistoryRecorder } from '../etcd/consistency.ts'
 import { formatInvariantViolation, InvariantMonitor } from '../invariants/invariants.ts'
 import { findConvergenceBlockers } from '../invariants/settled.ts'
+import { AssertionCounter } from './assertions.ts'
 import { classifyError, isAuthoringError, isClusterError, RunEndedError } from './errors.ts'
 import { NameTracker, type NameUse } from './names.ts'
 import {
@@ -68,6 +69,8 @@ export function runTest(cluster: Cluster, script: (run: TestRun) => void, option
 /** One run. Use `runTest`, unless the script is asynchronous or is given step by step. */
 export class TestRun {
   readonly cluster: Cluster
+  /** @internal */
+  readonly assertions = new AssertionCounter()
   private readonly options: RunOptions
   protected readonly names: NameTracker
   private readonly generatedFaults: FaultHandle[] = []
@@ -109,6 +112,11 @@ export class TestRun {
   /** Whether a failure, or a reason why the run cannot be judged, has ended it. */
   get hasEnded(): boolean {
     return this.ending !== undefined
+  }
+
+  /** The number of calls so far of the context's `assert` and of vitest's `expect`, whether or not they held. */
+  get assertionCount(): number {
+    return this.assertions.count
   }
 
   /** Runs a part of the script, unless the run has ended. An exception ends the run. */

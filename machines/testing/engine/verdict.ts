@@ -117,7 +117,9 @@ export function judge(
 const NOTHING_CHECKED = createDiagnostic({
   kind: 'coverage',
   property: 'checks',
-  message: 'the test checks nothing. Add always, eventually, a wait or an assertion.',
+  message:
+    'the test checks nothing. Add always, eventually, a wait or an assertion. ' +
+    "The scenario's assert and vitest's expect are counted; node:assert is not.",
 })
 
 const measureCoverage = (results: readonly RunResult[]): Coverage => ({

@@ -8,6 +8,7 @@ import type { ResourceTypes } from '#cluster/queries/resource-types'
 import { resolveWait, type WaitOptions } from '#cluster/waiting'
 import type { LifecycleOptions } from '#inspection/lifecycle/observe'
 import type { ApiObject } from '#protocol/objects'
+import type { Assert } from '../engine/assertions.ts'
 import type { ClusterPredicate } from '../engine/properties.ts'
 import type { TestRun } from '../engine/run.ts'
 import { createConformsTo } from '../lifecycle/conforms-to.ts'
@@ -22,6 +23,8 @@ type ClusterMethodName = {
  */
 export interface ScenarioContext extends Pick<Cluster, ClusterMethodName | 'kubectl' | 'faults'> {
   readonly cluster: Cluster
+  /** Assertions that count as checks, as vitest's `expect` does. `node:assert` can fail a test, but is not counted. */
+  readonly assert: Assert
   /** Runs a kubectl command, retrying every five seconds for up to ten minutes while the API is unavailable. */
   withRetry<T>(command: () => T): T
   /**
@@ -72,6 +75,7 @@ export function createScenarioContext(run: TestRun): ScenarioContext {
   return {
     ...(Object.fromEntries(methods) as Pick<Cluster, ClusterMethodName>),
     cluster,
+    assert: run.assertions.assert,
     kubectl: cluster.kubectl,
     faults: cluster.faults,
     withRetry: (command) => retryWhileUnavailable(cluster, command),

@@ -29,7 +29,7 @@ export interface Scenario {
   readonly faultProfile?: Partial<FaultProfile>
   /** Runs before the body, and before any random fault. The CLI applies the manifests named beside a scenario here. */
   readonly setup?: (cluster: Cluster) => void
-  /** Surrounds each run. The CLI and vitest use it to catch what only Node.js can see, such as `process.exit`. */
+  /** Surrounds each run. The CLI and the test runners use it to catch what only Node.js can see, such as `process.exit`. */
   readonly guard?: (run: TestRun, script: () => void) => void
 }
 
@@ -132,19 +132,10 @@ function playScenario({ body, setup }: Scenario, run: TestRun, options: RunScena
   assertSynchronousResult(result, 'a scenario')
   if (result === false)
     throw new UsageError('the scenario returned false, which is not a check. Use always, eventually or an assertion.')
-  if (containsAssertion(body)) run.countCheck('assertions')
+  if (run.assertionCount > 0) run.countCheck('assertions')
   if (run.hasEnded) return
   run.close()
   after?.(run)
 }
 
 const startsAtRequest = (fault: Fault): boolean => getTrigger(fault) !== undefined
-
-const COMMENTS_AND_STRINGS = /\/\/.*|\/\*[\s\S]*?\*\/|(['"`])(?:\\[\s\S]|(?!\1)[^\\])*\1/g
-
-/**
- * An assertion that holds leaves no trace, so the source is the only evidence of one. The CLI's loader renames the
- * imports of node:assert/strict to `_strict`.
- */
-const containsAssertion = (body: ScenarioBody): boolean =>
-  /assert|\b(expect|throw|_strict)\b/i.test(String(body).replace(COMMENTS_AND_STRINGS, ''))

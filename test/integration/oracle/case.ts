@@ -74,14 +74,14 @@ export function formatScenarioModule(name: string, { seed, nodes, script }: Orac
     const statement = formatStep(step, getPropertyName(step, index))
     return 'isCaught' in step && step.isCaught ? `try { ${statement} } catch {}` : statement
   })
-  return `import assert from 'node:assert'
+  return `import { ok } from 'node:assert'
 
-const orThrow = (value) => { assert(value !== false); return value }
+const orThrow = (value) => { ok(value !== false); return value }
 
 export default {
   name: '${name}',
   options: { seed: ${seed}, nodes: ${nodes} },
-  body: ({ cluster, kubectl, faults, run, runUntil, always, eventually, sometimes }) => {
+  body: ({ assert, cluster, kubectl, faults, run, runUntil, always, eventually, sometimes }) => {
     ${lines.join(';\n    ')}
   },
 }

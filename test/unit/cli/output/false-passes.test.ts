@@ -99,11 +99,14 @@ test('run names the workloads that it did not check', async () => {
 })
 
 test('a scenario passes only if it checks something', async () => {
-  const idle = writeScenario('idle', 's.run(1) /* assert later */')
+  const idle = writeScenario('idle', 's.run(1); ok(1)')
   for (const result of [await check(idle), await runCliCommand(runCommand(), idle)])
-    expect(result).toMatchObject({ code: 2, out: expect.stringMatching(/checks nothing.*\nINCONCLUSIVE/) })
+    expect(result).toMatchObject({
+      code: 2,
+      out: expect.stringMatching(/checks nothing.*node:assert is not.*\nINCONCLUSIVE/),
+    })
   expect((await check(idle, '--linearizable')).out).toMatch(/PASS .*linearizable/)
-  expect((await check(writeScenario('inline', 's.runUntil(() => true); ok(1)'))).out).toMatch(
+  expect((await check(writeScenario('inline', 's.runUntil(() => true); s.assert(1)'))).out).toMatch(
     /PASS .*assertions, waits/,
   )
 })

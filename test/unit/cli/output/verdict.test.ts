@@ -71,7 +71,7 @@ test('--until waits for a StatefulSet in a namespace, whatever other workloads d
 })
 
 test('manifests passed with a scenario are applied', async () => {
-  const file = writeScenario('beside', "assert(s.cluster.deployment('web').object)")
+  const file = writeScenario('beside', "s.assert(s.cluster.deployment('web').object)")
   expect((await orrery('run', file)).code).toBe(1)
   expect((await orrery('run', web, file)).code).toBe(0)
   expect((await orrery('check', file, web, '--seeds=1')).code).toBe(0)

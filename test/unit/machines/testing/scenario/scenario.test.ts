@@ -54,11 +54,15 @@ test('a condition cannot be registered after the end, and ends with the run', ()
   expect(() => cluster.run('20s')).not.toThrow()
 })
 
+const requireStart = (s: ScenarioContext): void => s.assert(s.cluster.now > 0)
+
 test.each<[string, ScenarioBody, string[]]>([
   ['nothing', (s) => s.run('1s' /* assert later */), []],
   ['a wait', (s) => s.runUntil(() => true), ['waits']],
   ['a rollout', (s) => s.kubectl.rolloutStatus('deploy/web'), ['waits']],
   ['an assertion', (s) => expect(s.cluster.now).toBeGreaterThan(0), ['assertions']],
+  ['an assertion in a helper', requireStart, ['assertions']],
+  ['an assertion that is never reached', (s) => s.get('secrets').forEach((each) => expect(each).toBe(1)), []],
 ])('a scenario that checks %s says so', (_, body, checks) => {
   expect(runBody(body)).toMatchObject({ status: checks.length > 0 ? 'passed' : 'inconclusive', coverage: { checks } })
 })

@@ -1,0 +1,81 @@
+/** The assertions that a run can count. One that holds leaves no other trace. */
+import { deepEqual } from '#base/collections/equality'
+
+/**
+ * Assertions that count as checks in every test runner. They compare as `node:assert/strict` does, and throw an error
+ * named `AssertionError`. A `message` replaces the default one.
+ *
+ * @example
+ * assert.equal(deployment('web').availableReplicas, 3)
+ */
+export interface Assert {
+  /** Requires a truthy value. */
+  (value: unknown, message?: string): void
+  /** Requires a truthy value. */
+  ok(value: unknown, message?: string): void
+  /** Requires `Object.is(actual, expected)`. */
+  equal(actual: unknown, expected: unknown, message?: string): void
+  /** Requires `!Object.is(actual, expected)`. */
+  notEqual(actual: unknown, expected: unknown, message?: string): void
+  /** Requires the same JSON, in any key order. A Set or Map is compared as the list of its entries. */
+  deepEqual(actual: unknown, expected: unknown, message?: string): void
+  /** Requires a string that matches `pattern`. */
+  match(actual: string | undefined, pattern: RegExp, message?: string): void
+}
+
+/** Counts the calls of its own `assert` and of vitest's `expect` since it was created. */
+export class AssertionCounter {
+  readonly assert = createAssert(() => this.assertCalls++)
+  private assertCalls = 0
+  private readonly earlierExpectCalls = countExpectCalls()
+
+  get count(): number {
+    return this.assertCalls + countExpectCalls() - this.earlierExpectCalls
+  }
+}
+
+/** vitest publishes its `expect` under this key, so the library need not import it. */
+const VITEST_EXPECT = Symbol.for('expect-global')
+
+function countExpectCalls(): number {
+  const globals = globalThis as { readonly [VITEST_EXPECT]?: { getState(): { readonly assertionCalls: number } } }
+  return globals[VITEST_EXPECT]?.getState().assertionCalls ?? 0
+}
+
+function createAssert(onCall: () => void): Assert {
+  const compare = <Expected>(relation: string, holds: (actual: unknown, expected: Expected) => boolean) =>
+    function assertion(actual: unknown, expected: Expected, message?: string): void {
+      onCall()
+      if (!holds(actual, expected))
+        fail(message ?? `expected ${formatValue(actual)} to ${relation} ${formatValue(expected)}`, assertion)
+    }
+  function ok(value: unknown, message?: string): void {
+    onCall()
+    if (!value) fail(message ?? `expected ${formatValue(value)} to be truthy`, ok)
+  }
+  return Object.assign(ok, {
+    ok,
+    equal: compare('be', Object.is),
+    notEqual: compare('differ from', (actual, expected) => !Object.is(actual, expected)),
+    deepEqual: compare('equal', (actual, expected) => deepEqual(toJsonValue(actual), toJsonValue(expected))),
+    match: compare<RegExp>('match', (actual, pattern) => typeof actual === 'string' && actual.search(pattern) >= 0),
+  })
+}
+
+/** The stack starts at the caller of `assertion`, because its first line identifies the failure. */
+function fail(message: string, assertion: (...args: never) => void): never {
+  const error = Object.assign(new Error(message), { name: 'AssertionError' })
+  Error.captureStackTrace?.(error, assertion)
+  throw error
+}
+
+const isData = (value: unknown): boolean => typeof value === 'object' && !(value instanceof RegExp)
+
+const toJson = (value: unknown): string =>
+  JSON.stringify(value, (_, each) => (each instanceof Set || each instanceof Map ? [...each] : each))
+
+const toJsonValue = (value: unknown): unknown => (isData(value) ? JSON.parse(toJson(value)) : value)
+
+/** Values are never truncated, because only a whole Secret value can be redacted. */
+const formatValue = (value: unknown): string =>
+  isData(value) || typeof value === 'string' ? toJson(value) : String(value)
