@@ -13,7 +13,7 @@ import { hasTrueCondition } from '#cluster/queries/views'
 import { WORKLOAD_RESOURCES } from '#cluster/queries/workloads'
 import { DEFAULT_WITHIN } from '#cluster/waiting'
 import { listUnrenderedApplications } from '#manifests/applications'
-import { toMilliseconds } from '#runtime/options/duration'
+import { type Duration, formatSeconds, formatVirtualTime, toMilliseconds } from '#runtime/options/duration'
 import { RunEndedError } from '#testing/engine/errors'
 import { type FinishedRun, runTest, type TestRun } from '#testing/engine/run'
 import { judge, type Verdict } from '#testing/engine/verdict'
@@ -22,7 +22,7 @@ import { applyManifestInput } from './input/apply-manifests.ts'
 import { recordCluster } from './input/config.ts'
 import type { ManifestInput } from './input/manifests.ts'
 import { type ReadinessWaitFlags, type RunRecording, toRecordedFailure } from './input/recording-setup.ts'
-import { formatVirtualTime, pluralize } from './output/terminal.ts'
+import { pluralize } from './output/terminal.ts'
 
 /** A cluster is quiet when nothing but heartbeats was written for this long. */
 const QUIET_MS = 30_000
@@ -144,7 +144,7 @@ function awaitObject(run: TestRun, until: string, within: number, flags: Readine
     )
   if (!WORKLOAD_RESOURCES.includes(resourceInfo.name) || !/^(ready|available)$/i.test(condition)) {
     const isTrue = () => hasTrueCondition(cluster.object(kind, name, namespace), condition)
-    run.eventually(until, isTrue, { within: `${within / 1_000}s`, stableFor: stableFor ?? 0 })
+    run.eventually(until, isTrue, { within: formatSeconds(within) as Duration, stableFor: stableFor ?? 0 })
     run.awaitGoals()
     return undefined
   }

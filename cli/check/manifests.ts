@@ -1,6 +1,7 @@
 /** `orrery check MANIFESTS`: runs the experiments and writes the reports. */
 
 import { type CheckSettings, type ResolvedCheckSettings, resolveCheckSettings } from '#cluster/options/check-settings'
+import { type Duration, formatSeconds } from '#runtime/options/duration'
 import { coordinateCheck } from '#testing/check/coordinate'
 import { InvalidInputError } from '../errors.ts'
 import { activeConfig, getConfiguredProfile } from '../input/config.ts'
@@ -32,7 +33,7 @@ function resolveSettings(flags: ManifestCheckFlags): ResolvedCheckSettings {
     ...(failOn && { failOn }),
     ...(failOnExisting && { failOnExisting }),
     ...(maxFailedRequests !== undefined && { maxFailedRequests }),
-    ...(maxOutage !== undefined && { maxOutage: `${maxOutage / 1_000}s` }),
+    ...(maxOutage !== undefined && { maxOutage: formatSeconds(maxOutage) as Duration }),
     ...(timeout !== undefined && { timeout }),
     ...(verify === false && { verify }),
   })

@@ -3,6 +3,7 @@
 import { Command } from '@commander-js/extra-typings'
 import type { Cluster } from '#cluster/cluster'
 import { ClusterTimeline } from '#inspection/timeline'
+import { formatVirtualTime } from '#runtime/options/duration'
 import { explainVerdict } from '#testing/engine/explain'
 import { createDiagnostic, createRunResult, judge, type Verdict } from '#testing/engine/verdict'
 import { activateConfig } from '../input/config.ts'
@@ -15,7 +16,7 @@ import { applyStrictMode, createStrictModeOption, printSimulatorAssumptions } fr
 import { openTraceLog } from '../output/log.ts'
 import { assertSafeOutputs } from '../output/overwrite.ts'
 import { formatResourceTables } from '../output/tables.ts'
-import { colorize, formatVirtualTime, printJson, printLine } from '../output/terminal.ts'
+import { colorize, printJson, printLine } from '../output/terminal.ts'
 import { formatTimelineEntry } from '../output/timeline.ts'
 import { formatChecks, formatCodeArguments, formatVerdict, formatVerdictLines, getExitCode } from '../output/verdict.ts'
 

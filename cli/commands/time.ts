@@ -1,9 +1,10 @@
 /** `orrery time`: shows or controls the clock of a running `orrery serve`. */
 import { Argument, Command } from '@commander-js/extra-typings'
+import { formatVirtualTime } from '#runtime/options/duration'
 import { InvalidInputError } from '../errors.ts'
 import { parseDurationFlag } from '../options.ts'
 import { withSuggestions } from '../output/completion.ts'
-import { formatVirtualTime, printLine } from '../output/terminal.ts'
+import { printLine } from '../output/terminal.ts'
 import type { TimeControlRequest, VirtualTimeStatus } from '../serve/control-api.ts'
 import { postToControlApi, resolveKubeconfigPath } from '../serve/control-client.ts'
 

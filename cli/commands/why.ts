@@ -9,6 +9,7 @@ import { type CausalMessage, listCausalMessages } from '#inspection/explanations
 import { resolveObjectKey } from '#inspection/explanations/subject'
 import { traceRecording } from '#inspection/replay'
 import type { ClusterTrace } from '#inspection/trace'
+import { formatVirtualTime } from '#runtime/options/duration'
 import type { Recording } from '#runtime/record'
 import { getErrorMessage, InvalidInputError, trackRunForCrashReport } from '../errors.ts'
 import { applyManifestInput } from '../input/apply-manifests.ts'
@@ -27,7 +28,7 @@ import {
   toClusterOptions,
 } from '../options.ts'
 import { formatSchedulingExplanation } from '../output/scheduling-explanation.ts'
-import { colorize, formatVirtualTime, printErrorLine, printJson, printLine } from '../output/terminal.ts'
+import { colorize, printErrorLine, printJson, printLine } from '../output/terminal.ts'
 
 export const whyCommand = () =>
   createCommandWithClusterFlags('why')

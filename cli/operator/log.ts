@@ -1,5 +1,5 @@
 /** The output of an operator during one run, by virtual time. */
-import { formatVirtualTime } from '../output/terminal.ts'
+import { formatVirtualTime } from '#runtime/options/duration'
 
 const TAIL_LINES = 15
 const LINES_BEFORE_FAULT = 5

@@ -71,11 +71,4 @@ const BAR_WIDTH = 24
 export const formatProgressBar = (finished: number, total: number): string =>
   `${'█'.repeat((BAR_WIDTH * finished) / total).padEnd(BAR_WIDTH, '░')} ${finished}/${total}`
 
-/** Formats milliseconds as `2.300s` or `1m05.000s`. */
-export function formatVirtualTime(ms: number): string {
-  const minutes = Math.floor(ms / 60_000)
-  const seconds = ((ms % 60_000) / 1_000).toFixed(3)
-  return minutes === 0 ? `${seconds}s` : `${minutes}m${seconds.padStart(6, '0')}s`
-}
-
 export const pluralize = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`

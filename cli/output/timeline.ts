@@ -1,7 +1,8 @@
 /** Formats timeline entries for the terminal. */
 import type { TimelineEntry } from '#inspection/timeline'
+import { formatVirtualTime } from '#runtime/options/duration'
 import { toSingleLine } from './filter.ts'
-import { colorize, formatVirtualTime } from './terminal.ts'
+import { colorize } from './terminal.ts'
 
 const COLOURS = { command: 'cyan', fault: 'red', event: 'reset', warning: 'yellow', node: 'magenta' } as const
 

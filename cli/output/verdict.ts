@@ -3,6 +3,7 @@
 import { isBuiltInExperiment } from '#cluster/options/check-settings'
 import { describeFault, type Fault } from '#faults/kinds'
 import { formatExplanation } from '#inspection/explanations/format'
+import { formatVirtualTime } from '#runtime/options/duration'
 import type { Coverage, Diagnostic, Verdict } from '#testing/engine/verdict'
 import type { Counterexample } from '#testing/search/search'
 import { EXIT_CODES, INTERNAL_ERROR_ADVICE } from '../errors.ts'
@@ -11,7 +12,7 @@ import { isScenarioReference, type RunRecording, toRecordedFailure } from '../in
 import { encodeReplayToken } from '../input/token.ts'
 import { saveResultFile } from './results.ts'
 import { quoteForShell } from './shell.ts'
-import { colorize, formatVirtualTime, pluralize } from './terminal.ts'
+import { colorize, pluralize } from './terminal.ts'
 
 export function getExitCode({ status, failures }: Verdict): number {
   if (failures.some(({ kind }) => kind === 'internal')) return EXIT_CODES.internal

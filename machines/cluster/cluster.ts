@@ -23,7 +23,7 @@ import type { Address } from '#runtime/contract'
 import { formatStateValue } from '#runtime/inspect/state'
 import { trace$ } from '#runtime/inspect/trace'
 import { SynchronousObservable, withSynchronousErrors } from '#runtime/observable'
-import { type Duration, toMilliseconds } from '#runtime/options/duration'
+import { type Duration, formatMilliseconds, formatSeconds, toMilliseconds } from '#runtime/options/duration'
 import { UsageError } from '#runtime/options/usage-error'
 import { createRecording, type Recording } from '#runtime/record'
 import { rewindToTime } from '#runtime/rewind'
@@ -101,7 +101,7 @@ export class WaitTimeoutError extends Error {
     object?: string,
     isStale = false,
   ) {
-    const heading = `${summary} (seed ${cluster.system.seed}, at ${(cluster.now / 1_000).toFixed(1)}s)`
+    const heading = `${summary} (seed ${cluster.system.seed}, at ${formatSeconds(cluster.now, 1)})`
     super([heading, ...details].join('\n  '))
     this.summary = summary
     this.details = details
@@ -205,7 +205,7 @@ export class Cluster {
     const { origin = this.system } = this
     if (atMs < origin.now || atMs > this.now)
       throw new UsageError(
-        `rewind: ${atMs} ms is out of range; this run covers ${origin.now} ms to ${this.now} ms after power-on`,
+        `rewind: ${formatMilliseconds(atMs)} is out of range; this run covers ${formatMilliseconds(origin.now)} to ${formatMilliseconds(this.now)} after power-on`,
       )
     return this.withSystem(rewindToTime(origin, this.system, atMs))
   }
@@ -309,7 +309,7 @@ export class Cluster {
   /**
    * Advances virtual time.
    *
-   * @param duration Milliseconds or a Go duration such as `'10m'`.
+   * @param duration Milliseconds, or text such as `'10m'` or `'30d'`.
    */
   run(duration: Duration): void {
     this.clock.run(toMilliseconds(duration))
@@ -329,7 +329,7 @@ export class Cluster {
    * Advances virtual time until `condition` returns true, however briefly. It is evaluated at once, after every API
    * write and about every 50 ms. For a lasting state, use a scenario's `eventually`.
    *
-   * @param options.within Limit in virtual time: milliseconds or a Go duration. Default `'10m'`.
+   * @param options.within Limit in virtual time: milliseconds, or text such as `'90s'`. Default `'10m'`.
    * @throws {WaitTimeoutError} When the limit is reached; lists unready workloads and their latest Warning Events.
    * @throws {UsageError} When the condition is async or returns neither a boolean nor undefined.
    * @example

@@ -26,7 +26,7 @@ export interface RequestOptions {
   readonly namespace?: string
   /** The HTTP `Host` header. Default: the host of the URL. */
   readonly host?: string
-  /** The limit for each request, DNS included: milliseconds or a Go duration. Default `'1s'`. */
+  /** The limit for each request, DNS included: milliseconds, or text such as `'90s'`. Default `'1s'`. */
   readonly timeout?: Duration
 }
 export interface TrafficOptions extends RequestOptions {

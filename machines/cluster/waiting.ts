@@ -4,7 +4,7 @@ import { closedObject } from '#base/schema'
 import { formatDuration } from '#base/time/duration'
 import type { ApiObject } from '#protocol/objects'
 import type { ActorSystem } from '#runtime/actor-system'
-import { type Duration, toMilliseconds } from '#runtime/options/duration'
+import { type Duration, formatLongDuration, isLongDuration, toMilliseconds } from '#runtime/options/duration'
 import { durationSchema, parseOptions } from '#runtime/options/parse'
 import type { ClusterClock } from './clock.ts'
 import type { ClusterOptions } from './options/options.ts'
@@ -12,7 +12,7 @@ import type { ObjectReader } from './queries/object-reader.ts'
 import { isReady } from './queries/views.ts'
 import { acceptsWrites } from './queries/write-probe.ts'
 
-/** Durations are in virtual time: milliseconds or a Go duration. */
+/** Durations are in virtual time: milliseconds, or text such as `'90s'` or `'30d'`. */
 export interface WaitOptions {
   /** The limit for becoming true. The stability window may end later. Default `'10m'`. */
   readonly within?: Duration | undefined
@@ -38,7 +38,8 @@ const waitSchema = closedObject(waitEntries)
 /** The result may be parsed again, so it must not be in microseconds. */
 function addUnit(duration: Duration): Duration {
   const isInRange = typeof duration === 'number' && (duration === 0 || duration >= 1) && duration < Infinity
-  return isInRange ? (formatDuration(duration) as Duration) : duration
+  if (!isInRange) return duration
+  return (isLongDuration(duration) ? formatLongDuration(duration) : formatDuration(duration)) as Duration
 }
 
 export interface ResolvedWait {

@@ -6,7 +6,7 @@ import { LOAD_BALANCER_ADDRESS } from '#cluster/topology/topology'
 import { CLOUD_API_ADDRESS } from '#protocol/cloud'
 import type { ActorSystem } from '#runtime/actor-system'
 import { type Address, getAddressHost } from '#runtime/contract'
-import { type Duration, toMilliseconds } from '#runtime/options/duration'
+import { type Duration, formatMilliseconds, toMilliseconds } from '#runtime/options/duration'
 import { UsageError } from '#runtime/options/usage-error'
 import { assignClients, avoidFrozenApiServers, listReplicas, planRestartAgainst } from './kinds/caches.ts'
 import { planPowerLoss, toOffsetMs } from './kinds/hosts.ts'
@@ -30,7 +30,7 @@ export interface FaultNameListener {
 
 /**
  * Injects faults into a cluster. Processes are identified by address (`kubelet/node-2`) and hosts by name (`node-2`).
- * Durations are milliseconds or Go durations. See docs/guides/faults.md.
+ * Durations are milliseconds, or text such as `'90s'` or `'2d'`. See docs/guides/faults.md.
  *
  * The named methods are shorthands for `inject`, and throw the same errors. Those that repair, such as `heal`, end only
  * the script's faults: a target recovers when its last fault ends.
@@ -71,7 +71,7 @@ export class FaultInjector {
     const startMs = getStartMs(parsed, now) ?? now
     if (startMs < now)
       throw new UsageError(
-        `${parsed.kind}: start is ${startMs} ms after power-on, but it is already ${now} ms; for a delay, write start: { after: '10s' }`,
+        `${parsed.kind}: start is ${formatMilliseconds(startMs)} after power-on, but it is already ${formatMilliseconds(now)}; for a delay, write start: { after: '10s' }`,
       )
     const trigger = getTrigger(parsed)
     const start = trigger && { ...trigger, request: resolveResourceAlias(this.cluster, trigger.request) }

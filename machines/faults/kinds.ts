@@ -3,7 +3,7 @@
 import * as v from 'valibot'
 import { closedObject } from '#base/schema'
 import type { ClusterHosts } from '#cluster/topology/node-membership'
-import { type Duration, toMilliseconds } from '#runtime/options/duration'
+import { type Duration, formatMilliseconds, toMilliseconds } from '#runtime/options/duration'
 import { parseFaultFields, requireFaultKind } from '#runtime/options/faults'
 import { durationSchema } from '#runtime/options/parse'
 import { UsageError } from '#runtime/options/usage-error'
@@ -113,7 +113,7 @@ export function describeFault(fault: Fault): string {
   if ('times' in fault && fault.times !== undefined) parts.push(fault.times === 1 ? 'once' : `${fault.times} times`)
   if ('skip' in fault && fault.skip) parts.push(`after skipping ${fault.skip}`)
   if (fault.duration !== undefined && !definition.isInstant)
-    parts.push(`for ${Math.round(toMilliseconds(fault.duration))} ms`)
+    parts.push(`for ${formatMilliseconds(Math.round(toMilliseconds(fault.duration)))}`)
   const trigger = getTrigger(fault)
   if (trigger === undefined) return parts.join(' ')
   const { nth = 1, request, controller } = trigger

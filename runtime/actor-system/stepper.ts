@@ -4,6 +4,7 @@ import { isAssertionError } from '../assertion.ts'
 import type { Address, Effect } from '../contract.ts'
 import { DiskFullError } from '../disk.ts'
 import type { ActorSnapshot, MachineStepResult } from '../logic.ts'
+import { formatMilliseconds } from '../options/duration.ts'
 import { LimitExceededError } from '../options/usage-error.ts'
 import { ACTOR_START_EVENT, type ActorStepSnapshots, type TraceRecord, type TraceSink } from '../trace.ts'
 import { applyEffect } from './apply-effects.ts'
@@ -198,7 +199,7 @@ export class ActorStepper {
     const { now, cause, options } = this.state
     if (isAssertionError(error) || error instanceof LimitExceededError) this.deferred ??= { error }
     else if (!(error instanceof DiskFullError)) {
-      const location = `${item.to} (${logic.id}) at ${now} ms, delivery ${cause}, seed ${options.seed}`
+      const location = `${item.to} (${logic.id}) at ${formatMilliseconds(now)}, delivery ${cause}, seed ${options.seed}`
       const message = `${location} crashed on ${item.event.type} from ${item.from}: ${getErrorMessage(error)}`
       const failure = new MachineCrashedError(message, { cause: error, machine: logic.id })
       if (options.strict) throw failure

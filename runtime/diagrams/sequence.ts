@@ -1,4 +1,5 @@
 /** Renders messages between named lanes as a sequence diagram. */
+import { formatSeconds } from '../options/duration.ts'
 import { type DiagramTheme, type Point, renderArrow, renderRect, renderSvgDocument, renderText } from './svg.ts'
 import { LINE_HEIGHT_PX, measureText } from './text.ts'
 
@@ -30,7 +31,6 @@ const LANE_WIDTH_PX = 116
 const ROW_HEIGHT_PX = 28
 const TIME_COLUMN_PX = 76
 
-const formatSeconds = (ms: number): string => `${(ms / 1_000).toFixed(3)}s`
 const describeOmitted = (count: number): string => `${count} more rows; choose an object or a shorter time range`
 
 /** Breaks a lane's name after hyphens and slashes. */
@@ -106,7 +106,7 @@ export function renderSequenceSvg(
     ...messages.map((message, row) => {
       const y = getY(row)
       const laneXs = [message.from, message.to].map(getX)
-      const time = hasTimes && message.kind !== 'watch' ? [formatSeconds(message.atMs)] : []
+      const time = hasTimes && message.kind !== 'watch' ? [formatSeconds(message.atMs, 3)] : []
       return [
         `<g${message === current ? ` class="taken${message.from === message.to ? ' active' : ''}"` : ''} data-step="${message.step}">`,
         renderText(time, { x: 10, y: y - 13 }, 'muted'),
@@ -142,7 +142,7 @@ export function renderSequenceMermaid({ lanes, messages, omitted }: SequenceDiag
     'sequenceDiagram',
     ...lanes.map((lane, i) => `  participant p${i} as ${clean(lane)}`),
     ...messages.map((message) => {
-      const time = message.kind === 'watch' ? '' : `${formatSeconds(message.atMs)} `
+      const time = message.kind === 'watch' ? '' : `${formatSeconds(message.atMs, 3)} `
       const subject = message.subject === undefined ? '' : ` (${message.subject})`
       return `  ${formatEnds(message)}: ${time}${clean(message.label + subject)}`
     }),

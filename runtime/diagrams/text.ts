@@ -55,12 +55,13 @@ export function truncateText(text: string, widthPx: number, side: 'start' | 'end
   return ''
 }
 
-/** Formats a virtual time or a duration, such as `4.5s`, `1m24s` or `2h05m`. */
+/** Formats a virtual time or a duration, such as `4.5s`, `1m24s`, `2h05m` or `3d02h05m`. */
 export function formatShortTime(ms: number): string {
   const seconds = Math.round(ms / 1_000)
   const pad = (value: number): string => String(Math.floor(value) % 60).padStart(2, '0')
   if (seconds < 60) return `${Math.round(ms / 100) / 10}s`
-  return seconds < 3_600
-    ? `${Math.floor(seconds / 60)}m${pad(seconds)}s`
-    : `${Math.floor(seconds / 3_600)}h${pad(seconds / 60)}m`
+  if (seconds < 3_600) return `${Math.floor(seconds / 60)}m${pad(seconds)}s`
+  const hours = Math.floor(seconds / 3_600)
+  const prefix = hours < 24 ? hours : `${Math.floor(hours / 24)}d${pad(hours % 24)}`
+  return `${prefix}h${pad(seconds / 60)}m`
 }

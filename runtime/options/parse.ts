@@ -4,7 +4,7 @@ import { type Duration, isDuration, toMilliseconds } from './duration.ts'
 import { InvalidOptionsError } from './invalid-options-error.ts'
 import { expecting } from './schema.ts'
 
-/** Milliseconds or a Go duration, finite and not negative. */
+/** A `Duration` that is finite and not negative. */
 export const durationSchema: v.GenericSchema<Duration> = v.pipe(
   v.custom<Duration>(
     (value) => isDuration(value) && (typeof value === 'string' || (Number.isFinite(value) && value >= 0)),

@@ -5,9 +5,10 @@ import { formatTimerName } from '#inspection/labels'
 import { findLastAtMost } from '#inspection/trace'
 import { formatTransitionLabel, isWithinState } from '#runtime/diagrams/statechart/model'
 import { listFocusableStates } from '#runtime/diagrams/statechart/view'
+import { formatVirtualTime } from '#runtime/options/duration'
 import { FieldDiff } from './field-diff.tsx'
 import { usePaging } from './paged.tsx'
-import { formatTime, type PanelProps } from './state.ts'
+import { type PanelProps } from './state.ts'
 import { StatechartView } from './statechart-view.tsx'
 
 const MESSAGE_COUNT = 20
@@ -46,9 +47,11 @@ export function ActorPanel(props: PanelProps) {
     <>
       <div class="toolbar">
         <b class="clip">{actor.address}</b>
-        {step < actor.firstStep && <span class="badge">starts at {formatTime(trace.getTimeMs(actor.firstStep))}</span>}
+        {step < actor.firstStep && (
+          <span class="badge">starts at {formatVirtualTime(trace.getTimeMs(actor.firstStep))}</span>
+        )}
         {step >= actor.stoppedAt && (
-          <span class="badge bad">stopped at {formatTime(trace.getTimeMs(actor.stoppedAt))}</span>
+          <span class="badge bad">stopped at {formatVirtualTime(trace.getTimeMs(actor.stoppedAt))}</span>
         )}
         <button disabled={previous === undefined} onClick={() => select({ step: String(previous) })}>
           Previous transition
@@ -106,7 +109,7 @@ function ActorDetails({ trace, step, select, id }: PanelProps & { id: number }) 
       {step < (trace.actors[id]?.stoppedAt ?? 0) && timers.length > 0 ? (
         timers.map(({ key, dueMs }) => (
           <div class="wrap">
-            {formatTimerName(key)} <span class="muted">in {formatTime(dueMs - trace.getTimeMs(step))}</span>
+            {formatTimerName(key)} <span class="muted">in {formatVirtualTime(dueMs - trace.getTimeMs(step))}</span>
           </div>
         ))
       ) : (
@@ -117,7 +120,7 @@ function ActorDetails({ trace, step, select, id }: PanelProps & { id: number }) 
       <h2>Messages</h2>
       {messages.map(({ step: message, atMs, label, actor, sender }) => (
         <button key={message} class="row" onClick={() => select({ why: String(message) })}>
-          <time>{formatTime(atMs)}</time>
+          <time>{formatVirtualTime(atMs)}</time>
           <span class="wrap">
             {label}{' '}
             {actor !== sender && sender >= 0 && (

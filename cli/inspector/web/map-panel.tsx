@@ -5,9 +5,10 @@ import { shortenAddress } from '#inspection/labels'
 import { isWithinState, type Statechart, type StatechartTransition } from '#runtime/diagrams/statechart/model'
 import { isDrawnWhole } from '#runtime/diagrams/statechart/outline'
 import { listFocusableStates } from '#runtime/diagrams/statechart/view'
+import { formatVirtualTime } from '#runtime/options/duration'
 import { ClusterMap, SimulationMap } from './cluster-map.tsx'
 import { FlowOverlay } from './flow-overlay.tsx'
-import { findCurrentChange, formatTime, isByMessage, type PanelProps, showActor } from './state.ts'
+import { findCurrentChange, isByMessage, type PanelProps, showActor } from './state.ts'
 import { StatechartView } from './statechart-view.tsx'
 
 const MAX_LISTED_TRANSITIONS = 4
@@ -27,7 +28,7 @@ export function MapPanel(props: PanelProps) {
     <>
       <section class="column map-panel" aria-label="Map">
         <div class="caption">
-          {flow && <time>{formatTime(flow.atMs)}</time>}
+          {flow && <time>{formatVirtualTime(flow.atMs)}</time>}
           <span class={flow?.isFailure ? 'bad' : ''} title={flow?.sentence}>
             {flow?.sentence ?? 'Nothing has changed yet.'}
           </span>

@@ -5,9 +5,10 @@ import { listFieldChanges } from '#inspection/field-changes'
 import { parseRevision } from '#inspection/objects'
 import { buildOwnershipTree, type OwnershipNode, summarizeObject } from '#inspection/ownership'
 import { findLastAtMost, type ObjectRevision } from '#inspection/trace'
+import { formatVirtualTime } from '#runtime/options/duration'
 import { FieldDiff } from './field-diff.tsx'
 import { usePaging } from './paged.tsx'
-import { formatTime, type PanelProps } from './state.ts'
+import { type PanelProps } from './state.ts'
 
 /** The objects by namespace and owner, and the revisions of the selected object. */
 export function ObjectsPanel(props: PanelProps) {
@@ -139,7 +140,7 @@ function ObjectHistory(props: PanelProps & { object: string; revisions: readonly
             aria-current={revision === revisions[index]}
             onClick={() => select({ step: String(revision.step), why: String(revision.step) })}
           >
-            <time>{formatTime(trace.getTimeMs(revision.step))}</time>
+            <time>{formatVirtualTime(trace.getTimeMs(revision.step))}</time>
             <span class="clip">{changes.get(revision)?.label ?? 'before the trace'}</span>
             <span class="muted">{changes.get(revision)?.component}</span>
           </button>

@@ -3,7 +3,8 @@ import { listChanges } from '#inspection/changes/changes'
 import { shortenAddress } from '#inspection/labels'
 import { listStoryMarkers } from '#inspection/timeline-diagram'
 import { type ClusterTrace, findLastAtMost } from '#inspection/trace'
-import { formatTime, isByMessage, type PanelProps } from './state.ts'
+import { formatVirtualTime } from '#runtime/options/duration'
+import { isByMessage, type PanelProps } from './state.ts'
 
 const RATES_PER_SECOND = [0.5, 1, 2, 5, 20, 60]
 const SLIDER_MARKS = new Set(['command', 'fault', 'failure'])
@@ -106,7 +107,7 @@ export function Playback({ isLive, ...props }: PanelProps & { isLive: boolean })
           <option value={option}>{option}/s</option>
         ))}
       </select>
-      <b role="timer">{formatTime(trace.getTimeMs(step))}</b>
+      <b role="timer">{formatVirtualTime(trace.getTimeMs(step))}</b>
       <div class="scrubber">
         <output class="clip" title={text}>
           {text}
@@ -117,7 +118,7 @@ export function Playback({ isLive, ...props }: PanelProps & { isLive: boolean })
         <input
           type="range"
           aria-label="Position"
-          aria-valuetext={formatTime(trace.getTimeMs(step))}
+          aria-valuetext={formatVirtualTime(trace.getTimeMs(step))}
           max={toPosition(last)}
           value={position}
           onInput={(event) => moveTo(Number(event.currentTarget.value))}

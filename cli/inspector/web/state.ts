@@ -65,10 +65,3 @@ export const VERDICT_LABELS = { passed: 'PASS', failed: 'FAIL', inconclusive: 'I
 
 export const showActor = (actor: string): InspectorSelection => ({ view: 'actor', actor, focus: undefined })
 export const showObject = (object: string): InspectorSelection => ({ view: 'objects', object })
-
-/** Formats virtual time, for example `7.005s` or `6m19.157s`. */
-export function formatTime(ms: number): string {
-  const seconds = ((Math.round(ms) % 60_000) / 1_000).toFixed(3)
-  const minutes = Math.floor(Math.round(ms) / 60_000)
-  return minutes === 0 ? `${seconds}s` : `${minutes}m${seconds.padStart(6, '0')}s`
-}

@@ -1,6 +1,5 @@
 /** The `orrery.dev/behaviour` annotation. `docs/guides/containers.md` describes its keys. */
 import * as v from 'valibot'
-import { parseDuration } from '#base/time/duration'
 import {
   ASSUMED_RUN_MS,
   type ContainerHealth,
@@ -8,6 +7,7 @@ import {
   type ImageBehaviour,
   imageBehaviourSchema,
 } from '#protocol/workload'
+import { isDuration, toMilliseconds } from '#runtime/contract'
 import { parseMilliValue, parseQuantity, parseQuantityValue } from './quantity.ts'
 
 /** `orrery.dev/behaviour.<container>` takes precedence over `orrery.dev/behaviour`. */
@@ -19,7 +19,6 @@ export const getBehaviourAnnotation = (
 type ValueFormat = readonly [example: string, isValid: (value: string) => boolean]
 const SERVED_PORT = /^(\d+)(?:(\/[^=]*)?=(\d+))?$/
 const CREATED_OBJECT = /^(?:secret|configmap)\/[a-z0-9.-]+(?:\/[\w.-]+)?$/
-const isDuration = (value: string): boolean => (parseDuration(value) ?? -1) >= 0
 const isListOf = (item: RegExp) => (value: string) => value.split(/\s+/).every((each) => item.test(each))
 const DURATION: ValueFormat = ['5s', isDuration]
 const EXIT_CODE: ValueFormat = ['1', (value) => /^\d{1,3}$/.test(value)]
@@ -81,7 +80,7 @@ export const parseBehaviourAnnotation = (annotation: string): Partial<ImageBehav
 
 function toProfile(values: ReadonlyMap<string, string>): Partial<ImageBehaviour> {
   const ms = (key: string): number | undefined =>
-    values.has(key) ? parseDuration(values.get(key) as string) : undefined
+    values.has(key) ? toMilliseconds(values.get(key) as string) : undefined
   return {
     ...optionalField('startMs', ms('startAfter')),
     ...optionalField('readyAfterMs', ms('readyAfter')),
@@ -121,7 +120,7 @@ function toExitBehaviour(
   if (oomAfterMs !== undefined) return { exits: { afterMs: oomAfterMs, code: 137, oomKilled: true } }
   if (after === 'never') return { exits: after }
   if (after === undefined && code === undefined) return {}
-  return { exits: { afterMs: parseDuration(after ?? '') ?? ASSUMED_RUN_MS, code: Number(code ?? 0) } }
+  return { exits: { afterMs: toMilliseconds(after ?? ASSUMED_RUN_MS), code: Number(code ?? 0) } }
 }
 
 function toSigtermBehaviour(

@@ -16,7 +16,7 @@ export interface LogQuery {
   readonly node?: string
   /** Text that the line must contain. */
   readonly contains?: string
-  /** The maximum age in virtual time: milliseconds or a Go duration. */
+  /** The maximum age in virtual time: milliseconds, or text such as `'90s'`. */
   readonly since?: Duration
   /** Keeps only this many of the newest matches. */
   readonly tail?: number

@@ -12,7 +12,7 @@ import {
   type MemoryAndDiskUsage,
   type NodeShutdownRequest,
 } from '#protocol/node-pressure'
-import { type Duration, isDuration, toMilliseconds } from '#runtime/options/duration'
+import { type Duration, formatMilliseconds, isDuration, toMilliseconds } from '#runtime/options/duration'
 import { HOST_FIELDS } from '#runtime/options/faults'
 import { durationSchema } from '#runtime/options/parse'
 import { UsageError } from '#runtime/options/usage-error'
@@ -155,7 +155,7 @@ export const HOST_FAULTS = {
     {
       summary: "Offsets a host's wall clock, forwards or backwards. Timers are not affected.",
       positional: ['host', 'offset'],
-      describe: ({ host, offset }) => `skew the clock of ${host} by ${toOffsetMs(offset)} ms`,
+      describe: ({ host, offset }) => `skew the clock of ${host} by ${formatMilliseconds(toOffsetMs(offset))}`,
       check: checkHost,
       plan: ({ host, offset }) => [
         {
@@ -173,7 +173,8 @@ export const HOST_FAULTS = {
     {
       summary: 'Sets how long each disk sync (fsync) on a host takes.',
       positional: ['host', 'latency'],
-      describe: ({ host, latency }) => `slow the disk of ${host} to ${toMilliseconds(latency)} ms per sync`,
+      describe: ({ host, latency }) =>
+        `slow the disk of ${host} to ${formatMilliseconds(toMilliseconds(latency))} per sync`,
       check: checkHost,
       plan: ({ host, latency }, { system }) => [
         {

@@ -1,7 +1,7 @@
 /** Faults of the network between hosts. */
 
 import type { ClusterHosts } from '#cluster/topology/node-membership'
-import { toMilliseconds } from '#runtime/options/duration'
+import { formatMilliseconds, toMilliseconds } from '#runtime/options/duration'
 import {
   checkHostPair,
   DELAY_FIELDS,
@@ -58,7 +58,8 @@ export const NETWORK_FAULTS = {
   delay: defineFault(DELAY_FIELDS, {
     summary: 'Adds latency to the traffic from one host to another.',
     positional: ['from', 'to', 'latency'],
-    describe: ({ from, to, latency }) => `delay ${from} to ${describePeer(to)} by ${toMilliseconds(latency)} ms`,
+    describe: ({ from, to, latency }) =>
+      `delay ${from} to ${describePeer(to)} by ${formatMilliseconds(toMilliseconds(latency))}`,
     check: checkPair,
     plan: ({ latency, ...pair }, cluster) =>
       listPeers(pair, cluster.system.hosts).map((to) => ({

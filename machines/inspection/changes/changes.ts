@@ -5,6 +5,7 @@ import { getObjectCondition } from '#cluster/queries/views'
 import { getHeartbeatGracePeriodMs } from '#control-plane/kube-controller-manager/controllers/node-lifecycle/heartbeats'
 import type { ApiRequest } from '#protocol/api'
 import { type Pod, toNamespacedKey } from '#protocol/objects'
+import { formatSeconds } from '#runtime/options/duration'
 import { parseRevision } from '../objects.ts'
 import { formatOutage } from '../outages.ts'
 import type { ClusterTrace, ObjectRevision, TimelineMarker, TracedAction, TracedInterception } from '../trace.ts'
@@ -20,8 +21,8 @@ const BACKGROUND_RESOURCES = new Set(['leases.coordination.k8s.io', 'events'])
 
 /** Reasons by the label of the timer that expired. Other timers only pace their component. */
 const TIMER_REASONS = new Map<string, (waitMs: number) => string>([
-  ['after toleration seconds', (ms) => `its toleration of ${Math.round(ms / 1_000)}s expired`],
-  ['after grace period', (ms) => `the grace period of ${Math.round(ms / 1_000)}s expired`],
+  ['after toleration seconds', (ms) => `its toleration of ${formatSeconds(ms, 0)} expired`],
+  ['after grace period', (ms) => `the grace period of ${formatSeconds(ms, 0)} expired`],
 ])
 const MIN_REPORTED_WAIT_MS = 1_000
 

@@ -10,7 +10,7 @@ import type { Baseline } from './baseline.ts'
 import { explainCrash } from './crashes.ts'
 import { diagnoseUnready, NODE_SHORTAGE_CAUSES } from './diagnose.ts'
 import { Monitor } from './monitor.ts'
-import { formatSeconds, getPodSpec, isOnLiveNode, isTerminating } from './objects.ts'
+import { formatRoundedSeconds, getPodSpec, isOnLiveNode, isTerminating } from './objects.ts'
 import type { Measurement, UntestedObject, Violation } from './types.ts'
 
 export interface Experiment {
@@ -89,7 +89,7 @@ export class ExperimentRun {
     return this.baseline.workloads.find(({ id }) => id === this.target) as Workload
   }
   get elapsed(): string {
-    return formatSeconds(this.cluster.now - this.baseline.cluster.now)
+    return formatRoundedSeconds(this.cluster.now - this.baseline.cluster.now)
   }
 
   startTraffic(disruption: 'voluntary' | 'involuntary', keepsPods: boolean): void {

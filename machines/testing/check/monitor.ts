@@ -5,6 +5,7 @@ import { getController, type Workload } from '#cluster/queries/workloads'
 import type { Traffic } from '#cluster/traffic'
 import type { TrafficOutage } from '#node/workload/network/outages'
 import type { Pod } from '#protocol/objects'
+import { formatSeconds } from '#runtime/options/duration'
 import type { Baseline } from './baseline.ts'
 import type { Probe } from './connectivity.ts'
 import { countRestarts, getEndpoint, getId, isServing, isTerminating, selectsPod } from './objects.ts'
@@ -40,7 +41,7 @@ interface PodChange {
 }
 /** Formats the first few changes as evidence. */
 export const formatChanges = (changes: readonly PodChange[], limit = 4): string[] =>
-  changes.slice(0, limit).map(({ atMs, text }) => `${(atMs / 1_000).toFixed(2)}s: ${text}`)
+  changes.slice(0, limit).map(({ atMs, text }) => `${formatSeconds(atMs, 2)}: ${text}`)
 
 export interface WorkloadHistory {
   readonly workload: Workload

@@ -6,6 +6,7 @@ import type { Cluster } from '#cluster/cluster'
 import { isReady } from '#cluster/queries/views'
 import { countReplicas, getContainerStatuses, type Workload } from '#cluster/queries/workloads'
 import type { ApiObject, CronJob, core, Deployment, Pod, PodDisruptionBudget, Service } from '#protocol/objects'
+import { formatSeconds } from '#runtime/options/duration'
 
 export const getId = ({ kind, metadata }: ApiObject): string => formatObjectId(kind, metadata)
 export const getNamespace = ({ metadata }: ApiObject) => ({ namespace: metadata.namespace ?? 'default' })
@@ -49,7 +50,7 @@ export const listBudgets = (cluster: Cluster, pod: Pod): PodDisruptionBudget[] =
     .get('pdb', pod.metadata.namespace)
     .filter(({ spec }) => spec?.selector && matchesLabelSelector(spec.selector, pod.metadata.labels))
 
-export const formatSeconds = (ms: number): string => `${(ms / 1_000).toFixed(ms < 10_000 ? 1 : 0)}s`
+export const formatRoundedSeconds = (ms: number): string => formatSeconds(ms, ms < 10_000 ? 1 : 0)
 
 export const listAutoscalers = (cluster: Cluster, { object }: Workload) =>
   cluster

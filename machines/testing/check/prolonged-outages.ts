@@ -4,7 +4,7 @@ import type { core } from '#protocol/objects'
 import { isOnlyMeasured } from './connectivity.ts'
 import type { ExperimentRun } from './experiment-run.ts'
 import { formatChanges, measureDowntimeMs } from './monitor.ts'
-import { formatSeconds, getId, getPodSpec, isOnLiveNode, isServing } from './objects.ts'
+import { formatRoundedSeconds, getId, getPodSpec, isOnLiveNode, isServing } from './objects.ts'
 import type { SuggestedPatch } from './types.ts'
 
 /** By then, the node lifecycle controller has marked the pods of a lost node as not ready. */
@@ -33,7 +33,7 @@ export function checkDeadEndpoints({ cluster, monitor, violations, description }
       object: probe.service,
       workload: backend.workload.id,
       cause: 'unready-endpoints',
-      message: `${failed} of ${sent} requests failed over ${formatSeconds(spanMs)} after ${description}, because publishNotReadyAddresses keeps the lost pod in the Service`,
+      message: `${failed} of ${sent} requests failed over ${formatRoundedSeconds(spanMs)} after ${description}, because publishNotReadyAddresses keeps the lost pod in the Service`,
       evidence: outages.slice(-1).map(({ reason }) => reason),
       fix,
       patches: [{ object: probe.service, patch: { spec: { publishNotReadyAddresses: null } }, description: fix }],
@@ -76,7 +76,7 @@ export function checkLongTolerations({ cluster, monitor, violations, description
       severity: 'warning',
       object: workload.id,
       cause: 'not-evicted',
-      message: `no replica was ready for ${formatSeconds(downtimeMs)} after ${description}, because tolerationSeconds keeps its pod on the lost node for ${seconds}s`,
+      message: `no replica was ready for ${formatRoundedSeconds(downtimeMs)} after ${description}, because tolerationSeconds keeps its pod on the lost node for ${seconds}s`,
       evidence: formatChanges(log),
       fix: `Lower the tolerationSeconds for ${UNREACHABLE}.`,
       patches: limitToleration(workload),

@@ -17,7 +17,7 @@ import {
 } from './monitor.ts'
 import {
   findUnprobedServer,
-  formatSeconds,
+  formatRoundedSeconds,
   getDesiredReplicas,
   getFewestReplicas,
   getPodSpec,
@@ -104,7 +104,7 @@ export function checkRecovery(run: ExperimentRun): void {
   for (const probe of monitor.traffic.keys()) {
     const { sent, failed, spanMs, outages } = monitor.summarizeRequests(probe)
     if (failed === 0) continue
-    const message = `${failed} of ${sent} requests failed over ${formatSeconds(spanMs)} after ${description}`
+    const message = `${failed} of ${sent} requests failed over ${formatRoundedSeconds(spanMs)} after ${description}`
     run.measure(probe.service, message, { outageMs: spanMs })
     const isExplained = probe.backends.some((id) => hasViolation(run, id))
     const recovered = isExplained || isOnlyMeasured(probe) || canReach(run, probe)
@@ -137,7 +137,7 @@ function checkDowntime(run: ExperimentRun): void {
       severity: 'error',
       object: workload.id,
       cause: 'long-outage',
-      message: `no replica was ready for ${formatSeconds(downtimeMs)} after ${run.description}; the limit is ${maxOutage}`,
+      message: `no replica was ready for ${formatRoundedSeconds(downtimeMs)} after ${run.description}; the limit is ${maxOutage}`,
       evidence: formatChanges(log),
       fix: 'Run replicas on several nodes and zones, and shorten their startup.',
     })
@@ -195,7 +195,7 @@ export const checkAvailability =
         cause.cause === 'single-replica' && run.violations.every(({ object }) => object !== workload.id)
       if (hasViolation(run, workload.id) && !isIndependent) continue
       const replicas = getDesiredReplicas(workload)
-      const downtime = `0 of ${replicas} replicas were ready for ${formatSeconds(downtimeMs)} during ${run.description}`
+      const downtime = `0 of ${replicas} replicas were ready for ${formatRoundedSeconds(downtimeMs)} during ${run.description}`
       if (cause.cause !== 'bare-pod' && exemptDowntime(run, workload, downtime)) continue
       const shrinks = cause.cause === 'single-replica' && replicas > 1
       const nodes = new Set(workload.pods.map(({ spec }) => spec.nodeName))

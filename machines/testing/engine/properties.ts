@@ -3,6 +3,7 @@ import type { Cluster } from '#cluster/cluster'
 import { evaluateClusterPredicate } from '#cluster/condition'
 import { computeDefaultWindowMs } from '#cluster/queries/readiness'
 import { isFullWindow, MAX_WINDOW_MS, MIN_WINDOW_MS, type ResolvedWait, type StatusFreshness } from '#cluster/waiting'
+import { formatMilliseconds } from '#runtime/options/duration'
 import { RunEndedError } from './errors.ts'
 import type { NameTracker, Reads } from './names.ts'
 import type { DiagnosticInput } from './verdict.ts'
@@ -64,7 +65,7 @@ export class Condition implements Reads {
 export function requireInvariant(condition: Condition, result: boolean | undefined, nowMs: number): void {
   if (result === true || (result === undefined && !condition.wasTrue)) return
   const cause = result === undefined ? ': the condition became undefined' : ''
-  throw new RunEndedError('failed', condition.describe(`violated at ${nowMs} ms${cause}`))
+  throw new RunEndedError('failed', condition.describe(`violated at ${formatMilliseconds(nowMs)}${cause}`))
 }
 
 /** The stability window that began when a condition last became true. */

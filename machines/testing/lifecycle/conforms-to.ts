@@ -5,6 +5,7 @@ import { StateTracker } from '#inspection/lifecycle/history'
 import { findKindMismatch } from '#inspection/lifecycle/machines'
 import { lifecycleOptionsSchema } from '#inspection/lifecycle/observe'
 import { watchVersions } from '#inspection/lifecycle/watch-cluster'
+import { formatLongDuration, isLongDuration } from '#runtime/options/duration'
 import { parseOptions } from '#runtime/options/parse'
 import { UsageError } from '#runtime/options/usage-error'
 import { RunEndedError } from '../engine/errors.ts'
@@ -20,7 +21,9 @@ export function createConformsTo(run: TestRun) {
     const resourceInfo = cluster.reader.resolve(resource)
     const mismatch = state === undefined ? findKindMismatch(machine, resourceInfo.kind) : undefined
     if (mismatch !== undefined) throw new UsageError(`conformsTo: ${mismatch}; name another machine or resource`)
-    const checker = new ConformanceChecker(machine, (atMs) => formatDuration(Math.round(atMs)))
+    const checker = new ConformanceChecker(machine, (atMs) =>
+      isLongDuration(atMs) ? formatLongDuration(atMs) : formatDuration(Math.round(atMs)),
+    )
     const { property, warning } = checker
     const tracker = new StateTracker(state)
     const watch = watchVersions(cluster, resourceInfo, namespace)

@@ -17,7 +17,7 @@ import type { CronJob } from '#protocol/objects'
 import { containerActor } from '#protocol/workload'
 import type { Baseline } from '../baseline.ts'
 import { CannotActError, type Experiment, type ExperimentRun } from '../experiment-run.ts'
-import { countRestarts, formatSeconds, getId, getNamespace, toReference } from '../objects.ts'
+import { countRestarts, formatRoundedSeconds, getId, getNamespace, toReference } from '../objects.ts'
 import { PROGRAM_GUESSES } from '../programs.ts'
 import type { SuggestedPatch } from '../types.ts'
 
@@ -119,7 +119,7 @@ export function checkCronJobs(run: ExperimentRun): void {
       if (isSuspended(cronJob)) throw new CannotActError('it is suspended')
       const { unfinished, outcome, durationMs } = runJob(run, cronJob)
       if (outcome === 'working')
-        run.measure(object, `not checked: how its Job ends, which takes at least ${formatSeconds(durationMs)}`)
+        run.measure(object, `not checked: how its Job ends, which takes at least ${formatRoundedSeconds(durationMs)}`)
       else if (unfinished !== undefined)
         run.violations.push({
           ...run.diagnose(unfinished),
@@ -168,7 +168,7 @@ export const cronOverlap: Experiment = {
     const hasStarted = unfinished?.pods.some(({ status }) => status?.phase === 'Running')
     if (outcome === 'stuck' && (!hasStarted || durationMs <= periodMs))
       throw new CannotActError('its Job does not finish, so the length of a run is unknown')
-    const timing = `a run takes ${outcome === 'finished' ? '' : 'at least '}${formatSeconds(durationMs)}, but one starts every ${formatSeconds(periodMs)}`
+    const timing = `a run takes ${outcome === 'finished' ? '' : 'at least '}${formatRoundedSeconds(durationMs)}, but one starts every ${formatRoundedSeconds(periodMs)}`
     const { concurrencyPolicy } = cronJob.spec
     if (durationMs <= periodMs) return checkHangingRuns(run, cronJob, id, periodMs)
     if (concurrencyPolicy === 'Forbid') return run.measure(run.target, `${timing}, so some are skipped`)
@@ -246,7 +246,7 @@ function checkHangingRuns(run: ExperimentRun, cronJob: CronJob, job: string, per
   if (!isGuessed || concurrencyPolicy !== 'Allow' || deadline !== undefined || periodMs > FREQUENT_PERIOD_MS) return
   const template = { metadata: { annotations: { 'orrery.dev/behaviour': 'exitAfter: never' } } }
   cluster.kubectl.patch(toReference(cronJob), { spec: { jobTemplate: { spec: { template } } } }, getNamespace(cronJob))
-  const premise = `fails if its runs hang: nothing ends them, and one starts every ${formatSeconds(periodMs)}`
+  const premise = `fails if its runs hang: nothing ends them, and one starts every ${formatRoundedSeconds(periodMs)}`
   checkPileUp(run, cronJob, 2, premise, 'The program can hang. A profile that says when it exits settles this.')
 }
 

@@ -10,7 +10,7 @@ import { checkAutoscalerMinimums, checkBudgets, measureSpread } from '../declara
 import { CannotActError, type Experiment, type ExperimentRun, type RunPlan } from '../experiment-run.ts'
 import { addReplica } from '../fixes.ts'
 import { formatChanges, measureDowntimeMs } from '../monitor.ts'
-import { formatSeconds, getId, isOnLiveNode, isServing, isTerminating, listBudgets } from '../objects.ts'
+import { formatRoundedSeconds, getId, isOnLiveNode, isServing, isTerminating, listBudgets } from '../objects.ts'
 import { checkDeadEndpoints, checkLongTolerations, limitToleration } from '../prolonged-outages.ts'
 import {
   checkAvailability,
@@ -108,7 +108,7 @@ function checkUnprotectedWorkloads(run: ExperimentRun): void {
       .flatMap((pod) => listBudgets(cluster, pod))
       .some(({ status }) => status?.desiredHealthy)
     if (downtimeMs === 0 || !spansNodes(workload) || isProtected) continue
-    const message = `0 of ${workload.pods.length} replicas were ready for ${formatSeconds(downtimeMs)} during ${run.description}`
+    const message = `0 of ${workload.pods.length} replicas were ready for ${formatRoundedSeconds(downtimeMs)} during ${run.description}`
     if (exemptDowntime(run, workload, message)) continue
     run.violations.push({
       property: 'available',

@@ -20,7 +20,7 @@ import {
 import { listMountedFiles, readValue } from '../dependencies.ts'
 import { CannotActError, type Experiment, type ExperimentRun } from '../experiment-run.ts'
 import { runLaterInstallSteps } from '../hooks.ts'
-import { formatSeconds, getId, getNamespace, getResource, isTerminating, toReference } from '../objects.ts'
+import { formatRoundedSeconds, getId, getNamespace, getResource, isTerminating, toReference } from '../objects.ts'
 import { checkPermissions } from '../permissions.ts'
 import { limitSeverity } from '../programs.ts'
 import { checkAvailability, checkBystanders, checkRequests, DOWNTIME_CAUSES } from '../properties.ts'
@@ -222,7 +222,7 @@ function reportUndeleted(
   ]
   const common = {
     property: 'completes',
-    message: `${getId(object)} still exists ${formatSeconds(elapsedMs)} after its deletion`,
+    message: `${getId(object)} still exists ${formatRoundedSeconds(elapsedMs)} after its deletion`,
     evidence,
   } as const
   const unavailable = cluster

@@ -65,7 +65,7 @@ export interface ExploreFaultsOptions extends Omit<CheckScenarioOptions, 'seeds'
    * `conflict`, `hold-request` and `early-action` get apart from the others.
    */
   readonly budget?: number | undefined
-  /** How long a cache stays stale: milliseconds or a Go duration. Default `'30s'`. */
+  /** How long a cache stays stale: milliseconds, or text such as `'90s'`. Default `'30s'`. */
   readonly faultDuration?: Duration | undefined
   /** The number of message orderings to search, up to the first with a failure. Default 1. */
   readonly seeds?: number | undefined
