@@ -11,10 +11,11 @@ import type {
   SnapshotFrom,
   Subscription,
 } from 'xstate'
-import { toObserver } from 'xstate'
+import { isMachineSnapshot, toObserver } from 'xstate'
 import type { ActorSystem } from './actor-system.ts'
 import { type Address, getAddressHost } from './contract.ts'
 import { freezePayload } from './explore/freeze.ts'
+import { withCheckedMatches } from './inspect/checked-matches.ts'
 import type { ActorSnapshot } from './logic.ts'
 import { withSynchronousErrors } from './observable.ts'
 import { getStatechart } from './xstate/actor-kind.ts'
@@ -26,6 +27,19 @@ import type { ResolveArguments } from './xstate/stub-types.ts'
 
 /** The snapshot type of a machine. If the machine is unknown, any state can be matched. */
 export type HandleSnapshot<M extends AnyActorLogic> = AnyStateMachine extends M ? AnyMachineSnapshot : SnapshotFrom<M>
+
+let checksStateNames = false
+
+/** Calls `read`, in which `matches` on the snapshot of any handle throws for a state that the machine lacks. */
+export function withCheckedStateNames<T>(read: () => T): T {
+  const previous = checksStateNames
+  checksStateNames = true
+  try {
+    return read()
+  } finally {
+    checksStateNames = previous
+  }
+}
 
 /** A handle to the actor at an address. It stays valid when the actor restarts, and belongs to one fork. */
 export class ActorHandle<M extends AnyActorLogic = AnyStateMachine> {
@@ -65,7 +79,8 @@ export class ActorHandle<M extends AnyActorLogic = AnyStateMachine> {
    * `'stopped'`, no state matches, and `context` is the last one that this handle saw.
    */
   getSnapshot(): HandleSnapshot<M> {
-    return this.#toMachineSnapshot(this.#notifying ?? this.#system.snapshot(this.id))
+    const snapshot = this.#toMachineSnapshot(this.#notifying ?? this.#system.snapshot(this.id))
+    return checksStateNames && isMachineSnapshot(snapshot) ? withCheckedMatches(snapshot) : snapshot
   }
 
   /** Calls the observer after each event that the actor handles. It completes when the actor reaches a final state. */

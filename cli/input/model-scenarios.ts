@@ -2,9 +2,10 @@
 import type { AnyStateMachine } from 'xstate'
 import type { Cluster } from '#cluster/cluster'
 import { UsageError } from '#runtime/options/usage-error'
+import { createDiagnostic, type Requirement } from '#testing/engine/verdict'
 import { formatPath } from '#testing/model/path'
 import { playPath, type SystemFactory } from '#testing/model/path-faults'
-import { findCluster, requireSynchronous } from '#testing/model/run-path'
+import { findCluster, type PathOutcome, requireSynchronous } from '#testing/model/run-path'
 import type { ModelTest } from '#testing/model/test-options'
 import { planModelTest } from '#testing/model/test-plan'
 import type { Scenario } from '#testing/scenario/scenario'
@@ -43,7 +44,25 @@ export function listPathScenarios<M extends AnyStateMachine, S>(model: ModelTest
         return system
       }
       const systems: SystemFactory = { cluster, create, release }
-      return createClusterSubject(cluster, (options) => playPath(test, path, systems, options), ignoredFields)
+      return createClusterSubject(
+        cluster,
+        (options) => warnAboutNames(playPath(test, path, systems, options)),
+        ignoredFields,
+      )
     },
   }))
+}
+
+/** Each path is judged on its own here. A name may match only on another path, so one that does not match only warns. */
+function warnAboutNames<O extends PathOutcome>(outcome: O): O {
+  const { result, names } = outcome
+  const requirements = (names?.uses ?? []).map(
+    ({ id, problem }): Requirement => ({
+      id,
+      ...(problem && {
+        unmet: { outcome: 'warning', diagnostic: createDiagnostic({ ...problem, seed: result.seed }) },
+      }),
+    }),
+  )
+  return { ...outcome, result: { ...result, requirements: [...result.requirements, ...requirements] } }
 }

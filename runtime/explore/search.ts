@@ -1,5 +1,6 @@
 /** Breadth-first search of the states of a simulation, which yields shortest counterexamples. */
 import * as v from 'valibot'
+import { withCheckedStateNames } from '../actor-handle.ts'
 import { getErrorMessage } from '../actor-system/stepper.ts'
 import type { ActorSystem } from '../actor-system.ts'
 import { parseOptions } from '../options/parse.ts'
@@ -69,7 +70,8 @@ const optionsSchema = closedObject({
  * Tries every order of messages, timers and faults from a simulation's present state, and stops at the first
  * violation. The simulation does not advance. Contexts are frozen, because the states share them.
  *
- * @throws {UsageError} When an option or a fault is invalid, or a property advances time or sends an event.
+ * @throws {UsageError} When an option or a fault is invalid, or a property advances time, sends an event or calls
+ *   `matches` with a state that the machine lacks.
  * @example
  * const result = exploreStateSpace(simulation, {
  *   always: { 'at most one leader': () => nodes.filter((node) => node.getSnapshot().matches('leading')).length <= 1 },
@@ -315,12 +317,13 @@ const formatPath = (path: Path | undefined): string[] =>
     return `${index + 1}. ${text}${isUndelivered ? ' (not delivered)' : ''}`
   })
 
-/** Only `true` satisfies a property. */
+/** Only `true` satisfies a property. A mistake in the property itself is thrown. */
 function findFailureReason(evaluate: () => unknown): string | undefined {
   try {
-    const value = evaluate()
+    const value = withCheckedStateNames(evaluate)
     return value === true ? undefined : `returned ${String(value)}`
   } catch (error) {
+    if (error instanceof UsageError) throw error
     return `threw ${getErrorMessage(error)}`
   }
 }

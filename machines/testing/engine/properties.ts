@@ -4,6 +4,7 @@ import { evaluateClusterPredicate } from '#cluster/condition'
 import { computeDefaultWindowMs } from '#cluster/queries/readiness'
 import { isFullWindow, MAX_WINDOW_MS, MIN_WINDOW_MS, type ResolvedWait, type StatusFreshness } from '#cluster/waiting'
 import { formatMilliseconds } from '#runtime/options/duration'
+import { UsageError } from '#runtime/options/usage-error'
 import { RunEndedError } from './errors.ts'
 import type { NameTracker, Reads } from './names.ts'
 import type { DiagnosticInput } from './verdict.ts'
@@ -29,6 +30,7 @@ export class Condition implements Reads {
 
   /** Evaluates the predicate on each state since the previous call, oldest first. */
   evaluate(cluster: Cluster, names: NameTracker, onResult: (result: boolean | undefined) => void): void {
+    if (names.reads === this) throw new UsageError(`${this.kind}: ${this.name}: a condition must not advance time`)
     const evaluateOnce = (): void => {
       const { reads: outer } = names
       names.reads = this
@@ -60,6 +62,8 @@ export class Condition implements Reads {
     return { kind, property: name, object, message: `${kind}: ${name} (${remark})` }
   }
 }
+
+export const NEVER_TRUE_REMARK = 'never true, so nothing was checked; look for a missing return'
 
 /** @throws {RunEndedError} When `result` violates an `always` condition. */
 export function requireInvariant(condition: Condition, result: boolean | undefined, nowMs: number): void {

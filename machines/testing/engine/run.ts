@@ -23,6 +23,7 @@ import {
   Condition,
   type ExplainFailure,
   Goal,
+  NEVER_TRUE_REMARK,
   requireInvariant,
   StabilityWindow,
 } from './properties.ts'
@@ -366,7 +367,8 @@ export class TestRun {
     return !isAuthoringError(error) && (this.options.isBuiltIn !== true || isClusterError(error))
   }
 
-  private verify(): void {
+  /** Evaluates the monitors now, as after a change that the cluster cannot observe. */
+  verify(): void {
     for (const monitor of this.monitors) monitor()
   }
 
@@ -379,7 +381,7 @@ export class TestRun {
     for (const condition of this.conditions) {
       const { kind, name, wasTrue } = condition
       if (kind === 'eventually') continue
-      const remark = kind === 'always' ? 'never true, so nothing was checked; look for a missing return' : 'never true'
+      const remark = kind === 'always' ? NEVER_TRUE_REMARK : 'never true'
       const outcome = kind === 'always' ? 'inconclusive' : 'failed'
       // Conditions that share a name must each be true.
       const label = `${kind}: ${name}`

@@ -13,7 +13,15 @@ import { type FaultCount, type FaultCoverage, UNTRIED_FAULTS } from '../search/s
 import { createSystematicStrategy, type ExploreFaultsOptions } from '../search/systematic/explore-faults.ts'
 import { createClusterSubject } from '../search/systematic/subject.ts'
 import type { PlannedPath } from './path.ts'
-import { findCluster, type PathOutcome, runStep, runSynchronously, SimulatedRun, toOutcome } from './run-path.ts'
+import {
+  addInvariants,
+  findCluster,
+  type PathOutcome,
+  runStep,
+  runSynchronously,
+  SimulatedRun,
+  toOutcome,
+} from './run-path.ts'
 import type { ParsedModelTest } from './test-options.ts'
 
 /** Creates the system under test for each run of a search, which is synchronous. */
@@ -106,7 +114,7 @@ export function playPath(
   const system = systems.create()
   try {
     const cluster = findCluster(system) as Cluster
-    const run = new SimulatedRun(cluster)
+    const run = new SimulatedRun(cluster, test)
     before?.(run)
     const schedule = new StepSchedule(run, typeof faults === 'function' ? faults(cluster) : faults)
     run.execute(() => beforeScript?.(run))
@@ -117,6 +125,7 @@ export function playPath(
       // The initial state has no action, and gets faults only if the path has no event.
       const slot = path.length === 1 ? 0 : i - 1
       run.execute(() => {
+        if (i === 0) addInvariants(test, system, run)
         const afterAction = schedule.begin(slot)
         runSynchronously(runStep(test, system, step, run, afterAction))
       })

@@ -120,11 +120,12 @@ export class ModelRunner {
     return judged
   }
 
-  /** Judges one path, but not its names and whether a fault fires, which may happen on another one. */
+  /** Judges one path, but not whether its names match, a fault fires and an `always` is ever true: another one may do. */
   async judgePath(path: PlannedPath): Promise<JudgedPaths> {
     const outcome = await this.run(path)
     const searches = await this.searchFaults([path], [outcome])
-    const verdict = judge([outcome.result, ...searches.flatMap(({ results }) => results)])
+    const results = [outcome.result, ...searches.flatMap(({ results }) => results)]
+    const verdict = judge(results.map(withoutAlwaysRequirements))
     return this.conclude([outcome], searches, verdict)
   }
 
@@ -310,7 +311,9 @@ export class ModelRunner {
   }
 
   private async tryPath(path: PlannedPath): Promise<PathOutcome | undefined> {
-    return path.every((step) => this.passed.has(step)) ? undefined : this.execute(path)
+    // An `always` may fail after steps that have passed as the beginning of a longer path.
+    const hasInvariants = Object.keys(this.plan.test.always).length > 0
+    return !hasInvariants && path.every((step) => this.passed.has(step)) ? undefined : this.execute(path)
   }
 
   private tryWithFaults(path: PlannedPath, failed: PathOutcome): Promise<PathOutcome | undefined> {
@@ -326,6 +329,11 @@ export class ModelRunner {
 
 const byLength = (a: PathOutcome, b: PathOutcome): number => a.path.length - b.path.length
 const getFailureKey = ({ result }: PathOutcome): string => getDiagnosticKey(result.failures[0] as Diagnostic)
+
+const withoutAlwaysRequirements = (result: RunResult): RunResult => ({
+  ...result,
+  requirements: result.requirements.filter(({ unmet }) => unmet?.diagnostic.kind !== 'always'),
+})
 
 function keepFirst<T>(items: readonly T[], getKey: (item: T) => string): T[] {
   const keys = items.map(getKey)

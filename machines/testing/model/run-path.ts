@@ -4,13 +4,21 @@ import { evaluateClusterPredicate } from '#cluster/condition'
 import { diagnoseWorkloads } from '#cluster/queries/readiness'
 import { MIN_WINDOW_MS, resolveWait, type WaitOptions } from '#cluster/waiting'
 import type { Fault } from '#faults/kinds'
+import { withCheckedMatches } from '#runtime/inspect/checked-matches'
 import { formatStateValue } from '#runtime/inspect/state'
 import { UsageError } from '#runtime/options/usage-error'
 import { describeAssertion, isAuthoringError, RunEndedError } from '../engine/errors.ts'
 import type { NameUse, RunNames } from '../engine/names.ts'
-import { describeTimeout } from '../engine/properties.ts'
+import { describeTimeout, NEVER_TRUE_REMARK } from '../engine/properties.ts'
 import { TestRun } from '../engine/run.ts'
-import { createDiagnostic, createRunResult, type Diagnostic, type RunResult } from '../engine/verdict.ts'
+import {
+  createDiagnostic,
+  createRunResult,
+  type Diagnostic,
+  type DiagnosticInput,
+  type Requirement,
+  type RunResult,
+} from '../engine/verdict.ts'
 import { formatModelEvent, listActiveKeys, type PlannedPath, type PlannedStep } from './path.ts'
 import type { ModelClock } from './target.ts'
 import type { ParsedModelTest } from './test-options.ts'
@@ -47,6 +55,9 @@ interface StateCondition {
 
 /** What a path needs from `TestRun`, which exists only for a simulated cluster. */
 interface PathRun extends Pick<TestRun, 'hasEnded' | 'end' | 'countCheck'> {
+  addInvariant(name: string, evaluate: () => unknown): void
+  /** Evaluates the `always` conditions now. */
+  verify(): void | Promise<void>
   awaitConditions(conditions: readonly StateCondition[]): void | Promise<void>
   finish(): Omit<PathOutcome, 'path'>
 }
@@ -64,11 +75,12 @@ export async function runPath(
   onPassed: (step: PlannedStep) => Promise<void>,
 ): Promise<PathOutcome> {
   const cluster = findCluster(system)
-  const run = cluster === undefined ? new ExternalRun(findRealClock(system)) : new SimulatedRun(cluster)
+  const run = cluster === undefined ? new ExternalRun(system) : new SimulatedRun(cluster, test)
   let end = start
   while (end < path.length && !run.hasEnded) {
     const step = path[end++] as PlannedStep
     try {
+      if (end === start + 1) addInvariants(test, system, run)
       const calls = runStep(test, system, step, run)
       for (let next = calls.next(); !next.done; ) next = calls.next(await next.value)
       if (!run.hasEnded) await onPassed(step)
@@ -77,6 +89,14 @@ export async function runPath(
     }
   }
   return toOutcome(run, path.slice(0, end))
+}
+
+/**
+ * Starts the model's `always` conditions, before the first step of a run. A run on a fork needs no history: a condition
+ * that has been true on the shared steps is still true, or those steps would have failed.
+ */
+export function addInvariants(test: ParsedModelTest, system: unknown, run: PathRun): void {
+  for (const [name, condition] of Object.entries(test.always)) run.addInvariant(name, () => condition(system))
 }
 
 /** Finishes a run that has taken these steps. */
@@ -117,11 +137,14 @@ export function* runStep(
   run: PathRun,
   afterAction?: () => void,
 ): Calls {
-  const { event, state } = step
+  const { event } = step
+  const state = withCheckedMatches(step.state)
   const selectActive = <T>(table: Readonly<Record<string, T>>): (readonly [string, T])[] =>
     listActiveKeys(state).flatMap((key) => (Object.hasOwn(table, key) ? [[key, table[key] as T] as const] : []))
+  yield run.verify()
   yield test.events[event.type]?.(system, event, state)
   if (run.hasEnded) return
+  yield run.verify()
   afterAction?.()
   const conditions = selectActive(test.states).map(([key, { condition, within, stableFor }]) => ({
     key,
@@ -136,14 +159,15 @@ export function* runStep(
         `assertions: "${key}" returned false, but an assertion fails by throwing. A condition belongs in "states".`,
       )
   }
+  yield run.verify()
 }
 
 const ASSERTION_HINT = 'A function that waits, or fails by throwing, belongs in "assertions".'
 
 /** @throws {UsageError} When the result is neither a boolean nor undefined. */
-function toTruthValue(key: string, result: unknown): boolean | undefined {
+function toTruthValue(label: string, result: unknown): boolean | undefined {
   try {
-    return evaluateClusterPredicate(() => result, undefined, `states: "${key}"`)
+    return evaluateClusterPredicate(() => result, undefined, label)
   } catch (error) {
     throw new UsageError(`${(error as UsageError).message.replace(/\.?$/, '.')} ${ASSERTION_HINT}`)
   }
@@ -156,13 +180,21 @@ export class SimulatedRun extends TestRun implements PathRun {
   private unfinishedCondition: string | undefined
   private usedNames: RunNames | undefined
 
+  constructor(cluster: Cluster, { within, stableFor }: WaitOptions) {
+    super(cluster, { within, stableFor })
+  }
+
+  addInvariant(name: string, evaluate: () => unknown): void {
+    this.always(name, () => this.evaluate(`always: "${name}"`, evaluate))
+  }
+
   awaitConditions(conditions: readonly StateCondition[]): void {
     const { cluster } = this
     for (const { key, evaluate, wait } of conditions) {
       let result: boolean | undefined
       const predicate = (): boolean | undefined => {
         this.unfinishedCondition = key
-        result = toTruthValue(key, callWithoutWaiting(cluster, key, evaluate))
+        result = this.evaluate(`states: "${key}"`, evaluate)
         this.unfinishedCondition = undefined
         return result
       }
@@ -173,6 +205,7 @@ export class SimulatedRun extends TestRun implements PathRun {
     this.awaitGoals()
   }
 
+  /** Ends a path. The states' conditions have been decided, so only `always` and the invariants judge what follows. */
   override finish() {
     const { unfinishedCondition: key } = this
     if (key !== undefined)
@@ -188,15 +221,19 @@ export class SimulatedRun extends TestRun implements PathRun {
     this.usedNames = this.names.summarize()
     return []
   }
+
+  private evaluate(label: string, condition: () => unknown): boolean | undefined {
+    return toTruthValue(label, callWithoutWaiting(this.cluster, label, condition))
+  }
 }
 
 /** @throws {UsageError} When `evaluate` waits or acts on the cluster, even if it also throws. */
-function callWithoutWaiting(cluster: Cluster, key: string, evaluate: () => unknown): unknown {
+function callWithoutWaiting(cluster: Cluster, label: string, evaluate: () => unknown): unknown {
   const measure = (): number => cluster.now + cluster.clock.checkedWaits + cluster.system.recordedOperations.length
   const before = measure()
   const verify = (): void => {
     if (measure() !== before)
-      throw new UsageError(`states: "${key}": a condition must not advance time or act. ${ASSERTION_HINT}`)
+      throw new UsageError(`${label}: a condition must not advance time or act. ${ASSERTION_HINT}`)
   }
   try {
     return evaluate()
@@ -213,12 +250,15 @@ class ExternalRun implements PathRun {
   private readonly startMs: number
   private readonly checks = new Set<string>()
   private readonly warnings: Diagnostic[] = []
+  private readonly invariants: { readonly name: string; readonly evaluate: () => unknown; wasTrue: boolean }[] = []
   private conditions = 0
   private ending: { readonly error: unknown } | undefined
 
-  constructor(clock: ModelClock | undefined) {
-    this.clock = clock
-    this.startMs = clock?.now() ?? 0
+  constructor(system: unknown) {
+    this.clock = findRealClock(system)
+    this.startMs = this.clock?.now() ?? 0
+    const field = Object.entries(system ?? {}).find(([, value]) => value instanceof Cluster)?.[0]
+    if (field !== undefined) this.warnings.push(describeIgnoredCluster(field))
   }
 
   get hasEnded(): boolean {
@@ -233,6 +273,22 @@ class ExternalRun implements PathRun {
     this.checks.add(name)
   }
 
+  addInvariant(name: string, evaluate: () => unknown): void {
+    this.conditions++
+    this.invariants.push({ name, evaluate, wasTrue: false })
+  }
+
+  async verify(): Promise<void> {
+    for (const invariant of this.invariants) {
+      const { name, evaluate, wasTrue } = invariant
+      const result = toTruthValue(`always: "${name}"`, await evaluate())
+      if (result === false) throw new RunEndedError('failed', describeInvariant(name, 'violated'))
+      if (result === undefined && wasTrue)
+        throw new RunEndedError('failed', describeInvariant(name, 'violated: the condition became undefined'))
+      invariant.wasTrue = result === true
+    }
+  }
+
   async awaitConditions(conditions: readonly StateCondition[]): Promise<void> {
     const { clock } = this
     this.conditions += conditions.length
@@ -240,6 +296,7 @@ class ExternalRun implements PathRun {
       this.warnings.push(NO_CLOCK)
     const polls = new Set(conditions.map((condition) => createPoll(condition, clock)))
     while (polls.size > 0) {
+      await this.verify()
       for (const isDone of polls) if (await isDone()) polls.delete(isDone)
       if (polls.size > 0) await clock?.sleep(POLL_INTERVAL_MS)
     }
@@ -255,7 +312,12 @@ class ExternalRun implements PathRun {
         atMs: Math.round((this.clock?.now() ?? 0) - this.startMs),
       })
     const failures = this.hasEnded ? [describe()] : []
-    return { result: createRunResult({ failures, warnings, conditions, checks: [...this.checks] }), error }
+    const requirements = this.invariants.map(({ name, wasTrue }): Requirement => {
+      const diagnostic = createDiagnostic(describeInvariant(name, NEVER_TRUE_REMARK))
+      return { id: `always: ${name}`, ...(!wasTrue && { unmet: { outcome: 'inconclusive', diagnostic } }) }
+    })
+    const checks = [...this.checks]
+    return { result: createRunResult({ failures, warnings, requirements, conditions, checks }), error }
   }
 }
 
@@ -266,7 +328,7 @@ function createPoll({ key, evaluate, wait }: StateCondition, clock: ModelClock |
   let trueSinceMs: number | undefined
   let wasTrue = false
   return async () => {
-    const result = toTruthValue(key, await evaluate())
+    const result = toTruthValue(`states: "${key}"`, await evaluate())
     const fail = (remark: string): never => {
       const message = `eventually: ${key} (${remark})`
       throw new RunEndedError('failed', { kind: 'eventually', property: key, message, details: explainResult(result) })
@@ -282,6 +344,19 @@ function createPoll({ key, evaluate, wait }: StateCondition, clock: ModelClock |
     return nowMs - trueSinceMs >= stableForMs
   }
 }
+
+const describeInvariant = (name: string, remark: string): DiagnosticInput => ({
+  kind: 'always',
+  property: name,
+  message: `always: ${name} (${remark})`,
+})
+
+const describeIgnoredCluster = (field: string): Diagnostic =>
+  createDiagnostic({
+    kind: 'coverage',
+    property: 'cluster',
+    message: `the cluster in the system's field "${field}" was neither waited for nor checked. Name the field "cluster".`,
+  })
 
 const NO_CLOCK = createDiagnostic({
   kind: 'coverage',

@@ -61,6 +61,12 @@ export interface ModelTest<M extends AnyStateMachine, S>
   >
   /** Functions that fail by throwing, with the same keys. They run once after the conditions, and may be async. */
   readonly assertions?: Readonly<Record<string, (system: S, snapshot: SnapshotFrom<M>) => unknown>>
+  /**
+   * Conditions by name that must hold throughout every path, like a scenario's `always`: from the end of `setup`, during
+   * and between the steps, and for one stability window after the last. One may be undefined until it is first true.
+   * Without a simulated cluster, they are evaluated only before and after each action and whenever `states` are.
+   */
+  readonly always?: Readonly<Record<string, (system: S) => boolean | undefined | PromiseLike<boolean | undefined>>>
   /** The states, with their children, and the event types that need not be reached. Any other is inconclusive. */
   readonly allowUnreached?: readonly string[]
   /**
@@ -110,6 +116,7 @@ const modelTestSchema = closedObject({
   events: mapOf(callback),
   states: v.optional(mapOf(v.lazy((input) => (typeof input === 'object' ? conditionWithOptions : bareCondition))), {}),
   assertions: v.optional(mapOf(callback), {}),
+  always: v.optional(mapOf(callback), {}),
   allowUnreached: v.optional(listOf(stringSchema), []),
   paths: v.optional(oneOf(['transitions', 'shortest', 'simple', 'random']), 'transitions'),
   traversal: v.optional(v.custom<MachineModelOptions<AnyStateMachine>>(() => true)),

@@ -33,7 +33,7 @@ export function planModelTest<M extends AnyStateMachine, S>(input: ModelTest<M, 
   const steps = [...new Set(paths.flat())]
   reject(findUnknownState(test) ?? findMappingProblem(test, steps, takenEvents))
   const coverage = source.getCoverage(paths)
-  const gaps = [...findUntestedStates(test, steps, coverage), ...findUntestedEvents(test, takenEvents, coverage)]
+  const gaps = [...findUntestedStates(test, steps, coverage), ...findUntestedEvents(test, steps, takenEvents, coverage)]
   return { ...source, test, coverage, gaps, warnings: findUntakenTransitions(test, coverage) }
 }
 
@@ -72,11 +72,20 @@ function planWalks(test: ParsedModelTest, reject: Reject): PathSource {
 const describeException = (event: string, message: string, remedy: string): string =>
   `the machine threw on "${event}": ${message}. If the event needs a payload, add ${remedy}.`
 
-/** A guard may make a transition impossible, which a sample of the paths cannot show, so this is only a warning. */
-function findUntakenTransitions({ paths }: ParsedModelTest, { transitions }: ModelCoverage): Diagnostic[] {
-  if (paths !== 'random' || transitions.unreached.length === 0) return []
-  const message = 'no random path takes these transitions. Raise count or length, or check the guards and payloads.'
-  return [createDiagnostic({ kind: 'coverage', property: 'transitions', message, details: transitions.unreached })]
+/**
+ * A guard may make a transition impossible, so this is only a warning. Shortest and simple paths leave transitions out
+ * by definition.
+ */
+function findUntakenTransitions(test: ParsedModelTest, coverage: ModelCoverage): Diagnostic[] {
+  const { machine, paths, allowUnreached } = test
+  if (paths === 'shortest' || paths === 'simple') return []
+  const details = listStateNodes(machine)
+    .flatMap(listTransitions)
+    .filter(({ text, event }) => coverage.transitions.unreached.includes(text) && !allowUnreached.includes(event))
+    .filter((transition) => joinsReachedStates(transition, coverage))
+    .map(({ text }) => text)
+  const message = `no path takes these transitions. ${suggestChecks(test)}.`
+  return details.length === 0 ? [] : [createDiagnostic({ kind: 'coverage', property: 'transitions', message, details })]
 }
 
 function findUnknownState({
@@ -127,24 +136,42 @@ function findUntestedStates(test: ParsedModelTest, steps: PlannedPath, { states 
     .filter((node) => node.parent !== undefined && !isAllowed(node))
     .map(formatStatePath)
     .filter(isUntested)
-    .map((name) => describeGap(test, `state ${name}`, `no path stops in the state "${name}"`))
+    .map((name) => describeGap(`state ${name}`, `no path stops in the state "${name}"`, suggestChecks(test)))
 }
 
-/** An event whose guard never passes, usually for lack of a payload, is a gap unless an unreached state stands for it. */
-function findUntestedEvents(test: ParsedModelTest, taken: ReadonlySet<string>, coverage: ModelCoverage): Diagnostic[] {
-  const joinsReachedStates = ({ source, targets }: ReturnType<typeof listTransitions>[number]): boolean =>
-    [source, ...targets].every((node) => !coverage.states.unreached.includes(formatStatePath(node)))
+/**
+ * An event whose action never runs is a gap, unless an unreached state stands for it. Either the kind of path leaves it
+ * out, or its guard never passes, usually for lack of a payload.
+ */
+function findUntestedEvents(
+  test: ParsedModelTest,
+  steps: PlannedPath,
+  taken: ReadonlySet<string>,
+  coverage: ModelCoverage,
+): Diagnostic[] {
+  const planned = new Set(steps.map(({ event }) => event.type))
   return Object.keys(test.events)
-    .filter((type) => !taken.has(type) && !test.allowUnreached.includes(type))
-    .filter((type) => findTransitions(test, type).some(joinsReachedStates))
-    .map((type) => describeGap(test, `event ${type}`, `no path takes the event "${type}"`))
+    .filter((type) => !planned.has(type) && !test.allowUnreached.includes(type))
+    .filter((type) => taken.has(type) || findTransitions(test, type).some((each) => joinsReachedStates(each, coverage)))
+    .map((type) => {
+      const advice = taken.has(type) ? `Use paths: 'transitions' instead of '${test.paths}'` : suggestChecks(test)
+      return describeGap(`event ${type}`, `no path takes the event "${type}"`, advice)
+    })
 }
 
-const describeGap = ({ paths }: ParsedModelTest, property: string, problem: string): Diagnostic =>
+const joinsReachedStates = (
+  { source, targets }: ReturnType<typeof listTransitions>[number],
+  { states }: ModelCoverage,
+): boolean => [source, ...targets].every((node) => !states.unreached.includes(formatStatePath(node)))
+
+const suggestChecks = ({ paths }: ParsedModelTest): string =>
+  `Check the guards, ${paths === 'random' ? 'payloads, count and length' : 'traversal.events and the bounds'}`
+
+const describeGap = (property: string, problem: string, advice: string): Diagnostic =>
   createDiagnostic({
     kind: 'coverage',
     property,
-    message: `${problem}, so it was not tested. Check the guards, ${paths === 'random' ? 'payloads, count and length' : 'traversal.events and the bounds'}, or add it to allowUnreached.`,
+    message: `${problem}, so it was not tested. ${advice}, or add it to allowUnreached.`,
   })
 
 const findTransitions = ({ machine }: ParsedModelTest, type: string) =>

@@ -385,3 +385,33 @@ describe('a search', () => {
     expect(() => exploreStateSpace(start(once).simulation, options)).toThrow(message)
   })
 })
+
+describe('matches in a property', () => {
+  const machine = createMachine({
+    id: 'node',
+    initial: 'following',
+    states: { following: { after: { 10: 'leading' } }, leading: { initial: 'idle', states: { idle: {}, busy: {} } } },
+  })
+  const exploreWithout = (state: string | Record<string, string>) => {
+    const simulation = createSimulation()
+    const node = simulation.spawn(machine)
+    const always = { absent: () => !node.getSnapshot().matches(state) }
+    return { node, explore: () => exploreStateSpace(simulation, { always }) }
+  }
+
+  test.each([
+    ['leadng', 'leading'],
+    ['idle', 'leading.idle'],
+    [{ leading: 'bussy' }, 'leading.busy'],
+  ])('is an error for the unknown state %j', (state, nearest) => {
+    const { node, explore } = exploreWithout(state)
+    expect(explore).toThrow(new RegExp(`the machine "node" has no state ".*". Did you mean "${nearest}"`))
+    expect(node.getSnapshot().matches(state)).toBe(false)
+  })
+
+  test.each([
+    ['leading.busy', 'passed'],
+    [{ leading: 'busy' }, 'passed'],
+    ['leading.idle', 'failed'],
+  ])('accepts the known state %j', (state, status) => expect(exploreWithout(state).explore().status).toBe(status))
+})

@@ -187,3 +187,42 @@ describe('a system with a clock', () => {
     expect((await runModel({ ...createTest(), stableFor: '1s' })).warnings).toMatchObject([{ property: 'waiting' }])
   })
 })
+
+describe('a model does not pass with less checked', () => {
+  it.each(['shortest', 'simple'] as const)('reports the events that %s paths leave out', async (paths) => {
+    const { status, inconclusive } = await runModel({ ...createTest(), paths })
+    expect(status).toBe('inconclusive')
+    expect(inconclusive.map(({ property }) => property)).toEqual(['event open', 'event unlock'])
+    expect(inconclusive[0]?.message).toContain("Use paths: 'transitions'")
+    const allowed = await runModel({ ...createTest(), paths, allowUnreached: ['open', 'unlock'] })
+    expect(allowed).toMatchObject({ status: 'passed', warnings: [] })
+  })
+
+  it('warns about a guarded transition whose event and states other paths cover', async () => {
+    const guarded = createMachine({
+      initial: 'a',
+      states: { a: { on: { go: 'b' } }, b: { on: { go: { guard: () => false, target: 'a' } } } },
+    })
+    const test = { machine: guarded, setup: () => ({}), events: { go: () => undefined }, states: { '*': () => true } }
+    expect(await runModel(test)).toMatchObject({ status: 'passed', warnings: [{ property: 'transitions' }] })
+    expect((await runModel({ ...test, allowUnreached: ['go'] })).warnings).toEqual([])
+  })
+
+  it('rejects a misspelled state in matches', async () => {
+    const test = runModel({ ...createTest(), states: { '*': (_, snapshot) => !snapshot.matches('lockd') } })
+    await expect(test).rejects.toThrow('has no state "lockd". Did you mean "locked"?')
+  })
+})
+
+describe('always, without a simulated cluster', () => {
+  it.each([
+    ['failed', (door: Door) => door.state !== 'locked'],
+    ['failed', (door: Door) => door.state !== 'locked' || undefined],
+    ['passed', async (door: Door) => door.state !== 'broken'],
+    ['inconclusive', () => undefined],
+  ])('is %s for %s', async (status, holds) => {
+    const verdict = await runModel({ ...createTest(), always: { holds } })
+    const failure = { kind: 'always', property: 'holds', events: [{ type: 'close' }, { type: 'lock' }] }
+    expect(verdict).toMatchObject({ status, failures: status === 'failed' ? [failure] : [] })
+  })
+})

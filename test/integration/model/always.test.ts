@@ -1,0 +1,120 @@
+/** The `always` conditions of a model on a simulated cluster. */
+import { expect, test } from 'vitest'
+import { createMachine } from 'xstate'
+import { listPathScenarios } from '#cli/input/model-scenarios'
+import type { Cluster } from '#cluster/cluster'
+import { createCluster } from '#cluster/create'
+import { judge } from '#testing/engine/verdict'
+import { type ModelTest, runModel } from '#testing/index'
+import { followEvents, listEventKeys } from '#testing/model/path'
+import { ModelRunner } from '#testing/model/run-model'
+import { planModelTest } from '#testing/model/test-plan'
+
+const booted = createCluster({ nodes: 1 })
+const write = (value: string) => (cluster: Cluster) =>
+  cluster.apply({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'note' }, data: { value } })
+const isGood = (cluster: Cluster): boolean | undefined => {
+  const note = cluster.object('configmaps', 'note')
+  return note && note.data?.['value'] === 'good'
+}
+
+/** The paths `create → left` and `create → right` share a step. The path `skip` has no ConfigMap. */
+const machine = createMachine({
+  initial: 'absent',
+  states: {
+    absent: { on: { create: 'present', skip: 'end' } },
+    present: { on: { left: 'end', right: 'end' } },
+    end: {},
+  },
+})
+const createModel = (events = {}): ModelTest<typeof machine, Cluster> => ({
+  machine,
+  setup: () => booted.fork(),
+  events: { create: write('good'), skip: () => undefined, left: () => undefined, right: () => undefined, ...events },
+  states: { '*': () => true },
+  always: { good: isGood },
+  stableFor: '2s',
+})
+const CREATE_RIGHT = [{ type: 'create' }, { type: 'right' }]
+
+test('must be true on some path, not on each', async () => {
+  expect(await runModel(createModel())).toMatchObject({ status: 'passed', warnings: [] })
+  const plan = planModelTest(createModel())
+  const runner = new ModelRunner(plan)
+  for (const path of plan.paths) expect((await runner.judgePath(path)).verdict.status).toBe('passed')
+  expect(await runModel({ ...createModel(), always: { good: () => undefined } })).toMatchObject({
+    status: 'inconclusive',
+    inconclusive: [{ kind: 'always', property: 'good' }],
+  })
+})
+
+test('sees a violation within an action, on the fork of a shared step, and is replayed', async () => {
+  const right = (cluster: Cluster): void => {
+    write('bad')(cluster)
+    write('good')(cluster)
+  }
+  const expected = [{ kind: 'always', property: 'good', object: 'ConfigMap/default/note', events: CREATE_RIGHT }]
+  expect((await runModel(createModel({ right }))).failures).toMatchObject(expected)
+  const plan = planModelTest(createModel({ right }))
+  const keys = plan.paths.map(listEventKeys).find((each) => each.join().includes('right')) ?? []
+  const path = followEvents(
+    plan,
+    keys.map((key) => ({ key })),
+  )
+  expect((await new ModelRunner(plan).replayPath(path)).verdict.failures).toMatchObject(expected)
+})
+
+test('must not become undefined on a fork after it was true on a shared step', async () => {
+  const right = (cluster: Cluster) => cluster.kubectl.delete('configmap/note')
+  expect((await runModel(createModel({ right }))).failures).toMatchObject([
+    { message: expect.stringContaining('became undefined'), events: CREATE_RIGHT },
+  ])
+})
+
+test('holds after the last step, and is shrunk to steps that have passed in a longer path', async () => {
+  const create = (cluster: Cluster) => cluster.faults.inject({ kind: 'power', host: 'node-1', start: { after: '5s' } })
+  const { failures } = await runModel({
+    ...createModel({ create }),
+    states: {},
+    assertions: { '*': () => undefined },
+    always: { ready: (cluster) => cluster.node('node-1').ready },
+    stableFor: undefined,
+  })
+  expect(failures).toMatchObject([{ property: 'ready', events: [{ type: 'create' }] }])
+})
+
+test('holds under faults', async () => {
+  const untouched = (cluster: Cluster) => cluster.faults.list().every(({ injected }) => injected === 0)
+  const model = { ...createModel(), always: { untouched } }
+  expect((await runModel(model)).status).toBe('passed')
+  expect((await runModel({ ...model, faults: ['crash'], seeds: 2 })).failures).toMatchObject([
+    { kind: 'always', property: 'untouched', faults: [{ kind: 'crash' }] },
+  ])
+})
+
+test('must not advance time', async () => {
+  const waits = (cluster: Cluster) => void cluster.run('1s')
+  await expect(runModel({ ...createModel(), always: { waits } })).rejects.toThrow(
+    /always: .?waits.?: a condition must not advance time/,
+  )
+})
+
+test('a path that is a scenario of the CLI has the conditions, and warns about a misspelled name', () => {
+  const judgeLastPath = (model: ReturnType<typeof createModel>) => {
+    const subject = listPathScenarios(model)
+      .at(-1)
+      ?.createSubject(() => undefined)
+    return judge(subject === undefined ? [] : [subject.run({}).result])
+  }
+  expect(judgeLastPath(createModel({ create: write('bad') })).failures).toMatchObject([{ property: 'good' }])
+  const states = { '*': (cluster: Cluster) => cluster.object('configmaps', 'noet') === undefined }
+  expect(judgeLastPath({ ...createModel(), states }).warnings).toMatchObject([
+    { message: expect.stringContaining('Did you mean ConfigMap/default/note?') },
+  ])
+})
+
+test('a cluster in another field than "cluster" is reported', async () => {
+  const setup = () => ({ k8s: booted.fork() })
+  const verdict = await runModel({ machine: createMachine({}), setup, events: {}, states: { '*': () => true } })
+  expect(verdict.warnings).toMatchObject([{ message: expect.stringContaining('field "k8s"') }])
+})
