@@ -92,6 +92,7 @@ import { podVolumeMachine } from './node/kubelet/volume-manager/pod-volume.ts'
 import { remoteFilesystemMachine } from './node/kubelet/volume-manager/remote-filesystem.ts'
 import { containerMachine } from './node/workload/container.ts'
 import { networkClientMachine } from './node/workload/network/client.ts'
+import { senderFinderMachine } from './node/workload/network/sender-finder.ts'
 import { trafficMachine } from './node/workload/network/traffic.ts'
 
 /** A built-in machine, the component that runs it and the file that defines it. */
@@ -290,6 +291,7 @@ export const machineCatalog: readonly MachineCatalogEntry[] = [
     'node/container-runtime/containerd/image-pull.ts': imagePullMachine,
     'node/workload/container.ts': containerMachine,
     'node/workload/network/client.ts': networkClientMachine,
+    'node/workload/network/sender-finder.ts': senderFinderMachine,
     'node/workload/network/traffic.ts': trafficMachine,
   }),
   ...createEntries('cni', {

@@ -149,6 +149,7 @@ import { podVolumeMachine } from './node/kubelet/volume-manager/pod-volume.ts'
 import { remoteFilesystemMachine } from './node/kubelet/volume-manager/remote-filesystem.ts'
 import { containerMachine } from './node/workload/container.ts'
 import { networkClientMachine } from './node/workload/network/client.ts'
+import { senderFinderMachine } from './node/workload/network/sender-finder.ts'
 import { trafficMachine } from './node/workload/network/traffic.ts'
 
 export { type MachineCatalogEntry, machineCatalog } from './catalogue.ts'
@@ -403,6 +404,7 @@ export {
   runtimeHealthMachine,
   schedulerExtenderCallsMachine,
   schedulerMachine,
+  senderFinderMachine,
   serviceEndpointSlicesMachine,
   serviceEndpointsMachine,
   serviceLbControllerMachine,
@@ -574,6 +576,7 @@ export type MachinesById = {
   readonly 'image-pull': typeof imagePullMachine
   readonly container: typeof containerMachine
   readonly 'network-client': typeof networkClientMachine
+  readonly 'sender-finder': typeof senderFinderMachine
   readonly traffic: typeof trafficMachine
   readonly flanneld: typeof flanneldMachine
   readonly 'calico-node': typeof calicoNodeMachine

@@ -1,29 +1,33 @@
 /** Finds where the requests of `cluster.traffic` enter the network. */
 import { INGRESS_CONTROLLER_NAME, INGRESS_NAMESPACE } from '#addons/ingress/manifests'
-import { findWorkloadOwner } from '#api/assumptions/origin'
 import { parseIpv4 } from '#base/net/ipv4'
 import type { ParsedUrl } from '#base/net/url'
 import { createClusterResolverConfig, readResolverConfig } from '#node/workload/network/resolver'
+import { isSenderPod, toSenderPod } from '#node/workload/network/sender-finder'
 import type { TrafficInput } from '#node/workload/network/traffic'
-import type { ResolverConfig } from '#node/workload/network/types'
+import type { SenderPod } from '#node/workload/network/types'
 import { CLOUD_API_ADDRESS } from '#protocol/cloud'
 import { nodeNetworkActor } from '#protocol/cni'
-import type { ApiObject, Node, Pod, Service } from '#protocol/objects'
+import type { ResolverConfig } from '#protocol/network'
+import { type ApiObject, type Node, objectKey, type Pod, type Service } from '#protocol/objects'
 import { OUTSIDE_CLIENT_HOST, ROUTER_ADDRESS } from '#protocol/packet'
 import { containerActor } from '#protocol/workload'
 import type { ActorSystem } from '#runtime/actor-system'
 import { getAddressHost } from '#runtime/contract'
 import { UsageError } from '#runtime/options/usage-error'
+import type { ClusterOptions } from './options/options.ts'
 import { readContext } from './queries/actor-context.ts'
 import { isReady } from './queries/views.ts'
+import { getControlPlaneEndpoint } from './topology/topology.ts'
 
 /** The part of a `Cluster` that traffic needs. */
 export interface TrafficCluster {
   readonly system: ActorSystem
+  readonly options: ClusterOptions
   get(resource: string, namespace?: string): readonly ApiObject[]
 }
 type Destination = Pick<ParsedUrl, 'host' | 'port'>
-interface TrafficSource extends Pick<TrafficInput, 'sources' | 'sandbox'> {
+interface TrafficSource extends Pick<TrafficInput, 'sources' | 'sender' | 'workload'> {
   /** The host of the traffic actor. It is not a node, so that the counts survive a node failure. */
   readonly clientHost: string
   readonly resolver: ResolverConfig
@@ -71,35 +75,23 @@ export function resolveTrafficSource(
     throw new UsageError(`cannot send requests from ${from}: not found; check the name and the namespace option`)
   if (object.kind === 'Node')
     return { ...inside, sources: [{ ip: getNodeIp(object as Node) ?? '', firstHop: nodeNetworkActor.at(name) }] }
+  const workload = { kind: object.kind, namespace, name, apiserver: getControlPlaneEndpoint(cluster.options) }
   for (const pod of cluster.get('pods', namespace) as readonly Pod[]) {
-    const source = isPodOf(object, pod) ? findPodSource(cluster.system, pod) : undefined
-    if (source !== undefined) return { ...inside, ...source }
+    const found = isSenderPod(workload, pod) ? findSenderPod(cluster.system, pod) : undefined
+    if (found === undefined) continue
+    const { source, resolver, ...sender } = found
+    return { ...inside, resolver, sources: [source], sender, workload }
   }
   throw new UsageError(`cannot send requests from ${from}: no container is running; call waitForReady first`)
 }
 
-function isPodOf({ kind, metadata }: ApiObject, pod: Pod): boolean {
-  if (kind === 'Pod') return pod.metadata.uid === metadata.uid
-  const owner = findWorkloadOwner(pod)
-  if (owner === undefined || pod.metadata.deletionTimestamp !== undefined) return false
-  return kind === 'Deployment'
-    ? owner.name === `${metadata.name}-${pod.metadata.labels?.['pod-template-hash']}`
-    : owner.uid === metadata.uid
-}
-
-function findPodSource(system: ActorSystem, { metadata, spec }: Pod): Omit<TrafficSource, 'clientHost'> | undefined {
-  const node = spec.nodeName ?? ''
+function findSenderPod(system: ActorSystem, pod: Pod): SenderPod | undefined {
+  const node = pod.spec.nodeName ?? ''
   const container = system.addresses
     .filter((address) => address.startsWith(containerActor.at(node, '')))
     .flatMap((address) => readContext<'container'>(system, address) ?? [])
-    .find(({ network }) => network?.pod === `${metadata.namespace}/${metadata.name}`)
-  if (container?.network === undefined) return undefined
-  const { ip, sandbox } = container.network
-  return {
-    sandbox,
-    sources: [{ ip, firstHop: nodeNetworkActor.at(node) }],
-    resolver: readResolverConfig(container.shell.files),
-  }
+    .find(({ network }) => network?.pod === objectKey(pod))
+  return container?.network && toSenderPod(container.network, readResolverConfig(container.shell.files))
 }
 
 /** Stands in for public DNS: the name of a node or Service means its address, and any other the ingress controller. */

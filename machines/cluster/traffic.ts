@@ -9,6 +9,7 @@ import {
   trafficActor,
 } from '#node/workload/network/traffic'
 import type { RequestResult } from '#node/workload/network/types'
+import type { ActorSystem } from '#runtime/actor-system'
 import { type ActorAddress, deriveRandom, describeActor } from '#runtime/contract'
 import { type Duration, toMilliseconds } from '#runtime/options/duration'
 import { UsageError } from '#runtime/options/usage-error'
@@ -19,7 +20,8 @@ import { resolveTrafficSource, type TrafficCluster } from './traffic-source.ts'
 export interface RequestOptions {
   /**
    * The sender: `pod/NAME`, a running pod of a workload such as `deployment/NAME`, `node/NAME` or `outside`. Default: a
-   * client in the pod network that no NetworkPolicy selects, and that moves to another node if its own fails.
+   * client in the pod network that no NetworkPolicy selects, and that moves to another node if its own fails. Traffic
+   * from a workload moves to its next pod; if there is none at the end of a test, the test is inconclusive.
    */
   readonly from?: 'outside' | `${string}/${string}`
   /** The namespace of `from` and of short Service names. Default `default`. */
@@ -103,7 +105,20 @@ function rejectUnknownOptions(options: object, names: readonly string[]): void {
     throw new UsageError(`unknown request option "${unknown}"; choose from ${names.join(', ')}`)
 }
 
-export function startTraffic(cluster: TrafficCluster, url: string, options: TrafficOptions): Traffic {
+/** Lists the traffic whose sender has ended and has not been replaced, even if the traffic was stopped since. */
+export const listTrafficWithoutSender = (system: ActorSystem): readonly TrafficContext[] =>
+  system.addresses
+    .filter((address) => address.startsWith('traffic/'))
+    .flatMap((address) => readContext<'traffic'>(system, address) ?? [])
+    .filter(({ senderLostAtMs }) => senderLostAtMs !== undefined)
+
+/** @param endsWithPod Whether traffic from a workload ends with its first pod, instead of moving to the next. */
+export function startTraffic(
+  cluster: TrafficCluster,
+  url: string,
+  options: TrafficOptions,
+  endsWithPod = false,
+): Traffic {
   rejectUnknownOptions(options, TRAFFIC_OPTIONS)
   const { from, namespace = 'default', timeout = '1s', perSecond = 10, requests, keepAlive = false } = options
   const target = typeof url === 'string' ? parseUrl(url) : undefined
@@ -120,6 +135,7 @@ export function startTraffic(cluster: TrafficCluster, url: string, options: Traf
   const {
     clientHost,
     resolver,
+    workload,
     destination = target,
     ...source
   } = resolveTrafficSource(cluster, target, from, namespace)
@@ -129,6 +145,7 @@ export function startTraffic(cluster: TrafficCluster, url: string, options: Traf
       : ({ kind: 'http', host: options.host ?? target.host, path: target.path } as const)
   const input: TrafficInput = {
     ...source,
+    ...(workload === undefined || endsWithPod ? {} : { workload }),
     request: { host: destination.host, port: destination.port, payload, resolver, timeoutMs, keepAlive },
     intervalMs: 1_000 / perSecond,
     limit: requests ?? 0,

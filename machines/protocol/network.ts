@@ -56,3 +56,12 @@ export interface HttpResponse {
   readonly status: number
   readonly body: string
 }
+
+/** The contents of `/etc/resolv.conf` and `/etc/hosts`. */
+export interface ResolverConfig {
+  /** Without servers, host names are passed to the first hop unresolved. */
+  readonly servers: readonly string[]
+  readonly searches: readonly string[]
+  readonly ndots: number
+  readonly hosts: readonly (readonly [ip: string, ...names: string[]])[]
+}

@@ -22,7 +22,7 @@ import { type ActorAddress, type Address, defineActor, type Exchange } from '#ru
 import type { SortedMap } from '#runtime/sorted-map'
 import type { ProbeRequest, ProbeResponse } from './cri/commands.ts'
 import type { ContainerConfig, ContainerResources, CriErrorResponse, CriResponse, Mount } from './cri.ts'
-import type { HttpRequest, HttpResponse } from './network.ts'
+import type { HttpRequest, HttpResponse, ResolverConfig } from './network.ts'
 import type { UsageRequest } from './node-pressure.ts'
 import type { ApiObject } from './objects.ts'
 import type { Packet, SocketBound } from './packet.ts'
@@ -351,6 +351,17 @@ export interface ContainerWaitRequest {
   readonly type: 'container.wait'
 }
 
+/** A call with which traffic learns how to send from a container. Returns `network.inspected`. */
+export interface NetworkInspectRequest {
+  readonly type: 'network.inspect'
+}
+export interface NetworkInspectResponse {
+  readonly type: 'network.inspected'
+  /** Undefined unless the container is running. */
+  readonly network: PodNetwork | undefined
+  readonly resolver: ResolverConfig
+}
+
 export interface ContainerProtocol {
   readonly machine: 'container'
   readonly input: ContainerInput
@@ -366,6 +377,7 @@ export interface ContainerProtocol {
   readonly calls:
     | Exchange<ContainerExecRequest | ContainerTerminalInput, CriResponse | CriErrorResponse>
     | Exchange<ContainerInspectRequest | ContainerWaitRequest, ContainerInspectResponse>
+    | Exchange<NetworkInspectRequest, NetworkInspectResponse>
     | Exchange<LogRequest, LogResponse>
     | Exchange<ProbeRequest, ProbeResponse>
     | Exchange<HttpRequest, HttpResponse>

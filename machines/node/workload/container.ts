@@ -42,6 +42,7 @@ import {
 } from './container-context.ts'
 import { createCriError, execInContainer, handleExecTimeout, handleTerminalInput } from './exec.ts'
 import { type LogDue, pushWholeLog } from './log-follow.ts'
+import { readResolverConfig } from './network/resolver.ts'
 import type { RequestFinished } from './network/types.ts'
 import { getProgramExit } from './program.ts'
 import { spawnProgramActors } from './program-actors.ts'
@@ -189,6 +190,13 @@ export const containerMachine = setup({
     'respond with container status': effect((context, _, { from, call }) =>
       respond(from, call, createInspectResponse(context)),
     ),
+    'respond with pod network': effect('network.inspect', (context, _, { from, call }) =>
+      respond(from, call, {
+        type: 'network.inspected',
+        network: createInspectResponse(context).state === 'RUNNING' ? context.network : undefined,
+        resolver: readResolverConfig(context.shell.files),
+      }),
+    ),
     'store exit waiter': update('container.wait', ({ exitWaiters }, _, { from, call }) => ({
       exitWaiters: { ...exitWaiters, [from]: call },
     })),
@@ -227,6 +235,7 @@ export const containerMachine = setup({
     'limits.changed': { actions: 'update resource limits' },
     'usage.request': { actions: 'repeat usage report' },
     'container.inspect': { actions: 'respond with container status' },
+    'network.inspect': { actions: 'respond with pod network' },
     'container.wait': [
       { guard: 'main process is running', actions: 'store exit waiter' },
       { actions: 'respond with container status' },

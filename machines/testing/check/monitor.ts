@@ -2,7 +2,7 @@
 import type { Cluster } from '#cluster/cluster'
 import { getObjectCondition } from '#cluster/queries/views'
 import { getController, type Workload } from '#cluster/queries/workloads'
-import type { Traffic } from '#cluster/traffic'
+import { startTraffic, type Traffic, type TrafficOptions } from '#cluster/traffic'
 import type { TrafficOutage } from '#node/workload/network/outages'
 import type { Pod } from '#protocol/objects'
 import { formatSeconds } from '#runtime/options/duration'
@@ -102,7 +102,7 @@ export class Monitor {
     this.sendsEdgeRequests = disruption === 'voluntary'
     for (const probe of probes) {
       const perSecond = probe.backends.some((id) => affected.includes(id)) ? RATES[disruption] : RATES.bystander
-      const traffic = this.cluster.traffic(probe.url, { ...probe.options, perSecond })
+      const traffic = this.startRequests(probe.url, { ...probe.options, perSecond })
       this.steady.push(traffic)
       this.traffic.set(probe, traffic)
     }
@@ -170,6 +170,11 @@ export class Monitor {
     ]
   }
 
+  /** The requests end with their pod, because those of a new sender would test the sender instead of the Service. */
+  private startRequests(url: string, options: TrafficOptions): Traffic {
+    return startTraffic(this.cluster, url, options, true)
+  }
+
   /** An outage belongs to the last pod that failed a direct request, or else to the last one that changed. */
   private attribute(probe: Probe, outage: TrafficOutage, atEdges: readonly FailedRequests[]): FailedRequests {
     const edge = atEdges.findLast(({ startMs }) => startMs - ENDPOINT_LAG_MS <= outage.startMs)
@@ -226,7 +231,7 @@ export class Monitor {
       if (endpoint === undefined || this.isSenderDisturbed(probe)) continue
       // Traffic starts at once, so only the second request counts.
       const options = { ...probe.options, requests: 2, perSecond: 1_000 / ENDPOINT_LAG_MS }
-      const traffic = this.cluster.traffic(`${probe.url.split(':')[0]}://${endpoint}`, options)
+      const traffic = this.startRequests(`${probe.url.split(':')[0]}://${endpoint}`, options)
       this.edgeRequests.push({ probe, history, change, traffic })
     }
   }

@@ -3,14 +3,17 @@
  * script, a schedule of generated faults and some properties, followed by a closing phase. See docs/guides/verdicts.md.
  */
 
+import { formatObjectId } from '#api/assumptions/assumption'
 import { type Cluster, WaitTimeoutError } from '#cluster/cluster'
 import { mergeSimulatorAssumptions } from '#cluster/queries/assumptions'
 import { awaitReadiness } from '#cluster/queries/readiness'
 import { listEtcdMembers } from '#cluster/topology/topology'
+import { listTrafficWithoutSender } from '#cluster/traffic'
 import { resolveWait, StatusFreshness, type WaitOptions } from '#cluster/waiting'
 import type { EtcdHistoryRecorder } from '#control-plane/etcd/history/recorder'
 import type { Fault } from '#faults/kinds'
 import { type FaultHandle, type FaultState, listScheduledFaults } from '#faults/schedule'
+import type { SenderWorkload } from '#node/workload/network/sender-finder'
 import { UsageError } from '#runtime/options/usage-error'
 import { checkEtcdHistory, createClusterHistoryRecorder } from '../etcd/consistency.ts'
 import { formatInvariantViolation, InvariantMonitor } from '../invariants/invariants.ts'
@@ -329,6 +332,7 @@ export class TestRun {
     if (this.hasEnded && !this.isJudged(error)) throw error
     for (const { id, problem, outcome } of nameUses) this.require(id, problem, outcome)
     this.requireConditionsToBeTrue()
+    this.requireSenders()
     const waits = this.names.clusters.reduce((sum, { clock }) => sum + clock.checkedWaits, 0)
     if (waits > this.earlierWaits) this.countCheck('waits')
     if (history !== undefined) this.checkConsistency(history)
@@ -387,6 +391,18 @@ export class TestRun {
       const label = `${kind}: ${name}`
       counts.set(label, (counts.get(label) ?? 0) + 1)
       this.require(`${label} #${counts.get(label)}`, wasTrue ? undefined : condition.describe(remark), outcome)
+    }
+  }
+
+  private requireSenders(): void {
+    for (const { input, senderLostAtMs } of listTrafficWithoutSender(this.cluster.system)) {
+      const { kind, namespace, name } = input.workload as SenderWorkload
+      const object = formatObjectId(kind, { namespace, name })
+      const property = `traffic to ${input.request.host}`
+      const message =
+        `${property}: no request was sent after ${Math.round(senderLostAtMs ?? 0)} ms, because ${object} has had no ` +
+        'running pod since. Stop the traffic before its sender ends, or send it from a workload that lasts.'
+      this.require(`${property} from ${object}`, { kind: 'coverage', property, object, message })
     }
   }
 

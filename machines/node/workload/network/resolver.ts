@@ -1,8 +1,8 @@
 /** The stub resolver of a container; see resolv.conf(5) and hosts(5). */
 import { parseIpv4 } from '#base/net/ipv4'
+import type { ResolverConfig } from '#protocol/network'
 import { CLUSTER_DNS_IP } from '#protocol/packet'
 import { type ContainerFileSystem, getFileEntry } from '../files.ts'
-import type { ResolverConfig } from './types.ts'
 
 /** The configuration of a pod with `dnsPolicy: ClusterFirst`. */
 export const createClusterResolverConfig = (namespace: string): ResolverConfig => ({

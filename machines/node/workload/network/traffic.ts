@@ -8,14 +8,17 @@ import {
   defineActor,
   defineChildActor,
   type EventDeliveryMetadata,
+  getMonotonicTime,
   initialContext,
   monitor,
   type PeerLostEvent,
   type ProtocolEvent,
   send,
   spawn,
+  stop,
 } from '#runtime/contract'
 import { addFailureToOutages, type TrafficOutage } from './outages.ts'
+import type { SenderFinderProtocol, SenderWorkload } from './sender-finder.ts'
 import type {
   NetworkClientAddress,
   NetworkClientProtocol,
@@ -24,14 +27,18 @@ import type {
   RequestResult,
   RequestSource,
   RequestStarted,
+  SenderFound,
+  SenderPod,
 } from './types.ts'
 
 export interface TrafficInput {
   readonly request: NetworkRequest
   /** The first source is used until its node stops responding, then the next. */
   readonly sources: readonly RequestSource[]
-  /** The sandbox of the source pod. The traffic ends with it. */
-  readonly sandbox?: Address
+  /** The pod that sends the requests, if any. */
+  readonly sender?: Pick<SenderPod, 'pod' | 'sandbox'>
+  /** The traffic moves to this workload's next pod. Without it, the traffic ends with `sender`. */
+  readonly workload?: SenderWorkload | undefined
   readonly intervalMs: number
   /** The number of requests to send; 0 means unlimited. */
   readonly limit: number
@@ -44,15 +51,27 @@ export interface TrafficInput {
 export interface TrafficProtocol {
   readonly machine: 'traffic'
   readonly input: TrafficInput
-  readonly events: RequestFinished | { readonly type: 'traffic.stop' } | { readonly type: 'traffic.delete' }
+  readonly events:
+    | RequestFinished
+    | SenderFound
+    | { readonly type: 'traffic.stop' }
+    | { readonly type: 'traffic.delete' }
 }
 export const trafficActor = defineActor<TrafficProtocol, [host: string, number: number]>('traffic')
 
 const requestClientActor = defineChildActor<NetworkClientProtocol>()
+const senderFinderActor = defineChildActor<SenderFinderProtocol>()
 
 export interface TrafficContext {
+  /** Its sender, sources and resolver are the present ones. */
   readonly input: TrafficInput
+  /** The monotonic time of the host at `input.startMs`. */
+  readonly startedAt: number
   readonly sent: number
+  /** The number of requests that were due while there was no sender. */
+  readonly unsent: number
+  /** The virtual time at which the sender ended, until the traffic has moved to another. */
+  readonly senderLostAtMs: number | undefined
   readonly succeeded: number
   readonly failed: number
   readonly outages: readonly TrafficOutage[]
@@ -64,7 +83,11 @@ export interface TrafficContext {
   readonly failovers: number
 }
 type Events = ProtocolEvent<TrafficProtocol> | PeerLostEvent
-const { effect, updateWithEffects, when, delay } = createActionHelpers<TrafficContext, Events, TrafficProtocol>()
+const { effect, update, updateWithEffects, when, delay } = createActionHelpers<
+  TrafficContext,
+  Events,
+  TrafficProtocol
+>()
 
 const createRequest = ({ sources, request }: TrafficInput, sourceIndex: number, id: number): RequestStarted => ({
   type: 'request.start',
@@ -74,11 +97,11 @@ const createRequest = ({ sources, request }: TrafficInput, sourceIndex: number, 
 })
 
 function sendRequest(
-  { input, sent, idleClients, sourceIndex }: TrafficContext,
+  { input, sent, unsent, idleClients, sourceIndex }: TrafficContext,
   _: unknown,
   { self }: EventDeliveryMetadata,
 ): ActionResult<TrafficContext> {
-  const event = createRequest(input, sourceIndex, input.firstId + sent)
+  const event = createRequest(input, sourceIndex, input.firstId + sent + unsent)
   const client = idleClients.at(-1)
   return [
     { sent: sent + 1, idleClients: idleClients.slice(0, -1) },
@@ -101,14 +124,37 @@ function failOver(
   ]
 }
 
-function countResult(
-  context: TrafficContext,
-  { id, result }: RequestFinished,
+const closeClient = (client: Address) => send(client, { type: 'client.close' })
+
+function findSender({ input }: TrafficContext, { reason }: PeerLostEvent, { self }: EventDeliveryMetadata) {
+  const { workload, sender } = input
+  if (workload === undefined) return []
+  const unreachablePod = reason === 'unreachable' ? sender?.pod : undefined
+  return spawn(senderFinderActor.under(self, 'finder'), 'sender-finder', { workload, unreachablePod })
+}
+
+/** The connections and DNS caches of the clients belong to the previous pod. */
+function moveToSender({ input, idleClients }: TrafficContext, { sender }: SenderFound): ActionResult<TrafficContext> {
+  const { pod, sandbox, source, resolver } = sender
+  const moved = { ...input, sender: { pod, sandbox }, sources: [source], request: { ...input.request, resolver } }
+  return [
+    { input: moved, idleClients: [], senderLostAtMs: undefined },
+    [...idleClients.map(closeClient), monitor(sandbox)],
+  ]
+}
+
+function releaseClient(
+  { input, idleClients }: TrafficContext,
+  { source }: RequestFinished,
   { from }: EventDeliveryMetadata,
 ): ActionResult<TrafficContext> {
+  const isOfPreviousSender = input.workload !== undefined && source.ip !== input.sources[0]?.ip
+  return isOfPreviousSender ? [{}, closeClient(from)] : [{ idleClients: [...idleClients, from] }, []]
+}
+
+function countResult(context: TrafficContext, { id, result }: RequestFinished): ActionResult<TrafficContext> {
   const { input, servers } = context
   const { failure, server = '' } = result
-  const idleClients = [...context.idleClients, from]
   if (failure !== undefined) {
     const outages = addFailureToOutages(
       context.outages,
@@ -117,13 +163,12 @@ function countResult(
       input.intervalMs,
     )
     const source = failure.hop === 'client' ? { sourceIndex: id % input.sources.length } : { failovers: 0 }
-    return [{ last: result, idleClients, failed: context.failed + 1, outages, ...source }, []]
+    return [{ last: result, failed: context.failed + 1, outages, ...source }, []]
   }
   const { host } = input.request
   return [
     {
       last: result,
-      idleClients,
       failovers: 0,
       succeeded: context.succeeded + 1,
       servers: { ...servers, [server]: (servers[server] ?? 0) + 1 },
@@ -141,6 +186,10 @@ export const trafficMachine = setup({
     'all requests sent': when(({ input, sent }) => sent === input.limit),
     'all requests finished': when(({ sent, succeeded, failed }) => sent === succeeded + failed),
     'source pod ended': when('peer.lost', (_, { reason }) => reason !== 'unreachable'),
+    'source pod of a workload ended': when(
+      'peer.lost',
+      ({ input }, { reason }) => input.workload !== undefined && reason !== 'unreachable',
+    ),
     'source node is down and others remain': when(
       'request.finished',
       ({ input: { sources }, failovers }, { result }) =>
@@ -148,19 +197,34 @@ export const trafficMachine = setup({
     ),
   },
   actions: {
-    'monitor source pod': effect(({ input }) => (input.sandbox === undefined ? [] : monitor(input.sandbox))),
+    'monitor source pod': effect(({ input }) => (input.sender === undefined ? [] : monitor(input.sender.sandbox))),
+    'find next sender': effect('peer.lost', findSender),
+    'stop finding a sender': effect(({ input }, _, { self }) =>
+      input.workload === undefined ? [] : stop(senderFinderActor.under(self, 'finder')),
+    ),
+    'record loss of sender': update(({ input, startedAt }, _, clock) => ({
+      senderLostAtMs: input.startMs + getMonotonicTime(clock) - startedAt,
+    })),
+    'count unsent requests': update(({ input, startedAt, sent, unsent }, _, clock) => ({
+      unsent: Math.max(unsent, Math.round((getMonotonicTime(clock) - startedAt) / input.intervalMs) - sent),
+    })),
+    'move to sender': updateWithEffects('sender.found', moveToSender),
+    'release client': updateWithEffects('request.finished', releaseClient),
     'send request': updateWithEffects(sendRequest),
     'repeat request from next node': updateWithEffects('request.finished', failOver),
     'count result': updateWithEffects('request.finished', countResult),
-    'close clients': effect(({ idleClients }) => idleClients.map((client) => send(client, { type: 'client.close' }))),
+    'close clients': effect(({ idleClients }) => idleClients.map(closeClient)),
   },
 }).createMachine({
   id: 'traffic',
   description: 'Sends requests at a constant rate and records failures and outages.',
   context: initialContext(
-    (input: TrafficInput): TrafficContext => ({
+    (input: TrafficInput, clock): TrafficContext => ({
       input,
+      startedAt: getMonotonicTime(clock),
       sent: 0,
+      unsent: 0,
+      senderLostAtMs: undefined,
       succeeded: 0,
       failed: 0,
       outages: [],
@@ -176,7 +240,7 @@ export const trafficMachine = setup({
   on: {
     'request.finished': [
       { guard: 'source node is down and others remain', actions: 'repeat request from next node' },
-      { actions: 'count result' },
+      { actions: ['count result', 'release client'] },
     ],
   },
   states: {
@@ -185,10 +249,27 @@ export const trafficMachine = setup({
       entry: 'send request',
       always: { guard: 'all requests sent', target: 'draining' },
       after: { 'request interval': { target: 'sending', reenter: true } },
-      on: { 'traffic.stop': 'draining', 'peer.lost': { guard: 'source pod ended', target: 'draining' } },
+      on: {
+        'traffic.stop': 'draining',
+        'peer.lost': [
+          { guard: 'source pod of a workload ended', target: 'awaitingSender', actions: 'find next sender' },
+          { guard: 'source pod ended', target: 'draining' },
+          { actions: 'find next sender' },
+        ],
+        'sender.found': { actions: 'move to sender' },
+      },
+    },
+    awaitingSender: {
+      description: 'No request is sent until the workload has a running pod again.',
+      entry: 'record loss of sender',
+      on: {
+        'traffic.stop': 'draining',
+        'sender.found': { target: 'sending', actions: ['move to sender', 'count unsent requests'] },
+      },
     },
     draining: {
       description: 'Waits for the requests in flight.',
+      entry: 'stop finding a sender',
       always: { guard: 'all requests finished', target: 'stopped' },
     },
     stopped: {

@@ -1,17 +1,9 @@
 /** The requests that a `network-client` actor performs, and their results. */
 import type { ApiRequest, ApiServerAddress } from '#protocol/api'
-import type { DnsRecord, DnsRecordType } from '#protocol/network'
+import type { DnsRecord, DnsRecordType, ResolverConfig } from '#protocol/network'
 import type { NetworkHop, NetworkHopKind, Packet, PacketPayload, PacketReply } from '#protocol/packet'
-import { type ActorAddress, defineActor, type Recipient } from '#runtime/contract'
+import { type ActorAddress, type Address, defineActor, type Recipient } from '#runtime/contract'
 
-/** The contents of `/etc/resolv.conf` and `/etc/hosts`. */
-export interface ResolverConfig {
-  /** Without servers, host names are passed to the first hop unresolved. */
-  readonly servers: readonly string[]
-  readonly searches: readonly string[]
-  readonly ndots: number
-  readonly hosts: readonly (readonly [ip: string, ...names: string[]])[]
-}
 export interface RequestSource {
   readonly ip: string
   readonly firstHop: Recipient<Packet>
@@ -79,6 +71,19 @@ export interface RequestFinished {
   readonly id: number
   readonly source: RequestSource
   readonly result: RequestResult
+}
+
+/** A pod from which traffic is sent. */
+export interface SenderPod {
+  /** `namespace/name` */
+  readonly pod: string
+  readonly sandbox: Address
+  readonly source: RequestSource
+  readonly resolver: ResolverConfig
+}
+export interface SenderFound {
+  readonly type: 'sender.found'
+  readonly sender: SenderPod
 }
 
 export interface NetworkClientProtocol {

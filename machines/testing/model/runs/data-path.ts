@@ -22,10 +22,14 @@ metadata: { name: web }
 spec: { defaultBackend: { service: { name: web, port: { number: 80 } } } }
 `
 
-/** Sends requests that succeed, are dropped, fail to resolve, pass through an Ingress and are denied by RBAC. */
+/** Sends requests that succeed, are dropped, fail to resolve, pass an Ingress, are denied by RBAC and change their sender. */
 export function runDataPath(cluster: Cluster): void {
   cluster.apply(MANIFESTS)
   cluster.run('30s')
   cluster.traffic('http://shop.example.com', { from: 'outside', requests: 3 })
   for (const url of ['web', 'web:81', 'missing']) cluster.request(url, { timeout: '2s' })
+  cluster.traffic('http://web', { from: 'pod/web', perSecond: 1 })
+  cluster.kubectl.delete('pod/web')
+  cluster.apply(MANIFESTS)
+  cluster.run('10s')
 }

@@ -33,7 +33,7 @@ export const BUILT_IN_RUNS: readonly BuiltInRun[] = [
     options: { nodes: 1 },
     run: runApiRequests,
   },
-  { machines: /traffic|network-client|router|ingress/, options: { nodes: 1, ingress: true }, run: runDataPath },
+  { machines: /traffic|sender|network-client|router|ingress/, options: { nodes: 1, ingress: true }, run: runDataPath },
   { machines: /webhook|api-(request|service|connect|converting)/, options: { nodes: 1 }, run: runWebhooks },
   { machines: /job/, options: { nodes: 1 }, run: runJobs },
   { machines: /pod-resize|resource-?claim/, options: { nodes: 1 }, run: runPodResources },

@@ -367,6 +367,11 @@ test('container.wait is answered once the main process has exited', () => {
   expect(exited.on({ type: 'container.wait' }, fromKubelet).effectsOfType('respond')).toMatchObject([response])
 })
 
+test('a container that is not running sends no traffic', () => {
+  const responses = createContainer().on({ type: 'network.inspect' }, fromKubelet).effectsOfType('respond')
+  expect(responses[0]?.event).toMatchObject({ type: 'network.inspected', network: undefined })
+})
+
 test('container.inspect returns the current state', () => {
   const inspect = { type: 'container.inspect' }
   expect(createContainer().on(inspect, fromKubelet).effectsOfType('respond')[0]?.event).toMatchObject({

@@ -4,8 +4,8 @@ import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import { findSentEvent } from '#test/support/packets'
 
 const sources = [{ firstHop: 'netfilter/node-1' }, { firstHop: 'netfilter/node-2' }]
-const start = (limit = 0) =>
-  startMachine(trafficMachine, { request: {}, sources, intervalMs: 100, limit, startMs: 0, firstId: 0 })
+const start = (limit = 0, fields = {}) =>
+  startMachine(trafficMachine, { request: {}, sources, intervalMs: 100, limit, startMs: 0, firstId: 0, ...fields })
 const failed = (id: number, hop = 'route', source = sources[0]) => ({
   type: 'request.finished',
   id,
@@ -38,5 +38,26 @@ test('the limit, a stop and the end of the source pod wait for requests in fligh
     expect(actor.state).toBe('draining')
     expect(actor.on(failed(0)).on({ type: 'traffic.delete' }).done).toBe(true)
   }
+})
+
+const fromWorkload = () => start(0, { workload: { kind: 'Deployment' }, sender: { pod: 'default/a', sandbox: 'a' } })
+const found = { type: 'sender.found', sender: { sandbox: 'b', source: { ip: '10.0.0.2' }, resolver: { ndots: 1 } } }
+
+test('traffic from a workload waits for its next pod, and does not reuse the clients of the previous one', () => {
+  const waiting = fromWorkload().on({ type: 'peer.lost', reason: 'ended' })
+  expect([waiting.state, waiting.context.senderLostAtMs]).toEqual(['awaitingSender', 0])
+  expect(waiting.on({ type: 'traffic.stop' }).context.senderLostAtMs).toBe(0)
+  const moved = waiting.on(found)
+  expect(moved.context.senderLostAtMs).toBeUndefined()
+  expect(moved.effectsOfType('spawn')).toMatchObject([
+    { input: { source: { ip: '10.0.0.2' }, request: { resolver: { ndots: 1 } } } },
+  ])
+  expect(moved.on(failed(0)).context.idleClients).toEqual([])
+})
+test('an unreachable pod goes on sending until it is replaced', () => {
+  const unreachable = fromWorkload().on({ type: 'peer.lost', reason: 'unreachable' })
+  expect(unreachable.state).toBe('sending')
+  expect(unreachable.effectsOfType('spawn')).toMatchObject([{ input: { unreachablePod: 'default/a' } }])
+  expect(unreachable.on(found).context.input.sources).toEqual([found.sender.source])
 })
 expectFullCoverage(trafficMachine)

@@ -1,0 +1,74 @@
+import { beforeAll, expect, test } from 'vitest'
+import { type Cluster, createCluster, type ScenarioBody, scenario } from '#machines/index'
+import { runScenario } from '#testing/scenario/scenario'
+
+const deployment = (name: string, node: string) =>
+  `{apiVersion: apps/v1, kind: Deployment, metadata: {name: ${name}}, spec: {selector: {matchLabels: {app: ${name}}}, template: {metadata: {labels: {app: ${name}}}, spec: {${node}containers: [{name: app, image: nginx}]}}}}`
+const FROM_CLIENT = { from: 'deployment/client', perSecond: 2 } as const
+
+let base: Cluster
+beforeAll(() => {
+  base = createCluster({ nodes: 2 })
+  base.apply(deployment('web', 'nodeName: node-1, '))
+  base.apply(
+    '{apiVersion: v1, kind: Service, metadata: {name: web}, spec: {selector: {app: web}, ports: [{port: 80}]}}',
+  )
+  base.kubectl.cordon('node-1')
+  base.apply(deployment('client', ''))
+  base.waitForReady()
+  base.kubectl.uncordon('node-1')
+})
+const runBody = (body: ScenarioBody) => runScenario(scenario('traffic', {}, body), { cluster: base.fork() })
+
+test.each([false, true])('traffic moves to the next pod of its workload (keepAlive: %s)', (keepAlive) => {
+  const cluster = base.fork()
+  const traffic = cluster.traffic('http://web', { ...FROM_CLIENT, keepAlive })
+  cluster.kubectl.scale('deployment/client', 0)
+  cluster.run('20s')
+  const { sent } = traffic
+  cluster.kubectl.scale('deployment/client', 1)
+  cluster.run('20s')
+  expect(traffic.sent).toBeGreaterThan(sent + 30)
+  expect(traffic.failed).toBe(0)
+  const outageMs = cluster.now
+  cluster.kubectl.scale('deployment/web', 0)
+  cluster.run('5s')
+  expect(Math.abs((traffic.outages[0]?.startMs ?? 0) - outageMs)).toBeLessThan(1_500)
+})
+
+test.each(['powerOff', 'partition'] as const)('traffic leaves a node after %s', (fault) => {
+  const cluster = base.fork()
+  const traffic = cluster.traffic('http://web', { ...FROM_CLIENT, perSecond: 0.2 })
+  cluster.faults[fault]('node-2', '*')
+  cluster.run('7m')
+  const { succeeded } = traffic
+  cluster.run('20s')
+  expect(traffic.succeeded).toBe(succeeded + 4)
+})
+
+test('a failure after a rollout of the sender is noticed', () => {
+  const { failures } = runBody(({ traffic, always, kubectl }) => {
+    const requests = traffic('http://web', FROM_CLIENT)
+    always('no request fails', () => requests.failed === 0)
+    kubectl.rolloutRestart('deployment/client')
+    kubectl.rolloutStatus('deployment/client')
+    kubectl.scale('deployment/web', 0)
+  })
+  expect(failures).toMatchObject([{ property: 'no request fails' }])
+})
+
+test.each([
+  ['never', ['Deployment/default/client']],
+  ['afterwards', ['Deployment/default/client']],
+  ['before', []],
+])('a test is inconclusive if the sender ends for good, unless the traffic is stopped before: %s', (stop, objects) => {
+  const { inconclusive } = runBody(({ traffic, kubectl, run, assert }) => {
+    const requests = traffic('http://web', FROM_CLIENT)
+    if (stop === 'before') requests.stop()
+    kubectl.delete('deployment/client')
+    run('20s')
+    if (stop === 'afterwards') requests.stop()
+    assert.equal(requests.failed, 0)
+  })
+  expect(inconclusive.map(({ object }) => object)).toEqual(objects)
+})
