@@ -34,7 +34,7 @@ import {
   toClusterOptions,
 } from '../options.ts'
 import { withSuggestions } from '../output/completion.ts'
-import { writeImageFile, writeOutputFile } from '../output/files.ts'
+import { writeOutputFile, writeUnfilteredFile } from '../output/files.ts'
 import { filterDocument, type OutputFormat } from '../output/filter.ts'
 import { renderLifecycleMachine } from '../output/lifecycle.ts'
 import { assertSafeOutputs } from '../output/overwrite.ts'
@@ -184,7 +184,7 @@ async function writeDiagram(
 ): Promise<void> {
   if (format === 'png') {
     if (out === undefined) throw new InvalidInputError('a PNG needs --out FILE')
-    writeImageFile(out, await renderPng(filterDocument(await draw('svg'), 'xml')))
+    writeUnfilteredFile(out, await renderPng(filterDocument(await draw('svg'), 'xml')))
   } else if (out === undefined) printDocument(await draw(format), getSyntax(format))
   else writeOutputFile(out, await draw(format), getSyntax(format))
 }

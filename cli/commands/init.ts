@@ -1,11 +1,12 @@
 /** `orrery init`: creates a vitest project, or adds what an existing project lacks. */
 import { execSync } from 'node:child_process'
-import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { dirname, join, resolve } from 'node:path'
+import { join } from 'node:path'
 import { Command } from '@commander-js/extra-typings'
 import { getErrorMessage, InvalidInputError } from '../errors.ts'
 import { findDefaultConfigFile } from '../input/config.ts'
+import { createOutputFolder, writeUnfilteredFile } from '../output/files.ts'
 import { quoteForShell } from '../output/shell.ts'
 import { printLine } from '../output/terminal.ts'
 import { PACKAGE_ROOT } from '../package-root.ts'
@@ -34,7 +35,7 @@ const readStarterFile = (name: string): string =>
 
 export const initCommand = () =>
   new Command('init').argument('[folder]', 'the project folder', '.').action((folder) => {
-    mkdirSync(folder, { recursive: true })
+    createOutputFolder(folder)
     extendPackageManifest(folder)
     const files = {
       'tsconfig.json': formatJson({ compilerOptions: COMPILER_OPTIONS }),
@@ -47,9 +48,9 @@ export const initCommand = () =>
     }
     for (const [name, content] of Object.entries(files)) {
       const path = join(folder, name)
-      printLine(`${existsSync(path) ? 'kept   ' : 'created'} ${path}`)
-      mkdirSync(dirname(path), { recursive: true })
-      if (!existsSync(path)) writeFileSync(path, content)
+      const isKept = existsSync(path)
+      if (!isKept) writeUnfilteredFile(path, content)
+      printLine(`${isKept ? 'kept   ' : 'created'} ${path}`)
     }
     printLine(`\nNext: ${folder === '.' ? '' : `cd ${quoteForShell(folder)} && `}npm install && npx vitest run`)
   })
@@ -66,8 +67,9 @@ function extendPackageManifest(folder: string): void {
   project.devDependencies = { ...project.devDependencies, ...Object.fromEntries(added) }
   if (project.scripts?.test?.includes('no test specified') ?? true)
     project.scripts = { ...project.scripts, test: 'vitest run' }
-  printLine(`${existsSync(path) ? 'updated' : 'created'} ${path}`)
-  writeFileSync(path, formatJson(project))
+  const action = existsSync(path) ? 'updated' : 'created'
+  writeUnfilteredFile(path, formatJson(project))
+  printLine(`${action} ${path}`)
 }
 
 function readPackageManifest(path: string): PackageManifest {
@@ -88,9 +90,11 @@ function packInto(folder: string): string {
     const { scripts, ...manifest } = readPackageManifest(join(PACKAGE_ROOT, 'package.json'))
     for (const file of manifest.files ?? []) cpSync(join(PACKAGE_ROOT, file), join(staging, file), { recursive: true })
     unlinkSourcesInPlace(staging)
-    writeFileSync(join(staging, 'package.json'), formatJson(manifest))
-    const env = { ...process.env, npm_config_pack_destination: resolve(folder) }
-    return execSync('npm pack --silent', { cwd: staging, env, encoding: 'utf8' }).trim()
+    writeUnfilteredFile(join(staging, 'package.json'), formatJson(manifest))
+    const env = { ...process.env, npm_config_pack_destination: staging }
+    const tarball = execSync('npm pack --silent', { cwd: staging, env, encoding: 'utf8' }).trim()
+    writeUnfilteredFile(join(folder, tarball), readFileSync(join(staging, tarball)))
+    return tarball
   } finally {
     rmSync(staging, { recursive: true })
   }

@@ -1,9 +1,10 @@
 /** The shell scripts that stand in for the binaries of controller-runtime's envtest. */
 
-import { lstatSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { lstatSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { ClusterOptions } from '#cluster/options/options'
 import { getErrorMessage, InvalidInputError } from '../errors.ts'
+import { writeUnfilteredFile } from '../output/files.ts'
 import { quotePosix } from '../output/shell.ts'
 import { PACKAGE_ROOT } from '../package-root.ts'
 
@@ -60,8 +61,7 @@ export function writeEnvtestAssets(directory: string, options: AssetOptions = {}
     for (const [name] of scripts)
       if (!isReplaceable(join(directory, name)))
         throw new Error(`refusing to overwrite ${name}, which is not a stand-in`)
-    mkdirSync(directory, { recursive: true })
-    for (const [name, script] of scripts) writeFileSync(join(directory, name), `${HEADER}${script}\n`, { mode: 0o755 })
+    for (const [name, script] of scripts) writeUnfilteredFile(join(directory, name), `${HEADER}${script}\n`, 0o755)
   } catch (error) {
     throw new InvalidInputError(`${directory}: ${getErrorMessage(error)}; choose another directory`)
   }

@@ -12,6 +12,7 @@ import {
 } from 'node:fs'
 import { resolve } from 'node:path'
 import { InvalidInputError } from '../errors.ts'
+import { resolveOutputPath } from './links.ts'
 
 const OUTPUT_EXTENSION = /\.(html?|svg|png|mmd|dot|puml|log|jsonl|ndjson|txt|out|sarif)$/i
 /** The start of a log, a page, an SVG diagram, a JUnit, SARIF or Markdown report, or a diagram in JSON. */
@@ -22,11 +23,13 @@ const MANIFEST_CONTENT = /^[\s{]{0,8}"?apiVersion"?:/m
 const HEAD_BYTES = 4_096
 
 /**
- * Checks that each output is a new file, an empty one, or an earlier output. Links are followed.
+ * Checks that each output is a new file, an empty one, or an earlier output. Links are followed, except
+ * out of the working directory.
  *
  * @param outputs Paths by flag name, such as `{ log: 'run.jsonl' }`.
  * @param inputs The command's arguments; those that are not files are ignored.
  * @throws {InvalidInputError} When writing would destroy an input, another output, a manifest or a source file.
+ * @throws {UnsafeLinkError} When a link leads out of the working directory.
  */
 export function assertSafeOutputs(
   outputs: Readonly<Record<string, string | undefined>>,
@@ -35,6 +38,7 @@ export function assertSafeOutputs(
   const uses = new Map(inputs.filter((input) => existsSync(input)).map((input) => [identifyFile(input), 'an input']))
   for (const [flag, file] of Object.entries(outputs)) {
     if (file === undefined) continue
+    resolveOutputPath(file)
     const conflict = uses.get(identifyFile(file)) ?? describeProtectedFile(file, flag)
     if (conflict !== undefined)
       throw new InvalidInputError(`--${flag} ${file}: refusing to overwrite ${conflict}; choose another path`)

@@ -6,10 +6,8 @@ import {
   chmodSync,
   chownSync,
   constants,
-  lstatSync,
   readFileSync,
   readlinkSync,
-  realpathSync,
   renameSync,
   rmSync,
   statSync,
@@ -17,7 +15,7 @@ import {
   writeFileSync,
 } from 'node:fs'
 import { hostname } from 'node:os'
-import { dirname, resolve } from 'node:path'
+import { resolveOutputPath } from './links.ts'
 
 /**
  * Replaces a file's content atomically and sets mode 0600, holding `FILE.lock` as kubectl and kind do.
@@ -25,13 +23,15 @@ import { dirname, resolve } from 'node:path'
  *
  * @param update Receives the current content, which is empty for a new file. If it throws, the file stays untouched.
  * @throws {Error} When the file is locked, read-only or not a regular file, or its directory is not writable.
+ * @throws {UnsafeLinkError} When a link leads out of the working directory.
  */
 export function updateOwnerOnlyFile(file: string, update: (content: string) => string): void {
+  resolveOutputPath(file)
   if (statSync(file, { throwIfNoEntry: false })?.isFile() === false) throw new Error('it is not a regular file')
   const lock = `${file}.lock`
   acquireLock(lock)
   try {
-    replaceFile(followLinks(file), update)
+    replaceFile(file, update)
   } finally {
     rmSync(lock, { force: true })
   }
@@ -59,14 +59,9 @@ function isOwnerDead(lock: string): boolean {
   }
 }
 
-/** Unlike `realpathSync`, this also follows a link whose target does not exist yet. */
-const followLinks = (path: string): string =>
-  lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink() === true
-    ? followLinks(resolve(realpathSync(dirname(path)), readlinkSync(path)))
-    : path
-
-/** Writes a temporary file and renames it, so that no reader sees a part. @param path Not a link. */
-export function replaceFile(path: string, update: (content: string) => string, mode = 0o600): void {
+/** Writes a temporary file and renames it, so that no reader sees a part. A link is kept and its target updated. */
+export function replaceFile(file: string, update: (content: string) => string, mode = 0o600): void {
+  const path = resolveOutputPath(file)
   const existing = statSync(path, { throwIfNoEntry: false })
   if (existing !== undefined) accessSync(path, constants.W_OK)
   const content = update(existing === undefined ? '' : readFileSync(path, 'utf8'))

@@ -1,9 +1,11 @@
 /** Saves the result files of failed commands. */
 import { createHash } from 'node:crypto'
-import { mkdirSync, rmSync } from 'node:fs'
+import { rmSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { writePrivateFile } from './files.ts'
+import { createOutputFolder, writePrivateFile } from './files.ts'
 import { addPublicName, filterText } from './filter.ts'
+import { UnsafeLinkError } from './links.ts'
+import { printErrorLine } from './terminal.ts'
 
 /**
  * Writes JSON into `ORRERY_RESULTS_DIR` (default `orrery-results`). The file name includes a hash, so one result never
@@ -14,12 +16,13 @@ import { addPublicName, filterText } from './filter.ts'
 export function saveResultFile(name: string, content: object): string | undefined {
   try {
     const file = getResultPath(name, content, 'json')
-    mkdirSync(dirname(file), { recursive: true })
+    createOutputFolder(dirname(file))
     // The name is predictable, so a checkout could have put a link there.
     rmSync(file, { force: true })
     writePrivateFile(file, JSON.stringify(content))
     return file
-  } catch {
+  } catch (error) {
+    if (error instanceof UnsafeLinkError) printErrorLine(`The result was not saved: ${error.message}`)
     return undefined
   }
 }

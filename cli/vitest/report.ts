@@ -8,6 +8,7 @@ import type { ScriptStep } from '../inspector/protocol.ts'
 import { traceCluster, writeTraceReport } from '../inspector/report.ts'
 import { formatAssumptionSummary } from '../output/assumptions.ts'
 import { filterText } from '../output/filter.ts'
+import { UnsafeLinkError } from '../output/links.ts'
 import { getResultPath } from '../output/results.ts'
 import { formatFailure, formatRemarks, formatReplayCommands } from '../output/verdict.ts'
 
@@ -46,8 +47,13 @@ export async function assertVerdict<F extends Diagnostic>(
 /** Writes the recording and the report, and returns the lines that name them. */
 async function saveResults(name: string, { cluster, recording, script }: RecordedRun): Promise<string[]> {
   const report = getResultPath(name, recording, 'html')
-  await writeTraceReport(report, name, { ...traceCluster(cluster, recording.failure), script })
   const [replay] = formatReplayCommands(recording)
+  try {
+    await writeTraceReport(report, name, { ...traceCluster(cluster, recording.failure), script })
+  } catch (error) {
+    if (!(error instanceof UnsafeLinkError)) throw error
+    return [replay, `  The report was not saved: ${error.message}`]
+  }
   return [replay, `  Inspect: ${report}`]
 }
 

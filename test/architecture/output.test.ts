@@ -29,9 +29,8 @@ test('only the modules for filtered and private files write output files', () =>
   expect(
     findUsers(/\b(writeFile|appendFile|write|copyFile|cp)Sync\b|\b(writeFile|appendFile|createWriteStream)\(/),
   ).toEqual([
-    // Fixed templates.
+    // A temporary copy of the package.
     'cli/commands/init.ts',
-    'cli/envtest/assets.ts',
     // Temporary input for Helm and kustomize, in folders of mode 0700.
     'cli/input/base.ts',
     'cli/input/gitops/charts.ts',
@@ -46,5 +45,26 @@ test('only the modules for filtered and private files write output files', () =>
     'cli/output/private-file.ts',
     // The database has mode 0600.
     'cli/serve/data-directory/record-store.ts',
+  ])
+})
+
+test('a module that changes the file system checks the links in its paths, unless they are temporary', () => {
+  const writers = findUsers(
+    /\b((writeFile|appendFile|copyFile|cp|mkdir|rename|rm|rmdir|unlink|truncate|chmod|chown|symlink|link)Sync|createWriteStream)\b|\bopenSync\((?![^)]*'r'\))|fs\/promises|\bfs\.promises\b/,
+  )
+  const checked = findUsers(/\b(resolveOutputPath|createOutputFolder)\(/)
+  expect(writers.filter((file) => !checked.includes(file))).toEqual([
+    // These write only below a folder from `mkdtemp`.
+    'cli/input/base.ts',
+    'cli/input/helm-capabilities.ts',
+    'cli/input/helm.ts',
+    'cli/input/kustomize.ts',
+    'cli/input/run-tool.ts',
+    'cli/operator/process-group.ts',
+    'cli/operator/relay-thread.ts',
+    // It opens a folder for reading, in order to lock it.
+    'cli/serve/data-directory/lock.ts',
+    // It removes a folder from `mkdtemp`.
+    'cli/serve/start-server.ts',
   ])
 })

@@ -120,7 +120,7 @@ function fixFile(file: string, targets: readonly Target[], options: FixOptions):
     // The message authentication code covers the plain values of all documents too.
     if (parseYamlDocuments(original).some((document) => document.has('sops'))) throw new Error('SOPS has signed it')
     if (!isInTree(file, paths)) throw new Error('it is a link to a file outside the input')
-    if (write) replaceFile(realpathSync(file), () => text, statSync(file).mode)
+    if (write) replaceFile(file, () => text, statSync(file).mode)
   } catch (error) {
     return { files: [], refused: [...refused, ...objects.map((id) => refuse(id, error))] }
   }

@@ -1,10 +1,11 @@
 /** Finds and renders the charts that HelmReleases and Applications name. */
-import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs'
+import { existsSync, readdirSync, writeFileSync } from 'node:fs'
 import { homedir, tmpdir } from 'node:os'
 import { join, posix } from 'node:path'
 import maxSatisfying from 'semver/ranges/max-satisfying.js'
 import type { ManifestText } from '#manifests/manifests'
 import { InvalidInputError } from '../../errors.ts'
+import { createOutputFolder } from '../../output/files.ts'
 import { isChart, listMissingDependencies, renderChart } from '../helm.ts'
 import { runTool, UnavailableSourceError, withTemporaryFolder } from '../run-tool.ts'
 import type { RepositoryPath } from './repository.ts'
@@ -50,7 +51,8 @@ function pullChart(chart: RemoteChart, folder: string, { options }: RenderContex
   const location = repository.startsWith('oci:')
     ? ['--', `${repository.replace(/\/$/, '')}/${name}`]
     : [`--repo=${repository}`, '--', name]
-  mkdirSync(folder, { recursive: true })
+  // Helm renames the archive into place, so it follows no link inside the folder.
+  createOutputFolder(folder)
   runTool(name, 'helm', ['pull', `--version=${version}`, `--destination=${folder}`, ...location], options)
   return findArchive(folder, { ...chart, name: posix.basename(name) })
 }

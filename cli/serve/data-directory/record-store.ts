@@ -7,11 +7,15 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { RootDatabase } from 'lmdb'
 import { getErrorMessage, InvalidInputError } from '../../errors.ts'
+import { createOutputFolder } from '../../output/files.ts'
+import { resolveOutputPath } from '../../output/links.ts'
 import { lockDirectory } from './lock.ts'
 
 /** Increase this when the shape of a record changes, including what a machine writes to its disk. */
 const FORMAT = 1
 const [FORMAT_FILE, DATABASE_FILE, NEW_DATABASE_FILE] = ['format.json', 'cluster.mdb', 'new.mdb']
+/** LMDB keeps a lock file beside each database. */
+const WRITTEN_FILES = [FORMAT_FILE, ...[DATABASE_FILE, NEW_DATABASE_FILE].flatMap((file) => [file, `${file}-lock`])]
 /** Without `overlappingSync`, a commit returns only once it is on disk. */
 const LMDB_OPTIONS = { encoding: 'string', noSubdir: true, overlappingSync: false } as const
 /** LMDB has no checksums. This key holds the XOR of the hashes of all records. */
@@ -71,7 +75,8 @@ export class RecordStore {
   static async open(path: string): Promise<{ store: RecordStore; records: Map<string, unknown> }> {
     let unlock: (() => void) | undefined
     try {
-      fs.mkdirSync(path, { recursive: true, mode: 0o700 })
+      createOutputFolder(path, 0o700)
+      for (const file of WRITTEN_FILES) resolveOutputPath(join(path, file))
       unlock = await lockDirectory(path)
       if (unlock === undefined)
         throw new InvalidInputError(`${path}: is locked by another orrery serve; stop it, or choose another --data-dir`)

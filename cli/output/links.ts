@@ -1,0 +1,53 @@
+/** Keeps the links of a checkout from redirecting output. Every writer asks here first. See docs/SECURITY.md. */
+import { lstatSync, readlinkSync, realpathSync } from 'node:fs'
+import { join, parse, relative, resolve, sep } from 'node:path'
+import { UsageError } from '#runtime/options/usage-error'
+import { isInside } from '../input/confine.ts'
+
+/** Thrown instead of writing through a link that lies in the working directory and leads out of it. */
+export class UnsafeLinkError extends UsageError {
+  override name = 'UnsafeLinkError'
+}
+
+/** Linux's MAXSYMLINKS. */
+const MAX_LINKS = 40
+const SEPARATOR = sep === '/' ? '/' : /[\\/]/
+
+/**
+ * Follows the links in each component of a path, as the operating system would. Neither the path nor the target of a
+ * link has to exist. A `.git` folder counts as outside the working directory, because Git runs what it holds.
+ *
+ * @returns The absolute path, without links, of the file or folder that would be written.
+ * @throws {UnsafeLinkError} When one of the links lies in the working directory and leads out of it, or is circular.
+ */
+export function resolveOutputPath(path: string): string {
+  const root = realpathSync(process.cwd())
+  const isInTree = (real: string): boolean =>
+    isInside(root, real) && !relative(root, real).toLowerCase().split(sep).includes('.git')
+  let links = 0
+  const enter = (folder: string, name: string): string => {
+    const entry = join(folder, name)
+    if (!isLink(entry)) return entry
+    if (++links > MAX_LINKS)
+      throw new UnsafeLinkError(`${path}: has a circular link; remove it, or choose another path`)
+    const target = walk(folder, readlinkSync(entry))
+    if (!isInTree(folder) || isInTree(target)) return target
+    throw new UnsafeLinkError(
+      `${path}: refusing to write through the link ${relative(root, entry)}, which leads out of the working directory to ${target}; remove the link, or name its target`,
+    )
+  }
+  const walk = (from: string, rest: string): string => {
+    const start = parse(rest).root
+    return rest.slice(start.length).split(SEPARATOR).reduce(enter, resolve(from, start))
+  }
+  return walk(root, path)
+}
+
+function isLink(path: string): boolean {
+  try {
+    return lstatSync(path).isSymbolicLink()
+  } catch {
+    // Whatever hides the entry also stops the write, with a better message.
+    return false
+  }
+}

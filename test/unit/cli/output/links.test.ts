@@ -1,0 +1,103 @@
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, realpathSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterEach, beforeEach, expect, test, vi } from 'vitest'
+import { checkCommand } from '#cli/commands/check'
+import { drawCommand } from '#cli/commands/draw'
+import { initCommand } from '#cli/commands/init'
+import { runCommand } from '#cli/commands/run'
+import { writeEnvtestAssets } from '#cli/envtest/assets'
+import { writeOutputFile, writePrivateFile } from '#cli/output/files'
+import { resolveOutputPath, UnsafeLinkError } from '#cli/output/links'
+import { replaceFile, updateOwnerOnlyFile } from '#cli/output/private-file'
+import { RecordStore } from '#cli/serve/data-directory/record-store'
+import { assertScenario } from '#cli/vitest/scenario-test'
+import { createSymbolicLink } from '#test/support/prerequisites'
+import { createTempDirectory, runCliCommand, WEB_DEPLOYMENT_YAML } from '../helpers.ts'
+
+const directory = realpathSync(createTempDirectory())
+const originalDirectory = process.cwd()
+const REFUSAL = 'leads out of the working directory'
+let parent = ''
+
+beforeEach(() => {
+  parent = mkdtempSync(join(directory, 'case-'))
+  for (const folder of ['outside', 'checkout/sub', 'checkout/.git'])
+    mkdirSync(join(parent, folder), { recursive: true })
+  process.chdir(join(parent, 'checkout'))
+  writeFileSync('../outside/notes.txt', 'untouched')
+  writeFileSync('web.yaml', WEB_DEPLOYMENT_YAML)
+  createSymbolicLink('../outside', 'folder')
+  createSymbolicLink('../outside/notes.txt', 'file')
+  createSymbolicLink('../outside/new.txt', 'dangling')
+  vi.stubEnv('ORRERY_RESULTS_DIR', 'folder')
+})
+
+afterEach(() => {
+  process.chdir(originalDirectory)
+  vi.unstubAllEnvs()
+  expect(readdirSync(join(parent, 'outside'))).toEqual(['notes.txt'])
+  expect(readFileSync(join(parent, 'outside/notes.txt'), 'utf8')).toBe('untouched')
+})
+
+test.each([
+  'file',
+  'dangling',
+  'folder/a/b',
+  'sub/chain',
+  'missing/../file',
+  'folder/../x',
+  'git/config',
+  '../alias/file',
+])('refuses %s', (path) => {
+  createSymbolicLink('../dangling', 'sub/chain')
+  createSymbolicLink('.git', 'git')
+  createSymbolicLink('checkout', '../alias')
+  expect(() => resolveOutputPath(path)).toThrow(REFUSAL)
+  expect(() => resolveOutputPath(`${process.cwd()}/${path}`)).toThrow(REFUSAL)
+})
+
+test('refuses a circular link', () => {
+  createSymbolicLink('loop', 'loop')
+  expect(() => resolveOutputPath('loop')).toThrow('circular link')
+})
+
+test('accepts a path that leaves openly, a link that stays inside, and a link that lies outside', () => {
+  createSymbolicLink(join(parent, 'checkout/sub'), 'inner')
+  createSymbolicLink('outside', '../alias')
+  expect(resolveOutputPath('../outside/a')).toBe(join(parent, 'outside/a'))
+  expect(resolveOutputPath('inner/a')).toBe(join(parent, 'checkout/sub/a'))
+  expect(resolveOutputPath('../alias/a')).toBe(join(parent, 'outside/a'))
+})
+
+test.each<[string, (path: string) => void]>([
+  ['a report', (path) => writeOutputFile(path, 'x', 'text')],
+  ['a log', (path) => writePrivateFile(path, 'x')],
+  ['a kubeconfig', (path) => updateOwnerOnlyFile(path, () => 'x')],
+  ['a fix', (path) => replaceFile(path, () => 'x')],
+])('%s is not written through a link', (_name, write) => {
+  for (const path of ['file', 'dangling', 'folder/notes.txt', 'folder/a/b'])
+    expect(() => write(path)).toThrow(UnsafeLinkError)
+})
+
+test.each([
+  ['check --markdown', checkCommand, ['web.yaml', '--markdown=file']],
+  ['run --log', runCommand, ['web.yaml', '--log=dangling']],
+  ['draw --out', drawCommand, ['deployment', '--out=folder/a.svg']],
+  ['init', initCommand, ['folder/project']],
+])('%s is an input error', async (_name, command, args) => {
+  expect(await runCliCommand(command(), ...args)).toMatchObject({ code: 2, err: expect.stringContaining(REFUSAL) })
+})
+
+test('a data directory and the files of envtest are not written through a link', async () => {
+  createSymbolicLink('../../outside/notes.txt', 'sub/new.mdb')
+  for (const path of ['folder', 'sub']) await expect(RecordStore.open(path)).rejects.toThrow(REFUSAL)
+  expect(() => writeEnvtestAssets('folder')).toThrow(REFUSAL)
+})
+
+test('a failure is still reported if the folder for results is a link', async () => {
+  const stderr = vi.spyOn(process.stderr, 'write').mockReturnValue(true)
+  const scenario = { name: 'x', file: 'x.ts', options: { nodes: 0 }, body: () => expect.fail('the reason') }
+  await expect(assertScenario(scenario, {})).rejects.toThrow(/the reason.*report was not saved/s)
+  expect(stderr.mock.calls.join()).toContain(REFUSAL)
+  stderr.mockRestore()
+})
