@@ -24,12 +24,8 @@ export const scenarioTest: ScenarioTest = createScenarioTest((scenario, options,
 export const assertScenario = (scenario: LoadedScenario, options: ScenarioTestOptions): Promise<void> =>
   withFilteredErrors(() => runScenarioTest(scenario, options, withoutFailureReports))
 
-/** Keeps Secret values out of the errors of the running test. */
-export async function withFilteredErrors(body: () => Promise<void>): Promise<void> {
-  try {
-    await body()
-  } catch (error) {
-    onTestFailed(filterTestErrors)
-    throw error
-  }
+/** Keeps Secret values out of the errors of the running test, including those of `expect.soft`, which are not thrown. */
+export function withFilteredErrors(body: () => Promise<void>): Promise<void> {
+  onTestFailed(filterTestErrors)
+  return body()
 }

@@ -11,6 +11,10 @@ const OBJECT_REFERENCE = /^<[A-Z]\w* [\w./:-]+( @\d+)?>$/
 const JSON_WEB_TOKEN = /(?<![\w-])eyJ[\w-]+\.[\w-]+\.[\w-]*/g
 /** Shorter values occur in too much unrelated text to be searched for. */
 const MIN_SEARCHED_LENGTH = 4
+/** Where Chai, vitest, node:assert or `util.inspect` has shortened a string. The last puts its quote first. */
+const ELLIPSIS = /…|['"`]\.{3}(?= \d+ more character)|\.{3}/g
+/** Beside an ellipsis, a part from the middle or the end of a value must have this length, or it is a coincidence. */
+const MIN_FRAGMENT_LENGTH = 8
 /** A value such as `test` is not searched for inside longer words, such as `latest`. */
 const SHORT_WORD = /^[a-z]{1,7}$/
 /** A line such as `spec:` in a file that is kept in a Secret. */
@@ -76,7 +80,11 @@ export class SecretRedactor {
       const quoted = escapeJson(line)
       // `echo $VALUE | base64` encodes a line break too.
       const encodings = [encodeBase64(line), encodeBase64(`${line}\n`), encodeUrl(line)]
-      for (const form of [line, quoted, escapeJson(quoted), ...encodings]) this.addValue(form)
+      // `util.inspect` escapes a backslash and at most the single quote. Chai escapes only that quote.
+      const inspected = [quoted.replaceAll('\\"', '"'), quoted.replaceAll(/\\(["\\])/g, '$1')]
+      const singleQuoted = inspected.map((each) => each.replaceAll("'", "\\'"))
+      const escaped = [quoted, escapeJson(quoted), ...inspected, ...singleQuoted]
+      for (const form of [line, ...escaped, ...encodings]) this.addValue(form)
     }
   }
 
@@ -99,7 +107,8 @@ export class SecretRedactor {
   redactText(text: string): string {
     const withoutTokens = text.replaceAll(JSON_WEB_TOKEN, REDACTED)
     const matches = [...this.values].filter((value) => text.includes(value))
-    if (matches.length === 0) return withoutTokens
+    const fragments = this.findFragments(withoutTokens)
+    if (matches.length + fragments.length === 0) return withoutTokens
     const names = this.listNamesContaining(matches).filter((name) => text.includes(name))
     const isSecret = new Uint8Array(withoutTokens.length)
     for (const value of matches) markOccurrences(withoutTokens, value, isSecret, 1)
@@ -107,10 +116,22 @@ export class SecretRedactor {
     for (const name of [...names, REDACTED]) markOccurrences(withoutTokens, name, isSecret, 0)
     for (const value of matches)
       if (![...names, REDACTED].some((name) => name.includes(value))) markOccurrences(withoutTokens, value, isSecret, 1)
+    for (const { start, end } of fragments) isSecret.fill(1, start, end)
     return withoutTokens.replaceAll(/./gs, (character, i: number) => {
       if (isSecret[i] === 0) return character
       return isSecret[i - 1] === 1 ? '' : REDACTED
     })
+  }
+
+  /** Finds what remains of the values that were shortened, which no search for a whole value would match. */
+  private findFragments(text: string): Fragment[] {
+    const fragments = [...text.matchAll(ELLIPSIS)].flatMap(({ 0: ellipsis, index }) =>
+      [...this.values].flatMap((value) => [
+        ...findFragmentsBefore(text, index, value),
+        ...findFragmentsAfter(text, index + ellipsis.length, value),
+      ]),
+    )
+    return fragments.filter(({ start, end }) => !this.publicNames.has(text.slice(start, end)))
   }
 
   private listNamesContaining(values: readonly string[]): string[] {
@@ -139,10 +160,45 @@ const escapeJson = (text: string): string => JSON.stringify(text).slice(1, -1)
 /** Sets `marks` wherever `part` occurs. Marking, unlike replacing, also covers values that overlap. */
 function markOccurrences(text: string, part: string, marks: Uint8Array, mark: 0 | 1): void {
   const isShortWord = SHORT_WORD.test(part)
-  for (let i = text.indexOf(part); i >= 0; i = text.indexOf(part, i + 1)) {
+  for (const i of findOccurrences(text, part)) {
     const neighbours = `${text[i - 1] ?? ''}${text[i + part.length] ?? ''}`
     if (!isShortWord || !/[a-z]/i.test(neighbours)) marks.fill(mark, i, i + part.length)
   }
+}
+
+/** A range of a text, without its end. */
+interface Fragment {
+  readonly start: number
+  readonly end: number
+}
+
+/** Finds the parts of `value` that end at `end`. */
+function* findFragmentsBefore(text: string, end: number, value: string): Generator<Fragment> {
+  for (const last of findOccurrences(value, text[end - 1])) {
+    let length = 1
+    while (length <= last && value[last - length] === text[end - 1 - length]) length++
+    const start = end - length
+    const isPrefix = length === last + 1
+    // Chai leaves as little as one character of a string in an array or object.
+    const isWholeString = text[start - 1] === "'" && text[end] === '…'
+    if (length >= MIN_FRAGMENT_LENGTH || (isPrefix && (length >= MIN_SEARCHED_LENGTH || isWholeString)))
+      yield { start, end }
+  }
+}
+
+/** Finds the parts of `value` that begin at `start`. */
+function* findFragmentsAfter(text: string, start: number, value: string): Generator<Fragment> {
+  for (const first of findOccurrences(value, text[start])) {
+    let length = 1
+    while (first + length < value.length && value[first + length] === text[start + length]) length++
+    const isSuffix = first + length === value.length
+    if (length >= (isSuffix ? MIN_SEARCHED_LENGTH : MIN_FRAGMENT_LENGTH)) yield { start, end: start + length }
+  }
+}
+
+function* findOccurrences(text: string, part: string | undefined): Generator<number> {
+  if (part === undefined) return
+  for (let i = text.indexOf(part); i >= 0; i = text.indexOf(part, i + 1)) yield i
 }
 
 function decodeText(encoded: string): string {

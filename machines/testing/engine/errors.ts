@@ -70,8 +70,27 @@ function describeError(error: unknown, cluster: Cluster): DiagnosticInput {
 
 /** Describes an exception from the test's own code. Its location tells two assertions apart. */
 export function describeAssertion(error: unknown): DiagnosticInput {
-  const message = (error instanceof Error && error.message) || String(error)
+  const message = splitCharacterDiff((error instanceof Error && error.message) || String(error))
   return { kind: 'assertion', property: `assertion${formatLocation(error)}`, message }
+}
+
+// oxlint-disable-next-line no-control-regex
+const COLOURED_CHARACTER = /\u001b\[(?<colour>3[129])m(?<character>.)\u001b\[39m/gs
+const CHARACTER_DIFF = new RegExp(`(?:${COLOURED_CHARACTER.source}){3,}`, 'gs')
+const [ONLY_EXPECTED, ONLY_ACTUAL] = ['31', '32']
+
+/**
+ * In a terminal, node:assert merges two strings character by character, and only the colours tell them apart. Reports
+ * drop colours, and the output filter would not recognize a Secret that is mixed with other characters.
+ */
+function splitCharacterDiff(message: string): string {
+  return message.replaceAll(CHARACTER_DIFF, (diff) => {
+    const readWithout = (omitted: string): string =>
+      diff.replaceAll(COLOURED_CHARACTER, (_, colour: string, character: string) =>
+        colour === omitted ? '' : character,
+      )
+    return `${readWithout(ONLY_EXPECTED)}\n${readWithout(ONLY_ACTUAL)}`
+  })
 }
 
 /** The file and line of the innermost stack frame outside libraries. Transpilers do not keep columns. */

@@ -1,3 +1,4 @@
+import assert from 'node:assert'
 import { chmodSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
@@ -9,6 +10,7 @@ import { getResultPath, saveResultFile } from '#cli/output/results'
 import { createCluster } from '#cluster/create'
 import type { ApiObject } from '#protocol/objects'
 import { createSymbolicLink, expectFileMode } from '#test/support/prerequisites'
+import { describeAssertion } from '#testing/engine/errors'
 import { createTempDirectory, runCliCommand } from '../helpers.ts'
 
 const directory = createTempDirectory()
@@ -40,6 +42,51 @@ test.each([
   expect(filterText(`got ${text}.`)).toBe(`got ${text}.`)
   learnSecret('p&"ss\\w0rd')
   expect(filterText(`got ${text}.`)).toBe('got <redacted>.')
+})
+
+const PASSWORD = `Zq7'k\\x"-made-up-0123456789abcdef0123456789-Wv`
+
+function getFailure(assertion: () => void): string {
+  try {
+    assertion()
+  } catch (error) {
+    return describeAssertion(error).message
+  }
+  throw new Error('the assertion held')
+}
+
+test.each<[string, (value: string) => void]>([
+  ['toBe', (value) => expect(value).toBe('')],
+  ['a longer string', (value) => expect(`postgres://admin:${value}@db`).toBe('')],
+  ['an array', (value) => expect([value, value]).toContain('')],
+  ['an object', (value) => expect({ password: value }).toBeNull()],
+  ['node:assert', (value) => assert.strictEqual(value, '')],
+  ['a long text in node:assert', (value) => assert.match(`${'.'.repeat(9_980)}${value}`, /^$/)],
+  ['a loose comparison in node:assert', (value) => assert.deepEqual(`${' '.repeat(490)}${value}`, 'x')],
+])('removes what a failed assertion prints of a value: %s', (_name, assertion) => {
+  learnSecret(PASSWORD)
+  for (const value of [PASSWORD, btoa(PASSWORD)]) {
+    const message = filterText(getFailure(() => assertion(value)))
+    expect(message).not.toContain(value.slice(0, 3))
+    expect(message).not.toContain(value.slice(12, 16))
+  }
+})
+
+test.each([
+  ["[ 'Z…' ]", "[ '<redacted>…' ]"],
+  ['…up-0123456…', '…<redacted>…'],
+  ['...9-Wv is wrong', '...<redacted> is wrong'],
+  ['A to Z… and made... up', 'A to Z… and made... up'],
+])('removes a part of a value beside an ellipsis, unless it may be a coincidence: %s', (text, filtered) => {
+  learnSecret(PASSWORD)
+  expect(filterText(text)).toBe(filtered)
+})
+
+test('removes a value from the coloured diff in which node:assert merges two strings', () => {
+  learnSecret('hunter22')
+  const paint = (colour: number, text: string) => text.replaceAll(/./g, `\u001b[${colour}m$&\u001b[39m`)
+  const diff = paint(39, "'") + paint(32, 'hun') + paint(31, 'o') + paint(39, 't') + paint(32, 'er22') + paint(39, "'")
+  expect(filterText(describeAssertion(new Error(diff)).message)).toBe("'<redacted>'\n'ot'")
 })
 
 test('removes a Secret value whose whitespace a shell has collapsed', () => {
