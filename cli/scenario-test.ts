@@ -13,7 +13,7 @@ import { assertVerdict } from './vitest/report.ts'
 
 /** How `scenarioTest` runs its scenario. */
 export interface ScenarioTestOptions extends CheckScenarioOptions {
-  /** The number of runs, with consecutive seeds from the cluster's `seed` or 1. Default 1, or 10 with faults. */
+  /** The number of runs, with consecutive seeds from `seed`. Default 1, or 10 with faults. */
   readonly seeds?: number | undefined
   /** The kinds of random fault to inject. Default: those of the scenario's fault profile, otherwise none. */
   readonly faults?: CheckScenarioOptions['faults']

@@ -4,6 +4,7 @@
  * Each `step()` delivers one event to one actor and performs the resulting effects. All referenced data is immutable or
  * copied on write, so `fork()` only makes shallow copies.
  */
+
 import type { AnyEventObject, EventObject } from 'xstate'
 import type { Callee, Recipient, SpawnAddress } from './actor-definition.ts'
 import { crossNetwork, resolveDeliverableActorEvent } from './actor-system/deliver.ts'
@@ -24,6 +25,7 @@ import { ActorStepper, EVENT_QUEUE_ITEM_DEFAULTS, type MachineCrashedError } fro
 import { type Address, deriveRandom, getAddressHost } from './contract.ts'
 import type { ActorSnapshot, MachineLogic } from './logic.ts'
 import { DEFAULT_LATENCIES } from './network.ts'
+import { DEFAULT_SEED } from './random.ts'
 import type { TraceSink } from './trace.ts'
 
 export type { ExternalOperation } from './actor-system/operations.ts'
@@ -47,7 +49,7 @@ export type ExplorationChoiceStrategy = (pending: PendingNondeterministicChoice,
 export const TEST_ADDRESS = 'outside/outside'
 
 const DEFAULT_OPTIONS: ActorSystemOptions = {
-  seed: 42,
+  seed: DEFAULT_SEED,
   epochMs: 1_767_225_600_000,
   latencies: DEFAULT_LATENCIES,
   diskMs: 1,

@@ -27,3 +27,6 @@ export function mixHashes(a: number, b: number): number {
   hash = Math.imul(hash, 0x2c1b3c6d)
   return (hash ^ (hash >>> 13)) >>> 0
 }
+
+/** The seed of a run for which none is chosen, whatever starts it. */
+export const DEFAULT_SEED = 42

@@ -9,6 +9,7 @@ import { getObjectCondition } from '#cluster/queries/views'
 import { listEtcdMembers, listFakeNodeNames, listWorkerHosts } from '#cluster/topology/topology'
 import { type EtcdResponse, getPrefixRangeEnd, type RangeReply } from '#protocol/etcd'
 import { deriveRandom } from '#runtime/contract'
+import { DEFAULT_SEED } from '#runtime/random'
 import { InvalidInputError } from '../errors.ts'
 import { warnAboutMissingObjects } from '../input/apply-manifests.ts'
 import type { ManifestInput } from '../input/manifests.ts'
@@ -40,7 +41,7 @@ export async function startClusterOnExternalEtcd(
   try {
     const { revision, lastRenewTimeMs } = await inspectExistingData(stores)
     const epochMs = { epochMs: Math.max(options.epochMs ?? 0, Math.ceil(lastRenewTimeMs / 1_000) * 1_000) }
-    const { seed = 42 } = options
+    const { seed = DEFAULT_SEED } = options
     const cluster = createCluster({
       ...options,
       ...(epochMs.epochMs === 0 ? {} : epochMs),

@@ -16,6 +16,7 @@ import { type Duration, toMilliseconds } from '../options/duration.ts'
 import { durationSchema, parseOptions } from '../options/parse.ts'
 import { closedObject, wholeNumber } from '../options/schema.ts'
 import { UsageError } from '../options/usage-error.ts'
+import { DEFAULT_SEED } from '../random.ts'
 import { ReplayDivergedError } from '../record.ts'
 import { spawnProcess } from '../xstate/spawn.ts'
 import { parseSpawnOptions, type SpawnOptions } from '../xstate/spawn-options.ts'
@@ -24,7 +25,7 @@ import { applyFault, findFaultObstacle, formatFault, parseSimulationFault, type 
 /** One step of a path: a delivery or timer, such as `client/a → server/b: ping`, or a fault. Paths are JSON. */
 export type SimulationStep = string | SimulationFault
 
-const simulationOptionsSchema = closedObject({ seed: v.optional(wholeNumber(Number.MIN_SAFE_INTEGER), 42) })
+const simulationOptionsSchema = closedObject({ seed: v.optional(wholeNumber(Number.MIN_SAFE_INTEGER), DEFAULT_SEED) })
 const replayOptionsSchema = closedObject({ timing: timingSchema })
 
 /**

@@ -34,6 +34,7 @@ import { CONTAINER_RUNTIME_NAMES } from '#protocol/container-runtimes'
 import type { WebhookFunctions } from '#protocol/webhook'
 import { type ImageBehaviour, imageBehaviourSchema } from '#protocol/workload'
 import { DEFAULT_LATENCIES, type Latency } from '#runtime/network'
+import { DEFAULT_SEED } from '#runtime/random'
 import type { ExternalSystem } from '../external-systems/types.ts'
 import type { Manifest } from '../queries/resource-types.ts'
 import { apiObjectSchema, customResourceSchema } from './api-options.ts'
@@ -188,7 +189,7 @@ export const clusterOptionsSchema = closedObject({
    */
   etcd: v.optional(etcdSchema, 1),
   /** Determines every random choice: the same seed and operations give the same run. Default 42. */
-  seed: v.optional(wholeNumber(0), 42),
+  seed: v.optional(wholeNumber(0), DEFAULT_SEED),
   /**
    * The capacity of each worker node, such as `{ cpu: '8' }`. An omitted resource keeps its default: 4 CPUs, 8Gi of
    * memory, 110 pods and 100Gi of ephemeral storage.

@@ -8,6 +8,7 @@ import { DEFAULT_RANDOM_FAULT_KINDS, generateRandomFaults, listApplicableFaultKi
 import { type Duration, toMilliseconds } from '#runtime/options/duration'
 import { durationSchema, parseOptions } from '#runtime/options/parse'
 import { UsageError } from '#runtime/options/usage-error'
+import { DEFAULT_SEED } from '#runtime/random'
 import type { RunOptions } from '../engine/run.ts'
 import { createDiagnostic } from '../engine/verdict.ts'
 import { executeScenario, type Scenario } from '../scenario/scenario.ts'
@@ -18,7 +19,7 @@ import type { SearchSubject } from './systematic/subject.ts'
 export interface CheckScenarioOptions extends WaitOptions, Pick<RunOptions, 'settles' | 'linearizable'> {
   /** The number of runs. Default 20. */
   readonly seeds?: number | undefined
-  /** The first seed. Default: the scenario's, or 1. */
+  /** The first seed. Default: the scenario's. Otherwise a search counts from 1, and one run without faults has seed 42. */
   readonly seed?: number | undefined
   /**
    * The kinds of random fault: `all` is every kind that the cluster can survive. Default: those of the scenario's fault
@@ -67,10 +68,12 @@ export function createSeedStrategy(test: Scenario | SearchSubject, options: Chec
   const run: SearchSubject['run'] = (each) => ('body' in test ? executeScenario(test, each) : test.run(each))
   const profile = scenario?.faultProfile ?? {}
   const parsed = parseOptions(closedObject(checkScenarioEntries), options)
-  const { seeds = 20, seed: firstSeed = scenario?.options.seed ?? 1, faults, every, until, ...runOptions } = parsed
+  const { seeds = 20, seed: chosenSeed = scenario?.options.seed, faults, every, until, ...runOptions } = parsed
   const selection = faults ?? profile.kinds ?? DEFAULT_RANDOM_FAULT_KINDS
   if (selection.length === 0) throw new UsageError(`faultProfile.kinds: ${NO_KINDS}`)
   const hasFaults = selection !== 'none'
+  // One run without faults is no search, so it is the run of `runScenario` and `orrery run`.
+  const firstSeed = chosenSeed ?? (seeds === 1 && !hasFaults ? DEFAULT_SEED : 1)
   const generateFaults = (cluster: Cluster, seed: number): readonly Fault[] =>
     hasFaults
       ? generateRandomFaults(

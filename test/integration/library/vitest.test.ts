@@ -1,6 +1,7 @@
 import { existsSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, expect, test, vi } from 'vitest'
+import { checkCommand } from '#cli/commands/check'
 import { replayCommand } from '#cli/commands/replay'
 import { runCommand } from '#cli/commands/run'
 import { activateConfig } from '#cli/input/config'
@@ -9,6 +10,7 @@ import { scenarioTest } from '#cli/vitest/index'
 import { assertScenario } from '#cli/vitest/scenario-test'
 import { createCluster, type ScenarioBody } from '#machines/index'
 import { createTempDirectory, runCliCommand, WEB_DEPLOYMENT_YAML } from '#test/unit/cli/helpers'
+import { runScenario } from '#testing/scenario/scenario'
 
 const directory = createTempDirectory()
 afterAll(() => activateConfig(undefined))
@@ -58,12 +60,33 @@ test('a failed expect keeps its diff, and an inconclusive verdict fails the case
   await expect(run(() => expect([1]).toEqual([2]))).rejects.toMatchObject({
     actual: [1],
     expected: [2],
-    message: expect.stringMatching(/seed 1.*deeply equal.*Replay: /s),
+    message: expect.stringMatching(/seed 42.*deeply equal.*Replay: /s),
     stack: expect.stringContaining('vitest.test.ts'),
   })
   await expect(run((s) => s.run('1s'))).rejects.toThrow(/INCONCLUSIVE.*checks nothing/s)
   const checkElsewhere = () => expect(1).toBe(1)
   await run(() => checkElsewhere())
+})
+
+test.each([
+  [{}, 42],
+  [{ seed: 7 }, 7],
+])('a scenario with the options %o is the same run in a test, the library and the CLI', async (options, seed) => {
+  const file = write(
+    `seed-${seed}.mjs`,
+    `export default { name: 'x', options: ${JSON.stringify({ nodes: 0, ...options })}, body: ({ object }) => {
+      throw new Error(object('namespaces', 'default').metadata.uid)
+    } }`,
+  )
+  const [scenario] = (await loadScenarios(file)) as [LoadedScenario]
+  const [failure] = runScenario(scenario).failures
+  const outputs = [
+    await assertScenario(scenario, {}).catch(String),
+    (await runCliCommand(runCommand(), file)).out,
+    (await runCliCommand(checkCommand(), file, '--seeds=1', '--faults=none')).out,
+  ]
+  expect(failure?.seed).toBe(seed)
+  for (const output of outputs) expect(output).toMatch(new RegExp(`seed ${seed},.*${failure?.message}`, 's'))
 })
 
 test('assumptions are printed', async () => {

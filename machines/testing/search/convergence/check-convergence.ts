@@ -2,6 +2,7 @@
  * The strategy that checks whether a controller converges to the same final state despite missed, duplicated, reordered
  * or stale watch events and crashes at any step, and whether it sends no writes once converged.
  */
+
 import * as v from 'valibot'
 import { formatObjectId } from '#api/assumptions/assumption'
 import { closedObject } from '#base/schema'
@@ -12,6 +13,7 @@ import { createUnknownNameError } from '#faults/targets'
 import type { ApiRequest } from '#protocol/api'
 import { type Duration, toMilliseconds } from '#runtime/options/duration'
 import { durationSchema, parseOptions } from '#runtime/options/parse'
+import { DEFAULT_SEED } from '#runtime/random'
 import { type FinishedRun, runTest, type TestRun } from '../../engine/run.ts'
 import { type Coverage, judge } from '../../engine/verdict.ts'
 import type { ScenarioResult } from '../../scenario/scenario.ts'
@@ -54,7 +56,7 @@ export interface ConvergenceCoverage extends Coverage {
 
 const optionsSchema = closedObject({
   injectionPoints: v.optional(wholeNumberSchema(1)),
-  seed: v.optional(v.pipe(v.number(), v.integer()), 42),
+  seed: v.optional(v.pipe(v.number(), v.integer()), DEFAULT_SEED),
   within: v.optional(durationSchema, CONVERGENCE_TIMEOUT),
   progress: v.optional(v.function()),
 })
