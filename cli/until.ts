@@ -144,8 +144,8 @@ function awaitObject(run: TestRun, until: string, within: number, flags: Readine
     )
   if (!WORKLOAD_RESOURCES.includes(resourceInfo.name) || !/^(ready|available)$/i.test(condition)) {
     const isTrue = () => hasTrueCondition(cluster.object(kind, name, namespace), condition)
-    run.eventually(until, isTrue, { within: formatSeconds(within) as Duration, stableFor: stableFor ?? 0 })
-    run.awaitGoals()
+    const options = { within: formatSeconds(within) as Duration, stableFor: stableFor ?? 0 }
+    run.awaitGoals({ name: until, predicate: isTrue, options })
     return undefined
   }
   const { problems } = awaitReadiness(cluster, { within, stableFor, only: `${resourceInfo.kind}/${namespace}/${name}` })

@@ -71,6 +71,7 @@ export class ActorSystem {
   private readonly state: ActorSystemState
   private readonly stepper: ActorStepper
   private readonly operationListeners = new Set<(operation: ExternalOperation) => void>()
+  private readonly operationHooks = new Set<(operation: ExternalOperation) => void>()
   private readonly restoreListeners: (() => void)[] = []
   private readonly throwListeners: ((error: unknown) => void)[] = []
   private operations: RecordedExternalOperation[] | undefined
@@ -211,6 +212,17 @@ export class ActorSystem {
     return () => void this.operationListeners.delete(listener)
   }
 
+  /**
+   * Calls `hook` before each operation, except those of scheduled faults. It may advance time. Returns a function that
+   * removes it.
+   *
+   * @internal
+   */
+  beforeOperation(hook: (operation: ExternalOperation) => void): () => void {
+    this.operationHooks.add(hook)
+    return () => void this.operationHooks.delete(hook)
+  }
+
   /** Calls `listener` for each exception that a non-strict system catches. The original exception is its `cause`. */
   onInternalError(listener: (error: MachineCrashedError) => void): void {
     this.stepper.errorListeners.push(listener)
@@ -269,6 +281,7 @@ export class ActorSystem {
    * @throws {Error} When the operation is invalid. It is then not recorded.
    */
   operate(operation: ExternalOperation): number {
+    if (!this.isInFaultScheduler) for (const hook of this.operationHooks) hook(operation)
     const { count: after, steps, now: at } = this.state
     this.state.cause = 0
     const { boot, number } = applyExternalOperation(this.state, operation)

@@ -107,7 +107,7 @@ const createCommandWithScenarioFlags = () =>
     )
     .option(
       '--until <duration>',
-      'when to stop injecting faults (default: from the scenario, otherwise 5m)',
+      'for how long faults start, from the first command or always (default: from the scenario, otherwise 5m)',
       parseDurationFlag,
     )
     .option('--linearizable', 'also check that etcd keys are linearizable and watches are complete and ordered')

@@ -9,6 +9,7 @@ import { ActorHandle } from '#runtime/actor-handle'
 import { parseOptions } from '#runtime/options/parse'
 import { UsageError } from '#runtime/options/usage-error'
 import { explainFailure } from '#testing/engine/explain'
+import type { RetriedCondition } from '#testing/engine/goal'
 import type { ClusterPredicate } from '#testing/engine/properties'
 import { runTest, type TestRun } from '#testing/engine/run'
 import { createDiagnostic, type Diagnostic, judge } from '#testing/engine/verdict'
@@ -26,7 +27,7 @@ export interface ClusterMatchers {
   /** Every workload of the cluster becomes ready and stays ready, as for `Cluster.waitForReady`. */
   toBecomeReady(options?: WaitOptions): void
   /** The condition becomes true and stays true, as for a scenario's `eventually`. */
-  toEventuallySatisfy(condition: ClusterPredicate, options?: WaitOptions): void
+  toEventuallySatisfy(condition: RetriedCondition, options?: WaitOptions): void
   /** The condition holds from now on for one stability window, as for a scenario's `always`. */
   toAlwaysSatisfy(condition: ClusterPredicate, options?: Pick<WaitOptions, 'stableFor'>): void
   /** The cluster has an Event with this reason, optionally about one object such as `pod/web-0`. */
@@ -78,6 +79,8 @@ function matchCluster(
   const { failures, inconclusive } = judge([result])
   const [failure] = failures
   if (failure !== undefined && !MISMATCHES.includes(failure.kind)) throw error
+  const lastException = failure?.kind === 'eventually' ? (error as Error).cause : undefined
+  if (state.isNot && lastException !== undefined) throw lastException
   const remarks = formatRemarks({ inconclusive, warnings: [] })
   if (inconclusive.length > 0 && (failure === undefined || state.isNot)) throw new UsageError(remarks.join('\n'))
   const pass = failure === undefined
@@ -113,7 +116,7 @@ export const matchers: Implementations = {
   },
   toAlwaysSatisfy(received, condition, options = {}) {
     const wait = parseOptions(closedObject({ stableFor: waitEntries.stableFor }), options, 'toAlwaysSatisfy')
-    const script = (run: TestRun): void => run.always(String(condition), condition)
+    const script = (run: TestRun): void => void run.always(String(condition), condition)
     return matchCluster(
       this,
       received,

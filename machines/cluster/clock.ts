@@ -35,6 +35,8 @@ export class ClusterClock {
   peer: RealTimePeer | undefined
   /** The number of waits that would have failed on a timeout, and so count as checks. */
   checkedWaits = 0
+  /** Whether actors, observers or the peer are running, as opposed to the code that waits for them. */
+  isStepping = false
   private readonly system: ActorSystem
   private readonly readRevision: () => number
   private readonly countExternalChanges: () => number
@@ -210,11 +212,15 @@ export class ClusterClock {
   }
 
   private reportErrors<T>(action: () => T): T {
+    const { isStepping } = this
+    this.isStepping = true
     try {
       return action()
     } catch (error) {
       this.reportError(error)
       throw error
+    } finally {
+      this.isStepping = isStepping
     }
   }
 

@@ -239,12 +239,11 @@ export class Kubectl {
   }
   /** Runs `kubectl drain`: cordons the node and evicts its pods. `timeout` is a Go duration. */
   drain(node: string, { timeout }: { timeout?: Duration } = {}): KubectlResult {
+    const timeoutMs = timeout === undefined ? {} : { timeoutMs: toMilliseconds(timeout) }
+    const result = this.run({ command: 'drain', node, ...timeoutMs })
+    // The wait checks the command's own effect, so it counts as coming after it.
     this.clock.checkedWaits++
-    return this.run({
-      command: 'drain',
-      node,
-      ...(timeout === undefined ? {} : { timeoutMs: toMilliseconds(timeout) }),
-    })
+    return result
   }
 
   /**

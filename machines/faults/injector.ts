@@ -77,9 +77,10 @@ export class FaultInjector {
     const start = trigger && { ...trigger, request: resolveResourceAlias(this.cluster, trigger.request) }
     const resolved = start === undefined ? parsed : { ...parsed, start }
     if (owner === 'script') this.check(resolved)
-    const index = listScheduledFaults(this.system).length
     this.send({ type: 'inject', fault: resolved, owner })
-    return this.createHandle(listScheduledFaults(this.system)[index] as ScheduledFault)
+    return this.createHandle(
+      listScheduledFaults(this.system).findLast((entry) => entry.fault === resolved) as ScheduledFault,
+    )
   }
 
   /** Returns all faults since power-on in the order of injection, including pending and ended ones. */

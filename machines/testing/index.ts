@@ -22,7 +22,8 @@ export type { StateFunction } from '#inspection/lifecycle/states'
 export type { FindingCause } from './check/causes.ts'
 export { type CheckManifestsOptions, checkManifests } from './check/check-manifests.ts'
 export type * from './check/types.ts'
-export type { ClusterPredicate } from './engine/properties.ts'
+export type { RetriedCondition } from './engine/goal.ts'
+export type { AlwaysHandle, ClusterPredicate } from './engine/properties.ts'
 export {
   type Coverage,
   type Diagnostic,

@@ -23,13 +23,13 @@ const createLighthouseScenario = (title: string, naming: PodNamingStrategy): Sce
 
       always('no lighthouse has two keepers', () => NAMES.every((name) => listKeepers(name).length <= 1))
       sometimes('a keeper pod is starting', () => NAMES.some((name) => listKeepers(name).length === 1 && !isLit(name)))
-      eventually('every lighthouse is Lit', () => NAMES.every(isLit), { within: '10m' })
       for (const name of NAMES) {
         for (const colour of COLOURS) {
           apply(createLighthouse(name, colour))
           run('1s')
         }
       }
+      eventually('every lighthouse is Lit', () => NAMES.every(isLit), { within: '10m' })
     },
     { faultProfile: { kinds: ['crash'], everyMs: 10_000, untilMs: 120_000 } },
   )

@@ -24,10 +24,6 @@ export const controlPlaneLossScenario = scenario(
     )
     sometimes('both versions are running', () => new Set(listActivePods(cluster).map(getImage)).size === 2)
     sometimes('another controller manager becomes leader', () => lostHost !== '' && getLeaderHost(cluster) !== lostHost)
-    eventually(
-      'only the new version is running',
-      () => isRolledOut(cluster) && listActivePods(cluster).every((pod) => getImage(pod) === NEW_IMAGE),
-    )
 
     withRetry(() => kubectl.setImage('deployment/web', { web: NEW_IMAGE }))
     run('3s')
@@ -36,6 +32,10 @@ export const controlPlaneLossScenario = scenario(
     runUntil(isRolledOut, { within: '20m' })
     faults.powerOn(lostHost)
     run('1m')
+    eventually(
+      'only the new version is running',
+      () => isRolledOut(cluster) && listActivePods(cluster).every((pod) => getImage(pod) === NEW_IMAGE),
+    )
   },
 )
 

@@ -24,10 +24,6 @@ export const etcdLeaderLossScenario = scenario(
       return new Set(terms).size === terms.length
     })
     sometimes('etcd has no leader', () => listLeaders(cluster).length === 0)
-    eventually('every acknowledged write is stored', () => written.every((name) => cluster.object('cm', name)))
-    eventually('all etcd members are running', () =>
-      MEMBERS.every((member) => /leader|follower/.test(cluster.state(member) ?? '')),
-    )
 
     write(10)
     runUntil(() => listLeaders(cluster).length > 0, { within: '1m' })
@@ -38,6 +34,10 @@ export const etcdLeaderLossScenario = scenario(
     runUntil(() => listLeaders(cluster).some((member) => member !== leader), { within: '2m' })
     faults.powerOn(host)
     write(10)
+    eventually('every acknowledged write is stored', () => written.every((name) => cluster.object('cm', name)))
+    eventually('all etcd members are running', () =>
+      MEMBERS.every((member) => /leader|follower/.test(cluster.state(member) ?? '')),
+    )
   },
 )
 

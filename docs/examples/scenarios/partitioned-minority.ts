@@ -39,14 +39,6 @@ export const partitionedEtcdMinorityScenario = scenario(
       'the partitioned member lags behind',
       () => getEtcdRevision(cluster, PARTITIONED_HOST) < cluster.revision - 5,
     )
-    eventually('all deleted objects and their dependents are gone', () => {
-      const isEmpty = cluster.get<Pod>('pods').length === 0 && cluster.get('replicasets').length === 0
-      return isEmpty && CONFIG_MAP_NAMES.every((name) => cluster.object('cm', name) === undefined)
-    })
-    eventually(
-      'the partitioned member catches up',
-      () => getEtcdRevision(cluster, PARTITIONED_HOST) >= cluster.revision - 2,
-    )
 
     faults.partition('cp-1', PARTITIONED_HOST)
     faults.partition('cp-2', PARTITIONED_HOST)
@@ -60,6 +52,14 @@ export const partitionedEtcdMinorityScenario = scenario(
     faults.heal('cp-1', PARTITIONED_HOST)
     faults.heal('cp-2', PARTITIONED_HOST)
     run('30s')
+    eventually('all deleted objects and their dependents are gone', () => {
+      const isEmpty = cluster.get<Pod>('pods').length === 0 && cluster.get('replicasets').length === 0
+      return isEmpty && CONFIG_MAP_NAMES.every((name) => cluster.object('cm', name) === undefined)
+    })
+    eventually(
+      'the partitioned member catches up',
+      () => getEtcdRevision(cluster, PARTITIONED_HOST) >= cluster.revision - 2,
+    )
   },
 )
 

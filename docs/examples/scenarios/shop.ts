@@ -17,10 +17,6 @@ export const shopDemoScenario = scenario(
   ({ cluster, kubectl, faults, apply, withRetry, run, runUntil, always, eventually, sometimes }) => {
     always('at most one cart pod is running', () => listRunningPods(cluster, 'cart').length <= 1)
     sometimes('both API versions are running', () => getApiImages(cluster).size > 1)
-    eventually(
-      'all Deployments are available and the API is rolled out',
-      () => isAvailable(cluster) && isRolledOut(cluster),
-    )
 
     for (const name of readdirSync(MANIFESTS).sort()) apply(readFileSync(new URL(name, MANIFESTS), 'utf8'))
     runUntil(isAvailable, { within: '10m' })
@@ -31,6 +27,10 @@ export const shopDemoScenario = scenario(
     runUntil(isRolledOut, { within: '20m' })
     faults.powerOn('node-2')
     runUntil(() => cluster.node('node-2').ready, { within: '5m' })
+    eventually(
+      'all Deployments are available and the API is rolled out',
+      () => isAvailable(cluster) && isRolledOut(cluster),
+    )
   },
 )
 

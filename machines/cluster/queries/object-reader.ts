@@ -2,7 +2,7 @@
 
 import { type ApiProfile, findResourceByAlias, findResourceByName, type ResourceInfo } from '#api/schema/schema'
 import { resolveFeatures } from '#api/versions/features'
-import type { MvccStore } from '#control-plane/etcd/mvcc/store'
+import type { MvccKeyChange, MvccStore } from '#control-plane/etcd/mvcc/store'
 import { getServedResources, toServedApi } from '#control-plane/kube-apiserver/served-resources'
 import type { WatchCache } from '#control-plane/kube-apiserver/watch-cache/watch-cache'
 import type { ApiObject } from '#protocol/objects'
@@ -83,6 +83,16 @@ export class ObjectReader {
     })
     changeCounter.revision = store.revision
     return changeCounter.count
+  }
+
+  /** Lists the writes that have not been compacted, excluding Leases and Events. Empty with an external etcd. */
+  listChangesAfter(revision: number): MvccKeyChange[] {
+    const writes: MvccKeyChange[] = []
+    this.store?.changes.range(revision + 1, ({ changes }) => {
+      writes.push(...changes.filter(({ kv }) => !HEARTBEAT_KEY_PATTERN.test(kv.key)))
+      return true
+    })
+    return writes
   }
 
   /** @throws {UsageError} When the API does not serve the resource. */

@@ -1,8 +1,8 @@
-/** The conditions of a run: `always` and `sometimes` as time passes, and the decision on an `eventually`. */
+/** The conditions of a run: their evaluation as time passes, and the stability window. */
 import type { Cluster } from '#cluster/cluster'
 import { evaluateClusterPredicate } from '#cluster/condition'
 import { computeDefaultWindowMs } from '#cluster/queries/readiness'
-import { isFullWindow, MAX_WINDOW_MS, MIN_WINDOW_MS, type ResolvedWait, type StatusFreshness } from '#cluster/waiting'
+import { MAX_WINDOW_MS, MIN_WINDOW_MS, type StatusFreshness } from '#cluster/waiting'
 import { formatMilliseconds } from '#runtime/options/duration'
 import { UsageError } from '#runtime/options/usage-error'
 import { RunEndedError } from './errors.ts'
@@ -74,87 +74,41 @@ export function requireInvariant(condition: Condition, result: boolean | undefin
 
 /** The stability window that began when a condition last became true. */
 export class StabilityWindow {
-  readonly sinceMs: number
+  private readonly sinceMs: number
   private readonly cluster: Cluster
   private readonly stableForMs: number | undefined
   private defaultMs: number | undefined
+  private observedEndMs: number | undefined
 
   /** @param stableForMs Undefined for the default window. */
   constructor(cluster: Cluster, stableForMs: number | undefined) {
     this.sinceMs = cluster.now
     this.cluster = cluster
     this.stableForMs = stableForMs
-    cluster.clock.scheduleObservation(this.sinceMs + (stableForMs ?? MIN_WINDOW_MS))
+  }
+
+  /** If it has not, the cluster's observers are called at its expected end. */
+  hasEnded(freshness: StatusFreshness): boolean {
+    const { now, clock } = this.cluster
+    const endMs = this.computeEndMs(freshness)
+    if (now >= endMs) return true
+    if (endMs !== this.observedEndMs) clock.scheduleObservation(endMs)
+    this.observedEndMs = endMs
+    return false
   }
 
   /** The default window ends after ten minutes even if the loss of a node is still undetected. */
-  hasEnded({ nodeLossPendingUntilMs }: StatusFreshness): boolean {
+  private computeEndMs({ nodeLossPendingUntilMs }: StatusFreshness): number {
     const { cluster, sinceMs, stableForMs } = this
-    const hasLasted = (durationMs: number): boolean => cluster.now >= sinceMs + durationMs
-    if (stableForMs !== undefined) return hasLasted(stableForMs)
-    if (!hasLasted(MIN_WINDOW_MS)) return false
+    if (stableForMs !== undefined) return sinceMs + stableForMs
+    if (cluster.now < sinceMs + MIN_WINDOW_MS) return sinceMs + MIN_WINDOW_MS
     this.defaultMs ??= computeDefaultWindowMs(cluster)
-    return hasLasted(MAX_WINDOW_MS) || (hasLasted(this.defaultMs) && cluster.now >= nodeLossPendingUntilMs)
+    return Math.min(sinceMs + MAX_WINDOW_MS, Math.max(sinceMs + this.defaultMs, nodeLossPendingUntilMs))
   }
 }
 
-/** Gives the object and the details of a failed `eventually`. */
-export type ExplainFailure = () => Pick<DiagnosticInput, 'object' | 'details'>
-
-/** An `eventually` condition that is being waited for. */
-export class Goal {
-  readonly condition: Condition
-  readonly wait: ResolvedWait
-  private readonly explain: ExplainFailure | undefined
-  private window: StabilityWindow | undefined
-
-  constructor(condition: Condition, wait: ResolvedWait, explain?: ExplainFailure) {
-    this.condition = condition
-    this.wait = wait
-    this.explain = explain
-  }
-
-  restart(): void {
-    this.window = undefined
-    this.condition.skipHistory()
-  }
-
-  /**
-   * Returns whether the condition has held for its window.
-   *
-   * @param startMs When the limit began to count.
-   * @throws {RunEndedError} When the limit has passed.
-   */
-  update(cluster: Cluster, names: NameTracker, freshness: StatusFreshness, startMs: number): boolean {
-    const { condition, wait } = this
-    const { now } = cluster
-    const deadlineMs = startMs + wait.withinMs
-    const isStale = (): boolean => condition.readsObjects && freshness.isStale
-    condition.evaluate(cluster, names, (result) => {
-      const holds = result === true && !isStale()
-      if (holds && now <= deadlineMs) this.window ??= new StabilityWindow(cluster, wait.stableForMs)
-      if (!holds && wait.stableForMs !== 0) this.window = undefined
-    })
-    if (this.window === undefined) {
-      if (now < deadlineMs) return false
-      throw isStale() ? this.createStaleError(freshness) : this.createTimeoutError()
-    }
-    if (!this.window.hasEnded(freshness)) return false
-    if (!condition.readsObjects || wait.stableForMs === 0) return true
-    if (isFullWindow(wait.stableForMs) && condition.findStaleness(freshness)) throw this.createStaleError(freshness)
-    return freshness.isConfirmedAfter(startMs)
-  }
-
-  private createStaleError(freshness: StatusFreshness): RunEndedError {
-    return new RunEndedError('inconclusive', this.condition.describe(this.condition.findStaleness(freshness) ?? ''))
-  }
-
-  private createTimeoutError(): RunEndedError {
-    const { condition, wait, explain } = this
-    const remark = describeTimeout(wait.within, condition.wasTrue)
-    return new RunEndedError('failed', { ...condition.describe(remark), ...explain?.() })
-  }
+/** What `always` returns. */
+export interface AlwaysHandle {
+  /** Evaluates the condition a last time, and stops requiring it. Further calls do nothing. */
+  end(): void
 }
-
-export const describeTimeout = (within: ResolvedWait['within'], wasTrue: boolean): string =>
-  `not within ${within}${wasTrue ? ': it was true, but did not stay true' : ''}`

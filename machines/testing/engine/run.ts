@@ -9,27 +9,30 @@ import { mergeSimulatorAssumptions } from '#cluster/queries/assumptions'
 import { awaitReadiness } from '#cluster/queries/readiness'
 import { listEtcdMembers } from '#cluster/topology/topology'
 import { listTrafficWithoutSender } from '#cluster/traffic'
-import { resolveWait, StatusFreshness, type WaitOptions } from '#cluster/waiting'
+import { resolveWait, type WaitOptions } from '#cluster/waiting'
 import type { EtcdHistoryRecorder } from '#control-plane/etcd/history/recorder'
 import type { Fault } from '#faults/kinds'
-import { type FaultHandle, type FaultState, listScheduledFaults } from '#faults/schedule'
 import type { SenderWorkload } from '#node/workload/network/sender-finder'
 import { UsageError } from '#runtime/options/usage-error'
 import { checkEtcdHistory, createClusterHistoryRecorder } from '../etcd/consistency.ts'
 import { formatInvariantViolation, InvariantMonitor } from '../invariants/invariants.ts'
 import { findConvergenceBlockers } from '../invariants/settled.ts'
+import { type Action, type ActionKind, mayHaveEffect, observeActions } from './actions.ts'
 import { AssertionCounter } from './assertions.ts'
+import { awaitClosingWindow, awaitTimedFaults } from './closing.ts'
 import { classifyError, isAuthoringError, isClusterError, RunEndedError } from './errors.ts'
+import { type FaultGenerator, GeneratedFaults } from './generated-faults.ts'
+import { Goal, type GoalDefinition, type RetriedCondition } from './goal.ts'
 import { NameTracker, type NameUse } from './names.ts'
+import { awaitDecision, OpenGoals } from './open-goals.ts'
 import {
+  type AlwaysHandle,
   type ClusterPredicate,
   Condition,
-  type ExplainFailure,
-  Goal,
   NEVER_TRUE_REMARK,
   requireInvariant,
-  StabilityWindow,
 } from './properties.ts'
+import { RelapseMonitor } from './relapse.ts'
 import { UserCodeMonitor } from './user-code.ts'
 import { createDiagnostic, type Diagnostic, type DiagnosticInput, type Requirement, type RunResult } from './verdict.ts'
 
@@ -49,6 +52,9 @@ export interface RunOptions extends WaitOptions {
   /** The script is the tool's own, so an unexpected exception in it is a bug, and is thrown. Default false. */
   readonly isBuiltIn?: boolean | undefined
 }
+
+/** An `eventually` condition. `options` default to those of the run. */
+export type GoalRequest = Omit<GoalDefinition, 'wait'> & { readonly options?: WaitOptions | undefined }
 
 /** A run that has ended. Only `result` is JSON data. */
 export interface FinishedRun {
@@ -77,13 +83,17 @@ export class TestRun {
   readonly assertions = new AssertionCounter()
   private readonly options: RunOptions
   protected readonly names: NameTracker
-  private readonly generatedFaults: FaultHandle[] = []
+  private readonly generatedFaults: GeneratedFaults
   private readonly history: EtcdHistoryRecorder | undefined
   private readonly userCode: UserCodeMonitor
   private readonly earlierWaits: number
   private readonly conditions: Condition[] = []
-  private readonly goals = new Set<Goal>()
-  private readonly monitors: (() => void)[] = []
+  /** The `always` conditions that have not been ended. */
+  private readonly invariants = new Set<Condition>()
+  private readonly goals: OpenGoals
+  /** For the `eventually` conditions that no action has followed, with the functions that stop them. */
+  private readonly relapseMonitors = new Map<RelapseMonitor, () => void>()
+  private readonly monitors = new Set<() => void>()
   private readonly cleanups: (() => void)[] = []
   private readonly checks = new Set<string>()
   private readonly requirements: Requirement[] = []
@@ -94,6 +104,8 @@ export class TestRun {
   }
   /** The time up to which the closing phase has run. Later activity calls for another one. */
   private closedAtMs: number | undefined
+  private firstActionMs: number | undefined
+  private lastAction: Action | undefined
   private ending: { readonly error: unknown } | undefined
   private isFinished = false
   private isTakenOver = false
@@ -108,6 +120,9 @@ export class TestRun {
     this.names = new NameTracker(cluster, (tracked) => this.monitorUserCode(tracked))
     // A monitor ends its own run, which may be a nested one, such as that of a matcher.
     this.cleanups.push(cluster.clock.onError((error) => error instanceof RunEndedError || this.end(error)))
+    this.generatedFaults = new GeneratedFaults(cluster)
+    this.goals = new OpenGoals(cluster, this.generatedFaults, (error) => this.end(error))
+    this.cleanups.push(observeActions(cluster, this.guard(this.beginAction.bind(this))), () => this.dropGoals())
     this.history = linearizable ? createClusterHistoryRecorder(cluster) : undefined
     if (this.history !== undefined) this.cleanups.push(cluster.system.observe(this.history.sink))
     if (invariants) this.monitorInvariants()
@@ -129,7 +144,8 @@ export class TestRun {
     try {
       step()
     } catch (error) {
-      this.end(error)
+      // A script that goes on after an undecided `eventually` relies on something that may not be true.
+      this.end(this.isJudged(error) ? (this.goals.undecided ?? error) : error)
     }
   }
 
@@ -148,19 +164,24 @@ export class TestRun {
    */
   takeOver(rest: () => void): never {
     this.isTakenOver = true
-    this.goals.clear()
-    this.execute(() => {
-      rest()
-      this.awaitGoals()
-    })
+    this.dropGoals()
+    this.generatedFaults.stop()
+    this.execute(rest)
     const diagnostic = { kind: 'coverage', property: 'script', message: 'the search has ended the script' } as const
     this.ending ??= { error: new RunEndedError('inconclusive', diagnostic) }
     throw this.ending.error
   }
 
-  /** Injects faults that a strategy has generated. Those that start at a time do not start in the closing phase. */
-  inject(faults: readonly Fault[]): void {
-    for (const fault of faults) this.generatedFaults.push(this.cluster.faults.inject(fault, { owner: 'generated' }))
+  /**
+   * Injects faults that a strategy has generated. Those that start at a time do not start during an `eventually`, its
+   * window or the closing phase.
+   *
+   * @param faults A function is called now, and again at the first action and at the first `always`. Each call adds the
+   *   faults that start after those of the earlier calls.
+   */
+  inject(faults: readonly Fault[] | FaultGenerator): void {
+    if (typeof faults === 'function') this.generatedFaults.generate(faults)
+    else this.generatedFaults.inject(faults)
   }
 
   /** Adds a diagnostic without ending the run. */
@@ -193,123 +214,119 @@ export class TestRun {
     this.cleanups.push(cleanup)
   }
 
-  /** Calls `verify` now and at each observation of the cluster. It ends the run by throwing. */
-  monitor(verify: () => void): void {
+  /**
+   * Calls `verify` now and at each observation of the cluster. It ends the run by throwing.
+   *
+   * @returns A function that stops the monitor.
+   */
+  monitor(verify: () => void): () => void {
     const guarded = this.guard(verify)
-    this.monitors.push(guarded)
-    this.cleanups.push(this.cluster.addObserver(guarded))
+    const stopObserving = this.cluster.addObserver(guarded)
+    this.monitors.add(guarded)
+    this.cleanups.push(stopObserving)
     guarded()
+    return () => {
+      stopObserving()
+      this.monitors.delete(guarded)
+    }
   }
 
-  always(name: string, predicate: ClusterPredicate): void {
-    const { cluster, names } = this
-    const condition = this.register('always', name, predicate)
-    this.closedAtMs = undefined
-    this.monitor(() => {
+  always(name: string, predicate: ClusterPredicate): AlwaysHandle {
+    const { cluster, names, generatedFaults } = this
+    this.requireValidCondition('always', name, predicate)
+    if (!this.conditions.some(({ kind }) => kind === 'always')) generatedFaults.extend()
+    const condition = new Condition('always', name, predicate)
+    const period = generatedFaults.addTestedPeriod(cluster.now, Infinity)
+    const verify = (): void => {
       if (!this.isTakenOver)
         condition.evaluate(cluster, names, (result) => requireInvariant(condition, result, cluster.now))
-    })
+    }
+    this.conditions.push(condition)
+    this.invariants.add(condition)
+    this.closedAtMs = undefined
+    const stop = this.monitor(verify)
+    const end = (): void => {
+      if (this.isFinished || !this.invariants.delete(condition)) return
+      stop()
+      period.toMs = cluster.now
+      this.lastAction = undefined
+      this.guard(verify)()
+    }
+    return { end }
   }
 
   sometimes(name: string, predicate: ClusterPredicate): void {
-    const condition = this.register('sometimes', name, predicate)
+    this.requireValidCondition('sometimes', name, predicate)
+    const condition = new Condition('sometimes', name, predicate)
+    this.conditions.push(condition)
+    this.closedAtMs = undefined
     this.monitor(() => {
-      if (!condition.wasTrue && !this.isTakenOver) condition.evaluate(this.cluster, this.names, () => undefined)
+      if (condition.wasTrue || this.isTakenOver) return
+      this.lastAction = undefined
+      condition.evaluate(this.cluster, this.names, () => undefined)
     })
   }
 
-  /** @param explain Default: the object that the condition named last, and the unready workloads. */
-  eventually(name: string, predicate: ClusterPredicate, options?: WaitOptions, explain?: ExplainFailure): void {
-    const wait = resolveWait(`eventually: ${name}`, options, this.options)
-    this.goals.add(new Goal(this.register('eventually', name, predicate), wait, explain))
-  }
-
   /**
-   * Waits for the pending `eventually` conditions now, all at once, so that one does not extend the limit of another.
-   * Their limits count from the end of the last timed fault, or the start of a later triggered one.
-   *
-   * @param isAlsoDone Prolongs the wait. It receives the time from which the limits count.
+   * Advances time until the condition is true. Its stability window goes on during later waits, and is completed before
+   * the script's next action or in the closing phase.
    */
-  awaitGoals(isAlsoDone: (freshness: StatusFreshness, startMs: number) => boolean = () => true): void {
-    const { cluster, goals, names } = this
-    const freshness = new StatusFreshness(cluster)
-    const allGoals = [...goals]
-    let startedFaults = 0
-    let startMs: number | undefined
-    let undecided: RunEndedError | undefined
-    // A goal that cannot be decided must not hide the failure of another condition.
-    const isOver = (goal: Goal, fromMs: number): boolean => {
-      try {
-        return goal.update(cluster, names, freshness, fromMs)
-      } catch (error) {
-        if (!(error instanceof RunEndedError)) throw error
-        if (error.outcome === 'failed') {
-          if (!cluster.clock.awaitLateWork()) throw error
-          startMs = undefined
-          return false
-        }
-        undecided ??= error
-        return true
-      }
-    }
-    const isDone = (): boolean => {
-      freshness.update(cluster.now)
-      const faults = listScheduledFaults(cluster.system)
-      const started = faults.filter(({ startedAtMs }) => startedAtMs !== undefined).length
-      const isFaultUnderWay = faults.some(isTimedAndUnfinished)
-      // A request may start a fault at any time, and what held before it says nothing about its effect.
-      if (isFaultUnderWay || started > startedFaults) startMs = undefined
-      startedFaults = started
-      if (isFaultUnderWay) return false
-      if (startMs === undefined) {
-        startMs = cluster.now
-        undecided = undefined
-        for (const goal of allGoals) {
-          goals.add(goal)
-          goal.restart()
-          cluster.clock.scheduleObservation(startMs + goal.wait.withinMs)
-        }
-      }
-      for (const goal of goals) if (startMs !== undefined && isOver(goal, startMs)) goals.delete(goal)
-      return startMs !== undefined && isAlsoDone(freshness, startMs) && goals.size === 0
-    }
-    this.verify()
-    if (!cluster.clock.advance(isDone))
-      throw new RunEndedError('inconclusive', {
-        kind: 'coverage',
-        property: 'closing phase',
-        message: 'time stopped before the conditions were decided, because nothing runs any more',
-      })
-    if (undecided !== undefined) throw undecided
+  eventually(name: string, predicate: RetriedCondition, options?: WaitOptions): void {
+    const { cluster, goals } = this
+    const goal = this.createGoal({ name, predicate, options })
+    this.generatedFaults.addTestedPeriod(this.firstActionMs ?? 0, cluster.now)
+    goals.add([goal])
+    // A condition that advances time would disturb the script's other waits, so its window is completed here.
+    awaitDecision(cluster, () => !goals.has(goal) || (goal.isReached && !goal.advancesTime))
+    const relapse = new RelapseMonitor(cluster, goal)
+    const update = this.guard(() => relapse.update(!goals.has(goal)))
+    this.relapseMonitors.set(relapse, cluster.addObserver(update))
   }
 
   /**
-   * Runs the closing phase: no generated fault starts at a time any more, timed faults end, each `eventually` is
-   * decided, and the `always` conditions hold for at least one stability window. `finish` calls it too.
+   * Waits until the timed faults have ended, and then until each condition has held for its window. It waits for all
+   * at once, so that one does not extend the limit of another.
+   */
+  awaitGoals(...requests: readonly GoalRequest[]): void {
+    const goals = requests.map((request) => this.createGoal(request))
+    this.generatedFaults.suspend()
+    awaitTimedFaults(this.cluster)
+    this.goals.add(goals)
+    this.goals.complete()
+  }
+
+  /**
+   * Runs the closing phase: no generated fault starts at a time any more, and each open window is completed. If an
+   * `always` is active or a `sometimes` has not been true, timed faults end and one more stability window follows.
+   * `finish` calls it too.
    */
   close(): void {
-    const { cluster } = this
-    for (const fault of this.generatedFaults)
-      if (fault.status === 'pending' && fault.startsAtMs !== undefined) fault.end()
-    const invariants = this.closedAtMs === cluster.now ? [] : this.conditions.filter(({ kind }) => kind === 'always')
-    const hasGoals = this.goals.size > 0 || (this.options.settles ?? false)
-    // With nothing to decide, the run does not wait for its faults to end.
-    if (invariants.length === 0 && !hasGoals) return
-    const { stableForMs } = resolveWait('', {}, this.options)
-    let staleness: readonly DiagnosticInput[] = []
-    let window: StabilityWindow | undefined
-    this.awaitGoals((freshness, startMs) => {
-      if (invariants.length === 0) return true
-      if (window?.sinceMs !== startMs) window = new StabilityWindow(cluster, stableForMs)
-      if (!window.hasEnded(freshness)) return false
-      staleness = invariants.flatMap((condition) => {
+    const { cluster, conditions, options } = this
+    this.generatedFaults.stop()
+    this.verify()
+    const isAwaited = ({ kind, wasTrue }: Condition): boolean => kind === 'sometimes' && !wasTrue
+    const isFirstClosing = this.closedAtMs === undefined
+    const isNeeded = (): boolean => this.invariants.size > 0 || (isFirstClosing && conditions.some(isAwaited))
+    if (this.closedAtMs !== cluster.now && isNeeded()) {
+      const freshness = awaitClosingWindow(cluster, resolveWait('', {}, options).stableForMs, isNeeded)
+      for (const condition of this.invariants) {
         const problem = condition.findStaleness(freshness)
-        return problem === undefined ? [] : [condition.describe(problem)]
-      })
-      return true
-    })
-    for (const warning of staleness) this.report('warning', warning)
+        if (problem !== undefined) this.report('warning', condition.describe(problem))
+      }
+    }
+    this.goals.complete()
     this.closedAtMs = cluster.now
+  }
+
+  /** Warns if the script has acted since its last check, so that nothing has looked at the effect. */
+  reportUncheckedAction(): void {
+    const { lastAction: action } = this
+    if (action === undefined || this.invariants.size > 0 || this.options.settles) return
+    const isAfterLastCheck = action.checks > 0 && action.checks === this.countChecks()
+    if (!isAfterLastCheck || !mayHaveEffect(action, this.cluster)) return
+    const message =
+      'the script acts after its last check, and no always is active. Add an eventually, a wait or an assertion at its end.'
+    this.report('warning', { kind: 'coverage', property: 'last action', atMs: action.atMs, message })
   }
 
   /**
@@ -323,6 +340,7 @@ export class TestRun {
       this.close()
       if (options.settles) this.awaitSettled()
       this.verify()
+      this.reportRelapses()
     })
     this.isFinished = true
     for (const cleanup of this.cleanups.splice(0)) cleanup()
@@ -333,8 +351,7 @@ export class TestRun {
     for (const { id, problem, outcome } of nameUses) this.require(id, problem, outcome)
     this.requireConditionsToBeTrue()
     this.requireSenders()
-    const waits = this.names.clusters.reduce((sum, { clock }) => sum + clock.checkedWaits, 0)
-    if (waits > this.earlierWaits) this.countCheck('waits')
+    if (this.countWaits() > 0) this.countCheck('waits')
     if (history !== undefined) this.checkConsistency(history)
     return { result: this.toResult(), cluster, error }
   }
@@ -352,19 +369,55 @@ export class TestRun {
       requirements: this.requirements,
       conditions: this.conditions.length,
       checks: [...this.checks],
-      faults: this.generatedFaults.filter(({ injected }) => injected > 0).map(({ fault }) => fault),
+      faults: this.generatedFaults.fired.map(({ fault }) => fault),
+      hasTestedFault: this.generatedFaults.hasTestedCondition,
       assumptions: mergeSimulatorAssumptions(...this.names.clusters.map(({ assumptions }) => assumptions)),
     }
   }
 
-  private register(kind: Condition['kind'], name: string, predicate: ClusterPredicate): Condition {
+  private requireValidCondition(kind: Condition['kind'], name: unknown, predicate: unknown): void {
     if (typeof name !== 'string' || typeof predicate !== 'function')
       throw new UsageError(`${kind} takes a name and a function: ${kind}('web is ready', (c) => c.pod('web').ready)`)
     if (this.isFinished)
       throw new UsageError(`${kind}: ${name}: registered after the scenario ended. Remove timers and callbacks.`)
-    const condition = new Condition(kind, name, predicate)
-    this.conditions.push(condition)
-    return condition
+  }
+
+  private createGoal({ options, ...definition }: GoalRequest): Goal {
+    const { name, predicate } = definition
+    this.requireValidCondition('eventually', name, predicate)
+    const wait = resolveWait(`eventually: ${name}`, options, this.options)
+    const goal = new Goal(this, this.names, { ...definition, wait })
+    this.conditions.push(goal.condition)
+    return goal
+  }
+
+  private beginAction(kind: ActionKind): void {
+    const { cluster } = this
+    if (this.goals.isUpdating || this.hasEnded) return
+    this.goals.complete()
+    this.dropGoals()
+    if (this.firstActionMs === undefined) this.generatedFaults.extend()
+    this.firstActionMs ??= cluster.now
+    this.lastAction = { kind, atMs: cluster.now, revision: cluster.revision, checks: this.countChecks() }
+  }
+
+  private dropGoals(): void {
+    this.goals.clear()
+    for (const stop of this.relapseMonitors.values()) stop()
+    this.relapseMonitors.clear()
+  }
+
+  private reportRelapses(): void {
+    const monitors = [...this.relapseMonitors.keys()]
+    for (const relapse of monitors.flatMap((monitor) => monitor.findRelapse() ?? [])) this.report('warning', relapse)
+  }
+
+  private countWaits(): number {
+    return this.names.clusters.reduce((sum, { clock }) => sum + clock.checkedWaits, 0) - this.earlierWaits
+  }
+
+  private countChecks(): number {
+    return this.conditions.length + this.countWaits() + this.assertionCount
   }
 
   private isJudged(error: unknown): boolean {
@@ -449,6 +502,7 @@ export class TestRun {
   private awaitSettled(): void {
     const { cluster } = this
     const { within, stableForMs } = resolveWait('', {}, this.options)
+    awaitTimedFaults(cluster)
     const findBlockers = (): readonly string[] => findConvergenceBlockers(cluster)
     const { problems, workloads, isStale } = awaitReadiness(cluster, { within, stableFor: stableForMs, findBlockers })
     this.countCheck('settles')
@@ -457,8 +511,3 @@ export class TestRun {
       throw new WaitTimeoutError(`the cluster did not settle within ${within}`, cluster, problems, unready, isStale)
   }
 }
-
-/** A fault that waits for a request, or lasts until it is ended, does not hold up the conditions. */
-const isTimedAndUnfinished = ({ status, owner, startsAtMs, endsAtMs }: FaultState): boolean =>
-  (status === 'pending' && owner === 'script' && startsAtMs !== undefined) ||
-  (status === 'active' && endsAtMs !== undefined)

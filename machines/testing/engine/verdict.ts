@@ -43,6 +43,8 @@ export interface RunResult {
   readonly checks: readonly string[]
   /** The generated faults that fired. With the seed, they repeat the run. */
   readonly faults: readonly Fault[]
+  /** Whether one of them fired while an `always` was active, or between the first command and an `eventually`. */
+  readonly hasTestedFault: boolean
   readonly assumptions: readonly SimulatorAssumption[]
 }
 
@@ -69,6 +71,7 @@ export const createRunResult = (fields: Partial<RunResult>): RunResult => ({
   conditions: 0,
   checks: [],
   faults: [],
+  hasTestedFault: false,
   assumptions: [],
   ...fields,
 })

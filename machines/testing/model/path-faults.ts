@@ -63,7 +63,7 @@ export class PathSearch {
     const { cluster } = systems
     const { faults, within, stableFor, every, seeds = DEFAULT_SEEDS, seed = 1 } = test
     const { controllers, depth, budget, faultDuration, compareFinalState, ignoredFields } = test
-    const { until = cluster.now + Math.max(1, path.length - 1) * SCHEDULE_PER_STEP_MS } = test
+    const { until = Math.max(1, path.length - 1) * SCHEDULE_PER_STEP_MS } = test
     const subject = createClusterSubject(cluster, (options) => playPath(test, path, systems, options), ignoredFields)
     const systematic = { controllers, depth, budget, faultDuration, compareFinalState, within, stableFor }
     this.strategy = test.systematic

@@ -7,10 +7,12 @@ import type { Fault } from '#faults/kinds'
 import { withCheckedMatches } from '#runtime/inspect/checked-matches'
 import { formatStateValue } from '#runtime/inspect/state'
 import { UsageError } from '#runtime/options/usage-error'
+import { AssertionCounter } from '../engine/assertions.ts'
 import { describeAssertion, isAuthoringError, RunEndedError } from '../engine/errors.ts'
+import { describeLastException, describeTimeout, isPassedAssertion, isRetried } from '../engine/goal.ts'
 import type { NameUse, RunNames } from '../engine/names.ts'
-import { describeTimeout, NEVER_TRUE_REMARK } from '../engine/properties.ts'
-import { TestRun } from '../engine/run.ts'
+import { NEVER_TRUE_REMARK } from '../engine/properties.ts'
+import { type GoalRequest, TestRun } from '../engine/run.ts'
 import {
   createDiagnostic,
   createRunResult,
@@ -173,11 +175,14 @@ function toTruthValue(label: string, result: unknown): boolean | undefined {
   }
 }
 
+/** @param assertions Created just before the condition that has returned `result` was called. */
+const acceptAssertions = (result: unknown, assertions: AssertionCounter): unknown =>
+  isPassedAssertion(result, assertions.count) || result
+
 const explainResult = (result: unknown): string[] =>
   result === undefined ? [`The condition returned undefined, which is not true. ${ASSERTION_HINT}`] : []
 
 export class SimulatedRun extends TestRun implements PathRun {
-  private unfinishedCondition: string | undefined
   private usedNames: RunNames | undefined
 
   constructor(cluster: Cluster, { within, stableFor }: WaitOptions) {
@@ -190,30 +195,23 @@ export class SimulatedRun extends TestRun implements PathRun {
 
   awaitConditions(conditions: readonly StateCondition[]): void {
     const { cluster } = this
-    for (const { key, evaluate, wait } of conditions) {
+    const toRequest = ({ key, evaluate, wait }: StateCondition): GoalRequest => {
       let result: boolean | undefined
       const predicate = (): boolean | undefined => {
-        this.unfinishedCondition = key
-        result = this.evaluate(`states: "${key}"`, evaluate)
-        this.unfinishedCondition = undefined
+        const assertions = new AssertionCounter()
+        // A condition that throws has not returned undefined.
+        result = false
+        result = this.evaluate(`states: "${key}"`, () => acceptAssertions(evaluate(), assertions))
         return result
       }
-      this.eventually(key, predicate, wait, () => ({
-        details: [...explainResult(result), ...diagnoseWorkloads(cluster)],
-      }))
+      const explain = () => ({ details: [...explainResult(result), ...diagnoseWorkloads(cluster)] })
+      return { name: key, predicate, options: wait, explain }
     }
-    this.awaitGoals()
+    this.awaitGoals(...conditions.map(toRequest))
   }
 
   /** Ends a path. The states' conditions have been decided, so only `always` and the invariants judge what follows. */
   override finish() {
-    const { unfinishedCondition: key } = this
-    if (key !== undefined)
-      this.report('warning', {
-        kind: 'assertion',
-        property: key,
-        message: `the condition of "${key}" threw, so it was not awaited. ${ASSERTION_HINT}`,
-      })
     return { ...super.finish(), names: this.usedNames }
   }
 
@@ -328,10 +326,10 @@ function createPoll({ key, evaluate, wait }: StateCondition, clock: ModelClock |
   let trueSinceMs: number | undefined
   let wasTrue = false
   return async () => {
-    const result = toTruthValue(`states: "${key}"`, await evaluate())
+    const { result, details } = await attempt(key, evaluate)
     const fail = (remark: string): never => {
       const message = `eventually: ${key} (${remark})`
-      throw new RunEndedError('failed', { kind: 'eventually', property: key, message, details: explainResult(result) })
+      throw new RunEndedError('failed', { kind: 'eventually', property: key, message, details })
     }
     if (clock === undefined) return result === true || fail('not true')
     const nowMs = clock.now()
@@ -357,6 +355,18 @@ const describeIgnoredCluster = (field: string): Diagnostic =>
     property: 'cluster',
     message: `the cluster in the system's field "${field}" was neither waited for nor checked. Name the field "cluster".`,
   })
+
+/** Evaluates a condition, and explains the result for a failure. An exception means "not yet". */
+async function attempt(key: string, evaluate: () => unknown) {
+  const assertions = new AssertionCounter()
+  try {
+    const result = toTruthValue(`states: "${key}"`, acceptAssertions(await evaluate(), assertions))
+    return { result, details: explainResult(result) }
+  } catch (error) {
+    if (!isRetried(error)) throw error
+    return { result: false, details: [describeLastException(error)] }
+  }
+}
 
 const NO_CLOCK = createDiagnostic({
   kind: 'coverage',

@@ -9,7 +9,8 @@ import { resolveWait, type WaitOptions } from '#cluster/waiting'
 import type { LifecycleOptions } from '#inspection/lifecycle/observe'
 import type { ApiObject } from '#protocol/objects'
 import type { Assert } from '../engine/assertions.ts'
-import type { ClusterPredicate } from '../engine/properties.ts'
+import type { RetriedCondition } from '../engine/goal.ts'
+import type { AlwaysHandle, ClusterPredicate } from '../engine/properties.ts'
 import type { TestRun } from '../engine/run.ts'
 import { createConformsTo } from '../lifecycle/conforms-to.ts'
 
@@ -31,14 +32,27 @@ export interface ScenarioContext extends Pick<Cluster, ClusterMethodName | 'kube
    * Requires `condition` to hold from now on, and for at least one stability window after the body. It is evaluated at
    * once, after every API write and about every 50 ms. It may return undefined until it first returns true; if it never
    * does, the test is inconclusive.
+   *
+   * @returns A handle whose `end()` limits the requirement to a part of the script.
    */
-  always(name: string, condition: ClusterPredicate): void
+  always(name: string, condition: ClusterPredicate): AlwaysHandle
   /**
-   * Requires `condition` to become true at most `within` after the body has returned and its timed faults have ended,
-   * and then to stay true for `stableFor`. Turning false restarts the stability window.
+   * Advances time until `condition` is true, for at most `within`, and requires it to stay true for `stableFor`. That
+   * window goes on during later waits, and is completed before the next command or fault. Turning false restarts it.
+   * Random faults end before the wait, and none starts until the window is complete.
+   *
+   * An exception, such as a failed `expect`, means "not yet". A condition that returns nothing is true if it has called
+   * vitest's `expect` or the context's `assert`.
+   *
+   * @throws {UsageError} When the condition throws one. A ReferenceError is not retried either.
+   * @example
+   * eventually('web has scaled', (c) => expect(c.deployment('web').availableReplicas).toBe(3), { within: '1m' })
    */
-  eventually(name: string, condition: ClusterPredicate, options?: WaitOptions): void
-  /** Requires `condition` to be true in at least one run, which shows that the scenario reaches the case it tests. */
+  eventually(name: string, condition: RetriedCondition, options?: WaitOptions): void
+  /**
+   * Requires `condition` to be true in at least one run, which shows that the scenario reaches the case it tests. It is
+   * evaluated from now on, and for up to one stability window after the body.
+   */
   sometimes(name: string, condition: ClusterPredicate): void
   /**
    * Requires the objects of a resource to change state only as `machine` allows, for as long as an `always` holds. The

@@ -13,19 +13,20 @@ import type { FaultProfile } from '#faults/random'
 import { isAssertionError } from '#runtime/assertion'
 import { UsageError } from '#runtime/options/usage-error'
 import { explainVerdict } from '../engine/explain.ts'
+import type { AlwaysHandle } from '../engine/properties.ts'
 import { type FinishedRun, type RunOptions, runTest, type TestRun } from '../engine/run.ts'
 import { judge, type Verdict } from '../engine/verdict.ts'
 import { createScenarioContext, type ScenarioContext } from './context.ts'
 
 /** The body of a scenario. The union rejects async functions, which plain `void` would accept. */
-export type ScenarioBody = (context: ScenarioContext) => void | KubectlResult
+export type ScenarioBody = (context: ScenarioContext) => void | KubectlResult | AlwaysHandle
 
 /** A named cluster test, created by `scenario`. */
 export interface Scenario {
   readonly name: string
   readonly options: ClusterOptionsInput
   readonly body: ScenarioBody
-  /** Default settings for random faults. Command-line flags and test options override them. */
+  /** Default settings for random faults. Command-line flags and test options override them. `untilMs` counts as `until` does. */
   readonly faultProfile?: Partial<FaultProfile>
   /** Runs before the body, and before any random fault. The CLI applies the manifests named beside a scenario here. */
   readonly setup?: (cluster: Cluster) => void
@@ -58,7 +59,10 @@ export interface RunScenarioOptions extends Omit<RunOptions, 'isBuiltIn'> {
   readonly seed?: number | undefined
   /** A cluster to use instead of booting one, such as a fork of one with the scenario's options and seed. */
   readonly cluster?: Cluster | undefined
-  /** Faults besides the script's, such as those of a reported failure, or a function that generates timed ones. */
+  /**
+   * Faults besides the script's, such as those of a reported failure, or a function that generates timed ones. The
+   * function is called before the body, and again at the first command and the first `always`, to extend the schedule.
+   */
   readonly faults?: readonly Fault[] | ((cluster: Cluster) => readonly Fault[]) | undefined
   /** Called first, to add observers. */
   readonly before?: ((run: TestRun) => void) | undefined
@@ -127,7 +131,7 @@ function playScenario({ body, setup }: Scenario, run: TestRun, options: RunScena
   if (typeof faults !== 'function') run.inject(faults.filter(startsAtRequest))
   setup?.(cluster)
   options.beforeScript?.(run)
-  run.inject(typeof faults === 'function' ? faults(cluster) : faults.filter((fault) => !startsAtRequest(fault)))
+  run.inject(typeof faults === 'function' ? faults : faults.filter((fault) => !startsAtRequest(fault)))
   const result: unknown = body(createScenarioContext(run))
   assertSynchronousResult(result, 'a scenario')
   if (result === false)
@@ -136,6 +140,7 @@ function playScenario({ body, setup }: Scenario, run: TestRun, options: RunScena
   if (run.hasEnded) return
   run.close()
   after?.(run)
+  run.reportUncheckedAction()
 }
 
 const startsAtRequest = (fault: Fault): boolean => getTrigger(fault) !== undefined

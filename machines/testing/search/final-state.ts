@@ -1,12 +1,13 @@
 /** The property that `checkConvergence` and `exploreFaults` check after their last fault. */
 import type { WaitOptions } from '#cluster/waiting'
+import type { ExplainFailure } from '../engine/goal.ts'
 import type { TestRun } from '../engine/run.ts'
 import type { StateDifference } from './normalized-state.ts'
 
 const FINAL_STATE_PROPERTY = 'the final state is that of the run without faults'
 const MIN_INTERVAL_MS = 1_000
 
-/** Adds an `eventually` condition. Its failure names the first object that differs. */
+/** Waits for the state as for an `eventually` condition. A failure names the first object that differs. */
 export function requireFinalState(
   run: TestRun,
   findDifferences: () => readonly StateDifference[],
@@ -24,8 +25,9 @@ export function requireFinalState(
     isEqual = findDifferences().length === 0
     return isEqual
   }
-  run.eventually(property, compare, wait, () => {
+  const explain: ExplainFailure = () => {
     const differences = findDifferences()
     return { object: differences[0]?.object ?? null, details: differences.map(({ message }) => message) }
-  })
+  }
+  run.awaitGoals({ name: property, predicate: compare, options: wait, explain })
 }

@@ -28,7 +28,7 @@ export interface CheckScenarioOptions extends WaitOptions, Pick<RunOptions, 'set
   readonly faults?: 'all' | 'none' | readonly FaultKind[] | undefined
   /** The mean interval between faults. Default `'30s'`. */
   readonly every?: Duration | undefined
-  /** The virtual time since power-on after which no fault starts. Default `'5m'`. */
+  /** For how long faults start, from the first command or the first `always`, whichever is later. Default `'5m'`. */
   readonly until?: Duration | undefined
 }
 
@@ -53,7 +53,7 @@ export const checkScenarioEntries = {
 
 /**
  * Runs a scenario with many seeds and random faults, as `orrery check` does, and shrinks the first failure. Faults start
- * only while the body runs, so the body must let time pass.
+ * only while the body runs, and not during an `eventually` or its window, so the body must let time pass.
  *
  * @throws {UsageError} When an option or the scenario is invalid.
  * @example
@@ -81,7 +81,7 @@ export function createSeedStrategy(test: Scenario | SearchSubject, options: Chec
           {
             kinds: selection === 'all' ? listApplicableFaultKinds(cluster) : selection,
             everyMs: toMilliseconds(every ?? profile.everyMs ?? '30s'),
-            untilMs: toMilliseconds(until ?? profile.untilMs ?? '5m'),
+            untilMs: cluster.now + toMilliseconds(until ?? profile.untilMs ?? '5m'),
           },
           seed,
         )
@@ -95,15 +95,24 @@ export function createSeedStrategy(test: Scenario | SearchSubject, options: Chec
       run({ ...runOptions, seed, faults: given ?? ((cluster) => generateFaults(cluster, seed)) }),
     groupFailures: (failed) => failed.slice(0, 1).map((first) => [first]),
     summarize(results) {
-      const isUntested = hasFaults && results.every(({ result }) => result.faults.length + result.failures.length === 0)
-      return { coverage: {}, [areFaultsRequested ? 'inconclusive' : 'warnings']: isUntested ? [NO_FAULT_FIRED] : [] }
+      const isUntested =
+        hasFaults && results.every(({ result }) => !result.hasTestedFault && result.failures.length === 0)
+      const gap = results.some(({ result }) => result.faults.length > 0) ? NO_FAULT_TESTED : NO_FAULT_FIRED
+      return { coverage: {}, [areFaultsRequested ? 'inconclusive' : 'warnings']: isUntested ? [gap] : [] }
     },
   }
 }
+
+const NO_FAULT_TESTED = createDiagnostic({
+  kind: 'coverage',
+  property: 'random faults',
+  message:
+    "no random fault fired while an always was active, or between the first command and an eventually. Let time pass there with run('2m'), or shorten the interval (every, --every).",
+})
 
 const NO_FAULT_FIRED = createDiagnostic({
   kind: 'coverage',
   property: 'random faults',
   message:
-    "no random fault fired: they start only while the body runs. Let time pass in it with run('2m'), shorten the interval (every, --every), or search systematically.",
+    "no random fault fired: they start only while the body runs, and not during an eventually. Let time pass in it with run('2m'), shorten the interval (every, --every), or search systematically.",
 })

@@ -43,11 +43,11 @@ describe('conditions', () => {
     expect((await runWithReady({ condition, stableFor: 0 })).status).toBe('passed')
   })
 
-  test('fail at once when they throw, with a hint', async () => {
-    expect(await runWithReady((c: Cluster) => expect(c.pod('web').ready).toBe(true))).toMatchObject({
-      failures: [{ kind: 'assertion' }],
-      warnings: [{ message: expect.stringContaining('belongs in "assertions"') }],
-    })
+  test('are retried when they throw, and show the last exception', async () => {
+    const condition = (c: Cluster) => expect(c.pod('web').ready).toBe(true)
+    expect((await runWithReady(condition)).status).toBe('passed')
+    const { failures } = await runWithReady({ condition, within: '1ms' })
+    expect(failures[0]?.details).toContainEqual(expect.stringContaining('threw: expected false to be true'))
   })
 
   test('have the limit of their state', async () => {

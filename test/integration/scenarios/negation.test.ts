@@ -38,7 +38,7 @@ function mutate(original: Scenario, selects: Selector): Scenario {
       ...context,
       always: (name, condition) => context.always(name, wrap(`always ${name}`, condition)),
       eventually: (name, condition, options) =>
-        context.eventually(name, wrap(`eventually ${name}`, condition), options),
+        context.eventually(name, wrap(`eventually ${name}`, condition as ClusterPredicate), options),
       runUntil(condition, options) {
         const place = `runUntil ${++waits}`
         context.runUntil(condition(context.cluster) === true ? wrap(place, condition) : condition, options)

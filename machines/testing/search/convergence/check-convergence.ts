@@ -193,8 +193,7 @@ class ConvergenceStrategy implements SearchStrategy<ConvergenceCoverage> {
       stepTimesMs.push(at)
     })
     const play = (run: TestRun): void => {
-      run.eventually(this.test.expectedState, () => script.isConverged, { stableFor: 0 })
-      run.awaitGoals()
+      run.awaitGoals({ name: this.test.expectedState, predicate: () => script.isConverged, options: { stableFor: 0 } })
       cluster.run(STEP_ROUNDING_MS - ((cluster.now - startMs) % STEP_ROUNDING_MS))
       stopRecording()
       cluster.run(SETTLE_MS)

@@ -76,6 +76,30 @@ describe('always', () => {
     expect(Math.round(getSeconds(cluster))).toBe(12)
   })
 
+  test.each([
+    [4, 'failed'],
+    [6, 'passed'],
+  ])('that is ended after 5 s and turns false after %i s has %s', (seconds, status) => {
+    const verdict = runBody((s) => {
+      const handle = s.always('x', (c) => getSeconds(c) < seconds)
+      s.run('5s')
+      handle.end()
+      handle.end()
+      s.run('5s')
+    })
+    expect(verdict.status).toBe(status)
+    expect(getSeconds(verdict.cluster)).toBeLessThan(11)
+  })
+
+  test('is evaluated when it is ended', () => {
+    const { status } = runBody((s) => {
+      const handle = s.always('x', (c) => c.system.isUp('node-1'))
+      s.faults.powerOff('node-1')
+      handle.end()
+    })
+    expect(status).toBe('failed')
+  })
+
   test('sees a fault that lasts a millisecond', () => {
     const { status } = runBody((s) => {
       s.always('x', (c) => c.system.isUp('node-1'))
@@ -215,29 +239,6 @@ describe('eventually', () => {
     expect(Math.round(getSeconds(own.cluster))).toBe(3)
   })
 
-  test('does not extend the limit of another', () => {
-    const { failures } = runBody((s) => {
-      s.eventually('slow', (c) => getSeconds(c) > 8)
-      s.eventually('fast', (c) => getSeconds(c) > 4, { within: '3s' })
-    })
-    expect(failures).toMatchObject([{ property: 'fast' }])
-  })
-
-  test('counts from the end of the last timed fault, even if a request starts it later', () => {
-    const trigger = { request: { verb: 'update', resource: 'leases', namespace: 'kube-node-lease' } } as const
-    const delay = { kind: 'delay', from: 'workstation', to: 'node-1', latency: 1, duration: '30s' } as const
-    const timed = runBody((s) => {
-      s.faults.inject({ ...delay, start: { after: '10s' } })
-      s.eventually('x', () => false, { within: '5s' })
-    })
-    expect(getSeconds(timed.cluster)).toBeCloseTo(45, 0)
-    const triggered = runBody((s) => {
-      s.faults.inject({ ...delay, start: trigger })
-      s.eventually('x', () => true, { stableFor: '20s' })
-    })
-    expect(triggered.cluster.now - (triggered.cluster.faults.list()[0]?.endsAtMs ?? 0)).toBeGreaterThanOrEqual(20_000)
-  })
-
   test('begins again when a request starts a fault late in the window', () => {
     const start = { request: { verb: 'update', resource: 'leases', namespace: 'kube-node-lease' }, nth: 5 } as const
     const { status } = runBody((s) => {
@@ -245,16 +246,6 @@ describe('eventually', () => {
       s.eventually('web recovers', isAvailable, { within: '1s' })
     })
     expect(status).toBe('failed')
-  })
-
-  test('without a window is not met by a state from before a triggered fault', () => {
-    const start = { request: { verb: 'update', resource: 'leases', namespace: 'kube-node-lease' } } as const
-    const { failures } = runBody((s) => {
-      s.faults.inject({ kind: 'power', host: 'node-1', start, duration: '90s' })
-      s.always('keeps the run going', () => true)
-      s.eventually('web recovers', isAvailable, { within: 0, stableFor: 0 })
-    })
-    expect(failures).toMatchObject([{ property: 'web recovers' }])
   })
 
   test('on a workload is inconclusive without a controller manager', () => {
@@ -382,9 +373,23 @@ describe('eventually', () => {
       const verdict = runBody((s) => {
         startOutage(s.faults)
         s.eventually('stale', isAvailable, { within: '20s' })
-        s[kind]('brief', (c) => getSeconds(c) < 30, { within: '20s' })
+        const isBrief = (c: Cluster): boolean => getSeconds(c) < 30
+        if (kind === 'always') s.always('brief', isBrief)
+        else s.eventually('brief', isBrief, { within: '20s' })
       })
       expect(verdict).toMatchObject({ status: 'failed', failures: [{ property: 'brief' }] })
+    })
+    test.each<[string, Parameters<typeof runBody>[0]]>([
+      ['a command', (s) => s.kubectl.scale('deployment/web', 2)],
+      ['an assertion', (s) => s.assert(false)],
+    ])('is not failed by %s that relies on it', (_, goOn) => {
+      const verdict = runBody((s) => {
+        startOutage(s.faults)
+        s.run('20s')
+        s.eventually('stale', isAvailable, { within: '2s' })
+        goOn(s)
+      })
+      expect(verdict).toMatchObject({ status: 'inconclusive', inconclusive: [{ property: 'stale' }] })
     })
     test('is decided if it reads no object', () => {
       expect([runInOutage(() => true, '20s').status, runInOutage(() => false).status]).toEqual(['passed', 'failed'])
@@ -491,6 +496,14 @@ test('sometimes warns in a single run if it was never true', () => {
     warnings: [{ message: 'sometimes: never (never true)' }],
     coverage: { conditions: 2 },
   })
+})
+
+test.each([
+  [59, 'passed', 59],
+  [62, 'inconclusive', 60],
+])('a sometimes that is true %i s after the script has %s after %i s', (seconds, status, endSeconds) => {
+  const verdict = runBody((s) => s.sometimes('x', (c) => getSeconds(c) >= seconds))
+  expect([verdict.status, Math.round(getSeconds(verdict.cluster))]).toEqual([status, endSeconds])
 })
 
 test('a single run whose only condition is a sometimes that was never true has checked nothing', () => {

@@ -19,8 +19,7 @@ test.each([
   const { cluster } = runTest(deployed.fork(), (run) => {
     const fault = { kind: 'pause', process: 'kubelet/node-1', start: { after: '2s' }, duration: '1s' } as const
     run.cluster.faults.inject(fault, { owner })
-    run.eventually('x', () => true, { stableFor: 0 })
-    run.awaitGoals()
+    run.awaitGoals({ name: 'x', predicate: () => true, options: { stableFor: 0 } })
   })
   expect(getSeconds(cluster)).toBeCloseTo(seconds, 0)
 })

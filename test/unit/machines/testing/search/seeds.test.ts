@@ -4,6 +4,8 @@ import { runScenario, type ScenarioBody, scenario } from '#testing/scenario/scen
 import { runSearch } from '#testing/search/search'
 import { type CheckScenarioOptions, checkScenario, createSeedStrategy } from '#testing/search/seeds'
 
+const CONFIG_MAP = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a' } } as const
+
 const check = (body: ScenarioBody, options: CheckScenarioOptions, nodes = 0) =>
   checkScenario(scenario('test', { nodes }, body), { stableFor: 0, ...options })
 
@@ -44,6 +46,38 @@ test('no random fault starts in the closing phase', () => {
     coverage: { faults: 0 },
   })
   expect(check(body, { seeds: 1, faults: 'none' })).toMatchObject({ status: 'passed', warnings: [] })
+})
+
+test.each<[string, ScenarioBody, string]>([
+  ['an always is active', (s) => void [s.always('x', () => true), s.run('20s')], 'passed'],
+  ['no always is active yet', (s) => void [s.run('20s'), s.always('x', () => true)], 'inconclusive'],
+  ['an always has been ended', (s) => void [s.always('x', () => true).end(), s.run('20s')], 'inconclusive'],
+  ['a command has run', (s) => void [s.apply(CONFIG_MAP), s.run('20s'), s.eventually('x', () => true)], 'passed'],
+  ['the last eventually is over', (s) => void [s.eventually('x', () => true), s.run('20s')], 'inconclusive'],
+  ['the script has only assertions', (s) => void [s.run('20s'), s.assert(true)], 'passed'],
+])('a search whose faults fire while %s', (_, body, status) => {
+  const verdict = check(body, { seeds: 1, faults: ['reset'], every: '8s', until: '15s' })
+  expect(verdict.coverage.faults).toBeGreaterThan(0)
+  expect(verdict.status).toBe(status)
+})
+
+test.each<[string, ScenarioBody]>([
+  ['command', (s) => s.apply(CONFIG_MAP)],
+  ['always', (s) => s.always('x', () => true)],
+])('until counts from the first %s', (_, begin) => {
+  let startsMs: number[] = []
+  const body: ScenarioBody = (s) => {
+    s.run('1m')
+    const { now } = s.cluster
+    begin(s)
+    s.run('30s')
+    begin(s)
+    s.run('30s')
+    startsMs = s.faults.list().map(({ startedAtMs = 0 }) => startedAtMs - now)
+  }
+  check(body, { seeds: 1, faults: ['reset'], every: '2s', until: '20s' })
+  expect(Math.max(...startsMs)).toBeGreaterThan(15_000)
+  expect(Math.max(...startsMs)).toBeLessThan(20_000)
 })
 
 test('a limit in milliseconds is reported with a unit', () => {

@@ -142,7 +142,7 @@ describe('the race between the garbage collector and an adoption (kubernetes#114
       try {
         kubectl.patch('configmap/child', { metadata: ownedBy('v2') }, { type: 'merge' })
       } catch {
-        return always('it was collected first', () => true)
+        return void always('it was collected first', () => true)
       }
       always('it survives', (c) => !isChecked || c.exists('configmaps', 'child'))
     })

@@ -1,0 +1,57 @@
+/** The waits of the closing phase. */
+import type { Cluster } from '#cluster/cluster'
+import { StatusFreshness } from '#cluster/waiting'
+import { type FaultState, listScheduledFaults } from '#faults/schedule'
+import { isScheduledByScript } from './goal.ts'
+import { awaitDecision } from './open-goals.ts'
+import { StabilityWindow } from './properties.ts'
+
+/** A fault that waits for a request, or lasts until it is ended, does not hold up the run. */
+const isTimedAndUnfinished = (fault: FaultState): boolean =>
+  isScheduledByScript(fault) || (fault.status === 'active' && fault.endsAtMs !== undefined)
+
+/** Returns a function that tells whether a timed fault is under way. Observers are called when such a fault ends. */
+function watchTimedFaults({ system, clock }: Cluster): () => boolean {
+  const observedEndsMs = new Set<number>()
+  return () => {
+    const unfinished = listScheduledFaults(system).filter(isTimedAndUnfinished)
+    for (const { startsAtMs = 0, endsAtMs = startsAtMs } of unfinished) {
+      if (!observedEndsMs.has(endsAtMs)) clock.scheduleObservation(endsAtMs)
+      observedEndsMs.add(endsAtMs)
+    }
+    return unfinished.length > 0
+  }
+}
+
+/** Advances time until the script's faults have started, and every fault with a duration has ended. */
+export function awaitTimedFaults(cluster: Cluster): void {
+  const isFaultUnderWay = watchTimedFaults(cluster)
+  awaitDecision(cluster, () => !isFaultUnderWay())
+}
+
+/**
+ * Advances time through the timed faults and one stability window after them.
+ *
+ * @param isNeeded Ends the wait early by returning false.
+ * @returns How current the status is at the end.
+ */
+export function awaitClosingWindow(
+  cluster: Cluster,
+  stableForMs: number | undefined,
+  isNeeded: () => boolean,
+): StatusFreshness {
+  const freshness = new StatusFreshness(cluster)
+  const isFaultUnderWay = watchTimedFaults(cluster)
+  let last: { readonly window: StabilityWindow; readonly startedFaults: number } | undefined
+  awaitDecision(cluster, () => {
+    freshness.update(cluster.now)
+    if (!isNeeded()) return true
+    if (isFaultUnderWay()) return false
+    // A request may start a fault at any time, and what held before it says nothing about its effect.
+    const startedFaults = listScheduledFaults(cluster.system).filter((each) => each.startedAtMs !== undefined).length
+    if (last?.startedFaults !== startedFaults)
+      last = { window: new StabilityWindow(cluster, stableForMs), startedFaults }
+    return last.window.hasEnded(freshness)
+  })
+  return freshness
+}

@@ -1,0 +1,101 @@
+/** The faults that a search adds to a run, and whether the run's conditions have met any of them. */
+import type { Cluster } from '#cluster/cluster'
+import type { Fault } from '#faults/kinds'
+import { type FaultHandle, type FaultState, getStartMs } from '#faults/schedule'
+import { toMilliseconds } from '#runtime/options/duration'
+
+/** Returns faults that start at given times, from the cluster's present time on. */
+export type FaultGenerator = (cluster: Cluster) => readonly Fault[]
+
+/** A span of virtual time in which a fault puts a condition to the test. */
+export interface TestedPeriod {
+  readonly fromMs: number
+  toMs: number
+}
+
+export class GeneratedFaults {
+  private readonly cluster: Cluster
+  private readonly handles: FaultHandle[] = []
+  private readonly periods: TestedPeriod[] = []
+  private generator: FaultGenerator | undefined
+  private lastEndMs = -Infinity
+  /** The timed faults that `resume` injects again. Undefined unless the faults are suspended. */
+  private suspended: Fault[] | undefined
+
+  constructor(cluster: Cluster) {
+    this.cluster = cluster
+  }
+
+  get fired(): readonly FaultHandle[] {
+    return this.handles.filter(({ injected }) => injected > 0)
+  }
+
+  /** Whether a fault was in force during a tested period. If there is no such period, any fault that fired counts. */
+  get hasTestedCondition(): boolean {
+    const { periods } = this
+    const isTested = (fault: FaultState): boolean => periods.some((period) => overlaps(fault, period))
+    return this.fired.some((fault) => periods.length === 0 || isTested(fault))
+  }
+
+  inject(faults: readonly Fault[]): void {
+    for (const fault of faults) this.handles.push(this.cluster.faults.inject(fault, { owner: 'generated' }))
+  }
+
+  /** Injects the faults of `generator`, and keeps it for `extend`. */
+  generate(generator: FaultGenerator): void {
+    this.generator = generator
+    this.append(generator(this.cluster))
+  }
+
+  /** Generates faults again from now on, and adds those that start after all earlier ones have ended. */
+  extend(): void {
+    const afterMs = Math.max(this.cluster.now, this.lastEndMs)
+    const faults = this.generator?.(this.cluster) ?? []
+    this.append(faults.filter((fault) => this.getStartMs(fault) > afterMs))
+  }
+
+  /** @param toMs Infinity for a period that is still open. The caller closes it by setting the field. */
+  addTestedPeriod(fromMs: number, toMs: number): TestedPeriod {
+    const period = { fromMs, toMs }
+    this.periods.push(period)
+    return period
+  }
+
+  /** Keeps the timed faults from starting. Those that are active run to their end. */
+  suspend(): void {
+    const pending = this.handles.filter(({ status, startsAtMs }) => status === 'pending' && startsAtMs !== undefined)
+    this.suspended ??= []
+    for (const { fault, startsAtMs, end } of pending) {
+      this.suspended.push({ ...fault, start: startsAtMs })
+      end()
+    }
+  }
+
+  /** Lets the suspended faults start, except for those whose time has passed. */
+  resume(): void {
+    const { suspended = [] } = this
+    this.suspended = undefined
+    this.inject(suspended.filter((fault) => this.getStartMs(fault) > this.cluster.now))
+  }
+
+  /** No timed fault starts any more. */
+  stop(): void {
+    this.suspend()
+    this.suspended = undefined
+    this.generator = undefined
+  }
+
+  private append(faults: readonly Fault[]): void {
+    for (const fault of faults)
+      this.lastEndMs = Math.max(this.lastEndMs, this.getStartMs(fault) + toMilliseconds(fault.duration ?? 0))
+    if (this.suspended === undefined) this.inject(faults)
+    else this.suspended.push(...faults)
+  }
+
+  private getStartMs(fault: Fault): number {
+    return getStartMs(fault, this.cluster.now) ?? -Infinity
+  }
+}
+
+const overlaps = ({ startedAtMs = Infinity, endsAtMs = Infinity }: FaultState, period: TestedPeriod): boolean =>
+  startedAtMs <= period.toMs && endsAtMs >= period.fromMs

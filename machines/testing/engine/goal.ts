@@ -1,0 +1,220 @@
+/** The decision on one `eventually` condition. */
+import type { Cluster } from '#cluster/cluster'
+import { assertSynchronousResult } from '#cluster/condition'
+import { StorageUnavailableError } from '#cluster/queries/object-reader'
+import { diagnoseWorkloads } from '#cluster/queries/readiness'
+import { isFullWindow, type ResolvedWait, type StatusFreshness } from '#cluster/waiting'
+import { type FaultState, listScheduledFaults } from '#faults/schedule'
+import { describeAssertion, isAuthoringError, RunEndedError } from './errors.ts'
+import type { NameTracker } from './names.ts'
+import { Condition, StabilityWindow } from './properties.ts'
+import type { DiagnosticInput } from './verdict.ts'
+
+/**
+ * The condition of an `eventually`. It holds if it returns `true`, or if it returns nothing after a counted assertion.
+ * An exception means that it does not hold yet.
+ */
+export type RetriedCondition = (cluster: Cluster) => boolean | undefined | void
+
+/** Gives the object and the details of a failed `eventually`. */
+export type ExplainFailure = () => Pick<DiagnosticInput, 'object' | 'details'>
+
+export interface GoalDefinition {
+  readonly name: string
+  readonly predicate: RetriedCondition
+  readonly wait: ResolvedWait
+  /** Default: the object that the condition named last, and the unready workloads. */
+  readonly explain?: ExplainFailure | undefined
+}
+
+/** What a goal needs from its run. */
+export interface GoalContext {
+  readonly cluster: Cluster
+  readonly assertionCount: number
+  readonly hasEnded: boolean
+}
+
+/** How soon a goal looks again for a write that confirms its window. */
+const CONFIRMATION_INTERVAL_MS = 1_000
+
+const UNDEFINED_HINT =
+  "The condition returned undefined, which is true only after a call of vitest's expect or the context's assert."
+
+/**
+ * An `eventually` condition that is being waited for. It is blocked while a generated fault runs to its end, then waits
+ * for the condition to become true, and then for its stability window to end. A fault can make it begin again.
+ */
+export class Goal {
+  readonly condition: Condition
+  /** Whether the condition has been true in time, so that the script may go on. */
+  isReached = false
+  /** Whether evaluating the condition advances time, as a call of `logs` or `request` in it does. */
+  advancesTime = false
+  private readonly run: GoalContext
+  private readonly names: NameTracker
+  private readonly definition: GoalDefinition
+  private readonly startedFaults = new Set<number>()
+  /** When the limit began to count. Undefined while the goal is blocked. */
+  private startMs: number | undefined
+  /** Undefined while the condition is false. */
+  private window: StabilityWindow | undefined
+  private nextConfirmationMs = -Infinity
+  private lastAttempt: { readonly result: unknown } | { readonly error: unknown } = { result: false }
+
+  constructor(run: GoalContext, names: NameTracker, definition: GoalDefinition) {
+    this.run = run
+    this.names = names
+    this.definition = definition
+    this.condition = new Condition('eventually', definition.name, (cluster) => this.attempt(cluster))
+  }
+
+  /** Makes the limit and the window begin again at the next `update`. */
+  restart(): void {
+    this.startMs = undefined
+    this.window = undefined
+    this.condition.skipHistory()
+  }
+
+  /**
+   * Evaluates the condition, and returns whether it has held for its window.
+   *
+   * @throws {RunEndedError} When the limit has passed, or the status is stale.
+   */
+  update(freshness: StatusFreshness): boolean {
+    const { cluster } = this.run
+    const faults = listScheduledFaults(cluster.system)
+    this.followFaults(faults)
+    if (faults.some(isBlocking)) return false
+    const { withinMs, stableForMs } = this.definition.wait
+    if (this.startMs === undefined) {
+      this.startMs = cluster.now
+      cluster.clock.scheduleObservation(this.startMs + withinMs)
+    }
+    const deadlineMs = this.startMs + withinMs
+    this.followCondition(freshness, cluster.now <= deadlineMs)
+    if (this.window === undefined) {
+      if (cluster.now < deadlineMs) return false
+      throw this.isStale(freshness) ? this.createStaleError(freshness) : this.createTimeoutError()
+    }
+    this.isReached = true
+    if (stableForMs === 0) return true
+    if (faults.some(isScheduledByScript) || !this.window.hasEnded(freshness)) return false
+    return this.isConfirmed(freshness, this.startMs)
+  }
+
+  /** Evaluates the condition on the present state only. */
+  holds(): boolean {
+    let holds = false
+    this.condition.skipHistory()
+    this.condition.evaluate(this.run.cluster, this.names, (result) => {
+      holds = result === true
+    })
+    return holds
+  }
+
+  /** What held before a fault says nothing about its effect. */
+  private followFaults(faults: readonly FaultState[]): void {
+    for (const fault of faults) {
+      if (fault.startedAtMs === undefined || this.startedFaults.has(fault.id)) continue
+      this.startedFaults.add(fault.id)
+      if (isBlocking(fault)) this.run.cluster.clock.scheduleObservation(fault.endsAtMs as number)
+      // The script has allowed for a fault that it has scheduled itself, so that one does not extend the first limit.
+      const isForeseen = fault.owner === 'script' && fault.startsAtMs !== undefined
+      if (this.isReached || !isForeseen) this.restart()
+    }
+  }
+
+  private followCondition(freshness: StatusFreshness, isInTime: boolean): void {
+    const { cluster } = this.run
+    const { stableForMs } = this.definition.wait
+    this.condition.evaluate(cluster, this.names, (result) => {
+      const holds = result === true && !this.isStale(freshness)
+      if (holds && isInTime) this.window ??= new StabilityWindow(cluster, stableForMs)
+      if (!holds && stableForMs !== 0) this.window = undefined
+    })
+  }
+
+  /** Returns whether the status that the condition has read throughout its window was current. */
+  private isConfirmed(freshness: StatusFreshness, startMs: number): boolean {
+    const { condition } = this
+    const { clock, now } = this.run.cluster
+    if (!condition.readsObjects) return true
+    if (isFullWindow(this.definition.wait.stableForMs) && condition.findStaleness(freshness))
+      throw this.createStaleError(freshness)
+    if (freshness.isConfirmedAfter(startMs)) return true
+    if (now >= this.nextConfirmationMs) {
+      this.nextConfirmationMs = now + CONFIRMATION_INTERVAL_MS
+      clock.scheduleObservation(this.nextConfirmationMs)
+    }
+    return false
+  }
+
+  private attempt(cluster: Cluster): boolean | undefined {
+    const { name, predicate } = this.definition
+    const { assertionCount } = this.run
+    const { now } = cluster
+    try {
+      const result: unknown = predicate(cluster)
+      assertSynchronousResult(result, `eventually: ${name}: the condition`)
+      this.lastAttempt = { result }
+      return isPassedAssertion(result, this.run.assertionCount - assertionCount) || (result as boolean | undefined)
+    } catch (error) {
+      if (this.run.hasEnded || !isRetried(error)) throw error
+      this.lastAttempt = { error }
+      return false
+    } finally {
+      this.advancesTime ||= cluster.now > now
+    }
+  }
+
+  private isStale(freshness: StatusFreshness): boolean {
+    return this.condition.readsObjects && freshness.isStale
+  }
+
+  private createStaleError(freshness: StatusFreshness): RunEndedError {
+    return new RunEndedError('inconclusive', this.condition.describe(this.condition.findStaleness(freshness) ?? ''))
+  }
+
+  /** The `cause` of the error is the exception of the last attempt, if it threw. */
+  private createTimeoutError(): RunEndedError {
+    const { condition, lastAttempt } = this
+    const { wait, explain } = this.definition
+    const { details = diagnoseWorkloads(this.run.cluster), ...explained } = explain?.() ?? {}
+    const error = new RunEndedError('failed', {
+      ...condition.describe(describeTimeout(wait.within, condition.wasTrue)),
+      ...explained,
+      details: [...this.describeLastAttempt(), ...details],
+    })
+    if ('error' in lastAttempt) error.cause = lastAttempt.error
+    return error
+  }
+
+  private describeLastAttempt(): string[] {
+    const { lastAttempt } = this
+    if ('error' in lastAttempt) return [describeLastException(lastAttempt.error)]
+    return lastAttempt.result === undefined && this.definition.explain === undefined ? [UNDEFINED_HINT] : []
+  }
+}
+
+export const describeTimeout = (within: ResolvedWait['within'], wasTrue: boolean): string =>
+  `not within ${within}${wasTrue ? ': it was true, but did not stay true' : ''}`
+
+export const describeLastException = (error: unknown): string =>
+  `The last attempt threw: ${describeAssertion(error).message}`
+
+/** Whether a condition has returned nothing after counted assertions. Some matchers return their Chai assertion. */
+export const isPassedAssertion = (result: unknown, assertionCount: number): boolean =>
+  assertionCount > 0 && (result === undefined || '__flags' in Object(result))
+
+/** Whether an exception in a condition means "not yet". A SyntaxError comes from parsing data that is not there yet. */
+export function isRetried(error: unknown): boolean {
+  if (error instanceof RunEndedError || error instanceof StorageUnavailableError) return false
+  return error instanceof SyntaxError || !isAuthoringError(error)
+}
+
+const isBlocking = ({ owner, status, endsAtMs }: FaultState): boolean =>
+  owner === 'generated' && status === 'active' && endsAtMs !== undefined
+
+/** Whether the script has scheduled the fault for a later time. */
+export const isScheduledByScript = ({ owner, status, startsAtMs }: FaultState): boolean =>
+  owner === 'script' && status === 'pending' && startsAtMs !== undefined

@@ -1,0 +1,103 @@
+/** The `eventually` conditions whose stability windows are not complete. They are followed through any wait. */
+import type { Cluster } from '#cluster/cluster'
+import { StatusFreshness } from '#cluster/waiting'
+import { RunEndedError } from './errors.ts'
+import type { GeneratedFaults } from './generated-faults.ts'
+import type { Goal } from './goal.ts'
+
+export class OpenGoals {
+  /** Why a goal could not be decided. It is thrown later, so that it does not hide the failure of another condition. */
+  undecided: RunEndedError | undefined
+  /** Whether a condition is being evaluated. A command in it is not an action of the script. */
+  isUpdating = false
+  private readonly cluster: Cluster
+  private readonly faults: GeneratedFaults
+  private readonly onError: (error: unknown) => void
+  private readonly goals = new Set<Goal>()
+  /** Defined while there are goals. */
+  private watch: { readonly freshness: StatusFreshness; readonly stop: () => void } | undefined
+
+  /** @param onError Called before a failure is thrown, so that a `catch` in the script cannot hide it. */
+  constructor(cluster: Cluster, faults: GeneratedFaults, onError: (error: unknown) => void) {
+    this.onError = onError
+    this.cluster = cluster
+    this.faults = faults
+  }
+
+  has(goal: Goal): boolean {
+    return this.goals.has(goal)
+  }
+
+  /** Begins to follow `goals`, and suspends the generated faults until no goal is left. */
+  add(goals: readonly Goal[]): void {
+    const { cluster } = this
+    this.faults.suspend()
+    this.watch ??= { freshness: new StatusFreshness(cluster), stop: cluster.addObserver(() => this.update()) }
+    for (const goal of goals) this.goals.add(goal)
+    this.update()
+  }
+
+  /**
+   * Advances time until every window is complete.
+   *
+   * @throws {RunEndedError} When a goal fails or could not be decided.
+   */
+  complete(): void {
+    if (this.goals.size > 0) awaitDecision(this.cluster, () => this.goals.size === 0)
+    if (this.undecided !== undefined) throw this.undecided
+  }
+
+  /** Stops following the goals, without deciding them. */
+  clear(): void {
+    this.goals.clear()
+    this.watch?.stop()
+    this.watch = undefined
+    this.undecided = undefined
+    this.isUpdating = false
+  }
+
+  private update(): void {
+    const { watch, goals } = this
+    if (watch === undefined || this.isUpdating) return
+    this.isUpdating = true
+    try {
+      watch.freshness.update(this.cluster.now)
+      for (const goal of goals) if (this.isOver(goal, watch.freshness)) goals.delete(goal)
+    } catch (error) {
+      this.onError(error)
+      throw error
+    } finally {
+      this.isUpdating = false
+    }
+    if (goals.size > 0) return
+    watch.stop()
+    this.watch = undefined
+    this.faults.resume()
+  }
+
+  private isOver(goal: Goal, freshness: StatusFreshness): boolean {
+    try {
+      return goal.update(freshness)
+    } catch (error) {
+      if (!(error instanceof RunEndedError)) throw error
+      if (error.outcome === 'inconclusive') {
+        this.undecided ??= error
+        return true
+      }
+      if (!this.cluster.clock.awaitLateWork()) throw error
+      for (const each of this.goals) each.restart()
+      return false
+    }
+  }
+}
+
+/**
+ * Advances time until `isDecided` returns true.
+ *
+ * @throws {RunEndedError} When no event is left before that.
+ */
+export function awaitDecision({ clock }: Cluster, isDecided: () => boolean): void {
+  if (clock.advance(isDecided)) return
+  const message = 'time stopped before the conditions were decided, because nothing runs any more'
+  throw new RunEndedError('inconclusive', { kind: 'coverage', property: 'closing phase', message })
+}

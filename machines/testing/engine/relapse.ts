@@ -1,0 +1,53 @@
+/** Finds out whether an `eventually` that has passed is false at the end of the run, and which write made it so. */
+import { formatObjectId } from '#api/assumptions/assumption'
+import { formatDuration } from '#base/time/duration'
+import type { Cluster } from '#cluster/cluster'
+import type { MvccKeyChange } from '#control-plane/etcd/mvcc/store'
+import { isLiveKeyVersion } from '#control-plane/etcd/mvcc/versions'
+import type { ApiObject } from '#protocol/objects'
+import type { Goal } from './goal.ts'
+import type { DiagnosticInput } from './verdict.ts'
+
+export class RelapseMonitor {
+  readonly goal: Goal
+  private readonly cluster: Cluster
+  private revision: number
+  /** The writes after which the condition turned false. Undefined while it holds. */
+  private cause: string | undefined
+
+  constructor(cluster: Cluster, goal: Goal) {
+    this.cluster = cluster
+    this.goal = goal
+    this.revision = cluster.revision
+  }
+
+  /**
+   * Call it at each observation. It evaluates the condition only after a write that is not a heartbeat.
+   *
+   * @param isWindowComplete Until then, the goal follows its condition itself.
+   */
+  update(isWindowComplete: boolean): void {
+    const { cluster, goal, revision } = this
+    this.revision = cluster.revision
+    if (!isWindowComplete || goal.advancesTime || !goal.condition.readsObjects) return
+    const writes = cluster.reader.listChangesAfter(revision)
+    if (writes.length === 0) return
+    if (goal.holds()) this.cause = undefined
+    else this.cause ??= `since ${formatDuration(Math.round(cluster.now))}, when ${writes.map(describeWrite).join(', ')}`
+  }
+
+  /** Returns a warning if the condition is false now. */
+  findRelapse(): DiagnosticInput | undefined {
+    const { goal, cause = 'and no write to an object explains why' } = this
+    if (goal.holds()) return undefined
+    return goal.condition.describe(`it held for its window, but is false at the end of the run, ${cause}`)
+  }
+}
+
+function describeWrite({ kv, prev }: MvccKeyChange): string {
+  const isDeleted = !isLiveKeyVersion(kv)
+  const object = (isDeleted ? prev : kv)?.value as Partial<ApiObject> | undefined
+  const id = object?.kind && object.metadata ? formatObjectId(object.kind, object.metadata) : kv.key
+  if (isDeleted) return `${id} was deleted`
+  return `${id} was ${prev === undefined ? 'created' : 'updated'}`
+}
