@@ -110,6 +110,7 @@ const addClusterFlags = <Flags extends OptionValues>(command: Command<[], Flags>
       parseListFlag,
     )
     .option('--max-objects <n>', 'the most objects of one kind, to fit in memory (default 50000)', parseWholeNumberFlag)
+    .option('--no-skip-idle', 'run every heartbeat and probe, even while nothing else happens')
     .option('--seed <n>', 'seed for all random choices', parseWholeNumberFlag)
     .option('--scheduler-config <file>', 'a KubeSchedulerConfiguration', readFileFlag)
     .addOption(

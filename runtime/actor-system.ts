@@ -10,6 +10,7 @@ import type { Callee, Recipient, SpawnAddress } from './actor-definition.ts'
 import { crossNetwork, resolveDeliverableActorEvent } from './actor-system/deliver.ts'
 import type { FaultScheduler } from './actor-system/fault-scheduler.ts'
 import { getHostState, powerOnHost } from './actor-system/faults.ts'
+import { isIdle, isOrdinaryTimer, listPendingTimers, type PendingTimer, planSkip } from './actor-system/idle.ts'
 import { assertAddressUnused, getHostTime } from './actor-system/lifecycle.ts'
 import { applyExternalOperation, type ExternalOperation } from './actor-system/operations.ts'
 import type { EventQueueItem } from './actor-system/queue-item.ts'
@@ -28,6 +29,7 @@ import { DEFAULT_LATENCIES } from './network.ts'
 import { DEFAULT_SEED } from './random.ts'
 import type { TraceSink } from './trace.ts'
 
+export type { PendingTimer } from './actor-system/idle.ts'
 export type { ExternalOperation } from './actor-system/operations.ts'
 export type { EventQueueItem } from './actor-system/queue-item.ts'
 export type { ActorSystemOptions, PendingNondeterministicChoice } from './actor-system/state.ts'
@@ -55,6 +57,7 @@ const DEFAULT_OPTIONS: ActorSystemOptions = {
   diskMs: 1,
   healthCheckMsByRole: {},
   strict: true,
+  skipIdle: true,
 }
 
 /**
@@ -80,6 +83,7 @@ export class ActorSystem {
   /** Handles `fault` operations and queue items. Forks share it. */
   faultScheduler: FaultScheduler<ActorSystem> | undefined
   private isInFaultScheduler = false
+  private timeReads = 0
 
   /**
    * @param logics The machines that can be spawned, by ID.
@@ -133,7 +137,20 @@ export class ActorSystem {
 
   /** The virtual time in ms since the simulation began. */
   get now(): number {
+    this.timeReads++
     return this.state.now
+  }
+  /** How much of the virtual time was idle and has been skipped, in ms. */
+  get skippedMs(): number {
+    return this.state.skippedMs
+  }
+  /**
+   * Whether the last full round of periodic timers has caused nothing else, as far as `skipIdleTime` has seen.
+   *
+   * @internal
+   */
+  get isIdle(): boolean {
+    return isIdle(this.state)
   }
   get seed(): number {
     return this.state.options.seed
@@ -193,6 +210,7 @@ export class ActorSystem {
   }
   /** Returns a host's wall-clock time, including skew, in ms since the Unix epoch. */
   clock(host: string): number {
+    this.timeReads++
     return getHostTime(this.state, host)
   }
 
@@ -284,6 +302,7 @@ export class ActorSystem {
     if (!this.isInFaultScheduler) for (const hook of this.operationHooks) hook(operation)
     const { count: after, steps, now: at } = this.state
     this.state.cause = 0
+    if (operation.op !== 'skip') this.state.lastActivityAt = at
     const { boot, number } = applyExternalOperation(this.state, operation)
     if (boot !== undefined) assertAddressUnused(this.state, boot.address)
     if (!this.isInFaultScheduler) this.operations?.push({ after, steps, at, operation })
@@ -342,6 +361,7 @@ export class ActorSystem {
     if (item.due > this.state.now) this.state.now = item.due
     this.state.steps++
     this.state.cause = item.cause
+    if (item.kind === 'fault' || item.kind === 'check') this.state.lastActivityAt = this.state.now
     if (item.kind === 'fault') {
       this.callFaultScheduler((scheduler) => scheduler.handle(this, item.event))
       return false
@@ -351,6 +371,7 @@ export class ActorSystem {
       this.callFaultScheduler((scheduler) => scheduler.onLocalMessage(this, item))
     const resolved = resolveDeliverableActorEvent(this.state, item)
     if (resolved === undefined) return false
+    if (isOrdinaryTimer(resolved.item)) this.state.lastActivityAt = this.state.now
     const { started } = this.state
     this.stepper.deliver(resolved)
     if (this.state.started !== started) this.notifyActorStart()
@@ -381,10 +402,61 @@ export class ActorSystem {
     }
   }
 
-  /** Processes every event due up to the absolute virtual time `untilMs`, then advances the clock to that time. */
-  run(untilMs: number): void {
-    for (let due = this.due; due !== undefined && due <= untilMs; due = this.due) this.step()
+  /**
+   * Processes every event due up to the absolute virtual time `untilMs`, then advances the clock to that time.
+   *
+   * @param afterStep Called after each step, for example to skip idle time.
+   */
+  run(untilMs: number, afterStep?: () => void): void {
+    for (let due = this.due; due !== undefined && due <= untilMs; due = this.due) {
+      this.step()
+      afterStep?.()
+    }
     this.sleep(untilMs)
+  }
+
+  /**
+   * If the system is idle, skips to one round of periodic timers before the next other event, or before the virtual time
+   * `limitMs`. The skip is a recorded operation. Call this method directly after each step.
+   *
+   * @param isBusy Tells whether the ticks have changed anything that the runtime cannot see, since its previous call.
+   * @internal
+   */
+  skipIdleTime(limitMs: number, isBusy: () => boolean = isNeverBusy): void {
+    const toMs = planSkip(this.state, limitMs, isBusy)
+    if (toMs !== undefined) this.operate({ op: 'skip', toMs })
+  }
+
+  /**
+   * Evaluates a condition. If it reads the time, its result can change while nothing happens, so no time is skipped.
+   *
+   * @internal
+   */
+  evaluateCondition<T>(condition: () => T): T {
+    const { timeReads } = this
+    try {
+      return condition()
+    } finally {
+      if (this.timeReads !== timeReads) this.state.lastActivityAt = this.state.now
+    }
+  }
+
+  /**
+   * Makes the condition that is being evaluated count as one that reads the time.
+   *
+   * @internal
+   */
+  noteHeartbeatRead(): void {
+    this.timeReads++
+  }
+
+  /**
+   * Lists the ordinary timers and the deadlines of periodic ones, earliest first.
+   *
+   * @internal
+   */
+  listPendingTimers(): readonly PendingTimer[] {
+    return listPendingTimers(this.state)
   }
 
   /** Advances the clock to `untilMs` or to the next due event, whichever is earlier, without processing events. */
@@ -434,6 +506,8 @@ export class ActorSystem {
     return true
   }
 }
+
+const isNeverBusy = (): boolean => false
 
 const chooseBySeed: ExplorationChoiceStrategy = ({ address, key, options }, seed) =>
   options[deriveRandom(seed, address, 'choose', key) % options.length] as string

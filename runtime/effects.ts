@@ -2,6 +2,7 @@
 import type { AnyEventObject, EventObject } from 'xstate'
 import type { ActorSpec, Callee, CallId, Recipient, SpawnAddress, StreamSource } from './actor-definition.ts'
 import type { Address } from './address.ts'
+import type { TimerDeclaration } from './timer-class.ts'
 
 /** A one-way message. See {@link send}. */
 export interface SendEffect {
@@ -82,8 +83,8 @@ export interface SetTimerEffect {
   readonly key: string
   readonly afterMs: number
   readonly event: EventObject
-  /** The period of the ticks that the timer skips. See {@link withSkippedTicks}. */
-  readonly periodMs?: number
+  /** Set by `periodic` and `housekeeping`. Without it, the timer is ordinary. */
+  readonly declaration?: TimerDeclaration
 }
 /** Cancels a timer. See {@link cancelTimer}. */
 export interface CancelTimerEffect {
@@ -280,11 +281,6 @@ export const setTimer = <E extends EventObject>(key: string, afterMs: number, ev
   afterMs,
   event,
 })
-/**
- * Makes a timer stand for a tick every `periodMs` up to its due time, so that a loop can sleep while its result cannot
- * change. An actor cannot see a fault such as a pause coming, so any fault brings the timer forward to its next tick.
- */
-export const withSkippedTicks = (timer: SetTimerEffect, periodMs: number): SetTimerEffect => ({ ...timer, periodMs })
 /** Cancels this actor's timer with the given key, if it exists. */
 export const cancelTimer = (key: string): CancelTimerEffect => ({ do: 'cancel', key })
 /**

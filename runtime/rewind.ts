@@ -93,8 +93,16 @@ export function rewindToTime(checkpoint: ActorSystem, system: ActorSystem, atMs:
   if (last !== undefined) {
     // The recorded counts precede the operation, which may itself start actors.
     replayRecording(past, { ...createRecording(system, undefined), operations, end: { ...last, count: last.after } })
+    const endsInSkip = last.operation.op === 'skip' && last.operation.toMs > atMs
+    if (endsInSkip) return runSkipping(past, atMs)
     past.operate(last.operation)
   }
   past.run(atMs)
   return past
+}
+
+/** The original run was idle at that time, so the copy makes a shorter skip of its own. */
+function runSkipping(system: ActorSystem, untilMs: number): ActorSystem {
+  system.run(untilMs, () => system.skipIdleTime(untilMs))
+  return system
 }

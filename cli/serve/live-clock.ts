@@ -36,6 +36,8 @@ export interface LiveClockOptions {
   readonly countInboundCalls: (sinceMs: number) => number
   /** Counts the pending calls to an external etcd or scheduler extender. Virtual time is paused while there are any. */
   readonly countOutboundCalls?: () => number
+  /** Called after each step of a fast-forward, with the virtual time at which that ends. */
+  readonly skipIdleTime?: (limitMs: number) => void
   /** Called when a simulation step throws. */
   readonly onError: (error: unknown) => void
 }
@@ -45,6 +47,7 @@ export class LiveClock {
   private readonly countInboundCalls: (sinceMs: number) => number
   private readonly countOutboundCalls: () => number
   private readonly onError: (error: unknown) => void
+  private readonly skipIdleTime: LiveClockOptions['skipIdleTime']
   private readonly quietMs: number
   private pace: SimulationPace
   private readonly maxLeadMs: number
@@ -75,9 +78,11 @@ export class LiveClock {
       countInboundCalls,
       onError,
       countOutboundCalls = () => 0,
+      skipIdleTime,
     }: LiveClockOptions,
   ) {
     this.countOutboundCalls = countOutboundCalls
+    this.skipIdleTime = skipIdleTime
     this.system = system
     this.pace = pace
     this.quietMs = quietMs
@@ -213,7 +218,9 @@ export class LiveClock {
   }
 
   private runToTarget(deadline: number): void {
-    const finished = this.run(Math.min(...[...this.targets].map(({ at }) => at)), deadline)
+    const targetMs = Math.min(...[...this.targets].map(({ at }) => at))
+    const skipIdleTime = (): void => this.skipIdleTime?.(targetMs)
+    const finished = this.run(targetMs, deadline, skipIdleTime)
     this.fireTimers()
     if (finished) this.fireTimers(this.targets)
     this.scheduleTick()
@@ -244,11 +251,12 @@ export class LiveClock {
   /**
    * Processes the events due by the virtual time `until`. Returns false if the slice's real-time deadline passed first.
    */
-  private run(until: number, deadline: number): boolean {
+  private run(until: number, deadline: number, afterStep?: () => void): boolean {
     const { system } = this
     for (let due = system.due; due !== undefined && due <= until; due = system.due) {
       if (this.countOutboundCalls() > 0) return true
       system.step()
+      afterStep?.()
       if (performance.now() >= deadline) return false
     }
     if (Number.isFinite(until) && this.countOutboundCalls() === 0) system.sleep(until)

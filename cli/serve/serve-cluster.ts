@@ -79,6 +79,7 @@ export async function serveCluster(cluster: Cluster, options: ClusterServerOptio
       live.scheduleTick()
     },
     countOutboundCalls,
+    skipIdleTime: (limitMs) => cluster.clock.skipIdleTime(limitMs),
   })
   const gateway: ExternalClientGateway = new ExternalClientGateway(
     cluster.system,

@@ -16,6 +16,19 @@ export interface AdvanceOptions {
    * milliseconds, for a condition that is expensive.
    */
   readonly every?: 'step' | 'observation' | number
+  /**
+   * Returns the next virtual time at which the condition can change although nothing happens, apart from scheduled
+   * observations. Idle time is skipped up to then. By default, a condition that reads the time prevents skipping.
+   */
+  readonly wakeAtMs?: () => number
+}
+
+/** What the clock needs to know about its cluster. */
+export interface ClockSource {
+  readRevision(): number
+  countExternalChanges(): number
+  /** Whether a write after `revision` was more than a heartbeat, or something else forbids skipping idle time. */
+  isBusySince(revision: number): boolean
 }
 
 /** A program that runs in real time, outside the simulation. Its methods block. */
@@ -38,8 +51,10 @@ export class ClusterClock {
   /** Whether actors, observers or the peer are running, as opposed to the code that waits for them. */
   isStepping = false
   private readonly system: ActorSystem
-  private readonly readRevision: () => number
-  private readonly countExternalChanges: () => number
+  private readonly source: ClockSource
+  /** The revision up to which writes have been checked for being heartbeats. */
+  private idleRevision = 0
+  private tickSubscribers = 0
   private observers: readonly (() => void)[] = []
   private readonly errorListeners = new Set<(error: unknown) => void>()
   /** Those of the cluster that this one was forked from. They apply while this one has none. */
@@ -51,11 +66,10 @@ export class ClusterClock {
   private hasUnobservedOperation = false
   private lastWrite: { readonly revision: number; readonly atMs: number }
 
-  constructor(system: ActorSystem, readRevision: () => number, countExternalChanges = () => 0) {
-    this.countExternalChanges = countExternalChanges
+  constructor(system: ActorSystem, source: ClockSource) {
     this.system = system
-    this.readRevision = readRevision
-    this.lastWrite = { revision: readRevision(), atMs: -Infinity }
+    this.source = source
+    this.lastWrite = { revision: source.readRevision(), atMs: -Infinity }
     system.onDeferredError(this.reportError)
     system.observeOperations(() => {
       this.hasUnobservedOperation = true
@@ -69,6 +83,7 @@ export class ClusterClock {
     this.lastObservedRevision = original.lastObservedRevision
     this.hasUnobservedOperation = original.hasUnobservedOperation
     this.lastWrite = original.lastWrite
+    this.idleRevision = original.idleRevision
   }
 
   /**
@@ -81,7 +96,7 @@ export class ClusterClock {
   }
 
   private sampleRevision(): number {
-    const revision = this.readRevision()
+    const revision = this.source.readRevision()
     if (revision !== this.lastWrite.revision) this.lastWrite = { revision, atMs: this.system.now }
     return revision
   }
@@ -117,17 +132,53 @@ export class ClusterClock {
     this.scheduledObservations = [...this.scheduledObservations, at].sort((a, b) => a - b)
   }
 
-  run(durationMs: number): void {
-    const isObserved = this.observers.length > 0 || this.peer !== undefined
-    if (isObserved) this.advanceOnce(() => false, { withinMs: durationMs })
-    else this.reportErrors(() => this.runUnobserved(this.system.now + durationMs))
+  /** Skips no idle time until the returned function is called. */
+  requireEveryTick(): () => void {
+    this.tickSubscribers++
+    return () => void this.tickSubscribers--
   }
 
-  private runUnobserved(endMs: number): void {
+  /**
+   * If the cluster is idle, skips to shortly before the next event, the next scheduled observation or the virtual time
+   * `limitMs`. Call it directly after each step.
+   */
+  skipIdleTime(limitMs: number): void {
     const { system } = this
+    const { skippedMs } = system
+    system.skipIdleTime(Math.min(limitMs, this.findNextObservationMs()), this.isBusy)
+    // The heartbeats that were skipped count as writes.
+    if (system.skippedMs !== skippedMs) this.lastWrite = { revision: this.source.readRevision(), atMs: system.now }
+  }
+
+  private readonly isBusy = (): boolean => {
+    const { idleRevision } = this
+    this.idleRevision = this.source.readRevision()
+    return this.peer !== undefined || this.tickSubscribers > 0 || this.source.isBusySince(idleRevision)
+  }
+
+  private findNextObservationMs(): number {
+    const { now } = this.system.internals
+    return this.scheduledObservations.find((at) => at > now) ?? Infinity
+  }
+
+  run(durationMs: number): void {
+    const endMs = this.system.now + durationMs
+    this.runUntil(endMs, () => endMs)
+  }
+
+  /** Advances to the virtual time `endMs`, or further if idle time is skipped, which may go up to `skipLimitMs`. */
+  private runUntil(endMs: number, skipLimitMs: () => number): void {
+    const isObserved = this.observers.length > 0 || this.peer !== undefined
+    if (isObserved) this.stepUntil(() => false, endMs, skipLimitMs)
+    else this.reportErrors(() => this.runUnobserved(endMs, skipLimitMs))
+  }
+
+  private runUnobserved(endMs: number, skipLimitMs: () => number): void {
+    const { system } = this
+    const skipIdleTime = (): void => this.skipIdleTime(skipLimitMs())
     do {
       const sampleAtMs = Math.max(system.now + WRITE_SAMPLING.intervalMs, endMs - WRITE_SAMPLING.spanMs)
-      system.run(Math.min(sampleAtMs, endMs))
+      system.run(Math.min(sampleAtMs, endMs), skipIdleTime)
       this.sampleRevision()
     } while (system.now < endMs)
   }
@@ -147,20 +198,31 @@ export class ClusterClock {
     return this.reportErrors(() => this.peer?.awaitLateWork() ?? false)
   }
 
-  private advanceOnce(isDone: () => boolean, { withinMs = Infinity, every = 'observation' }: AdvanceOptions): boolean {
+  private advanceOnce(condition: () => boolean, options: AdvanceOptions): boolean {
+    const { withinMs = Infinity, every = 'observation', wakeAtMs } = options
     const { system } = this
     const deadlineMs = system.now + withinMs
+    const isDone = wakeAtMs === undefined ? () => system.evaluateCondition(condition) : condition
+    const skipLimitMs = (): number => Math.min(deadlineMs, wakeAtMs?.() ?? Infinity)
     if (isDone()) return true
-    if (typeof every === 'number') {
-      while (system.now < deadlineMs) {
-        this.run(Math.min(every, deadlineMs - system.now))
-        if (isDone()) return true
-      }
-      return false
+    if (typeof every !== 'number') return this.stepUntil(isDone, deadlineMs, skipLimitMs, every === 'step')
+    while (system.now < deadlineMs) {
+      // Only a condition that says when it can change is known not to act on the cluster, as a retried command does.
+      const endMs = Math.min(system.now + every, deadlineMs)
+      this.runUntil(endMs, wakeAtMs === undefined ? () => endMs : skipLimitMs)
+      if (isDone()) return true
     }
+    return false
+  }
+
+  private stepUntil(isDone: () => boolean, deadlineMs: number, skipLimitMs: () => number, isEachStep = false): boolean {
+    const { system } = this
+    const { internals } = system
     while (this.hasStepUntil(deadlineMs)) {
+      const { steps } = internals
       const wasObserved = this.reportErrors(this.step)
-      if ((wasObserved || every === 'step') && isDone()) return true
+      if ((wasObserved || isEachStep) && isDone()) return true
+      if (internals.steps !== steps) this.reportErrors(() => this.skipIdleTime(skipLimitMs()))
     }
     if (deadlineMs < Infinity) system.sleep(deadlineMs)
     this.reportErrors(() => this.notifyObservers())
@@ -193,13 +255,13 @@ export class ClusterClock {
       system.sleep(nextObservationAt)
       return this.notifyObservers()
     }
-    const externalChanges = this.countExternalChanges()
+    const externalChanges = this.source.countExternalChanges()
     system.step()
     const isDue =
-      this.countExternalChanges() !== externalChanges ||
+      this.source.countExternalChanges() !== externalChanges ||
       this.hasUnobservedOperation ||
       system.now - this.lastObservedAt >= OBSERVATION_INTERVAL_MS ||
-      this.readRevision() !== this.lastObservedRevision
+      this.source.readRevision() !== this.lastObservedRevision
     return isDue && this.notifyObservers()
   }
 

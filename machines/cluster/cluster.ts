@@ -33,6 +33,7 @@ import { ClusterClock } from './clock.ts'
 import { evaluateClusterPredicate } from './condition.ts'
 import { countExternalChanges, readExternalState, requireExternalSystem } from './external-systems/state.ts'
 import type { ExternalSystem } from './external-systems/types.ts'
+import { hasChangedSince, LEASES, needsEveryTick } from './idle-time.ts'
 import { type ApplyOptions, type InstallSteps, planInstall } from './install.ts'
 import { Kubectl, KubectlError, toFailedResult } from './kubectl.ts'
 import { listZones } from './options/cloud-options.ts'
@@ -146,11 +147,14 @@ export class Cluster {
     this.system = system
     this.options = options
     this.reader = new ObjectReader(system, options)
-    this.clock = new ClusterClock(
-      system,
-      () => this.revision,
-      () => countExternalChanges(system, options),
-    )
+    this.clock = new ClusterClock(system, {
+      readRevision: () => this.reader.revision,
+      countExternalChanges: () => countExternalChanges(system, options),
+      isBusySince: (revision) => {
+        const { store } = this.reader
+        return store === undefined || hasChangedSince(store, revision) || needsEveryTick(system, options)
+      },
+    })
     this.kubectl = new Kubectl(system, getControlPlaneEndpoint(options), () => this.profile, this.clock, commands)
     this.faults = new FaultInjector(system, options, () => this.queryListener)
   }
@@ -369,6 +373,7 @@ export class Cluster {
 
   /** The last revision that etcd has committed, even if it is down now; 0 before it starts. */
   get revision(): number {
+    this.system.noteHeartbeatRead()
     return this.reader.revision
   }
 
@@ -392,6 +397,7 @@ export class Cluster {
   get<T extends ApiObject = ApiObject>(resource: string, namespace?: string): T[]
   get<T extends ApiObject>(resource: string, namespace?: string): T[] {
     const resourceInfo = this.reader.resolve(resource)
+    if (resourceInfo.name === LEASES) this.system.noteHeartbeatRead()
     this.queryListener?.onQuery(resourceInfo, namespace)
     return this.reader.list(resourceInfo, namespace) as T[]
   }
@@ -407,6 +413,7 @@ export class Cluster {
   object<T extends ApiObject = ApiObject>(resource: string, name: string, namespace?: string): T | undefined
   object<T extends ApiObject>(resource: string, name: string, namespace = 'default'): T | undefined {
     const resourceInfo = this.reader.resolve(resource)
+    if (resourceInfo.name === LEASES) this.system.noteHeartbeatRead()
     const object = this.reader.find(resourceInfo, name, namespace)
     this.queryListener?.onQuery(resourceInfo, namespace, name, object === undefined ? 'missing' : 'found')
     return object as T | undefined
@@ -565,6 +572,7 @@ export class Cluster {
     const resourceInfo = this.reader.resolve(resource)
     if (usesExternalEtcd(this.options)) throw new UsageError('watch$ needs the simulated etcd')
     return new SynchronousObservable(this.clock.reportError, (subscriber) => {
+      if (resourceInfo.name === LEASES) subscriber.add(this.clock.requireEveryTick())
       let { revision } = this
       for (const object of this.get(resource, namespace)) subscriber.next({ type: 'ADDED', object })
       return this.addObserver(() => {

@@ -164,7 +164,7 @@ export function waitForApiServer(cluster: Cluster): void {
 }
 
 function powerOn(options: ClusterOptions, sink?: TraceSink, beforeBoot?: (system: ActorSystem) => void): Cluster {
-  const { seed, epochMs, latencies, diskMs, strict } = options
+  const { seed, epochMs, latencies, diskMs, strict, skipIdle } = options
   const features = resolveFeatures(options)
   const profile: ApiProfile = withCustomResources(getApiProfile(features), options.resources)
   const system = new ActorSystem(buildMachineRegistry(options), {
@@ -175,6 +175,7 @@ function powerOn(options: ClusterOptions, sink?: TraceSink, beforeBoot?: (system
     healthCheckMsByRole: CONNECTION_HEALTH_CHECKS,
     recover: respondToRequestAfterException,
     strict,
+    skipIdle,
     environment: features,
   })
   if (sink !== undefined) system.observe(sink)

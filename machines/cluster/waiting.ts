@@ -97,14 +97,17 @@ export class StatusFreshness {
   nodeLossPendingUntilMs = -Infinity
   private readonly reader: ObjectReader
   private readonly clock: ClusterClock
+  private readonly system: ActorSystem
   private readonly acceptsWrites: () => boolean
   private lastWriteMs = -Infinity
   private lastProbeMs = -Infinity
-  private readonly samples: { readonly atMs: number; readonly revision: number }[] = []
+  /** The times leave out idle time that was skipped, in which no Lease was renewed. */
+  private samples: { readonly atMs: number; readonly revision: number }[] = []
 
   constructor({ reader, clock, system, options }: ObservedControlPlane) {
     this.reader = reader
     this.clock = clock
+    this.system = system
     this.acceptsWrites = () => acceptsWrites(system, options)
   }
 
@@ -125,13 +128,16 @@ export class StatusFreshness {
       if (this.acceptsWrites()) this.lastWriteMs = nowMs
     }
     this.isStale = !isServing || isQuiet()
-    if (nowMs - (this.samples.at(-1)?.atMs ?? -Infinity) >= NODE_CHECK_INTERVAL_MS) this.checkLeases(nowMs)
+    const simulatedMs = nowMs - this.system.skippedMs
+    if (simulatedMs - (this.samples.at(-1)?.atMs ?? -Infinity) >= NODE_CHECK_INTERVAL_MS)
+      this.checkLeases(nowMs, simulatedMs)
   }
 
-  private checkLeases(nowMs: number): void {
-    this.samples.push({ atMs: nowMs, revision: this.reader.revision })
-    const earlier = this.samples.findLast(({ atMs }) => atMs <= nowMs - SILENT_NODE_MS)
+  private checkLeases(nowMs: number, simulatedMs: number): void {
+    this.samples.push({ atMs: simulatedMs, revision: this.reader.revision })
+    const earlier = this.samples.findLast(({ atMs }) => atMs <= simulatedMs - SILENT_NODE_MS)
     if (earlier === undefined) return
+    this.samples = this.samples.slice(this.samples.indexOf(earlier))
     const { reader } = this
     const hasLapsed = (lease: ApiObject | undefined): boolean =>
       Number(lease?.metadata.resourceVersion) <= earlier.revision

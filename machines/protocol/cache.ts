@@ -1,6 +1,13 @@
 /** Messages within one client process: informer cache updates, syncs, leader election and Event recording. */
 
-import { type ActorAddress, defineActor, defineChildActor, type Exchange, type Recipient } from '#runtime/contract'
+import {
+  type ActorAddress,
+  defineActor,
+  defineChildActor,
+  type Exchange,
+  type PeriodicOptions,
+  type Recipient,
+} from '#runtime/contract'
 import type { SortedMap } from '#runtime/sorted-map'
 import type { ApiClientAddress, ApiServerAddress, UserInfo } from './api.ts'
 import type { ApiObject, ObjectReference, ObjectTypeByResource, ResourceName } from './objects.ts'
@@ -133,6 +140,8 @@ export interface SyncFinished {
   readonly key: string
   readonly outcome: 'done' | 'failed' | 'gone'
   readonly requeueAfterMs?: number
+  /** Declares the requeue a periodic timer. */
+  readonly periodic?: PeriodicOptions
 }
 
 /** Input of the `leader-elector` machine. */

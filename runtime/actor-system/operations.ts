@@ -20,8 +20,9 @@ import {
   resumeProcess,
   setNetworkDelay,
 } from './faults.ts'
+import { skipTo } from './idle.ts'
 import { terminateActor } from './lifecycle.ts'
-import { enqueueMessage, resumeSkippedTicks } from './scheduling.ts'
+import { enqueueMessage, wakeSleepingTimers } from './scheduling.ts'
 import type { ActorSystemState, HostState } from './state.ts'
 
 export type ExternalOperation =
@@ -75,6 +76,8 @@ export type ExternalOperation =
   | { readonly op: 'loseDisk'; readonly process: Address }
   /** A command for the system's `FaultScheduler`. */
   | { readonly op: 'fault'; readonly event: EventObject }
+  /** Skips idle time up to the virtual time `toMs`. `ActorSystem.skipIdleTime` decides when that is safe. */
+  | { readonly op: 'skip'; readonly toMs: number }
 
 /** The result of an operation: a process that the caller must start, or the ID of an opened call or stream. */
 export interface ExternalOperationResult {
@@ -116,9 +119,12 @@ export function applyExternalOperation(state: ActorSystemState, operation: Exter
       return { boot: powerOnHost(state, requireHost(state, operation.host)) }
     case 'fault':
       return {}
+    case 'skip':
+      skipTo(state, operation.toMs)
+      return {}
     default:
       applyFault(state, operation)
-      resumeSkippedTicks(state)
+      wakeSleepingTimers(state)
       return {}
   }
 }
@@ -137,6 +143,7 @@ type FaultOperation = Exclude<
       | 'push'
       | 'powerOn'
       | 'fault'
+      | 'skip'
   }
 >
 

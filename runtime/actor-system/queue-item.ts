@@ -21,8 +21,24 @@ export interface EventQueueItem {
   /** The `startSeq` of the intended receiver, or 0 for any incarnation. A mismatch makes the item a dead letter. */
   readonly receiverStartSeq: number
   /**
-   * For a disk sync, the write count that becomes durable. For a health check, the ID of the outage. For a timer, the
-   * period of the ticks that it skips, or 0.
+   * For a disk sync, the write count that becomes durable. For a health check, the ID of the outage. For a timer, its
+   * delay in milliseconds.
    */
   readonly upTo: number
+  /** Undefined for an ordinary timer, and for every other kind of item. */
+  readonly schedule: PeriodicSchedule | { readonly class: 'housekeeping' } | undefined
+}
+
+/** The `PeriodicOptions` of a timer that has been set, with their defaults. All times are in milliseconds. */
+export interface PeriodicSchedule {
+  readonly class: 'periodic'
+  /** A skip postpones the timer by a multiple of this time. */
+  readonly periodMs: number
+  readonly roundMs: number
+  /** 0 unless the timer is a watchdog. */
+  readonly heartbeatMs: number
+  /** The virtual time from which a tick is ordinary. */
+  readonly idleUntilMs: number
+  /** The interval of the ticks that the timer is sleeping through, or 0. */
+  readonly tickMs: number
 }

@@ -1,13 +1,13 @@
 /** Adds messages, timers and runtime notices to the event queue. */
 import type { EventObject } from 'xstate'
-import { type Address, mixHashes, type SetTimerEffect } from '../contract.ts'
+import { type Address, mixHashes, type PeriodicOptions, type SetTimerEffect } from '../contract.ts'
 import {
   getProcessNetworkLink,
   type ProcessNetworkLink,
   reserveMessageArrivalTime,
   roundToMicroseconds,
 } from '../network.ts'
-import type { EventQueueItem } from './queue-item.ts'
+import type { EventQueueItem, PeriodicSchedule } from './queue-item.ts'
 import {
   type ActorRecord,
   type ActorSystemState,
@@ -54,6 +54,7 @@ export function enqueueMessage(state: ActorSystemState, process: Address, messag
     link,
     receiverStartSeq,
     upTo: 0,
+    schedule: undefined,
   })
   return seq
 }
@@ -93,6 +94,7 @@ export function enqueueDisconnectNotice(state: ActorSystemState, { from, to, eve
     link: '',
     receiverStartSeq: 0,
     upTo: 0,
+    schedule: undefined,
   })
 }
 
@@ -102,44 +104,52 @@ export function scheduleTimer(
   actor: ActorRecord,
   timer: Omit<SetTimerEffect, 'do'>,
 ): void {
-  const { key, event, periodMs = 0 } = timer
-  // The actor may have decided to skip ticks on information from before the fault.
-  const skipsTicks = periodMs > 0 && state.now - state.lastFaultAt > periodMs
-  const afterMs = periodMs === 0 || skipsTicks ? timer.afterMs : getDelayToNextTickMs(timer.afterMs, periodMs)
+  const { key, event, afterMs, declaration } = timer
   if (Number.isNaN(afterMs)) throw new Error(`Timer "${key}" has an invalid delay: NaN`)
+  const schedule = declaration?.class === 'periodic' ? toPeriodicSchedule(state.now, afterMs, declaration) : declaration
   unscheduleTimer(state, actor, key)
-  const item = createLocalQueueItem(
-    state,
-    'timer',
-    address,
-    { seq: state.seq++, key, afterMs, event, upTo: skipsTicks ? periodMs : 0 },
-    actor,
-  )
-  actor.timers = [...actor.timers, item]
-  state.eventQueue.add(item)
+  const options = { seq: state.seq++, key, afterMs, event, upTo: afterMs, schedule }
+  const item = createLocalQueueItem(state, 'timer', address, options, actor)
+  // The actor may have decided to sleep on information from before the fault.
+  const tickMs = getTickMs(item)
+  const mustWake = tickMs > 0 && (!state.options.skipIdle || state.now - state.lastFaultAt <= tickMs)
+  const scheduled = mustWake ? toNextTick(state.now, item) : item
+  actor.timers = [...actor.timers, scheduled]
+  state.eventQueue.add(scheduled)
 }
 
-const getDelayToNextTickMs = (afterMs: number, periodMs: number): number =>
-  roundToMicroseconds(afterMs) % periodMs || Math.min(afterMs, periodMs)
+/** A watchdog needs one heartbeat period to miss a heartbeat, one tick to record the last one and another to notice. */
+function toPeriodicSchedule(nowMs: number, afterMs: number, options: PeriodicOptions): PeriodicSchedule {
+  const { heartbeatMs = 0, idleForMs = Infinity, tickMs = 0 } = options
+  const { roundMs = heartbeatMs === 0 ? afterMs : heartbeatMs + 2 * afterMs } = options
+  const periodMs = Math.max(1, roundMs > 0 ? Math.min(afterMs, roundMs) : afterMs)
+  return { class: 'periodic', periodMs, roundMs, heartbeatMs, idleUntilMs: nowMs + idleForMs, tickMs }
+}
 
-/** Brings each timer that skips ticks forward to its next tick. */
-export function resumeSkippedTicks(state: ActorSystemState): void {
-  const { now, cause } = state
+const getTickMs = ({ schedule }: ActorTimer): number => (schedule?.class === 'periodic' ? schedule.tickMs : 0)
+
+/** Brings a sleeping timer forward to the first of the ticks that it stands for. */
+function toNextTick(nowMs: number, timer: ActorTimer): ActorTimer {
+  const tickMs = getTickMs(timer)
+  const remainingMs = roundToMicroseconds(timer.due - nowMs)
+  const due = roundToMicroseconds(nowMs + (remainingMs % tickMs || Math.min(remainingMs, tickMs)))
+  return { ...timer, due, upTo: tickMs, schedule: toPeriodicSchedule(nowMs, tickMs, {}) }
+}
+
+/** Brings each sleeping timer forward to its next tick. */
+export function wakeSleepingTimers(state: ActorSystemState): void {
+  const { now } = state
   if (state.lastFaultAt === now) return
   state.lastFaultAt = now
-  for (const [address, actor] of state.actors)
-    for (const timer of actor.timers) {
-      const { key, event, due, upTo: periodMs } = timer
-      if (periodMs === 0 || due - now < periodMs) continue
-      state.cause = timer.cause
-      scheduleTimer(state, address, getWritableActor(state, address, state.actors.get(address) ?? actor), {
-        key,
-        event,
-        afterMs: due - now,
-        periodMs,
-      })
+  for (const [address, { timers }] of state.actors)
+    for (const timer of timers) {
+      if (getTickMs(timer) === 0 || timer.due - now < getTickMs(timer)) continue
+      const actor = getWritableActor(state, address, state.actors.get(address) as ActorRecord)
+      const woken = { ...toNextTick(now, timer), seq: state.seq++ }
+      unscheduleTimer(state, actor, timer.key)
+      actor.timers = [...actor.timers, woken]
+      state.eventQueue.add(woken)
     }
-  state.cause = cause
 }
 
 export function unscheduleTimer(state: ActorSystemState, actor: ActorRecord, key: string): void {
@@ -156,6 +166,7 @@ interface LocalItemOptions {
   readonly afterMs: number
   readonly event: EventObject
   readonly upTo?: number
+  readonly schedule?: EventQueueItem['schedule']
 }
 
 /** Creates a queue item that crosses no link: a timer, a disk sync, the end of a busy period or a connection check. */
@@ -163,7 +174,7 @@ export function createLocalQueueItem(
   state: ActorSystemState,
   kind: EventQueueItem['kind'],
   to: Address,
-  { seq, key, afterMs, event, upTo }: LocalItemOptions,
+  { seq, key, afterMs, event, upTo, schedule }: LocalItemOptions,
   actor = state.actors.get(to),
 ): EventQueueItem {
   const due = roundToMicroseconds(state.now + Math.max(0, afterMs))
@@ -181,6 +192,7 @@ export function createLocalQueueItem(
     link: '',
     receiverStartSeq,
     upTo: upTo ?? 0,
+    schedule,
   }
 }
 
@@ -197,11 +209,10 @@ export const removeTimerAt = (timers: readonly ActorTimer[], index: number): rea
 /** Removes cancelled and orphaned timers once they number at least 1,000 and fill half of the queue. */
 export function maybeSweepStaleTimers(state: ActorSystemState): void {
   if (state.staleTimers < 1_000 || state.staleTimers < state.eventQueue.size / 2) return
-  sweepStaleTimers(state)
-}
-function sweepStaleTimers(state: ActorSystemState): void {
-  const isLive = ({ kind, to, seq }: EventQueueItem): boolean =>
-    kind !== 'timer' || findTimerIndex(state.actors.get(to)?.timers ?? NO_TIMERS, seq) >= 0
-  state.eventQueue = state.eventQueue.filter(isLive)
+  state.eventQueue = state.eventQueue.filter((item) => isLiveItem(state, item))
   state.staleTimers = 0
 }
+
+/** A timer stays in the queue after it was cancelled or replaced, or its actor has ended. */
+export const isLiveItem = ({ actors }: ActorSystemState, { kind, to, seq }: EventQueueItem): boolean =>
+  kind !== 'timer' || findTimerIndex(actors.get(to)?.timers ?? NO_TIMERS, seq) >= 0

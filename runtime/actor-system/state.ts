@@ -13,6 +13,7 @@ import { createNetworkState, forkNetworkState, type NetworkState } from '../netw
 import type { ActorExceptionHandler } from '../recovery.ts'
 import { SortedMap } from '../sorted-map.ts'
 import type { ChannelTable, OpenChannel } from './channel-table.ts'
+import type { QuietPeriod } from './idle.ts'
 import type { EventQueueItem } from './queue-item.ts'
 
 /** The properties of an actor that are fixed from its start to its termination. */
@@ -135,6 +136,8 @@ export interface ActorSystemOptions {
   readonly healthCheckMsByRole: Readonly<Record<string, number | null>>
   /** Whether an exception in a machine throws `MachineCrashedError` instead of crashing its process. Default true. */
   readonly strict: boolean
+  /** Whether the ticks of periodic timers may be skipped. Default true. */
+  readonly skipIdle: boolean
   /** Consulted when an actor throws and `strict` is false. By default the actor's process crashes. */
   readonly recover?: ActorExceptionHandler
   /** Immutable settings that every actor receives with each event. Default: none. */
@@ -181,6 +184,11 @@ export interface ActorSystemState {
   skewed: boolean
   /** The virtual time of the last operation that injected or ended a fault. */
   lastFaultAt: number
+  /** The virtual time of the last ordinary timer, fault or external operation. */
+  lastActivityAt: number
+  quietPeriod: QuietPeriod | undefined
+  /** The total of the idle time that has been skipped, in ms. */
+  skippedMs: number
   /** The immutable data of the `FaultScheduler`. Undefined until the first fault. */
   faultSchedule: unknown
   /** Whether the `FaultScheduler` sees each message between processes. */
@@ -225,6 +233,9 @@ export const createSystemState = (
   externalChannels: new Map(),
   skewed: false,
   lastFaultAt: -Infinity,
+  lastActivityAt: 0,
+  quietPeriod: undefined,
+  skippedMs: 0,
   faultSchedule: undefined,
   interceptsMessages: false,
   pendingChoices: [],

@@ -22,6 +22,7 @@ import type { DeliverableActorEvent } from './resolved-delivery.ts'
 import { maybeSweepStaleTimers } from './scheduling.ts'
 import { type ActorIncarnation, type ActorRecord, type ActorSystemState, getWritableActor } from './state.ts'
 import type { StepInput, StepSource } from './step-cache.ts'
+import { withDeclaration } from './timer-schedule.ts'
 import { withEventDeliveryMetadata } from './with-delivery.ts'
 
 /** Thrown in strict mode when a machine throws. The message gives the actor, time, delivery number, seed and event. */
@@ -153,11 +154,12 @@ export class ActorStepper {
 
   private applyEffects(address: Address, writableActor: ActorRecord, effects: readonly Effect[]): void {
     const { state } = this
-    const { incarnation, snapshot } = writableActor
+    const { incarnation, snapshot, timers } = writableActor
     try {
       let actor = writableActor
       for (let i = 0; i < effects.length; i++) {
-        const effect = effects[i] as Effect
+        const requested = effects[i] as Effect
+        const effect = requested.do === 'setTimer' ? withDeclaration(state, actor, requested, timers) : requested
         applyEffect(state, address, actor, effect, this.boundSpawn)
         if (i === effects.length - 1 || (effect.do !== 'spawn' && effect.do !== 'stop' && effect.do !== 'power'))
           continue
@@ -274,6 +276,7 @@ export const EVENT_QUEUE_ITEM_DEFAULTS: EventQueueItem = {
   link: '',
   receiverStartSeq: 0,
   upTo: 0,
+  schedule: undefined,
 }
 
 /** Represents an actor start as a queue item, for tracing. */

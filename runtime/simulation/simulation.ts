@@ -14,7 +14,7 @@ import {
 } from '../explore/choices.ts'
 import { type Duration, toMilliseconds } from '../options/duration.ts'
 import { durationSchema, parseOptions } from '../options/parse.ts'
-import { closedObject, wholeNumber } from '../options/schema.ts'
+import { booleanSchema, closedObject, wholeNumber } from '../options/schema.ts'
 import { UsageError } from '../options/usage-error.ts'
 import { DEFAULT_SEED } from '../random.ts'
 import { ReplayDivergedError } from '../record.ts'
@@ -25,13 +25,17 @@ import { applyFault, findFaultObstacle, formatFault, parseSimulationFault, type 
 /** One step of a path: a delivery or timer, such as `client/a → server/b: ping`, or a fault. Paths are JSON. */
 export type SimulationStep = string | SimulationFault
 
-const simulationOptionsSchema = closedObject({ seed: v.optional(wholeNumber(Number.MIN_SAFE_INTEGER), DEFAULT_SEED) })
+const simulationOptionsSchema = closedObject({
+  seed: v.optional(wholeNumber(Number.MIN_SAFE_INTEGER), DEFAULT_SEED),
+  skipIdle: v.optional(booleanSchema, true),
+})
 const replayOptionsSchema = closedObject({ timing: timingSchema })
 
 /**
  * Creates an empty simulation.
  *
  * @param options.seed Determines the latency of each message: 0.4 to 0.6 ms between hosts. Default 42.
+ * @param options.skipIdle Whether `run` skips the ticks of `periodic` timers while nothing else happens. Default true.
  * @throws {UsageError} When an option is unknown or invalid.
  * @example
  * const simulation = createSimulation()
@@ -40,9 +44,9 @@ const replayOptionsSchema = closedObject({ timing: timingSchema })
  * simulation.run(1_000)
  * client.getSnapshot().matches('connected')
  */
-export function createSimulation(options: { readonly seed?: number } = {}): Simulation {
-  const { seed } = parseOptions(simulationOptionsSchema, options, 'createSimulation')
-  return new Simulation(new ActorSystem(new Map(), { seed }))
+export function createSimulation(options: { readonly seed?: number; readonly skipIdle?: boolean } = {}): Simulation {
+  const parsed = parseOptions(simulationOptionsSchema, options, 'createSimulation')
+  return new Simulation(new ActorSystem(new Map(), parsed))
 }
 
 /** XState machines on networked hosts, in virtual time. The same calls always give the same run. */
@@ -111,7 +115,8 @@ export class Simulation {
    * @throws {MachineCrashedError} When a machine throws.
    */
   run(duration: Duration): void {
-    this.system.run(this.now + toMilliseconds(parseOptions(durationSchema, duration, 'run')))
+    const untilMs = this.now + toMilliseconds(parseOptions(durationSchema, duration, 'run'))
+    this.system.run(untilMs, () => this.system.skipIdleTime(untilMs))
   }
 
   /** @throws {UsageError} When the fault is invalid, names an unknown process or host, or cannot act now. */

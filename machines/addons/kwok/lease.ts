@@ -26,6 +26,7 @@ import {
   defineActor,
   deriveRandom,
   initialContext,
+  periodic,
   type Recipient,
   send,
 } from '#runtime/contract'
@@ -71,9 +72,11 @@ const toLeaseTarget = (name: string): ObjectRequestTarget => ({
 export const kwokLeaseMachine = setup({
   types: { context: {} as KwokLeaseContext, events: {} as KwokLeaseEvent, input: {} as KwokLeaseInput },
   delays: {
-    'renew interval': delay(
-      ({ renewals }, _, { seed }) =>
-        LEASE_RENEW_INTERVAL_MS * (1 + (JITTER * deriveRandom(seed, 'renew interval', renewals)) / 2 ** 32),
+    'renew interval': periodic(
+      delay(
+        ({ renewals }, _, { seed }) =>
+          LEASE_RENEW_INTERVAL_MS * (1 + (JITTER * deriveRandom(seed, 'renew interval', renewals)) / 2 ** 32),
+      ),
     ),
     'namespace retry delay': 1_000,
     'request timeout': REQUEST_TIMEOUT_MS,

@@ -2,10 +2,12 @@
  * Applies the kwok stages to one fake node while this instance holds its Lease
  * (pkg/kwok/controllers/node_controller.go).
  */
+
 import { setup } from 'xstate'
 import { buildPatchRequest, isSuccessResponse, REQUEST_TIMEOUT_MS, toObjectRequestTarget } from '#client/requests'
 import type { ApiResponse } from '#protocol/api'
 import type { ReflectorProtocol } from '#protocol/cache'
+import { LONG_HEARTBEAT_ROUND_MS } from '#protocol/heartbeats'
 import type {
   FakeNodeChanged,
   FakeNodeLeaseAcquired,
@@ -26,6 +28,7 @@ import {
   defineActor,
   initialContext,
   type ProtocolEvent,
+  periodic,
   type Recipient,
   send,
   spawn,
@@ -60,8 +63,9 @@ const { update, effect, when, delay } = createActionHelpers<KwokNodeContext, Kwo
 export const kwokNodeMachine = setup({
   types: { context: {} as KwokNodeContext, events: {} as KwokNodeEvent, input: {} as KwokNodeInput },
   delays: {
-    'heartbeat delay': delay(({ node }, _, { seed }) =>
-      computeNodeHeartbeatDelayMs(seed, node.metadata.resourceVersion ?? ''),
+    'heartbeat delay': periodic(
+      delay(({ node }, _, { seed }) => computeNodeHeartbeatDelayMs(seed, node.metadata.resourceVersion ?? '')),
+      { roundMs: LONG_HEARTBEAT_ROUND_MS },
     ),
     'retry backoff': delay(({ retries, node }, _, { seed }) =>
       computeKwokBackoffMs(retries - 1, seed, node.metadata.name),

@@ -16,6 +16,7 @@ import {
   getAddressHost,
   initialContext,
   type ProtocolEvent,
+  periodic,
   respond,
   spawn,
 } from '#runtime/contract'
@@ -74,7 +75,11 @@ export const metricsServerMachine = setup({
   types: { context: {} as Context, events: {} as Events, input: {} as MetricsServerInput },
   delays: {
     'scrape timeout': 10_000,
-    'time until next scrape': delay(({ scrape }, _, { at }) => Math.max(0, scrape.at + METRIC_RESOLUTION_MS - at)),
+    // The metrics that are served come from the last two scrapes.
+    'time until next scrape': periodic(
+      delay(({ scrape }, _, { at }) => Math.max(0, scrape.at + METRIC_RESOLUTION_MS - at)),
+      { roundMs: 2 * METRIC_RESOLUTION_MS },
+    ),
   },
   guards: {
     'all caches synced': when(({ view }) => RESOURCES.every((resource) => view[resource] !== undefined)),

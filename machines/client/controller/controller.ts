@@ -78,10 +78,13 @@ const createActions = (controller: ControllerDefinition) => ({
     const [next, backOffMs] = recordWorkQueueKeyFailure(queue, key, at, controller.retries)
     return enqueueAfter(next, key, backOffMs, at)
   }),
-  'requeue after requested delay': updateWithEffects('sync.finished', (context, { key, requeueAfterMs }, { at }) =>
-    requeueAfterMs === undefined
-      ? [{}, []]
-      : enqueueAfter(context.queue, key, alignToResyncPeriod(controller, context, requeueAfterMs, at), at),
+  'requeue after requested delay': updateWithEffects(
+    'sync.finished',
+    (context, { key, requeueAfterMs, periodic }, { at }) => {
+      if (requeueAfterMs === undefined) return [{}, []]
+      const afterMs = alignToResyncPeriod(controller, context, requeueAfterMs, at)
+      return enqueueAfter(context.queue, key, afterMs, at, periodic)
+    },
   ),
   'forget stopped object reconciler': update('sync.finished', ({ alive }, { key }) => ({ alive: alive.delete(key) })),
   'mark key done': update('sync.finished', ({ queue }, { key }) => ({ queue: markWorkQueueKeyDone(queue, key) })),

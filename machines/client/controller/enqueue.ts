@@ -2,7 +2,7 @@
 
 import { type CacheDelta, type ObjectReconcilerInput, objectReconcilerActor } from '#protocol/cache'
 import type { ResourceName } from '#protocol/objects'
-import { type Address, type Effect, send, setTimer, spawn } from '#runtime/contract'
+import { type Address, type Effect, type PeriodicOptions, periodic, send, setTimer, spawn } from '#runtime/contract'
 import { SortedMap } from '#runtime/sorted-map'
 import { addWorkQueueKey, addWorkQueueKeyAfter, getNextWorkQueueKey, type WorkQueue } from '../work-queue.ts'
 import type { ControllerContext, ControllerDefinition, RequeueDelayElapsedEvent } from './definition.ts'
@@ -84,13 +84,18 @@ export function alignToResyncPeriod(
   return afterMs + resyncPeriodMs - (elapsedMs % resyncPeriodMs)
 }
 
-export function enqueueAfter(queue: WorkQueue, key: string, afterMs: number, at: number): QueueUpdate {
+/** @param period Declares the timer periodic. */
+export function enqueueAfter(
+  queue: WorkQueue,
+  key: string,
+  afterMs: number,
+  at: number,
+  period?: PeriodicOptions,
+): QueueUpdate {
   const [next, timerMs] = addWorkQueueKeyAfter(queue, key, afterMs, at)
   if (timerMs === undefined) return [{ queue: next }, []]
-  return [
-    { queue: next },
-    [setTimer(`again ${key}`, timerMs, { type: 'key.due', key } satisfies RequeueDelayElapsedEvent)],
-  ]
+  const timer = setTimer(`again ${key}`, timerMs, { type: 'key.due', key } satisfies RequeueDelayElapsedEvent)
+  return [{ queue: next }, [period === undefined ? timer : periodic(timer, period)]]
 }
 
 /** Sends queued keys to their object actors, spawning them as needed, with at most `workers` syncs in flight. */

@@ -9,12 +9,14 @@ export const finishSync = (
   { supervisor, key }: ObjectReconcilerInput,
   outcome: SyncFinished['outcome'],
   requeueAfterMs?: number,
+  periodic?: SyncFinished['periodic'],
 ): SendEffect =>
   send(supervisor, {
     type: 'sync.finished',
     key,
     outcome,
     ...(requeueAfterMs === undefined ? {} : { requeueAfterMs }),
+    ...(periodic === undefined ? {} : { periodic }),
   })
 
 /** Builds the message that makes an event recorder write an Event about `object`. */

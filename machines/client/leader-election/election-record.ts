@@ -21,8 +21,14 @@ export const isLeaseHeldBy = ({ lease }: ObservedLeaseRecord, identity: string):
   lease?.spec?.holderIdentity === identity
 
 /** Whether the lease duration has not yet elapsed since the record was observed (`LeaderElector.isLeaseValid`). */
-export const isLeaseValid = (record: ObservedLeaseRecord, now: number): boolean =>
-  record.at + (record.lease?.spec?.leaseDurationSeconds ?? 0) * 1_000 > now
+export const isLeaseValid = (record: ObservedLeaseRecord, now: number): boolean => getExpiryTime(record) > now
+
+const getExpiryTime = ({ at, lease }: ObservedLeaseRecord): number =>
+  at + (lease?.spec?.leaseDurationSeconds ?? 0) * 1_000
+
+/** Returns how long a candidate must still wait for a Lease, in ms. That is Infinity if it has just seen a renewal. */
+export const getTimeToTakeoverMs = (record: ObservedLeaseRecord, now: number): number =>
+  record.at === now ? Infinity : getExpiryTime(record) - now
 
 export const isLeaseHeldByOther = (record: ObservedLeaseRecord, identity: string, now: number): boolean =>
   (record.lease?.spec?.holderIdentity ?? '') !== '' && isLeaseValid(record, now) && !isLeaseHeldBy(record, identity)

@@ -16,6 +16,7 @@ import {
   createActionHelpers,
   deriveRandom,
   initialContext,
+  periodic,
   send,
 } from '#runtime/contract'
 import {
@@ -28,6 +29,7 @@ import {
 } from '../requests.ts'
 import {
   buildLeaderLease,
+  getTimeToTakeoverMs,
   isLeaseHeldBy,
   isLeaseHeldByOther,
   isLeaseValid,
@@ -52,10 +54,13 @@ const JITTER_FACTOR = 1.2
 export const leaderElectorMachine = setup({
   types: { context: {} as LeaderElectorContext, events: {} as LeaderElectorEvent, input: {} as LeaderElectorInput },
   delays: {
-    'retry period': RETRY_PERIOD_MS,
-    'jittered retry period': delay(
-      ({ tries }, _, { seed }) =>
-        RETRY_PERIOD_MS * (1 + (JITTER_FACTOR * deriveRandom(seed, 'acquire', tries)) / 2 ** 32),
+    'retry period': periodic(RETRY_PERIOD_MS),
+    'jittered retry period': periodic(
+      delay(
+        ({ tries }, _, { seed }) =>
+          RETRY_PERIOD_MS * (1 + (JITTER_FACTOR * deriveRandom(seed, 'acquire', tries)) / 2 ** 32),
+      ),
+      { heartbeatMs: RETRY_PERIOD_MS, idleForMs: ({ observedRecord }, at) => getTimeToTakeoverMs(observedRecord, at) },
     ),
     'renew deadline': 10_000,
     // The lock's client is given half of the renew deadline.

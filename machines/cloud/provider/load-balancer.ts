@@ -2,7 +2,7 @@
 import { setup } from 'xstate'
 import { nodeNetworkActor } from '#protocol/cni'
 import { createPacket, type PacketPayload } from '#protocol/packet'
-import { createActionHelpers, initialContext, type ProtocolEvent, send } from '#runtime/contract'
+import { createActionHelpers, initialContext, type ProtocolEvent, periodic, send } from '#runtime/contract'
 import type { CloudLoadBalancerProtocol } from './messages.ts'
 import { balancePacket, type LoadBalancerSpec, type LoadBalancerTarget, recordHealthCheck } from './targets.ts'
 
@@ -24,14 +24,28 @@ function registerTargets({ nodes }: LoadBalancerSpec, previous: readonly LoadBal
   return nodes.map((node) => byName.get(node.name) ?? { ...node, health: 'initial', streak: 0 })
 }
 
+/** Health checks change nothing until one contradicts the health of its target. */
+const HEALTH_CHECK_TIMING = {
+  // The longest interval and timeout of a built-in provider, which are those of an AWS Network Load Balancer.
+  roundMs: 30_000 + 10_000,
+  idleForMs: ({ targets }: CloudLoadBalancerContext): number =>
+    targets.some(({ streak }) => streak > 0) ? 0 : Infinity,
+}
+
 export const cloudLoadBalancerMachine = setup({
   types: { context: {} as CloudLoadBalancerContext, events: {} as Events, input: {} as LoadBalancerSpec },
   delays: {
-    'health check timeout': delay(({ spec }) => spec.configuration.healthCheck.timeoutMs),
-    'rest of the interval': delay(({ spec }) => {
-      const { intervalMs, timeoutMs } = spec.configuration.healthCheck
-      return Math.max(0, intervalMs - timeoutMs)
-    }),
+    'health check timeout': periodic(
+      delay(({ spec }) => spec.configuration.healthCheck.timeoutMs),
+      HEALTH_CHECK_TIMING,
+    ),
+    'rest of the interval': periodic(
+      delay(({ spec }) => {
+        const { intervalMs, timeoutMs } = spec.configuration.healthCheck
+        return Math.max(0, intervalMs - timeoutMs)
+      }),
+      HEALTH_CHECK_TIMING,
+    ),
   },
   guards: {
     'node responded': when(

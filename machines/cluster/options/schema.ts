@@ -282,6 +282,11 @@ export const clusterOptionsSchema = closedObject({
    */
   strict: v.optional(booleanSchema, true),
   /**
+   * Whether virtual time jumps ahead while the cluster does nothing but send heartbeats. With false, every Lease renewal
+   * and probe runs. See docs/guides/idle-time.md. Default true.
+   */
+  skipIdle: v.optional(booleanSchema, true),
+  /**
    * The most objects of one kind that the cluster holds, so that it fits in memory. An Event counts as 0.1, a Node
    * as 5, and one with a kubelet as 100, so more than 500 workers need a higher limit.
    * A write beyond the limit, or a workload that asks for more pods, ends the run with a `UsageError`;

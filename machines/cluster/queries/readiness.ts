@@ -81,6 +81,7 @@ export function awaitReadiness(cluster: ObservedCluster, query: ReadinessQuery =
   let observations: readonly Observation[] = []
   let observedVersion = ''
   let unstable: readonly Observation[] = []
+  let lastStableAtMs = 0
   let blockers: readonly string[] = []
   let staleness: string | undefined
 
@@ -95,6 +96,10 @@ export function awaitReadiness(cluster: ObservedCluster, query: ReadinessQuery =
     }
     const isStable = ({ sinceMs, stableAtMs }: Observation): boolean => stableAtMs <= now && sinceMs <= deadlineMs
     unstable = observations.filter((each) => !isStable(each) && !isHealthyNewJob(each))
+    lastStableAtMs = unstable.reduce(
+      (last, { stableAtMs }) => (stableAtMs < Infinity ? Math.max(last, stableAtMs) : last),
+      0,
+    )
   }
   const mayStillChange = (now: number): boolean => {
     const isInWindow = unstable.some(({ sinceMs }) => sinceMs <= deadlineMs)
@@ -121,7 +126,12 @@ export function awaitReadiness(cluster: ObservedCluster, query: ReadinessQuery =
     ]
     return blockers.length === 0 || now >= deadlineMs
   }
-  cluster.clock.advance(isDecided, { every: POLL_MS })
+  const wakeAtMs = (): number => {
+    const { now } = cluster
+    const windowEnds = [earliestMs, earliestMs + (windowMs ?? MIN_WINDOW_MS), earliestMs + MAX_WINDOW_MS]
+    return Math.min(...[deadlineMs, ...windowEnds, lastStableAtMs].filter((atMs) => atMs > now))
+  }
+  cluster.clock.advance(isDecided, { every: POLL_MS, wakeAtMs })
 
   const warnings = listWarnings(cluster)
   const reasons = new Map(unstable.map((each) => [each.workload, explainUnstable(cluster, each, warnings)]))

@@ -28,6 +28,7 @@ import {
   type OpenStreamEffect,
   openStream,
   type ProtocolEvent,
+  periodic,
   pushToStream,
   reset,
   respond,
@@ -97,9 +98,18 @@ const isProbe = (channel: string): boolean => channel.startsWith(PROBE_CHANNEL_P
 const without = (list: readonly Address[], address: Address): readonly Address[] =>
   list.filter((other) => other !== address)
 
+const PROBE_INTERVAL_MS = 5_000
+const PROBE_TIMEOUT_MS = 2_000
+/** Probes change nothing until one contradicts the health of its server. */
+const idleForMs = ({ backends }: Context): number =>
+  backends.servers.some(({ contraryProbes }) => contraryProbes > 0) ? 0 : Infinity
+
 export const loadBalancerMachine = setup({
   types: { context: {} as Context, events: {} as Events, input: {} as LoadBalancerInput },
-  delays: { 'probe interval': 5_000, 'probe timeout': 2_000 },
+  delays: {
+    'probe interval': periodic(PROBE_INTERVAL_MS, { roundMs: PROBE_INTERVAL_MS + PROBE_TIMEOUT_MS, idleForMs }),
+    'probe timeout': periodic(PROBE_TIMEOUT_MS, { idleForMs }),
+  },
   guards: {
     'a server is up': when(({ backends }) => isAnyBackendUp(backends)),
     'no server is up': when(({ backends }) => !isAnyBackendUp(backends)),

@@ -9,6 +9,8 @@ import {
   deriveRandom,
   type Effect,
   type EventDeliveryMetadata,
+  housekeeping,
+  periodic,
   type RequestDelivery,
   respond,
   setTimer,
@@ -138,7 +140,9 @@ export const createRaftProposal = (
   number,
   request,
 })
-const setTimeoutTimer = (afterMs: number) => setTimer('overdue', afterMs, { type: 'request.overdue' })
+/** The timer is not cancelled when the requests complete, so every heartbeat write leaves one behind. */
+const setTimeoutTimer = (afterMs: number) =>
+  periodic(setTimer('overdue', afterMs, { type: 'request.overdue' }), { roundMs: 0 })
 
 /** Generates an ID for a LeaseGrant that does not specify one. */
 function assignLeaseId(request: RaftWriteRequest, number: number, seed: number): RaftWriteRequest {
@@ -308,7 +312,7 @@ export function scheduleLeaseExpiryCheck(
   at: number,
 ): readonly Effect[] {
   const afterMs = computeExpiryCheckDelayMs(lessor, electedAt, at)
-  return afterMs === undefined ? [] : [setTimer('leases', afterMs, { type: 'lease.due' })]
+  return afterMs === undefined ? [] : [housekeeping(setTimer('leases', afterMs, { type: 'lease.due' }))]
 }
 
 /**

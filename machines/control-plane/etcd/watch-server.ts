@@ -6,6 +6,7 @@ import {
   type Effect,
   type EventDeliveryMetadata,
   endStream,
+  periodic,
   pushToStream,
   type RequestDelivery,
   setTimer,
@@ -168,7 +169,7 @@ export const handleWatchProgressRequest = (
   findClientWatchers(context.watchers, from, key).map(({ stream }) => pushToStream(stream, buildWatchResponse(context)))
 
 const progressTimer = ({ progressNotifyIntervalMs }: EtcdMemberContext) =>
-  setTimer('progress', progressNotifyIntervalMs, { type: 'progress.due' })
+  periodic(setTimer('progress', progressNotifyIntervalMs, { type: 'progress.due' }), { roundMs: 0 })
 
 /** Sends a periodic progress notification to synced watchers that requested it. */
 export function sendProgressNotifications(context: EtcdMemberContext): readonly Effect[] {

@@ -11,7 +11,14 @@ import {
   type NodePressureCondition,
 } from '#protocol/node-pressure'
 import { type Pod, toObjectReference } from '#protocol/objects'
-import { type ActionResult, createActionHelpers, initialContext, type ProtocolEvent, send } from '#runtime/contract'
+import {
+  type ActionResult,
+  createActionHelpers,
+  initialContext,
+  type ProtocolEvent,
+  periodic,
+  send,
+} from '#runtime/contract'
 import { SortedMap } from '#runtime/sorted-map'
 import {
   findMetThresholds,
@@ -87,6 +94,16 @@ function observeSignals(context: EvictionManagerContext, activePods: readonly Po
   ]
 }
 
+/** Without new usage, a check changes nothing until a volume is measured or a pressure condition ends. */
+function getTimeToNextChangeMs(context: EvictionManagerContext, at: number): number {
+  const { usageChanged, pods, pressure, lastObservedAt, thresholds } = context
+  if (usageChanged) return 0
+  const relieved = pressure.filter((each) => !thresholds.some(({ condition }) => condition === each))
+  const pressureEnds = relieved.map((condition) => (lastObservedAt[condition] ?? at) + PRESSURE_TRANSITION_MS)
+  const measurements = pods.flatMap(({ stats }) => stats.nextMeasurement?.at ?? [])
+  return Math.min(...pressureEnds, ...measurements) - at
+}
+
 interface Eviction {
   readonly pod: Pod
   readonly message: string
@@ -124,8 +141,11 @@ const evictPods = (
 export const evictionManagerMachine = setup({
   types: { context: {} as EvictionManagerContext, events: {} as Events, input: {} as EvictionManagerInput },
   delays: {
-    'monitoring interval': delay(
-      ({ parts }, _, { at }) => MONITORING_INTERVAL_MS - (Math.round(at - parts.startedAt) % MONITORING_INTERVAL_MS),
+    'monitoring interval': periodic(
+      delay(
+        ({ parts }, _, { at }) => MONITORING_INTERVAL_MS - (Math.round(at - parts.startedAt) % MONITORING_INTERVAL_MS),
+      ),
+      { idleForMs: getTimeToNextChangeMs },
     ),
     'cleanup poll interval': 1_000,
     'cleanup timeout': 30_000,

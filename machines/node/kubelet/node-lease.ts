@@ -22,6 +22,7 @@ import {
   defineActor,
   deriveRandom,
   initialContext,
+  periodic,
 } from '#runtime/contract'
 import { NODE_HEARTBEAT_TIMEOUT_MS } from './node/heartbeat.ts'
 
@@ -83,10 +84,12 @@ export const nodeLeaseMachine = setup({
   types: { context: {} as NodeLeaseContext, events: {} as Events, input: {} as NodeLeaseInput },
   delays: {
     // wait.JitterUntil counts from the end of the renewal: each period is up to 4 % longer.
-    'renew interval': delay(
-      ({ renewals }, _, { seed }) =>
-        LEASE_RENEW_INTERVAL_MS *
-        (1 + (RENEW_JITTER_FACTOR * deriveRandom(seed, 'renew interval', renewals)) / 2 ** 32),
+    'renew interval': periodic(
+      delay(
+        ({ renewals }, _, { seed }) =>
+          LEASE_RENEW_INTERVAL_MS *
+          (1 + (RENEW_JITTER_FACTOR * deriveRandom(seed, 'renew interval', renewals)) / 2 ** 32),
+      ),
     ),
     'retry backoff': delay(({ failures }) => Math.min(INITIAL_BACKOFF_MS * 2 ** Math.min(failures, 7), MAX_BACKOFF_MS)),
     'request timeout': NODE_HEARTBEAT_TIMEOUT_MS,

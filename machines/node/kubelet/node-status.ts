@@ -10,6 +10,7 @@ import { buildPatchRequest, isSuccessResponse, type ObjectRequestTarget } from '
 import type { ApiResponse, UserInfo } from '#protocol/api'
 import type { EventRecorderAddress } from '#protocol/cache'
 import type { CriErrorResponse, CriResponse, Image } from '#protocol/cri'
+import { LONG_HEARTBEAT_ROUND_MS } from '#protocol/heartbeats'
 import type { KubeletInput, NodeImagesChangedEvent, NodeMarkedUnknown, RuntimeReadiness } from '#protocol/kubelet'
 import type { NodePressureChanged, NodePressureCondition, NodeShutdownRequest } from '#protocol/node-pressure'
 import type { core } from '#protocol/objects'
@@ -22,6 +23,7 @@ import {
   defineActor,
   initialContext,
   type ProtocolEvent,
+  periodic,
   setTimer,
 } from '#runtime/contract'
 import { SortedMap } from '#runtime/sorted-map'
@@ -109,9 +111,12 @@ export const nodeStatusMachine = setup({
   types: { context: {} as NodeStatusContext, events: {} as Events, input: {} as NodeStatusInput },
   delays: {
     'next status sync': delay(({ tick }, _, { seed, at }) => getNextNodeStatusTick(tick, at, seed).at - at),
-    'next periodic report': delay(
-      ({ tick, reportedAt }, _, { seed, at }) =>
-        getNextNodeStatusTick(tick, Math.max(at, reportedAt + STATUS_REPORT_INTERVAL_MS), seed).at - at,
+    'next periodic report': periodic(
+      delay(
+        ({ tick, reportedAt }, _, { seed, at }) =>
+          getNextNodeStatusTick(tick, Math.max(at, reportedAt + STATUS_REPORT_INTERVAL_MS), seed).at - at,
+      ),
+      { roundMs: LONG_HEARTBEAT_ROUND_MS },
     ),
     'request timeout': NODE_HEARTBEAT_TIMEOUT_MS,
     'runtime request timeout': 120_000,

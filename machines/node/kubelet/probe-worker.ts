@@ -19,9 +19,9 @@ import {
   getMonotonicTime,
   initialContext,
   type ProtocolEvent,
+  periodic,
   send,
   setTimer,
-  withSkippedTicks,
 } from '#runtime/contract'
 import { getContainerFieldPath } from './pod/runtime-state.ts'
 import {
@@ -32,6 +32,7 @@ import {
   hasProbedContainerExited,
   INITIAL_PROBE_RESULTS,
   INITIAL_PROBE_STATE,
+  isProbePassing,
   isProbeSteady,
   isWithinInitialProbeDelay,
   type ProbeState,
@@ -102,7 +103,10 @@ export const probeWorkerMachine = setup({
     'initial jitter': delay(
       (context, _, { seed }) => (deriveRandom(seed, 'first tick') / 2 ** 32) * getProbePeriodMs(getProbeSpec(context)),
     ),
-    'next probe tick': delay((context, _, clock) => getDelayToNextProbeMs(context, getProbeSpec(context), clock)),
+    'next probe tick': periodic(
+      delay((context, _, clock) => getDelayToNextProbeMs(context, getProbeSpec(context), clock)),
+      { idleForMs: (context) => (isProbePassing(context, getProbeSpec(context)) ? Infinity : 0) },
+    ),
     'probe timeout': delay((context) => getProbeTimeoutMs(getProbeSpec(context))),
   },
   guards: {
@@ -179,8 +183,9 @@ export const probeWorkerMachine = setup({
     'sleep while success repeats': effect((context, _, delivery) => {
       const probe = getProbeSpec(context)
       const timer = setTimer('steady', getDelayToLastSteadyTickMs(context, probe, delivery), { type: 'probe.due' })
+      const changesHealth = context.steadyUntil < Infinity
       return [
-        withSkippedTicks(timer, getProbePeriodMs(probe)),
+        periodic(timer, { tickMs: getProbePeriodMs(probe), roundMs: 0, idleForMs: changesHealth ? 0 : Infinity }),
         call(containerActor.at(getAddressHost(delivery.self), context.containerId), { type: 'container.wait' }, 'exit'),
       ]
     }),

@@ -156,13 +156,20 @@ export function startMainProcess(context: ContainerContext, clock: HostClock): A
       terminal: stdin && tty,
     }
     const [change, effects] = applyShellResult({ ...context, ...start }, startShell(mainProcess), clock)
-    return [{ ...start, ...change }, [effects, notes].flat()]
+    return [{ ...start, ...change }, [effects, scheduleHealthChanges(program), notes].flat()]
   }
   const exit = getProgramExit(program.behaviour)
-  const timers = exit === undefined ? [] : [setTimer('life', exit.afterMs, { type: 'program.exited' })]
+  const timers = scheduleHealthChanges(program)
+  if (exit !== undefined) timers.push(setTimer('life', exit.afterMs, { type: 'program.exited' }))
   const [files, changes] = program.writesUnknownFiles ? markContentUnknown(shell.files) : [shell.files, []]
   return [{ ...start, shell: { ...shell, files } }, [...timers, ...notes, ...reportVolumeChanges(context, { changes })]]
 }
+
+/** Responses are computed from the container's age, so these timers only keep a change from being skipped as idle time. */
+const scheduleHealthChanges = ({ behaviour }: ContainerContext['program']): Effect[] =>
+  (behaviour.health ?? []).map(({ afterMs }, i) =>
+    setTimer(`health change ${i + 1}`, afterMs, { type: 'health.changed' }),
+  )
 
 /** Creates the exit status of a container whose command runc cannot execute. */
 export function createStartErrorStatus({ program }: ContainerContext, clock: HostClock): ContainerExitStatus {

@@ -76,16 +76,13 @@ export function handleContainerProbe(
   return [change, [...effects, respond(caller.from, caller.call, withSteadyTime(context, reply, clock))]]
 }
 
-/** Keeps the time finite, for traces in JSON. */
-const MAX_STEADY_MS = 86_400_000
-
 /** A profile's response depends only on the container's age. A script's may change with anything that it does. */
 function withSteadyTime(context: ContainerContext, reply: ProbeResponse, clock: HostClock): ProbeResponse {
   const { program } = context
   if (reply.error !== undefined || !isServedByProfile(program)) return reply
   return {
     ...reply,
-    steadyForMs: Math.min(getTimeToHealthChangeMs(program.behaviour, getContainerAgeMs(context, clock)), MAX_STEADY_MS),
+    steadyForMs: getTimeToHealthChangeMs(program.behaviour, getContainerAgeMs(context, clock)),
   }
 }
 

@@ -79,6 +79,8 @@ export class InvariantMonitor {
     this.objects = new ObjectInvariants(system, members)
     system.observeOperations((operation) => {
       if (operation.op === 'resume') this.recordResume(operation.process)
+      // The skipped renewals would have succeeded.
+      if (operation.op === 'skip') for (const process of this.leaderships.keys()) this.recordResume(process)
     })
     for (const invariant of [...STEP_INVARIANTS, ...extraInvariants]) {
       const { machine } = invariant

@@ -1,5 +1,7 @@
 /** Describes any XState 5 machine as serializable data, from which every diagram format is produced. */
+
 import type { AnyStateMachine, AnyStateNode, AnyTransitionDefinition, StateValue } from 'xstate'
+import { getFixedDelayMs } from '../../timer-class.ts'
 
 export interface Statechart {
   readonly id: string
@@ -153,8 +155,8 @@ function formatTrigger({ eventType, source }: AnyTransitionDefinition): string {
   const delay = Object.keys(source.config.after ?? {}).find((key) => eventType === `xstate.after.${key}.${source.id}`)
   if (delay === undefined) return eventType
   if (Number.isFinite(Number(delay))) return `after ${formatDelay(Number(delay))}`
-  const delayMs: unknown = source.machine.implementations.delays[delay]
-  return typeof delayMs === 'number' ? `after ${formatDelay(delayMs)} (${delay})` : `after ${delay}`
+  const delayMs = getFixedDelayMs(source.machine.implementations.delays[delay])
+  return delayMs !== undefined ? `after ${formatDelay(delayMs)} (${delay})` : `after ${delay}`
 }
 
 function formatDelay(delayMs: number): string {

@@ -12,7 +12,7 @@ import {
 import type { ApiResponse } from '#protocol/api'
 import type { ControllerInput, InformerCacheChanged } from '#protocol/cache'
 import type { core, Node } from '#protocol/objects'
-import { call, closeChannel, createActionHelpers, initialContext } from '#runtime/contract'
+import { call, closeChannel, createActionHelpers, initialContext, periodic } from '#runtime/contract'
 import { SortedMap } from '#runtime/sorted-map'
 import { type CloudCallOutcome, callCloud, getCallErrorMessage } from '../requests.ts'
 
@@ -46,7 +46,10 @@ const DELETION_FAILED = { target: 'choosingNode', actions: ['record failed delet
 
 export const cloudNodeLifecycleControllerMachine = setup({
   types: { context: {} as Context, events: {} as Events, input: {} as ControllerInput },
-  delays: { 'node monitor period': 5_000, 'request timeout': REQUEST_TIMEOUT_MS },
+  delays: {
+    'node monitor period': periodic(5_000),
+    'request timeout': REQUEST_TIMEOUT_MS,
+  },
   guards: {
     'no nodes remain': when(({ pending }) => pending.length === 0),
     'node is ready': when((context) => isReady(getNode(context))),

@@ -1,11 +1,13 @@
 /** The periodic loop of the cloud node controller (`UpdateNodeStatus` in k8s.io/cloud-provider/controllers/node). */
+
 import { setup } from 'xstate'
 import { REQUEST_TIMEOUT_MS } from '#client/requests'
 import type { ApiRequest, ApiResponse } from '#protocol/api'
 import type { ControllerInput, InformerCacheChanged } from '#protocol/cache'
 import type { CloudResponse, InstanceMetadata } from '#protocol/cloud'
+import { LONG_HEARTBEAT_ROUND_MS } from '#protocol/heartbeats'
 import type { Node } from '#protocol/objects'
-import { call, closeChannel, createActionHelpers, initialContext } from '#runtime/contract'
+import { call, closeChannel, createActionHelpers, initialContext, periodic } from '#runtime/contract'
 import { SortedMap } from '#runtime/sorted-map'
 import { type CloudCallOutcome, callCloud } from '../requests.ts'
 import { buildAddressPatch, isUninitialized } from './initialization.ts'
@@ -24,7 +26,10 @@ const NEXT_NODE = { target: 'choosingNode', actions: 'advance to next node' } as
 
 export const cloudNodeAddressControllerMachine = setup({
   types: { context: {} as Context, events: {} as Events, input: {} as ControllerInput },
-  delays: { 'node status update period': 300_000, 'request timeout': REQUEST_TIMEOUT_MS },
+  delays: {
+    'node status update period': periodic(300_000, { roundMs: LONG_HEARTBEAT_ROUND_MS }),
+    'request timeout': REQUEST_TIMEOUT_MS,
+  },
   guards: {
     'nodes remain': when(({ pending }) => pending.length > 0),
     'addresses changed': when('cloud.response', (context, response) => buildPatch(context, response) !== undefined),

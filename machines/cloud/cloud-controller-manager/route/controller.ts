@@ -6,7 +6,15 @@ import type { ApiResponse } from '#protocol/api'
 import type { ControllerInput, InformerCacheChanged, RecordEventMessage } from '#protocol/cache'
 import type { CloudRoute } from '#protocol/cloud'
 import type { Node } from '#protocol/objects'
-import { call, closeChannel, createActionHelpers, deriveRandom, initialContext, send } from '#runtime/contract'
+import {
+  call,
+  closeChannel,
+  createActionHelpers,
+  deriveRandom,
+  initialContext,
+  periodic,
+  send,
+} from '#runtime/contract'
 import { SortedMap } from '#runtime/sorted-map'
 import { type CloudCallOutcome, callCloud, getCallErrorMessage } from '../requests.ts'
 import { buildNetworkCondition, isNetworkConditionStale, planRoutes, type RoutePlan } from './plan.ts'
@@ -24,8 +32,8 @@ const { update, updateWithEffects, effect, when, delay } = createActionHelpers<C
 export const nodeRouteControllerMachine = setup({
   types: { context: {} as Context, events: {} as Events, input: {} as ControllerInput },
   delays: {
-    'rest of the period': delay(({ passStartedAt }, _, { at }) =>
-      Math.max(0, RECONCILIATION_PERIOD_MS - Math.max(0, at - passStartedAt)),
+    'rest of the period': periodic(
+      delay(({ passStartedAt }, _, { at }) => Math.max(0, RECONCILIATION_PERIOD_MS - Math.max(0, at - passStartedAt))),
     ),
     'request timeout': REQUEST_TIMEOUT_MS,
   },

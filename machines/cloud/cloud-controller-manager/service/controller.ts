@@ -17,7 +17,7 @@ import {
 import type { CacheDelta, ControllerInput, InformerCacheChanged, InformerCaches, SyncFinished } from '#protocol/cache'
 import { IMPLEMENTED_ELSEWHERE } from '#protocol/cloud'
 import type { Node, Service } from '#protocol/objects'
-import { createActionHelpers, initialContext, send, setTimer } from '#runtime/contract'
+import { createActionHelpers, initialContext, periodic, send, setTimer } from '#runtime/contract'
 import { SortedMap } from '#runtime/sorted-map'
 import { type CloudCallOutcome, callCloud, getCallErrorMessage } from '../requests.ts'
 import { type HostsListed, type HostsRequested, recordNoAvailableNodes } from './messages.ts'
@@ -99,7 +99,7 @@ export const serviceLbControllerMachine = setup({
     'enqueue delayed key': update('key.due', ({ queue }, { key }) => ({
       queue: enqueueKeyWithElapsedDelay(queue, key),
     })),
-    'schedule resync': effect(() => setTimer('resync', RESYNC_PERIOD_MS, { type: 'resync.due' })),
+    'schedule resync': effect(() => periodic(setTimer('resync', RESYNC_PERIOD_MS, { type: 'resync.due' }))),
     'enqueue pending cleanups': update(({ view, queue }) => {
       const keys = view.services?.objects.entries().flatMap(([key, service]) => (needsCleanup(service) ? [key] : []))
       return { queue: (keys ?? []).reduce(addWorkQueueKey, queue) }

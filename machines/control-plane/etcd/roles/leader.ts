@@ -10,7 +10,7 @@ import type {
   RaftEntry,
   RaftProposal,
 } from '#protocol/raft'
-import { type Effect, type EventDeliveryMetadata, setTimer } from '#runtime/contract'
+import { type Effect, type EventDeliveryMetadata, periodic, setTimer } from '#runtime/contract'
 import type { EtcdContextUpdate, EtcdMemberContext, OutboundRaftMessage } from '../context.ts'
 import { EMPTY_LESSOR, promoteLessor } from '../lease/lessor.ts'
 import { getMemberAddress } from '../membership/identity.ts'
@@ -45,7 +45,7 @@ export function becomeLeader(context: EtcdMemberContext, _: unknown, { at }: Eve
   const timers = peers.length === 0 ? [] : [scheduleHeartbeat()]
   return [change, timers] as const
 }
-const scheduleHeartbeat = () => setTimer('heartbeat', RAFT_HEARTBEAT_INTERVAL_MS, { type: 'heartbeat.due' })
+const scheduleHeartbeat = () => periodic(setTimer('heartbeat', RAFT_HEARTBEAT_INTERVAL_MS, { type: 'heartbeat.due' }))
 
 export const clearLeaderState = (): EtcdContextUpdate => ({
   lead: '',

@@ -1,7 +1,14 @@
 /** Voting, term handling and the election timer, shared by all raft roles. */
 
 import type { MemberId, MsgPreVote, MsgVote, RaftMessage, RaftMessageWithTerm } from '#protocol/raft'
-import { deriveRandom, type EventDeliveryMetadata, type SetTimerEffect, send, setTimer } from '#runtime/contract'
+import {
+  deriveRandom,
+  type EventDeliveryMetadata,
+  periodic,
+  type SetTimerEffect,
+  send,
+  setTimer,
+} from '#runtime/contract'
 import type { EtcdContextUpdate, EtcdMemberContext } from '../context.ts'
 import { getMemberAddress } from '../membership/identity.ts'
 import {
@@ -10,6 +17,7 @@ import {
   type ElectionTimer,
   getElectionDeadline,
   isWithinLeaderLease,
+  RAFT_HEARTBEAT_INTERVAL_MS,
   randomizeElectionTicks,
   resetElectionTimer,
 } from '../raft/election.ts'
@@ -181,7 +189,7 @@ export function rescheduleElectionTimer(context: EtcdMemberContext, _: unknown, 
   return [{ electionTimer }, scheduleElectionCheck(electionTimer, at)] as const
 }
 export const scheduleElectionCheck = ({ checkAt }: ElectionTimer, at: number): SetTimerEffect =>
-  setTimer('election', checkAt - at, { type: 'election.due' })
+  periodic(setTimer('election', checkAt - at, { type: 'election.due' }), { heartbeatMs: RAFT_HEARTBEAT_INTERVAL_MS })
 
 export const isPastElectionTimeout = (
   { electionTimer }: EtcdMemberContext,

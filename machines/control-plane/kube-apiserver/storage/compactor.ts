@@ -2,9 +2,11 @@
  * Every five minutes, one API server compacts etcd up to the revision of the previous round. The servers coordinate
  * through the version of `compact_rev_key` (apiserver/pkg/storage/etcd3/compact.go).
  */
+
 import { setup } from 'xstate'
 import type { EtcdAddress, EtcdErrorResponse, EtcdResponse, RangeReply, TxnReply, TxnRequest } from '#protocol/etcd'
-import { type CallLostEvent, call, createActionHelpers, defineActor, initialContext } from '#runtime/contract'
+import { LONG_HEARTBEAT_ROUND_MS } from '#protocol/heartbeats'
+import { type CallLostEvent, call, createActionHelpers, defineActor, initialContext, periodic } from '#runtime/contract'
 
 export interface EtcdCompactorInput {
   readonly etcd: readonly EtcdAddress[]
@@ -41,7 +43,10 @@ const getEtcdMember = ({ etcd, member: index }: Context) => etcd[index % etcd.le
 
 export const etcdCompactorMachine = setup({
   types: { context: {} as Context, events: {} as Events, input: {} as EtcdCompactorInput },
-  delays: { 'compaction interval': 300_000, 'request timeout': 60_000 },
+  delays: {
+    'compaction interval': periodic(300_000, { roundMs: LONG_HEARTBEAT_ROUND_MS }),
+    'request timeout': 60_000,
+  },
   guards: {
     'won first compaction round': when(
       'etcd.response',

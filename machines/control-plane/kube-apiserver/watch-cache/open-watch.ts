@@ -3,7 +3,16 @@
 import { CRD_RESOURCE } from '#api/crd/crd'
 import type { ApiRequest, WatchChange, WatchEvents, WatchFailed } from '#protocol/api'
 import type { ApiObject } from '#protocol/objects'
-import { type CallId, deriveRandom, type Effect, endStream, pushToStream, setTimer } from '#runtime/contract'
+import {
+  type CallId,
+  deriveRandom,
+  type Effect,
+  endStream,
+  housekeeping,
+  periodic,
+  pushToStream,
+  setTimer,
+} from '#runtime/contract'
 import { findRequestedResource, type ServedApi } from '../served-resources.ts'
 import { newResourceExpired } from '../statuses.ts'
 import { parseRequestedRevision, selectCachedObjects } from './reads.ts'
@@ -61,12 +70,10 @@ export function openWatch(
   const changes = filterEventsForWatcher({ ...watcher, after: firstRevision }, history)
   if (changes.length > 0) batches.push(toWatchEvents(changes, cache.revision))
   const effects: Effect[] = batches.map((batch) => pushToStream(stream, batch))
-  effects.push(
-    setTimer(`watch ${stream}`, computeWatchTimeoutMs(options?.timeoutSeconds, seed, stream), {
-      type: 'watch.expired',
-      stream,
-    }),
-  )
+  const timeoutMs = computeWatchTimeoutMs(options?.timeoutSeconds, seed, stream)
+  const timer = setTimer(`watch ${stream}`, timeoutMs, { type: 'watch.expired', stream })
+  // An external client sees its watch end. The components' informers open the next one unnoticed.
+  effects.push(request.userAgent === undefined ? periodic(timer, { roundMs: 0 }) : housekeeping(timer))
   return [addWatcher(watchers, resource, watcher), effects]
 }
 

@@ -1,7 +1,7 @@
 /** Deferred responses: readers waiting for a revision, and watchers that are due a bookmark. */
 
 import type { ResourceName } from '#protocol/objects'
-import { type Address, type CallId, type Effect, respond, setTimer } from '#runtime/contract'
+import { type Address, type CallId, type Effect, periodic, respond, setTimer } from '#runtime/contract'
 import { type SortedMap, toSortableKey } from '#runtime/sorted-map'
 import type { CacheRevisionReached } from '../messages.ts'
 import type { WatchCache } from './watch-cache.ts'
@@ -49,12 +49,8 @@ export function scheduleBookmarks(
   for (const resource of resources) {
     if (due.has(resource) || !hasBookmarkWatchers(watchers, resource)) continue
     due = due.set(resource, true)
-    effects.push(
-      setTimer(`bookmarks ${resource}`, BOOKMARK_INTERVAL_MS, {
-        type: 'bookmarks.due',
-        resource,
-      } satisfies WatchBookmarksDueEvent),
-    )
+    const event: WatchBookmarksDueEvent = { type: 'bookmarks.due', resource }
+    effects.push(periodic(setTimer(`bookmarks ${resource}`, BOOKMARK_INTERVAL_MS, event), { roundMs: 0 }))
   }
   return [due, effects]
 }

@@ -10,6 +10,7 @@ import {
   type Address,
   deriveRandom,
   type Effect,
+  housekeeping,
   send,
   setTimer,
   spawn,
@@ -87,7 +88,7 @@ export function updateVolumeContents(context: Context, self: Address, at: number
 function scheduleTokenRefresh({ pod, objects }: Context, at: number): Effect[] {
   const due = Math.min(...listPodTokenProjections(pod).map((token) => getTokenRefreshTime(objects[getTokenKey(token)])))
   return Number.isFinite(due)
-    ? [setTimer('token refresh', Math.max(0, due - at) + SYNC_FREQUENCY_MS, { type: 'sync.due' })]
+    ? [housekeeping(setTimer('token refresh', Math.max(0, due - at) + SYNC_FREQUENCY_MS, { type: 'sync.due' }))]
     : []
 }
 

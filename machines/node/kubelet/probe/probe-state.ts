@@ -76,13 +76,20 @@ export const getLastProbeTickTime = (tickedAt: number, probe: core.Probe, at: nu
 export function getDelayToLastSteadyTickMs(state: ProbeState, probe: core.Probe, clock: HostClock): number {
   const periodMs = getProbePeriodMs(probe)
   const nextMs = getDelayToNextProbeMs(state, probe, clock)
-  return nextMs + Math.max(0, Math.floor((state.steadyUntil - getMonotonicTime(clock) - nextMs) / periodMs)) * periodMs
+  const steadyMs = Math.min(state.steadyUntil - getMonotonicTime(clock), MAX_SLEEP_MS)
+  return nextMs + Math.max(0, Math.floor((steadyMs - nextMs) / periodMs)) * periodMs
 }
+const MAX_SLEEP_MS = 86_400_000
 
-/** Whether further successes would change nothing, and at least one probe could be skipped. */
-export const isProbeSteady = (state: ProbeState, probe: core.Probe, clock: HostClock): boolean =>
+/** Whether further successes would change nothing. */
+export const isProbePassing = (state: ProbeState, probe: core.Probe): boolean =>
   state.reportedResult === 'success' &&
-  state.consecutiveResults >= (probe.successThreshold ?? 1) &&
+  state.lastResult === 'success' &&
+  state.consecutiveResults >= (probe.successThreshold ?? 1)
+
+/** Whether the probe is passing, and at least one probe could be skipped. */
+export const isProbeSteady = (state: ProbeState, probe: core.Probe, clock: HostClock): boolean =>
+  isProbePassing(state, probe) &&
   state.steadyUntil - getMonotonicTime(clock) >= 2 * getProbePeriodMs(probe) &&
   getDelayToNextProbeMs(state, probe, clock) > 0
 

@@ -33,6 +33,7 @@ import {
   defineActor,
   initialContext,
   type ProtocolEvent,
+  periodic,
   send,
   spawnProcess,
 } from '#runtime/contract'
@@ -110,7 +111,7 @@ const podVolumeSetup = setup({
     'error backoff': 10_000,
     'attach poll interval': 1_000,
     'mount poll interval': 300,
-    'pod resync period': 60_000,
+    'pod resync period': periodic(60_000),
   },
   guards: {
     'volume is inline': when(({ volume }) => volume.nfs !== undefined),

@@ -16,7 +16,7 @@ function startWait() {
   const clock = { findLastWriteMs: () => lastWriteMs }
   // No trial write is made with an external etcd.
   const options = { etcd: { endpoints: [] } }
-  const freshness = new StatusFreshness({ reader, clock, options } as unknown as Cluster)
+  const freshness = new StatusFreshness({ reader, clock, options, system: { skippedMs: 0 } } as unknown as Cluster)
   freshness.update(0)
   const writeAt = (nowMs: number): void => {
     reader.revision++

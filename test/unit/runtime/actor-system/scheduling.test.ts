@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { getProcessAddress } from '#runtime/actor-system/scheduling'
-import { cancelTimer, send, setTimer, spawn, stop, withSkippedTicks } from '#runtime/contract'
+import { cancelTimer, periodic, send, setTimer, spawn, stop } from '#runtime/contract'
 import { RuntimeHarness } from '#test/support/systems/runtime-harness'
 
 const TICK = { type: 'tick' }
@@ -111,7 +111,7 @@ test('cancelling a timer or stopping an actor does not affect a fork', () => {
 })
 
 describe('a timer that skips ticks', () => {
-  const TIMER = withSkippedTicks(setTimer('t', 97, TICK), 10)
+  const TIMER = periodic(setTimer('t', 97, TICK), { tickMs: 10 })
   const injectFault = (harness: RuntimeHarness): RuntimeHarness => {
     harness.system.operate({ op: 'slowDisk', host: 'b', ms: 5 })
     return harness

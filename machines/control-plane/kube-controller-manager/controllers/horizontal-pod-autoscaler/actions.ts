@@ -8,6 +8,7 @@ import { getReplicaBounds } from './evaluate.ts'
 import { storeScaleEvent } from './history.ts'
 import { getLongestPolicyPeriodMs } from './limits.ts'
 import { HPA_RESOURCE } from './selector-overlap.ts'
+import { getTimeToHistoryExpiryMs } from './stabilization.ts'
 import { setHpaStatus, setLastScaleTime } from './status.ts'
 import {
   EMPTY_SYNC_STATE,
@@ -26,6 +27,8 @@ const { update, effect, updateWithEffects } = createActionHelpers<HpaSyncContext
 
 /** The interval between two syncs of the same HPA (`--horizontal-pod-autoscaler-sync-period`). */
 export const HPA_SYNC_PERIOD_MS = 15_000
+/** A change reaches an HPA after up to three scrapes of metrics-server and one sync. */
+const HPA_ROUND_MS = 60_000
 
 const getCurrentMetrics = (context: HpaSyncContext): readonly autoscaling.MetricStatus[] =>
   requireHpa(context).status?.currentMetrics ?? []
@@ -117,7 +120,12 @@ const statusActions = {
     recordHpaWarning(context, 'FailedUpdateStatus', status?.message ?? ''),
   ),
   'cancel request': effect(() => closeChannel()),
-  'finish sync': effect((context) => finishSync(context, 'done', HPA_SYNC_PERIOD_MS)),
+  'finish sync': effect((context, _, { at }) =>
+    finishSync(context, 'done', HPA_SYNC_PERIOD_MS, {
+      roundMs: HPA_ROUND_MS,
+      idleForMs: getTimeToHistoryExpiryMs(context.history, context.autoscaler?.spec.behavior, at),
+    }),
+  ),
   'report object deleted': effect((context) => finishSync(context, 'gone')),
   'clear sync state': update(() => EMPTY_SYNC_STATE),
 }

@@ -1,6 +1,6 @@
 /** Stabilizes an HPA's recommendation against recent ones, so that the replica count does not flap. */
 import type { autoscaling } from '#protocol/objects'
-import { addHpaHistoryEntry, type ReplicaRecommendation } from './history.ts'
+import { addHpaHistoryEntry, type HpaHistory, type ReplicaRecommendation } from './history.ts'
 
 type Behavior = autoscaling.HorizontalPodAutoscalerBehavior
 
@@ -48,4 +48,26 @@ export function stabilizeRecommendationWithBehaviors(
     replicas: Math.min(Math.max(current, upRecommendation), downRecommendation),
     recommendations: addHpaHistoryEntry(recommendations, { replicas: desired, at }, Math.min(upCutoff, downCutoff)),
   }
+}
+
+/**
+ * Returns the time in ms until a stabilization window or the period of a scaling policy forgets something that may hold
+ * back the latest recommendation, or Infinity.
+ */
+export function getTimeToHistoryExpiryMs(history: HpaHistory, behavior: Behavior | undefined, at: number): number {
+  const { scaleUp, scaleDown } = behavior ?? {}
+  const byAge = history.recommendations.toSorted((a, b) => a.at - b.at)
+  const latest = byAge.at(-1)?.replicas ?? 0
+  const lastRecommendedAt = new Map(byAge.map((entry) => [entry.replicas, entry.at]))
+  lastRecommendedAt.delete(latest)
+  const upSeconds = scaleUp?.stabilizationWindowSeconds ?? 0
+  const downSeconds = scaleDown?.stabilizationWindowSeconds ?? DOWNSCALE_STABILIZATION_SECONDS
+  const windowEnds = [...lastRecommendedAt].map(
+    ([replicas, since]) => since + (replicas > latest ? downSeconds : upSeconds) * 1_000,
+  )
+  const policies = [...(scaleUp?.policies ?? []), ...(scaleDown?.policies ?? [])]
+  const periodEnds = [...history.scaleUpEvents, ...history.scaleDownEvents].flatMap((event) =>
+    policies.map(({ periodSeconds }) => event.at + periodSeconds * 1_000),
+  )
+  return Math.min(...[...windowEnds, ...periodEnds].filter((end) => end >= at)) - at
 }

@@ -42,6 +42,10 @@ export function observeNodeHeartbeat(
 export const getHeartbeatGracePeriodMs = (hasPostedStatus: boolean): number =>
   hasPostedStatus ? NODE_MONITOR_GRACE_PERIOD_MS : NODE_STARTUP_GRACE_PERIOD_MS
 
+/** Returns the end of a node's grace period, in ms since the epoch. */
+export const getHeartbeatDeadline = ({ observedAt, status }: NodeHeartbeat): number =>
+  observedAt + getHeartbeatGracePeriodMs(status !== undefined)
+
 /** The exact end of the grace period counts as overdue, because upstream's timer always fires slightly late. */
-export const isHeartbeatOverdue = ({ observedAt, status }: NodeHeartbeat, at: number): boolean =>
-  at >= observedAt + getHeartbeatGracePeriodMs(status !== undefined)
+export const isHeartbeatOverdue = (heartbeat: NodeHeartbeat, at: number): boolean =>
+  at >= getHeartbeatDeadline(heartbeat)

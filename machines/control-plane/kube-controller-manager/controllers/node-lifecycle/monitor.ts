@@ -6,6 +6,7 @@
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import { isPodReady } from '#client/controller/pod-utils'
 import type { CacheDelta, ControllerInput, InformerCache } from '#protocol/cache'
+import { MAX_NODE_LEASE_INTERVAL_MS } from '#protocol/heartbeats'
 import { type Lease, type Node, type Pod, toNamespacedKey } from '#protocol/objects'
 import {
   type Address,
@@ -19,7 +20,7 @@ import {
 } from '#runtime/contract'
 import { SortedMap } from '#runtime/sorted-map'
 import { getNodeReadyStatus } from './conditions.ts'
-import { isHeartbeatOverdue, type NodeHeartbeat, observeNodeHeartbeat } from './heartbeats.ts'
+import { getHeartbeatDeadline, isHeartbeatOverdue, type NodeHeartbeat, observeNodeHeartbeat } from './heartbeats.ts'
 import { getBetaLabelUpdates } from './labels.ts'
 import { type NodeHealthInput, type NodeMonitorMessage, nodeHealthActor } from './messages.ts'
 import {
@@ -111,6 +112,17 @@ export function monitorNodeHealth(
     { heartbeats, zones: updated, deletedNodes: EMPTY_SET, nodesToRetry: EMPTY_SET },
     [...effects, ...taintEffects],
   ]
+}
+
+/** Returns the time in ms until the grace period ends for the first node that has missed a heartbeat, or Infinity. */
+export function getTimeToNodeFailureMs({ nodes, heartbeats }: NodeMonitorState, at: number): number {
+  let earliest = Infinity
+  heartbeats.forEach((heartbeat, name) => {
+    if (at - heartbeat.observedAt <= MAX_NODE_LEASE_INTERVAL_MS) return
+    if (getNodeReadyStatus(nodes.get(name) as Node) !== 'Unknown')
+      earliest = Math.min(earliest, getHeartbeatDeadline(heartbeat))
+  })
+  return earliest - at
 }
 
 const EMPTY_SET = SortedMap.of<true>()

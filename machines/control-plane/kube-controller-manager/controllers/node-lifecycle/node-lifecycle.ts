@@ -2,6 +2,7 @@
  * Checks the heartbeats of all nodes every 5 s (pkg/controller/nodelifecycle) and rate-limits NoExecute tainting per
  * zone. Each node's `node-health` actor performs the resulting writes.
  */
+
 import { setup } from 'xstate'
 import {
   type ControllerInput,
@@ -10,12 +11,21 @@ import {
   type InformerCacheChanged,
   type InformerCacheResponse,
 } from '#protocol/cache'
+import { MAX_NODE_LEASE_INTERVAL_MS } from '#protocol/heartbeats'
 import type { Lease, Node, Pod } from '#protocol/objects'
-import { type CallLostEvent, call, closeChannel, createActionHelpers, initialContext } from '#runtime/contract'
+import {
+  type CallLostEvent,
+  call,
+  closeChannel,
+  createActionHelpers,
+  initialContext,
+  periodic,
+} from '#runtime/contract'
 import { SortedMap } from '#runtime/sorted-map'
 import type { NodeHeartbeat } from './heartbeats.ts'
 import type { MarkPodsNotReadyFailedEvent } from './messages.ts'
 import {
+  getTimeToNodeFailureMs,
   handleNewlyScheduledPods,
   handleNodeChanges,
   handleZoneTaintRateLimitElapsed,
@@ -44,7 +54,13 @@ const { update, effect, updateWithEffects, when } = createActionHelpers<Context,
 
 export const nodeLifecycleControllerMachine = setup({
   types: { context: {} as Context, events: {} as Events, input: {} as ControllerInput },
-  delays: { 'node monitor period': NODE_MONITOR_PERIOD_MS, 'request timeout': NODE_MONITOR_PERIOD_MS },
+  delays: {
+    'node monitor period': periodic(NODE_MONITOR_PERIOD_MS, {
+      heartbeatMs: MAX_NODE_LEASE_INTERVAL_MS,
+      idleForMs: getTimeToNodeFailureMs,
+    }),
+    'request timeout': NODE_MONITOR_PERIOD_MS,
+  },
   guards: {
     'all caches synced': when(({ syncedResources }) => syncedResources.length === 3),
     'nodes changed': when('cache.changed', (_, { resource }) => resource === 'nodes'),

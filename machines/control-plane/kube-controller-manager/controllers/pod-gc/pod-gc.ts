@@ -20,7 +20,14 @@ import {
 import type { ApiResponse } from '#protocol/api'
 import type { ControllerInput, InformerCache, InformerCacheChanged } from '#protocol/cache'
 import type { Node, Pod } from '#protocol/objects'
-import { type CallLostEvent, call, closeChannel, createActionHelpers, initialContext } from '#runtime/contract'
+import {
+  type CallLostEvent,
+  call,
+  closeChannel,
+  createActionHelpers,
+  initialContext,
+  periodic,
+} from '#runtime/contract'
 import { SortedMap } from '#runtime/sorted-map'
 import {
   findExcessTerminatedPods,
@@ -57,7 +64,12 @@ const { update, effect, when } = createActionHelpers<Context, Events>()
 
 export const podGarbageCollectorMachine = setup({
   types: { context: {} as Context, events: {} as Events, input: {} as PodGcInput },
-  delays: { 'check period': GC_CHECK_PERIOD_MS, 'request timeout': REQUEST_TIMEOUT_MS },
+  delays: {
+    'check period': periodic(GC_CHECK_PERIOD_MS, {
+      idleForMs: ({ quarantine }: Context, at) => Math.min(...quarantine.values()) - at,
+    }),
+    'request timeout': REQUEST_TIMEOUT_MS,
+  },
   guards: {
     'all caches synced': when(({ pods, nodes }) => pods !== undefined && nodes !== undefined),
     'nodes remain to be checked': when(({ suspects }) => suspects.length > 0),

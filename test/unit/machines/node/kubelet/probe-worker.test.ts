@@ -194,7 +194,7 @@ describe('a success that will repeat', () => {
 
   test('sleeps until the last tick before the response can change', () => {
     const actor = succeed(60_000)
-    expect(actor.effectsOfType('setTimer')).toMatchObject([{ afterMs: 59_500, periodMs: 2_000 }])
+    expect(actor.effectsOfType('setTimer')).toMatchObject([{ afterMs: 59_500, declaration: { tickMs: 2_000 } }])
     expect(actor.on(statusEvent(containerStatus('a'))).state).toBe('steady')
     expect(actor.on({ type: 'probe.due' }, atSeconds(60)).state).toBe('probing')
     expect(actor.on(statusEvent(containerStatus('a'), { trigger: true })).state).toBe('probing')

@@ -66,7 +66,7 @@ describe('a container with the default behaviour', () => {
       startContainer()
         .on({ ...probe, kind: 'tcp' }, fromKubelet)
         .effectsOfType('respond')[0]?.event,
-    ).toEqual({ type: 'probe.response', steadyForMs: 86_400_000 })
+    ).toEqual({ type: 'probe.response', steadyForMs: Infinity })
     expect(
       startContainer()
         .on({ ...probe, kind: 'grpc' }, fromKubelet)
@@ -354,7 +354,7 @@ test('a probe response says how long it holds, unless a script gave it', () => {
         | undefined
     )?.steadyForMs
   const actor = startContainer({}, [{ image: 'app:*', health: [{ afterMs: 9_000, is: 'failing' }] }])
-  expect([8_999, 9_000].map((ageMs) => getSteadyForMs(actor, ageMs))).toEqual([1, 86_400_000])
+  expect([8_999, 9_000].map((ageMs) => getSteadyForMs(actor, ageMs))).toEqual([1, Infinity])
   expect(getSteadyForMs(startContainer({ command: ['sh', '-c', 'server; sleep 1'] }), 0)).toBeUndefined()
 })
 

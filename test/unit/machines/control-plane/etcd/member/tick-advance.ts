@@ -48,7 +48,7 @@ export default () => {
       expect(both.context.electionTimer.resetAt).toBe(START_TIME_MS - 800)
       const { checkAt } = both.context.electionTimer
       expect(checkAt).toBe(getElectionDeadline(both.context.electionTimer))
-      expect(both.effectsOfType('setTimer')).toEqual([
+      expect(both.effectsOfType('setTimer')).toMatchObject([
         { do: 'setTimer', key: 'election', afterMs: checkAt - START_TIME_MS - 50, event: { type: 'election.due' } },
       ])
       expect(getRaftRole(both.on(ELECTION_DUE, { at: checkAt }))).toBe('preCandidate')

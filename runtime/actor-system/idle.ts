@@ -1,0 +1,119 @@
+/**
+ * Skips idle time. When a full round of periodic timers has caused nothing else, the clock jumps to one round before the
+ * next other event. See docs/decisions/0029-idle-time-is-skipped.md.
+ */
+import { roundToMicroseconds } from '../network.ts'
+import type { EventQueueItem, PeriodicSchedule } from './queue-item.ts'
+import { isLiveItem } from './scheduling.ts'
+import { type ActorSystemState, getWritableActor } from './state.ts'
+
+/** A stretch of time in which only periodic and housekeeping timers have fired. */
+export interface QuietPeriod {
+  readonly sinceMs: number
+  readonly sampledAtMs: number
+  /** What the ticks must leave unchanged. */
+  readonly signature: readonly unknown[]
+  /** Whether the period has lasted for a full round. */
+  readonly isIdle: boolean
+}
+
+/** An ordinary timer, or the deadline of a periodic one. */
+export interface PendingTimer {
+  readonly timer: EventQueueItem
+  /** The virtual time at which it acts, in milliseconds. */
+  readonly dueMs: number
+}
+
+const SAMPLE_INTERVAL_MS = 1_000
+/** A shorter skip would save less than it costs. */
+const MIN_SKIP_MS = 5_000
+
+/** Returns the schedule of a timer whose next tick may be skipped. */
+function getPeriodicSchedule({ schedule, due }: EventQueueItem): PeriodicSchedule | undefined {
+  return schedule?.class === 'periodic' && due < schedule.idleUntilMs ? schedule : undefined
+}
+
+export const isOrdinaryTimer = (item: EventQueueItem): boolean =>
+  item.kind === 'timer' && item.schedule?.class !== 'housekeeping' && getPeriodicSchedule(item) === undefined
+
+/** Returns the virtual time beyond which a skip must not go because of this item. */
+const getBarrierMs = (item: EventQueueItem): number => getPeriodicSchedule(item)?.idleUntilMs ?? item.due
+
+const listLiveItems = (state: ActorSystemState): readonly EventQueueItem[] =>
+  state.eventQueue.items.filter((item) => isLiveItem(state, item))
+
+/** Lists the ordinary timers and the deadlines of periodic ones, earliest first. */
+export const listPendingTimers = (state: ActorSystemState): PendingTimer[] =>
+  listLiveItems(state)
+    .filter(({ kind, schedule }) => kind === 'timer' && schedule?.class !== 'housekeeping')
+    .map((timer) => ({ timer, dueMs: getBarrierMs(timer) }))
+    .filter(({ dueMs }) => dueMs < Infinity)
+    .sort((a, b) => a.dueMs - b.dueMs || a.timer.seq - b.timer.seq)
+
+/** Whether the last full round of periodic timers has caused nothing else. */
+export const isIdle = ({ quietPeriod, lastActivityAt }: ActorSystemState): boolean =>
+  quietPeriod !== undefined && quietPeriod.isIdle && quietPeriod.sinceMs > lastActivityAt
+
+const isInFlight = ({ kind }: EventQueueItem): boolean => kind !== 'timer' && kind !== 'fault' && kind !== 'check'
+
+/**
+ * Updates the quiet period, and returns the virtual time to skip to, if any. Call it only directly after a step, so that
+ * the result does not depend on who else looks at the system.
+ *
+ * @param limitMs The end of the wait.
+ * @param isBusy Tells whether something that the runtime cannot see has happened since its previous call.
+ */
+export function planSkip(state: ActorSystemState, limitMs: number, isBusy: () => boolean): number | undefined {
+  const { now, quietPeriod, lastActivityAt, eventQueue } = state
+  if (now < Math.max(lastActivityAt, quietPeriod?.sampledAtMs ?? 0) + SAMPLE_INTERVAL_MS) return undefined
+  const { next } = eventQueue
+  if (next === undefined || isInFlight(next) || state.pendingChoices.length > 0) return undefined
+  const items = listLiveItems(state)
+  if (items.some(isInFlight)) return undefined
+
+  const signature = computeSignature(state, items)
+  const isUnchanged = !isBusy() && quietPeriod?.signature.every((part, i) => part === signature[i]) === true
+  const sinceMs = isUnchanged && quietPeriod.sinceMs > lastActivityAt ? quietPeriod.sinceMs : now
+  const roundMs = items.reduce((longest, item) => Math.max(longest, getPeriodicSchedule(item)?.roundMs ?? 0), 0)
+  const hasLasted = now > sinceMs && now >= sinceMs + roundMs
+  state.quietPeriod = { sinceMs, sampledAtMs: now, signature, isIdle: hasLasted }
+  if (!hasLasted || !state.options.skipIdle || state.heldStreams.size > 0) return undefined
+
+  const barrierMs = items.reduce((earliest, item) => Math.min(earliest, getBarrierMs(item)), limitMs)
+  const toMs = roundToMicroseconds(barrierMs - Math.max(roundMs, SAMPLE_INTERVAL_MS))
+  const savesTicks = items.some(({ due }) => due < toMs)
+  return toMs - now >= MIN_SKIP_MS && toMs < Infinity && savesTicks ? toMs : undefined
+}
+
+/** A tick has caused something if it has set an ordinary timer, started or ended a loop or an actor, or met a fault. */
+function computeSignature(state: ActorSystemState, items: readonly EventQueueItem[]): readonly unknown[] {
+  const newestTimer = items.filter(isOrdinaryTimer).reduce((newest, { seq }) => Math.max(newest, seq), 0)
+  const loops = items.filter((item) => (getPeriodicSchedule(item)?.roundMs ?? 0) > 0).length
+  return [newestTimer, loops, state.actors.size, state.faultSchedule]
+}
+
+/** Moves the clock to `toMs`, and each periodic timer that is due before then to its first tick after it. */
+export function skipTo(state: ActorSystemState, toMs: number): void {
+  const postponed = new Map<EventQueueItem, EventQueueItem>()
+  for (const item of listLiveItems(state)) {
+    const schedule = getPeriodicSchedule(item)
+    if (schedule !== undefined) postponed.set(item, { ...item, due: computeFirstTickMs(item.due, schedule, toMs) })
+    else if (item.due < toMs) throw new Error(`cannot skip to ${toMs} ms: an event for ${item.to} is due earlier`)
+  }
+  state.eventQueue = state.eventQueue.filter((item) => isLiveItem(state, item) && !postponed.has(item))
+  state.staleTimers = 0
+  for (const timer of postponed.values()) state.eventQueue.add(timer)
+  for (const address of new Set([...postponed.keys()].map(({ to }) => to))) {
+    const actor = state.actors.get(address)
+    if (actor !== undefined)
+      getWritableActor(state, address, actor).timers = actor.timers.map((timer) => postponed.get(timer) ?? timer)
+  }
+  state.skippedMs += toMs - state.now
+  state.now = toMs
+}
+
+/** Each loop keeps its phase. A watchdog first lets the heartbeats arrive. */
+function computeFirstTickMs(dueMs: number, { periodMs, heartbeatMs }: PeriodicSchedule, toMs: number): number {
+  const skippedTicks = Math.max(0, Math.ceil((toMs + heartbeatMs - dueMs) / periodMs))
+  return roundToMicroseconds(dueMs + skippedTicks * periodMs)
+}

@@ -1,0 +1,33 @@
+/** Finds the class of a timer that an actor sets. */
+import type { SetTimerEffect } from '../effects.ts'
+import { getDeclaredDelays } from '../timer-class.ts'
+import { getHostTime } from './lifecycle.ts'
+import type { ActorRecord, ActorSystemState, ActorTimer } from './state.ts'
+
+/**
+ * Adds the declaration of an `after` transition to the effect that sets its timer. A periodic timer that is restarted
+ * before it has fired is a watchdog, whether or not it says so.
+ *
+ * @param earlierTimers The actor's timers before the step, without the one that has fired.
+ */
+export function withDeclaration(
+  state: ActorSystemState,
+  { incarnation, snapshot }: ActorRecord,
+  timer: SetTimerEffect,
+  earlierTimers: readonly ActorTimer[],
+): SetTimerEffect {
+  const declaration = timer.declaration ?? getDeclaredDelays(incarnation.logic.machine).get(timer.key)
+  if (declaration === undefined) return timer
+  if (declaration.class === 'housekeeping') return { ...timer, declaration }
+  const { idleForMs = Infinity, roundMs } = declaration
+  const isRestarted = roundMs === undefined && earlierTimers.some(({ key }) => key === timer.key)
+  return {
+    ...timer,
+    declaration: {
+      ...(isRestarted && { heartbeatMs: timer.afterMs }),
+      ...declaration,
+      idleForMs:
+        typeof idleForMs === 'number' ? idleForMs : idleForMs(snapshot.context, getHostTime(state, incarnation.host)),
+    },
+  }
+}
