@@ -76,6 +76,11 @@ export class ClusterClock {
     })
   }
 
+  /** The virtual time, for the engine's own use inside a condition. Reading it does not prevent skipping. */
+  get now(): number {
+    return this.system.internals.now
+  }
+
   /** Makes a fork observe at the same moments as its original, so that its waits end at the same times. */
   continueFrom(original: ClusterClock): void {
     this.scheduledObservations = original.scheduledObservations
@@ -157,8 +162,7 @@ export class ClusterClock {
   }
 
   private findNextObservationMs(): number {
-    const { now } = this.system.internals
-    return this.scheduledObservations.find((at) => at > now) ?? Infinity
+    return this.scheduledObservations.find((at) => at > this.now) ?? Infinity
   }
 
   run(durationMs: number): void {

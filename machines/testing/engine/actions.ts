@@ -41,6 +41,7 @@ export const observeActions = ({ system, clock }: Cluster, listener: (kind: Acti
 function classifyOperation(operation: ExternalOperation, system: ActorSystem): ActionKind | undefined {
   switch (operation.op) {
     case 'bindExternal':
+    case 'skip':
       return undefined
     case 'fault':
       return isGenerated(operation.event as FaultCommand, system) ? undefined : 'other'

@@ -152,7 +152,7 @@ export class Goal {
   private attempt(cluster: Cluster): boolean | undefined {
     const { name, predicate } = this.definition
     const { assertionCount } = this.run
-    const { now } = cluster
+    const { now } = cluster.clock
     try {
       const result: unknown = predicate(cluster)
       assertSynchronousResult(result, `eventually: ${name}: the condition`)
@@ -163,7 +163,7 @@ export class Goal {
       this.lastAttempt = { error }
       return false
     } finally {
-      this.advancesTime ||= cluster.now > now
+      this.advancesTime ||= cluster.clock.now > now
     }
   }
 

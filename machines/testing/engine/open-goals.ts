@@ -92,12 +92,12 @@ export class OpenGoals {
 }
 
 /**
- * Advances time until `isDecided` returns true.
+ * Advances time until `isDecided` returns true. Idle time is skipped, so each deadline needs a scheduled observation.
  *
  * @throws {RunEndedError} When no event is left before that.
  */
 export function awaitDecision({ clock }: Cluster, isDecided: () => boolean): void {
-  if (clock.advance(isDecided)) return
+  if (clock.advance(isDecided, { wakeAtMs: () => Infinity })) return
   const message = 'time stopped before the conditions were decided, because nothing runs any more'
   throw new RunEndedError('inconclusive', { kind: 'coverage', property: 'closing phase', message })
 }

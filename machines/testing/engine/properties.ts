@@ -35,7 +35,9 @@ export class Condition implements Reads {
       const { reads: outer } = names
       names.reads = this
       try {
-        const result = evaluateClusterPredicate(this.predicate, cluster, `${this.kind}: ${this.name}`)
+        const result = cluster.system.evaluateCondition(() =>
+          evaluateClusterPredicate(this.predicate, cluster, `${this.kind}: ${this.name}`),
+        )
         onResult(result)
         this.wasTrue ||= result === true
       } finally {

@@ -227,7 +227,8 @@ export class SimulatedRun extends TestRun implements PathRun {
 
 /** @throws {UsageError} When `evaluate` waits or acts on the cluster, even if it also throws. */
 function callWithoutWaiting(cluster: Cluster, label: string, evaluate: () => unknown): unknown {
-  const measure = (): number => cluster.now + cluster.clock.checkedWaits + cluster.system.recordedOperations.length
+  const measure = (): number =>
+    cluster.clock.now + cluster.clock.checkedWaits + cluster.system.recordedOperations.length
   const before = measure()
   const verify = (): void => {
     if (measure() !== before)
