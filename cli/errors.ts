@@ -3,7 +3,7 @@
 import { inspect } from 'node:util'
 import { WaitTimeoutError } from '#cluster/cluster'
 import { ManifestRejectedError } from '#cluster/install'
-import { KubectlError } from '#cluster/kubectl'
+import { KubectlError } from '#cluster/kubectl-result'
 import { InvalidOptionsError } from '#cluster/options/options'
 import { InvalidManifestError } from '#cluster/read-manifests'
 import { SchedulerPluginError } from '#control-plane/kube-scheduler/plugins/custom'

@@ -35,7 +35,8 @@ import { countExternalChanges, readExternalState, requireExternalSystem } from '
 import type { ExternalSystem } from './external-systems/types.ts'
 import { hasChangedSince, LEASES, needsEveryTick } from './idle-time.ts'
 import { type ApplyOptions, type InstallSteps, planInstall } from './install.ts'
-import { Kubectl, KubectlError, toFailedResult } from './kubectl.ts'
+import { Kubectl } from './kubectl.ts'
+import { KubectlError, toFailedResult } from './kubectl-result.ts'
 import { listZones } from './options/cloud-options.ts'
 import type { ClusterOptions } from './options/options.ts'
 import { type ContainerOptions, type ExecResult, execInPod, type LogOptions, readPodLog } from './pod-commands.ts'
@@ -79,9 +80,9 @@ import {
   resizeNodePool,
 } from './topology/node-membership.ts'
 import { StaticPodManifests } from './topology/static-pods.ts'
-import { getControlPlaneEndpoint, usesExternalEtcd } from './topology/topology.ts'
+import { usesExternalEtcd } from './topology/topology.ts'
 import { type RequestOptions, sendRequest, startTraffic, type Traffic, type TrafficOptions } from './traffic.ts'
-import { resolveWait, type WaitOptions } from './waiting.ts'
+import { type LimitOptions, resolveLimit, resolveWait, type WaitOptions } from './waiting.ts'
 
 /** Thrown when a wait reaches its limit. The message gives the seed, the virtual time and the unready workloads. */
 export class WaitTimeoutError extends Error {
@@ -155,7 +156,7 @@ export class Cluster {
         return store === undefined || hasChangedSince(store, revision) || needsEveryTick(system, options)
       },
     })
-    this.kubectl = new Kubectl(system, getControlPlaneEndpoint(options), () => this.profile, this.clock, commands)
+    this.kubectl = new Kubectl(this, commands)
     this.faults = new FaultInjector(system, options, () => this.queryListener)
   }
 
@@ -247,7 +248,12 @@ export class Cluster {
    * @throws {KubectlError} When the API server rejects an object or cannot be reached, or a hook fails.
    */
   apply<V extends string = never>(manifests: Manifests | UntypedManifest<V>, options: ApplyOptions = {}): void {
-    this.runSteps(planInstall(this, readManifestsToApply(manifests, this.profile, options), options))
+    const limit = resolveLimit('apply', { within: options.within })
+    const attempt = (): void => {
+      const input = readManifestsToApply(manifests, this.profile, options)
+      this.runSteps(planInstall(this, input, { ...options, within: limit.within }))
+    }
+    this.kubectl.retrier.run(attempt, limit)
     this.rejectUnmodelled()
   }
 
@@ -303,11 +309,16 @@ export class Cluster {
    * Sends one request and advances virtual time until it ends. A failed request is returned with its hop and reason.
    *
    * @throws {UsageError} When the URL or an option is invalid, or the source is not running.
+   * @throws {WaitTimeoutError} When it has not ended by `within`, because its sender has stopped running.
    * @example
    * cluster.request('http://web', { from: 'deployment/frontend' }).failure
    */
-  request(url: string, options: RequestOptions = {}): RequestResult {
-    return sendRequest(this, url, options, this.clock)
+  request(url: string, { within, ...options }: RequestOptions & LimitOptions = {}): RequestResult {
+    const limit = resolveLimit('request', { within })
+    const result = sendRequest(this, url, options, limit.withinMs)
+    if (result !== undefined) return result
+    const reason = 'its sender is not running, or its "timeout" is longer'
+    throw new WaitTimeoutError(`the request to ${url} did not end within ${limit.within}: ${reason}`, this)
   }
 
   /**
@@ -490,7 +501,9 @@ export class Cluster {
    * @throws {KubectlError} When the container is not running or cannot be reached.
    */
   exec(pod: string, command: string | readonly string[], options: ContainerOptions = {}): ExecResult {
-    return execInPod(this.kubectl, this.selectPod(pod, options.namespace), command, options)
+    const attempt = (withinMs: number): ExecResult =>
+      execInPod(this.kubectl, this.selectPod(pod, options.namespace), command, options, withinMs)
+    return this.kubectl.retrier.run(attempt, resolveLimit('exec', { within: options.within }))
   }
 
   /**
@@ -500,7 +513,9 @@ export class Cluster {
    * @throws {KubectlError} When the container has not started or cannot be reached.
    */
   logs(pod: string, options: LogOptions = {}): string {
-    return readPodLog(this.kubectl, this.selectPod(pod, options.namespace), options)
+    const attempt = (withinMs: number): string =>
+      readPodLog(this.kubectl, this.selectPod(pod, options.namespace), options, withinMs)
+    return this.kubectl.retrier.run(attempt, resolveLimit('logs', { within: options.within }))
   }
 
   private selectPod(reference: string, namespace = 'default'): Pod {
@@ -628,8 +643,8 @@ export class Cluster {
     removeWorker(this, name, options)
   }
   /** Calls `addNode`, or `removeNode` on the newest nodes, until a pool has `size` nodes. Returns their names. */
-  scaleNodePool(pool: string, size: number): readonly string[] {
-    return resizeNodePool(this, pool, size)
+  scaleNodePool(pool: string, size: number, limit: LimitOptions = {}): readonly string[] {
+    return resizeNodePool(this, pool, size, limit)
   }
 
   /**

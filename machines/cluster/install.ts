@@ -6,7 +6,6 @@ import { CRD_RESOURCE, type CustomResourceDefinition } from '#api/crd/crd'
 import { type ApiProfile, findResourceByKind, findResourceByName } from '#api/schema/schema'
 import { groupBy } from '#base/collections/group-by'
 import { exceedsAnnotationLimit, LAST_APPLIED_ANNOTATION } from '#machines/kubectl/apply-patch'
-import { REQUEST_TIMEOUT_FAILURE } from '#machines/kubectl/output'
 import { listUnrenderedApplications } from '#manifests/applications'
 import { createPlaceholderCrd } from '#manifests/custom-kinds'
 import { type HookEvent, hasDeletePolicy, isHook, listHooks, runsToCompletion } from '#manifests/hooks'
@@ -15,7 +14,9 @@ import type { LocatedManifest } from '#manifests/problems'
 import { formatObjectProblem, formatRejection, getManifestId } from '#manifests/source-position'
 import type { KubectlCommand, KubectlFailure, ManifestObject } from '#protocol/kubectl'
 import type { ConfigMap, PersistentVolume, Pod } from '#protocol/objects'
-import { type Kubectl, KubectlError, type KubectlResult, toFailedResult } from './kubectl.ts'
+import { type Duration, toMilliseconds } from '#runtime/options/duration'
+import type { Kubectl } from './kubectl.ts'
+import { KubectlError, type KubectlResult, toFailedResult } from './kubectl-result.ts'
 import type { ObjectReader } from './queries/object-reader.ts'
 import { getObjectCondition, hasTrueCondition } from './queries/views.ts'
 
@@ -29,6 +30,8 @@ export interface ApplyOptions {
    * that neither the input nor the cluster has.
    */
   readonly assumeMissing?: boolean | undefined
+  /** The limit in virtual time for each hook, for each command, and for retries. Default `'10m'`. */
+  readonly within?: Duration | undefined
 }
 
 /** Thrown when objects could not be applied. Other objects of the input may have been. */
@@ -49,7 +52,7 @@ export class ManifestRejectedError extends KubectlError {
   }
 }
 
-/** Thrown when a Helm hook fails or takes over five minutes. The hook is kept, and nothing after it is applied. */
+/** Thrown when a Helm hook fails or takes too long. The hook is kept, and nothing after it is applied. */
 export class HookFailedError extends KubectlError {
   override name = 'HookFailedError'
   /** The hook, as `Kind/namespace/name`. */
@@ -85,10 +88,9 @@ interface InstallTarget {
 /** Each step asks for virtual time to advance until a condition holds or a limit has passed. */
 export type InstallSteps<T = void> = Generator<{ readonly until: () => boolean; readonly withinMs: number }, T>
 
-const COMMAND_TIMEOUT_MS = 3_600_000
 const PREREQUISITE_TIMEOUT_MS = 10_000
-/** The default of Helm's `--timeout`. */
-const HOOK_TIMEOUT_MS = 300_000
+/** The default of Helm's `--timeout`. It applies to the manifests that the CLI installs. */
+const HELM_TIMEOUT: Duration = '5m'
 const [WEBHOOK_TIMEOUT_MS, WEBHOOK_RETRY_MS] = [120_000, 5_000]
 const WEBHOOK_CONFIGURATIONS = [
   'mutatingwebhookconfigurations.admissionregistration.k8s.io',
@@ -157,7 +159,7 @@ export const describeMissingObjects = (cluster: InstallTarget, manifests: readon
 export function* planInstall(
   cluster: InstallTarget,
   input: readonly LocatedManifest[],
-  { assumeMissing }: ApplyOptions,
+  { assumeMissing, within = HELM_TIMEOUT }: ApplyOptions,
   selects: (manifest: LocatedManifest) => boolean = () => true,
 ): InstallSteps {
   const manifests = input.filter(selects)
@@ -175,7 +177,7 @@ export function* planInstall(
   ])
   const rest = objects.filter((each) => !first.has(each))
   if (!manifests.some(isHook) && !objects.some(({ resource }) => [CRD_RESOURCE, 'pods'].includes(resource)))
-    return yield* applyObjects(cluster, [...first, ...rest], input)
+    return yield* applyObjects(cluster, [...first, ...rest], input, within)
   const withHooks = new Set(manifests.filter(isHook).map(({ source }) => source?.application))
   const getStage = ({ source }: LocatedManifest) =>
     withHooks.has(source?.application) ? source?.application : undefined
@@ -184,12 +186,12 @@ export function* planInstall(
     const isUpgrade = own.some((each) => findLive(cluster, each)?.metadata.annotations?.[LAST_APPLIED_ANNOTATION])
     return { own, isUpgrade, hooks: manifests.filter((each) => getStage(each) === stage) }
   })
-  yield* applyObjects(cluster, [...first], manifests)
+  yield* applyObjects(cluster, [...first], manifests, within)
   yield* awaitUsable(cluster, [...first])
   for (const { own, isUpgrade, hooks } of stages) {
-    yield* planHooks(cluster, hooks, isUpgrade ? 'pre-upgrade' : 'pre-install')
-    yield* applyObjects(cluster, own, input)
-    yield* planHooks(cluster, hooks, isUpgrade ? 'post-upgrade' : 'post-install')
+    yield* planHooks(cluster, hooks, isUpgrade ? 'pre-upgrade' : 'pre-install', within)
+    yield* applyObjects(cluster, own, input, within)
+    yield* planHooks(cluster, hooks, isUpgrade ? 'post-upgrade' : 'post-install', within)
   }
 }
 
@@ -234,7 +236,11 @@ export function listUnusedManifests(
 export function* planPrune(cluster: InstallTarget, manifests: readonly LocatedManifest[]): InstallSteps {
   for (const { resource, object } of manifests) {
     const { name, namespace } = object.metadata
-    yield* runCommand(cluster, { command: 'delete', resource, name, ...(namespace && { namespace }), wait: false })
+    yield* runCommand(
+      cluster,
+      { command: 'delete', resource, name, ...(namespace && { namespace }), wait: false },
+      HELM_TIMEOUT,
+    )
   }
 }
 
@@ -261,11 +267,12 @@ function* awaitUsable(cluster: InstallTarget, manifests: readonly ManifestObject
 function* runCommand(
   { kubectl }: InstallTarget,
   command: KubectlCommand,
-  withinMs = COMMAND_TIMEOUT_MS,
+  within: Duration,
 ): InstallSteps<KubectlResult> {
+  const withinMs = toMilliseconds(within)
   const id = kubectl.start(command)
   yield { until: () => kubectl.getResult(id) !== undefined, withinMs }
-  return kubectl.getResult(id) ?? toFailedResult(REQUEST_TIMEOUT_FAILURE)
+  return kubectl.getResult(id) ?? kubectl.interrupt(id, command, withinMs)
 }
 
 /** Retries the objects that fail only because a webhook of the same input has not started yet. */
@@ -273,6 +280,7 @@ function* applyObjects(
   cluster: InstallTarget,
   manifests: readonly LocatedManifest[],
   input: readonly ManifestObject[],
+  within: Duration,
 ): InstallSteps {
   const deadlineMs = cluster.now + WEBHOOK_TIMEOUT_MS
   for (let pending = manifests; pending.length > 0; yield { until: () => false, withinMs: WEBHOOK_RETRY_MS }) {
@@ -281,7 +289,7 @@ function* applyObjects(
       object,
       ...(exceedsAnnotationLimit({ resource, object }) && { serverSide: true }),
     }))
-    const result = yield* runCommand(cluster, { command: 'apply', objects })
+    const result = yield* runCommand(cluster, { command: 'apply', objects }, within)
     if (result.code === 0) return
     const rejections = listRejections(result, pending)
     const canRetry =
@@ -298,41 +306,42 @@ export function* planHooks(
   cluster: InstallTarget,
   manifests: readonly LocatedManifest[],
   event: HookEvent,
+  within = HELM_TIMEOUT,
 ): InstallSteps {
   const hooks = listHooks(manifests, event).map((hook, i) => {
     const { generateName, name = `${generateName}${Math.floor(cluster.now + i).toString(36)}` } = hook.object.metadata
     return { ...hook, object: { ...hook.object, metadata: { ...hook.object.metadata, name } } }
   })
   for (const hook of hooks) {
-    if (hasDeletePolicy(hook, 'before-hook-creation')) yield* deleteHook(cluster, hook, event)
-    yield* applyObjects(cluster, [hook], manifests)
+    if (hasDeletePolicy(hook, 'before-hook-creation')) yield* deleteHook(cluster, hook, event, within)
+    yield* applyObjects(cluster, [hook], manifests, within)
     yield* awaitUsable(cluster, [hook])
-    if (runsToCompletion(hook)) yield* awaitHook(cluster, hook, event)
+    if (runsToCompletion(hook)) yield* awaitHook(cluster, hook, event, within)
   }
-  for (const hook of hooks) if (hasDeletePolicy(hook, 'hook-succeeded')) yield* deleteHook(cluster, hook, event)
+  for (const hook of hooks) if (hasDeletePolicy(hook, 'hook-succeeded')) yield* deleteHook(cluster, hook, event, within)
 }
 
-function* awaitHook(cluster: InstallTarget, hook: LocatedManifest, event: HookEvent): InstallSteps {
+function* awaitHook(cluster: InstallTarget, hook: LocatedManifest, event: HookEvent, within: Duration): InstallSteps {
   const hasEnded = (condition: string, phase: string): boolean => {
     const live = findLive(cluster, hook)
     return hasTrueCondition(live, condition) || (live as Pod | undefined)?.status?.phase === phase
   }
   const hasFailed = () => hasEnded('Failed', 'Failed')
   const hasSucceeded = () => hasEnded('Complete', 'Succeeded')
-  yield { until: () => hasSucceeded() || hasFailed(), withinMs: HOOK_TIMEOUT_MS }
+  yield { until: () => hasSucceeded() || hasFailed(), withinMs: toMilliseconds(within) }
   if (hasSucceeded()) return
   const explanation = getObjectCondition(findLive(cluster, hook), 'Failed')?.reason ?? 'a container failed'
   const failure = hasFailed()
     ? { reason: 'HookFailed', message: `the ${event} hook failed: ${explanation}` }
-    : { reason: 'HookTimeout', message: `the ${event} hook did not finish within 5m` }
+    : { reason: 'HookTimeout', message: `the ${event} hook did not finish within ${within}` }
   throw new HookFailedError(hook, event, failure)
 }
 
-function* deleteHook(cluster: InstallTarget, hook: LocatedManifest, event: HookEvent): InstallSteps {
+function* deleteHook(cluster: InstallTarget, hook: LocatedManifest, event: HookEvent, within: Duration): InstallSteps {
   if (findLive(cluster, hook) === undefined) return
   const { name, namespace } = hook.object.metadata
   const target = { resource: hook.resource, name, ...(namespace && { namespace }) }
-  const { failures } = yield* runCommand(cluster, { command: 'delete', ...target, wait: true }, HOOK_TIMEOUT_MS)
+  const { failures } = yield* runCommand(cluster, { command: 'delete', ...target, wait: true }, within)
   if (findLive(cluster, hook) === undefined) return
   // A hook that is still terminating is held by a finalizer or its node, which a retry does not change.
   const isTerminating = findLive(cluster, hook)?.metadata.deletionTimestamp !== undefined

@@ -1,11 +1,13 @@
 /** The kubectl API, `cluster.kubectl`. Each command runs as an actor on the `workstation` host. */
 
-import { type ApiProfile, findResourceByAlias } from '#api/schema/schema'
-import { isUnavailable } from '#client/errors'
+import { findResourceByAlias } from '#api/schema/schema'
+import { formatDuration } from '#base/time/duration'
+import { isConflict, isNotFound } from '#client/errors'
 import { getKubectlMachineId } from '#machines/kubectl/commands'
-import { REQUEST_TIMEOUT_FAILURE, toApiFailure, toConnectionFailure } from '#machines/kubectl/output'
-import type { ApiRequest, ApiResponse, ApiServerAddress, Status } from '#protocol/api'
+import { toApiFailure, toConnectionFailure } from '#machines/kubectl/output'
+import type { ApiRequest, ApiResponse } from '#protocol/api'
 import {
+  ADMIN_USER,
   type KubectlCommand,
   type KubectlFailure,
   type KubectlFinished,
@@ -14,97 +16,46 @@ import {
   kubectlActor,
   type ManifestObject,
 } from '#protocol/kubectl'
-import type { ActorSystem } from '#runtime/actor-system'
+import type { Pod } from '#protocol/objects'
 import { type Address, type CallLostEvent, describeActor } from '#runtime/contract'
-import { type Duration, toMilliseconds } from '#runtime/options/duration'
 import { UsageError } from '#runtime/options/usage-error'
-import type { ClusterClock } from './clock.ts'
+import { type AdminRequest, planCommandRepeat, planRequestRepeat, type RepeatPlan } from './command-effects.ts'
+import { CommandRetrier } from './command-retry.ts'
+import { explainCommandTimeout } from './command-timeout.ts'
+import { KubectlError, type KubectlResult, toFailedResult, toResult } from './kubectl-result.ts'
+import type { ObjectReader } from './queries/object-reader.ts'
+import type { ObservedCluster } from './queries/readiness.ts'
+import { getControlPlaneEndpoint } from './topology/topology.ts'
+import { IN_FLIGHT_MS, type LimitOptions, type ResolvedLimit, resolveLimit } from './waiting.ts'
 
-/** The exit code and output of a kubectl command. The other fields are absent on success. */
-export interface KubectlResult {
-  readonly code: number
-  readonly lines: readonly string[]
-  /** Every error, in order. `apply` and `create` continue after a rejected object, so they can have several. */
-  readonly failures?: readonly KubectlFailure[]
-  /** The reason of the first error that a retry cannot resolve, or else of the first error. */
-  readonly reason?: KubectlFailure['reason']
-  /** The API Status of that error, if the server responded. */
-  readonly status?: Status
-}
-
-const selectMainFailure = (failures: readonly KubectlFailure[] = []): KubectlFailure | undefined =>
-  failures.find((failure) => !isUnavailable(failure)) ?? failures[0]
-
-function toResult({ code, lines, failures }: Omit<KubectlFinished, 'type'>): KubectlResult {
-  if (code === 0) return { code, lines }
-  const all = failures ?? [{ reason: 'CommandFailed', message: lines.at(-1) ?? '' }]
-  const { reason = 'CommandFailed', status } = selectMainFailure(all) ?? {}
-  return { code, lines, failures: all, reason, ...(status && { status }) }
-}
-
-/** The result of a command that ended with one error. */
-export const toFailedResult = (failure: KubectlFailure): KubectlResult =>
-  toResult({ code: 1, lines: [failure.message], failures: [failure] })
-
-/**
- * Thrown when a kubectl command exits with a non-zero code. Use `Kubectl.attempt` when a failure is expected.
- * Classify it with `isNotFound`, `isConflict`, `isUnavailable` and the like, not by its message.
- */
-export class KubectlError extends Error {
-  override name = 'KubectlError'
-  readonly result: KubectlResult
-  /** The reason of `status`, such as `NotFound`, or why there is none, such as `ConnectionRefused`. */
-  readonly reason: KubectlFailure['reason']
-  /** The API server's Status, with `code`, `reason` and `details.causes`, if it responded with an error. */
-  readonly status: Status | undefined
-  /** The entry of `result.failures` that `reason` and `status` come from. */
-  declare readonly cause: KubectlFailure | undefined
-
-  constructor(command: { readonly command: string }, result: KubectlResult) {
-    const message = `kubectl ${command.command} ended with ${result.code}: ${result.lines.join('\n')}`
-    super(message, { cause: selectMainFailure(result.failures) })
-    this.result = result
-    this.reason = result.reason ?? 'CommandFailed'
-    this.status = result.status
-  }
-}
-
-export const ADMIN_USER = { name: 'kubernetes-admin', groups: ['system:masters', 'system:authenticated'] }
 const SHELL_ADDRESS: Address = 'shell/workstation'
 const CLIENT_ADDRESS: Address = 'client/workstation'
-/** Long enough for a slow `exec`, which has no timeout of its own. */
-const REQUEST_LIMIT_MS = 3_600_000
+
+const toTimeoutFailure = (awaited: string, withinMs: number): KubectlFailure => ({
+  reason: 'WaitTimeout',
+  message: `error: timed out after ${formatDuration(Math.round(withinMs))} waiting for ${awaited}; set the option "within" to wait longer`,
+})
 
 /**
  * Runs simulated kubectl commands. A command advances virtual time until it exits and throws `KubectlError` if it
  * fails. Objects are written `type/name`, such as `deployment/web`; the namespace defaults to `default`.
+ *
+ * Every command takes `within`, by default `'10m'`, after which it fails with the reason `WaitTimeout`. Until then, one
+ * that fails only because of a random fault is retried every five seconds.
  */
 export class Kubectl {
-  private readonly system: ActorSystem
-  private readonly apiserver: ApiServerAddress
-  private readonly profile: () => ApiProfile
+  /** @internal */
+  readonly retrier: CommandRetrier
+  private readonly cluster: ObservedCluster
   private readonly results = new Map<number, KubectlResult>()
-  private readonly clock: ClusterClock
   private count: number
 
-  /**
-   * @param apiserver The control plane endpoint.
-   * @param profile Returns the resources that the API currently serves.
-   * @internal
-   */
-  constructor(
-    system: ActorSystem,
-    apiserver: ApiServerAddress,
-    profile: () => ApiProfile,
-    clock: ClusterClock,
-    count = 0,
-  ) {
-    this.system = system
-    this.apiserver = apiserver
-    this.profile = profile
-    this.clock = clock
+  /** @internal */
+  constructor(cluster: ObservedCluster, count = 0) {
+    this.cluster = cluster
+    this.retrier = new CommandRetrier(cluster)
     this.count = count
-    system.bindExternal(SHELL_ADDRESS, ({ from, event }) => {
+    cluster.system.bindExternal(SHELL_ADDRESS, ({ from, event }) => {
       this.results.set(Number(from.slice(from.lastIndexOf('/') + 1)), toResult(event as KubectlFinished))
     })
   }
@@ -119,24 +70,21 @@ export class Kubectl {
   }
 
   /** Runs a client-side `kubectl apply` in the given order. `Cluster.apply` also handles CRDs, hooks and large objects. */
-  apply(objects: readonly ManifestObject[]): KubectlResult {
-    return this.run({ command: 'apply', objects })
+  apply(objects: readonly ManifestObject[], limit?: LimitOptions): KubectlResult {
+    return this.run({ command: 'apply', objects }, limit)
   }
   /** Runs `kubectl create` on objects returned by `Cluster.read`. */
-  create(objects: readonly ManifestObject[]): KubectlResult {
-    return this.run({ command: 'create', objects })
+  create(objects: readonly ManifestObject[], limit?: LimitOptions): KubectlResult {
+    return this.run({ command: 'create', objects }, limit)
   }
-  /** Runs `kubectl delete`. Waits until the object is gone, unless `wait` is false. */
-  delete(
-    object: string,
-    { namespace = 'default', wait = true, gracePeriodSeconds }: DeleteOptions = {},
-  ): KubectlResult {
+  /** Runs `kubectl delete`. Unless `wait` is false, it waits until the object is gone or replaced by one of its name. */
+  delete(object: string, { namespace, wait = true, gracePeriodSeconds, ...limit }: DeleteOptions = {}): KubectlResult {
     const grace = gracePeriodSeconds === undefined ? {} : { gracePeriodSeconds }
-    return this.run({ command: 'delete', ...this.parseObjectReference(object, namespace), wait, ...grace })
+    return this.run({ command: 'delete', ...this.parseObjectReference(object, namespace), wait, ...grace }, limit)
   }
   /** Runs `kubectl scale`. It does not wait for the pods. */
-  scale(object: string, replicas: number, { namespace = 'default' }: NamespaceOption = {}): KubectlResult {
-    return this.run({ command: 'scale', ...this.parseObjectReference(object, namespace), replicas })
+  scale(object: string, replicas: number, { namespace, ...limit }: CommandOptions = {}): KubectlResult {
+    return this.run({ command: 'scale', ...this.parseObjectReference(object, namespace), replicas }, limit)
   }
   /**
    * Runs `kubectl set image`.
@@ -146,38 +94,34 @@ export class Kubectl {
   setImage(
     object: string,
     images: Readonly<Record<string, string>>,
-    { namespace = 'default' }: NamespaceOption = {},
+    { namespace, ...limit }: CommandOptions = {},
   ): KubectlResult {
-    return this.run({ command: 'set image', ...this.parseObjectReference(object, namespace), images })
+    return this.run({ command: 'set image', ...this.parseObjectReference(object, namespace), images }, limit)
   }
   /** Runs `kubectl annotate --overwrite`. A `null` value removes the annotation. */
   annotate(
     object: string,
     annotations: Readonly<Record<string, string | null>>,
-    { namespace = 'default' }: NamespaceOption = {},
+    { namespace, ...limit }: CommandOptions = {},
   ): KubectlResult {
-    return this.run({ command: 'annotate', ...this.parseObjectReference(object, namespace), annotations })
+    return this.run({ command: 'annotate', ...this.parseObjectReference(object, namespace), annotations }, limit)
   }
-  /** Runs `kubectl rollout status`, which waits for the rollout to finish. `timeout` is a Go duration. */
-  rolloutStatus(
-    object: string,
-    { namespace = 'default', timeout }: NamespaceOption & { timeout?: Duration } = {},
-  ): KubectlResult {
-    const timeoutMs = timeout === undefined ? {} : { timeoutMs: toMilliseconds(timeout) }
-    this.clock.checkedWaits++
-    return this.run({ command: 'rollout status', ...this.parseObjectReference(object, namespace), ...timeoutMs })
+  /** Runs `kubectl rollout status`, which waits for the rollout to finish. */
+  rolloutStatus(object: string, { namespace, ...limit }: CommandOptions = {}): KubectlResult {
+    this.cluster.clock.checkedWaits++
+    return this.run({ command: 'rollout status', ...this.parseObjectReference(object, namespace) }, limit)
   }
   /** Runs `kubectl rollout undo`, by default to the previous revision. */
   rolloutUndo(
     object: string,
-    { namespace = 'default', toRevision }: NamespaceOption & { toRevision?: number } = {},
+    { namespace, toRevision, ...limit }: CommandOptions & { toRevision?: number } = {},
   ): KubectlResult {
     const revision = toRevision === undefined ? {} : { toRevision }
-    return this.run({ command: 'rollout undo', ...this.parseObjectReference(object, namespace), ...revision })
+    return this.run({ command: 'rollout undo', ...this.parseObjectReference(object, namespace), ...revision }, limit)
   }
   /** Runs `kubectl rollout restart`. */
-  rolloutRestart(object: string, { namespace = 'default' }: NamespaceOption = {}): KubectlResult {
-    return this.run({ command: 'rollout restart', ...this.parseObjectReference(object, namespace) })
+  rolloutRestart(object: string, { namespace, ...limit }: CommandOptions = {}): KubectlResult {
+    return this.run({ command: 'rollout restart', ...this.parseObjectReference(object, namespace) }, limit)
   }
   /**
    * Runs `kubectl patch`. The default type is a strategic merge patch; custom resources need `merge` or `json`.
@@ -188,61 +132,65 @@ export class Kubectl {
   patch(
     object: string,
     patch: object,
-    {
-      namespace = 'default',
-      type = 'strategic',
-      ...rest
-    }: NamespaceOption & { type?: 'strategic' | 'merge' | 'json'; subresource?: 'status' | 'scale' | 'resize' } = {},
+    { namespace, type = 'strategic', subresource, ...limit }: PatchOptions = {},
   ): KubectlResult {
-    this.request({
-      ...this.parseObjectReference(object, namespace),
-      ...rest,
-      verb: 'patch',
-      patchType: type,
-      body: patch,
-    })
+    const target = { ...this.parseObjectReference(object, namespace), ...(subresource && { subresource }) }
+    this.request({ ...target, verb: 'patch', patchType: type, body: patch }, limit)
     return { code: 0, lines: [`${object} patched`] }
   }
   /** Runs `kubectl label --overwrite`. A `null` value removes the label. */
-  label(object: string, labels: Readonly<Record<string, string | null>>, options: NamespaceOption = {}): KubectlResult {
+  label(object: string, labels: Readonly<Record<string, string | null>>, options: CommandOptions = {}): KubectlResult {
     return this.patch(object, { metadata: { labels } }, { ...options, type: 'merge' })
   }
   /**
    * Sends one API request and waits for its response.
    *
-   * @throws {KubectlError} When the response is an error, or none arrives within an hour of virtual time.
+   * @throws {KubectlError} When the response is an error, or none arrives in time.
    */
-  request(request: Omit<ApiRequest, 'type' | 'user'>): ApiResponse {
-    const { system } = this
+  request(request: Omit<ApiRequest, 'type' | 'user'>, limit?: LimitOptions): ApiResponse {
+    return this.sendWithRetries(
+      request,
+      planRequestRepeat,
+      this.requestOnce.bind(this),
+      resolveLimit(`kubectl ${request.verb}`, limit),
+    )
+  }
+  /**
+   * Like `request`, but never retries.
+   *
+   * @internal
+   */
+  requestOnce(request: AdminRequest, withinMs: number): ApiResponse {
+    const { system, clock, options } = this.cluster
     const replies = new Map<number, ApiResponse | CallLostEvent>()
     system.bindExternal(CLIENT_ADDRESS, ({ number, event }) => replies.set(number, event as ApiResponse))
     const event = { type: 'api.request', user: ADMIN_USER, ...JSON.parse(JSON.stringify(request)) }
-    const id = system.call(this.apiserver, event, CLIENT_ADDRESS)
-    this.clock.advance(() => replies.has(id), { withinMs: REQUEST_LIMIT_MS, every: 'step' })
+    const id = system.call(getControlPlaneEndpoint(options), event, CLIENT_ADDRESS)
+    clock.advance(() => replies.has(id), { withinMs, every: 'step' })
     const reply = replies.get(id)
     if (reply?.type === 'api.response' && reply.code < 300) return reply
+    if (reply === undefined) system.operate({ op: 'closeChannel', number: id, from: CLIENT_ADDRESS })
     const failure =
       reply === undefined
-        ? REQUEST_TIMEOUT_FAILURE
+        ? toTimeoutFailure(request.subresource === 'exec' ? 'the command to exit' : 'a response', withinMs)
         : reply.type === 'call.lost'
           ? toConnectionFailure(reply)
           : toApiFailure(reply)
     throw new KubectlError({ command: request.subresource ?? request.verb }, toFailedResult(failure))
   }
   /** Marks a node as unschedulable. */
-  cordon(node: string): KubectlResult {
-    return this.run({ command: 'cordon', node })
+  cordon(node: string, limit?: LimitOptions): KubectlResult {
+    return this.run({ command: 'cordon', node }, limit)
   }
   /** Marks a node as schedulable. */
-  uncordon(node: string): KubectlResult {
-    return this.run({ command: 'uncordon', node })
+  uncordon(node: string, limit?: LimitOptions): KubectlResult {
+    return this.run({ command: 'uncordon', node }, limit)
   }
-  /** Runs `kubectl drain`: cordons the node and evicts its pods. `timeout` is a Go duration. */
-  drain(node: string, { timeout }: { timeout?: Duration } = {}): KubectlResult {
-    const timeoutMs = timeout === undefined ? {} : { timeoutMs: toMilliseconds(timeout) }
-    const result = this.run({ command: 'drain', node, ...timeoutMs })
+  /** Runs `kubectl drain`: cordons the node, evicts its pods and waits until they are gone. */
+  drain(node: string, limit?: LimitOptions): KubectlResult {
+    const result = this.run({ command: 'drain', node }, limit)
     // The wait checks the command's own effect, so it counts as coming after it.
-    this.clock.checkedWaits++
+    this.cluster.clock.checkedWaits++
     return result
   }
 
@@ -251,22 +199,58 @@ export class Kubectl {
    *
    * @throws {KubectlError} When the exit code is not 0.
    */
-  run(command: KubectlCommand): KubectlResult {
-    const result = this.attempt(command)
-    if (result.code !== 0) throw new KubectlError(command, result)
-    return result
+  run(command: KubectlCommand, limit?: LimitOptions): KubectlResult {
+    return this.sendWithRetries(
+      command,
+      planCommandRepeat,
+      this.runOnce.bind(this),
+      resolveLimit(`kubectl ${command.command}`, limit),
+    )
   }
 
-  /**
-   * Runs a command and returns its result, whatever the exit code.
-   *
-   * @throws {Error} When the event queue empties before the command exits.
-   */
-  attempt(command: KubectlCommand): KubectlResult {
+  /** Runs a command and returns its result, whatever the exit code. */
+  attempt(command: KubectlCommand, limit?: LimitOptions): KubectlResult {
+    try {
+      return this.run(command, limit)
+    } catch (error) {
+      if (error instanceof KubectlError) return error.result
+      throw error
+    }
+  }
+
+  /** Repeats a write only if it has not taken effect. */
+  private sendWithRetries<C, R>(
+    command: C,
+    createPlan: (reader: ObjectReader, command: C) => RepeatPlan<C, R>,
+    send: (command: C, withinMs: number) => R,
+    limit: ResolvedLimit,
+  ): R {
+    const { reader, clock } = this.cluster
+    let plan: RepeatPlan<C, R> | undefined
+    const attempt = (withinMs: number, isRepeat: boolean): R => {
+      if (!isRepeat || plan?.hasTakenEffect === undefined) return send(command, withinMs)
+      // A write that timed out can still be committed when etcd returns, so a read must succeed first.
+      this.requestOnce({ verb: 'get', resource: 'namespaces', name: 'default' }, withinMs)
+      clock.run(IN_FLIGHT_MS)
+      if (plan.hasTakenEffect()) return plan.toRecovered()
+      try {
+        return send(plan.toRepeat?.() ?? command, withinMs)
+      } catch (error) {
+        // A terminating object can disappear, or be replaced, just before the repeat arrives.
+        if ((isNotFound(error) || isConflict(error)) && plan.hasTakenEffect()) return plan.toRecovered()
+        throw error
+      }
+    }
+    return this.retrier.run(attempt, limit, () => {
+      plan = createPlan(reader, command)
+    })
+  }
+
+  private runOnce(command: KubectlCommand, withinMs: number): KubectlResult {
     const commandId = this.start(command)
-    this.clock.advance(() => this.results.has(commandId), { every: 'step' })
-    const result = this.results.get(commandId)
-    if (result === undefined) throw new Error(`kubectl ${command.command} cannot finish: the event queue is empty`)
+    this.cluster.clock.advance(() => this.results.has(commandId), { withinMs, every: 'step' })
+    const result = this.getResult(commandId) ?? this.interrupt(commandId, command, withinMs)
+    if (result.code !== 0) throw new KubectlError(command, result)
     return result
   }
 
@@ -277,8 +261,13 @@ export class Kubectl {
    */
   start(command: KubectlCommand): number {
     const commandId = ++this.count
-    const input: KubectlInput = { apiserver: this.apiserver, user: ADMIN_USER, command, notify: SHELL_ADDRESS }
-    this.system.operate({
+    const input: KubectlInput = {
+      apiserver: getControlPlaneEndpoint(this.cluster.options),
+      user: ADMIN_USER,
+      command,
+      notify: SHELL_ADDRESS,
+    }
+    this.cluster.system.operate({
       op: 'spawn',
       ...describeActor(kubectlActor.at('workstation', commandId), getKubectlMachineId(command), input),
     })
@@ -293,19 +282,52 @@ export class Kubectl {
     return this.results.get(commandId)
   }
 
-  private parseObjectReference(object: string, namespace: string): KubectlTarget {
+  /**
+   * Ends a command that has reached its limit, so that it acts no more. The result says what it was waiting for.
+   *
+   * @internal
+   */
+  interrupt(commandId: number, command: KubectlCommand, withinMs: number): KubectlResult {
+    const { cluster } = this
+    const process = kubectlActor.at('workstation', commandId)
+    const { lines = [], remainingPods } = (cluster.system.snapshot(process)?.context ?? {}) as CommandProgress
+    cluster.system.operate({ op: 'stop', process })
+    const failure = toTimeoutFailure(describeGoal(command), withinMs)
+    return {
+      // A drain repeats its lines every five seconds.
+      ...toResult({ code: 1, lines: [...new Set(lines), failure.message], failures: [failure] }),
+      details: explainCommandTimeout(cluster, command, remainingPods),
+    }
+  }
+
+  private parseObjectReference(object: string, namespace = 'default'): KubectlTarget {
     const [resourceType = '', name = ''] = object.split('/')
-    const resourceInfo = findResourceByAlias(this.profile(), resourceType)
+    const resourceInfo = findResourceByAlias(this.cluster.reader.profile, resourceType)
     if (resourceInfo === undefined || name === '')
       throw new UsageError(`invalid object reference "${object}"; use for example deployment/web`)
     return { resource: resourceInfo.name, name, ...(resourceInfo.namespaced ? { namespace } : {}) }
   }
 }
 
-interface NamespaceOption {
+function describeGoal(command: KubectlCommand): string {
+  if (command.command === 'delete') return `the deletion of ${command.resource}/${command.name}`
+  if (command.command === 'rollout status') return `the rollout of ${command.resource}/${command.name}`
+  return command.command === 'drain' ? `the pods to leave ${command.node}` : 'a response'
+}
+
+/** The part of a command's context that explains a timeout. */
+interface CommandProgress {
+  readonly lines?: readonly string[]
+  readonly remainingPods?: readonly Pod[]
+}
+interface CommandOptions extends LimitOptions {
   readonly namespace?: string
 }
-interface DeleteOptions extends NamespaceOption {
+interface DeleteOptions extends CommandOptions {
   readonly wait?: boolean
   readonly gracePeriodSeconds?: number
+}
+interface PatchOptions extends CommandOptions {
+  readonly type?: 'strategic' | 'merge' | 'json'
+  readonly subresource?: 'status' | 'scale' | 'resize'
 }

@@ -1,9 +1,11 @@
 /** `kubectl exec` and `kubectl logs` for scenarios. */
 import type { Pod } from '#protocol/objects'
-import { type Kubectl, KubectlError, toFailedResult } from './kubectl.ts'
+import type { Kubectl } from './kubectl.ts'
+import { KubectlError, toFailedResult } from './kubectl-result.ts'
+import type { LimitOptions } from './waiting.ts'
 
 /** Selects a container. */
-export interface ContainerOptions {
+export interface ContainerOptions extends LimitOptions {
   /** Default `default`. */
   readonly namespace?: string
   /** Default: the one in the `kubectl.kubernetes.io/default-container` annotation, or else the first. */
@@ -28,10 +30,11 @@ export function execInPod(
   pod: Pod,
   command: string | readonly string[],
   { container = getDefaultContainer(pod) }: ContainerOptions,
+  withinMs: number,
 ): ExecResult {
   const argv = typeof command === 'string' ? ['sh', '-c', command] : command
   const body = { container, command: argv, stdin: false, tty: false, isUpgrade: true }
-  const { execResult } = kubectl.request({ ...toTarget(pod), verb: 'get', subresource: 'exec', body })
+  const { execResult } = kubectl.requestOnce({ ...toTarget(pod), verb: 'get', subresource: 'exec', body }, withinMs)
   const { stdout = '', stderr = '', failure } = execResult ?? {}
   if (failure !== undefined && failure.reason !== 'NonZeroExitCode')
     throw new KubectlError(
@@ -45,12 +48,9 @@ export function readPodLog(
   kubectl: Kubectl,
   pod: Pod,
   { container = getDefaultContainer(pod), previous = false }: LogOptions,
+  withinMs: number,
 ): string {
-  const { log = [] } = kubectl.request({
-    ...toTarget(pod),
-    verb: 'get',
-    subresource: 'log',
-    body: { container, previous },
-  })
+  const body = { container, previous }
+  const { log = [] } = kubectl.requestOnce({ ...toTarget(pod), verb: 'get', subresource: 'log', body }, withinMs)
   return log.map(({ text }) => text).join('')
 }

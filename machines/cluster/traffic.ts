@@ -159,16 +159,17 @@ export function startTraffic(
   return new Traffic(cluster, address)
 }
 
+/** Returns undefined if the request has not ended in time. */
 export function sendRequest(
-  cluster: TrafficCluster,
+  cluster: TrafficCluster & { readonly clock: ClusterClock },
   url: string,
   options: RequestOptions,
-  clock: ClusterClock,
-): RequestResult {
+  withinMs: number,
+): RequestResult | undefined {
   rejectUnknownOptions(options, REQUEST_OPTIONS)
   const traffic = startTraffic(cluster, url, { ...options, requests: 1 })
-  clock.advance(() => traffic.last !== undefined, { every: 'step' })
-  const result = traffic.last as RequestResult
+  cluster.clock.advance(() => traffic.last !== undefined, { withinMs, every: 'step' })
+  const result = traffic.last
   cluster.system.send(traffic.address, { type: 'traffic.delete' })
   return result
 }

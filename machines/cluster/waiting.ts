@@ -24,6 +24,12 @@ export interface WaitOptions {
   readonly stableFor?: Duration | undefined
 }
 
+/** The option of every command that blocks. */
+export interface LimitOptions {
+  /** The limit in virtual time, retries included: milliseconds or a Go duration. Default `'10m'`. */
+  readonly within?: Duration | undefined
+}
+
 /** Outlasts the eviction of a lost node's pods, which takes six minutes. */
 export const DEFAULT_WITHIN = '10m'
 export const MIN_WINDOW_MS = 60_000
@@ -65,11 +71,18 @@ export function resolveWait(source: string, options: WaitOptions = {}, defaults:
   }
 }
 
+export type ResolvedLimit = Pick<ResolvedWait, 'within' | 'withinMs'>
+const limitSchema = closedObject({ within: waitEntries.within })
+
+/** Like `resolveWait`, for a command, which has no stability window. */
+export const resolveLimit = (source: string, options: LimitOptions = {}): ResolvedLimit =>
+  resolveWait(source, parseOptions(limitSchema, options, source))
+
 /** Nodes and leaders renew their Leases at least every ten seconds. After a longer gap, a write is tried. */
 const MAX_WRITE_GAP_MS = 15_000
 const PROBE_INTERVAL_MS = 5_000
 /** A write that was in flight when a wait began says nothing about the control plane since. */
-const IN_FLIGHT_MS = 1_000
+export const IN_FLIGHT_MS = 1_000
 /** Three missed heartbeats. */
 const SILENT_NODE_MS = 30_000
 const NODE_CHECK_INTERVAL_MS = 5_000

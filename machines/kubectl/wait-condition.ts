@@ -16,13 +16,18 @@ export interface KubectlWaitStatus {
  * Evaluates a command's wait condition.
  *
  * @param object The live object, or undefined if it does not exist.
+ * @param deletedUid An object with another UID is a replacement, and ends a deletion (`IsDeleted` in pkg/cmd/wait).
  */
 export function evaluateKubectlWait(
   command: KubectlCommand,
   object: ApiObject | undefined,
   name: string,
+  deletedUid?: string,
 ): KubectlWaitStatus {
-  if (command.command === 'delete') return { line: '', outcome: object === undefined ? 'succeeded' : undefined }
+  if (command.command === 'delete') {
+    const isGone = object === undefined || (deletedUid !== undefined && object.metadata.uid !== deletedUid)
+    return { line: '', outcome: isGone ? 'succeeded' : undefined }
+  }
   const { resource } = command as KubectlTarget
   if (object === undefined) return failed(`Error from server (NotFound): ${resource} "${name}" not found`)
   if (resource === 'deployments.apps') return getDeploymentStatus(object as Deployment)

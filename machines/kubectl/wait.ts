@@ -34,6 +34,8 @@ import { evaluateKubectlWait, type KubectlWaitStatus } from './wait-condition.ts
 interface KubectlWaitContext extends KubectlContext {
   readonly target: KubectlTarget
   readonly object: ApiObject | undefined
+  /** The UID of the object that was deleted, if the response gave it. */
+  readonly deletedUid: string | undefined
   readonly resourceVersion: string
   readonly waitStatus: KubectlWaitStatus
 }
@@ -60,11 +62,17 @@ export const kubectlWaitMachine = setup({
   },
   actions: {
     'delete object': effect(({ apiserver, user, target, command }) => {
-      const grace = command.command === 'delete' ? command.gracePeriodSeconds : undefined
-      const options = { propagationPolicy: 'Background' as const }
-      const deleteOptions = grace === undefined ? options : { ...options, gracePeriodSeconds: grace }
+      const { gracePeriodSeconds, uid } = command as Extract<KubectlCommand, { command: 'delete' }>
+      const deleteOptions = {
+        propagationPolicy: 'Background' as const,
+        ...(gracePeriodSeconds !== undefined && { gracePeriodSeconds }),
+        ...(uid !== undefined && { preconditions: { uid } }),
+      }
       return call(apiserver, buildDeleteRequest(user, target, deleteOptions))
     }),
+    'store deleted UID': update('api.response', (_, { object, status }) => ({
+      deletedUid: status?.details?.uid ?? object?.metadata.uid,
+    })),
     'print deleted': update((context) =>
       appendOutputLine(context, `${formatQuotedObjectName(context.target.resource, context.target.name)} deleted`),
     ),
@@ -85,7 +93,7 @@ export const kubectlWaitMachine = setup({
       return { resourceVersion, object: last.type === 'DELETED' ? undefined : (last.object ?? object) }
     }),
     'evaluate wait condition': update((context) => {
-      const waitStatus = evaluateKubectlWait(context.command, context.object, context.target.name)
+      const waitStatus = evaluateKubectlWait(context.command, context.object, context.target.name, context.deletedUid)
       const hasNewLine = waitStatus.line !== '' && waitStatus.line !== context.waitStatus.line
       return hasNewLine ? { waitStatus, ...appendOutputLine(context, waitStatus.line) } : { waitStatus }
     }),
@@ -106,6 +114,7 @@ export const kubectlWaitMachine = setup({
     lines: [],
     target: getTarget(input.command),
     object: undefined,
+    deletedUid: undefined,
     resourceVersion: '',
     waitStatus: INITIAL_WAIT_STATUS,
   })),
@@ -120,7 +129,7 @@ export const kubectlWaitMachine = setup({
           entry: 'delete object',
           on: {
             'api.response': [
-              { guard: 'request succeeded', target: 'deleted', actions: 'print deleted' },
+              { guard: 'request succeeded', target: 'deleted', actions: ['store deleted UID', 'print deleted'] },
               { target: '#kubectl-wait.failed', actions: 'print API error' },
             ],
             'call.lost': { target: '#kubectl-wait.failed', actions: 'print connection error' },

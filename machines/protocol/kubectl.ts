@@ -3,6 +3,9 @@ import { defineActor, type Recipient } from '#runtime/contract'
 import type { ApiServerAddress, Status, UserInfo } from './api.ts'
 import type { ApiObject, ResourceName } from './objects.ts'
 
+/** The user that kubectl runs as. */
+export const ADMIN_USER = { name: 'kubernetes-admin', groups: ['system:masters', 'system:authenticated'] }
+
 /** The object that a kubectl command acts on, such as `deployments.apps web` in a namespace. */
 export interface KubectlTarget {
   readonly resource: ResourceName
@@ -12,8 +15,13 @@ export interface KubectlTarget {
 export type KubectlCommand =
   | { readonly command: 'apply' | 'create'; readonly objects: readonly ManifestObject[] }
   | { readonly command: 'get'; readonly resource: ResourceName; readonly namespace?: string; readonly name?: string }
-  /** Waits for the objects to be gone unless `wait` is false. */
-  | ({ readonly command: 'delete'; readonly wait: boolean; readonly gracePeriodSeconds?: number } & KubectlTarget)
+  /** Waits for the object to be gone unless `wait` is false. With `uid`, it deletes no other object of that name. */
+  | ({
+      readonly command: 'delete'
+      readonly wait: boolean
+      readonly gracePeriodSeconds?: number
+      readonly uid?: string
+    } & KubectlTarget)
   | ({ readonly command: 'scale'; readonly replicas: number } & KubectlTarget)
   /** `images` is keyed by container name; `*` matches all containers. */
   | ({ readonly command: 'set image'; readonly images: Readonly<Record<string, string>> } & KubectlTarget)

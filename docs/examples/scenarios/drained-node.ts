@@ -11,7 +11,7 @@ import { createWebDeployment } from './web.ts'
 export const nodeDrainScenario = scenario(
   'a node is drained and uncordoned',
   { nodes: 3, controlPlanes: 1 },
-  ({ cluster, kubectl, apply, withRetry, run, runUntil, always, eventually, sometimes }) => {
+  ({ cluster, kubectl, apply, run, runUntil, always, eventually, sometimes }) => {
     const listPodsOn = (node: string): readonly Pod[] =>
       cluster.get<Pod>('pods').filter(({ spec }) => spec.nodeName === node)
     const isAvailable = (c: Cluster): boolean => c.deployment('web').available
@@ -34,7 +34,7 @@ export const nodeDrainScenario = scenario(
       ),
     )
     const drain = (): void => {
-      withRetry(() => kubectl.drain('node-1', { timeout: '15m' }))
+      kubectl.drain('node-1', { within: '15m' })
       runUntil(isAvailable, { within: '10m' })
     }
     drain()
@@ -42,9 +42,9 @@ export const nodeDrainScenario = scenario(
     if (listPodsOn('node-1').length > 0) drain()
     runUntil(() => listPodsOn('node-1').length === 0 && isAvailable(cluster), { within: '10m' })
     run('1m')
-    withRetry(() => kubectl.uncordon('node-1'))
+    kubectl.uncordon('node-1')
     runUntil(isSchedulable, { within: '10m' })
-    withRetry(() => kubectl.scale('deployment/web', 9))
+    kubectl.scale('deployment/web', 9)
     // Pods are never rebalanced, so the node may stay empty if it looked unschedulable during the scale-up.
     let wasUnschedulable = false
     const areScheduled = (): boolean => {

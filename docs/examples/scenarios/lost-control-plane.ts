@@ -10,7 +10,7 @@ const NEW_IMAGE = 'nginx:1.28'
 export const controlPlaneLossScenario = scenario(
   'a control plane is lost during a rollout',
   { nodes: 2, controlPlanes: 3 },
-  ({ cluster, kubectl, faults, apply, withRetry, run, runUntil, always, eventually, sometimes }) => {
+  ({ cluster, kubectl, faults, apply, run, runUntil, always, eventually, sometimes }) => {
     const isRolledOut = (c: Cluster): boolean =>
       c.deployment('web').rolledOut && c.deployment('web').image === NEW_IMAGE
 
@@ -25,7 +25,7 @@ export const controlPlaneLossScenario = scenario(
     sometimes('both versions are running', () => new Set(listActivePods(cluster).map(getImage)).size === 2)
     sometimes('another controller manager becomes leader', () => lostHost !== '' && getLeaderHost(cluster) !== lostHost)
 
-    withRetry(() => kubectl.setImage('deployment/web', { web: NEW_IMAGE }))
+    kubectl.setImage('deployment/web', { web: NEW_IMAGE })
     run('3s')
     lostHost = getLeaderHost(cluster)
     faults.powerOff(lostHost)

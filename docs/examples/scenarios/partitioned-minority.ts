@@ -11,17 +11,8 @@ const PARTITIONED_HOST = 'cp-3'
 export const partitionedEtcdMinorityScenario = scenario(
   'an etcd minority is partitioned during deletes',
   { nodes: 2, controlPlanes: 3 },
-  ({ cluster, kubectl, faults, apply, withRetry, run, runUntil, always, eventually, sometimes }) => {
+  ({ cluster, kubectl, faults, apply, run, runUntil, always, eventually, sometimes }) => {
     const deleted = new Set<string>()
-    // Under faults, a deletion can succeed even though its response is lost.
-    const remove = (resource: string, name: string): void =>
-      withRetry(() => {
-        try {
-          kubectl.delete(`${resource}/${name}`)
-        } catch (error) {
-          if (cluster.object(resource, name) !== undefined) throw error
-        }
-      })
 
     apply(createWebDeployment({ replicas: 3, image: 'nginx:1.27' }))
     apply(
@@ -42,12 +33,16 @@ export const partitionedEtcdMinorityScenario = scenario(
 
     faults.partition('cp-1', PARTITIONED_HOST)
     faults.partition('cp-2', PARTITIONED_HOST)
+    // A command fails if it meets the script's own fault, so wait until the majority commits writes again.
+    run('10s')
+    const { revision } = cluster
+    runUntil((c) => c.revision > revision)
     for (const name of CONFIG_MAP_NAMES) {
-      remove('cm', name)
+      kubectl.delete(`cm/${name}`)
       deleted.add(name)
       run('700ms')
     }
-    remove('deployment', 'web')
+    kubectl.delete('deployment/web')
     run('20s')
     faults.heal('cp-1', PARTITIONED_HOST)
     faults.heal('cp-2', PARTITIONED_HOST)

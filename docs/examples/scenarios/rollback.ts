@@ -12,7 +12,7 @@ export const rollbackScenario = scenario(
     controlPlanes: 1,
     images: [{ image: 'nginx:1.28', readyAfterMs: 5_000, exits: { afterMs: 1_000, code: 1 } }],
   },
-  ({ cluster, kubectl, apply, withRetry, run, runUntil, always, eventually, sometimes }) => {
+  ({ cluster, kubectl, apply, run, runUntil, always, eventually, sometimes }) => {
     apply(createWebDeployment({ replicas: 3, image: 'nginx:1.27' }))
     runUntil(() => cluster.deployment('web').rolledOut, { within: '5m' })
     always('pods of the old version remain', () => listPodsWithImage(cluster, 'nginx:1.27').length > 0)
@@ -21,9 +21,9 @@ export const rollbackScenario = scenario(
         ({ status }) => (status?.containerStatuses?.[0]?.restartCount ?? 0) > 1,
       ),
     )
-    withRetry(() => kubectl.setImage('deployment/web', { web: 'nginx:1.28' }))
+    kubectl.setImage('deployment/web', { web: 'nginx:1.28' })
     run('40s')
-    withRetry(() => kubectl.rolloutUndo('deployment/web'))
+    kubectl.rolloutUndo('deployment/web')
     eventually('only the old version is running', () => {
       const { rolledOut, image } = cluster.deployment('web')
       return rolledOut && image === 'nginx:1.27' && listPodsWithImage(cluster, 'nginx:1.28').length === 0

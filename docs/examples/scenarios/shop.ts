@@ -14,14 +14,14 @@ const NEW_API_IMAGE = 'registry.example.com/shop/api:1.5.0'
 export const shopDemoScenario = scenario(
   'a worker is lost while the shop gets a new version',
   { nodes: 3, controlPlanes: 3 },
-  ({ cluster, kubectl, faults, apply, withRetry, run, runUntil, always, eventually, sometimes }) => {
+  ({ cluster, kubectl, faults, apply, run, runUntil, always, eventually, sometimes }) => {
     always('at most one cart pod is running', () => listRunningPods(cluster, 'cart').length <= 1)
     sometimes('both API versions are running', () => getApiImages(cluster).size > 1)
 
     for (const name of readdirSync(MANIFESTS).sort()) apply(readFileSync(new URL(name, MANIFESTS), 'utf8'))
     runUntil(isAvailable, { within: '10m' })
     always('at least one API pod is running', () => listRunningPods(cluster, 'api').length > 0)
-    withRetry(() => kubectl.setImage('deployment/api', { api: NEW_API_IMAGE }, { namespace: 'shop' }))
+    kubectl.setImage('deployment/api', { api: NEW_API_IMAGE }, { namespace: 'shop' })
     run('4s')
     faults.powerOff('node-2')
     runUntil(isRolledOut, { within: '20m' })

@@ -26,7 +26,7 @@ import {
 } from './workloads.ts'
 
 /** The part of `Cluster` that readiness needs. */
-interface ObservedCluster extends Omit<WorkloadSource, 'system'>, ObservedControlPlane {
+export interface ObservedCluster extends Omit<WorkloadSource, 'system'>, ObservedControlPlane {
   readonly now: number
 }
 

@@ -5,12 +5,12 @@ import { CLOUD_CONTROL_ADDRESS, type CloudCommand } from '#cloud/provider/messag
 import { type HostInput, hostActor } from '#protocol/host'
 import type { ActorSystem } from '#runtime/actor-system'
 import { describeActor } from '#runtime/contract'
-import type { Duration } from '#runtime/options/duration'
 import { UsageError } from '#runtime/options/usage-error'
 import type { Kubectl } from '../kubectl.ts'
 import { listZones } from '../options/cloud-options.ts'
 import { findNodeCountProblem, MAX_NODE_POOL_SIZE, type NodePool } from '../options/node-options.ts'
 import type { ClusterOptions } from '../options/options.ts'
+import type { LimitOptions } from '../waiting.ts'
 import { getNodesFromClusterDump } from './dump.ts'
 import { getCloudInstance, getNodePlacement, listNodePools, type NodePlacement } from './node-placement.ts'
 import { createProcessInputFactories } from './processes.ts'
@@ -35,11 +35,9 @@ export interface AddNodeOptions {
   /** Default: the working zone in which the pool has the fewest nodes. */
   readonly zone?: string | undefined
 }
-export interface RemoveNodeOptions {
+export interface RemoveNodeOptions extends LimitOptions {
   /** Whether the pods are evicted first. Default true. */
   readonly drain?: boolean
-  /** The limit of the drain, as a Go duration. Default `'15m'`. */
-  readonly timeout?: Duration
 }
 
 /** Returns the current workers, oldest first, including those without power. */
@@ -128,24 +126,29 @@ export function destroyWorker(cluster: ClusterHosts, name: string): void {
 export function removeWorker(
   cluster: ClusterWithKubectl,
   name: string,
-  { drain = true, timeout = '15m' }: RemoveNodeOptions,
+  { drain = true, ...limit }: RemoveNodeOptions,
 ): void {
   requireWorker(cluster, name)
   const { kubectl } = cluster
-  const isRegistered = () => !isNotFound(kubectl.attempt({ command: 'get', resource: 'nodes', name }))
+  const isRegistered = () => !isNotFound(kubectl.attempt({ command: 'get', resource: 'nodes', name }, limit))
   // Pods on a host without power never finish terminating.
-  if (drain && cluster.system.isUp(name) && isRegistered()) kubectl.drain(name, { timeout })
+  if (drain && cluster.system.isUp(name) && isRegistered()) kubectl.drain(name, limit)
   destroyWorker(cluster, name)
-  if (isRegistered()) kubectl.delete(`node/${name}`, { wait: false })
+  if (isRegistered()) kubectl.delete(`node/${name}`, { wait: false, ...limit })
 }
 
-export function resizeNodePool(cluster: ClusterWithKubectl, pool: string, size: number): readonly string[] {
+export function resizeNodePool(
+  cluster: ClusterWithKubectl,
+  pool: string,
+  size: number,
+  limit: LimitOptions,
+): readonly string[] {
   requireNamed('node pool', pool, listNodePools(cluster.options))
   if (!Number.isInteger(size) || size < 0 || size > MAX_NODE_POOL_SIZE)
     throw new UsageError(`the size of a node pool must be a whole number from 0 to ${MAX_NODE_POOL_SIZE}, not ${size}`)
   const members = listWorkers(cluster).flatMap((worker) => (worker.pool.name === pool ? [worker.name] : []))
   requireRoomForWorkers(cluster, size - members.length)
-  for (const name of members.splice(size).reverse()) removeWorker(cluster, name, {})
+  for (const name of members.splice(size).reverse()) removeWorker(cluster, name, limit)
   while (members.length < size) members.push(addWorker(cluster, { pool }))
   return members
 }

@@ -15,9 +15,9 @@ import {
   SCHEDULER_USER,
 } from '#control-plane/kube-scheduler/process'
 import { getRuntimeAddress } from '#protocol/container-runtimes'
+import { ADMIN_USER } from '#protocol/kubectl'
 import type { KubeletInput } from '#protocol/kubelet'
 import type { EtcdPeerAddress } from '#protocol/raft'
-import { ADMIN_USER } from '../kubectl.ts'
 import type { ClusterOptions } from '../options/options.ts'
 import { resolveSchedulerConfiguration } from '../options/scheduler-options.ts'
 import { getHostIp } from './addresses.ts'

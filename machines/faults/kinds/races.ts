@@ -2,7 +2,6 @@
 
 import * as v from 'valibot'
 import { closedObject } from '#base/schema'
-import { ADMIN_USER } from '#cluster/kubectl'
 import { findLatestEtcdStore } from '#cluster/queries/objects'
 import type { ClusterHosts } from '#cluster/topology/node-membership'
 import { getControlPlaneEndpoint, listEtcdMembers } from '#cluster/topology/topology'
@@ -10,6 +9,7 @@ import { getLatestKeyVersion, isLiveKeyVersion } from '#control-plane/etcd/mvcc/
 import { toEtcdKey } from '#control-plane/kube-apiserver/storage/etcd-keys'
 import { buildOptimisticPut } from '#control-plane/kube-apiserver/storage/etcd-requests'
 import type { ApiRequest } from '#protocol/api'
+import { ADMIN_USER } from '#protocol/kubectl'
 import { type ApiObject, toNamespacedKey } from '#protocol/objects'
 import {
   CALL_FILTER_FIELDS,

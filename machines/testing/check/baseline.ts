@@ -2,7 +2,7 @@
 
 import type { Cluster } from '#cluster/cluster'
 import { type ApplyOptions, planInstall } from '#cluster/install'
-import { KubectlError } from '#cluster/kubectl'
+import { KubectlError } from '#cluster/kubectl-result'
 import type { ResolvedCheckSettings } from '#cluster/options/check-settings'
 import { awaitReadiness, listWorkloads } from '#cluster/queries/readiness'
 import type { Workload } from '#cluster/queries/workloads'

@@ -3,7 +3,7 @@
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import { type ApplyOptions, ManifestRejectedError } from '#cluster/install'
-import { KubectlError } from '#cluster/kubectl'
+import { KubectlError } from '#cluster/kubectl-result'
 import {
   type CheckSettings,
   listSelectedExperiments,

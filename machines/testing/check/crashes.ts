@@ -1,6 +1,6 @@
 /** Adds what only a container's log shows to the diagnosis of a crash. Reading a log lets virtual time pass. */
 import type { Cluster } from '#cluster/cluster'
-import { KubectlError } from '#cluster/kubectl'
+import { KubectlError } from '#cluster/kubectl-result'
 import { getContainerStatuses, type Workload } from '#cluster/queries/workloads'
 import { API_SERVICE_KEY, toServiceEnvVars } from '#node/kubelet/pod/service-env'
 import { objectKey, type Pod } from '#protocol/objects'

@@ -42,7 +42,10 @@ function classifyOperation(operation: ExternalOperation, system: ActorSystem): A
   switch (operation.op) {
     case 'bindExternal':
     case 'skip':
+    case 'closeChannel':
       return undefined
+    case 'stop':
+      return operation.process.startsWith('kubectl/') ? undefined : 'other'
     case 'fault':
       return isGenerated(operation.event as FaultCommand, system) ? undefined : 'other'
     case 'send':

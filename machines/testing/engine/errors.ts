@@ -1,6 +1,6 @@
 /** Turns the exception that ended a run into a diagnostic. */
 import { type Cluster, WaitTimeoutError } from '#cluster/cluster'
-import { KubectlError } from '#cluster/kubectl'
+import { KubectlError } from '#cluster/kubectl-result'
 import { StorageUnavailableError } from '#cluster/queries/object-reader'
 import { diagnoseWorkloads } from '#cluster/queries/readiness'
 import { InvalidManifestError } from '#cluster/read-manifests'
@@ -52,8 +52,11 @@ function describeError(error: unknown, cluster: Cluster): DiagnosticInput {
     const { summary, details, object = null } = error
     return { kind: 'wait', property: summary, message: summary, details, object }
   }
-  if (error instanceof KubectlError)
-    return { kind: 'command', property: `kubectl${formatLocation(error)}`, message: error.message }
+  if (error instanceof KubectlError) {
+    // The message of a timeout lists the unready workloads already.
+    const details = error.result.details && { details: [] }
+    return { kind: 'command', property: `kubectl${formatLocation(error)}`, message: error.message, ...details }
+  }
   const pluginError = error instanceof MachineCrashedError ? error.cause : error
   if (pluginError instanceof SchedulerPluginError)
     return {

@@ -1,11 +1,8 @@
 /** What the body of a scenario receives: the methods of its cluster, and the conditions. */
 import type { AnyStateMachine } from 'xstate'
-import { isUnavailable } from '#client/errors'
 import { Cluster } from '#cluster/cluster'
-import { assertSynchronousResult } from '#cluster/condition'
-import { KubectlError } from '#cluster/kubectl'
 import type { ResourceTypes } from '#cluster/queries/resource-types'
-import { resolveWait, type WaitOptions } from '#cluster/waiting'
+import type { WaitOptions } from '#cluster/waiting'
 import type { LifecycleOptions } from '#inspection/lifecycle/observe'
 import type { ApiObject } from '#protocol/objects'
 import type { Assert } from '../engine/assertions.ts'
@@ -20,14 +17,12 @@ type ClusterMethodName = {
 
 /**
  * The API passed to a scenario's body. It has every method of `Cluster`; values that change, such as `now`, are read
- * from `cluster`. `apply`, `load`, `exec` and `logs` retry like `withRetry`.
+ * from `cluster`. `apply`, `load`, `exec` and `logs` are retried while the API is unavailable, whatever the cause.
  */
 export interface ScenarioContext extends Pick<Cluster, ClusterMethodName | 'kubectl' | 'faults'> {
   readonly cluster: Cluster
   /** Assertions that count as checks, as vitest's `expect` does. `node:assert` can fail a test, but is not counted. */
   readonly assert: Assert
-  /** Runs a kubectl command, retrying every five seconds for up to ten minutes while the API is unavailable. */
-  withRetry<T>(command: () => T): T
   /**
    * Requires `condition` to hold from now on, and for at least one stability window after the body. It is evaluated at
    * once, after every API write and about every 50 ms. It may return undefined until it first returns true; if it never
@@ -83,7 +78,7 @@ export function createScenarioContext(run: TestRun): ScenarioContext {
     .filter(([name, { value }]) => typeof value === 'function' && name !== 'constructor')
     .map(([name, { value }]) => {
       const call = (value as (...args: unknown[]) => unknown).bind(cluster)
-      const retry = (...args: unknown[]): unknown => retryWhileUnavailable(cluster, () => call(...args))
+      const retry = (...args: unknown[]): unknown => cluster.kubectl.retrier.throughEveryOutage(() => call(...args))
       return [name, RETRIED_METHODS.includes(name) ? retry : call]
     })
   return {
@@ -92,31 +87,9 @@ export function createScenarioContext(run: TestRun): ScenarioContext {
     assert: run.assertions.assert,
     kubectl: cluster.kubectl,
     faults: cluster.faults,
-    withRetry: (command) => retryWhileUnavailable(cluster, command),
     always: (name, condition) => run.always(name, condition),
     eventually: (name, condition, options) => run.eventually(name, condition, options),
     sometimes: (name, condition) => run.sometimes(name, condition),
     conformsTo: createConformsTo(run),
   }
-}
-
-const RETRY_INTERVAL_MS = 5_000
-
-function retryWhileUnavailable<T>(cluster: Cluster, command: () => T): T {
-  let outcome: { readonly result: T } | { readonly error: unknown } = { error: undefined }
-  const succeeds = (): boolean => {
-    try {
-      outcome = { result: command() }
-      return true
-    } catch (error) {
-      if (!(error instanceof KubectlError) || !isUnavailable(error)) throw error
-      outcome = { error }
-      return false
-    }
-  }
-  cluster.clock.advance(succeeds, { withinMs: resolveWait('withRetry').withinMs, every: RETRY_INTERVAL_MS })
-  if ('error' in outcome) throw outcome.error
-  const { result } = outcome as { readonly result: T }
-  assertSynchronousResult(result, 'the command of withRetry')
-  return result
 }

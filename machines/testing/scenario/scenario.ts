@@ -5,7 +5,7 @@
 import type { Cluster } from '#cluster/cluster'
 import { assertSynchronousResult } from '#cluster/condition'
 import { createCluster } from '#cluster/create'
-import type { KubectlResult } from '#cluster/kubectl'
+import type { KubectlResult } from '#cluster/kubectl-result'
 import type { ClusterOptionsInput } from '#cluster/options/options'
 import { DEFAULT_WITHIN } from '#cluster/waiting'
 import { type Fault, getTrigger } from '#faults/kinds'

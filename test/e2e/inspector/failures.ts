@@ -55,7 +55,7 @@ export const KNOWN_FAILURES = {
   },
   'blocked-drain': {
     manifests: createDeployment(2) + BUDGET,
-    body: ['waitForReady({ stableFor: 0 })', "kubectl.drain('node-1', { timeout: '20s' })"],
+    body: ['waitForReady({ stableFor: 0 })', "kubectl.drain('node-1', { within: '20s' })"],
     rootCause: /disruption budget|PodDisruptionBudget/,
   },
   quota: {

@@ -137,7 +137,7 @@ function failNodeAndPartition(cluster: Cluster): void {
 }
 
 function drainNode(cluster: Cluster): void {
-  cluster.kubectl.drain('node-3', { timeout: '5m' })
+  cluster.kubectl.drain('node-3', { within: '5m' })
   cluster.runUntil(isShopAvailable, { within: '10m' })
   cluster.kubectl.uncordon('node-3')
 }

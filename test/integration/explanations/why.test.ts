@@ -202,7 +202,7 @@ describe('reports', () => {
         `${web()}\n{ apiVersion: policy/v1, kind: PodDisruptionBudget, metadata: { name: web }, spec: { minAvailable: 1, selector: {} } }`,
       )
       run('10s')
-      cluster.kubectl.drain('node-1', { timeout: '6s' })
+      cluster.kubectl.drain('node-1', { within: '6s' })
     })
     expect(formatDiagnostics(checkScenario(drain, { seeds: 1, faults: 'none' }))).toMatch(
       /not drained[^]*allows 0 disruptions/,

@@ -112,18 +112,18 @@ function runGeneratedScenario(seed: number, options: ClusterOptionsInput = {}) {
   const timeline: string[] = []
   let probes = 0
   const generated = scenario(`seed ${seed}`, { ...OPTIONS, ...options, seed }, (context) => {
-    const { cluster, apply, kubectl, withRetry, eventually } = context
+    const { cluster, apply, kubectl, eventually } = context
     recordTimeline(cluster, timeline)
     cluster.system.observe(({ event }) => void (probes += Number(event.type === 'probe.request')))
-    for (const [i, name] of NAMES.entries()) withRetry(() => apply(createDeployment(name, templates[i as 0 | 1])))
+    for (const [i, name] of NAMES.entries()) apply(createDeployment(name, templates[i as 0 | 1]))
     for (const each of actions) {
       cluster.run(SCRIPT_MS / actions.length)
       const pod = cluster
         .get<Pod>('pods')
         .find((other) => other.metadata.labels?.['app'] === each.name && isReady(other))
-      if (each.type === 'update') withRetry(() => apply(createDeployment(each.name, each.template)))
+      if (each.type === 'update') apply(createDeployment(each.name, each.template))
       else if (pod === undefined) continue
-      else if (each.type === 'delete pod') withRetry(() => kubectl.delete(`pod/${pod.metadata.name}`, { wait: false }))
+      else if (each.type === 'delete pod') kubectl.delete(`pod/${pod.metadata.name}`, { wait: false })
       else {
         const fault = toFault(cluster, each, pod)
         if (fault !== undefined) cluster.faults.inject(fault)

@@ -42,7 +42,7 @@ test('rollout commands refuse the kinds that they do not support', () => {
   for (const object of ['pod/x', 'configmap/x', 'job/x', 'cronjob/x']) {
     expect(() => kubectl.rolloutRestart(object)).toThrow('restarting is not supported')
     expect(() => kubectl.rolloutUndo(object)).toThrow('no rollbacker has been implemented')
-    expect(() => kubectl.rolloutStatus(object, { timeout: '5s' })).toThrow('no status viewer has been implemented')
+    expect(() => kubectl.rolloutStatus(object, { within: '5s' })).toThrow('no status viewer has been implemented')
   }
   const target = { resource: 'configmaps', namespace: 'default', name: 'x' }
   expect(() => kubectl.run({ command: 'rollout pause', ...target })).toThrow('pausing is not supported')
@@ -57,7 +57,7 @@ test.for([
 ])('rollout status waits for the new pods of a %s', ([kind, line]) => {
   const cluster = createObjects()
   cluster.kubectl.setImage(`${kind}/x`, { c: 'nginx:1.27' })
-  expect(cluster.kubectl.rolloutStatus(`${kind}/x`, { timeout: '5m' }).lines.at(-1)).toBe(line)
+  expect(cluster.kubectl.rolloutStatus(`${kind}/x`, { within: '5m' }).lines.at(-1)).toBe(line)
   const pods = cluster.get('pods').filter((pod) => pod.metadata.ownerReferences?.[0]?.kind.toLowerCase() === kind)
   expect(pods.filter((pod) => pod.metadata.namespace === 'default')).toMatchObject([
     { spec: { containers: [{ image: 'nginx:1.27' }] }, status: { containerStatuses: [{ ready: true }] } },

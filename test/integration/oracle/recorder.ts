@@ -3,7 +3,7 @@
  * neither the cluster's queries nor its waits.
  */
 import type { Cluster } from '#cluster/cluster'
-import { KubectlError } from '#cluster/kubectl'
+import { KubectlError } from '#cluster/kubectl-result'
 import type { MvccKeyChange, MvccStore } from '#control-plane/etcd/mvcc/store'
 import type { Fault } from '#faults/kinds'
 import { type FaultState, listScheduledFaults } from '#faults/schedule'

@@ -4,7 +4,7 @@ import * as v from 'valibot'
 import { findNearestName } from '#base/collections/nearest'
 import { closedObject, listOf, oneOf, openObject, stringOf } from '#base/schema'
 import { WaitTimeoutError } from '#cluster/cluster'
-import { KubectlError } from '#cluster/kubectl'
+import { KubectlError } from '#cluster/kubectl-result'
 import type {
   CustomExperiment,
   ExperimentContext,

@@ -4,7 +4,7 @@
  */
 
 import { getBehaviourAnnotation } from '#api/meta/behaviour-annotation'
-import { KubectlError } from '#cluster/kubectl'
+import { KubectlError } from '#cluster/kubectl-result'
 import type { ExperimentName } from '#cluster/options/check-settings'
 import { listWorkloads } from '#cluster/queries/readiness'
 import { isHook, listHookEvents } from '#manifests/hooks'

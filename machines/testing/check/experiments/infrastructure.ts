@@ -1,6 +1,6 @@
 /** Experiments on nodes and the control plane. */
 import type { Cluster } from '#cluster/cluster'
-import { KubectlError, type KubectlResult } from '#cluster/kubectl'
+import { KubectlError, type KubectlResult } from '#cluster/kubectl-result'
 import { listSelectedExperiments } from '#cluster/options/check-settings'
 import { getController, type Workload } from '#cluster/queries/workloads'
 import { listApiServers, listControlPlaneHosts } from '#cluster/topology/topology'

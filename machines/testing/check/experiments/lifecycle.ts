@@ -1,7 +1,7 @@
 /** Experiments on the input as a whole, and on its configuration. */
 
 import { planHooks, planInstall } from '#cluster/install'
-import { KubectlError } from '#cluster/kubectl'
+import { KubectlError } from '#cluster/kubectl-result'
 import { getObjectCondition } from '#cluster/queries/views'
 import { findUncheckedWorkloads } from '#cluster/queries/workload-coverage'
 import { listUnrenderedApplications } from '#manifests/applications'

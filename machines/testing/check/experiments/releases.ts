@@ -2,7 +2,7 @@
 
 import { kubeControllerManagerActor } from '#client/leader-election/leader-elected-process'
 import type { Cluster } from '#cluster/cluster'
-import { KubectlError } from '#cluster/kubectl'
+import { KubectlError } from '#cluster/kubectl-result'
 import { getContainerStatuses, type Workload } from '#cluster/queries/workloads'
 import { listControlPlaneHosts } from '#cluster/topology/topology'
 import type { Deployment, StatefulSet } from '#protocol/objects'

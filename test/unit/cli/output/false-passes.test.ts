@@ -137,7 +137,6 @@ test('a failure outranks an inconclusive verdict of another scenario', async () 
 test.each([
   ['callback', '[1].forEach(async () => {})'],
   ['timer', 'setTimeout(() => {})'],
-  ['retry', 's.withRetry(async () => ok(false))'],
 ])('deferred work in a scenario is invalid input: %s', async (name, body) => {
   expect(await check(writeScenario(name, body))).toMatchObject({
     code: 2,

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { type Cluster, WaitTimeoutError } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
-import { KubectlError } from '#cluster/kubectl'
+import { KubectlError } from '#cluster/kubectl-result'
 import { InvalidManifestError } from '#cluster/read-manifests'
 import type { Pod } from '#protocol/objects'
 import { formatTraceRecord } from '#runtime/inspect/log'

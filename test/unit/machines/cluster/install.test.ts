@@ -109,7 +109,7 @@ describe('hooks', () => {
     expect(changes.join(' ')).toBe('+upgrade -post +post')
   })
 
-  test.each(['exit 1', 'sleep 400'])('"%s" stops the installation', (script) => {
+  test.each(['exit 1', 'sleep 700'])('"%s" stops the installation', (script) => {
     const cluster = empty.fork()
     expect(() => cluster.apply(APP + hook('a', 'pre-install', '', script))).toThrow(
       expect.objectContaining({

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { createCluster } from '#cluster/create'
-import { KubectlError } from '#cluster/kubectl'
+import { KubectlError } from '#cluster/kubectl-result'
 
 const base = createCluster({ nodes: 2 })
 base.apply({
@@ -13,7 +13,7 @@ base.apply({
     template: { metadata: { labels: { app: 'web' } }, spec: { containers: [{ name: 'web', image: 'web:1' }] } },
   },
 } as never)
-base.kubectl.rolloutStatus('deploy/web', { timeout: '2m' })
+base.kubectl.rolloutStatus('deploy/web', { within: '2m' })
 
 test('scales, updates, rolls back, restarts and deletes a Deployment', () => {
   const { kubectl, deployment } = Object.assign(base.fork(), {})
@@ -42,7 +42,7 @@ test('create fails when the object already exists', () => {
 test('cordons, drains and uncordons a node', () => {
   const cluster = base.fork()
   expect(cluster.kubectl.cordon('node-1').lines).toEqual(['node/node-1 cordoned'])
-  expect(cluster.kubectl.drain('node-1', { timeout: '5m' }).lines.at(-1)).toBe('node/node-1 drained')
+  expect(cluster.kubectl.drain('node-1', { within: '5m' }).lines.at(-1)).toBe('node/node-1 drained')
   expect(cluster.node('node-1').object?.spec?.unschedulable).toBe(true)
   expect(cluster.kubectl.uncordon('node-1').lines).toEqual(['node/node-1 uncordoned'])
 })

@@ -41,7 +41,7 @@ describe('kubectl delete', () => {
       verb: 'delete',
       options: { propagationPolicy: 'Background', gracePeriodSeconds: 5 },
     })
-    const watching = requested.on(apiSuccess({})).on(apiListResponse(createDeployment()))
+    const watching = requested.on(apiSuccess(createDeployment())).on(apiListResponse(createDeployment()))
     expect(watching.state).toBe('working.watching')
     expect(watching.effectsOfType('stream')[0]?.event).toMatchObject({
       verb: 'watch',
@@ -56,7 +56,7 @@ describe('kubectl delete', () => {
   })
 
   test('does not wait with --wait=false', () => {
-    expect(getKubectlResult(startDelete(false).on(apiSuccess({})).effects)?.code).toBe(0)
+    expect(getKubectlResult(startDelete(false).on(apiSuccess(createDeployment())).effects)?.code).toBe(0)
   })
 
   test('fails on an API error, lost connection or timeout', () => {

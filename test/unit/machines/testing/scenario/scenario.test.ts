@@ -116,17 +116,13 @@ test('the crash of a machine fails the run, even inside try', () => {
   expect(internal.failures).toMatchObject([{ kind: 'internal' }])
 })
 
-test('apply and withRetry retry only while the API is unavailable, for ten minutes', () => {
-  const { failures, cluster } = runBody(({ faults, apply, withRetry, kubectl }) => {
+test("apply retries through the script's own outage, for ten minutes", () => {
+  const { failures, cluster } = runBody(({ faults, apply }) => {
     faults.crash('kube-apiserver/cp-1')
     apply(configMap('a'))
-    faults.crash('kube-apiserver/cp-1')
-    expect(withRetry(() => kubectl.delete('cm/a')).code).toBe(0)
   })
   expect(failures).toEqual([])
-  expect(cluster.exists('cm', 'a')).toBe(false)
-  const notFound = runBody(({ withRetry, kubectl }) => withRetry(() => kubectl.delete('cm/none')))
-  expect([notFound.status, Math.round(getSeconds(notFound.cluster))]).toEqual(['failed', 0])
+  expect(cluster.exists('cm', 'a')).toBe(true)
   const down = runBody(({ faults, apply }) => {
     faults.stop('kube-apiserver/cp-1')
     apply(configMap('a'))

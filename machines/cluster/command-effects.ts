@@ -1,0 +1,138 @@
+/**
+ * Recognizes a write whose response was lost, so that a retry neither repeats it nor fails on its result. Each function
+ * is called before the first attempt, and compares the stored objects with those of that time.
+ */
+import { findResourceByName } from '#api/schema/schema'
+import { deepEqual } from '#base/collections/equality'
+import type { ApiRequest, ApiResponse } from '#protocol/api'
+import type { KubectlCommand, ManifestObject } from '#protocol/kubectl'
+import type { ApiObject, Deployment } from '#protocol/objects'
+import type { KubectlResult } from './kubectl-result.ts'
+import type { ObjectReader } from './queries/object-reader.ts'
+
+export type AdminRequest = Omit<ApiRequest, 'type' | 'user'>
+
+interface ObjectName {
+  readonly resource: string
+  readonly name?: string | undefined
+  readonly namespace?: string | undefined
+}
+
+/** How to repeat a write. It is empty if repeating the write does no harm. */
+interface RepeatGuard<C> {
+  readonly hasTakenEffect?: () => boolean
+  /** Default: the same command. */
+  readonly toRepeat?: () => C
+}
+export interface RepeatPlan<C, R> extends RepeatGuard<C> {
+  /** Returns the result that stands for the lost one. */
+  readonly toRecovered: () => R
+}
+
+export const planCommandRepeat = (
+  reader: ObjectReader,
+  command: KubectlCommand,
+): RepeatPlan<KubectlCommand, KubectlResult> => ({
+  ...guardCommand(reader, command),
+  toRecovered: () => ({ code: 0, lines: ['The command took effect, but its response was lost.'] }),
+})
+
+export const planRequestRepeat = (
+  reader: ObjectReader,
+  request: AdminRequest,
+): RepeatPlan<AdminRequest, ApiResponse> => ({
+  ...guardRequest(reader, request),
+  toRecovered: () => toRecoveredResponse(reader, request),
+})
+
+export function findStoredObject(
+  reader: ObjectReader,
+  { resource, name, namespace }: ObjectName,
+): ApiObject | undefined {
+  const canFind = name !== undefined && reader.isReadable && findResourceByName(reader.profile, resource) !== undefined
+  return canFind ? reader.find(resource, name, namespace) : undefined
+}
+
+function guardCommand(reader: ObjectReader, command: KubectlCommand): RepeatGuard<KubectlCommand> {
+  switch (command.command) {
+    case 'create': {
+      const exists = ({ resource, object: { metadata } }: ManifestObject): boolean =>
+        findStoredObject(reader, { resource, ...metadata }) !== undefined
+      const existing = new Set(command.objects.filter(exists))
+      const listRemaining = () => command.objects.filter((each) => existing.has(each) || !exists(each))
+      return {
+        toRepeat: () => ({ ...command, objects: listRemaining() }),
+        hasTakenEffect: () => listRemaining().length === 0,
+      }
+    }
+    case 'delete': {
+      const { uid, isGone } = watchDeletion(reader, command)
+      return { toRepeat: () => ({ ...command, ...(uid && { uid }) }), hasTakenEffect: isGone }
+    }
+    case 'rollout undo':
+    case 'rollout restart':
+      return { hasTakenEffect: watchChange(reader, command, (each) => (each as Deployment).spec?.template) }
+    default:
+      return {}
+  }
+}
+
+function guardRequest(reader: ObjectReader, request: AdminRequest): RepeatGuard<AdminRequest> {
+  const { verb, subresource, patchType, options, body } = request
+  const target = toTarget(request)
+  if (verb === 'delete') {
+    const { uid, isGone } = watchDeletion(reader, target)
+    const preconditions = { ...(uid && { uid }), ...options?.preconditions }
+    return { toRepeat: () => ({ ...request, options: { ...options, preconditions } }), hasTakenEffect: isGone }
+  }
+  if (subresource === 'eviction') return { hasTakenEffect: watchDeletion(reader, target).isGone }
+  if (verb === 'create' && subresource === undefined) {
+    const exists = (): boolean => findStoredObject(reader, target) !== undefined
+    return exists() ? {} : { hasTakenEffect: exists }
+  }
+  if (patchType === 'json' && Array.isArray(body)) {
+    const changes = (body as readonly { op?: string; path?: string }[]).filter((each) => each?.op !== 'test')
+    const readPatched = (object: ApiObject) => changes.map((each) => readPatchedField(object, String(each?.path)))
+    return { hasTakenEffect: watchChange(reader, target, readPatched) }
+  }
+  return {}
+}
+
+function toRecoveredResponse(reader: ObjectReader, request: AdminRequest): ApiResponse {
+  const isRemoval = request.verb === 'delete' || request.subresource === 'eviction'
+  const object = isRemoval ? undefined : findStoredObject(reader, toTarget(request))
+  return { type: 'api.response', code: request.verb === 'create' ? 201 : 200, ...(object && { object }) }
+}
+
+const toTarget = ({ resource, namespace, name, body }: AdminRequest): ObjectName => ({
+  resource,
+  namespace,
+  name: name ?? (body as Partial<ApiObject> | undefined)?.metadata?.name,
+})
+
+function watchDeletion(reader: ObjectReader, target: ObjectName) {
+  const readUid = () => findStoredObject(reader, target)?.metadata.uid
+  const uid = readUid()
+  return { uid, isGone: (): boolean => uid !== undefined && reader.isReadable && readUid() !== uid }
+}
+
+function watchChange(reader: ObjectReader, target: ObjectName, select: (object: ApiObject) => unknown): () => boolean {
+  const before = findStoredObject(reader, target)
+  return () => {
+    if (before === undefined || !reader.isReadable) return false
+    const after = findStoredObject(reader, target)
+    // Removing the last finalizer removes the object.
+    if (after === undefined) return before.metadata.deletionTimestamp !== undefined
+    return !deepEqual(select(before), select(after))
+  }
+}
+
+/** Reads the field that a JSON pointer names or, for an item, its whole list, in which the others move. */
+function readPatchedField(object: ApiObject, pointer: string): unknown {
+  const keys = pointer
+    .replace(/\/(-|\d+)$/, '')
+    .split('/')
+    .slice(1)
+    .map((key) => key.replaceAll('~1', '/').replaceAll('~0', '~'))
+  return keys.reduce<unknown>((parent, key) => (parent as Record<string, unknown> | undefined)?.[key], object)
+}

@@ -1,0 +1,134 @@
+/** Repeats a command of a test that fails only because of a random fault. See docs/guides/scenarios.md. */
+import { isUnavailable } from '#client/errors'
+import type { Fault } from '#faults/kinds'
+import { type FaultState, listScheduledFaults } from '#faults/schedule'
+import { ADMIN_USER } from '#protocol/kubectl'
+import { KubectlError } from './kubectl-result.ts'
+import { listControlPlaneHosts } from './topology/topology.ts'
+import { IN_FLIGHT_MS, type ObservedControlPlane, type ResolvedLimit } from './waiting.ts'
+
+const RETRY_INTERVAL_MS = 5_000
+/** How long an outage may outlast its fault: the kubelet's longest restart back-off. */
+const RECOVERY_MS = 300_000
+
+/** Runs a command once. It fails by throwing a `KubectlError`. */
+type Attempt<T> = (withinMs: number, isRepeat: boolean) => T
+
+export class CommandRetrier {
+  private readonly cluster: ObservedControlPlane
+  private retriesEveryOutage = false
+
+  constructor(cluster: ObservedControlPlane) {
+    this.cluster = cluster
+  }
+
+  /** Calls `action`, whose commands are retried whatever has made the API unavailable. */
+  throughEveryOutage<T>(action: () => T): T {
+    const previous = this.retriesEveryOutage
+    this.retriesEveryOutage = true
+    try {
+      return action()
+    } finally {
+      this.retriesEveryOutage = previous
+    }
+  }
+
+  /**
+   * @param onStart Called just before the first attempt sends anything.
+   * @throws {KubectlError} The error of the last attempt.
+   */
+  run<T>(attempt: Attempt<T>, limit: ResolvedLimit, onStart?: () => void): T {
+    const { system, clock } = this.cluster
+    const isInObserver = clock.isStepping
+    let startMs: number | undefined
+    // A test completes its open stability windows before a command is sent. That time is not the command's.
+    const unsubscribe = system.beforeOperation(({ op }) => {
+      const isSending = clock.isStepping === isInObserver && (op === 'spawn' || op === 'call')
+      if (!isSending || startMs !== undefined) return
+      startMs = system.now
+      onStart?.()
+    })
+    try {
+      return this.repeat(attempt, limit, () => (startMs ?? system.now) + limit.withinMs - system.now)
+    } finally {
+      unsubscribe()
+    }
+  }
+
+  private repeat<T>(attempt: Attempt<T>, { within, withinMs }: ResolvedLimit, getRemainingMs: () => number): T {
+    const { cluster } = this
+    for (let isRepeat = false; ; isRepeat = true) {
+      const isOwnFailure = watchScriptFaults(cluster)
+      try {
+        return attempt(isRepeat ? Math.max(getRemainingMs(), RETRY_INTERVAL_MS) : withinMs, isRepeat)
+      } catch (error) {
+        if (!(error instanceof KubectlError) || !isOutage(error)) throw error
+        const isRandom = hasRecentRandomFault(cluster) && !isOwnFailure()
+        if (!isRandom && !this.retriesEveryOutage) throw error
+        if (getRemainingMs() <= 0 && !cluster.clock.awaitLateWork()) {
+          error.message += `\n  The command was retried for ${within}. Set the option "within" to wait longer.`
+          throw error
+        }
+      }
+      cluster.clock.run(RETRY_INTERVAL_MS)
+    }
+  }
+}
+
+/** An eviction that a PodDisruptionBudget refuses has the code 429 too, but that is an answer. */
+const isOutage = (error: KubectlError): boolean =>
+  isUnavailable(error) && !error.status?.details?.causes?.some(({ reason }) => reason === 'DisruptionBudget')
+
+const hasRecentRandomFault = ({ system }: ObservedControlPlane): boolean =>
+  listScheduledFaults(system).some(
+    ({ owner, injected, endsAtMs = Infinity }) =>
+      owner === 'generated' && injected > 0 && system.now < endsAtMs + RECOVERY_MS,
+  )
+
+/** Returns a function that tells whether one of the script's own faults explains the failure of a command begun now. */
+function watchScriptFaults({ system, clock, options }: ObservedControlPlane): () => boolean {
+  const before = listScheduledFaults(system)
+  // Without a fault, the clock is left alone: asking it for the last write takes a sample.
+  const lastWriteMs = before.length === 0 ? -Infinity : clock.findLastWriteMs()
+  const explainsFailure = ({ id, fault, status, injected, startedAtMs }: FaultState): boolean => {
+    if (startedAtMs === undefined) return false
+    const earlier = before[id - 1]
+    if (canFailAdminRequest(fault)) return injected > (earlier?.injected ?? 0)
+    const hosts = listControlPlaneHosts(options)
+    const wasActive = status === 'active' || earlier?.status !== 'ended'
+    const hasWrittenSince = lastWriteMs > startedAtMs + IN_FLIGHT_MS
+    return (wasActive && isolatesWorkstation(fault, hosts)) || (!hasWrittenSince && strikesApi(fault, hosts))
+  }
+  return () => listScheduledFaults(system).some((each) => each.owner === 'script' && explainsFailure(each))
+}
+
+function canFailAdminRequest(fault: Fault): boolean {
+  switch (fault.kind) {
+    case 'fail-request':
+    case 'lose-response':
+    case 'delay-request':
+    case 'delay-response':
+    case 'hold-request': {
+      const { clients, user = ADMIN_USER.name, userAgent, system } = fault
+      return user === ADMIN_USER.name && (clients ?? userAgent ?? system) === undefined
+    }
+    default:
+      return false
+  }
+}
+
+function isolatesWorkstation(fault: Fault, controlPlanes: readonly string[]): boolean {
+  if (fault.kind !== 'partition') return false
+  const ends = [fault.from, fault.to ?? '*']
+  const isServer = (host: string): boolean => host === '*' || controlPlanes.includes(host)
+  if (ends.includes('workstation')) return ends.some(isServer)
+  return controlPlanes.length === 1 && ends.every(isServer)
+}
+
+/** Whether a fault acts on an API server, an etcd member, or the hosts and connections that they need. */
+function strikesApi(fault: Fault, controlPlanes: readonly string[]): boolean {
+  const isOnPath = (host = '*'): boolean => ['*', 'workstation', ...controlPlanes].includes(host)
+  if ('process' in fault) return /^(etcd|kube-apiserver)\//.test(fault.process)
+  if ('host' in fault) return isOnPath(fault.host)
+  return 'from' in fault && isOnPath(fault.from) && isOnPath(fault.to)
+}
