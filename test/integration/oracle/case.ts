@@ -23,6 +23,7 @@ export type PropertyStep =
   | {
       readonly type: 'eventually'
       readonly condition: Condition
+      readonly throwsIfFalse: boolean
       readonly within?: number | undefined
       readonly stableFor?: number | undefined
     }
@@ -30,6 +31,8 @@ export type PropertyStep =
 /** `isCaught` wraps the step in `try` and an empty `catch`. */
 export type Step =
   | PropertyStep
+  /** Ends the latest `always`, if there is one. */
+  | { readonly type: 'endAlways' }
   | { readonly type: 'assert'; readonly condition: Condition }
   | { readonly type: 'runUntil'; readonly condition: Condition; readonly within: number }
   | { readonly type: 'run'; readonly ms: number; readonly isCaught: boolean }
@@ -82,6 +85,7 @@ export default {
   name: '${name}',
   options: { seed: ${seed}, nodes: ${nodes} },
   body: ({ assert, cluster, kubectl, faults, run, runUntil, always, eventually, sometimes }) => {
+    let handle;
     ${lines.join(';\n    ')}
   },
 }
@@ -91,11 +95,14 @@ export default {
 function formatStep(step: Step, name: string): string {
   switch (step.type) {
     case 'always':
+      return `handle = always('${name}', ${formatPredicate(step)})`
+    case 'endAlways':
+      return 'handle?.end()'
     case 'sometimes':
-      return `${step.type}('${name}', (c) => ${step.throwsIfFalse ? 'orThrow' : ''}(${formatCondition(step.condition)}))`
+      return `sometimes('${name}', ${formatPredicate(step)})`
     case 'eventually': {
       const options = JSON.stringify({ within: step.within, stableFor: step.stableFor })
-      return `eventually('${name}', (c) => ${formatCondition(step.condition)}, ${options})`
+      return `eventually('${name}', ${formatPredicate(step)}, ${options})`
     }
     case 'assert':
       return `{ const c = cluster; assert(${formatCondition(step.condition)}) }`
@@ -116,6 +123,9 @@ function formatStep(step: Step, name: string): string {
       return `faults.inject(${JSON.stringify(step.fault)})`
   }
 }
+
+const formatPredicate = ({ condition, throwsIfFalse }: PropertyStep): string =>
+  `(c) => ${throwsIfFalse ? 'orThrow' : ''}(${formatCondition(condition)})`
 
 function formatCondition({ query, isNegated, isOptional }: Condition): string {
   const { test, subject } = formatQuery(query)

@@ -31,7 +31,15 @@ export function expectSearch(testCase: OracleCase): Expectation {
   const { profile } = testCase
   const runs = Array.from({ length: testCase.seeds }, (_, index) => {
     const seed = testCase.seed + index
-    return getRun(testCase, seed, profile ? generateRandomFaults(forkCluster(testCase, seed), profile) : [])
+    if (profile === undefined) return getRun(testCase, seed, [])
+    const cluster = forkCluster(testCase, seed)
+    // The generator reads only the cluster's time and hosts, and a case does not change the hosts.
+    const generate = (fromMs: number): readonly Fault[] =>
+      generateRandomFaults(Object.create(cluster, { now: { value: fromMs } }), {
+        ...profile,
+        untilMs: fromMs + profile.untilMs,
+      })
+    return judgeRun(cluster, testCase, generate)
   })
   return judgeTest(runs, testCase)
 }

@@ -61,7 +61,9 @@ const eventually = (
   of: Arbitrary<Condition>,
   stableFor: Arbitrary<number | undefined> = anyWindow,
   within: Arbitrary<number | undefined> = limit,
-): Arbitrary<Step> => record({ type: constant('eventually'), condition: of, within, stableFor })
+  throwsIfFalse = rarely,
+): Arbitrary<Step> => record({ type: constant('eventually'), condition: of, throwsIfFalse, within, stableFor })
+const endAlways = constant<Step>({ type: 'endAlways' })
 const assertion = (of: Arbitrary<Condition>): Arbitrary<Step> => record({ type: constant('assert'), condition: of })
 const runUntil = record({ type: constant('runUntil'), condition: condition(objectQuery), within: seconds(1, 10) })
 const lasting = (of: Arbitrary<Condition>) => oneof(always(of), eventually(of))
@@ -101,7 +103,7 @@ const anyFault = oneof(
   record({ type: constant('powerOn'), host }),
   requestFault(constant(undefined)),
 )
-const anyStep = oneof(write, run(), run(), anyFault, anyProperty, oneof(assertion(anyCondition), runUntil))
+const anyStep = oneof(write, run(), run(), anyFault, anyProperty, oneof(assertion(anyCondition), runUntil, endAlways))
 const calm = upTo(2, oneof(applyConfigMap(), run()))
 
 const profile = (everyMs: Arbitrary<number>) =>
@@ -132,6 +134,8 @@ const nodeIsReady = condition(nodeQuery, no)
 const nodeIsUp = condition(constant({ type: 'power', host: 'node-1' }), no)
 const powerOfControlPlane = constant<Query>({ type: 'power', host: 'cp-1' })
 const configMapIsSet = condition(constant({ type: 'data', name: 'a', value: '0' }), yes, yes)
+const configMapExists = (isNegated: Arbitrary<boolean>) => condition(constant({ type: 'exists', name: 'a' }), isNegated)
+const webIsUp = condition(constant({ type: 'replicas', name: 'web', atLeast: 1 }), no)
 const stopControllers = inject(constant({ kind: 'stop', process: 'kube-controller-manager/cp-1' }))
 const unsetWindow = { stableFor: defaultWindow }
 
@@ -151,6 +155,7 @@ const THEMES: readonly Arbitrary<OracleCase>[] = [
   ),
   theme(concat(always(condition(timeQuery(seconds(8, 18)), yes), no), upTo(1, timedFault))),
   theme(concat(calm, always(unhealthy, yes))),
+  theme(concat(always(nodeIsUp, no), calm, endAlways, powerOff(constant('node-1')), calm)),
   // Undefined before the object exists, after its deletion, or throughout.
   theme(concat(always(configMapIsSet), calm, applyConfigMap(constant('a')), calm)),
   theme(concat(always(configMapIsSet), install, remove(constant('configmap/a')), calm)),
@@ -162,6 +167,12 @@ const THEMES: readonly Arbitrary<OracleCase>[] = [
   theme(concat(eventually(condition(timeQuery(seconds(8, 10)), yes), constant(12_000), pick(20_000, 40_000)))),
   theme(concat(install, loseNode, eventually(nodeIsReady, defaultWindow)), unsetWindow),
   theme(concat(upTo(1, timedFault), loseNode, upTo(1, timedFault), lasting(condition(objectQuery)))),
+  // An `eventually` in the middle of the script.
+  theme(concat(eventually(configMapExists(yes), pick(2_000, 12_000)), applyConfigMap(constant('a')), calm)),
+  theme(concat(applyDeployment, eventually(webIsUp, shortWindow, constant(20_000), yes), upTo(2, anyStep))),
+  theme(concat(timedFault, eventually(healthy, pick(2_000, 5_000), constant(40_000)), upTo(2, anyStep))),
+  theme(concat(calm, eventually(healthy, constant(12_000)), run(seconds(5, 30)), lasting(healthy)), randomFaults),
+  theme(concat(install, eventually(condition(objectQuery)), upTo(2, anyStep), write, lasting(condition(objectQuery)))),
   // Stale status.
   theme(concat(install, loseControlPlane, run(), eventually(condition(objectQuery)))),
   theme(concat(install, oneof(loseControlPlane, timedFault), run(), anyProperty)),
@@ -186,6 +197,8 @@ const THEMES: readonly Arbitrary<OracleCase>[] = [
   theme(concat(calm, upTo(1, timedFault))),
   theme(concat(sometimes(unhealthy, no), install, upTo(1, lasting(healthy)))),
   theme(concat(calm, lasting(healthy)), { profile: profile(seconds(10, 60)) }),
+  theme(concat(sometimes(condition(timeQuery(seconds(9, 14)), no), no)), { stableFor: constant(12_000) }),
+  theme(concat(always(healthy, no), endAlways, run(seconds(10, 20))), { profile: profile(seconds(8, 10)) }),
   // A generated fault must not undo the script's.
   theme(concat(powerOff(constant('node-1')), always(condition(powerQuery)), run(seconds(10, 25))), randomFaults),
 ]

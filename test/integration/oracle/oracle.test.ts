@@ -11,7 +11,7 @@ import { formatScenarioModule, type OracleCase } from './case.ts'
 import { isAccepted } from './expectations.ts'
 import { BOOTING_FRONT_ENDS, type Comparison, compareRunScenario, loadCase } from './front-ends.ts'
 import { CYCLE_LENGTH, generateCase, THEME_COUNT } from './generate.ts'
-import { RULES } from './oracle.ts'
+import { RULES } from './run-judge.ts'
 
 const SAMPLE = [0, 2 * THEME_COUNT - 1]
 const [first = 0, last = first] = process.env['ORRERY_ORACLE_CASES']?.split('-').map(Number) ?? SAMPLE

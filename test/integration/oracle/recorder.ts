@@ -1,5 +1,5 @@
 /**
- * Plays a case on a cluster, one event at a time, and records every state. It follows etcd's revisions itself, and uses
+ * Runs a cluster one event at a time, and records every state. It follows etcd's revisions itself, and uses
  * neither the cluster's queries nor its waits.
  */
 import type { Cluster } from '#cluster/cluster'
@@ -9,7 +9,7 @@ import type { Fault } from '#faults/kinds'
 import { type FaultState, listScheduledFaults } from '#faults/schedule'
 import type { ApiObject } from '#protocol/objects'
 import type { Step } from './case.ts'
-import { evaluate, type State } from './state.ts'
+import type { State } from './state.ts'
 
 /** A state is repeated at each multiple of this, so conditions on time must change only then. */
 const TICK_MS = 100
@@ -18,56 +18,69 @@ const STORAGE_PROCESSES = ['etcd/cp-1', 'kube-apiserver/cp-1']
 
 export class Recorder {
   readonly states: State[] = []
-  /** The last state, if a command or `runUntil` ended the script with an error. */
-  error: State | undefined
-  /** When the script and its timed faults were over. */
-  readonly closingIndex: number
   private readonly cluster: Cluster
   private readonly poweredOff = new Set<string>()
   private faults: readonly FaultState[] = []
   private revision = 0
   private state: State = {
     atMs: 0,
-    step: -1,
     objects: new Map(),
     hostsUp: [],
     silentNodes: [],
     controlPlane: 'writing',
     lastWriteMs: 0,
     hasUnmatchedFault: false,
-    hasGeneratedFault: false,
+    startedFaults: 0,
+    hasScheduledFault: false,
+    timedFaults: [],
   }
 
-  constructor(cluster: Cluster, script: readonly Step[], generated: readonly Fault[]) {
+  constructor(cluster: Cluster) {
     this.cluster = cluster
     this.recordCommands()
     this.recordChanges()
     this.states.length = 0
-    for (const fault of generated) cluster.faults.inject(fault, { owner: 'generated' })
-    for (const [index, step] of script.entries()) {
-      this.beginStep(index)
-      if (this.tryStep(step)) continue
-      this.add({})
-      this.error = this.state
-      break
-    }
-    this.beginStep(script.length)
-    if (this.error === undefined) this.finishFaults()
     this.add({})
-    this.closingIndex = this.states.length - 1
   }
 
-  /** Records up to a time, or until `isDone` accepts a state. Returns whether it did. */
-  runTo(untilMs: number, isDone: (state: State) => boolean = () => false): boolean {
+  /** Records up to a time, or until `isDone` accepts a new state. */
+  runTo(untilMs: number, isDone: (state: State) => boolean = () => false): void {
     const { system } = this.cluster
-    for (let seen = this.states.length - 1; ; system.step()) {
-      if (this.states.slice(seen).some(isDone)) return true
-      seen = this.states.length
-      if (system.due === undefined || system.due > untilMs) break
+    while (system.due !== undefined && system.due <= untilMs) {
+      const seen = this.states.length
+      system.step()
+      if (this.states.slice(seen).some(isDone)) return
     }
     system.sleep(untilMs)
     this.add({})
-    return false
+  }
+
+  /** Performs a command or fault, and returns whether it has succeeded. */
+  tryAction(step: Step): boolean {
+    try {
+      this.perform(step)
+      return true
+    } catch (error) {
+      if (!(error instanceof KubectlError)) throw error
+      return false
+    } finally {
+      this.recordChanges()
+      this.add({})
+    }
+  }
+
+  injectGenerated(faults: readonly Fault[]): void {
+    for (const fault of faults) this.cluster.faults.inject(fault, { owner: 'generated' })
+    this.recordChanges()
+  }
+
+  /** Cancels the generated faults that have not started, and returns them. */
+  cancelGenerated(): Fault[] {
+    const pending = this.cluster.faults
+      .list()
+      .filter(({ owner, status }) => owner === 'generated' && status === 'pending')
+    for (const { end } of pending) end()
+    return pending.map(({ fault }) => fault)
   }
 
   /** kubectl advances the system by itself, so the states are recorded inside `step`. */
@@ -81,26 +94,8 @@ export class Recorder {
     }
   }
 
-  private beginStep(step: number): void {
-    this.recordChanges()
-    this.add({ step })
-  }
-
-  private tryStep(step: Step): boolean {
-    if (step.type === 'runUntil')
-      return this.runTo(this.cluster.now + step.within, (state) => evaluate(step.condition, state) === true)
-    try {
-      this.perform(step)
-      return true
-    } catch (error) {
-      if (!(error instanceof KubectlError)) throw error
-      return 'isCaught' in step && step.isCaught
-    }
-  }
-
   private perform(step: Step): void {
     const { cluster } = this
-    if (step.type === 'run') this.runTo(cluster.now + step.ms)
     if (step.type === 'apply') cluster.apply(JSON.stringify(step.manifest))
     if (step.type === 'scale') cluster.kubectl.scale('deployment/web', step.replicas)
     if (step.type === 'delete') cluster.kubectl.delete(step.object, { wait: false })
@@ -113,15 +108,6 @@ export class Recorder {
       this.poweredOff.delete(step.host)
       cluster.faults.powerOn(step.host)
     }
-  }
-
-  /** No generated fault starts any more. The script's faults start as planned, and all timed ones run to their end. */
-  private finishFaults(): void {
-    const faults = this.cluster.faults.list()
-    for (const fault of faults) if (fault.owner === 'generated' && fault.status === 'pending') fault.end()
-    const isUnfinished = ({ status, endsAtMs }: FaultState): boolean =>
-      status === 'pending' || (status === 'active' && endsAtMs !== undefined)
-    while (faults.some(isUnfinished)) this.cluster.system.step()
   }
 
   private recordChanges(): void {
@@ -160,7 +146,11 @@ export class Recorder {
       hasUnmatchedFault: this.faults.some(
         ({ fault, owner, injected }) => owner === 'script' && fault.kind === 'fail-request' && injected === 0,
       ),
-      hasGeneratedFault: this.faults.some(({ owner, injected }) => owner === 'generated' && injected > 0),
+      startedFaults: this.faults.filter(({ startedAtMs }) => startedAtMs !== undefined).length,
+      hasScheduledFault: this.faults.some(({ owner, status }) => owner === 'script' && status === 'pending'),
+      timedFaults: this.faults.flatMap(({ owner, status, endsAtMs }) =>
+        status === 'active' && endsAtMs !== undefined ? [owner] : [],
+      ),
     })
   }
 

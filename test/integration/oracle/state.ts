@@ -1,11 +1,10 @@
 /** One state of a cluster, and what a condition returns in it. */
+import type { FaultOwner } from '#faults/schedule'
 import { type ApiObject, type Deployment, type Node } from '#protocol/objects'
 import type { Condition, Query } from './case.ts'
 
 export interface State {
   readonly atMs: number
-  /** The index of the script's step that is running; after the script, its length. */
-  readonly step: number
   /** By `Kind/namespace/name`, or `Kind/name` without a namespace. */
   readonly objects: ReadonlyMap<string, ApiObject>
   readonly hostsUp: readonly string[]
@@ -16,7 +15,12 @@ export interface State {
   readonly lastWriteMs: number
   /** Whether a request fault of the script has not matched a request so far. */
   readonly hasUnmatchedFault: boolean
-  readonly hasGeneratedFault: boolean
+  /** The number of faults that have started so far. */
+  readonly startedFaults: number
+  /** Whether a fault of the script is waiting for its time. */
+  readonly hasScheduledFault: boolean
+  /** The owners of the active faults that have a duration. */
+  readonly timedFaults: readonly FaultOwner[]
 }
 
 /** Returns the key of the object that a query names. */

@@ -1,0 +1,451 @@
+/**
+ * Plays one case under one reading of the tolerances, and judges it from all of its states. Nothing acts on the cluster
+ * during the window of an `eventually`, so the judge decides it at once by recording ahead of the script's own time.
+ */
+import type { Cluster } from '#cluster/cluster'
+import type { Fault } from '#faults/kinds'
+import { toMilliseconds } from '#runtime/options/duration'
+import { type Condition, getPropertyName, type OracleCase, type PropertyStep, type Step } from './case.ts'
+import { Recorder } from './recorder.ts'
+import { evaluate, getObjectKey, isNodeReady, type State } from './state.ts'
+
+const DEFAULT_WITHIN_MS = 600_000
+const MIN_DEFAULT_WINDOW_MS = 60_000
+const MAX_DEFAULT_WINDOW_MS = 600_000
+/** A change without a write is seen within 50 ms, plus 250 ms if the cluster is idle. */
+const SAMPLING_MS = 300
+/** How long a control plane that has all its processes may be unable to write before that is noticed. */
+const NOTICE_MS = 15_000
+/** A write that shows the control plane to work comes at least this long after the start of the wait. */
+const IN_FLIGHT_MS = 1_000
+
+/** The rules that can decide a verdict. */
+export const RULES = [
+  'everything held',
+  'always is violated in the script',
+  'always is violated after the script',
+  'always turns undefined',
+  'always is never true',
+  'a violation is caught',
+  'always is ended before a violation',
+  'eventually is late',
+  'eventually is unstable',
+  'eventually restarts its window',
+  'eventually is undefined',
+  'eventually retries an exception',
+  'an action waits for a window',
+  'a scheduled fault restarts the window',
+  'a random fault is left out',
+  'the window outlasts a lost node',
+  'the status is stale',
+  'a failure outranks a stale status',
+  'a silent node is never marked',
+  'a name does not match',
+  'exists is exempt',
+  'a request fault does not match',
+  'a condition throws',
+  'the body throws',
+  'nothing is checked',
+  'sometimes is never true',
+  'sometimes is true after the script',
+  'no random fault fires',
+  'no random fault meets a condition',
+] as const
+export type Rule = (typeof RULES)[number]
+
+/** One way to read the tolerances. */
+interface Reading {
+  readonly lateDeadlineMs: number
+  readonly window: 'shortest' | 'longest'
+  readonly outages: 'noticed at once' | 'noticed late'
+}
+export const READINGS: readonly Reading[] = [0, SAMPLING_MS].flatMap((lateDeadlineMs) =>
+  (['shortest', 'longest'] as const).flatMap((window) =>
+    (['noticed at once', 'noticed late'] as const).map((outages) => ({ lateDeadlineMs, window, outages })),
+  ),
+)
+
+interface Failure {
+  readonly atMs: number
+  readonly property: string
+  readonly object: string | undefined
+  readonly rule: Rule
+}
+export interface JudgedRun {
+  /** The first failure, and any that are too close to it to tell. */
+  readonly failures: readonly Failure[]
+  readonly doubts: readonly Rule[]
+  readonly notes: readonly Rule[]
+  /** Whether each name has matched, and each `sometimes` has been true. One run is enough for these. */
+  readonly names: ReadonlyMap<string, boolean>
+  readonly sometimes: ReadonlyMap<string, boolean>
+  readonly hasCheck: boolean
+  readonly hasGeneratedFault: boolean
+  /** Whether a generated fault was in force at a time at which it puts a condition to the test. */
+  readonly hasTestedFault: boolean
+}
+
+/** Fixed faults, or a function that generates them from a time on. Their starts are in milliseconds. */
+export type GeneratedFaults = readonly Fault[] | ((fromMs: number) => readonly Fault[])
+
+/** A moment of the script, and the index of the last state up to then. */
+interface Moment {
+  readonly atMs: number
+  readonly index: number
+}
+type EventuallyStep = PropertyStep & { readonly type: 'eventually' }
+
+const hasUnmarkedNode = (state: State): boolean => state.silentNodes.some((node) => isNodeReady(state, node))
+const readsObjects = ({ query }: Condition): boolean => query.type !== 'power' && query.type !== 'time'
+const getStartMs = ({ start }: Fault): number => Number(start)
+
+export class RunJudge {
+  private readonly cluster: Cluster
+  private readonly recorder: Recorder
+  private readonly testCase: OracleCase
+  private readonly generated: GeneratedFaults
+  private readonly reading: Reading
+  private readonly failures: Failure[] = []
+  private readonly doubts: Rule[] = []
+  private readonly notes: Rule[] = []
+  private readonly sometimes = new Map<string, boolean>()
+  /** When each step was called, and then when the script ended. */
+  private readonly calls: Moment[] = []
+  /** When each `always` was ended, by the index of its step. */
+  private readonly alwaysEnds = new Map<number, Moment>()
+  private now: Moment
+  private firstActionMs: number | undefined
+  private lastFaultEndMs = 0
+  /** When the last window so far is complete, or its `eventually` has failed. */
+  private windowsEndMs = 0
+  /** When the first `eventually` has failed or was left undecided. */
+  private brokenAtMs = Infinity
+
+  constructor(cluster: Cluster, testCase: OracleCase, generated: GeneratedFaults, reading: Reading) {
+    this.cluster = cluster
+    this.recorder = new Recorder(cluster)
+    this.testCase = testCase
+    this.generated = generated
+    this.reading = reading
+    this.now = this.getMoment(0)
+  }
+
+  judge(): JudgedRun {
+    const { script } = this.testCase
+    const endMs = this.playScript() ? this.close() : this.now.atMs
+    const states = this.listStates(0, endMs)
+    for (const [index, { index: from }] of this.calls.entries()) {
+      const step = script[index]
+      if (step?.type === 'always') this.judgeAlways(step, index, states)
+      if (step?.type === 'sometimes') this.judgeSometimes(step, index, states.slice(from))
+    }
+    const firstMs = Math.min(...this.failures.map(({ atMs }) => atMs))
+    const isCheck = ({ type }: Step): boolean => ['always', 'eventually', 'assert', 'runUntil'].includes(type)
+    const last = states.at(-1) as State
+    if (this.failures.length > 0 && this.doubts.includes('the status is stale'))
+      this.notes.push('a failure outranks a stale status')
+    return {
+      failures: this.failures.filter(({ atMs }) => atMs <= firstMs + SAMPLING_MS),
+      doubts: this.doubts,
+      notes: this.notes,
+      names: this.matchNames(states).set('request', !last.hasUnmatchedFault),
+      sometimes: this.sometimes,
+      hasCheck: script.some(isCheck) || [...this.sometimes.values()].includes(true),
+      ...this.judgeGeneratedFaults(),
+    }
+  }
+
+  /** Returns whether the script has run to its end. */
+  private playScript(): boolean {
+    const { generated } = this
+    this.addFaults(typeof generated === 'function' ? generated(this.now.atMs) : generated)
+    for (const [index, step] of this.testCase.script.entries()) {
+      this.calls.push(this.now)
+      if (!this.playStep(step, index)) return false
+    }
+    this.calls.push(this.now)
+    return true
+  }
+
+  /** Returns whether the script goes on. */
+  private playStep(step: Step, index: number): boolean {
+    const { now } = this
+    const latestAlways = this.testCase.script.slice(0, index).findLastIndex(({ type }) => type === 'always')
+    switch (step.type) {
+      case 'always':
+        if (latestAlways < 0) this.extendFaults()
+        return true
+      case 'endAlways':
+        if (!this.alwaysEnds.has(latestAlways)) this.alwaysEnds.set(latestAlways, now)
+        return true
+      case 'sometimes':
+        return true
+      case 'eventually':
+        return this.playEventually(step, index)
+      case 'assert':
+        return evaluate(step.condition, this.getState(now.index)) === true || this.throwInBody()
+      case 'run':
+        this.advanceTo(now.atMs + step.ms)
+        return true
+      case 'runUntil': {
+        const met = this.findState(now.index, now.atMs + step.within, (each) => evaluate(step.condition, each) === true)
+        if (met === undefined) this.advanceTo(now.atMs + step.within)
+        else this.now = this.getMoment(met, now.atMs)
+        return met !== undefined || this.throwInBody()
+      }
+      default:
+        return this.playAction(step)
+    }
+  }
+
+  private playAction(step: Step): boolean {
+    if (this.windowsEndMs > this.now.atMs) {
+      this.notes.push('an action waits for a window')
+      this.advanceTo(this.windowsEndMs)
+    }
+    if (this.brokenAtMs <= this.now.atMs) return false
+    if (this.firstActionMs === undefined) this.extendFaults()
+    this.firstActionMs ??= this.now.atMs
+    const hasSucceeded = this.recorder.tryAction(step)
+    this.now = this.getMoment(this.recorder.states.length - 1)
+    return hasSucceeded || ('isCaught' in step && step.isCaught) || this.throwInBody()
+  }
+
+  /** What follows an undecided `eventually` relies on it, and so cannot fail. */
+  private throwInBody(): false {
+    if (this.now.atMs < this.brokenAtMs) this.fail(this.now.atMs, 'the body throws')
+    return false
+  }
+
+  /** Random faults end first, and those that would start before the window is complete are left out. */
+  private playEventually(step: EventuallyStep, index: number): boolean {
+    const cancelled = this.recorder.cancelGenerated()
+    const unblocked = this.findState(this.now.index, Infinity, (state) => !state.timedFaults.includes('generated'))
+    const { reached, endMs, outcome } = this.judgeEventually(step, index, this.getMoment(unblocked ?? 0, this.now.atMs))
+    this.windowsEndMs = Math.max(this.windowsEndMs, endMs)
+    if (outcome !== 'held') this.brokenAtMs = Math.min(this.brokenAtMs, endMs)
+    this.injectFaults(cancelled)
+    if (reached === undefined) this.advanceTo(endMs)
+    else this.now = reached
+    return reached !== undefined || outcome === 'undecided'
+  }
+
+  private extendFaults(): void {
+    const { generated } = this
+    const afterMs = Math.max(this.now.atMs, this.lastFaultEndMs)
+    if (typeof generated === 'function')
+      this.addFaults(generated(this.now.atMs).filter((fault) => getStartMs(fault) > afterMs))
+  }
+
+  private addFaults(faults: readonly Fault[]): void {
+    const endsMs = faults.map((fault) => getStartMs(fault) + toMilliseconds(fault.duration ?? 0))
+    this.lastFaultEndMs = Math.max(this.lastFaultEndMs, ...endsMs)
+    this.injectFaults(faults)
+  }
+
+  private injectFaults(faults: readonly Fault[]): void {
+    const isLeftOut = (fault: Fault): boolean =>
+      getStartMs(fault) <= this.windowsEndMs || getStartMs(fault) < this.cluster.now
+    if (faults.some(isLeftOut)) this.notes.push('a random fault is left out')
+    this.recorder.injectGenerated(faults.filter((fault) => !isLeftOut(fault)))
+  }
+
+  /** Returns the time at which the run ends. */
+  private close(): number {
+    const { script, stableFor } = this.testCase
+    const { now } = this
+    this.recorder.cancelGenerated()
+    const findEndMs = (step: Step, index: number): number => {
+      const isActive = step.type === 'always' && !this.alwaysEnds.has(index)
+      if (!isActive && step.type !== 'sometimes') return 0
+      const isMet = (state: State): boolean => step.type === 'sometimes' && evaluate(step.condition, state) === true
+      const isCalm = (state: State): boolean => !state.hasScheduledFault && state.timedFaults.length === 0
+      const calm = this.getMoment(this.findState(now.index, Infinity, isCalm) ?? 0, now.atMs)
+      const windowEndMs = this.getWindowEnd(calm.atMs, stableFor)
+      const met = this.findState((this.calls[index] as Moment).index, windowEndMs, isMet)
+      return met === undefined ? windowEndMs : this.getState(met).atMs
+    }
+    return Math.max(now.atMs, this.windowsEndMs, ...script.map(findEndMs))
+  }
+
+  private judgeAlways(step: PropertyStep, index: number, allStates: readonly State[]): void {
+    const from = (this.calls[index] as Moment).index
+    const last = this.alwaysEnds.get(index)?.index ?? Infinity
+    const values = allStates.map((state, i) => (i < from ? undefined : evaluate(step.condition, state)))
+    const firstTrue = values.slice(0, last + 1).indexOf(true)
+    const violation = values.findIndex((value, i) => value === false || (!value && firstTrue >= 0 && i > firstTrue))
+    const state = allStates[violation]
+    if (violation > last) this.notes.push('always is ended before a violation')
+    if (state === undefined || violation > last) {
+      if (firstTrue < 0) this.doubts.push('always is never true')
+      return
+    }
+    const runningIndex = Math.max(
+      index,
+      this.calls.findLastIndex((call) => call.index < violation),
+    )
+    const running = this.testCase.script[runningIndex]
+    let rule: Rule = running ? 'always is violated in the script' : 'always is violated after the script'
+    if (running !== undefined && 'isCaught' in running && running.isCaught) rule = 'a violation is caught'
+    if (values[violation] === undefined) rule = 'always turns undefined'
+    const atMs = Math.max(state.atMs, (this.calls[index] as Moment).atMs)
+    if (values[violation] === false && step.throwsIfFalse) this.fail(atMs, 'a condition throws')
+    else this.fail(atMs, rule, step, index)
+  }
+
+  private judgeSometimes(step: PropertyStep, index: number, states: readonly State[]): void {
+    const decisive = states.find((state) => evaluate(step.condition, state) ?? false)
+    const thrown = states.find((state) => evaluate(step.condition, state) !== undefined)
+    if (step.throwsIfFalse && thrown !== undefined && thrown !== decisive) this.fail(thrown.atMs, 'a condition throws')
+    if (decisive !== undefined && decisive.atMs > this.now.atMs) this.notes.push('sometimes is true after the script')
+    this.sometimes.set(getPropertyName(step, index), decisive !== undefined)
+  }
+
+  /** Tries each period in which the condition is true. `reached` is when the call returns, and `endMs` the decision. */
+  private judgeEventually(step: EventuallyStep, index: number, call: Moment) {
+    const { condition, within = DEFAULT_WITHIN_MS, stableFor = this.testCase.stableFor } = step
+    const holds = (state: State): boolean => this.isMet(step, state)
+    let reached: Moment | undefined
+    let interruption: State | undefined
+    let startMs = call.atMs
+    let startedFaults = Infinity
+    const hasNewFault = (state: State): boolean => state.startedFaults > startedFaults
+    const getDeadlineMs = (): number => startMs + within + this.reading.lateDeadlineMs
+    for (let from: number | undefined = call.index; from !== undefined; ) {
+      if (hasNewFault(this.getState(from))) {
+        this.notes.push('a scheduled fault restarts the window')
+        ;({ atMs: startMs, startedFaults } = this.getState(from))
+      }
+      from = this.findState(from, getDeadlineMs(), (state) => holds(state) || hasNewFault(state))
+      if (from === undefined || hasNewFault(this.getState(from))) continue
+      const start = this.getMoment(from, startMs)
+      if (reached === undefined && step.throwsIfFalse && from > call.index)
+        this.notes.push('eventually retries an exception')
+      reached ??= start
+      if (stableFor === 0) return { reached, endMs: start.atMs, outcome: 'held' } as const
+      startedFaults = this.getState(from).startedFaults
+      const endMs = this.getCompletion(step, start, startMs)
+      from = this.findState(from, endMs, (state) => !holds(state) || hasNewFault(state))
+      if (from === undefined) {
+        if (interruption !== undefined) this.notes.push('eventually restarts its window')
+        const last = this.listStates(start.index, endMs).at(-1) as State
+        const isUndecided = stableFor === undefined && readsObjects(condition) && hasUnmarkedNode(last)
+        if (isUndecided) this.doubts.push('a silent node is never marked')
+        return { reached, endMs, outcome: isUndecided ? 'undecided' : 'held' } as const
+      }
+      interruption = this.getState(from)
+      if (stableFor === undefined && hasUnmarkedNode(this.getState(start.index)))
+        this.notes.push('the window outlasts a lost node')
+    }
+    const endMs = Math.max(getDeadlineMs(), interruption?.atMs ?? 0)
+    const rule = interruption === undefined ? 'eventually is late' : 'eventually is unstable'
+    return { reached, endMs, outcome: this.judgeTimeout(step, index, endMs, rule) }
+  }
+
+  private judgeTimeout(step: EventuallyStep, index: number, atMs: number, rule: Rule): 'failed' | 'undecided' {
+    const last = this.listStates(0, atMs).at(-1) as State
+    if (readsObjects(step.condition) && !this.canWrite(last)) {
+      this.doubts.push('the status is stale')
+      return 'undecided'
+    }
+    this.fail(atMs, evaluate(step.condition, last) === undefined ? 'eventually is undefined' : rule, step, index)
+    return 'failed'
+  }
+
+  private isMet({ condition, stableFor = this.testCase.stableFor }: EventuallyStep, state: State): boolean {
+    if (evaluate(condition, state) !== true) return false
+    return !readsObjects(condition) || (this.canWrite(state) && (stableFor === 0 || state.controlPlane !== 'frozen'))
+  }
+
+  /** A window is not complete before the script's faults have started, and may wait for a write to confirm it. */
+  private getCompletion(step: EventuallyStep, start: Moment, waitStartMs: number): number {
+    const { condition, stableFor = this.testCase.stableFor } = step
+    const needsWrite = readsObjects(condition) && this.reading.window === 'longest'
+    const isConfirmed = (state: State): boolean => state.lastWriteMs > waitStartMs + IN_FLIGHT_MS
+    const isOver = (state: State): boolean =>
+      !this.isMet(step, state) || (!state.hasScheduledFault && (!needsWrite || isConfirmed(state)))
+    const over = this.getState(this.findState(start.index, Infinity, isOver) ?? 0)
+    return Math.max(over.atMs, this.getWindowEnd(start.atMs, stableFor))
+  }
+
+  private judgeGeneratedFaults(): Pick<JudgedRun, 'hasGeneratedFault' | 'hasTestedFault'> {
+    const fired = this.cluster.faults.list().filter(({ owner, injected }) => owner === 'generated' && injected > 0)
+    const periods = this.testCase.script.slice(0, this.calls.length).flatMap(({ type }, index) => {
+      const { atMs } = this.calls[index] as Moment
+      const { firstActionMs = Infinity } = this
+      if (type === 'always') return [{ fromMs: atMs, toMs: this.alwaysEnds.get(index)?.atMs ?? Infinity }]
+      return type === 'eventually' ? [{ fromMs: firstActionMs <= atMs ? firstActionMs : 0, toMs: atMs }] : []
+    })
+    const hasTestedFault = fired.some(
+      ({ startedAtMs = 0, endsAtMs = Infinity }) =>
+        periods.length === 0 || periods.some(({ fromMs, toMs }) => startedAtMs <= toMs && endsAtMs >= fromMs),
+    )
+    return { hasGeneratedFault: fired.length > 0, hasTestedFault }
+  }
+
+  /** The default window grows only for a reason: a lost node, or a container that has restarted with its host. */
+  private getWindowEnd(startMs: number, stableForMs: number | undefined): number {
+    const { window } = this.reading
+    if (stableForMs === 0) return startMs
+    if (stableForMs !== undefined) return startMs + stableForMs + (window === 'longest' ? SAMPLING_MS : 0)
+    const [minMs, maxMs] = [startMs + MIN_DEFAULT_WINDOW_MS, startMs + MAX_DEFAULT_WINDOW_MS]
+    const states = this.listStates(0, minMs)
+    if (window === 'longest')
+      return (states.some((state) => state.silentNodes.length > 0) ? maxMs : minMs) + SAMPLING_MS
+    const marked = this.findState(states.length - 1, maxMs, (state) => !hasUnmarkedNode(state))
+    return marked === undefined ? maxMs : Math.max(minMs, (this.recorder.states[marked] as State).atMs)
+  }
+
+  private canWrite({ controlPlane, atMs, lastWriteMs }: State): boolean {
+    if (controlPlane === 'writing' || this.reading.outages === 'noticed at once') return controlPlane === 'writing'
+    return controlPlane === 'recovering' || (controlPlane === 'frozen' && atMs - lastWriteMs < NOTICE_MS)
+  }
+
+  private matchNames(states: readonly State[]): Map<string, boolean> {
+    const names = new Map<string, boolean>()
+    for (const step of this.testCase.script) {
+      if (!('condition' in step)) continue
+      const { query } = step.condition
+      const key = query.type === 'pods' ? `Namespace/${query.namespace}` : getObjectKey(query)
+      if (key === undefined) continue
+      const hasMatched = states.some(({ objects }) => objects.has(key))
+      if (query.type !== 'exists') names.set(key, hasMatched)
+      else if (!hasMatched) this.notes.push('exists is exempt')
+    }
+    return names
+  }
+
+  private fail(atMs: number, rule: Rule, step?: PropertyStep, index = 0): void {
+    const property = step === undefined ? 'exception' : getPropertyName(step, index)
+    this.failures.push({ atMs, rule, property, object: step && getObjectKey(step.condition.query) })
+  }
+
+  private advanceTo(atMs: number): void {
+    if (atMs >= this.cluster.now) this.recorder.runTo(atMs)
+    this.now = { atMs, index: this.recorder.states.findLastIndex((state) => state.atMs <= atMs) }
+  }
+
+  private getState(index: number): State {
+    return this.recorder.states[index] as State
+  }
+
+  private getMoment(index: number, earliestMs = 0): Moment {
+    return { index, atMs: Math.max(earliestMs, this.getState(index).atMs) }
+  }
+
+  private listStates(from: number, untilMs: number): readonly State[] {
+    if ((this.recorder.states.at(-1) as State).atMs < untilMs) this.recorder.runTo(untilMs)
+    return this.recorder.states.filter(({ atMs }, index) => index >= from && atMs <= untilMs)
+  }
+
+  /** Returns the index of the first matching state. The recording grows only as far as it is read. */
+  private findState(from: number, untilMs: number, matches: (state: State) => boolean): number | undefined {
+    const { states } = this.recorder
+    for (let index = from; ; index++) {
+      if (index === states.length && this.cluster.now < untilMs) this.recorder.runTo(untilMs, matches)
+      const state = states[index]
+      if (state === undefined || state.atMs > untilMs) return undefined
+      if (matches(state)) return index
+    }
+  }
+}
