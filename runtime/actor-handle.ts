@@ -41,13 +41,17 @@ export function withCheckedStateNames<T>(read: () => T): T {
   }
 }
 
-/** A handle to the actor at an address. It stays valid when the actor restarts, and belongs to one fork. */
+/**
+ * A handle to the actor at an address. It stays valid when the actor restarts. It belongs to the cluster that returned
+ * it, but follows a later fork while that is under test.
+ */
 export class ActorHandle<M extends AnyActorLogic = AnyStateMachine> {
   /** The XState machine that the actor runs. For other logic, a chart of its status. */
   readonly machine: M extends AnyStateMachine ? M : AnyStateMachine
-  readonly #system: ActorSystem
-  readonly #locate: () => Address
-  #lastSeen: ActorSnapshot | undefined
+  readonly #getSystem: () => ActorSystem
+  readonly #locate: (system: ActorSystem) => Address
+  readonly #lastSeen = new WeakMap<ActorSystem, ActorSnapshot | undefined>()
+  readonly #firstSeen: ActorSnapshot | undefined
   /** Observers run before the system stores the new snapshot. */
   #notifying: ActorSnapshot | undefined
 
@@ -55,16 +59,20 @@ export class ActorHandle<M extends AnyActorLogic = AnyStateMachine> {
    * @param locate Returns the current address, which changes for a handle that follows a leader.
    * @internal
    */
-  constructor(system: ActorSystem, machine: M, locate: () => Address) {
+  constructor(system: ActorSystem, machine: M, locate: (system: ActorSystem) => Address) {
     this.machine = getStatechart(machine) as this['machine']
-    this.#system = system
+    this.#getSystem = system.lineage.createResolver()
     this.#locate = locate
-    this.#lastSeen = system.snapshot(locate())
+    this.#firstSeen = system.snapshot(locate(system))
+  }
+
+  get #system(): ActorSystem {
+    return this.#getSystem()
   }
 
   /** The actor's address: `role/host` or `role/host/path`. */
   get id(): Address {
-    return this.#locate()
+    return this.#locate(this.#system)
   }
   /** Lets a handle be the target of `sendTo`. @internal */
   get actorAddress(): Address {
@@ -177,10 +185,11 @@ export class ActorHandle<M extends AnyActorLogic = AnyStateMachine> {
   }
 
   #observe(listener: (after: ActorSnapshot) => void): Subscription {
+    const system = this.#system
     const role = this.id.slice(0, this.id.indexOf('/') + 1)
     return {
-      unsubscribe: this.#system.observe(({ to }, { after }) => {
-        if (after === undefined || !to.startsWith(role) || to !== this.id) return
+      unsubscribe: system.observe(({ to }, { after }) => {
+        if (after === undefined || !to.startsWith(role) || to !== this.#locate(system)) return
         this.#notifying = after
         try {
           withSynchronousErrors(() => listener(after))
@@ -192,7 +201,9 @@ export class ActorHandle<M extends AnyActorLogic = AnyStateMachine> {
   }
 
   #toMachineSnapshot(snapshot: ActorSnapshot | undefined): HandleSnapshot<M> {
-    this.#lastSeen = snapshot ?? this.#system.finalSnapshot(this.id) ?? this.#lastSeen
+    const system = this.#system
+    const lastSeen = snapshot ?? system.finalSnapshot(this.id) ?? this.#lastSeen.get(system) ?? this.#firstSeen
+    this.#lastSeen.set(system, lastSeen)
     if (isXStateSnapshot(snapshot)) {
       const { context, children } = snapshot.xstate
       const bound = mapActorReferences(
@@ -205,7 +216,7 @@ export class ActorHandle<M extends AnyActorLogic = AnyStateMachine> {
       )
       return { ...snapshot.xstate, ...bound } as HandleSnapshot<M>
     }
-    const resolved = this.machine.resolveState({ value: snapshot?.value ?? {}, context: this.#lastSeen?.context ?? {} })
+    const resolved = this.machine.resolveState({ value: snapshot?.value ?? {}, context: lastSeen?.context ?? {} })
     if (snapshot !== undefined) return resolved as HandleSnapshot<M>
     return { ...resolved, status: 'stopped', value: {}, tags: new Set(), can: () => false } as HandleSnapshot<M>
   }

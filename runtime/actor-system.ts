@@ -24,6 +24,7 @@ import {
 import type { StepCache } from './actor-system/step-cache.ts'
 import { ActorStepper, EVENT_QUEUE_ITEM_DEFAULTS, type MachineCrashedError } from './actor-system/stepper.ts'
 import { type Address, deriveRandom, getAddressHost } from './contract.ts'
+import { Lineage } from './lineage.ts'
 import type { ActorSnapshot, MachineLogic } from './logic.ts'
 import { DEFAULT_LATENCIES } from './network.ts'
 import { DEFAULT_SEED } from './random.ts'
@@ -84,6 +85,8 @@ export class ActorSystem {
   faultScheduler: FaultScheduler<ActorSystem> | undefined
   private isInFaultScheduler = false
   private timeReads = 0
+  /** @internal */
+  readonly lineage: Lineage<ActorSystem>
 
   /**
    * @param logics The machines that can be spawned, by ID.
@@ -102,6 +105,7 @@ export class ActorSystem {
     this.operations = source === undefined ? [] : source.operations?.slice()
     if (source !== undefined) this.chooser = source.chooser
     this.faultScheduler = source?.faultScheduler
+    this.lineage = new Lineage<ActorSystem>(this, source?.lineage)
   }
 
   /** Returns an independent copy of the system. Observers are not copied. */

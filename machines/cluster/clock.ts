@@ -81,6 +81,11 @@ export class ClusterClock {
     return this.system.internals.now
   }
 
+  /** The number of operations so far, for the engine's own use inside a condition. */
+  get operationCount(): number {
+    return this.system.recordedOperations.length
+  }
+
   /** Makes a fork observe at the same moments as its original, so that its waits end at the same times. */
   continueFrom(original: ClusterClock): void {
     this.scheduledObservations = original.scheduledObservations

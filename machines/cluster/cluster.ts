@@ -25,6 +25,7 @@ import { trace$ } from '#runtime/inspect/trace'
 import { SynchronousObservable, withSynchronousErrors } from '#runtime/observable'
 import { type Duration, formatMilliseconds, formatSeconds, toMilliseconds } from '#runtime/options/duration'
 import { UsageError } from '#runtime/options/usage-error'
+import { reportRead } from '#runtime/reads'
 import { createRecording, type Recording } from '#runtime/record'
 import { rewindToTime } from '#runtime/rewind'
 import type { TraceRecord } from '#runtime/trace'
@@ -118,6 +119,8 @@ export interface QueryListener extends FaultNameListener {
   onQuery(resource: ResourceInfo, namespace?: string, name?: string, outcome?: 'found' | 'missing' | 'exempt'): void
   onActorQuery(address: Address, isRunning: boolean): void
   onFork(fork: Cluster): void
+  /** Returns the function that `runUntil` evaluates in place of `evaluate`. */
+  onWait(cluster: Cluster, name: string, evaluate: () => boolean | undefined): () => boolean | undefined
 }
 
 /**
@@ -125,8 +128,6 @@ export interface QueryListener extends FaultNameListener {
  * during calls such as `apply`, `run` and `runUntil`.
  */
 export class Cluster {
-  /** The actor system that runs all components of this cluster. */
-  readonly system: ActorSystem
   /** The cluster's options, with defaults filled in. */
   readonly options: ClusterOptions
   /** Runs kubectl commands as the cluster administrator. */
@@ -139,13 +140,14 @@ export class Cluster {
   readonly clock: ClusterClock
   /** @internal */
   queryListener: QueryListener | undefined
+  private readonly actorSystem: ActorSystem
   private recordingStart = 0
   /** A fork from the start of the recording, from which `rewind` replays. */
   private origin: ActorSystem | undefined
 
   /** @internal */
   constructor(system: ActorSystem, options: ClusterOptions, commands = 0) {
-    this.system = system
+    this.actorSystem = system
     this.options = options
     this.reader = new ObjectReader(system, options)
     this.clock = new ClusterClock(system, {
@@ -158,6 +160,11 @@ export class Cluster {
     })
     this.kubectl = new Kubectl(this, commands)
     this.faults = new FaultInjector(system, options, () => this.queryListener)
+  }
+
+  /** The actor system that runs all components of this cluster. */
+  get system(): ActorSystem {
+    return reportRead(this.actorSystem)
   }
 
   /**
@@ -354,10 +361,12 @@ export class Cluster {
     const { within, withinMs, stableForMs } = resolveWait('runUntil', options)
     if (stableForMs) throw new UsageError('runUntil has no stability window; use eventually or waitForReady')
     this.clock.checkedWaits++
-    const isMet = (): boolean => evaluateClusterPredicate<Cluster>(condition, this, 'runUntil') === true
-    const met = this.clock.advance(isMet, { withinMs })
+    const name = String(condition).slice(0, 200)
+    const evaluate = (): boolean | undefined => evaluateClusterPredicate<Cluster>(condition, this, 'runUntil')
+    const tracked = this.queryListener?.onWait(this, name, evaluate) ?? evaluate
+    const met = this.clock.advance(() => tracked() === true, { withinMs })
     this.rejectUnmodelled()
-    if (!met) throw new WaitTimeoutError(`not within ${within}: ${String(condition).slice(0, 200)}`, this)
+    if (!met) throw new WaitTimeoutError(`not within ${within}: ${name}`, this)
   }
 
   /**
@@ -458,7 +467,7 @@ export class Cluster {
   replicaSet(name: string, namespace = 'default'): ReplicatedView<ReplicaSet, AnyStateMachine> {
     return createReplicatedView(this, 'replicaset', name, namespace)
   }
-  /** Returns a Job with its pod counts and outcome. */
+  /** Returns a Job with its pod counts and outcome, which remain if its time to live or a history limit removes it. */
   job(name: string, namespace = 'default'): JobView {
     return createJobView(this, name, namespace)
   }
@@ -606,14 +615,15 @@ export class Cluster {
    * @throws {UsageError} When the system is not in the option `externalSystems`.
    */
   external<State>(external: ExternalSystem<State, unknown>): { readonly state: State } {
-    const { system, options } = this
+    const { options } = this
+    const getSystem = this.system.lineage.createResolver()
     requireExternalSystem(
       options.externalSystems.map(({ name }) => name),
       external,
     )
     return {
       get state() {
-        return readExternalState(system, options, external.name) as State
+        return readExternalState(getSystem(), options, external.name) as State
       },
     }
   }

@@ -42,14 +42,14 @@ export interface TrafficOptions extends RequestOptions {
 const REQUEST_OPTIONS = ['from', 'namespace', 'host', 'timeout']
 const TRAFFIC_OPTIONS = [...REQUEST_OPTIONS, 'perSecond', 'requests', 'keepAlive']
 
-/** The live counters of the requests started by `cluster.traffic`. */
+/** The live counters of the requests started by `cluster.traffic`. They follow a later fork while that is under test. */
 export class Traffic {
   /** The address of the actor that sends the requests. */
   readonly address: ActorAddress<TrafficProtocol>
-  readonly #cluster: Pick<TrafficCluster, 'system'>
+  readonly #getSystem: () => ActorSystem
 
   constructor(cluster: Pick<TrafficCluster, 'system'>, address: ActorAddress<TrafficProtocol>) {
-    this.#cluster = cluster
+    this.#getSystem = cluster.system.lineage.createResolver()
     this.address = address
   }
 
@@ -78,7 +78,7 @@ export class Traffic {
   }
   /** Stops sending. Requests in flight are still counted as time advances. */
   stop(): void {
-    this.#cluster.system.send(this.address, { type: 'traffic.stop' })
+    this.#getSystem().send(this.address, { type: 'traffic.stop' })
   }
   /** Returns the counters of this traffic in a fork, where it continues independently. */
   in(fork: Pick<TrafficCluster, 'system'>): Traffic {
@@ -90,7 +90,7 @@ export class Traffic {
   }
 
   private get context(): TrafficContext {
-    const context = readContext(this.#cluster.system, this.address)
+    const context = readContext(this.#getSystem(), this.address)
     if (context === undefined)
       throw new UsageError(
         `${this.address} does not exist in this cluster; start the traffic before the fork or the time that you rewind to`,
@@ -104,13 +104,6 @@ function rejectUnknownOptions(options: object, names: readonly string[]): void {
   if (unknown !== undefined)
     throw new UsageError(`unknown request option "${unknown}"; choose from ${names.join(', ')}`)
 }
-
-/** Lists the traffic whose sender has ended and has not been replaced, even if the traffic was stopped since. */
-export const listTrafficWithoutSender = (system: ActorSystem): readonly TrafficContext[] =>
-  system.addresses
-    .filter((address) => address.startsWith('traffic/'))
-    .flatMap((address) => readContext<'traffic'>(system, address) ?? [])
-    .filter(({ senderLostAtMs }) => senderLostAtMs !== undefined)
 
 /** @param endsWithPod Whether traffic from a workload ends with its first pod, instead of moving to the next. */
 export function startTraffic(

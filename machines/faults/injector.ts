@@ -8,6 +8,7 @@ import type { ActorSystem } from '#runtime/actor-system'
 import { type Address, getAddressHost } from '#runtime/contract'
 import { type Duration, formatMilliseconds, toMilliseconds } from '#runtime/options/duration'
 import { UsageError } from '#runtime/options/usage-error'
+import { reportRead } from '#runtime/reads'
 import { assignClients, avoidFrozenApiServers, listReplicas, planRestartAgainst } from './kinds/caches.ts'
 import { planPowerLoss, toOffsetMs } from './kinds/hosts.ts'
 import { checkFault, type Fault, type FaultKind, getTrigger, parseFault } from './kinds.ts'
@@ -85,7 +86,7 @@ export class FaultInjector {
 
   /** Returns all faults since power-on in the order of injection, including pending and ended ones. */
   list(): readonly FaultHandle[] {
-    return listScheduledFaults(this.system).map((entry) => this.createHandle(entry))
+    return listScheduledFaults(reportRead(this.system)).map((entry) => this.createHandle(entry))
   }
 
   /** Kills a process immediately, unless it is down already. The host's init system restarts it. */
@@ -296,8 +297,8 @@ export class FaultInjector {
     this.endScripted(({ kind }) => kind === 'fail-cloud-api')
   }
 
-  private send(event: FaultCommand): void {
-    this.system.operate({ op: 'fault', event })
+  private send(event: FaultCommand, system = this.system): void {
+    system.operate({ op: 'fault', event })
   }
 
   /** Returns whether the cluster has everything that the fault names. Outside a test, it throws instead of returning false. */
@@ -354,8 +355,9 @@ export class FaultInjector {
   /** After a snapshot is restored, the fault may be gone and its ID may belong to another. It then counts as ended. */
   private createHandle(initial: ScheduledFault): FaultHandle {
     const { id, fault, owner, startsAtMs } = initial
+    const getSystem = this.system.lineage.createResolver()
     const find = (): ScheduledFault | undefined => {
-      const entry = listScheduledFaults(this.system)[id - 1]
+      const entry = listScheduledFaults(getSystem())[id - 1]
       return entry?.fault === fault ? entry : undefined
     }
     return {
@@ -376,7 +378,7 @@ export class FaultInjector {
         return find()?.endsAtMs
       },
       end: () => {
-        if (find() !== undefined) this.send({ type: 'end', id })
+        if (find() !== undefined) this.send({ type: 'end', id }, getSystem())
       },
     }
   }

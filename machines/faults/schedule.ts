@@ -27,7 +27,7 @@ export interface FaultState {
   readonly endsAtMs: number | undefined
 }
 
-/** An injected fault. Its fields follow the cluster that returned it; a fork lists its own handles. */
+/** An injected fault. It follows the cluster that returned it, or a later fork while that is under test. */
 export interface FaultHandle extends FaultState {
   /** Reverts the fault, or cancels it if it is pending. Whatever it delays is released. */
   end(): void

@@ -22,7 +22,8 @@ export function recordRemoval(object: ApiObject): RecordDiagnosticNoteEffect | u
   const expiresAtMs = parseTime(end.lastTransitionTime ?? '') + (spec.ttlSecondsAfterFinished ?? Infinity) * 1_000
   const automatic =
     owner === undefined ? parseTime(metadata.deletionTimestamp ?? '') >= expiresAtMs : owner.kind === 'CronJob'
-  return automatic ? toNote(end.type === 'Failed' ? 'failed' : 'succeeded', object, { conditions: [end] }) : undefined
+  const outcome = { conditions: [end], succeeded: status?.succeeded ?? 0, failed: status?.failed ?? 0 }
+  return automatic ? toNote(end.type === 'Failed' ? 'failed' : 'succeeded', object, outcome) : undefined
 }
 
 function recordPodRemoval(pod: Pod): RecordDiagnosticNoteEffect | undefined {

@@ -58,13 +58,14 @@ export function followObjectActor<M extends AnyStateMachine>(
   machineId: string,
   key: string,
 ): ActorHandle<M> {
-  const { actors, logics } = system.internals
   const controllers = system.hosts
     .filter((host) => /^cp-\d+$/.test(host))
     .map((host) => `${machineId}-controller/${host}`)
-  const getStart = (address: string) => actors.get(address)?.incarnation.startSeq ?? 0
-  const locate = () => `${controllers.reduce((a, b) => (getStart(b) > getStart(a) ? b : a))}/${key}`
-  return new ActorHandle(system, logics.get(machineId)?.machine as M, locate)
+  const locate = ({ internals: { actors } }: ActorSystem): string => {
+    const getStart = (address: string) => actors.get(address)?.incarnation.startSeq ?? 0
+    return `${controllers.reduce((a, b) => (getStart(b) > getStart(a) ? b : a))}/${key}`
+  }
+  return new ActorHandle(system, system.internals.logics.get(machineId)?.machine as M, locate)
 }
 
 function requireHost({ hosts }: ActorSystem, host: string): void {

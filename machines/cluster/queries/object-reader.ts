@@ -9,6 +9,7 @@ import type { ApiObject } from '#protocol/objects'
 import type { ActorSystem } from '#runtime/actor-system'
 import type { Address } from '#runtime/contract'
 import { UsageError } from '#runtime/options/usage-error'
+import { reportRead } from '#runtime/reads'
 import type { ClusterOptions } from '../options/options.ts'
 import { listApiServers, listEtcdMembers, usesExternalEtcd } from '../topology/topology.ts'
 import {
@@ -50,13 +51,14 @@ export class ObjectReader {
 
   get profile(): ApiProfile {
     return getServedResources(
-      findServedApi(this.system, this.apiservers) ?? toServedApi(resolveFeatures(this.options), this.options.resources),
+      findServedApi(reportRead(this.system), this.apiservers) ??
+        toServedApi(resolveFeatures(this.options), this.options.resources),
     ).profile
   }
 
   /** Undefined before etcd first starts, and with an external etcd. */
   get store(): MvccStore | undefined {
-    return findCommittedEtcdStore(this.system, this.etcdMembers)
+    return findCommittedEtcdStore(reportRead(this.system), this.etcdMembers)
   }
 
   get revision(): number {
@@ -144,7 +146,7 @@ export class ObjectReader {
 
   /** The most up-to-date API server watch cache, which is the only way to read the contents of an external etcd. */
   private get cache(): WatchCache | undefined {
-    return usesExternalEtcd(this.options) ? findLatestWatchCache(this.system, this.apiservers) : undefined
+    return usesExternalEtcd(this.options) ? findLatestWatchCache(reportRead(this.system), this.apiservers) : undefined
   }
 
   private requireCache(): WatchCache {

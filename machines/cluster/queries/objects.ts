@@ -3,7 +3,7 @@
 import type { ResourceInfo } from '#api/schema/schema'
 import type { EtcdMemberContext, EtcdMemberProtocol } from '#control-plane/etcd/context'
 import type { MvccStore } from '#control-plane/etcd/mvcc/store'
-import { getKeyAtRevision } from '#control-plane/etcd/mvcc/versions'
+import { forEachKeyVersion, getKeyAtRevision, isLiveKeyVersion } from '#control-plane/etcd/mvcc/versions'
 import { getLogTerm } from '#control-plane/etcd/raft/log'
 import type { ServedApi } from '#control-plane/kube-apiserver/served-resources'
 import type { KubeApiserverProtocol } from '#control-plane/kube-apiserver/setup'
@@ -110,6 +110,21 @@ export function getStoredObject(
   const history = store?.keys.get(toEtcdKey(resourceInfo, path))
   const version = history && getKeyAtRevision(history, revision)
   return version && withResourceVersion(version.value as ApiObject, version.modRevision)
+}
+
+/** Returns the last state of the object that was removed last from a key, unless that has been compacted. */
+export function findRemovedObject(
+  store: MvccStore | undefined,
+  resourceInfo: ResourceInfo,
+  path: string,
+): ApiObject | undefined {
+  const history = store?.keys.get(toEtcdKey(resourceInfo, path))
+  if (history === undefined) return undefined
+  let removalRevision: number | undefined
+  forEachKeyVersion(history, (version) => {
+    if (!isLiveKeyVersion(version)) removalRevision ??= version.modRevision
+  })
+  return removalRevision === undefined ? undefined : getStoredObject(store, resourceInfo, path, removalRevision - 1)
 }
 
 /** Lists a resource's objects in an etcd store, optionally in one namespace, sorted by `namespace/name`. */

@@ -1,8 +1,10 @@
 /** What the stored workloads do not show: those that were removed, and those that never ran. */
 import { formatObjectId } from '#api/assumptions/assumption'
-import { REMOVAL_TOPICS } from '#api/meta/removed-workloads'
-import type { ApiObject, Pod } from '#protocol/objects'
+import { REMOVAL_TOPICS, recordRemoval } from '#api/meta/removed-workloads'
+import { type ApiObject, type Job, objectKey, type Pod } from '#protocol/objects'
 import type { ActorSystem } from '#runtime/actor-system'
+import type { ObjectReader } from './object-reader.ts'
+import { findRemovedObject } from './objects.ts'
 import { compareByCreationTime, hasTrueCondition } from './views.ts'
 import { getController, type Workload } from './workloads.ts'
 
@@ -12,12 +14,28 @@ export interface WorkloadSource {
 }
 
 const getId = ({ kind = '', metadata }: ApiObject): string => formatObjectId(kind, metadata)
-const readNotes = ({ system }: WorkloadSource, topic: string) =>
+const readNotes = ({ system }: Pick<WorkloadSource, 'system'>, topic: string) =>
   (system.notes.get(topic)?.values() ?? []) as readonly ApiObject[]
+
+const listRemovals = (cluster: Pick<WorkloadSource, 'system'>): ApiObject[] =>
+  [REMOVAL_TOPICS.failed, REMOVAL_TOPICS.succeeded].flatMap((topic) => readNotes(cluster, topic))
+
+/** Returns the outcome of a Job that its time to live or a history limit has removed. `key` is `namespace/name`. */
+export function findExpiredJob(
+  cluster: Pick<WorkloadSource, 'system'> & { readonly reader: ObjectReader },
+  key: string,
+): Job | undefined {
+  const { reader } = cluster
+  // An API server writes the note only after etcd has removed the Job, and etcd forgets the Job at a compaction.
+  const removed = findRemovedObject(reader.store, reader.resolve('jobs.batch'), key)
+  if (removed !== undefined) return recordRemoval(removed)?.value as Job | undefined
+  const noted = listRemovals(cluster).filter((object) => object.kind === 'Job' && objectKey(object) === key)
+  return noted.sort(compareByCreationTime).at(-1) as Job | undefined
+}
 
 /** The latest removed workload of each name or existing CronJob, unless one in `stored` has taken its name. */
 export function listRemovedWorkloads(cluster: WorkloadSource, stored: readonly ApiObject[]): readonly ApiObject[] {
-  const removed = [REMOVAL_TOPICS.failed, REMOVAL_TOPICS.succeeded].flatMap((topic) => readNotes(cluster, topic))
+  const removed = listRemovals(cluster)
   if (removed.length === 0) return []
   const storedIds = new Set(stored.map(getId))
   const cronJobs = new Set(cluster.get('cronjobs.batch').map(({ metadata }) => metadata.uid))

@@ -18,12 +18,18 @@ import type {
 } from '#protocol/objects'
 import { ActorHandle } from '#runtime/actor-handle'
 import type { ActorSystem } from '#runtime/actor-system'
+import { reportFieldReads } from '#runtime/reads'
+import type { ClusterOptions } from '../options/options.ts'
 import { followObjectActor } from './actors.ts'
+import { ObjectReader } from './object-reader.ts'
 import { hasTrueCondition, isReady, toDeploymentView } from './views.ts'
+import { findExpiredJob } from './workload-coverage.ts'
 import { countReplicas, getContainerStatuses } from './workloads.ts'
 
 interface ViewSource {
   readonly system: ActorSystem
+  readonly options: ClusterOptions
+  readonly reader: ObjectReader
   get(resource: string, namespace?: string): readonly ApiObject[]
   object(resource: string, name: string, namespace?: string): ApiObject | undefined
 }
@@ -54,6 +60,7 @@ export interface ReplicatedView<T, M extends AnyStateMachine> extends WorkloadVi
   /** The image of the first container in the pod template. */
   readonly image: string | undefined
 }
+/** A Job that its time to live or a history limit has removed keeps its counts and flags, but has no `object`. */
 export interface JobView extends WorkloadView<Job, typeof jobMachine> {
   /** Numbers of pods. */
   readonly active: number
@@ -81,6 +88,15 @@ export interface NodeView extends ObjectView<Node, typeof kubeletMachine> {
 
 /** Keeps the whole machine out of assertion diffs and JSON. */
 const hideActor = <T extends object>(view: T): T => Object.defineProperty(view, 'actor', { enumerable: false })
+
+/** Lets a test know which fields its conditions read. */
+const trackView = <T extends { readonly object: unknown }>(
+  view: T,
+  resource: string,
+  name: string,
+  namespace?: string,
+  isKnown = view.object !== undefined,
+): T => reportFieldReads(view, { resource, namespace, name, isKnown })
 
 const INTERMEDIATE_OWNERS: Readonly<Record<string, string>> = { deployment: 'replicasets', cronjob: 'jobs' }
 
@@ -127,56 +143,67 @@ export function createReplicatedView<
     rolledOut: available && rolledOut,
     image: object?.spec.template?.spec?.containers[0]?.image,
   }
-  return Object.assign(view, summary, kind === 'deployment' ? toDeploymentView(object as Deployment) : {})
+  const ofDeployment = kind === 'deployment' ? toDeploymentView(object as Deployment) : {}
+  return trackView(Object.assign(view, summary, ofDeployment), kind, name, namespace)
 }
 
 export function createJobView(source: ViewSource, name: string, namespace: string): JobView {
   const view = createWorkloadView<Job, typeof jobMachine>(source, 'job', name, namespace)
-  const { active = 0, succeeded = 0, failed = 0 } = view.object?.status ?? {}
-  const complete = hasTrueCondition(view.object, 'Complete')
-  return Object.assign(view, {
-    active,
-    succeeded,
-    failed,
-    complete,
-    finished: complete || hasTrueCondition(view.object, 'Failed'),
-  })
+  const job = view.object ?? findExpiredJob(source, `${namespace}/${name}`)
+  const { active = 0, succeeded = 0, failed = 0 } = job?.status ?? {}
+  const complete = hasTrueCondition(job, 'Complete')
+  const summary = { active, succeeded, failed, complete, finished: complete || hasTrueCondition(job, 'Failed') }
+  return trackView(Object.assign(view, summary), 'job', name, namespace, job !== undefined)
 }
 
 export function createCronJobView(source: ViewSource, name: string, namespace: string): CronJobView {
   const view = createWorkloadView<CronJob, typeof cronJobMachine>(source, 'cronjob', name, namespace)
-  return Object.assign(view, { active: view.object?.status?.active?.length ?? 0 })
+  const active = view.object?.status?.active?.length ?? 0
+  return trackView(Object.assign(view, { active }), 'cronjob', name, namespace)
 }
 
-const createHandle = <M extends AnyStateMachine>({ system }: ViewSource, machineId: string, getPath: () => string) =>
-  new ActorHandle(system, system.internals.logics.get(machineId)?.machine as M, () => `${machineId}/${getPath()}`)
+const createHandle = <M extends AnyStateMachine>(
+  { system }: ViewSource,
+  machineId: string,
+  getPath: (system: ActorSystem) => string,
+) =>
+  new ActorHandle(
+    system,
+    system.internals.logics.get(machineId)?.machine as M,
+    (followed) => `${machineId}/${getPath(followed)}`,
+  )
 
 export function createPodView(source: ViewSource, name: string, namespace: string): PodView {
   const getPod = () => source.object('pods', name, namespace) as Pod | undefined
+  const findPodIn = (fork: ActorSystem) =>
+    new ObjectReader(fork, source.options).find('pods', name, namespace) as Pod | undefined
   const object = getPod()
   let node = object?.spec.nodeName
-  return hideActor({
+  const view = hideActor({
     object,
     node,
     ready: isReady(object),
     phase: object?.status?.phase,
     restarts: (object ? getContainerStatuses(object) : []).reduce((sum, { restartCount }) => sum + restartCount, 0),
     get actor() {
-      return createHandle<typeof podWorkerMachine>(source, 'pod-worker', () => {
-        node = getPod()?.spec.nodeName ?? node
+      return createHandle<typeof podWorkerMachine>(source, 'pod-worker', (system) => {
+        const pod = system === source.system ? getPod() : findPodIn(system)
+        node = pod?.spec.nodeName ?? node
         return `${node ?? 'unscheduled'}/${namespace}/${name}`
       })
     },
   })
+  return trackView(view, 'pods', name, namespace)
 }
 
 export function createNodeView(source: ViewSource, name: string): NodeView {
   const object = source.object('nodes', name) as Node | undefined
-  return hideActor({
+  const view = hideActor({
     object,
     ready: isReady(object),
     get actor() {
       return createHandle<typeof kubeletMachine>(source, 'kubelet', () => name)
     },
   })
+  return trackView(view, 'nodes', name)
 }

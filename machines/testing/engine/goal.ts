@@ -178,6 +178,8 @@ export class Goal {
   /** The `cause` of the error is the exception of the last attempt, if it threw. */
   private createTimeoutError(): RunEndedError {
     const { condition, lastAttempt } = this
+    const doubt = condition.findStaleReads() ?? (condition.isVacuous ? condition.findVacuousTruth() : undefined)
+    if (doubt !== undefined) return new RunEndedError('inconclusive', doubt)
     const { wait, explain } = this.definition
     const { details = diagnoseWorkloads(this.run.cluster), ...explained } = explain?.() ?? {}
     const error = new RunEndedError('failed', {

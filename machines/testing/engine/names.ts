@@ -1,18 +1,19 @@
 /** Finds the names that a test uses and that match nothing. A misspelled name satisfies many conditions. */
-import { formatObjectId } from '#api/assumptions/assumption'
 import { parseImageName } from '#api/meta/image-name'
 import type { ResourceInfo } from '#api/schema/schema'
 import { findNearestName } from '#base/collections/nearest'
 import type { Cluster, QueryListener } from '#cluster/cluster'
+import { findRemovedObject } from '#cluster/queries/objects'
 import type { MvccStore } from '#control-plane/etcd/mvcc/store'
 import { forEachKeyVersion, isLiveKeyVersion } from '#control-plane/etcd/mvcc/versions'
 import { toEtcdKey } from '#control-plane/kube-apiserver/storage/etcd-keys'
 import { describeFault, type Fault, getFaultDefinition, getTrigger } from '#faults/kinds'
 import { matchesImageBehaviour } from '#node/workload/behaviour'
 import { getPrefixRangeEnd } from '#protocol/etcd'
-import type { ApiObject, Pod } from '#protocol/objects'
+import { type ApiObject, type Pod, toNamespacedKey } from '#protocol/objects'
 import type { Address } from '#runtime/contract'
 import { USED_STUB_TOPIC } from '#runtime/xstate/stub'
+import { formatId, type NamedObject, Reads } from './reads.ts'
 import type { DiagnosticInput } from './verdict.ts'
 
 /** A name, and the reason if it matched nothing. */
@@ -20,13 +21,6 @@ export interface NameUse {
   readonly id: string
   readonly problem: DiagnosticInput | undefined
   readonly outcome: 'inconclusive' | 'warning'
-}
-
-interface NamedObject {
-  readonly resource: ResourceInfo
-  /** Undefined for any namespace, and for a cluster-scoped object. */
-  readonly namespace: string | undefined
-  readonly name: string
 }
 
 /** The names that a finished run has used, and those of what existed in it. It does not refer to a cluster. */
@@ -38,22 +32,13 @@ export interface RunNames {
   readonly finishedActors: readonly Address[]
 }
 
-/** What a condition has read. */
-export interface Reads {
-  readsObjects: boolean
-  /** Whether it read a kind whose status the controller manager maintains. */
-  readsControlledStatus: boolean
-  /** The object that it named last, which is the deciding one of a conjunction. */
-  object: string | null
-}
-
-const CONTROLLED_GROUPS = ['apps', 'batch', 'autoscaling', 'policy', 'discovery.k8s.io']
-const CONTROLLED_CORE_KINDS = /^(ReplicationController|Endpoints|ResourceQuota|PersistentVolume(Claim)?)$/
 const WEBHOOK_CONFIGURATIONS = ['mutatingwebhookconfigurations', 'validatingwebhookconfigurations']
 
 export class NameTracker implements QueryListener {
   /** The tested cluster and its forks. */
   readonly clusters: Cluster[] = []
+  /** What the condition of each `runUntil` has read. */
+  readonly waits: Reads[] = []
   /** Receives the queries of the condition that is being evaluated. */
   reads: Reads | undefined
   /** The objects that no query has found yet, and `undefined` for the others. */
@@ -92,14 +77,27 @@ export class NameTracker implements QueryListener {
     })
   }
 
+  /** Evaluates a condition on `cluster`, and adds what it reads to `reads`. */
+  track(reads: Reads, cluster: Cluster, evaluate: () => boolean | undefined): boolean | undefined {
+    const { reads: outer } = this
+    this.reads = reads
+    try {
+      return reads.record(cluster, evaluate, (object) => this.wasRemoved(cluster, object))
+    } finally {
+      this.reads = outer
+    }
+  }
+
+  onWait(cluster: Cluster, name: string, evaluate: () => boolean | undefined): () => boolean | undefined {
+    const reads = new Reads('wait', name)
+    this.waits.push(reads)
+    return () => this.track(reads, cluster, evaluate)
+  }
+
   onQuery(resource: ResourceInfo, namespace?: string, name?: string, outcome?: 'found' | 'missing' | 'exempt'): void {
     const scope = resource.namespaced ? namespace : undefined
-    const { reads } = this
-    if (reads !== undefined) {
-      reads.readsObjects = true
-      reads.readsControlledStatus ||= hasControlledStatus(resource)
-      if (name !== undefined) reads.object = formatId({ resource, namespace: scope, name })
-    }
+    const id = name === undefined ? undefined : formatId({ resource, namespace: scope, name })
+    this.reads?.onQuery(resource, id, outcome === 'exempt')
     if (this.outer !== undefined) return this.outer.onQuery(resource, namespace, name, outcome)
     if (name === undefined) {
       if (scope !== undefined)
@@ -144,6 +142,11 @@ export class NameTracker implements QueryListener {
         ? []
         : [...this.checkFaults(), ...this.checkWebhooks(), ...this.checkStubs(), ...this.checkImageProfiles()]),
     ]
+  }
+
+  private wasRemoved({ reader }: Cluster, { resource, namespace, name }: NamedObject): boolean {
+    const path = toNamespacedKey(namespace, name)
+    return [reader.store, ...this.earlierStores].some((store) => findRemovedObject(store, resource, path) !== undefined)
   }
 
   private useObject(named: NamedObject): void {
@@ -300,12 +303,6 @@ function matchObject(id: string, existingIds: readonly string[]): NameUse {
 }
 
 const formatActorId = (address: Address): string => `actor ${address}`
-
-const hasControlledStatus = ({ group, kind }: ResourceInfo): boolean =>
-  group === '' ? CONTROLLED_CORE_KINDS.test(kind) : CONTROLLED_GROUPS.includes(group)
-
-const formatId = ({ resource, namespace, name }: NamedObject): string =>
-  formatObjectId(resource.kind, namespace === undefined ? { name } : { name, namespace })
 
 const toUse = (id: string, message?: string, object: string | null = null): NameUse => ({
   id,

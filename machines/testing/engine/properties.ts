@@ -6,43 +6,32 @@ import { MAX_WINDOW_MS, MIN_WINDOW_MS, type StatusFreshness } from '#cluster/wai
 import { formatMilliseconds } from '#runtime/options/duration'
 import { UsageError } from '#runtime/options/usage-error'
 import { RunEndedError } from './errors.ts'
-import type { NameTracker, Reads } from './names.ts'
-import type { DiagnosticInput } from './verdict.ts'
+import type { NameTracker } from './names.ts'
+import { Reads } from './reads.ts'
 
 /** A synchronous predicate. Only `true` is true; `undefined` means that its subject does not exist. */
 export type ClusterPredicate = (cluster: Cluster) => boolean | undefined
 
-export class Condition implements Reads {
-  readsObjects = false
-  readsControlledStatus = false
-  object: string | null = null
+export class Condition extends Reads {
   wasTrue = false
-  readonly kind: 'always' | 'eventually' | 'sometimes'
-  readonly name: string
   private readonly predicate: ClusterPredicate
   private revision = Infinity
 
   constructor(kind: Condition['kind'], name: string, predicate: ClusterPredicate) {
-    this.kind = kind
-    this.name = name
+    super(kind, name)
     this.predicate = predicate
   }
 
   /** Evaluates the predicate on each state since the previous call, oldest first. */
   evaluate(cluster: Cluster, names: NameTracker, onResult: (result: boolean | undefined) => void): void {
     if (names.reads === this) throw new UsageError(`${this.kind}: ${this.name}: a condition must not advance time`)
+    const evaluate = () => evaluateClusterPredicate(this.predicate, cluster, `${this.kind}: ${this.name}`)
     const evaluateOnce = (): void => {
-      const { reads: outer } = names
-      names.reads = this
-      try {
-        const result = cluster.system.evaluateCondition(() =>
-          evaluateClusterPredicate(this.predicate, cluster, `${this.kind}: ${this.name}`),
-        )
-        onResult(result)
-        this.wasTrue ||= result === true
-      } finally {
-        names.reads = outer
-      }
+      const value = cluster.system.evaluateCondition(() => names.track(this, cluster, evaluate))
+      // A condition that must become true gets another chance, because the removed object may be created again.
+      const result = value && (this.kind === 'always' || !this.isVacuous)
+      onResult(result)
+      this.wasTrue ||= result === true
     }
     const { revision } = this
     this.revision = cluster.revision
@@ -57,11 +46,6 @@ export class Condition implements Reads {
   /** Why the status that the condition reads cannot be trusted at present, if so. */
   findStaleness(freshness: StatusFreshness): string | undefined {
     return this.readsObjects ? freshness.findProblem(this.readsControlledStatus) : undefined
-  }
-
-  describe(remark: string): DiagnosticInput {
-    const { kind, name, object } = this
-    return { kind, property: name, object, message: `${kind}: ${name} (${remark})` }
   }
 }
 

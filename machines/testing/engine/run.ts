@@ -3,16 +3,13 @@
  * script, a schedule of generated faults and some properties, followed by a closing phase. See docs/guides/verdicts.md.
  */
 
-import { formatObjectId } from '#api/assumptions/assumption'
 import { type Cluster, WaitTimeoutError } from '#cluster/cluster'
 import { mergeSimulatorAssumptions } from '#cluster/queries/assumptions'
 import { awaitReadiness } from '#cluster/queries/readiness'
 import { listEtcdMembers } from '#cluster/topology/topology'
-import { listTrafficWithoutSender } from '#cluster/traffic'
 import { resolveWait, type WaitOptions } from '#cluster/waiting'
 import type { EtcdHistoryRecorder } from '#control-plane/etcd/history/recorder'
 import type { Fault } from '#faults/kinds'
-import type { SenderWorkload } from '#node/workload/network/sender-finder'
 import { UsageError } from '#runtime/options/usage-error'
 import { checkEtcdHistory, createClusterHistoryRecorder } from '../etcd/consistency.ts'
 import { formatInvariantViolation, InvariantMonitor } from '../invariants/invariants.ts'
@@ -33,6 +30,7 @@ import {
   requireInvariant,
 } from './properties.ts'
 import { RelapseMonitor } from './relapse.ts'
+import { listLostSenders } from './traffic.ts'
 import { UserCodeMonitor } from './user-code.ts'
 import { createDiagnostic, type Diagnostic, type DiagnosticInput, type Requirement, type RunResult } from './verdict.ts'
 
@@ -118,6 +116,7 @@ export class TestRun {
     this.earlierWaits = cluster.clock.checkedWaits
     this.userCode = new UserCodeMonitor(cluster.options)
     this.names = new NameTracker(cluster, (tracked) => this.monitorUserCode(tracked))
+    this.cleanups.push(cluster.system.lineage.adoptHandles())
     // A monitor ends its own run, which may be a nested one, such as that of a matcher.
     this.cleanups.push(cluster.clock.onError((error) => error instanceof RunEndedError || this.end(error)))
     this.generatedFaults = new GeneratedFaults(cluster)
@@ -350,7 +349,8 @@ export class TestRun {
     if (this.hasEnded && !this.isJudged(error)) throw error
     for (const { id, problem, outcome } of nameUses) this.require(id, problem, outcome)
     this.requireConditionsToBeTrue()
-    this.requireSenders()
+    this.judgeReads()
+    for (const lost of listLostSenders(cluster)) this.require(`${lost.property} from ${lost.object}`, lost)
     if (this.countWaits() > 0) this.countCheck('waits')
     if (history !== undefined) this.checkConsistency(history)
     return { result: this.toResult(), cluster, error }
@@ -439,23 +439,22 @@ export class TestRun {
       const { kind, name, wasTrue } = condition
       if (kind === 'eventually') continue
       const remark = kind === 'always' ? NEVER_TRUE_REMARK : 'never true'
-      const outcome = kind === 'always' ? 'inconclusive' : 'failed'
+      const vacuous = condition.findVacuousTruth()
+      const outcome = kind === 'always' || vacuous ? 'inconclusive' : 'failed'
       // Conditions that share a name must each be true.
       const label = `${kind}: ${name}`
       counts.set(label, (counts.get(label) ?? 0) + 1)
-      this.require(`${label} #${counts.get(label)}`, wasTrue ? undefined : condition.describe(remark), outcome)
+      const problem = wasTrue ? undefined : (vacuous ?? condition.describe(remark))
+      this.require(`${label} #${counts.get(label)}`, problem, outcome)
     }
   }
 
-  private requireSenders(): void {
-    for (const { input, senderLostAtMs } of listTrafficWithoutSender(this.cluster.system)) {
-      const { kind, namespace, name } = input.workload as SenderWorkload
-      const object = formatObjectId(kind, { namespace, name })
-      const property = `traffic to ${input.request.host}`
-      const message =
-        `${property}: no request was sent after ${Math.round(senderLostAtMs ?? 0)} ms, because ${object} has had no ` +
-        'running pod since. Stop the traffic before its sender ends, or send it from a workload that lasts.'
-      this.require(`${property} from ${object}`, { kind: 'coverage', property, object, message })
+  /** Reports the conditions whose results say nothing, given what they have read. */
+  private judgeReads(): void {
+    for (const reads of [...this.conditions, ...this.names.waits]) {
+      const doubt = reads.findDoubt()
+      if (doubt !== undefined) this.report('inconclusive', doubt)
+      else this.require(`reads of ${reads.kind}: ${reads.name}`, reads.findConstantResult(), 'warning')
     }
   }
 

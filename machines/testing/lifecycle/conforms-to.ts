@@ -8,6 +8,7 @@ import { watchVersions } from '#inspection/lifecycle/watch-cluster'
 import { formatLongDuration, isLongDuration } from '#runtime/options/duration'
 import { parseOptions } from '#runtime/options/parse'
 import { UsageError } from '#runtime/options/usage-error'
+import { reportRead } from '#runtime/reads'
 import { RunEndedError } from '../engine/errors.ts'
 import type { TestRun } from '../engine/run.ts'
 import { ConformanceChecker } from './conformance.ts'
@@ -36,6 +37,7 @@ export function createConformsTo(run: TestRun) {
       run.require(id, checker.checked > 0 ? undefined : { kind: 'coverage', property, message })
     })
     run.always(property, () => {
+      reportRead(cluster.system)
       for (const change of watch.take().flatMap((version) => tracker.add(version))) {
         const violation = checker.check(change)
         if (violation !== undefined) throw new RunEndedError('failed', violation.diagnostic)

@@ -226,9 +226,8 @@ export class SimulatedRun extends TestRun implements PathRun {
 }
 
 /** @throws {UsageError} When `evaluate` waits or acts on the cluster, even if it also throws. */
-function callWithoutWaiting(cluster: Cluster, label: string, evaluate: () => unknown): unknown {
-  const measure = (): number =>
-    cluster.clock.now + cluster.clock.checkedWaits + cluster.system.recordedOperations.length
+function callWithoutWaiting({ clock }: Cluster, label: string, evaluate: () => unknown): unknown {
+  const measure = (): number => clock.now + clock.checkedWaits + clock.operationCount
   const before = measure()
   const verify = (): void => {
     if (measure() !== before)

@@ -25,7 +25,7 @@ const FILES = {
   'quick.mjs': `export default { name: 'quick', options: { nodes: 0 }, body({ cluster, eventually }) {
     eventually('a pod exists', (c) => c.get('pods').length > 0 && cluster.system.seed !== 2, { within: '5s' }) } }`,
   'endless.mjs': `export default { name: 'endless', options: { nodes: 0 }, body({ cluster, always, run }) {
-    always('true', () => true)
+    always('true', (c) => c.now > 0)
     run('1s')
     if (cluster.system.seed === 2 && !process.env.ENDS) { console.error('looping'); for (;;); } } }`,
 }

@@ -239,7 +239,7 @@ test('a condition sees a state that lasts for less than a millisecond', () => {
 })
 
 test('a system that is never called gives a warning', () => {
-  const idle = scenario('idle', {}, ({ runUntil }) => runUntil(() => true))
+  const idle = scenario('idle', {}, ({ runUntil }) => runUntil((c) => c.now > 0))
   const { warnings } = runScenario(idle, { cluster: booted.fork() })
   expect(warnings.map(({ property }) => property)).toContain('the external system storage was never called')
 })

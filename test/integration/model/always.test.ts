@@ -31,7 +31,7 @@ const createModel = (events = {}): ModelTest<typeof machine, Cluster> => ({
   machine,
   setup: () => booted.fork(),
   events: { create: write('good'), skip: () => undefined, left: () => undefined, right: () => undefined, ...events },
-  states: { '*': () => true },
+  states: { '*': (c: Cluster) => c.now > 0 },
   always: { good: isGood },
   stableFor: '2s',
 })

@@ -138,7 +138,7 @@ interface LoggedRun {
 /** Returns a scenario that appends a `LoggedRun` to `runs.jsonl` after `body`. */
 const createLoggingScenario = (body: string) => ({
   'example.ts': createScenario(
-    `always('true', () => true)
+    `always('true', (c) => c.now > 0)
   ${body}
   const { isMainThread } = process.getBuiltinModule('node:worker_threads')
   const etcd = JSON.stringify(cluster.system.snapshot('etcd/cp-1')?.context).slice(0, 2_000)
@@ -258,7 +258,7 @@ const QUEUE: readonly Case[] = [
     command: 'check example.ts --seeds=1 --faults=none --stable-for=1s',
     needs: ['redis-server'],
     files: {
-      'example.ts': createScenario("always('true', () => true); fs.writeFileSync('role', process.env.ROLE)", {
+      'example.ts': createScenario("always('true', (c) => c.now > 0); fs.writeFileSync('role', process.env.ROLE)", {
         apiOnly: true,
       }),
     },

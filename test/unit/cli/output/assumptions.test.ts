@@ -17,7 +17,7 @@ const [manifests, scenario] = [join(directory, 'web.yaml'), join(directory, 'idl
 writeFileSync(manifests, `${WEB_DEPLOYMENT_YAML}\n---\n${POLICY}`)
 writeFileSync(
   scenario,
-  "import { scenario } from 'kube-orrery'\nexport default scenario('idle', { nodes: 1 }, (s) => { s.always('true', () => true) })",
+  "import { scenario } from 'kube-orrery'\nexport default scenario('idle', { nodes: 1 }, (s) => { s.always('true', (c) => c.now > 0) })",
 )
 
 const run = (...flags: string[]) =>

@@ -93,7 +93,7 @@ test.each<[string, (faults: FaultInjector) => unknown]>([
 ])('a fault with a misspelled %s is inconclusive in a test, and throws after it: %s', (nearest, inject) => {
   const { cluster, ...verdict } = runQuickly((s) => {
     inject(s.faults)
-    s.runUntil(() => true)
+    s.assert(true)
   })
   const hint = `did you mean "${nearest}"?`
   expect(verdict).toMatchObject({
@@ -111,7 +111,7 @@ test('a fault may name a node that is added before its start, and must match in 
       cluster.run(addedAfterMs)
       cluster.addNode()
       cluster.run(200)
-      cluster.runUntil(() => true)
+      cluster.runUntil((c) => c.now > 0)
     })
   const [early, late] = [runWithNodeAt(50), runWithNodeAt(150)]
   expect([early, late].map(({ cluster }) => cluster.system.isUp('node-2'))).toEqual([false, true])
@@ -124,7 +124,7 @@ test('a scripted request fault must fire', () => {
     runQuickly((s) => {
       s.faults.inject({ kind: 'delay-request', verb: 'create', resource: 'configmaps', name, delay: '1s' })
       s.apply(configMap('a'))
-      s.runUntil(() => true)
+      s.assert(true)
     })
   expect(runWithFault('a')).toMatchObject({ status: 'passed', warnings: [] })
   expect(runWithFault('b').inconclusive[0]?.message).toContain('never fired')
@@ -135,7 +135,7 @@ test('a scripted trigger must fire, but a crash of a process that is down only w
     runQuickly((s) => {
       s.faults.powerOff('node-1')
       s.faults.inject({ kind: 'crash', process: 'kubelet/node-1', start })
-      s.runUntil(() => true)
+      s.assert(true)
     })
   expect(runCrash({ request: { resource: 'jobs' } }).status).toBe('inconclusive')
   expect(runCrash()).toMatchObject({ status: 'passed', warnings: [{ kind: 'name' }] })
@@ -146,7 +146,7 @@ const runWithOptions = (options: Partial<ClusterOptions>, manifest: string) =>
     scenario('test', { nodes: 0, ...options }, (s) => {
       s.apply(manifest)
       s.run('3s')
-      s.runUntil(() => true)
+      s.assert(true)
     }),
   )
 

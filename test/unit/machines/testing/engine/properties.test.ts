@@ -166,7 +166,7 @@ describe('always', () => {
       (s) => {
         s.apply(configMap('a'))
         s.always('a exists', (c) => c.exists('cm', 'a'))
-        s.always('reads no object', () => true)
+        s.always('reads no object', (c) => c.now > 0)
         s.faults.powerOff('cp-1')
         s.run('5s')
         if (isRestored) s.faults.powerOn('cp-1')
@@ -487,7 +487,7 @@ test('conditions that share a name must each be true', () => {
 test('sometimes warns in a single run if it was never true', () => {
   const { status, warnings, coverage } = runBody((s) => {
     s.sometimes('brief', (c) => c.exists('cm', 'a'))
-    s.sometimes('never', () => undefined)
+    s.sometimes('never', (c) => c.exists('cm', 'b'))
     s.apply(configMap('a'))
     s.kubectl.delete('cm/a')
   })

@@ -39,7 +39,7 @@ test('a name or a sometimes needs to match in one run only', () => {
 })
 
 test('no random fault starts in the closing phase', () => {
-  const body: ScenarioBody = (s) => s.eventually('x', () => true, { stableFor: '1m' })
+  const body: ScenarioBody = (s) => s.eventually('x', (c) => c.now > 0, { stableFor: '1m' })
   expect(check(body, { seeds: 1 })).toMatchObject({ status: 'passed', warnings: [{ property: 'random faults' }] })
   expect(check(body, { seeds: 1, faults: ['reset'] })).toMatchObject({
     status: 'inconclusive',

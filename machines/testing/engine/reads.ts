@@ -1,0 +1,147 @@
+/** The record of what a condition has read, and the doubts about its result that follow from it. */
+import { formatObjectId } from '#api/assumptions/assumption'
+import type { ResourceInfo } from '#api/schema/schema'
+import type { Cluster } from '#cluster/cluster'
+import { type FieldRead, type ReadListener, type ViewSubject, withReadListener } from '#runtime/reads'
+import type { DiagnosticInput } from './verdict.ts'
+
+export interface NamedObject {
+  readonly resource: ResourceInfo
+  /** Undefined for any namespace, and for a cluster-scoped object. */
+  readonly namespace: string | undefined
+  readonly name: string
+}
+
+export const formatId = ({ resource, namespace, name }: NamedObject): string =>
+  formatObjectId(resource.kind, namespace === undefined ? { name } : { name, namespace })
+
+const CONTROLLED_GROUPS = ['apps', 'batch', 'autoscaling', 'policy', 'discovery.k8s.io']
+const CONTROLLED_CORE_KINDS = /^(ReplicationController|Endpoints|ResourceQuota|PersistentVolume(Claim)?)$/
+
+const hasControlledStatus = ({ group, kind }: ResourceInfo): boolean =>
+  group === '' ? CONTROLLED_CORE_KINDS.test(kind) : CONTROLLED_GROUPS.includes(group)
+
+/** A view of a missing object has 0 in each number, and no pods. */
+const isCount = ({ field, value }: FieldRead): boolean => typeof value === 'number' || field === 'pods'
+
+/** What one condition has read. */
+export class Reads implements ReadListener {
+  readonly kind: 'always' | 'eventually' | 'sometimes' | 'wait'
+  readonly name: string
+  readsObjects = false
+  /** Whether it read a kind whose status the controller manager maintains. */
+  readsControlledStatus = false
+  /** The object that it named last, which is the deciding one of a conjunction. */
+  object: string | null = null
+  /** The fields of views that the last evaluation read, in order. */
+  fields: FieldRead[] = []
+  /** Whether the last evaluation was true only of objects that had been removed. */
+  isVacuous = false
+  /** The first removed object that made an evaluation vacuous. */
+  private removedObject: string | undefined
+  /** The objects that the last evaluation passed to `exists`. */
+  private testedForExistence: string[] = []
+  private cluster: Cluster | undefined
+  private testedSystem: object | undefined
+  private readsTestedCluster = false
+  private readsOtherCluster = false
+  private earlierView: ViewSubject | undefined
+  private readonly results = new Set<boolean | undefined>()
+
+  constructor(kind: Reads['kind'], name: string) {
+    this.kind = kind
+    this.name = name
+  }
+
+  /** Records one evaluation on the cluster under test, and returns its result. */
+  record(
+    cluster: Cluster,
+    evaluate: () => boolean | undefined,
+    wasRemoved: (object: NamedObject) => boolean,
+  ): boolean | undefined {
+    this.cluster = cluster
+    this.testedSystem = cluster.system
+    this.fields = []
+    this.testedForExistence = []
+    const result = withReadListener(this, evaluate)
+    const removed = result === true ? this.listMissingSubjects().find(wasRemoved) : undefined
+    this.results.add(result)
+    this.isVacuous = removed !== undefined
+    this.removedObject ??= removed && formatId(removed)
+    return result
+  }
+
+  onQuery(resource: ResourceInfo, id: string | undefined, isExistenceTest: boolean): void {
+    this.readsObjects = true
+    this.readsControlledStatus ||= hasControlledStatus(resource)
+    if (id === undefined) return
+    this.object = id
+    if (isExistenceTest) this.testedForExistence.push(id)
+  }
+
+  onSystemRead(system: object): void {
+    if (system === this.testedSystem) this.readsTestedCluster = true
+    else this.readsOtherCluster = true
+  }
+
+  onFieldRead(read: FieldRead): void {
+    this.fields.push(read)
+    if (read.isFromEarlierView) this.earlierView ??= read.subject
+  }
+
+  /**
+   * Returns the reason why the run is inconclusive, whatever the result was. A vacuous evaluation is no such reason for
+   * an `eventually` or a `sometimes`, which do not count it as true.
+   */
+  findDoubt(): DiagnosticInput | undefined {
+    const acceptsVacuousTruth = this.kind === 'always' || this.kind === 'wait'
+    return this.findStaleReads() ?? (acceptsVacuousTruth ? this.findVacuousTruth() : undefined)
+  }
+
+  /** Returns the reason for an inconclusive verdict if all that the condition has read was fixed before it began. */
+  findStaleReads(): DiagnosticInput | undefined {
+    if (this.readsTestedCluster) return undefined
+    if (this.readsOtherCluster)
+      return this.describe('it reads only a cluster that is not under test. Query the cluster that it receives')
+    if (this.earlierView === undefined) return undefined
+    const object = formatId(this.resolve(this.earlierView))
+    const remark = `it reads only a view of ${object} that was made outside it. A view is a snapshot, so make it inside the condition`
+    return { ...this.describe(remark), object }
+  }
+
+  /** Returns the reason for an inconclusive verdict if an evaluation was vacuous. */
+  findVacuousTruth(): DiagnosticInput | undefined {
+    const { removedObject: object } = this
+    if (object === undefined) return undefined
+    const remark = `it was true while ${object} had been removed, and the counts of a missing object are 0. To require or allow its absence, use cluster.exists`
+    return { ...this.describe(remark), object }
+  }
+
+  /** Returns a warning if the condition may be a constant, such as a field of an object that was fetched earlier. */
+  findConstantResult(): DiagnosticInput | undefined {
+    if (this.readsTestedCluster || this.results.size !== 1) return undefined
+    const remark =
+      'it read nothing from the cluster, and its result never changed. Objects, lists and snapshots do not update, so fetch them inside the condition'
+    return { ...this.describe(remark), kind: 'coverage' }
+  }
+
+  describe(remark: string): DiagnosticInput {
+    const { kind, name, object } = this
+    return { kind, property: name, object, message: `${kind === 'wait' ? 'runUntil' : kind}: ${name} (${remark})` }
+  }
+
+  /** Lists the objects whose counts were read, if all are missing, except those whose absence the condition tested. */
+  private listMissingSubjects(): NamedObject[] {
+    const { fields } = this
+    if (fields.some((read) => read.subject.isKnown && isCount(read))) return []
+    const getObject = ({ subject }: FieldRead): NamedObject => this.resolve(subject)
+    const counted = fields.filter((read) => isCount(read) && !read.isFromEarlierView)
+    if (counted.length === 0) return []
+    const tested = fields.filter(({ field }) => field === 'object').map((read) => formatId(getObject(read)))
+    return counted.map(getObject).filter((each) => ![...tested, ...this.testedForExistence].includes(formatId(each)))
+  }
+
+  private resolve({ resource, namespace, name }: ViewSubject): NamedObject {
+    return { resource: (this.cluster as Cluster).reader.resolve(resource), namespace, name }
+  }
+}

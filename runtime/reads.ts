@@ -1,0 +1,56 @@
+/** Reports what a test's condition reads while it is evaluated. Nothing in the simulation depends on it. */
+
+/** A field that was read from a view, which is a snapshot of one object. */
+export interface FieldRead {
+  readonly subject: ViewSubject
+  readonly field: string
+  readonly value: unknown
+  /** Whether the view was made before this evaluation, and so does not show the present state. */
+  readonly isFromEarlierView: boolean
+}
+export interface ViewSubject {
+  readonly resource: string
+  readonly namespace: string | undefined
+  readonly name: string
+  /** Whether the view was made from an object, rather than from the defaults for a missing one. */
+  readonly isKnown: boolean
+}
+
+export interface ReadListener {
+  /** The present state of an actor system was read. */
+  onSystemRead(system: object): void
+  onFieldRead(read: FieldRead): void
+}
+
+/** A new object for each evaluation. */
+let evaluation: { readonly listener: ReadListener } | undefined
+
+/** Calls `evaluate`, and reports what it reads to `listener`. */
+export function withReadListener<T>(listener: ReadListener, evaluate: () => T): T {
+  const outer = evaluation
+  evaluation = { listener }
+  try {
+    return evaluate()
+  } finally {
+    evaluation = outer
+  }
+}
+
+/** Reports that the present state of `system` is read, and returns it. */
+export function reportRead<System extends object>(system: System): System {
+  evaluation?.listener.onSystemRead(system)
+  return system
+}
+
+/** Returns a view that reports the reads of its fields. */
+export function reportFieldReads<View extends object>(view: View, subject: ViewSubject): View {
+  const madeIn = evaluation
+  return new Proxy(view, {
+    get(target, field) {
+      const value: unknown = Reflect.get(target, field)
+      if (typeof field === 'string' && Object.hasOwn(target, field))
+        evaluation?.listener.onFieldRead({ subject, field, value, isFromEarlierView: madeIn !== evaluation })
+      return value
+    },
+  })
+}
