@@ -224,3 +224,9 @@ export function toClusterOptions(flags: ClusterFlags, base: Partial<ClusterOptio
   const gates = overrides.featureGates && { featureGates: { ...configuredGates, ...overrides.featureGates } }
   return { ...base, ...overrides, ...pools, ...gates }
 }
+
+export const createLookAheadOption = () =>
+  new Option(
+    '--look-ahead <duration>',
+    'how far to follow the timers that are pending at the end (default: 24h; 0 turns it off)',
+  ).argParser(parseDurationFlag)

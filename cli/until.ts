@@ -57,7 +57,7 @@ export function runReadinessTest(cluster: Cluster, input: ManifestInput, flags: 
     for (const missing of describeMissingObjects(cluster, input.manifests))
       run.report('warning', { kind: 'name', property: missing, message: missing })
   }
-  const finished = runTest(cluster, script, { invariants: false, isBuiltIn: true })
+  const finished = runTest(cluster, script, { invariants: false, isBuiltIn: true, endsTest: false })
   // An `eventually` ends the script by throwing, before the workloads are listed.
   if (finished.error instanceof RunEndedError) readiness = evaluateCurrentReadiness(cluster, flags)
   const { workloads, unchecked } = readiness

@@ -10,7 +10,14 @@ import type { Callee, Recipient, SpawnAddress } from './actor-definition.ts'
 import { crossNetwork, resolveDeliverableActorEvent } from './actor-system/deliver.ts'
 import type { FaultScheduler } from './actor-system/fault-scheduler.ts'
 import { getHostState, powerOnHost } from './actor-system/faults.ts'
-import { isIdle, isOrdinaryTimer, listPendingTimers, type PendingTimer, planSkip } from './actor-system/idle.ts'
+import {
+  getRoundMs,
+  isIdle,
+  isOrdinaryTimer,
+  listPendingTimers,
+  type PendingTimer,
+  planSkip,
+} from './actor-system/idle.ts'
 import { assertAddressUnused, getHostTime } from './actor-system/lifecycle.ts'
 import { applyExternalOperation, type ExternalOperation } from './actor-system/operations.ts'
 import type { EventQueueItem } from './actor-system/queue-item.ts'
@@ -155,6 +162,14 @@ export class ActorSystem {
    */
   get isIdle(): boolean {
     return isIdle(this.state)
+  }
+  /**
+   * The length of a full round of the periodic timers, in ms.
+   *
+   * @internal
+   */
+  get roundMs(): number {
+    return getRoundMs(this.state)
   }
   get seed(): number {
     return this.state.options.seed

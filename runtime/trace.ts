@@ -1,5 +1,7 @@
 /** The trace of a run: one record per delivery or actor start, with its event, state change, effects and cause. */
+
 import type { EventObject, StateValue } from 'xstate'
+import { type EventQueueItem } from './actor-system/queue-item.ts'
 import type { Address, Effect } from './contract.ts'
 import type { ActorSnapshot } from './logic.ts'
 
@@ -31,6 +33,8 @@ export interface ActorStepSnapshots {
   readonly call?: number
   /** How the event arrived: the kind of queue item, the timer or disk sync key, the channel and the actor's seed. */
   readonly delivery?: { readonly kind: string; readonly key: string; readonly channel: string; readonly seed: number }
+  /** The timer that has fired, if it is an ordinary one. */
+  readonly ordinaryTimer?: EventQueueItem | undefined
   /** The address of the process that the actor belongs to. */
   readonly process?: Address
   /** XState's definitions of the transitions taken, in order. */

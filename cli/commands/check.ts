@@ -17,6 +17,7 @@ import { createReportOption } from '../inspector/report.ts'
 import { createQueueOption, createWorkersOption, resolveThreadCount } from '../jobs/options.ts'
 import {
   createCommandWithInputFlags,
+  createLookAheadOption,
   parseDurationFlag,
   parseWholeNumberFlag,
   rejectFlags,
@@ -117,6 +118,7 @@ const createCommandWithScenarioFlags = () =>
       'the stability window of conditions and --settles (default: 1m, longer for slow failures)',
       parseDurationFlag,
     )
+    .addOption(createLookAheadOption())
     .option('--within <duration>', 'the limit of eventually and --settles (default: 10m)', parseDurationFlag)
     .addOption(
       new Option('--systematic', 'inject faults at every API write, singly and then in pairs').conflicts([
@@ -187,10 +189,10 @@ export const checkCommand = () =>
         `applies only to manifests without ${flags.operator === undefined ? 'a scenario' : '--operator'}`,
       )
       const overrides = toClusterOptions({ ...flags, seed: undefined })
-      const { seeds, seed, every, until, linearizable, settles, stableFor, within } = flags
+      const { seeds, seed, every, until, linearizable, settles, stableFor, lookAhead, within } = flags
       if (seeds < 1) throw new InvalidInputError('--seeds must be at least 1; otherwise nothing is checked')
       const faults = parseFaultsFlag(flags.faults)
-      const common = { seed, linearizable, settles, stableFor, within }
+      const common = { seed, linearizable, settles, stableFor, lookAhead, within }
       if (flags.systematic === true) {
         const { controllers, depth, budget, faultDuration } = flags
         const options = {

@@ -18,7 +18,7 @@ import type { ReadinessWaitFlags, RunRecording } from '../input/recording-setup.
 import { createScenarioSetup, ScenarioRunner } from '../input/run-scenario.ts'
 import { encodeReplayToken } from '../input/token.ts'
 import { createReportOption, writeRequestedReport } from '../inspector/report.ts'
-import { createCommandWithInputFlags, parseDurationFlag, toClusterOptions } from '../options.ts'
+import { createCommandWithInputFlags, createLookAheadOption, parseDurationFlag, toClusterOptions } from '../options.ts'
 import {
   applyStrictMode,
   createStrictModeOption,
@@ -51,6 +51,7 @@ export const runCommand = () =>
       'how long a workload must stay ready, or a condition true (default: 1m, longer for slow failures; 0 for other conditions of --until)',
       parseDurationFlag,
     )
+    .addOption(createLookAheadOption())
     .option(
       '--log <file>',
       'write every delivered event to a file, as JSON Lines; it holds Secrets, so its mode is 0600',
@@ -137,7 +138,12 @@ function runScenarios({ scenarios }: LoadedInputFiles, flags: RunFlags): RunRepo
 function runAndReportScenario(scenario: LoadedScenario, flags: RunFlags): { result: RunResult; report: RunReport } {
   let observer: RunObserver | undefined
   if (flags.json !== true) printLine(colorize('bold', scenario.name))
-  const strategy = { kind: 'once', runAfterMs: flags.for, stableFor: flags.stableFor } as const
+  const strategy = {
+    kind: 'once',
+    runAfterMs: flags.for,
+    stableFor: flags.stableFor,
+    lookAhead: flags.lookAhead,
+  } as const
   const runner = new ScenarioRunner(
     scenario,
     createScenarioSetup(scenario, toClusterOptions(flags), strategy),

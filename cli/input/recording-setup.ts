@@ -48,7 +48,12 @@ export interface ScenarioSetup {
   readonly overrides: ClusterOptionsInput
   readonly initialManifests: ManifestInput | undefined
   readonly strategy:
-    | { readonly kind: 'once'; readonly runAfterMs?: number | undefined; readonly stableFor?: number | undefined }
+    | {
+        readonly kind: 'once'
+        readonly runAfterMs?: number | undefined
+        readonly stableFor?: number | undefined
+        readonly lookAhead?: number | undefined
+      }
     | { readonly kind: 'seeds'; readonly options: CheckScenarioOptions }
     | {
         readonly kind: 'systematic'
@@ -63,6 +68,7 @@ export interface ReadinessWaitFlags {
   readonly namespace?: string | undefined
   readonly for?: number | undefined
   readonly stableFor?: number | undefined
+  readonly lookAhead?: number | undefined
 }
 
 /** The test that made a recording, as JSON data. `orrery replay` runs it again; `file` is only a hint. */

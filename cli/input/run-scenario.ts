@@ -99,9 +99,9 @@ export class ScenarioRunner {
   run(job?: SearchJob): FinishedRun {
     const { strategy } = this.setup
     if (strategy.kind !== 'once') return this.withStrategy((search) => search.run(job as SearchJob))
-    const { runAfterMs, stableFor } = strategy
+    const { runAfterMs, stableFor, lookAhead } = strategy
     const after = ({ cluster }: TestRun): void => cluster.run(runAfterMs ?? 0)
-    return this.locateErrors(() => executeScenario(this.scenario, { seed: job?.seed, stableFor, after }))
+    return this.locateErrors(() => executeScenario(this.scenario, { seed: job?.seed, stableFor, lookAhead, after }))
   }
 
   /** Like `run`, but also lists the scenario's calls with their source lines, for a report. */

@@ -195,7 +195,10 @@ function findPrerequisites({ name, options, body }: Scenario, booted: Cluster, n
     if (cluster.now > booted.now + REHEARSAL_MS) throw new Error('the rehearsal is over')
   }
   try {
-    executeScenario({ name, options, body }, { cluster, invariants: false, before: (run) => run.monitor(endEarly) })
+    executeScenario(
+      { name, options, body },
+      { cluster, invariants: false, endsTest: false, before: (run) => run.monitor(endEarly) },
+    )
   } catch {
     // The real runs report the mistakes of the scenario.
   }

@@ -36,9 +36,11 @@ export function formatVerdict(exitCode: number): string {
   return exitCode === EXIT_CODES.success ? colorize('green', 'PASS') : colorize('red', 'FAIL')
 }
 
-/** Names what was checked, such as `2 conditions, waits`. */
-export const formatChecks = ({ conditions, checks }: Coverage): string =>
-  [...(conditions > 0 ? [pluralize(conditions, 'condition')] : []), ...checks].join(', ') || 'no checks'
+/** Names what was checked and what was not reached, such as `2 conditions, waits; 1 timer still pending`. */
+export function formatChecks({ conditions, checks, pending }: Coverage): string {
+  const checked = [...(conditions > 0 ? [pluralize(conditions, 'condition')] : []), ...checks].join(', ') || 'no checks'
+  return pending.length === 0 ? checked : `${checked}; ${pluralize(pending.length, 'timer')} still pending`
+}
 
 const indent = (text: string): string => text.trimEnd().replace(/^(?=.)/gm, '  ')
 

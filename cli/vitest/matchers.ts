@@ -75,7 +75,12 @@ function matchCluster(
 ) {
   if (!(received instanceof Cluster)) throw new UsageError('this matcher needs a cluster: expect(cluster)')
   // The test may yet use a fault or a webhook that has not matched so far.
-  const { result, error } = runTest(received, script, { ...options, invariants: false, names: 'queries' })
+  const { result, error } = runTest(received, script, {
+    ...options,
+    invariants: false,
+    names: 'queries',
+    endsTest: false,
+  })
   const { failures, inconclusive } = judge([result])
   const [failure] = failures
   if (failure !== undefined && !MISMATCHES.includes(failure.kind)) throw error

@@ -29,6 +29,7 @@ export {
   type Diagnostic,
   type DiagnosticKind,
   formatDiagnostics,
+  type UnreachedTimer,
   type Verdict,
   type VerdictStatus,
 } from './engine/verdict.ts'

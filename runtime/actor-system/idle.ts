@@ -54,6 +54,12 @@ export const listPendingTimers = (state: ActorSystemState): PendingTimer[] =>
 export const isIdle = ({ quietPeriod, lastActivityAt }: ActorSystemState): boolean =>
   quietPeriod !== undefined && quietPeriod.isIdle && quietPeriod.sinceMs > lastActivityAt
 
+/** Returns the time in which every periodic timer sees what it reacts to, in milliseconds. */
+export const getRoundMs = (state: ActorSystemState): number => computeRoundMs(listLiveItems(state))
+
+const computeRoundMs = (items: readonly EventQueueItem[]): number =>
+  items.reduce((longest, item) => Math.max(longest, getPeriodicSchedule(item)?.roundMs ?? 0), 0)
+
 const isInFlight = ({ kind }: EventQueueItem): boolean => kind !== 'timer' && kind !== 'fault' && kind !== 'check'
 
 /**
@@ -74,7 +80,7 @@ export function planSkip(state: ActorSystemState, limitMs: number, isBusy: () =>
   const signature = computeSignature(state, items)
   const isUnchanged = !isBusy() && quietPeriod?.signature.every((part, i) => part === signature[i]) === true
   const sinceMs = isUnchanged && quietPeriod.sinceMs > lastActivityAt ? quietPeriod.sinceMs : now
-  const roundMs = items.reduce((longest, item) => Math.max(longest, getPeriodicSchedule(item)?.roundMs ?? 0), 0)
+  const roundMs = computeRoundMs(items)
   const hasLasted = now > sinceMs && now >= sinceMs + roundMs
   state.quietPeriod = { sinceMs, sampledAtMs: now, signature, isIdle: hasLasted }
   if (!hasLasted || !state.options.skipIdle || state.heldStreams.size > 0) return undefined

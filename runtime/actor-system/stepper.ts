@@ -1,4 +1,5 @@
 /** Runs actor steps: starts actors, delivers events, applies effects, handles exceptions and emits trace records. */
+
 import type { EventObject } from 'xstate'
 import { isAssertionError } from '../assertion.ts'
 import type { Address, Effect } from '../contract.ts'
@@ -8,6 +9,7 @@ import { formatMilliseconds } from '../options/duration.ts'
 import { LimitExceededError } from '../options/usage-error.ts'
 import { ACTOR_START_EVENT, type ActorStepSnapshots, type TraceRecord, type TraceSink } from '../trace.ts'
 import { applyEffect } from './apply-effects.ts'
+import { isOrdinaryTimer } from './idle.ts'
 import {
   createActorIncarnation,
   createActorRecord,
@@ -235,7 +237,7 @@ export class ActorStepper {
   }
 
   private emitTrace(
-    { from, to, event, cause, kind, key }: EventQueueItem,
+    item: EventQueueItem,
     { incarnation, snapshot: before }: ActorBeforeStep,
     after: ActorSnapshot | undefined,
     effects: TraceRecord['effects'],
@@ -246,12 +248,15 @@ export class ActorStepper {
       transitions,
     }: Pick<TraceRecord, 'crash'> & Pick<ActorStepSnapshots, 'call' | 'transitions'> & { channel?: string } = {},
   ): void {
+    const { from, to, event, cause, kind, key } = item
     const { count: n, now: at } = this.state
     const states = { before: before?.value, after: after?.value }
     const baseRecord = { n, at, from, to, machine: incarnation.logic.id, event, ...states, effects, cause }
     const record: TraceRecord = crash === undefined ? baseRecord : { ...baseRecord, crash }
     const delivery = { kind, key, channel, seed: incarnation.seed }
-    this.notify(this.sinks, record, { before, after, call, delivery, process: incarnation.process, transitions })
+    const ordinaryTimer = isOrdinaryTimer(item) ? item : undefined
+    const { process } = incarnation
+    this.notify(this.sinks, record, { before, after, call, delivery, ordinaryTimer, process, transitions })
   }
 }
 

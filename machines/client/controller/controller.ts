@@ -43,6 +43,7 @@ import {
 import type { ControllerContext, ControllerDefinition, RequeueDelayElapsedEvent } from './definition.ts'
 import {
   alignToResyncPeriod,
+  cancelRequeue,
   dispatchQueuedKeys,
   enqueueAffectedKeys,
   enqueueAfter,
@@ -81,7 +82,8 @@ const createActions = (controller: ControllerDefinition) => ({
   'requeue after requested delay': updateWithEffects(
     'sync.finished',
     (context, { key, requeueAfterMs, periodic }, { at }) => {
-      if (requeueAfterMs === undefined) return [{}, []]
+      if (requeueAfterMs === undefined)
+        return controller.cancelsObsoleteRequeues ? cancelRequeue(context.queue, key) : [{}, []]
       const afterMs = alignToResyncPeriod(controller, context, requeueAfterMs, at)
       return enqueueAfter(context.queue, key, afterMs, at, periodic)
     },

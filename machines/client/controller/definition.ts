@@ -57,6 +57,11 @@ export interface ControllerDefinition extends ControllerDescriptor {
    * are resynced, because the others have not changed.
    */
   readonly resyncPeriodMs?: number
+  /**
+   * Cancels a key's pending requeue when a sync succeeds without asking for one. Upstream's would find nothing to do, but
+   * a test would have to wait for it. Set it only if `mapToKeys` never delays a key.
+   */
+  readonly cancelsObsoleteRequeues?: true
   /** Extra keys to enqueue at startup, such as objects left behind while the controller was down. */
   readonly initialKeys?: (view: InformerCaches) => readonly string[]
 }

@@ -2,7 +2,16 @@
 
 import { type CacheDelta, type ObjectReconcilerInput, objectReconcilerActor } from '#protocol/cache'
 import type { ResourceName } from '#protocol/objects'
-import { type Address, type Effect, type PeriodicOptions, periodic, send, setTimer, spawn } from '#runtime/contract'
+import {
+  type Address,
+  cancelTimer,
+  type Effect,
+  type PeriodicOptions,
+  periodic,
+  send,
+  setTimer,
+  spawn,
+} from '#runtime/contract'
 import { SortedMap } from '#runtime/sorted-map'
 import { addWorkQueueKey, addWorkQueueKeyAfter, getNextWorkQueueKey, type WorkQueue } from '../work-queue.ts'
 import type { ControllerContext, ControllerDefinition, RequeueDelayElapsedEvent } from './definition.ts'
@@ -97,6 +106,9 @@ export function enqueueAfter(
   const timer = setTimer(`again ${key}`, timerMs, { type: 'key.due', key } satisfies RequeueDelayElapsedEvent)
   return [{ queue: next }, [period === undefined ? timer : periodic(timer, period)]]
 }
+
+export const cancelRequeue = (queue: WorkQueue, key: string): QueueUpdate =>
+  queue.due.has(key) ? [{ queue: { ...queue, due: queue.due.delete(key) } }, [cancelTimer(`again ${key}`)]] : NO_UPDATE
 
 /** Sends queued keys to their object actors, spawning them as needed, with at most `workers` syncs in flight. */
 export function dispatchQueuedKeys(

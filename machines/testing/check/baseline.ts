@@ -58,7 +58,7 @@ export interface Baseline extends Pick<ApplyOptions, 'assumeMissing'> {
 
 /** Runs a script of the checker. An exception of its own is a bug, and is thrown. */
 export const runCheckScript = (cluster: Cluster, script: (test: TestRun) => void) =>
-  runTest(cluster, script, { names: false, invariants: false, isBuiltIn: true })
+  runTest(cluster, script, { names: false, invariants: false, isBuiltIn: true, endsTest: false })
 
 /**
  * Installs the manifests, waits until they are ready, and finds out which requests succeed.

@@ -10,6 +10,8 @@ import { listEtcdMembers } from '#cluster/topology/topology'
 import { resolveWait, type WaitOptions } from '#cluster/waiting'
 import type { EtcdHistoryRecorder } from '#control-plane/etcd/history/recorder'
 import type { Fault } from '#faults/kinds'
+import { type Duration, formatVirtualTime, toMilliseconds } from '#runtime/options/duration'
+import { durationSchema, parseOptions } from '#runtime/options/parse'
 import { UsageError } from '#runtime/options/usage-error'
 import { checkEtcdHistory, createClusterHistoryRecorder } from '../etcd/consistency.ts'
 import { formatInvariantViolation, InvariantMonitor } from '../invariants/invariants.ts'
@@ -20,6 +22,7 @@ import { awaitClosingWindow, awaitTimedFaults } from './closing.ts'
 import { classifyError, isAuthoringError, isClusterError, RunEndedError } from './errors.ts'
 import { type FaultGenerator, GeneratedFaults } from './generated-faults.ts'
 import { Goal, type GoalDefinition, type RetriedCondition } from './goal.ts'
+import { DEFAULT_LOOK_AHEAD, LookAhead } from './look-ahead.ts'
 import { NameTracker, type NameUse } from './names.ts'
 import { awaitDecision, OpenGoals } from './open-goals.ts'
 import {
@@ -30,12 +33,30 @@ import {
   requireInvariant,
 } from './properties.ts'
 import { RelapseMonitor } from './relapse.ts'
-import { listLostSenders } from './traffic.ts'
+import { listLostSenders, prepareTrafficForLookAhead } from './traffic.ts'
 import { UserCodeMonitor } from './user-code.ts'
-import { createDiagnostic, type Diagnostic, type DiagnosticInput, type Requirement, type RunResult } from './verdict.ts'
+import {
+  createDiagnostic,
+  type Diagnostic,
+  type DiagnosticInput,
+  type Requirement,
+  type RunResult,
+  type UnreachedTimer,
+} from './verdict.ts'
 
 /** `within` and `stableFor` are the defaults for the run's `eventually` conditions, `always` conditions and `settles`. */
 export interface RunOptions extends WaitOptions {
+  /**
+   * After the script and its stability window, the run goes on to each pending timer for at most this much virtual time,
+   * with the `always` conditions and the invariants in force. 0 turns that off. Default `'24h'`.
+   */
+  readonly lookAhead?: Duration | undefined
+  /**
+   * False for a run that is only a part of a test. It then neither looks ahead nor lists its pending timers.
+   *
+   * @internal
+   */
+  readonly endsTest?: boolean | undefined
   /** Checks the components' invariants after each step. Default true. */
   readonly invariants?: boolean | undefined
   /** Also checks that every etcd key is linearizable and every watch is complete and ordered. Default false. */
@@ -64,7 +85,7 @@ export interface FinishedRun {
 }
 
 /**
- * Runs a script and the closing phase, up to the first failure. Pass the results of a test's runs to `judge`.
+ * Runs a script, the closing phase and the look-ahead, up to the first failure. Pass the results of a test's runs to `judge`.
  *
  * @throws {UsageError} When the test is invalid. Other mistakes, such as a ReferenceError, are thrown as they are.
  */
@@ -85,6 +106,9 @@ export class TestRun {
   private readonly history: EtcdHistoryRecorder | undefined
   private readonly userCode: UserCodeMonitor
   private readonly earlierWaits: number
+  private readonly lookAhead: LookAhead
+  private readonly lookAheadMs: number
+  private pending: readonly UnreachedTimer[] = []
   private readonly conditions: Condition[] = []
   /** The `always` conditions that have not been ended. */
   private readonly invariants = new Set<Condition>()
@@ -111,6 +135,11 @@ export class TestRun {
   constructor(cluster: Cluster, options: RunOptions = {}) {
     const { invariants = true, linearizable = false, within, stableFor } = options
     resolveWait('', { within, stableFor })
+    this.lookAheadMs = toMilliseconds(
+      parseOptions(durationSchema, options.lookAhead ?? DEFAULT_LOOK_AHEAD, 'lookAhead'),
+    )
+    this.lookAhead = new LookAhead(cluster)
+    if (options.endsTest !== false) this.cleanups.push(cluster.system.observe(this.lookAhead.sink))
     this.cluster = cluster
     this.options = options
     this.earlierWaits = cluster.clock.checkedWaits
@@ -154,7 +183,9 @@ export class TestRun {
     this.ending = { error }
     if (!this.isJudged(error)) return
     const { outcome, diagnostic } = classifyError(error, this.cluster)
-    this.report(outcome, diagnostic)
+    const { startMs } = this.lookAhead
+    const remarks = startMs === undefined ? [] : [describeLateFailure(this.cluster.now - startMs, diagnostic.kind)]
+    this.report(outcome, { ...diagnostic, details: [...remarks, ...(diagnostic.details ?? [])] })
   }
 
   /**
@@ -329,7 +360,7 @@ export class TestRun {
   }
 
   /**
-   * Runs the closing phase unless the run has ended, and stops observing the cluster.
+   * Runs the closing phase and the look-ahead unless the run has ended, and stops observing the cluster.
    *
    * @throws See `runTest`.
    */
@@ -339,6 +370,7 @@ export class TestRun {
       this.close()
       if (options.settles) this.awaitSettled()
       this.verify()
+      if (options.endsTest !== false) this.runLookAhead()
       this.reportRelapses()
     })
     this.isFinished = true
@@ -370,6 +402,7 @@ export class TestRun {
       conditions: this.conditions.length,
       checks: [...this.checks],
       faults: this.generatedFaults.fired.map(({ fault }) => fault),
+      pending: this.pending,
       hasTestedFault: this.generatedFaults.hasTestedCondition,
       assumptions: mergeSimulatorAssumptions(...this.names.clusters.map(({ assumptions }) => assumptions)),
     }
@@ -405,6 +438,14 @@ export class TestRun {
     this.goals.clear()
     for (const stop of this.relapseMonitors.values()) stop()
     this.relapseMonitors.clear()
+  }
+
+  private runLookAhead(): void {
+    if (this.lookAheadMs > 0) prepareTrafficForLookAhead(this.cluster, this.invariants.size > 0)
+    const { pending, warnings } = this.lookAhead.run(this.lookAheadMs)
+    this.verify()
+    this.pending = pending
+    for (const warning of warnings) this.report('warning', warning)
   }
 
   private reportRelapses(): void {
@@ -509,4 +550,10 @@ export class TestRun {
     if (problems.length > 0)
       throw new WaitTimeoutError(`the cluster did not settle within ${within}`, cluster, problems, unready, isStale)
   }
+}
+
+function describeLateFailure(elapsedMs: number, kind: Diagnostic['kind']): string {
+  const advice =
+    kind === 'always' ? ' If the condition need not hold that long, call end() on the result of always.' : ''
+  return `This came after the script, ${formatVirtualTime(elapsedMs)} into the look-ahead.${advice}`
 }

@@ -1,13 +1,24 @@
-/** Finds the traffic that has ended without the script asking for it. No request fails when none is sent. */
+/** The traffic of a run, at its end. No request fails when none is sent, so traffic must not end unnoticed. */
+
 import { formatObjectId } from '#api/assumptions/assumption'
 import type { Cluster } from '#cluster/cluster'
 import { readContext } from '#cluster/queries/actor-context'
+import { type ActorSystem } from '#runtime/actor-system'
+import { type Address } from '#runtime/contract'
 import type { DiagnosticInput } from './verdict.ts'
+
+const listTraffic = (system: ActorSystem): readonly Address[] =>
+  system.addresses.filter((address) => system.internals.actors.get(address)?.incarnation.logic.id === 'traffic')
+
+/** @param isJudged Whether an `always` is active. Nothing else can judge further requests, so they are then not sent. */
+export function prepareTrafficForLookAhead({ system }: Cluster, isJudged: boolean): void {
+  for (const address of listTraffic(system))
+    system.send(address, { type: isJudged ? 'traffic.lookAhead' : 'traffic.stop' })
+}
 
 /** Describes each traffic whose sender has ended and has not been replaced, even if it was stopped since. */
 export const listLostSenders = ({ system }: Cluster): DiagnosticInput[] =>
-  system.addresses
-    .filter((address) => system.internals.actors.get(address)?.incarnation.logic.id === 'traffic')
+  listTraffic(system)
     .flatMap((address) => readContext<'traffic'>(system, address) ?? [])
     .flatMap(({ input: { workload, request }, senderLostAtMs }): DiagnosticInput | [] => {
       if (senderLostAtMs === undefined || workload === undefined) return []

@@ -5,7 +5,7 @@ import { describeFault, type Fault } from '#faults/kinds'
 import type { Explanation } from '#inspection/changes/types'
 import { formatExplanation } from '#inspection/explanations/format'
 import {
-  type Coverage,
+  type Coverage as BaseCoverage,
   type DiagnosticFields,
   type DiagnosticKind,
   decideStatus,
@@ -13,7 +13,23 @@ import {
   type VerdictStatus,
 } from '#runtime/verdict'
 
-export type { Coverage, DiagnosticKind, VerdictStatus }
+export type { DiagnosticKind, VerdictStatus }
+
+/** An ordinary timer that was still pending when a run ended. */
+export interface UnreachedTimer {
+  /** The object that the timer belongs to, as `Kind/namespace/name`, or null if there is none. */
+  readonly object: string | null
+  /** What would have happened, such as `the next scheduled run`. */
+  readonly description: string
+  /** When it would have happened, in virtual milliseconds since power-on. */
+  readonly atMs: number
+}
+
+/** What a verdict rests on, and what it has not seen. Each sort of test adds fields of its own. */
+export interface Coverage extends BaseCoverage {
+  /** The timers that the look-ahead did not reach, over all runs. It holds at most 100. */
+  readonly pending: readonly UnreachedTimer[]
+}
 
 /** A failure, a reason for an inconclusive verdict, or a warning. */
 export interface Diagnostic extends DiagnosticFields {
@@ -45,6 +61,7 @@ export interface RunResult {
   readonly faults: readonly Fault[]
   /** Whether one of them fired while an `always` was active, or between the first command and an `eventually`. */
   readonly hasTestedFault: boolean
+  readonly pending: readonly UnreachedTimer[]
   readonly assumptions: readonly SimulatorAssumption[]
 }
 
@@ -72,6 +89,7 @@ export const createRunResult = (fields: Partial<RunResult>): RunResult => ({
   checks: [],
   faults: [],
   hasTestedFault: false,
+  pending: [],
   assumptions: [],
   ...fields,
 })
@@ -130,7 +148,15 @@ const measureCoverage = (results: readonly RunResult[]): Coverage => ({
   conditions: results.reduce((most, { conditions }) => Math.max(most, conditions), 0),
   checks: [...new Set(results.flatMap(({ checks }) => checks))],
   faults: results.reduce((sum, { faults }) => sum + faults.length, 0),
+  pending: mergePendingTimers(results.flatMap(({ pending }) => pending)),
 })
+
+const MAX_PENDING_TIMERS = 100
+
+function mergePendingTimers(timers: readonly UnreachedTimer[]): UnreachedTimer[] {
+  const byKey = new Map(timers.toReversed().map((timer) => [`${timer.object} ${timer.description}`, timer]))
+  return [...byKey.values()].sort((a, b) => a.atMs - b.atMs).slice(0, MAX_PENDING_TIMERS)
+}
 
 function listUnmetRequirements(results: readonly RunResult[]): NonNullable<Requirement['unmet']>[] {
   const byId = new Map<string, Requirement['unmet']>()

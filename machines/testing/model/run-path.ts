@@ -185,8 +185,9 @@ const explainResult = (result: unknown): string[] =>
 export class SimulatedRun extends TestRun implements PathRun {
   private usedNames: RunNames | undefined
 
-  constructor(cluster: Cluster, { within, stableFor }: WaitOptions) {
-    super(cluster, { within, stableFor })
+  /** Only the model's `always` conditions are judged through the look-ahead, so a model without one needs none. */
+  constructor(cluster: Cluster, { within, stableFor, lookAhead, always }: ParsedModelTest) {
+    super(cluster, { within, stableFor, lookAhead, endsTest: Object.keys(always).length > 0 })
   }
 
   addInvariant(name: string, evaluate: () => unknown): void {

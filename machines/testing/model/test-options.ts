@@ -37,7 +37,7 @@ const SYSTEMATIC_OPTIONS = [
  */
 export interface ModelTest<M extends AnyStateMachine, S>
   extends WaitOptions,
-    Pick<CheckScenarioOptions, 'every'>,
+    Pick<CheckScenarioOptions, 'every' | 'lookAhead'>,
     Pick<ExploreFaultsOptions, (typeof SYSTEMATIC_OPTIONS)[number]> {
   readonly machine: M
   /** Creates the system in the model's initial state: once if it has a `fork` method, otherwise for each path. */

@@ -28,6 +28,8 @@ export interface Scenario {
   readonly body: ScenarioBody
   /** Default settings for random faults. Command-line flags and test options override them. `untilMs` counts as `until` does. */
   readonly faultProfile?: Partial<FaultProfile>
+  /** The default of the option `lookAhead`. Command-line flags and test options override it. */
+  readonly lookAhead?: RunOptions['lookAhead']
   /** Runs before the body, and before any random fault. The CLI applies the manifests named beside a scenario here. */
   readonly setup?: (cluster: Cluster) => void
   /** Surrounds each run. The CLI and the test runners use it to catch what only Node.js can see, such as `process.exit`. */
@@ -38,7 +40,7 @@ export interface Scenario {
  * Defines a scenario. Pass it to `runScenario` or `scenarioTest`, or export it from a file for the CLI.
  *
  * @param options The options of the cluster that is created for each run.
- * @param defaults Settings for random faults, which command-line flags and test options override.
+ * @param defaults Settings for random faults and the look-ahead, which command-line flags and test options override.
  * @example
  * export default scenario('web survives a node loss', { nodes: 3 }, ({ apply, waitForReady, faults, eventually }) => {
  *   apply(manifests)
@@ -51,8 +53,8 @@ export const scenario = (
   name: string,
   options: ClusterOptionsInput,
   body: ScenarioBody,
-  { faultProfile }: Pick<Scenario, 'faultProfile'> = {},
-): Scenario => ({ name, options, body, ...(faultProfile === undefined ? {} : { faultProfile }) })
+  defaults: Pick<Scenario, 'faultProfile' | 'lookAhead'> = {},
+): Scenario => ({ ...defaults, name, options, body })
 
 export interface RunScenarioOptions extends Omit<RunOptions, 'isBuiltIn'> {
   /** Overrides the seed in the scenario's cluster options. */
@@ -96,7 +98,7 @@ export function runScenario(scenario: Scenario, options: RunScenarioOptions = {}
 
 /** Like `runScenario`, but does not explain a failure. A search explains only the one that it reports. */
 export function executeScenario(scenario: Scenario, options: RunScenarioOptions = {}): ScenarioResult {
-  const { seed } = options
+  const { seed, lookAhead = scenario.lookAhead } = options
   const { guard = (_, script) => script() } = scenario
   const { cluster, bootFailure } =
     options.cluster === undefined
@@ -104,7 +106,7 @@ export function executeScenario(scenario: Scenario, options: RunScenarioOptions 
       : { cluster: options.cluster }
   const script = (run: TestRun): void =>
     bootFailure === undefined ? playScenario(scenario, run, options) : repeatBootFailure(run, bootFailure)
-  const finished = runTest(cluster, (run) => guard(run, () => script(run)), options)
+  const finished = runTest(cluster, (run) => guard(run, () => script(run)), { ...options, lookAhead })
   return { ...judge([finished.result], { isSample: true }), ...finished }
 }
 

@@ -16,7 +16,7 @@ import { runSearch, type SearchStrategy, type SearchVerdict } from './search.ts'
 import type { SearchSubject } from './systematic/subject.ts'
 
 /** The options correspond to the flags of `orrery check`. */
-export interface CheckScenarioOptions extends WaitOptions, Pick<RunOptions, 'settles' | 'linearizable'> {
+export interface CheckScenarioOptions extends WaitOptions, Pick<RunOptions, 'lookAhead' | 'settles' | 'linearizable'> {
   /** The number of runs. Default 20. */
   readonly seeds?: number | undefined
   /** The first seed. Default: the scenario's. Otherwise a search counts from 1, and one run without faults has seed 42. */
@@ -42,6 +42,7 @@ const faultKindsSchema = v.pipe(
 
 export const checkScenarioEntries = {
   ...waitEntries,
+  lookAhead: v.optional(durationSchema),
   settles: v.optional(booleanSchema),
   linearizable: v.optional(booleanSchema),
   seeds: v.optional(wholeNumber(1, MAX_SEEDS)),

@@ -9,10 +9,12 @@ import {
   defineChildActor,
   type EventDeliveryMetadata,
   getMonotonicTime,
+  type HostClock,
   initialContext,
   monitor,
   type PeerLostEvent,
   type ProtocolEvent,
+  periodic,
   send,
   spawn,
   stop,
@@ -54,6 +56,8 @@ export interface TrafficProtocol {
   readonly events:
     | RequestFinished
     | SenderFound
+    /** From now on, successful requests may be skipped as idle time. */
+    | { readonly type: 'traffic.lookAhead' }
     | { readonly type: 'traffic.stop' }
     | { readonly type: 'traffic.delete' }
 }
@@ -81,6 +85,7 @@ export interface TrafficContext {
   readonly sourceIndex: number
   /** The number of sources that have failed in a row. */
   readonly failovers: number
+  readonly isLookingAhead: boolean
 }
 type Events = ProtocolEvent<TrafficProtocol> | PeerLostEvent
 const { effect, update, updateWithEffects, when, delay } = createActionHelpers<
@@ -179,9 +184,28 @@ function countResult(context: TrafficContext, { id, result }: RequestFinished): 
   ]
 }
 
+/** The number of requests that were due up to now, but are in no count. */
+const countMissedRequests = ({ input, startedAt, sent, unsent }: TrafficContext, clock: HostClock): number =>
+  Math.max(0, Math.round((getMonotonicTime(clock) - startedAt) / input.intervalMs) - sent - unsent)
+
+/** Whether the requests of the last round have succeeded. A round is long enough for any request to time out. */
+function isSucceeding({ input, sent, unsent, outages, last }: TrafficContext): boolean {
+  const { startMs, intervalMs, request } = input
+  const roundStartMs = startMs + (sent + unsent - 2) * intervalMs - request.timeoutMs
+  return last !== undefined && last.failure === undefined && (outages.at(-1)?.endMs ?? -Infinity) < roundStartMs
+}
+
+const getIdleTimeMs = (context: TrafficContext): number =>
+  context.isLookingAhead && context.input.limit === 0 && isSucceeding(context) ? Infinity : 0
+
 export const trafficMachine = setup({
   types: { context: {} as TrafficContext, events: {} as Events, input: {} as TrafficInput },
-  delays: { 'request interval': delay(({ input }) => input.intervalMs) },
+  delays: {
+    'request interval': periodic(
+      delay(({ input }) => input.intervalMs),
+      { idleForMs: getIdleTimeMs },
+    ),
+  },
   guards: {
     'all requests sent': when(({ input, sent }) => sent === input.limit),
     'all requests finished': when(({ sent, succeeded, failed }) => sent === succeeded + failed),
@@ -205,9 +229,14 @@ export const trafficMachine = setup({
     'record loss of sender': update(({ input, startedAt }, _, clock) => ({
       senderLostAtMs: input.startMs + getMonotonicTime(clock) - startedAt,
     })),
-    'count unsent requests': update(({ input, startedAt, sent, unsent }, _, clock) => ({
-      unsent: Math.max(unsent, Math.round((getMonotonicTime(clock) - startedAt) / input.intervalMs) - sent),
+    'count unsent requests': update((context, _, clock) => ({
+      unsent: context.unsent + countMissedRequests(context, clock),
     })),
+    'begin look-ahead': update(() => ({ isLookingAhead: true })),
+    'count skipped requests as successes': update((context, _, clock) => {
+      const skipped = context.isLookingAhead ? countMissedRequests(context, clock) : 0
+      return { sent: context.sent + skipped, succeeded: context.succeeded + skipped }
+    }),
     'move to sender': updateWithEffects('sender.found', moveToSender),
     'release client': updateWithEffects('request.finished', releaseClient),
     'send request': updateWithEffects(sendRequest),
@@ -233,11 +262,13 @@ export const trafficMachine = setup({
       idleClients: [],
       sourceIndex: 0,
       failovers: 0,
+      isLookingAhead: false,
     }),
   ),
   initial: 'sending',
   entry: 'monitor source pod',
   on: {
+    'traffic.lookAhead': { actions: 'begin look-ahead' },
     'request.finished': [
       { guard: 'source node is down and others remain', actions: 'repeat request from next node' },
       { actions: ['count result', 'release client'] },
@@ -248,7 +279,9 @@ export const trafficMachine = setup({
       description: 'Each request goes to an idle client, or to a new one if all are busy.',
       entry: 'send request',
       always: { guard: 'all requests sent', target: 'draining' },
-      after: { 'request interval': { target: 'sending', reenter: true } },
+      after: {
+        'request interval': { target: 'sending', reenter: true, actions: 'count skipped requests as successes' },
+      },
       on: {
         'traffic.stop': 'draining',
         'peer.lost': [

@@ -254,7 +254,7 @@ class ConvergenceStrategy implements SearchStrategy<ConvergenceCoverage> {
 }
 
 /** The components' invariants are left to scenarios and `exploreFaults`, because they slow down every step. */
-const UNMONITORED = { invariants: false }
+const UNMONITORED = { invariants: false, endsTest: false }
 
 const getStartMs = ({ start }: Fault): number => (typeof start === 'number' ? start : 0)
 

@@ -1,4 +1,5 @@
 /** The strategy that injects each kind of fault at each API write of a test, and then pairs of faults. */
+
 import * as v from 'valibot'
 import { closedObject } from '#base/schema'
 import type { Cluster } from '#cluster/cluster'
@@ -11,6 +12,7 @@ import type { Duration } from '#runtime/options/duration'
 import { parseOptions, positiveMillisecondsSchema } from '#runtime/options/parse'
 import { listOf } from '#runtime/options/schema'
 import { UsageError } from '#runtime/options/usage-error'
+import { awaitPendingRequeues } from '../../engine/look-ahead.ts'
 import type { TestRun } from '../../engine/run.ts'
 import type { DiagnosticInput } from '../../engine/verdict.ts'
 import type { Scenario } from '../../scenario/scenario.ts'
@@ -255,8 +257,9 @@ class Ordering {
         if (early) this.judgeEarlyAction(run, writes, effect)
       },
       after: (run, writes) => {
-        if (faults.length === 0) this.hasFinalState = this.awaitQuiet(run, writes)
-        else this.awaitFinalState(run, writes)
+        if (faults.length > 0) return this.awaitFinalState(run, writes)
+        awaitPendingRequeues(run.cluster)
+        this.hasFinalState = this.awaitQuiet(run, writes)
       },
     })
     const [fired] = listGeneratedFaults(finished.cluster)
@@ -270,19 +273,24 @@ class Ordering {
 
   private observe(faults: readonly Fault[], { before, after }: Partial<Record<'before' | 'after', RunHook>>) {
     const { subject, chosen } = this
-    const { within, stableFor, settles, linearizable } = this.options
+    const { within, stableFor, lookAhead, settles, linearizable } = this.options
     let observer!: WriteObserver
     const finished = subject.run({
       faults,
       within,
       stableFor,
+      lookAhead,
       settles,
       linearizable,
       before(run) {
         observer = new WriteObserver(run.cluster, chosen.length > 0 ? chosen : undefined, subject.operator?.user)
         before?.(run, observer)
       },
-      after: (run) => after?.(run, observer),
+      after(run) {
+        after?.(run, observer)
+        // A late resync would heal real bugs, so the look-ahead has no part in the final state.
+        observer.stop()
+      },
     })
     return { ...finished, observer }
   }
@@ -312,7 +320,7 @@ class Ordering {
     if (!options.compareFinalState || !this.hasFinalState) return
     const findDifferences = () => {
       const kinds = [...new Set([...baseline.observer.writtenKinds, ...observer.writtenKinds])]
-      const expected = this.finalStates.get(kinds.join()) ?? subject.normalize(baseline.cluster, kinds)
+      const expected = this.finalStates.get(kinds.join()) ?? subject.normalize(baseline.observer.finalCluster, kinds)
       this.finalStates.set(kinds.join(), expected)
       return diffClusterStates(subject.normalize(cluster, kinds), expected)
     }
@@ -335,7 +343,11 @@ class Ordering {
   /** Returns a surplus only if the run has one over every run without faults. */
   private findSurplus(observer: WriteObserver): DiagnosticInput | undefined {
     const { baseline, periodic } = this
-    const scope = { controllers: listOwnControllers(this.subject), untilMs: baseline.cluster.now, periodic }
+    const scope = {
+      controllers: listOwnControllers(this.subject),
+      untilMs: baseline.observer.finalCluster.now,
+      periodic,
+    }
     const all = [baseline.observer, ...this.otherBaselines].map((expected) => findSurplus(observer, expected, scope))
     return all.includes(undefined) ? undefined : all[0]
   }

@@ -79,6 +79,9 @@ export class WriteObserver {
   readonly informers = new Map<Address, InformerActivity>()
   /** The time of the last write by anyone, including users. */
   lastWriteAtMs = 0
+  /** The cluster as it was at `stop`. Until then it is `cluster` itself. */
+  finalCluster: Cluster
+  private readonly stopObserving: () => void
   private readonly controllers: readonly string[] | undefined
   private readonly operatorUser: string | undefined
   /** By call number. */
@@ -94,7 +97,8 @@ export class WriteObserver {
     this.cluster = cluster
     this.controllers = controllers
     this.operatorUser = operatorUser
-    cluster.system.observe((record, { process, after, call = 0 }) => {
+    this.finalCluster = cluster
+    this.stopObserving = cluster.system.observe((record, { process, after, call = 0 }) => {
       const { machine, event } = record
       const isApiRequest = event.type === 'api.request' && API_ENDPOINTS.has(machine)
       if (isApiRequest || isExternalRequest(event)) this.recordWrite(record, call)
@@ -107,6 +111,12 @@ export class WriteObserver {
       if (!this.informers.has(record.to)) this.informers.set(record.to, { process, subscribers, changeTimesMs: [] })
       this.informers.get(record.to)?.changeTimesMs.push(record.at)
     })
+  }
+
+  /** Ignores later writes, and keeps the present state. */
+  stop(): void {
+    this.stopObserving()
+    this.finalCluster = this.cluster.fork()
   }
 
   /** The kinds of object that the chosen controllers have written, and that of external systems, sorted. */

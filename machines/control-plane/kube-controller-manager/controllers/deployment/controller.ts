@@ -20,6 +20,7 @@ export const deploymentController: ControllerDefinition = {
   object: 'deployment',
   workers: 5,
   maxRetries: 15,
+  cancelsObsoleteRequeues: true,
   caches: [
     { resource: 'deployments.apps' },
     { resource: 'replicasets.apps', indexes: ['owner'] },

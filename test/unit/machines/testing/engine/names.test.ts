@@ -56,7 +56,8 @@ test('a name matches if its object existed at any time, even before a compaction
   const { status, cluster } = runQuickly((s) => {
     s.apply(configMap('a'))
     s.kubectl.delete('cm/a')
-    s.run('11m')
+    // Each wait ends with one compaction, and the second one removes what the first has seen.
+    for (let i = 0; i < 3; i++) s.run('6m')
     s.runUntil((c) => c.object('cm', 'a') === undefined)
   })
   expect(cluster.reader.store?.keys.has('/registry/configmaps/default/a')).toBe(false)

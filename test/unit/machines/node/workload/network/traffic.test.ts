@@ -17,6 +17,11 @@ test('starts another client only while all are busy', () => {
   expect(start().after('request interval').effectsOfType('spawn')).toHaveLength(1)
   expect(start().on(failed(0)).after('request interval').effectsOfType('spawn')).toHaveLength(0)
 })
+test('requests that were skipped count as successes only in the look-ahead', () => {
+  const skip = (actor: ReturnType<typeof start>) => actor.after('request interval', { at: 86_400_000 + 1_000 }).context
+  expect(skip(start())).toMatchObject({ sent: 2, succeeded: 0 })
+  expect(skip(start().on({ type: 'traffic.lookAhead' })).succeeded).toBeGreaterThan(0)
+})
 test('a second without failures separates outages, in whatever order results arrive', () => {
   const two = start().on(failed(11)).on(failed(0, 'dns'))
   expect(two.context.outages).toMatchObject([{ startMs: 0 }, { startMs: 1_100 }])

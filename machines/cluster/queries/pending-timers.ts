@@ -1,0 +1,115 @@
+/** Describes the runtime's timers in Kubernetes terms. */
+
+import { formatObjectId } from '#api/assumptions/assumption'
+import { findResourceByName } from '#api/schema/schema'
+import { getControllerOf } from '#client/controller/owner-references'
+import { getProbeSpec, type ProbeState } from '#node/kubelet/probe/probe-state'
+import { type ProbeWorkerInput } from '#protocol/kubelet'
+import type { ApiObject, Pod } from '#protocol/objects'
+import type { ActorSystem, EventQueueItem } from '#runtime/actor-system'
+import type { ClusterOptions } from '../options/options.ts'
+import { listClusterControllers } from '../topology/controllers.ts'
+import type { ObjectReader } from './object-reader.ts'
+
+interface TimerSource {
+  readonly system: ActorSystem
+  readonly reader: ObjectReader
+  readonly options: ClusterOptions
+}
+
+export interface TimerDescription {
+  /** The object that the timer belongs to, as `Kind/namespace/name`, or null if there is none. */
+  readonly object: string | null
+  /** What will happen, such as `the next scheduled run`. */
+  readonly description: string
+  /** Equal for the successive timers of one loop, and for those of the successive Jobs of one CronJob. */
+  readonly loop: string
+}
+
+/** What a delayed requeue means, by controller. */
+const REQUEUES: Readonly<Record<string, string>> = {
+  cronjob: 'the next scheduled run',
+  deployment: 'the progress deadline',
+  job: 'the next retry, or activeDeadlineSeconds',
+  'ttl-after-finished': 'the deletion after ttlSecondsAfterFinished',
+  'horizontal-pod-autoscaler': 'the end of a stabilization window or scaling period',
+}
+
+/** What the other timers mean, by machine and by the name of their delay or event. Any other is shown by those names. */
+const TIMERS: Readonly<Record<string, string>> = {
+  'pod-eviction toleration seconds': 'the eviction after tolerationSeconds',
+  'pod-worker deadline.passed': 'activeDeadlineSeconds',
+  'pod-worker sync retry delay': 'the next restart or retry after a back-off',
+  'container program.exited': "the container's exit",
+  'container script.due': "the end of a sleep in the container's script",
+  'container health.changed': "a change of the container's health",
+  'container time until ready': "the container's readiness",
+  'container grace period': 'SIGKILL at the end of the grace period',
+  'probe-worker probe.due': "a probe that will see the container's health change",
+  'probe-worker next probe tick': 'the next probe',
+  'node-lifecycle-controller node monitor period': 'the end of the grace period of a silent node',
+  'scheduler flush of unschedulable pods': 'the next attempt to schedule the unschedulable pods',
+  'traffic request interval': 'the next request of the traffic',
+}
+
+export function describeTimer(source: TimerSource, timer: EventQueueItem): TimerDescription {
+  const { to, key, event } = timer
+  const machine = source.system.internals.actors.get(to)?.incarnation.logic.id ?? ''
+  const name = /^xstate\.after\.([^.]+)/.exec(event.type)?.[1] ?? event.type
+  const requeue = findRequeue(source, machine, timer)
+  const object = requeue === undefined ? findPod(source, to) : requeue.object
+  const cronJob = findCronJobKey(source.reader, object)
+  const fallback = `the timer "${name}" of ${object === undefined ? to : machine}`
+  return {
+    object: object === undefined ? null : formatObjectId(object.kind ?? '', object.metadata),
+    description: requeue?.description ?? TIMERS[`${machine} ${name}`] ?? fallback,
+    loop:
+      cronJob === undefined
+        ? `${to} ${key} ${countProbeResults(source, machine, to)}`
+        : `${cronJob} ${machine} ${name}`,
+  }
+}
+
+/** A probe has not recurred while it is counting towards a threshold. */
+function countProbeResults({ system }: TimerSource, machine: string, address: string): number {
+  if (machine !== 'probe-worker') return 0
+  const worker = system.snapshot(address)?.context as ProbeWorkerInput & ProbeState
+  const { failureThreshold = 3, successThreshold = 1 } = getProbeSpec(worker)
+  return Math.min(worker.consecutiveResults, Math.max(failureThreshold, successThreshold))
+}
+
+export const isRequeue = ({ event }: EventQueueItem): boolean => event.type === 'key.due'
+
+function findRequeue({ reader, options }: TimerSource, machine: string, timer: EventQueueItem) {
+  const controller = listClusterControllers(options).find(
+    ({ descriptor }) => `${descriptor.name}-controller` === machine,
+  )
+  if (!isRequeue(timer) || controller === undefined) return undefined
+  const { name, resource } = controller.descriptor as { readonly name: string; readonly resource?: string }
+  const isServed = findResourceByName(reader.profile, resource ?? '') !== undefined
+  const { key } = timer.event as { readonly key?: string }
+  return {
+    object: isServed ? findByKey(reader, resource as string, key) : undefined,
+    description: REQUEUES[name] ?? `a requeue by the ${name} controller`,
+  }
+}
+
+/** The actors of a pod keep either the pod or its key. */
+function findPod({ system, reader }: TimerSource, address: string): ApiObject | undefined {
+  const context = system.snapshot(address)?.context as { pod?: Pod | string; network?: { pod?: string } } | undefined
+  const pod = context?.pod ?? context?.network?.pod
+  if (typeof pod === 'string') return findByKey(reader, 'pods', pod)
+  return pod?.metadata === undefined ? undefined : { ...pod, kind: 'Pod' }
+}
+
+function findByKey(reader: ObjectReader, resource: string, key = ''): ApiObject | undefined {
+  const [name = '', namespace] = key.split('/').reverse()
+  return reader.isReadable ? reader.find(resource, name, namespace) : undefined
+}
+
+function findCronJobKey(reader: ObjectReader, object: ApiObject | undefined): string | undefined {
+  const owner = object && getControllerOf(object)
+  const key = `${object?.metadata.namespace}/${owner?.name}`
+  if (owner?.kind === 'Job') return findCronJobKey(reader, findByKey(reader, 'jobs.batch', key))
+  return owner?.kind === 'CronJob' ? key : undefined
+}

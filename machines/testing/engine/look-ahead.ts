@@ -1,0 +1,191 @@
+/** After the script, a run goes on to each pending ordinary timer. See docs/guides/verdicts.md. */
+import { formatObjectId } from '#api/assumptions/assumption'
+import type { Cluster } from '#cluster/cluster'
+import { BUILT_IN_MACHINES } from '#cluster/create'
+import { describeTimer, isRequeue } from '#cluster/queries/pending-timers'
+import { computeDefaultWindowMs } from '#cluster/queries/readiness'
+import { usesExternalEtcd } from '#cluster/topology/topology'
+import { MIN_WINDOW_MS } from '#cluster/waiting'
+import type { ContainerContext } from '#node/workload/container-context'
+import type { Pod } from '#protocol/objects'
+import type { EventQueueItem, PendingTimer } from '#runtime/actor-system'
+import { formatVirtualTime } from '#runtime/options/duration'
+import type { ActorStepSnapshots, TraceRecord, TraceSink } from '#runtime/trace'
+import type { DiagnosticInput, UnreachedTimer } from './verdict.ts'
+
+export const DEFAULT_LOOK_AHEAD = '24h'
+/** A cluster that is never idle takes this many steps in about two virtual hours, or with three control planes in 15 minutes. */
+const MAX_STEPS = 100_000
+/** For how long the loops of the user's controllers and machines are followed. */
+const USER_LOOP_MS = 600_000
+const CHECK_INTERVAL_MS = 1_000
+/** Delays that differ by less than this fraction count as equal. A growing back-off has not recurred. */
+const DELAY_TOLERANCE = 0.05
+const MAX_REPORTED_TIMERS = 5
+
+/** What the look-ahead has not seen. */
+export interface LookAheadResult {
+  readonly pending: readonly UnreachedTimer[]
+  readonly warnings: readonly DiagnosticInput[]
+}
+
+/** Why a look-ahead has ended. Completes the sentence "The look-ahead …". */
+type Ending = string
+
+/** Create it when the run begins, because it must know which timers have fired. */
+export class LookAhead {
+  /** The virtual time at which the look-ahead began, once it has. */
+  startMs: number | undefined
+  private readonly cluster: Cluster
+  /** The timers that have fired during the run, by address and key. */
+  private readonly fired = new Set<string>()
+  /** The delays of the timers that have fired during the look-ahead, by loop. */
+  private readonly firedDelays = new Map<string, number[]>()
+  /** When a timer that had not recurred last fired. Its effects get one stability window to show. */
+  private lastNewTimerMs = 0
+  private standIn: DiagnosticInput | undefined
+
+  constructor(cluster: Cluster) {
+    this.cluster = cluster
+  }
+
+  readonly sink: TraceSink = (record, snapshots) => {
+    const { ordinaryTimer: timer } = snapshots
+    if (timer === undefined) return
+    this.fired.add(toTimerKey(timer))
+    if (this.startMs === undefined) return
+    this.standIn ??= findStandIn(this.cluster, record, snapshots)
+    if (this.hasRecurred(timer)) return
+    this.lastNewTimerMs = record.at
+    const { loop } = describeTimer(this.cluster, timer)
+    this.firedDelays.set(loop, [...(this.firedDelays.get(loop) ?? []), timer.upTo])
+  }
+
+  /** Advances time by at most `limitMs`. The observers of the cluster judge what happens. */
+  run(limitMs: number): LookAheadResult {
+    const { clock, options } = this.cluster
+    if (clock.peer !== undefined || usesExternalEtcd(options)) return this.summarize('is not possible in real time')
+    if (limitMs === 0) return this.summarize('is turned off')
+    return this.summarize(this.advance(limitMs))
+  }
+
+  private advance(limitMs: number): Ending {
+    const { system, clock } = this.cluster
+    const startMs = clock.now
+    const maxSteps = system.counts.steps + MAX_STEPS
+    let nextCheckMs = startMs
+    let wakeAtMs = startMs
+    this.startMs = this.lastNewTimerMs = startMs
+    const isDone = (): boolean => {
+      if (this.standIn !== undefined || system.internals.steps >= maxSteps) return true
+      if (clock.now < nextCheckMs) return false
+      nextCheckMs = clock.now + CHECK_INTERVAL_MS
+      const timers = system.listPendingTimers().filter(({ dueMs }) => dueMs <= startMs + limitMs)
+      const followed = timers.find((each) => this.isFollowed(each))
+      const endMs = followed?.dueMs ?? this.findEndOfEffectsMs(timers[0])
+      // Becoming idle may end the look-ahead, which must not happen directly after a skip.
+      wakeAtMs = followed !== undefined || system.isIdle ? endMs : clock.now
+      return followed === undefined && endMs <= clock.now
+    }
+    clock.advance(isDone, { withinMs: limitMs, every: 'step', wakeAtMs: () => wakeAtMs })
+    if (this.standIn !== undefined) return 'has ended early'
+    if (system.counts.steps < maxSteps) return `is limited to ${formatVirtualTime(limitMs)} (lookAhead, --look-ahead)`
+    return `has ended after ${formatVirtualTime(clock.now - startMs)}, because the cluster stayed busy for ${MAX_STEPS} steps`
+  }
+
+  /** The effects of the last new timer have shown after one stability window, or as soon as nothing is going on. */
+  private findEndOfEffectsMs(nextTimer: PendingTimer | undefined): number {
+    const { cluster, lastNewTimerMs } = this
+    const { now } = cluster.clock
+    const { isIdle } = cluster.system
+    if (isIdle && nextTimer === undefined) return now
+    const roundEndMs = lastNewTimerMs + Math.max(MIN_WINDOW_MS, cluster.system.roundMs + CHECK_INTERVAL_MS)
+    if (!isIdle && now < roundEndMs) return roundEndMs
+    const windowEndMs = lastNewTimerMs + computeDefaultWindowMs(cluster)
+    return isIdle && (nextTimer?.dueMs ?? Infinity) > windowEndMs ? now : windowEndMs
+  }
+
+  private isFollowed({ timer, dueMs }: PendingTimer): boolean {
+    const isDeadlineOfLoop = dueMs !== timer.due
+    if (isDeadlineOfLoop || !this.hasRecurred(timer)) return true
+    return dueMs <= (this.startMs ?? 0) + USER_LOOP_MS && isUsersTimer(this.cluster, timer)
+  }
+
+  private hasRecurred(timer: EventQueueItem): boolean {
+    if (this.firedDelays.size === 0) return false
+    const delays = this.firedDelays.get(describeTimer(this.cluster, timer).loop) ?? []
+    return delays.some((delayMs) => Math.abs(delayMs - timer.upTo) <= DELAY_TOLERANCE * delayMs)
+  }
+
+  private summarize(ending: Ending): LookAheadResult {
+    const { cluster, standIn } = this
+    const timers = cluster.system.listPendingTimers().filter((each) => !isRequestTimeout(cluster, each.timer))
+    const describe = ({ timer, dueMs }: PendingTimer): UnreachedTimer => {
+      const { object, description } = describeTimer(cluster, timer)
+      return { object, description, atMs: Math.round(dueMs) }
+    }
+    const unseen = timers.filter(({ timer }) => !this.fired.has(toTimerKey(timer)) && !this.hasRecurred(timer))
+    const warnings = [standIn, describeUnseenTimers(unseen.map(describe), ending)]
+    return { pending: timers.map(describe), warnings: warnings.filter((each) => each !== undefined) }
+  }
+}
+
+/** Advances time until each requeue that is due within ten minutes has fired once. */
+export function awaitPendingRequeues(cluster: Cluster): void {
+  const { system, clock } = cluster
+  if (clock.peer !== undefined) return
+  const last = system
+    .listPendingTimers()
+    .findLast(({ timer, dueMs }) => isRequeue(timer) && dueMs <= clock.now + USER_LOOP_MS)
+  if (last !== undefined) clock.run(last.dueMs - clock.now)
+}
+
+/** A request that is in flight at this instant has a timeout, which says nothing about the cluster. */
+function isRequestTimeout({ system, clock }: Cluster, { to, due, upTo: delayMs }: EventQueueItem): boolean {
+  const hasOpenCall = system.internals.actors.get(to)?.channels.all.some(({ kind }) => kind === 'call') === true
+  return hasOpenCall && due - delayMs > clock.now - CHECK_INTERVAL_MS
+}
+
+const toTimerKey = ({ to, key }: EventQueueItem): string => `${to} ${key}`
+
+function isUsersTimer({ system, options }: Cluster, { to }: EventQueueItem): boolean {
+  const logic = system.internals.actors.get(to)?.incarnation.logic
+  if (logic === undefined || BUILT_IN_MACHINES.has(logic.machine)) return false
+  const ownMachines = [...options.machines, ...options.controllers.flatMap(({ machines }) => machines)]
+  return logic.supportsChildren === true || ownMachines.some(({ id }) => id === logic.id)
+}
+
+export const formatUnreachedTimer = ({ object, description, atMs }: UnreachedTimer): string =>
+  `${object === null ? '' : `${object}: `}${description}, at ${formatVirtualTime(atMs)}`
+
+function describeUnseenTimers(timers: readonly UnreachedTimer[], ending: Ending): DiagnosticInput | undefined {
+  const [first, ...others] = timers
+  if (first === undefined) return undefined
+  const details = others.slice(0, MAX_REPORTED_TIMERS - 1).map((each) => `Also pending: ${formatUnreachedTimer(each)}`)
+  if (timers.length > MAX_REPORTED_TIMERS)
+    details.push(`${timers.length - MAX_REPORTED_TIMERS} more timers are pending`)
+  const message = `the run ended before ${formatUnreachedTimer(first)}. The look-ahead ${ending}.`
+  return { kind: 'coverage', property: 'pending timers', object: first.object, message, details }
+}
+
+/**
+ * A script such as `sleep 3600` stands in for a server. Its exit and restart say nothing about the real program.
+ *
+ * @returns A warning, if this step was such an exit.
+ */
+function findStandIn({ reader }: Cluster, { machine }: TraceRecord, { after }: ActorStepSnapshots) {
+  if (machine !== 'container') return undefined
+  const { exit, program, startedAt, network, config } = (after?.context ?? {}) as Partial<ContainerContext>
+  if (exit?.exitCode !== 0 || program?.runs !== 'script' || exit.finishedAt - (startedAt ?? 0) < MIN_WINDOW_MS)
+    return undefined
+  const [namespace, name = ''] = network?.pod.split('/') ?? []
+  const pod = reader.find('pods', name, namespace) as Pod | undefined
+  const isRestarted =
+    pod?.spec.restartPolicy === 'Always' && pod.spec.containers.some((each) => each.name === config?.metadata.name)
+  if (!isRestarted || pod.metadata.deletionTimestamp !== undefined) return undefined
+  const object = formatObjectId('Pod', pod.metadata)
+  const message =
+    `the look-ahead ended when container ${config?.metadata.name} of ${object} exited with 0, because its script seems to ` +
+    'stand in for a server. Use "sleep infinity" to look further.'
+  return { kind: 'coverage', property: 'look-ahead', object, message } satisfies DiagnosticInput
+}
