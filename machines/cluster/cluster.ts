@@ -73,13 +73,8 @@ import {
   type ReplicatedView,
 } from './queries/workload-views.ts'
 import { readLocatedManifests, readManifestsToApply } from './read-manifests.ts'
-import {
-  type AddNodeOptions,
-  addWorker,
-  type RemoveNodeOptions,
-  removeWorker,
-  resizeNodePool,
-} from './topology/node-membership.ts'
+import { type AddNodeOptions, addWorker } from './topology/node-membership.ts'
+import { type RemoveNodeOptions, removeWorker, resizeNodePool } from './topology/node-removal.ts'
 import { StaticPodManifests } from './topology/static-pods.ts'
 import { usesExternalEtcd } from './topology/topology.ts'
 import { type RequestOptions, sendRequest, startTraffic, type Traffic, type TrafficOptions } from './traffic.ts'

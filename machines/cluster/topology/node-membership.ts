@@ -1,16 +1,13 @@
 /** Adds and removes workers during a run. The membership is kept in the actor system, so it forks and replays. */
 
-import { isNotFound } from '#client/errors'
 import { CLOUD_CONTROL_ADDRESS, type CloudCommand } from '#cloud/provider/messages'
 import { type HostInput, hostActor } from '#protocol/host'
 import type { ActorSystem } from '#runtime/actor-system'
 import { describeActor } from '#runtime/contract'
 import { UsageError } from '#runtime/options/usage-error'
-import type { Kubectl } from '../kubectl.ts'
 import { listZones } from '../options/cloud-options.ts'
-import { findNodeCountProblem, MAX_NODE_POOL_SIZE, type NodePool } from '../options/node-options.ts'
+import { findNodeCountProblem, type NodePool } from '../options/node-options.ts'
 import type { ClusterOptions } from '../options/options.ts'
-import type { LimitOptions } from '../waiting.ts'
 import { getNodesFromClusterDump } from './dump.ts'
 import { getCloudInstance, getNodePlacement, listNodePools, type NodePlacement } from './node-placement.ts'
 import { createProcessInputFactories } from './processes.ts'
@@ -20,7 +17,6 @@ export interface ClusterHosts {
   readonly system: ActorSystem
   readonly options: ClusterOptions
 }
-type ClusterWithKubectl = ClusterHosts & { readonly kubectl: Kubectl }
 interface WorkerHost extends NodePlacement {
   readonly name: string
 }
@@ -35,10 +31,6 @@ export interface AddNodeOptions {
   /** Default: the working zone in which the pool has the fewest nodes. */
   readonly zone?: string | undefined
 }
-export interface RemoveNodeOptions extends LimitOptions {
-  /** Whether the pods are evicted first. Default true. */
-  readonly drain?: boolean
-}
 
 /** Returns the current workers, oldest first, including those without power. */
 export function listWorkers({ system, options }: ClusterHosts): WorkerHost[] {
@@ -50,7 +42,7 @@ export function listWorkers({ system, options }: ClusterHosts): WorkerHost[] {
   })
 }
 
-function requireNamed<T extends { readonly name: string }>(kind: string, name: string, items: readonly T[]): T {
+export function requireNamed<T extends { readonly name: string }>(kind: string, name: string, items: readonly T[]): T {
   const found = items.find((item) => item.name === name)
   if (found !== undefined) return found
   const names = items
@@ -86,7 +78,7 @@ function chooseZone(cluster: ClusterHosts, pool: NodePool): string | undefined {
   return [...(pool.zones ?? listZones(cluster.options))].sort((a, b) => getCost(a) - getCost(b))[0]
 }
 
-function requireRoomForWorkers(cluster: ClusterHosts, added: number): void {
+export function requireRoomForWorkers(cluster: ClusterHosts, added: number): void {
   const problem = findNodeCountProblem(listWorkers(cluster).length + added, cluster.options)
   if (problem !== undefined) throw new UsageError(problem)
 }
@@ -121,34 +113,4 @@ export function addWorker(cluster: ClusterHosts, request: AddNodeOptions): strin
 export function destroyWorker(cluster: ClusterHosts, name: string): void {
   cluster.system.operate({ op: 'removeHost', host: name })
   sendCloudCommand(cluster, { type: 'cloud.controlInstance', name, command: 'instance.delete' })
-}
-
-export function removeWorker(
-  cluster: ClusterWithKubectl,
-  name: string,
-  { drain = true, ...limit }: RemoveNodeOptions,
-): void {
-  requireWorker(cluster, name)
-  const { kubectl } = cluster
-  const isRegistered = () => !isNotFound(kubectl.attempt({ command: 'get', resource: 'nodes', name }, limit))
-  // Pods on a host without power never finish terminating.
-  if (drain && cluster.system.isUp(name) && isRegistered()) kubectl.drain(name, limit)
-  destroyWorker(cluster, name)
-  if (isRegistered()) kubectl.delete(`node/${name}`, { wait: false, ...limit })
-}
-
-export function resizeNodePool(
-  cluster: ClusterWithKubectl,
-  pool: string,
-  size: number,
-  limit: LimitOptions,
-): readonly string[] {
-  requireNamed('node pool', pool, listNodePools(cluster.options))
-  if (!Number.isInteger(size) || size < 0 || size > MAX_NODE_POOL_SIZE)
-    throw new UsageError(`the size of a node pool must be a whole number from 0 to ${MAX_NODE_POOL_SIZE}, not ${size}`)
-  const members = listWorkers(cluster).flatMap((worker) => (worker.pool.name === pool ? [worker.name] : []))
-  requireRoomForWorkers(cluster, size - members.length)
-  for (const name of members.splice(size).reverse()) removeWorker(cluster, name, limit)
-  while (members.length < size) members.push(addWorker(cluster, { pool }))
-  return members
 }
