@@ -282,7 +282,7 @@ function* applyObjects(
   input: readonly ManifestObject[],
   within: Duration,
 ): InstallSteps {
-  const deadlineMs = cluster.now + WEBHOOK_TIMEOUT_MS
+  let deadlineMs: number | undefined
   for (let pending = manifests; pending.length > 0; yield { until: () => false, withinMs: WEBHOOK_RETRY_MS }) {
     const objects = pending.map(({ resource, object }) => ({
       resource,
@@ -291,6 +291,8 @@ function* applyObjects(
     }))
     const result = yield* runCommand(cluster, { command: 'apply', objects }, within)
     if (result.code === 0) return
+    // A test may have completed a stability window before the first attempt was sent.
+    deadlineMs ??= cluster.now + WEBHOOK_TIMEOUT_MS
     const rejections = listRejections(result, pending)
     const canRetry =
       cluster.now < deadlineMs &&
