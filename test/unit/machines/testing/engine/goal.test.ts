@@ -134,11 +134,13 @@ describe('the window', () => {
     ['a time', { after: '30s' }],
     ['a request', { request: { verb: 'update', resource: 'leases', namespace: 'kube-node-lease' } }],
   ])('begins again when a fault of the script starts at %s', (_, start) => {
-    const { cluster } = runBody((s) => {
-      s.faults.inject({ ...HARMLESS, start })
+    const { failures } = runBody((s) => {
+      const fault = s.faults.inject({ ...HARMLESS, start })
       s.eventually('x', () => true, { within: '1s', stableFor: '20s' })
+      s.apply(configMap('a'))
+      expect(s.cluster.now - (fault.startedAtMs ?? 0)).toBeCloseTo(20_000, -3)
     })
-    expect(cluster.now - (cluster.faults.list()[0]?.startedAtMs ?? 0)).toBeCloseTo(20_000, -3)
+    expect(failures).toEqual([])
   })
 
   test('of a condition that advances time is completed at once', () => {
