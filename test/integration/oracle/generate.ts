@@ -139,6 +139,9 @@ const webIsUp = condition(constant({ type: 'replicas', name: 'web', atLeast: 1 }
 const stopControllers = inject(constant({ kind: 'stop', process: 'kube-controller-manager/cp-1' }))
 const unsetWindow = { stableFor: defaultWindow }
 
+const removeWeb = concat(remove(constant('deployment/web')), run(constant(1_000)))
+const webIsSmall = condition(constant({ type: 'replicas', name: 'web', atLeast: 3 }), yes, no)
+
 const THEMES: readonly Arbitrary<OracleCase>[] = [
   theme(concat(upTo(7, anyStep), anyProperty)),
   theme(concat(install, upTo(5, anyStep), anyProperty)),
@@ -191,12 +194,17 @@ const THEMES: readonly Arbitrary<OracleCase>[] = [
   ),
   theme(concat(lasting(healthy), requestFault(pick('a', 'aa'), constant('configmaps')), calm)),
   theme(concat(calm, lasting(condition(constant({ type: 'exists', name: 'absent' }), yes)))),
+  // The counts of a removed object.
+  theme(concat(install, always(webIsSmall), removeWeb, upTo(1, applyDeployment))),
+  theme(concat(install, removeWeb, eventually(webIsSmall), upTo(1, applyDeployment))),
+  theme(concat(install, removeWeb, sometimes(webIsSmall, no), lasting(healthy))),
   // Exceptions and coverage.
   theme(concat(lasting(healthy), calm, assertion(unhealthy))),
   theme(concat(install, upTo(1, anyFault), oneof(assertion(anyCondition), runUntil), upTo(1, lasting(healthy)))),
   theme(concat(calm, upTo(1, timedFault))),
   theme(concat(sometimes(unhealthy, no), install, upTo(1, lasting(healthy)))),
   theme(concat(calm, lasting(healthy)), { profile: profile(seconds(10, 60)) }),
+  theme(concat(calm, lasting(healthy)), { profile: profile(constant(3_600_000)) }),
   theme(concat(sometimes(condition(timeQuery(seconds(9, 14)), no), no)), { stableFor: constant(12_000) }),
   theme(concat(always(healthy, no), endAlways, run(seconds(10, 20))), { profile: profile(seconds(8, 10)) }),
   // A generated fault must not undo the script's.

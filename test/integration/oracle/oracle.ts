@@ -61,9 +61,10 @@ function combineRuns(runs: readonly JudgedRun[], search: OracleCase | undefined)
     }
   const listUnmet = (field: 'names' | 'sometimes'): string[] =>
     runs.flatMap((run) => [...run[field].keys()]).filter((key) => !runs.some((run) => run[field].get(key)))
+  const isVacuous = (property: string): boolean => runs[0]?.vacuous.includes(property) === true
   const unreached = (search?.script ?? []).flatMap((step, index): Outcome[] => {
     const property = getPropertyName(step, index)
-    if (step.type !== 'sometimes' || !listUnmet('sometimes').includes(property)) return []
+    if (step.type !== 'sometimes' || !listUnmet('sometimes').includes(property) || isVacuous(property)) return []
     return [{ status: 'failed', property, object: getObjectKey(step.condition.query) }]
   })
   const doubts = runs.flatMap((run) => run.doubts)
@@ -73,6 +74,7 @@ function combineRuns(runs: readonly JudgedRun[], search: OracleCase | undefined)
     )
   const isDecided = doubts.every((doubt) => doubt === 'always is never true')
   if (unreached.length > 0 && isDecided) return { outcomes: unreached, rules: new Set(['sometimes is never true']) }
+  if (listUnmet('sometimes').some(isVacuous)) doubts.push('sometimes is true only of a removed object')
   for (const name of listUnmet('names'))
     doubts.push(name === 'request' ? 'a request fault does not match' : 'a name does not match')
   if (!runs.some(({ hasCheck }) => hasCheck)) doubts.push('nothing is checked')

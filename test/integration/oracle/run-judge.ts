@@ -42,6 +42,8 @@ export const RULES = [
   'a silent node is never marked',
   'a name does not match',
   'exists is exempt',
+  'a condition is true of a removed object',
+  'sometimes is true only of a removed object',
   'a request fault does not match',
   'a condition throws',
   'the body throws',
@@ -79,6 +81,8 @@ export interface JudgedRun {
   /** Whether each name has matched, and each `sometimes` has been true. One run is enough for these. */
   readonly names: ReadonlyMap<string, boolean>
   readonly sometimes: ReadonlyMap<string, boolean>
+  /** The `sometimes` conditions that were true of a removed object, which does not count. */
+  readonly vacuous: readonly string[]
   readonly hasCheck: boolean
   readonly hasGeneratedFault: boolean
   /** Whether a generated fault was in force at a time at which it puts a condition to the test. */
@@ -109,6 +113,7 @@ export class RunJudge {
   private readonly doubts: Rule[] = []
   private readonly notes: Rule[] = []
   private readonly sometimes = new Map<string, boolean>()
+  private readonly vacuous: string[] = []
   /** When each step was called, and then when the script ended. */
   private readonly calls: Moment[] = []
   /** When each `always` was ended, by the index of its step. */
@@ -150,6 +155,7 @@ export class RunJudge {
       notes: this.notes,
       names: this.matchNames(states).set('request', !last.hasUnmatchedFault),
       sometimes: this.sometimes,
+      vacuous: this.vacuous,
       hasCheck: script.some(isCheck) || [...this.sometimes.values()].includes(true),
       ...this.judgeGeneratedFaults(),
     }
@@ -191,6 +197,7 @@ export class RunJudge {
         const met = this.findState(now.index, now.atMs + step.within, (each) => evaluate(step.condition, each) === true)
         if (met === undefined) this.advanceTo(now.atMs + step.within)
         else this.now = this.getMoment(met, now.atMs)
+        if (met !== undefined) this.doubtIfVacuous(step.condition, [this.getState(met)])
         return met !== undefined || this.throwInBody()
       }
       default:
@@ -258,7 +265,7 @@ export class RunJudge {
     const findEndMs = (step: Step, index: number): number => {
       const isActive = step.type === 'always' && !this.alwaysEnds.has(index)
       if (!isActive && step.type !== 'sometimes') return 0
-      const isMet = (state: State): boolean => step.type === 'sometimes' && evaluate(step.condition, state) === true
+      const isMet = (state: State): boolean => step.type === 'sometimes' && this.isTrue(step.condition, state)
       const isCalm = (state: State): boolean => !state.hasScheduledFault && state.timedFaults.length === 0
       const calm = this.getMoment(this.findState(now.index, Infinity, isCalm) ?? 0, now.atMs)
       const windowEndMs = this.getWindowEnd(calm.atMs, stableFor)
@@ -272,6 +279,7 @@ export class RunJudge {
     const from = (this.calls[index] as Moment).index
     const last = this.alwaysEnds.get(index)?.index ?? Infinity
     const values = allStates.map((state, i) => (i < from ? undefined : evaluate(step.condition, state)))
+    this.doubtIfVacuous(step.condition, allStates.slice(from, last + 1))
     const firstTrue = values.slice(0, last + 1).indexOf(true)
     const violation = values.findIndex((value, i) => value === false || (!value && firstTrue >= 0 && i > firstTrue))
     const state = allStates[violation]
@@ -294,9 +302,11 @@ export class RunJudge {
   }
 
   private judgeSometimes(step: PropertyStep, index: number, states: readonly State[]): void {
-    const decisive = states.find((state) => evaluate(step.condition, state) ?? false)
-    const thrown = states.find((state) => evaluate(step.condition, state) !== undefined)
-    if (step.throwsIfFalse && thrown !== undefined && thrown !== decisive) this.fail(thrown.atMs, 'a condition throws')
+    const isThrown = (state: State): boolean => step.throwsIfFalse && evaluate(step.condition, state) === false
+    const first = states.find((state) => this.isTrue(step.condition, state) || isThrown(state))
+    const decisive = first !== undefined && isThrown(first) ? undefined : first
+    if (first !== decisive) this.fail((first as State).atMs, 'a condition throws')
+    if (states.some((state) => this.isVacuous(step.condition, state))) this.vacuous.push(getPropertyName(step, index))
     if (decisive !== undefined && decisive.atMs > this.now.atMs) this.notes.push('sometimes is true after the script')
     this.sometimes.set(getPropertyName(step, index), decisive !== undefined)
   }
@@ -348,12 +358,32 @@ export class RunJudge {
       this.doubts.push('the status is stale')
       return 'undecided'
     }
+    if (this.doubtIfVacuous(step.condition, [last])) return 'undecided'
     this.fail(atMs, evaluate(step.condition, last) === undefined ? 'eventually is undefined' : rule, step, index)
     return 'failed'
   }
 
+  private isTrue(condition: Condition, state: State): boolean {
+    return evaluate(condition, state) === true && !this.isVacuous(condition, state)
+  }
+
+  /** Whether the condition is true of the counts of an object that existed earlier, and does not now. */
+  private isVacuous(condition: Condition, state: State): boolean {
+    const key = getObjectKey(condition.query) ?? ''
+    if (condition.query.type !== 'replicas' || state.objects.has(key) || !evaluate(condition, state)) return false
+    const { states } = this.recorder
+    const created = states.findIndex(({ objects }) => objects.has(key))
+    return created >= 0 && states.lastIndexOf(state, created) < 0
+  }
+
+  private doubtIfVacuous(condition: Condition, states: readonly State[]): boolean {
+    const isVacuous = states.some((state) => this.isVacuous(condition, state))
+    if (isVacuous) this.doubts.push('a condition is true of a removed object')
+    return isVacuous
+  }
+
   private isMet({ condition, stableFor = this.testCase.stableFor }: EventuallyStep, state: State): boolean {
-    if (evaluate(condition, state) !== true) return false
+    if (!this.isTrue(condition, state)) return false
     return !readsObjects(condition) || (this.canWrite(state) && (stableFor === 0 || state.controlPlane !== 'frozen'))
   }
 
