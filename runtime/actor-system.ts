@@ -81,7 +81,7 @@ const DEFAULT_OPTIONS: ActorSystemOptions = {
 export class ActorSystem {
   private readonly state: ActorSystemState
   private readonly stepper: ActorStepper
-  private readonly operationListeners = new Set<(operation: ExternalOperation) => void>()
+  private readonly operationListeners = new Set<(operation: ExternalOperation, atMs: number) => void>()
   private readonly operationHooks = new Set<(operation: ExternalOperation) => void>()
   private readonly restoreListeners: (() => void)[] = []
   private readonly throwListeners: ((error: unknown) => void)[] = []
@@ -243,8 +243,11 @@ export class ActorSystem {
     return this.stepper.observe(sink)
   }
 
-  /** Calls `listener` after each operation, including those of scheduled faults. Returns a function that unsubscribes it. */
-  observeOperations(listener: (operation: ExternalOperation) => void): () => void {
+  /**
+   * Calls `listener` after each operation, including those of scheduled faults, with the virtual time at which it began.
+   * Returns a function that unsubscribes it.
+   */
+  observeOperations(listener: (operation: ExternalOperation, atMs: number) => void): () => void {
     this.operationListeners.add(listener)
     return () => void this.operationListeners.delete(listener)
   }
@@ -325,7 +328,7 @@ export class ActorSystem {
     const { boot, number } = applyExternalOperation(this.state, operation)
     if (boot !== undefined) assertAddressUnused(this.state, boot.address)
     if (!this.isInFaultScheduler) this.operations?.push({ after, steps, at, operation })
-    this.stepper.notify(this.operationListeners, operation)
+    this.stepper.notify(this.operationListeners, operation, at)
     if (boot !== undefined) this.startProcess(boot.address, boot.machine, boot.input)
     if (operation.op === 'fault') this.callFaultScheduler((scheduler) => scheduler.handle(this, operation.event))
     if (boot !== undefined && !this.isInFaultScheduler) this.notifyActorStart()

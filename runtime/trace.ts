@@ -6,7 +6,7 @@ import type { Address, Effect } from './contract.ts'
 import type { ActorSnapshot } from './logic.ts'
 
 export interface TraceRecord {
-  /** The delivery number. Deliveries and actor starts are counted together, from 1. */
+  /** The delivery number. Deliveries and actor starts are counted together, from 1. A skip has -1. */
   readonly n: number
   /** The virtual time in ms since the simulation began. */
   readonly at: number
@@ -45,3 +45,5 @@ export type TraceSink = (record: TraceRecord, snapshots: ActorStepSnapshots) => 
 
 /** The event type of the trace record for an actor start. */
 export const ACTOR_START_EVENT = 'actor.started'
+/** The event type of the trace record for a skip of idle time, from the record's `at` to the event's `toMs`. */
+export const SKIP_EVENT = 'time.skipped'

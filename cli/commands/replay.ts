@@ -42,14 +42,13 @@ export const replayCommand = () =>
       const repeated = test && (await repeatRecordedTest(original, test, scenario, operator))
       const recording = repeated?.recording ?? original
       const cluster = await createClusterForReplay(recording.setting, scenario)
-      const log = file === undefined ? undefined : openTraceLog(file)
-      if (log !== undefined) cluster.system.observe(log.sink)
+      const closeLog = file === undefined ? undefined : openTraceLog(cluster.system, file)
       const timeline = new ClusterTimeline(cluster, (entry) =>
         json === true ? undefined : printLine(formatTimelineEntry(entry)),
       )
       replayRecording(cluster.system, recording, repeated ? undefined : until)
       timeline.stop()
-      log?.close()
+      closeLog?.()
       const { count } = cluster.system.counts
       const judged = repeated
         ? explainVerdict(cluster, repeated.verdict)

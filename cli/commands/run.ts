@@ -180,8 +180,7 @@ interface RunObserver {
 }
 
 function observeRun(cluster: Cluster, flags: RunFlags): RunObserver {
-  const log = flags.log === undefined ? undefined : openTraceLog(flags.log)
-  const stopLogging = log === undefined ? undefined : cluster.system.observe(log.sink)
+  const closeLog = flags.log === undefined ? undefined : openTraceLog(cluster.system, flags.log)
   const progress = new ProgressLine()
   const timeline = new ClusterTimeline(cluster, (entry) => {
     progress.done()
@@ -195,8 +194,7 @@ function observeRun(cluster: Cluster, flags: RunFlags): RunObserver {
       timeline.stop()
       stopProgress()
       progress.done()
-      stopLogging?.()
-      log?.close()
+      closeLog?.()
     },
   }
 }

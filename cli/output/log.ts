@@ -1,25 +1,25 @@
-/** Writes the log of a run as JSON Lines, one line per delivered event or actor start. The output is deterministic. */
+/** Writes the log of a run as JSON Lines, one line per delivery, actor start or skip. The output is deterministic. */
 import { closeSync, writeSync } from 'node:fs'
+import type { ActorSystem } from '#runtime/actor-system'
 import { formatTraceRecord } from '#runtime/inspect/log'
-import type { TraceSink } from '#runtime/trace'
+import { observeTrace } from '#runtime/inspect/trace'
 import { openPrivateFile } from './files.ts'
 
-/** Returns a trace sink that writes to the file, and a function that flushes and closes it. */
-export function openTraceLog(file: string): { readonly sink: TraceSink; readonly close: () => void } {
+/** Writes the system's trace to the file until the returned function is called, which flushes and closes it. */
+export function openTraceLog(system: ActorSystem, file: string): () => void {
   const descriptor = openPrivateFile(file)
   let buffer: string[] = []
   const flush = (): void => {
     if (buffer.length > 0) writeSync(descriptor, `${buffer.join('\n')}\n`)
     buffer = []
   }
-  return {
-    sink: (record) => {
-      buffer.push(formatTraceRecord(record))
-      if (buffer.length >= 1_000) flush()
-    },
-    close: () => {
-      flush()
-      closeSync(descriptor)
-    },
+  const unobserve = observeTrace(system, (record) => {
+    buffer.push(formatTraceRecord(record))
+    if (buffer.length >= 1_000) flush()
+  })
+  return () => {
+    unobserve()
+    flush()
+    closeSync(descriptor)
   }
 }

@@ -1,10 +1,19 @@
 /** Formats timeline entries for the terminal. */
 import type { TimelineEntry } from '#inspection/timeline'
-import { formatVirtualTime } from '#runtime/options/duration'
+import { formatVirtualTime, isLongDuration } from '#runtime/options/duration'
 import { toSingleLine } from './filter.ts'
 import { colorize } from './terminal.ts'
 
-const COLOURS = { command: 'cyan', fault: 'red', event: 'reset', warning: 'yellow', node: 'magenta' } as const
+const COLOURS = {
+  command: 'cyan',
+  fault: 'red',
+  event: 'reset',
+  warning: 'yellow',
+  node: 'magenta',
+  skip: 'dim',
+} as const
+
+const formatTime = (atMs: number): string => formatVirtualTime(atMs).padStart(isLongDuration(atMs) ? 16 : 10)
 
 export const formatTimelineEntry = ({ at, source, text, kind }: TimelineEntry): string =>
-  `${colorize('dim', formatVirtualTime(at).padStart(10))}  ${colorize('bold', toSingleLine(source).padEnd(30))}  ${colorize(COLOURS[kind], toSingleLine(text))}`
+  `${colorize('dim', formatTime(at))}  ${colorize('bold', toSingleLine(source).padEnd(30))}  ${colorize(COLOURS[kind], toSingleLine(text))}`

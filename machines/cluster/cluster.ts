@@ -574,7 +574,10 @@ export class Cluster {
     return spawnActor(this.system, machine, options)
   }
 
-  /** Emits a record, synchronously, for every event that any actor handles from now on. */
+  /**
+   * Emits a record, synchronously, for every event that any actor handles from now on. Each skip of idle time is one
+   * record without an actor, whose event is `{ type: 'time.skipped', toMs }`.
+   */
   get trace$(): Observable<TraceRecord> {
     return trace$(this.system)
   }

@@ -6,6 +6,7 @@ import { getAnnouncement } from '#faults/announcement'
 import type { ApiRequest, ApiResponse, WatchEvents } from '#protocol/api'
 import type { KubectlCommand } from '#protocol/kubectl'
 import type { ExternalOperation } from '#runtime/actor-system'
+import { formatShortTime } from '#runtime/diagrams/text'
 import { formatMilliseconds } from '#runtime/options/duration'
 import { ACTOR_START_EVENT } from '#runtime/trace'
 
@@ -61,6 +62,8 @@ export function formatKubectlCommand(command: KubectlCommand): string {
   if ('images' in command) words.push(...Object.entries(command.images).map(([name, image]) => `${name}=${image}`))
   return words.join(' ')
 }
+
+export const formatSkip = (durationMs: number): string => `skipped ${formatShortTime(durationMs)} of idle time`
 
 /** Labels a fault or a recovery, for example `power off node-2`. Returns undefined for other operations. */
 export function formatFaultOperation(operation: ExternalOperation): string | undefined {

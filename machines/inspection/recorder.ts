@@ -26,6 +26,7 @@ import {
   formatFaultOperation,
   formatKubectlCommand,
   formatMessageLabel,
+  formatSkip,
   isBackgroundMessage,
 } from './labels.ts'
 import { type ClusterWithProfile, ObjectRecorder } from './object-recorder.ts'
@@ -135,7 +136,7 @@ export class TraceRecorder {
     const lacksObjects = cluster !== undefined && usesExternalEtcd(cluster.options)
     this.mark('note', `Trace starts${lacksObjects ? '. Objects are not recorded with an external etcd.' : ''}`)
     const stopDeliveries = system.observe((record, around) => this.recordDelivery(record, around))
-    const stopOperations = system.observeOperations((operation) => this.recordOperation(operation))
+    const stopOperations = system.observeOperations((operation, atMs) => this.recordOperation(operation, atMs))
     const stopInterceptions = observeInterceptions(system, (interception) => this.recordInterception(interception))
     this.stop = () => {
       stopDeliveries()
@@ -254,10 +255,17 @@ export class TraceRecorder {
     if (this.running.size !== internals.actors.size) for (const address of this.running) checkStopped(address)
   }
 
-  private recordOperation(operation: ExternalOperation): void {
+  private recordOperation(operation: ExternalOperation, atMs: number): void {
+    if (operation.op === 'skip') return this.recordSkip(atMs, operation.toMs)
     const text = formatFaultOperation(operation)
     const step = text === undefined ? undefined : this.recordFault(text, operation)
-    this.causes?.addOperation(operation, this.system.now, step)
+    this.causes?.addOperation(operation, atMs, step)
+  }
+
+  private recordSkip(atMs: number, toMs: number): void {
+    this.catchUp()
+    const step = this.addStep({ atMs, label: 'skip', isBackground: true })
+    this.addMarker({ step, kind: 'skip', text: formatSkip(toMs - atMs), toMs })
   }
 
   private recordFault(text: string, operation: ExternalOperation): number {

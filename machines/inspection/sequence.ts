@@ -2,12 +2,14 @@
 
 import { CONTAINER_RUNTIME_NAMES } from '#protocol/container-runtimes'
 import type { SequenceDiagram, SequenceMessage } from '#runtime/diagrams/sequence'
+import { isLongDuration } from '#runtime/options/duration'
 import { listChangeRows } from './change-rows.ts'
 import { listChanges } from './changes/changes.ts'
 import type { Change } from './changes/types.ts'
 import { resolveObjectKey } from './explanations/subject.ts'
+import { formatSkip } from './labels.ts'
 import { listRevisionsWithDependents } from './objects.ts'
-import { type ClusterTrace, findAtStep, type TracedActor, type TraceStep } from './trace.ts'
+import { type ClusterTrace, findAtStep, findLastAtMost, type TracedActor, type TraceStep } from './trace.ts'
 
 export interface SequenceDiagramFilter {
   /** `deployment/web` or `shop/deployment/web`: shows the changes of the object and of what it owns, with their causes. */
@@ -43,9 +45,10 @@ const isOnNode = (lane: string): boolean => lane.includes('/') || lane === 'cont
 export function selectSequence(trace: ClusterTrace, filter: SequenceDiagramFilter = {}): SequenceDiagram {
   const showsMessages = filter.messages || filter.background || !trace.isCluster
   const key = filter.object === undefined ? undefined : resolveObjectKey(trace, filter.object)
-  const matching = showsMessages
+  const rows = showsMessages
     ? selectMessages(trace, key, filter)
     : listChangeRows(trace, selectChanges(trace, key, filter))
+  const matching = insertSkipRows(trace, rows)
   const messages = matching.slice(0, filter.limit ?? DEFAULT_LIMIT)
   const getRank = (lane: string): number => {
     const index = LEADING_LANES.findIndex((name) => lane.startsWith(name))
@@ -54,6 +57,20 @@ export function selectSequence(trace: ClusterTrace, filter: SequenceDiagramFilte
   const lanes = [...new Set(messages.flatMap(({ from, to }) => [from, to]))]
   if (trace.isCluster) lanes.sort((a, b) => getRank(a) - getRank(b))
   return { lanes, messages, omitted: matching.length - messages.length }
+}
+
+/** Puts one row between two others if a long time was skipped between them. */
+function insertSkipRows(trace: ClusterTrace, rows: readonly SequenceMessage[]): SequenceMessage[] {
+  const skips = trace.listSkips()
+  const countSkipsUntil = ({ step }: SequenceMessage): number => findLastAtMost(skips, step, (skip) => skip.step) + 1
+  return rows.flatMap((row, i): SequenceMessage[] => {
+    const between = skips.slice(countSkipsUntil(rows[i - 1] ?? row), countSkipsUntil(row))
+    const durationMs = between.reduce((sum, { fromMs, toMs }) => sum + toMs - fromMs, 0)
+    const [first] = between
+    if (first === undefined || !isLongDuration(durationMs)) return [row]
+    const label = formatSkip(durationMs)
+    return [{ step: first.step, atMs: first.fromMs, from: row.to, to: row.to, kind: 'skip', label }, row]
+  })
 }
 
 const isInRange = (atMs: number, { fromMs = 0, toMs = Infinity }: SequenceDiagramFilter): boolean =>

@@ -185,7 +185,15 @@ function countLanes(label: string, lanes: readonly TimelineLane[], tones: readon
 
 /** Plots the failed and successful requests of `cluster.traffic` to each host, at the time of their result. */
 function plotRequests(trace: ClusterTrace, startMs: number, endMs: number): TimelinePlot[] {
-  const intervalMs = 1_000 * Math.ceil((endMs - startMs + 1) / 1_000 / MAX_REQUEST_SAMPLES)
+  const periods = listUnskippedPeriods(trace, startMs, endMs)
+  const unskippedMs = periods.reduce((sum, [fromMs, toMs]) => sum + toMs - fromMs, 0)
+  const intervalMs = 1_000 * Math.ceil((unskippedMs + 1) / 1_000 / MAX_REQUEST_SAMPLES)
+  const toIndex = (atMs: number): number => Math.floor((atMs - startMs) / intervalMs)
+  // An interval that a skip cuts short has no sample unless a request failed, so the previous rate goes on.
+  const indexes = periods.flatMap(([fromMs, toMs]) => {
+    const first = Math.ceil((fromMs - startMs) / intervalMs)
+    return Array.from({ length: toIndex(toMs) + Number(toMs === endMs) - first }, (_, i) => first + i)
+  })
   const counters = ['failed', 'succeeded']
   const getHost = (step = -1): string => {
     const context = trace.getDetails(step).patches?.[0]?.[1] as { input?: { request?: { host?: string } } } | undefined
@@ -193,14 +201,16 @@ function plotRequests(trace: ClusterTrace, startMs: number, endMs: number): Time
   }
   const generators = trace.actors.filter(({ machine }) => machine === 'traffic')
   return groupBy(generators, ({ steps }) => getHost(steps[0])).flatMap((actors) => {
-    const rates = Array.from({ length: Math.floor((endMs - startMs) / intervalMs) + 1 }, () => counters.map(() => 0))
+    const rates = new Map(indexes.map((index) => [index, counters.map(() => 0)]))
     const totals = counters.map(() => 0)
     for (const step of actors.flatMap(({ steps }) => steps)) {
       const atMs = trace.getTimeMs(step)
-      const rate = atMs <= endMs ? rates[Math.floor((atMs - startMs) / intervalMs)] : undefined
-      const { patches = [] } = rate === undefined ? {} : trace.getDetails(step)
+      if (atMs < startMs || atMs > endMs) continue
+      const { patches = [] } = trace.getDetails(step)
       const index = counters.findIndex((counter) => patches.some(([path]) => path[0] === counter))
-      if (rate === undefined || index < 0) continue
+      if (index < 0) continue
+      const rate = rates.get(toIndex(atMs)) ?? counters.map(() => 0)
+      if (counters[index] === 'failed') rates.set(toIndex(atMs), rate)
       rate[index] = (rate[index] ?? 0) + 1_000 / intervalMs
       totals[index] = (totals[index] ?? 0) + 1
     }
@@ -210,9 +220,16 @@ function plotRequests(trace: ClusterTrace, startMs: number, endMs: number): Time
     return {
       label: `${failed} of ${failed + succeeded} failed: ${getHost(actors[0].steps[0])}`,
       tones: ['failed', 'healthy'] as const,
-      samples: rates.map((values, i) => [startMs + i * intervalMs, values] as const),
+      samples: [...rates].sort(([a], [b]) => a - b).map(([i, values]) => [startMs + i * intervalMs, values] as const),
     }
   })
+}
+
+function listUnskippedPeriods(trace: ClusterTrace, startMs: number, endMs: number): [fromMs: number, toMs: number][] {
+  const skips = trace.listSkips().filter(({ fromMs, toMs }) => toMs > startMs && fromMs < endMs)
+  return [startMs, ...skips.map(({ toMs }) => toMs)]
+    .map((fromMs, i): [number, number] => [fromMs, skips[i]?.fromMs ?? endMs])
+    .filter(([fromMs, toMs]) => fromMs <= toMs)
 }
 
 function listOutageBoundsMs({ samples }: TimelinePlot): number[] {

@@ -1,4 +1,4 @@
-/** Builds a readable timeline of a run from Kubernetes Events, kubectl commands and injected faults. */
+/** Builds a readable timeline of a run from Kubernetes Events, kubectl commands, injected faults and long idle times. */
 
 import type { EventObject } from 'xstate'
 import { convertEventToCore } from '#api/conversion/events'
@@ -6,14 +6,15 @@ import type { Cluster } from '#cluster/cluster'
 import type { ApiRequest } from '#protocol/api'
 import type { ApiObject, Event } from '#protocol/objects'
 import type { ExternalOperation } from '#runtime/actor-system'
+import { isLongDuration } from '#runtime/options/duration'
 import { ACTOR_START_EVENT, type TraceRecord } from '#runtime/trace'
-import { formatFaultOperation } from './labels.ts'
+import { formatFaultOperation, formatSkip } from './labels.ts'
 
 export interface TimelineEntry {
   readonly at: number
   readonly source: string
   readonly text: string
-  readonly kind: 'command' | 'fault' | 'event' | 'warning' | 'node'
+  readonly kind: 'command' | 'fault' | 'event' | 'warning' | 'node' | 'skip'
 }
 
 /** Observes a cluster and reports each timeline entry as it occurs. */
@@ -22,12 +23,16 @@ export class ClusterTimeline {
   readonly stop: () => void
   private readonly cluster: Cluster
   private readonly onEntry: (entry: TimelineEntry) => void
+  /** The idle time that was skipped since the last entry, and the start of the first such skip. */
+  private skipped: { readonly atMs: number; durationMs: number } | undefined
 
   constructor(cluster: Cluster, onEntry: (entry: TimelineEntry) => void = () => undefined) {
     this.cluster = cluster
     this.onEntry = onEntry
     const unobserve = cluster.system.observe((record) => this.handleRecord(record))
-    const unobserveOperations = cluster.system.observeOperations((operation) => this.handleOperation(operation))
+    const unobserveOperations = cluster.system.observeOperations((operation, atMs) =>
+      this.handleOperation(operation, atMs),
+    )
     this.stop = () => {
       unobserve()
       unobserveOperations()
@@ -60,12 +65,21 @@ export class ClusterTimeline {
     })
   }
 
-  private handleOperation(operation: ExternalOperation): void {
+  private handleOperation(operation: ExternalOperation, atMs: number): void {
+    if (operation.op === 'skip') {
+      this.skipped ??= { atMs, durationMs: 0 }
+      this.skipped.durationMs += operation.toMs - atMs
+    }
     const text = formatFaultOperation(operation)
-    if (text !== undefined) this.addEntry(this.cluster.now, { source: 'fault', text, kind: 'fault' })
+    if (text !== undefined) this.addEntry(atMs, { source: 'fault', text, kind: 'fault' })
   }
 
+  /** The skips between two entries share one entry, and have none unless they add up to a long time. */
   private addEntry(at: number, fields: Omit<TimelineEntry, 'at'>): void {
+    const { skipped } = this
+    this.skipped = undefined
+    if (skipped !== undefined && isLongDuration(skipped.durationMs))
+      this.addEntry(skipped.atMs, { source: 'clock', text: formatSkip(skipped.durationMs), kind: 'skip' })
     const entry = { at, ...fields }
     this.entries.push(entry)
     this.onEntry(entry)

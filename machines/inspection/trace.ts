@@ -20,7 +20,7 @@ export interface TracedActor {
   readonly firstStep: number
 }
 
-/** One delivery to an actor, or a fault. */
+/** One delivery to an actor, a fault, or a skip of idle time. */
 export interface TraceStep {
   /** Virtual time since power-on. */
   readonly atMs: number
@@ -78,7 +78,7 @@ export interface FailedCheck {
 
 export interface TimelineMarker {
   readonly step: number
-  readonly kind: 'command' | 'fault' | 'event' | 'warning' | 'failure' | 'assumption' | 'note'
+  readonly kind: 'command' | 'fault' | 'event' | 'warning' | 'failure' | 'assumption' | 'note' | 'skip'
   readonly text: string
   /** The step to explain when asked why, if it is not `step`. */
   readonly cause?: number
@@ -91,6 +91,15 @@ export interface TimelineMarker {
   }
   /** What a fault takes out of service or restores. */
   readonly outage?: Outage
+  /** The virtual time at which a skip ends. It begins at the time of its step. */
+  readonly toMs?: number
+}
+
+/** A stretch of virtual time in which no periodic timer ticked, because nothing else happened. */
+export interface TracedSkip {
+  readonly step: number
+  readonly fromMs: number
+  readonly toMs: number
 }
 
 /** A step that matters to a user although it changes no API object. */
@@ -250,6 +259,13 @@ export class ClusterTrace {
     return Math.max(
       0,
       findLastAtMost(this.steps, timeMs, ({ atMs }) => atMs),
+    )
+  }
+
+  /** Lists the skips of idle time, in order. */
+  listSkips(): TracedSkip[] {
+    return this.markers.flatMap(({ step, toMs }) =>
+      toMs === undefined ? [] : { step, fromMs: this.getTimeMs(step), toMs },
     )
   }
 

@@ -14,8 +14,8 @@ export interface SequenceMessage {
   readonly label: string
   /** What the label is about, such as `Pod web-* ×3`. */
   readonly subject?: string
-  /** A command or fault spans all lanes. A watch event is dashed, and has the step and time of the reaction to it. */
-  readonly kind?: 'command' | 'fault' | 'watch'
+  /** A command, fault or skip spans all lanes. A watch event is dashed, and has the step and time of the reaction to it. */
+  readonly kind?: 'command' | 'fault' | 'skip' | 'watch'
   readonly isFailure?: boolean
 }
 
@@ -29,7 +29,7 @@ export interface SequenceDiagram {
 
 const LANE_WIDTH_PX = 116
 const ROW_HEIGHT_PX = 28
-const TIME_COLUMN_PX = 76
+const MIN_TIME_COLUMN_PX = 76
 
 const describeOmitted = (count: number): string => `${count} more rows; choose an object or a shorter time range`
 
@@ -50,12 +50,12 @@ const measureLabel = ({ label, subject }: SequenceMessage): number =>
   measureText(label) + (subject === undefined ? 0 : SUBJECT_GAP_PX + measureText(subject))
 
 function renderLabel({ label, subject, kind, isFailure }: SequenceMessage, top: Point): string {
-  const labelClass = isFailure ? 'accent' : kind === 'watch' ? 'muted' : ''
+  const labelClass = isFailure ? 'accent' : kind === 'watch' || kind === 'skip' ? 'muted' : ''
   const subjectTop = { ...top, x: top.x + measureText(label) + SUBJECT_GAP_PX }
   return renderText([label], top, labelClass) + renderText(subject === undefined ? [] : [subject], subjectTop, 'muted')
 }
 
-const isBanner = ({ kind }: SequenceMessage): boolean => kind === 'command' || kind === 'fault'
+const isBanner = ({ kind }: SequenceMessage): boolean => kind === 'command' || kind === 'fault' || kind === 'skip'
 
 interface RowLayout {
   /** The height of the arrow. */
@@ -85,15 +85,19 @@ export function renderSequenceSvg(
   options: { readonly theme?: DiagramTheme | undefined; readonly currentStep?: number } = {},
 ): string {
   const headerPx = 12 + LINE_HEIGHT_PX * Math.max(1, ...lanes.map((lane) => wrapLaneName(lane).length))
-  const getX = (lane: string): number => TIME_COLUMN_PX + (lanes.indexOf(lane) + 0.5) * LANE_WIDTH_PX
+  const timeColumnPx = messages.reduce(
+    (widest, { atMs }) => Math.max(widest, measureText(formatSeconds(atMs, 3)) + 12),
+    MIN_TIME_COLUMN_PX,
+  )
+  const getX = (lane: string): number => timeColumnPx + (lanes.indexOf(lane) + 0.5) * LANE_WIDTH_PX
   const getY = (row: number): number => 12 + headerPx + (row + 1) * ROW_HEIGHT_PX
   const bottom = getY(messages.length) - 12
-  const lanesEnd = TIME_COLUMN_PX + lanes.length * LANE_WIDTH_PX
+  const lanesEnd = timeColumnPx + lanes.length * LANE_WIDTH_PX
   const getLabelX = (message: SequenceMessage): number => {
-    if (isBanner(message)) return TIME_COLUMN_PX + 9
+    if (isBanner(message)) return timeColumnPx + 9
     if (message.from !== message.to) return Math.min(getX(message.from), getX(message.to)) + 12
     const labelPx = measureLabel(message)
-    return Math.max(TIME_COLUMN_PX, Math.min(getX(message.from) - labelPx / 2, lanesEnd - labelPx - 9))
+    return Math.max(timeColumnPx, Math.min(getX(message.from) - labelPx / 2, lanesEnd - labelPx - 9))
   }
   const current = messages.findLast(({ step }) => step <= (options.currentStep ?? -1))
   // In a path from a search, the clock stands still.

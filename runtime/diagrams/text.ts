@@ -1,4 +1,5 @@
 /** Text measurement and wrapping without a DOM, so that a diagram has the same layout everywhere. */
+import { formatLongDuration, isLongDuration } from '../options/duration.ts'
 
 /** Fonts that share the metrics of Helvetica. */
 export const FONT_FAMILY = "Helvetica, Arial, 'Liberation Sans', sans-serif"
@@ -55,13 +56,10 @@ export function truncateText(text: string, widthPx: number, side: 'start' | 'end
   return ''
 }
 
-/** Formats a virtual time or a duration, such as `4.5s`, `1m24s`, `2h05m` or `3d02h05m`. */
+/** Formats a virtual time or a duration, such as `4.5s`, `1m24s`, `2h5m` or `3d2h5m7s`. */
 export function formatShortTime(ms: number): string {
   const seconds = Math.round(ms / 1_000)
-  const pad = (value: number): string => String(Math.floor(value) % 60).padStart(2, '0')
   if (seconds < 60) return `${Math.round(ms / 100) / 10}s`
-  if (seconds < 3_600) return `${Math.floor(seconds / 60)}m${pad(seconds)}s`
-  const hours = Math.floor(seconds / 3_600)
-  const prefix = hours < 24 ? hours : `${Math.floor(hours / 24)}d${pad(hours % 24)}`
-  return `${prefix}h${pad(seconds / 60)}m`
+  if (isLongDuration(seconds * 1_000)) return formatLongDuration(seconds * 1_000)
+  return `${Math.floor(seconds / 60)}m${String(seconds % 60).padStart(2, '0')}s`
 }

@@ -16,10 +16,12 @@ import { measureRandomPaths } from './random-paths.ts'
 import {
   createLargeCluster,
   createProbedCluster,
+  measureDailyCronJob,
   measureIdle,
   measureManyDeployments,
   measureNodeRegistration,
   measureRollout,
+  runWithAlways,
   WORKLOADS,
 } from './workloads.ts'
 
@@ -46,6 +48,10 @@ const SMALL_WORKLOADS: Readonly<Record<string, () => unknown>> = {
   'idle-10-ha': () => measureIdle({ nodes: 10, controlPlanes: 3 }, '2m'),
   'idle-100': () => measureIdle({ nodes: 20 }, '2m'),
   'idle-day': () => createProbedCluster({}).run('20m'),
+  'idle-day-always': () => runWithAlways(createProbedCluster({}), '24h'),
+  'idle-day-ha': () => createProbedCluster({ controlPlanes: 3 }).run('24h'),
+  'cronjob-year': () => measureDailyCronJob('3d'),
+  'cronjob-year-always': () => measureDailyCronJob('3d', runWithAlways),
   fork: () => createLargeCluster({ nodes: 1 }).fork(),
   'scenario-tests-20': () => Array.from({ length: 4 }, () => runScenario(webStarts)),
   'faults-500': () => measureFaultRuns(18),

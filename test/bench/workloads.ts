@@ -7,6 +7,8 @@ import type { ClusterOptions } from '#cluster/options/options'
 import { isReady } from '#cluster/queries/views'
 import type { ApiObject, Pod } from '#protocol/objects'
 import type { Duration } from '#runtime/options/duration'
+import { formatDiagnostics } from '#testing/engine/verdict'
+import { runScenario, scenario } from '#testing/scenario/scenario'
 import { measureFaultRuns } from './fault-search.ts'
 import { generateApplication, measureChangeCheck, measureManifestCheck } from './manifest-check.ts'
 import { measureOperatorSearch } from './operator-search.ts'
@@ -32,6 +34,10 @@ export const WORKLOADS = new Map<string, () => number | Promise<number> | [elaps
   ['idle-10-ha', () => measureIdle({ nodes: 10, controlPlanes: 3 }, '1h')],
   ['idle-100', () => measureIdle({ nodes: 100 }, '30m')],
   ['idle-day', () => measureIdleDay({})],
+  ['idle-day-always', () => measureIdleDay({}, runWithAlways)],
+  ['idle-day-ha', () => measureIdleDay({ controlPlanes: 3 })],
+  ['cronjob-year', () => measureDailyCronJob('365d')],
+  ['cronjob-year-always', () => measureDailyCronJob('365d', runWithAlways)],
   ['fork', measureForks],
   ['scenario-tests-20', () => measureScenarioTests(20)],
   ['faults-500', () => measureFaultRuns(500)],
@@ -114,9 +120,40 @@ export function createProbedCluster(options: Partial<ClusterOptions>): Cluster {
   return cluster
 }
 
-function measureIdleDay(options: Partial<ClusterOptions>): number {
+const runUnchecked = (cluster: Cluster, duration: Duration): void => cluster.run(duration)
+
+/** Runs the cluster inside a scenario, which also checks the invariants and tracks names. */
+export function runWithAlways(cluster: Cluster, duration: Duration): void {
+  const waiting = scenario('time passes', {}, ({ always, run }) => {
+    always('no pod fails', (c) => c.get('pods').every(({ status }) => status?.phase !== 'Failed'))
+    run(duration)
+  })
+  const verdict = runScenario(waiting, { cluster })
+  if (!verdict.ok) throw new Error(formatDiagnostics(verdict))
+}
+
+function measureIdleDay(options: Partial<ClusterOptions>, run = runUnchecked): number {
   const cluster = createProbedCluster(options)
-  return measure(() => cluster.run('24h'))
+  return measure(() => run(cluster, '24h'))
+}
+
+/** Returns CPU time. */
+export function measureDailyCronJob(duration: Duration, run = runUnchecked): number {
+  const cluster = createCluster()
+  const containers = [{ name: 'backup', image: 'busybox', command: ['sleep', '10'] }]
+  cluster.apply({
+    apiVersion: 'batch/v1',
+    kind: 'CronJob',
+    metadata: { name: 'backup' },
+    spec: {
+      schedule: '0 3 * * *',
+      jobTemplate: { spec: { template: { spec: { containers, restartPolicy: 'Never' } } } },
+    },
+  })
+  const before = process.cpuUsage()
+  run(cluster, duration)
+  const { user, system } = process.cpuUsage(before)
+  return (user + system) / 1_000
 }
 
 function measureForks(): number {

@@ -32,6 +32,8 @@ const TITLE_HEIGHT_PX = 30
 const MAX_MARK_ROWS = 5
 const MAX_MARK_LABEL_PX = 320
 const MIN_TICK_DISTANCE_PX = 56
+const TICK_LABEL_GAP_PX = 12
+const DAY_MS = 86_400_000
 const TICK_INTERVALS_S = [0.1, 0.2, 0.5, 1, 2, 5, 10, 20, 30, 60, 120, 300, 600, 1_800, 3_600, 21_600, 86_400]
 
 /** Maps between times and horizontal positions in the SVG of the same width. */
@@ -60,7 +62,7 @@ export function renderTimelineSvg(
     }
   }
   const elements = [
-    renderAxis(scale, axisY, y + 4),
+    renderAxis(scale, axisY, y + 4, widthPx),
     ...rows,
     ...marks.map((mark) => renderMark(mark, axisY, y + 4)),
     renderLegend(diagram, scale, y + LINE_HEIGHT_PX + 14),
@@ -129,13 +131,41 @@ function listTicks({ startMs, endMs, left, right, isShortened }: TimeSpan): numb
   return ticks
 }
 
-/** The ends of the spans are labelled first, and round times wherever there is room left. */
-function renderAxis(scale: TimeScale, top: number, bottom: number): string {
+/** Returns the last whole day of each span that is too narrow to have both of its ends labelled. */
+function listDayTicks(spans: readonly TimeSpan[]): number[] {
+  return spans.flatMap(({ startMs, endMs, left, right }) => {
+    const dayMs = DAY_MS * Math.floor(endMs / DAY_MS)
+    return dayMs >= startMs && right - left < MIN_TICK_DISTANCE_PX ? dayMs : []
+  })
+}
+
+interface Tick {
+  readonly label: string
+  readonly x: number
+  /** The centre of the label, which is moved to stay inside the picture. */
+  readonly labelX: number
+  readonly width: number
+}
+
+/** Whole days in crowded parts are labelled first, then the ends of the spans, and round times where room is left. */
+function chooseTicks(scale: TimeScale, widthPx: number): Tick[] {
   const { spans } = scale
-  const candidates = [...spans.flatMap(({ startMs, endMs }) => [startMs, endMs]), ...spans.flatMap(listTicks)]
-  const ticks: number[] = []
-  for (const atMs of candidates)
-    if (ticks.every((other) => Math.abs(scale.toX(other) - scale.toX(atMs)) >= MIN_TICK_DISTANCE_PX)) ticks.push(atMs)
+  const ends = spans.flatMap(({ startMs, endMs }) => [startMs, endMs])
+  const ticks: Tick[] = []
+  for (const atMs of [...ends.slice(0, 1), ...listDayTicks(spans), ...ends, ...spans.flatMap(listTicks)]) {
+    const x = scale.toX(atMs)
+    const label = formatShortTime(atMs)
+    const labelPx = measureText(label) + TICK_LABEL_GAP_PX
+    const labelX = Math.min(x, widthPx - labelPx / 2)
+    const width = Math.max(MIN_TICK_DISTANCE_PX, labelPx)
+    const fits = ticks.every((other) => Math.abs(other.labelX - labelX) >= (other.width + width) / 2)
+    if (fits) ticks.push({ label, x: round(x), labelX: round(labelX), width })
+  }
+  return ticks
+}
+
+function renderAxis(scale: TimeScale, top: number, bottom: number, widthPx: number): string {
+  const { spans } = scale
   const gridTop = top + LINE_HEIGHT_PX + 2
   return [
     ...spans
@@ -148,13 +178,12 @@ function renderAxis(scale: TimeScale, top: number, bottom: number): string {
           renderText(lines, { x: (left + right) / 2, y: gridTop + 2 }, 'muted', 'middle'),
         ].join('')
       }),
-    ...ticks.map((atMs) => {
-      const x = round(scale.toX(atMs))
-      return [
+    ...chooseTicks(scale, widthPx).map(({ label, x, labelX }) =>
+      [
         `<path class="line" opacity="0.25" d="M${x} ${gridTop}V${bottom}"/>`,
-        ...[top, bottom].map((y) => renderText([formatShortTime(atMs)], { x, y }, 'muted', 'middle')),
-      ].join('')
-    }),
+        ...[top, bottom].map((y) => renderText([label], { x: labelX, y }, 'muted', 'middle')),
+      ].join(''),
+    ),
   ].join('')
 }
 

@@ -14,6 +14,8 @@ const MIN_QUIET_MS = 8_000
 /** A quiet period is as wide as this share of all the busy ones, and as `MIN_SHORTENED_MS` at least. */
 const SHORTENED_SHARE = 0.2
 const MIN_SHORTENED_MS = 2_000
+/** More quiet periods than this share the width of that many, so that they do not crowd out the busy ones. */
+const MAX_FULL_WIDTH_PERIODS = 5
 
 export class TimeScale {
   readonly spans: readonly TimeSpan[]
@@ -30,7 +32,8 @@ export class TimeScale {
       if (previous === undefined || previous.isShortened || isShortened) periods.push({ ...gap, isShortened })
       else previous.endMs = gap.endMs
     }
-    const lengthsMs = periods.map((period) => (period.isShortened ? shortenedMs : getDurationMs(period)))
+    const share = Math.min(1, MAX_FULL_WIDTH_PERIODS / periods.filter(({ isShortened }) => isShortened).length)
+    const lengthsMs = periods.map((period) => (period.isShortened ? share * shortenedMs : getDurationMs(period)))
     const pxPerMs = (right - left) / sum(lengthsMs)
     let x = left
     this.spans = periods.map((period, i) => {

@@ -67,6 +67,18 @@ test('a passing run opens where it was worst', async (context) => {
   await expectText(getRegion(page, 'Steps').locator('[aria-current=true]')).toContain("run('70s')")
 })
 
+test('a month-long run has readable times, and shows its skips', async (context) => {
+  const body = ["run('30d')", "kubectl.scale('deployment/web', 3)", 'waitForReady({ stableFor: 0 })']
+  const page = await openPage(context, await createReport('month', { ...NODE_LOSS, body }))
+  await expectText(page.getByRole('timer')).toMatch(/^30d/)
+  await expectText(page.locator('.timeline')).toMatch(/≈ (29d23h|30d)/)
+  await click(page, 'Events')
+  await getRegion(page, 'Steps')
+    .getByText(/^skipped 29d/)
+    .click()
+  await expectText(page.getByRole('timer')).toMatch(/^1h/)
+})
+
 test('Why follows the selection, and playback steps by change unless asked otherwise', async (context) => {
   const page = await openPage(context, await createReport('node-loss', NODE_LOSS))
   const status = page.locator('footer output')

@@ -55,6 +55,7 @@ test.each([
 
 test.each([
   [86_340_000, '23h59m'],
-  [86_400_000, '1d00h00m'],
-  [2_599_500_000, '30d02h05m'],
+  [86_400_000, '1d'],
+  [2_599_500_000, '30d2h5m'],
+  [2_599_507_300, '30d2h5m7s'],
 ])('a diagram labels %i ms as %s', (ms, text) => expect(formatShortTime(ms)).toBe(text))
