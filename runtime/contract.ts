@@ -23,7 +23,8 @@ export { formatMilliseconds, isDuration, toMilliseconds } from './options/durati
 export { LimitExceededError } from './options/usage-error.ts'
 export { deriveRandom, hashString, mixHashes } from './random.ts'
 export type { FailedActorStep } from './recovery.ts'
-export { housekeeping, type PeriodicOptions, periodic } from './timer-class.ts'
+export { housekeeping, periodic } from './timer-class.ts'
+export type { PeriodicOptions } from './timer-declaration.ts'
 
 /**
  * The call on `channel` will get no response. `refused`: the request was not sent, because no actor has the address or

@@ -2,7 +2,7 @@
 import type { AnyEventObject, EventObject } from 'xstate'
 import type { ActorSpec, Callee, CallId, Recipient, SpawnAddress, StreamSource } from './actor-definition.ts'
 import type { Address } from './address.ts'
-import type { TimerDeclaration } from './timer-class.ts'
+import type { TimerDeclaration } from './timer-declaration.ts'
 
 /** A one-way message. See {@link send}. */
 export interface SendEffect {

@@ -7,16 +7,6 @@ import type { EventQueueItem, PeriodicSchedule } from './queue-item.ts'
 import { isLiveItem } from './scheduling.ts'
 import { type ActorSystemState, getWritableActor } from './state.ts'
 
-/** A stretch of time in which only periodic and housekeeping timers have fired. */
-export interface QuietPeriod {
-  readonly sinceMs: number
-  readonly sampledAtMs: number
-  /** What the ticks must leave unchanged. */
-  readonly signature: readonly unknown[]
-  /** Whether the period has lasted for a full round. */
-  readonly isIdle: boolean
-}
-
 /** An ordinary timer, or the deadline of a periodic one. */
 export interface PendingTimer {
   readonly timer: EventQueueItem

@@ -13,7 +13,6 @@ import { createNetworkState, forkNetworkState, type NetworkState } from '../netw
 import type { ActorExceptionHandler } from '../recovery.ts'
 import { SortedMap } from '../sorted-map.ts'
 import type { ChannelTable, OpenChannel } from './channel-table.ts'
-import type { QuietPeriod } from './idle.ts'
 import type { EventQueueItem } from './queue-item.ts'
 
 /** The properties of an actor that are fixed from its start to its termination. */
@@ -119,6 +118,16 @@ export interface PendingNondeterministicChoice {
   readonly key: string
   readonly options: readonly string[]
   readonly cause: number
+}
+
+/** A stretch of time in which only periodic and housekeeping timers have fired. */
+export interface QuietPeriod {
+  readonly sinceMs: number
+  readonly sampledAtMs: number
+  /** What the ticks must leave unchanged. */
+  readonly signature: readonly unknown[]
+  /** Whether the period has lasted for a full round. */
+  readonly isIdle: boolean
 }
 
 export interface ActorSystemOptions {
