@@ -15,6 +15,8 @@ import { DEFAULT_WITHIN } from '#cluster/waiting'
 import { listUnrenderedApplications } from '#manifests/applications'
 import { type Duration, formatSeconds, formatVirtualTime, toMilliseconds } from '#runtime/options/duration'
 import { RunEndedError } from '#testing/engine/errors'
+import { findLateHarm } from '#testing/engine/late-harm'
+import { LookAhead } from '#testing/engine/look-ahead'
 import { type FinishedRun, runTest, type TestRun } from '#testing/engine/run'
 import { judge, type Verdict } from '#testing/engine/verdict'
 import { InvalidInputError } from './errors.ts'
@@ -37,12 +39,20 @@ export interface ReadinessRun extends FinishedRun {
   readonly summary: string
 }
 
+/** Whether the run waits for every workload, and then looks ahead. The other waits judge one instant or one object. */
+export const waitsForReadiness = (flags: ReadinessWaitFlags): boolean =>
+  flags.until === 'ready' || (flags.until === undefined && flags.for === undefined)
+
 /** Installs the input and waits according to the flags. */
 export function runReadinessTest(cluster: Cluster, input: ManifestInput, flags: ReadinessWaitFlags): ReadinessRun {
   let readiness: ClusterReadiness = { workloads: [], problems: [], unchecked: new Map() }
   const property = flags.until ?? 'ready'
   const script = (run: TestRun): void => {
+    const lookAhead = new LookAhead(cluster)
+    run.onFinish(cluster.system.observe(lookAhead.sink))
     readiness = installAndAwaitVerdict(run, input, flags)
+    if (readiness.problems.length === 0 && waitsForReadiness(flags))
+      readiness = findLateProblem(run, lookAhead, flags) ?? readiness
     const { workloads, problems, unchecked, isStale } = readiness
     const [message, ...details] = problems
     const object = workloads.find(({ ready }) => !ready)?.object ?? null
@@ -74,10 +84,10 @@ export function runReadinessTest(cluster: Cluster, input: ManifestInput, flags: 
 export function recordReadinessRun(
   { cluster, verdict, summary }: ReadinessRun,
   { manifests, assumeMissing = false }: ManifestInput,
-  { until, namespace, for: withinMs, stableFor }: ReadinessWaitFlags,
+  { until, namespace, for: withinMs, stableFor, lookAhead }: ReadinessWaitFlags,
 ): RunRecording {
   const recording = recordCluster(cluster)
-  const flags = { until, namespace, for: withinMs, stableFor }
+  const flags = { until, namespace, for: withinMs, stableFor, lookAhead }
   const [failure] = verdict.failures
   return {
     ...recording,
@@ -107,8 +117,7 @@ function installAndAwaitVerdict(run: TestRun, input: ManifestInput, flags: Readi
 function runUntilReadinessVerdict(run: TestRun, flags: ReadinessWaitFlags): ClusterReadiness {
   const { cluster } = run
   const { until, stableFor, for: within = toMilliseconds(DEFAULT_WITHIN) } = flags
-  if (until === 'ready' || (until === undefined && flags.for === undefined))
-    return awaitReadiness(cluster, { within, stableFor })
+  if (waitsForReadiness(flags)) return awaitReadiness(cluster, { within, stableFor })
   if (until === undefined) {
     cluster.run(within)
     return evaluateCurrentReadiness(cluster, flags)
@@ -118,6 +127,30 @@ function runUntilReadinessVerdict(run: TestRun, flags: ReadinessWaitFlags): Clus
   if (diagnosis !== undefined)
     return { ...state, problems: [`${until}: not within ${formatVirtualTime(within)}`, ...diagnosis] }
   return { ...state, problems: until === 'quiet' ? problems : [] }
+}
+
+/** Looks ahead in a fork. Only if that finds harm does the cluster follow, so that its recording shows the failure. */
+function findLateProblem(run: TestRun, lookAhead: LookAhead, flags: ReadinessWaitFlags): ClusterReadiness | undefined {
+  const waitEndMs = run.cluster.now
+  const options = { limit: flags.lookAhead, stopsAtHarm: true }
+  const trial = findLateHarm(lookAhead.fork(), options)
+  const [expected] = trial.harms
+  if (expected === undefined) {
+    run.reportLookAhead(trial)
+    return undefined
+  }
+  const [{ cluster, workload, description } = expected] = findLateHarm(lookAhead, options).harms
+  const { workloads, unchecked } = evaluateCurrentReadiness(cluster, { stableFor: 0 })
+  const { kind, metadata } = workload.object
+  const others = workloads.filter(({ object }) => object !== workload.id)
+  return {
+    workloads: [{ object: workload.id, ready: false, reason: description }, ...others],
+    problems: [
+      `${kind} ${metadata.namespace}/${metadata.name}: ${description}`,
+      `This came after the wait, ${formatVirtualTime(cluster.now - waitEndMs)} into the look-ahead (--look-ahead).`,
+    ],
+    unchecked,
+  }
 }
 
 /** The stability window runs in a fork, so the cluster stays at the time that the user requested. */

@@ -20,6 +20,7 @@ export interface ManifestCheckFlags extends RunnerFlags, StrictModeFlag, OutputF
   readonly maxFailedRequests?: number | undefined
   readonly maxOutage?: number | undefined
   readonly timeout?: number | undefined
+  readonly lookAhead?: number | undefined
   readonly verify?: boolean | undefined
 }
 
@@ -35,6 +36,7 @@ function resolveSettings(flags: ManifestCheckFlags): ResolvedCheckSettings {
     ...(maxFailedRequests !== undefined && { maxFailedRequests }),
     ...(maxOutage !== undefined && { maxOutage: formatSeconds(maxOutage) as Duration }),
     ...(timeout !== undefined && { timeout }),
+    ...(flags.lookAhead !== undefined && { lookAhead: flags.lookAhead }),
     ...(verify === false && { verify }),
   })
 }

@@ -53,6 +53,7 @@ const createCommandWithManifestFlags = () =>
       'the limit for one run in real time (default: 2m for a scenario, 10m for an experiment)',
       parseDurationFlag,
     )
+    .addOption(createLookAheadOption())
     .optionsGroup(GROUPS.manifests)
     .option(
       '--base <path>',
@@ -118,7 +119,6 @@ const createCommandWithScenarioFlags = () =>
       'the stability window of conditions and --settles (default: 1m, longer for slow failures)',
       parseDurationFlag,
     )
-    .addOption(createLookAheadOption())
     .option('--within <duration>', 'the limit of eventually and --settles (default: 10m)', parseDurationFlag)
     .addOption(
       new Option('--systematic', 'inject faults at every API write, singly and then in pairs').conflicts([
@@ -176,6 +176,7 @@ export const checkCommand = () =>
       if (flags.systematic !== true) rejectGroup(command, GROUPS.systematic, 'needs --systematic')
       if (flags.systematic !== true) rejectGroup(command, GROUPS.operator, 'needs --systematic and --operator')
       if (flags.operator === undefined) rejectGroup(command, GROUPS.operator, 'needs --operator')
+      else rejectFlags(command, ['lookAhead'], 'has no effect with --operator, which runs in real time')
       const profile = getConfiguredProfile(toClusterOptions(flags))
       const { scenarios, ...input } = await loadInputFiles(paths, profile, flags)
       if (scenarios.length === 0 && flags.operator === undefined) {

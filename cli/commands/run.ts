@@ -32,7 +32,7 @@ import { formatResourceTables } from '../output/tables.ts'
 import { colorize, ProgressLine, printJson, printLine } from '../output/terminal.ts'
 import { formatTimelineEntry } from '../output/timeline.ts'
 import { combineExitCodes, formatChecks, formatVerdict, formatVerdictLines, getExitCode } from '../output/verdict.ts'
-import { evaluateCurrentReadiness, recordReadinessRun, runReadinessTest } from '../until.ts'
+import { evaluateCurrentReadiness, recordReadinessRun, runReadinessTest, waitsForReadiness } from '../until.ts'
 
 export const runCommand = () =>
   createCommandWithInputFlags('run')
@@ -108,6 +108,8 @@ interface JudgedRun extends Pick<RunReport, 'checked' | 'workloads'> {
 }
 
 function runManifests(input: LoadedInputFiles, flags: RunFlags): RunReport {
+  if (flags.lookAhead !== undefined && !waitsForReadiness(flags))
+    throw new InvalidInputError('--look-ahead has no effect with --for alone or another --until; use --until ready')
   const cluster = createCluster(withConfig(toClusterOptions(flags)))
   trackRunForCrashReport(() => recordCluster(cluster))
   const observer = observeRun(cluster, flags)

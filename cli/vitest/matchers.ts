@@ -1,3 +1,4 @@
+import * as v from 'valibot'
 import { type MatcherState, onTestFailed } from 'vitest'
 import type { StateValue } from 'xstate'
 import { closedObject } from '#base/schema'
@@ -6,12 +7,13 @@ import { getObjectCondition } from '#cluster/queries/views'
 import { resolveWait, type WaitOptions, waitEntries } from '#cluster/waiting'
 import type { ApiObject } from '#protocol/objects'
 import { ActorHandle } from '#runtime/actor-handle'
-import { parseOptions } from '#runtime/options/parse'
+import { durationSchema, parseOptions } from '#runtime/options/parse'
 import { UsageError } from '#runtime/options/usage-error'
 import { explainFailure } from '#testing/engine/explain'
 import type { RetriedCondition } from '#testing/engine/goal'
+import { canLookAhead } from '#testing/engine/look-ahead'
 import type { ClusterPredicate } from '#testing/engine/properties'
-import { runTest, type TestRun } from '#testing/engine/run'
+import { type RunOptions, runTest, type TestRun } from '#testing/engine/run'
 import { createDiagnostic, type Diagnostic, judge } from '#testing/engine/verdict'
 import { containsCode } from '../input/config.ts'
 import { hasSpawnedMachines, toRecordedFailure } from '../input/recording-setup.ts'
@@ -28,8 +30,12 @@ export interface ClusterMatchers {
   toBecomeReady(options?: WaitOptions): void
   /** The condition becomes true and stays true, as for a scenario's `eventually`. */
   toEventuallySatisfy(condition: RetriedCondition, options?: WaitOptions): void
-  /** The condition holds from now on for one stability window, as for a scenario's `always`. */
-  toAlwaysSatisfy(condition: ClusterPredicate, options?: Pick<WaitOptions, 'stableFor'>): void
+  /**
+   * The condition holds from now on for one stability window and through the look-ahead, as for a scenario's `always`.
+   * The look-ahead runs in a fork, so the condition must query the cluster that it receives. With `stableFor`, there is
+   * none unless `lookAhead` is given too.
+   */
+  toAlwaysSatisfy(condition: ClusterPredicate, options?: Pick<RunOptions, 'stableFor' | 'lookAhead'>): void
   /** The cluster has an Event with this reason, optionally about one object such as `pod/web-0`. */
   toHaveEvent(reason: string, object?: string): void
   /** The object or view has this status condition. `status` defaults to `'True'`. */
@@ -50,9 +56,10 @@ export function withoutFailureReports<T>(run: () => T): T {
   }
 }
 
+const isInTestRun = (cluster: Cluster): boolean => isInScenario || cluster.queryListener !== undefined
+
 function reportFailure(cluster: Cluster, name: string | undefined, diagnostic: Diagnostic): string {
-  const isInTestRun = isInScenario || cluster.queryListener !== undefined
-  if (isInTestRun) return diagnostic.message
+  if (isInTestRun(cluster)) return diagnostic.message
   const failure = toRecordedFailure(name ?? 'expectation', diagnostic)
   const lines = formatFailure(failure.name, explainFailure(cluster, diagnostic))
   if (!containsCode(cluster.options) && !hasSpawnedMachines(cluster.recording))
@@ -71,15 +78,15 @@ function matchCluster(
   received: unknown,
   expectation: string,
   script: (run: TestRun) => void,
-  options: WaitOptions = {},
+  options: RunOptions = {},
 ) {
   if (!(received instanceof Cluster)) throw new UsageError('this matcher needs a cluster: expect(cluster)')
   // The test may yet use a fault or a webhook that has not matched so far.
   const { result, error } = runTest(received, script, {
-    ...options,
     invariants: false,
     names: 'queries',
     endsTest: false,
+    ...options,
   })
   const { failures, inconclusive } = judge([result])
   const [failure] = failures
@@ -88,6 +95,9 @@ function matchCluster(
   if (state.isNot && lastException !== undefined) throw lastException
   const remarks = formatRemarks({ inconclusive, warnings: [] })
   if (inconclusive.length > 0 && (failure === undefined || state.isNot)) throw new UsageError(remarks.join('\n'))
+  const warnings = result.warnings.filter(({ kind }) => kind === 'coverage')
+  if (options.endsTest && warnings.length > 0 && !isInTestRun(received))
+    console.warn(formatRemarks({ inconclusive: [], warnings }).join('\n'))
   const pass = failure === undefined
   const message = `expected the cluster ${pass ? 'not ' : ''}to ${expectation}`
   const details = [...remarks, ...(failure?.details ?? [])]
@@ -101,6 +111,8 @@ function matchCluster(
   })
   return { pass, message: () => reportFailure(received, state.currentTestName, diagnostic) }
 }
+
+const alwaysOptionsSchema = closedObject({ stableFor: waitEntries.stableFor, lookAhead: v.optional(durationSchema) })
 
 type Implementations = {
   [Name in keyof ClusterMatchers]: (
@@ -120,15 +132,15 @@ export const matchers: Implementations = {
     return matchCluster(this, received, `satisfy ${condition} within ${within}`, script)
   },
   toAlwaysSatisfy(received, condition, options = {}) {
-    const wait = parseOptions(closedObject({ stableFor: waitEntries.stableFor }), options, 'toAlwaysSatisfy')
+    const { stableFor, lookAhead } = parseOptions(alwaysOptionsSchema, options, 'toAlwaysSatisfy')
     const script = (run: TestRun): void => void run.always(String(condition), condition)
-    return matchCluster(
-      this,
-      received,
-      `satisfy ${condition} for ${wait.stableFor ?? 'a stability window'}`,
-      script,
-      wait,
-    )
+    const expectation = `satisfy ${condition} for ${stableFor ?? 'a stability window'}`
+    const result = matchCluster(this, received, expectation, script, { stableFor })
+    const cluster = received as Cluster
+    const looksAhead = stableFor === undefined ? lookAhead !== 0 : Boolean(lookAhead)
+    if (!result.pass || !looksAhead || !canLookAhead(cluster)) return result
+    const later = { stableFor: 0, lookAhead, endsTest: true }
+    return matchCluster(this, cluster.fork(), `${expectation} and the look-ahead`, script, later)
   },
   toHaveEvent(received, reason, object) {
     const expectation = `have an Event ${reason} for ${object ?? 'any object'}`

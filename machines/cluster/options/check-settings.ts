@@ -109,6 +109,8 @@ const createSettingsSchema = (names: readonly ExperimentName[]) =>
     suppress: v.optional(listOf<Suppression, Suppression>(createSuppressionSchema(names)), []),
     /** How long an operation may make no progress, in virtual time. Default `'5m'`. */
     timeout: v.optional(durationSchema, '5m'),
+    /** How far `deploy` follows the pending timers, in virtual time. 0 turns that off. Default `'24h'`. */
+    lookAhead: v.optional(durationSchema),
     /** The failed requests allowed per Service in one voluntary disruption. Default 0. */
     maxFailedRequests: v.optional(wholeNumber(0)),
     /** The longest outage allowed after an involuntary disruption. By default outages are only measured. */

@@ -250,7 +250,9 @@ function applyPatches(
 function deployWithPatches(original: Baseline, patches: readonly SuggestedPatch[]): Baseline | undefined {
   const { cluster, change } = original
   const manifests = applyPatches(cluster, original.manifests, patches)
-  const baseline = manifests && tryToDeploy(original, manifests).baseline
+  const deployed = manifests && tryToDeploy(original, manifests).baseline
+  // No finding of the look-ahead has a patch to verify.
+  const baseline = deployed && { ...deployed, settings: { ...deployed.settings, lookAhead: 0 } }
   if (baseline === undefined || change === undefined) return baseline
   const upgraded = applyPatches(cluster, change.manifests, patches)
   const base = { baseline: change.base, problems: change.problems }

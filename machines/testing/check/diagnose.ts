@@ -159,6 +159,7 @@ const UNKNOWN_CAUSE: Omit<Cause, 'reasons'> = {
   cause: 'not-ready',
   fix: 'Open the replay in the inspector to see what the pods wait for.',
 }
+const COMPLETED_SERVER: typeof UNKNOWN_CAUSE = { cause: 'restarts', fix: 'Keep the main process running.' }
 const UNFINISHED_JOB: typeof UNKNOWN_CAUSE = {
   cause: 'unfinished',
   fix: 'Make every container exit; a sidecar belongs in initContainers with restartPolicy: Always. For a long Job, raise check.timeout.',
@@ -317,10 +318,12 @@ const describeMissingClasses = ({ reader }: Cluster, pod: Pod): string[] =>
     return `StorageClass ${className} of claim ${name} does not exist; add it, or pass --assume-missing if the cluster has it`
   })
 
+/** @param knownReason The reason of a failure that the present statuses may no longer show. */
 export function diagnoseUnready(
   cluster: Cluster,
   workload: Workload,
   afterRevision = 0,
+  knownReason?: string,
 ): Omit<Violation, 'property' | 'message'> {
   const unready = workload.pods.filter((pod) => findPodProblem(pod) !== undefined)
   const starting = unready.filter((pod) => !isTerminating(pod))
@@ -330,6 +333,7 @@ export function diagnoseUnready(
     ({ reason }) => reason !== 'FailedScheduling' && (reason !== 'FailedCreate' || starting.length === 0),
   )
   const symptoms: Symptom[] = [
+    { reason: knownReason },
     ...events,
     ...starting.flatMap((pod) => listPodSymptoms(cluster, pod)),
     ...exits.flatMap(({ lastState }) => lastState?.terminated ?? []).filter(({ reason }) => reason === 'OOMKilled'),
@@ -338,7 +342,8 @@ export function diagnoseUnready(
   const isShown = ({ reasons, message: pattern, appliesTo }: Cause) =>
     symptoms.some(({ reason = '', message = '' }) => reasons.includes(reason) && pattern?.test(message) !== false) &&
     (appliesTo === undefined || workload.pods.some((pod) => !isTerminating(pod) && appliesTo(pod, cluster)))
-  const fallback = workload.object.kind === 'Job' ? UNFINISHED_JOB : UNKNOWN_CAUSE
+  const unknown = workload.object.kind === 'Job' ? UNFINISHED_JOB : UNKNOWN_CAUSE
+  const fallback = knownReason === 'Completed' ? COMPLETED_SERVER : unknown
   const { cause, fix, assumption, suggest } = CAUSES.find(isShown) ?? fallback
   const evidence = [
     ...[...starting, ...unready.filter(isTerminating)]

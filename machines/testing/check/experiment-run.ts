@@ -6,6 +6,7 @@ import { listWorkloads } from '#cluster/queries/readiness'
 import { isReady } from '#cluster/queries/views'
 import type { Workload } from '#cluster/queries/workloads'
 import type { Deployment } from '#protocol/objects'
+import type { LookAheadResult } from '../engine/look-ahead.ts'
 import type { Baseline } from './baseline.ts'
 import { explainCrash } from './crashes.ts'
 import { diagnoseUnready, NODE_SHORTAGE_CAUSES } from './diagnose.ts'
@@ -73,6 +74,8 @@ export class ExperimentRun {
   readonly experiment: ExperimentName
   /** The workloads whose downtime is only measured, so that the requests that it fails are no finding either. */
   readonly exempted = new Set<string>()
+  /** What the look-ahead has not seen, if the experiment has one. */
+  lookAhead: LookAheadResult | undefined
 
   constructor(baseline: Baseline, experiment: ExperimentName, { target = '', description, affected }: RunPlan) {
     this.baseline = baseline

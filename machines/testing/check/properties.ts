@@ -1,10 +1,11 @@
 /** The properties that hold during any disruption: availability, successful requests and undisturbed bystanders. */
 import { groupBy } from '#base/collections/group-by'
-import type { Workload } from '#cluster/queries/workloads'
+import { listWorkloads } from '#cluster/queries/readiness'
+import { getContainerStatuses, type Workload } from '#cluster/queries/workloads'
 import type { core, StatefulSet } from '#protocol/objects'
 import { toMilliseconds } from '#runtime/options/duration'
 import { isOnlyMeasured, type Probe } from './connectivity.ts'
-import { listWarningEvents } from './diagnose.ts'
+import { diagnoseUnready, listWarningEvents } from './diagnose.ts'
 import type { ExperimentRun, Property } from './experiment-run.ts'
 import { addPreStopSleep, addReadinessProbe, addReplica, createBeforeReplacing, extendGracePeriod } from './fixes.ts'
 import {
@@ -328,18 +329,22 @@ export function checkSpontaneousRestarts(run: ExperimentRun): void {
   for (const { workload } of restarted) {
     const restart = findRestart(monitor.findHistory(workload.id))
     if (restart === undefined) continue
+    // With the cause that the look-ahead of `deploy` gives, the two make one finding.
+    const [current = workload] = listWorkloads(control, workload.id)
+    const [exit] = current.pods.flatMap(getContainerStatuses).flatMap(({ lastState }) => lastState?.terminated ?? [])
+    const { cause, fix } = diagnoseUnready(control, current, baseline.cluster.revision, exit?.reason)
     const others = run.violations.filter((violation) => (violation.workload ?? violation.object) !== workload.id)
     run.violations.splice(0, Infinity, ...others, {
       property: 'ready',
       severity: 'error',
       object: workload.id,
-      cause: 'restarts',
+      cause,
       message: `its containers restart within ${run.elapsed} of becoming ready, even without any disruption`,
       evidence: [
         `Pod ${restart.pod.metadata.name}: ${restart.message}`,
         ...listWarningEvents(control, workload, baseline.cluster.revision),
       ],
-      fix: 'Keep the main process running, and check its liveness probe and memory limit.',
+      fix,
     })
     run.skip(workload.id, 'it restarts without any disruption')
   }

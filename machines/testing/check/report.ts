@@ -60,6 +60,7 @@ function skipSuppressedWorkloads(run: RunOutcome, settings: ResolvedCheckSetting
   if (run.job.experiment !== 'deploy') return run
   const unready = listOccurrences([run], settings)
     .suppressed.filter(({ violation }) => violation.property === 'ready' && violation.severity === 'error')
+    .filter(({ violation }) => violation.lookAheadMs === undefined)
     .map(({ violation }) => getSubject(violation))
   const reason = 'it did not become ready or finish, and that finding is suppressed'
   const skipped = run.workloads.filter((id) => unready.includes(id))

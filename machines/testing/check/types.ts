@@ -44,6 +44,8 @@ export interface Violation {
   readonly recoversWithFix?: boolean
   /** What the result rests on, if it might differ on the user's cluster. Such a violation is a warning. */
   readonly assumption?: string | undefined
+  /** Set if the look-ahead found it: how long after the deployment it came, in virtual milliseconds. */
+  readonly lookAheadMs?: number
   /** Patches to try, in order. */
   readonly patches?: readonly SuggestedPatch[]
 }

@@ -32,11 +32,15 @@ export interface LookAheadResult {
 /** Why a look-ahead has ended. Completes the sentence "The look-ahead …". */
 type Ending = string
 
+/** A program that runs in real time cannot follow a look-ahead, and has no part in a fork. */
+export const canLookAhead = ({ clock, options }: Cluster): boolean =>
+  clock.peer === undefined && !usesExternalEtcd(options)
+
 /** Create it when the run begins, because it must know which timers have fired. */
 export class LookAhead {
   /** The virtual time at which the look-ahead began, once it has. */
   startMs: number | undefined
-  private readonly cluster: Cluster
+  readonly cluster: Cluster
   /** The timers that have fired during the run, by address and key. */
   private readonly fired = new Set<string>()
   /** The delays of the timers that have fired during the look-ahead, by loop. */
@@ -61,15 +65,27 @@ export class LookAhead {
     this.firedDelays.set(loop, [...(this.firedDelays.get(loop) ?? []), timer.upTo])
   }
 
-  /** Advances time by at most `limitMs`. The observers of the cluster judge what happens. */
-  run(limitMs: number): LookAheadResult {
-    const { clock, options } = this.cluster
-    if (clock.peer !== undefined || usesExternalEtcd(options)) return this.summarize('is not possible in real time')
-    if (limitMs === 0) return this.summarize('is turned off')
-    return this.summarize(this.advance(limitMs))
+  /** Returns a look-ahead that observes a new fork of the cluster. Where none is possible, it returns this one. */
+  fork(): LookAhead {
+    if (!canLookAhead(this.cluster)) return this
+    const copy = new LookAhead(this.cluster.fork())
+    for (const key of this.fired) copy.fired.add(key)
+    copy.cluster.system.observe(copy.sink)
+    return copy
   }
 
-  private advance(limitMs: number): Ending {
+  /**
+   * Advances time by at most `limitMs`. The observers of the cluster judge what happens.
+   *
+   * @param hasFailed Is called after each step, and ends the look-ahead by returning true.
+   */
+  run(limitMs: number, hasFailed: () => boolean = () => false): LookAheadResult {
+    if (!canLookAhead(this.cluster)) return this.summarize('is not possible in real time')
+    if (limitMs === 0) return this.summarize('is turned off')
+    return this.summarize(this.advance(limitMs, hasFailed))
+  }
+
+  private advance(limitMs: number, hasFailed: () => boolean): Ending {
     const { system, clock } = this.cluster
     const startMs = clock.now
     const maxSteps = system.counts.steps + MAX_STEPS
@@ -77,7 +93,7 @@ export class LookAhead {
     let wakeAtMs = startMs
     this.startMs = this.lastNewTimerMs = startMs
     const isDone = (): boolean => {
-      if (this.standIn !== undefined || system.internals.steps >= maxSteps) return true
+      if (this.standIn !== undefined || hasFailed() || system.internals.steps >= maxSteps) return true
       if (clock.now < nextCheckMs) return false
       nextCheckMs = clock.now + CHECK_INTERVAL_MS
       const timers = system.listPendingTimers().filter(({ dueMs }) => dueMs <= startMs + limitMs)
@@ -168,6 +184,11 @@ function describeUnseenTimers(timers: readonly UnreachedTimer[], ending: Ending)
   return { kind: 'coverage', property: 'pending timers', object: first.object, message, details }
 }
 
+function isAlwaysRestarted({ spec }: Pod, container: string | undefined): boolean {
+  const initContainer = spec.initContainers?.find(({ name }) => name === container)
+  return (initContainer ?? spec).restartPolicy === 'Always'
+}
+
 /**
  * A script such as `sleep 3600` stands in for a server. Its exit and restart say nothing about the real program.
  *
@@ -180,9 +201,8 @@ function findStandIn({ reader }: Cluster, { machine }: TraceRecord, { after }: A
     return undefined
   const [namespace, name = ''] = network?.pod.split('/') ?? []
   const pod = reader.find('pods', name, namespace) as Pod | undefined
-  const isRestarted =
-    pod?.spec.restartPolicy === 'Always' && pod.spec.containers.some((each) => each.name === config?.metadata.name)
-  if (!isRestarted || pod.metadata.deletionTimestamp !== undefined) return undefined
+  if (pod === undefined || pod.metadata.deletionTimestamp !== undefined) return undefined
+  if (!isAlwaysRestarted(pod, config?.metadata.name)) return undefined
   const object = formatObjectId('Pod', pod.metadata)
   const message =
     `the look-ahead ended when container ${config?.metadata.name} of ${object} exited with 0, because its script seems to ` +

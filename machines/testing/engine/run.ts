@@ -22,7 +22,7 @@ import { awaitClosingWindow, awaitTimedFaults } from './closing.ts'
 import { classifyError, isAuthoringError, isClusterError, RunEndedError } from './errors.ts'
 import { type FaultGenerator, GeneratedFaults } from './generated-faults.ts'
 import { Goal, type GoalDefinition, type RetriedCondition } from './goal.ts'
-import { DEFAULT_LOOK_AHEAD, LookAhead } from './look-ahead.ts'
+import { canLookAhead, DEFAULT_LOOK_AHEAD, LookAhead, type LookAheadResult } from './look-ahead.ts'
 import { NameTracker, type NameUse } from './names.ts'
 import { awaitDecision, OpenGoals } from './open-goals.ts'
 import {
@@ -217,6 +217,16 @@ export class TestRun {
   /** Adds a diagnostic without ending the run. */
   report(outcome: 'failed' | 'inconclusive' | 'warning', diagnostic: DiagnosticInput): void {
     this.diagnostics[outcome].push(this.locate(diagnostic))
+  }
+
+  /**
+   * Records what a look-ahead has not seen.
+   *
+   * @internal
+   */
+  reportLookAhead({ pending, warnings }: LookAheadResult): void {
+    this.pending = pending
+    for (const warning of warnings) this.report('warning', warning)
   }
 
   /** Records a check that is neither a condition nor a wait, such as `assertions`. */
@@ -441,11 +451,11 @@ export class TestRun {
   }
 
   private runLookAhead(): void {
-    if (this.lookAheadMs > 0) prepareTrafficForLookAhead(this.cluster, this.invariants.size > 0)
-    const { pending, warnings } = this.lookAhead.run(this.lookAheadMs)
+    if (this.lookAheadMs > 0 && canLookAhead(this.cluster))
+      prepareTrafficForLookAhead(this.cluster, this.invariants.size > 0)
+    const result = this.lookAhead.run(this.lookAheadMs)
     this.verify()
-    this.pending = pending
-    for (const warning of warnings) this.report('warning', warning)
+    this.reportLookAhead(result)
   }
 
   private reportRelapses(): void {
@@ -554,6 +564,8 @@ export class TestRun {
 
 function describeLateFailure(elapsedMs: number, kind: Diagnostic['kind']): string {
   const advice =
-    kind === 'always' ? ' If the condition need not hold that long, call end() on the result of always.' : ''
+    kind === 'always'
+      ? ' If the condition need not hold that long, call end() on the result of always, or set lookAhead.'
+      : ''
   return `This came after the script, ${formatVirtualTime(elapsedMs)} into the look-ahead.${advice}`
 }

@@ -38,6 +38,10 @@ export const createDeployment = (spec = {}, podSpec = {}, name = 'web') => ({
   },
 })
 
+const LATE_CRASH = { annotations: { 'orrery.dev/behaviour': 'exitAfter: 120m; exitCode: 1' } }
+/** It passes only if the look-ahead is shorter than two hours. */
+export const CRASHING_LATE = { 'web.yaml': toYaml(createPod('web', {}, LATE_CRASH)) }
+
 export const createNode = (name: string, cpu = '4') => ({
   apiVersion: 'v1',
   kind: 'Node',
@@ -71,6 +75,14 @@ import { scenario } from 'kube-orrery'
 export default scenario('example', ${JSON.stringify(options)}, ({ always, apply, cluster, eventually, run }) => {
   ${body}
 })`
+
+export const NEVER_RESTARTING = {
+  ...CRASHING_LATE,
+  'example.ts': createScenario("always('no restart', (c) => c.pod('web').restarts === 0)", { nodes: 1 }),
+}
+
+export const leavesExitPending: Assertion = ({ json }) =>
+  expect([json].flat()).toMatchObject([{ status: 'passed', coverage: { pending: [{ object: 'Pod/default/web' }] } }])
 
 export const prints =
   (expected: string | RegExp): Assertion =>

@@ -364,7 +364,7 @@ test('an experiment is not blamed for a restart that also happens without it', (
   const crashing = web({ replicas: 1 }, {}, { ...script('sleep 100; exit 1'), readinessProbe: undefined })
   expect(check([crashing], 'control-plane-outage')).toMatchObject({
     status: 'failed',
-    findings: [{ property: 'ready', cause: 'restarts', message: expect.stringContaining('without any disruption') }],
+    findings: [{ property: 'ready', cause: 'crash', message: expect.stringContaining('without any disruption') }],
   })
 })
 

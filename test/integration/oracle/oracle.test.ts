@@ -7,7 +7,7 @@
  */
 import { beforeAll, expect, test, vi } from 'vitest'
 import { createTempDirectory } from '#test/unit/cli/helpers'
-import { formatScenarioModule, type OracleCase } from './case.ts'
+import { createDeployment, formatScenarioModule, type OracleCase } from './case.ts'
 import { isAccepted } from './expectations.ts'
 import { BOOTING_FRONT_ENDS, type Comparison, compareRunScenario, loadCase } from './front-ends.ts'
 import { CYCLE_LENGTH, generateCase, THEME_COUNT } from './generate.ts'
@@ -51,6 +51,20 @@ test.each(indexes)('case %i', async (index) => {
     formatScenarioModule(scenario.name, testCase),
   ]
   if (disagreements.length > 0) expect.fail([...disagreements, ...description].join('\n'))
+})
+
+test('the look-ahead must reach the replacement of a pod on a lost node', async () => {
+  const query = { type: 'pods', namespace: 'default', atLeast: 3 } as const
+  const script: OracleCase['script'] = [
+    { type: 'apply', manifest: createDeployment(2), isCaught: false },
+    { type: 'run', ms: 5_000, isCaught: false },
+    { type: 'always', condition: { query, isNegated: true, isOptional: false }, throwsIfFalse: false },
+    { type: 'powerOff', host: 'node-1' },
+  ]
+  const testCase = { seed: 1, nodes: 2, seeds: 1, stableFor: 0, schedule: [], script }
+  const { expected, actual } = compareRunScenario(testCase, await loadCase(directory, -1, testCase))
+  const failure = { status: 'failed', property: 'always 2' }
+  expect([expected.outcomes, actual]).toMatchObject([[failure], failure])
 })
 
 const usesEveryTheme = indexes.length >= 2 * THEME_COUNT && indexes.some((index) => index % CYCLE_LENGTH === 0)

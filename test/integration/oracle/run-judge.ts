@@ -7,7 +7,7 @@ import type { Fault } from '#faults/kinds'
 import { toMilliseconds } from '#runtime/options/duration'
 import { type Condition, getPropertyName, type OracleCase, type PropertyStep, type Step } from './case.ts'
 import { Recorder } from './recorder.ts'
-import { evaluate, getObjectKey, isNodeReady, type State } from './state.ts'
+import { evaluate, getObjectKey, hasStrandedPod, isNodeReady, type State } from './state.ts'
 
 const DEFAULT_WITHIN_MS = 600_000
 const MIN_DEFAULT_WINDOW_MS = 60_000
@@ -18,6 +18,9 @@ const SAMPLING_MS = 300
 const NOTICE_MS = 15_000
 /** A write that shows the control plane to work comes at least this long after the start of the wait. */
 const IN_FLIGHT_MS = 1_000
+
+/** The timers of a case have all fired this long after its closing phase: with a fault, and without. */
+const HORIZONS_MS = { disturbed: 720_000, calm: 120_000 }
 
 /** The rules that can decide a verdict. */
 export const RULES = [
@@ -137,7 +140,7 @@ export class RunJudge {
 
   judge(): JudgedRun {
     const { script } = this.testCase
-    const endMs = this.playScript() ? this.close() : this.now.atMs
+    const endMs = this.playScript() ? this.lookAhead(this.close()) : this.now.atMs
     const states = this.listStates(0, endMs)
     for (const [index, { index: from }] of this.calls.entries()) {
       const step = script[index]
@@ -257,7 +260,7 @@ export class RunJudge {
     this.recorder.injectGenerated(faults.filter((fault) => !isLeftOut(fault)))
   }
 
-  /** Returns the time at which the run ends. */
+  /** Returns the time at which the closing phase ends. */
   private close(): number {
     const { script, stableFor } = this.testCase
     const { now } = this
@@ -273,6 +276,25 @@ export class RunJudge {
       return met === undefined ? windowEndMs : this.getState(met).atMs
     }
     return Math.max(now.atMs, this.windowsEndMs, ...script.map(findEndMs))
+  }
+
+  /**
+   * Returns the time at which the run ends. The oracle does not read timers. The shortest look-ahead reaches the one
+   * that it can foresee, the eviction of the pods on a silent node, and the longest outlasts all that a case can have.
+   */
+  private lookAhead(startMs: number): number {
+    const isJudged = ({ type }: Step, index: number): boolean =>
+      type === 'sometimes' || (type === 'always' && !this.alwaysEnds.has(index))
+    if (this.failures.length > 0 || this.brokenAtMs <= startMs || !this.testCase.script.some(isJudged)) return startMs
+    const earlier = this.listStates(0, startMs)
+    const start = earlier.at(-1) as State
+    const isDisturbed = start.startedFaults > 0 || earlier.some(({ silentNodes }) => silentNodes.length > 0)
+    const horizonMs = startMs + HORIZONS_MS[isDisturbed ? 'disturbed' : 'calm']
+    if (this.reading.window === 'longest') return horizonMs
+    if (!hasStrandedPod(start)) return startMs
+    const evicted = this.findState(earlier.length - 1, horizonMs, (state) => !hasStrandedPod(state))
+    const isEviction = evicted !== undefined && this.getState(evicted).silentNodes.length > 0
+    return isEviction ? this.getState(evicted).atMs + IN_FLIGHT_MS : startMs
   }
 
   private judgeAlways(step: PropertyStep, index: number, allStates: readonly State[]): void {

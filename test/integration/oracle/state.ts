@@ -1,6 +1,6 @@
 /** One state of a cluster, and what a condition returns in it. */
 import type { FaultOwner } from '#faults/schedule'
-import { type ApiObject, type Deployment, type Node } from '#protocol/objects'
+import { type ApiObject, type Deployment, type Node, type Pod } from '#protocol/objects'
 import type { Condition, Query } from './case.ts'
 
 export interface State {
@@ -42,6 +42,14 @@ export const isNodeReady = ({ objects }: State, name: string): boolean =>
   ((objects.get(`Node/${name}`) as Node | undefined)?.status?.conditions ?? []).some(
     ({ type, status }) => type === 'Ready' && status === 'True',
   )
+
+/** Whether a pod of the case is on a silent node, and has not been evicted yet. */
+export const hasStrandedPod = ({ objects, silentNodes }: State): boolean =>
+  silentNodes.length > 0 &&
+  [...objects].some(([key, object]) => {
+    const { metadata, spec } = object as Pod
+    return key.startsWith('Pod/default/') && !metadata.deletionTimestamp && silentNodes.includes(spec.nodeName ?? '')
+  })
 
 export function evaluate({ query, isNegated, isOptional }: Condition, state: State): boolean | undefined {
   const key = getObjectKey(query)

@@ -115,6 +115,7 @@ export function runExperiment(deployed: Baseline, job: ExperimentJob): { run: Ex
       if (plan.obstacle !== undefined) throw new CannotActError(plan.obstacle)
       perform(experiment, run)
       test.countCheck(job.experiment)
+      if (run.lookAhead !== undefined) test.reportLookAhead(run.lookAhead)
     } catch (error) {
       const reason = explainObstacle(error, run.description)
       if (reason === undefined) throw error

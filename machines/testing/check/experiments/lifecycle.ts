@@ -20,6 +20,7 @@ import {
 import { listMountedFiles, readValue } from '../dependencies.ts'
 import { CannotActError, type Experiment, type ExperimentRun } from '../experiment-run.ts'
 import { runLaterInstallSteps } from '../hooks.ts'
+import { checkLateHarm } from '../late-harm.ts'
 import { formatRoundedSeconds, getId, getNamespace, getResource, isTerminating, toReference } from '../objects.ts'
 import { checkPermissions } from '../permissions.ts'
 import { limitSeverity } from '../programs.ts'
@@ -60,6 +61,7 @@ export const deploy: Experiment = {
     checkVariableOrder,
     checkSpread,
     checkCronJobs,
+    checkLateHarm,
     checkPermissions,
   ],
 }

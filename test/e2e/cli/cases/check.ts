@@ -7,9 +7,12 @@ import { findFreePort } from '#test/support/real-etcd'
 import type { Finding } from '#testing/check/types'
 import type { Assertion, Case } from '../case.ts'
 import {
+  CRASHING_LATE,
   createConfigMap,
   createDeployment,
   createScenario,
+  leavesExitPending,
+  NEVER_RESTARTING,
   parseJsonLines,
   prints,
   rejectsUnmodelled,
@@ -111,6 +114,11 @@ const MANIFESTS: readonly Case[] = [
     flags: { '--timeout=47s': ({ json }) => expect(json.failures[0].atMs).toBeLessThan(120_000) },
   },
   {
+    command: `${CHECK_WEB} --nodes=1 --experiment=deploy --json`,
+    files: CRASHING_LATE,
+    flags: { '--look-ahead=1h': leavesExitPending },
+  },
+  {
     command: `${CHECK_WEB} --nodes=2 --experiment=drain --no-verify --fail-on=never`,
     files: { 'web.yaml': toYaml(createDeployment(), createDeployment({}, {}, 'api'), SERVICE, API_SERVICE) },
     flags: { '--verbose': ({ stdout }) => expect(stdout.match(/^ +Seen in:/gm)).toHaveLength(2) },
@@ -189,6 +197,7 @@ const SCENARIOS: readonly Case[] = [
     files: { 'example.ts': createScenario("eventually('early', () => cluster.now < 30_000)", { nodes: 1 }) },
     flags: { '--stable-for=1s': passes },
   },
+  { command: `${ONE_RUN} web.yaml --json`, files: NEVER_RESTARTING, flags: { '--look-ahead=1h': leavesExitPending } },
   {
     command: `${ONE_RUN} web.yaml`,
     files: { ...UNMODELLED, ...createLoggingScenario('') },

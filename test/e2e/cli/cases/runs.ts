@@ -2,11 +2,14 @@
 import { expect } from 'vitest'
 import type { Case } from '../case.ts'
 import {
+  CRASHING_LATE,
   createDeployment,
   createNode,
   createPod,
   createScenario,
   createSchedulerConfiguration,
+  leavesExitPending,
+  NEVER_RESTARTING,
   prints,
   recordRun,
   rejectsUnmodelled,
@@ -60,6 +63,12 @@ const RUN: readonly Case[] = [
     command: `${RUN_WEB} --json --until=deployment/web=Progressing`,
     files: WEB,
     flags: { '--stable-for=3m': ({ json }) => expect(toMinutes(json.virtualMs)).toBe(3) },
+  },
+  { command: `${RUN_WEB} --json`, files: CRASHING_LATE, flags: { '--look-ahead=1h': leavesExitPending } },
+  {
+    command: 'run example.ts web.yaml --json',
+    files: NEVER_RESTARTING,
+    flags: { '--look-ahead=1h': leavesExitPending },
   },
   { command: RUN_WEB, files: UNMODELLED, exitCode: 2, flags: { '--strict': rejectsUnmodelled } },
 ]
