@@ -54,6 +54,12 @@ const CAUSES: readonly Cause[] = [
     suggest: replaceBeforeCreating,
   },
   {
+    cause: 'preemptions',
+    reasons: ['PreemptionByScheduler'],
+    fix: 'Give it a PriorityClass at least as high as those of the other workloads.',
+    assumption: 'Your cluster has no more capacity than the simulated one.',
+  },
+  {
     cause: 'admission',
     reasons: ['FailedCreate'],
     fix: 'Change the pod template, or add what the admission error names.',
@@ -101,7 +107,11 @@ const CAUSES: readonly Cause[] = [
     fix: 'Add the ResourceClaim or ResourceClaimTemplate that spec.resourceClaims names.',
   },
   { cause: 'out-of-memory', reasons: ['OOMKilled'], fix: 'Raise resources.limits.memory.' },
-  { cause: 'evicted', reasons: ['Evicted'], fix: 'Raise the requests and limits of the resource that ran out.' },
+  {
+    cause: 'evicted',
+    reasons: ['Evicted', 'TerminationByKubelet'],
+    fix: 'Raise the requests and limits of the resource that ran out.',
+  },
   {
     cause: 'missing-configuration',
     reasons: ['CreateContainerConfigError', 'FailedMount'],

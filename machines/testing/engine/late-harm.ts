@@ -4,7 +4,7 @@ import type { Cluster } from '#cluster/cluster'
 import { listWorkloads } from '#cluster/queries/readiness'
 import { getObjectCondition } from '#cluster/queries/views'
 import { getContainerStatuses, type Workload } from '#cluster/queries/workloads'
-import type { Pod } from '#protocol/objects'
+import type { Event, Pod } from '#protocol/objects'
 import { type Duration, toMilliseconds } from '#runtime/options/duration'
 import { DEFAULT_LOOK_AHEAD, type LookAhead, type LookAheadResult } from './look-ahead.ts'
 
@@ -38,15 +38,15 @@ export function findLateHarm(
   { limit = DEFAULT_LOOK_AHEAD, selects = () => true, stopsAtHarm = false }: LateHarmOptions,
 ): LookAheadResult & { readonly harms: readonly LateHarm[] } {
   const { cluster } = lookAhead
-  const earlier = new Set(listWorkloads(cluster).flatMap((workload) => listHarm(workload).map(({ id }) => id)))
+  const earlier = new Set(listAllHarm(cluster).map(({ id }) => id))
   const harms = new Map<string, LateHarm>()
   let observedChanges = cluster.changeCount
   const observe = (): boolean => {
     if (cluster.changeCount === observedChanges) return false
     observedChanges = cluster.changeCount
-    for (const workload of listWorkloads(cluster).filter((each) => selects(each) && !harms.has(each.id))) {
-      const harm = listHarm(workload).find(({ id }) => !earlier.has(id))
-      if (harm !== undefined) harms.set(workload.id, { ...harm, workload, cluster: cluster.fork() })
+    for (const { id, ...harm } of listAllHarm(cluster)) {
+      const isFirst = !earlier.has(id) && !harms.has(harm.workload.id)
+      if (isFirst && selects(harm.workload)) harms.set(harm.workload.id, { ...harm, cluster: cluster.fork() })
     }
     return stopsAtHarm && harms.size > 0
   }
@@ -54,25 +54,45 @@ export function findLateHarm(
   return { ...result, harms: [...harms.values()] }
 }
 
+function listAllHarm(cluster: Cluster) {
+  const evictions = listEvictionEvents(cluster)
+  return listWorkloads(cluster).flatMap((workload) =>
+    listHarm(workload, evictions).map((harm) => ({ ...harm, workload })),
+  )
+}
+
 /** A Job retries its pods, so only its own failure counts. */
-function listHarm({ id, object, pods }: Workload): Harm[] {
-  if (object.kind !== 'Job') return pods.flatMap(listPodHarm)
+function listHarm({ id, object, pods }: Workload, evictions: readonly Event[]): Harm[] {
+  if (object.kind !== 'Job') return pods.flatMap((pod) => listPodHarm(pod, evictions))
   const { status, reason = 'Failed' } = getObjectCondition(object, 'Failed') ?? {}
   return status === 'True' ? [{ id, reason, description: `Job ${object.metadata.name} failed (${reason})` }] : []
 }
 
-function listPodHarm(pod: Pod): Harm[] {
+/** A pod whose containers exit with 0 on SIGTERM ends as Succeeded, so only an Event shows that the kubelet evicted it. */
+const listEvictionEvents = (cluster: Cluster): readonly Event[] =>
+  cluster.get('events').filter(({ reason }) => reason === 'Evicted')
+
+function listPodHarm(pod: Pod, evictions: readonly Event[]): Harm[] {
   const { uid: id = '', name, deletionTimestamp } = pod.metadata
-  const { phase, reason, message } = pod.status ?? {}
-  const disruption = getObjectCondition(pod, 'DisruptionTarget')
-  // The eviction API respects disruption budgets. An autoscaler uses it to remove a spare node.
-  const isDisrupted = disruption?.status === 'True' && disruption.reason !== 'EvictionByEvictionAPI'
-  if (isDisrupted || reason === 'Evicted')
-    return [{ id, reason: 'Evicted', description: `Pod ${name} was evicted (${message ?? disruption?.message})` }]
+  const { phase, reason } = pod.status ?? {}
+  const eviction = evictions.find(({ involvedObject }) => involvedObject.uid === id) ?? findDisruption(pod)
+  if (eviction !== undefined)
+    return [{ id, reason: eviction.reason ?? 'Evicted', description: `Pod ${name} was evicted (${eviction.message})` }]
   if (deletionTimestamp !== undefined) return []
   if (phase === 'Failed' && reason !== undefined) return [{ id, reason, description: `Pod ${name} failed (${reason})` }]
+  return listCrashes(pod)
+}
+
+/** The eviction API respects disruption budgets, and an autoscaler uses it to remove a spare node. That is no harm. */
+function findDisruption(pod: Pod) {
+  const condition = getObjectCondition(pod, 'DisruptionTarget')
+  return condition?.status === 'True' && condition.reason !== 'EvictionByEvictionAPI' ? condition : undefined
+}
+
+function listCrashes(pod: Pod): Harm[] {
+  const { uid: id, name } = pod.metadata
   return getContainerStatuses(pod).flatMap(({ name: container, state, lastState, restartCount }) => {
-    const hasFailed = phase === 'Failed' && Boolean(state?.terminated?.exitCode)
+    const hasFailed = pod.spec.restartPolicy === 'Never' && Boolean(state?.terminated?.exitCode)
     const exit = hasFailed ? state?.terminated : lastState?.terminated
     if (exit === undefined) return []
     const { exitCode, reason: exitReason = 'Error', containerID = restartCount } = exit

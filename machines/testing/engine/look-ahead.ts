@@ -146,14 +146,15 @@ export class LookAhead {
   }
 }
 
-/** Advances time until each requeue that is due within ten minutes has fired once. */
-export function awaitPendingRequeues(cluster: Cluster): void {
+/** Advances time until each requeue that is due within ten minutes has fired once. Returns whether there was one. */
+export function awaitPendingRequeues(cluster: Cluster): boolean {
   const { system, clock } = cluster
-  if (clock.peer !== undefined) return
+  if (clock.peer !== undefined) return false
   const last = system
     .listPendingTimers()
     .findLast(({ timer, dueMs }) => isRequeue(timer) && dueMs <= clock.now + USER_LOOP_MS)
   if (last !== undefined) clock.run(last.dueMs - clock.now)
+  return last !== undefined
 }
 
 /** A request that is in flight at this instant has a timeout, which says nothing about the cluster. */

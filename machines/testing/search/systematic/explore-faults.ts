@@ -258,8 +258,9 @@ class Ordering {
       },
       after: (run, writes) => {
         if (faults.length > 0) return this.awaitFinalState(run, writes)
-        awaitPendingRequeues(run.cluster)
+        // A reconcile that is under way at the end of the script has not asked for its requeue yet.
         this.hasFinalState = this.awaitQuiet(run, writes)
+        if (awaitPendingRequeues(run.cluster)) this.hasFinalState = this.awaitQuiet(run, writes)
       },
     })
     const [fired] = listGeneratedFaults(finished.cluster)

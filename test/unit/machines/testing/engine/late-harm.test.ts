@@ -22,14 +22,17 @@ const cronJob = (command: string) => `{apiVersion: batch/v1, kind: CronJob, meta
   spec: {schedule: '0 3 * * *', jobTemplate: {spec: {backoffLimit: 0, template: {spec: {restartPolicy: Never,
     containers: [${JSON.stringify({ name: 'a', ...script(command) })}]}}}}}}`
 const CRASHING = pod('exitAfter: 120m; exitCode: 1')
-const FILLING = pod(
-  '',
-  {
-    ...script('sleep 7200; dd if=/dev/zero of=/v/a bs=1M count=20; sleep infinity'),
-    volumeMounts: [{ name: 'v', mountPath: '/v' }],
-  },
-  { volumes: [{ name: 'v', emptyDir: { sizeLimit: '1Mi' } }] },
-)
+const nightly = (behaviour: string, memory: string, fields = '') => `{apiVersion: batch/v1, kind: CronJob,
+  metadata: {name: report}, spec: {schedule: '0 3 * * *', jobTemplate: {spec: {template: {
+    metadata: {annotations: {orrery.dev/behaviour: '${behaviour}'}},
+    spec: {${fields} restartPolicy: Never, containers: [{name: a, image: app, resources: {requests: {memory: ${memory}}}}]}}}}}}`
+/** The evicted pod ends as Succeeded, because nginx exits with 0 on SIGTERM. */
+const FILLING = [pod('memory: 4Gi'), nightly('memory: 4050Mi; exitAfter: 5m', '5Gi')].join('\n---\n')
+const PREEMPTING = [
+  pod('', { resources: { requests: { memory: '4Gi' } } }),
+  '{apiVersion: scheduling.k8s.io/v1, kind: PriorityClass, metadata: {name: high}, value: 10}',
+  nightly('exitAfter: 5s', '5Gi', 'priorityClassName: high,'),
+].join('\n---\n')
 
 describe('orrery run', () => {
   const file = join(createTempDirectory(), 'app.yaml')
@@ -44,13 +47,14 @@ describe('orrery run', () => {
     ['a crash', CRASHING, /container db of Pod db exited with 1/],
     ['a crash without a restart', pod('exitAfter: 120m; exitCode: 1', {}, { restartPolicy: 'Never' }), /exited with 1/],
     ['an eviction', FILLING, /Pod db was evicted/],
+    ['a preemption', PREEMPTING, /Pod db was evicted.*preempt/],
     ['a Job that fails', cronJob('exit 1'), /Job report-\d+ failed \(BackoffLimitExceeded\)/],
   ])('fails at %s, and moves on to it', async (_, manifest, message) => {
     const { failures, virtualMs, workloads } = await run(manifest)
     expect(failures).toMatchObject([{ details: [expect.stringContaining('This came after the wait')] }])
     expect(failures[0].message).toMatch(message)
     expect(virtualMs).toBeGreaterThan(2 * HOUR)
-    expect(workloads).toMatchObject([{ object: failures[0].object, ready: false }])
+    expect(workloads[0]).toMatchObject({ object: failures[0].object, ready: false })
   })
 
   test.each([
@@ -96,6 +100,10 @@ describe('the deploy experiment', () => {
     const { status, findings } = check(manifest)
     expect([status, findings]).toMatchObject(['failed', [{ cause, object }]])
     expect(findings[0]?.lookAheadMs).toBeGreaterThan(HOUR)
+  })
+
+  test('warns about a late preemption, which rests on the size of the cluster', () => {
+    expect(check(PREEMPTING).findings).toMatchObject([{ cause: 'preemptions', severity: 'warning' }])
   })
 
   test('reports a CronJob whose trial Job has failed only once', () => {
