@@ -146,13 +146,13 @@ export class LookAhead {
   }
 }
 
-/** Advances time until each requeue that is due within ten minutes has fired once. Returns whether there was one. */
-export function awaitPendingRequeues(cluster: Cluster): boolean {
+/** Advances time until each requeue that is due within ten minutes of `fromMs` has fired. Returns whether there was one. */
+export function awaitPendingRequeues(cluster: Cluster, fromMs: number): boolean {
   const { system, clock } = cluster
   if (clock.peer !== undefined) return false
   const last = system
     .listPendingTimers()
-    .findLast(({ timer, dueMs }) => isRequeue(timer) && dueMs <= clock.now + USER_LOOP_MS)
+    .findLast(({ timer, dueMs }) => isRequeue(timer) && dueMs <= fromMs + USER_LOOP_MS)
   if (last !== undefined) clock.run(last.dueMs - clock.now)
   return last !== undefined
 }

@@ -213,6 +213,8 @@ class Ordering {
   private readonly finalStates = new Map<string, readonly string[]>()
   private readonly periodic: readonly string[]
   private hasFinalState = false
+  /** Whether a requeue has changed the reference, so that a run with faults must wait for its requeues too. */
+  private dependsOnRequeue = false
 
   constructor(subject: SearchSubject, options: Options) {
     this.subject = subject
@@ -257,10 +259,8 @@ class Ordering {
         if (early) this.judgeEarlyAction(run, writes, effect)
       },
       after: (run, writes) => {
-        if (faults.length > 0) return this.awaitFinalState(run, writes)
-        // A reconcile that is under way at the end of the script has not asked for its requeue yet.
-        this.hasFinalState = this.awaitQuiet(run, writes)
-        if (awaitPendingRequeues(run.cluster)) this.hasFinalState = this.awaitQuiet(run, writes)
+        if (faults.length > 0) this.awaitFinalState(run, writes)
+        else this.awaitReference(run, writes)
       },
     })
     const [fired] = listGeneratedFaults(finished.cluster)
@@ -296,6 +296,18 @@ class Ordering {
     return { ...finished, observer }
   }
 
+  private awaitReference(run: TestRun, observer: WriteObserver): void {
+    const { cluster } = run
+    const scriptEndMs = cluster.now
+    const readState = (): string => this.subject.normalize(cluster, observer.writtenKinds).join()
+    // A reconcile that is under way at the end of the script has not asked for its requeue yet.
+    this.hasFinalState = this.awaitQuiet(run, observer)
+    const before = readState()
+    if (!awaitPendingRequeues(cluster, scriptEndMs)) return
+    this.hasFinalState = this.awaitQuiet(run, observer)
+    this.dependsOnRequeue = readState() !== before
+  }
+
   /** Returns whether the state has stopped changing. */
   private awaitQuiet(run: TestRun, observer: WriteObserver): boolean {
     const readState = (): string => this.subject.normalize(run.cluster, observer.writtenKinds).join()
@@ -319,6 +331,7 @@ class Ordering {
       )
     cluster.clock.advance(hasRecovered)
     if (!options.compareFinalState || !this.hasFinalState) return
+    if (this.dependsOnRequeue) awaitPendingRequeues(cluster, cluster.now)
     const findDifferences = () => {
       const kinds = [...new Set([...baseline.observer.writtenKinds, ...observer.writtenKinds])]
       const expected = this.finalStates.get(kinds.join()) ?? subject.normalize(baseline.observer.finalCluster, kinds)

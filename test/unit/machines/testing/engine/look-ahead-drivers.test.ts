@@ -19,7 +19,7 @@ const hasNotFailed = (c: Cluster): boolean => c.pod('db').phase !== 'Failed'
 const IS_LATE = expect.stringContaining('into the look-ahead')
 
 describe('a systematic search', () => {
-  /** Creates `result` at once, or in `delayMs` if that has failed. `late` follows after the same delay. */
+  /** The controller creates `late` after `delayMs`. With `losesResult`, it retries `result` only then. */
   const explore = (delayMs: number, { losesResult = false, check = (() => undefined) as ScenarioBody } = {}) => {
     const controller = defineController({
       for: { group: 'example.com', kind: 'Task' },
@@ -39,7 +39,7 @@ describe('a systematic search', () => {
       context.eventually('it starts', (c) => c.exists('configmaps', 'started'))
       check(context)
     })
-    return exploreFaults(task, { faults: ['lose-response'], depth: 1, stableFor: 0 })
+    return exploreFaults(task, { faults: ['lose-response'], depth: 1, stableFor: 0, within: '1m' })
   }
 
   test.each([
