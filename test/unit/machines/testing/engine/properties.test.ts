@@ -4,8 +4,10 @@ import { createCluster } from '#cluster/create'
 import type { WaitOptions } from '#cluster/waiting'
 import { runTest } from '#testing/engine/run'
 import { judge } from '#testing/engine/verdict'
-import { configMap, deployed, getSeconds, runBody, START_MS, webDeployment } from './fixtures.ts'
+import { configMap, deployed, getSeconds, runBody as runWithLookAhead, START_MS, webDeployment } from './fixtures.ts'
 
+/** These tests are about the stability window, so the run ends with it. */
+const runBody: typeof runWithLookAhead = (body, options) => runWithLookAhead(body, { endsTest: false, ...options })
 const isAvailable = (cluster: Cluster): boolean => cluster.deployment('web').available
 /** Registers an `eventually` that is true in the given intervals, in seconds. */
 const runEventually = (intervals: readonly (readonly [number, number])[], options?: WaitOptions) =>

@@ -16,11 +16,15 @@ test.each([
   ['script', 3],
   ['generated', 0],
 ] as const)('a pending fault with the owner %s delays a condition by %i s', (owner, seconds) => {
-  const { cluster } = runTest(deployed.fork(), (run) => {
-    const fault = { kind: 'pause', process: 'kubelet/node-1', start: { after: '2s' }, duration: '1s' } as const
-    run.cluster.faults.inject(fault, { owner })
-    run.awaitGoals({ name: 'x', predicate: () => true, options: { stableFor: 0 } })
-  })
+  const { cluster } = runTest(
+    deployed.fork(),
+    (run) => {
+      const fault = { kind: 'pause', process: 'kubelet/node-1', start: { after: '2s' }, duration: '1s' } as const
+      run.cluster.faults.inject(fault, { owner })
+      run.awaitGoals({ name: 'x', predicate: () => true, options: { stableFor: 0 } })
+    },
+    { lookAhead: 0 },
+  )
   expect(getSeconds(cluster)).toBeCloseTo(seconds, 0)
 })
 
