@@ -12,6 +12,7 @@ import type { FaultScheduler } from './actor-system/fault-scheduler.ts'
 import { getHostState, powerOnHost } from './actor-system/faults.ts'
 import {
   getRoundMs,
+  isFaultOrOutage,
   isIdle,
   isOrdinaryTimer,
   listPendingTimers,
@@ -383,7 +384,7 @@ export class ActorSystem {
     if (item.due > this.state.now) this.state.now = item.due
     this.state.steps++
     this.state.cause = item.cause
-    if (item.kind === 'fault' || item.kind === 'check') this.state.lastActivityAt = this.state.now
+    if (isFaultOrOutage(this.state, item)) this.state.lastActivityAt = this.state.now
     if (item.kind === 'fault') {
       this.callFaultScheduler((scheduler) => scheduler.handle(this, item.event))
       return false

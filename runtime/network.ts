@@ -116,6 +116,14 @@ export const roundToMicroseconds = (ms: number): number => Math.round(ms * 1_000
 const getHostLatency = (latencies: NetworkLatencies, from: string, to: string): Latency =>
   latencies.pairs?.[`${from}>${to}`] ?? latencies.lan
 
+/** Returns the longest time in ms that one message can take. */
+export function getLongestLatencyMs({ delays }: NetworkState, { loopback, lan, pairs = {} }: NetworkLatencies): number {
+  const longestMs = Math.max(
+    ...[loopback, lan, ...Object.values(pairs)].map(({ baseMs, jitterMs }) => baseMs + jitterMs),
+  )
+  return longestMs + Math.max(0, ...delays.values())
+}
+
 /** Converts a `from>to` process link key to the host pair key used for partitions and delays. */
 export function toHostPairKey(link: string): string {
   const middle = link.indexOf('>')

@@ -76,6 +76,10 @@ export function handleConnectTimeout(state: ActorSystemState, { from, number, ke
   })
 }
 
+/** Whether an item is the connect timeout of a request whose client has given up, so that it will do nothing. */
+export const isAbandonedConnectTimeout = (state: ActorSystemState, { kind, from, number }: EventQueueItem): boolean =>
+  kind === 'check' && number > 0 && findChannel(state, from, number) === undefined
+
 function removePendingRequest(state: ActorSystemState, outageKey: string, number: number): boolean {
   const [from, to] = outageKey.split('>') as [string, string | undefined]
   if (to === undefined) return removeFromPausedProcess(state, outageKey, number)

@@ -2,7 +2,8 @@
  * Skips idle time. When a full round of periodic timers has caused nothing else, the clock jumps to one round before the
  * next other event. See docs/decisions/0029-idle-time-is-skipped.md.
  */
-import { roundToMicroseconds } from '../network.ts'
+import { getLongestLatencyMs, roundToMicroseconds } from '../network.ts'
+import { isAbandonedConnectTimeout } from './connection-timeouts.ts'
 import type { EventQueueItem, PeriodicSchedule } from './queue-item.ts'
 import { isLiveItem } from './scheduling.ts'
 import { type ActorSystemState, getWritableActor } from './state.ts'
@@ -17,6 +18,8 @@ export interface PendingTimer {
 const SAMPLE_INTERVAL_MS = 1_000
 /** A shorter skip would save less than it costs. */
 const MIN_SKIP_MS = 5_000
+/** How many messages and disk syncs in a row a heartbeat may need, as a Lease renewal does on its way to an informer. */
+const MAX_HEARTBEAT_HOPS = 20
 
 /** Returns the schedule of a timer whose next tick may be skipped. */
 function getPeriodicSchedule({ schedule, due }: EventQueueItem): PeriodicSchedule | undefined {
@@ -30,7 +33,18 @@ export const isOrdinaryTimer = (item: EventQueueItem): boolean =>
 const getBarrierMs = (item: EventQueueItem): number => getPeriodicSchedule(item)?.idleUntilMs ?? item.due
 
 const listLiveItems = (state: ActorSystemState): readonly EventQueueItem[] =>
-  state.eventQueue.items.filter((item) => isLiveItem(state, item))
+  state.eventQueue.items.filter((item) => isLiveItem(state, item) && !isAbandonedConnectTimeout(state, item))
+
+/** Whether the item that is due ends a quiet period, even if no actor receives it. */
+export const isFaultOrOutage = (state: ActorSystemState, item: EventQueueItem): boolean =>
+  item.kind === 'fault' || (item.kind === 'check' && !isAbandonedConnectTimeout(state, item))
+
+/** Returns the longest time in ms that a heartbeat can be under way, with the present latencies. */
+function getTransitMs({ network, options, hosts }: ActorSystemState): number {
+  let diskMs = 0
+  for (const host of hosts.values()) diskMs = Math.max(diskMs, host.diskMs)
+  return MAX_HEARTBEAT_HOPS * Math.max(diskMs, getLongestLatencyMs(network, options.latencies))
+}
 
 /** Lists the ordinary timers and the deadlines of periodic ones, earliest first. */
 export const listPendingTimers = (state: ActorSystemState): PendingTimer[] =>
@@ -45,10 +59,16 @@ export const isIdle = ({ quietPeriod, lastActivityAt }: ActorSystemState): boole
   quietPeriod !== undefined && quietPeriod.isIdle && quietPeriod.sinceMs > lastActivityAt
 
 /** Returns the time in which every periodic timer sees what it reacts to, in milliseconds. */
-export const getRoundMs = (state: ActorSystemState): number => computeRoundMs(listLiveItems(state))
+export const getRoundMs = (state: ActorSystemState): number => computeRoundMs(state, listLiveItems(state))
 
-const computeRoundMs = (items: readonly EventQueueItem[]): number =>
-  items.reduce((longest, item) => Math.max(longest, getPeriodicSchedule(item)?.roundMs ?? 0), 0)
+/** The round of a watchdog includes the time that its heartbeats are under way. */
+function computeRoundMs(state: ActorSystemState, items: readonly EventQueueItem[]): number {
+  const transitMs = getTransitMs(state)
+  return items.reduce((longest, item) => {
+    const { roundMs = 0, heartbeatMs = 0 } = getPeriodicSchedule(item) ?? {}
+    return Math.max(longest, heartbeatMs > 0 ? roundMs + transitMs : roundMs)
+  }, 0)
+}
 
 const isInFlight = ({ kind }: EventQueueItem): boolean => kind !== 'timer' && kind !== 'fault' && kind !== 'check'
 
@@ -70,7 +90,7 @@ export function planSkip(state: ActorSystemState, limitMs: number, isBusy: () =>
   const signature = computeSignature(state, items)
   const isUnchanged = !isBusy() && quietPeriod?.signature.every((part, i) => part === signature[i]) === true
   const sinceMs = isUnchanged && quietPeriod.sinceMs > lastActivityAt ? quietPeriod.sinceMs : now
-  const roundMs = computeRoundMs(items)
+  const roundMs = computeRoundMs(state, items)
   const hasLasted = now > sinceMs && now >= sinceMs + roundMs
   state.quietPeriod = { sinceMs, sampledAtMs: now, signature, isIdle: hasLasted }
   if (!hasLasted || !state.options.skipIdle || state.heldStreams.size > 0) return undefined
@@ -91,12 +111,16 @@ function computeSignature(state: ActorSystemState, items: readonly EventQueueIte
 /** Moves the clock to `toMs`, and each periodic timer that is due before then to its first tick after it. */
 export function skipTo(state: ActorSystemState, toMs: number): void {
   const postponed = new Map<EventQueueItem, EventQueueItem>()
+  const kept = new Set<EventQueueItem>()
+  const transitMs = getTransitMs(state)
   for (const item of listLiveItems(state)) {
     const schedule = getPeriodicSchedule(item)
-    if (schedule !== undefined) postponed.set(item, { ...item, due: computeFirstTickMs(item.due, schedule, toMs) })
-    else if (item.due < toMs) throw new Error(`cannot skip to ${toMs} ms: an event for ${item.to} is due earlier`)
+    if (schedule !== undefined)
+      postponed.set(item, { ...item, due: computeFirstTickMs(item.due, schedule, toMs, transitMs) })
+    else if (item.due >= toMs) kept.add(item)
+    else throw new Error(`cannot skip to ${toMs} ms: an event for ${item.to} is due earlier`)
   }
-  state.eventQueue = state.eventQueue.filter((item) => isLiveItem(state, item) && !postponed.has(item))
+  state.eventQueue = state.eventQueue.filter((item) => kept.has(item))
   state.staleTimers = 0
   for (const timer of postponed.values()) state.eventQueue.add(timer)
   for (const address of new Set([...postponed.keys()].map(({ to }) => to))) {
@@ -109,7 +133,9 @@ export function skipTo(state: ActorSystemState, toMs: number): void {
 }
 
 /** Each loop keeps its phase. A watchdog first lets the heartbeats arrive. */
-function computeFirstTickMs(dueMs: number, { periodMs, heartbeatMs }: PeriodicSchedule, toMs: number): number {
-  const skippedTicks = Math.max(0, Math.ceil((toMs + heartbeatMs - dueMs) / periodMs))
+function computeFirstTickMs(dueMs: number, schedule: PeriodicSchedule, toMs: number, transitMs: number): number {
+  const { periodMs, heartbeatMs } = schedule
+  const earliestMs = heartbeatMs > 0 ? toMs + heartbeatMs + transitMs : toMs
+  const skippedTicks = Math.max(0, Math.ceil((earliestMs - dueMs) / periodMs))
   return roundToMicroseconds(dueMs + skippedTicks * periodMs)
 }

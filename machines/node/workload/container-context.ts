@@ -231,7 +231,11 @@ export function getContainerLog(
 export function resumeContainerScript(context: ContainerContext, clock: HostClock): ActionResult<ContainerContext> {
   const [shell, result] = runShellUntil(withSkew(context.shell, clock), getMonotonicTime(clock))
   const hadNoEffect = result.output.length + result.changes.length + result.finished.length === 0
-  const [loopDetector, idleLoopMs] = detectShellIdleLoop(context.loopDetector, shell, hadNoEffect)
+  const [loopDetector, idleLoopMs] = detectShellIdleLoop(
+    context.loopDetector,
+    shell,
+    hadNoEffect && !result.hasReadClock,
+  )
   const [change, effects] = applyShellResult(context, [shell, result], clock, idleLoopMs !== undefined)
   return [{ ...change, loopDetector, idleLoopMs }, effects]
 }

@@ -54,8 +54,12 @@ export function execInContainer(
   const hasResponded = [...result.finished, ...result.prompted].some((process) => process.pid === pid)
   const timer =
     timeoutMs > 0 && !hasResponded ? [setTimer(`exec ${pid}`, timeoutMs, { type: 'exec.expired', pid, timeoutMs })] : []
-  return [change, [effects, timer].flat()]
+  const mayNotRepeat = result.hasReadClock || shell.files !== context.shell.files
+  return [change, [effects, timer, mayNotRepeat ? [KEEP_PROBING] : []].flat()]
 }
+
+/** This ordinary timer only keeps the next run of an exec probe from being skipped as idle time. */
+const KEEP_PROBING = setTimer('exec may differ', 0, { type: 'exec.mayDiffer' })
 
 /**
  * Passes input, end of input or Ctrl-C to an interactive shell. The response to input is sent at the next prompt or

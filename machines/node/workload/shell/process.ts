@@ -203,6 +203,8 @@ export interface ShellRunOutput {
   readonly output: readonly ShellLogEntry[]
   readonly changes: readonly VolumeFileChange[]
   readonly finished: readonly FinishedExec[]
+  /** Whether a command has read the wall clock, so that the same commands may do something else later. */
+  readonly hasReadClock: boolean
 }
 
 /** The mutable copy of a value, which is used only within one shell run. */
@@ -214,6 +216,7 @@ export interface ShellRunContext extends Mutable<Omit<ShellState, 'processes'>> 
   changes: VolumeFileChange[]
   finished: FinishedExec[]
   prompted: ExecAwaitingInput[]
+  hasReadClock: boolean
 }
 
 export const findShellProcess = ({ processes }: ShellRunContext, pid: number): Mutable<ShellProcess> | undefined =>

@@ -208,7 +208,11 @@ export function connectToShellPort(
       `${server.root === '/' ? '' : server.root}${path === '/' ? '/index.html' : path}`,
     )
     const served = file?.kind === 'file' ? { status: 200, body: file.content } : { status: 404, body: '' }
-    return [state, { assumptions: [], output: [], changes: [], finished: [], prompted: [] }, served]
+    return [
+      state,
+      { assumptions: [], output: [], changes: [], finished: [], prompted: [], hasReadClock: false },
+      served,
+    ]
   }
   let served: ShellHttpResponse | 'no-response' | undefined
   const [next, output] = advanceAndApply(state, at, (run) => {
@@ -301,6 +305,7 @@ function advanceAndApply(
     changes: [],
     finished: [],
     prompted: [],
+    hasReadClock: false,
   }
   for (let due = getNextShellWakeTime(run); due !== undefined && due <= at; due = getNextShellWakeTime(run)) {
     run.now = due
@@ -312,8 +317,8 @@ function advanceAndApply(
   if (change !== undefined) run.steps = 0
   change?.(run)
   runProcessesUntilBlocked(run)
-  const { assumptions, output, changes, finished, prompted, ...next } = run
-  return [next, { assumptions, output, changes, finished, prompted }]
+  const { assumptions, output, changes, finished, prompted, hasReadClock, ...next } = run
+  return [next, { assumptions, output, changes, finished, prompted, hasReadClock }]
 }
 
 function wakeDueProcesses(run: ShellRunContext): void {

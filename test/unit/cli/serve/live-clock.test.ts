@@ -43,11 +43,12 @@ test('virtual time pauses during an outbound call, then catches up with real tim
 })
 
 function startClock(options: Partial<LiveClockOptions> = {}) {
-  const { system } = createCluster({ apiOnly: true })
+  const { system, clock: clusterClock } = createCluster({ apiOnly: true })
   const clock = new LiveClock(system, {
     pace: 'real',
     quietMs: 20,
     countInboundCalls: () => 0,
+    skipIdleTime: (limitMs) => clusterClock.skipIdleTime(limitMs),
     onError: fail,
     ...options,
   })
@@ -83,6 +84,19 @@ test('the clock continues from an advance or a pause', () => {
   clock.speed = 'real'
   vi.advanceTimersByTime(1_000)
   expect(getLeadSeconds()).toBeCloseTo(50, 1)
+})
+
+test('idle time is skipped in an advance, and not at any speed', () => {
+  const { system, clock } = startClock({ pace: { times: 1_000 } })
+  vi.advanceTimersByTime(2_000)
+  expect(system.now).toBeGreaterThan(1_000_000)
+  expect(system.skippedMs).toBe(0)
+  clock.speed = 'paused'
+  const targetMs = system.now + 86_400_000
+  clock.fastForward(86_400_000, () => undefined)
+  vi.advanceTimersByTime(1_000)
+  expect(system.now).toBe(targetMs)
+  expect(system.skippedMs).toBeGreaterThan(80_000_000)
 })
 
 test('lockstep keeps to its maximum lead', () => {

@@ -17,6 +17,9 @@ import {
 import { formatExternalProvisioningMessage, setClaimProvisioner } from './provisioning.ts'
 import { withVolumePhase } from './volume-phase.ts'
 
+/** The `--pvclaimbinder-sync-period`. */
+export const BINDER_RESYNC_PERIOD_MS = 15_000
+
 export interface ClaimSyncContext extends ObjectReconcilerInput {
   /** The claim as last read or written. */
   readonly claim: Claim | undefined
@@ -140,7 +143,11 @@ export const claimBindingActions = {
   ),
   'cancel request': effect(() => closeChannel()),
   'finish sync': effect((context) => finishSync(context, 'done')),
-  'finish and resync unless bound': effect((context) => finishSync(context, 'done', isBound(context) ? undefined : 0)),
+  'finish and resync unless bound': effect((context) =>
+    isBound(context)
+      ? finishSync(context, 'done')
+      : finishSync(context, 'done', 0, { roundMs: BINDER_RESYNC_PERIOD_MS }),
+  ),
   'requeue with backoff': effect((context) => finishSync(context, 'failed')),
   'report object deleted': effect((context) => finishSync(context, 'gone')),
   'clear sync state': update(() => EMPTY_SYNC_STATE),

@@ -8,17 +8,16 @@ import { type ControllerRegistration, defineQueueController } from '#client/cont
 import type { CacheDelta, InformerCaches } from '#protocol/cache'
 import type { PersistentVolumeClaim as Claim, PersistentVolume as Volume } from '#protocol/objects'
 import { persistentVolumeClaimMachine } from './claim.ts'
+import { BINDER_RESYNC_PERIOD_MS } from './claim-actions.ts'
 import { getClaimRefKey } from './evaluate-volume.ts'
 import { persistentVolumeMachine } from './volume.ts'
 
-/**
- * A single worker, because two could bind one volume to two claims. The resync period is `--pvclaimbinder-sync-period`.
- */
+/** A single worker, because two could bind one volume to two claims. */
 const SHARED_CONFIG = {
   component: 'persistentvolume-controller',
   serviceAccount: 'persistent-volume-binder',
   workers: 1,
-  resyncPeriodMs: 15_000,
+  resyncPeriodMs: BINDER_RESYNC_PERIOD_MS,
 } as const
 
 export const claimBinderController: ControllerDefinition = {

@@ -68,6 +68,7 @@ export const shellTextCommands: SimulatedPrograms = {
     const { run } = invocation
     const format = getCommandOperands(invocation).find((each) => each.startsWith('+'))
     const now = getWallClockTime(run)
+    run.hasReadClock = true
     const iso = formatRfc3339(now)
     const [day = '', clock = ''] = iso.replace('Z', '').split('T')
     const fields: Readonly<Record<string, string>> = {

@@ -195,6 +195,12 @@ describe('a container with a script', () => {
     )
     expect(later.effectsOfType('setTimer')[0]).toMatchObject({ key: 'script', afterMs: 500 })
   })
+  test('does not take a loop that reads the clock for idle', () => {
+    const actor = runScript('until [ $(date +%s) -gt 9999999999 ]; do sleep 1; done')
+      .on({ type: 'script.due' }, { at: at + 1_000 })
+      .on({ type: 'script.due' }, { at: at + 2_000 })
+    expect(actor.effectsOfType('setTimer')).toMatchObject([{ key: 'script', afterMs: 1_000 }])
+  })
   test('reports OOMKilled when a process runs out of memory', () => {
     const actor = runScript('tail /dev/zero; exit 0').on({ type: 'script.due' }, { at: at + 300 })
     expect(actor.context.exit).toMatchObject({ exitCode: 0, reason: 'OOMKilled' })
