@@ -21,6 +21,7 @@ const SLOW = [
 const SAMPLES = [
   'test/integration/{certificates,kubelet,networking,nodes,versions,webhooks}/*.test.ts',
   'test/integration/{api-only,storage,cloud/nodes,library/cluster-api,library/define-controller}.test.ts',
+  'test/integration/idle-time/compare.test.ts',
   'test/unit/**/search/systematic/explore-faults.test.ts',
   'test/e2e/cli/completeness.test.ts',
 ]

@@ -10,6 +10,7 @@ const RESOURCES = ['nodes', 'pods', 'services', 'configmaps', 'secrets'] as cons
 export type ObservedCluster = { readonly [R in (typeof RESOURCES)[number]]: readonly ResourceTypes[R][] } & {
   readonly seed: number
   readonly maxObjects: number
+  readonly skipIdle: boolean
   /** Of all actors. */
   readonly addresses: readonly string[]
   /** The kube-proxy rules of `node-1`. */
@@ -34,9 +35,11 @@ process.on('exit', () => {
   const cluster = latest.fork()
   cluster.run('2s')
   const { seed, addresses } = cluster.system
+  const { maxObjects } = cluster.options
+  const { skipIdle } = cluster.system.internals.options
   const rules = addresses.includes('kube-proxy/node-1') ? cluster.proxyRules('node-1') : ''
   const objects = Object.fromEntries(${JSON.stringify(RESOURCES)}.map((name) => [name, cluster.get(name)]))
-  writeFileSync('cluster.json', JSON.stringify({ ...objects, seed, maxObjects: cluster.options.maxObjects, addresses, rules }))
+  writeFileSync('cluster.json', JSON.stringify({ ...objects, seed, maxObjects, skipIdle, addresses, rules }))
 })
 export default ${JSON.stringify(options)}`
 

@@ -77,6 +77,7 @@ const DUMP: FlagSet = {
     '--disable-admission-plugins=ServiceAccount': ({ pods }) =>
       expect(pods.map(({ spec }) => spec.serviceAccountName)).toEqual([undefined]),
     '--max-objects=9000': ({ maxObjects }) => expect(maxObjects).toBe(9_000),
+    '--no-skip-idle': ({ skipIdle }) => expect(skipIdle).toBe(false),
     '--seed=7': ({ seed }) => expect(seed).toBe(7),
   },
 }

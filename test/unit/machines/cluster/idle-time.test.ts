@@ -38,7 +38,7 @@ const listEventReasons = (cluster: Cluster) => cluster.get('events').map(({ reas
 /** Runs for an hour, and returns how long it took until `isReached` was true, in seconds. */
 function measureSecondsUntil(cluster: Cluster, isReached: () => boolean): number {
   const startMs = cluster.now
-  cluster.runUntil(isReached, { within: '1h', stableFor: 0 })
+  cluster.runUntil(isReached, { within: '1h' })
   return (cluster.now - startMs) / 1_000
 }
 
@@ -84,7 +84,7 @@ describe('exec probes', () => {
   function startProbedPod(script: string): Cluster {
     const cluster = startIdleCluster()
     cluster.apply(createPod({ readinessProbe: { exec: { command: ['sh', '-c', script] } } }))
-    cluster.runUntil((c) => isReady(c.object('pods', 'app')), { stableFor: 0 })
+    cluster.runUntil((c) => isReady(c.object('pods', 'app')))
     return cluster
   }
 
@@ -120,7 +120,7 @@ describe('who needs every tick', () => {
 
   test('a wait for a time ends at that time', () => {
     const cluster = startIdleCluster()
-    cluster.runUntil((c) => c.now >= 5 * MINUTE_MS, { within: '1h', stableFor: 0 })
+    cluster.runUntil((c) => c.now >= 5 * MINUTE_MS, { within: '1h' })
     expect(cluster.now).toBeCloseTo(5 * MINUTE_MS, -3)
   })
 

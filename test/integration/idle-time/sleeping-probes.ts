@@ -1,4 +1,4 @@
-/** Runs generated scenarios with and without the shortcuts of docs/decisions/0028-steady-probes-sleep.md, and compares the runs. */
+/** Runs generated scenarios with and without sleeping probes (docs/decisions/0028-steady-probes-sleep.md), and compares the runs exactly. */
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import type { Cluster } from '#cluster/cluster'
@@ -113,6 +113,8 @@ function runGeneratedScenario(seed: number, options: ClusterOptionsInput = {}) {
   let probes = 0
   const generated = scenario(`seed ${seed}`, { ...OPTIONS, ...options, seed }, (context) => {
     const { cluster, apply, kubectl, eventually } = context
+    // A skip would shift the heartbeats, and `skipIdle: false` would also keep the probes awake.
+    cluster.clock.requireEveryTick()
     recordTimeline(cluster, timeline)
     cluster.system.observe(({ event }) => void (probes += Number(event.type === 'probe.request')))
     for (const [i, name] of NAMES.entries()) apply(createDeployment(name, templates[i as 0 | 1]))
@@ -134,7 +136,7 @@ function runGeneratedScenario(seed: number, options: ClusterOptionsInput = {}) {
   })
   const faults = (cluster: Cluster) =>
     generateRandomFaults(cluster, { kinds: listApplicableFaultKinds(cluster), everyMs: 50_000, untilMs: SCRIPT_MS })
-  const { status, failures } = executeScenario(generated, { faults })
+  const { status, failures } = executeScenario(generated, { faults, lookAhead: 0 })
   const verdict = { status, failures: failures.map(({ kind, property }) => `${kind} ${property}`) }
   return { verdict, timeline, probes }
 }
@@ -144,7 +146,7 @@ function runGeneratedScenario(seed: number, options: ClusterOptionsInput = {}) {
  *
  * @throws {AssertionError} When sleeping probes change the timeline or the verdict.
  */
-export function assertShortcutsAgree(seed: number): number {
+export function assertSleepingChangesNothing(seed: number): number {
   const plain = runGeneratedScenario(seed, WITH_EVERY_PROBE)
   const sleeping = runGeneratedScenario(seed)
   assert.deepEqual(sleeping.timeline, plain.timeline)
