@@ -55,7 +55,7 @@ export function findSurplus(
  * as in a staged rollout, are not periodic.
  */
 export function listPeriodicResources(observer: WriteObserver, controllers: readonly string[]): readonly string[] {
-  const { apiWrites, scriptWrites, cluster } = observer
+  const { apiWrites, scriptWrites, finalCluster } = observer
   const isOwn = ({ controller = '' }: ApiWrite): boolean => controllers.includes(controller)
   const creations = listChanges(apiWrites).created.filter(isOwn)
   const intervalsMs = new Map<string, number[]>()
@@ -75,7 +75,7 @@ export function listPeriodicResources(observer: WriteObserver, controllers: read
   }
   return [...intervalsMs].flatMap(([resource, intervals]) => {
     const last = creations.findLast(({ request }) => request.resource === resource) as ApiWrite
-    const endMs = scriptWrites.find(({ atMs }) => atMs > last.atMs)?.atMs ?? cluster.now
+    const endMs = scriptWrites.find(({ atMs }) => atMs > last.atMs)?.atMs ?? finalCluster.now
     const hasStopped = endMs - last.atMs > Math.max(...intervals) * MAX_JITTER_FACTOR
     const isEndless = last.request.userAgent !== undefined && intervals.length >= MIN_REAL_TIME_PERIODS
     return hasStopped && !isEndless ? [] : resource
