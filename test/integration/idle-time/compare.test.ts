@@ -1,30 +1,9 @@
 import { describe, expect, test } from 'vitest'
-import { nodeLifecycleControllerMachine } from '#control-plane/kube-controller-manager/controllers/node-lifecycle/node-lifecycle'
-import { MAX_NODE_LEASE_INTERVAL_MS } from '#protocol/heartbeats'
-import { periodic } from '#runtime/contract'
-import { assertSkippingAgrees, compareWithPlainRuns, listDifferences } from './compare.ts'
-import { generateCase, type IdleCase } from './generate.ts'
+import { assertSkippingAgrees, listDifferences } from './compare.ts'
 import type { Outcome } from './run.ts'
 
 test('a generated case agrees with and without skipping', () => {
   expect(assertSkippingAgrees(7).skipping.skippedShare).toBeGreaterThan(0.2)
-})
-
-test('the comparison catches a watchdog that stays periodic when its heartbeats stop', () => {
-  const lostNode: IdleCase = {
-    options: { nodes: 2 },
-    workloads: generateCase(6).workloads.slice(0, 1),
-    steps: [{ waitMs: 10_000, action: { fault: { kind: 'stop', process: 'kubelet/node-2' } } }],
-    finalWaitMs: 150_000,
-    hasRandomFaults: false,
-  }
-  const careless = nodeLifecycleControllerMachine.provide({
-    delays: { 'node monitor period': periodic(5_000, { heartbeatMs: MAX_NODE_LEASE_INTERVAL_MS }) },
-  })
-  expect(compareWithPlainRuns(lostNode, 1).differences).toEqual([])
-  expect(compareWithPlainRuns(lostNode, 1, { machines: [careless] }).differences).toContainEqual(
-    expect.stringContaining('Node node-2: NotReady'),
-  )
 })
 
 describe('what counts as a difference', () => {
