@@ -1,5 +1,5 @@
 /** Keeps the links of a checkout from redirecting output. Every writer asks here first. See docs/SECURITY.md. */
-import { lstatSync, readlinkSync, realpathSync } from 'node:fs'
+import { readlinkSync, realpathSync } from 'node:fs'
 import { join, parse, relative, resolve, sep } from 'node:path'
 import { UsageError } from '#runtime/options/usage-error'
 import { isInside } from '../input/confine.ts'
@@ -11,6 +11,7 @@ export class UnsafeLinkError extends UsageError {
 
 /** Linux's MAXSYMLINKS. */
 const MAX_LINKS = 40
+const REPLACEMENT_CHARACTER = '\ufffd'
 const SEPARATOR = sep === '/' ? '/' : /[\\/]/
 
 /**
@@ -18,7 +19,8 @@ const SEPARATOR = sep === '/' ? '/' : /[\\/]/
  * link has to exist. A `.git` folder counts as outside the working directory, because Git runs what it holds.
  *
  * @returns The absolute path, without links, of the file or folder that would be written.
- * @throws {UnsafeLinkError} When one of the links lies in the working directory and leads out of it, or is circular.
+ * @throws {UnsafeLinkError} When one of the links lies in the working directory and leads out of it, or when
+ *   a link is circular or cannot be examined.
  */
 export function resolveOutputPath(path: string): string {
   const root = realpathSync(process.cwd())
@@ -27,11 +29,12 @@ export function resolveOutputPath(path: string): string {
   let links = 0
   const enter = (folder: string, name: string): string => {
     const entry = join(folder, name)
-    if (!isLink(entry)) return entry
+    const link = readLink(entry, path)
+    if (link === undefined) return entry
     if (++links > MAX_LINKS)
       throw new UnsafeLinkError(`${path}: has a circular link; remove it, or choose another path`)
-    const target = walk(folder, readlinkSync(entry))
-    if (!isInTree(folder) || isInTree(target)) return target
+    const target = walk(folder, link)
+    if (!isInside(root, folder) || isInTree(target)) return target
     throw new UnsafeLinkError(
       `${path}: refusing to write through the link ${relative(root, entry)}, which leads out of the working directory to ${target}; remove the link, or name its target`,
     )
@@ -43,11 +46,22 @@ export function resolveOutputPath(path: string): string {
   return walk(root, path)
 }
 
-function isLink(path: string): boolean {
+/** Returns the target of `entry`, or undefined if it is not a link. @param path The output, for messages. */
+function readLink(entry: string, path: string): string | undefined {
+  let target: string
   try {
-    return lstatSync(path).isSymbolicLink()
-  } catch {
-    // Whatever hides the entry also stops the write, with a better message.
-    return false
+    target = readlinkSync(entry)
+  } catch (error) {
+    // The operating system can follow links to a place whose absolute path is too long to be examined.
+    if ((error as NodeJS.ErrnoException).code === 'ENAMETOOLONG')
+      throw new UnsafeLinkError(
+        `${path}: leads to a path that is too long to be checked for links; choose another path`,
+      )
+    // Whatever else hides the entry also stops the write, with a better message.
+    return undefined
   }
+  // Decoding has replaced the invalid bytes, so the text names another entry than the link does.
+  if (target.includes(REPLACEMENT_CHARACTER))
+    throw new UnsafeLinkError(`${path}: has a link whose target is not UTF-8; remove it, or choose another path`)
+  return target
 }

@@ -1,4 +1,13 @@
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, realpathSync, writeFileSync } from 'node:fs'
+import {
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { checkCommand } from '#cli/commands/check'
@@ -59,6 +68,25 @@ test.each([
 test('refuses a circular link', () => {
   createSymbolicLink('loop', 'loop')
   expect(() => resolveOutputPath('loop')).toThrow('circular link')
+})
+
+test.runIf(process.platform === 'linux')('refuses a link whose target is not UTF-8, and so cannot be followed', () => {
+  const name = Buffer.from([0xff])
+  symlinkSync('../outside/notes.txt', name)
+  symlinkSync(name, 'report')
+  expect(() => writeOutputFile('report', 'x', 'text')).toThrow(UnsafeLinkError)
+})
+
+test.runIf(process.platform === 'linux')('refuses a link whose absolute path is longer than PATH_MAX', () => {
+  const folder = Array(16).fill('a'.repeat(254)).join('/')
+  mkdirSync(folder, { recursive: true })
+  symlinkSync(join(parent, 'outside/notes.txt'), `${folder}/x`)
+  symlinkSync(`${folder}/x`, 'report')
+  try {
+    expect(() => writeOutputFile('report', 'x', 'text')).toThrow(UnsafeLinkError)
+  } finally {
+    rmSync('a'.repeat(254), { recursive: true })
+  }
 })
 
 test('accepts a path that leaves openly, a link that stays inside, and a link that lies outside', () => {
