@@ -1,4 +1,5 @@
 /** Run-time checks of user-supplied functions, which may come from plain JavaScript. */
+import { withCheckedStateNames } from '#runtime/actor-handle'
 import { isAssertionError } from '#runtime/contract'
 import { UsageError } from '#runtime/options/usage-error'
 
@@ -25,7 +26,8 @@ export function assertSynchronousResult(result: unknown, label: string): void {
 /**
  * Calls a condition. `undefined`, as from optional chaining, means that its subject does not exist.
  *
- * @throws {UsageError} When the condition is not a function or returns any other non-boolean value.
+ * @throws {UsageError} When the condition is not a function, returns any other non-boolean value, or calls `matches`
+ *   with a state that an actor's machine lacks.
  */
 export function evaluateClusterPredicate<T>(
   condition: (subject: T) => unknown,
@@ -34,7 +36,7 @@ export function evaluateClusterPredicate<T>(
 ): boolean | undefined {
   if (typeof condition !== 'function')
     throw new UsageError(`${label}: the condition must be a function, such as (c) => c.pod('web').ready`)
-  const result = condition(subject)
+  const result = withCheckedStateNames(() => condition(subject))
   if (typeof result === 'boolean' || result === undefined) return result
   assertSynchronousResult(result, `${label}: the condition`)
   throw new UsageError(`${label}: the condition must return a boolean, got ${result === null ? 'null' : typeof result}`)

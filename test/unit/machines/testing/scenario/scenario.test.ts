@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { setup } from 'xstate'
+import { createMachine, setup } from 'xstate'
 import { createCluster } from '#cluster/create'
 import { createActionHelpers } from '#runtime/contract'
 import { replayRecording } from '#runtime/record'
@@ -175,4 +175,14 @@ test('the assumptions of forks count', () => {
   const ingress =
     '{apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: {name: a}, spec: {defaultBackend: {service: {name: a, port: {number: 80}}}}}'
   expect(runBody((s) => s.fork().apply(ingress)).assumptions).toMatchObject([{ feature: 'ingress' }])
+})
+
+test.each(['always', 'eventually'] as const)('a misspelled state in the condition of %s is an error', (kind) => {
+  const machine = createMachine({ initial: 'working', states: { working: {}, failed: {} } })
+  const run = () =>
+    runBody((context) => {
+      const actor = context.cluster.spawn(machine)
+      context[kind]('it has not failed', () => !actor.getSnapshot().matches('faild'))
+    })
+  expect(run).toThrow('has no state "faild". Did you mean "failed"?')
 })
