@@ -61,8 +61,9 @@ export function formatSeconds(ms: number, digits?: number): string {
 
 /** Formats milliseconds as `2.300s` or `1m05.000s`, or as a long duration. */
 export function formatVirtualTime(ms: number): string {
-  if (isLongDuration(ms)) return formatLongDuration(ms)
-  const minutes = Math.floor(ms / 60_000)
-  const seconds = formatSeconds(ms % 60_000, 3)
+  const wholeMs = Math.round(ms)
+  if (isLongDuration(wholeMs)) return formatLongDuration(wholeMs)
+  const minutes = Math.floor(wholeMs / 60_000)
+  const seconds = formatSeconds(wholeMs % 60_000, 3)
   return minutes === 0 ? seconds : `${minutes}m${seconds.padStart(7, '0')}`
 }

@@ -1,8 +1,10 @@
 /** The state that all panels share: the trace, the current step and the selection. */
+
 import { useEffect, useState } from 'preact/hooks'
 import { listChanges } from '#inspection/changes/changes'
 import type { Change } from '#inspection/changes/types'
 import type { ClusterTrace } from '#inspection/trace'
+import { formatShortTime } from '#runtime/diagrams/text'
 import type { InspectorSelection } from '../protocol.ts'
 
 export interface PanelProps {
@@ -65,3 +67,8 @@ export const VERDICT_LABELS = { passed: 'PASS', failed: 'FAIL', inconclusive: 'I
 
 export const showActor = (actor: string): InspectorSelection => ({ view: 'actor', actor, focus: undefined })
 export const showObject = (object: string): InspectorSelection => ({ view: 'objects', object })
+
+/** Makes the times of a list share the width of the longest one. */
+export const getTimeColumnStyle = (timesMs: readonly number[]) => ({
+  '--time-length': timesMs.reduce((longest, atMs) => Math.max(longest, formatShortTime(atMs).length), 0),
+})

@@ -4,7 +4,7 @@ import { listStoryMarkers } from '#inspection/timeline-diagram'
 import { type ClusterTrace, findLastAtMost, type TimelineMarker } from '#inspection/trace'
 import { formatShortTime } from '#runtime/diagrams/text'
 import type { ScriptStep } from '../protocol.ts'
-import { type PanelProps, VERDICT_LABELS } from './state.ts'
+import { getTimeColumnStyle, type PanelProps, VERDICT_LABELS } from './state.ts'
 import { TraceTimeline } from './timeline-view.tsx'
 import { findQuestion, WhyPanel } from './why-panel.tsx'
 
@@ -82,6 +82,8 @@ function StepList({ trace, step, select, script }: PanelProps & { script: readon
   const rows: readonly StoryRow[] = showsEvents ? trace.markers.filter(matches) : steps
   const index = findLastAtMost(rows, step, (row) => row.step)
   const start = Math.max(0, index - VISIBLE_ROWS / 2)
+  const visibleRows = rows.slice(start, start + VISIBLE_ROWS)
+  const timesMs = visibleRows.map((row) => row.call?.startMs ?? trace.getTimeMs(row.step))
   const list = useRef<HTMLDivElement>(null)
   useLayoutEffect(() => {
     list.current?.querySelector('[aria-current=true]')?.scrollIntoView({ block: 'nearest' })
@@ -105,15 +107,15 @@ function StepList({ trace, step, select, script }: PanelProps & { script: readon
           />
         )}
       </div>
-      <div ref={list} class="scroll">
-        {rows.slice(start, start + VISIBLE_ROWS).map(({ step: target, kind, text, cause, call }, i) => (
+      <div ref={list} class="scroll" style={getTimeColumnStyle(timesMs)}>
+        {visibleRows.map(({ step: target, kind, text, cause, call }, i) => (
           <button
             key={start + i}
             class="row"
             aria-current={start + i === index}
             onClick={() => select({ step: String(target), object: undefined, why: cause?.toString() })}
           >
-            <time>{formatShortTime(call?.startMs ?? trace.getTimeMs(target))}</time>
+            <time>{formatShortTime(timesMs[i] ?? 0)}</time>
             <span class={`kind ${kind}`}>{kind}</span>
             <span class="wrap" title={text}>
               {call ? <code>{text}</code> : text}

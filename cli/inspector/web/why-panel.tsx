@@ -8,7 +8,7 @@ import type { ClusterTrace } from '#inspection/trace'
 import { formatShortTime } from '#runtime/diagrams/text'
 import type { InspectorSelection } from '../protocol.ts'
 import { usePaging } from './paged.tsx'
-import { type PanelProps, showActor, showObject } from './state.ts'
+import { getTimeColumnStyle, type PanelProps, showActor, showObject } from './state.ts'
 
 type Question =
   | { readonly about: 'run' }
@@ -52,7 +52,7 @@ export function WhyPanel({ question, ...props }: PanelProps & { question: Questi
   const visit = (target: number, more?: InspectorSelection) =>
     select({ ...more, step: String(target), askedAt: String(askedAt) })
   return (
-    <section ref={panel} class="why" aria-label="Why">
+    <section ref={panel} class="why" aria-label="Why" style={getTimeColumnStyle(lines.map(({ atMs }) => atMs))}>
       <h3>
         <span class="wrap">{explanation?.question ?? 'Why'}</span>
         {object && selection.view !== 'objects' && (

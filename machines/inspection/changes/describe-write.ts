@@ -173,6 +173,13 @@ const listWaitingStates = ({ status }: Pod) =>
     ({ state }) => state?.waiting ?? [],
   )
 
+/** A pod whose work is done stops being ready before its phase becomes `Succeeded`. */
+function hasFinishedWork({ spec, status }: Pod): boolean {
+  const containers = toList(status?.containerStatuses)
+  const haveSucceeded = containers.length > 0 && containers.every(({ state }) => state?.terminated?.exitCode === 0)
+  return haveSucceeded && (spec.restartPolicy === 'Never' || spec.restartPolicy === 'OnFailure')
+}
+
 const describePodStatus: Describer = (before, after) => {
   if (after.kind !== 'Pod') return undefined
   const phase = describePhase(before, after)
@@ -185,6 +192,8 @@ const describePodStatus: Describer = (before, after) => {
       (type === 'Ready' && (wasReady || status === 'True')) ||
       (type === 'PodScheduled' && status === 'False'),
   )
+  if (condition?.type === 'Ready' && hasFinishedWork(after as Pod))
+    return describe('status', 'Completed', `reported the containers of ${OBJECT} as Completed`)
   // The message of a pod's Ready condition only repeats the condition.
   if (condition?.type === 'Ready') return { ...describeCondition(condition), reason: undefined }
   if (condition !== undefined) return describeCondition(condition)

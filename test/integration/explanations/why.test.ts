@@ -196,6 +196,18 @@ describe('reports', () => {
     const trace = new ClusterTrace().append(traceCluster(cluster, { name: 'junk', kind: 'assertion', messages: [] }))
     expect(explainRun(trace, findOpeningStep(trace))?.question).toMatch(question)
   })
+  test.each([
+    [0, false],
+    [1, true],
+  ])('a passing report blames the pod of a Job that exits with %i: %s', (code, isBlamed) => {
+    const cluster = forkCluster()
+    const containers = [{ name: 'job', image: 'busybox', command: ['sh', '-c', `sleep 5; exit ${code}`] }]
+    const spec = { template: { spec: { restartPolicy: 'OnFailure' as const, containers } } }
+    cluster.apply({ apiVersion: 'batch/v1', kind: 'Job', metadata: { name: 'job' }, spec })
+    cluster.run('15s')
+    const trace = new ClusterTrace().append(traceCluster(cluster))
+    expect(explainRun(trace, findOpeningStep(trace))?.question.includes('not ready')).toBe(isBlamed)
+  })
   test('a drain that times out is explained by its budget', () => {
     const drain = scenario('drain', { nodes: 1 }, ({ apply, run, cluster }) => {
       apply(

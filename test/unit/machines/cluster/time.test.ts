@@ -33,6 +33,7 @@ test.each([
   [0, '0 ms', '0.0s', '0.000s'],
   [2_300, '2300 ms', '2.3s', '2.300s'],
   [65_000, '65000 ms', '65.0s', '1m05.000s'],
+  [119_999.9, '119999.9 ms', '120.0s', '2m00.000s'],
   [3_599_999, '3599999 ms', '3600.0s', '59m59.999s'],
 ])('the short time %i is formatted as %s, %s and %s', (ms, ...texts) => {
   expect([formatMilliseconds(ms), formatSeconds(ms, 1), formatVirtualTime(ms)]).toEqual(texts)
