@@ -251,9 +251,11 @@ export class Cluster {
    */
   apply<V extends string = never>(manifests: Manifests | UntypedManifest<V>, options: ApplyOptions = {}): void {
     const limit = resolveLimit('apply', { within: options.within })
+    const within = options.within === undefined ? undefined : limit.within
+    const upgradesByStage = new Map<string | undefined, boolean>()
     const attempt = (): void => {
       const input = readManifestsToApply(manifests, this.profile, options)
-      this.runSteps(planInstall(this, input, { ...options, within: limit.within }))
+      this.runSteps(planInstall(this, input, { ...options, within, upgradesByStage }))
     }
     this.kubectl.retrier.run(attempt, limit)
     this.rejectUnmodelled()

@@ -15,6 +15,7 @@ export type AdminRequest = Omit<ApiRequest, 'type' | 'user'>
 interface ObjectName {
   readonly resource: string
   readonly name?: string | undefined
+  readonly generateName?: string | undefined
   readonly namespace?: string | undefined
 }
 
@@ -41,25 +42,34 @@ export const planRequestRepeat = (
   reader: ObjectReader,
   request: AdminRequest,
 ): RepeatPlan<AdminRequest, ApiResponse> => ({
-  ...guardRequest(reader, request),
   toRecovered: () => toRecoveredResponse(reader, request),
+  ...guardRequest(reader, request),
 })
 
 export function findStoredObject(
   reader: ObjectReader,
   { resource, name, namespace }: ObjectName,
 ): ApiObject | undefined {
-  const canFind = name !== undefined && reader.isReadable && findResourceByName(reader.profile, resource) !== undefined
-  return canFind ? reader.find(resource, name, namespace) : undefined
+  return name !== undefined && canRead(reader, resource) ? reader.find(resource, name, namespace) : undefined
 }
+
+const canRead = (reader: ObjectReader, resource: string): boolean =>
+  reader.isReadable && findResourceByName(reader.profile, resource) !== undefined
 
 function guardCommand(reader: ObjectReader, command: KubectlCommand): RepeatGuard<KubectlCommand> {
   switch (command.command) {
     case 'create': {
-      const exists = ({ resource, object: { metadata } }: ManifestObject): boolean =>
-        findStoredObject(reader, { resource, ...metadata }) !== undefined
-      const existing = new Set(command.objects.filter(exists))
-      const listRemaining = () => command.objects.filter((each) => existing.has(each) || !exists(each))
+      const { objects } = command
+      const watchers = objects.map(({ resource, object }) => watchCreation(reader, { resource, ...object.metadata }))
+      const listRemaining = (): ManifestObject[] => {
+        // Objects with the same `generateName` are created in order, and each new one stands for one of them.
+        const claimed = new Set<string | undefined>()
+        return objects.filter((_, i) => {
+          const created = watchers[i]?.().find(({ metadata }) => !claimed.has(metadata.uid))
+          claimed.add(created?.metadata.uid)
+          return created === undefined
+        })
+      }
       return {
         toRepeat: () => ({ ...command, objects: listRemaining() }),
         hasTakenEffect: () => listRemaining().length === 0,
@@ -77,7 +87,7 @@ function guardCommand(reader: ObjectReader, command: KubectlCommand): RepeatGuar
   }
 }
 
-function guardRequest(reader: ObjectReader, request: AdminRequest): RepeatGuard<AdminRequest> {
+function guardRequest(reader: ObjectReader, request: AdminRequest): Partial<RepeatPlan<AdminRequest, ApiResponse>> {
   const { verb, subresource, patchType, options, body } = request
   const target = toTarget(request)
   if (verb === 'delete') {
@@ -87,8 +97,11 @@ function guardRequest(reader: ObjectReader, request: AdminRequest): RepeatGuard<
   }
   if (subresource === 'eviction') return { hasTakenEffect: watchDeletion(reader, target).isGone }
   if (verb === 'create' && subresource === undefined) {
-    const exists = (): boolean => findStoredObject(reader, target) !== undefined
-    return exists() ? {} : { hasTakenEffect: exists }
+    const listCreated = watchCreation(reader, target)
+    return {
+      hasTakenEffect: () => listCreated().length > 0,
+      toRecovered: () => toResponse(201, listCreated()[0]),
+    }
   }
   if (patchType === 'json' && Array.isArray(body)) {
     const changes = (body as readonly { op?: string; path?: string }[]).filter((each) => each?.op !== 'test')
@@ -101,14 +114,33 @@ function guardRequest(reader: ObjectReader, request: AdminRequest): RepeatGuard<
 function toRecoveredResponse(reader: ObjectReader, request: AdminRequest): ApiResponse {
   const isRemoval = request.verb === 'delete' || request.subresource === 'eviction'
   const object = isRemoval ? undefined : findStoredObject(reader, toTarget(request))
-  return { type: 'api.response', code: request.verb === 'create' ? 201 : 200, ...(object && { object }) }
+  return toResponse(request.verb === 'create' ? 201 : 200, object)
 }
+
+const toResponse = (code: number, object: ApiObject | undefined): ApiResponse => ({
+  type: 'api.response',
+  code,
+  ...(object && { object }),
+})
 
 const toTarget = ({ resource, namespace, name, body }: AdminRequest): ObjectName => ({
   resource,
   namespace,
   name: name ?? (body as Partial<ApiObject> | undefined)?.metadata?.name,
+  generateName: (body as Partial<ApiObject> | undefined)?.metadata?.generateName,
 })
+
+/** Returns a function that lists the objects created from now on with the target's name, or else its `generateName`. */
+function watchCreation(reader: ObjectReader, target: ObjectName): () => ApiObject[] {
+  const { resource, namespace, name, generateName } = target
+  const list = (): ApiObject[] => {
+    if (name !== undefined) return [findStoredObject(reader, target) ?? []].flat()
+    if (generateName === undefined || !canRead(reader, resource)) return []
+    return reader.list(resource, namespace).filter(({ metadata }) => metadata.generateName === generateName)
+  }
+  const before = new Set(list().map(({ metadata }) => metadata.uid))
+  return () => list().filter(({ metadata }) => !before.has(metadata.uid))
+}
 
 function watchDeletion(reader: ObjectReader, target: ObjectName) {
   const readUid = () => findStoredObject(reader, target)?.metadata.uid

@@ -19,6 +19,7 @@ import type { Kubectl } from './kubectl.ts'
 import { KubectlError, type KubectlResult, toFailedResult } from './kubectl-result.ts'
 import type { ObjectReader } from './queries/object-reader.ts'
 import { getObjectCondition, hasTrueCondition } from './queries/views.ts'
+import { DEFAULT_WITHIN } from './waiting.ts'
 
 export interface ApplyOptions {
   /** The file name to show in error messages. */
@@ -30,8 +31,13 @@ export interface ApplyOptions {
    * that neither the input nor the cluster has.
    */
   readonly assumeMissing?: boolean | undefined
-  /** The limit in virtual time for each hook, for each command, and for retries. Default `'10m'`. */
+  /** The limit in virtual time for each hook, each command, and retries. Default `'10m'`, and Helm's `'5m'` for a hook. */
   readonly within?: Duration | undefined
+}
+
+interface InstallOptions extends ApplyOptions {
+  /** Whether each stage is an upgrade. Attempts share it, so that a retried installation does not become an upgrade. */
+  readonly upgradesByStage?: Map<string | undefined, boolean>
 }
 
 /** Thrown when objects could not be applied. Other objects of the input may have been. */
@@ -89,7 +95,7 @@ interface InstallTarget {
 export type InstallSteps<T = void> = Generator<{ readonly until: () => boolean; readonly withinMs: number }, T>
 
 const PREREQUISITE_TIMEOUT_MS = 10_000
-/** The default of Helm's `--timeout`. It applies to the manifests that the CLI installs. */
+/** The default of Helm's `--timeout`. */
 const HELM_TIMEOUT: Duration = '5m'
 const [WEBHOOK_TIMEOUT_MS, WEBHOOK_RETRY_MS] = [120_000, 5_000]
 const WEBHOOK_CONFIGURATIONS = [
@@ -159,7 +165,7 @@ export const describeMissingObjects = (cluster: InstallTarget, manifests: readon
 export function* planInstall(
   cluster: InstallTarget,
   input: readonly LocatedManifest[],
-  { assumeMissing, within = HELM_TIMEOUT }: ApplyOptions,
+  { assumeMissing, within, upgradesByStage = new Map() }: InstallOptions,
   selects: (manifest: LocatedManifest) => boolean = () => true,
 ): InstallSteps {
   const manifests = input.filter(selects)
@@ -183,7 +189,9 @@ export function* planInstall(
     withHooks.has(source?.application) ? source?.application : undefined
   const stages = [...new Set([undefined, ...withHooks])].map((stage) => {
     const own = rest.filter((each) => getStage(each) === stage)
-    const isUpgrade = own.some((each) => findLive(cluster, each)?.metadata.annotations?.[LAST_APPLIED_ANNOTATION])
+    const wasApplied = own.some((each) => findLive(cluster, each)?.metadata.annotations?.[LAST_APPLIED_ANNOTATION])
+    const isUpgrade = upgradesByStage.get(stage) ?? wasApplied
+    upgradesByStage.set(stage, isUpgrade)
     return { own, isUpgrade, hooks: manifests.filter((each) => getStage(each) === stage) }
   })
   yield* applyObjects(cluster, [...first], manifests, within)
@@ -236,11 +244,7 @@ export function listUnusedManifests(
 export function* planPrune(cluster: InstallTarget, manifests: readonly LocatedManifest[]): InstallSteps {
   for (const { resource, object } of manifests) {
     const { name, namespace } = object.metadata
-    yield* runCommand(
-      cluster,
-      { command: 'delete', resource, name, ...(namespace && { namespace }), wait: false },
-      HELM_TIMEOUT,
-    )
+    yield* runCommand(cluster, { command: 'delete', resource, name, ...(namespace && { namespace }), wait: false })
   }
 }
 
@@ -267,7 +271,7 @@ function* awaitUsable(cluster: InstallTarget, manifests: readonly ManifestObject
 function* runCommand(
   { kubectl }: InstallTarget,
   command: KubectlCommand,
-  within: Duration,
+  within: Duration = DEFAULT_WITHIN,
 ): InstallSteps<KubectlResult> {
   const withinMs = toMilliseconds(within)
   const id = kubectl.start(command)
@@ -280,7 +284,7 @@ function* applyObjects(
   cluster: InstallTarget,
   manifests: readonly LocatedManifest[],
   input: readonly ManifestObject[],
-  within: Duration,
+  within: Duration | undefined,
 ): InstallSteps {
   let deadlineMs: number | undefined
   for (let pending = manifests; pending.length > 0; yield { until: () => false, withinMs: WEBHOOK_RETRY_MS }) {

@@ -39,7 +39,7 @@ import type {
   Violation,
 } from './types.ts'
 
-export interface CheckManifestsOptions extends CheckSettings, ApplyOptions {
+export interface CheckManifestsOptions extends CheckSettings, Omit<ApplyOptions, 'within'> {
   /**
    * The cluster to deploy to. By default it has three nodes in three zones, Calico if the input has a NetworkPolicy,
    * and metrics-server if it has a HorizontalPodAutoscaler.

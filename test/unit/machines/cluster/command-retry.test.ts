@@ -1,10 +1,14 @@
 import { expect, test } from 'vitest'
+import { createMachine } from 'xstate'
 import { isAlreadyExists, isNotFound, isUnavailable } from '#client/errors'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import type { Fault } from '#faults/kinds'
 import { WEB_DEPLOYMENT_YAML } from '#test/unit/cli/helpers'
 import { runTest } from '#testing/engine/run'
+import type { PlannedPath } from '#testing/model/path'
+import { playPath } from '#testing/model/path-faults'
+import { planModelTest } from '#testing/model/test-plan'
 import { runScenario, scenario } from '#testing/scenario/scenario'
 
 const toConfigMap = (name: string) => ({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name } }) as const
@@ -79,6 +83,25 @@ test('a create whose response was lost succeeds, and goes on with the other obje
   expect(forkWithRandomFault(loseResponse('create')).kubectl.request(request).object?.metadata.uid).toBeDefined()
 })
 
+test('a create with generateName whose response was lost makes each object once', () => {
+  const body = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { generateName: 'x-', namespace: 'default' } } as const
+  const listGenerated = (cluster: Cluster) => cluster.get('configmaps').filter(({ metadata }) => metadata.generateName)
+  const requesting = forkWithRandomFault(loseResponse('create'))
+  const { object } = requesting.kubectl.request({ verb: 'create', resource: 'configmaps', namespace: 'default', body })
+  expect(listGenerated(requesting)).toEqual([object])
+  const creating = forkWithRandomFault(loseResponse('create'))
+  const objects = creating.read(JSON.stringify(body))
+  creating.kubectl.create([...objects, ...objects])
+  expect(listGenerated(creating)).toHaveLength(2)
+})
+
+test('an installation that is retried does not become an upgrade', () => {
+  const toHook = (name: string) => ({ ...toConfigMap(name), metadata: { name, annotations: { 'helm.sh/hook': name } } })
+  const cluster = forkWithRandomFault(loseResponse('create'))
+  cluster.apply([toConfigMap('app'), toHook('post-install'), toHook('post-upgrade')])
+  expect([cluster.exists('cm', 'post-install'), cluster.exists('cm', 'post-upgrade')]).toEqual([true, false])
+})
+
 test('a command that was wrong from the start still fails', () => {
   const cluster = forkWithRandomFault(loseResponse('create'))
   expect(() => cluster.kubectl.create(cluster.read(toConfigMap('old')))).toThrow(throwsWhen(isAlreadyExists))
@@ -144,4 +167,18 @@ test("a scenario's commands outlast the faults of its search", () => {
     eventually('web has scaled', (c) => c.deployment('web').availableReplicas === 3, { stableFor: 0 })
   })
   expect(runScenario(scaling, { faults: [{ ...OUTAGE, start: { after: '4s' } }] }).failures).toEqual([])
+})
+
+test("the command of a model's action outlasts a random outage that begins during it", () => {
+  const { test: model, paths } = planModelTest({
+    machine: createMachine({ initial: 'serving', states: { serving: { on: { drain: 'drained' } }, drained: {} } }),
+    setup: () => base.fork(),
+    events: { drain: (cluster) => cluster.kubectl.drain('node-1') },
+    states: { serving: () => true, drained: (cluster) => cluster.node('node-1').object?.spec?.unschedulable },
+    stableFor: 0,
+  })
+  const systems = { cluster: base, create: () => base.fork(), release: () => undefined }
+  const outage: Fault = { ...OUTAGE, start: { request: { verb: 'patch', user: 'kubernetes-admin' } } }
+  const { result } = playPath(model, paths[0] as PlannedPath, systems, { faults: [outage] })
+  expect(result).toMatchObject({ failures: [], faults: [{ kind: 'power' }] })
 })

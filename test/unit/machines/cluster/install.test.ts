@@ -109,7 +109,13 @@ describe('hooks', () => {
     expect(changes.join(' ')).toBe('+upgrade -post +post')
   })
 
-  test.each(['exit 1', 'sleep 700'])('"%s" stops the installation', (script) => {
+  test("may take longer than Helm's five minutes with the option within", () => {
+    const cluster = empty.fork()
+    cluster.apply(APP + hook('a', 'pre-install', '', 'sleep 400'), { within: '7m' })
+    expect(cluster.exists('pods', 'app')).toBe(true)
+  })
+
+  test.each(['exit 1', 'sleep 400'])('"%s" stops the installation', (script) => {
     const cluster = empty.fork()
     expect(() => cluster.apply(APP + hook('a', 'pre-install', '', script))).toThrow(
       expect.objectContaining({
