@@ -6,7 +6,7 @@ import { type WaitOptions, waitEntries } from '#cluster/waiting'
 import { FAULT_KINDS, type Fault, type FaultKind } from '#faults/kinds'
 import { DEFAULT_RANDOM_FAULT_KINDS, generateRandomFaults, listApplicableFaultKinds } from '#faults/random'
 import { type Duration, toMilliseconds } from '#runtime/options/duration'
-import { durationSchema, parseOptions } from '#runtime/options/parse'
+import { durationSchema, parseOptions, positiveMillisecondsSchema } from '#runtime/options/parse'
 import { UsageError } from '#runtime/options/usage-error'
 import { DEFAULT_SEED } from '#runtime/random'
 import type { RunOptions } from '../engine/run.ts'
@@ -75,6 +75,7 @@ export function createSeedStrategy(test: Scenario | SearchSubject, options: Chec
   const hasFaults = selection !== 'none'
   // One run without faults is no search, so it is the run of `runScenario` and `orrery run`.
   const firstSeed = chosenSeed ?? (seeds === 1 && !hasFaults ? DEFAULT_SEED : 1)
+  const untilMs = parseOptions(positiveMillisecondsSchema, until ?? profile.untilMs ?? '5m', 'until')
   const generateFaults = (cluster: Cluster, seed: number): readonly Fault[] =>
     hasFaults
       ? generateRandomFaults(
@@ -82,7 +83,7 @@ export function createSeedStrategy(test: Scenario | SearchSubject, options: Chec
           {
             kinds: selection === 'all' ? listApplicableFaultKinds(cluster) : selection,
             everyMs: toMilliseconds(every ?? profile.everyMs ?? '30s'),
-            untilMs: cluster.now + toMilliseconds(until ?? profile.untilMs ?? '5m'),
+            untilMs: cluster.now + untilMs,
           },
           seed,
         )
