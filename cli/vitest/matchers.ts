@@ -14,10 +14,11 @@ import type { RetriedCondition } from '#testing/engine/goal'
 import { canLookAhead } from '#testing/engine/look-ahead'
 import type { ClusterPredicate } from '#testing/engine/properties'
 import { type RunOptions, runTest, type TestRun } from '#testing/engine/run'
-import { createDiagnostic, type Diagnostic, judge } from '#testing/engine/verdict'
+import { createDiagnostic, type Diagnostic, getDiagnosticKey, judge, type RunResult } from '#testing/engine/verdict'
 import { containsCode } from '../input/config.ts'
 import { hasSpawnedMachines, toRecordedFailure } from '../input/recording-setup.ts'
 import { traceCluster, writeTraceReport } from '../inspector/report.ts'
+import { filterText } from '../output/filter.ts'
 import { getResultPath } from '../output/results.ts'
 import { formatFailure, formatRemarks, formatReplayCommands } from '../output/verdict.ts'
 
@@ -70,6 +71,22 @@ function reportFailure(cluster: Cluster, name: string | undefined, diagnostic: D
   return [...lines, `  Inspect: ${report}`].join('\n')
 }
 
+/** A scenario runs its matchers once for each seed, so each warning is printed only once in a test. */
+const printedWarnings = new Set<string>()
+
+/** `judge` would drop the unmet requirements after a failure, which `.not` turns into a pass. */
+function printWarnings({ currentTestName }: MatcherState, cluster: Cluster, result: RunResult): void {
+  const missed = result.requirements.flatMap(({ unmet }) => (unmet?.outcome === 'warning' ? [unmet.diagnostic] : []))
+  // A surrounding test has its own look-ahead, and reports what that does not reach.
+  const reported = result.warnings.filter(({ kind }) => kind !== 'coverage' || !isInTestRun(cluster))
+  for (const warning of [...reported, ...missed]) {
+    const key = `${currentTestName} ${getDiagnosticKey(warning)}`
+    if (printedWarnings.has(key)) continue
+    printedWarnings.add(key)
+    console.warn(filterText(formatRemarks({ inconclusive: [], warnings: [warning] }).join('\n')))
+  }
+}
+
 /** The failures that mean "no". Any other, such as an exception in the condition, must not satisfy `.not`. */
 const MISMATCHES: readonly Diagnostic['kind'][] = ['always', 'eventually', 'wait']
 
@@ -95,9 +112,7 @@ function matchCluster(
   if (state.isNot && lastException !== undefined) throw lastException
   const remarks = formatRemarks({ inconclusive, warnings: [] })
   if (inconclusive.length > 0 && (failure === undefined || state.isNot)) throw new UsageError(remarks.join('\n'))
-  const warnings = result.warnings.filter(({ kind }) => kind === 'coverage')
-  if (options.endsTest && warnings.length > 0 && !isInTestRun(received))
-    console.warn(formatRemarks({ inconclusive: [], warnings }).join('\n'))
+  printWarnings(state, received, result)
   const pass = failure === undefined
   const message = `expected the cluster ${pass ? 'not ' : ''}to ${expectation}`
   const details = [...remarks, ...(failure?.details ?? [])]

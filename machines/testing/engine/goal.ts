@@ -127,6 +127,8 @@ export class Goal {
   private followCondition(freshness: StatusFreshness, isInTime: boolean): void {
     const { cluster } = this.run
     const { stableForMs } = this.definition.wait
+    // Each evaluation would give rise to more writes, and so to ever more evaluations past the limit.
+    if (this.advancesTime) this.condition.skipHistory()
     this.condition.evaluate(cluster, this.names, (result) => {
       const holds = result === true && !this.isStale(freshness)
       if (holds && isInTime) this.window ??= new StabilityWindow(cluster, stableForMs)

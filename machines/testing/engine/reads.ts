@@ -24,6 +24,9 @@ const hasControlledStatus = ({ group, kind }: ResourceInfo): boolean =>
 /** A view of a missing object has 0 in each number, and no pods. */
 const isCount = ({ field, value }: FieldRead): boolean => typeof value === 'number' || field === 'pods'
 
+const getFieldKey = ({ subject: { resource, namespace, name }, field }: FieldRead): string =>
+  [resource, namespace, name, field].join('/')
+
 /** What one condition has read. */
 export class Reads implements ReadListener {
   readonly kind: 'always' | 'eventually' | 'sometimes' | 'wait'
@@ -46,6 +49,8 @@ export class Reads implements ReadListener {
   private readsTestedCluster = false
   private readsOtherCluster = false
   private earlierView: ViewSubject | undefined
+  /** The boolean fields that any evaluation has read, by `getFieldKey`. A read from a present view takes precedence. */
+  private readonly flags = new Map<string, FieldRead>()
   private readonly results = new Set<boolean | undefined>()
 
   constructor(kind: Reads['kind'], name: string) {
@@ -87,6 +92,9 @@ export class Reads implements ReadListener {
   onFieldRead(read: FieldRead): void {
     this.fields.push(read)
     if (read.isFromEarlierView) this.earlierView ??= read.subject
+    if (typeof read.value !== 'boolean') return
+    const key = getFieldKey(read)
+    if (!read.isFromEarlierView || !this.flags.has(key)) this.flags.set(key, read)
   }
 
   /**
@@ -98,9 +106,9 @@ export class Reads implements ReadListener {
     return this.findStaleReads() ?? (acceptsVacuousTruth ? this.findVacuousTruth() : undefined)
   }
 
-  /** Returns the reason for an inconclusive verdict if all that the condition has read was fixed before it began. */
+  /** Returns the reason for an inconclusive verdict if the result rests on what was fixed before the condition began. */
   findStaleReads(): DiagnosticInput | undefined {
-    if (this.readsTestedCluster) return undefined
+    if (this.readsTestedCluster) return this.findStaleFlag()
     if (this.readsOtherCluster)
       return this.describe('it reads only a cluster that is not under test. Query the cluster that it receives')
     if (this.earlierView === undefined) return undefined
@@ -130,13 +138,21 @@ export class Reads implements ReadListener {
     return { kind, property: name, object, message: `${kind === 'wait' ? 'runUntil' : kind}: ${name} (${remark})` }
   }
 
+  /** An earlier count or name may be a baseline for any present value, but an earlier flag only for the same flag. */
+  private findStaleFlag(): DiagnosticInput | undefined {
+    const read = [...this.flags.values()].find(({ isFromEarlierView }) => isFromEarlierView)
+    if (read === undefined) return undefined
+    const object = formatId(this.resolve(read.subject))
+    const remark = `it reads "${read.field}" from a view of ${object} that was made outside it. A view is a snapshot, so make it inside the condition, or copy the earlier value to a variable`
+    return { ...this.describe(remark), object }
+  }
+
   /** Lists the objects whose counts were read, if all are missing, except those whose absence the condition tested. */
   private listMissingSubjects(): NamedObject[] {
-    const { fields } = this
-    if (fields.some((read) => read.subject.isKnown && isCount(read))) return []
+    const fields = this.fields.filter(({ isFromEarlierView }) => !isFromEarlierView)
+    const counted = fields.filter(isCount)
+    if (counted.length === 0 || counted.some(({ subject }) => subject.isKnown)) return []
     const getObject = ({ subject }: FieldRead): NamedObject => this.resolve(subject)
-    const counted = fields.filter((read) => isCount(read) && !read.isFromEarlierView)
-    if (counted.length === 0) return []
     const tested = fields.filter(({ field }) => field === 'object').map((read) => formatId(getObject(read)))
     return counted.map(getObject).filter((each) => ![...tested, ...this.testedForExistence].includes(formatId(each)))
   }

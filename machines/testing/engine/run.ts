@@ -65,7 +65,7 @@ export interface RunOptions extends WaitOptions {
   readonly settles?: boolean | undefined
   /**
    * Which names must match. True, the default, means those in queries, scripted faults and webhook keys. False exempts
-   * the queries, and `'queries'` the others.
+   * the queries, and `'queries'` the others, as well as unused controllers and webhook functions.
    */
   readonly names?: boolean | 'queries' | undefined
   /** The script is the tool's own, so an unexpected exception in it is a bug, and is thrown. Default false. */
@@ -336,6 +336,27 @@ export class TestRun {
   }
 
   /**
+   * Lists the `eventually` conditions that no action has followed, and that are false now.
+   *
+   * @internal
+   */
+  listRelapsedGoals(): Goal[] {
+    return [...this.relapseMonitors.keys()].map(({ goal }) => goal).filter((goal) => !goal.holds())
+  }
+
+  /**
+   * Waits for `goals` once more, each with a new limit and window.
+   *
+   * @internal
+   */
+  awaitAgain(goals: readonly Goal[]): void {
+    if (goals.length === 0) return
+    for (const goal of goals) goal.restart()
+    this.goals.add(goals)
+    this.goals.complete()
+  }
+
+  /**
    * Runs the closing phase: no generated fault starts at a time any more, and each open window is completed. If an
    * `always` is active or a `sometimes` has not been true, timed faults end and one more stability window follows.
    * `finish` calls it too.
@@ -386,7 +407,8 @@ export class TestRun {
     this.isFinished = true
     for (const cleanup of this.cleanups.splice(0)) cleanup()
     const nameUses = this.finishNames()
-    for (const { id, problem } of this.userCode.listUses()) this.require(id, problem, 'warning')
+    const functionUses = options.names === 'queries' ? [] : this.userCode.listUses()
+    for (const { id, problem } of functionUses) this.require(id, problem, 'warning')
     const error = this.ending?.error
     if (this.hasEnded && !this.isJudged(error)) throw error
     for (const { id, problem, outcome } of nameUses) this.require(id, problem, outcome)

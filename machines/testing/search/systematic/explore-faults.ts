@@ -215,6 +215,8 @@ class Ordering {
   private hasFinalState = false
   /** Whether a requeue has changed the reference, so that a run with faults must wait for its requeues too. */
   private dependsOnRequeue = false
+  /** The names of the `eventually` conditions that turn false again even without faults. */
+  private readonly transientGoals = new Set<string>()
 
   constructor(subject: SearchSubject, options: Options) {
     this.subject = subject
@@ -259,8 +261,14 @@ class Ordering {
         if (early) this.judgeEarlyAction(run, writes, effect)
       },
       after: (run, writes) => {
-        if (faults.length > 0) this.awaitFinalState(run, writes)
-        else this.awaitReference(run, writes)
+        if (faults.length > 0) {
+          this.awaitFinalState(run, writes)
+          // The fault may have fired after an eventually had completed its window.
+          run.awaitAgain(run.listRelapsedGoals().filter(({ condition }) => !this.transientGoals.has(condition.name)))
+        } else {
+          this.awaitReference(run, writes)
+          for (const { condition } of run.listRelapsedGoals()) this.transientGoals.add(condition.name)
+        }
       },
     })
     const [fired] = listGeneratedFaults(finished.cluster)

@@ -207,6 +207,18 @@ describe('the condition', () => {
     expect(verdict.status).toBe('passed')
   })
 
+  test('that advances time is not evaluated for past writes, which would outlast the limit', () => {
+    const attemptsAtSeconds: number[] = []
+    const condition = (c: Cluster): boolean => {
+      attemptsAtSeconds.push(getSeconds(c))
+      c.run('5s')
+      return c.deployment('web').available && getSeconds(c) > 20
+    }
+    const { failures } = runBody((s) => s.eventually('x', condition, { within: '8s', stableFor: 0 }))
+    expect(failures).toMatchObject([{ property: 'x' }])
+    expect(attemptsAtSeconds).toHaveLength(2)
+  })
+
   test('shows its last exception at the limit', () => {
     const { failures } = runCondition((s) => s.assert.equal(Math.round(getSeconds(s.cluster)), -1))
     expect(failures).toMatchObject([

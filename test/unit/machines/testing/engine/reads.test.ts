@@ -1,4 +1,4 @@
-import { beforeAll, describe, expect, test } from 'vitest'
+import { beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { createMachine } from 'xstate'
 import { matchers } from '#cli/vitest/matchers'
 import { type Cluster, createCluster, defineExternalSystem, type ScenarioContext, scenario } from '#machines/index'
@@ -64,6 +64,30 @@ describe('a condition that reads nothing present', () => {
     expect(match).toThrow('made outside it')
   })
 
+  test.each([
+    ['toAlwaysSatisfy', false],
+    ['toEventuallySatisfy', false],
+    ['toEventuallySatisfy', true],
+  ] as const)('%s warns once about a constant; negated: %s', (matcher, isNot) => {
+    const warn = vi.spyOn(console, 'warn').mockImplementation(() => undefined)
+    onTestFinished(() => warn.mockRestore())
+    const state = { isNot, currentTestName: `${matcher} ${isNot}` } as never
+    const options = { stableFor: 0, ...(isNot && { within: 0 }) }
+    const cluster = base.fork()
+    const match = matchers[matcher] as typeof matchers.toEventuallySatisfy
+    for (const condition of [() => !isNot, () => !isNot, (c: Cluster) => c.exists('deploy', 'web')])
+      match.call(state, cluster, condition, options)
+    expect(warn.mock.calls).toEqual([[expect.stringContaining('never changed')]])
+  })
+
+  test.each(KINDS)('%s is inconclusive if it reads a flag of such a view beside a present value', (kind) => {
+    const verdict = runBody((s) => {
+      const web = s.deployment('web')
+      addCondition(s, kind, (c) => c.deployment('green').available && web.available)
+    })
+    expect(verdict).toMatchObject(inconclusive('it reads "available" from a view of Deployment/default/web'))
+  })
+
   test('reading only another cluster is inconclusive', () => {
     expect(runBody((s) => s.always('x', () => base.deployment('web').available))).toMatchObject(
       inconclusive('not under test'),
@@ -102,6 +126,14 @@ describe('a condition that reads nothing present', () => {
       'an earlier view and a new one',
       (s) => bind(s.deployment('web'), (web) => web.image === s.deployment('web').image),
     ],
+    [
+      'a flag of an earlier view and of a new one',
+      (s) => bind(s.deployment('web'), (web) => web.available === s.deployment('web').available),
+    ],
+    [
+      'an earlier count of another object',
+      (s) => bind(s.deployment('web'), (web) => web.replicas === s.deployment('green').replicas),
+    ],
   ])('reading %s is a check', (_, prepare) => {
     const verdict = runBody((s) => {
       const read = prepare(s)
@@ -128,6 +160,15 @@ describe('the counts of a removed object', () => {
     expect(runAfterRemoval((s) => addCondition(s, kind, hasAllReplicas))).toMatchObject(
       inconclusive('Deployment/default/web had been removed'),
     )
+  })
+
+  test('are not excused by the counts of an earlier view', () => {
+    const verdict = runBody((s) => {
+      const before = s.deployment('web')
+      s.always('x', (c) => c.deployment('web').replicas <= before.replicas)
+      s.kubectl.delete('deployment/web')
+    })
+    expect(verdict).toMatchObject(inconclusive('Deployment/default/web had been removed'))
   })
 
   test('include its pods, and are noticed after a compaction', () => {

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { garbageCollectorRegistration } from '#control-plane/kube-controller-manager/controllers/garbage-collector/index'
 import { ttlAfterFinishedRegistration } from '#control-plane/kube-controller-manager/controllers/ttl-after-finished/index'
-import { createCluster, defineController, scenario } from '#machines/index'
+import { type Cluster, createCluster, defineController, scenario } from '#machines/index'
 import { replayRecording } from '#runtime/record'
 import { ttlAfterFinishedFixture } from '#test/integration/convergence/fixtures/jobs'
 import { type ExploreFaultsOptions, exploreFaults, formatDiagnostics, formatFaultCoverage } from '#testing/index'
@@ -74,6 +74,46 @@ describe('a bug that needs a second fault during recovery', () => {
       pairs: { run: pairs, total: 2 },
       exhausted: false,
     })
+  })
+})
+
+describe('a fault that fires after an eventually has completed its window', () => {
+  /** Replaces a Secret after ten seconds, and does not go on after an interruption unless `recovers` is set. */
+  function search(recovers: boolean, isLasting = true) {
+    const rotator = defineController({
+      for: { group: 'example.com', kind: 'Task' },
+      reconcile({ metadata }, { client, nowMs }) {
+        const key = client.get('secrets', 'key')
+        const isDue = nowMs >= Date.parse(metadata.creationTimestamp ?? '') + 10_000
+        if (key?.metadata.labels !== undefined || (isDue && key === undefined && !recovers)) return undefined
+        if (isDue && key !== undefined) client.delete(key)
+        const labels = isDue ? { labels: { rotated: 'true' } } : {}
+        if (isDue || key === undefined)
+          client.create({ apiVersion: 'v1', kind: 'Secret', metadata: { name: 'key', ...labels } })
+        return isDue ? undefined : { requeueAfter: '11s' }
+      },
+    })
+    const subject = scenario('rotation', { nodes: 0, controllers: [rotator] }, ({ apply, eventually, run }) => {
+      apply({ apiVersion: 'example.com/v1', kind: 'Task', metadata: { name: 't' } })
+      eventually('the key exists', (c) => c.exists('secret', 'key') && (isLasting || !isRotated(c)))
+      run('20s')
+    })
+    return exploreFaults(subject, { ...options, depth: 1, within: '20s' })
+  }
+  const isRotated = (c: Cluster): boolean => c.object('secrets', 'key')?.metadata.labels !== undefined
+
+  test('fails if the condition stays false', () => {
+    expect(search(false).failures).toMatchObject([
+      { property: 'the key exists', faults: [{ start: { request: { verb: 'delete' } } }] },
+    ])
+  })
+
+  test('passes if the condition is true again', () => {
+    expect(search(true).status).toBe('passed')
+  })
+
+  test('passes if the condition turns false without faults too', () => {
+    expect(search(true, false).status).toBe('passed')
   })
 })
 
