@@ -4,8 +4,9 @@ import { formatObjectId } from '#api/assumptions/assumption'
 import { findResourceByName } from '#api/schema/schema'
 import { getControllerOf } from '#client/controller/owner-references'
 import { getProbeSpec, type ProbeState } from '#node/kubelet/probe/probe-state'
+import type { ContainerContext } from '#node/workload/container-context'
 import { type ProbeWorkerInput } from '#protocol/kubelet'
-import type { ApiObject, Pod } from '#protocol/objects'
+import type { ApiObject, Job, Pod } from '#protocol/objects'
 import type { ActorSystem, EventQueueItem } from '#runtime/actor-system'
 import type { ClusterOptions } from '../options/options.ts'
 import { listClusterControllers } from '../topology/controllers.ts'
@@ -58,25 +59,42 @@ export function describeTimer(source: TimerSource, timer: EventQueueItem): Timer
   const name = /^xstate\.after\.([^.]+)/.exec(event.type)?.[1] ?? event.type
   const requeue = findRequeue(source, machine, timer)
   const object = requeue === undefined ? findPod(source, to) : requeue.object
-  const cronJob = findCronJobKey(source.reader, object)
   const fallback = `the timer "${name}" of ${object === undefined ? to : machine}`
   return {
     object: object === undefined ? null : formatObjectId(object.kind ?? '', object.metadata),
     description: requeue?.description ?? TIMERS[`${machine} ${name}`] ?? fallback,
-    loop:
-      cronJob === undefined
-        ? `${to} ${key} ${countProbeResults(source, machine, to)}`
-        : `${cronJob} ${machine} ${name}`,
+    loop: `${identifyLoop(source, machine, timer, object)} ${name} ${countProgress(source, machine, timer, object)}`,
   }
 }
 
-/** A probe has not recurred while it is counting towards a threshold. */
-function countProbeResults({ system }: TimerSource, machine: string, address: string): number {
-  if (machine !== 'probe-worker') return 0
-  const worker = system.snapshot(address)?.context as ProbeWorkerInput & ProbeState
-  const { failureThreshold = 3, successThreshold = 1 } = getProbeSpec(worker)
-  return Math.min(worker.consecutiveResults, Math.max(failureThreshold, successThreshold))
+/** A restarted container and the next Job of a CronJob have new actors, but continue the loops of the earlier ones. */
+function identifyLoop(
+  { system, reader }: TimerSource,
+  machine: string,
+  { to, key }: EventQueueItem,
+  object?: ApiObject,
+) {
+  const cronJob = findCronJobKey(reader, object)
+  if (cronJob !== undefined) return `${cronJob} ${machine}`
+  if (machine !== 'container') return `${to} ${key}`
+  const { podUid, config } = system.snapshot(to)?.context as ContainerContext
+  return `${podUid} ${config.metadata.name} ${key}`
 }
+
+/** A loop that must come to an end has not recurred while this number changes. */
+function countProgress({ system }: TimerSource, machine: string, timer: EventQueueItem, object?: ApiObject): number {
+  if (machine === 'probe-worker') {
+    const worker = system.snapshot(timer.to)?.context as ProbeWorkerInput & ProbeState
+    const { failureThreshold = 3, successThreshold = 1 } = getProbeSpec(worker)
+    return Math.min(worker.consecutiveResults, Math.max(failureThreshold, successThreshold))
+  }
+  if (object?.kind === 'Job') return (object as Job).status?.failed ?? 0
+  if (!isScriptTimer(timer) || (object as Pod | undefined)?.spec.restartPolicy === 'Always') return 0
+  const { startedAt } = system.snapshot(timer.to)?.context as ContainerContext
+  return Math.round((system.internals.options.epochMs + timer.due - startedAt) / 1_000)
+}
+
+export const isScriptTimer = ({ event }: EventQueueItem): boolean => event.type === 'script.due'
 
 export const isRequeue = ({ event }: EventQueueItem): boolean => event.type === 'key.due'
 

@@ -2,7 +2,7 @@
 import { formatObjectId } from '#api/assumptions/assumption'
 import type { Cluster } from '#cluster/cluster'
 import { BUILT_IN_MACHINES } from '#cluster/create'
-import { describeTimer, isRequeue } from '#cluster/queries/pending-timers'
+import { describeTimer, isRequeue, isScriptTimer } from '#cluster/queries/pending-timers'
 import { computeDefaultWindowMs } from '#cluster/queries/readiness'
 import { usesExternalEtcd } from '#cluster/topology/topology'
 import { MIN_WINDOW_MS } from '#cluster/waiting'
@@ -16,11 +16,14 @@ import type { DiagnosticInput, UnreachedTimer } from './verdict.ts'
 export const DEFAULT_LOOK_AHEAD = '24h'
 /** A cluster that is never idle takes this many steps in about two virtual hours, or with three control planes in 15 minutes. */
 const MAX_STEPS = 100_000
-/** For how long the loops of the user's controllers and machines are followed. */
+/** For how long the loops of the user's controllers, machines and container scripts are followed. */
 const USER_LOOP_MS = 600_000
 const CHECK_INTERVAL_MS = 1_000
 /** Delays that differ by less than this fraction count as equal. A growing back-off has not recurred. */
 const DELAY_TOLERANCE = 0.05
+/** After this many firings, a delay of at most `MAX_JITTER` times the longest one so far is no longer growing. */
+const MIN_RETRIES = 3
+const MAX_JITTER = 1.5
 const MAX_REPORTED_TIMERS = 5
 
 /** What the look-ahead has not seen. */
@@ -124,12 +127,16 @@ export class LookAhead {
   private isFollowed({ timer, dueMs }: PendingTimer): boolean {
     const isDeadlineOfLoop = dueMs !== timer.due
     if (isDeadlineOfLoop || !this.hasRecurred(timer)) return true
-    return dueMs <= (this.startMs ?? 0) + USER_LOOP_MS && isUsersTimer(this.cluster, timer)
+    return dueMs <= (this.startMs ?? 0) + USER_LOOP_MS && (isScriptTimer(timer) || isUsersTimer(this.cluster, timer))
   }
 
   private hasRecurred(timer: EventQueueItem): boolean {
     if (this.firedDelays.size === 0) return false
-    const delays = this.firedDelays.get(describeTimer(this.cluster, timer).loop) ?? []
+    const { loop, object } = describeTimer(this.cluster, timer)
+    const delays = this.firedDelays.get(loop) ?? []
+    // The components retry with jitter, so their delays are rarely equal.
+    const isRetry = object === null && delays.length >= MIN_RETRIES
+    if (isRetry && timer.upTo <= MAX_JITTER * Math.max(...delays)) return true
     return delays.some((delayMs) => Math.abs(delayMs - timer.upTo) <= DELAY_TOLERANCE * delayMs)
   }
 

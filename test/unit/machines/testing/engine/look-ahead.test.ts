@@ -134,9 +134,26 @@ describe('a timer that recurs', () => {
     expect(warnings).toEqual([])
   })
 
-  test('does not hide the failure of a Job, whose back-off grows', () => {
+  test('ends it after the second exit of a container that runs for hours', () => {
+    const { cluster, warnings } = holding(pod('exitAfter: 2h; exitCode: 1'))
+    expect([getSeconds(cluster) < 5 * 3_600, warnings]).toEqual([true, []])
+  })
+
+  test('ends it while the control plane stays down, although the retries have jitter', () => {
+    const { cluster } = runBody(({ faults, always }) => {
+      faults.powerOff('cp-1')
+      always('node-1 is up', (c) => c.system.isUp('node-1'))
+    })
+    expect(getSeconds(cluster)).toBeLessThan(30 * 60)
+  })
+
+  test.each([
+    ['whose back-off grows', jobSpec('exit 1')],
+    ['whose back-off has stopped growing', jobSpec('exit 1', 'backoffLimit: 9,')],
+    ['whose script sleeps in a loop', jobSpec('for i in $(seq 20); do sleep 60; done; exit 1', 'backoffLimit: 0,')],
+  ])('does not hide the failure of a Job %s', (_, spec) => {
     const { failures } = runBody(({ apply, always }) => {
-      apply(`{apiVersion: batch/v1, kind: Job, metadata: {name: a}, spec: ${jobSpec('exit 1')}}`)
+      apply(`{apiVersion: batch/v1, kind: Job, metadata: {name: a}, spec: ${spec}}`)
       always('the Job has not failed', (c) => c.job('a').finished === false)
     })
     expect(failures[0]?.atMs).toBeGreaterThan(10 * MINUTE)
