@@ -1,7 +1,10 @@
 /** The waits of the closing phase. */
-import type { Cluster } from '#cluster/cluster'
-import { StatusFreshness } from '#cluster/waiting'
+
+import { type Cluster, WaitTimeoutError } from '#cluster/cluster'
+import { awaitReadiness } from '#cluster/queries/readiness'
+import { resolveWait, StatusFreshness, type WaitOptions } from '#cluster/waiting'
 import { type FaultState, listScheduledFaults } from '#faults/schedule'
+import { findConvergenceBlockers } from '../invariants/settled.ts'
 import { isScheduledByScript } from './goal.ts'
 import { awaitDecision } from './open-goals.ts'
 import { StabilityWindow } from './properties.ts'
@@ -54,4 +57,19 @@ export function awaitClosingWindow(
     return last.window.hasEnded(freshness)
   })
   return freshness
+}
+
+/**
+ * Advances time until the workloads and nodes are ready, the deletions have finished and the endpoints are current.
+ *
+ * @throws {WaitTimeoutError} When the limit is reached.
+ */
+export function awaitSettled(cluster: Cluster, options: WaitOptions): void {
+  const { within, stableForMs } = resolveWait('', {}, options)
+  awaitTimedFaults(cluster)
+  const findBlockers = (): readonly string[] => findConvergenceBlockers(cluster)
+  const { problems, workloads, isStale } = awaitReadiness(cluster, { within, stableFor: stableForMs, findBlockers })
+  const unready = workloads.find(({ ready }) => !ready)?.object
+  if (problems.length > 0)
+    throw new WaitTimeoutError(`the cluster did not settle within ${within}`, cluster, problems, unready, isStale)
 }

@@ -217,3 +217,12 @@ function findStandIn({ reader }: Cluster, { machine }: TraceRecord, { after }: A
     'stand in for a server. Use "sleep infinity" to look further.'
   return { kind: 'coverage', property: 'look-ahead', object, message } satisfies DiagnosticInput
 }
+
+/** Says that a failure came after the script. */
+export function describeLateFailure(elapsedMs: number, kind: DiagnosticInput['kind']): string {
+  const advice =
+    kind === 'always'
+      ? ' If the condition need not hold that long, call end() on the result of always, or set lookAhead.'
+      : ''
+  return `This came after the script, ${formatVirtualTime(elapsedMs)} into the look-ahead.${advice}`
+}

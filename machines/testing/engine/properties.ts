@@ -98,3 +98,21 @@ export interface AlwaysHandle {
   /** Evaluates the condition a last time, and stops requiring it. Further calls do nothing. */
   end(): void
 }
+
+/** Each `always` and `sometimes` must have been true at some time. `problem` is undefined if it was. */
+export function listTruthRequirements(conditions: readonly Condition[]) {
+  const counts = new Map<string, number>()
+  return conditions
+    .filter(({ kind }) => kind !== 'eventually')
+    .map((condition) => {
+      const { kind, name, wasTrue } = condition
+      const remark = kind === 'always' ? NEVER_TRUE_REMARK : 'never true'
+      const vacuous = condition.findVacuousTruth()
+      const outcome = kind === 'always' || vacuous ? 'inconclusive' : 'failed'
+      // Conditions that share a name must each be true.
+      const label = `${kind}: ${name}`
+      counts.set(label, (counts.get(label) ?? 0) + 1)
+      const problem = wasTrue ? undefined : (vacuous ?? condition.describe(remark))
+      return { id: `${label} #${counts.get(label)}`, problem, outcome } as const
+    })
+}

@@ -3,33 +3,31 @@
  * script, a schedule of generated faults and some properties, followed by a closing phase. See docs/guides/verdicts.md.
  */
 
-import { type Cluster, WaitTimeoutError } from '#cluster/cluster'
+import type { Cluster } from '#cluster/cluster'
 import { mergeSimulatorAssumptions } from '#cluster/queries/assumptions'
-import { awaitReadiness } from '#cluster/queries/readiness'
 import { listEtcdMembers } from '#cluster/topology/topology'
 import { resolveWait, type WaitOptions } from '#cluster/waiting'
 import type { EtcdHistoryRecorder } from '#control-plane/etcd/history/recorder'
 import type { Fault } from '#faults/kinds'
-import { type Duration, formatVirtualTime, toMilliseconds } from '#runtime/options/duration'
+import { type Duration, toMilliseconds } from '#runtime/options/duration'
 import { durationSchema, parseOptions } from '#runtime/options/parse'
 import { UsageError } from '#runtime/options/usage-error'
 import { checkEtcdHistory, createClusterHistoryRecorder } from '../etcd/consistency.ts'
 import { formatInvariantViolation, InvariantMonitor } from '../invariants/invariants.ts'
-import { findConvergenceBlockers } from '../invariants/settled.ts'
 import { type Action, type ActionKind, mayHaveEffect, observeActions } from './actions.ts'
 import { AssertionCounter } from './assertions.ts'
-import { awaitClosingWindow, awaitTimedFaults } from './closing.ts'
+import { awaitClosingWindow, awaitSettled, awaitTimedFaults } from './closing.ts'
 import { classifyError, isAuthoringError, isClusterError, RunEndedError } from './errors.ts'
 import { type FaultGenerator, GeneratedFaults } from './generated-faults.ts'
 import { Goal, type GoalDefinition, type RetriedCondition } from './goal.ts'
-import { canLookAhead, DEFAULT_LOOK_AHEAD, LookAhead, type LookAheadResult } from './look-ahead.ts'
+import { canLookAhead, DEFAULT_LOOK_AHEAD, describeLateFailure, LookAhead, type LookAheadResult } from './look-ahead.ts'
 import { NameTracker, type NameUse } from './names.ts'
 import { awaitDecision, OpenGoals } from './open-goals.ts'
 import {
   type AlwaysHandle,
   type ClusterPredicate,
   Condition,
-  NEVER_TRUE_REMARK,
+  listTruthRequirements,
   requireInvariant,
 } from './properties.ts'
 import { RelapseMonitor } from './relapse.ts'
@@ -399,7 +397,10 @@ export class TestRun {
     const { cluster, options, history } = this
     this.execute(() => {
       this.close()
-      if (options.settles) this.awaitSettled()
+      if (options.settles) {
+        this.countCheck('settles')
+        awaitSettled(cluster, options)
+      }
       this.verify()
       if (options.endsTest !== false) this.runLookAhead()
       this.reportRelapses()
@@ -412,7 +413,7 @@ export class TestRun {
     const error = this.ending?.error
     if (this.hasEnded && !this.isJudged(error)) throw error
     for (const { id, problem, outcome } of nameUses) this.require(id, problem, outcome)
-    this.requireConditionsToBeTrue()
+    for (const { id, problem, outcome } of listTruthRequirements(this.conditions)) this.require(id, problem, outcome)
     this.judgeReads()
     for (const lost of listLostSenders(cluster)) this.require(`${lost.property} from ${lost.object}`, lost)
     if (this.countWaits() > 0) this.countCheck('waits')
@@ -506,22 +507,6 @@ export class TestRun {
     return createDiagnostic({ atMs: this.cluster.now, seed: this.cluster.system.seed, ...diagnostic })
   }
 
-  private requireConditionsToBeTrue(): void {
-    const counts = new Map<string, number>()
-    for (const condition of this.conditions) {
-      const { kind, name, wasTrue } = condition
-      if (kind === 'eventually') continue
-      const remark = kind === 'always' ? NEVER_TRUE_REMARK : 'never true'
-      const vacuous = condition.findVacuousTruth()
-      const outcome = kind === 'always' || vacuous ? 'inconclusive' : 'failed'
-      // Conditions that share a name must each be true.
-      const label = `${kind}: ${name}`
-      counts.set(label, (counts.get(label) ?? 0) + 1)
-      const problem = wasTrue ? undefined : (vacuous ?? condition.describe(remark))
-      this.require(`${label} #${counts.get(label)}`, problem, outcome)
-    }
-  }
-
   /** Reports the conditions whose results say nothing, given what they have read. */
   private judgeReads(): void {
     for (const reads of [...this.conditions, ...this.names.waits]) {
@@ -570,24 +555,4 @@ export class TestRun {
     for (const message of violations) this.report('failed', { kind: 'invariant', property, message })
     for (const message of unchecked) this.report('inconclusive', { kind: 'coverage', property, message })
   }
-
-  private awaitSettled(): void {
-    const { cluster } = this
-    const { within, stableForMs } = resolveWait('', {}, this.options)
-    awaitTimedFaults(cluster)
-    const findBlockers = (): readonly string[] => findConvergenceBlockers(cluster)
-    const { problems, workloads, isStale } = awaitReadiness(cluster, { within, stableFor: stableForMs, findBlockers })
-    this.countCheck('settles')
-    const unready = workloads.find(({ ready }) => !ready)?.object
-    if (problems.length > 0)
-      throw new WaitTimeoutError(`the cluster did not settle within ${within}`, cluster, problems, unready, isStale)
-  }
-}
-
-function describeLateFailure(elapsedMs: number, kind: Diagnostic['kind']): string {
-  const advice =
-    kind === 'always'
-      ? ' If the condition need not hold that long, call end() on the result of always, or set lookAhead.'
-      : ''
-  return `This came after the script, ${formatVirtualTime(elapsedMs)} into the look-ahead.${advice}`
 }
