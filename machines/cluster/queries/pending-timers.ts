@@ -54,7 +54,7 @@ const TIMERS: Readonly<Record<string, string>> = {
 }
 
 export function describeTimer(source: TimerSource, timer: EventQueueItem): TimerDescription {
-  const { to, key, event } = timer
+  const { to, event } = timer
   const machine = source.system.internals.actors.get(to)?.incarnation.logic.id ?? ''
   const name = /^xstate\.after\.([^.]+)/.exec(event.type)?.[1] ?? event.type
   const requeue = findRequeue(source, machine, timer)
