@@ -125,12 +125,17 @@ export class SecretRedactor {
 
   /** Finds what remains of the values that were shortened, which no search for a whole value would match. */
   private findFragments(text: string): Fragment[] {
-    const fragments = [...text.matchAll(ELLIPSIS)].flatMap(({ 0: ellipsis, index }) =>
-      [...this.values].flatMap((value) => [
-        ...findFragmentsBefore(text, index, value),
-        ...findFragmentsAfter(text, index + ellipsis.length, value),
-      ]),
-    )
+    const fragments = [...text.matchAll(ELLIPSIS)].flatMap(({ 0: ellipsis, index }) => {
+      const end = index + ellipsis.length
+      const before = text.slice(Math.max(0, index - MIN_SEARCHED_LENGTH), index)
+      const after = text.slice(end, end + MIN_SEARCHED_LENGTH)
+      // This only saves time. A shorter fragment counts only after a quote.
+      const mayMatch = (value: string): boolean =>
+        before.includes("'") || value.includes(before) || value.includes(after)
+      return [...this.values]
+        .filter(mayMatch)
+        .flatMap((value) => [...findFragmentsBefore(text, index, value), ...findFragmentsAfter(text, end, value)])
+    })
     return fragments.filter(({ start, end }) => !this.publicNames.has(text.slice(start, end)))
   }
 
