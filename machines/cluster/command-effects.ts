@@ -2,6 +2,7 @@
  * Recognizes a write whose response was lost, so that a retry neither repeats it nor fails on its result. Each function
  * is called before the first attempt, and compares the stored objects with those of that time.
  */
+import type { JsonPatchOperation } from '#api/patch/json'
 import { findResourceByName } from '#api/schema/schema'
 import { deepEqual } from '#base/collections/equality'
 import type { ApiRequest, ApiResponse } from '#protocol/api'
@@ -81,7 +82,7 @@ function guardCommand(reader: ObjectReader, command: KubectlCommand): RepeatGuar
     }
     case 'rollout undo':
     case 'rollout restart':
-      return { hasTakenEffect: watchChange(reader, command, (each) => (each as Deployment).spec?.template) }
+      return { hasTakenEffect: watchChange(reader, command, hasNewTemplate) }
     default:
       return {}
   }
@@ -104,9 +105,9 @@ function guardRequest(reader: ObjectReader, request: AdminRequest): Partial<Repe
     }
   }
   if (patchType === 'json' && Array.isArray(body)) {
-    const changes = (body as readonly { op?: string; path?: string }[]).filter((each) => each?.op !== 'test')
-    const readPatched = (object: ApiObject) => changes.map((each) => readPatchedField(object, String(each?.path)))
-    return { hasTakenEffect: watchChange(reader, target, readPatched) }
+    // A patch is atomic, so the effect of one operation stands for all.
+    const isPatched: Comparison = (before, after) => body.some((each) => isOperationApplied(each, before, after))
+    return { hasTakenEffect: watchChange(reader, target, isPatched) }
   }
   return {}
 }
@@ -148,21 +149,52 @@ function watchDeletion(reader: ObjectReader, target: ObjectName) {
   return { uid, isGone: (): boolean => uid !== undefined && reader.isReadable && readUid() !== uid }
 }
 
-function watchChange(reader: ObjectReader, target: ObjectName, select: (object: ApiObject) => unknown): () => boolean {
+type Comparison = (before: ApiObject, after: ApiObject) => boolean
+
+function watchChange(reader: ObjectReader, target: ObjectName, hasChanged: Comparison): () => boolean {
   const before = findStoredObject(reader, target)
   return () => {
     if (before === undefined || !reader.isReadable) return false
     const after = findStoredObject(reader, target)
     // Removing the last finalizer removes the object.
     if (after === undefined) return before.metadata.deletionTimestamp !== undefined
-    return !deepEqual(select(before), select(after))
+    return hasChanged(before, after)
   }
 }
 
-/** Reads the field that a JSON pointer names or, for an item, its whole list, in which the others move. */
-function readPatchedField(object: ApiObject, pointer: string): unknown {
+const hasNewTemplate: Comparison = (before, after) =>
+  !deepEqual((before as Deployment).spec?.template, (after as Deployment).spec?.template)
+
+/** Looks for the operation's own value, because a controller may have changed the same field or list meanwhile. */
+function isOperationApplied(
+  operation: Partial<JsonPatchOperation> | null,
+  before: ApiObject,
+  after: ApiObject,
+): boolean {
+  if (operation === null || operation.op === 'test') return false
+  const { op, path = '', from } = operation
+  const source = op === 'remove' ? path : from
+  const value = source === undefined ? operation.value : readField(before, source)
+  const count = (object: ApiObject): number =>
+    listCandidates(object, path).filter((each) => contains(each, value)).length
+  return op === 'remove' ? count(after) < count(before) : count(after) > count(before)
+}
+
+/** Returns the field that a JSON pointer names or, for an item, its whole list, in which the items move. */
+function listCandidates(object: ApiObject, pointer: string): readonly unknown[] {
+  const parent = readField(object, pointer.replace(/\/[^/]*$/, ''))
+  return Array.isArray(parent) ? parent : [readField(object, pointer)]
+}
+
+/** Whether `stored` is `value`, apart from the fields that the API server has defaulted. */
+function contains(stored: unknown, value: unknown): boolean {
+  if (typeof value !== 'object' || value === null || typeof stored !== 'object' || stored === null)
+    return stored === value
+  return Object.entries(value).every(([key, child]) => contains(Reflect.get(stored, key), child))
+}
+
+function readField(object: ApiObject, pointer: string): unknown {
   const keys = pointer
-    .replace(/\/(-|\d+)$/, '')
     .split('/')
     .slice(1)
     .map((key) => key.replaceAll('~1', '/').replaceAll('~0', '~'))

@@ -133,6 +133,26 @@ test('a JSON patch is applied once, whether its request or its response was lost
   }
 })
 
+test("a controller's change to the same list is not taken for the effect of a JSON patch", () => {
+  const cluster = base.fork()
+  cluster.kubectl.patch('node/node-1', { spec: { taints: [{ key: 'first', effect: 'NoSchedule' }] } })
+  cluster.faults.powerOff('node-1')
+  cluster.run('30s')
+  const rejection: Fault = { kind: 'fail-request', user: 'kubernetes-admin', verb: 'patch', code: 503, duration: '1m' }
+  cluster.faults.inject(rejection, { owner: 'generated' })
+  const value = { key: 'second', effect: 'NoSchedule' }
+  cluster.kubectl.patch('node/node-1', [{ op: 'add', path: '/spec/taints/-', value }], { type: 'json' })
+  expect(cluster.node('node-1').object?.spec?.taints).toContainEqual(value)
+})
+
+test('a JSON patch whose response was lost removes one item', () => {
+  const cluster = base.fork()
+  cluster.kubectl.patch('cm/old', { metadata: { finalizers: ['example.com/a', 'example.com/b'] } })
+  cluster.faults.inject(loseResponse('patch'), { owner: 'generated' })
+  cluster.kubectl.patch('cm/old', [{ op: 'remove', path: '/metadata/finalizers/0' }], { type: 'json' })
+  expect(cluster.object('configmaps', 'old')?.metadata.finalizers).toEqual(['example.com/b'])
+})
+
 test('a write that timed out, and is committed when etcd resumes, is not repeated', () => {
   const cluster = forkWithRandomFault({ kind: 'pause', process: 'etcd/cp-1', duration: '45s' })
   const value = { name: 'sidecar', image: 'nginx' }
