@@ -10,15 +10,7 @@ import type { Callee, Recipient, SpawnAddress } from './actor-definition.ts'
 import { crossNetwork, resolveDeliverableActorEvent } from './actor-system/deliver.ts'
 import type { FaultScheduler } from './actor-system/fault-scheduler.ts'
 import { getHostState, powerOnHost } from './actor-system/faults.ts'
-import {
-  getRoundMs,
-  isFaultOrOutage,
-  isIdle,
-  isOrdinaryTimer,
-  listPendingTimers,
-  type PendingTimer,
-  planSkip,
-} from './actor-system/idle.ts'
+import { getRoundMs, isFaultOrOutage, isIdle, isOrdinaryTimer, listPendingTimers, type PendingTimer, planSkip, hasMessagesInFlight } from './actor-system/idle.ts'
 import { assertAddressUnused, getHostTime } from './actor-system/lifecycle.ts'
 import { applyExternalOperation, type ExternalOperation } from './actor-system/operations.ts'
 import type { EventQueueItem } from './actor-system/queue-item.ts'
@@ -171,6 +163,10 @@ export class ActorSystem {
    */
   get roundMs(): number {
     return getRoundMs(this.state)
+  }
+  /** @internal */
+  get hasMessagesInFlight(): boolean {
+    return hasMessagesInFlight(this.state)
   }
   get seed(): number {
     return this.state.options.seed

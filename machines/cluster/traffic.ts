@@ -9,8 +9,8 @@ import {
   trafficActor,
 } from '#node/workload/network/traffic'
 import type { RequestResult } from '#node/workload/network/types'
-import type { ActorSystem } from '#runtime/actor-system'
-import { type ActorAddress, deriveRandom, describeActor } from '#runtime/contract'
+import { type ActorSystem } from '#runtime/actor-system'
+import { type ActorAddress, deriveRandom, describeActor, type Address } from '#runtime/contract'
 import { type Duration, toMilliseconds } from '#runtime/options/duration'
 import { UsageError } from '#runtime/options/usage-error'
 import type { ClusterClock } from './clock.ts'
@@ -41,6 +41,14 @@ export interface TrafficOptions extends RequestOptions {
 }
 const REQUEST_OPTIONS = ['from', 'namespace', 'host', 'timeout']
 const TRAFFIC_OPTIONS = [...REQUEST_OPTIONS, 'perSecond', 'requests', 'keepAlive']
+
+/** Whether any request had finished when the counters of some traffic were last read. */
+type CounterRead = 'read' | 'too early'
+const counterReads = new WeakMap<ActorSystem, Map<Address, CounterRead>>()
+
+/** Returns undefined if nobody has read the counters of this traffic in this system. */
+export const getCounterRead = (system: ActorSystem, address: Address): CounterRead | undefined =>
+  counterReads.get(system)?.get(address)
 
 /** The live counters of the requests started by `cluster.traffic`. They follow a later fork while that is under test. */
 export class Traffic {
@@ -90,11 +98,14 @@ export class Traffic {
   }
 
   private get context(): TrafficContext {
-    const context = readContext(this.#getSystem(), this.address)
+    const system = this.#getSystem()
+    const context = readContext(system, this.address)
     if (context === undefined)
       throw new UsageError(
         `${this.address} does not exist in this cluster; start the traffic before the fork or the time that you rewind to`,
       )
+    const reads = counterReads.get(system) ?? new Map<Address, CounterRead>()
+    counterReads.set(system, reads.set(this.address, context.last === undefined ? 'too early' : 'read'))
     return context
   }
 }

@@ -72,6 +72,11 @@ function computeRoundMs(state: ActorSystemState, items: readonly EventQueueItem[
 
 const isInFlight = ({ kind }: EventQueueItem): boolean => kind !== 'timer' && kind !== 'fault' && kind !== 'check'
 
+export function hasMessagesInFlight({ eventQueue }: ActorSystemState): boolean {
+  const { next } = eventQueue
+  return next !== undefined && (isInFlight(next) || eventQueue.items.some(isInFlight))
+}
+
 /**
  * Updates the quiet period, and returns the virtual time to skip to, if any. Call it only directly after a step, so that
  * the result does not depend on who else looks at the system.

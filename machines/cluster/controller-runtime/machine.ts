@@ -6,13 +6,7 @@ import type { ApiResponse } from '#protocol/api'
 import type { ObjectReconcilerInput, SyncRequested } from '#protocol/cache'
 import { toExternalSystemAddress } from '#protocol/external-system'
 import { type CallLostEvent, call, closeChannel, createActionHelpers, initialContext, send } from '#runtime/contract'
-import {
-  type ReconcileHistory,
-  type ReconcileProgress,
-  type ReconcileResponse,
-  type Reconciler,
-  runReconcile,
-} from './run-reconcile.ts'
+import { type ReconcileHistory, type ReconcileProgress, type ReconcileResponse, type Reconciler, runReconcile, CLOCK_READERS_TOPIC } from './run-reconcile.ts'
 
 interface Context extends ObjectReconcilerInput, ReconcileHistory {
   readonly progress: ReconcileProgress
@@ -80,7 +74,11 @@ export const createObjectMachine = (reconciler: Reconciler) =>
       ),
       'store timeout': update((context) => addResponse(context, toTransportError('late'))),
       'cancel request': effect(() => closeChannel('')),
-      'finish sync': effect((context) => finishSync(context, 'done', context.progress.requeueAfterMs)),
+      'finish sync': effect((context) => {
+        const { requeueAfterMs, readsClock } = context.progress
+        const note = { do: 'note', topic: CLOCK_READERS_TOPIC, key: context.supervisor, value: {} } as const
+        return [finishSync(context, 'done', requeueAfterMs), ...(readsClock ? [note] : [])]
+      }),
       'requeue with backoff': effect((context) => finishSync(context, 'failed')),
       'report object deleted': effect((context) => finishSync(context, 'gone')),
       'clear sync state': update(() => IDLE),

@@ -1,4 +1,5 @@
 /** After the script, a run goes on to each pending ordinary timer. See docs/guides/verdicts.md. */
+import { CLOCK_READERS_TOPIC } from '#cluster/controller-runtime/run-reconcile'
 import { formatObjectId } from '#api/assumptions/assumption'
 import type { Cluster } from '#cluster/cluster'
 import { BUILT_IN_MACHINES } from '#cluster/create'
@@ -97,7 +98,8 @@ export class LookAhead {
     this.startMs = this.lastNewTimerMs = startMs
     const isDone = (): boolean => {
       if (this.standIn !== undefined || hasFailed() || system.internals.steps >= maxSteps) return true
-      if (clock.now < nextCheckMs) return false
+      // A loop that is waiting for a response has not set its next timer yet.
+      if (clock.now < nextCheckMs || system.hasMessagesInFlight) return false
       nextCheckMs = clock.now + CHECK_INTERVAL_MS
       const timers = system.listPendingTimers().filter(({ dueMs }) => dueMs <= startMs + limitMs)
       const followed = timers.find((each) => this.isFollowed(each))
@@ -148,7 +150,13 @@ export class LookAhead {
       return { object, description, atMs: Math.round(dueMs) }
     }
     const unseen = timers.filter(({ timer }) => !this.fired.has(toTimerKey(timer)) && !this.hasRecurred(timer))
-    const warnings = [standIn, describeUnseenTimers(unseen.map(describe), ending)]
+    const clockReaders = cluster.system.notes.get(CLOCK_READERS_TOPIC)
+    const timeDependent = timers.find((each) => clockReaders?.has(each.timer.to) && !unseen.includes(each))
+    const warnings = [
+      standIn,
+      describeUnseenTimers(unseen.map(describe), ending),
+      timeDependent && describeClockReader(describe(timeDependent)),
+    ]
     return { pending: timers.map(describe), warnings: warnings.filter((each) => each !== undefined) }
   }
 }
@@ -182,13 +190,21 @@ function isUsersTimer({ system, options }: Cluster, { to }: EventQueueItem): boo
 export const formatUnreachedTimer = ({ object, description, atMs }: UnreachedTimer): string =>
   `${object === null ? '' : `${object}: `}${description}, at ${formatVirtualTime(atMs)}`
 
+function describeClockReader({ object, description }: UnreachedTimer): DiagnosticInput {
+  const message =
+    `${description} keeps recurring${object === null ? '' : ` for ${object}`}, and was followed for at most ten minutes. ` +
+    'The reconcile reads nowMs, so a later one may act differently. Let more time pass in the script to test that.'
+  return { kind: 'coverage', property: 'recurring requeue', object, message }
+}
+
 function describeUnseenTimers(timers: readonly UnreachedTimer[], ending: Ending): DiagnosticInput | undefined {
-  const [first, ...others] = timers
+  // A timer of an object says more to the user than one inside a component.
+  const [first, ...others] = timers.toSorted((a, b) => Number(a.object === null) - Number(b.object === null))
   if (first === undefined) return undefined
   const details = others.slice(0, MAX_REPORTED_TIMERS - 1).map((each) => `Also pending: ${formatUnreachedTimer(each)}`)
   if (timers.length > MAX_REPORTED_TIMERS)
     details.push(`${timers.length - MAX_REPORTED_TIMERS} more timers are pending`)
-  const message = `the run ended before ${formatUnreachedTimer(first)}. The look-ahead ${ending}.`
+  const message = `a timer was still pending when the run ended (${formatUnreachedTimer(first)}). The look-ahead ${ending}.`
   return { kind: 'coverage', property: 'pending timers', object: first.object, message, details }
 }
 
@@ -222,7 +238,7 @@ function findStandIn({ reader }: Cluster, { machine }: TraceRecord, { after }: A
 export function describeLateFailure(elapsedMs: number, kind: DiagnosticInput['kind']): string {
   const advice =
     kind === 'always'
-      ? ' If the condition need not hold that long, call end() on the result of always, or set lookAhead.'
+      ? ' If the condition need not hold that long, call end() on the result of always, or pass lookAhead in the test\'s options.'
       : ''
   return `This came after the script, ${formatVirtualTime(elapsedMs)} into the look-ahead.${advice}`
 }

@@ -31,7 +31,7 @@ import {
   requireInvariant,
 } from './properties.ts'
 import { RelapseMonitor } from './relapse.ts'
-import { listLostSenders, prepareTrafficForLookAhead } from './traffic.ts'
+import { listLostSenders, prepareTrafficForLookAhead, listTrafficReads } from './traffic.ts'
 import { UserCodeMonitor } from './user-code.ts'
 import {
   createDiagnostic,
@@ -416,6 +416,8 @@ export class TestRun {
     for (const { id, problem, outcome } of listTruthRequirements(this.conditions)) this.require(id, problem, outcome)
     this.judgeReads()
     for (const lost of listLostSenders(cluster)) this.require(`${lost.property} from ${lost.object}`, lost)
+    if (options.names === undefined)
+      for (const { id, problem } of listTrafficReads(cluster)) this.require(id, problem, 'warning')
     if (this.countWaits() > 0) this.countCheck('waits')
     if (history !== undefined) this.checkConsistency(history)
     return { result: this.toResult(), cluster, error }

@@ -1,5 +1,7 @@
 /** The traffic of a run, at its end. No request fails when none is sent, so traffic must not end unnoticed. */
 
+import { type TrafficContext } from '#node/workload/network/traffic'
+import { getCounterRead } from '#cluster/traffic'
 import { formatObjectId } from '#api/assumptions/assumption'
 import type { Cluster } from '#cluster/cluster'
 import { readContext } from '#cluster/queries/actor-context'
@@ -29,3 +31,17 @@ export const listLostSenders = ({ system }: Cluster): DiagnosticInput[] =>
         'running pod since. Stop the traffic before its sender ends, or send it from a workload that lasts.'
       return { kind: 'coverage', property, object, message }
     })
+
+/** Describes for each traffic, as `problem`, why the test cannot have judged its requests. */
+export const listTrafficReads = ({ system }: Cluster) =>
+  listTraffic(system).flatMap((address): { readonly id: string; readonly problem?: DiagnosticInput } | [] => {
+    const { input, sent, failed } = readContext<'traffic'>(system, address) as TrafficContext
+    const property = `results of the traffic to ${input.request.host}`
+    const read = getCounterRead(system, address)
+    const id = `${property} from ${address}`
+    if (read === 'read') return { id }
+    if (read === undefined && failed === 0) return []
+    const reason = read === 'too early' ? 'were read only before any request had finished' : 'were never read'
+    const message = `the ${property} ${reason}, and ${failed} of ${sent} requests failed. Check them in an always, or after time has passed.`
+    return { id, problem: { kind: 'coverage', property, message } }
+  })

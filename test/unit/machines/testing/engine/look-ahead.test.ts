@@ -210,7 +210,7 @@ test('a cluster that is never idle ends the look-ahead after a fixed number of s
     always('reads the time', (c) => c.now >= 0 && c.pod('db').restarts === 0)
   })
   expect(status).toBe('passed')
-  expect(warnings[0]?.message).toMatch(/before Pod\/default\/db: the container's exit.*stayed busy for 100000 steps/)
+  expect(warnings[0]?.message).toMatch(/Pod\/default\/db: the container's exit.*stayed busy for 100000 steps/)
 })
 
 describe('traffic', () => {
