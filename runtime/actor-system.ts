@@ -10,7 +10,16 @@ import type { Callee, Recipient, SpawnAddress } from './actor-definition.ts'
 import { crossNetwork, resolveDeliverableActorEvent } from './actor-system/deliver.ts'
 import type { FaultScheduler } from './actor-system/fault-scheduler.ts'
 import { getHostState, powerOnHost } from './actor-system/faults.ts'
-import { getRoundMs, isFaultOrOutage, isIdle, isOrdinaryTimer, listPendingTimers, type PendingTimer, planSkip, hasMessagesInFlight } from './actor-system/idle.ts'
+import {
+  getRoundMs,
+  hasMessagesInFlight,
+  isFaultOrOutage,
+  isIdle,
+  isOrdinaryTimer,
+  listPendingTimers,
+  type PendingTimer,
+  planSkip,
+} from './actor-system/idle.ts'
 import { assertAddressUnused, getHostTime } from './actor-system/lifecycle.ts'
 import { applyExternalOperation, type ExternalOperation } from './actor-system/operations.ts'
 import type { EventQueueItem } from './actor-system/queue-item.ts'

@@ -167,7 +167,7 @@ export class ClusterClock {
   }
 
   private findNextObservationMs(): number {
-    return this.scheduledObservations.find((at) => at > this.now) ?? Infinity
+    return this.scheduledObservations.find((at) => at >= this.now) ?? Infinity
   }
 
   run(durationMs: number): void {

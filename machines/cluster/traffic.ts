@@ -10,7 +10,7 @@ import {
 } from '#node/workload/network/traffic'
 import type { RequestResult } from '#node/workload/network/types'
 import { type ActorSystem } from '#runtime/actor-system'
-import { type ActorAddress, deriveRandom, describeActor, type Address } from '#runtime/contract'
+import { type ActorAddress, type Address, deriveRandom, describeActor } from '#runtime/contract'
 import { type Duration, toMilliseconds } from '#runtime/options/duration'
 import { UsageError } from '#runtime/options/usage-error'
 import type { ClusterClock } from './clock.ts'

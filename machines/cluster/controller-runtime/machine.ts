@@ -6,7 +6,14 @@ import type { ApiResponse } from '#protocol/api'
 import type { ObjectReconcilerInput, SyncRequested } from '#protocol/cache'
 import { toExternalSystemAddress } from '#protocol/external-system'
 import { type CallLostEvent, call, closeChannel, createActionHelpers, initialContext, send } from '#runtime/contract'
-import { type ReconcileHistory, type ReconcileProgress, type ReconcileResponse, type Reconciler, runReconcile, CLOCK_READERS_TOPIC } from './run-reconcile.ts'
+import {
+  CLOCK_READERS_TOPIC,
+  type ReconcileHistory,
+  type ReconcileProgress,
+  type ReconcileResponse,
+  type Reconciler,
+  runReconcile,
+} from './run-reconcile.ts'
 
 interface Context extends ObjectReconcilerInput, ReconcileHistory {
   readonly progress: ReconcileProgress

@@ -82,6 +82,7 @@ export function awaitReadiness(cluster: ObservedCluster, query: ReadinessQuery =
   let observedVersion = ''
   let unstable: readonly Observation[] = []
   let lastStableAtMs = 0
+  let checkedAtMs = startMs
   let blockers: readonly string[] = []
   let staleness: string | undefined
 
@@ -113,6 +114,7 @@ export function awaitReadiness(cluster: ObservedCluster, query: ReadinessQuery =
   }
   const isDecided = (): boolean => {
     const { now } = cluster
+    checkedAtMs = now
     freshness.update(now)
     observeWorkloads(now)
     if (mayStillChange(now)) return false
@@ -127,9 +129,8 @@ export function awaitReadiness(cluster: ObservedCluster, query: ReadinessQuery =
     return blockers.length === 0 || now >= deadlineMs
   }
   const wakeAtMs = (): number => {
-    const { now } = cluster
     const windowEnds = [earliestMs, earliestMs + (windowMs ?? MIN_WINDOW_MS), earliestMs + MAX_WINDOW_MS]
-    return Math.min(...[deadlineMs, ...windowEnds, lastStableAtMs].filter((atMs) => atMs > now))
+    return Math.min(...[deadlineMs, ...windowEnds, lastStableAtMs].filter((atMs) => atMs > checkedAtMs))
   }
   cluster.clock.advance(isDecided, { every: POLL_MS, wakeAtMs })
 

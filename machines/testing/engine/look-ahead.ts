@@ -1,7 +1,8 @@
 /** After the script, a run goes on to each pending ordinary timer. See docs/guides/verdicts.md. */
-import { CLOCK_READERS_TOPIC } from '#cluster/controller-runtime/run-reconcile'
+
 import { formatObjectId } from '#api/assumptions/assumption'
 import type { Cluster } from '#cluster/cluster'
+import { CLOCK_READERS_TOPIC } from '#cluster/controller-runtime/run-reconcile'
 import { BUILT_IN_MACHINES } from '#cluster/create'
 import { describeTimer, isRequeue, isScriptTimer } from '#cluster/queries/pending-timers'
 import { computeDefaultWindowMs } from '#cluster/queries/readiness'
@@ -238,7 +239,7 @@ function findStandIn({ reader }: Cluster, { machine }: TraceRecord, { after }: A
 export function describeLateFailure(elapsedMs: number, kind: DiagnosticInput['kind']): string {
   const advice =
     kind === 'always'
-      ? ' If the condition need not hold that long, call end() on the result of always, or pass lookAhead in the test\'s options.'
+      ? " If the condition need not hold that long, call end() on the result of always, or pass lookAhead in the test's options."
       : ''
   return `This came after the script, ${formatVirtualTime(elapsedMs)} into the look-ahead.${advice}`
 }

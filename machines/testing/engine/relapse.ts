@@ -14,6 +14,8 @@ export class RelapseMonitor {
   private revision: number
   /** The writes after which the condition turned false. Undefined while it holds. */
   private cause: string | undefined
+  /** The first such writes in the look-ahead. A crash loop may happen to be healthy at the end. */
+  private lateCause: string | undefined
 
   constructor(cluster: Cluster, goal: Goal) {
     this.cluster = cluster
@@ -26,7 +28,7 @@ export class RelapseMonitor {
    *
    * @param isWindowComplete Until then, the goal follows its condition itself.
    */
-  update(isWindowComplete: boolean): void {
+  update(isWindowComplete: boolean, isLookingAhead: boolean): void {
     const { cluster, goal, revision } = this
     this.revision = cluster.revision
     if (!isWindowComplete || goal.advancesTime || !goal.condition.readsObjects) return
@@ -34,13 +36,18 @@ export class RelapseMonitor {
     if (writes.length === 0) return
     if (goal.holds()) this.cause = undefined
     else this.cause ??= `since ${formatDuration(Math.round(cluster.now))}, when ${writes.map(describeWrite).join(', ')}`
+    if (isLookingAhead) this.lateCause ??= this.cause
   }
 
-  /** Returns a warning if the condition is false now. */
+  /** Returns a warning if the condition is false now, or was false during the look-ahead. */
   findRelapse(): DiagnosticInput | undefined {
     const { goal, cause = 'and no write to an object explains why' } = this
-    if (goal.holds()) return undefined
-    return goal.condition.describe(`it held for its window, but is false at the end of the run, ${cause}`)
+    if (!goal.holds())
+      return goal.condition.describe(`it held for its window, but is false at the end of the run, ${cause}`)
+    if (this.lateCause === undefined) return undefined
+    return goal.condition.describe(
+      `it held for its window, but was false for a while in the look-ahead, ${this.lateCause}`,
+    )
   }
 }
 

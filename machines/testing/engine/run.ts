@@ -31,7 +31,7 @@ import {
   requireInvariant,
 } from './properties.ts'
 import { RelapseMonitor } from './relapse.ts'
-import { listLostSenders, prepareTrafficForLookAhead, listTrafficReads } from './traffic.ts'
+import { listLostSenders, listTrafficReads, prepareTrafficForLookAhead } from './traffic.ts'
 import { UserCodeMonitor } from './user-code.ts'
 import {
   createDiagnostic,
@@ -317,7 +317,7 @@ export class TestRun {
     // A condition that advances time would disturb the script's other waits, so its window is completed here.
     awaitDecision(cluster, () => !goals.has(goal) || (goal.isReached && !goal.advancesTime))
     const relapse = new RelapseMonitor(cluster, goal)
-    const update = this.guard(() => relapse.update(!goals.has(goal)))
+    const update = this.guard(() => relapse.update(!goals.has(goal), this.lookAhead.startMs !== undefined))
     this.relapseMonitors.set(relapse, cluster.addObserver(update))
   }
 

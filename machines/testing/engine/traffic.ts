@@ -1,10 +1,10 @@
 /** The traffic of a run, at its end. No request fails when none is sent, so traffic must not end unnoticed. */
 
-import { type TrafficContext } from '#node/workload/network/traffic'
-import { getCounterRead } from '#cluster/traffic'
 import { formatObjectId } from '#api/assumptions/assumption'
 import type { Cluster } from '#cluster/cluster'
 import { readContext } from '#cluster/queries/actor-context'
+import { getCounterRead } from '#cluster/traffic'
+import { type TrafficContext } from '#node/workload/network/traffic'
 import { type ActorSystem } from '#runtime/actor-system'
 import { type Address } from '#runtime/contract'
 import type { DiagnosticInput } from './verdict.ts'

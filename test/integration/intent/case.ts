@@ -17,6 +17,12 @@ export function once(name: string, expected: IntentCase['expected'], options: Op
 }
 
 /** A scenario that runs with three seeds of random faults. */
-export function underFaults(name: string, expected: IntentCase['expected'], options: Options, check: Parameters<typeof checkScenario>[1], body: Body): IntentCase {
+export function underFaults(
+  name: string,
+  expected: IntentCase['expected'],
+  options: Options,
+  check: Parameters<typeof checkScenario>[1],
+  body: Body,
+): IntentCase {
   return { name, expected, run: () => checkScenario(scenario(name, options, body), { seeds: 3, ...check }) }
 }

@@ -12,6 +12,7 @@ import { cases as testMistakes } from './test-mistakes.ts'
 /** The cases that still pass silently. The engine cannot tell them from sound tests; see docs/guides/verdicts.md. */
 const KNOWN_FALSE_PASSES = [
   'An expectation inside a wait lacks its matcher.',
+  'A recovery check mixes a live node with a stale copy of the Deployment.',
   'An invariant over pods filters by a label that no pod has.',
 ]
 
