@@ -43,7 +43,7 @@ const REQUEST_OPTIONS = ['from', 'namespace', 'host', 'timeout']
 const TRAFFIC_OPTIONS = [...REQUEST_OPTIONS, 'perSecond', 'requests', 'keepAlive']
 
 /** Whether any request had finished when the counters of some traffic were last read. */
-type CounterRead = 'read' | 'too early'
+export type CounterRead = 'read' | 'too early'
 const counterReads = new WeakMap<ActorSystem, Map<Address, CounterRead>>()
 
 /** Returns undefined if nobody has read the counters of this traffic in this system. */

@@ -12,7 +12,7 @@ import type { Fault } from '#faults/kinds'
 import { type Duration, toMilliseconds } from '#runtime/options/duration'
 import { durationSchema, parseOptions } from '#runtime/options/parse'
 import { UsageError } from '#runtime/options/usage-error'
-import { checkEtcdHistory, createClusterHistoryRecorder } from '../etcd/consistency.ts'
+import { createClusterHistoryRecorder, judgeEtcdHistory } from '../etcd/consistency.ts'
 import { formatInvariantViolation, InvariantMonitor } from '../invariants/invariants.ts'
 import { type Action, type ActionKind, mayHaveEffect, observeActions } from './actions.ts'
 import { AssertionCounter } from './assertions.ts'
@@ -31,7 +31,7 @@ import {
   requireInvariant,
 } from './properties.ts'
 import { RelapseMonitor } from './relapse.ts'
-import { listLostSenders, listTrafficReads, prepareTrafficForLookAhead } from './traffic.ts'
+import { listTrafficRequirements, prepareTrafficForLookAhead } from './traffic.ts'
 import { UserCodeMonitor } from './user-code.ts'
 import {
   createDiagnostic,
@@ -412,14 +412,13 @@ export class TestRun {
     for (const { id, problem } of functionUses) this.require(id, problem, 'warning')
     const error = this.ending?.error
     if (this.hasEnded && !this.isJudged(error)) throw error
-    for (const { id, problem, outcome } of nameUses) this.require(id, problem, outcome)
-    for (const { id, problem, outcome } of listTruthRequirements(this.conditions)) this.require(id, problem, outcome)
+    const traffic = listTrafficRequirements(cluster, options.names === undefined)
+    for (const { id, problem, outcome } of [...nameUses, ...listTruthRequirements(this.conditions), ...traffic])
+      this.require(id, problem, outcome)
     this.judgeReads()
-    for (const lost of listLostSenders(cluster)) this.require(`${lost.property} from ${lost.object}`, lost)
-    if (options.names === undefined)
-      for (const { id, problem } of listTrafficReads(cluster)) this.require(id, problem, 'warning')
     if (this.countWaits() > 0) this.countCheck('waits')
-    if (history !== undefined) this.checkConsistency(history)
+    if (history !== undefined) this.countCheck('linearizable')
+    for (const [outcome, each] of history ? judgeEtcdHistory(cluster, history) : []) this.report(outcome, each)
     return { result: this.toResult(), cluster, error }
   }
 
@@ -545,16 +544,5 @@ export class TestRun {
       const message = formatInvariantViolation(violation)
       throw new RunEndedError('failed', { kind: 'invariant', property: violation.description, message })
     })
-  }
-
-  private checkConsistency(history: EtcdHistoryRecorder): void {
-    this.countCheck('linearizable')
-    const property = 'etcd is consistent'
-    const isExternal = typeof this.cluster.options.etcd !== 'number'
-    const { violations, unchecked } = isExternal
-      ? { violations: [], unchecked: ['the requests to an external etcd are not recorded'] }
-      : checkEtcdHistory(history)
-    for (const message of violations) this.report('failed', { kind: 'invariant', property, message })
-    for (const message of unchecked) this.report('inconclusive', { kind: 'coverage', property, message })
   }
 }

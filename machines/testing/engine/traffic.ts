@@ -1,13 +1,16 @@
 /** The traffic of a run, at its end. No request fails when none is sent, so traffic must not end unnoticed. */
-
 import { formatObjectId } from '#api/assumptions/assumption'
 import type { Cluster } from '#cluster/cluster'
 import { readContext } from '#cluster/queries/actor-context'
-import { getCounterRead } from '#cluster/traffic'
-import { type TrafficContext } from '#node/workload/network/traffic'
-import { type ActorSystem } from '#runtime/actor-system'
-import { type Address } from '#runtime/contract'
-import type { DiagnosticInput } from './verdict.ts'
+import { type CounterRead, getCounterRead } from '#cluster/traffic'
+import type { TrafficContext } from '#node/workload/network/traffic'
+import type { ActorSystem } from '#runtime/actor-system'
+import type { Address } from '#runtime/contract'
+import { formatVirtualTime } from '#runtime/options/duration'
+import type { NameUse } from './names.ts'
+
+/** A rollout or a restart interrupts the sender for less than this. */
+const MAX_UNSENT_MS = 60_000
 
 const listTraffic = (system: ActorSystem): readonly Address[] =>
   system.addresses.filter((address) => system.internals.actors.get(address)?.incarnation.logic.id === 'traffic')
@@ -18,30 +21,45 @@ export function prepareTrafficForLookAhead({ system }: Cluster, isJudged: boolea
     system.send(address, { type: isJudged ? 'traffic.lookAhead' : 'traffic.stop' })
 }
 
-/** Describes each traffic whose sender has ended and has not been replaced, even if it was stopped since. */
-export const listLostSenders = ({ system }: Cluster): DiagnosticInput[] =>
-  listTraffic(system)
-    .flatMap((address) => readContext<'traffic'>(system, address) ?? [])
-    .flatMap(({ input: { workload, request }, senderLostAtMs }): DiagnosticInput | [] => {
-      if (senderLostAtMs === undefined || workload === undefined) return []
-      const object = formatObjectId(workload.kind, workload)
-      const property = `traffic to ${request.host}`
-      const message =
-        `${property}: no request was sent after ${Math.round(senderLostAtMs)} ms, because ${object} has had no ` +
-        'running pod since. Stop the traffic before its sender ends, or send it from a workload that lasts.'
-      return { kind: 'coverage', property, object, message }
-    })
-
-/** Describes for each traffic, as `problem`, why the test cannot have judged its requests. */
-export const listTrafficReads = ({ system }: Cluster) =>
-  listTraffic(system).flatMap((address): { readonly id: string; readonly problem?: DiagnosticInput } | [] => {
-    const { input, sent, failed } = readContext<'traffic'>(system, address) as TrafficContext
-    const property = `results of the traffic to ${input.request.host}`
-    const read = getCounterRead(system, address)
-    const id = `${property} from ${address}`
-    if (read === 'read') return { id }
-    if (read === undefined && failed === 0) return []
-    const reason = read === 'too early' ? 'were read only before any request had finished' : 'were never read'
-    const message = `the ${property} ${reason}, and ${failed} of ${sent} requests failed. Check them in an always, or after time has passed.`
-    return { id, problem: { kind: 'coverage', property, message } }
+/**
+ * Lists what each traffic needs in order to prove something: a sender, and a test that reads its counters.
+ *
+ * @param isWholeTest False for a run that is only a part of a test, which may read the counters later.
+ */
+export const listTrafficRequirements = ({ system }: Cluster, isWholeTest: boolean): NameUse[] =>
+  listTraffic(system).flatMap((address) => {
+    const traffic = readContext<'traffic'>(system, address) as TrafficContext
+    const reader = isWholeTest ? requireReader(traffic, address, getCounterRead(system, address)) : undefined
+    return [requireSender(traffic), reader].filter((each) => each !== undefined)
   })
+
+/** The sender may have ended for good, even if the traffic was stopped since, or for a long time. */
+function requireSender({ input, senderLostAtMs, unsent }: TrafficContext): NameUse | undefined {
+  const { workload, request, intervalMs } = input
+  const gapMs = unsent * intervalMs
+  if (workload === undefined || (senderLostAtMs === undefined && gapMs <= MAX_UNSENT_MS)) return undefined
+  const object = formatObjectId(workload.kind, workload)
+  const property = `traffic to ${request.host}`
+  const describe = (outcome: NameUse['outcome'], reason: string): NameUse => ({
+    id: `${property} from ${object}: ${outcome}`,
+    outcome,
+    problem: { kind: 'coverage', property, object, message: `${property}: no request was sent ${reason}` },
+  })
+  if (senderLostAtMs === undefined)
+    return describe('warning', `for ${formatVirtualTime(gapMs)} in all, because ${object} had no running pod.`)
+  const advice = 'Stop the traffic before its sender ends, or send it from a workload that lasts.'
+  return describe(
+    'inconclusive',
+    `after ${formatVirtualTime(senderLostAtMs)}, because ${object} has had no running pod since. ${advice}`,
+  )
+}
+
+function requireReader(traffic: TrafficContext, address: Address, read: CounterRead | undefined): NameUse | undefined {
+  const { input, sent, failed } = traffic
+  if (read === undefined && failed === 0) return undefined
+  const property = `results of the traffic to ${input.request.host}`
+  const reason = read === 'too early' ? 'were read only before any request had finished' : 'were never read'
+  const message = `the ${property} ${reason}, and ${failed} of ${sent} requests failed. Check them in an always, or after time has passed.`
+  const problem = read === 'read' ? undefined : ({ kind: 'coverage', property, message } as const)
+  return { id: `${property} from ${address}`, problem, outcome: 'warning' }
+}

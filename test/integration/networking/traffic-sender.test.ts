@@ -72,3 +72,20 @@ test.each([
   })
   expect(inconclusive.map(({ object }) => object)).toEqual(objects)
 })
+
+test.each([
+  ['20s', []],
+  [
+    '2m',
+    [expect.stringMatching(/no request was sent for 2m.* because Deployment\/default\/client had no running pod/)],
+  ],
+] as const)('a sender that is gone for %s gives the warnings %j', (duration, messages) => {
+  const { warnings } = runBody(({ traffic, kubectl, run, always }) => {
+    const requests = traffic('http://web', FROM_CLIENT)
+    always('no request fails', () => requests.failed === 0)
+    kubectl.scale('deployment/client', 0)
+    run(duration)
+    kubectl.scale('deployment/client', 1)
+  })
+  expect(warnings.map(({ message }) => message)).toEqual(messages)
+})

@@ -20,7 +20,7 @@ import { resolveOutputPath, UnsafeLinkError } from '#cli/output/links'
 import { replaceFile, updateOwnerOnlyFile } from '#cli/output/private-file'
 import { RecordStore } from '#cli/serve/data-directory/record-store'
 import { assertScenario } from '#cli/vitest/scenario-test'
-import { createSymbolicLink } from '#test/support/prerequisites'
+import { createSymbolicLink, skipOnWindows } from '#test/support/prerequisites'
 import { createTempDirectory, runCliCommand, WEB_DEPLOYMENT_YAML } from '../helpers.ts'
 
 const directory = realpathSync(createTempDirectory())
@@ -72,6 +72,7 @@ test('refuses a circular link', () => {
 
 test.runIf(process.platform === 'linux')('refuses a link whose target is not UTF-8, and so cannot be followed', () => {
   const name = Buffer.from([0xff])
+  skipOnWindows('file names that are not Unicode')
   symlinkSync('../outside/notes.txt', name)
   symlinkSync(name, 'report')
   expect(() => writeOutputFile('report', 'x', 'text')).toThrow(UnsafeLinkError)
