@@ -177,6 +177,14 @@ export class ActorSystem {
   get hasMessagesInFlight(): boolean {
     return hasMessagesInFlight(this.state)
   }
+  /**
+   * The virtual time of the last ordinary timer, fault or external operation.
+   *
+   * @internal
+   */
+  get lastActivityMs(): number {
+    return this.state.lastActivityAt
+  }
   get seed(): number {
     return this.state.options.seed
   }

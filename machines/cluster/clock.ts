@@ -55,6 +55,7 @@ export class ClusterClock {
   /** The revision up to which writes have been checked for being heartbeats. */
   private idleRevision = 0
   private tickSubscribers = 0
+  private noSkipBeforeMs = 0
   private observers: readonly (() => void)[] = []
   private readonly errorListeners = new Set<(error: unknown) => void>()
   /** Those of the cluster that this one was forked from. They apply while this one has none. */
@@ -94,6 +95,7 @@ export class ClusterClock {
     this.hasUnobservedOperation = original.hasUnobservedOperation
     this.lastWrite = original.lastWrite
     this.idleRevision = original.idleRevision
+    this.noSkipBeforeMs = original.noSkipBeforeMs
   }
 
   /**
@@ -148,6 +150,11 @@ export class ClusterClock {
     return () => void this.tickSubscribers--
   }
 
+  /** Skips no idle time before the virtual time `atMs`. */
+  postponeSkipping(atMs: number): void {
+    this.noSkipBeforeMs = Math.max(this.noSkipBeforeMs, atMs)
+  }
+
   /**
    * If the cluster is idle, skips to shortly before the next event, the next scheduled observation or the virtual time
    * `limitMs`. Call it directly after each step.
@@ -155,7 +162,8 @@ export class ClusterClock {
   skipIdleTime(limitMs: number): void {
     const { system } = this
     const { skippedMs } = system
-    system.skipIdleTime(Math.min(limitMs, this.findNextObservationMs()), this.isBusy)
+    const untilMs = this.now < this.noSkipBeforeMs ? this.now : Math.min(limitMs, this.findNextObservationMs())
+    system.skipIdleTime(untilMs, this.isBusy)
     // The heartbeats that were skipped count as writes.
     if (system.skippedMs !== skippedMs) this.lastWrite = { revision: this.source.readRevision(), atMs: system.now }
   }

@@ -113,6 +113,7 @@ export class StatusFreshness {
   private readonly system: ActorSystem
   private readonly acceptsWrites: () => boolean
   private lastWriteMs = -Infinity
+  private startMs: number | undefined
   private lastProbeMs = -Infinity
   /** The times leave out idle time that was skipped, in which no Lease was renewed. */
   private samples: { readonly atMs: number; readonly revision: number }[] = []
@@ -141,6 +142,10 @@ export class StatusFreshness {
       if (this.acceptsWrites()) this.lastWriteMs = nowMs
     }
     this.isStale = !isServing || isQuiet()
+    // A Lease that is no longer renewed shows only in time that is simulated.
+    this.startMs ??= nowMs
+    const changedAtMs = Math.max(this.startMs, this.system.lastActivityMs)
+    this.clock.postponeSkipping(changedAtMs + SILENT_NODE_MS + 2 * NODE_CHECK_INTERVAL_MS)
     const simulatedMs = nowMs - this.system.skippedMs
     if (simulatedMs - (this.samples.at(-1)?.atMs ?? -Infinity) >= NODE_CHECK_INTERVAL_MS)
       this.checkLeases(nowMs, simulatedMs)

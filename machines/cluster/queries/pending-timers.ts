@@ -6,7 +6,7 @@ import { getControllerOf } from '#client/controller/owner-references'
 import { getProbeSpec, type ProbeState } from '#node/kubelet/probe/probe-state'
 import type { ContainerContext } from '#node/workload/container-context'
 import { type ProbeWorkerInput } from '#protocol/kubelet'
-import type { ApiObject, Job, Pod } from '#protocol/objects'
+import type { ApiObject, CronJob, Job, Pod } from '#protocol/objects'
 import type { ActorSystem, EventQueueItem } from '#runtime/actor-system'
 import type { ClusterOptions } from '../options/options.ts'
 import { listClusterControllers } from '../topology/controllers.ts'
@@ -88,7 +88,12 @@ function countProgress({ system }: TimerSource, machine: string, timer: EventQue
     const { failureThreshold = 3, successThreshold = 1 } = getProbeSpec(worker)
     return Math.min(worker.consecutiveResults, Math.max(failureThreshold, successThreshold))
   }
-  if (object?.kind === 'Job') return (object as Job).status?.failed ?? 0
+  if (object?.kind === 'CronJob') return (object as CronJob).status?.active?.length ?? 0
+  if (object?.kind === 'Job') {
+    // A work queue keeps only the earliest requeue of a key, so the retries hide the one for the deadline.
+    const { spec, status } = object as Job
+    return spec.activeDeadlineSeconds === undefined ? (status?.failed ?? 0) : timer.due
+  }
   if (!isScriptTimer(timer) || (object as Pod | undefined)?.spec.restartPolicy === 'Always') return 0
   const { startedAt } = system.snapshot(timer.to)?.context as ContainerContext
   return Math.round((system.internals.options.epochMs + timer.due - startedAt) / 1_000)

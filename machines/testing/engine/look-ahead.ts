@@ -1,6 +1,7 @@
 /** After the script, a run goes on to each pending ordinary timer. See docs/guides/verdicts.md. */
 
 import { formatObjectId } from '#api/assumptions/assumption'
+import { deepEqual } from '#base/collections/equality'
 import type { Cluster } from '#cluster/cluster'
 import { CLOCK_READERS_TOPIC } from '#cluster/controller-runtime/run-reconcile'
 import { BUILT_IN_MACHINES } from '#cluster/create'
@@ -52,6 +53,9 @@ export class LookAhead {
   private readonly firedDelays = new Map<string, number[]>()
   /** When a timer that had not recurred last fired. Its effects get one stability window to show. */
   private lastNewTimerMs = 0
+  /** The containers whose script has changed a variable or the size of its files between its last two sleeps. */
+  private readonly countingScripts = new Set<string>()
+  private wasCutShort = false
   private standIn: DiagnosticInput | undefined
 
   constructor(cluster: Cluster) {
@@ -64,10 +68,20 @@ export class LookAhead {
     this.fired.add(toTimerKey(timer))
     if (this.startMs === undefined) return
     this.standIn ??= findStandIn(this.cluster, record, snapshots)
+    if (isScriptTimer(timer)) this.recordScript(timer.to, snapshots)
     if (this.hasRecurred(timer)) return
     this.lastNewTimerMs = record.at
     const { loop } = describeTimer(this.cluster, timer)
     this.firedDelays.set(loop, [...(this.firedDelays.get(loop) ?? []), timer.upTo])
+  }
+
+  private recordScript(address: string, { before, after }: ActorStepSnapshots): void {
+    const readState = (snapshot: typeof before) => {
+      const { processes = [], storedSize } = (snapshot?.context as ContainerContext | undefined)?.shell ?? {}
+      return [processes.map(({ variables }) => variables), storedSize]
+    }
+    if (deepEqual(readState(before), readState(after))) this.countingScripts.delete(address)
+    else this.countingScripts.add(address)
   }
 
   /** Returns a look-ahead that observes a new fork of the cluster. Where none is possible, it returns this one. */
@@ -111,7 +125,8 @@ export class LookAhead {
     }
     clock.advance(isDone, { withinMs: limitMs, every: 'step', wakeAtMs: () => wakeAtMs })
     if (this.standIn !== undefined) return 'has ended early'
-    if (system.counts.steps < maxSteps) return `is limited to ${formatVirtualTime(limitMs)} (lookAhead, --look-ahead)`
+    this.wasCutShort = system.counts.steps >= maxSteps
+    if (!this.wasCutShort) return `is limited to ${formatVirtualTime(limitMs)} (lookAhead, --look-ahead)`
     return `has ended after ${formatVirtualTime(clock.now - startMs)}, because the cluster stayed busy for ${MAX_STEPS} steps`
   }
 
@@ -150,13 +165,21 @@ export class LookAhead {
       const { object, description } = describeTimer(cluster, timer)
       return { object, description, atMs: Math.round(dueMs) }
     }
-    const unseen = timers.filter(({ timer }) => !this.fired.has(toTimerKey(timer)) && !this.hasRecurred(timer))
+    const isUnseen = ({ timer }: PendingTimer): boolean =>
+      !this.hasRecurred(timer) && (this.wasCutShort || !this.fired.has(toTimerKey(timer)))
     const clockReaders = cluster.system.notes.get(CLOCK_READERS_TOPIC)
-    const timeDependent = timers.find((each) => clockReaders?.has(each.timer.to) && !unseen.includes(each))
+    const warnOfLoop = (isChanging: (address: string) => boolean | undefined, reason: string) => {
+      const loop = timers.find((each) => isChanging(each.timer.to) && !isUnseen(each))
+      return loop && describeChangingLoop(describe(loop), reason)
+    }
     const warnings = [
       standIn,
-      describeUnseenTimers(unseen.map(describe), ending),
-      timeDependent && describeClockReader(describe(timeDependent)),
+      describeUnseenTimers(timers.filter(isUnseen).map(describe), ending),
+      warnOfLoop((address) => clockReaders?.has(address), 'its reconcile reads nowMs'),
+      warnOfLoop(
+        (address) => this.countingScripts.has(address),
+        'its script keeps changing a variable or the size of a file',
+      ),
     ]
     return { pending: timers.map(describe), warnings: warnings.filter((each) => each !== undefined) }
   }
@@ -191,11 +214,11 @@ function isUsersTimer({ system, options }: Cluster, { to }: EventQueueItem): boo
 export const formatUnreachedTimer = ({ object, description, atMs }: UnreachedTimer): string =>
   `${object === null ? '' : `${object}: `}${description}, at ${formatVirtualTime(atMs)}`
 
-function describeClockReader({ object, description }: UnreachedTimer): DiagnosticInput {
+function describeChangingLoop(timer: UnreachedTimer, reason: string): DiagnosticInput {
   const message =
-    `${description} keeps recurring${object === null ? '' : ` for ${object}`}, and was followed for at most ten minutes. ` +
-    'The reconcile reads nowMs, so a later one may act differently. Let more time pass in the script to test that.'
-  return { kind: 'coverage', property: 'recurring requeue', object, message }
+    `a loop was followed for only ten minutes (${formatUnreachedTimer(timer)}), but ${reason}, so a later round may ` +
+    'act differently. Let more time pass in the script to test that.'
+  return { kind: 'coverage', property: 'recurring timer', object: timer.object, message }
 }
 
 function describeUnseenTimers(timers: readonly UnreachedTimer[], ending: Ending): DiagnosticInput | undefined {
@@ -239,7 +262,7 @@ function findStandIn({ reader }: Cluster, { machine }: TraceRecord, { after }: A
 export function describeLateFailure(elapsedMs: number, kind: DiagnosticInput['kind']): string {
   const advice =
     kind === 'always'
-      ? " If the condition need not hold that long, call end() on the result of always, or pass lookAhead in the test's options."
+      ? ' If the condition need not hold that long, call end() on the result of always, or set lookAhead in the fourth argument of scenario.'
       : ''
   return `This came after the script, ${formatVirtualTime(elapsedMs)} into the look-ahead.${advice}`
 }

@@ -63,7 +63,8 @@ export interface ModelTest<M extends AnyStateMachine, S>
   readonly assertions?: Readonly<Record<string, (system: S, snapshot: SnapshotFrom<M>) => unknown>>
   /**
    * Conditions by name that must hold throughout every path, like a scenario's `always`: from the end of `setup`, during
-   * and between the steps, and for one stability window after the last. One may be undefined until it is first true.
+   * and between the steps, and after the last through a stability window and the look-ahead. One may be undefined
+   * until it is first true.
    * Without a simulated cluster, they are evaluated only before and after each action and whenever `states` are.
    */
   readonly always?: Readonly<Record<string, (system: S) => boolean | undefined | PromiseLike<boolean | undefined>>>

@@ -286,8 +286,7 @@ test('node --test runs scenarios, hides Secrets, and prints a replay command tha
   expect(node(...replay).status).toBe(0)
 })
 
-const NODE_TEST_FILE = `import assert from 'node:assert/strict'
-import { describe, it } from 'node:test'
+const NODE_TEST_FILE = `import { describe, it } from 'node:test'
 import { scenarioTest } from 'kube-orrery/node-test'
 const password = 'hunter2-hunter2'
 describe('scenarios', () => {
@@ -295,7 +294,7 @@ describe('scenarios', () => {
     apply({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'web' }, spec: { containers: [{ name: 'web', image: 'example.com/web:1' }] } })
     waitForReady()
   })
-  scenarioTest('fails', { nodes: 0 }, ({ apply }) => {
+  scenarioTest('fails', { nodes: 0 }, ({ apply, assert }) => {
     apply({ apiVersion: 'v1', kind: 'Secret', metadata: { name: 'db' }, stringData: { password } })
     assert.deepEqual({ password }, { password: 'other' })
   })

@@ -13,10 +13,15 @@ function startWait() {
     find: (resource: string) => (resource === 'nodes' ? { status: { conditions: [ready] } } : undefined),
   }
   let lastWriteMs = 0
-  const clock = { findLastWriteMs: () => lastWriteMs }
+  const clock = { postponeSkipping: () => undefined, findLastWriteMs: () => lastWriteMs }
   // No trial write is made with an external etcd.
   const options = { etcd: { endpoints: [] } }
-  const freshness = new StatusFreshness({ reader, clock, options, system: { skippedMs: 0 } } as unknown as Cluster)
+  const freshness = new StatusFreshness({
+    reader,
+    clock,
+    options,
+    system: { skippedMs: 0, lastActivityMs: 0 },
+  } as unknown as Cluster)
   freshness.update(0)
   const writeAt = (nowMs: number): void => {
     reader.revision++

@@ -204,6 +204,18 @@ test.each([
   expect(result).toMatchObject({ status, warnings })
 })
 
+test.each([
+  ['echo tick', []],
+  ['i=$((i + 1))', ['recurring timer']],
+  ['echo tick >> /tmp/log', ['recurring timer']],
+])('a script that repeats "%s" for ever gives the warnings %j', (command, properties) => {
+  const { warnings } = runBody(({ apply, always }) => {
+    apply(pod('', { image: 'busybox', command: ['sh', '-c', `while true; do ${command}; sleep 120; done`] }))
+    always('db never restarts', (c) => c.pod('db').restarts === 0)
+  })
+  expect(warnings.map(({ property }) => property)).toEqual(properties)
+})
+
 test('a cluster that is never idle ends the look-ahead after a fixed number of steps', () => {
   const { status, warnings } = runBody(({ apply, always }) => {
     apply(pod('exitAfter: 600m; exitCode: 1'))
