@@ -2,6 +2,7 @@
  * Recognizes a write whose response was lost, so that a retry neither repeats it nor fails on its result. Each function
  * is called before the first attempt, and compares the stored objects with those of that time.
  */
+import { parseMilliValue, parseQuantity } from '#api/meta/quantity'
 import type { JsonPatchOperation } from '#api/patch/json'
 import { findResourceByName } from '#api/schema/schema'
 import { deepEqual } from '#base/collections/equality'
@@ -186,12 +187,19 @@ function listCandidates(object: ApiObject, pointer: string): readonly unknown[] 
   return Array.isArray(parent) ? parent : [readField(object, pointer)]
 }
 
-/** Whether `stored` is `value`, apart from the fields that the API server has defaulted. */
+/** Whether `stored` is `value`, apart from the fields that the API server has defaulted, dropped as empty or normalized. */
 function contains(stored: unknown, value: unknown): boolean {
   if (typeof value !== 'object' || value === null || typeof stored !== 'object' || stored === null)
-    return stored === value
-  return Object.entries(value).every(([key, child]) => contains(Reflect.get(stored, key), child))
+    return stored === value || isSameQuantity(stored, value)
+  return Object.entries(value).every(([key, child]) =>
+    key in stored ? contains(Reflect.get(stored, key), child) : !child,
+  )
 }
+
+const isSameQuantity = (stored: unknown, value: unknown): boolean =>
+  typeof stored === 'string' &&
+  [stored, String(value)].every((text) => parseQuantity(text) !== undefined) &&
+  parseMilliValue(stored) === parseMilliValue(String(value))
 
 function readField(object: ApiObject, pointer: string): unknown {
   const keys = pointer

@@ -6,11 +6,13 @@ import { getControllerOf } from '#client/controller/owner-references'
 import { getProbeSpec, type ProbeState } from '#node/kubelet/probe/probe-state'
 import type { ContainerContext } from '#node/workload/container-context'
 import { type ProbeWorkerInput } from '#protocol/kubelet'
-import type { ApiObject, CronJob, Job, Pod } from '#protocol/objects'
+import { type ApiObject, type CronJob, type Job, objectKey, type Pod } from '#protocol/objects'
 import type { ActorSystem, EventQueueItem } from '#runtime/actor-system'
 import type { ClusterOptions } from '../options/options.ts'
 import { listClusterControllers } from '../topology/controllers.ts'
 import type { ObjectReader } from './object-reader.ts'
+import { hasTrueCondition } from './views.ts'
+import { getContainerStatuses } from './workloads.ts'
 
 interface TimerSource {
   readonly system: ActorSystem
@@ -92,9 +94,14 @@ function countProgress({ system }: TimerSource, machine: string, timer: EventQue
   if (object?.kind === 'Job') {
     // A work queue keeps only the earliest requeue of a key, so the retries hide the one for the deadline.
     const { spec, status } = object as Job
-    return spec.activeDeadlineSeconds === undefined ? (status?.failed ?? 0) : timer.due
+    const isFinished = hasTrueCondition(object, 'Complete') || hasTrueCondition(object, 'Failed')
+    return spec.activeDeadlineSeconds === undefined || isFinished ? (status?.failed ?? 0) : timer.due
   }
-  if (!isScriptTimer(timer) || (object as Pod | undefined)?.spec.restartPolicy === 'Always') return 0
+  const pod = object as Pod | undefined
+  // A Job counts the restarts of its pods towards its backoffLimit, so their crash loops end.
+  const isJobPod = machine === 'pod-worker' && pod !== undefined && getControllerOf(pod)?.kind === 'Job'
+  if (isJobPod && getContainerStatuses(pod).some(({ restartCount }) => restartCount > 0)) return timer.due
+  if (!isScriptTimer(timer) || pod?.spec.restartPolicy === 'Always') return 0
   const { startedAt } = system.snapshot(timer.to)?.context as ContainerContext
   return Math.round((system.internals.options.epochMs + timer.due - startedAt) / 1_000)
 }
@@ -122,7 +129,9 @@ function findPod({ system, reader }: TimerSource, address: string): ApiObject | 
   const context = system.snapshot(address)?.context as { pod?: Pod | string; network?: { pod?: string } } | undefined
   const pod = context?.pod ?? context?.network?.pod
   if (typeof pod === 'string') return findByKey(reader, 'pods', pod)
-  return pod?.metadata === undefined ? undefined : { ...pod, kind: 'Pod' }
+  return pod?.metadata === undefined
+    ? undefined
+    : (findByKey(reader, 'pods', objectKey(pod)) ?? { ...pod, kind: 'Pod' })
 }
 
 function findByKey(reader: ObjectReader, resource: string, key = ''): ApiObject | undefined {

@@ -53,7 +53,8 @@ export class LookAhead {
   private readonly firedDelays = new Map<string, number[]>()
   /** When a timer that had not recurred last fired. Its effects get one stability window to show. */
   private lastNewTimerMs = 0
-  /** The containers whose script has changed a variable or the size of its files between its last two sleeps. */
+  /** The state of each container's script at its first sleep in the look-ahead, and the containers in which it has changed. */
+  private readonly scriptStates = new Map<string, unknown>()
   private readonly countingScripts = new Set<string>()
   private wasCutShort = false
   private standIn: DiagnosticInput | undefined
@@ -76,12 +77,8 @@ export class LookAhead {
   }
 
   private recordScript(address: string, { before, after }: ActorStepSnapshots): void {
-    const readState = (snapshot: typeof before) => {
-      const { processes = [], storedSize } = (snapshot?.context as ContainerContext | undefined)?.shell ?? {}
-      return [processes.map(({ variables }) => variables), storedSize]
-    }
-    if (deepEqual(readState(before), readState(after))) this.countingScripts.delete(address)
-    else this.countingScripts.add(address)
+    if (!this.scriptStates.has(address)) this.scriptStates.set(address, readScriptState(before))
+    if (!deepEqual(this.scriptStates.get(address), readScriptState(after))) this.countingScripts.add(address)
   }
 
   /** Returns a look-ahead that observes a new fork of the cluster. Where none is possible, it returns this one. */
@@ -200,6 +197,11 @@ export function awaitPendingRequeues(cluster: Cluster, fromMs: number): boolean 
 function isRequestTimeout({ system, clock }: Cluster, { to, due, upTo: delayMs }: EventQueueItem): boolean {
   const hasOpenCall = system.internals.actors.get(to)?.channels.all.some(({ kind }) => kind === 'call') === true
   return hasOpenCall && due - delayMs > clock.now - CHECK_INTERVAL_MS
+}
+
+function readScriptState(snapshot: ActorStepSnapshots['after']): unknown {
+  const { processes, storedSize } = (snapshot?.context as ContainerContext | undefined)?.shell ?? {}
+  return [processes?.[0]?.variables, storedSize]
 }
 
 const toTimerKey = ({ to, key }: EventQueueItem): string => `${to} ${key}`

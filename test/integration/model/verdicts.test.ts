@@ -122,7 +122,9 @@ describe('paths that share a prefix', () => {
       cluster.apply(note)
       cluster.kubectl.delete('configmap/note')
       const { revision } = cluster
-      cluster.runUntil(({ reader }) => (reader.store?.compactRevision ?? 0) > revision, { within: '20m' })
+      // A wait that skips idle time compacts once, up to the revision of the compaction before.
+      for (let i = 0; i < 3; i++) cluster.run('6m')
+      expect(cluster.reader.store?.compactRevision).toBeGreaterThan(revision)
     }
     expect((await runModel(createModel({ prepare }, isAbsent('note')))).status).toBe('passed')
   })

@@ -125,7 +125,9 @@ test('an undo whose response was lost is not undone', () => {
 test('a JSON patch is applied once, whether its request or its response was lost', () => {
   for (const fault of [OUTAGE, loseResponse('patch')]) {
     const cluster = forkWithRandomFault(fault)
-    const value = { name: 'sidecar', image: 'nginx' }
+    // The API server drops the empty value, and stores the quantity as 500m.
+    const fields = { env: [{ name: 'A', value: '' }], resources: { requests: { cpu: '0.5' } } }
+    const value = { name: 'sidecar', image: 'nginx', ...fields }
     cluster.kubectl.patch('deploy/web', [{ op: 'add', path: '/spec/template/spec/containers/-', value }], {
       type: 'json',
     })

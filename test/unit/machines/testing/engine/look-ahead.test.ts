@@ -127,12 +127,15 @@ describe('a timer that recurs', () => {
     expect([coverage.pending, warnings]).toMatchObject([[{ object: 'Pod/default/db' }], []])
   })
 
-  test('ends it after a few runs of a CronJob, although each Job has timers of its own', () => {
-    const { cluster, coverage, warnings } = holding(cronJob('*/10 * * * *', 'ttlSecondsAfterFinished: 900,'))
-    expect(getSeconds(cluster)).toBeLessThan(60 * 60)
-    expect(coverage.pending).toContainEqual(expect.objectContaining({ description: 'the next scheduled run' }))
-    expect(warnings).toEqual([])
-  })
+  test.each(['ttlSecondsAfterFinished: 900,', 'activeDeadlineSeconds: 900,'])(
+    'ends it after a few runs of a CronJob whose Jobs have %s',
+    (field) => {
+      const { cluster, coverage, warnings } = holding(cronJob('*/10 * * * *', field))
+      expect(getSeconds(cluster)).toBeLessThan(60 * 60)
+      expect(coverage.pending).toContainEqual(expect.objectContaining({ description: 'the next scheduled run' }))
+      expect(warnings).toEqual([])
+    },
+  )
 
   test('ends it after the second exit of a container that runs for hours', () => {
     const { cluster, warnings } = holding(pod('exitAfter: 2h; exitCode: 1'))
@@ -150,6 +153,7 @@ describe('a timer that recurs', () => {
   test.each([
     ['whose back-off grows', jobSpec('exit 1')],
     ['whose back-off has stopped growing', jobSpec('exit 1', 'backoffLimit: 9,')],
+    ['whose pod restarts', jobSpec('exit 1', 'backoffLimit: 12,').replace('Never', 'OnFailure')],
     ['whose script sleeps in a loop', jobSpec('for i in $(seq 20); do sleep 60; done; exit 1', 'backoffLimit: 0,')],
   ])('does not hide the failure of a Job %s', (_, spec) => {
     const { failures } = runBody(({ apply, always }) => {
@@ -207,6 +211,7 @@ test.each([
 test.each([
   ['echo tick', []],
   ['i=$((i + 1))', ['recurring timer']],
+  ['wget -q -T 1 -O /dev/null http://nowhere; i=$((i + 1))', ['recurring timer']],
   ['echo tick >> /tmp/log', ['recurring timer']],
 ])('a script that repeats "%s" for ever gives the warnings %j', (command, properties) => {
   const { warnings } = runBody(({ apply, always }) => {
