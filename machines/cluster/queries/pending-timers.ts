@@ -55,6 +55,9 @@ const TIMERS: Readonly<Record<string, string>> = {
   'traffic request interval': 'the next request of the traffic',
 }
 
+/** A shorter timer that belongs to no object is a step of some operation, such as the setup of a sandbox. */
+const MAX_OPERATION_MS = 10_000
+
 export function describeTimer(source: TimerSource, timer: EventQueueItem): TimerDescription {
   const { to, event } = timer
   const machine = source.system.internals.actors.get(to)?.incarnation.logic.id ?? ''
@@ -73,11 +76,13 @@ export function describeTimer(source: TimerSource, timer: EventQueueItem): Timer
 function identifyLoop(
   { system, reader }: TimerSource,
   machine: string,
-  { to, key }: EventQueueItem,
+  { to, key, upTo: delayMs }: EventQueueItem,
   object?: ApiObject,
 ) {
   const cronJob = findCronJobKey(reader, object)
   if (cronJob !== undefined) return `${cronJob} ${machine}`
+  // Each pod has new actors for its image pulls and its sandbox, too.
+  if (object === undefined && delayMs < MAX_OPERATION_MS) return machine
   if (machine !== 'container') return `${to} ${key}`
   const { podUid, config } = system.snapshot(to)?.context as ContainerContext
   return `${podUid} ${config.metadata.name} ${key}`

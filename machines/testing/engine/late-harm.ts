@@ -3,7 +3,7 @@
 import type { Cluster } from '#cluster/cluster'
 import { listWorkloads } from '#cluster/queries/readiness'
 import { getObjectCondition } from '#cluster/queries/views'
-import { getContainerStatuses, type Workload } from '#cluster/queries/workloads'
+import { getContainerStatuses, getController, type Workload } from '#cluster/queries/workloads'
 import type { Event, Pod } from '#protocol/objects'
 import { type Duration, toMilliseconds } from '#runtime/options/duration'
 import { DEFAULT_LOOK_AHEAD, type LookAhead, type LookAheadResult } from './look-ahead.ts'
@@ -63,6 +63,8 @@ function listAllHarm(cluster: Cluster) {
 
 /** A Job retries its pods, so only its own failure counts. */
 function listHarm({ id, object, pods }: Workload, evictions: readonly Event[]): Harm[] {
+  // The pods of a Job that has been removed outlive it for a moment.
+  if (getController(object)?.kind === 'Job') return []
   if (object.kind !== 'Job') return pods.flatMap((pod) => listPodHarm(pod, evictions))
   const { status, reason = 'Failed' } = getObjectCondition(object, 'Failed') ?? {}
   return status === 'True' ? [{ id, reason, description: `Job ${object.metadata.name} failed (${reason})` }] : []

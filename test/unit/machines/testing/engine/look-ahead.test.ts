@@ -137,6 +137,11 @@ describe('a timer that recurs', () => {
     },
   )
 
+  test('ends it after a few runs of a CronJob that never leaves the cluster idle for long', () => {
+    const { cluster, warnings } = holding(cronJob('* * * * *'))
+    expect([getSeconds(cluster) < 10 * 60, warnings]).toEqual([true, []])
+  })
+
   test('ends it after the second exit of a container that runs for hours', () => {
     const { cluster, warnings } = holding(pod('exitAfter: 2h; exitCode: 1'))
     expect([getSeconds(cluster) < 5 * 3_600, warnings]).toEqual([true, []])
