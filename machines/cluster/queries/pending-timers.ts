@@ -56,7 +56,7 @@ const TIMERS: Readonly<Record<string, string>> = {
 }
 
 /** A shorter timer that belongs to no object is a step of some operation, such as the setup of a sandbox. */
-const MAX_OPERATION_MS = 10_000
+export const MAX_OPERATION_MS = 10_000
 
 export function describeTimer(source: TimerSource, timer: EventQueueItem): TimerDescription {
   const { to, event } = timer

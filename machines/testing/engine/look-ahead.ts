@@ -5,7 +5,7 @@ import { deepEqual } from '#base/collections/equality'
 import type { Cluster } from '#cluster/cluster'
 import { CLOCK_READERS_TOPIC } from '#cluster/controller-runtime/run-reconcile'
 import { BUILT_IN_MACHINES } from '#cluster/create'
-import { describeTimer, isRequeue, isScriptTimer } from '#cluster/queries/pending-timers'
+import { describeTimer, isRequeue, isScriptTimer, MAX_OPERATION_MS } from '#cluster/queries/pending-timers'
 import { computeDefaultWindowMs } from '#cluster/queries/readiness'
 import { usesExternalEtcd } from '#cluster/topology/topology'
 import { MIN_WINDOW_MS } from '#cluster/waiting'
@@ -107,6 +107,7 @@ export class LookAhead {
     const maxSteps = system.counts.steps + MAX_STEPS
     let nextCheckMs = startMs
     let wakeAtMs = startMs
+    let mayEndSinceMs = Infinity
     this.startMs = this.lastNewTimerMs = startMs
     const isDone = (): boolean => {
       if (this.standIn !== undefined || hasFailed() || system.internals.steps >= maxSteps) return true
@@ -118,7 +119,11 @@ export class LookAhead {
       const endMs = followed?.dueMs ?? this.findEndOfEffectsMs(timers[0])
       // Becoming idle may end the look-ahead, which must not happen directly after a skip.
       wakeAtMs = followed !== undefined || system.isIdle ? endMs : clock.now
-      return followed === undefined && endMs <= clock.now
+      if (followed !== undefined || endMs > clock.now) mayEndSinceMs = Infinity
+      else mayEndSinceMs = Math.min(mayEndSinceMs, clock.now)
+      // An operation that is under way, such as a script's request, may yet set a timer that must be followed.
+      const isOperationUnderWay = timers.some(({ timer }) => timer.upTo < MAX_OPERATION_MS)
+      return clock.now >= mayEndSinceMs + (isOperationUnderWay ? MAX_OPERATION_MS : 0)
     }
     clock.advance(isDone, { withinMs: limitMs, every: 'step', wakeAtMs: () => wakeAtMs })
     if (this.standIn !== undefined) return 'has ended early'
