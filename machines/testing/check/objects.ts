@@ -50,7 +50,8 @@ export const listBudgets = (cluster: Cluster, pod: Pod): PodDisruptionBudget[] =
     .get('pdb', pod.metadata.namespace)
     .filter(({ spec }) => spec?.selector && matchesLabelSelector(spec.selector, pod.metadata.labels))
 
-export const formatRoundedSeconds = (ms: number): string => formatSeconds(ms, ms < 10_000 ? 1 : 0)
+export const formatRoundedSeconds = (ms: number): string =>
+  ms < 10_000 ? formatSeconds(ms, 1) : formatSeconds(Math.round(ms / 1_000) * 1_000, 0)
 
 export const listAutoscalers = (cluster: Cluster, { object }: Workload) =>
   cluster
