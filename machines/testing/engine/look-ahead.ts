@@ -218,7 +218,7 @@ function isUsersTimer({ system, options }: Cluster, { to }: EventQueueItem): boo
   return logic.supportsChildren === true || ownMachines.some(({ id }) => id === logic.id)
 }
 
-export const formatUnreachedTimer = ({ object, description, atMs }: UnreachedTimer): string =>
+const formatUnreachedTimer = ({ object, description, atMs }: UnreachedTimer): string =>
   `${object === null ? '' : `${object}: `}${description}, at ${formatVirtualTime(atMs)}`
 
 function describeChangingLoop(timer: UnreachedTimer, reason: string): DiagnosticInput {
