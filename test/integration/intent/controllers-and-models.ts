@@ -10,10 +10,11 @@ const janitor = (lifetimeMs: number, requeueAfter?: Duration) =>
     name: 'janitor',
     for: 'configmaps',
     reconcile(object, { client, nowMs }) {
-      if (object.metadata.name !== 'session') return
+      if (object.metadata.name !== 'session') return undefined
       if (nowMs - Date.parse(object.metadata.creationTimestamp!) < lifetimeMs)
         return requeueAfter ? { requeueAfter } : undefined
       client.delete(object)
+      return undefined
     },
   })
 

@@ -145,7 +145,6 @@ export const cases: IntentCase[] = [
   ),
   once('A condition in braces forgets to return its result.', 'not-passed', { nodes: 1 }, ({ apply, always, run }) => {
     apply(deployment('web', 1, { pod: { nodeSelector: { disk: 'ssd' } } }))
-    // @ts-expect-error The missing return is the mistake under test.
     always('a replica is available', (c) => {
       void (c.deployment('web').availableReplicas >= 1)
     })
