@@ -111,6 +111,7 @@ const addClusterFlags = <Flags extends OptionValues>(command: Command<[], Flags>
     )
     .option('--max-objects <n>', 'the most objects of one kind, to fit in memory (default 50000)', parseWholeNumberFlag)
     .option('--no-skip-idle', 'run every heartbeat and probe, even while nothing else happens')
+    .option('--engine <name>', "what runs the statecharts: compiled (default), or xstate for XState's own transition")
     .option('--seed <n>', 'seed for all random choices', parseWholeNumberFlag)
     .option('--scheduler-config <file>', 'a KubeSchedulerConfiguration', readFileFlag)
     .addOption(

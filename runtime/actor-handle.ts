@@ -1,23 +1,34 @@
 /** XState-style access to one actor from outside the simulation. */
 
-import type { Subscribable } from 'rxjs'
 import type {
   AnyActorLogic,
   AnyEventObject,
   AnyMachineSnapshot,
   AnyStateMachine,
+  EmittedFrom,
   EventFromLogic,
+  InteropSubscribable,
   Observer,
   SnapshotFrom,
+  Subscribable,
   Subscription,
 } from 'xstate'
 import { isMachineSnapshot, toObserver } from 'xstate'
 import type { ActorSystem } from './actor-system.ts'
+import {
+  type ActorFollower,
+  type ActorReading,
+  type ActorSighting,
+  findActor,
+  followActor,
+  getFinalSnapshot,
+  readActor,
+  readEndedActor,
+} from './actor-watch.ts'
 import { type Address, getAddressHost } from './contract.ts'
 import { freezePayload } from './explore/freeze.ts'
 import { withCheckedMatches } from './inspect/checked-matches.ts'
-import type { ActorSnapshot } from './logic.ts'
-import { withSynchronousErrors } from './observable.ts'
+import { UsageError } from './options/usage-error.ts'
 import { getStatechart } from './xstate/actor-kind.ts'
 import { mapActorReferences, toActorReferences } from './xstate/actor-reference.ts'
 import { findPendingActor, listPendingActors, type PendingActor } from './xstate/pending.ts'
@@ -27,6 +38,9 @@ import type { ResolveArguments } from './xstate/stub-types.ts'
 
 /** The snapshot type of a machine. If the machine is unknown, any state can be matched. */
 export type HandleSnapshot<M extends AnyActorLogic> = AnyStateMachine extends M ? AnyMachineSnapshot : SnapshotFrom<M>
+
+/** The events that a machine emits. If the machine declares none, any event. */
+type HandleEmitted<M extends AnyActorLogic> = string extends EmittedFrom<M>['type'] ? AnyEventObject : EmittedFrom<M>
 
 let checksStateNames = false
 
@@ -42,18 +56,20 @@ export function withCheckedStateNames<T>(read: () => T): T {
 }
 
 /**
- * A handle to the actor at an address. It stays valid when the actor restarts. It belongs to the cluster that returned
- * it, but follows a later fork while that is under test.
+ * A handle to the actor at an address. It is an XState `ActorRef`, so `waitFor`, `toPromise`, `useSelector` and `from`
+ * of RxJS accept it. It stays valid when the actor restarts, although a subscription does not. It belongs to the cluster
+ * that returned it, but follows a later fork while that is under test.
  */
 export class ActorHandle<M extends AnyActorLogic = AnyStateMachine> {
   /** The XState machine that the actor runs. For other logic, a chart of its status. */
   readonly machine: M extends AnyStateMachine ? M : AnyStateMachine
+  /** The logic that the actor runs. */
+  readonly src: AnyActorLogic
   readonly #getSystem: () => ActorSystem
   readonly #locate: (system: ActorSystem) => Address
-  readonly #lastSeen = new WeakMap<ActorSystem, ActorSnapshot | undefined>()
-  readonly #firstSeen: ActorSnapshot | undefined
-  /** Observers run before the system stores the new snapshot. */
-  #notifying: ActorSnapshot | undefined
+  readonly #firstSeen: ActorSighting | undefined
+  readonly #lastSeen = new WeakMap<ActorSystem, ActorSighting>()
+  readonly #lastShown = new WeakMap<ActorSystem, { readonly key: unknown[]; readonly snapshot: HandleSnapshot<M> }>()
 
   /**
    * @param locate Returns the current address, which changes for a handle that follows a leader.
@@ -61,9 +77,10 @@ export class ActorHandle<M extends AnyActorLogic = AnyStateMachine> {
    */
   constructor(system: ActorSystem, machine: M, locate: (system: ActorSystem) => Address) {
     this.machine = getStatechart(machine) as this['machine']
+    this.src = machine
     this.#getSystem = system.lineage.createResolver()
     this.#locate = locate
-    this.#firstSeen = system.snapshot(locate(system))
+    this.#firstSeen = findActor(system, locate(system))
   }
 
   get #system(): ActorSystem {
@@ -78,38 +95,67 @@ export class ActorHandle<M extends AnyActorLogic = AnyStateMachine> {
   get actorAddress(): Address {
     return this.id
   }
+  /** The actor's address, as in a reference to it inside a machine. */
+  get sessionId(): Address {
+    return this.id
+  }
   get host(): string {
     return getAddressHost(this.id)
   }
 
   /**
-   * Returns an XState snapshot with `value`, `context`, `matches` and `hasTag`. While no actor is running, `status` is
-   * `'stopped'`, no state matches, and `context` is the last one that this handle saw.
+   * Returns an XState snapshot with `value`, `context`, `matches` and `hasTag`: the same object until the actor changes.
+   * Its `status` is `'done'` after a final state, and `'error'` after an exception. Otherwise, while no actor is running,
+   * `status` is `'stopped'`, no state matches, and `context` is the last one.
    */
   getSnapshot(): HandleSnapshot<M> {
-    const snapshot = this.#toMachineSnapshot(this.#notifying ?? this.#system.snapshot(this.id))
+    const system = this.#system
+    const snapshot = this.#show(system, this.#read(system) ?? NOT_STARTED)
     return checksStateNames && isMachineSnapshot(snapshot) ? withCheckedMatches(snapshot) : snapshot
   }
 
-  /** Calls the observer after each event that the actor handles. It completes when the actor reaches a final state. */
-  subscribe(observer: Observer<HandleSnapshot<M>> | ((snapshot: HandleSnapshot<M>) => void)): Subscription {
-    const { next, complete } = toObserver(observer)
-    if ((this.getSnapshot() as AnyMachineSnapshot).status === 'done') {
-      complete?.()
-      return { unsubscribe: () => undefined }
-    }
-    const subscription = this.#observe((after) => {
-      const snapshot = this.#toMachineSnapshot(after)
-      next?.(snapshot)
-      if ((snapshot as AnyMachineSnapshot).status !== 'done') return
-      subscription.unsubscribe()
-      complete?.()
+  /**
+   * Calls `next` after each event that the actor handles, until the actor ends. If its machine throws, `error` is called.
+   * After any other end, such as a final state, a crash or a power loss, `next` gets the last snapshot and `complete` is
+   * called. If the actor has already ended, `error` or `complete` is called at once. After a restart, subscribe again.
+   */
+  subscribe(observer: Observer<HandleSnapshot<M>>): Subscription
+  subscribe(
+    next: (snapshot: HandleSnapshot<M>) => void,
+    error?: (error: unknown) => void,
+    complete?: () => void,
+  ): Subscription
+  subscribe(...callbacks: Parameters<typeof toObserver<HandleSnapshot<M>>>): Subscription {
+    const { next, error, complete } = toObserver(...callbacks)
+    const system = this.#system
+    return this.#follow(system, {
+      onStep: (reading) => reading.status !== 'error' && next?.(this.#show(system, reading)),
+      onEnd: (reading) => (reading.status === 'error' ? error?.(reading.error) : complete?.()),
     })
-    return subscription
+  }
+
+  /** Derives a value from the snapshot. Its subscribers are called when the value changes, and when the actor ends. */
+  select<T>(
+    selector: (snapshot: HandleSnapshot<M>) => T,
+    isEqual: (a: T, b: T) => boolean = Object.is,
+  ): Subscribable<T> & { get(): T } {
+    const get = (): T => selector(this.getSnapshot())
+    const subscribe = (...callbacks: Parameters<typeof toObserver<T>>): Subscription => {
+      const observer = toObserver(...callbacks)
+      let previous = get()
+      const next = (snapshot: HandleSnapshot<M>): void => {
+        const selected = selector(snapshot)
+        if (isEqual(previous, selected)) return
+        previous = selected
+        observer.next?.(selected)
+      }
+      return this.subscribe({ ...observer, next })
+    }
+    return { get, subscribe }
   }
 
   /** Makes `from(handle)` of RxJS work, as for an XState actor. */
-  declare [Symbol.observable]: () => Subscribable<HandleSnapshot<M>>
+  declare [Symbol.observable]: () => InteropSubscribable<HandleSnapshot<M>>
   static {
     Object.defineProperty(ActorHandle.prototype, Symbol.observable ?? '@@observable', {
       value(this: ActorHandle) {
@@ -118,12 +164,51 @@ export class ActorHandle<M extends AnyActorLogic = AnyStateMachine> {
     })
   }
 
-  /** Listens for events from the `emit` action, or for all with `'*'`. The `log` action emits `xstate.log`. */
-  on(type: string, listener: (event: AnyEventObject) => void): Subscription {
-    return this.#observe((after) => {
-      if (!isXStateSnapshot(after)) return
-      for (const event of after.emitted) if (type === '*' || event.type === type) listener(event)
+  /** Listens until the actor ends for events from `emit`, or for all with `'*'`. The `log` action emits `xstate.log`. */
+  on(type: 'xstate.log', listener: (event: { type: 'xstate.log'; values: unknown[] }) => void): Subscription
+  on<Type extends HandleEmitted<M>['type'] | '*'>(
+    type: Type,
+    listener: (event: HandleEmitted<M> & (Type extends '*' ? unknown : { type: Type })) => void,
+  ): Subscription
+  on(type: string, listener: (event: never) => void): Subscription {
+    let isSubscribed = true
+    const { unsubscribe } = this.#follow(this.#system, {
+      onStep: (_, after) => {
+        for (const event of isXStateSnapshot(after) ? after.emitted : [])
+          if (isSubscribed && (type === '*' || event.type === type)) listener(event as never)
+      },
     })
+    return {
+      unsubscribe: () => {
+        isSubscribed = false
+        unsubscribe()
+      },
+    }
+  }
+
+  /** Does nothing, as for an XState actor that has been started: the simulation starts its actors. */
+  start(): void {}
+
+  /**
+   * Stops the actor and its children at once, as a recorded operation. Does nothing if the actor is not running.
+   *
+   * @throws {UsageError} When the actor is a child, as in XState.
+   */
+  stop(): void {
+    const process = findActor(this.#system, this.id)?.incarnation.process
+    if (process === undefined) return
+    if (process !== this.id) throw new UsageError(`stop: ${this.id} is a child. Stop its process, ${process}.`)
+    this.#system.operate({ op: 'stop', process })
+  }
+
+  /** @throws {UsageError} Always: timers and messages in flight belong to the simulation. Use `fork()` or a recording. */
+  getPersistedSnapshot(): never {
+    throw new UsageError(`${this.id} cannot be persisted by itself. Use fork(), or save the recording.`)
+  }
+
+  /** @throws {UsageError} Always: the simulation takes the place of XState's actor system. */
+  get system(): never {
+    throw new UsageError(`${this.id} has no XState system. Use actor(address) of its cluster or simulation.`)
   }
 
   /**
@@ -184,43 +269,61 @@ export class ActorHandle<M extends AnyActorLogic = AnyStateMachine> {
     return { id: this.id, machine: this.machine.id }
   }
 
-  #observe(listener: (after: ActorSnapshot) => void): Subscription {
-    const system = this.#system
-    const role = this.id.slice(0, this.id.indexOf('/') + 1)
-    return {
-      unsubscribe: system.observe(({ to }, { after }) => {
-        if (after === undefined || !to.startsWith(role) || to !== this.#locate(system)) return
-        this.#notifying = after
-        try {
-          withSynchronousErrors(() => listener(after))
-        } finally {
-          this.#notifying = undefined
-        }
-      }),
+  /** Reads the actor at the address, or else the last one that ran there. Returns undefined if none is known. */
+  #read(system: ActorSystem): ActorReading | undefined {
+    const address = this.#locate(system)
+    const running = findActor(system, address)
+    if (running !== undefined) {
+      this.#lastSeen.set(system, running)
+      return readActor(system, running)
     }
+    const seen = this.#lastSeen.get(system) ?? this.#firstSeen
+    const final = system.finalSnapshot(address) ?? (seen && getFinalSnapshot(system, seen))
+    return final && readEndedActor(final)
   }
 
-  #toMachineSnapshot(snapshot: ActorSnapshot | undefined): HandleSnapshot<M> {
-    const system = this.#system
-    const lastSeen = snapshot ?? system.finalSnapshot(this.id) ?? this.#lastSeen.get(system) ?? this.#firstSeen
-    this.#lastSeen.set(system, lastSeen)
-    if (isXStateSnapshot(snapshot)) {
-      const { context, children } = snapshot.xstate
-      const bound = mapActorReferences(
-        { ...('context' in snapshot.xstate && { context }), ...(children && { children }) },
-        (reference) =>
-          findActorHandle(this.#system, reference.actorAddress) ??
-          // The reference to a process is named after its address, and stays valid while the process is down.
-          handlesBySystem.get(this.#system)?.get(reference.id) ??
-          reference,
-      )
-      return { ...snapshot.xstate, ...bound } as HandleSnapshot<M>
+  #follow(system: ActorSystem, { onStep, onEnd }: Pick<ActorFollower, 'onStep' | 'onEnd'>): Subscription {
+    const reading = this.#read(system)
+    if (reading !== undefined && reading.status !== 'active') {
+      onEnd?.(reading)
+      return { unsubscribe: () => undefined }
     }
-    const resolved = this.machine.resolveState({ value: snapshot?.value ?? {}, context: lastSeen?.context ?? {} })
-    if (snapshot !== undefined) return resolved as HandleSnapshot<M>
-    return { ...resolved, status: 'stopped', value: {}, tags: new Set(), can: () => false } as HandleSnapshot<M>
+    const onSeen = (actor: ActorSighting) => this.#lastSeen.set(system, actor)
+    return followActor(system, () => this.#locate(system), { onSeen, onStep, onEnd })
+  }
+
+  /** Returns the previous XState snapshot if nothing has changed, because React compares snapshots by identity. */
+  #show(system: ActorSystem, reading: ActorReading): HandleSnapshot<M> {
+    const { snapshot, status } = reading
+    const key = [status, snapshot.context, isXStateSnapshot(snapshot) ? snapshot.xstate : snapshot.value]
+    const last = this.#lastShown.get(system)
+    if (last?.key.every((part, i) => part === key[i])) return last.snapshot
+    const shown = this.#toMachineSnapshot(system, reading) as HandleSnapshot<M>
+    this.#lastShown.set(system, { key, snapshot: shown })
+    return shown
+  }
+
+  #toMachineSnapshot(system: ActorSystem, { snapshot, status, error }: ActorReading): object {
+    if (status === 'stopped') {
+      const resolved = this.machine.resolveState({ value: {}, context: snapshot.context ?? {} })
+      return { ...resolved, status, value: {}, tags: new Set(), can: () => false }
+    }
+    if (!isXStateSnapshot(snapshot))
+      return { ...this.machine.resolveState({ value: snapshot.value, context: snapshot.context ?? {} }), status, error }
+    const { context, children } = snapshot.xstate
+    const bound = mapActorReferences(
+      { ...('context' in snapshot.xstate && { context }), ...(children && { children }) },
+      (reference) =>
+        findActorHandle(system, reference.actorAddress) ??
+        // The reference to a process is named after its address, and stays valid while the process is down.
+        handlesBySystem.get(system)?.get(reference.id) ??
+        reference,
+    )
+    return { ...snapshot.xstate, ...bound, status, error }
   }
 }
+
+const NOT_STARTED: ActorReading = { status: 'stopped', snapshot: { value: {}, context: {}, status: 'stopped' } }
 
 /** A user's actor has one handle in each system, so that tests can compare handles with `===`. */
 const handlesBySystem = new WeakMap<ActorSystem, Map<Address, ActorHandle>>()

@@ -141,6 +141,7 @@ export class ActorSystem {
     Object.assign(this.state, forkSystemState(saved.state), kept)
     this.discardRecording()
     for (const listener of this.restoreListeners) listener()
+    this.finishStep()
   }
 
   /** Calls `listener` after each `restore()`. */
@@ -258,6 +259,16 @@ export class ActorSystem {
   }
 
   /**
+   * Calls `listener` when a step, operation or restore has had all its effects. Returns a function that unsubscribes it.
+   *
+   * @internal
+   */
+  afterStep(listener: () => void): () => void {
+    this.stepper.afterStepListeners.add(listener)
+    return () => void this.stepper.afterStepListeners.delete(listener)
+  }
+
+  /**
    * Calls `listener` after each operation, including those of scheduled faults, with the virtual time at which it began.
    * Returns a function that unsubscribes it.
    */
@@ -287,8 +298,11 @@ export class ActorSystem {
     this.throwListeners.push(listener)
   }
 
-  private throwDeferredError(): void {
-    const deferred = this.isInFaultScheduler ? undefined : this.stepper.takeDeferredError()
+  /** Calls the observers that wait for the end of a step or operation, and throws any deferred error. */
+  private finishStep(): void {
+    if (this.isInFaultScheduler) return
+    this.stepper.notifyAfterStep()
+    const deferred = this.stepper.takeDeferredError()
     if (deferred === undefined) return
     for (const listener of this.throwListeners) listener(deferred.error)
     throw deferred.error
@@ -313,7 +327,7 @@ export class ActorSystem {
     input: NoInfer<Input>,
   ): void {
     this.startProcess(address, machine, input)
-    this.throwDeferredError()
+    this.finishStep()
   }
 
   private startProcess(address: Address, machine: string, input: unknown): void {
@@ -346,7 +360,7 @@ export class ActorSystem {
     if (boot !== undefined) this.startProcess(boot.address, boot.machine, boot.input)
     if (operation.op === 'fault') this.callFaultScheduler((scheduler) => scheduler.handle(this, operation.event))
     if (boot !== undefined && !this.isInFaultScheduler) this.notifyActorStart()
-    this.throwDeferredError()
+    this.finishStep()
     return number ?? 0
   }
 
@@ -389,7 +403,7 @@ export class ActorSystem {
    */
   perform(item: EventQueueItem): boolean {
     const hasReachedActor = this.process(item)
-    this.throwDeferredError()
+    this.finishStep()
     return hasReachedActor
   }
 
@@ -538,7 +552,7 @@ export class ActorSystem {
       cause: pending.cause,
     }
     this.stepper.deliver({ actor, timers, channels, event, item, call: 0, channel: '' })
-    this.throwDeferredError()
+    this.finishStep()
     return true
   }
 }

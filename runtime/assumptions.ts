@@ -34,4 +34,10 @@ export const ACTOR_GAPS = {
     assumed: 'An `async` action of a machine is not called, and a promise that another action returns is ignored.',
     override: 'Replace the action with `machine.provide({ actions })`.',
   },
+  'uncompiled-machine': {
+    category: 'guess',
+    assumed:
+      'A machine that uses `createActionHelpers` but cannot be compiled runs as an ordinary XState machine, which is slower.',
+    override: 'Change what the message names, if you want the machine to be compiled.',
+  },
 } as const satisfies Readonly<Record<string, SimulationGap>>

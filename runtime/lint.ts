@@ -6,7 +6,7 @@ import type { AnyStateMachine, AnyStateNode } from 'xstate'
 import { type CompiledMachine, compileMachine } from './compile/compile.ts'
 import { listAllStateNodes } from './compile/nodes.ts'
 import { getOwnTransitions, isDelayTimerAction } from './compile/operations.ts'
-import { formatStateLocation } from './compile/unsupported.ts'
+import { formatStateLocation, NotCompilableError } from './compile/unsupported.ts'
 import { getActionOrGuardName } from './coverage.ts'
 import { findReachableStates } from './reachable.ts'
 
@@ -22,7 +22,7 @@ export function lintAndCompileMachine(machine: AnyStateMachine): CompiledMachine
 }
 
 /**
- * Checks a machine for undeclared or unused names, unreachable states and dead ends.
+ * Checks a machine for mistakes, and for the conventions of compiled machines.
  *
  * @returns One message per problem, prefixed with its location. Empty if the machine is valid.
  */
@@ -30,18 +30,37 @@ export function lintMachine(machine: AnyStateMachine): readonly string[] {
   const nodes = listAllStateNodes(machine.root as AnyStateNode)
   return [
     ...checkMachineId(machine),
-    ...nodes.flatMap((node) => [
-      ...checkUnsupportedFeatures(node),
-      ...checkReferences(node, 'actions', listActions(node)),
-      ...checkReferences(node, 'guards', listGuards(node)),
-      ...checkDelays(node),
-      ...checkShadowedTransitions(node),
-      ...checkDeadEnd(node),
-    ]),
-    ...checkReachability(machine, nodes),
+    ...findMistakes(machine),
+    ...nodes.flatMap((node) => [...checkUnsupportedFeatures(node), ...checkUnnamed(node), ...checkDeadEnd(node)]),
     ...checkUnusedImplementations(machine, nodes),
   ]
 }
+
+/** Lists the problems with which a part of a machine cannot work as it is written, whatever runs it. */
+export function findMistakes(machine: AnyStateMachine): readonly string[] {
+  const nodes = listAllStateNodes(machine.root as AnyStateNode)
+  return [
+    ...nodes.flatMap((node) => [...checkUndeclared(node), ...checkShadowedTransitions(node)]),
+    ...checkReachability(machine, nodes),
+  ]
+}
+
+/** Lists what keeps a machine from being compiled, each with its location and what to do. */
+export function findCompileProblems(machine: AnyStateMachine): readonly string[] {
+  const problems = lintMachine(machine)
+  if (problems.length > 0) return problems
+  try {
+    compileMachine(machine)
+    return []
+  } catch (error) {
+    if (error instanceof NotCompilableError) return [error.message]
+    throw error
+  }
+}
+
+/** Whether a machine is written for the compiler: one of its named actions comes from `createActionHelpers`. */
+export const usesActionHelpers = ({ implementations }: AnyStateMachine): boolean =>
+  Object.values(implementations.actions).some((action) => action && 'compilable' in action)
 
 const formatProblem = (node: AnyStateNode, message: string): string => `${formatStateLocation(node)}: ${message}`
 
@@ -80,24 +99,29 @@ const listGuards = (node: AnyStateNode): unknown[] =>
 
 const listDelays = ({ config }: AnyStateNode): string[] => Object.keys((config.after as object | undefined) ?? {})
 
-function checkReferences(node: AnyStateNode, kind: ImplementationKind, references: readonly unknown[]): string[] {
-  const noun = kind === 'actions' ? 'action' : 'guard'
-  return references.flatMap((reference) => {
-    const name = typeof reference === 'function' ? undefined : getActionOrGuardName(reference)
-    if (name === undefined) return [formatProblem(node, `inline ${noun}: declare it by name in setup().`)]
-    return Object.hasOwn(getImplementations(node.machine, kind), name)
-      ? []
-      : [formatProblem(node, `the ${noun} "${name}" is not declared in setup().`)]
-  })
+const isInline = (reference: unknown): boolean => typeof reference === 'function'
+const isNumeric = (delay: string): boolean => !Number.isNaN(Number(delay))
+
+function checkUndeclared(node: AnyStateNode): string[] {
+  const check = (noun: 'action' | 'guard' | 'delay', references: readonly unknown[]): string[] =>
+    references
+      .filter((reference) => !isInline(reference))
+      .map(getActionOrGuardName)
+      .filter((name) => !Object.hasOwn(getImplementations(node.machine, `${noun}s`), name ?? ''))
+      .map((name) =>
+        formatProblem(node, `the ${noun} "${name}" is not declared in setup(). Declare it, or correct the name.`),
+      )
+  const namedDelays = listDelays(node).filter((delay) => !isNumeric(delay))
+  return [...check('action', listActions(node)), ...check('guard', listGuards(node)), ...check('delay', namedDelays)]
 }
 
-function checkDelays(node: AnyStateNode): string[] {
-  return listDelays(node).flatMap((delay) => {
-    if (!Number.isNaN(Number(delay))) return [formatProblem(node, `the delay ${delay} has no name.`)]
-    return Object.hasOwn(getImplementations(node.machine, 'delays'), delay)
-      ? []
-      : [formatProblem(node, `the delay "${delay}" is not declared in setup().`)]
-  })
+function checkUnnamed(node: AnyStateNode): string[] {
+  const numericDelays = listDelays(node).filter(isNumeric)
+  return [
+    ...(listActions(node).some(isInline) ? ['inline action: declare it by name in setup().'] : []),
+    ...(listGuards(node).some(isInline) ? ['inline guard: declare it by name in setup().'] : []),
+    ...numericDelays.map((delay) => `the delay ${delay} has no name. Declare it among the delays of setup().`),
+  ].map((message) => formatProblem(node, message))
 }
 
 /** Reports transitions that follow an unguarded transition for the same event. */
@@ -106,7 +130,9 @@ function checkShadowedTransitions(node: AnyStateNode): string[] {
     const unguardedIndex = list.findIndex(({ guard }) => guard === undefined)
     if (unguardedIndex < 0 || unguardedIndex === list.length - 1) return []
     const event = list[unguardedIndex]?.eventType || 'always'
-    return [formatProblem(node, `transitions after the unguarded transition on "${event}" are never taken.`)]
+    return [
+      formatProblem(node, `transitions after the unguarded transition on "${event}" are never taken. Put it last.`),
+    ]
   })
 }
 
@@ -130,7 +156,9 @@ function checkReachability(machine: AnyStateMachine, nodes: readonly AnyStateNod
   const unreachableNodes = nodes.filter(
     (node) => !reached.has(node) && (node.parent === undefined || reached.has(node.parent)),
   )
-  return unreachableNodes.map((node) => formatProblem(node, 'unreachable from the initial state.'))
+  return unreachableNodes.map((node) =>
+    formatProblem(node, 'unreachable from the initial state. Add a transition to it, or remove it.'),
+  )
 }
 
 function checkUnusedImplementations(machine: AnyStateMachine, nodes: readonly AnyStateNode[]): string[] {

@@ -11,6 +11,8 @@ export interface ActorSnapshot<Context = unknown> {
   readonly value: StateValue
   readonly context: Context
   readonly status: string
+  /** What the machine threw, if `status` is `'error'`. */
+  readonly error?: unknown
 }
 export interface MachineStepResult {
   readonly snapshot: ActorSnapshot

@@ -2,6 +2,7 @@
 
 import type { EventObject, StateValue } from 'xstate'
 import { type EventQueueItem } from './actor-system/queue-item.ts'
+import type { ActorIncarnation } from './actor-system/state.ts'
 import type { Address, Effect } from './contract.ts'
 import type { ActorSnapshot } from './logic.ts'
 
@@ -37,6 +38,8 @@ export interface ActorStepSnapshots {
   readonly ordinaryTimer?: EventQueueItem | undefined
   /** The address of the process that the actor belongs to. */
   readonly process?: Address
+  /** @internal */
+  readonly incarnation?: ActorIncarnation
   /** XState's definitions of the transitions taken, in order. */
   readonly transitions?: readonly object[] | undefined
 }

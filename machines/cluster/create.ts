@@ -15,7 +15,7 @@ import { builtInMachines as machines } from '#machines/catalogue'
 import { hostActor } from '#protocol/host'
 import { ActorSystem, type ActorSystemOptions } from '#runtime/actor-system'
 import { describeActor } from '#runtime/contract'
-import { createLazyCompiledLogic, type MachineLogic } from '#runtime/logic'
+import { createInterpretedLogic, createLazyCompiledLogic, type MachineLogic } from '#runtime/logic'
 import { replayRecording } from '#runtime/record'
 import type { TraceSink } from '#runtime/trace'
 import { createMachineLogic } from '#runtime/xstate/logic'
@@ -201,7 +201,10 @@ const CONNECTION_HEALTH_CHECKS: ActorSystemOptions['healthCheckMsByRole'] = {
   docker: null,
 }
 
-const logicCache = new WeakMap<AnyStateMachine, MachineLogic>()
+const logicCaches = {
+  compiled: new WeakMap<AnyStateMachine, MachineLogic>(),
+  xstate: new WeakMap<AnyStateMachine, MachineLogic>(),
+}
 
 /**
  * Maps each machine id to its logic. A user's machine replaces a built-in one with the same id.
@@ -231,18 +234,19 @@ export function buildMachineRegistry(options: ClusterOptions): ReadonlyMap<strin
         ['images', i, 'actor', 'machine'],
         `there is no machine "${actor.machine}"; add it to the machines option`,
       )
-  return new Map(allMachines.map((machine) => [machine.id, getCompiledLogic(machine)]))
+  return new Map(allMachines.map((machine) => [machine.id, getLogic(machine, options.engine)]))
 }
 
 /** These run none of the user's code, except for `schedulerPlugins`. */
 export const BUILT_IN_MACHINES: ReadonlySet<AnyStateMachine> = new Set(machines)
 
-/** Compiles a machine once. Only users' machines are validated here; the test suite validates the built-in ones. */
-function getCompiledLogic(machine: AnyStateMachine): MachineLogic {
-  const cached = logicCache.get(machine)
+/** Only users' machines are validated here; the test suite validates the built-in ones. */
+function getLogic(machine: AnyStateMachine, engine: ClusterOptions['engine']): MachineLogic {
+  const cached = logicCaches[engine].get(machine)
   if (cached !== undefined) return cached
-  const logic = BUILT_IN_MACHINES.has(machine) ? createLazyCompiledLogic(machine) : createMachineLogic(machine)
-  logicCache.set(machine, logic)
+  const createLogic = engine === 'xstate' ? createInterpretedLogic : createLazyCompiledLogic
+  const logic = BUILT_IN_MACHINES.has(machine) ? createLogic(machine) : createMachineLogic(machine, createLogic)
+  logicCaches[engine].set(machine, logic)
   return logic
 }
 

@@ -2,6 +2,7 @@
 import type { EventObject } from 'xstate'
 import { type Address, deriveRandom, getAddressHost, type PeerLostEvent } from '../contract.ts'
 import { EMPTY_DISK } from '../disk.ts'
+import type { ActorSnapshot } from '../logic.ts'
 import type { OpenChannel } from './channel-table.ts'
 import { ChannelTable } from './channel-table.ts'
 import { adjustInboundChannelCount, createChannelLostEvent } from './channels.ts'
@@ -146,7 +147,7 @@ function removeActor(state: ActorSystemState, address: Address, notices: Disconn
   const actor = state.actors.get(address)
   if (actor === undefined) return
   state.actors.delete(address)
-  if (state.incarnations.has(address)) state.finalSnapshots.set(address, actor.snapshot)
+  keepFinalSnapshot(state, address, actor.incarnation, actor.snapshot)
   if (state.paused.size > 0) state.paused.delete(address)
   state.staleTimers += actor.timers.length
   detachFromParent(state, address, actor)
@@ -155,6 +156,23 @@ function removeActor(state: ActorSystemState, address: Address, notices: Disconn
     if (kind === 'call' || !state.streams.delete(number)) continue
     notices.push({ from: address, to, event: { type: 'stream.closed', stream: number } as EventObject, number: 0 })
   }
+}
+
+/** Keeps the snapshot with which an actor ends, if it is a `role/host` process or is watched. Others are too many. */
+export function keepFinalSnapshot(
+  state: ActorSystemState,
+  address: Address,
+  incarnation: ActorIncarnation,
+  snapshot: ActorSnapshot,
+): void {
+  if (state.incarnations.has(address)) state.finalSnapshots.set(address, snapshot)
+  if (state.watchedActors?.has(incarnation)) state.watchedActors.set(incarnation, snapshot)
+}
+
+/** Makes `keepFinalSnapshot` keep that of this actor. No machine can tell. */
+export function watchActor(state: ActorSystemState, incarnation: ActorIncarnation): void {
+  state.watchedActors ??= new WeakMap()
+  if (!state.watchedActors.has(incarnation)) state.watchedActors.set(incarnation, undefined)
 }
 
 function detachFromParent(state: ActorSystemState, address: Address, { incarnation }: ActorRecord): void {

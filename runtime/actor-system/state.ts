@@ -176,6 +176,8 @@ export interface ActorSystemState {
   readonly incarnations: Map<Address, number>
   /** The snapshot with which each such address last terminated. */
   readonly finalSnapshots: Map<Address, ActorSnapshot>
+  /** The actors that a handle has seen, each with its final snapshot once it has ended. Forks do not inherit them. */
+  watchedActors: WeakMap<ActorIncarnation, ActorSnapshot | undefined> | undefined
   readonly hosts: Map<string, HostState>
   readonly streams: Map<number, OpenStream>
   /** The number of open channels to each address, so that termination can skip the search when there are none. */
@@ -231,6 +233,7 @@ export const createSystemState = (
   actors: new Map(),
   incarnations: new Map(),
   finalSnapshots: new Map(),
+  watchedActors: undefined,
   hosts: new Map(),
   streams: new Map(),
   inbound: new Map(),
@@ -286,6 +289,7 @@ const copyState = (state: ActorSystemState): ActorSystemState => ({
   actors: new Map(state.actors),
   incarnations: new Map(state.incarnations),
   finalSnapshots: new Map(state.finalSnapshots),
+  watchedActors: undefined,
   hosts: new Map(state.hosts),
   streams: new Map(state.streams),
   inbound: new Map(state.inbound),

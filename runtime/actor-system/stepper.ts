@@ -16,8 +16,10 @@ import {
   createInitialStepInput,
   getHostSkewMs,
   getHostTime,
+  keepFinalSnapshot,
   type SpawnRequest,
   terminateActor,
+  watchActor,
 } from './lifecycle.ts'
 import type { EventQueueItem } from './queue-item.ts'
 import type { DeliverableActorEvent } from './resolved-delivery.ts'
@@ -44,6 +46,8 @@ export class ActorStepper {
   /** Replaced on each change, so that a sink can unsubscribe while it is being called. */
   private sinks: readonly TraceSink[] = []
   readonly errorListeners: ((error: MachineCrashedError) => void)[] = []
+  readonly afterStepListeners = new Set<() => void>()
+  private isAfterStepDue = false
   cachedSteps: StepSource | undefined
   private deferred: { readonly error: unknown } | undefined
   private isNotifying = false
@@ -63,6 +67,15 @@ export class ActorStepper {
         this.deferred ??= { error }
       }
     this.isNotifying = wasNotifying
+  }
+
+  /** Calls the listeners after a step or operation, and again if one of them has caused another. */
+  notifyAfterStep(): void {
+    this.isAfterStepDue = this.afterStepListeners.size > 0
+    while (this.isAfterStepDue && !this.isNotifying) {
+      this.isAfterStepDue = false
+      this.notify([...this.afterStepListeners])
+    }
   }
 
   /** Returns an observer's exception or an actor's failed assertion once, but not to an operation of an observer. */
@@ -206,12 +219,26 @@ export class ActorStepper {
       const location = `${item.to} (${logic.id}) at ${formatMilliseconds(now)}, delivery ${cause}, seed ${options.seed}`
       const message = `${location} crashed on ${item.event.type} from ${item.from}: ${getErrorMessage(error)}`
       const failure = new MachineCrashedError(message, { cause: error, machine: logic.id })
-      if (options.strict) throw failure
+      if (options.strict) {
+        const { deferred } = this
+        this.keepFailure(item.to, actor, error)
+        this.notifyAfterStep()
+        // The failure takes the place of any exception that it has caused in an observer.
+        this.deferred = deferred
+        throw failure
+      }
       this.notify(this.errorListeners, failure)
     }
     const crash = error instanceof Error ? (error.stack ?? error.message) : String(error)
     this.emitTrace(item, actor, undefined, [], { crash })
     if (!this.tryRecover(item, actor, getErrorMessage(error))) terminateActor(this.state, process, 'crashed')
+    if (!this.state.actors.has(item.to)) this.keepFailure(item.to, actor, error)
+  }
+
+  private keepFailure(address: Address, { incarnation, snapshot }: ActorBeforeStep, error: unknown): void {
+    const failed = { value: {}, context: undefined, ...snapshot, status: 'error', error }
+    watchActor(this.state, incarnation)
+    keepFinalSnapshot(this.state, address, incarnation, failed)
   }
 
   private tryRecover(
@@ -256,7 +283,7 @@ export class ActorStepper {
     const delivery = { kind, key, channel, seed: incarnation.seed }
     const ordinaryTimer = isOrdinaryTimer(item) ? item : undefined
     const { process } = incarnation
-    this.notify(this.sinks, record, { before, after, call, delivery, ordinaryTimer, process, transitions })
+    this.notify(this.sinks, record, { before, after, call, delivery, ordinaryTimer, process, incarnation, transitions })
   }
 }
 

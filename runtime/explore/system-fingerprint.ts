@@ -11,7 +11,7 @@ import type { CompiledSnapshot } from '../compile/compile.ts'
 import { MachineData } from '../fingerprint.ts'
 import type { ActorSnapshot } from '../logic.ts'
 import { isLostToConnectionReset } from '../network.ts'
-import { isXStateSnapshot } from '../xstate/step.ts'
+import { isXStateSnapshot, type XStateActorSnapshot } from '../xstate/step.ts'
 import { type ExplorationTiming, isStaleQueueItem } from './choices.ts'
 
 /** Lists everything that determines the future of a system, in a canonical order. */
@@ -55,6 +55,12 @@ function normalizeXStateSnapshot(snapshot: ActorSnapshot): unknown {
   if (identity.logic !== undefined) return Object.entries(xstate).map(([name, value]) => [name, new MachineData(value)])
   const children = Object.entries(xstate.children).map(([id, child]) => [id, new MachineData(child)])
   return [xstate.status, new MachineData(xstate.output), new MachineData(xstate.error), children]
+}
+
+function normalizeFinalSnapshot(snapshot: XStateActorSnapshot): readonly unknown[] {
+  const { status, value, context, xstate } = snapshot
+  const wasActive = status === 'active' && xstate.status === 'active'
+  return [new MachineData(context), wasActive || [status, value, normalizeXStateSnapshot(snapshot)]]
 }
 
 /** Returns the recorded history states. */
@@ -129,9 +135,9 @@ function normalizeEnvironment(state: ActorSystemState, timing: ExplorationTiming
     disks: sortEntries(disks).flatMap(([process, { written, synced, unsynced }]) =>
       written.size === 0 && unsynced.length === 0 ? [] : [[process, new MachineData([written, synced, unsynced])]],
     ),
-    // The handle of a stopped actor still shows its last context.
+    // The handle of a stopped actor still shows its last context, and how it ended.
     stopped: sortEntries(state.finalSnapshots).flatMap(([address, snapshot]) =>
-      isXStateSnapshot(snapshot) && !state.actors.has(address) ? [[address, new MachineData(snapshot.context)]] : [],
+      isXStateSnapshot(snapshot) && !state.actors.has(address) ? [[address, ...normalizeFinalSnapshot(snapshot)]] : [],
     ),
     streams: normalizeStreams(state),
     outside: [...state.externalChannels.values()].map(({ number, from, to, kind }) => ({ number, from, to, kind })),

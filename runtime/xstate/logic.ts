@@ -4,13 +4,8 @@ import type { AnyActorLogic, AnyActorScope, AnyEventObject, AnyMachineSnapshot, 
 import { isAssertionError } from '../assertion.ts'
 import { currentEventDeliveryMetadata as delivery, send, stop } from '../contract.ts'
 import { MAX_MICROSTEPS } from '../interpreter.ts'
-import {
-  createCompiledLogic,
-  createEventTypeMatcher,
-  type MachineLogic,
-  type MachineStepResult,
-  type StepEnvironment,
-} from '../logic.ts'
+import { findCompileProblems, usesActionHelpers } from '../lint.ts'
+import { createEventTypeMatcher, type MachineLogic, type MachineStepResult, type StepEnvironment } from '../logic.ts'
 import { getStatechart, isMachine } from './actor-kind.ts'
 import { getAddressReference, toActorReferences } from './actor-reference.ts'
 import {
@@ -18,6 +13,7 @@ import {
   type ChildInput,
   DELAYED_SEND,
   findOwnReference,
+  noteAssumption,
   noteStubUse,
   STOP_EVENT,
   type StepOrigin,
@@ -29,18 +25,29 @@ import { type ActorStubs, StubLogic } from './stub.ts'
 import { listDeclaredActors, UnsupportedActorError } from './validate.ts'
 
 /**
- * Compiles a machine that is written with `createActionHelpers`, if the compiler supports it. Interprets any other.
+ * Runs a machine that is written with `createActionHelpers` like a built-in one. If the compiler does not accept it, it
+ * runs as an ordinary XState machine, and its actors report the reasons as an assumption.
  *
+ * @param createBuiltInLogic The engine of the built-in machines.
  * @throws {UnsupportedActorError} When the machine declares or invokes an actor that has no logic.
+ * @throws {UsageError} When the machine is written with `createActionHelpers` and has a mistake.
  */
-export function createMachineLogic(machine: AnyStateMachine): MachineLogic {
+export function createMachineLogic(
+  machine: AnyStateMachine,
+  createBuiltInLogic: (machine: AnyStateMachine) => MachineLogic,
+): MachineLogic {
   listDeclaredActors(machine)
-  if (!Object.values(machine.implementations.actions).some((action) => action && 'compilable' in action))
-    return createXStateLogic(machine, machine.id)
-  try {
-    return createCompiledLogic(machine)
-  } catch {
-    return createXStateLogic(machine, machine.id)
+  const logic = createXStateLogic(machine, machine.id)
+  if (!usesActionHelpers(machine)) return logic
+  const problems = findCompileProblems(machine)
+  if (problems.length === 0) return createBuiltInLogic(machine)
+  const note = noteAssumption('uncompiled-machine', machine.id, 'machine', problems.join(' '))
+  return {
+    ...logic,
+    start(input, transitions, environment) {
+      const { snapshot, effects } = logic.start(input, transitions, environment)
+      return { snapshot, effects: [note, ...effects] }
+    },
   }
 }
 

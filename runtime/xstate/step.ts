@@ -253,7 +253,7 @@ export function noteStubUse({ logic, stubs, root }: ActorIdentity): Effect[] {
   return [noteAssumption('pending-actor', root, name, kind)]
 }
 
-const noteAssumption = (feature: string, root: Address, field: string, detail?: string): Effect => ({
+export const noteAssumption = (feature: string, root: Address, field: string, detail?: string): Effect => ({
   do: 'note',
   topic: feature,
   key: `${root} ${field}`,

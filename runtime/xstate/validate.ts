@@ -1,7 +1,9 @@
-/** Lists the actors that a machine declares, and rejects those that have no logic. */
+/** Lists the actors that a machine declares, and rejects those that have no logic or have a mistake. */
 import type { AnyActorLogic, AnyStateMachine, AnyStateNode } from 'xstate'
 import { listAllStateNodes } from '../compile/nodes.ts'
 import { formatStateLocation } from '../compile/unsupported.ts'
+import { findMistakes, usesActionHelpers } from '../lint.ts'
+import { UsageError } from '../options/usage-error.ts'
 import { isActorLogic, isMachine } from './actor-kind.ts'
 
 /** Thrown for an actor that has no logic, and for a stub that does not fit its actor. */
@@ -30,6 +32,7 @@ export function listActorNames({ id, systemId, src }: ActorNaming): string[] {
  * Lists the actors in `setup`, `invoke` and `spawnChild`, at any depth. What a function spawns is known only when it runs.
  *
  * @throws {UnsupportedActorError} When the logic, or an actor that it declares or invokes, is not XState logic.
+ * @throws {UsageError} When one of them is written with `createActionHelpers` and has a mistake.
  */
 export function listDeclaredActors(root: unknown): DeclaredActor[] {
   const declared: DeclaredActor[] = []
@@ -42,6 +45,8 @@ export function listDeclaredActors(root: unknown): DeclaredActor[] {
     declared.push({ names, logic })
     if (!isMachine(logic) || visited.has(logic)) return
     visited.add(logic)
+    const mistakes = usesActionHelpers(logic) ? findMistakes(logic) : []
+    if (mistakes.length > 0) throw new UsageError(`Machine ${logic.id} is invalid:\n${mistakes.join('\n')}`)
     const { actors } = logic.implementations
     for (const { naming, where } of listStarts(logic)) {
       const { src } = naming

@@ -287,6 +287,11 @@ export const clusterOptionsSchema = closedObject({
    */
   skipIdle: v.optional(booleanSchema, true),
   /**
+   * What computes each step of the statecharts: tables that are compiled from them (`'compiled'`, the default), or
+   * XState's own `transition` (`'xstate'`), which is slower. Both give the same trace.
+   */
+  engine: v.optional(oneOf(['compiled', 'xstate']), 'compiled'),
+  /**
    * The most objects of one kind that the cluster holds, so that it fits in memory. An Event counts as 0.1, a Node
    * as 5, and one with a kubelet as 100, so more than 500 workers need a higher limit.
    * A write beyond the limit, or a workload that asks for more pods, ends the run with a `UsageError`;

@@ -10,6 +10,7 @@ const RESOURCES = ['nodes', 'pods', 'services', 'configmaps', 'secrets'] as cons
 export type ObservedCluster = { readonly [R in (typeof RESOURCES)[number]]: readonly ResourceTypes[R][] } & {
   readonly seed: number
   readonly maxObjects: number
+  readonly engine: string
   readonly skipIdle: boolean
   /** Of all actors. */
   readonly addresses: readonly string[]
@@ -35,11 +36,11 @@ process.on('exit', () => {
   const cluster = latest.fork()
   cluster.run('2s')
   const { seed, addresses } = cluster.system
-  const { maxObjects } = cluster.options
+  const { maxObjects, engine } = cluster.options
   const { skipIdle } = cluster.system.internals.options
   const rules = addresses.includes('kube-proxy/node-1') ? cluster.proxyRules('node-1') : ''
   const objects = Object.fromEntries(${JSON.stringify(RESOURCES)}.map((name) => [name, cluster.get(name)]))
-  writeFileSync('cluster.json', JSON.stringify({ ...objects, seed, maxObjects, skipIdle, addresses, rules }))
+  writeFileSync('cluster.json', JSON.stringify({ ...objects, seed, maxObjects, engine, skipIdle, addresses, rules }))
 })
 export default ${JSON.stringify(options)}`
 

@@ -4,7 +4,6 @@ import { decodeReplayToken, encodeReplayToken } from '#cli/input/token'
 import { type Cluster, type ClusterOptionsInput, createCluster } from '#machines/index'
 import { formatTraceRecord } from '#runtime/inspect/log'
 import { replayRecording } from '#runtime/record'
-import { createInterpretedCluster } from '#test/support/interpreted-cluster'
 import { createLogHasher, hashShopScenarioLog, SHOP_MANIFESTS, simulatorLibrary } from './digest.ts'
 import { runShopScenario, SHOP_CLUSTER_OPTIONS } from './shop-scenario.ts'
 
@@ -25,10 +24,8 @@ test('the size of the time steps does not affect the log', () => {
   expect(hashShopScenarioLog({ timeSlices: 97 })).toBe(baselineHash)
 })
 
-test('interpreted machines produce the same log', () => {
-  const { line, hex } = createLogHasher()
-  runShopScenario({ ...simulatorLibrary, createCluster: createInterpretedCluster }, SHOP_MANIFESTS, { line })
-  expect(hex()).toBe(baselineHash)
+test('the XState engine produces the same log', () => {
+  expect(hashShopScenarioLog({ options: { engine: 'xstate' } })).toBe(baselineHash)
 })
 
 test('a replay from the token has the same log', () => {

@@ -1,9 +1,11 @@
-/** Checks that a whole cluster produces an identical log with interpreted and compiled machines. */
+/** Checks that a whole cluster produces an identical log with both engines. */
 import { createHash } from 'node:crypto'
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
+import type { AnyStateMachine } from 'xstate'
+import { decodeReplayToken, encodeReplayToken } from '#cli/input/token'
 import { createCluster } from '#cluster/create'
+import type { ClusterOptions } from '#cluster/options/options'
 import { formatTraceRecord } from '#runtime/inspect/log'
-import { createInterpretedCluster } from '#test/support/interpreted-cluster'
 
 const WEB = `
 apiVersion: apps/v1
@@ -17,19 +19,30 @@ spec:
     spec: { containers: [{ name: web, image: nginx:1.27 }] }
 `
 
-/** Runs a rollout with a node failure and returns the log's hash, line count and last line. */
-function runAndHashLog(interpreted: boolean): { readonly hash: string; readonly lines: number; readonly last: string } {
-  const cluster = (interpreted ? createInterpretedCluster : createCluster)({
-    nodes: 2,
-    controlPlanes: 3,
-    ready: false,
-    seed: 7,
-  })
+/** Counts the calls of `transition` on the machines of a cluster. XState binds the method to each machine. */
+function countTransitions(machines: readonly AnyStateMachine[]): () => number {
+  let calls = 0
+  for (const machine of machines) {
+    const { transition } = machine
+    machine.transition = (...args) => {
+      calls++
+      return transition(...args)
+    }
+    onTestFinished(() => void Object.assign(machine, { transition }))
+  }
+  return () => calls
+}
+
+/** Runs a rollout with a node failure. Returns the log's hash, line count and last line, and the share of XState. */
+function runAndHashLog(engine: ClusterOptions['engine']) {
+  const cluster = createCluster({ nodes: 2, controlPlanes: 3, ready: false, seed: 7, engine }).fork()
+  const { delivered } = cluster.system.counts
+  const getCalls = countTransitions([...cluster.system.internals.logics.values()].map(({ machine }) => machine))
   const hash = createHash('sha256')
   let [lines, last] = [0, '']
   cluster.system.observe((record) => {
     last = formatTraceRecord(record)
-    hash.update(last)
+    hash.update(last + record.effects.map((effect) => effect.do).join())
     lines++
   })
   cluster.run('20s')
@@ -39,11 +52,18 @@ function runAndHashLog(interpreted: boolean): { readonly hash: string; readonly 
   cluster.faults.powerOff('node-2')
   cluster.faults.crash('etcd/cp-1')
   cluster.run('90s')
-  return { hash: hash.digest('hex'), lines, last }
+  const xstateShare = getCalls() / (cluster.system.counts.delivered - delivered)
+  return { hash: hash.digest('hex'), lines, last, xstateShare }
 }
 
-test('interpreted and compiled clusters produce identical logs', () => {
-  const compiled = runAndHashLog(false)
+test('the XState engine computes every step with XState, and produces the log of the compiled engine', () => {
+  const compiled = runAndHashLog('compiled')
   expect(compiled.lines).toBeGreaterThan(10_000)
-  expect(runAndHashLog(true)).toEqual(compiled)
+  expect(compiled.xstateShare).toBe(0)
+  expect(runAndHashLog('xstate')).toEqual({ ...compiled, xstateShare: 1 })
+})
+
+test('a recording keeps the engine', () => {
+  const { recording } = createCluster({ nodes: 0, ready: false, engine: 'xstate' })
+  expect(decodeReplayToken(encodeReplayToken(recording)).setting).toMatchObject({ engine: 'xstate' })
 })

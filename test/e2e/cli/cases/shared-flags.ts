@@ -78,6 +78,7 @@ const DUMP: FlagSet = {
       expect(pods.map(({ spec }) => spec.serviceAccountName)).toEqual([undefined]),
     '--max-objects=9000': ({ maxObjects }) => expect(maxObjects).toBe(9_000),
     '--no-skip-idle': ({ skipIdle }) => expect(skipIdle).toBe(false),
+    '--engine=xstate': ({ engine }) => expect(engine).toBe('xstate'),
     '--seed=7': ({ seed }) => expect(seed).toBe(7),
   },
 }
