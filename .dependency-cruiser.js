@@ -53,7 +53,12 @@ const forbid = (name, from, to) => ({ name, severity: 'error', from, to })
 export default {
   forbidden: [
     forbid('no-cycles', {}, { circular: true }),
-    forbid('no-unresolved-imports', {}, { couldNotResolve: true, pathNot: '^kube-orrery($|/)' }),
+    // The site's build takes its tools from .ci/tools.
+    forbid(
+      'no-unresolved-imports',
+      {},
+      { couldNotResolve: true, pathNot: '^(kube-orrery|typedoc|vitepress|vue)($|/)' },
+    ),
     ...LAYERS.slice(0, -1).map(([name, path], i) =>
       forbid(`layer-${name}`, { path }, { path: LAYERS.slice(i + 1).map(([, above]) => above) }),
     ),

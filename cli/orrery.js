@@ -1,9 +1,10 @@
 #!/usr/bin/env node
-/** The `orrery` executable. Runs the build in `dist/` if there is one, otherwise the TypeScript source. */
+/** The `orrery` executable. Runs the build in `dist/` if it is current, otherwise the TypeScript source. */
 import { existsSync } from 'node:fs'
 import { isMainThread, parentPort, Worker } from 'node:worker_threads'
 
 const builtEntry = new URL('../dist/cli/main.js', import.meta.url)
+const sourceEntry = new URL('./main.ts', import.meta.url)
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP']
 /** Under npx, one Ctrl-C arrives twice. A signal after this long is a new one, and ends the process at once. */
 const REPEATED_SIGNAL_MS = 1_000
@@ -36,13 +37,16 @@ function receiveSignals() {
   parentPort.on('message', (signal) => process.emit(signal)).unref()
 }
 
+/** An installed package has no source. In a clone, the build may be missing, unfinished or older than the source. */
+const isBuildCurrent = async () => !existsSync(sourceEntry) || (await import('./tools/build-stamp.js')).isBuilt('code')
+
 if (!isMainThread) receiveSignals()
 if (process.argv[2] === 'serve' && isMainThread) {
   runInWorker()
-} else if (existsSync(builtEntry)) {
+} else if (await isBuildCurrent()) {
   await import(builtEntry.href)
 } else {
   const { register } = await import('tsx/esm/api')
   register()
-  await import(new URL('./main.ts', import.meta.url).href)
+  await import(sourceEntry.href)
 }

@@ -1,5 +1,5 @@
 /** `orrery init`: creates a vitest project, or adds what an existing project lacks. */
-import { execSync } from 'node:child_process'
+import { execFileSync, execSync } from 'node:child_process'
 import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -80,15 +80,29 @@ function readPackageManifest(path: string): PackageManifest {
   }
 }
 
+/** In a clone, completes the build, because `npm start` leaves out the type declarations. */
+function buildClone(): void {
+  const script = join(PACKAGE_ROOT, 'cli/tools/build.js')
+  if (!existsSync(script)) return
+  printLine('Building the package with its type declarations. The first time takes about a minute.')
+  try {
+    execFileSync(process.execPath, [script], { stdio: 'inherit' })
+  } catch {
+    throw new InvalidInputError(
+      `${PACKAGE_ROOT} could not be built. Correct the error above, and run orrery init again.`,
+    )
+  }
+}
+
 /** The package is not published, and a linked clone would bring a second copy of vitest. Returns the tarball's name. */
 function packInto(folder: string): string {
-  if (!existsSync(join(PACKAGE_ROOT, 'dist')))
-    throw new InvalidInputError(`${PACKAGE_ROOT} is not built; run npm ci there first`)
+  buildClone()
   const staging = mkdtempSync(join(tmpdir(), 'orrery-init-'))
   try {
     // npm runs `prepare` even with --ignore-scripts, and an installed package has no build script.
     const { scripts, ...manifest } = readPackageManifest(join(PACKAGE_ROOT, 'package.json'))
-    for (const file of manifest.files ?? []) cpSync(join(PACKAGE_ROOT, file), join(staging, file), { recursive: true })
+    const included = (manifest.files ?? []).filter((file) => !file.startsWith('!'))
+    for (const file of included) cpSync(join(PACKAGE_ROOT, file), join(staging, file), { recursive: true })
     unlinkSourcesInPlace(staging)
     writeUnfilteredFile(join(staging, 'package.json'), formatJson(manifest))
     const env = { ...process.env, npm_config_pack_destination: staging }

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { gzipSync } from 'node:zlib'
+import { gunzipSync, gzipSync } from 'node:zlib'
 import type { TimelineMarker } from '#inspection/trace'
 import { escapeXml } from '#runtime/diagrams/text'
 import { filterJson, filterText } from '../output/filter.ts'
@@ -14,7 +14,8 @@ const builtAssets = new Map<string, string>()
 
 /** Reads a built asset. When the CLI runs from source, the asset is built from source too. */
 async function loadAsset(name: 'app.js' | 'editor.js' | 'worker.js' | 'style.css'): Promise<string> {
-  if (!import.meta.url.endsWith('.ts')) return readFileSync(join(PACKAGE_ROOT, 'dist/inspector', name), 'utf8')
+  if (!import.meta.url.endsWith('.ts'))
+    return gunzipSync(readFileSync(join(PACKAGE_ROOT, 'dist/inspector', `${name}.gz`))).toString()
   const builder = await import(
     /* @vite-ignore */ pathToFileURL(join(PACKAGE_ROOT, 'cli/inspector/build-assets.js')).href
   )

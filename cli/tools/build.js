@@ -1,49 +1,75 @@
-/** `npm run build`: writes the Node bundles, type declarations and browser bundles to `dist/`; with `--types`, only the declarations. */
+/**
+ * `npm run build`: installs what is missing, and writes the code and the type declarations to `dist/` unless they are
+ * current. `--code` or `--types` selects one part. `--if-installed` does nothing unless every dependency is installed.
+ */
 import { spawnSync } from 'node:child_process'
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join, relative, sep } from 'node:path'
-import { fileURLToPath } from 'node:url'
-import { createBrowserBuildConfig, createNodeBuildConfig } from './bundle.js'
+import { gzipSync } from 'node:zlib'
+import { buildIfOutdated } from './build-stamp.js'
+import { createNodeBuildConfig } from './bundle.js'
+import { installAll, installForCli, isInstalled, ROOT, readJson } from './install.js'
 
-const root = fileURLToPath(new URL('../..', import.meta.url))
-const compiler = join(root, 'node_modules/typescript-7/bin/tsc')
-if (!existsSync(compiler)) process.exit(0)
+const DIST = join(ROOT, 'dist')
+const TYPES = join(DIST, 'types')
+const RELATIVE_IMPORT = /(?:from |import\(|import |module )['"](\.[^'"]+)\.[jt]s['"]/g
+const hasFlag = (flag) => process.argv.includes(flag)
 
-const typesOnly = process.argv.includes('--types')
-rmSync(join(root, typesOnly ? 'dist/types' : 'dist'), { recursive: true, force: true })
-const compiled = spawnSync(process.execPath, [compiler, '-p', 'tsconfig.build.json'], { cwd: root, stdio: 'inherit' })
-if (compiled.status !== 0) process.exit(compiled.status ?? 1)
-const { imports } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
-for (const name of readdirSync(join(root, 'dist/types'), { recursive: true })) {
-  if (!name.endsWith('.d.ts')) continue
-  const file = join(root, 'dist/types', name)
-  const text = readFileSync(file, 'utf8')
-    // Inferred types import kubernetes-types without the extension that ES modules need.
-    .replaceAll(/("kubernetes-types\/[\w/]+)"/g, '$1.js"')
-    // Subpath imports resolve to the sources, which are not packed.
-    .replaceAll(/(?<=(?:from |import\(|import |module )['"])(#[\w-]+\/)([^'"]+)/g, (_, prefix, path) => {
-      const target = imports[`${prefix}*`].replace('*', path)
-      return `./${relative(dirname(name), target).replaceAll(sep, '/')}`.replace('./../', '../')
-    })
-  writeFileSync(file, text)
+if (hasFlag('--if-installed') && !isInstalled()) process.exit(0)
+if (hasFlag('--code')) installForCli()
+else installAll()
+mkdirSync(DIST, { recursive: true })
+if (!hasFlag('--types')) await buildIfOutdated('code', buildCode)
+if (!hasFlag('--code')) await buildIfOutdated('types', buildTypes)
+
+async function buildCode() {
+  for (const name of readdirSync(DIST)) if (!name.startsWith('types')) rmSync(join(DIST, name), { recursive: true })
+  mkdirSync(join(DIST, 'inspector'))
+  const { build } = await import('vite')
+  const { buildInspectorAsset, INSPECTOR_ASSETS } = await import('../inspector/build-assets.js')
+  const { paths } = readJson('tsconfig.json').compilerOptions
+  const entries = [
+    ...Object.values(paths).map(([file]) => file.slice('./'.length, -'.ts'.length)),
+    'cli/main',
+    'cli/testing',
+    'cli/jobs/thread',
+    'cli/operator/relay-thread',
+  ]
+  const writeAsset = async (name) =>
+    writeFileSync(join(DIST, 'inspector', `${name}.gz`), gzipSync(await buildInspectorAsset(name)))
+  await Promise.all([
+    build(createNodeBuildConfig(ROOT, DIST, Object.fromEntries(entries.map((name) => [name, `${name}.ts`])))),
+    ...Object.keys(INSPECTOR_ASSETS).map(writeAsset),
+  ])
 }
-if (typesOnly) process.exit(0)
 
-const { build } = await import('vite')
-const { paths } = JSON.parse(readFileSync(join(root, 'tsconfig.json'), 'utf8')).compilerOptions
-const ENTRIES = [
-  ...Object.values(paths).map(([file]) => file.slice('./'.length, -'.ts'.length)),
-  'cli/main',
-  'cli/testing',
-  'cli/jobs/thread',
-  'cli/operator/relay-thread',
-]
-await build(
-  createNodeBuildConfig(root, join(root, 'dist'), Object.fromEntries(ENTRIES.map((name) => [name, `${name}.ts`]))),
-)
-await build(createBrowserBuildConfig(root, join(root, 'dist/browser')))
+function buildTypes() {
+  rmSync(TYPES, { recursive: true, force: true })
+  const compiler = ['node_modules/typescript-7/bin/tsc', '-p', 'tsconfig.build.json']
+  const { status } = spawnSync(process.execPath, compiler, { cwd: ROOT, stdio: 'inherit' })
+  if (status !== 0) process.exit(status ?? 1)
+  const { exports, imports } = readJson('package.json')
+  const published = new Set(Object.values(exports).flatMap(({ types }) => (types ? join(ROOT, types) : [])))
+  for (const file of published) {
+    const text = rewriteImports(file, imports)
+    writeFileSync(file, text)
+    for (const [, path] of text.matchAll(RELATIVE_IMPORT)) published.add(join(dirname(file), `${path}.d.ts`))
+  }
+  // The compiler writes a declaration for every source file, but the public types refer to only a third of them.
+  for (const name of readdirSync(TYPES, { recursive: true }))
+    if (name.endsWith('.d.ts') && !published.has(join(TYPES, name))) rmSync(join(TYPES, name))
+}
 
-const { buildInspectorAsset, INSPECTOR_ASSETS } = await import('../inspector/build-assets.js')
-mkdirSync(join(root, 'dist/inspector'))
-for (const name of Object.keys(INSPECTOR_ASSETS))
-  writeFileSync(join(root, 'dist/inspector', name), await buildInspectorAsset(name))
+/** Returns the text of a declaration file, with imports that resolve in the packed package. */
+function rewriteImports(file, subpathImports) {
+  return (
+    readFileSync(file, 'utf8')
+      // Inferred types import kubernetes-types without the extension that ES modules need.
+      .replaceAll(/("kubernetes-types\/[\w/]+)"/g, '$1.js"')
+      // Subpath imports resolve to the sources, which are not packed.
+      .replaceAll(/(?<=(?:from |import\(|import |module )['"])(#[\w-]+\/)([^'"]+)/g, (_, prefix, path) => {
+        const target = join(TYPES, subpathImports[`${prefix}*`].replace('*', path))
+        return `./${relative(dirname(file), target).replaceAll(sep, '/')}`.replace('./../', '../')
+      })
+  )
+}

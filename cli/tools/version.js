@@ -5,7 +5,7 @@ import { renameSync } from 'node:fs'
 // Changesets writes only to the changelog beside package.json.
 renameSync('docs/CHANGELOG.md', 'CHANGELOG.md')
 try {
-  execSync('changeset version', { stdio: 'inherit' })
+  execSync('npm run changeset -- version', { stdio: 'inherit' })
 } finally {
   renameSync('CHANGELOG.md', 'docs/CHANGELOG.md')
 }

@@ -27,7 +27,7 @@ test.each([
 test('no link is dead between prepack and postpack, which restores the pages even after a failed pack', () => {
   for (const path of ['docs', 'README.md', 'LICENSE']) cpSync(path, join(copy, path), { recursive: true })
   const runScript = (name: 'prepack' | 'postpack') => {
-    const [, script = '', ...args] = manifest.scripts[name].split(' ')
+    const [script = '', ...args] = manifest.scripts[name].replace(/.*tsx /, '').split(' ')
     const loader = new URL('../support/strip-types.js', import.meta.url).href
     runCommand(process.execPath, ['--import', loader, join(REPOSITORY_ROOT, script), ...args], copy)
   }

@@ -14,7 +14,8 @@ const isRecording = (path: string): boolean => path.startsWith('test/reference/'
 test('no file contains a local path or a private registry URL', () => {
   const paths = [
     ...listFiles('.', { recursive: false }),
-    ...['.changeset', '.ci', '.github', 'cli', 'docs', 'machines', 'runtime', 'test'].flatMap((directory) =>
+    ...['.ci', '.ci/tools'].flatMap((directory) => listFiles(directory, { recursive: false })),
+    ...['.changeset', '.github', 'cli', 'docs', 'machines', 'runtime', 'test'].flatMap((directory) =>
       listFiles(directory),
     ),
   ].filter((path) => TEXT_FILE.test(path) && !isRecording(path))
@@ -30,13 +31,15 @@ test('no file contains a local path or a private registry URL', () => {
   expect(matches).toEqual([])
 })
 
-test('the lock file lists the optional packages of every platform, so that `npm ci` works everywhere', () => {
-  const { packages } = JSON.parse(readText('package-lock.json')) as {
-    packages: Record<string, { optionalDependencies?: object }>
-  }
-  const names = Object.values(packages).flatMap(({ optionalDependencies }) => Object.keys(optionalDependencies ?? {}))
-  expect(names.filter((name) => packages[`node_modules/${name}`] === undefined)).toEqual([])
-})
+test.each(['package-lock.json', '.ci/tools/package-lock.json'])(
+  '%s lists the optional packages of every platform, so that `npm ci` works everywhere',
+  (file) => {
+    const { packages } = JSON.parse(readText(file)) as { packages: Record<string, { optionalDependencies?: object }> }
+    const locked = new Set(Object.keys(packages).map((path) => path.split('node_modules/').at(-1)))
+    const names = Object.values(packages).flatMap(({ optionalDependencies }) => Object.keys(optionalDependencies ?? {}))
+    expect(names.filter((name) => !locked.has(name))).toEqual([])
+  },
+)
 
 const POSIX_ASSUMPTIONS = {
   'a program that Windows lacks, or has only as a script':

@@ -5,7 +5,6 @@ import { CONFIG_SCHEMA_PATH, renderConfigSchema } from '#cli/tools/generate/conf
 import { builtInMachines } from '#machines/catalogue'
 import * as entryPoint from '#machines/machines'
 import tsconfig from '../../tsconfig.json' with { type: 'json' }
-import { listFiles, readText } from './files.ts'
 
 test('every machine is a named export of kube-orrery/machines, and is listed by id', () => {
   const exported: unknown[] = Object.values(entryPoint)
@@ -33,17 +32,4 @@ test('the entry points export fewer than 100 values beside the machines', async 
   const files = Object.entries(tsconfig.compilerOptions.paths).filter(([name]) => name !== 'kube-orrery/machines')
   const modules: object[] = await Promise.all(files.map(([, [file]]) => import(/* @vite-ignore */ `../../${file}`)))
   expect(modules.flatMap((module) => Object.keys(module)).length).toBeLessThan(100)
-})
-
-test('the API reference has a page per function, and names every parameter', () => {
-  const pages = listFiles('docs/reference/api')
-  expect(pages).toContain('docs/reference/api/kube-orrery/functions/createCluster.md')
-  const unnamed = pages.filter((page) => /_namedParameters/.test(readText(page)))
-  expect(unnamed, 'name the destructured parameter with @param, and run npm run docs').toEqual([])
-})
-
-test('the API reference shows the cluster options in full, and no union as a row of ellipses', () => {
-  expect(readText('docs/reference/api/kube-orrery/interfaces/ClusterOptions.md')).not.toMatch(/[ <]\.\.\./)
-  const elided = listFiles('docs/reference/api').filter((page) => /\.\.\.\)? \\?\| \(?\.\.\./.test(readText(page)))
-  expect(elided, 'name the type, or raise maxTypeConversionDepth in typedoc.config.js').toEqual([])
 })

@@ -5,7 +5,7 @@
 
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { dirname, join, relative } from 'node:path'
+import { dirname, join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { extract } from 'tar'
@@ -31,7 +31,6 @@ interface PackageManifest {
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url))
 const PACKAGE_NAME = 'kube-orrery'
-const EXCLUDED_SOURCES = new Set(['node_modules', '.git', 'dist', 'site', 'test'])
 const FOLDER_VARIABLE = 'ORRERY_TEST_PACKAGE_DIR'
 
 /** Vitest's global setup: provides the folder in which the test files of one run share the tarball. */
@@ -43,7 +42,7 @@ export function setup(): (() => void) | undefined {
 }
 
 /**
- * Returns a new project with the package installed. The first call of a test run builds and packs, which is slow.
+ * Returns a new project with the package installed. The first call of a test run packs, and builds if `dist/` is not current.
  *
  * @param optionalPeers The optional peer dependencies to install too.
  */
@@ -77,7 +76,7 @@ async function packOnce(folder: string): Promise<string> {
   if (mkdirSync(starter, { recursive: true }) !== undefined) {
     let error: string | undefined
     try {
-      buildAndPack(join(folder, 'sources'), starter)
+      runCommand(process.execPath, ['cli/orrery.js', 'init', starter], ROOT)
     } catch (thrown) {
       error = String(thrown)
     }
@@ -87,14 +86,6 @@ async function packOnce(folder: string): Promise<string> {
   const { error } = JSON.parse(readFileSync(outcome, 'utf8')) as { error?: string }
   if (error !== undefined) throw new Error(error)
   return starter
-}
-
-/** Builds a copy of the sources, because other tests may be using the repository's `dist`. */
-function buildAndPack(sources: string, starter: string): void {
-  cpSync(ROOT, sources, { recursive: true, filter: (path) => !EXCLUDED_SOURCES.has(relative(ROOT, path)) })
-  link(join(ROOT, 'node_modules'), join(sources, 'node_modules'))
-  runCommand('npm', ['run', 'build'], sources)
-  runCommand(process.execPath, ['cli/orrery.js', 'init', starter], sources)
 }
 
 const readManifest = (folder: string): PackageManifest => JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'))

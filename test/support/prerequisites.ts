@@ -1,6 +1,7 @@
 /** Handles tests that depend on optional external tools, or on a POSIX system. */
 import { statSync, symlinkSync } from 'node:fs'
 import { expect, type TestContext, TestRunner } from 'vitest'
+import { areToolsInstalled } from '#cli/tools/optional-tools'
 
 /**
  * Skips the test if a tool is missing.
@@ -12,6 +13,10 @@ export function skipUnlessInstalled({ skip }: TestContext, toolName: string, isI
   if (process.env['CI'] === 'true') throw new Error(`${toolName} is missing, and under CI=true nothing may be skipped`)
   skip(`${toolName} is missing`)
 }
+
+/** Skips a test that needs the tools for the site, Mermaid or releases, unless they are installed. */
+export const skipWithoutTools = (context: TestContext): void =>
+  skipUnlessInstalled(context, 'The package that `npm run tools` installs', areToolsInstalled())
 
 /** On Windows, skips the rest of the running test. */
 export function skipOnWindows(feature: string): void {

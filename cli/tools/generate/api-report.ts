@@ -31,12 +31,12 @@ export function renderApiReport(packageRoot: string): string {
   return ['# API report', '', introduction, '', ...sections].join('\n')
 }
 
-/** Returns the declaration file of each entry point. The prebuilt browser bundles repeat two of them. */
+/** Returns the declaration file of each entry point. */
 function listEntryPoints(packageRoot: string): Map<string, string> {
   const { name, exports } = JSON.parse(readFileSync(join(packageRoot, 'package.json'), 'utf8'))
   return new Map(
     Object.entries<{ types?: string }>(exports).flatMap(([path, { types }]) =>
-      types === undefined || path.startsWith('./browser') ? [] : [[name + path.slice(1), join(packageRoot, types)]],
+      types === undefined ? [] : [[name + path.slice(1), join(packageRoot, types)]],
     ),
   )
 }

@@ -1,22 +1,41 @@
-/** `npm run docs:site`: builds the documentation site with VitePress, from a temporary copy of the pages. */
+/** `npm run docs:site`: builds the documentation site with TypeDoc and VitePress, from a temporary copy of the pages. */
+import { execFileSync } from 'node:child_process'
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import { Command } from '@commander-js/extra-typings'
-import { build } from 'vitepress'
 import { renderPlaygroundPage } from '../../inspector/page.ts'
 import { PACKAGE_ROOT } from '../../package-root.ts'
 import { listDocFiles } from '../doc-links.ts'
-import { createSidebar, isImage, renderSitePages } from './pages.ts'
+import { areToolsInstalled, importTool, TOOL_MODULES } from '../optional-tools.ts'
+import { API_FOLDER, createSidebar, isImage, renderSitePages } from './pages.ts'
 
-const flags = new Command('npm run docs:site --')
+const command = new Command('npm run docs:site --')
   .description('build the documentation site into the folder `site`')
   .option('--base <path>', 'the URL path at which the site is served, such as /kube-orrery/', '/')
-  .parse()
-  .opts()
+const flags = command.parse().opts()
+if (!areToolsInstalled()) command.error('TypeDoc and VitePress are missing. Run `npm run tools` first.')
 
-const staging = realpathSync(mkdtempSync(join(tmpdir(), 'orrery-site-')))
-const quotePath = (file: string): string => JSON.stringify(join(PACKAGE_ROOT, 'cli/tools/site', file))
+const SOURCES = join(PACKAGE_ROOT, 'cli/tools/site')
+/** The tools are linked into this folder, so the files that import them are copied into it. */
+const temporary = realpathSync(mkdtempSync(join(tmpdir(), 'orrery-site-')))
+const docsRoot = join(temporary, 'markdown')
+const staging = join(temporary, 'site')
+
+/** Copies the documentation, and replaces the API index with the generated reference. */
+function collectDocs(): void {
+  for (const path of ['docs', 'README.md', 'LICENSE'])
+    cpSync(join(PACKAGE_ROOT, path), join(docsRoot, path), { recursive: true })
+  const plugin = join(temporary, 'typedoc-plugin.mjs')
+  cpSync(join(SOURCES, 'typedoc-plugin.js'), plugin)
+  const args = [
+    ['--options', join(SOURCES, 'typedoc.config.js')],
+    ['--plugin', 'typedoc-plugin-markdown'],
+    ['--plugin', plugin],
+    ['--out', join(docsRoot, API_FOLDER)],
+  ]
+  execFileSync(process.execPath, [join(TOOL_MODULES, 'typedoc/bin/typedoc'), ...args.flat()], { stdio: 'inherit' })
+}
 
 function stageFile(path: string, content: string): void {
   mkdirSync(dirname(join(staging, path)), { recursive: true })
@@ -24,13 +43,14 @@ function stageFile(path: string, content: string): void {
 }
 
 try {
-  symlinkSync(join(PACKAGE_ROOT, 'node_modules'), join(staging, 'node_modules'), 'junction')
-  const pages = renderSitePages(PACKAGE_ROOT)
+  symlinkSync(TOOL_MODULES, join(temporary, 'node_modules'), 'junction')
+  collectDocs()
+  const pages = renderSitePages(docsRoot)
   for (const [path, markdown] of pages) stageFile(path, markdown)
   // Images keep their paths, because the statecharts link to each other.
   for (const image of listDocFiles(PACKAGE_ROOT).filter(isImage))
     cpSync(join(PACKAGE_ROOT, image), join(staging, 'public', image))
-  cpSync(join(PACKAGE_ROOT, 'node_modules/mermaid/dist/mermaid.min.js'), join(staging, 'public/mermaid.min.js'))
+  cpSync(join(TOOL_MODULES, 'mermaid/dist/mermaid.min.js'), join(staging, 'public/mermaid.min.js'))
   stageFile('public/playground.html', await renderPlaygroundPage())
   const settings = {
     base: `/${flags.base}/`.replaceAll(/\/+/g, '/'),
@@ -39,10 +59,12 @@ try {
   }
   stageFile(
     '.vitepress/config.mjs',
-    `import { createConfig } from ${quotePath('config.js')}\nexport default createConfig(${JSON.stringify(settings)})`,
+    `import { createConfig } from ${JSON.stringify(join(SOURCES, 'config.js'))}\nexport default createConfig(${JSON.stringify(settings)})`,
   )
-  stageFile('.vitepress/theme/index.js', `export { default } from ${quotePath('theme.js')}`)
+  cpSync(join(SOURCES, 'theme.js'), join(staging, '.vitepress/theme/index.js'))
+  cpSync(join(SOURCES, 'theme.css'), join(staging, '.vitepress/theme/theme.css'))
+  const { build } = await importTool<{ build(root: string, options: { outDir: string }): Promise<void> }>('vitepress')
   await build(staging, { outDir: resolve(PACKAGE_ROOT, 'site') })
 } finally {
-  rmSync(staging, { recursive: true })
+  rmSync(temporary, { recursive: true })
 }

@@ -1,8 +1,9 @@
 /** Derives the pages and the sidebar of the site from the Markdown in the repository. */
 import { readFileSync, statSync } from 'node:fs'
 import { join, posix } from 'node:path'
-import { listDocFiles, listDocPages, replaceLinks, unlinkSources } from '../doc-links.ts'
+import { type DocLink, listDocFiles, listDocPages, replaceLinks, unlinkSources } from '../doc-links.ts'
 
+export const API_FOLDER = 'docs/reference/api'
 const GALLERY = 'docs/reference/statecharts/README.md'
 /** These pages repeat the API reference, or list the pages that a search should find instead. */
 const UNSEARCHED = /^docs\/reference\/(api-report|(api|statecharts)\/(.*\/)?README)\.md$/
@@ -17,6 +18,15 @@ function toSitePage(root: string, path: string): string {
   return statSync(join(root, path)).isDirectory() ? `${path}/index.md` : `${path.replace(/\.(\w+)$/, '-$1')}.md`
 }
 
+/** In the repository, a section of the API index stands for the generated page of the export with that name. */
+function resolveApiSection(root: string, link: DocLink): DocLink {
+  if (link.path !== `${API_FOLDER}/README.md` || link.fragment === '') return link
+  const fileName = `/${link.fragment.slice(1)}.md`
+  const path = listDocPages(root).find((page) => page.startsWith(API_FOLDER) && page.toLowerCase().endsWith(fileName))
+  if (path === undefined) throw new Error(`the link to ${link.path}${link.fragment} names no export`)
+  return { ...link, path, fragment: '' }
+}
+
 /** Returns the Markdown of each page, by its path in the site. */
 export function renderSitePages(root: string): Map<string, string> {
   const pages = new Map<string, string>()
@@ -25,8 +35,9 @@ export function renderSitePages(root: string): Map<string, string> {
     const source = unlinkSources(page, readFileSync(join(root, page), 'utf8'))
     const markdown = replaceLinks(page, page === GALLERY ? addThumbnails(source) : source, (link) => {
       if (isImage(link.path) || link.path === page) return undefined
-      linkedPaths.add(link.path)
-      return `[${link.text}](/${toSitePage(root, link.path)}${link.fragment})`
+      const { path, fragment } = resolveApiSection(root, link)
+      linkedPaths.add(path)
+      return `[${link.text}](/${toSitePage(root, path)}${fragment})`
     })
     const frontmatter = {
       ...(UNSEARCHED.test(page) && { search: false }),

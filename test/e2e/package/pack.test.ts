@@ -1,16 +1,18 @@
-/** Installs the output of `npm pack` in an empty folder and tests the CLI, the types and the browser bundles. */
+/** Installs the output of `npm pack` in an empty folder and tests the CLI, the types and bundling for browsers. */
 
 import { spawnSync } from 'node:child_process'
-import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { createContext, runInContext } from 'node:vm'
 import { buildSync } from 'esbuild'
 import { expect, test } from 'vitest'
 import { API_REPORT_PATH, renderApiReport } from '#cli/tools/generate/api-report'
+import { TOOL_MODULES } from '#cli/tools/optional-tools'
 import { extractExamples, listGuides } from '#test/support/guides'
 import { installPackage, runCommand as run } from '#test/support/installed-package'
 import { findBrokenLinks } from '#test/support/links'
+import { skipWithoutTools } from '#test/support/prerequisites'
 
 const root = fileURLToPath(new URL('../../..', import.meta.url))
 const { project: folder, tarball, packageRoot: installed, executable } = await installPackage(['fast-check'])
@@ -21,13 +23,15 @@ test('the package cannot import a dependency that it does not declare', () => {
   expect(() => load('tsx')).toThrow('ERR_MODULE_NOT_FOUND')
 })
 
-test('publint finds no problem in the tarball', () => {
-  expect(run(join(root, 'node_modules/.bin/publint'), ['--strict', tarball], folder)).toContain('All good')
+test('publint finds no problem in the tarball', (context) => {
+  skipWithoutTools(context)
+  expect(run(join(TOOL_MODULES, '.bin/publint'), ['--strict', tarball], folder)).toContain('All good')
 })
 
-test('the types of every entry point resolve for ES modules and bundlers', () => {
+test('the types of every entry point resolve for ES modules and bundlers', (context) => {
+  skipWithoutTools(context)
   const args = [tarball, '--profile=esm-only', '--no-definitely-typed', '--format=ascii']
-  expect(run(join(root, 'node_modules/.bin/attw'), args, folder)).toContain('kube-orrery/testing')
+  expect(run(join(TOOL_MODULES, '.bin/attw'), args, folder)).toContain('kube-orrery/testing')
 })
 
 /** Lists the files and packages that an entry loads. Whole files count, because an import does no tree shaking. */
@@ -47,11 +51,9 @@ function readImportGraph(entry: string) {
 
 test('kube-orrery/runtime loads no Kubernetes code', () => {
   const listSourceFolders = (entry: string) => {
-    const maps = readImportGraph(entry)
-      .files.map((file) => `${file}.map`)
-      .filter(existsSync)
-    const sources: string[] = maps.flatMap((map) => JSON.parse(readFileSync(map, 'utf8')).sources)
-    return new Set(sources.map((source) => source.split('/').find((part) => part !== '..')))
+    const code = readImportGraph(entry).files.map((file) => readFileSync(file, 'utf8'))
+    // The bundler starts the code of each source file with a comment that names the file.
+    return new Set(code.join('\n').match(/(?<=^\/\/ )\w+(?=\/\S+\.ts$)/gm))
   }
   expect(listSourceFolders('dist/runtime/index.js')).toEqual(new Set(['runtime']))
   expect(listSourceFolders('dist/machines/diagrams.js')).toContain('machines')
@@ -61,9 +63,10 @@ test('kube-orrery/runtime loads no Kubernetes code', () => {
     'valibot',
     'xstate',
   ])
-  const browser = readImportGraph('dist/browser/runtime.js').files.map((file) => readFileSync(file, 'utf8'))
-  expect(browser.join('')).not.toMatch(/apiVersion|resourceVersion/)
-  expect(browser.join('').length).toBeLessThan(250_000)
+  const stdin = { contents: "export * from 'kube-orrery/runtime'", resolveDir: folder }
+  const [browser] = buildSync({ stdin, bundle: true, format: 'esm', minify: true, write: false }).outputFiles
+  expect(browser?.text).not.toMatch(/apiVersion|resourceVersion/)
+  expect(browser?.text.length).toBeLessThan(250_000)
 })
 
 const toModuleUrl = (source: string): string => `data:text/javascript,${encodeURIComponent(source)}`
@@ -197,11 +200,10 @@ test('a strict TypeScript program compiles against the package and runs', () => 
   expect(run(process.execPath, ['program.js'], folder).trim()).toBe('node-1')
 })
 
-test.each(['kube-orrery', 'runtime'])('the browser bundle "%s" is self-contained and can be imported', async (name) => {
-  const file = join(installed, `dist/browser/${name}.js`)
-  expect(existsSync(file)).toBe(true)
-  const bundle = (await import(/* @vite-ignore */ pathToFileURL(file).href)) as Record<string, unknown>
-  expect(bundle[name === 'runtime' ? 'createSimulation' : 'createCluster']).toBeTypeOf('function')
+test('the package unpacks to at most 17 MB', () => {
+  const files = readdirSync(installed, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile())
+  const sizes = files.map(({ parentPath, name }) => statSync(join(parentPath, name)).size)
+  expect(sizes.reduce((sum, size) => sum + size)).toBeLessThanOrEqual(17_000_000)
 })
 
 test('the API report is up to date', () => {
@@ -231,16 +233,7 @@ test('esbuild bundles every browser-safe entry point, and the bundle runs withou
   expect(browser.result).toEqual({ status: 'passed', emptyEntryPoints: [] })
 })
 
-const BROWSER_ENTRY_POINTS = [
-  '',
-  '/machines',
-  '/testing',
-  '/controller',
-  '/diagrams',
-  '/runtime',
-  '/browser',
-  '/browser/runtime',
-]
+const BROWSER_ENTRY_POINTS = ['', '/machines', '/testing', '/controller', '/diagrams', '/runtime']
 const BROWSER_PROGRAM = `${BROWSER_ENTRY_POINTS.map((path, i) => `import * as entry${i} from 'kube-orrery${path}'`).join('\n')}
 import { scenario } from 'kube-orrery'
 import { runScenario } from 'kube-orrery/testing'

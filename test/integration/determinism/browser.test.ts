@@ -1,4 +1,4 @@
-/** Runs the shop scenario in headless Chromium from the package's bundles and compares the log with Node's. */
+/** Runs the shop scenario in headless Chromium from a bundle of the library and compares the log with Node's. */
 
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -9,7 +9,6 @@ import { build } from 'vite'
 import { afterAll, expect, test } from 'vitest'
 import { CHROMIUM } from '#test/support/chromium'
 import { skipUnlessInstalled } from '#test/support/prerequisites'
-import { createBrowserBuildConfig } from '../../../cli/tools/bundle.js'
 import { hashShopScenarioLog, SHOP_MANIFESTS } from './digest.ts'
 
 const ORIGIN = 'http://localhost'
@@ -24,8 +23,17 @@ afterAll(async () => {
 
 test('a browser produces the same log as Node', async (context) => {
   skipUnlessInstalled(context, 'Chromium', CHROMIUM !== undefined)
-  const entries = { scenario: 'test/integration/determinism/shop-scenario.ts', log: 'runtime/inspect/log.ts' }
-  await build(createBrowserBuildConfig(root, folder, entries))
+  const entry = {
+    'kube-orrery': 'machines/index.ts',
+    scenario: 'test/integration/determinism/shop-scenario.ts',
+    log: 'runtime/inspect/log.ts',
+  }
+  await build({
+    root,
+    configFile: false,
+    logLevel: 'error',
+    build: { lib: { entry, formats: ['es'] }, outDir: folder, target: 'es2022', minify: true },
+  })
   browser = await chromium.launch({ executablePath: CHROMIUM as string, args: ['--no-sandbox'] })
   const page = await browser.newPage()
   await page.route(`${ORIGIN}/**`, (route) => {

@@ -1,11 +1,12 @@
 import { instance } from '@viz-js/viz'
-import { JSDOM } from 'jsdom'
 import { expect, test, vi } from 'vitest'
 import { createMachine } from 'xstate'
+import { importTool } from '#cli/tools/optional-tools'
 import { builtInMachines as machines } from '#machines/catalogue'
 import { drawStatechart } from '#machines/diagrams'
 import { layoutStatechart } from '#runtime/diagrams/statechart/layout'
 import { describeStatechart } from '#runtime/diagrams/statechart/model'
+import { skipWithoutTools } from '#test/support/prerequisites'
 import { findGeometryDefects } from './geometry.ts'
 import { playerMachine } from './player.ts'
 
@@ -91,18 +92,23 @@ test('createMachine rebuilds every machine from its JSON', async () => {
   }
 })
 
-test('Mermaid and Graphviz parse the output for machines with nested, parallel and history states', async ({
-  onTestFinished,
-}) => {
+const machinesWithEveryKindOfState = allMachines.filter(({ id }) =>
+  ['player', 'etcd', 'deployment', 'kubelet', 'pod-worker'].includes(id),
+)
+
+test('Graphviz parses the output for machines with nested, parallel and history states', async () => {
   const graphviz = await instance()
-  const { window } = new JSDOM('')
-  vi.stubGlobal('window', window).stubGlobal('document', window.document)
-  onTestFinished(() => void vi.unstubAllGlobals())
-  const { default: mermaid } = await import('mermaid')
-  for (const machine of allMachines.filter(({ id }) =>
-    ['player', 'etcd', 'deployment', 'kubelet', 'pod-worker'].includes(id),
-  )) {
-    expect(await mermaid.parse(await drawStatechart(machine, { format: 'mermaid' })), machine.id).toBeTruthy()
+  for (const machine of machinesWithEveryKindOfState)
     expect(graphviz.render(await drawStatechart(machine, { format: 'dot' })).status, machine.id).toBe('success')
-  }
+})
+
+test('Mermaid parses the output for machines with nested, parallel and history states', async (context) => {
+  skipWithoutTools(context)
+  const { JSDOM } = await importTool<{ JSDOM: new () => { window: { document: object } } }>('jsdom')
+  const { window } = new JSDOM()
+  vi.stubGlobal('window', window).stubGlobal('document', window.document)
+  context.onTestFinished(() => void vi.unstubAllGlobals())
+  const { default: mermaid } = await importTool<{ default: { parse(text: string): Promise<unknown> } }>('mermaid')
+  for (const machine of machinesWithEveryKindOfState)
+    expect(await mermaid.parse(await drawStatechart(machine, { format: 'mermaid' })), machine.id).toBeTruthy()
 })

@@ -1,6 +1,6 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { JSDOM } from 'jsdom'
+import { SaxesParser } from 'saxes'
 import { beforeAll, expect, test } from 'vitest'
 import { formatJunit } from '#cli/check/junit'
 import type { ReportedCheck, ReportedFinding } from '#cli/check/types'
@@ -91,8 +91,11 @@ test('checkManifests gives the position in YAML text', () => {
 
 test('JUnit has a failure only at or above --fail-on, and an error for an incomplete check', () => {
   const count = (xml: string) => {
-    const { document } = new JSDOM(xml, { contentType: 'text/xml' }).window
-    return ['testcase', 'failure', 'error'].map((name) => document.querySelectorAll(name).length)
+    const tags: string[] = []
+    const parser = new SaxesParser()
+    parser.on('opentag', ({ name }) => tags.push(name))
+    parser.write(xml).close()
+    return ['testcase', 'failure', 'error'].map((name) => tags.filter((tag) => tag === name).length)
   }
   expect(count(readFileSync(junit, 'utf8'))).toEqual([2, 1, 0])
   const findings = [{ ...finding, message: '<a & "b">\u001b' }]

@@ -1,0 +1,58 @@
+/** Installs dependencies from the lock file, unless they are there. It runs in a fresh clone, so it imports none. */
+import { spawnSync } from 'node:child_process'
+import { cpSync, existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+
+export const ROOT = fileURLToPath(new URL('../..', import.meta.url))
+
+export const readJson = (path) => JSON.parse(readFileSync(join(ROOT, path), 'utf8'))
+
+const { dependencies, devDependencies, peerDependencies, peerDependenciesMeta } = readJson('package.json')
+const allPackages = { ...dependencies, ...devDependencies }
+
+/** The bundler, the inspector's libraries, and the loader with which `orrery` runs when its build is out of date. */
+const BUILD_PACKAGES = ['vite', 'preact', 'codemirror', '@codemirror/lang-yaml', '@codemirror/lint', 'tsx']
+const requiredPeers = Object.keys(peerDependencies).filter((name) => !peerDependenciesMeta[name]?.optional)
+const cliPackages = [...Object.keys(dependencies), ...requiredPeers, ...BUILD_PACKAGES]
+
+/** npm lists the installed packages in this file, which it writes last. */
+const INSTALLED_LIST = 'node_modules/.package-lock.json'
+
+/** Returns whether the packages are installed, and no installed package has another version than the lock file's. */
+export function isInstalled(names = Object.keys(allPackages)) {
+  if (!existsSync(join(ROOT, INSTALLED_LIST))) return false
+  const installed = readJson(INSTALLED_LIST).packages
+  const locked = readJson('package-lock.json').packages
+  const isOutdated = (path) => path in locked && locked[path].version !== installed[path].version
+  return names.every((name) => `node_modules/${name}` in installed) && !Object.keys(installed).some(isOutdated)
+}
+
+/** Installs every dependency, without building the package. */
+export function installAll() {
+  if (!isInstalled()) runCleanInstall(ROOT)
+}
+
+/**
+ * Installs only what builds and runs the CLI. npm cannot select among the development dependencies, but it installs
+ * just the locked packages that a shorter `package.json` asks for.
+ */
+export function installForCli() {
+  if (isInstalled(cliPackages)) return
+  const staging = join(ROOT, 'dist/install')
+  for (const file of ['.npmrc', 'package-lock.json']) cpSync(join(ROOT, file), join(staging, file))
+  const subset = Object.fromEntries(cliPackages.map((name) => [name, allPackages[name]]))
+  writeFileSync(join(staging, 'package.json'), JSON.stringify({ dependencies: subset }))
+  runCleanInstall(staging)
+  rmSync(join(ROOT, 'node_modules'), { recursive: true, force: true })
+  renameSync(join(staging, 'node_modules'), join(ROOT, 'node_modules'))
+  rmSync(staging, { recursive: true })
+}
+
+function runCleanInstall(cwd) {
+  // Under `npm pack --dry-run`, the environment would make this a dry run too.
+  const command = 'npm ci --ignore-scripts --include=dev --no-dry-run --loglevel=error'
+  // On Windows, npm is a script that only a shell can run. Standard output is left to the command that the user ran.
+  const { status } = spawnSync(command, { cwd, stdio: ['ignore', process.stderr, 'inherit'], shell: true })
+  if (status !== 0) process.exit(status ?? 1)
+}

@@ -1,0 +1,17 @@
+/** Finds the tools for the site, the Mermaid checks and releases, which only `npm run tools` installs. */
+import { existsSync } from 'node:fs'
+import { createRequire } from 'node:module'
+import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import { PACKAGE_ROOT } from '../package-root.ts'
+
+export const TOOL_MODULES = join(PACKAGE_ROOT, '.ci/tools/node_modules')
+
+/** npm writes this file at the end of an installation. */
+export const areToolsInstalled = (): boolean => existsSync(join(TOOL_MODULES, '.package-lock.json'))
+
+/** The caller declares the part of the module that it uses, because the types must check without the tools. */
+export function importTool<Module>(name: string): Promise<Module> {
+  const file = createRequire(join(TOOL_MODULES, '../package.json')).resolve(name)
+  return import(/* @vite-ignore */ pathToFileURL(file).href)
+}
