@@ -17,7 +17,7 @@ import { kwokNodeMachine } from './addons/kwok/node.ts'
 import { kwokPodListMachine } from './addons/kwok/pod-list.ts'
 import { kwokPodsMachine } from './addons/kwok/pods.ts'
 import { kwokctlScaleMachine } from './addons/kwok/scale.ts'
-import { kwokStageWorkerMachine } from './addons/kwok/stage-worker.ts'
+import { kwokPlayerMachine } from './addons/kwok/stage-worker.ts'
 import { defaultStorageClassMachine } from './addons/local-path-provisioner/default-class.ts'
 import { localPathProvisionerRegistrations } from './addons/local-path-provisioner/index.ts'
 import { logAgentMachine } from './addons/logging/log-agent.ts'
@@ -26,8 +26,10 @@ import { metricsServerMachine } from './addons/metrics-server/metrics-server.ts'
 import { routerMachine } from './addons/router/router.ts'
 import { apiClientMachine } from './client/api-client.ts'
 import { reflectorMachine } from './client/cache/reflector.ts'
+import type { ControllerDefinition } from './client/controller/definition.ts'
+import type { ControllerRegistration } from './client/controller/registration.ts'
 import { eventRecorderMachine } from './client/events/event-recorder.ts'
-import { leaderElectedProcessMachine } from './client/leader-election/leader-elected-process.ts'
+import { leadingProcessMachine } from './client/leader-election/leader-elected-process.ts'
 import { leaderElectorMachine } from './client/leader-election/leader-elector.ts'
 import { cloudControllers } from './cloud/cloud-controller-manager/index.ts'
 import { cloudApiMachine } from './cloud/provider/cloud-api.ts'
@@ -41,29 +43,29 @@ import { kubeApiserverMachine } from './control-plane/kube-apiserver/apiserver.t
 import { apiserverBootstrapMachine } from './control-plane/kube-apiserver/bootstrap.ts'
 import { apiAggregatedRequestMachine } from './control-plane/kube-apiserver/handlers/aggregated-request.ts'
 import { apiCollectionDeletionMachine } from './control-plane/kube-apiserver/handlers/collection-deletion.ts'
-import { evictionPdbCheckMachine } from './control-plane/kube-apiserver/handlers/disruption-claim.ts'
+import { disruptionClaimMachine } from './control-plane/kube-apiserver/handlers/disruption-claim.ts'
 import { apiHealthCheckMachine } from './control-plane/kube-apiserver/handlers/health-check.ts'
-import { apiReadRequestMachine } from './control-plane/kube-apiserver/handlers/read.ts'
-import { podExecHandlerMachine } from './control-plane/kube-apiserver/pod-subresources/exec-handler.ts'
-import { podLogHandlerMachine } from './control-plane/kube-apiserver/pod-subresources/log-handler.ts'
-import { podProxyHandlerMachine } from './control-plane/kube-apiserver/pod-subresources/proxy-handler.ts'
+import { apiReadMachine } from './control-plane/kube-apiserver/handlers/read.ts'
+import { apiCommandRunnerMachine } from './control-plane/kube-apiserver/pod-subresources/exec-handler.ts'
+import { apiLogReaderMachine } from './control-plane/kube-apiserver/pod-subresources/log-handler.ts'
+import { apiPodRequestMachine } from './control-plane/kube-apiserver/pod-subresources/proxy-handler.ts'
 import { quotaEvaluatorMachine } from './control-plane/kube-apiserver/quota/evaluator.ts'
-import { apiWriteRequestMachine } from './control-plane/kube-apiserver/request.ts'
+import { apiRequestMachine } from './control-plane/kube-apiserver/request.ts'
 import { etcdCompactorMachine } from './control-plane/kube-apiserver/storage/compactor.ts'
 import { webhookCallMachine } from './control-plane/kube-apiserver/webhooks/call.ts'
 import { apiConnectAdmissionMachine } from './control-plane/kube-apiserver/webhooks/connect-admission.ts'
 import { apiConvertingReadMachine } from './control-plane/kube-apiserver/webhooks/converting-read.ts'
 import { builtInControllers } from './control-plane/kube-controller-manager/controllers/index.ts'
-import { controllerServiceAccountsMachine } from './control-plane/kube-controller-manager/service-accounts.ts'
+import { controllerAccountsMachine } from './control-plane/kube-controller-manager/service-accounts.ts'
 import { bindingCycleMachine } from './control-plane/kube-scheduler/binding/binding-cycle.ts'
-import { schedulerExtenderCallsMachine } from './control-plane/kube-scheduler/extenders/extender-round.ts'
-import { preemptionVictimEvictionMachine } from './control-plane/kube-scheduler/preemption/eviction.ts'
+import { extenderRoundMachine } from './control-plane/kube-scheduler/extenders/extender-round.ts'
+import { evictionMachine } from './control-plane/kube-scheduler/preemption/eviction.ts'
 import { schedulerMachine } from './control-plane/kube-scheduler/scheduler.ts'
 import { hostMachine } from './host/host.ts'
 import { podUnitMachine } from './host/pod-unit.ts'
-import { hostServiceUnitMachine } from './host/unit.ts'
+import { unitMachine } from './host/unit.ts'
 import { kubectlApplyMachine } from './kubectl/apply.ts'
-import { kubectlModifyObjectMachine } from './kubectl/change.ts'
+import { kubectlChangeMachine } from './kubectl/change.ts'
 import { kubectlCreateMachine } from './kubectl/create.ts'
 import { kubectlDrainMachine } from './kubectl/drain.ts'
 import { kubectlGetMachine } from './kubectl/get.ts'
@@ -102,6 +104,8 @@ export interface MachineCatalogEntry {
   readonly component: string
   /** The source file, relative to the repository root. */
   readonly source: string
+  /** If the machine reconciles one object for a controller: its resource, such as `deployments.apps`. */
+  readonly resource?: string | undefined
 }
 
 type Machine = { readonly id: string }
@@ -170,20 +174,10 @@ const CONTROLLER_SOURCES: Readonly<Record<string, string>> = {
   'root-certificate': 'client/controller/reconciler.ts',
   'mirrored-endpoints': 'client/controller/reconciler.ts',
   'token-secret': 'control-plane/kube-controller-manager/controllers/serviceaccount-token/token-secret.ts',
-}
-const getControllerSource = (id: string): string =>
-  `machines/${CONTROLLER_SOURCES[id] ?? 'client/controller/controller.ts'}`
-
-const APISERVER_CONTROLLER_SOURCES: Readonly<Record<string, string>> = {
   'definition-naming-controller': 'control-plane/apiextensions/naming.ts',
   'definition-deletion': 'control-plane/apiextensions/crd-finalizer.ts',
   'api-service-availability': 'client/controller/reconciler.ts',
   'definition-establishment': 'client/controller/reconciler.ts',
-}
-const getApiserverControllerSource = (id: string): string =>
-  `machines/${APISERVER_CONTROLLER_SOURCES[id] ?? 'client/controller/controller.ts'}`
-
-const PROVISIONER_SOURCES: Readonly<Record<string, string>> = {
   'csi-claim': 'addons/csi/sidecar.ts',
   'csi-volume': 'addons/csi/sidecar.ts',
   'csi-attachment': 'addons/csi/sidecar.ts',
@@ -192,29 +186,41 @@ const PROVISIONER_SOURCES: Readonly<Record<string, string>> = {
   'local-path-claim': 'addons/local-path-provisioner/provisioning.ts',
   'local-path-volume': 'addons/local-path-provisioner/deletion.ts',
 }
-const getProvisionerSource = (id: string): string =>
-  `machines/${PROVISIONER_SOURCES[id] ?? 'client/controller/controller.ts'}`
+
+const createControllerEntries = (
+  component: string,
+  registrations: readonly ControllerRegistration[],
+): MachineCatalogEntry[] =>
+  registrations.flatMap(({ descriptor, machines }) => {
+    const { object, resource } = descriptor as Partial<ControllerDefinition>
+    return machines.map((machine) => ({
+      machine,
+      component,
+      source: `machines/${CONTROLLER_SOURCES[machine.id] ?? 'client/controller/controller.ts'}`,
+      resource: machine.id === object ? resource : undefined,
+    }))
+  })
 
 /** All built-in machines, grouped by component in the order in which the components handle a new pod. */
 export const machineCatalog: readonly MachineCatalogEntry[] = [
   ...createEntries('host', {
     'host/host.ts': hostMachine,
     'host/pod-unit.ts': podUnitMachine,
-    'host/unit.ts': hostServiceUnitMachine,
+    'host/unit.ts': unitMachine,
   }),
   ...createEntries('etcd', { 'control-plane/etcd/member.ts': etcdMachine }),
   ...createEntries('kube-apiserver', {
     'control-plane/kube-apiserver/apiserver.ts': kubeApiserverMachine,
-    'control-plane/kube-apiserver/request.ts': apiWriteRequestMachine,
+    'control-plane/kube-apiserver/request.ts': apiRequestMachine,
     'control-plane/kube-apiserver/webhooks/call.ts': webhookCallMachine,
     'control-plane/kube-apiserver/webhooks/connect-admission.ts': apiConnectAdmissionMachine,
     'control-plane/kube-apiserver/webhooks/converting-read.ts': apiConvertingReadMachine,
     'control-plane/kube-apiserver/quota/evaluator.ts': quotaEvaluatorMachine,
-    'control-plane/kube-apiserver/handlers/disruption-claim.ts': evictionPdbCheckMachine,
-    'control-plane/kube-apiserver/handlers/read.ts': apiReadRequestMachine,
-    'control-plane/kube-apiserver/pod-subresources/exec-handler.ts': podExecHandlerMachine,
-    'control-plane/kube-apiserver/pod-subresources/proxy-handler.ts': podProxyHandlerMachine,
-    'control-plane/kube-apiserver/pod-subresources/log-handler.ts': podLogHandlerMachine,
+    'control-plane/kube-apiserver/handlers/disruption-claim.ts': disruptionClaimMachine,
+    'control-plane/kube-apiserver/handlers/read.ts': apiReadMachine,
+    'control-plane/kube-apiserver/pod-subresources/exec-handler.ts': apiCommandRunnerMachine,
+    'control-plane/kube-apiserver/pod-subresources/proxy-handler.ts': apiPodRequestMachine,
+    'control-plane/kube-apiserver/pod-subresources/log-handler.ts': apiLogReaderMachine,
     'control-plane/kube-apiserver/handlers/aggregated-request.ts': apiAggregatedRequestMachine,
     'control-plane/kube-apiserver/handlers/collection-deletion.ts': apiCollectionDeletionMachine,
     'control-plane/kube-apiserver/bootstrap.ts': apiserverBootstrapMachine,
@@ -222,49 +228,29 @@ export const machineCatalog: readonly MachineCatalogEntry[] = [
     'control-plane/kube-apiserver/storage/compactor.ts': etcdCompactorMachine,
     'control-plane/apiserver-load-balancer/load-balancer.ts': loadBalancerMachine,
   }),
-  ...[...crdControllers, apiServiceRegistration].flatMap(({ machines }) =>
-    machines.map((machine) => ({
-      machine,
-      component: 'kube-apiserver',
-      source: getApiserverControllerSource(machine.id),
-    })),
-  ),
+  ...createControllerEntries('kube-apiserver', [...crdControllers, apiServiceRegistration]),
   ...createEntries('client-go', {
-    'client/leader-election/leader-elected-process.ts': leaderElectedProcessMachine,
+    'client/leader-election/leader-elected-process.ts': leadingProcessMachine,
     'client/leader-election/leader-elector.ts': leaderElectorMachine,
     'client/cache/reflector.ts': reflectorMachine,
     'client/events/event-recorder.ts': eventRecorderMachine,
     'client/api-client.ts': apiClientMachine,
   }),
   ...createEntries('kube-controller-manager', {
-    'control-plane/kube-controller-manager/service-accounts.ts': controllerServiceAccountsMachine,
+    'control-plane/kube-controller-manager/service-accounts.ts': controllerAccountsMachine,
   }),
-  ...builtInControllers.flatMap(({ machines }) =>
-    machines.map((machine) => ({
-      machine,
-      component: 'kube-controller-manager',
-      source: getControllerSource(machine.id),
-    })),
-  ),
-  ...localPathProvisionerRegistrations.flatMap(({ machines }) =>
-    machines.map((machine) => ({
-      machine,
-      component: 'local-path-provisioner',
-      source: getProvisionerSource(machine.id),
-    })),
-  ),
+  ...createControllerEntries('kube-controller-manager', builtInControllers),
+  ...createControllerEntries('local-path-provisioner', localPathProvisionerRegistrations),
   ...createEntries('local-path-provisioner', {
     'addons/local-path-provisioner/default-class.ts': defaultStorageClassMachine,
   }),
-  ...csiRegistrations.flatMap(({ machines }) =>
-    machines.map((machine) => ({ machine, component: 'csi', source: getProvisionerSource(machine.id) })),
-  ),
+  ...createControllerEntries('csi', csiRegistrations),
   ...createEntries('csi', { 'addons/csi/storage-system.ts': storageSystemMachine }),
   ...createEntries('kube-scheduler', {
     'control-plane/kube-scheduler/scheduler.ts': schedulerMachine,
     'control-plane/kube-scheduler/binding/binding-cycle.ts': bindingCycleMachine,
-    'control-plane/kube-scheduler/preemption/eviction.ts': preemptionVictimEvictionMachine,
-    'control-plane/kube-scheduler/extenders/extender-round.ts': schedulerExtenderCallsMachine,
+    'control-plane/kube-scheduler/preemption/eviction.ts': evictionMachine,
+    'control-plane/kube-scheduler/extenders/extender-round.ts': extenderRoundMachine,
   }),
   ...createEntries('kubelet', {
     'node/kubelet/kubelet.ts': kubeletMachine,
@@ -309,13 +295,7 @@ export const machineCatalog: readonly MachineCatalogEntry[] = [
   }),
   ...createEntries('coredns', { 'addons/coredns/coredns.ts': corednsMachine }),
   ...createEntries('metrics-server', { 'addons/metrics-server/metrics-server.ts': metricsServerMachine }),
-  ...cloudControllers.flatMap(({ machines }) =>
-    machines.map((machine) => ({
-      machine,
-      component: 'cloud-controller-manager',
-      source: getControllerSource(machine.id),
-    })),
-  ),
+  ...createControllerEntries('cloud-controller-manager', cloudControllers),
   ...createEntries('cloud', {
     'cloud/provider/cloud-api.ts': cloudApiMachine,
     'cloud/provider/instance.ts': cloudInstanceMachine,
@@ -332,13 +312,13 @@ export const machineCatalog: readonly MachineCatalogEntry[] = [
     'addons/kwok/lease.ts': kwokLeaseMachine,
     'addons/kwok/pods.ts': kwokPodsMachine,
     'addons/kwok/pod-list.ts': kwokPodListMachine,
-    'addons/kwok/stage-worker.ts': kwokStageWorkerMachine,
+    'addons/kwok/stage-worker.ts': kwokPlayerMachine,
     'addons/kwok/scale.ts': kwokctlScaleMachine,
   }),
   ...createEntries('kubectl', {
     'kubectl/apply.ts': kubectlApplyMachine,
     'kubectl/create.ts': kubectlCreateMachine,
-    'kubectl/change.ts': kubectlModifyObjectMachine,
+    'kubectl/change.ts': kubectlChangeMachine,
     'kubectl/wait.ts': kubectlWaitMachine,
     'kubectl/drain.ts': kubectlDrainMachine,
     'kubectl/get.ts': kubectlGetMachine,

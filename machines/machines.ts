@@ -7,7 +7,7 @@ import { felixMachine } from './addons/calico/felix.ts'
 import { corednsMachine } from './addons/coredns/coredns.ts'
 import { csiAttachmentMachine } from './addons/csi/attacher.ts'
 import { csiNodeMachine } from './addons/csi/node-registrar.ts'
-import { csiDeletionMachine, csiProvisioningMachine } from './addons/csi/provisioner.ts'
+import { csiClaimMachine, csiVolumeMachine } from './addons/csi/provisioner.ts'
 import { csiExpansionMachine } from './addons/csi/resizer.ts'
 import { storageSystemMachine } from './addons/csi/storage-system.ts'
 import { flanneldMachine } from './addons/flannel/flanneld.ts'
@@ -19,10 +19,10 @@ import { kwokNodeMachine } from './addons/kwok/node.ts'
 import { kwokPodListMachine } from './addons/kwok/pod-list.ts'
 import { kwokPodsMachine } from './addons/kwok/pods.ts'
 import { kwokctlScaleMachine } from './addons/kwok/scale.ts'
-import { kwokStageWorkerMachine } from './addons/kwok/stage-worker.ts'
+import { kwokPlayerMachine } from './addons/kwok/stage-worker.ts'
 import { defaultStorageClassMachine } from './addons/local-path-provisioner/default-class.ts'
-import { localPathDeletionMachine } from './addons/local-path-provisioner/deletion.ts'
-import { localPathProvisioningMachine } from './addons/local-path-provisioner/provisioning.ts'
+import { localPathVolumeMachine } from './addons/local-path-provisioner/deletion.ts'
+import { localPathClaimMachine } from './addons/local-path-provisioner/provisioning.ts'
 import { logAgentMachine } from './addons/logging/log-agent.ts'
 import { logStoreMachine } from './addons/logging/log-store.ts'
 import { metricsServerMachine } from './addons/metrics-server/metrics-server.ts'
@@ -33,7 +33,7 @@ import { reflectorMachine } from './client/cache/reflector.ts'
 import type { createControllerMachine } from './client/controller/controller.ts'
 import type { createReconcilerMachine } from './client/controller/reconciler.ts'
 import { eventRecorderMachine } from './client/events/event-recorder.ts'
-import { leaderElectedProcessMachine } from './client/leader-election/leader-elected-process.ts'
+import { leadingProcessMachine } from './client/leader-election/leader-elected-process.ts'
 import { leaderElectorMachine } from './client/leader-election/leader-elector.ts'
 import { cloudNodeAddressControllerMachine } from './cloud/cloud-controller-manager/node/address-controller.ts'
 import { cloudNodeMachine } from './cloud/cloud-controller-manager/node/cloud-node.ts'
@@ -44,9 +44,9 @@ import { serviceLoadBalancerMachine } from './cloud/cloud-controller-manager/ser
 import { cloudApiMachine } from './cloud/provider/cloud-api.ts'
 import { cloudInstanceMachine } from './cloud/provider/instance.ts'
 import { cloudLoadBalancerMachine } from './cloud/provider/load-balancer.ts'
-import { crdFinalizerMachine } from './control-plane/apiextensions/crd-finalizer.ts'
-import { crdEstablishingMachine } from './control-plane/apiextensions/establishing.ts'
-import { crdNamingControllerMachine } from './control-plane/apiextensions/naming.ts'
+import { definitionDeletionMachine } from './control-plane/apiextensions/crd-finalizer.ts'
+import { definitionEstablishmentMachine } from './control-plane/apiextensions/establishing.ts'
+import { definitionNamingControllerMachine } from './control-plane/apiextensions/naming.ts'
 import { loadBalancerMachine } from './control-plane/apiserver-load-balancer/load-balancer.ts'
 import { etcdMachine } from './control-plane/etcd/member.ts'
 import { apiServiceAvailabilityMachine } from './control-plane/kube-apiserver/api-service-availability.ts'
@@ -54,19 +54,19 @@ import { kubeApiserverMachine } from './control-plane/kube-apiserver/apiserver.t
 import { apiserverBootstrapMachine } from './control-plane/kube-apiserver/bootstrap.ts'
 import { apiAggregatedRequestMachine } from './control-plane/kube-apiserver/handlers/aggregated-request.ts'
 import { apiCollectionDeletionMachine } from './control-plane/kube-apiserver/handlers/collection-deletion.ts'
-import { evictionPdbCheckMachine } from './control-plane/kube-apiserver/handlers/disruption-claim.ts'
+import { disruptionClaimMachine } from './control-plane/kube-apiserver/handlers/disruption-claim.ts'
 import { apiHealthCheckMachine } from './control-plane/kube-apiserver/handlers/health-check.ts'
-import { apiReadRequestMachine } from './control-plane/kube-apiserver/handlers/read.ts'
-import { podExecHandlerMachine } from './control-plane/kube-apiserver/pod-subresources/exec-handler.ts'
-import { podLogHandlerMachine } from './control-plane/kube-apiserver/pod-subresources/log-handler.ts'
-import { podProxyHandlerMachine } from './control-plane/kube-apiserver/pod-subresources/proxy-handler.ts'
+import { apiReadMachine } from './control-plane/kube-apiserver/handlers/read.ts'
+import { apiCommandRunnerMachine } from './control-plane/kube-apiserver/pod-subresources/exec-handler.ts'
+import { apiLogReaderMachine } from './control-plane/kube-apiserver/pod-subresources/log-handler.ts'
+import { apiPodRequestMachine } from './control-plane/kube-apiserver/pod-subresources/proxy-handler.ts'
 import { quotaEvaluatorMachine } from './control-plane/kube-apiserver/quota/evaluator.ts'
-import { apiWriteRequestMachine } from './control-plane/kube-apiserver/request.ts'
+import { apiRequestMachine } from './control-plane/kube-apiserver/request.ts'
 import { etcdCompactorMachine } from './control-plane/kube-apiserver/storage/compactor.ts'
 import { webhookCallMachine } from './control-plane/kube-apiserver/webhooks/call.ts'
 import { apiConnectAdmissionMachine } from './control-plane/kube-apiserver/webhooks/connect-admission.ts'
 import { apiConvertingReadMachine } from './control-plane/kube-apiserver/webhooks/converting-read.ts'
-import { attachDetachMachine } from './control-plane/kube-controller-manager/controllers/attach-detach/attach-detach.ts'
+import { attachDetachControllerMachine } from './control-plane/kube-controller-manager/controllers/attach-detach/attach-detach.ts'
 import { attachDetachOperationMachine } from './control-plane/kube-controller-manager/controllers/attach-detach/operation.ts'
 import {
   bootstrapTokenMachine,
@@ -80,27 +80,27 @@ import { cronJobMachine } from './control-plane/kube-controller-manager/controll
 import { daemonSetMachine } from './control-plane/kube-controller-manager/controllers/daemonset/daemon-set.ts'
 import { deploymentMachine } from './control-plane/kube-controller-manager/controllers/deployment/deployment.ts'
 import { disruptionBudgetMachine } from './control-plane/kube-controller-manager/controllers/disruption/disruption-budget.ts'
-import { stalePodDisruptionMachine } from './control-plane/kube-controller-manager/controllers/disruption/pod-disruption.ts'
+import { podDisruptionMachine } from './control-plane/kube-controller-manager/controllers/disruption/pod-disruption.ts'
 import { serviceEndpointsMachine } from './control-plane/kube-controller-manager/controllers/endpoints/service-endpoints.ts'
-import { serviceEndpointSlicesMachine } from './control-plane/kube-controller-manager/controllers/endpointslice/service-slices.ts'
+import { serviceSlicesMachine } from './control-plane/kube-controller-manager/controllers/endpointslice/service-slices.ts'
 import { mirroredEndpointsMachine } from './control-plane/kube-controller-manager/controllers/endpointslice-mirroring/index.ts'
 import { ephemeralVolumesMachine } from './control-plane/kube-controller-manager/controllers/ephemeral-volume/index.ts'
-import { garbageCollectionAttemptMachine } from './control-plane/kube-controller-manager/controllers/garbage-collector/garbage-attempt.ts'
+import { garbageAttemptMachine } from './control-plane/kube-controller-manager/controllers/garbage-collector/garbage-attempt.ts'
 import type { createGarbageCollectorMachine } from './control-plane/kube-controller-manager/controllers/garbage-collector/garbage-collector.ts'
 import type { createHpaMachine } from './control-plane/kube-controller-manager/controllers/horizontal-pod-autoscaler/horizontal-pod-autoscaler.ts'
 import { jobMachine } from './control-plane/kube-controller-manager/controllers/job/job.ts'
 import { orphanedJobPodMachine } from './control-plane/kube-controller-manager/controllers/job/orphaned-pod.ts'
 import type { createNamespaceDeletionMachine } from './control-plane/kube-controller-manager/controllers/namespace/namespace-deletion.ts'
 import type { createNodeIpamMachine } from './control-plane/kube-controller-manager/controllers/node-ipam/node-ipam.ts'
-import { nodeCidrWriterMachine } from './control-plane/kube-controller-manager/controllers/node-ipam/node-range.ts'
+import { nodeRangeMachine } from './control-plane/kube-controller-manager/controllers/node-ipam/node-range.ts'
 import { nodeHealthMachine } from './control-plane/kube-controller-manager/controllers/node-lifecycle/node-health.ts'
 import { nodeLifecycleControllerMachine } from './control-plane/kube-controller-manager/controllers/node-lifecycle/node-lifecycle.ts'
 import { persistentVolumeClaimMachine } from './control-plane/kube-controller-manager/controllers/persistentvolume-binder/claim.ts'
 import { persistentVolumeMachine } from './control-plane/kube-controller-manager/controllers/persistentvolume-binder/volume.ts'
 import { expandingClaimMachine } from './control-plane/kube-controller-manager/controllers/persistentvolume-expander/index.ts'
-import { pvProtectionMachine } from './control-plane/kube-controller-manager/controllers/persistentvolume-protection/index.ts'
-import { pvcProtectionMachine } from './control-plane/kube-controller-manager/controllers/persistentvolumeclaim-protection/protected-claim.ts'
-import { podGarbageCollectorMachine } from './control-plane/kube-controller-manager/controllers/pod-gc/pod-gc.ts'
+import { protectedVolumeMachine } from './control-plane/kube-controller-manager/controllers/persistentvolume-protection/index.ts'
+import { protectedClaimMachine } from './control-plane/kube-controller-manager/controllers/persistentvolumeclaim-protection/protected-claim.ts'
+import { podGarbageCollectorControllerMachine } from './control-plane/kube-controller-manager/controllers/pod-gc/pod-gc.ts'
 import type { createReplicaSetMachine } from './control-plane/kube-controller-manager/controllers/replicaset/replica-set.ts'
 import { podResourceClaimsMachine } from './control-plane/kube-controller-manager/controllers/resourceclaim/index.ts'
 import { resourceQuotaMachine } from './control-plane/kube-controller-manager/controllers/resourcequota/resource-quota.ts'
@@ -108,19 +108,19 @@ import { defaultServiceAccountMachine } from './control-plane/kube-controller-ma
 import { tokenSecretMachine } from './control-plane/kube-controller-manager/controllers/serviceaccount-token/token-secret.ts'
 import { statefulSetMachine } from './control-plane/kube-controller-manager/controllers/statefulset/stateful-set.ts'
 import { podEvictionMachine } from './control-plane/kube-controller-manager/controllers/taint-eviction/pod-eviction.ts'
-import { taintEvictionMachine } from './control-plane/kube-controller-manager/controllers/taint-eviction/taint-eviction.ts'
+import { taintEvictionControllerMachine } from './control-plane/kube-controller-manager/controllers/taint-eviction/taint-eviction.ts'
 import { nodeTtlMachine } from './control-plane/kube-controller-manager/controllers/ttl/index.ts'
-import { jobTtlAfterFinishedMachine } from './control-plane/kube-controller-manager/controllers/ttl-after-finished/index.ts'
-import { controllerServiceAccountsMachine } from './control-plane/kube-controller-manager/service-accounts.ts'
+import { finishedJobMachine } from './control-plane/kube-controller-manager/controllers/ttl-after-finished/index.ts'
+import { controllerAccountsMachine } from './control-plane/kube-controller-manager/service-accounts.ts'
 import { bindingCycleMachine } from './control-plane/kube-scheduler/binding/binding-cycle.ts'
-import { schedulerExtenderCallsMachine } from './control-plane/kube-scheduler/extenders/extender-round.ts'
-import { preemptionVictimEvictionMachine } from './control-plane/kube-scheduler/preemption/eviction.ts'
+import { extenderRoundMachine } from './control-plane/kube-scheduler/extenders/extender-round.ts'
+import { evictionMachine } from './control-plane/kube-scheduler/preemption/eviction.ts'
 import { schedulerMachine } from './control-plane/kube-scheduler/scheduler.ts'
 import { hostMachine } from './host/host.ts'
 import { podUnitMachine } from './host/pod-unit.ts'
-import { hostServiceUnitMachine } from './host/unit.ts'
+import { unitMachine } from './host/unit.ts'
 import { kubectlApplyMachine } from './kubectl/apply.ts'
-import { kubectlModifyObjectMachine } from './kubectl/change.ts'
+import { kubectlChangeMachine } from './kubectl/change.ts'
 import { kubectlCreateMachine } from './kubectl/create.ts'
 import { kubectlDrainMachine } from './kubectl/drain.ts'
 import { kubectlGetMachine } from './kubectl/get.ts'
@@ -166,20 +166,20 @@ export const apiServiceControllerMachine: ReturnType<typeof createControllerMach
   getMachine('api-service-controller')
 export const bootstrapSignerControllerMachine: ReturnType<typeof createControllerMachine> =
   getMachine('bootstrap-signer-controller')
-export const certificatesigningrequestApprovingControllerMachine: ReturnType<typeof createControllerMachine> =
+export const certificateSigningRequestApprovingControllerMachine: ReturnType<typeof createControllerMachine> =
   getMachine('certificatesigningrequest-approving-controller')
-export const certificatesigningrequestCleanerControllerMachine: ReturnType<typeof createControllerMachine> = getMachine(
+export const certificateSigningRequestCleanerControllerMachine: ReturnType<typeof createControllerMachine> = getMachine(
   'certificatesigningrequest-cleaner-controller',
 )
-export const certificatesigningrequestSigningControllerMachine: ReturnType<typeof createControllerMachine> = getMachine(
+export const certificateSigningRequestSigningControllerMachine: ReturnType<typeof createControllerMachine> = getMachine(
   'certificatesigningrequest-signing-controller',
 )
 export const cloudNodeControllerMachine: ReturnType<typeof createControllerMachine> =
   getMachine('cloud-node-controller')
-export const clusterroleAggregationControllerMachine: ReturnType<typeof createControllerMachine> = getMachine(
+export const clusterRoleAggregationControllerMachine: ReturnType<typeof createControllerMachine> = getMachine(
   'clusterrole-aggregation-controller',
 )
-export const cronjobControllerMachine: ReturnType<typeof createControllerMachine> = getMachine('cronjob-controller')
+export const cronJobControllerMachine: ReturnType<typeof createControllerMachine> = getMachine('cronjob-controller')
 export const csiAttacherControllerMachine: ReturnType<typeof createControllerMachine> =
   getMachine('csi-attacher-controller')
 export const csiDeletionControllerMachine: ReturnType<typeof createControllerMachine> =
@@ -191,7 +191,7 @@ export const csiProvisioningControllerMachine: ReturnType<typeof createControlle
   getMachine('csi-provisioning-controller')
 export const csiResizerControllerMachine: ReturnType<typeof createControllerMachine> =
   getMachine('csi-resizer-controller')
-export const daemonsetControllerMachine: ReturnType<typeof createControllerMachine> = getMachine('daemonset-controller')
+export const daemonSetControllerMachine: ReturnType<typeof createControllerMachine> = getMachine('daemonset-controller')
 export const definitionDeletionControllerMachine: ReturnType<typeof createControllerMachine> = getMachine(
   'definition-deletion-controller',
 )
@@ -202,12 +202,12 @@ export const deploymentControllerMachine: ReturnType<typeof createControllerMach
   getMachine('deployment-controller')
 export const disruptionControllerMachine: ReturnType<typeof createControllerMachine> =
   getMachine('disruption-controller')
-export const endpointsControllerMachine: ReturnType<typeof createControllerMachine> = getMachine('endpoints-controller')
-export const endpointsliceControllerMachine: ReturnType<typeof createControllerMachine> =
+export const endpointSliceControllerMachine: ReturnType<typeof createControllerMachine> =
   getMachine('endpointslice-controller')
-export const endpointsliceMirroringControllerMachine: ReturnType<typeof createControllerMachine> = getMachine(
+export const endpointSliceMirroringControllerMachine: ReturnType<typeof createControllerMachine> = getMachine(
   'endpointslice-mirroring-controller',
 )
+export const endpointsControllerMachine: ReturnType<typeof createControllerMachine> = getMachine('endpoints-controller')
 export const ephemeralVolumeControllerMachine: ReturnType<typeof createControllerMachine> =
   getMachine('ephemeral-volume-controller')
 export const garbageCollectorControllerMachine: ReturnType<typeof createGarbageCollectorMachine> =
@@ -230,44 +230,44 @@ export const namespaceDeletionMachine: ReturnType<typeof createNamespaceDeletion
 export const nodeIpamControllerMachine: ReturnType<typeof createNodeIpamMachine> = getMachine('node-ipam-controller')
 export const orphanedJobPodControllerMachine: ReturnType<typeof createControllerMachine> =
   getMachine('orphaned-job-pod-controller')
-export const persistentvolumeBinderControllerMachine: ReturnType<typeof createControllerMachine> = getMachine(
+export const persistentVolumeBinderControllerMachine: ReturnType<typeof createControllerMachine> = getMachine(
   'persistentvolume-binder-controller',
 )
-export const persistentvolumeControllerMachine: ReturnType<typeof createControllerMachine> =
+export const persistentVolumeClaimProtectionControllerMachine: ReturnType<typeof createControllerMachine> = getMachine(
+  'persistentvolumeclaim-protection-controller',
+)
+export const persistentVolumeControllerMachine: ReturnType<typeof createControllerMachine> =
   getMachine('persistentvolume-controller')
-export const persistentvolumeExpanderControllerMachine: ReturnType<typeof createControllerMachine> = getMachine(
+export const persistentVolumeExpanderControllerMachine: ReturnType<typeof createControllerMachine> = getMachine(
   'persistentvolume-expander-controller',
 )
-export const persistentvolumeProtectionControllerMachine: ReturnType<typeof createControllerMachine> = getMachine(
+export const persistentVolumeProtectionControllerMachine: ReturnType<typeof createControllerMachine> = getMachine(
   'persistentvolume-protection-controller',
-)
-export const persistentvolumeclaimProtectionControllerMachine: ReturnType<typeof createControllerMachine> = getMachine(
-  'persistentvolumeclaim-protection-controller',
 )
 export const podDisruptionControllerMachine: ReturnType<typeof createControllerMachine> =
   getMachine('pod-disruption-controller')
-export const replicasetControllerMachine: ReturnType<typeof createControllerMachine> =
+export const replicaSetControllerMachine: ReturnType<typeof createControllerMachine> =
   getMachine('replicaset-controller')
-export const replicasetMachine: ReturnType<typeof createReplicaSetMachine> = getMachine('replicaset')
-export const replicationcontrollerControllerMachine: ReturnType<typeof createControllerMachine> = getMachine(
+export const replicaSetMachine: ReturnType<typeof createReplicaSetMachine> = getMachine('replicaset')
+export const replicationControllerControllerMachine: ReturnType<typeof createControllerMachine> = getMachine(
   'replicationcontroller-controller',
 )
-export const replicationcontrollerMachine: ReturnType<typeof createReplicaSetMachine> =
+export const replicationControllerMachine: ReturnType<typeof createReplicaSetMachine> =
   getMachine('replicationcontroller')
 export const resourceClaimControllerMachine: ReturnType<typeof createControllerMachine> =
   getMachine('resource-claim-controller')
-export const resourcequotaControllerMachine: ReturnType<typeof createControllerMachine> =
+export const resourceQuotaControllerMachine: ReturnType<typeof createControllerMachine> =
   getMachine('resourcequota-controller')
 export const rootCaCertificatePublisherControllerMachine: ReturnType<typeof createControllerMachine> = getMachine(
   'root-ca-certificate-publisher-controller',
 )
 export const rootCertificateMachine: ReturnType<typeof createReconcilerMachine> = getMachine('root-certificate')
-export const serviceaccountControllerMachine: ReturnType<typeof createControllerMachine> =
+export const serviceAccountControllerMachine: ReturnType<typeof createControllerMachine> =
   getMachine('serviceaccount-controller')
-export const serviceaccountTokenControllerMachine: ReturnType<typeof createControllerMachine> = getMachine(
+export const serviceAccountTokenControllerMachine: ReturnType<typeof createControllerMachine> = getMachine(
   'serviceaccount-token-controller',
 )
-export const statefulsetControllerMachine: ReturnType<typeof createControllerMachine> =
+export const statefulSetControllerMachine: ReturnType<typeof createControllerMachine> =
   getMachine('statefulset-controller')
 export const tokenCleanerControllerMachine: ReturnType<typeof createControllerMachine> =
   getMachine('token-cleaner-controller')
@@ -281,14 +281,17 @@ export {
   apiAggregatedRequestMachine,
   apiClientMachine,
   apiCollectionDeletionMachine,
+  apiCommandRunnerMachine,
   apiConnectAdmissionMachine,
   apiConvertingReadMachine,
   apiHealthCheckMachine,
-  apiReadRequestMachine,
+  apiLogReaderMachine,
+  apiPodRequestMachine,
+  apiReadMachine,
+  apiRequestMachine,
   apiServiceAvailabilityMachine,
   apiserverBootstrapMachine,
-  apiWriteRequestMachine,
-  attachDetachMachine,
+  attachDetachControllerMachine,
   attachDetachOperationMachine,
   bgpSessionMachine,
   bindingCycleMachine,
@@ -306,48 +309,49 @@ export {
   containerdMachine,
   containerKillerMachine,
   containerMachine,
-  controllerServiceAccountsMachine,
+  controllerAccountsMachine,
   corednsMachine,
-  crdEstablishingMachine,
-  crdFinalizerMachine,
-  crdNamingControllerMachine,
   cronJobMachine,
   csiAttachmentMachine,
-  csiDeletionMachine,
+  csiClaimMachine,
   csiExpansionMachine,
   csiNodeMachine,
-  csiProvisioningMachine,
+  csiVolumeMachine,
   csrApprovalMachine,
   csrCleanupMachine,
   csrSigningMachine,
   daemonSetMachine,
   defaultServiceAccountMachine,
   defaultStorageClassMachine,
+  definitionDeletionMachine,
+  definitionEstablishmentMachine,
+  definitionNamingControllerMachine,
   deploymentMachine,
   disruptionBudgetMachine,
+  disruptionClaimMachine,
   ephemeralVolumesMachine,
   etcdCompactorMachine,
   etcdMachine,
   eventRecorderMachine,
+  evictionMachine,
   evictionManagerMachine,
-  evictionPdbCheckMachine,
   expandingClaimMachine,
+  extenderRoundMachine,
   felixMachine,
+  finishedJobMachine,
   flanneldMachine,
-  garbageCollectionAttemptMachine,
+  garbageAttemptMachine,
   hostMachine,
-  hostServiceUnitMachine,
   imagePullerMachine,
   imagePullMachine,
   ingressControllerMachine,
   jobMachine,
-  jobTtlAfterFinishedMachine,
   kubeApiserverMachine,
   kubectlApplyMachine,
+  kubectlChangeMachine,
   kubectlCreateMachine,
   kubectlDrainMachine,
   kubectlGetMachine,
-  kubectlModifyObjectMachine,
   kubectlWaitMachine,
   kubeletMachine,
   kubeProxyMachine,
@@ -355,14 +359,14 @@ export {
   kwokLeaseMachine,
   kwokMachine,
   kwokNodeMachine,
+  kwokPlayerMachine,
   kwokPodListMachine,
   kwokPodsMachine,
-  kwokStageWorkerMachine,
-  leaderElectedProcessMachine,
   leaderElectorMachine,
+  leadingProcessMachine,
   loadBalancerMachine,
-  localPathDeletionMachine,
-  localPathProvisioningMachine,
+  localPathClaimMachine,
+  localPathVolumeMachine,
   logAgentMachine,
   logStoreMachine,
   metricsServerMachine,
@@ -370,10 +374,10 @@ export {
   mirrorPodMachine,
   netfilterMachine,
   networkClientMachine,
-  nodeCidrWriterMachine,
   nodeHealthMachine,
   nodeLeaseMachine,
   nodeLifecycleControllerMachine,
+  nodeRangeMachine,
   nodeRouteControllerMachine,
   nodeStatusMachine,
   nodeTtlMachine,
@@ -381,112 +385,108 @@ export {
   persistentVolumeClaimMachine,
   persistentVolumeMachine,
   plegMachine,
+  podDisruptionMachine,
   podEvictionMachine,
-  podExecHandlerMachine,
-  podGarbageCollectorMachine,
-  podLogHandlerMachine,
-  podProxyHandlerMachine,
+  podGarbageCollectorControllerMachine,
   podResizeMachine,
   podResourceClaimsMachine,
   podSandboxMachine,
   podUnitMachine,
   podVolumeMachine,
   podWorkerMachine,
-  preemptionVictimEvictionMachine,
   probeWorkerMachine,
-  pvcProtectionMachine,
-  pvProtectionMachine,
+  protectedClaimMachine,
+  protectedVolumeMachine,
   quotaEvaluatorMachine,
   reflectorMachine,
   remoteFilesystemMachine,
   resourceQuotaMachine,
   routerMachine,
   runtimeHealthMachine,
-  schedulerExtenderCallsMachine,
   schedulerMachine,
   senderFinderMachine,
-  serviceEndpointSlicesMachine,
   serviceEndpointsMachine,
   serviceLbControllerMachine,
   serviceLoadBalancerMachine,
+  serviceSlicesMachine,
   shutdownManagerMachine,
-  stalePodDisruptionMachine,
   statefulSetMachine,
   statusManagerMachine,
   storageSystemMachine,
-  taintEvictionMachine,
+  taintEvictionControllerMachine,
   tokenSecretMachine,
   trafficMachine,
+  unitMachine,
   webhookCallMachine,
 }
 
 export type MachinesById = {
   readonly host: typeof hostMachine
   readonly 'pod-unit': typeof podUnitMachine
-  readonly unit: typeof hostServiceUnitMachine
+  readonly unit: typeof unitMachine
   readonly etcd: typeof etcdMachine
   readonly 'kube-apiserver': typeof kubeApiserverMachine
-  readonly 'api-request': typeof apiWriteRequestMachine
+  readonly 'api-request': typeof apiRequestMachine
   readonly 'webhook-call': typeof webhookCallMachine
   readonly 'api-connect-admission': typeof apiConnectAdmissionMachine
   readonly 'api-converting-read': typeof apiConvertingReadMachine
   readonly 'quota-evaluator': typeof quotaEvaluatorMachine
-  readonly 'disruption-claim': typeof evictionPdbCheckMachine
-  readonly 'api-read': typeof apiReadRequestMachine
-  readonly 'api-command-runner': typeof podExecHandlerMachine
-  readonly 'api-pod-request': typeof podProxyHandlerMachine
-  readonly 'api-log-reader': typeof podLogHandlerMachine
+  readonly 'disruption-claim': typeof disruptionClaimMachine
+  readonly 'api-read': typeof apiReadMachine
+  readonly 'api-command-runner': typeof apiCommandRunnerMachine
+  readonly 'api-pod-request': typeof apiPodRequestMachine
+  readonly 'api-log-reader': typeof apiLogReaderMachine
   readonly 'api-aggregated-request': typeof apiAggregatedRequestMachine
   readonly 'api-collection-deletion': typeof apiCollectionDeletionMachine
   readonly 'apiserver-bootstrap': typeof apiserverBootstrapMachine
   readonly 'api-health-check': typeof apiHealthCheckMachine
   readonly 'etcd-compactor': typeof etcdCompactorMachine
   readonly 'load-balancer': typeof loadBalancerMachine
-  readonly 'definition-naming-controller': typeof crdNamingControllerMachine
+  readonly 'definition-naming-controller': typeof definitionNamingControllerMachine
   readonly 'definition-establishing-controller': typeof definitionEstablishingControllerMachine
-  readonly 'definition-establishment': typeof crdEstablishingMachine
+  readonly 'definition-establishment': typeof definitionEstablishmentMachine
   readonly 'definition-deletion-controller': typeof definitionDeletionControllerMachine
-  readonly 'definition-deletion': typeof crdFinalizerMachine
+  readonly 'definition-deletion': typeof definitionDeletionMachine
   readonly 'api-service-controller': typeof apiServiceControllerMachine
   readonly 'api-service-availability': typeof apiServiceAvailabilityMachine
-  readonly 'leading-process': typeof leaderElectedProcessMachine
+  readonly 'leading-process': typeof leadingProcessMachine
   readonly 'leader-elector': typeof leaderElectorMachine
   readonly reflector: typeof reflectorMachine
   readonly 'event-recorder': typeof eventRecorderMachine
   readonly 'api-client': typeof apiClientMachine
-  readonly 'controller-accounts': typeof controllerServiceAccountsMachine
-  readonly 'attachdetach-controller': typeof attachDetachMachine
+  readonly 'controller-accounts': typeof controllerAccountsMachine
+  readonly 'attachdetach-controller': typeof attachDetachControllerMachine
   readonly 'attach-detach-operation': typeof attachDetachOperationMachine
   readonly 'bootstrap-signer-controller': typeof bootstrapSignerControllerMachine
   readonly 'cluster-info': typeof clusterInfoMachine
-  readonly 'certificatesigningrequest-approving-controller': typeof certificatesigningrequestApprovingControllerMachine
+  readonly 'certificatesigningrequest-approving-controller': typeof certificateSigningRequestApprovingControllerMachine
   readonly 'csr-approval': typeof csrApprovalMachine
-  readonly 'certificatesigningrequest-cleaner-controller': typeof certificatesigningrequestCleanerControllerMachine
+  readonly 'certificatesigningrequest-cleaner-controller': typeof certificateSigningRequestCleanerControllerMachine
   readonly 'csr-cleanup': typeof csrCleanupMachine
-  readonly 'certificatesigningrequest-signing-controller': typeof certificatesigningrequestSigningControllerMachine
+  readonly 'certificatesigningrequest-signing-controller': typeof certificateSigningRequestSigningControllerMachine
   readonly 'csr-signing': typeof csrSigningMachine
-  readonly 'clusterrole-aggregation-controller': typeof clusterroleAggregationControllerMachine
+  readonly 'clusterrole-aggregation-controller': typeof clusterRoleAggregationControllerMachine
   readonly 'aggregated-clusterrole': typeof aggregatedClusterRoleMachine
-  readonly 'cronjob-controller': typeof cronjobControllerMachine
+  readonly 'cronjob-controller': typeof cronJobControllerMachine
   readonly cronjob: typeof cronJobMachine
-  readonly 'daemonset-controller': typeof daemonsetControllerMachine
+  readonly 'daemonset-controller': typeof daemonSetControllerMachine
   readonly daemonset: typeof daemonSetMachine
   readonly 'deployment-controller': typeof deploymentControllerMachine
   readonly deployment: typeof deploymentMachine
   readonly 'disruption-controller': typeof disruptionControllerMachine
   readonly 'disruption-budget': typeof disruptionBudgetMachine
   readonly 'pod-disruption-controller': typeof podDisruptionControllerMachine
-  readonly 'pod-disruption': typeof stalePodDisruptionMachine
+  readonly 'pod-disruption': typeof podDisruptionMachine
   readonly 'endpoints-controller': typeof endpointsControllerMachine
   readonly 'service-endpoints': typeof serviceEndpointsMachine
-  readonly 'endpointslice-controller': typeof endpointsliceControllerMachine
-  readonly 'service-slices': typeof serviceEndpointSlicesMachine
-  readonly 'endpointslice-mirroring-controller': typeof endpointsliceMirroringControllerMachine
+  readonly 'endpointslice-controller': typeof endpointSliceControllerMachine
+  readonly 'service-slices': typeof serviceSlicesMachine
+  readonly 'endpointslice-mirroring-controller': typeof endpointSliceMirroringControllerMachine
   readonly 'mirrored-endpoints': typeof mirroredEndpointsMachine
   readonly 'ephemeral-volume-controller': typeof ephemeralVolumeControllerMachine
   readonly 'ephemeral-volumes': typeof ephemeralVolumesMachine
   readonly 'garbage-collector-controller': typeof garbageCollectorControllerMachine
-  readonly 'garbage-attempt': typeof garbageCollectionAttemptMachine
+  readonly 'garbage-attempt': typeof garbageAttemptMachine
   readonly 'horizontal-pod-autoscaler-controller': typeof horizontalPodAutoscalerControllerMachine
   readonly 'horizontal-pod-autoscaler': typeof horizontalPodAutoscalerMachine
   readonly 'job-controller': typeof jobControllerMachine
@@ -496,53 +496,53 @@ export type MachinesById = {
   readonly 'namespace-controller': typeof namespaceControllerMachine
   readonly 'namespace-deletion': typeof namespaceDeletionMachine
   readonly 'node-ipam-controller': typeof nodeIpamControllerMachine
-  readonly 'node-range': typeof nodeCidrWriterMachine
+  readonly 'node-range': typeof nodeRangeMachine
   readonly 'node-lifecycle-controller': typeof nodeLifecycleControllerMachine
   readonly 'node-health': typeof nodeHealthMachine
-  readonly 'persistentvolume-binder-controller': typeof persistentvolumeBinderControllerMachine
+  readonly 'persistentvolume-binder-controller': typeof persistentVolumeBinderControllerMachine
   readonly 'persistent-volume-claim': typeof persistentVolumeClaimMachine
-  readonly 'persistentvolume-controller': typeof persistentvolumeControllerMachine
+  readonly 'persistentvolume-controller': typeof persistentVolumeControllerMachine
   readonly 'persistent-volume': typeof persistentVolumeMachine
-  readonly 'persistentvolume-expander-controller': typeof persistentvolumeExpanderControllerMachine
+  readonly 'persistentvolume-expander-controller': typeof persistentVolumeExpanderControllerMachine
   readonly 'expanding-claim': typeof expandingClaimMachine
-  readonly 'persistentvolume-protection-controller': typeof persistentvolumeProtectionControllerMachine
-  readonly 'protected-volume': typeof pvProtectionMachine
-  readonly 'persistentvolumeclaim-protection-controller': typeof persistentvolumeclaimProtectionControllerMachine
-  readonly 'protected-claim': typeof pvcProtectionMachine
-  readonly 'pod-garbage-collector-controller': typeof podGarbageCollectorMachine
-  readonly 'replicaset-controller': typeof replicasetControllerMachine
-  readonly replicaset: typeof replicasetMachine
-  readonly 'replicationcontroller-controller': typeof replicationcontrollerControllerMachine
-  readonly replicationcontroller: typeof replicationcontrollerMachine
+  readonly 'persistentvolume-protection-controller': typeof persistentVolumeProtectionControllerMachine
+  readonly 'protected-volume': typeof protectedVolumeMachine
+  readonly 'persistentvolumeclaim-protection-controller': typeof persistentVolumeClaimProtectionControllerMachine
+  readonly 'protected-claim': typeof protectedClaimMachine
+  readonly 'pod-garbage-collector-controller': typeof podGarbageCollectorControllerMachine
+  readonly 'replicaset-controller': typeof replicaSetControllerMachine
+  readonly replicaset: typeof replicaSetMachine
+  readonly 'replicationcontroller-controller': typeof replicationControllerControllerMachine
+  readonly replicationcontroller: typeof replicationControllerMachine
   readonly 'resource-claim-controller': typeof resourceClaimControllerMachine
   readonly 'pod-resource-claims': typeof podResourceClaimsMachine
-  readonly 'resourcequota-controller': typeof resourcequotaControllerMachine
+  readonly 'resourcequota-controller': typeof resourceQuotaControllerMachine
   readonly 'resource-quota': typeof resourceQuotaMachine
   readonly 'root-ca-certificate-publisher-controller': typeof rootCaCertificatePublisherControllerMachine
   readonly 'root-certificate': typeof rootCertificateMachine
-  readonly 'serviceaccount-controller': typeof serviceaccountControllerMachine
+  readonly 'serviceaccount-controller': typeof serviceAccountControllerMachine
   readonly 'default-service-account': typeof defaultServiceAccountMachine
-  readonly 'serviceaccount-token-controller': typeof serviceaccountTokenControllerMachine
+  readonly 'serviceaccount-token-controller': typeof serviceAccountTokenControllerMachine
   readonly 'token-secret': typeof tokenSecretMachine
-  readonly 'statefulset-controller': typeof statefulsetControllerMachine
+  readonly 'statefulset-controller': typeof statefulSetControllerMachine
   readonly statefulset: typeof statefulSetMachine
-  readonly 'taint-eviction-controller': typeof taintEvictionMachine
+  readonly 'taint-eviction-controller': typeof taintEvictionControllerMachine
   readonly 'pod-eviction': typeof podEvictionMachine
   readonly 'token-cleaner-controller': typeof tokenCleanerControllerMachine
   readonly 'bootstrap-token': typeof bootstrapTokenMachine
   readonly 'ttl-controller': typeof ttlControllerMachine
   readonly 'node-ttl': typeof nodeTtlMachine
   readonly 'ttl-after-finished-controller': typeof ttlAfterFinishedControllerMachine
-  readonly 'finished-job': typeof jobTtlAfterFinishedMachine
+  readonly 'finished-job': typeof finishedJobMachine
   readonly 'local-path-provisioning-controller': typeof localPathProvisioningControllerMachine
-  readonly 'local-path-claim': typeof localPathProvisioningMachine
+  readonly 'local-path-claim': typeof localPathClaimMachine
   readonly 'local-path-deletion-controller': typeof localPathDeletionControllerMachine
-  readonly 'local-path-volume': typeof localPathDeletionMachine
+  readonly 'local-path-volume': typeof localPathVolumeMachine
   readonly 'default-storage-class': typeof defaultStorageClassMachine
   readonly 'csi-provisioning-controller': typeof csiProvisioningControllerMachine
-  readonly 'csi-claim': typeof csiProvisioningMachine
+  readonly 'csi-claim': typeof csiClaimMachine
   readonly 'csi-deletion-controller': typeof csiDeletionControllerMachine
-  readonly 'csi-volume': typeof csiDeletionMachine
+  readonly 'csi-volume': typeof csiVolumeMachine
   readonly 'csi-attacher-controller': typeof csiAttacherControllerMachine
   readonly 'csi-attachment': typeof csiAttachmentMachine
   readonly 'csi-resizer-controller': typeof csiResizerControllerMachine
@@ -552,8 +552,8 @@ export type MachinesById = {
   readonly 'storage-system': typeof storageSystemMachine
   readonly scheduler: typeof schedulerMachine
   readonly 'binding-cycle': typeof bindingCycleMachine
-  readonly eviction: typeof preemptionVictimEvictionMachine
-  readonly 'extender-round': typeof schedulerExtenderCallsMachine
+  readonly eviction: typeof evictionMachine
+  readonly 'extender-round': typeof extenderRoundMachine
   readonly kubelet: typeof kubeletMachine
   readonly 'node-lease': typeof nodeLeaseMachine
   readonly 'node-status': typeof nodeStatusMachine
@@ -607,11 +607,11 @@ export type MachinesById = {
   readonly 'kwok-lease': typeof kwokLeaseMachine
   readonly 'kwok-pods': typeof kwokPodsMachine
   readonly 'kwok-pod-list': typeof kwokPodListMachine
-  readonly 'kwok-player': typeof kwokStageWorkerMachine
+  readonly 'kwok-player': typeof kwokPlayerMachine
   readonly 'kwokctl-scale': typeof kwokctlScaleMachine
   readonly 'kubectl-apply': typeof kubectlApplyMachine
   readonly 'kubectl-create': typeof kubectlCreateMachine
-  readonly 'kubectl-change': typeof kubectlModifyObjectMachine
+  readonly 'kubectl-change': typeof kubectlChangeMachine
   readonly 'kubectl-wait': typeof kubectlWaitMachine
   readonly 'kubectl-drain': typeof kubectlDrainMachine
   readonly 'kubectl-get': typeof kubectlGetMachine

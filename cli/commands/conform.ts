@@ -26,7 +26,7 @@ export const conformCommand = () =>
     .addOption(createStateOption())
     .option('--json', 'print the verdict as JSON')
     .action(async (name, file, flags) => {
-      const machine = await loadMachine(name)
+      const machine = await loadMachine(name, { prefersLifecycle: true })
       const [path = ''] = name.split('#')
       const state =
         (await loadStateFunction(flags.state)) ?? (isModulePath(path) ? await importStateFunction(path) : undefined)

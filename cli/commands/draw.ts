@@ -65,7 +65,7 @@ const defineCommand = () =>
       withSuggestions(
         new Argument(
           '[inputs...]',
-          'a machine id (see orrery machines) or FILE.ts[#export]; for a run: manifests, a scenario or a recording',
+          'a machine id (see orrery machines), a kind, a component or FILE.ts[#name]; for a run: manifests, a scenario or a recording',
         ),
         machines.map(({ id }) => id),
       ),

@@ -15,7 +15,7 @@ type Options = MachineModelOptions<AnyStateMachine>
 
 export const pathsCommand = () =>
   new Command('paths')
-    .argument('[machine]', 'a machine id (see orrery machines) or FILE.ts[#export]')
+    .argument('[machine]', 'a machine id (see orrery machines), a kind, a component or FILE.ts[#name]')
     .addOption(new Option('--all', 'print the coverage of every built-in machine').conflicts(['input', 'events']))
     .option('--input <json>', 'the input of your machine', parseJsonFlag)
     .option('--events <json>', 'a list of sample events with payloads', parseJsonFlag)

@@ -1,26 +1,25 @@
 /** Finds the machine named on the command line. */
-import { existsSync } from 'node:fs'
 import { type AnyStateMachine, createMachine } from 'xstate'
-import { lifecycleMachines } from '#inspection/lifecycle/machines'
-import { builtInMachines } from '#machines/catalogue'
 import { getErrorMessage, InvalidInputError } from '../errors.ts'
 import { isModulePath } from '../inspector/run-input.ts'
-import { importModule } from './load.ts'
+import { printErrorLine } from '../output/terminal.ts'
+import { loadTestFile } from './load.ts'
+import { findBuiltInMachine } from './machine-name.ts'
 import { readTextFile } from './manifests.ts'
+import { isModel } from './model-scenarios.ts'
 
-/** @param name The id of a built-in machine or lifecycle, `FILE[#export]`, or a JSON file with a configuration. */
-export async function loadMachine(name: string): Promise<AnyStateMachine> {
-  const [file = '', exportName] = name.split('#')
-  if (isModulePath(file)) return importMachine(file, exportName)
+/**
+ * @param name A built-in machine as `findBuiltInMachine` takes it, `FILE[#NAME]`, or a JSON file with a configuration.
+ * @param options.prefersLifecycle Whether a kind means its lifecycle rather than its controller.
+ */
+export async function loadMachine(name: string, { prefersLifecycle = false } = {}): Promise<AnyStateMachine> {
+  const [file = '', choice] = name.split('#')
+  if (isModulePath(file)) return importMachine(file, choice)
   if (name.endsWith('.json')) return readMachineConfig(name)
-  const machines = [...builtInMachines, ...lifecycleMachines]
-  const machine = machines.find(({ id }) => id === name)
-  if (machine !== undefined) return machine
-  const similar = machines.map(({ id }) => id).filter((id) => id.includes(name) || name.includes(id))
-  similar.sort((a, b) => Number(b.startsWith(name)) - Number(a.startsWith(name)))
-  throw new InvalidInputError(
-    `no machine "${name}"; ${similar.length === 0 ? 'orrery machines lists them' : `did you mean ${similar.join(', ')}?`}`,
-  )
+  const { machine, related } = findBuiltInMachine(name, prefersLifecycle)
+  if (machine.id !== name)
+    printErrorLine(`Using the machine ${machine.id}.${related.length === 0 ? '' : ` Related: ${related.join(', ')}.`}`)
+  return machine
 }
 
 function readMachineConfig(file: string): AnyStateMachine {
@@ -38,19 +37,34 @@ function readMachineConfig(file: string): AnyStateMachine {
 const isMachine = (value: unknown): value is AnyStateMachine =>
   typeof value === 'object' && value !== null && 'root' in value && 'getInitialSnapshot' in value
 
-async function importMachine(file: string, exportName: string | undefined): Promise<AnyStateMachine> {
-  if (!existsSync(file)) throw new InvalidInputError(`${file}: there is no such file`)
-  const module = await importModule(file)
-  const candidates = new Map(
-    Object.entries({ default: module, ...(module as object) }).flatMap(([key, value]) =>
-      isMachine(value) ? [[key, value]] : [],
-    ),
-  )
-  if (candidates.size === 0)
-    throw new InvalidInputError(`${file}: exports no XState 5 machine; export the result of createMachine`)
-  const names = [...candidates.keys()]
-  const machine = candidates.get(exportName ?? (names.length === 1 ? String(names[0]) : 'default'))
-  if (machine === undefined)
-    throw new InvalidInputError(`${file}: choose a machine: ${names.map((key) => `${file}#${key}`).join(', ')}`)
-  return machine
+/** @param choice The name of an export, or the id of a machine. */
+async function importMachine(file: string, choice: string | undefined): Promise<AnyStateMachine> {
+  const candidates = await listMachines(file)
+  const machines = [...new Set(candidates.values())]
+  if (machines.length === 0)
+    throw new InvalidInputError(
+      `${file}: has no XState 5 machine; export the result of createMachine, or pass it to testModel`,
+    )
+  const chosen = candidates.get(choice ?? 'default') ?? machines.find(({ id }) => id === choice)
+  const machine = choice === undefined && machines.length === 1 ? machines[0] : chosen
+  if (machine !== undefined) return machine
+  const names = [...candidates.keys()].map((key) => `${file}#${key}`)
+  throw new InvalidInputError(`${file}: choose a machine: ${names.join(', ')}`)
+}
+
+/** Returns the exported machines and those of exported models by export name, and those of other models by id. */
+async function listMachines(file: string): Promise<Map<string, AnyStateMachine>> {
+  const { exported, models } = await loadTestFile(file)
+  const machines = new Map<string, AnyStateMachine>()
+  for (const [name, value] of Object.entries({ default: exported, ...(exported as object) })) {
+    const machine = isModel(value) ? value.machine : value
+    if (isMachine(machine)) machines.set(name, machine)
+  }
+  for (const { machine } of models) {
+    if (!isMachine(machine) || [...machines.values()].includes(machine)) continue
+    let name = machine.id
+    for (let count = 2; machines.has(name); count++) name = `${machine.id}-${count}`
+    machines.set(name, machine)
+  }
+  return machines
 }

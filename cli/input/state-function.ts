@@ -5,7 +5,7 @@ import type { StateFunction } from '#inspection/lifecycle/states'
 import type { ApiObject } from '#protocol/objects'
 import { getErrorMessage, InvalidInputError } from '../errors.ts'
 import { isModulePath } from '../inspector/run-input.ts'
-import { importModule } from './load.ts'
+import { loadTestFile } from './load.ts'
 
 const SECRET_VALUE_PATH = /^\.?(data|stringData)\./
 
@@ -25,7 +25,7 @@ export async function loadStateFunction(source: string | undefined): Promise<Sta
 
 /** Returns the export `state` of a module, if that is a function. */
 export async function importStateFunction(file: string): Promise<StateFunction | undefined> {
-  const { state } = (await importModule(file)) as { state?: unknown }
+  const { state } = (await loadTestFile(file)).exported as { state?: unknown }
   if (typeof state !== 'function') return undefined
   return (object) => {
     try {

@@ -1,4 +1,4 @@
-/** Finds the scenarios and models of a test file without running its tests, so that a replay can run one of them. */
+/** Finds the scenarios and models of a test file without running its tests, for a replay or a diagram. */
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import type { AnyStateMachine } from 'xstate'

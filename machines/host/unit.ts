@@ -18,7 +18,7 @@ interface Context extends HostUnitInput {
 type Events = PeerLostEvent | StartUnitRequest | StopUnitRequest
 const { update, effect, delay } = createActionHelpers<Context, Events>()
 
-export const hostServiceUnitMachine = setup({
+export const unitMachine = setup({
   types: { context: {} as Context, events: {} as Events, input: {} as HostUnitInput },
   delays: { 'restart delay': delay(({ restart, restarts }) => computeRestartDelayMs(restart, restarts)) },
   actions: {

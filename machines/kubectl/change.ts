@@ -38,7 +38,7 @@ interface KubectlChangeContext extends KubectlContext {
 type Events = ApiResponse | CallLostEvent
 const { update, effect, when } = createActionHelpers<KubectlChangeContext, Events>()
 
-export const kubectlModifyObjectMachine = setup({
+export const kubectlChangeMachine = setup({
   types: { context: {} as KubectlChangeContext, events: {} as Events, input: {} as KubectlInput },
   delays: { 'request timeout': REQUEST_TIMEOUT_MS },
   guards: {

@@ -1,7 +1,9 @@
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
+import { type AnyStateMachine, StateMachine } from 'xstate'
 import { renderCliReference } from '#cli/tools/generate/cli-reference'
 import { CONFIG_SCHEMA_PATH, renderConfigSchema } from '#cli/tools/generate/config-schema'
+import { toExportName } from '#cli/tools/generate/machine-exports'
 import { builtInMachines } from '#machines/catalogue'
 import * as entryPoint from '#machines/machines'
 import tsconfig from '../../tsconfig.json' with { type: 'json' }
@@ -14,6 +16,13 @@ test('every machine is a named export of kube-orrery/machines, and is listed by 
     missing.map(({ id }) => id),
     'run npm run docs',
   ).toEqual([])
+})
+
+test('an exported machine is named after its id, and a kind in that name keeps its capitals', () => {
+  const exported = Object.entries<unknown>(entryPoint).filter(([, value]) => value instanceof StateMachine)
+  const names = exported.map(([name]) => name)
+  expect(names).toEqual(exported.map(([, machine]) => toExportName(machine as AnyStateMachine)))
+  expect(names).toEqual(expect.arrayContaining(['replicaSetMachine', 'cronJobControllerMachine', 'podWorkerMachine']))
 })
 
 test('the CLI reference is up to date', async () => {

@@ -1,6 +1,8 @@
 /** Generates the entry point `kube-orrery/machines` from the catalogue. */
 import { readdirSync, readFileSync } from 'node:fs'
 import type { AnyStateMachine } from 'xstate'
+import { resolveFeatures } from '#api/versions/features'
+import { getApiProfile } from '#api/versions/profile'
 import { machineCatalog } from '#machines/catalogue'
 
 const ROOT = new URL('../../../machines/', import.meta.url)
@@ -17,10 +19,19 @@ async function findExports(): Promise<Map<unknown, { name: string; file: string 
   return found
 }
 
-const toExportName = ({ id }: AnyStateMachine): string =>
-  `${id.replace(/-(.)/g, (_, letter) => letter.toUpperCase())}Machine`
+/** The names that Kubernetes writes as one word in the names of its controllers. */
+const COMPOUND_WORDS = [...getApiProfile(resolveFeatures({})).resources.map(({ kind }) => kind), 'AttachDetach']
 
-/** @throws {Error} When neither a machine nor its factory is exported from the source file in the catalogue. */
+const capitalize = (word: string): string =>
+  COMPOUND_WORDS.find((compound) => compound.toLowerCase() === word) ?? word.charAt(0).toUpperCase() + word.slice(1)
+
+/** Returns the id in camel case, followed by `Machine`. A kind keeps its capitals, as in `replicaSetMachine`. */
+export function toExportName({ id }: AnyStateMachine): string {
+  const name = id.split('-').map(capitalize).join('')
+  return `${name.charAt(0).toLowerCase()}${name.slice(1)}Machine`
+}
+
+/** @throws {Error} When neither a machine nor its factory is exported under the right name. */
 export async function renderMachineExports(): Promise<string> {
   const exports = await findExports()
   const imports = new Set<string>()
@@ -32,7 +43,9 @@ export async function renderMachineExports(): Promise<string> {
     if (origin === undefined)
       throw new Error(`${source} must export the machine ${machine.id} or its create…Machine function`)
     imports.add(`import ${direct ? '' : 'type '}{ ${origin.name} } from './${origin.file}'`)
-    const name = direct?.name ?? toExportName(machine)
+    const name = toExportName(machine)
+    if (direct !== undefined && direct.name !== name)
+      throw new Error(`${source}: rename ${direct.name} to ${name}, after the id of the machine`)
     const type = `ReturnType<typeof ${origin.name}>`
     return {
       id: machine.id,

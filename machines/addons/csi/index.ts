@@ -11,7 +11,7 @@ import {
 } from '#protocol/objects'
 import { csiAttachmentMachine, getPendingAction } from './attacher.ts'
 import { CSI_NODES, csiNodeMachine } from './node-registrar.ts'
-import { csiDeletionMachine, csiProvisioningMachine, getClassToProvision, shouldDeleteVolume } from './provisioner.ts'
+import { csiClaimMachine, csiVolumeMachine, getClassToProvision, shouldDeleteVolume } from './provisioner.ts'
 import { csiExpansionMachine, needsControllerExpansion } from './resizer.ts'
 
 const CLAIMS = 'persistentvolumeclaims'
@@ -26,7 +26,7 @@ const provisioner: ControllerDefinition = {
   ...PROVISIONER_DEFAULTS,
   name: 'csi-provisioning',
   resource: CLAIMS,
-  object: csiProvisioningMachine.id,
+  object: csiClaimMachine.id,
   caches: [{ resource: CLAIMS }, { resource: VOLUMES }, { resource: CLASSES }, NODES],
   mapToKeys: (resource, { current }, view) => {
     if (current === undefined || (resource !== CLAIMS && resource !== CLASSES)) return []
@@ -39,7 +39,7 @@ const deleter: ControllerDefinition = {
   ...PROVISIONER_DEFAULTS,
   name: 'csi-deletion',
   resource: VOLUMES,
-  object: csiDeletionMachine.id,
+  object: csiVolumeMachine.id,
   caches: [{ resource: VOLUMES }, { resource: VOLUME_ATTACHMENTS }],
   mapToKeys: (resource, { key, current }) =>
     resource === VOLUMES && current && shouldDeleteVolume(current as PersistentVolume) ? [key] : [],
@@ -95,8 +95,8 @@ const registrar: ControllerDefinition = {
 }
 
 export const csiRegistrations: readonly ControllerRegistration[] = [
-  defineQueueController(provisioner, csiProvisioningMachine),
-  defineQueueController(deleter, csiDeletionMachine),
+  defineQueueController(provisioner, csiClaimMachine),
+  defineQueueController(deleter, csiVolumeMachine),
   defineQueueController(attacher, csiAttachmentMachine),
   defineQueueController(resizer, csiExpansionMachine),
   defineQueueController(registrar, csiNodeMachine),

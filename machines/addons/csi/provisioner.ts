@@ -181,7 +181,7 @@ function planProvisioning(view: InformerCaches, input: ObjectReconcilerInput): D
   }
 }
 
-export const csiProvisioningMachine = createSidecarMachine<Claim>({
+export const csiClaimMachine = createSidecarMachine<Claim>({
   id: 'csi-claim',
   description: 'Creates the disk and the PersistentVolume for one claim.',
   plan: planProvisioning,
@@ -208,7 +208,7 @@ export const shouldDeleteVolume = (volume: PersistentVolume): boolean =>
   volume.status?.phase === 'Released' &&
   volume.spec.persistentVolumeReclaimPolicy === 'Delete'
 
-export const csiDeletionMachine = createSidecarMachine<PersistentVolume>({
+export const csiVolumeMachine = createSidecarMachine<PersistentVolume>({
   id: 'csi-volume',
   description: 'Deletes the disk and the PersistentVolume after their claim was deleted.',
   plan: (view, { key, user }) => {

@@ -44,7 +44,7 @@ const REMOVE_FINALIZERS_PATCH = [{ op: 'remove', path: '/metadata/finalizers' }]
 
 const { update, effect, when } = createActionHelpers<StageWorkerContext, StageWorkerEvent, KwokStageWorkerProtocol>()
 
-export const kwokStageWorkerMachine = setup({
+export const kwokPlayerMachine = setup({
   types: { context: {} as StageWorkerContext, events: {} as StageWorkerEvent, input: {} as KwokStageWorkerInput },
   delays: { 'request timeout': REQUEST_TIMEOUT_MS },
   guards: {

@@ -30,7 +30,7 @@ export const shouldDeleteLocalVolume = ({ metadata, spec, status }: PersistentVo
   status?.phase === 'Released' &&
   spec.persistentVolumeReclaimPolicy === 'Delete'
 
-export const localPathDeletionMachine = setup({
+export const localPathVolumeMachine = setup({
   types: { context: {} as Context, events: {} as Events, input: {} as ObjectReconcilerInput },
   delays: { 'request timeout': REQUEST_TIMEOUT_MS, 'helper pod run time': HELPER_POD_DURATION_MS },
   guards: {

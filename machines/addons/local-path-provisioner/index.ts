@@ -5,9 +5,9 @@
 import type { ControllerDefinition } from '#client/controller/definition'
 import { type ControllerRegistration, defineQueueController } from '#client/controller/registration'
 import type { PersistentVolume, PersistentVolumeClaim } from '#protocol/objects'
-import { localPathDeletionMachine, shouldDeleteLocalVolume } from './deletion.ts'
+import { localPathVolumeMachine, shouldDeleteLocalVolume } from './deletion.ts'
 import { LOCAL_PATH_PROVISIONER_NAME } from './local-volume.ts'
-import { localPathProvisioningMachine, shouldProvisionLocalVolume } from './provisioning.ts'
+import { localPathClaimMachine, shouldProvisionLocalVolume } from './provisioning.ts'
 
 /** The worker count and retry backoff of sig-storage-lib-external-provisioner. */
 const SHARED_CONFIG = {
@@ -21,7 +21,7 @@ const provisioningController: ControllerDefinition = {
   ...SHARED_CONFIG,
   name: 'local-path-provisioning',
   resource: 'persistentvolumeclaims',
-  object: localPathProvisioningMachine.id,
+  object: localPathClaimMachine.id,
   caches: [
     { resource: 'persistentvolumeclaims' },
     { resource: 'persistentvolumes' },
@@ -38,12 +38,12 @@ const deletionController: ControllerDefinition = {
   ...SHARED_CONFIG,
   name: 'local-path-deletion',
   resource: 'persistentvolumes',
-  object: localPathDeletionMachine.id,
+  object: localPathVolumeMachine.id,
   caches: [{ resource: 'persistentvolumes' }],
   mapToKeys: (_, { key, current }) =>
     current !== undefined && shouldDeleteLocalVolume(current as PersistentVolume) ? [key] : [],
 }
 export const localPathProvisionerRegistrations: readonly ControllerRegistration[] = [
-  defineQueueController(provisioningController, localPathProvisioningMachine),
-  defineQueueController(deletionController, localPathDeletionMachine),
+  defineQueueController(provisioningController, localPathClaimMachine),
+  defineQueueController(deletionController, localPathVolumeMachine),
 ]

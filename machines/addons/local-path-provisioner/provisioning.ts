@@ -51,7 +51,7 @@ export function shouldProvisionLocalVolume(claim: PersistentVolumeClaim, view: I
   )
 }
 
-export const localPathProvisioningMachine = setup({
+export const localPathClaimMachine = setup({
   types: { context: {} as Context, events: {} as Events, input: {} as ObjectReconcilerInput },
   delays: { 'request timeout': REQUEST_TIMEOUT_MS, 'helper pod run time': HELPER_POD_DURATION_MS },
   guards: {

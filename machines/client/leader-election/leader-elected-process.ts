@@ -50,7 +50,7 @@ type LeadershipEvent = ProtocolEvent<LeaderElectedProcessProtocol>
 
 const { effect } = createActionHelpers<LeaderElectedProcessInput, LeadershipEvent, LeaderElectedProcessProtocol>()
 
-export const leaderElectedProcessMachine = setup({
+export const leadingProcessMachine = setup({
   types: {
     context: {} as LeaderElectedProcessInput,
     events: {} as LeadershipEvent,

@@ -71,7 +71,7 @@ const buildStatusUpdate = ({ user, crd }: Context, condition: CrdCondition, at: 
   return buildUpdateRequest(user, toObjectRequestTarget(CRD_RESOURCE, next, 'status'), next)
 }
 
-export const crdFinalizerMachine = setup({
+export const definitionDeletionMachine = setup({
   types: { context: {} as Context, events: {} as Events, input: {} as ObjectReconcilerInput },
   delays: { 'deletion poll interval': 5_000 },
   guards: {

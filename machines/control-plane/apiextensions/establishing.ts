@@ -23,7 +23,7 @@ const ESTABLISHED: CrdCondition = {
 const needsEstablishing = (crd: CustomResourceDefinition): boolean =>
   isCrdConditionTrue(crd, 'NamesAccepted') && !isCrdConditionTrue(crd, 'Established')
 
-export const crdEstablishingMachine = createReconcilerMachine({
+export const definitionEstablishmentMachine = createReconcilerMachine({
   id: 'definition-establishment',
   decide: (view, key, { user }, at) => {
     const crd = view[CRD_RESOURCE]?.objects.get(key) as CustomResourceDefinition | undefined

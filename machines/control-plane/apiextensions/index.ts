@@ -19,9 +19,9 @@ import {
   type ReflectorInput,
 } from '#protocol/cache'
 import { type Address, getAddressHost, type SpawnEffect, spawn } from '#runtime/contract'
-import { crdFinalizerMachine, needsCrdCleanup } from './crd-finalizer.ts'
-import { crdEstablishingController, crdEstablishingMachine } from './establishing.ts'
-import { crdNamingControllerMachine } from './naming.ts'
+import { definitionDeletionMachine, needsCrdCleanup } from './crd-finalizer.ts'
+import { crdEstablishingController, definitionEstablishmentMachine } from './establishing.ts'
+import { definitionNamingControllerMachine } from './naming.ts'
 
 const crdFinalizerController: ControllerDefinition = {
   name: 'definition-deletion',
@@ -40,10 +40,10 @@ const crdFinalizerController: ControllerDefinition = {
 export const crdControllers: readonly ControllerRegistration[] = [
   defineStandaloneController(
     { name: 'definition-naming', caches: [{ resource: CRD_RESOURCE }] },
-    crdNamingControllerMachine,
+    definitionNamingControllerMachine,
   ),
-  defineQueueController(crdEstablishingController, crdEstablishingMachine),
-  defineQueueController(crdFinalizerController, crdFinalizerMachine),
+  defineQueueController(crdEstablishingController, definitionEstablishmentMachine),
+  defineQueueController(crdFinalizerController, definitionDeletionMachine),
 ]
 const CONTROLLER_NAMES = crdControllers.map(({ descriptor }) => `${descriptor.name}-controller`)
 /** The identity that an API server uses for requests to itself. */

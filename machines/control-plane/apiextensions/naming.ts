@@ -37,7 +37,7 @@ function getAffectedCrdNames({ cache, deltas }: InformerCacheChanged): readonly 
   return [...changed, ...others].map(({ metadata }) => metadata.name)
 }
 
-export const crdNamingControllerMachine = setup({
+export const definitionNamingControllerMachine = setup({
   types: { context: {} as Context, events: {} as Events, input: {} as ControllerInput },
   delays: { 'retry delay': 1_000 },
   guards: {

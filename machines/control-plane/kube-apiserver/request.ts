@@ -19,7 +19,7 @@ import { findConversionWebhook } from './webhooks/conversion.ts'
 import { NO_WEBHOOK_CALLS } from './webhooks/exchange.ts'
 import { mayMatchMutatingPolicies, mayMatchWebhooks } from './webhooks/matching.ts'
 
-export const apiWriteRequestMachine = setup({
+export const apiRequestMachine = setup({
   types: { context: {} as WriteRequestContext, events: {} as WriteRequestEvent, input: {} as WriteRequestInput },
   delays: {
     'CRD propagation delay': CRD_PROPAGATION_DELAY_MS,

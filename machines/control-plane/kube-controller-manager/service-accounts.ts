@@ -73,7 +73,7 @@ interface Context extends ControllerServiceAccountsInput {
 type Events = ApiResponse | CallLostEvent
 const { update, effect, when } = createActionHelpers<Context, Events>()
 
-export const controllerServiceAccountsMachine = setup({
+export const controllerAccountsMachine = setup({
   types: { context: {} as Context, events: {} as Events, input: {} as ControllerServiceAccountsInput },
   delays: { 'request timeout': 60_000, 'retry delay': 1_000 },
   guards: {

@@ -133,6 +133,9 @@ const kinds = new Map<AnyStateMachine, string>([
 
 export const lifecycleMachines: readonly AnyStateMachine[] = [...kinds.keys()]
 
+export const findLifecycleMachine = (kind: string): AnyStateMachine | undefined =>
+  lifecycleMachines.find((machine) => kinds.get(machine) === kind)
+
 /** Describes the mistake if the machine is the built-in lifecycle of another kind. */
 export function findKindMismatch(machine: AnyStateMachine, kind: string): string | undefined {
   const expected = kinds.get(machine) ?? kind

@@ -89,7 +89,7 @@ const JITTER_MS = 50
 
 const { update, effect, when, delay } = createActionHelpers<EvictionPdbCheckContext, Events, DisruptionClaimProtocol>()
 
-export const evictionPdbCheckMachine = setup({
+export const disruptionClaimMachine = setup({
   types: { context: {} as EvictionPdbCheckContext, events: {} as Events, input: {} as EvictionPdbCheckInput },
   delays: {
     'request timeout': REQUEST_TIMEOUT_MS,

@@ -82,7 +82,7 @@ const getEtcdMember = ({ etcd: endpoints, memberIndex }: Context) =>
 const respondToClient = ({ client, call: callId }: Context, response: ApiResponse) => respond(client, callId, response)
 const respondWithError = (context: Context, status: Status) => respondToClient(context, toErrorResponse(status))
 
-export const apiReadRequestMachine = setup({
+export const apiReadMachine = setup({
   types: { context: {} as Context, events: {} as Events, input: {} as ReadHandlerInput },
   delays: { 'request timeout': 60_000, 'watch cache catch-up timeout': 3_000 },
   guards: {

@@ -40,7 +40,7 @@ const respondWithResult = ({ client, call: callId }: ExecHandlerInput, executed:
 const newExecError = (reason: string) => newFailureStatus(500, 'InternalError', `Internal error occurred: ${reason}`)
 const toErrorResult = (failure: Status): PodExecResult => ({ stdout: '', stderr: '', failure })
 
-export const podExecHandlerMachine = setup({
+export const apiCommandRunnerMachine = setup({
   types: { context: {} as ExecHandlerInput, events: {} as Events, input: {} as ExecHandlerInput },
   actions: {
     'send command to node': effect((context) => call(context.location.runtime, buildCriRequest(context), 'node')),

@@ -60,7 +60,7 @@ const getLocation = ({ location }: Context): ContainerLocation => location as Co
 const isContainerLocation = (result: LogLocationResult): result is ContainerLocation =>
   typeof result === 'object' && 'containerId' in result
 
-export const podLogHandlerMachine = setup({
+export const apiLogReaderMachine = setup({
   types: { context: {} as Context, events: {} as Events, input: {} as PodLogHandlerInput },
   delays: { 'request timeout': 60_000, 'dial timeout': 30_000 },
   guards: {

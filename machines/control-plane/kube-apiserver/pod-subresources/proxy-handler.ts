@@ -37,7 +37,7 @@ const respondWithDialError = ({ client, call: callId, location: { ip, port } }: 
   return respond(client, callId, toErrorResponse(newFailureStatus(503, 'ServiceUnavailable', message)))
 }
 
-export const podProxyHandlerMachine = setup({
+export const apiPodRequestMachine = setup({
   types: { context: {} as Context, events: {} as Events, input: {} as PodProxyHandlerInput },
   guards: {
     'target is a kubelet': when(({ location }) => location.kubelet !== undefined),

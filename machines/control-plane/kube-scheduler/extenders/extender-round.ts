@@ -50,7 +50,7 @@ type ExtenderRoundEvent = ExtenderResponse | CallLostEvent
 
 const { update, effect, when, delay } = createActionHelpers<ExtenderRoundContext, ExtenderRoundEvent>()
 
-export const schedulerExtenderCallsMachine = setup({
+export const extenderRoundMachine = setup({
   types: { context: {} as ExtenderRoundContext, events: {} as ExtenderRoundEvent, input: {} as ExtenderCallsInput },
   delays: { 'extender timeout': delay((context) => getCurrentExtender(context).httpTimeoutMs) },
   guards: {

@@ -60,7 +60,7 @@ type EvictionEvent = ApiResponse | CallLostEvent
 
 const { update, effect, when, delay } = createActionHelpers<EvictionContext, EvictionEvent>()
 
-export const preemptionVictimEvictionMachine = setup({
+export const evictionMachine = setup({
   types: { context: {} as EvictionContext, events: {} as EvictionEvent, input: {} as VictimEvictionInput },
   delays: {
     'rate limit delay before victim patch': delay(({ sendTimes }, _, { at }) => Math.max(0, sendTimes[0] - at)),

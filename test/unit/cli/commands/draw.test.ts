@@ -23,7 +23,6 @@ test.each([
 
 test.each([
   ['', 'name one machine'],
-  ['pod', 'did you mean pod-'],
   [`${MANIFEST} --lifecycle pdos`, 'did you mean pods?'],
   ['etcd --focus nothing', 'choose one of'],
   ['unit --out unit.gif', 'cannot draw a .gif file'],

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { hostServiceUnitMachine } from '#machines/host/unit'
+import { unitMachine } from '#machines/host/unit'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 
 const kubelet = {
@@ -11,7 +11,7 @@ const kubelet = {
 const lost = { type: 'peer.lost', address: 'kubelet/node-1', reason: 'crashed' }
 const restartDelay = (actor: ReturnType<typeof started>) =>
   actor.effectsOfType('setTimer').map(({ afterMs }) => afterMs)
-const started = () => startMachine(hostServiceUnitMachine, kubelet, 'unit/node-1/kubelet', { at: 0 })
+const started = () => startMachine(unitMachine, kubelet, 'unit/node-1/kubelet', { at: 0 })
 
 describe('a unit', () => {
   test('starts and monitors its process', () => {
@@ -58,4 +58,4 @@ describe('a unit', () => {
   })
 })
 
-expectFullCoverage(hostServiceUnitMachine)
+expectFullCoverage(unitMachine)

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { kubectlModifyObjectMachine } from '#machines/kubectl/change'
+import { kubectlChangeMachine } from '#machines/kubectl/change'
 import type { KubectlCommand } from '#protocol/kubectl'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import {
@@ -15,7 +15,7 @@ import {
 
 const web = { resource: 'deployments.apps', namespace: 'default', name: 'web' }
 const startCommand = (command: KubectlCommand) =>
-  startMachine(kubectlModifyObjectMachine, createKubectlInput(command), 'kubectl/workstation/1')
+  startMachine(kubectlChangeMachine, createKubectlInput(command), 'kubectl/workstation/1')
 const replicaSet = (name: string, revision: number, image: string) => ({
   apiVersion: 'apps/v1',
   kind: 'ReplicaSet',
@@ -169,4 +169,4 @@ describe('kubectl', () => {
   })
 })
 
-expectFullCoverage(kubectlModifyObjectMachine)
+expectFullCoverage(kubectlChangeMachine)

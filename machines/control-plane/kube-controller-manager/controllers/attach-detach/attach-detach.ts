@@ -35,7 +35,7 @@ type Events =
   | { readonly type: 'deadline.reached' }
 const { update, updateWithEffects, when, delay } = createActionHelpers<AttachDetachContext, Events>()
 
-export const attachDetachMachine = setup({
+export const attachDetachControllerMachine = setup({
   types: { context: {} as AttachDetachContext, events: {} as Events, input: {} as ControllerInput },
   delays: {
     'next pass': delay(({ startedAt }, _, { at }) => LOOP_PERIOD_MS - (Math.floor(at - startedAt) % LOOP_PERIOD_MS)),

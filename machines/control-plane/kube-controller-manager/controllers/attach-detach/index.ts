@@ -1,10 +1,10 @@
 /** Attaches volumes to the nodes whose pods need them, and detaches them afterwards (pkg/controller/volume/attachdetach). */
 import { type ControllerRegistration, defineStandaloneController } from '#client/controller/registration'
-import { ATTACH_DETACH_CACHES, attachDetachMachine } from './attach-detach.ts'
+import { ATTACH_DETACH_CACHES, attachDetachControllerMachine } from './attach-detach.ts'
 import { attachDetachOperationMachine } from './operation.ts'
 
 export const attachDetachRegistration: ControllerRegistration = defineStandaloneController(
   { name: 'attachdetach', caches: ATTACH_DETACH_CACHES },
-  attachDetachMachine,
+  attachDetachControllerMachine,
   attachDetachOperationMachine,
 )

@@ -9,7 +9,7 @@ import { getObjectsInNamespace } from '#client/namespace-objects'
 import type { CacheDelta, InformerCaches } from '#protocol/cache'
 import { objectKey, type Pod } from '#protocol/objects'
 import { disruptionBudgetMachine } from './disruption-budget.ts'
-import { stalePodDisruptionMachine } from './pod-disruption.ts'
+import { podDisruptionMachine } from './pod-disruption.ts'
 import { getTimeUntilDisruptionStaleMs } from './stale-condition.ts'
 
 const SHARED_CONFIG = { component: 'controllermanager', serviceAccount: 'disruption-controller', workers: 1 } as const
@@ -61,5 +61,5 @@ export const disruptionRegistration: ControllerRegistration = defineQueueControl
 )
 export const podDisruptionRegistration: ControllerRegistration = defineQueueController(
   podDisruptionController,
-  stalePodDisruptionMachine,
+  podDisruptionMachine,
 )

@@ -11,7 +11,7 @@ import type { InformerCaches, RecordEventMessage } from '#protocol/cache'
 import type { Pod } from '#protocol/objects'
 import { getTimeUntilDisruptionStaleMs, resetDisruptionTargetCondition } from './stale-condition.ts'
 
-export const stalePodDisruptionMachine = createReconcilerMachine({
+export const podDisruptionMachine = createReconcilerMachine({
   id: 'pod-disruption',
   decide: (view, key, { user }, at) => {
     const pod = view.pods?.objects.get(key)

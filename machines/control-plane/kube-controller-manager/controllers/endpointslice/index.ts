@@ -8,7 +8,7 @@ import type { CacheDelta, InformerCaches } from '#protocol/cache'
 import { type ApiObject, type Node, type Pod, toNamespacedKey } from '#protocol/objects'
 import { getServicesToUpdateOnPodChange } from '../../endpoint-tracking/affected-services.ts'
 import { getServicesWithOverloadedZones } from './overloaded-services.ts'
-import { serviceEndpointSlicesMachine } from './service-slices.ts'
+import { serviceSlicesMachine } from './service-slices.ts'
 import { ENDPOINT_SLICE_CONTROLLER_NAME, MANAGED_BY_LABEL, SERVICE_NAME_LABEL } from './slice.ts'
 import { getNodeZone } from './zones.ts'
 
@@ -39,7 +39,7 @@ export const endpointSliceController: ControllerDefinition = {
 }
 export const endpointSliceRegistration: ControllerRegistration = defineQueueController(
   endpointSliceController,
-  serviceEndpointSlicesMachine,
+  serviceSlicesMachine,
 )
 
 /** Only a change of node readiness or zone triggers `checkNodeTopologyDistribution`. */

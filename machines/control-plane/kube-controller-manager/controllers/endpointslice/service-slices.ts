@@ -63,7 +63,7 @@ const SLICES = 'endpointslices.discovery.k8s.io'
 const NO_PLAN: EndpointSlicePlan = { create: [], update: [], remove: [] }
 const { update, effect, when } = createActionHelpers<Context, Events>()
 
-export const serviceEndpointSlicesMachine = setup({
+export const serviceSlicesMachine = setup({
   types: { context: {} as Context, events: {} as Events, input: {} as ObjectReconcilerInput },
   delays: { 'request timeout': REQUEST_TIMEOUT_MS },
   guards: {

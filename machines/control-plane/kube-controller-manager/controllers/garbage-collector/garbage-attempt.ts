@@ -8,7 +8,7 @@ import { initialContext } from '#runtime/contract'
 import { garbageCollectionAttemptSetup } from './attempt-setup.ts'
 import type { GcAttemptInput } from './messages.ts'
 
-export const garbageCollectionAttemptMachine = garbageCollectionAttemptSetup.createMachine({
+export const garbageAttemptMachine = garbageCollectionAttemptSetup.createMachine({
   id: 'garbage-attempt',
   description: 'Deletes one object whose owners are gone, or deals with the dependents of one that is being deleted.',
   context: initialContext((input: GcAttemptInput, delivery) => ({

@@ -6,7 +6,7 @@ import { DEFAULT_KUBERNETES_VERSION, type KubernetesVersion } from '#api/version
 import type { ControllerDescriptor, InformerSubscription } from '#client/controller/definition'
 import { type ControllerRegistration, defineStandaloneController } from '#client/controller/registration'
 import { CRD_RESOURCE, type DiscoveredResource } from '#client/discovery'
-import { garbageCollectionAttemptMachine } from './garbage-attempt.ts'
+import { garbageAttemptMachine } from './garbage-attempt.ts'
 import { createGarbageCollectorMachine } from './garbage-collector.ts'
 import { listGarbageCollectedKinds } from './kinds.ts'
 
@@ -26,7 +26,7 @@ export function createGarbageCollectorRegistration(
   return defineStandaloneController(
     member,
     createGarbageCollectorMachine(kinds, customResources),
-    garbageCollectionAttemptMachine,
+    garbageAttemptMachine,
   )
 }
 /** Subscribes to all CRD changes, for discovery, and only to ownership changes of other resources. */

@@ -2,7 +2,7 @@
 import type { ControllerDescriptor } from '#client/controller/definition'
 import { type ControllerRegistration, defineStandaloneController } from '#client/controller/registration'
 import { type ClusterCidrConfig, createNodeIpamMachine } from './node-ipam.ts'
-import { nodeCidrWriterMachine } from './node-range.ts'
+import { nodeRangeMachine } from './node-range.ts'
 
 const nodeIpamDescriptor: ControllerDescriptor = {
   name: 'node-ipam',
@@ -12,7 +12,7 @@ const nodeIpamDescriptor: ControllerDescriptor = {
 }
 /** Registers the controller with a custom `--cluster-cidr` and node mask size. */
 export const createNodeIpamRegistration = (ranges: ClusterCidrConfig): ControllerRegistration =>
-  defineStandaloneController(nodeIpamDescriptor, createNodeIpamMachine(ranges), nodeCidrWriterMachine)
+  defineStandaloneController(nodeIpamDescriptor, createNodeIpamMachine(ranges), nodeRangeMachine)
 export const nodeIpamRegistration: ControllerRegistration = createNodeIpamRegistration({
   range: '10.244.0.0/16',
   bits: 24,

@@ -13,7 +13,7 @@ const MAX_ATTEMPTS = 3
 
 const { update, effect, when } = createActionHelpers<Context, Events>()
 
-export const nodeCidrWriterMachine = setup({
+export const nodeRangeMachine = setup({
   types: { context: {} as Context, events: {} as Events, input: {} as NodeCidrWriterInput },
   delays: { 'request timeout': REQUEST_TIMEOUT_MS },
   guards: {

@@ -8,7 +8,7 @@ import { buildUpdateRequest, toObjectRequestTarget } from '#client/requests'
 
 const FINALIZER = 'kubernetes.io/pv-protection'
 
-export const pvProtectionMachine = createReconcilerMachine({
+export const protectedVolumeMachine = createReconcilerMachine({
   id: 'protected-volume',
   decide: (view, key, { user }) => {
     const volume = view.persistentvolumes?.objects.get(key)
@@ -40,5 +40,5 @@ export const volumeProtectionController: ControllerDefinition = {
 }
 export const pvProtectionRegistration: ControllerRegistration = defineQueueController(
   volumeProtectionController,
-  pvProtectionMachine,
+  protectedVolumeMachine,
 )

@@ -8,7 +8,7 @@ import { needsFinalizerSync } from '#client/controller/protection'
 import { type ControllerRegistration, defineQueueController } from '#client/controller/registration'
 import type { CacheDelta, InformerCaches } from '#protocol/cache'
 import type { Pod } from '#protocol/objects'
-import { PVC_PROTECTION_FINALIZER, pvcProtectionMachine } from './protected-claim.ts'
+import { PVC_PROTECTION_FINALIZER, protectedClaimMachine } from './protected-claim.ts'
 
 export const claimProtectionController: ControllerDefinition = {
   name: 'persistentvolumeclaim-protection',
@@ -41,5 +41,5 @@ const isTerminalOrUnscheduled = ({ spec, status }: Pod): boolean =>
 
 export const pvcProtectionRegistration: ControllerRegistration = defineQueueController(
   claimProtectionController,
-  pvcProtectionMachine,
+  protectedClaimMachine,
 )

@@ -33,7 +33,7 @@ const getListedPods = ({ list }: ApiResponse) =>
   (list?.objects.values() ?? []) as readonly ApiObject[] as readonly Pod[]
 const isUsedByAnyPod = (claim: Claim, pods: readonly Pod[]): boolean => pods.some((pod) => isClaimUsedByPod(claim, pod))
 
-export const pvcProtectionMachine = setup({
+export const protectedClaimMachine = setup({
   types: { context: {} as Context, events: {} as Events, input: {} as ObjectReconcilerInput },
   delays: { 'request timeout': REQUEST_TIMEOUT_MS },
   guards: {

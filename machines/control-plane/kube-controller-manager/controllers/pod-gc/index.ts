@@ -1,7 +1,7 @@
 /** Registers the pod garbage collector (pkg/controller/podgc). */
 import type { ControllerDescriptor } from '#client/controller/definition'
 import { type ControllerRegistration, defineStandaloneController } from '#client/controller/registration'
-import { podGarbageCollectorMachine } from './pod-gc.ts'
+import { podGarbageCollectorControllerMachine } from './pod-gc.ts'
 
 const podGcDescriptor: ControllerDescriptor = {
   name: 'pod-garbage-collector',
@@ -10,5 +10,5 @@ const podGcDescriptor: ControllerDescriptor = {
 }
 export const podGcRegistration: ControllerRegistration = defineStandaloneController(
   podGcDescriptor,
-  podGarbageCollectorMachine,
+  podGarbageCollectorControllerMachine,
 )

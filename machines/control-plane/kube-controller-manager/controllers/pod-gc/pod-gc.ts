@@ -62,7 +62,7 @@ const QUARANTINE_MS = 40_000
 
 const { update, effect, when } = createActionHelpers<Context, Events>()
 
-export const podGarbageCollectorMachine = setup({
+export const podGarbageCollectorControllerMachine = setup({
   types: { context: {} as Context, events: {} as Events, input: {} as PodGcInput },
   delays: {
     'check period': periodic(GC_CHECK_PERIOD_MS, {

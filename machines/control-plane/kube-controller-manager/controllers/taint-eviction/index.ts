@@ -2,7 +2,7 @@
 import type { ControllerDescriptor } from '#client/controller/definition'
 import { type ControllerRegistration, defineStandaloneController } from '#client/controller/registration'
 import { podEvictionMachine } from './pod-eviction.ts'
-import { taintEvictionMachine } from './taint-eviction.ts'
+import { taintEvictionControllerMachine } from './taint-eviction.ts'
 
 const taintEvictionDescriptor: ControllerDescriptor = {
   name: 'taint-eviction',
@@ -11,6 +11,6 @@ const taintEvictionDescriptor: ControllerDescriptor = {
 }
 export const taintEvictionRegistration: ControllerRegistration = defineStandaloneController(
   taintEvictionDescriptor,
-  taintEvictionMachine,
+  taintEvictionControllerMachine,
   podEvictionMachine,
 )

@@ -26,7 +26,7 @@ type Decision = readonly [change: Partial<Context>, effects: readonly Effect[]]
 
 const { update, updateWithEffects, when } = createActionHelpers<Context, Events>()
 
-export const taintEvictionMachine = setup({
+export const taintEvictionControllerMachine = setup({
   types: { context: {} as Context, events: {} as Events, input: {} as ControllerInput },
   guards: {
     'all caches synced': when(({ nodesSynced, podsSynced }) => nodesSynced && podsSynced),

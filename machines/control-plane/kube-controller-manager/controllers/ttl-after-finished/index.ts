@@ -10,7 +10,7 @@ import { type ControllerRegistration, defineQueueController } from '#client/cont
 import { buildDeleteRequest, toObjectRequestTarget } from '#client/requests'
 import type { Job } from '#protocol/objects'
 
-export const jobTtlAfterFinishedMachine = createReconcilerMachine({
+export const finishedJobMachine = createReconcilerMachine({
   id: 'finished-job',
   decide: (view, key, { user }, at) => {
     const job = view['jobs.batch']?.objects.get(key)
@@ -56,5 +56,5 @@ export const ttlAfterFinishedController: ControllerDefinition = {
 }
 export const ttlAfterFinishedRegistration: ControllerRegistration = defineQueueController(
   ttlAfterFinishedController,
-  jobTtlAfterFinishedMachine,
+  finishedJobMachine,
 )

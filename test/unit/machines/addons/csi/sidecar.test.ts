@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { csiAttachmentMachine } from '#addons/csi/attacher'
-import { csiProvisioningMachine } from '#addons/csi/provisioner'
+import { csiClaimMachine } from '#addons/csi/provisioner'
 import { cloudProviders } from '#cloud/provider/providers'
 import type { CloudRequest } from '#protocol/cloud'
 import type { ApiObject } from '#protocol/objects'
@@ -82,7 +82,7 @@ function provision(name: string, classFields = {}, annotations = {}) {
     ),
   })
   const input = { ...objectInput(`default/${name}`), config: cloudProviders.aws.disks }
-  return request(startMachine(csiProvisioningMachine, input).on(syncRequestedEvent(view))) as CloudRequest
+  return request(startMachine(csiClaimMachine, input).on(syncRequestedEvent(view))) as CloudRequest
 }
 
 test('immediate binding spreads the claims of a StatefulSet over the allowed zones', () => {

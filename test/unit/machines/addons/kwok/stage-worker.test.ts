@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { kwokStageWorkerMachine } from '#addons/kwok/stage-worker'
+import { kwokPlayerMachine } from '#addons/kwok/stage-worker'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import { KWOK_CLIENT, makeCallLost, makeErrorResponse, makeOkResponse, makePod } from './fixtures.ts'
 
@@ -10,8 +10,7 @@ const due = (stage: string, status: object | undefined, finalizers: readonly str
   stage,
   status,
 })
-const start = () =>
-  startMachine(kwokStageWorkerMachine, { ...KWOK_CLIENT, parent: 'kwok-pods/kwok' }, 'kwok-player/kwok/1')
+const start = () => startMachine(kwokPlayerMachine, { ...KWOK_CLIENT, parent: 'kwok-pods/kwok' }, 'kwok-player/kwok/1')
 const startPatching = () => start().on(due('pod-ready', { phase: 'Running' }))
 const getOutcome = (actor: ReturnType<typeof start>) =>
   (actor.effectsOfType('send')[0]?.event as unknown as { outcome: string }).outcome
@@ -53,4 +52,4 @@ test('requests a retry only for transient errors', () => {
   expect(getOutcome(startPatching().on(makeCallLost('reset')))).toBe('failed')
 })
 
-expectFullCoverage(kwokStageWorkerMachine)
+expectFullCoverage(kwokPlayerMachine)

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { localPathDeletionMachine } from '#addons/local-path-provisioner/deletion'
+import { localPathVolumeMachine } from '#addons/local-path-provisioner/deletion'
 import type { PersistentVolume } from '#protocol/objects'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import { callLostEvent, errorResponse, okResponse } from '#test/unit/machines/client/response-fixtures'
@@ -15,7 +15,7 @@ import {
 const PROVISIONED = { annotations: { 'pv.kubernetes.io/provisioned-by': 'rancher.io/local-path' } }
 const DELETE = { persistentVolumeReclaimPolicy: 'Delete' }
 const syncWith = (...volumes: readonly PersistentVolume[]) =>
-  startMachine(localPathDeletionMachine, objectInput('v')).on(syncRequestedEvent(makeStorageCaches(...volumes)))
+  startMachine(localPathVolumeMachine, objectInput('v')).on(syncRequestedEvent(makeStorageCaches(...volumes)))
 
 test('deletes a released volume after the helper pod finishes', () => {
   const deleting = syncWith(makeVolume('v', DELETE, 'Released', PROVISIONED)).after('helper pod run time')
@@ -40,4 +40,4 @@ test('keeps bound volumes, retained volumes and those of other provisioners', ()
   expect([...others.map((pv) => syncWith(pv).done), syncWith().done]).toEqual([true, true, true, true])
 })
 
-expectFullCoverage(localPathDeletionMachine)
+expectFullCoverage(localPathVolumeMachine)

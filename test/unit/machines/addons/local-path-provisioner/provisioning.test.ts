@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { localPathProvisioningMachine, shouldProvisionLocalVolume } from '#addons/local-path-provisioner/provisioning'
+import { localPathClaimMachine, shouldProvisionLocalVolume } from '#addons/local-path-provisioner/provisioning'
 import type { ApiObject } from '#protocol/objects'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import { callLostEvent, errorResponse, okResponse } from '#test/unit/machines/client/response-fixtures'
@@ -22,9 +22,7 @@ const annotatedClaim = (annotations: object = SELECTED, spec: object = {}) =>
 
 type Harness = ReturnType<typeof syncWith>
 const syncWith = (...objects: readonly ApiObject[]) =>
-  startMachine(localPathProvisioningMachine, objectInput('default/a')).on(
-    syncRequestedEvent(makeStorageCaches(...objects)),
-  )
+  startMachine(localPathClaimMachine, objectInput('default/a')).on(syncRequestedEvent(makeStorageCaches(...objects)))
 const eventsAndOutcome = (actor: Harness) =>
   actor.effectsOfType('send').map(({ event }) => {
     const { reason, outcome } = event as { reason?: string; outcome?: string }
@@ -68,4 +66,4 @@ test('provisions only annotated claims that have a selected node and no volume',
   expect(syncWith().done).toBe(true)
 })
 
-expectFullCoverage(localPathProvisioningMachine)
+expectFullCoverage(localPathClaimMachine)

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { leaderElectedProcessMachine } from '#client/leader-election/leader-elected-process'
+import { leadingProcessMachine } from '#client/leader-election/leader-elected-process'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 
 const childActor = (name: string) => ({ address: `${name}/cp-1`, machine: name, input: { name } })
@@ -13,7 +13,7 @@ const input = {
 }
 
 test('starts its elector first and its leader-only actors after gaining leadership', () => {
-  const standby = startMachine(leaderElectedProcessMachine, input, 'kube-scheduler/cp-1')
+  const standby = startMachine(leadingProcessMachine, input, 'kube-scheduler/cp-1')
   expect(standby.effectsOfType('spawn').map(({ address }) => address)).toEqual([
     'event-recorder/cp-1',
     'leader-elector/cp-1/kube-scheduler',
@@ -29,4 +29,4 @@ test('starts its elector first and its leader-only actors after gaining leadersh
   expect(exited.done).toBe(true)
 })
 
-expectFullCoverage(leaderElectedProcessMachine)
+expectFullCoverage(leadingProcessMachine)

@@ -7,7 +7,7 @@ import { loadBalancerMachine } from '#control-plane/apiserver-load-balancer/load
 import { EMPTY_HPA_HISTORY } from '#control-plane/kube-controller-manager/controllers/horizontal-pod-autoscaler/history'
 import { getTimeToHistoryExpiryMs } from '#control-plane/kube-controller-manager/controllers/horizontal-pod-autoscaler/stabilization'
 import { nodeLifecycleControllerMachine } from '#control-plane/kube-controller-manager/controllers/node-lifecycle/node-lifecycle'
-import { podGarbageCollectorMachine } from '#control-plane/kube-controller-manager/controllers/pod-gc/pod-gc'
+import { podGarbageCollectorControllerMachine } from '#control-plane/kube-controller-manager/controllers/pod-gc/pod-gc'
 import { evictionManagerMachine } from '#node/kubelet/eviction-manager'
 import { probeWorkerMachine } from '#node/kubelet/probe-worker'
 import { SortedMap } from '#runtime/sorted-map'
@@ -48,7 +48,7 @@ test.for([
   [[40_000, 20_000], 20_000],
 ] as const)('pod GC: quarantines end in %j ms', ([remainingMs, expected]) => {
   const quarantine = SortedMap.of(remainingMs.map((ms, i) => [`node-${i}`, NOW_MS + ms] as const))
-  expect(computeIdleForMs(podGarbageCollectorMachine, 'check period', { quarantine })).toBe(expected)
+  expect(computeIdleForMs(podGarbageCollectorControllerMachine, 'check period', { quarantine })).toBe(expected)
 })
 
 test.for([

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { CRD_CLEANUP_FINALIZER, CRD_RESOURCE } from '#api/crd/crd'
-import { crdFinalizerMachine } from '#control-plane/apiextensions/crd-finalizer'
+import { definitionDeletionMachine } from '#control-plane/apiextensions/crd-finalizer'
 import type { ApiRequest } from '#protocol/api'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import {
@@ -24,7 +24,7 @@ const DELETION_METADATA = {
 const terminatingCrd = makeCrd({}, makeAcceptedCrdStatus(WIDGET_NAMES, ESTABLISHED_CONDITION), DELETION_METADATA)
 const NEVER_ESTABLISHED_CRD = makeCrd({}, makeAcceptedCrdStatus(), DELETION_METADATA)
 const startSync = (...crds: readonly ReturnType<typeof makeCrd>[]) =>
-  startMachine(crdFinalizerMachine, objectInput('widgets.example.com')).on(
+  startMachine(definitionDeletionMachine, objectInput('widgets.example.com')).on(
     syncRequestedEvent(makeCaches({ [CRD_RESOURCE]: crds })),
   )
 type Harness = ReturnType<typeof startSync>
@@ -103,4 +103,4 @@ describe('request failures', () => {
   })
 })
 
-expectFullCoverage(crdFinalizerMachine)
+expectFullCoverage(definitionDeletionMachine)

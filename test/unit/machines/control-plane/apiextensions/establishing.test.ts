@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { CRD_RESOURCE } from '#api/crd/crd'
-import { crdEstablishingController, crdEstablishingMachine } from '#control-plane/apiextensions/establishing'
+import { crdEstablishingController, definitionEstablishmentMachine } from '#control-plane/apiextensions/establishing'
 import { startMachine } from '#test/support/machine-harness'
 import {
   ESTABLISHED_CONDITION,
@@ -11,7 +11,7 @@ import {
 import { makeCaches, objectInput, syncRequestedEvent } from '../kube-controller-manager/controllers/fixtures.ts'
 
 const startSync = (...crds: readonly ReturnType<typeof makeCrd>[]) =>
-  startMachine(crdEstablishingMachine, objectInput('widgets.example.com')).on(
+  startMachine(definitionEstablishmentMachine, objectInput('widgets.example.com')).on(
     syncRequestedEvent(makeCaches({ [CRD_RESOURCE]: crds })),
   )
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { CRD_RESOURCE } from '#api/crd/crd'
-import { crdNamingControllerMachine } from '#control-plane/apiextensions/naming'
+import { definitionNamingControllerMachine } from '#control-plane/apiextensions/naming'
 import type { ApiRequest } from '#protocol/api'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import { makeAcceptedCrdStatus, makeCrd, WIDGET_NAMES } from '#test/unit/machines/api/crd/fixtures'
@@ -9,7 +9,7 @@ import { cacheFilledEvent, controllerInput } from '../kube-controller-manager/co
 
 const gadgets = { ...WIDGET_NAMES, plural: 'gadgets' }
 const startWithCrds = (...crds: Parameters<typeof cacheFilledEvent>[1]) =>
-  startMachine(crdNamingControllerMachine, controllerInput).on(cacheFilledEvent(CRD_RESOURCE, crds))
+  startMachine(definitionNamingControllerMachine, controllerInput).on(cacheFilledEvent(CRD_RESOURCE, crds))
 const getStatusUpdates = (actor: ReturnType<typeof startWithCrds>) =>
   actor.effectsOfType('call').map(({ event }) => {
     const { verb, name, subresource, body } = event as unknown as ApiRequest
@@ -52,4 +52,4 @@ test('retries a failed update after a delay', () => {
   expect(startWithCrds(makeCrd()).on(callLostEvent()).state).toBe('waitingToRetry')
 })
 
-expectFullCoverage(crdNamingControllerMachine)
+expectFullCoverage(definitionNamingControllerMachine)

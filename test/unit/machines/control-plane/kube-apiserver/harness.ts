@@ -10,11 +10,11 @@ import { crdControllers, spawnCrdControllers } from '#control-plane/apiextension
 import { kubeApiserverMachine } from '#control-plane/kube-apiserver/apiserver'
 import { apiserverBootstrapMachine } from '#control-plane/kube-apiserver/bootstrap'
 import { apiCollectionDeletionMachine } from '#control-plane/kube-apiserver/handlers/collection-deletion'
-import { evictionPdbCheckMachine } from '#control-plane/kube-apiserver/handlers/disruption-claim'
-import { apiReadRequestMachine } from '#control-plane/kube-apiserver/handlers/read'
-import { podLogHandlerMachine } from '#control-plane/kube-apiserver/pod-subresources/log-handler'
+import { disruptionClaimMachine } from '#control-plane/kube-apiserver/handlers/disruption-claim'
+import { apiReadMachine } from '#control-plane/kube-apiserver/handlers/read'
+import { apiLogReaderMachine } from '#control-plane/kube-apiserver/pod-subresources/log-handler'
 import { quotaEvaluatorMachine } from '#control-plane/kube-apiserver/quota/evaluator'
-import { apiWriteRequestMachine } from '#control-plane/kube-apiserver/request'
+import { apiRequestMachine } from '#control-plane/kube-apiserver/request'
 import { CRD_PROPAGATION_DELAY_MS } from '#control-plane/kube-apiserver/request/context'
 import { getServedResources } from '#control-plane/kube-apiserver/served-resources'
 import type { ApiserverContext } from '#control-plane/kube-apiserver/setup'
@@ -27,11 +27,11 @@ import { features as recordedFeatures } from '#test/support/profile'
 import { FakeEtcd } from './fake-etcd.ts'
 
 const CHILD_MACHINES: readonly AnyStateMachine[] = [
-  apiWriteRequestMachine,
-  apiReadRequestMachine,
-  podLogHandlerMachine,
+  apiRequestMachine,
+  apiReadMachine,
+  apiLogReaderMachine,
   apiCollectionDeletionMachine,
-  evictionPdbCheckMachine,
+  disruptionClaimMachine,
   quotaEvaluatorMachine,
   apiserverBootstrapMachine,
   etcdCompactorMachine,

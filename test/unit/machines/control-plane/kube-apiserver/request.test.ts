@@ -1,4 +1,4 @@
-import { apiWriteRequestMachine } from '#control-plane/kube-apiserver/request'
+import { apiRequestMachine } from '#control-plane/kube-apiserver/request'
 import { expectFullCoverage } from '#test/support/machine-harness'
 import creations from './request/create-cases.ts'
 import deletions from './request/delete-cases.ts'
@@ -8,4 +8,4 @@ import updates from './request/update-cases.ts'
 import webhooks from './request/webhook-cases.ts'
 
 for (const registerTests of [failures, updates, creations, deletions, evictions, webhooks]) registerTests()
-expectFullCoverage(apiWriteRequestMachine)
+expectFullCoverage(apiRequestMachine)

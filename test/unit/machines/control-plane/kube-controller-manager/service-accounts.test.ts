@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
-import { controllerServiceAccountsMachine } from '#control-plane/kube-controller-manager/service-accounts'
+import { controllerAccountsMachine } from '#control-plane/kube-controller-manager/service-accounts'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 
 const start = () =>
-  startMachine(controllerServiceAccountsMachine, {
+  startMachine(controllerAccountsMachine, {
     apiserver: 'kube-apiserver/cp-1',
     user: { name: 'kcm', groups: [] },
   })
@@ -37,4 +37,4 @@ test('retries all pending ServiceAccounts after a failure', () => {
   }
 })
 
-expectFullCoverage(controllerServiceAccountsMachine)
+expectFullCoverage(controllerAccountsMachine)

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { bindingCycleMachine } from '#control-plane/kube-scheduler/binding/binding-cycle'
-import { preemptionVictimEvictionMachine } from '#control-plane/kube-scheduler/preemption/eviction'
+import { evictionMachine } from '#control-plane/kube-scheduler/preemption/eviction'
 import { schedulerMachine } from '#control-plane/kube-scheduler/scheduler'
 import { lintMachine } from '#runtime/lint'
 import { assertCompiledMatchesXState } from '#test/support/equivalence'
@@ -16,11 +16,11 @@ const responses = [
 ]
 
 test('the scheduler machines pass the statechart lint', () => {
-  expect([
-    lintMachine(schedulerMachine),
-    lintMachine(bindingCycleMachine),
-    lintMachine(preemptionVictimEvictionMachine),
-  ]).toEqual([[], [], []])
+  expect([lintMachine(schedulerMachine), lintMachine(bindingCycleMachine), lintMachine(evictionMachine)]).toEqual([
+    [],
+    [],
+    [],
+  ])
 })
 test('the compiled scheduler machines behave like the interpreted ones', () => {
   const events = [
@@ -47,9 +47,5 @@ test('the compiled scheduler machines behave like the interpreted ones', () => {
     scheduler: 'scheduler/cp',
     sendTimes: [0, 0],
   }
-  assertCompiledMatchesXState(
-    preemptionVictimEvictionMachine,
-    { inputs: [victim], events: responses },
-    { walks: 20, steps: 10 },
-  )
+  assertCompiledMatchesXState(evictionMachine, { inputs: [victim], events: responses }, { walks: 20, steps: 10 })
 })

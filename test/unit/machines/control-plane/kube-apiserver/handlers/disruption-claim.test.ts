@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { evictionPdbCheckMachine } from '#control-plane/kube-apiserver/handlers/disruption-claim'
+import { disruptionClaimMachine } from '#control-plane/kube-apiserver/handlers/disruption-claim'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import {
   asEvent,
@@ -30,7 +30,7 @@ const makePod = (ready: string) =>
     { name: 'p', labels: { app: 'web' } },
   )
 const requestEviction = (ready = 'True', dryRun = false) =>
-  startMachine(evictionPdbCheckMachine, { server: 'kube-apiserver/cp-1' }).on(
+  startMachine(disruptionClaimMachine, { server: 'kube-apiserver/cp-1' }).on(
     asEvent({ type: 'disruption.request', pod: makePod(ready), dryRun }),
     { from: 'request/cp-1/5', call: 9 },
   )
@@ -141,4 +141,4 @@ test('denies the eviction if a loopback request fails or times out', () => {
   ])
 })
 
-expectFullCoverage(evictionPdbCheckMachine)
+expectFullCoverage(disruptionClaimMachine)

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { apiReadRequestMachine, type ReadHandlerInput } from '#control-plane/kube-apiserver/handlers/read'
+import { apiReadMachine, type ReadHandlerInput } from '#control-plane/kube-apiserver/handlers/read'
 import { getServedResources } from '#control-plane/kube-apiserver/served-resources'
 import { buildWatchCache } from '#control-plane/kube-apiserver/watch-cache/watch-cache'
 import type { ApiRequest, ApiResponse } from '#protocol/api'
@@ -20,7 +20,7 @@ const startHandler = (request: ApiRequest, etcd = ['etcd/cp-1', 'etcd/cp-2']) =>
     servedApi: BUILT_IN_API,
     revision: 10,
   }
-  return startMachine(apiReadRequestMachine, input, 'request/cp-1/5')
+  return startMachine(apiReadMachine, input, 'request/cp-1/5')
 }
 const node = { apiVersion: 'v1', kind: 'Node', metadata: { name: 'node-1' } }
 const kv = { key: '/registry/minions/node-1', value: node, createRevision: 3, modRevision: 3, version: 1 }
@@ -92,4 +92,4 @@ test('responds 504 after the request timeout', () => {
   expect(getResponse(startHandler(get).after('request timeout')).code).toBe(504)
 })
 
-expectFullCoverage(apiReadRequestMachine)
+expectFullCoverage(apiReadMachine)

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { podExecHandlerMachine } from '#control-plane/kube-apiserver/pod-subresources/exec-handler'
+import { apiCommandRunnerMachine } from '#control-plane/kube-apiserver/pod-subresources/exec-handler'
 import type { ApiResponse } from '#protocol/api'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 
@@ -12,7 +12,7 @@ const location = {
 }
 const startExec = (overrides: object = {}) => {
   const options = { command: ['ls', '/'], stdin: false, tty: false, isUpgrade: true, ...overrides }
-  return startMachine(podExecHandlerMachine, { client: 'client/out', call: 5, pod: 'default/web', location, options })
+  return startMachine(apiCommandRunnerMachine, { client: 'client/out', call: 5, pod: 'default/web', location, options })
 }
 const getExecResult = (actor: ReturnType<typeof startExec>) =>
   (actor.effectsOfType('respond')[0]?.event as ApiResponse).execResult
@@ -52,4 +52,4 @@ test('reports why a command could not be started', () => {
   expect(getErrorMessage({ type: 'call.lost', channel: 'node', reason: 'reset' } as never)).toContain('EOF')
 })
 
-expectFullCoverage(podExecHandlerMachine)
+expectFullCoverage(apiCommandRunnerMachine)

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import {
+  apiLogReaderMachine,
   type PodLogHandlerInput,
-  podLogHandlerMachine,
 } from '#control-plane/kube-apiserver/pod-subresources/log-handler'
 import { getServedResources } from '#control-plane/kube-apiserver/served-resources'
 import { buildWatchCache } from '#control-plane/kube-apiserver/watch-cache/watch-cache'
@@ -46,7 +46,7 @@ const startHandler = () => {
       getServedResources(BUILT_IN_API).prefixes,
     ),
   }
-  return startMachine(podLogHandlerMachine, input, 'request/cp-1/5')
+  return startMachine(apiLogReaderMachine, input, 'request/cp-1/5')
 }
 const podResponse = (nodeName?: string) => ({
   type: 'etcd.response',
@@ -101,4 +101,4 @@ test('tries each etcd member, and responds 500 if etcd fails', () => {
   expect(getResponse(startHandler().after('request timeout')).code).toBe(500)
 })
 
-expectFullCoverage(podLogHandlerMachine)
+expectFullCoverage(apiLogReaderMachine)

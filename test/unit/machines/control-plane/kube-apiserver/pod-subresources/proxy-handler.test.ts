@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest'
-import { podProxyHandlerMachine } from '#control-plane/kube-apiserver/pod-subresources/proxy-handler'
+import { apiPodRequestMachine } from '#control-plane/kube-apiserver/pod-subresources/proxy-handler'
 import type { ApiResponse } from '#protocol/api'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 
 const location = { runtime: 'containerd/node-1', ip: '10.244.1.5', port: 80 }
 const startHandler = () =>
-  startMachine(podProxyHandlerMachine, { client: 'client/out', call: 5, location, path: '/healthz' })
+  startMachine(apiPodRequestMachine, { client: 'client/out', call: 5, location, path: '/healthz' })
 const podFound = (...containers: readonly string[]) => ({ type: 'pod.lookupResponse' as const, containers })
 const httpResponse = (status: number, body = '') => ({ type: 'http.response' as const, status, body })
 const getResponse = (actor: ReturnType<typeof startHandler>) => actor.effectsOfType('respond')[0]?.event as ApiResponse
@@ -38,15 +38,15 @@ test('responds with a dial error if no container listens or the pod is unreachab
   )
 })
 test('calls an address that refuses if the target is on no node', () => {
-  const actor = startMachine(podProxyHandlerMachine, { location: { ip: '10.244.1.5', port: 80 }, path: '/' })
+  const actor = startMachine(apiPodRequestMachine, { location: { ip: '10.244.1.5', port: 80 }, path: '/' })
   expect(actor.effectsOfType('call')).toMatchObject([{ to: '' }])
 })
 test('calls a kubelet directly', () => {
-  const actor = startMachine(podProxyHandlerMachine, {
+  const actor = startMachine(apiPodRequestMachine, {
     location: { ...location, kubelet: 'kubelet/node-1' },
     path: '/',
   })
   expect(actor.effectsOfType('call')).toMatchObject([{ to: 'kubelet/node-1' }])
 })
 
-expectFullCoverage(podProxyHandlerMachine)
+expectFullCoverage(apiPodRequestMachine)

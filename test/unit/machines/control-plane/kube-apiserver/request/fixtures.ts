@@ -1,7 +1,7 @@
 /** Fixtures for the write request machine: requests, etcd responses and result accessors. */
 
 import { DEFAULT_APISERVER_FLAGS } from '#control-plane/kube-apiserver/flags'
-import { apiWriteRequestMachine } from '#control-plane/kube-apiserver/request'
+import { apiRequestMachine } from '#control-plane/kube-apiserver/request'
 import type { WriteRequestInput } from '#control-plane/kube-apiserver/request/context'
 import { getServedResources, type ServedApi } from '#control-plane/kube-apiserver/served-resources'
 import { buildWatchCache, type WatchCache } from '#control-plane/kube-apiserver/watch-cache/watch-cache'
@@ -80,7 +80,7 @@ export const startWriteRequest = (
     flags: DEFAULT_APISERVER_FLAGS,
     lease,
   }
-  return startMachine(apiWriteRequestMachine, input, 'request/cp-1/5')
+  return startMachine(apiRequestMachine, input, 'request/cp-1/5')
 }
 export const rangeResponse = (...kvs: readonly KeyValue[]) => ({
   type: 'etcd.response',

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { SchedulerExtender } from '#control-plane/kube-scheduler/extenders/extender'
-import { schedulerExtenderCallsMachine } from '#control-plane/kube-scheduler/extenders/extender-round'
+import { extenderRoundMachine } from '#control-plane/kube-scheduler/extenders/extender-round'
 import { lintMachine } from '#runtime/lint'
 import { assertCompiledMatchesXState } from '#test/support/equivalence'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
@@ -21,7 +21,7 @@ const makeExtender = (urlPrefix: string, overrides: object = {}) =>
   }) as unknown as SchedulerExtender
 const filterState = { phase: 'filter', nodes: [makeNode('a'), makeNode('b')], failedNodes: {} }
 const startRound = (extenders: readonly SchedulerExtender[], round: object = filterState) =>
-  startMachine(schedulerExtenderCallsMachine, { pod: makePod('web'), extenders, round, scheduler: 'scheduler/cp' })
+  startMachine(extenderRoundMachine, { pod: makePod('web'), extenders, round, scheduler: 'scheduler/cp' })
 const extenderResponse = (body: object) => ({ type: 'extender.response', code: 200, body })
 const lost = { type: 'call.lost', channel: 'extender', reason: 'refused' }
 const twoExtenders = [makeExtender('http://one/'), makeExtender('https://two:8443/x')]
@@ -68,10 +68,10 @@ test('errors in the prioritize phase are ignored', () => {
   expect(scoring.effectsOfType('call')[0]?.to).toBe('extender/workstation/two:8443/x')
 })
 test('the machine passes the statechart lint and behaves the same when compiled', () => {
-  expect(lintMachine(schedulerExtenderCallsMachine)).toEqual([])
+  expect(lintMachine(extenderRoundMachine)).toEqual([])
   const input = { pod: makePod('web'), extenders: twoExtenders, round: filterState, scheduler: 'scheduler/cp' }
   const events = [extenderResponse({ NodeNames: ['a'] }), extenderResponse({ Error: 'no' }), lost]
-  assertCompiledMatchesXState(schedulerExtenderCallsMachine, { inputs: [input], events }, { walks: 20, steps: 8 })
+  assertCompiledMatchesXState(extenderRoundMachine, { inputs: [input], events }, { walks: 20, steps: 8 })
 })
 
-expectFullCoverage(schedulerExtenderCallsMachine)
+expectFullCoverage(extenderRoundMachine)

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { preemptionVictimEvictionMachine } from '#control-plane/kube-scheduler/preemption/eviction'
+import { evictionMachine } from '#control-plane/kube-scheduler/preemption/eviction'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import { makePod } from '../fixtures.ts'
 
@@ -16,7 +16,7 @@ const input = {
   sendTimes: [START, START + 20] as const,
 }
 const startEviction = (overrides: object = {}) =>
-  startMachine(preemptionVictimEvictionMachine, { ...input, ...overrides }, 'eviction/cp/default/low')
+  startMachine(evictionMachine, { ...input, ...overrides }, 'eviction/cp/default/low')
 const startPatching = () => startEviction().after('rate limit delay before victim patch')
 const startDeleting = () => startPatching().on(apiResponse(200)).after('rate limit delay before victim deletion')
 const apiResponse = (code: number, reason = '') => ({
@@ -77,4 +77,4 @@ describe('the eviction of a victim', () => {
   })
 })
 
-expectFullCoverage(preemptionVictimEvictionMachine)
+expectFullCoverage(evictionMachine)

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import {
   ATTACH_DETACH_CACHES,
-  attachDetachMachine,
+  attachDetachControllerMachine,
 } from '#control-plane/kube-controller-manager/controllers/attach-detach/attach-detach'
 import { formatMultiAttachError } from '#control-plane/kube-controller-manager/controllers/attach-detach/desired-state'
 import type { OperationInput } from '#control-plane/kube-controller-manager/controllers/attach-detach/operation'
@@ -25,7 +25,7 @@ function start(overrides: Readonly<Record<string, readonly ApiObject[]>>) {
   }
   return ATTACH_DETACH_CACHES.reduce(
     (actor, { resource }) => actor.on(cacheFilledEvent(resource, objects[resource] ?? [])),
-    startMachine(attachDetachMachine, controllerInput, 'controller/cp-1', { at: 0 }),
+    startMachine(attachDetachControllerMachine, controllerInput, 'controller/cp-1', { at: 0 }),
   )
 }
 type Actor = ReturnType<typeof start>
@@ -86,4 +86,4 @@ test('a Multi-Attach error does not name pods of other namespaces', () => {
   )
 })
 
-expectFullCoverage(attachDetachMachine)
+expectFullCoverage(attachDetachControllerMachine)

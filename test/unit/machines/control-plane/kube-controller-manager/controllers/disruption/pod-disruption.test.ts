@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { stalePodDisruptionMachine } from '#control-plane/kube-controller-manager/controllers/disruption/pod-disruption'
+import { podDisruptionMachine } from '#control-plane/kube-controller-manager/controllers/disruption/pod-disruption'
 import type { Pod } from '#protocol/objects'
 import { startMachine } from '#test/support/machine-harness'
 import { errorResponse, okResponse } from '#test/unit/machines/client/response-fixtures'
@@ -10,7 +10,7 @@ const DAY = '1970-01-02T00:00:00Z'
 const makeDisruptionTarget = (since: string) =>
   makePod('a', { status: { conditions: [{ type: 'DisruptionTarget', status: 'True', lastTransitionTime: since }] } })
 const syncWith = (pods: readonly Pod[], budgets = [makeBudget()]) =>
-  startMachine(stalePodDisruptionMachine, objectInput('default/a')).on(
+  startMachine(podDisruptionMachine, objectInput('default/a')).on(
     syncRequestedEvent(makeCaches({ pods, [BUDGETS]: budgets })),
   )
 const sentEvents = (actor: ReturnType<typeof syncWith>) => actor.effectsOfType('send').map(({ event }) => event)

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { serviceEndpointSlicesMachine } from '#control-plane/kube-controller-manager/controllers/endpointslice/service-slices'
+import { serviceSlicesMachine } from '#control-plane/kube-controller-manager/controllers/endpointslice/service-slices'
 import {
   newEndpointSlice,
   serializeEndpointSliceDraft,
@@ -19,7 +19,7 @@ const stored = (name: string, owner: Service = web, generation = 1): EndpointSli
 }
 const cachesWith = (slices: readonly ApiObject[] = [], pods: readonly ApiObject[] = [makePod('a')], services = [web]) =>
   makeCaches({ services, pods, nodes: [makeNode('node-1')], [SLICES]: slices })
-const start = () => startMachine(serviceEndpointSlicesMachine, objectInput('default/web'))
+const start = () => startMachine(serviceSlicesMachine, objectInput('default/web'))
 const outcome = (outcomes: string) => [{ event: { type: 'sync.finished', outcome: outcomes } }]
 const terminating: ApiResponse = {
   ...errorResponse(403, 'Forbidden'),
@@ -115,4 +115,4 @@ describe('the slices of a Service', () => {
   })
 })
 
-expectFullCoverage(serviceEndpointSlicesMachine)
+expectFullCoverage(serviceSlicesMachine)

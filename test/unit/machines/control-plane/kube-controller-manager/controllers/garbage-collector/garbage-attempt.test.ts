@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { getAbsentOwnerKeys } from '#control-plane/kube-controller-manager/controllers/garbage-collector/absent-owners'
-import { garbageCollectionAttemptMachine } from '#control-plane/kube-controller-manager/controllers/garbage-collector/garbage-attempt'
+import { garbageAttemptMachine } from '#control-plane/kube-controller-manager/controllers/garbage-collector/garbage-attempt'
 import type { GcObjectIdentity } from '#control-plane/kube-controller-manager/controllers/garbage-collector/graph'
 import type { GcAttemptInput } from '#control-plane/kube-controller-manager/controllers/garbage-collector/messages'
 import type { OwnerReference } from '#protocol/objects'
@@ -28,7 +28,7 @@ const configMap = (name: string, owners: readonly OwnerReference[] = [], metadat
 const inForegroundDeletion = (name: string) =>
   configMap(name, [], { deletionTimestamp: '2026-01-01T00:00:30Z', finalizers: ['foregroundDeletion'] })
 const start = (overrides: Partial<GcAttemptInput> = {}) =>
-  startMachine(garbageCollectionAttemptMachine, {
+  startMachine(garbageAttemptMachine, {
     ...controllerInput,
     collector: 'garbage-collector-controller/cp-1',
     task: 'delete',
@@ -238,4 +238,4 @@ describe('an orphan attempt', () => {
   })
 })
 
-expectFullCoverage(garbageCollectionAttemptMachine)
+expectFullCoverage(garbageAttemptMachine)

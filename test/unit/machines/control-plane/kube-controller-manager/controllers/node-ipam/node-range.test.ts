@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest'
-import { nodeCidrWriterMachine } from '#control-plane/kube-controller-manager/controllers/node-ipam/node-range'
+import { nodeRangeMachine } from '#control-plane/kube-controller-manager/controllers/node-ipam/node-range'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import { callLostEvent, errorResponse, okResponse } from '#test/unit/machines/client/response-fixtures'
 import { controllerInput } from '../fixtures.ts'
 
 const start = () =>
-  startMachine(nodeCidrWriterMachine, {
+  startMachine(nodeRangeMachine, {
     ...controllerInput,
     node: 'node-1',
     cidr: '10.244.0.0/24',
@@ -42,4 +42,4 @@ test('reports an unknown outcome after lost requests or a timeout', () => {
   ])
 })
 
-expectFullCoverage(nodeCidrWriterMachine)
+expectFullCoverage(nodeRangeMachine)

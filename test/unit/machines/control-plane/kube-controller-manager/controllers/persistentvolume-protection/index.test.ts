@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import {
-  pvProtectionMachine,
+  protectedVolumeMachine,
   volumeProtectionController,
 } from '#control-plane/kube-controller-manager/controllers/persistentvolume-protection/index'
 import type { PersistentVolume } from '#protocol/objects'
@@ -10,7 +10,7 @@ import { makeStorageCaches, makeVolume } from '../volume-fixtures.ts'
 
 const TERMINATING = { deletionTimestamp: 'now', finalizers: ['kubernetes.io/pv-protection'] }
 const writtenFinalizers = (...volumes: readonly PersistentVolume[]) =>
-  startMachine(pvProtectionMachine, objectInput('v'))
+  startMachine(protectedVolumeMachine, objectInput('v'))
     .on(syncRequestedEvent(makeStorageCaches(...volumes)))
     .effectsOfType('call')
     .map(({ event }) => (event as { body?: PersistentVolume }).body?.metadata.finalizers)

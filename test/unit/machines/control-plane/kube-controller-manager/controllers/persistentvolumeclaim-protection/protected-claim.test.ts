@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { pvcProtectionMachine } from '#control-plane/kube-controller-manager/controllers/persistentvolumeclaim-protection/protected-claim'
+import { protectedClaimMachine } from '#control-plane/kube-controller-manager/controllers/persistentvolumeclaim-protection/protected-claim'
 import type { ApiObject, PersistentVolumeClaim } from '#protocol/objects'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import { callLostEvent, errorResponse, listResponse, okResponse } from '#test/unit/machines/client/response-fixtures'
@@ -8,7 +8,7 @@ import { makeClaim, makePodWithClaim, makeStorageCaches } from '../volume-fixtur
 
 type Harness = ReturnType<typeof syncWith>
 const syncWith = (...objects: readonly ApiObject[]) =>
-  startMachine(pvcProtectionMachine, objectInput('default/a')).on(syncRequestedEvent(makeStorageCaches(...objects)))
+  startMachine(protectedClaimMachine, objectInput('default/a')).on(syncRequestedEvent(makeStorageCaches(...objects)))
 const firstRequest = (actor: Harness) =>
   actor.effectsOfType('call')[0]?.event as unknown as { body?: PersistentVolumeClaim }
 const outcome = (actor: Harness) => (actor.effectsOfType('send')[0]?.event as { outcome?: string } | undefined)?.outcome
@@ -41,4 +41,4 @@ test('retries failed requests', () => {
       expect([failed.state, outcome(failed)]).toEqual(['idle', 'failed'])
 })
 
-expectFullCoverage(pvcProtectionMachine)
+expectFullCoverage(protectedClaimMachine)

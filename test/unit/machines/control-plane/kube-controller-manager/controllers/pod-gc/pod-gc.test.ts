@@ -1,13 +1,15 @@
 import { describe, expect, test } from 'vitest'
 import { podGcRegistration } from '#control-plane/kube-controller-manager/controllers/pod-gc/index'
-import { podGarbageCollectorMachine } from '#control-plane/kube-controller-manager/controllers/pod-gc/pod-gc'
+import { podGarbageCollectorControllerMachine } from '#control-plane/kube-controller-manager/controllers/pod-gc/pod-gc'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import { callLostEvent, errorResponse, okResponse } from '#test/unit/machines/client/response-fixtures'
 import { cacheFilledEvent, controllerInput, makeNode, makePod, NOW_MS } from '../fixtures.ts'
 
 const orphanedPods = [makePod('p'), makePod('done', { status: { phase: 'Succeeded' } })]
 const start = (pods = orphanedPods) =>
-  startMachine(podGarbageCollectorMachine, controllerInput, 'pod-garbage-collector-controller/cp-1', { at: NOW_MS })
+  startMachine(podGarbageCollectorControllerMachine, controllerInput, 'pod-garbage-collector-controller/cp-1', {
+    at: NOW_MS,
+  })
     .on(cacheFilledEvent('nodes', [makeNode('other')]))
     .on(cacheFilledEvent('pods', pods))
 const tick = 'check period'
@@ -21,7 +23,7 @@ const notFound = errorResponse(404, 'NotFound')
 test('deletes the oldest terminated pods beyond the configured threshold', () => {
   const finished = ['a', 'b'].map((name) => makePod(name, { status: { phase: 'Succeeded' } }))
   const actor = startMachine(
-    podGarbageCollectorMachine,
+    podGarbageCollectorControllerMachine,
     { ...controllerInput, terminatedThreshold: 1 },
     'pod-garbage-collector-controller/cp-1',
     {
@@ -86,4 +88,4 @@ describe('pods without a node', () => {
   })
 })
 
-expectFullCoverage(podGarbageCollectorMachine)
+expectFullCoverage(podGarbageCollectorControllerMachine)

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { taintEvictionMachine } from '#control-plane/kube-controller-manager/controllers/taint-eviction/taint-eviction'
+import { taintEvictionControllerMachine } from '#control-plane/kube-controller-manager/controllers/taint-eviction/taint-eviction'
 import type { Pod } from '#protocol/objects'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import { cacheChangedEvent, cacheFilledEvent, controllerInput, makeNode, makePod } from '../fixtures.ts'
@@ -14,7 +14,7 @@ const toleratingPod = (name: string, tolerationSeconds?: number): Pod =>
     },
   })
 const start = (nodes = [healthy], pods: readonly Pod[] = [toleratingPod('p', 10)]) =>
-  startMachine(taintEvictionMachine, controllerInput, 'taint-eviction-controller/cp-1')
+  startMachine(taintEvictionControllerMachine, controllerInput, 'taint-eviction-controller/cp-1')
     .on(cacheFilledEvent('nodes', nodes))
     .on(cacheFilledEvent('pods', pods))
 const taint = cacheChangedEvent('nodes', [tainted], [healthy, tainted])
@@ -35,7 +35,7 @@ describe('the taint eviction controller', () => {
 
   test('handles nodes that were tainted before startup', () => {
     expect(start([tainted]).effectsOfType('spawn')).toHaveLength(1)
-    const podsFirst = startMachine(taintEvictionMachine, controllerInput, 't/cp-1').on(
+    const podsFirst = startMachine(taintEvictionControllerMachine, controllerInput, 't/cp-1').on(
       cacheFilledEvent('pods', [toleratingPod('p', 10)]),
     )
     expect(podsFirst.on(cacheFilledEvent('nodes', [tainted])).effectsOfType('spawn')).toHaveLength(1)
@@ -81,4 +81,4 @@ describe('the taint eviction controller', () => {
   })
 })
 
-expectFullCoverage(taintEvictionMachine)
+expectFullCoverage(taintEvictionControllerMachine)

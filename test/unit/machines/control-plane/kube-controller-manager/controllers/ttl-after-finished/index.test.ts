@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import {
-  jobTtlAfterFinishedMachine,
+  finishedJobMachine,
   ttlAfterFinishedController,
 } from '#control-plane/kube-controller-manager/controllers/ttl-after-finished/index'
 import type { Job } from '#protocol/objects'
@@ -10,7 +10,7 @@ import { makeCaches, makeJob, NOW_TIMESTAMP } from '../job/fixtures.ts'
 
 const finishedStatus = { conditions: [{ type: 'Failed', status: 'True', lastTransitionTime: NOW_TIMESTAMP }] }
 const syncWith = (...jobs: readonly Job[]) =>
-  startMachine(jobTtlAfterFinishedMachine, objectInput('default/j')).on(syncRequestedEvent(makeCaches(jobs, [])))
+  startMachine(finishedJobMachine, objectInput('default/j')).on(syncRequestedEvent(makeCaches(jobs, [])))
 
 test('deletes a finished Job in the foreground when its TTL expires', () => {
   expect(
