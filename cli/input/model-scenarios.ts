@@ -2,7 +2,7 @@
 import type { AnyStateMachine } from 'xstate'
 import type { Cluster } from '#cluster/cluster'
 import { UsageError } from '#runtime/options/usage-error'
-import { createDiagnostic, type Requirement } from '#testing/engine/verdict'
+import { createDiagnostic, type Diagnostic, type Requirement } from '#testing/engine/verdict'
 import { formatPath } from '#testing/model/path'
 import { playPath, type SystemFactory } from '#testing/model/path-faults'
 import { findCluster, type PathOutcome, requireSynchronous } from '#testing/model/run-path'
@@ -24,7 +24,7 @@ export const isModel = (value: unknown): value is ModelTest<AnyStateMachine, unk
 
 /** @throws {UsageError} When the model is invalid, leaves states unreached, or has no simulated cluster. */
 export function listPathScenarios<M extends AnyStateMachine, S>(model: ModelTest<M, S>): PathScenario[] {
-  const { test, paths, gaps } = planModelTest(model)
+  const { test, paths, gaps, warnings } = planModelTest(model)
   if (gaps.length > 0) throw new UsageError(gaps.map(({ message }) => message).join('\n'))
   const setUp = (): unknown => requireSynchronous(test.setup(), 'the setup of a model with an operator')
   const release = (system: unknown): void => void test.teardown?.(system)
@@ -33,7 +33,7 @@ export function listPathScenarios<M extends AnyStateMachine, S>(model: ModelTest
   release(first)
   if (cluster === undefined)
     throw new UsageError('operator: setup must return a simulated cluster, or an object with a "cluster" field')
-  return paths.map((path) => ({
+  return paths.map((path, i) => ({
     name: `${test.machine.id}: ${formatPath(path)}`,
     options: cluster.options,
     body: () => undefined,
@@ -46,15 +46,19 @@ export function listPathScenarios<M extends AnyStateMachine, S>(model: ModelTest
       const systems: SystemFactory = { cluster, create, release }
       return createClusterSubject(
         cluster,
-        (options) => warnAboutNames(playPath(test, path, systems, options)),
+        (options) => addWarnings(playPath(test, path, systems, options), i === 0 ? warnings : []),
         ignoredFields,
       )
     },
   }))
 }
 
-/** Each path is judged on its own here. A name may match only on another path, so one that does not match only warns. */
-function warnAboutNames<O extends PathOutcome>(outcome: O): O {
+/**
+ * Each path is judged on its own here. A name may match only on another path, so one that does not match only warns.
+ *
+ * @param ofModel The warnings about the coverage of the whole model.
+ */
+function addWarnings<O extends PathOutcome>(outcome: O, ofModel: readonly Diagnostic[]): O {
   const { result, names } = outcome
   const requirements = (names?.uses ?? []).map(
     ({ id, problem }): Requirement => ({
@@ -64,5 +68,12 @@ function warnAboutNames<O extends PathOutcome>(outcome: O): O {
       }),
     }),
   )
-  return { ...outcome, result: { ...result, requirements: [...result.requirements, ...requirements] } }
+  return {
+    ...outcome,
+    result: {
+      ...result,
+      warnings: [...result.warnings, ...ofModel],
+      requirements: [...result.requirements, ...requirements],
+    },
+  }
 }

@@ -48,10 +48,11 @@ export { createRolloutModel } from './model/models/rollout.ts'
 export type { PayloadArbitrary } from './model/payloads.ts'
 export type { SampleRun } from './model/record.ts'
 export { type ModelFailure, type ModelTestCoverage, type ModelVerdict, runModel } from './model/run-model.ts'
+export type { GraphOptions } from './model/search.ts'
 export type { ModelEvent } from './model/step.ts'
 export { createSimulatedTarget, type ModelClock, type ModelTarget } from './model/target.ts'
 export { type RegisterTest, type TestModelOptions, testModel } from './model/test-model.ts'
-export type { ModelCondition, ModelTest } from './model/test-options.ts'
+export type { ModelCondition, ModelTest, TraversalOptions } from './model/test-options.ts'
 export { type RunScenarioOptions, runScenario, type ScenarioResult } from './scenario/scenario.ts'
 export {
   type ConvergenceCoverage,

@@ -1,6 +1,6 @@
 /** Generates the paths of a finite model with `@xstate/graph`. */
 import { getAdjacencyMap, getShortestPaths, getSimplePaths } from '@xstate/graph'
-import type { AnyStateMachine } from 'xstate'
+import type { AnyMachineSnapshot, AnyStateMachine } from 'xstate'
 import type { MachineModel } from './machine-model.ts'
 import { type ModelEdge, mergePrefixes, type PathSource } from './path.ts'
 
@@ -9,6 +9,7 @@ type Step = Pick<ModelEdge, 'event' | 'state'>
 export function enumeratePaths(
   model: MachineModel<AnyStateMachine>,
   kind: 'transitions' | 'shortest' | 'simple',
+  toState: (snapshot: AnyMachineSnapshot) => boolean,
 ): PathSource {
   const { logic, options } = model
   const toEdge = ({ event, state }: Step): ModelEdge => ({
@@ -26,7 +27,7 @@ export function enumeratePaths(
     return [path, ...extensions.map((edge) => [...path, edge])]
   })
   return {
-    paths: mergePrefixes(paths),
+    paths: mergePrefixes(paths.filter((path) => toState((path.at(-1) as ModelEdge).state))),
     takenEvents: new Set([...edges.values()].flat().map(({ event }) => event.type)),
     isBounded: !model.complete,
     findEdge: ({ state }, choice) => edges.get(state)?.find(({ key }) => key === choice.key),

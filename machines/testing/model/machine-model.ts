@@ -1,12 +1,13 @@
 /** `createMachineModel`: makes any machine traversable by `@xstate/graph`. */
-import type {
-  AnyMachineSnapshot,
-  AnyStateMachine,
-  EventFromLogic,
-  EventObject,
-  InputFrom,
-  SnapshotFrom,
-  StateMachine,
+import {
+  type AnyMachineSnapshot,
+  type AnyStateMachine,
+  type EventFromLogic,
+  type EventObject,
+  type InputFrom,
+  isMachineSnapshot,
+  type SnapshotFrom,
+  type StateMachine,
 } from 'xstate'
 import { machineCatalog } from '#machines/catalogue'
 import { formatStatePath, listStateNodes } from '#runtime/coverage'
@@ -17,7 +18,14 @@ import { createGraphLogic } from './graph-logic.ts'
 import { GuidedSearch } from './guided-search.ts'
 import { recordSamples, type SampleRun } from './record.ts'
 import { BUILT_IN_RUNS } from './runs/index.ts'
-import { getErrorMessage, type ModelGraph, type SearchSettings, searchExhaustively } from './search.ts'
+import {
+  GRAPH_OPTIONS,
+  type GraphOptions,
+  getErrorMessage,
+  type ModelGraph,
+  type SearchSettings,
+  searchExhaustively,
+} from './search.ts'
 import { type ModelEvent, type ModelNode, type Stimulus, stepMachine, toModelEvent } from './step.ts'
 
 /** An event of the machine, or one that XState sends for a timer or an invoked actor. */
@@ -25,8 +33,9 @@ export type SampleEvent<M extends AnyStateMachine> =
   | EventFromLogic<M>
   | (ModelEvent & { readonly type: `xstate.${string}` })
 
-/** The payloads and bounds of a model. */
-export interface MachineModelOptions<M extends AnyStateMachine> {
+/** The payloads and bounds of a model. The options of `@xstate/graph` cannot be combined with recorded payloads. */
+export interface MachineModelOptions<M extends AnyStateMachine>
+  extends GraphOptions<SnapshotFrom<M>, EventFromLogic<M>> {
   /** The machine's input. It cannot be combined with recorded payloads. */
   readonly input?: InputFrom<M>
   /** Sample events. In your own machine, an event type without a sample is sent without a payload. */
@@ -44,7 +53,7 @@ export interface MachineModelOptions<M extends AnyStateMachine> {
   readonly maxStates?: number
 }
 
-/** A path from the initial state, as returned by `@xstate/graph`. */
+/** A path from the initial state or `fromState`, as returned by `@xstate/graph`. */
 export interface ModelPath {
   readonly steps: readonly { readonly event: EventObject }[]
 }
@@ -156,6 +165,8 @@ export function createMachineModel<M extends AnyStateMachine>(
   }
 }
 
+const OPTION_NAMES = ['input', 'events', 'runs', 'paths', 'maxDepth', 'maxStates', ...GRAPH_OPTIONS]
+
 export function resolveSettings<M extends AnyStateMachine>(
   machine: M,
   options: MachineModelOptions<M>,
@@ -163,11 +174,14 @@ export function resolveSettings<M extends AnyStateMachine>(
   if (typeof machine?.getStateNodeById !== 'function')
     throw new UsageError('a model needs an XState 5 machine; pass the result of createMachine')
   const { input: _input, runs: _runs, paths = [], events = [], maxDepth = 500, maxStates = 2_000, ...others } = options
-  const [unknown] = Object.keys(others)
-  if (unknown !== undefined)
-    throw new UsageError(
-      `unknown model option "${unknown}"; choose from input, events, runs, paths, maxDepth, maxStates`,
-    )
+  for (const [name, value] of Object.entries(others)) {
+    if (!GRAPH_OPTIONS.some((option) => option === name))
+      throw new UsageError(`unknown model option "${name}"; choose from ${OPTION_NAMES.join(', ')}`)
+    if (name !== 'fromState' && value !== undefined && typeof value !== 'function')
+      throw new UsageError(`${name}: expected a function`)
+  }
+  if (options.fromState !== undefined && !isMachineSnapshot(options.fromState))
+    throw new UsageError("fromState: expected a snapshot, such as machine.resolveState({ value: 'open', context })")
   for (const [name, value] of Object.entries({ maxDepth, maxStates }))
     if (!Number.isInteger(value) || value < 1) throw new UsageError(`${name}: ${value} is not a whole number from 1 up`)
   if (!Array.isArray(paths) || !paths.every(isEventList))
@@ -175,10 +189,10 @@ export function resolveSettings<M extends AnyStateMachine>(
   if (typeof events !== 'function' && !isEventList(events))
     throw new UsageError('events: expected a list of events, such as [{ "type": "scale", "replicas": 2 }]')
   const getEvents = (typeof events === 'function' ? events : () => events) as SearchSettings['events']
-  return { machine, events: getEvents, maxDepth, maxStates, errors: new Map() }
+  return { ...(others as GraphOptions), machine, events: getEvents, maxDepth, maxStates, errors: new Map() }
 }
 
-const isEventList = (events: unknown): boolean =>
+export const isEventList = (events: unknown): events is readonly EventObject[] =>
   Array.isArray(events) && events.every((event) => typeof event?.type === 'string')
 
 function search<M extends AnyStateMachine>(
@@ -190,8 +204,11 @@ function search<M extends AnyStateMachine>(
   const builtIn = machineCatalog.find((entry) => entry.machine.config === machine.config)
   if (builtIn === undefined && runs === undefined) {
     if (paths.length > 0) throw new UsageError(`${machine.id}: "paths" is for recorded payloads; use "events"`)
-    return searchExhaustively(settings, startMachine(machine, input))
+    return searchExhaustively(settings, startMachine(machine, input, settings.fromState))
   }
+  const unsupported = GRAPH_OPTIONS.find((name) => settings[name] !== undefined)
+  if (unsupported !== undefined)
+    throw new UsageError(`${machine.id}: its payloads are recorded, so pass "${unsupported}" to @xstate/graph instead`)
   if (input !== undefined)
     throw new UsageError(
       `${machine.id}: its input is recorded from cluster runs; remove "input", and start the machine in one of "runs"`,
@@ -209,15 +226,13 @@ function search<M extends AnyStateMachine>(
   return { graph: guided.toGraph(paths), complete: false }
 }
 
-export function startMachine(machine: AnyStateMachine, input: unknown): ModelNode {
+export function startMachine(machine: AnyStateMachine, input: unknown, fromState?: AnyMachineSnapshot): ModelNode {
   const event = { type: ACTOR_START_EVENT, input }
   try {
-    return stepMachine(machine, undefined, { event })
+    return stepMachine(machine, undefined, { event, fromState })
   } catch (cause) {
-    throw new UsageError(
-      `${machine.id} failed to start: ${getErrorMessage(cause)}. If it needs input, set the "input" option.`,
-      { cause },
-    )
+    const advice = fromState ? 'Start from a snapshot of this machine' : 'If it needs input, set the "input" option'
+    throw new UsageError(`${machine.id} failed to start: ${getErrorMessage(cause)}. ${advice}.`, { cause })
   }
 }
 

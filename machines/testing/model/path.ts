@@ -23,7 +23,7 @@ export interface ModelEdge extends EventChoice {
 export interface PlannedStep extends ModelEdge {
   readonly next: Map<string, PlannedStep>
 }
-/** The first step is the initial state. */
+/** The first step is the state in which the model starts. */
 export type PlannedPath = readonly PlannedStep[]
 
 export interface PathSource {

@@ -1,19 +1,20 @@
-/** Generates seeded walks through a model. Only the snapshots beside a walk are computed, so it may be infinite. */
+/** Generates seeded walks through a model. */
 import type { AnyMachineSnapshot } from 'xstate'
 import { deriveRandom } from '#runtime/contract'
 import { listTransitions } from '#runtime/coverage'
-import { measureCoverage } from './coverage.ts'
-import { createEventKeys } from './identity.ts'
+import { type Arbitraries, LazyModel } from './lazy-model.ts'
 import { type EventChoice, getPathKey, type ModelEdge, mergePrefixes, type PathSource } from './path.ts'
-import { type DrawnEvent, drawEvent, type PayloadArbitrary, restoreEvent } from './payloads.ts'
-import { fingerprintNode, listStimuli, type SearchSettings, tryStep } from './search.ts'
-import type { ModelNode, Stimulus } from './step.ts'
+import { type DrawnEvent, drawEvent, type PayloadArbitrary } from './payloads.ts'
+import { fingerprintNode, type SearchSettings } from './search.ts'
+import type { ModelNode } from './step.ts'
 
 export interface WalkOptions {
   readonly count: number
   readonly length: number
   readonly seed: number
-  readonly arbitraries: ReadonlyMap<string, PayloadArbitrary<unknown>>
+  readonly arbitraries: Arbitraries
+  /** Only a walk that ends in such a snapshot counts. */
+  readonly toState: (snapshot: AnyMachineSnapshot) => boolean
 }
 
 type Walk = readonly ModelEdge[]
@@ -32,7 +33,7 @@ export function generateRandomPaths(settings: SearchSettings, root: ModelNode, o
   const walks = new Map<string, Walk>()
   for (let i = 0; walks.size < options.count && i < options.count * ATTEMPTS_PER_WALK; i++) {
     const walk = walker.walk(i % 2 === 1)
-    walks.set(getPathKey(walk), walk)
+    if (options.toState((walk.at(-1) as ModelEdge).state)) walks.set(getPathKey(walk), walk)
   }
   const paths = mergePrefixes([...walks.values()])
   return {
@@ -48,60 +49,11 @@ export function generateRandomPaths(settings: SearchSettings, root: ModelNode, o
         ),
       ),
     ],
-    getCoverage: (covered) =>
-      measureCoverage(
-        settings.machine,
-        covered.flat().map((step) => model.getNode(step)),
-      ),
+    getCoverage: (covered) => model.getCoverage(covered),
   }
 }
 
 const toChoice = (drawn: DrawnEvent): EventChoice => ({ key: drawn.key, drawn })
-
-/** Computes the edges of a machine on demand. */
-class LazyModel {
-  readonly root: ModelEdge
-  private readonly settings: SearchSettings
-  private readonly arbitraries: WalkOptions['arbitraries']
-  private readonly nodes = new WeakMap<AnyMachineSnapshot, ModelNode>()
-
-  constructor(settings: SearchSettings, root: ModelNode, arbitraries: WalkOptions['arbitraries']) {
-    this.settings = settings
-    this.arbitraries = arbitraries
-    this.root = { ...this.toEdge(root, { key: '' }), event: { type: 'xstate.init' } }
-  }
-
-  getNode({ state }: ModelEdge): ModelNode {
-    return this.nodes.get(state) as ModelNode
-  }
-
-  /** Lists the edges of the sample events, the timers, and the event types that have no arbitrary. */
-  listFixedEdges(from: ModelEdge): ModelEdge[] {
-    const getKey = createEventKeys()
-    return listStimuli(this.settings, this.getNode(from), [...this.arbitraries.keys()]).flatMap(
-      (stimulus) => this.step(from, stimulus, { key: getKey(stimulus.event) }) ?? [],
-    )
-  }
-
-  findEdge(from: ModelEdge, choice: EventChoice): ModelEdge | undefined {
-    const { key, drawn } = choice
-    const event = drawn?.event ?? restoreEvent(key, this.arbitraries)
-    const edge = event && this.step(from, { event }, choice)
-    return drawn === undefined ? (this.listFixedEdges(from).find((fixed) => fixed.key === key) ?? edge) : edge
-  }
-
-  private step(from: ModelEdge, stimulus: Stimulus, choice: EventChoice): ModelEdge | undefined {
-    const node = from.state.status === 'active' ? tryStep(this.settings, this.getNode(from), stimulus) : undefined
-    return node === undefined || node.transitions.length === 0 ? undefined : this.toEdge(node, choice)
-  }
-
-  private toEdge(node: ModelNode, { key, drawn }: EventChoice): ModelEdge {
-    // A transition that changes nothing may return the same snapshot.
-    const state = { ...node.snapshot }
-    this.nodes.set(state, node)
-    return { key, drawn, event: node.stimulus.event, state }
-  }
-}
 
 /** Chooses walks so that they cover the transitions that earlier ones have not. */
 class Walker {

@@ -3,7 +3,23 @@ import type { AnyMachineSnapshot, AnyStateMachine, EventObject } from 'xstate'
 import { createEventKeys, fingerprintValue } from './identity.ts'
 import { listHandledEventTypes, type ModelNode, type Stimulus, stepMachine } from './step.ts'
 
-export interface SearchSettings {
+/** The options of `@xstate/graph` that change which snapshots and events a traversal visits. */
+export interface GraphOptions<Snapshot = AnyMachineSnapshot, Event = EventObject> {
+  /** The snapshot to start from, such as the `state` of a path or the result of `machine.resolveState`. */
+  readonly fromState?: Snapshot
+  /** No event is sent in a snapshot for which this returns true. */
+  readonly stopWhen?: ((snapshot: Snapshot) => boolean) | undefined
+  /** An event is sent only if this returns true. */
+  readonly filterEvents?: (snapshot: Snapshot, event: Event) => boolean
+  /** Of the snapshots with the same text, only the first is explored. Default: equal data is the same. */
+  readonly serializeState?: (snapshot: Snapshot, event: Event | undefined, previous?: Snapshot) => string
+  /** Of a snapshot's events with the same text, only the last is sent. Default: equal data is the same. */
+  readonly serializeEvent?: (event: Event) => string
+}
+
+export const GRAPH_OPTIONS = ['fromState', 'stopWhen', 'filterEvents', 'serializeState', 'serializeEvent'] as const
+
+export interface SearchSettings extends GraphOptions {
   readonly machine: AnyStateMachine
   /** Returns the user's sample events for a snapshot. */
   readonly events: (snapshot: AnyMachineSnapshot) => readonly EventObject[]
@@ -18,12 +34,13 @@ export type ModelGraph = Map<ModelNode, { readonly step: ModelNode; readonly tar
 
 export const getErrorMessage = (error: unknown): string => (error instanceof Error ? error.message : String(error))
 
-/** Returns undefined if the machine throws. */
+/** Returns undefined if the machine throws, or the settings exclude the step. */
 export function tryStep(
-  { machine, errors }: SearchSettings,
+  { machine, errors, stopWhen, filterEvents }: SearchSettings,
   node: ModelNode,
   stimulus: Stimulus,
 ): ModelNode | undefined {
+  if (stopWhen?.(node.snapshot) || (filterEvents && !filterEvents(node.snapshot, stimulus.event))) return undefined
   try {
     return stepMachine(machine, node, stimulus)
   } catch (error) {
@@ -71,7 +88,7 @@ export function listStimuli(
   ])
   // A path identifies an edge by its event, so a timer replaces an equal sample.
   const all = [...bare.map((event) => ({ event })), ...stimuli]
-  const getKey = createEventKeys()
+  const getKey = settings.serializeEvent ?? createEventKeys()
   return [...new Map(all.map((stimulus) => [getKey(stimulus.event), stimulus])).values()]
 }
 
@@ -81,13 +98,16 @@ export function searchExhaustively(
   root: ModelNode,
 ): { graph: ModelGraph; complete: boolean } {
   const graph: ModelGraph = new Map([[root, []]])
-  const nodesByKey = new Map([[fingerprintNode(root), root]])
+  const getKey = (node: ModelNode): string =>
+    settings.serializeState?.(node.snapshot, node.parent && node.stimulus.event, node.parent?.snapshot) ??
+    fingerprintNode(node)
+  const nodesByKey = new Map([[getKey(root), root]])
   let complete = true
   for (const [node, edges] of graph) {
     for (const stimulus of listStimuli(settings, node)) {
       const step = tryStep(settings, node, stimulus)
       if (step === undefined || step.transitions.length === 0) continue
-      const key = fingerprintNode(step)
+      const key = getKey(step)
       const known = nodesByKey.get(key)
       if (node.depth >= settings.maxDepth || (known === undefined && graph.size >= settings.maxStates)) {
         complete = false

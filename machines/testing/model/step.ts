@@ -27,6 +27,8 @@ export interface Stimulus {
   readonly staysOpen?: boolean
   /** The hand-written event that this completes. */
   readonly written?: EventObject
+  /** The snapshot in which the machine starts, in place of its initial state. */
+  readonly fromState?: AnyMachineSnapshot | undefined
 }
 
 export const toModelEvent = ({ event, delivery }: Stimulus): ModelEvent => ({
@@ -58,15 +60,16 @@ const NO_DELIVERY: EventDeliveryMetadata = {
   disk: undefined,
 }
 
-/** Applies an event to `parent`, or without a parent starts the machine with the event's `input`. Exceptions propagate. */
+/** Applies an event to `parent`, or without a parent starts the machine. Exceptions propagate. */
 export function stepMachine(machine: AnyStateMachine, parent: ModelNode | undefined, stimulus: Stimulus): ModelNode {
-  const { event, delivery = NO_DELIVERY, cause, staysOpen } = stimulus
+  const { event, delivery = NO_DELIVERY, cause, staysOpen, fromState } = stimulus
   const { scope, effects, transitions, states } = createRecordingScope()
-  const snapshot: AnyMachineSnapshot = withEventDeliveryMetadata(delivery, () =>
-    parent === undefined
-      ? machine.getInitialSnapshot(scope, (event as ModelEvent)['input'])
-      : machine.transition(parent.snapshot, event, scope),
-  )
+  const snapshot: AnyMachineSnapshot = withEventDeliveryMetadata(delivery, () => {
+    if (parent !== undefined) return machine.transition(parent.snapshot, event, scope)
+    if (fromState !== undefined) return adoptSnapshot(machine, fromState)
+    return machine.getInitialSnapshot(scope, (event as ModelEvent)['input'])
+  })
+  if (fromState !== undefined) effects.push(...listStateTimers(snapshot))
   if (snapshot.status === 'error') throw snapshot.error
   for (const state of snapshot._nodes) states.add(state)
   const pending = new Map(parent?.pending)
@@ -84,6 +87,22 @@ export function stepMachine(machine: AnyStateMachine, parent: ModelNode | undefi
   }
   return { snapshot, parent, stimulus, depth: (parent?.depth ?? -1) + 1, pending, transitions, states }
 }
+
+/** The snapshot may come from a variant of the machine, which has state nodes of its own. */
+function adoptSnapshot(machine: AnyStateMachine, given: AnyMachineSnapshot): AnyMachineSnapshot {
+  const { value, context, children } = given
+  const history = Object.entries<readonly AnyStateNode[]>(given.historyValue)
+  const historyValue = Object.fromEntries(
+    history.map(([key, states]) => [key, states.map(({ id }) => machine.getStateNodeById(id))]),
+  )
+  return { ...machine.resolveState({ value, context, historyValue }), children }
+}
+
+/** Lists the timers that entering the active states has set. A model ignores how long a computed delay is. */
+const listStateTimers = ({ _nodes }: AnyMachineSnapshot): Effect[] =>
+  _nodes
+    .flatMap((state) => state.after)
+    .map(({ eventType: type, delay }) => ({ do: 'setTimer', key: type, afterMs: Number(delay) || 0, event: { type } }))
 
 interface Microstep {
   readonly type: string

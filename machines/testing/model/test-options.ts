@@ -1,14 +1,26 @@
 /** The options of a model test. */
 import * as v from 'valibot'
 import type { AnyStateMachine, EventFromLogic, EventObject, SnapshotFrom } from 'xstate'
-import { booleanSchema, closedObject, expecting, listOf, mapOf, oneOf, stringSchema, wholeNumber } from '#base/schema'
+import {
+  booleanSchema,
+  closedObject,
+  expecting,
+  listOf,
+  mapOf,
+  oneOf,
+  openObject,
+  stringSchema,
+  wholeNumber,
+} from '#base/schema'
 import { type WaitOptions, waitEntries } from '#cluster/waiting'
 import { parseOptions } from '#runtime/options/parse'
 import { UsageError } from '#runtime/options/usage-error'
 import { type CheckScenarioOptions, checkScenarioEntries } from '../search/seeds.ts'
 import { type ExploreFaultsOptions, exploreFaultsEntries } from '../search/systematic/explore-faults.ts'
-import type { MachineModelOptions } from './machine-model.ts'
+import type { GivenPath } from './given-paths.ts'
+import { isEventList, type MachineModelOptions, type ModelPath, type SampleEvent } from './machine-model.ts'
 import type { PayloadArbitrary } from './payloads.ts'
+import { GRAPH_OPTIONS } from './search.ts'
 
 /** Only `true` is true. It must not advance time, and may be async only if the system has no simulated cluster. */
 export type ModelCondition<M extends AnyStateMachine, S> = (
@@ -20,6 +32,16 @@ export type ModelCondition<M extends AnyStateMachine, S> = (
 type EventOfType<E, T> = E extends EventObject ? (T extends E['type'] ? E : never) : never
 type EventType<M extends AnyStateMachine> = EventFromLogic<M>['type']
 type Payload<E> = E extends EventObject ? Omit<E, 'type'> : never
+
+/** How the paths of a model test are generated. */
+export interface TraversalOptions<M extends AnyStateMachine> extends Omit<MachineModelOptions<M>, 'runs'> {
+  /** Keeps only the paths that end in a snapshot for which this returns true. It is the default of `stopWhen`. */
+  readonly toState?: (snapshot: SnapshotFrom<M>) => boolean
+  /** A model with more snapshots is an error, unless `maxDepth` or `maxStates` cuts it. Default 2,000. */
+  readonly limit?: number
+}
+
+const PATH_KINDS = ['transitions', 'shortest', 'simple', 'random'] as const
 
 const SYSTEMATIC_OPTIONS = [
   'controllers',
@@ -40,7 +62,10 @@ export interface ModelTest<M extends AnyStateMachine, S>
     Pick<CheckScenarioOptions, 'every' | 'lookAhead'>,
     Pick<ExploreFaultsOptions, (typeof SYSTEMATIC_OPTIONS)[number]> {
   readonly machine: M
-  /** Creates the system in the model's initial state: once if it has a `fork` method, otherwise for each path. */
+  /**
+   * Creates the system in the state in which the paths start: once if it has a `fork` method, otherwise for each path.
+   * The conditions and assertions of that state are checked before the first event.
+   */
   readonly setup: () => S | PromiseLike<S>
   /** Releases the system, or its fork, at the end of each path. */
   readonly teardown?: (system: S) => unknown
@@ -72,11 +97,12 @@ export interface ModelTest<M extends AnyStateMachine, S>
   readonly allowUnreached?: readonly string[]
   /**
    * Covers every transition from every snapshot (default), only every snapshot, or every path without a cycle.
-   * `'random'` takes seeded walks instead, so the model may be infinite.
+   * `'random'` takes seeded walks instead, so the model may be infinite. A list has your own paths: results of
+   * `@xstate/graph`, or lists of events. They must start in one state, and what they leave untested is a warning.
    */
-  readonly paths?: 'transitions' | 'shortest' | 'simple' | 'random'
-  /** The model's input, sample events and bounds. Random paths take only `input` and `events`. */
-  readonly traversal?: Omit<MachineModelOptions<M>, 'runs'>
+  readonly paths?: (typeof PATH_KINDS)[number] | readonly (ModelPath | readonly SampleEvent<M>[])[]
+  /** The traversal options of `@xstate/graph`, and bounds. A list of paths takes only `input` and `fromState`. */
+  readonly traversal?: TraversalOptions<M>
   /** The number of random paths. A small model may have fewer. Default 100. */
   readonly count?: number
   /** The most events in a random path. Default 10. */
@@ -109,6 +135,16 @@ const arbitrary = v.custom<PayloadArbitrary<unknown>>(
   (value) => ['generate', 'shrink'].every((method) => typeof Object(value)[method] === 'function'),
   expecting('a fast-check arbitrary'),
 )
+const givenPaths = v.pipe(
+  v.array(
+    v.custom<GivenPath>(
+      (path) =>
+        isEventList(Array.isArray(path) ? path : Object(path).steps?.map?.((step: object) => Object(step).event)),
+      expecting("a path from @xstate/graph, or a list of events such as [{ type: 'open' }]"),
+    ),
+  ),
+  v.nonEmpty('the list is empty, so nothing would be tested'),
+)
 
 const modelTestSchema = closedObject({
   machine: v.custom<AnyStateMachine>(() => true),
@@ -119,8 +155,14 @@ const modelTestSchema = closedObject({
   assertions: v.optional(mapOf(callback), {}),
   always: v.optional(mapOf(callback), {}),
   allowUnreached: v.optional(listOf(stringSchema), []),
-  paths: v.optional(oneOf(['transitions', 'shortest', 'simple', 'random']), 'transitions'),
-  traversal: v.optional(v.custom<MachineModelOptions<AnyStateMachine>>(() => true)),
+  paths: v.optional(
+    v.lazy((input) => (Array.isArray(input) ? givenPaths : oneOf(PATH_KINDS))),
+    'transitions',
+  ),
+  traversal: v.optional(
+    openObject<TraversalOptions<AnyStateMachine>>({ toState: v.optional(callback), limit: v.optional(wholeNumber(1)) }),
+    {},
+  ),
   count: v.optional(wholeNumber(1)),
   length: v.optional(wholeNumber(1)),
   payloads: v.optional(mapOf(arbitrary)),
@@ -134,6 +176,9 @@ export type ParsedModelTest = v.InferOutput<typeof modelTestSchema>
 
 /** @throws {UsageError} When an option is invalid, or would have no effect. */
 export function parseModelTest(input: object, source: string): ParsedModelTest {
+  const misplaced = [...GRAPH_OPTIONS, 'toState', 'limit', 'input'].find((name) => name in Object(input))
+  if (misplaced !== undefined)
+    throw new UsageError(`${source}: ${misplaced} is a traversal option; write traversal: { ${misplaced} }`)
   const test = parseOptions(modelTestSchema, input, source)
   const requireFor = (options: readonly string[], isMet: boolean, need: string): void => {
     const given = options.find((option) => Reflect.get(input, option) !== undefined)

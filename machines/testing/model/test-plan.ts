@@ -5,16 +5,18 @@ import { UsageError } from '#runtime/options/usage-error'
 import { createDiagnostic, type Diagnostic } from '../engine/verdict.ts'
 import type { ModelCoverage } from './coverage.ts'
 import { enumeratePaths } from './enumerated-paths.ts'
-import { createMachineModel, resolveSettings, startMachine } from './machine-model.ts'
+import { followGivenPaths } from './given-paths.ts'
+import { createMachineModel, type MachineModelOptions, resolveSettings, startMachine } from './machine-model.ts'
 import { listActiveKeys, type PathSource, type PlannedPath, type PlannedStep } from './path.ts'
-import { generateRandomPaths } from './random-paths.ts'
+import { generateRandomPaths, type WalkOptions } from './random-paths.ts'
+import type { SearchSettings } from './search.ts'
 import { type ModelTest, type ParsedModelTest, parseModelTest } from './test-options.ts'
 
 export interface ModelPlan extends PathSource {
   readonly test: ParsedModelTest
   /** What the paths cover if they pass. */
   readonly coverage: ModelCoverage
-  /** The states and events that no path tests, unless the test allows it. */
+  /** The states and events that no path tests, unless the test allows it or has chosen its paths. */
   readonly gaps: readonly Diagnostic[]
   readonly warnings: readonly Diagnostic[]
 }
@@ -28,43 +30,72 @@ export function planModelTest<M extends AnyStateMachine, S>(input: ModelTest<M, 
   const reject: Reject = (problem) => {
     if (problem !== undefined) throw new UsageError(`${name}: ${problem}`)
   }
-  const source = test.paths === 'random' ? planWalks(test, reject) : planEnumeration(test, test.paths, reject)
+  const source = planPaths(test, reject)
   const { paths, takenEvents } = source
+  if (paths.length === 0) reject('no path ends in traversal.toState, so nothing would be tested')
   const steps = [...new Set(paths.flat())]
   reject(findUnknownState(test) ?? findMappingProblem(test, steps, takenEvents))
   const coverage = source.getCoverage(paths)
-  const gaps = [...findUntestedStates(test, steps, coverage), ...findUntestedEvents(test, steps, takenEvents, coverage)]
-  return { ...source, test, coverage, gaps, warnings: findUntakenTransitions(test, coverage) }
+  const untested = [
+    ...findUntestedStates(test, steps, coverage),
+    ...findUntestedEvents(test, steps, takenEvents, coverage),
+  ]
+  return { ...source, test, coverage, ...judgeUntested(test, untested, coverage) }
 }
 
-function planEnumeration(
-  test: ParsedModelTest,
-  kind: Parameters<typeof enumeratePaths>[1],
+const NOT_FOR_RANDOM_PATHS = ['maxDepth', 'maxStates', 'limit', 'serializeState', 'runs', 'paths']
+
+function planPaths(test: ParsedModelTest, reject: Reject): PathSource {
+  const { machine, paths, traversal } = test
+  const { toState = () => true, limit: _limit, ...rest } = traversal
+  const options = { ...rest, stopWhen: traversal.stopWhen ?? traversal.toState }
+  const settings = resolveSettings(machine, options)
+  for (const [option, value] of Object.entries(traversal)) {
+    if (value === undefined) continue
+    if (paths === 'random' && NOT_FOR_RANDOM_PATHS.includes(option))
+      reject(`traversal.${option} does not apply to random paths; set count and length`)
+    if (Array.isArray(paths) && option !== 'input' && option !== 'fromState')
+      reject(`traversal.${option} does not apply to a list of paths, which takes only input and fromState`)
+  }
+  if (paths === 'random') return planWalks(test, settings, toState, reject)
+  if (Array.isArray(paths)) return followGivenPaths(settings, traversal.input, paths, reject)
+  const source = enumeratePaths(createFiniteModel(test, options, reject), paths, toState)
+  if (traversal.serializeState === undefined || source.paths.length === 0) return source
+  // One snapshot has stood for all with its text, but actions and conditions need the real ones.
+  const events = source.paths.map((path) => path.slice(1).map(({ event }) => event))
+  return {
+    ...followGivenPaths(settings, traversal.input, events, reject),
+    takenEvents: source.takenEvents,
+    isBounded: true,
+  }
+}
+
+function createFiniteModel(
+  { machine, traversal: { limit, maxDepth, maxStates } }: ParsedModelTest,
+  options: MachineModelOptions<AnyStateMachine>,
   reject: Reject,
-): PathSource {
-  const { machine, traversal } = test
-  const model = createMachineModel(machine, traversal)
+) {
+  const model = createMachineModel(machine, limit === undefined ? options : { maxStates: limit, ...options })
   for (const { event, message } of model.errors)
     reject(describeException(event, message, 'a sample to traversal.events'))
-  if (!model.complete && traversal?.maxDepth === undefined && traversal?.maxStates === undefined)
+  if (!model.complete && maxDepth === undefined && maxStates === undefined)
     reject("it has too many snapshots; limit its context with guards, set traversal.maxDepth, or use paths: 'random'")
-  return enumeratePaths(model, kind)
+  return model
 }
 
-function planWalks(test: ParsedModelTest, reject: Reject): PathSource {
-  const { machine, traversal = {}, count = 100, length = 10, seed = 1, payloads = {} } = test
-  const settings = resolveSettings(machine, traversal)
-  for (const option of ['maxDepth', 'maxStates', 'runs', 'paths'] as const)
-    if (traversal[option] !== undefined)
-      reject(
-        `traversal.${option} does not apply to random paths, which take only input and events; set count and length`,
-      )
+function planWalks(
+  test: ParsedModelTest,
+  settings: SearchSettings,
+  toState: WalkOptions['toState'],
+  reject: Reject,
+): PathSource {
+  const { machine, traversal, count = 100, length = 10, seed = 1, payloads = {} } = test
   for (const type of Object.keys(payloads))
     if (!Object.hasOwn(test.events, type))
       reject(`payloads: there is no action for "${type}"; choose from ${Object.keys(test.events).join(', ')}`)
   const arbitraries = new Map(Object.entries(payloads))
-  const root = startMachine(machine, traversal.input)
-  const source = generateRandomPaths(settings, root, { count, length, seed, arbitraries })
+  const root = startMachine(machine, traversal.input, traversal.fromState)
+  const source = generateRandomPaths(settings, root, { count, length, seed, arbitraries, toState })
   for (const [event, message] of settings.errors) reject(describeException(event, message, 'an arbitrary to payloads'))
   return source
 }
@@ -72,20 +103,51 @@ function planWalks(test: ParsedModelTest, reject: Reject): PathSource {
 const describeException = (event: string, message: string, remedy: string): string =>
   `the machine threw on "${event}": ${message}. If the event needs a payload, add ${remedy}.`
 
+/** A state or an event that no path tests. */
+interface Untested {
+  readonly gap: Diagnostic
+  /** Whether the paths get to a state from which a transition would test it. */
+  readonly isAdjacent: boolean
+}
+
 /**
- * A guard may make a transition impossible, so this is only a warning. Shortest and simple paths leave transitions out
- * by definition.
+ * What the test leaves out on purpose is a warning: anything beside paths that it has selected, and the states that
+ * precede `fromState`. So is a transition, because a guard may make it impossible. The rest is a gap.
  */
-function findUntakenTransitions(test: ParsedModelTest, coverage: ModelCoverage): Diagnostic[] {
-  const { machine, paths, allowUnreached } = test
+function judgeUntested(
+  test: ParsedModelTest,
+  untested: readonly Untested[],
+  coverage: ModelCoverage,
+): Pick<ModelPlan, 'gaps' | 'warnings'> {
+  const { fromState, toState, stopWhen, filterEvents } = test.traversal
+  const isSelected = Array.isArray(test.paths) || (toState ?? stopWhen ?? filterEvents) !== undefined
+  const isLeftOut = ({ isAdjacent }: Untested): boolean => isSelected || (fromState !== undefined && !isAdjacent)
+  const leftOut = untested.filter(isLeftOut).map(({ gap }) => gap.property)
+  const transitions = listUntakenTransitions(test, coverage)
+  const advice = isSelected ? '' : ` ${suggestChecks(test)}.`
+  return {
+    gaps: untested.filter((each) => !isLeftOut(each)).map(({ gap }) => gap),
+    warnings: [
+      ...createWarning('paths', 'the chosen paths leave these untested. Add a path, or use allowUnreached.', leftOut),
+      ...createWarning('transitions', `no path takes these transitions.${advice}`, transitions),
+    ],
+  }
+}
+
+const createWarning = (property: string, message: string, details: readonly string[]): Diagnostic[] =>
+  details.length === 0 ? [] : [createDiagnostic({ kind: 'coverage', property, message, details })]
+
+/** Shortest and simple paths leave transitions out by definition. */
+function listUntakenTransitions(
+  { machine, paths, allowUnreached }: ParsedModelTest,
+  coverage: ModelCoverage,
+): string[] {
   if (paths === 'shortest' || paths === 'simple') return []
-  const details = listStateNodes(machine)
+  return listStateNodes(machine)
     .flatMap(listTransitions)
     .filter(({ text, event }) => coverage.transitions.unreached.includes(text) && !allowUnreached.includes(event))
     .filter((transition) => joinsReachedStates(transition, coverage))
     .map(({ text }) => text)
-  const message = `no path takes these transitions. ${suggestChecks(test)}.`
-  return details.length === 0 ? [] : [createDiagnostic({ kind: 'coverage', property: 'transitions', message, details })]
 }
 
 function findUnknownState({
@@ -126,17 +188,24 @@ function findMappingProblem(
 }
 
 /** A state that paths only pass through is a gap too if it has a condition or an assertion, which would never run. */
-function findUntestedStates(test: ParsedModelTest, steps: PlannedPath, { states }: ModelCoverage): Diagnostic[] {
+function findUntestedStates(test: ParsedModelTest, steps: PlannedPath, { states }: ModelCoverage): Untested[] {
   const visited = new Set(steps.flatMap(({ state }) => listActiveKeys(state)))
   const isUntested = (name: string): boolean =>
     states.unreached.includes(name) || (isChecked(test, name) && !visited.has(name))
   const isAllowed = (node: AnyStateMachine['root'] | undefined): boolean =>
     node?.parent !== undefined && (test.allowUnreached.includes(formatStatePath(node)) || isAllowed(node.parent))
+  const targets = listStateNodes(test.machine)
+    .filter((node) => !states.unreached.includes(formatStatePath(node)))
+    .flatMap(listTransitions)
+    .flatMap((transition) => transition.targets.map(formatStatePath))
   return listStateNodes(test.machine)
     .filter((node) => node.parent !== undefined && !isAllowed(node))
     .map(formatStatePath)
     .filter(isUntested)
-    .map((name) => describeGap(`state ${name}`, `no path stops in the state "${name}"`, suggestChecks(test)))
+    .map((name) => ({
+      gap: describeGap(`state ${name}`, `no path stops in the state "${name}"`, suggestChecks(test)),
+      isAdjacent: targets.includes(name) || !states.unreached.includes(name),
+    }))
 }
 
 /**
@@ -148,14 +217,14 @@ function findUntestedEvents(
   steps: PlannedPath,
   taken: ReadonlySet<string>,
   coverage: ModelCoverage,
-): Diagnostic[] {
+): Untested[] {
   const planned = new Set(steps.map(({ event }) => event.type))
   return Object.keys(test.events)
     .filter((type) => !planned.has(type) && !test.allowUnreached.includes(type))
     .filter((type) => taken.has(type) || findTransitions(test, type).some((each) => joinsReachedStates(each, coverage)))
     .map((type) => {
       const advice = taken.has(type) ? `Use paths: 'transitions' instead of '${test.paths}'` : suggestChecks(test)
-      return describeGap(`event ${type}`, `no path takes the event "${type}"`, advice)
+      return { gap: describeGap(`event ${type}`, `no path takes the event "${type}"`, advice), isAdjacent: true }
     })
 }
 

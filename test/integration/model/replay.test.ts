@@ -129,3 +129,21 @@ test('a random path under faults is shrunk, and replayed with its payloads and f
   writeRandomModel(true)
   expect(await replay()).toMatchObject({ code: 0 })
 })
+
+test('a written path from a later state is shrunk under faults, and replayed', async () => {
+  writeRandomModel(false)
+  const paths = `paths: [[1, 5, 0].map((size) => ({ type: 'write', size }))],
+  traversal: { fromState: createMachine({}).resolveState({ value: {}, context: { size: '0' } }) },`
+  const note = "{ apiVersion: 'a.test/v1', kind: 'Note', metadata: { name: 'note' }, spec: { size: '0' } }"
+  const source = readFileSync(file, 'utf8')
+    .replace(/paths: 'random'.*/, paths)
+    .replace(/setup: \(\) => (.*),/, `setup() { const c = $1; c.apply(${note}); return c },`)
+  writeFileSync(file, source)
+  const [error] = await runCases()
+  const failure = /0\. setup.*\n +1\. write \{"size":5\}.*\n(?! +2\.)[^]*crash kube-controller-manager/
+  expect(error?.message).toMatch(failure)
+  const inputs = /orrery replay (.*)/.exec(error?.message ?? '')?.[1]?.split(' ') ?? []
+  const repeated = await runCliCommand(replayCommand(), ...inputs)
+  expect(repeated).toMatchObject({ code: 1, out: expect.stringMatching(failure) })
+  expect(repeated.out).not.toContain('diverged')
+})

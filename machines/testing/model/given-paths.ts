@@ -1,0 +1,107 @@
+/** Follows the paths that a test has generated with `@xstate/graph`, or written by hand. */
+import type { AnyMachineSnapshot, EventObject } from 'xstate'
+import { formatStateValue } from '#runtime/inspect/state'
+import { createEventKeys, formatValue } from './identity.ts'
+import { LazyModel } from './lazy-model.ts'
+import { startMachine } from './machine-model.ts'
+import { formatModelEvent, type ModelEdge, mergePrefixes, type PathSource } from './path.ts'
+import { listRuntimeStimuli, type SearchSettings } from './search.ts'
+import { listHandledEventTypes, type ModelNode } from './step.ts'
+
+interface GivenStep {
+  readonly event: EventObject
+  /** The snapshot after the event, if the path was generated. */
+  readonly state?: AnyMachineSnapshot
+}
+
+/** The first of `steps` has the state in which the path starts, and no event to send. */
+export type GivenPath = { readonly steps: readonly GivenStep[] } | readonly EventObject[]
+
+/** @param reject Throws an error about a path that is not one of the model. */
+export function followGivenPaths(
+  settings: SearchSettings,
+  input: unknown,
+  given: readonly GivenPath[],
+  reject: (problem: string) => void,
+): PathSource {
+  const stepLists = given.map(listSteps)
+  const firstState = stepLists.find(([first]) => first?.state !== undefined)?.[0]?.state
+  const model = new LazyModel(settings, findStart(settings, input, firstState))
+  const getKey = createEventKeys()
+  const events = new Map(stepLists.flatMap((steps) => steps.slice(1).map(({ event }) => [getKey(event), event])))
+  const send = (from: ModelEdge, event: EventObject, mayBeIgnored = false): ModelEdge | undefined => {
+    const key = getKey(event)
+    const timer = listRuntimeStimuli(model.getNode(from)).find((stimulus) => getKey(stimulus.event) === key)
+    return model.step(from, timer ?? { event }, { key }, mayBeIgnored)
+  }
+  const follow = ([first, ...steps]: readonly GivenStep[], index: number): ModelEdge[] => {
+    const start = model.root.state
+    if (first?.state !== undefined && !isSameState(start, first.state))
+      reject(
+        `paths[${index}] starts in ${formatState(first.state)}, but the test starts in ${formatState(start)}. ${ONE_START}`,
+      )
+    const path = [model.root]
+    for (const { event, state } of steps) {
+      const from = path.at(-1) as ModelEdge
+      // `createTestModel` also generates events that a guard refuses, to test that they change nothing.
+      const edge = send(from, event, state !== undefined && listHandledEventTypes(from.state).has(event.type))
+      const problem = edge ? findMismatch(edge.state, state) : describeRefusal(settings, from.state, event)
+      if (problem !== undefined)
+        reject(`paths[${index}], event ${path.length} (${formatModelEvent(event)}): ${problem}`)
+      path.push(edge as ModelEdge)
+    }
+    return path
+  }
+  return {
+    paths: mergePrefixes(stepLists.map(follow)),
+    takenEvents: new Set([...events.values()].map(({ type }) => type)),
+    isBounded: false,
+    findEdge(from, { key }) {
+      const event = events.get(key)
+      return event && send(from, event)
+    },
+    listChoices: () => [...events.keys()].map((key) => ({ key })),
+    getCoverage: (covered) => model.getCoverage(covered),
+  }
+}
+
+const ONE_START = 'There is one setup, so give each start a test of its own.'
+
+const listSteps = (path: GivenPath): readonly GivenStep[] =>
+  'steps' in path ? path.steps : [{ type: 'xstate.init' }, ...path].map((event) => ({ event }))
+
+/** Prefers a real start of the machine, because its coverage includes the transient states at the beginning. */
+function findStart({ machine, fromState }: SearchSettings, input: unknown, first?: AnyMachineSnapshot): ModelNode {
+  if (first === undefined || fromState !== undefined || input !== undefined)
+    return startMachine(machine, input, fromState)
+  try {
+    const initial = startMachine(machine, undefined)
+    if (isSameState(initial.snapshot, first)) return initial
+  } catch {
+    // The machine needs the input with which the paths were generated. Their first state has its effect.
+  }
+  return startMachine(machine, undefined, first)
+}
+
+/** Like `@xstate/graph`, this compares contexts as text, so that each path may have its own instances. */
+const isSameState = (a: AnyMachineSnapshot, b: AnyMachineSnapshot): boolean =>
+  a.matches(b.value) && formatValue(a.context) === formatValue(b.context)
+
+function formatState({ value, context }: AnyMachineSnapshot): string {
+  const hasContext = Object.keys(context ?? {}).length > 0
+  return `"${formatStateValue(value)}"${hasContext ? ` with ${formatValue(context)}` : ''}`
+}
+
+function findMismatch(actual: AnyMachineSnapshot, expected: AnyMachineSnapshot | undefined): string | undefined {
+  if (expected === undefined || actual.matches(expected.value)) return undefined
+  return `the model goes to ${formatState(actual)}, not to ${formatState(expected)}. Generate the paths from this machine.`
+}
+
+function describeRefusal({ errors }: SearchSettings, state: AnyMachineSnapshot, { type }: EventObject): string {
+  if (errors.has(type)) return `the machine threw: ${errors.get(type)}`
+  const refusal = `the model cannot take it in ${formatState(state)}`
+  const handled = listHandledEventTypes(state)
+  if (state.status !== 'active') return `${refusal}, which is final`
+  if (handled.has(type)) return `${refusal}, because no guard accepts it`
+  return `${refusal}, which handles ${[...handled].join(', ') || 'no event'}`
+}

@@ -1,0 +1,63 @@
+/** A model for random and given paths. Only the snapshots beside a path are computed, so it may be infinite. */
+import type { AnyMachineSnapshot } from 'xstate'
+import { type ModelCoverage, measureCoverage } from './coverage.ts'
+import { createEventKeys } from './identity.ts'
+import type { EventChoice, ModelEdge, PlannedPath } from './path.ts'
+import { type PayloadArbitrary, restoreEvent } from './payloads.ts'
+import { listStimuli, type SearchSettings, tryStep } from './search.ts'
+import type { ModelNode, Stimulus } from './step.ts'
+
+export type Arbitraries = ReadonlyMap<string, PayloadArbitrary<unknown>>
+
+/** Computes the edges of a machine on demand. */
+export class LazyModel {
+  readonly root: ModelEdge
+  private readonly settings: SearchSettings
+  private readonly arbitraries: Arbitraries
+  private readonly nodes = new WeakMap<AnyMachineSnapshot, ModelNode>()
+
+  constructor(settings: SearchSettings, root: ModelNode, arbitraries: Arbitraries = new Map()) {
+    this.settings = settings
+    this.arbitraries = arbitraries
+    this.root = { ...this.toEdge(root, { key: '' }), event: { type: 'xstate.init' } }
+  }
+
+  getNode({ state }: ModelEdge): ModelNode {
+    return this.nodes.get(state) as ModelNode
+  }
+
+  /** Lists the edges of the sample events, the timers, and the event types that have no arbitrary. */
+  listFixedEdges(from: ModelEdge): ModelEdge[] {
+    const getKey = createEventKeys()
+    return listStimuli(this.settings, this.getNode(from), [...this.arbitraries.keys()]).flatMap(
+      (stimulus) => this.step(from, stimulus, { key: getKey(stimulus.event) }) ?? [],
+    )
+  }
+
+  findEdge(from: ModelEdge, choice: EventChoice): ModelEdge | undefined {
+    const { key, drawn } = choice
+    const event = drawn?.event ?? restoreEvent(key, this.arbitraries)
+    const edge = event && this.step(from, { event }, choice)
+    return drawn === undefined ? (this.listFixedEdges(from).find((fixed) => fixed.key === key) ?? edge) : edge
+  }
+
+  getCoverage(paths: readonly PlannedPath[]): ModelCoverage {
+    return measureCoverage(
+      this.settings.machine,
+      paths.flat().map((step) => this.getNode(step)),
+    )
+  }
+
+  /** @param mayBeIgnored Whether an event that takes no transition is an edge too. */
+  step(from: ModelEdge, stimulus: Stimulus, choice: EventChoice, mayBeIgnored = false): ModelEdge | undefined {
+    const node = from.state.status === 'active' ? tryStep(this.settings, this.getNode(from), stimulus) : undefined
+    return node && (mayBeIgnored || node.transitions.length > 0) ? this.toEdge(node, choice) : undefined
+  }
+
+  private toEdge(node: ModelNode, { key, drawn }: EventChoice): ModelEdge {
+    // A transition that changes nothing may return the same snapshot.
+    const state = { ...node.snapshot }
+    this.nodes.set(state, node)
+    return { key, drawn, event: node.stimulus.event, state }
+  }
+}
