@@ -189,7 +189,7 @@ export function resolveSettings<M extends AnyStateMachine>(
   if (typeof events !== 'function' && !isEventList(events))
     throw new UsageError('events: expected a list of events, such as [{ "type": "scale", "replicas": 2 }]')
   const getEvents = (typeof events === 'function' ? events : () => events) as SearchSettings['events']
-  return { ...(others as GraphOptions), machine, events: getEvents, maxDepth, maxStates, errors: new Map() }
+  return { ...(others as unknown as GraphOptions), machine, events: getEvents, maxDepth, maxStates, errors: new Map() }
 }
 
 export const isEventList = (events: unknown): events is readonly EventObject[] =>

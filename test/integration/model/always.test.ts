@@ -118,3 +118,9 @@ test('a cluster in another field than "cluster" is reported', async () => {
   const verdict = await runModel({ machine: createMachine({}), setup, events: {}, states: { '*': () => true } })
   expect(verdict.warnings).toMatchObject([{ message: expect.stringContaining('field "k8s"') }])
 })
+
+test('the CLI warns about what the chosen paths of a model leave untested', () => {
+  const scenarios = listPathScenarios({ ...createModel(), paths: [[]] })
+  const results = scenarios.map((each) => each.createSubject(() => undefined).run({}).result)
+  expect(judge(results).warnings).toContainEqual(expect.objectContaining({ property: 'paths' }))
+})
