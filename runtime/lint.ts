@@ -3,23 +3,12 @@
  * misspelled delay immediately), unreachable states and dead ends.
  */
 import type { AnyStateMachine, AnyStateNode } from 'xstate'
-import { type CompiledMachine, compileMachine } from './compile/compile.ts'
+import { compileMachine } from './compile/compile.ts'
 import { listAllStateNodes } from './compile/nodes.ts'
 import { getOwnTransitions, isDelayTimerAction } from './compile/operations.ts'
 import { formatStateLocation, NotCompilableError } from './compile/unsupported.ts'
 import { getActionOrGuardName } from './coverage.ts'
 import { findReachableStates } from './reachable.ts'
-
-/**
- * Lints and compiles a machine.
- *
- * @throws {Error} With all lint problems, or when the machine uses a feature that the compiler does not support.
- */
-export function lintAndCompileMachine(machine: AnyStateMachine): CompiledMachine {
-  const problems = lintMachine(machine)
-  if (problems.length > 0) throw new Error(`Machine ${machine.id} is invalid:\n${problems.join('\n')}`)
-  return compileMachine(machine)
-}
 
 /**
  * Checks a machine for mistakes, and for the conventions of compiled machines.

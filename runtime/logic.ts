@@ -3,7 +3,6 @@ import type { AnyMachineSnapshot, AnyStateMachine, EventObject, StateValue } fro
 import { type CompiledMachine, type CompiledSnapshot, compileMachine } from './compile/compile.ts'
 import type { Effect } from './contract.ts'
 import * as interpreter from './interpreter.ts'
-import { lintAndCompileMachine } from './lint.ts'
 import type { ActorStubs } from './xstate/stub.ts'
 
 /** An actor's immutable state: its active states, context and XState status. */
@@ -68,17 +67,8 @@ export function createEventTypeMatcher(machine: AnyStateMachine): (type: string)
   }
 }
 
-/**
- * Lints and compiles a machine for use in an actor system.
- *
- * @throws {Error} When linting fails or the machine uses a feature that the compiler does not support.
- */
-export function createCompiledLogic(machine: AnyStateMachine): MachineLogic {
-  return new CompiledLogic(machine, lintAndCompileMachine(machine))
-}
-
-/** Skips linting and compiles the machine when its first actor starts. Use it only for machines known to be valid. */
-export const createLazyCompiledLogic = (machine: AnyStateMachine): MachineLogic => new CompiledLogic(machine)
+/** Compiles the machine when its first actor starts. `createMachineLogic` checks a user's machine before that. */
+export const createCompiledLogic = (machine: AnyStateMachine): MachineLogic => new CompiledLogic(machine)
 
 class CompiledLogic implements MachineLogic {
   readonly id: string
@@ -86,11 +76,10 @@ class CompiledLogic implements MachineLogic {
   readonly handles: MachineLogic['handles']
   private compiledMachine: CompiledMachine | undefined
 
-  constructor(machine: AnyStateMachine, compiledMachine?: CompiledMachine) {
+  constructor(machine: AnyStateMachine) {
     this.id = machine.id
     this.machine = machine
     this.handles = createEventTypeMatcher(machine)
-    this.compiledMachine = compiledMachine
   }
 
   start(input: unknown, transitions?: object[]): MachineStepResult {

@@ -15,7 +15,7 @@ import { builtInMachines as machines } from '#machines/catalogue'
 import { hostActor } from '#protocol/host'
 import { ActorSystem, type ActorSystemOptions } from '#runtime/actor-system'
 import { describeActor } from '#runtime/contract'
-import { createInterpretedLogic, createLazyCompiledLogic, type MachineLogic } from '#runtime/logic'
+import { createCompiledLogic, createInterpretedLogic, type MachineLogic } from '#runtime/logic'
 import { replayRecording } from '#runtime/record'
 import type { TraceSink } from '#runtime/trace'
 import { createMachineLogic } from '#runtime/xstate/logic'
@@ -244,7 +244,7 @@ export const BUILT_IN_MACHINES: ReadonlySet<AnyStateMachine> = new Set(machines)
 function getLogic(machine: AnyStateMachine, engine: ClusterOptions['engine']): MachineLogic {
   const cached = logicCaches[engine].get(machine)
   if (cached !== undefined) return cached
-  const createLogic = engine === 'xstate' ? createInterpretedLogic : createLazyCompiledLogic
+  const createLogic = engine === 'xstate' ? createInterpretedLogic : createCompiledLogic
   const logic = BUILT_IN_MACHINES.has(machine) ? createLogic(machine) : createMachineLogic(machine, createLogic)
   logicCaches[engine].set(machine, logic)
   return logic

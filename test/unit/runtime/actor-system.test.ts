@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import type { AnyStateMachine } from 'xstate'
 import { ActorSystem, type ExternalOperation, MachineCrashedError } from '#runtime/actor-system'
 import { formatTraceRecord } from '#runtime/inspect/log'
-import { createCompiledLogic, createInterpretedLogic } from '#runtime/logic'
+import { createCompiledLogic } from '#runtime/logic'
 import { counterMachine, incrementerMachine } from '#test/support/systems/counter'
 import { leaseContenderMachine, leaseKeeperMachine } from '#test/support/systems/lease'
 import { countingServerMachine, retryingClientMachine } from '#test/support/systems/request'
@@ -155,10 +155,5 @@ describe('ActorSystem', () => {
     expect(() => new RuntimeHarness([], { interpreted: true }).system.spawn('failing/a', 'throw-on-start', {})).toThrow(
       'failing/a (throw-on-start) at 0 ms, delivery 1, seed 42 crashed on actor.started from : startup failed',
     )
-  })
-
-  test('rejects an invalid machine when its logic is compiled', () => {
-    expect(() => createCompiledLogic({ ...puppetMachine, id: 'Not Kebab' } as unknown as AnyStateMachine)).toThrow()
-    expect(createInterpretedLogic(puppetMachine).id).toBe('puppet')
   })
 })

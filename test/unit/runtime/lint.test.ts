@@ -1,8 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { type AnyStateMachine, type EventObject, setup } from 'xstate'
-import { compileMachine } from '#runtime/compile/compile'
 import { createActionHelpers } from '#runtime/contract'
-import { lintAndCompileMachine, lintMachine } from '#runtime/lint'
+import { findCompileProblems, lintMachine } from '#runtime/lint'
 
 const { update, when, delay } = createActionHelpers<Record<string, never>, EventObject>()
 const declared = {
@@ -20,13 +19,15 @@ const flow = { initial: 'a', states: { a: { on: { go: 'b' } }, b: { type: 'final
 
 test('a valid machine has no problems and compiles', () => {
   expect(lintMachine(lamp)).toEqual([])
-  expect(lintAndCompileMachine(lamp)).toBe(compileMachine(lamp))
+  expect(findCompileProblems(lamp)).toEqual([])
 })
 
-test('an invalid machine fails with all its problems in one error', () => {
+test('an invalid machine reports all its problems', () => {
   const machine = buildMachine({ id: 'Lamp', entry: 'swich on', on: { go: {} } }, declared)
-  expect(() => lintAndCompileMachine(machine)).toThrow('Machine Lamp is invalid:\nLamp: the machine ID')
-  expect(() => lintAndCompileMachine(machine)).toThrow('Lamp: the action "swich on" is not declared in setup().')
+  expect(findCompileProblems(machine).slice(0, 2)).toEqual([
+    expect.stringContaining('Lamp: the machine ID'),
+    expect.stringContaining('Lamp: the action "swich on" is not declared in setup().'),
+  ])
 })
 
 describe('reports', () => {

@@ -1,18 +1,11 @@
 import { describe, expect, test } from 'vitest'
-import { setup } from 'xstate'
-import {
-  createCompiledLogic,
-  createEventTypeMatcher,
-  createInterpretedLogic,
-  createLazyCompiledLogic,
-} from '#runtime/logic'
+import { createCompiledLogic, createEventTypeMatcher, createInterpretedLogic } from '#runtime/logic'
 import { leaseContenderMachine } from '#test/support/systems/lease'
 import { puppetMachine, throwOnStartMachine } from '#test/support/systems/runtime-harness'
 
 describe.each([
   ['stepped by XState', createInterpretedLogic],
   ['compiled', createCompiledLogic],
-  ['compiled when it starts', createLazyCompiledLogic],
 ])('machine logic, %s', (_, createLogic) => {
   const logic = createLogic(leaseContenderMachine)
 
@@ -38,15 +31,6 @@ describe.each([
   test('propagates exceptions from the machine', () => {
     expect(() => createLogic(throwOnStartMachine).start({})).toThrow('startup failed')
   })
-})
-
-test('an invalid machine is rejected when its logic is created', () => {
-  const wrong = setup({}).createMachine({
-    id: 'wrong',
-    initial: 'here',
-    states: { here: { on: { go: 'there' } }, there: {} },
-  })
-  expect(() => createCompiledLogic(wrong)).toThrow('Machine wrong is invalid')
 })
 
 test('timer events count as handled event types', () => {
