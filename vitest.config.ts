@@ -6,29 +6,17 @@ import tsconfig from './tsconfig.json' with { type: 'json' }
 const resolvePath = (path: string): string => fileURLToPath(new URL(path, import.meta.url)).replaceAll('\\', '/')
 
 /**
- * `npm test` has five minutes on two cores, so it leaves out the tests of whole clusters and real programs, apart from
- * the samples below, and the longest searches. CI and `npm run soak` set `ORRERY_SLOW_TESTS`, and run everything.
+ * `npm test` has five minutes on two cores, so it leaves out slow tests. A test's folder or name says whether it is
+ * slow. CI and `npm run soak` set `ORRERY_SLOW_TESTS`, and run everything.
  */
-const SLOW = [
-  'test/{e2e,integration,reference}/**/*.test.ts',
-  'test/architecture/static-analysis.test.ts',
-  'test/unit/**/{search/convergence,search/systematic,tools/generate}/*.test.ts',
-  'test/unit/**/{commands/check,check/systematic,fix/placement,output/verdict,etcd/faults,etcd/model-check}.test.ts',
-  'test/unit/**/{model/random-paths,http/null-fields}.test.ts',
-  'docs/examples/{bugs,custom-controller}/*.test.ts',
-]
-/** With the unit tests, these exercise every component. */
-const SAMPLES = [
-  'test/integration/{certificates,kubelet,networking,nodes,versions,webhooks}/*.test.ts',
-  'test/integration/{api-only,storage,cloud/nodes,library/cluster-api,library/define-controller}.test.ts',
-  'test/integration/idle-time/compare.test.ts',
-  'test/unit/**/search/systematic/explore-faults.test.ts',
-  'test/e2e/cli/completeness.test.ts',
-]
-/** Tests that start servers or browsers get a process each, so that leaked resources are released. */
-const ISOLATED = ['test/e2e/kubectl/client-libraries.test.ts', 'test/unit/cli/commands/serve.test.ts']
-/** Tests that spy on a module's exports, which native modules do not allow. */
-const MOCKING = ['test/unit/**/handlers/recovery.test.ts']
+const includesSlowTests = Boolean(process.env.ORRERY_SLOW_TESTS)
+const SLOW = ['test/reference/**', '**/*.slow.test.ts']
+/** These start servers, browsers and the installed executable. They are slow. */
+const END_TO_END = 'test/e2e/**/*.test.ts'
+/** These wait for operators in real time. */
+const OPERATORS = 'test/e2e/operator/**/*.test.ts'
+/** These spy on a module's exports, which needs Vitest's module runner. They are slow. */
+const MOCKED = 'test/**/*.mocked.test.ts'
 
 /** Lets Node load the product code itself, which runs much faster than through Vitest's module runner. */
 const nativeModules = {
@@ -50,27 +38,28 @@ const defineProject = (name: string, options: TestUserConfig) => ({
   test: { name, testTimeout: 120_000, hookTimeout: 120_000, setupFiles: ['test/support/setup.ts'], ...options },
 })
 
-/** Isolation is off because reloading the modules for each of 900 files would dominate the run time. */
-const shared = { ...nativeModules, isolate: false }
+/** Isolation is off because loading the simulator for each of 1,000 files would dominate the run time. */
+const simulation = defineProject('simulation', {
+  ...nativeModules,
+  isolate: false,
+  include: ['{test,docs/examples}/**/*.test.ts'],
+  exclude: [END_TO_END, MOCKED, ...(includesSlowTests ? [] : SLOW)],
+})
+
+/** Each of these files gets a process, so that leaked resources are released. */
+const isolatedProjects = [
+  defineProject('e2e', { ...nativeModules, include: [END_TO_END], exclude: [OPERATORS] }),
+  defineProject('mocked', { include: [MOCKED] }),
+  defineProject('operators', { ...nativeModules, include: [OPERATORS] }),
+]
 
 export default defineConfig({
   test: {
     reporters: ['./test/support/reporter.ts'],
     silent: 'passed-only',
-    maxWorkers: 2,
+    // End-to-end tests often wait, and the third worker then uses the free core.
+    maxWorkers: includesSlowTests ? 3 : 2,
     globalSetup: ['test/support/installed-package.ts'],
-    projects: [
-      defineProject('isolated', { ...nativeModules, include: ISOLATED }),
-      defineProject('mocking', { include: MOCKING }),
-      defineProject('samples', { ...shared, include: SAMPLES }),
-      defineProject('shared', {
-        ...shared,
-        include: ['{test,docs/examples}/**/*.test.ts'],
-        exclude: [...ISOLATED, ...MOCKING, ...SLOW],
-      }),
-      ...(process.env.ORRERY_SLOW_TESTS
-        ? [defineProject('slow', { ...nativeModules, include: SLOW, exclude: [...ISOLATED, ...SAMPLES] })]
-        : []),
-    ],
+    projects: includesSlowTests ? [simulation, ...isolatedProjects] : [simulation],
   },
 })

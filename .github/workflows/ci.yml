@@ -14,13 +14,21 @@ concurrency:
 
 jobs:
   all-tests:
-    name: All tests, Node.js ${{ matrix.node }}
+    name: Node.js ${{ matrix.node }}, ${{ matrix.tests }}
     runs-on: ubuntu-24.04
-    timeout-minutes: 60
+    timeout-minutes: 30
     strategy:
       fail-fast: false
       matrix:
         node: [20, 22, 24]
+        tests:
+          - --project=!operators --shard=1/3
+          - --project=!operators --shard=2/3
+          - --project=!operators --shard=3/3
+        # The searches of real operators wait in real time, so they run on one version only.
+        include:
+          - node: 20
+            tests: --project=operators
     steps:
       - uses: actions/checkout@v5
         with:
@@ -30,7 +38,7 @@ jobs:
           node-version: ${{ matrix.node }}
           cache: npm
       - uses: mamba-org/setup-micromamba@v2
-      - run: .ci/run
+      - run: .ci/run ${{ matrix.tests }}
 
   fresh-clone:
     name: npm test, ${{ matrix.os }}

@@ -19,7 +19,11 @@ export function compareWithOracle(outcome: SoakTotals, folder: string, first: nu
   for (let from = first; from <= last; from += BATCH_SIZE) {
     const to = Math.min(from + BATCH_SIZE - 1, last)
     const env = { ORRERY_ORACLE_CASES: `${from}-${to}` }
-    for (const { title, status, failureMessages } of runVitest('test/integration/oracle/oracle.test.ts', folder, env))
+    for (const { title, status, failureMessages } of runVitest(
+      'test/integration/oracle/oracle.slow.test.ts',
+      folder,
+      env,
+    ))
       if (status !== 'skipped') count(outcome, status === 'passed', `${title}: ${failureMessages?.join('\n')}`)
     console.log(`oracle: ${to} of ${last} cases, ${outcome.failed} failed`)
   }

@@ -15,10 +15,12 @@ interface CoverageMeta {
   readonly clusterRuns?: Readonly<Record<string, CoverageReport>>
 }
 
+const LONG_FILE_MS = 10_000
+
 export default class Reporter extends DefaultReporter {
-  /** The slow files are listed too, so that a CI log shows progress. */
+  /** Files that take long are listed too, so that a CI log shows progress. */
   protected override printTestModule(module: TestModule): void {
-    if (module.state() === 'failed' || module.project.name === 'slow') super.printTestModule(module)
+    if (module.state() === 'failed' || isLong(module)) super.printTestModule(module)
   }
 
   /** Lists a test only if it has failed, and not for being slow. */
@@ -39,6 +41,8 @@ export default class Reporter extends DefaultReporter {
     this.log(formatSummary(tests, otherFailures + errors.length))
   }
 }
+
+const isLong = (module: TestModule): boolean => module.diagnostic().duration > LONG_FILE_MS
 
 /** Returns whether a file failed without a failing test, for example on import or in a hook. */
 const failedOutsideTests = (module: TestModule): boolean =>

@@ -76,7 +76,7 @@ test('the linearizable option allows for the writes that are under way when the 
   for (const to of listEtcdMembers(cluster.options)) {
     callEtcd(cluster, { type: 'etcd.Put', key: 'a', value: to }, to)
     for (let i = 0; i < 12; i++) {
-      expect(runTest(cluster.fork(), readTwice, { linearizable: true }).result.failures).toEqual([])
+      expect(runTest(cluster.fork(), readTwice, { linearizable: true, lookAhead: 0 }).result.failures).toEqual([])
       cluster.run(0.5)
     }
   }

@@ -61,7 +61,7 @@ test('a failed expect keeps its diff, and an inconclusive verdict fails the case
     actual: [1],
     expected: [2],
     message: expect.stringMatching(/seed 42.*deeply equal.*Replay: /s),
-    stack: expect.stringContaining('vitest.test.ts'),
+    stack: expect.stringContaining('vitest.slow.test.ts'),
   })
   await expect(run((s) => s.run('1s'))).rejects.toThrow(/INCONCLUSIVE.*checks nothing/s)
   const checkElsewhere = () => expect(1).toBe(1)

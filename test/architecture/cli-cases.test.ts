@@ -3,8 +3,8 @@ import type { CommandUnknownOpts } from '@commander-js/extra-typings'
 import { expect, test } from 'vitest'
 import { loadCommands } from '#cli/commands/index'
 import { createProgram } from '#cli/program'
-import type { Case } from './case.ts'
-import { CASES } from './table.ts'
+import type { Case } from '#test/e2e/cli/case'
+import { CASES } from '#test/e2e/cli/table'
 
 const program = createProgram(await loadCommands())
 const cases = Object.values(CASES).flat()
