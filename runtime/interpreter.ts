@@ -10,6 +10,19 @@ import type { Effect, EmittedEffects } from './contract.ts'
  */
 export const MAX_MICROSTEPS = 1_000
 
+/**
+ * Ends an endless macrostep, which older versions of XState cannot do. A machine's own `maxIterations` takes precedence.
+ *
+ * @throws {Error} When `count` exceeds the limit.
+ */
+export function assertMicrostepLimit(count: number, { id, options }: AnyStateMachine): void {
+  if (count <= MAX_MICROSTEPS || Number.isFinite(options?.maxIterations)) return
+  throw new Error(
+    `Infinite loop detected: the machine "${id}" took more than ${MAX_MICROSTEPS} microsteps for one event. ` +
+      'Look for a cycle of always transitions or raised events.',
+  )
+}
+
 export interface InterpretedStepResult {
   readonly snapshot: AnyMachineSnapshot
   readonly effects: readonly Effect[]
@@ -23,7 +36,7 @@ export function startInterpretedMachine(
   input: unknown,
   listener?: TransitionListener,
 ): InterpretedStepResult {
-  machine.options.maxIterations = MAX_MICROSTEPS
+  microstepCount = 0
   pendingEffects = []
   transitionListener = listener
   return toStepResult(machine.getInitialSnapshot(scope as never, input as never) as AnyMachineSnapshot)
@@ -40,6 +53,7 @@ export function stepInterpretedMachine(
   listener?: TransitionListener,
 ): InterpretedStepResult {
   if (snapshot.status !== 'active') return { snapshot, effects: NO_EFFECTS }
+  microstepCount = 0
   pendingEffects = []
   transitionListener = listener
   return toStepResult(machine.transition(snapshot as never, event as never, scope as never) as AnyMachineSnapshot)
@@ -52,6 +66,7 @@ export type TransitionListener = (machine: AnyStateMachine, transition: object, 
 let transitionListener: TransitionListener | undefined
 const NO_EFFECTS: readonly Effect[] = []
 let pendingEffects: Effect[] = []
+let microstepCount = 0
 
 function toStepResult(snapshot: AnyMachineSnapshot): InterpretedStepResult {
   if (snapshot.status === 'error') throw snapshot.error
@@ -98,8 +113,9 @@ interface Microstep {
 }
 
 function inspect({ type, snapshot, _transitions }: Microstep): void {
-  if (transitionListener === undefined || type !== '@xstate.microstep') return
-  for (const transition of _transitions ?? []) transitionListener(snapshot.machine, transition, snapshot)
+  if (type !== '@xstate.microstep') return
+  assertMicrostepLimit(++microstepCount, snapshot.machine)
+  for (const transition of _transitions ?? []) transitionListener?.(snapshot.machine, transition, snapshot)
 }
 
 interface ExecutableAction {

@@ -1,5 +1,6 @@
 /** Finds the machine named on the command line. */
 import { type AnyStateMachine, createMachine } from 'xstate'
+import { isMachine } from '#runtime/xstate/actor-kind'
 import { getErrorMessage, InvalidInputError } from '../errors.ts'
 import { isModulePath } from '../inspector/run-input.ts'
 import { printErrorLine } from '../output/terminal.ts'
@@ -32,10 +33,6 @@ function readMachineConfig(file: string): AnyStateMachine {
     throw new InvalidInputError(`${file}: not the configuration of an XState 5 machine: ${getErrorMessage(error)}`)
   }
 }
-
-/** Checks the shape, because the module may use another copy of XState. */
-const isMachine = (value: unknown): value is AnyStateMachine =>
-  typeof value === 'object' && value !== null && 'root' in value && 'getInitialSnapshot' in value
 
 /** @param choice The name of an export, or the id of a machine. */
 async function importMachine(file: string, choice: string | undefined): Promise<AnyStateMachine> {

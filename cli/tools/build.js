@@ -9,6 +9,7 @@ import { gzipSync } from 'node:zlib'
 import { buildIfOutdated } from './build-stamp.js'
 import { createNodeBuildConfig } from './bundle.js'
 import { installAll, installForCli, isInstalled, ROOT, readJson } from './install.js'
+import { peerLoaders } from './peer-loaders.js'
 
 const DIST = join(ROOT, 'dist')
 const TYPES = join(DIST, 'types')
@@ -31,19 +32,19 @@ async function buildCode() {
   const entries = [
     ...Object.values(paths).map(([file]) => file.slice('./'.length, -'.ts'.length)),
     'cli/main',
+    'cli/peers',
     'cli/testing',
     'cli/jobs/thread',
     'cli/operator/relay-thread',
   ]
+  const config = createNodeBuildConfig(ROOT, DIST, Object.fromEntries(entries.map((name) => [name, `${name}.ts`])))
   const writeAsset = async (name) =>
     writeFileSync(join(DIST, 'inspector', `${name}.gz`), gzipSync(await buildInspectorAsset(name)))
-  await Promise.all([
-    build(createNodeBuildConfig(ROOT, DIST, Object.fromEntries(entries.map((name) => [name, `${name}.ts`])))),
-    ...Object.keys(INSPECTOR_ASSETS).map(writeAsset),
-  ])
+  await Promise.all([build({ ...config, plugins: [peerLoaders] }), ...Object.keys(INSPECTOR_ASSETS).map(writeAsset)])
 }
 
-function buildTypes() {
+async function buildTypes() {
+  const { removeNewerTypeArguments } = await import('./machine-types.js')
   rmSync(TYPES, { recursive: true, force: true })
   const compiler = ['node_modules/typescript-7/bin/tsc', '-p', 'tsconfig.build.json']
   const { status } = spawnSync(process.execPath, compiler, { cwd: ROOT, stdio: 'inherit' })
@@ -51,7 +52,7 @@ function buildTypes() {
   const { exports, imports } = readJson('package.json')
   const published = new Set(Object.values(exports).flatMap(({ types }) => (types ? join(ROOT, types) : [])))
   for (const file of published) {
-    const text = rewriteImports(file, imports)
+    const text = removeNewerTypeArguments(rewriteImports(file, imports))
     writeFileSync(file, text)
     for (const [, path] of text.matchAll(RELATIVE_IMPORT)) published.add(join(dirname(file), `${path}.d.ts`))
   }

@@ -13,7 +13,7 @@ const allPackages = { ...dependencies, ...devDependencies }
 
 /** The bundler, the inspector's libraries, and the loader with which `orrery` runs when its build is out of date. */
 const BUILD_PACKAGES = ['vite', 'preact', 'codemirror', '@codemirror/lang-yaml', '@codemirror/lint', 'tsx']
-const requiredPeers = Object.keys(peerDependencies).filter((name) => !peerDependenciesMeta[name]?.optional)
+export const requiredPeers = Object.keys(peerDependencies).filter((name) => !peerDependenciesMeta[name]?.optional)
 const cliPackages = [...Object.keys(dependencies), ...requiredPeers, ...BUILD_PACKAGES]
 
 /** npm lists the installed packages in this file, which it writes last. */

@@ -4,10 +4,14 @@ import { type AnyActorLogic, type AnyStateMachine, createMachine } from 'xstate'
 /** The kinds that wait for something outside virtual time. A stub runs in their place. */
 export type AsyncActorKind = 'promise' | 'callback' | 'observable' | 'event-observable'
 
-export const isActorLogic = (logic: unknown): logic is AnyActorLogic =>
-  typeof logic === 'object' && logic !== null && 'getInitialSnapshot' in logic && 'transition' in logic
+/** Checks the shape, because the logic may come from another copy of XState 5. */
+export function isActorLogic(logic: unknown): logic is AnyActorLogic {
+  if (typeof logic !== 'object' || logic === null) return false
+  const isXState6Machine = 'root' in logic && !('implementations' in logic)
+  return 'getInitialSnapshot' in logic && 'transition' in logic && !isXState6Machine
+}
 
-export const isMachine = (logic: AnyActorLogic): logic is AnyStateMachine => 'root' in logic
+export const isMachine = (logic: unknown): logic is AnyStateMachine => isActorLogic(logic) && 'root' in logic
 
 /**
  * Returns undefined for logic that runs as it is: a machine, `fromTransition` or custom logic. XState does not label its

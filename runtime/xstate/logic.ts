@@ -3,7 +3,6 @@
 import type { AnyActorLogic, AnyActorScope, AnyEventObject, AnyMachineSnapshot, AnyStateMachine } from 'xstate'
 import { isAssertionError } from '../assertion.ts'
 import { currentEventDeliveryMetadata as delivery, send, stop } from '../contract.ts'
-import { MAX_MICROSTEPS } from '../interpreter.ts'
 import { findCompileProblems, usesActionHelpers } from '../lint.ts'
 import { createEventTypeMatcher, type MachineLogic, type MachineStepResult, type StepEnvironment } from '../logic.ts'
 import { getStatechart, isMachine } from './actor-kind.ts'
@@ -96,8 +95,6 @@ function createXStateLogic(
   rootLogic: AnyActorLogic = machine,
   options: RootOptions = {},
 ): MachineLogic {
-  if (machine.options !== undefined && !Number.isFinite(machine.options.maxIterations))
-    machine.options.maxIterations = MAX_MICROSTEPS
   return {
     id,
     machine,

@@ -4,6 +4,7 @@
  */
 import type { AnyActorLogic, AnyEventObject, AnyMachineSnapshot, AnyStateMachine, EventObject } from 'xstate'
 import { type Address, cancelTimer, type Effect, send, setTimer, spawn, stop } from '../contract.ts'
+import { assertMicrostepLimit } from '../interpreter.ts'
 import type { ActorSnapshot, StepEnvironment } from '../logic.ts'
 import { getAsyncKind, getStatechart } from './actor-kind.ts'
 import {
@@ -65,6 +66,12 @@ interface ExecutableAction {
   readonly params: unknown
   readonly exec?: (info: unknown, params: unknown) => unknown
 }
+interface InspectionEvent {
+  readonly type: string
+  readonly actorRef: NewActor
+  readonly snapshot: AnyMachineSnapshot
+  readonly _transitions?: object[]
+}
 type RegisterMachine = (machine: AnyStateMachine) => string
 
 /** What a step takes over from the actor's previous snapshot. */
@@ -80,6 +87,7 @@ export class XStateStep implements ReferenceResolver {
   children: readonly ActorIdentity[]
   /** The actor's own snapshot. As in XState, the new one is visible to deferred actions. */
   private snapshot: AnyMachineSnapshot | undefined
+  private microstepCount = 0
   private readonly environment: StepEnvironment
   private readonly register: RegisterMachine
   private readonly deferred: (() => void)[] = []
@@ -152,8 +160,9 @@ export class XStateStep implements ReferenceResolver {
       _set: () => undefined,
       _bookId: () => `x:${++this.nameCount}`,
       _relay: (_: unknown, to: ActorReference, event: EventObject) => this.send(getAddress(to), event),
-      _sendInspectionEvent: (event: { type: string; actorRef: NewActor; _transitions?: object[] }) => {
+      _sendInspectionEvent: (event: InspectionEvent) => {
         if (event.type === '@xstate.actor') this.spawnChild(event.actorRef)
+        if (event.type === '@xstate.microstep') assertMicrostepLimit(++this.microstepCount, event.snapshot.machine)
         this.transitions.push(...(event._transitions ?? []))
       },
       scheduler: {

@@ -40,7 +40,7 @@ export function listDeclaredActors(root: unknown): DeclaredActor[] {
   const visit = (logic: unknown, names: readonly string[], location: string): void => {
     if (!isActorLogic(logic))
       throw new UnsupportedActorError(
-        `${location} is not an XState machine or other actor logic. Provide the result of createMachine or fromPromise, for example.`,
+        `${location} is not an XState 5 machine or other actor logic. Provide the result of createMachine or fromPromise, for example.`,
       )
     declared.push({ names, logic })
     if (!isMachine(logic) || visited.has(logic)) return

@@ -1,6 +1,6 @@
 /**
- * Installs the output of `npm pack` without a registry or the npm cache. A project gets only the dependencies that it
- * and the package declare, from the repository's locked `node_modules`, so an undeclared dependency cannot be imported.
+ * Installs the output of `npm pack` from the repository's locked `node_modules`, without a registry or the npm cache. The
+ * layout is pnpm's, so neither the project nor the package can import a dependency that it does not declare.
  */
 
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
@@ -15,7 +15,7 @@ export interface InstalledPackage {
   /** A project made by `orrery init`, with its dependencies. It is removed when the test run ends. */
   readonly project: string
   readonly tarball: string
-  /** The package's folder in the project's `node_modules`. */
+  /** The package's real folder, to which the project's `node_modules` links. */
   readonly packageRoot: string
   /** The installed `orrery` executable. */
   readonly executable: string
@@ -26,7 +26,6 @@ interface PackageManifest {
   readonly dependencies?: Record<string, string>
   readonly devDependencies?: Record<string, string>
   readonly peerDependencies?: Record<string, string>
-  readonly peerDependenciesMeta?: Record<string, { optional?: boolean }>
 }
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url))
@@ -44,26 +43,33 @@ export function setup(): (() => void) | undefined {
 /**
  * Returns a new project with the package installed. The first call of a test run packs, and builds if `dist/` is not current.
  *
- * @param optionalPeers The optional peer dependencies to install too.
+ * @param extraPackages The packages to add to the project, such as optional peer dependencies.
+ * @param otherVersions The folders of packages that replace the locked ones, by name.
  */
-export async function installPackage(optionalPeers: readonly string[] = []): Promise<InstalledPackage> {
+export async function installPackage(
+  extraPackages: readonly string[] = [],
+  otherVersions: Readonly<Record<string, string>> = {},
+): Promise<InstalledPackage> {
   const folder = process.env[FOLDER_VARIABLE]
   if (folder === undefined) throw new Error('installPackage needs the global setup of vitest.config.ts')
   const project = mkdtempSync(join(folder, 'project-'))
   cpSync(await packOnce(folder), project, { recursive: true })
   const { [PACKAGE_NAME]: specifier = '', ...projectDependencies } = readManifest(project).devDependencies ?? {}
   const tarball = join(project, specifier.replace('file:', ''))
-  const packageRoot = join(project, 'node_modules', PACKAGE_NAME)
+  const store = join(project, 'node_modules/.store/node_modules')
+  const packageRoot = join(store, PACKAGE_NAME)
   mkdirSync(packageRoot, { recursive: true })
   extract({ file: tarball, cwd: packageRoot, strip: 1, sync: true })
-  const { dependencies, peerDependencies = {}, peerDependenciesMeta = {} } = readManifest(packageRoot)
-  const requiredPeers = Object.keys(peerDependencies).filter((name) => !peerDependenciesMeta[name]?.optional)
-  const names = new Set([
-    ...Object.keys({ ...dependencies, ...projectDependencies }),
-    ...requiredPeers,
-    ...optionalPeers,
-  ])
-  for (const name of names) link(join(ROOT, 'node_modules', name), join(project, 'node_modules', name))
+  link(packageRoot, join(project, 'node_modules', PACKAGE_NAME))
+  for (const name of Object.keys(readManifest(packageRoot).dependencies ?? {}))
+    link(join(ROOT, 'node_modules', name), join(store, name))
+  const names = new Set([...Object.keys(projectDependencies), ...extraPackages])
+  for (const name of names) {
+    const [other, path] = [otherVersions[name], join(project, 'node_modules', name)]
+    // Through a link, a package would find the peers beside its real folder instead of the project's.
+    if (other !== undefined && readManifest(other).peerDependencies) cpSync(other, path, { recursive: true })
+    else link(other ?? join(ROOT, 'node_modules', name), path)
+  }
   for (const name of [...names, PACKAGE_NAME]) linkExecutables(project, name)
   return { project, tarball, packageRoot, executable: join(project, 'node_modules/.bin/orrery') }
 }

@@ -127,6 +127,7 @@ const { update, effect, updateWithEffects, when } = createActionHelpers<
 const UNCHANGED = [{}, []] as const
 const getEtcdMember = ({ etcd, member: index }: ApiserverContext) => etcd[index] as EtcdAddress
 
+/** @internal */
 export const kubeApiserverSetup = setup({
   types: { context: {} as ApiserverContext, events: {} as Events, input: {} as ApiserverInput },
   delays: { 'dial timeout': 20_000, 'list timeout': 60_000, 'reconnect delay': 1_000 },

@@ -1,8 +1,9 @@
 /** Tells the snapshots and events of a model apart. Two values that merely print alike are different. */
-import { type EventObject, StateMachine } from 'xstate'
+import type { EventObject } from 'xstate'
 import { DataDescription, isOpaque, type Reference } from '#runtime/explore/data-description'
 import { fingerprintText } from '#runtime/fingerprint'
 import { hasPlainPrototype } from '#runtime/plain-data'
+import { isMachine } from '#runtime/xstate/actor-kind'
 
 /**
  * Equal for equal data. A function, symbol or class instance equals only itself, so the result is valid only in this
@@ -27,7 +28,7 @@ const isActor = (reference: Reference): reference is object =>
   typeof reference === 'object' && 'sessionId' in reference && 'getSnapshot' in reference
 
 const isUserInstance = (reference: Reference): reference is object =>
-  typeof reference === 'object' && isOpaque(reference) && !(reference instanceof StateMachine) && !isActor(reference)
+  typeof reference === 'object' && isOpaque(reference) && !isMachine(reference) && !isActor(reference)
 
 const objectIds = new WeakMap<object, number>()
 const symbolIds = new Map<symbol, number>()

@@ -13,6 +13,7 @@ import { machineCatalog } from '#machines/catalogue'
 import { formatStatePath, listStateNodes } from '#runtime/coverage'
 import { UsageError } from '#runtime/options/usage-error'
 import { ACTOR_START_EVENT } from '#runtime/trace'
+import { isMachine } from '#runtime/xstate/actor-kind'
 import { type ModelCoverage, measureCoverage } from './coverage.ts'
 import { createGraphLogic } from './graph-logic.ts'
 import { GuidedSearch } from './guided-search.ts'
@@ -171,8 +172,7 @@ export function resolveSettings<M extends AnyStateMachine>(
   machine: M,
   options: MachineModelOptions<M>,
 ): SearchSettings {
-  if (typeof machine?.getStateNodeById !== 'function')
-    throw new UsageError('a model needs an XState 5 machine; pass the result of createMachine')
+  if (!isMachine(machine)) throw new UsageError('a model needs an XState 5 machine; pass the result of createMachine')
   const { input: _input, runs: _runs, paths = [], events = [], maxDepth = 500, maxStates = 2_000, ...others } = options
   for (const [name, value] of Object.entries(others)) {
     if (!GRAPH_OPTIONS.some((option) => option === name))

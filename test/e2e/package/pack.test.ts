@@ -3,19 +3,19 @@
 import { spawnSync } from 'node:child_process'
 import { cpSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
-import { fileURLToPath, pathToFileURL } from 'node:url'
+import { fileURLToPath } from 'node:url'
 import { createContext, runInContext } from 'node:vm'
 import { buildSync } from 'esbuild'
 import { expect, test } from 'vitest'
 import { API_REPORT_PATH, renderApiReport } from '#cli/tools/generate/api-report'
 import { TOOL_MODULES } from '#cli/tools/optional-tools'
-import { extractExamples, listGuides } from '#test/support/guides'
+import { extractExamples } from '#test/support/guides'
 import { installPackage, runCommand as run } from '#test/support/installed-package'
 import { findBrokenLinks } from '#test/support/links'
 import { skipWithoutTools } from '#test/support/prerequisites'
 
 const root = fileURLToPath(new URL('../../..', import.meta.url))
-const { project: folder, tarball, packageRoot: installed, executable } = await installPackage(['fast-check'])
+const { project: folder, tarball, packageRoot: installed, executable } = await installPackage()
 
 test('the package cannot import a dependency that it does not declare', () => {
   const load = (name: string) => run(process.execPath, ['--input-type=module', '-e', `import '${name}'`], installed)
@@ -99,7 +99,7 @@ test.each([
 ])('node %s leaves the dependencies of other features until they are needed', (args) => {
   const onDemand = ['@peculiar/x509', 'bullmq', 'diff', 'elkjs', 'ioredis', 'jiti', 'lmdb', 'open', 'piscina', 'ws']
   const { packages } = measureImports(...args.split(' '))
-  expect(packages).toContain('xstate')
+  expect(packages).toContain('valibot')
   expect(packages.filter((name) => onDemand.includes(name))).toEqual([])
 })
 
@@ -138,37 +138,10 @@ test("the README's scenario detects a full outage", () => {
   expect(() => checkReadmeScenario(project)).toThrow(/ended with 1:.*always: two replicas are available/s)
 })
 
-test('the project of `orrery init` and every example in the README and guides type-check and run', () => {
-  const guides = listGuides(installed)
-  // The examples of these pages are pasted into the project, which has no docs/examples.
+test('the examples that are pasted into the starter project do not need docs/examples', () => {
   for (const page of ['README.md', 'docs/cheat-sheet.md'])
     expect(readFileSync(join(installed, page), 'utf8')).not.toContain("'docs/examples/")
-  const examples = guides.flatMap((page) => {
-    const name = basename(page, '.md')
-    return extractExamples(join(installed, page), join(folder, 'examples', name)).map((file) => `./${name}/${file}`)
-  })
-  const nodeTests = examples.filter((file) => file.endsWith('.node.ts'))
-  const scripts = examples.filter((file) => !file.endsWith('.test.ts') && !nodeTests.includes(file))
-  expect(scripts.length).toBeGreaterThan(guides.length)
-  const cases = scripts.map((file) => `test('${file}', () => import('${file}'))`)
-  writeFileSync(join(folder, 'examples/scripts.test.ts'), ["import { test } from 'vitest'", ...cases].join('\n'))
-  cpSync(join(installed, 'docs/examples'), join(folder, 'docs/examples'), { recursive: true })
-  writeFileSync(
-    join(folder, 'tsconfig.examples.json'),
-    '{ "extends": "./tsconfig.json", "include": ["examples", "web.test.ts"] }',
-  )
-  run('npx', ['--no-install', 'tsc', '-p', 'tsconfig.examples.json'], folder)
-  const nodeTestArgs = [
-    '--import',
-    pathToFileURL(join(root, 'node_modules/tsx/dist/loader.mjs')).href,
-    '--test',
-    '--test-reporter=tap',
-    ...nodeTests,
-  ]
-  expect(run(process.execPath, nodeTestArgs, join(folder, 'examples'))).toMatch(/^# pass [1-9]/m)
-  const flags = ['--maxWorkers=1', '--no-isolate', '--silent', '--testTimeout=120000', '--exclude=docs/**']
-  expect(run('npm', ['test', '--', ...flags], folder)).toMatch(/Tests .*\d\d passed/)
-}, 900_000)
+})
 
 test('links in the installed documentation resolve', () => {
   expect(findBrokenLinks(installed)).toEqual([])
@@ -179,25 +152,6 @@ test('the demo prints one screen and writes a report of at most 10 MB', () => {
   expect(output).toContain('the rollout is complete')
   expect(output.split('\n').length).toBeLessThan(40)
   expect(readFileSync(join(folder, 'report.html')).length).toBeLessThan(10_000_000)
-})
-
-test('a strict TypeScript program compiles against the package and runs', () => {
-  writeFileSync(join(folder, 'program.ts'), PROGRAM)
-  const compiler = join(root, 'node_modules/typescript-7/bin/tsc')
-  const flags = [
-    '--ignoreConfig',
-    '--strict',
-    '--noEmit',
-    '--module',
-    'nodenext',
-    '--target',
-    'es2023',
-    '--lib',
-    'es2023,dom',
-  ]
-  run(process.execPath, [compiler, ...flags, 'program.ts'], folder)
-  writeFileSync(join(folder, 'program.js'), PROGRAM.replaceAll(': string', ''))
-  expect(run(process.execPath, ['program.js'], folder).trim()).toBe('node-1')
 })
 
 test('the package unpacks to at most 17 MB', () => {
@@ -294,16 +248,4 @@ describe('scenarios', () => {
   scenarioTest('misspells a name', { nodes: 0 }, ({ always }) => always('absent', (c) => !c.pod('wbe').ready))
   it('another test', () => console.log('another test ran'))
 })
-`
-
-const PROGRAM = `import { createCluster } from 'kube-orrery'
-import { createSimulation } from 'kube-orrery/runtime'
-import 'kube-orrery/machines'
-import 'kube-orrery/testing'
-import 'kube-orrery/controller'
-const cluster = createCluster({ nodes: 1 })
-const name: string = cluster.get('nodes')[0]?.metadata.name ?? typeof createSimulation
-// @ts-expect-error Internal members are not published.
-void cluster.reader
-console.log(name)
 `

@@ -22,6 +22,7 @@ import {
   stateIn,
   stopChild,
 } from 'xstate'
+import * as secondCopy from 'xstate-oldest'
 import { createCluster } from '#machines/index'
 import { replayRecording } from '#runtime/record'
 
@@ -263,7 +264,31 @@ test('a handle reports emitted events, and matches no state once its host is off
 })
 
 test('an invoked actor must have logic', () => {
-  expect(() => base.fork().spawn(define({ invoke: { src: 'missing' } }))).toThrow('"missing" is not an XState machine')
+  expect(() => base.fork().spawn(define({ invoke: { src: 'missing' } }))).toThrow(
+    '"missing" is not an XState 5 machine',
+  )
+})
+
+test('a machine from a second copy of XState 5 runs with its children', () => {
+  const { createMachine: create, sendParent: toParent } = secondCopy
+  const child = create({ after: { 500: { actions: toParent({ type: 'pong' }) } } })
+  const parent = create({ invoke: { src: child }, initial: 'a', states: { a: { on: { pong: 'b' } }, b: {} } })
+  const cluster = base.fork()
+  const actor = cluster.spawn(parent as unknown as AnyStateMachine)
+  cluster.run('1s')
+  expect(actor.getSnapshot().value).toBe('b')
+})
+
+test('an endless macrostep is an error, although older versions of XState have no limit', () => {
+  const machine = secondCopy.createMachine({ initial: 'a', states: { a: { always: 'b' }, b: { always: 'a' } } })
+  expect(() => base.fork().spawn(machine as unknown as AnyStateMachine)).toThrow('more than 1000 microsteps')
+})
+
+test.for([
+  [4, { transition: echo.transition, getStateNodeById: echo.getStateNodeById }],
+  [6, { transition: echo.transition, getInitialSnapshot: echo.getInitialSnapshot, root: echo.root }],
+])('a machine with the shape of XState %i is rejected', ([, machine]) => {
+  expect(() => base.fork().spawn(machine as AnyStateMachine)).toThrow('is not an XState 5 machine')
 })
 
 test('a handle is observable, is current inside its observers, and completes late subscribers', () => {

@@ -1,6 +1,7 @@
 /** The XState setup of the scheduler machine: its delays, guards and actions. */
 import { setup } from 'xstate'
 import { REQUEST_TIMEOUT_MS } from '#client/requests'
+import { withCreateStateConfig } from '#runtime/xstate/state-config'
 import { numFeasibleNodesToFind } from '../framework/sampling.ts'
 import { getNextUnschedulableFlushTime } from '../queue/queue.ts'
 import { reserveRateLimitToken } from '../rate-limiter.ts'
@@ -15,27 +16,30 @@ const ATTEMPT_PER_NODE_MS = 0.0013
 const BACKOFF_FLUSH_INTERVAL_MS = 1_000
 const UNSCHEDULABLE_FLUSH_INTERVAL_MS = 30_000
 
-export const schedulerSetup = setup({
-  types: { context: {} as SchedulerContext, events: {} as SchedulerMachineEvent, input: {} as SchedulerInput },
-  delays: {
-    'scheduling algorithm duration': delay(({ cache, attempt }) => {
-      const { percentageOfNodesToScore } = (attempt as SchedulingAttempt).profile
-      const nodes = numFeasibleNodesToFind(cache.order.positions.size, percentageOfNodesToScore)
-      return ATTEMPT_BASE_MS + ATTEMPT_PER_NODE_MS * nodes
-    }),
-    'client rate limit': delay(({ client }, _, { at }) => reserveRateLimitToken(client, at)[0]),
-    'request timeout': REQUEST_TIMEOUT_MS,
-    'backoff queue flush interval': delay(({ startedAt }, _, { at }) =>
-      getMsUntilNextTick(startedAt, at, BACKOFF_FLUSH_INTERVAL_MS),
-    ),
-    'flush of unschedulable pods': delay(({ startedAt, queue }, _, { at }) => {
-      const due = Math.max(at, getNextUnschedulableFlushTime(queue) ?? at)
-      return due - at + getMsUntilNextTick(startedAt, due, UNSCHEDULABLE_FLUSH_INTERVAL_MS)
-    }),
-  },
-  guards: schedulerGuards,
-  actions: schedulerActions,
-})
+/** @internal */
+export const schedulerSetup = withCreateStateConfig(
+  setup({
+    types: { context: {} as SchedulerContext, events: {} as SchedulerMachineEvent, input: {} as SchedulerInput },
+    delays: {
+      'scheduling algorithm duration': delay(({ cache, attempt }) => {
+        const { percentageOfNodesToScore } = (attempt as SchedulingAttempt).profile
+        const nodes = numFeasibleNodesToFind(cache.order.positions.size, percentageOfNodesToScore)
+        return ATTEMPT_BASE_MS + ATTEMPT_PER_NODE_MS * nodes
+      }),
+      'client rate limit': delay(({ client }, _, { at }) => reserveRateLimitToken(client, at)[0]),
+      'request timeout': REQUEST_TIMEOUT_MS,
+      'backoff queue flush interval': delay(({ startedAt }, _, { at }) =>
+        getMsUntilNextTick(startedAt, at, BACKOFF_FLUSH_INTERVAL_MS),
+      ),
+      'flush of unschedulable pods': delay(({ startedAt, queue }, _, { at }) => {
+        const due = Math.max(at, getNextUnschedulableFlushTime(queue) ?? at)
+        return due - at + getMsUntilNextTick(startedAt, due, UNSCHEDULABLE_FLUSH_INTERVAL_MS)
+      }),
+    },
+    guards: schedulerGuards,
+    actions: schedulerActions,
+  }),
+)
 
 /** Returns the time until the next periodic tick since `startedAt`, which is always greater than 0. */
 const getMsUntilNextTick = (startedAt: number, at: number, intervalMs: number): number =>

@@ -3,6 +3,7 @@
 import { setup } from 'xstate'
 import { REQUEST_TIMEOUT_MS } from '#client/requests'
 import type { PodWorkerInput } from '#protocol/kubelet'
+import { withCreateStateConfig } from '#runtime/xstate/state-config'
 import { getPostStartHook } from './start-container.ts'
 import { podWorkerActions } from './states/actions.ts'
 import { delay, type PodWorkerEvent } from './states/events.ts'
@@ -16,17 +17,20 @@ const ERROR_BACKOFF_MS = 10_000
 /** Upstream's `podAttachAndMountRetryInterval` (pkg/kubelet/volumemanager). */
 const MOUNT_POLL_INTERVAL_MS = 300
 
-export const podWorkerSetup = setup({
-  types: { context: {} as PodWorkerContext, events: {} as PodWorkerEvent, input: {} as PodWorkerInput },
-  delays: {
-    'runtime request timeout': RUNTIME_TIMEOUT_MS,
-    'request timeout': REQUEST_TIMEOUT_MS,
-    'mount backoff': delay(getMountBackoffMs),
-    'mount poll interval': MOUNT_POLL_INTERVAL_MS,
-    'sync retry delay': delay(({ retryAt }, _, { at }) => Math.max(0, retryAt - at)),
-    'error backoff': ERROR_BACKOFF_MS,
-    'hook sleep': delay((context) => (getPostStartHook(context).sleep?.seconds ?? 0) * 1_000),
-  },
-  guards: podWorkerGuards,
-  actions: podWorkerActions,
-})
+/** @internal */
+export const podWorkerSetup = withCreateStateConfig(
+  setup({
+    types: { context: {} as PodWorkerContext, events: {} as PodWorkerEvent, input: {} as PodWorkerInput },
+    delays: {
+      'runtime request timeout': RUNTIME_TIMEOUT_MS,
+      'request timeout': REQUEST_TIMEOUT_MS,
+      'mount backoff': delay(getMountBackoffMs),
+      'mount poll interval': MOUNT_POLL_INTERVAL_MS,
+      'sync retry delay': delay(({ retryAt }, _, { at }) => Math.max(0, retryAt - at)),
+      'error backoff': ERROR_BACKOFF_MS,
+      'hook sleep': delay((context) => (getPostStartHook(context).sleep?.seconds ?? 0) * 1_000),
+    },
+    guards: podWorkerGuards,
+    actions: podWorkerActions,
+  }),
+)

@@ -37,6 +37,7 @@ import {
   send,
   spawnProcess,
 } from '#runtime/contract'
+import { withCreateStateConfig } from '#runtime/xstate/state-config'
 import { nodeStatusActor } from '../node-status.ts'
 import type { FilesystemStatus, RemoteFilesystemInput, RemoteFilesystemProtocol } from './remote-filesystem.ts'
 import { formatClaimError, getClaimName, getVolumeSource, validateClaim, validateMount } from './volumes.ts'
@@ -104,102 +105,108 @@ function markResizeFinished({ parts, persistentVolume, ...context }: Context) {
   )
 }
 
-const podVolumeSetup = setup({
-  types: { context: {} as Context, events: {} as Events, input: {} as PodVolumeInput },
-  delays: {
-    'request timeout': REQUEST_TIMEOUT_MS,
-    'error backoff': 10_000,
-    'attach poll interval': 1_000,
-    'mount poll interval': 300,
-    'pod resync period': periodic(60_000),
-  },
-  guards: {
-    'volume is inline': when(({ volume }) => volume.nfs !== undefined),
-    'claim is usable': when('api.response', (context, reply) => getClaimError(context, reply) === undefined),
-    'object of a running pod is missing': when(
-      'api.response',
-      ({ pod }, reply) => pod.status?.phase === 'Running' && getErrorReason(reply) === 'NotFound',
-    ),
-    'request succeeded': when('api.response', (_, reply) => isSuccessResponse(reply)),
-    'response is OK or NotFound': when(
-      'api.response',
-      (_, reply) => isSuccessResponse(reply) || getErrorReason(reply) === 'NotFound',
-    ),
-    'volume has a CSI driver': when((context) => getCsiName(context) !== undefined),
-    'volume is not attached yet': when('cache.response', (context, reply) => {
-      const [node, name] = [getNode(context, reply), context.attachedName]
-      return (
-        node === undefined ||
-        (name !== undefined && !(node.status?.volumesInUse?.includes(name) && listAttachedVolumes(node).includes(name)))
-      )
-    }),
-    'node cannot mount volume': when('cache.response', (context, reply) => getMountError(context, reply) !== undefined),
-    'volume is on the node': when(({ source }) => source?.filesystem === undefined),
-    'file system is connected': when('filesystem.status', (_, { isConnected }) => isConnected),
-    'file system must grow': when(
-      'api.response',
-      (_, reply) => isSuccessResponse(reply) && isNodeExpansionPending(reply.object as PersistentVolumeClaim),
-    ),
-  },
-  actions: {
-    'get claim': effect((context) =>
-      get(context, {
-        resource: 'persistentvolumeclaims',
-        namespace: context.pod.metadata.namespace,
-        name: getClaimName(context.pod, context.volume),
+const podVolumeSetup = withCreateStateConfig(
+  setup({
+    types: { context: {} as Context, events: {} as Events, input: {} as PodVolumeInput },
+    delays: {
+      'request timeout': REQUEST_TIMEOUT_MS,
+      'error backoff': 10_000,
+      'attach poll interval': 1_000,
+      'mount poll interval': 300,
+      'pod resync period': periodic(60_000),
+    },
+    guards: {
+      'volume is inline': when(({ volume }) => volume.nfs !== undefined),
+      'claim is usable': when('api.response', (context, reply) => getClaimError(context, reply) === undefined),
+      'object of a running pod is missing': when(
+        'api.response',
+        ({ pod }, reply) => pod.status?.phase === 'Running' && getErrorReason(reply) === 'NotFound',
+      ),
+      'request succeeded': when('api.response', (_, reply) => isSuccessResponse(reply)),
+      'response is OK or NotFound': when(
+        'api.response',
+        (_, reply) => isSuccessResponse(reply) || getErrorReason(reply) === 'NotFound',
+      ),
+      'volume has a CSI driver': when((context) => getCsiName(context) !== undefined),
+      'volume is not attached yet': when('cache.response', (context, reply) => {
+        const [node, name] = [getNode(context, reply), context.attachedName]
+        return (
+          node === undefined ||
+          (name !== undefined &&
+            !(node.status?.volumesInUse?.includes(name) && listAttachedVolumes(node).includes(name)))
+        )
       }),
-    ),
-    'store claim': update('api.response', (_, { object }) => ({ claim: object as PersistentVolumeClaim })),
-    'get PersistentVolume': effect((context) =>
-      get(context, { resource: 'persistentvolumes', name: context.claim?.spec.volumeName ?? '' }),
-    ),
-    'store PersistentVolume': update('api.response', (_, { object }) => ({
-      persistentVolume: object as PersistentVolume,
-    })),
-    'get CSIDriver': effect((context) =>
-      get(context, { resource: CSI_DRIVERS, name: parseUniqueVolumeName(getCsiName(context) ?? '')[0] }),
-    ),
-    'store attach requirement': update('api.response', (context, { object }) => ({
-      attachedName: isAttachRequired(object as CsiDriver | undefined) ? getCsiName(context) : undefined,
-    })),
-    'record claim error': effect('api.response', (context, reply) =>
-      recordFailedMount(context, formatClaimError(context.pod, context.volume, getClaimError(context, reply) ?? '')),
-    ),
-    'record mount error': effect('cache.response', (context, reply) =>
-      recordFailedMount(context, getMountError(context, reply)),
-    ),
-    'report volume in use': effect((context) => setInUse(context, context.attachedName)),
-    'report volume unused': effect((context) => setInUse(context, undefined)),
-    'read node from cache': effect(({ parts }) =>
-      call(reflectorActor.at(parts.node, 'kubelet', 'nodes'), { type: 'cache.request' }),
-    ),
-    'locate data': update(({ parts, volume, persistentVolume }) => ({
-      source: getVolumeSource(parts.node, volume, persistentVolume),
-    })),
-    'mount file system': effect(({ source }) => call(getFilesystemAddress(source), { type: 'filesystem.mount' })),
-    'start file system': effect(({ parts: { runtime }, source }) => ({
-      ...spawnProcess(getFilesystemAddress(source), 'remote-filesystem', {
-        volume: source?.id ?? '',
-        runtime,
-      } satisfies RemoteFilesystemInput),
-      unlessRunning: true,
-    })),
-    'unmount file system': effect(({ source }) =>
-      source?.filesystem ? send(getFilesystemAddress(source), { type: 'filesystem.unmount' }) : [],
-    ),
-    'notify pod worker': effect(({ worker, volume: { name }, source }) =>
-      send(worker, { type: 'volume.mounted', name, source } satisfies VolumeMounted),
-    ),
-    'mark resize finished': effect(markResizeFinished),
-    'record FileSystemResizeSuccessful': effect(({ parts, pod, claim }) => {
-      const message = `MountVolume.NodeExpandVolume succeeded for volume "${claim?.spec.volumeName}" ${parts.node}`
-      return [pod, claim as PersistentVolumeClaim].map((object) =>
-        recordEvent(parts, object, 'Normal', 'FileSystemResizeSuccessful', message),
-      )
-    }),
-    'cancel request': effect(() => closeChannel()),
-  },
-})
+      'node cannot mount volume': when(
+        'cache.response',
+        (context, reply) => getMountError(context, reply) !== undefined,
+      ),
+      'volume is on the node': when(({ source }) => source?.filesystem === undefined),
+      'file system is connected': when('filesystem.status', (_, { isConnected }) => isConnected),
+      'file system must grow': when(
+        'api.response',
+        (_, reply) => isSuccessResponse(reply) && isNodeExpansionPending(reply.object as PersistentVolumeClaim),
+      ),
+    },
+    actions: {
+      'get claim': effect((context) =>
+        get(context, {
+          resource: 'persistentvolumeclaims',
+          namespace: context.pod.metadata.namespace,
+          name: getClaimName(context.pod, context.volume),
+        }),
+      ),
+      'store claim': update('api.response', (_, { object }) => ({ claim: object as PersistentVolumeClaim })),
+      'get PersistentVolume': effect((context) =>
+        get(context, { resource: 'persistentvolumes', name: context.claim?.spec.volumeName ?? '' }),
+      ),
+      'store PersistentVolume': update('api.response', (_, { object }) => ({
+        persistentVolume: object as PersistentVolume,
+      })),
+      'get CSIDriver': effect((context) =>
+        get(context, { resource: CSI_DRIVERS, name: parseUniqueVolumeName(getCsiName(context) ?? '')[0] }),
+      ),
+      'store attach requirement': update('api.response', (context, { object }) => ({
+        attachedName: isAttachRequired(object as CsiDriver | undefined) ? getCsiName(context) : undefined,
+      })),
+      'record claim error': effect('api.response', (context, reply) =>
+        recordFailedMount(context, formatClaimError(context.pod, context.volume, getClaimError(context, reply) ?? '')),
+      ),
+      'record mount error': effect('cache.response', (context, reply) =>
+        recordFailedMount(context, getMountError(context, reply)),
+      ),
+      'report volume in use': effect((context) => setInUse(context, context.attachedName)),
+      'report volume unused': effect((context) => setInUse(context, undefined)),
+      'read node from cache': effect(({ parts }) =>
+        call(reflectorActor.at(parts.node, 'kubelet', 'nodes'), { type: 'cache.request' }),
+      ),
+      'locate data': update(({ parts, volume, persistentVolume }) => ({
+        source: getVolumeSource(parts.node, volume, persistentVolume),
+      })),
+      'mount file system': effect(({ source }) => call(getFilesystemAddress(source), { type: 'filesystem.mount' })),
+      'start file system': effect(({ parts: { runtime }, source }) => ({
+        ...spawnProcess(getFilesystemAddress(source), 'remote-filesystem', {
+          volume: source?.id ?? '',
+          runtime,
+        } satisfies RemoteFilesystemInput),
+        unlessRunning: true,
+      })),
+      'unmount file system': effect(({ source }) =>
+        source?.filesystem ? send(getFilesystemAddress(source), { type: 'filesystem.unmount' }) : [],
+      ),
+      'notify pod worker': effect(({ worker, volume: { name }, source }) =>
+        send(worker, { type: 'volume.mounted', name, source } satisfies VolumeMounted),
+      ),
+      'mark resize finished': effect(markResizeFinished),
+      'record FileSystemResizeSuccessful': effect(({ parts, pod, claim }) => {
+        const message = `MountVolume.NodeExpandVolume succeeded for volume "${claim?.spec.volumeName}" ${parts.node}`
+        return [pod, claim as PersistentVolumeClaim].map((object) =>
+          recordEvent(parts, object, 'Normal', 'FileSystemResizeSuccessful', message),
+        )
+      }),
+      'cancel request': effect(() => closeChannel()),
+    },
+  }),
+)
 
 const resolvingState = podVolumeSetup.createStateConfig({
   description: 'Follows the claim to its PersistentVolume and CSI driver.',

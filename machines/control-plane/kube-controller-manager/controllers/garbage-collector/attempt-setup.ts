@@ -48,6 +48,7 @@ type Events = ApiResponse | CallLostEvent
 
 const { update, effect, when } = createActionHelpers<GcAttemptContext, Events>()
 
+/** @internal */
 export const garbageCollectionAttemptSetup = setup({
   types: { context: {} as GcAttemptContext, events: {} as Events, input: {} as GcAttemptInput },
   delays: { 'request timeout': REQUEST_TIMEOUT_MS },

@@ -2,20 +2,24 @@
 import { setup } from 'xstate'
 import { REQUEST_TIMEOUT_MS } from '#client/requests'
 import type { ObjectReconcilerInput } from '#protocol/cache'
+import { withCreateStateConfig } from '#runtime/xstate/state-config'
 import { deploymentActions } from '../actions.ts'
 import { deploymentGuards } from '../guards.ts'
 import type { DeploymentSyncContext, DeploymentSyncEvent } from '../sync.ts'
 
-export const deploymentSetup = setup({
-  types: {
-    context: {} as DeploymentSyncContext,
-    events: {} as DeploymentSyncEvent,
-    input: {} as ObjectReconcilerInput,
-  },
-  delays: { 'request timeout': REQUEST_TIMEOUT_MS },
-  guards: deploymentGuards,
-  actions: deploymentActions,
-})
+/** @internal */
+export const deploymentSetup = withCreateStateConfig(
+  setup({
+    types: {
+      context: {} as DeploymentSyncContext,
+      events: {} as DeploymentSyncEvent,
+      input: {} as ObjectReconcilerInput,
+    },
+    delays: { 'request timeout': REQUEST_TIMEOUT_MS },
+    guards: deploymentGuards,
+    actions: deploymentActions,
+  }),
+)
 
 /** Fails the sync when an API request times out. */
 export const failSyncOnRequestTimeout = {

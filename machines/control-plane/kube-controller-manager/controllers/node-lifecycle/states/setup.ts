@@ -2,6 +2,7 @@
 import { setup } from 'xstate'
 import { REQUEST_TIMEOUT_MS } from '#client/requests'
 import { deriveRandom } from '#runtime/contract'
+import { withCreateStateConfig } from '#runtime/xstate/state-config'
 import type { NodeHealthInput } from '../messages.ts'
 import { nodeHealthActions } from './actions.ts'
 import { delay, type NodeHealthContext, type NodeHealthEvent } from './events.ts'
@@ -12,15 +13,19 @@ const RETRY_MS = 20
 /** The base delay of upstream's `UpdateTaintBackoff`. */
 const TAINT_RETRY_MS = 100
 
-export const nodeHealthSetup = setup({
-  types: { context: {} as NodeHealthContext, events: {} as NodeHealthEvent, input: {} as NodeHealthInput },
-  delays: {
-    'request timeout': REQUEST_TIMEOUT_MS,
-    'node status retry delay': RETRY_MS,
-    'taint conflict backoff': delay(
-      ({ conflicts }, _, { seed }) => TAINT_RETRY_MS * (1 + deriveRandom(seed, 'taint back-off', conflicts) / 2 ** 32),
-    ),
-  },
-  guards: nodeHealthGuards,
-  actions: nodeHealthActions,
-})
+/** @internal */
+export const nodeHealthSetup = withCreateStateConfig(
+  setup({
+    types: { context: {} as NodeHealthContext, events: {} as NodeHealthEvent, input: {} as NodeHealthInput },
+    delays: {
+      'request timeout': REQUEST_TIMEOUT_MS,
+      'node status retry delay': RETRY_MS,
+      'taint conflict backoff': delay(
+        ({ conflicts }, _, { seed }) =>
+          TAINT_RETRY_MS * (1 + deriveRandom(seed, 'taint back-off', conflicts) / 2 ** 32),
+      ),
+    },
+    guards: nodeHealthGuards,
+    actions: nodeHealthActions,
+  }),
+)

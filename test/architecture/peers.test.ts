@@ -1,0 +1,11 @@
+import { minVersion, satisfies } from 'semver'
+import { expect, test } from 'vitest'
+import { PEER_RANGES } from '#test/support/peers'
+import manifest from '../../package.json' with { type: 'json' }
+
+const versions: Readonly<Record<string, string>> = manifest.devDependencies
+
+test.for(Object.entries(PEER_RANGES))('the tests install both ends of the range of %s', ([name, range]) => {
+  expect(versions[`${name}-oldest`]).toBe(`npm:${name}@${minVersion(range)}`)
+  expect(satisfies(versions[name] ?? '', range)).toBe(true)
+})

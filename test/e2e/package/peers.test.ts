@@ -1,0 +1,158 @@
+/** Tests the packed package with the newest and the oldest supported peer dependencies, and with unsupported ones. */
+
+import { spawnSync } from 'node:child_process'
+import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { basename, join } from 'node:path'
+import { fileURLToPath, pathToFileURL } from 'node:url'
+import { beforeAll, describe, expect, test } from 'vitest'
+import { extractExamples, listGuides } from '#test/support/guides'
+import { type InstalledPackage, installPackage, runCommand as run } from '#test/support/installed-package'
+import { PEER_RANGES } from '#test/support/peers'
+import manifest from '../../../package.json' with { type: 'json' }
+
+const modules = fileURLToPath(new URL('../../../node_modules', import.meta.url))
+const NATIVE_COMPILER = join(modules, 'typescript-7/bin/tsc')
+/** The soak sets this to a `node_modules` folder with the registry's latest versions. */
+const newestModules = process.env.ORRERY_NEWEST_PEERS ?? modules
+
+// Each run type-checks the examples with one of the two TypeScript compilers.
+describe.for([
+  { name: 'newest', locate: (peer: string) => join(newestModules, peer), tsc: join(modules, 'typescript/bin/tsc') },
+  { name: 'oldest', locate: (peer: string) => join(modules, `${peer}-oldest`), tsc: NATIVE_COMPILER },
+])('with the $name peers', ({ locate, tsc }) => {
+  let project: string
+  let packageRoot: string
+  beforeAll(async () => {
+    const peers = Object.fromEntries(Object.keys(PEER_RANGES).map((peer) => [peer, locate(peer)]))
+    ;({ project, packageRoot } = await installPackage(['fast-check', 'kubernetes-types'], peers))
+  }, 900_000)
+
+  test('the project of `orrery init` and every example in the README and guides type-check and run', () => {
+    const guides = listGuides(packageRoot)
+    const examples = guides.flatMap((page) => {
+      const name = basename(page, '.md')
+      const files = extractExamples(join(packageRoot, page), join(project, 'examples', name))
+      return files.map((file) => `./${name}/${file}`)
+    })
+    const nodeTests = examples.filter((file) => file.endsWith('.node.ts'))
+    const scripts = examples.filter((file) => !file.endsWith('.test.ts') && !nodeTests.includes(file))
+    expect(scripts.length).toBeGreaterThan(guides.length)
+    const cases = scripts.map((file) => `test('${file}', () => import('${file}'))`)
+    writeFileSync(join(project, 'examples/scripts.test.ts'), ["import { test } from 'vitest'", ...cases].join('\n'))
+    cpSync(join(packageRoot, 'docs/examples'), join(project, 'docs/examples'), { recursive: true })
+    writeFileSync(
+      join(project, 'tsconfig.examples.json'),
+      '{ "extends": "./tsconfig.json", "include": ["examples", "web.test.ts"] }',
+    )
+    run(process.execPath, [tsc, '-p', 'tsconfig.examples.json'], project)
+    const loader = pathToFileURL(join(modules, 'tsx/dist/loader.mjs')).href
+    const nodeTestArgs = ['--import', loader, '--test', '--test-reporter=tap', ...nodeTests]
+    expect(run(process.execPath, nodeTestArgs, join(project, 'examples'))).toMatch(/^# pass [1-9]/m)
+    const flags = ['--maxWorkers=1', '--no-isolate', '--silent', '--testTimeout=120000', '--exclude=docs/**']
+    expect(run('npm', ['test', '--', ...flags], project)).toMatch(/Tests .*\d\d passed/)
+  }, 900_000)
+
+  test("a strict program compiles, with the package's declarations checked, and runs", () => {
+    writeFileSync(join(project, 'program.ts'), PROGRAM)
+    const flags = '--ignoreConfig --strict --declaration --module nodenext --target es2023 --lib es2023,dom'
+    run(process.execPath, [NATIVE_COMPILER, ...flags.split(' '), 'program.ts'], project)
+    expect(run(process.execPath, ['program.js'], project).trim()).toBe('node-1 closed')
+  })
+
+  test('the compiled engine produces the trace of the XState engine', () => {
+    const { compiled, xstate } = JSON.parse(run(process.execPath, ['--input-type=module', '-e', COMPARISON], project))
+    expect(compiled.records).toBeGreaterThan(5_000)
+    expect(compiled).toEqual(xstate)
+  })
+})
+
+const PROGRAM = `import { createCluster } from 'kube-orrery'
+import 'kube-orrery/controller'
+import 'kube-orrery/diagrams'
+import 'kube-orrery/machines'
+import 'kube-orrery/runtime'
+import 'kube-orrery/testing'
+import { createMachine, waitFor } from 'xstate'
+export const cluster = createCluster({ nodes: 1 })
+export const node = cluster.get('nodes')[0]
+export const door = cluster.spawn(createMachine({ initial: 'open', states: { open: { after: { 1000: 'closed' } }, closed: {} } }))
+// @ts-expect-error Internal members are not published.
+void cluster.reader
+const closed = waitFor(door, (snapshot) => snapshot.matches('closed'))
+cluster.run('2s')
+console.log(node?.metadata.name, (await closed).value)
+`
+
+const COMPARISON = `import { createHash } from 'node:crypto'
+import { readFileSync } from 'node:fs'
+import { createCluster } from 'kube-orrery'
+function hashTrace(engine) {
+  const cluster = createCluster({ nodes: 2, controlPlanes: 3, ready: false, engine })
+  const hash = createHash('sha256')
+  let records = 0
+  cluster.trace$.subscribe((record) => {
+    hash.update(JSON.stringify([record.at, record.to, record.event.type, record.after, record.effects.map((effect) => effect.do)]))
+    records++
+  })
+  cluster.run('20s')
+  cluster.apply(readFileSync('k8s/web.yaml', 'utf8'))
+  cluster.run('20s')
+  cluster.faults.powerOff('node-2')
+  cluster.faults.crash('etcd/cp-1')
+  cluster.run('60s')
+  return { records, hash: hash.digest('hex') }
+}
+console.log(JSON.stringify({ compiled: hashTrace('compiled'), xstate: hashTrace('xstate') }))
+`
+
+describe('with unsupported peers', () => {
+  let installed: InstalledPackage
+  beforeAll(async () => {
+    installed = await installPackage()
+  }, 900_000)
+
+  /** Replaces a peer by a package that exports nothing, or removes it. */
+  function replacePeer(name: string, version?: string): void {
+    const folder = join(installed.project, 'node_modules', name)
+    rmSync(folder, { recursive: true, force: true })
+    if (version === undefined) return
+    mkdirSync(folder)
+    writeFileSync(join(folder, 'package.json'), JSON.stringify({ name, version }))
+  }
+
+  const runNode = (...args: string[]) =>
+    spawnSync(process.execPath, args, { cwd: installed.project, encoding: 'utf8', env: {} })
+
+  test('the code neither contains a peer nor imports one without the check', () => {
+    const dist = join(installed.packageRoot, 'dist')
+    const files = readdirSync(dist, { recursive: true, encoding: 'utf8' })
+    const code = files.filter((file) => file.endsWith('.js'))
+    const unchecked = /^import .*"(xstate|@xstate|rxjs)\b|^\/\/#region .*node_modules/m
+    expect(code.filter((file) => unchecked.test(readFileSync(join(dist, file), 'utf8')))).toEqual([])
+  })
+
+  test.for(['4.38.3', '5.18.2', '6.0.0-alpha.3', '6.0.0', undefined])('the CLI rejects xstate %s', (version) => {
+    replacePeer('xstate', version)
+    expect(runNode(join(installed.packageRoot, 'cli/orrery.js'), 'check', 'k8s')).toMatchObject({
+      status: 2,
+      stderr: `kube-orrery needs xstate ^5.19.0, but ${version ?? 'none'} is installed.
+Run: npm install --save-dev "xstate@^5.19.0"
+`,
+    })
+  })
+
+  test('every entry point names each unmet peer', () => {
+    replacePeer('xstate', '4.38.3')
+    replacePeer('@xstate/graph')
+    replacePeer('rxjs', '6.6.7')
+    const entries = Object.keys(manifest.exports).filter((path) => !path.endsWith('.json'))
+    const script = `for (const entry of ${JSON.stringify(entries)})
+      await import('kube-orrery' + entry.slice(1)).catch(({ message }) => console.log(message))`
+    const message = `kube-orrery needs @xstate/graph ^3.0.0, but none is installed.
+kube-orrery needs rxjs ^7.5.5, but 6.6.7 is installed.
+kube-orrery needs xstate ^5.19.0, but 4.38.3 is installed.
+Run: npm install --save-dev "@xstate/graph@^3.0.0" "rxjs@^7.5.5" "xstate@^5.19.0"
+`
+    expect(runNode('--input-type=module', '-e', script).stdout).toBe(message.repeat(entries.length))
+  })
+})
