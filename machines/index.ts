@@ -15,6 +15,7 @@ export {
   type ExperimentWorkload,
 } from '#cluster/options/custom-experiment'
 export type { ActorHandle } from '#runtime/actor-handle'
+export type { NoteTarget } from '#runtime/actor-system'
 export type { Duration } from '#runtime/options/duration'
 export { UsageError } from '#runtime/options/usage-error'
 export type { TraceRecord } from '#runtime/trace'

@@ -40,7 +40,7 @@ import { DEFAULT_SEED } from './random.ts'
 import type { TraceSink } from './trace.ts'
 
 export type { PendingTimer } from './actor-system/idle.ts'
-export type { ExternalOperation } from './actor-system/operations.ts'
+export type { ExternalOperation, NoteTarget } from './actor-system/operations.ts'
 export type { EventQueueItem } from './actor-system/queue-item.ts'
 export type { ActorSystemOptions, PendingNondeterministicChoice } from './actor-system/state.ts'
 export { MachineCrashedError } from './actor-system/stepper.ts'
@@ -349,6 +349,7 @@ export class ActorSystem {
    * @throws {Error} When the operation is invalid. It is then not recorded.
    */
   operate(operation: ExternalOperation): number {
+    if (operation.op === 'note') return this.recordNote(operation)
     if (!this.isInFaultScheduler) for (const hook of this.operationHooks) hook(operation)
     const { count: after, steps, now: at } = this.state
     this.state.cause = 0
@@ -362,6 +363,14 @@ export class ActorSystem {
     if (boot !== undefined && !this.isInFaultScheduler) this.notifyActorStart()
     this.finishStep()
     return number ?? 0
+  }
+
+  /** A note must not change the run, so it calls no hook and does not count as activity. */
+  private recordNote(operation: ExternalOperation): number {
+    const { count: after, steps, now: at } = this.state
+    this.operations?.push({ after, steps, at, operation })
+    this.stepper.notify(this.operationListeners, operation, at)
+    return 0
   }
 
   /** Powers on a host as part of the initial setup. This is not recorded. */

@@ -72,8 +72,8 @@ export class ClusterClock {
     this.source = source
     this.lastWrite = { revision: source.readRevision(), atMs: -Infinity }
     system.onDeferredError(this.reportError)
-    system.observeOperations(() => {
-      this.hasUnobservedOperation = true
+    system.observeOperations(({ op }) => {
+      if (op !== 'note') this.hasUnobservedOperation = true
     })
   }
 

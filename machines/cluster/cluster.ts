@@ -18,7 +18,7 @@ import type { RequestResult } from '#node/workload/network/types'
 import type { ManifestObject } from '#protocol/kubectl'
 import type { ApiObject, DaemonSet, Deployment, Event, Pod, ReplicaSet, StatefulSet } from '#protocol/objects'
 import type { ActorHandle } from '#runtime/actor-handle'
-import type { ActorSystem } from '#runtime/actor-system'
+import type { ActorSystem, NoteTarget } from '#runtime/actor-system'
 import type { Address } from '#runtime/contract'
 import { formatStateValue } from '#runtime/inspect/state'
 import { trace$ } from '#runtime/inspect/trace'
@@ -323,6 +323,17 @@ export class Cluster {
     if (result !== undefined) return result
     const reason = 'its sender is not running, or its "timeout" is longer'
     throw new WaitTimeoutError(`the request to ${url} did not end within ${limit.within}: ${reason}`, this)
+  }
+
+  /**
+   * Adds a note to the recording, without changing the run. Reports list it, and a playground shows it as a caption.
+   *
+   * @param target Default: the command or fault that directly follows the note, or else the present.
+   * @example
+   * cluster.note('The scheduler chooses a node.', { change: 'bound Pod' })
+   */
+  note(text: string, target: NoteTarget = {}): void {
+    this.system.operate({ op: 'note', text, target })
   }
 
   /**

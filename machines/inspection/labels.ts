@@ -73,8 +73,8 @@ export function formatFaultOperation(operation: ExternalOperation): string | und
     return `${operation.event.type.replace('unit.', '')} ${program}/${host}`
   }
   if (operation.op === 'send') return formatCloudCommand(operation.event)
-  if (operation.op === 'skip' || 'event' in operation || 'number' in operation || 'address' in operation)
-    return undefined
+  if (operation.op === 'skip' || operation.op === 'note') return undefined
+  if ('event' in operation || 'number' in operation || 'address' in operation) return undefined
   const action = operation.op.replace(/[A-Z]/, (letter) => ` ${letter.toLowerCase()}`)
   const duration = 'ms' in operation ? ` (${formatMilliseconds(operation.ms)})` : ''
   if ('process' in operation) return `${action} ${operation.process}`

@@ -13,7 +13,7 @@ import { CLOUD_HOST } from '#protocol/cloud'
 import type { TxnRequest } from '#protocol/etcd'
 import type { KubectlFinished, KubectlInput } from '#protocol/kubectl'
 import type { Event } from '#protocol/objects'
-import type { ActorSystem, ExternalOperation } from '#runtime/actor-system'
+import type { ActorSystem, ExternalOperation, NoteTarget } from '#runtime/actor-system'
 import { type Effect, getAddressHost } from '#runtime/contract'
 import { describeStatechart, listActiveStatePaths, listTransitionDefinitions } from '#runtime/diagrams/statechart/model'
 import { Simulation } from '#runtime/simulation/simulation'
@@ -257,9 +257,15 @@ export class TraceRecorder {
 
   private recordOperation(operation: ExternalOperation, atMs: number): void {
     if (operation.op === 'skip') return this.recordSkip(atMs, operation.toMs)
+    if (operation.op === 'note') return this.recordNote(operation.text, operation.target)
     const text = formatFaultOperation(operation)
     const step = text === undefined ? undefined : this.recordFault(text, operation)
     this.causes?.addOperation(operation, atMs, step)
+  }
+
+  private recordNote(text: string, target: NoteTarget): void {
+    this.catchUp()
+    this.addMarker({ step: this.addStep({ label: 'note' }), kind: 'note', text, target })
   }
 
   private recordSkip(atMs: number, toMs: number): void {

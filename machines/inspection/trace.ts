@@ -3,6 +3,7 @@
 import type { ResourceInfo } from '#api/schema/schema'
 import type { CloudLoadBalancerView } from '#cluster/queries/cloud-view'
 import type { Interception } from '#faults/interceptions'
+import type { NoteTarget } from '#runtime/actor-system'
 import type { Statechart } from '#runtime/diagrams/statechart/model'
 import type { DiagnosticKind, VerdictStatus } from '#runtime/verdict'
 import type { Outage } from './outages.ts'
@@ -89,6 +90,8 @@ export interface TimelineMarker {
     readonly name: string
     readonly check?: FailedCheck | undefined
   }
+  /** Set on the notes of `cluster.note`, but not on those that a recorder adds. */
+  readonly target?: NoteTarget
   /** What a fault takes out of service or restores. */
   readonly outage?: Outage
   /** The virtual time at which a skip ends. It begins at the time of its step. */

@@ -78,6 +78,16 @@ export type ExternalOperation =
   | { readonly op: 'fault'; readonly event: EventObject }
   /** Skips idle time up to the virtual time `toMs`. `ActorSystem.skipIdleTime` decides when that is safe. */
   | { readonly op: 'skip'; readonly toMs: number }
+  /** A caption for those who observe the run. It has no effect. */
+  | { readonly op: 'note'; readonly text: string; readonly target: NoteTarget }
+
+/** What a lesson shows with a note: the first match after the note, and after what the previous note shows. */
+export interface NoteTarget {
+  /** A part of the sentence with which the inspector's map describes a change, such as `'created ReplicaSet'`. */
+  readonly change?: string
+  /** Words from the label of a message, its receiver's machine and that actor's new state, such as `'MsgApp etcd'`. */
+  readonly message?: string
+}
 
 /** The result of an operation: a process that the caller must start, or the ID of an opened call or stream. */
 export interface ExternalOperationResult {
@@ -118,6 +128,7 @@ export function applyExternalOperation(state: ActorSystemState, operation: Exter
     case 'powerOn':
       return { boot: powerOnHost(state, requireHost(state, operation.host)) }
     case 'fault':
+    case 'note':
       return {}
     case 'skip':
       skipTo(state, operation.toMs)
@@ -144,6 +155,7 @@ type FaultOperation = Exclude<
       | 'powerOn'
       | 'fault'
       | 'skip'
+      | 'note'
   }
 >
 
