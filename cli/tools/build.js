@@ -1,23 +1,26 @@
 /**
  * `npm run build`: installs what is missing, and writes the code and the type declarations to `dist/` unless they are
- * current. `--code` or `--types` selects one part. `--if-installed` does nothing unless every dependency is installed.
+ * current. `--code` or `--types` selects one part. With `--prepare`, a package manager has just done the installation.
  */
 import { spawnSync } from 'node:child_process'
-import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join, relative, sep } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import { buildIfOutdated } from './build-stamp.js'
 import { createNodeBuildConfig } from './bundle.js'
-import { installAll, installForCli, isInstalled, ROOT, readJson } from './install.js'
+import { installAll, installForCli, ROOT, readJson } from './install.js'
 import { peerLoaders } from './peer-loaders.js'
 
 const DIST = join(ROOT, 'dist')
 const TYPES = join(DIST, 'types')
+const COMPILER = join(ROOT, 'node_modules/typescript-7/bin/tsc')
 const RELATIVE_IMPORT = /(?:from |import\(|import |module )['"](\.[^'"]+)\.[jt]s['"]/g
 const hasFlag = (flag) => process.argv.includes(flag)
 
-if (hasFlag('--if-installed') && !isInstalled()) process.exit(0)
-if (hasFlag('--code')) installForCli()
+if (hasFlag('--prepare')) {
+  // The first `npx orrery` in a clone runs `prepare` too, without installing. `--omit=dev` leaves out the compiler.
+  if (process.env.npm_command === 'exec' || !existsSync(COMPILER)) process.exit(0)
+} else if (hasFlag('--code')) installForCli()
 else installAll()
 mkdirSync(DIST, { recursive: true })
 if (!hasFlag('--types')) await buildIfOutdated('code', buildCode)
@@ -46,8 +49,8 @@ async function buildCode() {
 async function buildTypes() {
   const { removeNewerTypeArguments } = await import('./machine-types.js')
   rmSync(TYPES, { recursive: true, force: true })
-  const compiler = ['node_modules/typescript-7/bin/tsc', '-p', 'tsconfig.build.json']
-  const { status } = spawnSync(process.execPath, compiler, { cwd: ROOT, stdio: 'inherit' })
+  const args = [COMPILER, '-p', 'tsconfig.build.json']
+  const { status } = spawnSync(process.execPath, args, { cwd: ROOT, stdio: 'inherit' })
   if (status !== 0) process.exit(status ?? 1)
   const { exports, imports } = readJson('package.json')
   const published = new Set(Object.values(exports).flatMap(({ types }) => (types ? join(ROOT, types) : [])))
