@@ -37,6 +37,9 @@ jobs:
         with:
           node-version: ${{ matrix.node }}
           cache: npm
+          cache-dependency-path: |
+            package-lock.json
+            .ci/tools/package-lock.json
       - uses: mamba-org/setup-micromamba@v2
       - run: .ci/run ${{ matrix.tests }}
 
