@@ -6,7 +6,7 @@ import { listHandledEventTypes, type ModelNode, type Stimulus, stepMachine } fro
 /** The options of `@xstate/graph` that change which snapshots and events a traversal visits. */
 export interface GraphOptions<Snapshot = AnyMachineSnapshot, Event = EventObject> {
   /** The snapshot to start from, such as the `state` of a path or the result of `machine.resolveState`. */
-  readonly fromState?: Snapshot
+  readonly fromState?: Snapshot | undefined
   /** No event is sent in a snapshot for which this returns true. */
   readonly stopWhen?: ((snapshot: Snapshot) => boolean) | undefined
   /** An event is sent only if this returns true. */

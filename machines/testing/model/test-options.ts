@@ -34,7 +34,8 @@ type EventType<M extends AnyStateMachine> = EventFromLogic<M>['type']
 type Payload<E> = E extends EventObject ? Omit<E, 'type'> : never
 
 /** How the paths of a model test are generated. */
-export interface TraversalOptions<M extends AnyStateMachine> extends Omit<MachineModelOptions<M>, 'runs'> {
+export interface TraversalOptions<M extends AnyStateMachine>
+  extends Omit<MachineModelOptions<M>, 'runs' | 'fromState'> {
   /** Keeps only the paths that end in a snapshot for which this returns true. It is the default of `stopWhen`. */
   readonly toState?: (snapshot: SnapshotFrom<M>) => boolean
   /** A model with more snapshots is an error, unless `maxDepth` or `maxStates` cuts it. Default 2,000. */
@@ -62,6 +63,11 @@ export interface ModelTest<M extends AnyStateMachine, S>
     Pick<CheckScenarioOptions, 'every' | 'lookAhead'>,
     Pick<ExploreFaultsOptions, (typeof SYSTEMATIC_OPTIONS)[number]> {
   readonly machine: M
+  /**
+   * The snapshot in which every path starts, such as the `state` of a path or the result of `machine.resolveState`.
+   * `setup` must bring the system there. Default: the first state of generated `paths`, or else the initial state.
+   */
+  readonly fromState?: SnapshotFrom<M>
   /**
    * Creates the system in the state in which the paths start: once if it has a `fork` method, otherwise for each path.
    * The conditions and assertions of that state are checked before the first event.
@@ -101,7 +107,7 @@ export interface ModelTest<M extends AnyStateMachine, S>
    * `@xstate/graph`, or lists of events. They must start in one state, and what they leave untested is a warning.
    */
   readonly paths?: (typeof PATH_KINDS)[number] | readonly (ModelPath | readonly SampleEvent<M>[])[]
-  /** The traversal options of `@xstate/graph`, and bounds. A list of paths takes only `input` and `fromState`. */
+  /** The traversal options of `@xstate/graph`, and bounds. A list of paths takes only `input`. */
   readonly traversal?: TraversalOptions<M>
   /** The number of random paths. A small model may have fewer. Default 100. */
   readonly count?: number
@@ -148,6 +154,7 @@ const givenPaths = v.pipe(
 
 const modelTestSchema = closedObject({
   machine: v.custom<AnyStateMachine>(() => true),
+  fromState: v.optional(v.custom<SnapshotFrom<AnyStateMachine>>(() => true)),
   setup: callback,
   teardown: v.optional(callback),
   events: mapOf(callback),
@@ -174,12 +181,16 @@ const modelTestSchema = closedObject({
 })
 export type ParsedModelTest = v.InferOutput<typeof modelTestSchema>
 
+const TRAVERSAL_OPTIONS = [...GRAPH_OPTIONS.filter((name) => name !== 'fromState'), 'toState', 'limit', 'input']
+
 /** @throws {UsageError} When an option is invalid, or would have no effect. */
 export function parseModelTest(input: object, source: string): ParsedModelTest {
-  const misplaced = [...GRAPH_OPTIONS, 'toState', 'limit', 'input'].find((name) => name in Object(input))
+  const misplaced = TRAVERSAL_OPTIONS.find((name) => name in Object(input))
   if (misplaced !== undefined)
     throw new UsageError(`${source}: ${misplaced} is a traversal option; write traversal: { ${misplaced} }`)
   const test = parseOptions(modelTestSchema, input, source)
+  if ('fromState' in test.traversal)
+    throw new UsageError(`${source}: fromState is not a traversal option; write it beside setup`)
   const requireFor = (options: readonly string[], isMet: boolean, need: string): void => {
     const given = options.find((option) => Reflect.get(input, option) !== undefined)
     if (given !== undefined && !isMet) throw new UsageError(`${source}: ${given} needs ${need}`)

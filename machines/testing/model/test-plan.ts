@@ -46,16 +46,16 @@ export function planModelTest<M extends AnyStateMachine, S>(input: ModelTest<M, 
 const NOT_FOR_RANDOM_PATHS = ['maxDepth', 'maxStates', 'limit', 'serializeState', 'runs', 'paths']
 
 function planPaths(test: ParsedModelTest, reject: Reject): PathSource {
-  const { machine, paths, traversal } = test
+  const { machine, fromState, paths, traversal } = test
   const { toState = () => true, limit: _limit, ...rest } = traversal
-  const options = { ...rest, stopWhen: traversal.stopWhen ?? traversal.toState }
+  const options = { ...rest, fromState, stopWhen: traversal.stopWhen ?? traversal.toState }
   const settings = resolveSettings(machine, options)
   for (const [option, value] of Object.entries(traversal)) {
     if (value === undefined) continue
     if (paths === 'random' && NOT_FOR_RANDOM_PATHS.includes(option))
       reject(`traversal.${option} does not apply to random paths; set count and length`)
-    if (Array.isArray(paths) && option !== 'input' && option !== 'fromState')
-      reject(`traversal.${option} does not apply to a list of paths, which takes only input and fromState`)
+    if (Array.isArray(paths) && option !== 'input')
+      reject(`traversal.${option} does not apply to a list of paths, which takes only input`)
   }
   if (paths === 'random') return planWalks(test, settings, toState, reject)
   if (Array.isArray(paths)) return followGivenPaths(settings, traversal.input, paths, reject)
@@ -94,7 +94,7 @@ function planWalks(
     if (!Object.hasOwn(test.events, type))
       reject(`payloads: there is no action for "${type}"; choose from ${Object.keys(test.events).join(', ')}`)
   const arbitraries = new Map(Object.entries(payloads))
-  const root = startMachine(machine, traversal.input, traversal.fromState)
+  const root = startMachine(machine, traversal.input, test.fromState)
   const source = generateRandomPaths(settings, root, { count, length, seed, arbitraries, toState })
   for (const [event, message] of settings.errors) reject(describeException(event, message, 'an arbitrary to payloads'))
   return source
@@ -119,9 +119,9 @@ function judgeUntested(
   untested: readonly Untested[],
   coverage: ModelCoverage,
 ): Pick<ModelPlan, 'gaps' | 'warnings'> {
-  const { fromState, toState, stopWhen, filterEvents } = test.traversal
+  const { toState, stopWhen, filterEvents } = test.traversal
   const isSelected = Array.isArray(test.paths) || (toState ?? stopWhen ?? filterEvents) !== undefined
-  const isLeftOut = ({ isAdjacent }: Untested): boolean => isSelected || (fromState !== undefined && !isAdjacent)
+  const isLeftOut = ({ isAdjacent }: Untested): boolean => isSelected || (test.fromState !== undefined && !isAdjacent)
   const leftOut = untested.filter(isLeftOut).map(({ gap }) => gap.property)
   const transitions = listUntakenTransitions(test, coverage)
   const advice = isSelected ? '' : ` ${suggestChecks(test)}.`

@@ -133,7 +133,7 @@ test('a random path under faults is shrunk, and replayed with its payloads and f
 test('a written path from a later state is shrunk under faults, and replayed', async () => {
   writeRandomModel(false)
   const paths = `paths: [[1, 5, 0].map((size) => ({ type: 'write', size }))],
-  traversal: { fromState: createMachine({}).resolveState({ value: {}, context: { size: '0' } }) },`
+  fromState: createMachine({}).resolveState({ value: {}, context: { size: '0' } }),`
   const note = "{ apiVersion: 'a.test/v1', kind: 'Note', metadata: { name: 'note' }, spec: { size: '0' } }"
   const source = readFileSync(file, 'utf8')
     .replace(/paths: 'random'.*/, paths)

@@ -102,7 +102,7 @@ describe('written paths', () => {
     [{ paths: [toEvents('add cancel add')] }, 'which is final'],
     [{ machine: counter, traversal: { input: { count: 0 } }, paths: [toEvents('reset')] }, 'no guard accepts it'],
     [{ paths: elsewhere }, 'the model goes to "cart", not to "paid"'],
-    [{ paths: graph.getShortestPaths(order), traversal: { fromState: cart } }, 'but the test starts in "cart"'],
+    [{ paths: graph.getShortestPaths(order), fromState: cart }, 'but the test starts in "cart"'],
     [{ paths: [[]], traversal: { maxDepth: 1 } }, 'traversal.maxDepth does not apply to a list of paths'],
   ])('are rejected (%#)', async (options, message) => {
     await expect(run(order, options)).rejects.toThrow(message)
@@ -113,7 +113,7 @@ describe('fromState', () => {
   it.each([['transitions'], ['shortest'], ['simple'], ['random'], [[toEvents('ship')]]])(
     'starts the paths %j, and warns about the earlier states',
     async (paths) => {
-      expect(await run(order, { paths, traversal: { fromState: paid } })).toMatchObject({
+      expect(await run(order, { paths, fromState: paid })).toMatchObject({
         status: 'passed',
         runs: ['ship'],
         warnings: [{ details: ['state browsing', 'state cart', 'state cancelled'] }],
@@ -124,13 +124,13 @@ describe('fromState', () => {
   it('may come from a model, or from a variant of the machine', async () => {
     const { logic, options } = createMachineModel(order.provide({}))
     const fromState = graph.getShortestPaths(logic, options).find(({ state }) => state.matches('cart'))?.state
-    const { coverage, warnings } = await run(order, { traversal: { fromState } })
+    const { coverage, warnings } = await run(order, { fromState })
     expect([coverage.states.unreached, warnings]).toEqual([[], []])
   })
 
   it('fails before the first event unless setup has brought the system there', async () => {
     const states = { '*': () => true, paid: () => false }
-    const { failures } = await run(order, { traversal: { fromState: paid }, states })
+    const { failures } = await run(order, { fromState: paid, states })
     expect(failures).toMatchObject([{ property: 'paid', events: [] }])
   })
 
@@ -148,7 +148,7 @@ describe('fromState', () => {
       },
     })
     const fromState = graph.getPathsFromEvents(machine, toEvents('up pause'))[0]?.state
-    const { inconclusive, coverage } = await run(machine.provide({}), { traversal: { fromState } })
+    const { inconclusive, coverage } = await run(machine.provide({}), { fromState })
     expect(coverage.states.unreached).toEqual(['on.low', 'broken'])
     expect(inconclusive).toMatchObject([{ property: 'state broken' }])
   })
@@ -190,13 +190,14 @@ describe('the other traversal options', () => {
 
   it.each([
     [{ traversal: { toState: () => false } }, 'no path ends in traversal.toState'],
-    [{ traversal: { fromState: 'cart' } }, 'fromState: expected a snapshot'],
+    [{ fromState: 'cart' }, 'fromState: expected a snapshot'],
     [
-      { traversal: { fromState: createMachine({ initial: 'a', states: { a: {} } }).resolveState({ value: 'a' }) } },
+      { fromState: createMachine({ initial: 'a', states: { a: {} } }).resolveState({ value: 'a' }) },
       'a snapshot of this machine',
     ],
     [{ traversal: { stopWhen: 'cart' } }, 'stopWhen: expected a function'],
-    [{ fromState: cart }, 'write traversal: { fromState }'],
+    [{ traversal: { fromState: cart } }, 'write it beside setup'],
+    [{ toState: isIn('cart') }, 'write traversal: { toState }'],
   ])('are rejected (%#)', async (options, message) => {
     await expect(run(order, options)).rejects.toThrow(message)
   })
