@@ -14,7 +14,7 @@ interface GivenStep {
   readonly state?: AnyMachineSnapshot
 }
 
-/** The first of `steps` has the state in which the path starts, and no event to send. */
+/** A generated path begins with an `xstate.init` step, which has the state in which it starts. */
 export type GivenPath = { readonly steps: readonly GivenStep[] } | readonly EventObject[]
 
 /** @param reject Throws an error about a path that is not one of the model. */
@@ -67,8 +67,11 @@ export function followGivenPaths(
 
 const ONE_START = 'There is one setup, so give each start a test of its own.'
 
-const listSteps = (path: GivenPath): readonly GivenStep[] =>
-  'steps' in path ? path.steps : [{ type: 'xstate.init' }, ...path].map((event) => ({ event }))
+/** The first of the returned steps is the start, whose event is not sent. */
+function listSteps(path: GivenPath): readonly GivenStep[] {
+  const steps = 'steps' in path ? path.steps : path.map((event) => ({ event }))
+  return steps[0]?.event.type === 'xstate.init' ? steps : [{ event: { type: 'xstate.init' } }, ...steps]
+}
 
 /** Prefers a real start of the machine, because its coverage includes the transient states at the beginning. */
 function findStart({ machine, fromState }: SearchSettings, input: unknown, first?: AnyMachineSnapshot): ModelNode {

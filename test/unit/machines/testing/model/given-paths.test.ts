@@ -84,6 +84,13 @@ describe('written paths', () => {
     expect((await run(order, { paths, allowUnreached: ['cancelled', 'shipped', 'edit'] })).warnings).toEqual([])
   })
 
+  it.each([[{ steps: toEvents('add pay').map((event) => ({ event })) }], [toEvents('xstate.init add pay')]])(
+    'send every event but xstate.init (%#)',
+    async (path) => {
+      expect((await run(order, { paths: [path] })).runs).toEqual(['add pay'])
+    },
+  )
+
   it('are shrunk', async () => {
     const states = { '*': () => true, paid: () => false }
     const { failures } = await run(order, { paths: [toEvents('add edit add pay ship')], states })
