@@ -18,13 +18,23 @@ const cliPackages = [...Object.keys(dependencies), ...requiredPeers, ...BUILD_PA
 
 /** npm lists the installed packages in this file, which it writes last. */
 const INSTALLED_LIST = 'node_modules/.package-lock.json'
+/** pnpm and Yarn write one of these files into `node_modules` instead. */
+const OTHER_INSTALLED_LISTS = ['.modules.yaml', '.yarn-integrity', '.yarn-state.yml']
 
-/** Returns whether the packages are installed, and no installed package has another version than the lock file's. */
+const exists = (...path) => existsSync(join(ROOT, ...path))
+
+/**
+ * Returns whether the packages are installed, and no installed package has another version than the lock file's.
+ * A linked package, or one that another package manager has installed, may have any version.
+ */
 export function isInstalled(names = Object.keys(allPackages)) {
-  if (!existsSync(join(ROOT, INSTALLED_LIST))) return false
+  if (OTHER_INSTALLED_LISTS.some((file) => exists('node_modules', file)))
+    return names.every((name) => exists('node_modules', name))
+  if (!exists(INSTALLED_LIST)) return false
   const installed = readJson(INSTALLED_LIST).packages
   const locked = readJson('package-lock.json').packages
-  const isOutdated = (path) => path in locked && locked[path].version !== installed[path].version
+  const isOutdated = (path) =>
+    path in locked && !installed[path].link && locked[path].version !== installed[path].version
   return names.every((name) => `node_modules/${name}` in installed) && !Object.keys(installed).some(isOutdated)
 }
 
@@ -50,6 +60,8 @@ export function installForCli() {
 }
 
 function runCleanInstall(cwd) {
+  if (exists('node_modules'))
+    console.error('Replacing node_modules, which lacks packages or versions of the lock file.')
   // Under `npm pack --dry-run`, the environment would make this a dry run too.
   const command = 'npm ci --ignore-scripts --include=dev --no-dry-run --loglevel=error'
   // On Windows, npm is a script that only a shell can run. Standard output is left to the command that the user ran.

@@ -50,6 +50,16 @@ test.each([
   expect(evaluate("[isInstalled(['a']), isInstalled()]")).toEqual(expected)
 })
 
+test('an installation by pnpm is kept if it has the packages', () => {
+  for (const file of ['.modules.yaml', 'a/package.json']) write(`node_modules/${file}`, '')
+  expect(evaluate("[isInstalled(['a']), isInstalled()]")).toEqual([true, false])
+})
+
+test('a linked package is kept', () => {
+  write('node_modules/.package-lock.json', { packages: { 'node_modules/a': { link: true } } })
+  expect(evaluate("isInstalled(['a'])")).toBe(true)
+})
+
 test('a current part is not built again, and does not stand for the other part', () => {
   buildCode()
   evaluate("await buildIfOutdated('code', () => process.exit(1))")
