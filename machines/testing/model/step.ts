@@ -8,7 +8,7 @@ import {
 } from 'xstate'
 import { withEventDeliveryMetadata } from '#runtime/actor-system/with-delivery'
 import type { Effect, EventDeliveryMetadata } from '#runtime/contract'
-import { MAX_MICROSTEPS } from '#runtime/interpreter'
+import { assertMicrostepLimit } from '#runtime/interpreter'
 
 /** An event in a path of a machine model. */
 export interface ModelEvent extends EventObject {
@@ -130,7 +130,7 @@ function createRecordingScope() {
   let microsteps = 0
   const _sendInspectionEvent = ({ type, snapshot, _transitions }: Microstep): void => {
     if (type !== '@xstate.microstep') return
-    if (++microsteps > MAX_MICROSTEPS) throw new Error(`infinite loop: more than ${MAX_MICROSTEPS} microsteps`)
+    assertMicrostepLimit(++microsteps, snapshot.machine)
     transitions.push(..._transitions)
     for (const state of snapshot._nodes) states.add(state)
     // XState reports a transient initial state only as the source of a transition.
