@@ -127,7 +127,8 @@ describe('with unsupported peers', () => {
     const dist = join(installed.packageRoot, 'dist')
     const files = readdirSync(dist, { recursive: true, encoding: 'utf8' })
     const code = files.filter((file) => file.endsWith('.js'))
-    const unchecked = /^import .*"(xstate|@xstate|rxjs)\b|^\/\/#region .*node_modules/m
+    // The bundler starts the code of each module with a comment that names its file.
+    const unchecked = /^import .*"(xstate|@xstate|rxjs)\b|^\/\/ \S*node_modules\//m
     expect(code.filter((file) => unchecked.test(readFileSync(join(dist, file), 'utf8')))).toEqual([])
   })
 
