@@ -3,12 +3,7 @@
 import { findResourceByAlias } from '#api/schema/schema'
 import type { Cluster } from '#cluster/cluster'
 import { describeMissingObjects, HookFailedError } from '#cluster/install'
-import {
-  awaitReadiness,
-  type ClusterReadiness,
-  diagnoseWorkloads,
-  type WorkloadStatus,
-} from '#cluster/queries/readiness'
+import { awaitReadiness, type ClusterReadiness, type WorkloadStatus } from '#cluster/queries/readiness'
 import { hasTrueCondition } from '#cluster/queries/views'
 import { WORKLOAD_RESOURCES } from '#cluster/queries/workloads'
 import { DEFAULT_WITHIN } from '#cluster/waiting'
@@ -124,9 +119,10 @@ function runUntilReadinessVerdict(run: TestRun, flags: ReadinessWaitFlags): Clus
   }
   const diagnosis = until === 'quiet' ? awaitQuiet(cluster, within) : awaitObject(run, until, within, flags)
   const { problems, ...state } = evaluateCurrentReadiness(cluster, flags)
+  const required = until === 'quiet' ? problems : []
   if (diagnosis !== undefined)
-    return { ...state, problems: [`${until}: not within ${formatVirtualTime(within)}`, ...diagnosis] }
-  return { ...state, problems: until === 'quiet' ? problems : [] }
+    return { ...state, problems: [`${until}: not within ${formatVirtualTime(within)}`, ...diagnosis, ...required] }
+  return { ...state, problems: required }
 }
 
 /** Looks ahead in a fork. Only if that finds harm does the cluster follow, so that its recording shows the failure. */
@@ -191,5 +187,5 @@ function awaitQuiet(cluster: Cluster, within: number): TimeoutDiagnosis {
     if (cluster.changeCount !== writes) [writes, lastWriteMs] = [cluster.changeCount, cluster.now]
     return cluster.now - lastWriteMs >= QUIET_MS
   }
-  return cluster.clock.advance(isQuiet, { withinMs: within }) ? undefined : diagnoseWorkloads(cluster)
+  return cluster.clock.advance(isQuiet, { withinMs: within }) ? undefined : []
 }

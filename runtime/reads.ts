@@ -16,10 +16,23 @@ export interface ViewSubject {
   readonly isKnown: boolean
 }
 
+/** An object or a list that a query has returned, or a field of a view. */
+export interface ObjectRead {
+  readonly resource: string
+  /** Undefined for all namespaces, and for a cluster-scoped resource. */
+  readonly namespace: string | undefined
+  /** Undefined for a list. */
+  readonly name: string | undefined
+  /** `object` for an object, and `items` for a list. */
+  readonly field: string
+  readonly value: unknown
+}
+
 export interface ReadListener {
   /** The present state of an actor system was read. */
   onSystemRead(system: object): void
   onFieldRead(read: FieldRead): void
+  onObjectRead(read: ObjectRead): void
 }
 
 /** A new object for each evaluation. */
@@ -41,6 +54,8 @@ export function reportRead<System extends object>(system: System): System {
   evaluation?.listener.onSystemRead(system)
   return system
 }
+
+export const reportObjectRead = (read: ObjectRead): void => evaluation?.listener.onObjectRead(read)
 
 /** Returns a view that reports the reads of its fields. */
 export function reportFieldReads<View extends object>(view: View, subject: ViewSubject): View {

@@ -39,7 +39,7 @@ export interface DiagnosticFields {
   /** The seed of the run. */
   readonly seed: number
   readonly message: string
-  /** Further lines, such as the unready workloads. */
+  /** Further lines, such as what a condition read. */
   readonly details: readonly string[]
 }
 

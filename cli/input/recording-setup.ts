@@ -111,15 +111,17 @@ export interface RunRecording extends Recording<RecordedClusterSetup> {
     readonly messages: readonly string[]
     readonly kind: Diagnostic['kind']
     readonly object?: string
+    readonly reads?: Diagnostic['reads']
     readonly model?: ModelSummary
   }
 }
 
-export const toRecordedFailure = (name: string, { kind, property, object, message, details }: Diagnostic) => ({
+export const toRecordedFailure = (name: string, { kind, property, object, message, details, reads }: Diagnostic) => ({
   name,
   messages: [message, ...(kind === 'assertion' ? [`Failed ${property}`] : []), ...details],
   kind,
   ...(object !== null && { object }),
+  ...(reads && { reads }),
 })
 
 /** The failure has the statechart, so that the inspector can show the path without the model's code. */

@@ -1,5 +1,7 @@
 /** Reads and replays recordings. */
+
 import { existsSync } from 'node:fs'
+import type { ConditionReads } from '#cluster/queries/read-log'
 import { type ActorSystem, MachineCrashedError } from '#runtime/actor-system'
 import { isAssertionError } from '#runtime/contract'
 import { timeOrderedDriver } from '#runtime/drivers/time-ordered'
@@ -81,9 +83,13 @@ function isComplete(recording: Partial<RunRecording>): recording is RunRecording
     (failure === undefined ||
       (Array.isArray(failure?.messages) &&
         [failure.name, failure.object ?? '', ...failure.messages].every((field) => typeof field === 'string') &&
+        (failure.reads === undefined || isConditionReads(failure.reads)) &&
         (failure.model === undefined || isModelSummary(failure.model))))
   )
 }
+
+const isConditionReads = (reads: Partial<ConditionReads> | null): boolean =>
+  Array.isArray(reads?.objects) && [...reads.objects, reads.write?.object ?? ''].every((id) => typeof id === 'string')
 
 const isModelSummary = (model: Partial<ModelSummary> | null): boolean =>
   [model?.statechart?.transitions, model?.overlay?.activeStates].every(Array.isArray)

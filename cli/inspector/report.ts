@@ -8,7 +8,6 @@ import type { Cluster } from '#cluster/cluster'
 import { usesExternalEtcd } from '#cluster/topology/topology'
 import { MAX_TRACE_STEPS } from '#inspection/live-session'
 import { TraceRecorder } from '#inspection/recorder'
-import { toFailedCheck } from '#testing/engine/explain'
 import type { VerdictStatus } from '#testing/engine/verdict'
 import type { Scenario } from '#testing/scenario/scenario'
 import { replayRecording } from '../input/recording.ts'
@@ -72,7 +71,7 @@ function traceReplay(cluster: Cluster, recording: RunRecording, outcome?: TestOu
     const status = outcome?.status === 'inconclusive' ? 'inconclusive' : 'failed'
     // A finding is about a workload that did not get or stay ready, and which may have recovered by now.
     const kind = recording.test?.kind === 'experiment' ? 'wait' : failure.kind
-    const check = usesExternalEtcd(cluster.options) ? undefined : toFailedCheck(cluster, { ...failure, kind })
+    const check = usesExternalEtcd(cluster.options) ? undefined : { kind, object: failure.object, reads: failure.reads }
     recorder.mark('failure', failure.messages.join('\n'), { status, name: failure.name, check })
   }
   return { ...recorder.takeChunk(), ...(failure?.model && { model: failure.model }) }

@@ -60,7 +60,7 @@ export function withoutFailureReports<T>(run: () => T): T {
 const isInTestRun = (cluster: Cluster): boolean => isInScenario || cluster.queryListener !== undefined
 
 function reportFailure(cluster: Cluster, name: string | undefined, diagnostic: Diagnostic): string {
-  if (isInTestRun(cluster)) return diagnostic.message
+  if (isInTestRun(cluster)) return [diagnostic.message, ...diagnostic.details].join('\n  ')
   const failure = toRecordedFailure(name ?? 'expectation', diagnostic)
   const lines = formatFailure(failure.name, explainFailure(cluster, diagnostic))
   if (!containsCode(cluster.options) && !hasSpawnedMachines(cluster.recording))
@@ -123,6 +123,8 @@ function matchCluster(
     atMs: received.now,
     message,
     details,
+    object: failure?.object ?? null,
+    ...(failure?.reads && { reads: failure.reads }),
   })
   return { pass, message: () => reportFailure(received, state.currentTestName, diagnostic) }
 }

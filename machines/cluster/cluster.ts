@@ -55,7 +55,8 @@ import { explainPodScheduling } from './queries/explain-scheduling.ts'
 import { type LogEntry, type LogQuery, queryLogs } from './queries/logs.ts'
 import { formatNodeProxyRules } from './queries/node-network.ts'
 import { ObjectReader } from './queries/object-reader.ts'
-import { awaitReadiness, diagnoseWorkloads } from './queries/readiness.ts'
+import { type ConditionReads, ReadLog, reportQuery } from './queries/read-log.ts'
+import { awaitReadiness, describeUnmetCondition } from './queries/readiness.ts'
 import type { Manifests, ResourceTypes, UntypedManifest } from './queries/resource-types.ts'
 import { isReady } from './queries/views.ts'
 import { listWatchEvents, type WatchEvent } from './queries/watch.ts'
@@ -80,24 +81,26 @@ import { usesExternalEtcd } from './topology/topology.ts'
 import { type RequestOptions, sendRequest, startTraffic, type Traffic, type TrafficOptions } from './traffic.ts'
 import { type LimitOptions, resolveLimit, resolveWait, type WaitOptions } from './waiting.ts'
 
-/** Thrown when a wait reaches its limit. The message gives the seed, the virtual time and the unready workloads. */
+type TimeoutField = 'details' | 'object' | 'isStale' | 'reads'
+
+/** Thrown when a wait reaches its limit. The message gives the seed, the virtual time and the details. */
 export class WaitTimeoutError extends Error {
   override name = 'WaitTimeoutError'
   /** What was waited for. */
   readonly summary: string
-  /** Unready workloads, their pods and their latest Warning Events, one per line. */
+  /** What a condition read, and what holds up the objects that were waited for, one per line. */
   readonly details: readonly string[]
   /** The object that was waited for, as `Kind/namespace/name`, if known. */
   readonly object: string | undefined
   /** Whether the status was stale, so that the result is unknown. A test is then inconclusive. */
   readonly isStale: boolean
+  /** @internal */
+  readonly reads: ConditionReads | undefined
 
   constructor(
     summary: string,
     cluster: Cluster,
-    details = diagnoseWorkloads(cluster),
-    object?: string,
-    isStale = false,
+    { details = [], object, isStale = false, reads }: Partial<Pick<WaitTimeoutError, TimeoutField>> = {},
   ) {
     const heading = `${summary} (seed ${cluster.system.seed}, at ${formatSeconds(cluster.now, 1)})`
     super([heading, ...details].join('\n  '))
@@ -105,6 +108,7 @@ export class WaitTimeoutError extends Error {
     this.details = details
     this.object = object
     this.isStale = isStale
+    this.reads = reads
   }
 }
 
@@ -114,8 +118,8 @@ export interface QueryListener extends FaultNameListener {
   onQuery(resource: ResourceInfo, namespace?: string, name?: string, outcome?: 'found' | 'missing' | 'exempt'): void
   onActorQuery(address: Address, isRunning: boolean): void
   onFork(fork: Cluster): void
-  /** Returns the function that `runUntil` evaluates in place of `evaluate`. */
-  onWait(cluster: Cluster, name: string, evaluate: () => boolean | undefined): () => boolean | undefined
+  /** Returns the function that `runUntil` evaluates in place of `evaluate`, and the log of what that reads. */
+  onWait(cluster: Cluster, name: string, evaluate: () => boolean | undefined): [typeof evaluate, ReadLog]
 }
 
 /**
@@ -360,7 +364,7 @@ export class Cluster {
    * write and about every 50 ms. For a lasting state, use a scenario's `eventually`.
    *
    * @param options.within Limit in virtual time: milliseconds, or text such as `'90s'`. Default `'10m'`.
-   * @throws {WaitTimeoutError} When the limit is reached; lists unready workloads and their latest Warning Events.
+   * @throws {WaitTimeoutError} When the limit is reached; shows what the condition read, and what blocks it.
    * @throws {UsageError} When the condition is async or returns neither a boolean nor undefined.
    * @example
    * cluster.runUntil((c) => c.deployment('web').available, { within: '2m' })
@@ -371,10 +375,11 @@ export class Cluster {
     this.clock.checkedWaits++
     const name = String(condition).slice(0, 200)
     const evaluate = (): boolean | undefined => evaluateClusterPredicate<Cluster>(condition, this, 'runUntil')
-    const tracked = this.queryListener?.onWait(this, name, evaluate) ?? evaluate
+    const ownLog = new ReadLog(this.reader)
+    const [tracked, log] = this.queryListener?.onWait(this, name, evaluate) ?? [() => ownLog.record(evaluate), ownLog]
     const met = this.clock.advance(() => tracked() === true, { withinMs })
     this.rejectUnmodelled()
-    if (!met) throw new WaitTimeoutError(`not within ${within}: ${name}`, this)
+    if (!met) throw new WaitTimeoutError(`not within ${within}: ${name}`, this, describeUnmetCondition(this, log))
   }
 
   /**
@@ -394,7 +399,11 @@ export class Cluster {
     this.rejectUnmodelled()
     const unready = workloads.find(({ ready }) => !ready)?.object
     if (problems.length > 0)
-      throw new WaitTimeoutError(`workloads not ready within ${within}`, this, problems, unready, isStale)
+      throw new WaitTimeoutError(`workloads not ready within ${within}`, this, {
+        details: problems,
+        object: unready,
+        isStale,
+      })
     if (workloads.length === 0 && this.get('cronjobs').length === 0)
       throw new UsageError('waitForReady: the cluster has no workloads. Apply manifests first.')
   }
@@ -427,7 +436,9 @@ export class Cluster {
     const resourceInfo = this.reader.resolve(resource)
     if (resourceInfo.name === LEASES) this.system.noteHeartbeatRead()
     this.queryListener?.onQuery(resourceInfo, namespace)
-    return this.reader.list(resourceInfo, namespace) as T[]
+    const items = this.reader.list(resourceInfo, namespace)
+    reportQuery(resourceInfo, namespace, undefined, items)
+    return items as T[]
   }
 
   /**
@@ -444,6 +455,7 @@ export class Cluster {
     if (resourceInfo.name === LEASES) this.system.noteHeartbeatRead()
     const object = this.reader.find(resourceInfo, name, namespace)
     this.queryListener?.onQuery(resourceInfo, namespace, name, object === undefined ? 'missing' : 'found')
+    reportQuery(resourceInfo, namespace, name, object)
     return object as T | undefined
   }
 
@@ -456,7 +468,9 @@ export class Cluster {
   exists(resource: string, name: string, namespace = 'default'): boolean {
     const resourceInfo = this.reader.resolve(resource)
     this.queryListener?.onQuery(resourceInfo, namespace, name, 'exempt')
-    return this.reader.find(resourceInfo, name, namespace) !== undefined
+    const object = this.reader.find(resourceInfo, name, namespace)
+    reportQuery(resourceInfo, namespace, name, object)
+    return object !== undefined
   }
 
   /** Returns a Deployment with its replica counts and rollout status. A missing one is reported as unavailable. */

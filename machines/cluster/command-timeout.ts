@@ -3,7 +3,7 @@ import type { KubectlCommand } from '#protocol/kubectl'
 import type { ApiObject, Pod } from '#protocol/objects'
 import { findStoredObject } from './command-effects.ts'
 import type { ObjectReader } from './queries/object-reader.ts'
-import { diagnoseWorkloads, type ObservedCluster } from './queries/readiness.ts'
+import { describeBlockers, type ObservedCluster } from './queries/readiness.ts'
 import { isReady } from './queries/views.ts'
 
 const MAX_LISTED_PODS = 10
@@ -19,7 +19,8 @@ export function explainCommandTimeout(
   const awaited =
     command.command === 'delete' ? [command] : remainingPods.map(({ metadata }) => ({ resource: 'pods', ...metadata }))
   const remaining = awaited.flatMap((each) => findStoredObject(reader, each) ?? []).slice(0, MAX_LISTED_PODS)
-  return [...remaining.map((object) => describeRemaining(reader, object)), ...diagnoseWorkloads(cluster)]
+  const target = command.command === 'rollout status' ? findStoredObject(reader, command) : undefined
+  return target ? describeBlockers(cluster, [target]) : remaining.map((object) => describeRemaining(reader, object))
 }
 
 function describeRemaining(reader: ObjectReader, object: ApiObject): string {

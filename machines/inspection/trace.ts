@@ -2,6 +2,7 @@
 
 import type { ResourceInfo } from '#api/schema/schema'
 import type { CloudLoadBalancerView } from '#cluster/queries/cloud-view'
+import type { ConditionReads } from '#cluster/queries/read-log'
 import type { Interception } from '#faults/interceptions'
 import type { NoteTarget } from '#runtime/actor-system'
 import type { Statechart } from '#runtime/diagrams/statechart/model'
@@ -72,9 +73,8 @@ export interface ObjectRevision {
 export interface FailedCheck {
   readonly kind: DiagnosticKind
   /** The object that the failure names. */
-  readonly object: string | undefined
-  /** The first of the user's workloads that was not ready when the run ended. */
-  readonly unreadyWorkload: string | undefined
+  readonly object?: string | null | undefined
+  readonly reads?: ConditionReads | undefined
 }
 
 export interface TimelineMarker {

@@ -65,6 +65,11 @@ export class ObjectReader {
     return this.store?.revision ?? this.cache?.revision ?? 0
   }
 
+  /** The revision as of which `list` and `find` read. It is an earlier one during `readEachRevisionAfter`. */
+  get readRevision(): number {
+    return this.pinnedRevision ?? this.revision
+  }
+
   /** Whether an API server and its storage are running. They may still be unable to write. */
   get isServing(): boolean {
     const isRunning = (address: Address): boolean => this.system.snapshot(address) !== undefined

@@ -15,6 +15,7 @@ import {
   StatusFreshness,
   type WaitOptions,
 } from '../waiting.ts'
+import { addLabel, type ReadLog } from './read-log.ts'
 import { getObjectCondition, hasTrueCondition } from './views.ts'
 import { findUncheckedWorkloads, listRemovedWorkloads, type WorkloadSource } from './workload-coverage.ts'
 import {
@@ -65,9 +66,7 @@ interface Observation {
 }
 
 const POLL_MS = 1_000
-const MAX_DIAGNOSED_WORKLOADS = 10
-const MAX_OTHER_WARNINGS = 5
-const KINDS_WITH_READINESS = /^(Node|Pod|Job|Deployment|ReplicationController|(Replica|Stateful|Daemon)Set)$/
+const MAX_DIAGNOSED_OBJECTS = 3
 
 /** Advances virtual time until every workload is stably ready or has missed the limit. */
 export function awaitReadiness(cluster: ObservedCluster, query: ReadinessQuery = {}): ClusterReadiness {
@@ -160,29 +159,24 @@ const isHealthyNewJob = ({ workload, lastUnready }: Observation): boolean =>
 const isRunningNewJob = (each: Observation): boolean =>
   isHealthyNewJob(each) && !hasTrueCondition(each.workload.object, 'Complete')
 
-/** Describes the workloads that are unready at this instant, with their pods, and the latest Warning Events. */
-export function diagnoseWorkloads(cluster: ObservedCluster): readonly string[] {
-  const unready = listWorkloads(cluster).filter(({ problem }) => problem !== undefined)
+/** Describes what holds up those of the objects that are not ready at this instant. */
+export function describeBlockers(cluster: ObservedCluster, objects: readonly ApiObject[]): string[] {
   const warnings = listWarnings(cluster)
-  const lines = unready
-    .slice(0, MAX_DIAGNOSED_WORKLOADS)
+  const stored = WORKLOAD_RESOURCES.flatMap((resource) => cluster.get(resource))
+  const uids = new Set(objects.map(({ metadata }) => metadata.uid))
+  return assessWorkloadReadiness(stored, cluster.options.epochMs + cluster.now)
+    .filter(({ object, problem }) => problem !== undefined && uids.has(object.metadata.uid))
+    .slice(0, MAX_DIAGNOSED_OBJECTS)
     .flatMap((each) => addName(each, explain(cluster, each, warnings)))
-  const omitted = unready.length - MAX_DIAGNOSED_WORKLOADS
-  if (omitted > 0) lines.push(`${omitted} more workloads are not ready`)
-  return [...lines, ...listOtherWarnings(warnings, lines)]
 }
 
-/** The latest Warning Event of each object without a readiness of its own, such as a custom resource or a claim. */
-function listOtherWarnings(warnings: readonly Event[], shown: readonly string[]): readonly string[] {
-  const others = warnings.filter(
-    ({ reason, involvedObject: { kind = '' } }) => reason === 'ReconcileError' || !KINDS_WITH_READINESS.test(kind),
-  )
-  const latest = new Map(others.map((warning) => [warning.involvedObject.uid, warning]))
-  return others
-    .filter((warning) => latest.get(warning.involvedObject.uid) === warning)
-    .map(formatWarning)
-    .filter((line) => !shown.includes(line))
-    .slice(-MAX_OTHER_WARNINGS)
+/** Describes a wait that has timed out. An exception in one of the user's controllers is shown whatever was read. */
+export function describeUnmetCondition(cluster: ObservedCluster, log: ReadLog) {
+  if (!cluster.reader.isReadable) return { details: log.describeReads() }
+  const blockers = addLabel('Blocked by', describeBlockers(cluster, log.listObjects()))
+  const errors = listWarnings(cluster).filter(({ reason }) => reason === 'ReconcileError')
+  const details = [...log.describeReads(), ...blockers, ...errors.slice(-MAX_DIAGNOSED_OBJECTS).map(formatWarning)]
+  return { details, reads: log.summarize() }
 }
 
 const formatWarning = ({ reason, message, involvedObject: { kind, namespace, name = '' } }: Event): string =>

@@ -30,7 +30,6 @@ interface ViewSource {
   readonly system: ActorSystem
   readonly options: ClusterOptions
   readonly reader: ObjectReader
-  get(resource: string, namespace?: string): readonly ApiObject[]
   object(resource: string, name: string, namespace?: string): ApiObject | undefined
 }
 
@@ -111,7 +110,7 @@ export function createWorkloadView<T extends ApiObject, M extends AnyStateMachin
   const listControlled = (resource: string | undefined, owners: readonly ApiObject[]) =>
     resource === undefined
       ? owners
-      : source.get(resource, namespace).filter((child) => owners.some((owner) => isControlledBy(child, owner)))
+      : source.reader.list(resource, namespace).filter((child) => owners.some((owner) => isControlledBy(child, owner)))
   return hideActor({
     object,
     get actor() {

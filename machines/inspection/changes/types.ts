@@ -71,6 +71,8 @@ export interface ExplanationLine {
   readonly step: number
   /** The `id` of the change that the line describes. Absent for a line about the present state. */
   readonly change?: number
+  /** For a failed condition: whether the line is the write that changed what it read, or a cause of that write. */
+  readonly label?: 'Changed by' | 'Because'
   /** A sentence in Kubernetes terms, without the time. */
   readonly text: string
 }

@@ -1,5 +1,5 @@
 /** Answers why something happened to an object, or why it is not happening. */
-import { findOrigin, formatObjectKey } from '../changes/changes.ts'
+import { findOrigin, formatObjectKey, listChanges } from '../changes/changes.ts'
 import type { Change, Explanation, ExplanationLine } from '../changes/types.ts'
 import { type ClusterTrace, findLastAtMost } from '../trace.ts'
 import { diagnose } from './blockers.ts'
@@ -25,27 +25,33 @@ export function explainObject(trace: ClusterTrace, reference: string, step = Inf
   return render(moment, key, (object && diagnose(moment, object)) ?? describeHistory(moment, key))
 }
 
-/** Explains one change by its causes. */
-export function explainChange(trace: ClusterTrace, change: Change): Explanation {
+/**
+ * Explains one change by its causes.
+ *
+ * @param subject The key of the object that the lines call `the pod`, for example.
+ */
+export function explainChange(trace: ClusterTrace, change: Change, subject = change.key): Explanation {
   const diagnosis = { question: askAbout(change), changes: [change], notes: [] }
-  return render(new TraceMoment(trace, change.step), change.key, diagnosis)
+  return render(new TraceMoment(trace, change.step), subject, diagnosis)
 }
 
-/**
- * Explains what is wrong with the first of the objects that has a problem at the end of the trace. If all have
- * recovered, explains the latest time that one of them lost readiness.
- */
-export function explainProblem(trace: ClusterTrace, keys: readonly string[]): Explanation | undefined {
+/** Explains what is wrong with the first of the objects that is gone or has a problem at the end of the trace. */
+export function explainBlockers(trace: ClusterTrace, keys: readonly string[]): Explanation | undefined {
   const moment = new TraceMoment(trace, Infinity)
   for (const key of keys) {
     const object = moment.read(key)
     const diagnosis = object === undefined ? describeHistory(moment, key) : diagnose(moment, object)
     if (diagnosis !== undefined && !diagnosis.isIntended) return render(moment, key, diagnosis)
   }
-  const setback = moment.changes.findLast(
+  return undefined
+}
+
+/** Like `explainBlockers`, but if all have recovered, explains the latest time that one of them lost readiness. */
+export function explainProblem(trace: ClusterTrace, keys: readonly string[]): Explanation | undefined {
+  const setback = listChanges(trace).findLast(
     ({ key, topic, isFailure }) => topic === 'readiness' && isFailure && keys.includes(key),
   )
-  return setback && explainChange(trace, setback)
+  return explainBlockers(trace, keys) ?? (setback && explainChange(trace, setback))
 }
 
 function askAbout({ key, topic, subject, label, isFailure }: Change): string {

@@ -71,5 +71,9 @@ export function awaitSettled(cluster: Cluster, options: WaitOptions): void {
   const { problems, workloads, isStale } = awaitReadiness(cluster, { within, stableFor: stableForMs, findBlockers })
   const unready = workloads.find(({ ready }) => !ready)?.object
   if (problems.length > 0)
-    throw new WaitTimeoutError(`the cluster did not settle within ${within}`, cluster, problems, unready, isStale)
+    throw new WaitTimeoutError(`the cluster did not settle within ${within}`, cluster, {
+      details: problems,
+      object: unready,
+      isStale,
+    })
 }

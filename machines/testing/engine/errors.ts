@@ -2,7 +2,6 @@
 import { type Cluster, WaitTimeoutError } from '#cluster/cluster'
 import { KubectlError } from '#cluster/kubectl-result'
 import { StorageUnavailableError } from '#cluster/queries/object-reader'
-import { diagnoseWorkloads } from '#cluster/queries/readiness'
 import { InvalidManifestError } from '#cluster/read-manifests'
 import { SchedulerPluginError } from '#control-plane/kube-scheduler/plugins/custom'
 import { builtInMachines } from '#machines/catalogue'
@@ -44,19 +43,16 @@ export function classifyError(error: unknown, cluster: Cluster): Pick<RunEndedEr
   if (error instanceof RunEndedError && error.outcome === 'inconclusive') return error
   const diagnostic = error instanceof RunEndedError ? error.diagnostic : describeError(error, cluster)
   const outcome = error instanceof WaitTimeoutError && error.isStale ? 'inconclusive' : 'failed'
-  return { outcome, diagnostic: { ...diagnostic, details: diagnostic.details ?? diagnoseWorkloads(cluster) } }
+  return { outcome, diagnostic }
 }
 
 function describeError(error: unknown, cluster: Cluster): DiagnosticInput {
   if (error instanceof WaitTimeoutError) {
-    const { summary, details, object = null } = error
-    return { kind: 'wait', property: summary, message: summary, details, object }
+    const { summary, details, object = null, reads } = error
+    return { kind: 'wait', property: summary, message: summary, details, object, ...(reads && { reads }) }
   }
-  if (error instanceof KubectlError) {
-    // The message of a timeout lists the unready workloads already.
-    const details = error.result.details && { details: [] }
-    return { kind: 'command', property: `kubectl${formatLocation(error)}`, message: error.message, ...details }
-  }
+  if (error instanceof KubectlError)
+    return { kind: 'command', property: `kubectl${formatLocation(error)}`, message: error.message }
   const pluginError = error instanceof MachineCrashedError ? error.cause : error
   if (pluginError instanceof SchedulerPluginError)
     return {

@@ -1,14 +1,13 @@
 /** Adds explanations to reported failures. Each costs a replay, so no run or shrink candidate computes one. */
 import type { Cluster } from '#cluster/cluster'
-import { listWorkloads } from '#cluster/queries/readiness'
 import { usesExternalEtcd } from '#cluster/topology/topology'
 import type { Explanation } from '#inspection/changes/types'
 import { explainProblem } from '#inspection/explanations/explain'
-import { explainFailedCheck, hasSuspect } from '#inspection/explanations/failure'
+import { explainFailedCheck, hasSubject } from '#inspection/explanations/failure'
 import { findKeyOfObjectId } from '#inspection/explanations/subject'
-import type { ClusterTrace, FailedCheck } from '#inspection/trace'
+import type { ClusterTrace } from '#inspection/trace'
 import type { Recording } from '#runtime/record'
-import type { Diagnostic, DiagnosticKind } from './verdict.ts'
+import type { Diagnostic } from './verdict.ts'
 
 /**
  * Adds an explanation to a failure, if there is an object to blame.
@@ -17,21 +16,10 @@ import type { Diagnostic, DiagnosticKind } from './verdict.ts'
  */
 export function explainFailure<F extends Diagnostic>(cluster: Cluster, failure: F): F {
   if ('explanation' in failure || usesExternalEtcd(cluster.options)) return failure
-  const check = toFailedCheck(cluster, failure)
-  const trace = hasSuspect(check) ? tryTraceRun(cluster) : undefined
-  const explanation = trace && explainFailedCheck(trace, check)
+  const trace = hasSubject(failure) ? tryTraceRun(cluster) : undefined
+  const explanation = trace && explainFailedCheck(trace, failure)
   return explanation ? { ...failure, explanation } : failure
 }
-
-/** @param cluster As the failed run left it. */
-export const toFailedCheck = (
-  cluster: Cluster,
-  { kind, object }: { readonly kind: DiagnosticKind; readonly object?: string | null },
-): FailedCheck => ({
-  kind,
-  object: object ?? undefined,
-  unreadyWorkload: listWorkloads(cluster).find(({ problem }) => problem !== undefined)?.id,
-})
 
 /** Explains the first failure, which is the one that has ended the run. */
 export function explainVerdict<V extends { readonly failures: readonly Diagnostic[] }>(

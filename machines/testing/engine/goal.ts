@@ -2,7 +2,7 @@
 import type { Cluster } from '#cluster/cluster'
 import { assertSynchronousResult } from '#cluster/condition'
 import { StorageUnavailableError } from '#cluster/queries/object-reader'
-import { diagnoseWorkloads } from '#cluster/queries/readiness'
+import { describeUnmetCondition } from '#cluster/queries/readiness'
 import { isFullWindow, type ResolvedWait, type StatusFreshness } from '#cluster/waiting'
 import { type FaultState, listScheduledFaults } from '#faults/schedule'
 import { describeAssertion, isAuthoringError, RunEndedError } from './errors.ts'
@@ -16,14 +16,13 @@ import type { DiagnosticInput } from './verdict.ts'
  */
 export type RetriedCondition = (cluster: Cluster) => boolean | undefined | void
 
-/** Gives the object and the details of a failed `eventually`. */
+/** Gives details of a failed `eventually`. If it gives the `object` too, that replaces what the condition has read. */
 export type ExplainFailure = () => Pick<DiagnosticInput, 'object' | 'details'>
 
 export interface GoalDefinition {
   readonly name: string
   readonly predicate: RetriedCondition
   readonly wait: ResolvedWait
-  /** Default: the object that the condition named last, and the unready workloads. */
   readonly explain?: ExplainFailure | undefined
 }
 
@@ -65,7 +64,7 @@ export class Goal {
     this.run = run
     this.names = names
     this.definition = definition
-    this.condition = new Condition('eventually', definition.name, (cluster) => this.attempt(cluster))
+    this.condition = new Condition(run.cluster, 'eventually', definition.name, (cluster) => this.attempt(cluster))
   }
 
   /** Makes the limit and the window begin again at the next `update`. */
@@ -183,11 +182,13 @@ export class Goal {
     const doubt = condition.findStaleReads() ?? (condition.isVacuous ? condition.findVacuousTruth() : undefined)
     if (doubt !== undefined) return new RunEndedError('inconclusive', doubt)
     const { wait, explain } = this.definition
-    const { details = diagnoseWorkloads(this.run.cluster), ...explained } = explain?.() ?? {}
+    const explained = explain?.() ?? {}
+    const unmet = 'object' in explained ? undefined : describeUnmetCondition(this.run.cluster, condition)
     const error = new RunEndedError('failed', {
       ...condition.describe(describeTimeout(wait.within, condition.wasTrue)),
       ...explained,
-      details: [...this.describeLastAttempt(), ...details],
+      ...unmet,
+      details: [...this.describeLastAttempt(), ...(explained.details ?? []), ...(unmet?.details ?? [])],
     })
     if ('error' in lastAttempt) error.cause = lastAttempt.error
     return error

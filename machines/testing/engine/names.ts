@@ -82,16 +82,16 @@ export class NameTracker implements QueryListener {
     const { reads: outer } = this
     this.reads = reads
     try {
-      return reads.record(cluster, evaluate, (object) => this.wasRemoved(cluster, object))
+      return reads.track(evaluate, (object) => this.wasRemoved(cluster, object))
     } finally {
       this.reads = outer
     }
   }
 
-  onWait(cluster: Cluster, name: string, evaluate: () => boolean | undefined): () => boolean | undefined {
-    const reads = new Reads('wait', name)
+  onWait(cluster: Cluster, name: string, evaluate: () => boolean | undefined): [typeof evaluate, Reads] {
+    const reads = new Reads(cluster, 'wait', name)
     this.waits.push(reads)
-    return () => this.track(reads, cluster, evaluate)
+    return [() => this.track(reads, cluster, evaluate), reads]
   }
 
   onQuery(resource: ResourceInfo, namespace?: string, name?: string, outcome?: 'found' | 'missing' | 'exempt'): void {

@@ -15,10 +15,10 @@ export type ClusterPredicate = (cluster: Cluster) => boolean | undefined
 export class Condition extends Reads {
   wasTrue = false
   private readonly predicate: ClusterPredicate
-  private revision = Infinity
+  private evaluatedRevision = Infinity
 
-  constructor(kind: Condition['kind'], name: string, predicate: ClusterPredicate) {
-    super(kind, name)
+  constructor(cluster: Cluster, kind: Condition['kind'], name: string, predicate: ClusterPredicate) {
+    super(cluster, kind, name)
     this.predicate = predicate
   }
 
@@ -33,14 +33,14 @@ export class Condition extends Reads {
       onResult(result)
       this.wasTrue ||= result === true
     }
-    const { revision } = this
-    this.revision = cluster.revision
+    const { evaluatedRevision: revision } = this
+    this.evaluatedRevision = cluster.revision
     cluster.reader.readEachRevisionAfter(this.readsObjects ? revision : Infinity, evaluateOnce)
   }
 
   /** Makes the next evaluation see only the state at that time. */
   skipHistory(): void {
-    this.revision = Infinity
+    this.evaluatedRevision = Infinity
   }
 
   /** Why the status that the condition reads cannot be trusted at present, if so. */
@@ -55,7 +55,12 @@ export const NEVER_TRUE_REMARK = 'never true, so nothing was checked; look for a
 export function requireInvariant(condition: Condition, result: boolean | undefined, nowMs: number): void {
   if (result === true || (result === undefined && !condition.wasTrue)) return
   const cause = result === undefined ? ': the condition became undefined' : ''
-  throw new RunEndedError('failed', condition.describe(`violated at ${formatMilliseconds(nowMs)}${cause}`))
+  throw new RunEndedError('failed', {
+    ...condition.describe(`violated at ${formatMilliseconds(nowMs)}${cause}`),
+    details: [...condition.describeReads(), ...(condition.wasTrue ? [] : ['It has not been true at any time.'])],
+    // An invariant waits for nothing, so only a write can explain it.
+    reads: { ...condition.summarize(), objects: [] },
+  })
 }
 
 /** The stability window that began when a condition last became true. */

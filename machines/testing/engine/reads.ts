@@ -2,7 +2,8 @@
 import { formatObjectId } from '#api/assumptions/assumption'
 import type { ResourceInfo } from '#api/schema/schema'
 import type { Cluster } from '#cluster/cluster'
-import { type FieldRead, type ReadListener, type ViewSubject, withReadListener } from '#runtime/reads'
+import { ReadLog } from '#cluster/queries/read-log'
+import type { FieldRead, ViewSubject } from '#runtime/reads'
 import type { DiagnosticInput } from './verdict.ts'
 
 export interface NamedObject {
@@ -28,7 +29,7 @@ const getFieldKey = ({ subject: { resource, namespace, name }, field }: FieldRea
   [resource, namespace, name, field].join('/')
 
 /** What one condition has read. */
-export class Reads implements ReadListener {
+export class Reads extends ReadLog {
   readonly kind: 'always' | 'eventually' | 'sometimes' | 'wait'
   readonly name: string
   readsObjects = false
@@ -44,8 +45,8 @@ export class Reads implements ReadListener {
   private removedObject: string | undefined
   /** The objects that the last evaluation passed to `exists`. */
   private testedForExistence: string[] = []
-  private cluster: Cluster | undefined
-  private testedSystem: object | undefined
+  private readonly cluster: Cluster
+  private readonly testedSystem: object
   private readsTestedCluster = false
   private readsOtherCluster = false
   private earlierView: ViewSubject | undefined
@@ -53,22 +54,19 @@ export class Reads implements ReadListener {
   private readonly flags = new Map<string, FieldRead>()
   private readonly results = new Set<boolean | undefined>()
 
-  constructor(kind: Reads['kind'], name: string) {
+  constructor(cluster: Cluster, kind: Reads['kind'], name: string) {
+    super(cluster.reader)
+    this.cluster = cluster
+    this.testedSystem = cluster.system
     this.kind = kind
     this.name = name
   }
 
   /** Records one evaluation on the cluster under test, and returns its result. */
-  record(
-    cluster: Cluster,
-    evaluate: () => boolean | undefined,
-    wasRemoved: (object: NamedObject) => boolean,
-  ): boolean | undefined {
-    this.cluster = cluster
-    this.testedSystem = cluster.system
+  track(evaluate: () => boolean | undefined, wasRemoved: (object: NamedObject) => boolean): boolean | undefined {
     this.fields = []
     this.testedForExistence = []
-    const result = withReadListener(this, evaluate)
+    const result = this.record(evaluate)
     const removed = result === true ? this.listMissingSubjects().find(wasRemoved) : undefined
     this.results.add(result)
     this.isVacuous = removed !== undefined
@@ -84,12 +82,13 @@ export class Reads implements ReadListener {
     if (isExistenceTest) this.testedForExistence.push(id)
   }
 
-  onSystemRead(system: object): void {
+  override onSystemRead(system: object): void {
     if (system === this.testedSystem) this.readsTestedCluster = true
     else this.readsOtherCluster = true
   }
 
-  onFieldRead(read: FieldRead): void {
+  override onFieldRead(read: FieldRead): void {
+    super.onFieldRead(read)
     this.fields.push(read)
     if (read.isFromEarlierView) this.earlierView ??= read.subject
     if (typeof read.value !== 'boolean') return
@@ -158,6 +157,6 @@ export class Reads implements ReadListener {
   }
 
   private resolve({ resource, namespace, name }: ViewSubject): NamedObject {
-    return { resource: (this.cluster as Cluster).reader.resolve(resource), namespace, name }
+    return { resource: this.cluster.reader.resolve(resource), namespace, name }
   }
 }

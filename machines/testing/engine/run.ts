@@ -273,7 +273,7 @@ export class TestRun {
     const { cluster, names, generatedFaults } = this
     this.requireValidCondition('always', name, predicate)
     if (!this.conditions.some(({ kind }) => kind === 'always')) generatedFaults.extend()
-    const condition = new Condition('always', name, predicate)
+    const condition = new Condition(cluster, 'always', name, predicate)
     const period = generatedFaults.addTestedPeriod(cluster.now, Infinity)
     const verify = (): void => {
       if (!this.isTakenOver)
@@ -295,7 +295,7 @@ export class TestRun {
 
   sometimes(name: string, predicate: ClusterPredicate): void {
     this.requireValidCondition('sometimes', name, predicate)
-    const condition = new Condition('sometimes', name, predicate)
+    const condition = new Condition(this.cluster, 'sometimes', name, predicate)
     this.conditions.push(condition)
     this.closedAtMs = undefined
     this.monitor(() => {

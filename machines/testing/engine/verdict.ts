@@ -1,6 +1,7 @@
 /** The results of runs, and the one function that turns them into a verdict. All of it is JSON data. */
 import type { SimulatorAssumption } from '#api/assumptions/assumption'
 import { mergeSimulatorAssumptions } from '#cluster/queries/assumptions'
+import type { ConditionReads } from '#cluster/queries/read-log'
 import { describeFault, type Fault } from '#faults/kinds'
 import type { Explanation } from '#inspection/changes/types'
 import { formatExplanation } from '#inspection/explanations/format'
@@ -33,6 +34,8 @@ export interface Coverage extends BaseCoverage {
 
 /** A failure, a reason for an inconclusive verdict, or a warning. */
 export interface Diagnostic extends DiagnosticFields {
+  /** For a failed condition, the objects that it read and the write that changed them. */
+  readonly reads?: ConditionReads
   /** How the object got there. Only the first failure of a test has one, and only if it is about an object. */
   readonly explanation?: Explanation
 }

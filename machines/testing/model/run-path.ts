@@ -1,7 +1,6 @@
 /** Runs the steps of one path. This is asynchronous so that the system can be a real cluster. */
 import { Cluster } from '#cluster/cluster'
 import { evaluateClusterPredicate } from '#cluster/condition'
-import { diagnoseWorkloads } from '#cluster/queries/readiness'
 import { MIN_WINDOW_MS, resolveWait, type WaitOptions } from '#cluster/waiting'
 import type { Fault } from '#faults/kinds'
 import { withCheckedMatches } from '#runtime/inspect/checked-matches'
@@ -195,7 +194,6 @@ export class SimulatedRun extends TestRun implements PathRun {
   }
 
   awaitConditions(conditions: readonly StateCondition[]): void {
-    const { cluster } = this
     const toRequest = ({ key, evaluate, wait }: StateCondition): GoalRequest => {
       let result: boolean | undefined
       const predicate = (): boolean | undefined => {
@@ -205,7 +203,7 @@ export class SimulatedRun extends TestRun implements PathRun {
         result = this.evaluate(`states: "${key}"`, () => acceptAssertions(evaluate(), assertions))
         return result
       }
-      const explain = () => ({ details: [...explainResult(result), ...diagnoseWorkloads(cluster)] })
+      const explain = () => ({ details: explainResult(result) })
       return { name: key, predicate, options: wait, explain }
     }
     this.awaitGoals(...conditions.map(toRequest))

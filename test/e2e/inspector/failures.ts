@@ -50,7 +50,7 @@ export const KNOWN_FAILURES = {
   },
   'missing-config': {
     manifests: createDeployment(2, 'envFrom: [{ configMapRef: { name: settings } }],'),
-    body: ["run('30s')", "assert(cluster.deployment('web').available, 'web is down')"],
+    body: ["run('30s')", "eventually('web is up', (c) => c.deployment('web').available, { within: '5s' })"],
     rootCause: /configmap "settings" not found/i,
   },
   'blocked-drain': {

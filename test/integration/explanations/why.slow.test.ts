@@ -13,7 +13,7 @@ import { ClusterTrace } from '#inspection/trace'
 import { service } from '#test/integration/manifest-check/fixtures'
 import { checkManifests } from '#testing/check/check-manifests'
 import { formatDiagnostics } from '#testing/engine/verdict'
-import { runScenario, type ScenarioBody, scenario } from '#testing/scenario/scenario'
+import { runScenario, scenario } from '#testing/scenario/scenario'
 import { checkScenario } from '#testing/search/seeds'
 import { forkCluster, testQuestions } from './ask.ts'
 import { web } from './questions.ts'
@@ -161,40 +161,8 @@ describe('reports', () => {
   test('a search and a single run explain their failure', () => {
     for (const verdict of [checkScenario(outage, { seeds: 1, faults: 'none' }), runScenario(outage)])
       expect(formatDiagnostics(verdict)).toMatch(
-        /Why is Deployment default\/web not ready.*\n.*kubectl delete pods\/web-/,
+        /available = false \(was true\)\n +Changed by: .*Deployment default\/web.*\n +Because: +kubectl delete pods\/web-/,
       )
-  })
-  test('an unready workload that the failure is not about is left out', () => {
-    const explain = (check: ScenarioBody) => {
-      const body: ScenarioBody = (context) => {
-        context.apply(web({ replicas: 2 }) + web({ name: 'junk' }).replace('nginx', 'missing'))
-        context.run('10s')
-        check(context)
-      }
-      return runScenario(scenario('junk', {}, body), { cluster: forkCluster() }).failures[0]?.explanation
-    }
-    const named = explain(({ always, cluster }) => {
-      always('two', (c) => c.deployment('web').availableReplicas >= 2)
-      cluster.kubectl.scale('deployment/web', 1)
-    })
-    expect(named && formatExplanation(named)).toMatch(/Deployment default\/web .*\n.*--replicas=1/)
-    const unnamed = explain(({ cluster }) => {
-      cluster.kubectl.label('deployment/web', { a: 'b' })
-      expect(1).toBe(2)
-    })
-    expect(unnamed).toBeUndefined()
-    expect(explain(() => void expect(1).toBe(2))?.question).toContain('default/junk')
-  })
-  test.each([
-    ['blames the unready workload', 0, /default\/junk not ready/],
-    ['spares a workload that the last command did not affect', 1, /^No cause .*default\/web/],
-  ])('like the terminal, the inspector %s', (_, commands, question) => {
-    const cluster = forkCluster()
-    cluster.apply(web() + web({ name: 'junk' }).replace('nginx', 'missing'))
-    cluster.run('10s')
-    if (commands > 0) cluster.kubectl.label('deployment/web', { a: 'b' })
-    const trace = new ClusterTrace().append(traceCluster(cluster, { name: 'junk', kind: 'assertion', messages: [] }))
-    expect(explainRun(trace, findOpeningStep(trace))?.question).toMatch(question)
   })
   test.each([
     [0, false],

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
-import { diagnoseWorkloads } from '#cluster/queries/readiness'
+import { describeBlockers } from '#cluster/queries/readiness'
 import { buildPod, createSingleNodeCluster, getPodStatus } from './helpers.ts'
 
 const pod = (container: string, spec = '', behaviour = '', name = 'a') => `
@@ -121,7 +121,7 @@ test.each([
 
 test('a pod waits for the Secret that another program creates', () => {
   const cluster = deploy(pod('image: app, env: [{name: K, valueFrom: {secretKeyRef: {name: tls, key: b}}}]'))
-  expect(diagnoseWorkloads(cluster).join()).toContain('`creates`')
+  expect(describeBlockers(cluster, cluster.get('pods', 'default')).join()).toContain('`creates`')
   deploy(pod('image: app', 'restartPolicy: Never', 'creates: secret/tls/a secret/tls/b', 'setup'), cluster)
   expect(getOutcome(cluster)).toBe('ready')
 })

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import type { Cluster } from '#cluster/cluster'
 import { ManifestRejectedError } from '#cluster/install'
-import { diagnoseWorkloads } from '#cluster/queries/readiness'
+import { describeBlockers } from '#cluster/queries/readiness'
 import { createCluster, isInvalid, isNotFound, isUnavailable, KubectlError } from '#machines/index'
 import { executeScenario, scenario } from '#testing/scenario/scenario'
 
@@ -93,7 +93,7 @@ test('a workload that needs a missing Secret gets a hint, and one that only fail
     const containers = [{ name: 'a', image: 'a', ...container }]
     fork.apply({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'a' }, spec: { containers, nodeSelector } })
     fork.run('20s')
-    return diagnoseWorkloads(fork).join('\n')
+    return describeBlockers(fork, fork.get('pods', 'default')).join('\n')
   }
   expect(explain({ envFrom: [{ secretRef: { name: 'absent' } }] })).toContain('supply the object')
   expect(explain({}, { disk: 'none' })).toMatch(/FailedScheduling[^\n]*$/)

@@ -111,6 +111,6 @@ test('waiting for no workloads is an error', () => {
 test('a timeout reports the seed, the time, the pod status and its Warning Event', () => {
   const cluster = deploy(workload('Pod', shell('true', { resources: { requests: { cpu: '999' } } })))
   expect(() => cluster.runUntil((c) => c.pod('pod').ready, { within: '5s' })).toThrow(
-    /\(seed 42, at [\d.]+s\)\n {2}Pod default\/pod: Pending: .*Insufficient cpu.*\n {2}Warning FailedScheduling/,
+    /\(seed 42, at [\d.]+s\)\n.*ready = false\n {2}Blocked by: {2}Pod default\/pod: Pending: .*Insufficient cpu/,
   )
 })

@@ -47,7 +47,8 @@ describe('always', () => {
         atMs: cluster.now,
         seed: cluster.system.seed,
         message,
-        details: [],
+        details: ['It read:     ConfigMap default/b: exists = true (was false)'],
+        reads: { objects: [], write: expect.objectContaining({ object: 'ConfigMap/default/b', madeFalse: true }) },
       },
     ])
     expect(cluster.exists('cm', 'c')).toBe(false)

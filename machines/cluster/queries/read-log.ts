@@ -1,0 +1,159 @@
+/** The values that a condition has read from API objects, and the write that changed them. */
+import { formatObjectId } from '#api/assumptions/assumption'
+import type { ResourceInfo } from '#api/schema/schema'
+import { type ApiObject, objectKey, toNamespacedKey } from '#protocol/objects'
+import { type FieldRead, type ObjectRead, type ReadListener, reportObjectRead, withReadListener } from '#runtime/reads'
+import type { ObjectReader } from './object-reader.ts'
+
+/** What a failed condition has read. Objects are given as `Kind/namespace/name` or `Kind/name`. */
+export interface ConditionReads {
+  /** The objects that its last evaluation asked for by name, last one first. */
+  readonly objects: readonly string[]
+  /** The write that made it false or, if it was never true, the last one that changed a value that it read. */
+  readonly write?: {
+    readonly object: string
+    /** The write's etcd revision is greater than `afterRevision`, and at most `revision`. */
+    readonly afterRevision: number
+    readonly revision: number
+    /** Whether the condition was true before it. */
+    readonly madeFalse: boolean
+  }
+}
+
+interface LoggedRead extends ObjectRead {
+  /** The value as it is shown: the length of a list, or whether an object exists. */
+  readonly shown: unknown
+  /** What was shown before the last change. */
+  readonly earlier: { readonly shown: unknown } | undefined
+}
+
+const MAX_SUBJECTS = 5
+
+/** Tells the condition that is being evaluated, if any, what a query has returned. `name` is undefined for a list. */
+export function reportQuery(info: ResourceInfo, scope: string | undefined, name: string | undefined, value: unknown) {
+  const field = name === undefined ? 'items' : 'object'
+  reportObjectRead({ resource: info.name, namespace: info.namespaced ? scope : undefined, name, field, value })
+}
+
+export class ReadLog implements ReadListener {
+  private readonly reader: ObjectReader
+  private reads = new Map<string, LoggedRead>()
+  private previousReads = this.reads
+  private revision = 0
+  private isTrue = false
+  private write: ConditionReads['write']
+
+  constructor(reader: ObjectReader) {
+    this.reader = reader
+  }
+
+  /** Records one evaluation, and returns its result. */
+  record(evaluate: () => boolean | undefined): boolean | undefined {
+    this.previousReads = this.reads
+    this.reads = new Map()
+    const result = withReadListener(this, evaluate)
+    const { readRevision: revision } = this.reader
+    if (result === true) this.write = undefined
+    else if (revision !== this.revision && !this.write?.madeFalse) {
+      const object = this.findChangedObject()
+      if (object !== undefined) this.write = { object, afterRevision: this.revision, revision, madeFalse: this.isTrue }
+    }
+    this.isTrue = result === true
+    this.revision = revision
+    return result
+  }
+
+  onSystemRead(_system: object): void {}
+
+  onFieldRead({ subject, field, value, isFromEarlierView }: FieldRead): void {
+    const { resource, namespace, name } = subject
+    const isOfObject = field !== 'actor' && field !== 'object'
+    if (isOfObject && !isFromEarlierView) this.onObjectRead({ resource, namespace, name, field, value })
+  }
+
+  onObjectRead(read: ObjectRead): void {
+    const { resource, namespace, name, field, value } = read
+    const key = `${resource}/${namespace}/${name}/${field}`
+    const previous = this.previousReads.get(key)
+    const shown = Array.isArray(value) ? value.length : field === 'object' ? value !== undefined : value
+    const earlier = previous === undefined || previous.shown === shown ? previous?.earlier : { shown: previous.shown }
+    // The condition may change the list that it has received.
+    this.reads.set(key, { ...read, value: Array.isArray(value) ? [...value] : value, shown, earlier })
+  }
+
+  summarize(): ConditionReads {
+    const named = [...this.reads.values()].filter(({ name }) => name !== undefined).map((read) => this.getId(read))
+    return { objects: [...new Set(named)].reverse(), ...(this.write && { write: this.write }) }
+  }
+
+  /** The objects that the last evaluation received, by name or in a list. Those of a view's `pods` are left out. */
+  listObjects(): ApiObject[] {
+    const queries = [...this.reads.values()].filter(({ field }) => field === 'object' || field === 'items')
+    return queries.flatMap(({ value }) => (value as ApiObject | ApiObject[] | undefined) ?? [])
+  }
+
+  /** Describes the last evaluation, one line for each object or list. A condition decides on what it reads last. */
+  describeReads(): string[] {
+    const bySubject = new Map<string, LoggedRead[]>()
+    for (const read of this.reads.values()) {
+      const subject = this.formatSubject(read)
+      bySubject.set(subject, [...(bySubject.get(subject) ?? []), read])
+    }
+    const lines = [...bySubject].map(([subject, reads]) => `${subject}: ${formatValues(reads)}`)
+    if (lines.length === 0) return addLabel('It read', ['no API object, so the cause is unknown'])
+    const omitted = lines.length > MAX_SUBJECTS ? [`… ${lines.length - MAX_SUBJECTS} more`] : []
+    return addLabel('It read', [...omitted, ...lines.slice(-MAX_SUBJECTS)])
+  }
+
+  /** Any new version of an object may have made a true condition false. Otherwise only a shown value counts. */
+  private findChangedObject(): string | undefined {
+    for (const [key, read] of this.reads) {
+      const previous = this.previousReads.get(key)
+      if (previous === undefined || (!this.isTrue && previous.shown === read.shown)) continue
+      const [before, after] = [toObjects(previous.value), toObjects(read.value)]
+      const changed = findDifference(before, after, objectKey) ?? findDifference(before, after, getVersion)
+      if (changed !== undefined) return formatObjectId(changed.kind ?? '', changed.metadata)
+      if (previous.shown !== read.shown) return this.getId(read)
+    }
+    return undefined
+  }
+
+  private getId({ resource, namespace, name = '' }: ObjectRead): string {
+    return formatObjectId(this.reader.resolve(resource).kind, namespace === undefined ? { name } : { name, namespace })
+  }
+
+  private formatSubject({ resource, namespace, name }: ObjectRead): string {
+    if (name === undefined) return namespace === undefined ? resource : `${resource} in ${namespace}`
+    return `${this.reader.resolve(resource).kind} ${toNamespacedKey(namespace, name)}`
+  }
+}
+
+const toObjects = (value: unknown): ApiObject[] => (typeof value === 'object' ? [value as ApiObject].flat() : [])
+const getVersion = ({ metadata }: ApiObject): string | undefined => metadata.resourceVersion
+
+function findDifference(before: ApiObject[], after: ApiObject[], identify: (object: ApiObject) => string | undefined) {
+  const findExtra = (objects: ApiObject[], others: ApiObject[]): ApiObject | undefined => {
+    const known = new Set(others.map(identify))
+    return objects.find((object) => !known.has(identify(object)))
+  }
+  return findExtra(after, before) ?? findExtra(before, after)
+}
+
+/** Never shows the contents of an object, which may be secret. */
+function formatValues(reads: readonly LoggedRead[]): string {
+  const formatValue = ({ field, value, shown, earlier }: LoggedRead): string => {
+    const name = field === 'object' ? 'exists' : `${field}${Array.isArray(value) ? '.length' : ''}`
+    return `${name} = ${String(shown)}${earlier === undefined ? '' : ` (was ${String(earlier.shown)})`}`
+  }
+  const isImplied = ({ field, shown }: LoggedRead): boolean => field === 'object' && shown === true && reads.length > 1
+  return reads
+    .filter((read) => !isImplied(read))
+    .map(formatValue)
+    .join(', ')
+}
+
+const LABEL_WIDTH = 13
+
+/** Puts a label before the first line, and aligns the others with it. */
+export const addLabel = (label: string, lines: readonly string[]): string[] =>
+  lines.map((line, i) => `${(i === 0 ? `${label}:` : '').padEnd(LABEL_WIDTH)}${line}`)

@@ -1,0 +1,93 @@
+import { expect, test } from 'vitest'
+import { toRecordedFailure } from '#cli/input/recording-setup'
+import { traceCluster } from '#cli/inspector/report'
+import { explainRun, findOpeningStep } from '#inspection/story'
+import { ClusterTrace } from '#inspection/trace'
+import { formatDiagnostics } from '#testing/engine/verdict'
+import { runScenario, type ScenarioBody, scenario } from '#testing/scenario/scenario'
+import { forkCluster } from './ask.ts'
+import { web } from './questions.ts'
+
+/** Each run also has a broken workload that no condition reads. */
+const base = forkCluster()
+base.apply(`${web({ replicas: 2 })}\n{ apiVersion: v1, kind: Namespace, metadata: { name: other } }`)
+base.apply(web({ name: 'junk' }).replace('nginx', 'missing'), { namespace: 'other' })
+base.run('10s')
+
+const run = (body: ScenarioBody) => runScenario(scenario('test', {}, body), { cluster: base.fork() })
+const within = '5s'
+
+const addThirdPod: ScenarioBody = ({ always, kubectl }) => {
+  always('at most two pods', (c) => c.deployment('web').pods.length <= 2)
+  kubectl.scale('deployment/web', 3)
+}
+
+test.each<[string, ScenarioBody, RegExp]>([
+  [
+    'a field of a view',
+    addThirdPod,
+    /ms\)\n {2}It read: {5}Deployment default\/web: pods.length = 3 \(was 2\)\n {2}Changed by: {2}replicaset-controller created Pod default\/web-.*\n {2}Because: {5}kubectl scale/,
+  ],
+  [
+    'a list that loses an object',
+    ({ always, kubectl }) => {
+      always('two pods', (c) => c.get('pods', 'default').length === 2)
+      kubectl.scale('deployment/web', 1)
+    },
+    /pods in default: items.length = 1 \(was 2\)\n.*Changed by: .*Pod default\/web-.*\n.*Because: +kubectl scale/,
+  ],
+  [
+    'the contents of an object',
+    ({ always, kubectl }) => {
+      always('no label', (c) => c.object('deployments', 'web')?.metadata.labels?.['a'] === undefined)
+      kubectl.label('deployment/web', { a: 'b' })
+    },
+    /Changed by: +kubectl .*Deployment default\/web/,
+  ],
+  [
+    'an invariant that never held',
+    ({ always }) => void always('one pod', (c) => c.deployment('web').replicas === 1),
+    /replicas = 2\n {2}It has not been true at any time.$/,
+  ],
+  [
+    'a wait for a blocked object',
+    ({ kubectl, cluster }) => {
+      kubectl.setImage('deployment/web', { web: 'missing' })
+      cluster.runUntil((c) => c.deployment('web').rolledOut, { within })
+    },
+    /rolledOut = false\n {2}Blocked by: .*Deployment default\/web[^]*Why is Deployment default\/web[^]*image/,
+  ],
+  [
+    'a wait for an object that nothing blocks',
+    ({ kubectl, eventually }) => {
+      kubectl.scale('deployment/web', 3)
+      eventually('four', (c) => c.deployment('web').availableReplicas === 4, { within })
+    },
+    /availableReplicas = 3 \(was 2\)\n {2}Changed by: .*\n {2}Because: +kubectl scale/,
+  ],
+  [
+    'a condition that reads no object',
+    ({ eventually }) => eventually('late', (c) => c.now < 0, { within }),
+    /It read: +no API object, so the cause is unknown($|\nWARN)/,
+  ],
+  ['an assertion', ({ assert }) => assert.equal(1, 2), /expected 1 to be 2$/],
+])('a failure explains %s, and no other workload', (_, body, expected) => {
+  const text = formatDiagnostics(run(body))
+  expect(text).toMatch(expected)
+  expect(text).not.toContain('junk')
+})
+
+test('a wait outside a test shows what it read', () => {
+  expect(() => base.fork().runUntil((c) => c.exists('secrets', 'key'), { within: 0 })).toThrow(
+    /\n {2}It read: +Secret default\/key: exists = false$/,
+  )
+})
+
+test('the HTML report has the same explanation', () => {
+  const { cluster, failures } = run(addThirdPod)
+  const [failure] = failures
+  const trace = new ClusterTrace().append(traceCluster(cluster, failure && toRecordedFailure('test', failure)))
+  const { lines = [] } = explainRun(trace, findOpeningStep(trace)) ?? {}
+  expect(lines.at(-1)?.label).toBe('Changed by')
+  expect(lines.map(({ text }) => text)).toEqual(failure?.explanation?.lines.map(({ text }) => text))
+})
