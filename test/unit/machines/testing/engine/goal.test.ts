@@ -222,7 +222,11 @@ describe('the condition', () => {
   test('shows its last exception at the limit', () => {
     const { failures } = runCondition((s) => s.assert.equal(Math.round(getSeconds(s.cluster)), -1))
     expect(failures).toMatchObject([
-      { kind: 'eventually', details: ['The last attempt threw: expected 3 to be -1'], atMs: START_MS + 3_000 },
+      {
+        kind: 'eventually',
+        details: ['The last attempt threw: expected 3 to be -1', expect.stringMatching(/^It read:/)],
+        atMs: START_MS + 3_000,
+      },
     ])
   })
 

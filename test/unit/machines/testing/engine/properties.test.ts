@@ -47,7 +47,10 @@ describe('always', () => {
         atMs: cluster.now,
         seed: cluster.system.seed,
         message,
-        details: ['It read:     ConfigMap default/b: exists = true (was false)'],
+        details: [
+          'It read:     Node node-1: ready = true',
+          '             ConfigMap default/b: exists = true (was false)',
+        ],
         reads: { objects: [], write: expect.objectContaining({ object: 'ConfigMap/default/b', madeFalse: true }) },
       },
     ])
