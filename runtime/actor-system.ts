@@ -37,7 +37,7 @@ import { Lineage } from './lineage.ts'
 import type { ActorSnapshot, MachineLogic } from './logic.ts'
 import { DEFAULT_LATENCIES } from './network.ts'
 import { DEFAULT_SEED } from './random.ts'
-import type { TraceSink } from './trace.ts'
+import type { OperationListener, TraceSink } from './trace.ts'
 
 export type { PendingTimer } from './actor-system/idle.ts'
 export type { ExternalOperation, NoteTarget } from './actor-system/operations.ts'
@@ -83,7 +83,7 @@ const DEFAULT_OPTIONS: ActorSystemOptions = {
 export class ActorSystem {
   private readonly state: ActorSystemState
   private readonly stepper: ActorStepper
-  private readonly operationListeners = new Set<(operation: ExternalOperation, atMs: number) => void>()
+  private readonly operationListeners = new Set<OperationListener>()
   private readonly operationHooks = new Set<(operation: ExternalOperation) => void>()
   private readonly restoreListeners: (() => void)[] = []
   private readonly throwListeners: ((error: unknown) => void)[] = []
@@ -272,7 +272,7 @@ export class ActorSystem {
    * Calls `listener` after each operation, including those of scheduled faults, with the virtual time at which it began.
    * Returns a function that unsubscribes it.
    */
-  observeOperations(listener: (operation: ExternalOperation, atMs: number) => void): () => void {
+  observeOperations(listener: OperationListener): () => void {
     this.operationListeners.add(listener)
     return () => void this.operationListeners.delete(listener)
   }
@@ -330,8 +330,8 @@ export class ActorSystem {
     this.finishStep()
   }
 
-  private startProcess(address: Address, machine: string, input: unknown): void {
-    this.state.cause = 0
+  private startProcess(address: Address, machine: string, input: unknown, cause = 0): void {
+    this.state.cause = cause
     this.stepper.spawn({ address, machine, input, process: true, parent: undefined })
   }
 
@@ -352,13 +352,15 @@ export class ActorSystem {
     if (operation.op === 'note') return this.recordNote(operation)
     if (!this.isInFaultScheduler) for (const hook of this.operationHooks) hook(operation)
     const { count: after, steps, now: at } = this.state
-    this.state.cause = 0
+    // Whatever an operation schedules takes a sequence number, so no two operations that have effects share an ID.
+    const id = -1 - this.state.seq
+    this.state.cause = id
     if (operation.op !== 'skip') this.state.lastActivityAt = at
     const { boot, number } = applyExternalOperation(this.state, operation)
     if (boot !== undefined) assertAddressUnused(this.state, boot.address)
     if (!this.isInFaultScheduler) this.operations?.push({ after, steps, at, operation })
-    this.stepper.notify(this.operationListeners, operation, at)
-    if (boot !== undefined) this.startProcess(boot.address, boot.machine, boot.input)
+    this.stepper.notify(this.operationListeners, operation, at, { id, isScheduled: this.isInFaultScheduler })
+    if (boot !== undefined) this.startProcess(boot.address, boot.machine, boot.input, id)
     if (operation.op === 'fault') this.callFaultScheduler((scheduler) => scheduler.handle(this, operation.event))
     if (boot !== undefined && !this.isInFaultScheduler) this.notifyActorStart()
     this.finishStep()

@@ -1,6 +1,7 @@
 /** The trace of a run: one record per delivery or actor start, with its event, state change, effects and cause. */
 
 import type { EventObject, StateValue } from 'xstate'
+import type { ExternalOperation } from './actor-system/operations.ts'
 import { type EventQueueItem } from './actor-system/queue-item.ts'
 import type { ActorIncarnation } from './actor-system/state.ts'
 import type { Address, Effect } from './contract.ts'
@@ -34,6 +35,8 @@ export interface ActorStepSnapshots {
   readonly call?: number
   /** How the event arrived: the kind of queue item, the timer or disk sync key, the channel and the actor's seed. */
   readonly delivery?: { readonly kind: string; readonly key: string; readonly channel: string; readonly seed: number }
+  /** The ID of the external operation that caused the step. It is negative, and undefined if a delivery did. */
+  readonly operation?: number | undefined
   /** The timer that has fired, if it is an ordinary one. */
   readonly ordinaryTimer?: EventQueueItem | undefined
   /** The address of the process that the actor belongs to. */
@@ -45,6 +48,13 @@ export interface ActorStepSnapshots {
 }
 /** A callback that receives every trace record. Register it with `ActorSystem.observe`. */
 export type TraceSink = (record: TraceRecord, snapshots: ActorStepSnapshots) => void
+
+/** Receives each external operation, with its ID and whether the fault scheduler applied it. */
+export type OperationListener = (
+  operation: ExternalOperation,
+  atMs: number,
+  source: { readonly id: number; readonly isScheduled: boolean },
+) => void
 
 /** The event type of the trace record for an actor start. */
 export const ACTOR_START_EVENT = 'actor.started'

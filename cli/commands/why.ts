@@ -111,7 +111,8 @@ function printMessages(run: RecordedRun, subject: string, isJson: boolean): void
   const attempts = recorder.attempts.filter(({ explanation }) => explanation.pod === `${namespace}/${name}`)
   if (isJson) return printJson(resource === 'pods' ? { chain, attempts } : chain)
   for (const message of chain) printLine(formatMessage(message))
-  if (chain.length === 0) printLine(`${subject} has not changed since the run began`)
+  if (chain.length === 0)
+    printLine(`no messages are listed for ${subject}: it has had no changes, or only routine ones`)
   if (resource !== 'pods') return
   printLine('')
   for (const { at, explanation, node } of attempts) {

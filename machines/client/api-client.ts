@@ -7,6 +7,7 @@
  */
 import { setup } from 'xstate'
 import type { ApiClientProtocol, ApiRequest, ApiResponse, ApiServerAddress } from '#protocol/api'
+import { declareCauses } from '#protocol/causes'
 import {
   type Address,
   type CallId,
@@ -94,6 +95,10 @@ export const apiClientMachine = setup({
 }).createMachine({
   id: 'api-client',
   description: 'Rate-limits API requests. Timeouts and retries are left to the caller.',
+  meta: declareCauses({
+    queue: ({ event }) => (event.type === 'api.request' ? [{ key: event }] : []),
+    effect: (effect) => (effect.do === 'call' ? { queued: effect.event } : undefined),
+  }),
   context: initialContext((input: ApiClientInput, { at }) => ({
     ...input,
     bucket: createTokenBucket(input, at),

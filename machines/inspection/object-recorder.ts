@@ -27,6 +27,7 @@ export class ObjectRecorder {
   private readonly stepsByRevision = new Map<number, number>()
   private readonly resourcesByKey = new Map<string, ResourceInfo | undefined>()
   private readonly podKeysByUid = new Map<string | undefined, string>()
+  private readonly latestRevisions = new Map<string, number>()
   private revision = 0
 
   constructor(cluster: ClusterWithProfile) {
@@ -45,6 +46,11 @@ export class ObjectRecorder {
   /** Returns the step of the transaction that produced a revision. */
   findWriteStep(revision: number): number | undefined {
     return this.stepsByRevision.get(revision)
+  }
+
+  /** Returns the revision of the latest write of an object, or 0. */
+  getLatestRevision(key: string): number {
+    return this.latestRevisions.get(key) ?? 0
   }
 
   findPodKey(uid: string): string | undefined {
@@ -84,6 +90,7 @@ export class ObjectRecorder {
     const object = value === undefined ? undefined : withResourceVersion(value as ApiObject, revision)
     const key = `${resource.name}/${resource.namespaced ? namespace : ''}/${name}`
     if (resource.name === 'pods' && object !== undefined) this.podKeysByUid.set(object.metadata.uid, key)
+    this.latestRevisions.set(key, revision)
     return { key, revision, cause, resource, object }
   }
 }

@@ -17,7 +17,7 @@ import type { ActorSystem, ExternalOperation, NoteTarget } from '#runtime/actor-
 import { type Effect, getAddressHost } from '#runtime/contract'
 import { describeStatechart, listActiveStatePaths, listTransitionDefinitions } from '#runtime/diagrams/statechart/model'
 import { Simulation } from '#runtime/simulation/simulation'
-import { ACTOR_START_EVENT, type ActorStepSnapshots, type TraceRecord } from '#runtime/trace'
+import { ACTOR_START_EVENT, type ActorStepSnapshots, type OperationListener, type TraceRecord } from '#runtime/trace'
 import { abbreviateValue, diffActorContexts } from './abbreviate.ts'
 import { describeInterception, findAction, findStatedReason } from './actions.ts'
 import { CauseTracker } from './causes.ts'
@@ -67,6 +67,8 @@ export function recordTrace(source: RecordedCluster | Simulation, run: () => voi
   }
 }
 
+const ENDING_OPERATIONS = new Set<ExternalOperation['op']>(['crash', 'stop', 'powerOff', 'removeHost'])
+
 type ChunkLists = {
   [K in Exclude<keyof TraceChunk, 'firstStep' | 'seed' | 'epochMs' | 'isCluster'>]: TraceChunk[K][number][]
 }
@@ -100,6 +102,7 @@ export class TraceRecorder {
   private readonly templateIds = new Map<string, number>()
   private readonly transitionIds = new Map<string, Map<object, number>>()
   private readonly resourceNames = new Set<string>()
+  /** The step of each delivery by its number, and of each fault by the ID of its operation. */
   private readonly stepsByDelivery = new Map<number, number>()
   /** The step at which each announced fault began, by its ID. */
   private readonly faultSteps = new Map<number, number>()
@@ -109,6 +112,7 @@ export class TraceRecorder {
   private topology: unknown
   private notes: unknown
   private lastAddress = ''
+  private lastAnnouncement = -1
 
   /** @param options.payloads Whether to record contexts, timers and events other than API requests. Default true. */
   constructor(source: RecordedCluster | Simulation, { payloads = true } = {}) {
@@ -118,11 +122,12 @@ export class TraceRecorder {
     this.system = system
     this.cluster = cluster
     this.objects = cluster && new ObjectRecorder(cluster)
-    this.causes = cluster && new CauseTracker((revision) => this.objects?.findWriteStep(revision))
+    this.causes = this.objects && new CauseTracker(this.objects)
     this.recordWrites(0)
     this.recordTopology(0)
     for (const [address, { incarnation, snapshot, timers }] of system.internals.actors) {
       const actor = this.addActor(address, incarnation.logic.id, incarnation.parent ?? '', incarnation.process)
+      this.causes?.addActor(address, incarnation, snapshot.context, this.stepCount)
       this.addStep(
         { actor, label: 'already running', states: listActiveStatePaths(snapshot.value) },
         payloads
@@ -136,7 +141,7 @@ export class TraceRecorder {
     const lacksObjects = cluster !== undefined && usesExternalEtcd(cluster.options)
     this.mark('note', `Trace starts${lacksObjects ? '. Objects are not recorded with an external etcd.' : ''}`)
     const stopDeliveries = system.observe((record, around) => this.recordDelivery(record, around))
-    const stopOperations = system.observeOperations((operation, atMs) => this.recordOperation(operation, atMs))
+    const stopOperations = system.observeOperations((...args) => this.recordOperation(...args))
     const stopInterceptions = observeInterceptions(system, (interception) => this.recordInterception(interception))
     this.stop = () => {
       stopDeliveries()
@@ -171,13 +176,15 @@ export class TraceRecorder {
   }
 
   private recordDelivery(record: TraceRecord, snapshots: ActorStepSnapshots): void {
-    const { after, call = 0, process = record.to, transitions = [] } = snapshots
+    const { after, call = 0, process = record.to, transitions = [], incarnation } = snapshots
     const { to, from, event, machine } = record
     this.catchUp()
     const isStart = event.type === ACTOR_START_EVENT
     const actor = isStart ? this.addActor(to, machine, from, process) : (this.actorIds.get(to) ?? -1)
-    const senderStep = this.stepsByDelivery.get(record.cause) ?? -1
-    const cause = this.causes?.addDelivery(record, snapshots, this.stepCount, senderStep) ?? senderStep
+    if (isStart && incarnation) this.causes?.addActor(to, incarnation, after?.context, this.stepCount)
+    const senderStep = this.stepsByDelivery.get(snapshots.operation ?? record.cause) ?? -1
+    const resolved = this.causes?.addDelivery(record, snapshots, this.stepCount, senderStep)
+    const cause = resolved?.cause ?? senderStep
     const isBackground = this.cluster && isBackgroundMessage(event)
     const details = this.hasPayloads ? toStepDetails(record, snapshots) : toRequestDetails(record)
     const reason = this.cluster && findStatedReason(record, after?.context)
@@ -186,6 +193,7 @@ export class TraceRecorder {
         actor,
         sender: this.actorIds.get(from) ?? -1,
         cause,
+        reason: resolved?.reason,
         label: this.cluster ? formatMessageLabel(event) : formatEventType(event.type),
         states: after === undefined ? [] : listActiveStatePaths(after.value),
         transitions: transitions.flatMap((transition) => this.transitionIds.get(machine)?.get(transition) ?? []),
@@ -248,19 +256,22 @@ export class TraceRecorder {
     if (getAddressHost(this.lastAddress) === CLOUD_HOST) this.recordTopology(this.stepCount - 1)
     if (internals.notes !== this.notes) this.recordAssumptions()
     const checkStopped = (address: string): void => {
-      if (!internals.actors.has(address) && this.running.delete(address))
-        this.pending.stops.push([this.actorIds.get(address) ?? -1, this.stepCount - 1])
+      if (internals.actors.has(address) || !this.running.delete(address)) return
+      this.pending.stops.push([this.actorIds.get(address) ?? -1, this.stepCount - 1])
+      this.causes?.removeActor(address, this.stepCount - 1)
     }
     checkStopped(this.lastAddress)
     if (this.running.size !== internals.actors.size) for (const address of this.running) checkStopped(address)
   }
 
-  private recordOperation(operation: ExternalOperation, atMs: number): void {
+  private recordOperation(...[operation, atMs, { id, isScheduled }]: Parameters<OperationListener>): void {
     if (operation.op === 'skip') return this.recordSkip(atMs, operation.toMs)
     if (operation.op === 'note') return this.recordNote(operation.text, operation.target)
     const text = formatFaultOperation(operation)
-    const step = text === undefined ? undefined : this.recordFault(text, operation)
-    this.causes?.addOperation(operation, atMs, step)
+    // An announced fault takes effect through the messages that the scheduler sends right after the announcement.
+    const isAnnounced = isScheduled && operation.op === 'send' && this.lastAnnouncement === this.stepCount - 1
+    if (text !== undefined) this.stepsByDelivery.set(id, this.recordFault(text, operation))
+    else this.stepsByDelivery.set(id, isAnnounced ? this.lastAnnouncement : -1)
   }
 
   private recordNote(text: string, target: NoteTarget): void {
@@ -275,13 +286,18 @@ export class TraceRecorder {
   }
 
   private recordFault(text: string, operation: ExternalOperation): number {
-    this.recordWrites(this.stepCount - 1)
+    // The operation has been applied. Only one that ends actors may be blamed for those that are gone.
+    if (ENDING_OPERATIONS.has(operation.op)) this.recordWrites(this.stepCount - 1)
+    else this.catchUp()
     const step = this.addStep({ label: text })
+    this.causes?.absences.addFault(operation, step)
+    if (operation.op === 'fault') this.lastAnnouncement = step
     const { faultId } = (operation.op === 'fault' && getAnnouncement(operation.event)) || {}
     if (faultId !== undefined && !this.faultSteps.has(faultId)) this.faultSteps.set(faultId, step)
     const outage = toOutage(operation)
     this.addMarker({ step, kind: 'fault', text, ...(outage && { outage }) })
     this.recordTopology(step)
+    this.catchUp()
     return step
   }
 
@@ -354,14 +370,14 @@ export class TraceRecorder {
   }
 
   private addStep(step: Partial<TraceStep>, details: TraceStepDetails = {}): number {
-    const { atMs = this.system.now, actor = -1, sender = -1, cause = -1 } = step
+    const { atMs = this.system.now, actor = -1, sender = -1, cause = -1, reason } = step
     const { label = '', states = [], transitions = [], isRequest = false, isBackground = false } = step
-    const key = `${label}\n${states}\n${transitions}\n${isRequest}\n${isBackground}`
+    const key = `${label}\n${states}\n${transitions}\n${isRequest}\n${isBackground}\n${reason}`
     let templateId = this.templateIds.get(key)
     if (templateId === undefined) {
       templateId = this.templateIds.size
       this.templateIds.set(key, templateId)
-      this.pending.templates.push({ label, states, transitions, isRequest, isBackground })
+      this.pending.templates.push({ label, states, transitions, isRequest, isBackground, ...(reason && { reason }) })
     }
     this.pending.steps.push([atMs, actor, sender, cause < 0 ? 0 : this.stepCount - cause, templateId])
     this.pending.details.push(this.redactor.stringify(details))

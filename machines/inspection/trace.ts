@@ -31,6 +31,8 @@ export interface TraceStep {
   /** The earlier step that caused this one. */
   readonly cause: number
   readonly label: string
+  /** Why it happened at this time, such as `no heartbeat for 50s`, if its machine declares that. */
+  readonly reason?: string | undefined
   /** The paths of the actor's active states after the step. */
   readonly states: readonly string[]
   /** The ids of the statechart transitions that were taken. */

@@ -10,7 +10,7 @@ export interface EventQueueItem {
   readonly to: Address
   readonly from: Address
   readonly event: EventObject
-  /** The number of the delivery that scheduled this item. */
+  /** The number of the delivery that scheduled this item, or the negative ID of the external operation that did. */
   readonly cause: number
   /** The ID of the call or stream that the item belongs to, or 0. */
   readonly number: number

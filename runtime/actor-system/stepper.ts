@@ -275,7 +275,9 @@ export class ActorStepper {
       transitions,
     }: Pick<TraceRecord, 'crash'> & Pick<ActorStepSnapshots, 'call' | 'transitions'> & { channel?: string } = {},
   ): void {
-    const { from, to, event, cause, kind, key } = item
+    const { from, to, event, kind, key } = item
+    const cause = Math.max(0, item.cause)
+    const operation = item.cause < 0 ? item.cause : undefined
     const { count: n, now: at } = this.state
     const states = { before: before?.value, after: after?.value }
     const baseRecord = { n, at, from, to, machine: incarnation.logic.id, event, ...states, effects, cause }
@@ -283,7 +285,8 @@ export class ActorStepper {
     const delivery = { kind, key, channel, seed: incarnation.seed }
     const ordinaryTimer = isOrdinaryTimer(item) ? item : undefined
     const { process } = incarnation
-    this.notify(this.sinks, record, { before, after, call, delivery, ordinaryTimer, process, incarnation, transitions })
+    const snapshots = { before, after, call, delivery, operation, ordinaryTimer, process, incarnation, transitions }
+    this.notify(this.sinks, record, snapshots)
   }
 }
 

@@ -40,6 +40,7 @@ import {
   numRequeues,
   recordWorkQueueKeyFailure,
 } from '../work-queue.ts'
+import { WORK_QUEUE_CAUSES } from './causes.ts'
 import type { ControllerContext, ControllerDefinition, RequeueDelayElapsedEvent } from './definition.ts'
 import {
   alignToResyncPeriod,
@@ -102,6 +103,7 @@ export function createControllerMachine(controller: ControllerDefinition) {
   }).createMachine({
     id: `${controller.name}-controller`,
     description: 'Runs the work queue and dispatches each key to the actor that reconciles that object.',
+    meta: WORK_QUEUE_CAUSES,
     context: initialContext((input: ControllerInput, { at }) => ({
       ...input,
       view: {} as InformerCaches,

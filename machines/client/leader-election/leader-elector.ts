@@ -8,6 +8,7 @@
 import { setup } from 'xstate'
 import type { ApiResponse } from '#protocol/api'
 import type { LeaderElectorInput, RecordEventMessage } from '#protocol/cache'
+import { type Cause, type DeclaredStep, declareCauses } from '#protocol/causes'
 import { type Lease, toObjectReference } from '#protocol/objects'
 import {
   type CallLostEvent,
@@ -48,6 +49,8 @@ type LeaderElectorEvent = ApiResponse | CallLostEvent
 
 const { update, effect, when, delay } = createActionHelpers<LeaderElectorContext, LeaderElectorEvent>()
 const RETRY_PERIOD_MS = 2_000
+/** The lock's client is given half of the renew deadline. */
+const REQUEST_TIMEOUT_MS = 5_000
 /** Upstream's `leaderelection.JitterFactor`. */
 const JITTER_FACTOR = 1.2
 
@@ -63,8 +66,7 @@ export const leaderElectorMachine = setup({
       { heartbeatMs: RETRY_PERIOD_MS, idleForMs: ({ observedRecord }, at) => getTimeToTakeoverMs(observedRecord, at) },
     ),
     'renew deadline': 10_000,
-    // The lock's client is given half of the renew deadline.
-    'request timeout': 5_000,
+    'request timeout': REQUEST_TIMEOUT_MS,
   },
   guards: {
     'request succeeded': when('api.response', (_, reply) => isSuccessResponse(reply)),
@@ -110,6 +112,19 @@ export const leaderElectorMachine = setup({
 }).createMachine({
   id: 'leader-elector',
   description: 'Acquires and renews the Lease that makes one replica of a component the leader.',
+  meta: declareCauses<LeaderElectorContext>({
+    heartbeat: ({ lease, identity, apiserver }) => ({
+      lease: `kube-system/${lease}`,
+      holder: identity,
+      apiserver,
+      timeoutMs: REQUEST_TIMEOUT_MS,
+      survivesRestart: false,
+    }),
+    effect: (effect, { after }) =>
+      effect.do === 'send' && effect.event.type === 'leadership.gained'
+        ? { written: after.observedRecord.lease?.metadata.resourceVersion }
+        : undefined,
+  }),
   context: initialContext((input: LeaderElectorInput) => ({ observedRecord: NO_OBSERVED_LEASE, tries: 0, ...input })),
   initial: 'acquiring',
   states: {
@@ -135,6 +150,7 @@ export const leaderElectorMachine = setup({
             {
               target: 'updatingLease',
               description: 'The Lease has no holder, or has not changed for the lease duration.',
+              meta: declareCauses({ step: blameHolder }),
             },
           ],
         },
@@ -249,7 +265,7 @@ export const leaderElectorMachine = setup({
             },
             waiting: { after: { 'retry period': 'checkingLease' } },
           },
-          after: { 'renew deadline': '#leader-elector.lost' },
+          after: { 'renew deadline': { target: '#leader-elector.lost', meta: declareCauses({ step: blameHolder }) } },
         },
         holding: { after: { 'retry period': 'renewing' } },
       },
@@ -261,6 +277,17 @@ export const leaderElectorMachine = setup({
     },
   },
 })
+
+/** A takeover, like the loss of leadership, is caused by whatever kept the holder from renewing the Lease. */
+function blameHolder({ after }: DeclaredStep<LeaderElectorContext>): Cause | undefined {
+  const observed = after.observedRecord.lease
+  const holder = observed?.spec?.holderIdentity
+  if (!holder) return undefined
+  return {
+    expired: { lease: `kube-system/${after.lease}`, holder, observed },
+    reason: `${holder.split('_')[0]} did not renew the Lease in time`,
+  }
+}
 
 const locateLease = (lease: string) => keyToObjectRequestTarget('leases.coordination.k8s.io', `kube-system/${lease}`)
 

@@ -3,8 +3,9 @@
  * etcdserver/raft.go and etcdserver/v3_server.go. The states are in `states/`; the logic is in `raft/`, `roles/`,
  * `mvcc/` and `lease/`.
  */
+import { declareCauses } from '#protocol/causes'
 import { initialContext } from '#runtime/contract'
-import { createEtcdMemberContext } from './context.ts'
+import { createEtcdMemberContext, type EtcdMemberContext } from './context.ts'
 import { checkingBootstrapState, memberJoiningState, memberStartingState } from './states/bootstrap.ts'
 import { leaderTransferState } from './states/leader-transfer.ts'
 import { etcdMembershipChangeState, etcdMembershipState } from './states/membership.ts'
@@ -19,6 +20,7 @@ import { watchServerState } from './states/watches.ts'
 export const etcdMachine = etcdSetup.createMachine({
   id: 'etcd',
   description: 'One etcd member: a Raft node, its write-ahead log and the multi-version store.',
+  meta: declareCauses<EtcdMemberContext>({ batchesRequests: true, isStalled: ({ lead }) => lead === '' }),
   context: initialContext(createEtcdMemberContext),
   initial: 'starting',
   states: {

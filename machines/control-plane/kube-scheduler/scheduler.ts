@@ -6,14 +6,33 @@
  * does not need the upstream queue's list of in-flight events.
  */
 import { getFeatures } from '#api/versions/features'
+import { declareCauses, type QueuedWork } from '#protocol/causes'
 import { initialContext } from '#runtime/contract'
-import { createSchedulerContext, type SchedulerInput } from './scheduling-cycle.ts'
+import { createSchedulerContext, type SchedulerContext, type SchedulerInput } from './scheduling-cycle.ts'
 import { schedulerPreemptingState } from './states/preempting.ts'
 import { schedulerSetup } from './states/setup.ts'
+
+/** A scheduling attempt is caused by whatever activated the pod. */
+const SCHEDULING_QUEUE_CAUSES = declareCauses<SchedulerContext>({
+  queue({ before, after, event, deltas }) {
+    if (event.type !== 'cache.changed') return []
+    const activated: QueuedWork[] = []
+    after.queue.pods.differences(before.queue.pods, (key) => {
+      const subQueue = before.queue.pods.get(key)?.subQueue
+      const wasWaiting = subQueue === undefined || subQueue === 'unschedulable' || subQueue === 'gated'
+      if (wasWaiting && after.queue.pods.get(key)?.subQueue !== subQueue)
+        activated.push({ key, delta: deltas.findLast((delta) => delta.key === key) })
+    })
+    return activated
+  },
+  step: ({ before, after, self, from }) =>
+    from === self && before.attempt !== after.attempt ? { queued: before.attempt?.key } : undefined,
+})
 
 export const schedulerMachine = schedulerSetup.createMachine({
   id: 'scheduler',
   description: 'Takes one pod at a time from its queue through filtering, scoring and, if no node fits, preemption.',
+  meta: SCHEDULING_QUEUE_CAUSES,
   context: initialContext((input: SchedulerInput, delivery) =>
     createSchedulerContext(input, delivery.at, getFeatures(delivery)),
   ),

@@ -1,11 +1,7 @@
 /** Derives the changes of a run from its messages. */
-import { formatHumanDuration } from '#base/time/duration'
 import { getControllerOf } from '#client/controller/owner-references'
-import { getObjectCondition } from '#cluster/queries/views'
-import { getHeartbeatGracePeriodMs } from '#control-plane/kube-controller-manager/controllers/node-lifecycle/heartbeats'
 import type { ApiRequest } from '#protocol/api'
 import { type Pod, toNamespacedKey } from '#protocol/objects'
-import { formatSeconds } from '#runtime/options/duration'
 import { parseRevision } from '../objects.ts'
 import { formatOutage } from '../outages.ts'
 import type { ClusterTrace, ObjectRevision, TimelineMarker, TracedAction, TracedInterception } from '../trace.ts'
@@ -18,13 +14,6 @@ type UnlinkedChange = Omit<Change, 'id' | 'cause'>
 const RELAY_COMPONENTS = new Set(['etcd', 'kube-apiserver', 'load-balancer'])
 const RELAY_MACHINES = new Set(['api-client', 'status-manager'])
 const BACKGROUND_RESOURCES = new Set(['leases.coordination.k8s.io', 'events'])
-
-/** Reasons by the label of the timer that expired. Other timers only pace their component. */
-const TIMER_REASONS = new Map<string, (waitMs: number) => string>([
-  ['after toleration seconds', (ms) => `its toleration of ${formatSeconds(ms, 0)} expired`],
-  ['after grace period', (ms) => `the grace period of ${formatSeconds(ms, 0)} expired`],
-])
-const MIN_REPORTED_WAIT_MS = 1_000
 
 const builders = new WeakMap<ClusterTrace, ChangeListBuilder>()
 
@@ -97,13 +86,13 @@ class ChangeListBuilder {
   private followStepsUntil(last: number): void {
     const { steps } = this.trace
     for (let id = this.origins.length; id <= last; id++) {
-      const { cause = -1, actor, label = '', atMs = 0 } = steps[id] ?? {}
+      const { cause = -1, actor, sender, reason } = steps[id] ?? {}
       // The writer's next step follows from what it was doing. Only those who watch react to the write.
       const write = steps[cause]?.sender === actor ? undefined : this.writes.get(cause)
-      const isReportedTimer = TIMER_REASONS.has(label) && atMs - this.trace.getTimeMs(cause) >= MIN_REPORTED_WAIT_MS
+      const isReportedTimer = reason !== undefined && sender === actor
       const inheritedTimer = write === undefined ? (this.timers[cause] ?? -1) : -1
       this.origins.push(write ?? this.origins[cause] ?? -1)
-      this.timers.push(isReportedTimer && cause >= 0 ? id : inheritedTimer)
+      this.timers.push(isReportedTimer ? id : inheritedTimer)
     }
   }
 
@@ -116,7 +105,7 @@ class ChangeListBuilder {
       this.findLandmark(change) ??
       this.origins[decisionStep] ??
       -1
-    const reason = change.reason ?? this.formatTimer(this.timers[decisionStep] ?? -1)
+    const reason = change.reason ?? this.trace.steps[this.timers[decisionStep] ?? -1]?.reason
     this.changes.push({ ...change, id, cause, ...(reason !== undefined && { reason }) })
     if (revision !== undefined) this.writes.set(revision.cause, id)
     else if (topic !== 'rejection') {
@@ -192,11 +181,6 @@ class ChangeListBuilder {
     return origin?.key === key && origin.component !== 'node-lifecycle-controller'
       ? undefined
       : this.landmarks.get(`readiness ${key}`)
-  }
-
-  private formatTimer(step: number): string | undefined {
-    const timer = this.trace.steps[step]
-    return timer && TIMER_REASONS.get(timer.label)?.(timer.atMs - this.trace.getTimeMs(timer.cause))
   }
 }
 
@@ -282,16 +266,16 @@ function toWrite(trace: ClusterTrace, revision: ObjectRevision, previous: Object
   const location = locate(trace, revision.step, findDecisionStep(trace, revision.cause))
   const subject = formatObjectKey(trace, key)
   const isRoutineResource = BACKGROUND_RESOURCES.has(key.split('/')[0] ?? '')
-  const isRenewal = isRoutineResource && previous?.json !== undefined && revision.json !== undefined
-  const description = isRenewal
-    ? ROUTINE_WRITE
-    : describeWrite(previous && parseRevision(previous), parseRevision(revision))
+  const isUpdate = previous?.json !== undefined && revision.json !== undefined
+  const description =
+    isUpdate && key.startsWith('events/')
+      ? ROUTINE_WRITE
+      : describeWrite(previous && parseRevision(previous), parseRevision(revision))
   const object = isRoutineResource ? undefined : parseRevision(revision)
   const isEviction = description.label === 'delete' && isEvictionRequest(trace, revision.cause, location.decisionStep)
   const { label, predicate } = isEviction ? { label: 'evict', predicate: `evicted ${OBJECT}` } : description
-  const isHeartbeatMissing = trace.steps[location.decisionStep]?.label === 'heartbeat.stopped'
   const statedReason = description.topic === 'spec' ? trace.getDetails(location.decisionStep).reason : undefined
-  const reason = isHeartbeatMissing ? describeMissingHeartbeat(previous) : (description.reason ?? statedReason)
+  const reason = trace.steps[location.decisionStep]?.reason ?? description.reason ?? statedReason
   return {
     ...location,
     kind: 'write',
@@ -306,13 +290,8 @@ function toWrite(trace: ClusterTrace, revision: ObjectRevision, previous: Object
     ...(description.isNewTemplate && { isNewTemplate: true }),
     ...(description.isFailure && { isFailure: true }),
     // The writer is unknown if its request was in flight when the trace began.
-    isBackground: isRoutineResource || description.topic === 'routine' || location.component === 'etcd',
+    isBackground: (isRoutineResource && !isUpdate) || description.topic === 'routine' || location.component === 'etcd',
   }
-}
-
-function describeMissingHeartbeat(previous: ObjectRevision | undefined): string {
-  const hasPostedStatus = getObjectCondition(previous && parseRevision(previous), 'Ready') !== undefined
-  return `no heartbeat for ${formatHumanDuration(getHeartbeatGracePeriodMs(hasPostedStatus))}`
 }
 
 function isEvictionRequest(trace: ClusterTrace, writeStep: number, decisionStep: number): boolean {

@@ -1,7 +1,7 @@
 /** Describes the difference between two versions of an object in Kubernetes terms. */
 import { RESIZE_PENDING } from '#api/scheduling/pod-resize'
 import { deepEqual } from '#base/collections/equality'
-import type { ApiObject, core, EndpointSlice, Endpoints, Pod } from '#protocol/objects'
+import type { ApiObject, core, EndpointSlice, Endpoints, Lease, Pod } from '#protocol/objects'
 
 export interface WriteDescription {
   readonly label: string
@@ -122,6 +122,16 @@ const describeSpec: Describer = (previous, current) => {
   return describeListChange('spec', 'taint', listTaints(previous), listTaints(current))
 }
 
+const describeLease: Describer = (before, after) => {
+  if (after.kind !== 'Lease') return undefined
+  const [previous, current] = [before, after].map((lease) => (lease as Lease).spec?.holderIdentity || undefined)
+  if (previous === current) return undefined
+  if (current === undefined) return describe('spec', 'release', `released ${OBJECT}`)
+  // The identity of a Kubernetes component is its host and a UUID.
+  const holder = current.replace(/_[0-9a-f-]{36}$/, '')
+  return describe('spec', `acquire for ${holder}`, `acquired ${OBJECT} for ${holder}`)
+}
+
 function countReadyEndpoints(object: CommonObject): number | undefined {
   if (object.kind === 'EndpointSlice')
     return toList((object as EndpointSlice).endpoints).filter(({ conditions }) => conditions?.ready !== false).length
@@ -233,6 +243,7 @@ const ROUTINE_FIELDS = new Set([
   'lastHeartbeatTime',
   'lastUpdateTime',
   'lastProbeTime',
+  'renewTime',
 ])
 /** What matters in their status has a description of its own. The rest is counters and inventories. */
 const FULLY_DESCRIBED_KINDS = new Set(['Pod', 'Node', 'ReplicaSet', 'Deployment', 'StatefulSet', 'DaemonSet'])
@@ -272,6 +283,7 @@ function describeFields(before: CommonObject, after: CommonObject): WriteDescrip
 
 const DESCRIBERS = [
   describeDeletion,
+  describeLease,
   describeSpec,
   describeEndpoints,
   describePodStatus,

@@ -1,4 +1,5 @@
 /** Answers why something happened to an object, or why it is not happening. */
+import { formatSeconds } from '#runtime/options/duration'
 import { findOrigin, formatObjectKey, listChanges } from '../changes/changes.ts'
 import type { Change, Explanation, ExplanationLine } from '../changes/types.ts'
 import { type ClusterTrace, findLastAtMost } from '../trace.ts'
@@ -75,8 +76,20 @@ function describeHistory(moment: TraceMoment, key: string): Diagnosis {
       changes: [result, findLastEffect(moment, result)],
       notes: [],
     }
-  const note = object === undefined ? 'does not exist yet' : 'existed when the run began, and has not changed since'
+  const note = describeRoutineHistory(moment, key)
   return { question: `What happened to ${name}?`, changes: [], notes: [`${name} ${note}`] }
+}
+
+/** Says what happened to an object that has no change worth explaining. Writes that are left out are still counted. */
+function describeRoutineHistory({ trace, step }: TraceMoment, key: string): string {
+  const revisions = (trace.objects.get(key) ?? []).filter((revision) => revision.step <= step)
+  const last = revisions.at(-1)
+  if (last === undefined) return 'does not exist yet'
+  const time = formatSeconds(trace.getTimeMs(last.step), 1)
+  if (last.json === undefined) return `was deleted at ${time}`
+  if (last.step === 0) return 'existed when the run began, and has not changed since'
+  const skipped = trace.listSkips().some((skip) => skip.step <= step) ? '; none are made in skipped idle time' : ''
+  return `has had only routine updates, such as heartbeats, the last at ${time}${skipped}`
 }
 
 /** A new spec is only the beginning of its story, which ends with the last thing that it caused. */

@@ -3,6 +3,7 @@
  * waits for the sidecar termination order, then sends SIGTERM with the remaining grace period (at least 2 s).
  */
 import { setup } from 'xstate'
+import { declareWait } from '#protocol/causes'
 import type { CriErrorResponse, CriResponse, ExecResult, ProbeResponse } from '#protocol/cri'
 import type { ContainerKillerInput, ContainerKillerProtocol } from '#protocol/kubelet'
 import { toObjectReference } from '#protocol/objects'
@@ -24,6 +25,7 @@ interface ContainerKillerContext extends ContainerKillerInput {
 type Events = ProtocolEvent<ContainerKillerProtocol> | CriResponse | CriErrorResponse | ProbeResponse | CallLostEvent
 
 const MIN_GRACE_PERIOD_SECONDS = 2
+const GRACE_PERIOD_EXPIRED = declareWait((seconds) => `the grace period of ${seconds}s expired`)
 const { update, effect, when, delay } = createActionHelpers<ContainerKillerContext, Events, ContainerKillerProtocol>()
 
 const getPreStopHook = ({ pod, name }: ContainerKillerContext) => getContainerByName(pod, name)?.lifecycle?.preStop
@@ -98,6 +100,7 @@ export const containerKillerMachine = setup({
         'grace period': {
           target: 'waitingForTerminationOrder',
           actions: ['cancel request', 'record FailedPreStopHook'],
+          meta: GRACE_PERIOD_EXPIRED,
         },
       },
       states: {
@@ -129,7 +132,7 @@ export const containerKillerMachine = setup({
     waitingForTerminationOrder: {
       description: 'A sidecar is stopped only after the containers that depend on it.',
       always: { guard: 'preceding containers stopped', target: 'stopping' },
-      after: { 'grace period': 'stopping' },
+      after: { 'grace period': { target: 'stopping', meta: GRACE_PERIOD_EXPIRED } },
     },
     stopping: {
       entry: 'stop the container',

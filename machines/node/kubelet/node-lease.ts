@@ -13,6 +13,7 @@ import {
   type ObjectRequestTarget,
 } from '#client/requests'
 import type { ApiResponse, ApiServerAddress, UserInfo } from '#protocol/api'
+import { declareCauses } from '#protocol/causes'
 import type { Lease } from '#protocol/objects'
 import {
   type CallLostEvent,
@@ -125,6 +126,15 @@ export const nodeLeaseMachine = setup({
 }).createMachine({
   id: 'node-lease',
   description: "Renews the node's Lease, which is its heartbeat.",
+  meta: declareCauses<NodeLeaseContext>({
+    heartbeat: ({ node, apiserver }) => ({
+      lease: `kube-node-lease/${node}`,
+      holder: node,
+      apiserver,
+      timeoutMs: NODE_HEARTBEAT_TIMEOUT_MS,
+      survivesRestart: true,
+    }),
+  }),
   context: initialContext((input) => ({
     lease: undefined,
     renewals: 0,

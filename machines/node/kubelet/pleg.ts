@@ -4,8 +4,9 @@
  * something changed or a worker is waiting, so workers see the same changes at the same times.
  */
 import { setup } from 'xstate'
+import { declareCauses } from '#protocol/causes'
 import type { ContainerStatus, CriErrorResponse, CriEvents, CriResponse, PodSandboxStatus } from '#protocol/cri'
-import type { PlegInput, PlegProtocol, RuntimePodsListed } from '#protocol/kubelet'
+import type { PlegInput, PlegProtocol, PodRelisted, RuntimePodsListed } from '#protocol/kubelet'
 import {
   type CallLostEvent,
   call,
@@ -79,6 +80,17 @@ export const plegMachine = setup({
 }).createMachine({
   id: 'pleg',
   description: 'Lists the containers periodically, and tells the pod workers what changed.',
+  meta: declareCauses({
+    queue({ event, from }) {
+      if (event.type === 'relist.awaited') return [{ key: from }]
+      return event.type === 'cri.events' ? (event as CriEvents).events.map(({ pod }) => ({ key: pod.uid })) : []
+    },
+    effect(effect) {
+      if (effect.do !== 'send' || effect.event.type !== 'pod.relisted') return undefined
+      const { containers, sandboxes } = (effect.event as PodRelisted).changed
+      return { queued: (containers[0]?.pod ?? sandboxes[0]?.metadata)?.uid ?? effect.to }
+    },
+  }),
   context: initialContext((input) => ({ ...input, pending: EMPTY_PENDING_RELIST, sandboxes: [] })),
   initial: 'connecting',
   on: {

@@ -14,6 +14,7 @@ import {
   REQUEST_TIMEOUT_MS,
 } from '#client/requests'
 import type { ApiResponse } from '#protocol/api'
+import { declareCauses } from '#protocol/causes'
 import type { SetPodStatusRequest, StatusManagerInput, StatusManagerProtocol } from '#protocol/kubelet'
 import { objectKey, type Pod } from '#protocol/objects'
 import { getMirroredUid, isStaticPod } from '#protocol/static-pods'
@@ -146,6 +147,10 @@ export const statusManagerMachine = setup({
 }).createMachine({
   id: 'status-manager',
   description: 'Writes the status of pods to the API server.',
+  meta: declareCauses<StatusManagerContext>({
+    queue: ({ event }) => (event.type === 'status.set' ? [{ key: objectKey((event as SetPodStatusRequest).pod) }] : []),
+    effect: (_, { after }) => ({ queued: after.key }),
+  }),
   context: initialContext((input) => ({
     ...input,
     latest: SortedMap.of<SetPodStatusRequest>(),

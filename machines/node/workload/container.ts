@@ -7,6 +7,7 @@
  */
 
 import { setup } from 'xstate'
+import { declareWait } from '#protocol/causes'
 import { type UnitProcessEvent, unitActor } from '#protocol/host'
 import { offerPacketToNextListener } from '#protocol/packet'
 import type { ContainerInput, ContainerInspectResponse, ContainerProtocol } from '#protocol/workload'
@@ -334,7 +335,13 @@ export const containerMachine = setup({
       initial: 'checkingProgram',
       entry: 'send SIGTERM',
       always: { guard: 'main process exited', target: 'exited' },
-      after: { 'grace period': { target: 'exited', actions: 'send SIGKILL' } },
+      after: {
+        'grace period': {
+          target: 'exited',
+          actions: 'send SIGKILL',
+          meta: declareWait((seconds) => `the grace period of ${seconds}s expired`),
+        },
+      },
       on: {
         'script.due': { actions: 'resume script' },
         'program.exited': { actions: 'record program exit' },

@@ -3,6 +3,7 @@
  * worker updates the hosts of all load balancers when Nodes change.
  */
 import { setup } from 'xstate'
+import { WORK_QUEUE_CAUSES } from '#client/controller/causes'
 import type { ControllerContext, ControllerDefinition, RequeueDelayElapsedEvent } from '#client/controller/definition'
 import { dispatchQueuedKeys, enqueueAffectedKeys, enqueueAfter, enqueueAllObjects } from '#client/controller/enqueue'
 import { recordEvent } from '#client/controller/sync'
@@ -152,6 +153,7 @@ export const serviceLbControllerMachine = setup({
 }).createMachine({
   id: 'service-lb-controller',
   description: 'Syncs LoadBalancer Services one at a time, and keeps the hosts of their load balancers up to date.',
+  meta: WORK_QUEUE_CAUSES,
   context: initialContext((input: ControllerInput, { at }) => ({
     ...input,
     view: {} as InformerCaches,

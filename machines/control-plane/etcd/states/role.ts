@@ -1,4 +1,9 @@
 /** The raft roles: follower, pre-candidate, candidate, leader and learner. */
+import { declareCauses } from '#protocol/causes'
+import type { MemberId } from '#protocol/raft'
+import type { EtcdMemberContext } from '../context.ts'
+import { getMemberAddress } from '../membership/identity.ts'
+import { ELECTION_TIMEOUT_MS } from '../raft/election.ts'
 import { commonRaftTransitions, followLeaderTransitions, noLeaderTransitions } from './any-role.ts'
 import { learnerRequestTransitions } from './requests.ts'
 import { etcdSetup } from './setup.ts'
@@ -11,13 +16,26 @@ const currentLeaderTransitions = {
   MsgSnap: { guard: 'message has the current term', actions: ['accept sender as leader', 'install received snapshot'] },
 } as const
 
+/** Declares that a transition is caused by whatever silenced the members that `listAwaited` returns, if any. */
+const blameSilence = (listAwaited: (member: EtcdMemberContext) => readonly MemberId[]) =>
+  declareCauses<EtcdMemberContext>({
+    step({ before }) {
+      const peers = listAwaited(before).map(getMemberAddress)
+      return peers.length === 0 ? undefined : { silent: { peers, timeoutMs: ELECTION_TIMEOUT_MS } }
+    },
+  })
+
 const follower = etcdSetup.createStateConfig({
   description: 'Replicates the log from the leader, and campaigns after an election timeout without contact.',
   entry: 'reset election timer',
   initial: 'withoutLeader',
   on: {
     'election.due': [
-      { guard: 'election timed out, no membership change pending', target: 'preCandidate' },
+      {
+        guard: 'election timed out, no membership change pending',
+        target: 'preCandidate',
+        meta: blameSilence(({ lead }) => (lead === '' ? [] : [lead])),
+      },
       {
         guard: 'election timeout has passed',
         actions: 'reset election timer',
@@ -147,6 +165,7 @@ const leader = etcdSetup.createStateConfig({
         guard: 'quorum inactive for an election timeout',
         target: 'follower',
         description: 'Steps down, because another leader may have been elected and reads could be stale.',
+        meta: blameSilence(({ peers }) => peers),
       },
       { actions: 'send heartbeats' },
     ],

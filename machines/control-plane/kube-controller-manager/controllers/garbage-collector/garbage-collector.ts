@@ -3,6 +3,7 @@
  * runs up to 20 concurrent attempts, each of which decides what to do with one object.
  */
 import { setup } from 'xstate'
+import { WORK_QUEUE_CAUSES } from '#client/controller/causes'
 import { CRD_RESOURCE, type DiscoveredResource, discoverCustomResources } from '#client/discovery'
 import { createLruCache, setLruEntry } from '#client/util/lru-cache'
 import {
@@ -85,6 +86,7 @@ export const createGarbageCollectorMachine = (
   }).createMachine({
     id: 'garbage-collector-controller',
     description: 'Maintains the ownership graph and spawns an actor for each delete or orphan attempt.',
+    meta: WORK_QUEUE_CAUSES,
     context: initialContext((input: InformerInput, { at }) => ({
       ...input,
       since: at,

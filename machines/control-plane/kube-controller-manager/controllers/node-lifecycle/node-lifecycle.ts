@@ -4,6 +4,7 @@
  */
 
 import { setup } from 'xstate'
+import { formatHumanDuration } from '#base/time/duration'
 import {
   type ControllerInput,
   getSharedReflectorAddress,
@@ -11,6 +12,7 @@ import {
   type InformerCacheChanged,
   type InformerCacheResponse,
 } from '#protocol/cache'
+import { declareCauses } from '#protocol/causes'
 import { MAX_NODE_LEASE_INTERVAL_MS } from '#protocol/heartbeats'
 import type { Lease, Node, Pod } from '#protocol/objects'
 import {
@@ -22,7 +24,7 @@ import {
   periodic,
 } from '#runtime/contract'
 import { SortedMap } from '#runtime/sorted-map'
-import type { NodeHeartbeat } from './heartbeats.ts'
+import { getHeartbeatGracePeriodMs, type NodeHeartbeat } from './heartbeats.ts'
 import type { MarkPodsNotReadyFailedEvent } from './messages.ts'
 import {
   getTimeToNodeFailureMs,
@@ -98,6 +100,16 @@ export const nodeLifecycleControllerMachine = setup({
 }).createMachine({
   id: 'node-lifecycle-controller',
   description: 'Checks the heartbeats of all nodes, and limits the rate at which they are tainted.',
+  meta: declareCauses<Context>({
+    effect(effect, { event, after }) {
+      if (effect.do !== 'send' || effect.event.type !== 'heartbeat.stopped') return undefined
+      const holder = effect.to.slice(effect.to.lastIndexOf('/') + 1)
+      const lease = `kube-node-lease/${holder}`
+      const observed = ((event as InformerCacheResponse).cache as InformerCache<Lease>).objects.get(lease)
+      const graceMs = getHeartbeatGracePeriodMs(after.heartbeats.get(holder)?.status !== undefined)
+      return { expired: { lease, holder, observed }, reason: `no heartbeat for ${formatHumanDuration(graceMs)}` }
+    },
+  }),
   context: initialContext((input: ControllerInput) => ({
     ...input,
     syncedResources: [],

@@ -13,6 +13,7 @@ import {
   REQUEST_TIMEOUT_MS,
 } from '#client/requests'
 import type { ApiResponse } from '#protocol/api'
+import { declareWait } from '#protocol/causes'
 import type { Pod } from '#protocol/objects'
 import {
   type CallLostEvent,
@@ -107,7 +108,12 @@ export const podEvictionMachine = setup({
         'eviction.cancelled': { target: 'ended', actions: 'record cancellation event' },
         'toleration.ended': { target: 'evicting', actions: 'record cancellation event' },
       },
-      after: { 'toleration seconds': 'evicting' },
+      after: {
+        'toleration seconds': {
+          target: 'evicting',
+          meta: declareWait((seconds) => `its toleration of ${seconds}s expired`),
+        },
+      },
     },
     evicting: {
       entry: 'record eviction event',

@@ -1,0 +1,36 @@
+/** Declares that a sync is caused by the change that queued its key, not by the sync that freed a worker. */
+import type { CacheDelta } from '#protocol/cache'
+import { declareCauses, type QueuedWork } from '#protocol/causes'
+import { toNamespacedKey } from '#protocol/objects'
+import type { WorkQueue } from '../work-queue.ts'
+import { getControllerOf } from './owner-references.ts'
+
+export const WORK_QUEUE_CAUSES = declareCauses<{ readonly queue: WorkQueue }>({
+  queue({ before, after, deltas }) {
+    const previous = before.queue.keyStates
+    const current = after.queue.keyStates
+    const added: QueuedWork[] = []
+    current.differences(previous, (key) => {
+      const wasQueued = (previous.get(key) ?? 'processing') !== 'processing'
+      if (!wasQueued && current.has(key)) added.push({ key, delta: deltas.at(-1) })
+    })
+    return [...added, ...deltas.flatMap(rankDelta).filter(({ key }) => current.has(key))]
+  },
+  effect(effect, { self }) {
+    const to = effect.do === 'send' ? effect.to : effect.do === 'spawn' ? effect.address : ''
+    return to.startsWith(`${self}/`) ? { queued: to.slice(self.length + 1) } : undefined
+  },
+})
+
+/** Ranks a change for the keys of the object and of its controller. A new spec ranks highest, a new status lowest. */
+function rankDelta(delta: CacheDelta): (QueuedWork & { readonly key: string })[] {
+  const { key, previous, current } = delta
+  const object = current ?? previous
+  const isDeletion =
+    current === undefined || current.metadata.deletionTimestamp !== previous?.metadata.deletionTimestamp
+  const isNewSpec = previous === undefined || previous.metadata.generation !== current?.metadata.generation
+  const own = { key, delta, rank: isNewSpec || isDeletion ? 3 : 0 }
+  const owner = object && getControllerOf(object)
+  if (owner === undefined) return [own]
+  return [own, { key: toNamespacedKey(object?.metadata.namespace, owner.name), delta, rank: isDeletion ? 2 : 1 }]
+}

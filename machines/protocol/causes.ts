@@ -1,0 +1,97 @@
+/**
+ * How a machine declares what causes its steps and effects, for `why` and the diagrams.
+ *
+ * By default, a step is caused by the step that sent its message or set its timer. That is wrong where a machine queues
+ * or batches work, and where it acts because messages are missing. A declaration is the `meta` of a machine or of a
+ * transition. Only a recorder calls its functions, so it costs an unobserved run nothing and cannot change one.
+ */
+import type { EventObject } from 'xstate'
+import type { Address, Effect } from '#runtime/contract'
+import type { CacheDelta } from './cache.ts'
+import type { Lease } from './objects.ts'
+
+/** The step that a declaration is asked about. The start of an actor is not one. */
+export interface DeclaredStep<Context> {
+  readonly before: Context
+  readonly after: Context
+  readonly event: EventObject
+  readonly self: Address
+  readonly from: Address
+  /** The changes that a watch has delivered in this step. An initial list has none. */
+  readonly deltas: readonly CacheDelta[]
+  /** The delay of the timer that fired, in milliseconds. Undefined for a message, and for a periodic timer. */
+  readonly timerMs: number | undefined
+}
+
+/** Identifies work in the queue of one actor: a name, or the queued object itself. */
+export type WorkKey = string | object
+
+/** Work that a step has queued. It carries its cause until the key is queued again. */
+export interface QueuedWork {
+  readonly key: WorkKey
+  /** The change that the work is for. Default: the step itself is the cause. */
+  readonly delta?: CacheDelta | undefined
+  /** Keeps the cause that the key has, if that has a higher rank. Default: replaces the cause, with the rank 0. */
+  readonly rank?: number
+}
+
+/** One holder's renewals of a Lease. */
+export interface LeaseTerm {
+  /** `namespace/name` */
+  readonly lease: string
+  readonly holder: string
+}
+
+/** At most one source is given. With none, the default cause stays. */
+export interface Cause {
+  /** Whatever queued this work. */
+  readonly queued?: WorkKey | undefined
+  /** The write that stored this resourceVersion. */
+  readonly written?: string | undefined
+  /** Whatever kept the holder from renewing a Lease, of which `observed` is the last version that the actor saw. */
+  readonly expired?: LeaseTerm & { readonly observed: Lease | undefined }
+  /** Whatever kept the messages of one of these processes from arriving within `timeoutMs`. */
+  readonly silent?: { readonly peers: readonly Address[]; readonly timeoutMs: number }
+  /** Why it happened at this time, such as `no heartbeat for 50s`. A timer's reason also applies to what follows. */
+  readonly reason?: string
+}
+
+export interface Heartbeat extends LeaseTerm {
+  readonly apiserver: Address
+  /** How long a renewal may take, in milliseconds. A shorter delay is not blamed. */
+  readonly timeoutMs: number
+  /** Whether a restarted process goes on as the same holder. */
+  readonly survivesRestart: boolean
+}
+
+export interface CauseDeclaration<Context> {
+  /** Lists the work that a step has queued. */
+  queue?(step: DeclaredStep<Context>): readonly QueuedWork[]
+  /** Returns the cause of a step, or undefined for the default. */
+  step?(step: DeclaredStep<Context>): Cause | undefined
+  /** Returns the cause of a message that a step sends or of an actor that it starts, or undefined for the default. */
+  effect?(effect: Effect, step: DeclaredStep<Context>): Cause | undefined
+  /** Says which Lease the actor renews. */
+  heartbeat?(context: Context): Heartbeat
+  /** Whether requests wait for the end of the silence that the actor last reported. */
+  isStalled?(context: Context): boolean
+  /** Whether requests are served in batches, so that only its own request is the cause of a response. */
+  readonly batchesRequests?: boolean
+}
+
+/**
+ * Returns the `meta` of a machine or of a transition.
+ *
+ * @example
+ * meta: declareCauses<Context>({
+ *   queue: ({ event }) => (event.type === 'api.request' ? [{ key: event }] : []),
+ *   effect: (effect) => (effect.do === 'call' ? { queued: effect.event } : undefined),
+ * })
+ */
+export const declareCauses = <Context>(causes: CauseDeclaration<Context>) => ({ causes })
+
+/** Returns the `meta` of a delayed transition whose wait, in whole seconds, is worth a mention. */
+export const declareWait = (describe: (seconds: number) => string) =>
+  declareCauses({
+    step: ({ timerMs = 0 }) => (timerMs < 1_000 ? undefined : { reason: describe(Math.round(timerMs / 1_000)) }),
+  })
