@@ -4,6 +4,7 @@
  * @module kube-orrery/diagrams
  */
 export { type DrawStatechartOptions, drawStatechart } from '#runtime/diagrams/statechart/draw'
+export type { SlideMeta } from '#runtime/diagrams/statechart/model'
 export type { StatechartOverlay } from '#runtime/diagrams/statechart/render-svg'
 export {
   createStatechartRunOverlay,

@@ -40,7 +40,7 @@ import { renderLifecycleMachine } from '../output/lifecycle.ts'
 import { assertSafeOutputs } from '../output/overwrite.ts'
 import { renderPng } from '../output/png.ts'
 import { renderStatechartHtml, renderStatechartReference } from '../output/statechart-pages.ts'
-import { printDocument } from '../output/terminal.ts'
+import { printDocument, printErrorLine } from '../output/terminal.ts'
 import { PACKAGE_ROOT } from '../package-root.ts'
 
 const FORMATS = [...STATECHART_FORMATS, 'html', 'png', 'ts'] as const
@@ -57,7 +57,7 @@ const EXTENSIONS: Record<Format, string> = {
   png: '.png',
 }
 
-const STATECHART_FLAGS = ['all', 'focus', 'depth', 'detail', 'overlay']
+const STATECHART_FLAGS = ['all', 'focus', 'depth', 'detail', 'overlay', 'slide']
 
 const defineCommand = () =>
   createCommandWithClusterFlags('draw')
@@ -84,6 +84,14 @@ const defineCommand = () =>
     .option('--focus <state>', 'draw one compound state')
     .option('--depth <n>', 'how many levels of states to draw', parseWholeNumberFlag)
     .option('--detail', 'add descriptions and actions')
+    .addOption(
+      new Option('--slide', 'draw the main flow for a 16:9 slide, without error and retry paths').conflicts([
+        'depth',
+        'detail',
+        'overlay',
+        'pages',
+      ]),
+    )
     .option('--overlay <inputs...>', 'highlight the transitions taken in a run and the states active at its end')
     .option('--actor <address>', 'with --overlay: one actor instead of all actors of the machine')
     .addOption(new Option('--all', 'every built-in machine').conflicts(['focus', 'overlay']))
@@ -207,11 +215,12 @@ async function drawInputs(inputs: readonly string[], format: TextFormat, flags: 
 
 async function drawMachine(machine: AnyStateMachine, format: TextFormat, flags: DrawFlags): Promise<string> {
   if (format === 'ts') throw new InvalidInputError('the format ts needs --lifecycle')
+  if (format === 'html' && flags.slide) throw new InvalidInputError('a slide cannot be drawn as html; use svg or png')
   const overlay =
     flags.overlay && createStatechartRunOverlay(await loadTrace(flags.overlay, flags), machine.id, flags.actor)
   return format === 'html'
     ? renderStatechartHtml(machine, { ...flags, overlay })
-    : drawStatechart(machine, { ...flags, format, overlay })
+    : drawStatechart(machine, { ...flags, format, overlay, onWarning: (text) => printErrorLine(`warning: ${text}`) })
 }
 
 async function drawAllMachines(flags: DrawFlags): Promise<void> {

@@ -111,6 +111,29 @@ export const leaderElectorMachine = setup({
   },
 }).createMachine({
   id: 'leader-elector',
+  meta: {
+    slide: {
+      title: 'Leader election with a Lease',
+      states: {
+        'acquiring.gettingLease': 'Read Lease',
+        'acquiring.waiting': 'Stand by',
+        'acquiring.updatingLease': 'Take Lease: only one write succeeds',
+        renewing: 'Renew: as the leader',
+        holding: 'Lead',
+        lost: 'Exit',
+      },
+      arrows: {
+        'acquiring.gettingLease > acquiring.waiting': 'held by another',
+        'acquiring.waiting > acquiring.gettingLease': 'try again',
+        'acquiring.gettingLease > acquiring.updatingLease': 'free or expired',
+        'acquiring.updatingLease > acquiring.waiting': 'conflict',
+        'acquiring.updatingLease > renewing': 'won',
+        'renewing > holding': 'renewed',
+        'holding > renewing': 'after 2 s',
+        'renewing > lost': 'no renewal for 10 s',
+      },
+    },
+  },
   description: 'Acquires and renews the Lease that makes one replica of a component the leader.',
   meta: declareCauses<LeaderElectorContext>({
     heartbeat: ({ lease, identity, apiserver }) => ({

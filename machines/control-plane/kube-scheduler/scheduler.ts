@@ -31,6 +31,28 @@ const SCHEDULING_QUEUE_CAUSES = declareCauses<SchedulerContext>({
 
 export const schedulerMachine = schedulerSetup.createMachine({
   id: 'scheduler',
+  meta: {
+    slide: {
+      title: 'The scheduling cycle of kube-scheduler',
+      states: {
+        idle: 'Queue: highest priority first',
+        filtering: 'Filter: which nodes can run the pod?',
+        scoring: 'Score: pick the best node',
+        preempting: 'Preempt: evict pods of lower priority, if that helps',
+        reserving: 'Reserve: assume the pod is on the node',
+        permitting: 'Permit: plugins may delay it',
+        startingBindingCycle: 'Bind: set nodeName, in the background',
+      },
+      arrows: {
+        'idle > filtering': 'next pod',
+        'filtering > scoring': 'several',
+        'filtering > reserving': 'one',
+        'filtering > preempting': 'none',
+        'preempting > idle': 'the pod stays Pending',
+        'scoring > reserving > permitting > startingBindingCycle > idle': '',
+      },
+    },
+  },
   description: 'Takes one pod at a time from its queue through filtering, scoring and, if no node fits, preemption.',
   meta: SCHEDULING_QUEUE_CAUSES,
   context: initialContext((input: SchedulerInput, delivery) =>

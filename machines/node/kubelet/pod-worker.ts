@@ -11,6 +11,29 @@ import { createPodWorkerContext } from './pod/worker.ts'
 
 export const podWorkerMachine = podWorkerSetup.createMachine({
   id: 'pod-worker',
+  meta: {
+    slide: {
+      title: "The kubelet's worker for one pod",
+      states: {
+        admitting: 'Admit: does the pod fit?',
+        idle: 'Wait: for an update, an exit or a probe',
+        mounting: 'Mount volumes',
+        creatingSandbox: 'Create sandbox: network and pod IP',
+        startingContainer: 'Start containers: init containers first; pull, create, start, postStart',
+        terminating: 'Terminate: preStop, SIGTERM, then SIGKILL',
+        terminated: 'Terminated: final status',
+      },
+      arrows: {
+        'admitting > idle': 'yes',
+        'idle > mounting': 'sync',
+        'mounting > creatingSandbox': 'new pod',
+        'mounting > startingContainer': 'next container, or restart',
+        'creatingSandbox > startingContainer > idle': '',
+        'idle > terminating': 'deleted, evicted or finished',
+        'terminating > terminated': '',
+      },
+    },
+  },
   description: 'Runs one pod on its node, from admission to removal.',
   context: initialContext(createPodWorkerContext),
   initial: 'admitting',

@@ -1,10 +1,11 @@
 import type { AnyStateMachine } from 'xstate'
 import { DiagramOptionsError } from '../errors.ts'
-import { layoutStatechart, type StatechartLayout } from './layout.ts'
+import { getSlideFontPx, layoutSlide, layoutStatechart, MIN_SLIDE_FONT_PX, type StatechartLayout } from './layout.ts'
 import { toMachineConfig } from './machine-config.ts'
 import { describeStatechart, type Statechart } from './model.ts'
-import { renderStatechartSvg, type StatechartSvgOptions } from './render-svg.ts'
+import { renderSlideSvg, renderStatechartSvg, type StatechartSvgOptions } from './render-svg.ts'
 import { renderStatechartDot, renderStatechartMermaid, renderStatechartPlantUml } from './render-text.ts'
+import { createSlideView } from './slide.ts'
 import { createStatechartView, type StatechartViewOptions } from './view.ts'
 
 export const STATECHART_FORMATS = ['svg', 'mermaid', 'dot', 'plantuml', 'json'] as const
@@ -12,6 +13,13 @@ export const STATECHART_FORMATS = ['svg', 'mermaid', 'dot', 'plantuml', 'json'] 
 export interface DrawStatechartOptions extends StatechartViewOptions, StatechartSvgOptions {
   /** Default `'svg'`. `'json'` is a configuration of the whole machine for XState's `createMachine`. */
   readonly format?: (typeof STATECHART_FORMATS)[number] | undefined
+  /**
+   * Draws the main flow for a slide of 1,280 × 720 px, from left to right and without error and retry paths. The
+   * machine's `meta.slide` can select and name the steps. Excludes `depth`, `detail` and `overlay`. Default false.
+   */
+  readonly slide?: boolean | undefined
+  /** Called when the text of a slide is smaller than 14 px. */
+  readonly onWarning?: ((message: string) => void) | undefined
 }
 
 const TEXT_RENDERERS = {
@@ -34,12 +42,28 @@ export async function drawStatechart(machine: AnyStateMachine, options: DrawStat
   if (!STATECHART_FORMATS.includes(format))
     throw new DiagramOptionsError(`unknown format "${format}"; use ${STATECHART_FORMATS.join(', ')}`)
   const statechart = describeStatechart(machine)
+  if (options.slide) return drawSlide(statechart, options)
   if (format === 'svg') return renderStatechartSvg(await layoutStatechart(statechart, options), options)
   if (overlay !== undefined) throw new DiagramOptionsError('a run can be overlaid only on SVG')
   if (format !== 'json') return TEXT_RENDERERS[format](createStatechartView(statechart, options))
   if ((focus ?? depth) !== undefined)
     throw new DiagramOptionsError('JSON describes the whole machine; remove focus and depth')
   return `${JSON.stringify(toMachineConfig(machine.root), undefined, 2)}\n`
+}
+
+async function drawSlide(statechart: Statechart, options: DrawStatechartOptions): Promise<string> {
+  const { format = 'svg', focus, depth, detail, overlay, onWarning } = options
+  if (format === 'json' || depth !== undefined || detail || overlay !== undefined)
+    throw new DiagramOptionsError('a slide cannot be combined with depth, detail, an overlay or JSON')
+  const view = createSlideView(statechart, focus)
+  if (format !== 'svg') return TEXT_RENDERERS[format](view)
+  const layout = await layoutSlide(view)
+  const fontPx = getSlideFontPx(layout)
+  if (fontPx < MIN_SLIDE_FONT_PX)
+    onWarning?.(
+      `the text of the slide "${view.title}" is ${fontPx} px high at 1,280 × 720, below ${MIN_SLIDE_FONT_PX} px; focus on one state, or select fewer steps in meta.slide.states`,
+    )
+  return renderSlideSvg(layout, options)
 }
 
 /** Lays out the overview and, recursively, a view of every state that is collapsed in it. */

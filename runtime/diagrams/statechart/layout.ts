@@ -2,7 +2,7 @@
 import type { ElkExtendedEdge, ElkNode, ElkShape } from 'elkjs'
 import { layoutWithElk } from '../elk.ts'
 import type { Box, Point, Size } from '../svg.ts'
-import { LINE_HEIGHT_PX, measureText, wrapText } from '../text.ts'
+import { FONT_SIZE_PX, LINE_HEIGHT_PX, measureText, wrapText } from '../text.ts'
 import { isWithinState, type Statechart } from './model.ts'
 import {
   createStatechartView,
@@ -38,6 +38,7 @@ const REGIONS_PER_ROW = 4
 const PADDING_PX = 12
 const HEADER_HEIGHT_PX = 32
 
+const KEEP_STRAIGHT = { 'elk.layered.priority.straightness': '10' }
 const SPACIOUS = { textWidthPx: 190, placement: 'NETWORK_SIMPLEX', direction: 'DOWN', stacksRegions: false }
 /** Tried in order when a view is wider than the screen. */
 const NARROWER_STYLES = [
@@ -52,6 +53,8 @@ const OPENED_STYLES = [
 type LayoutStyle = typeof SPACIOUS & {
   /** The ids of the groups that keep a column free for their title, because edges would cross it. */
   readonly titleColumns?: readonly string[]
+  /** Wraps a long chain into rows, aiming at this ratio of width to height. */
+  readonly aspectRatio?: number
 }
 
 /**
@@ -73,6 +76,29 @@ export async function layoutStatechart(
   }
   const shallowest = { ...options, depth: 1 }
   return openMainStates(statechart, shallowest, await layoutNarrowest(createStatechartView(statechart, shallowest)))
+}
+
+export const SLIDE_SIZE = { width: 1_280, height: 720 }
+/** The part of a slide between its title and its footnote. */
+export const SLIDE_CHART_BOX = { x: 16, y: 84, width: 1_248, height: 556 }
+export const MIN_SLIDE_FONT_PX = 14
+const GOOD_SLIDE_FONT_PX = 16
+const MAX_SLIDE_SCALE = 1.8
+
+export const getSlideScale = ({ width, height }: Size): number =>
+  Math.min(MAX_SLIDE_SCALE, SLIDE_CHART_BOX.width / width, SLIDE_CHART_BOX.height / height)
+export const getSlideFontPx = (size: Size): number => Math.floor(FONT_SIZE_PX * getSlideScale(size))
+
+/** Lays out a slide. It narrows its text as far as needed, and wraps into rows only if one row is not legible. */
+export async function layoutSlide(view: StatechartView): Promise<StatechartLayout> {
+  const layOut = (textWidthPx: number, wrapping = {}) =>
+    layoutStatechartView(view, { ...SPACIOUS, direction: 'RIGHT', textWidthPx, ...wrapping })
+  const selectLargest = (layouts: StatechartLayout[]) =>
+    layouts.reduce((best, layout) => (getSlideScale(layout) > getSlideScale(best) ? layout : best))
+  const rows = [await layOut(130), await layOut(100), await layOut(76)]
+  const row = rows.find((layout) => getSlideFontPx(layout) >= GOOD_SLIDE_FONT_PX) ?? selectLargest(rows)
+  if (getSlideFontPx(row) >= MIN_SLIDE_FONT_PX) return row
+  return selectLargest([row, await layOut(110, { aspectRatio: 2.2 }), await layOut(110, { aspectRatio: 1.4 })])
 }
 
 const countStates = ({ nodes }: StatechartView): number => nodes.filter(({ id }) => id.startsWith('state:')).length
@@ -182,8 +208,8 @@ function isBackEdge({ nodes, edges }: StatechartView, { source, target }: Statec
 const toBox = ({ x = 0, y = 0, width = 0, height = 0 }: ElkShape): Box => ({ x, y, width, height })
 
 function toElkGraph(
-  { nodes, edges }: StatechartView,
-  { placement, direction, stacksRegions, titleColumns = [] }: LayoutStyle,
+  { nodes, edges, isSlide }: StatechartView,
+  { placement, direction, stacksRegions, titleColumns = [], aspectRatio }: LayoutStyle,
 ): ElkNode {
   const layoutOptions = {
     'elk.direction': direction,
@@ -196,6 +222,7 @@ function toElkGraph(
     'elk.spacing.nodeSelfLoop': '16',
     'elk.json.shapeCoords': 'ROOT',
     'elk.json.edgeCoords': 'ROOT',
+    ...(aspectRatio && { 'elk.layered.wrapping.strategy': 'MULTI_EDGE', 'elk.aspectRatio': String(aspectRatio) }),
   }
   const createChildren = (parent: string | undefined): ElkNode[] =>
     nodes
@@ -210,12 +237,14 @@ function toElkGraph(
         const padding = `[top=${HEADER_HEIGHT_PX + 4},left=${leftPx},bottom=16,right=${sidePx}]`
         return { id: node.id, children, layoutOptions: { ...layoutOptions, 'elk.padding': padding } }
       })
+  const isMainLine = ({ source, target }: StatechartViewEdge) =>
+    nodes.some(({ id }, i) => id === source && nodes[i + 1]?.id === target)
   return {
     id: 'view',
     layoutOptions: { ...layoutOptions, 'elk.algorithm': 'layered', 'elk.hierarchyHandling': 'INCLUDE_CHILDREN' },
     children: createChildren(undefined),
     edges: [...edges, ...listRankingEdges(nodes, edges), ...(stacksRegions ? listStackingEdges(nodes) : [])].map(
-      toElkEdge,
+      (edge, i) => ({ ...toElkEdge(edge, i), ...(isSlide && isMainLine(edge) && { layoutOptions: KEEP_STRAIGHT }) }),
     ),
   }
 }

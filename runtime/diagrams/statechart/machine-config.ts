@@ -18,6 +18,7 @@ export function toMachineConfig(node: AnyStateNode): object {
     target,
     description,
     tags: node.tags,
+    meta: node.meta?.slide && { slide: node.meta.slide },
     initial: node.type === 'compound' ? node.initial.target[0]?.key : undefined,
     entry: toActionConfigs(entry),
     exit: toActionConfigs(exit),

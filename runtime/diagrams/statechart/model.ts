@@ -25,6 +25,25 @@ export interface StatechartState {
   readonly exit: readonly string[]
   /** The names of the actors that the state invokes. */
   readonly invoke: readonly string[]
+  readonly tags: readonly string[]
+  /** The state's `meta.slide`. */
+  readonly slide: SlideMeta | undefined
+}
+
+/**
+ * The `meta.slide` of a machine or a compound state, which describes its slide. A state is given by its dotted path, or
+ * by its name if that is unique.
+ */
+export interface SlideMeta {
+  /** Default: the id of the machine. */
+  readonly title?: string
+  /** The steps from left to right, each with a caption: `'Heading'` or `'Heading: details'`. Default: the main states. */
+  readonly states?: Readonly<Record<string, string>>
+  /**
+   * The arrows to draw, such as `'a > b'` or `'a > b > c'`, each with its label or `''`. Transitions must lead that
+   * way. Default: all arrows between the steps, apart from error and retry paths.
+   */
+  readonly arrows?: Readonly<Record<string, string>>
 }
 
 export interface StatechartTransition {
@@ -106,6 +125,8 @@ function describeState(node: AnyStateNode): StatechartState {
     entry: formatActions(node.config.entry),
     exit: formatActions(node.config.exit),
     invoke: node.invoke.map((invocation) => formatInvocation(node, invocation)),
+    tags: node.tags,
+    slide: node.meta?.slide,
   }
 }
 

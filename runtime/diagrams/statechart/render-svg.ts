@@ -1,6 +1,13 @@
-import { type DiagramTheme, renderArrow, renderRect, renderSvgDocument, renderText } from '../svg.ts'
+import { type DiagramTheme, renderArrow, renderRect, renderSvgDocument, renderText, round } from '../svg.ts'
 import { escapeXml, LINE_HEIGHT_PX, measureText, wrapText } from '../text.ts'
-import type { PositionedStatechartEdge, PositionedStatechartNode, StatechartLayout } from './layout.ts'
+import {
+  getSlideScale,
+  type PositionedStatechartEdge,
+  type PositionedStatechartNode,
+  SLIDE_CHART_BOX,
+  SLIDE_SIZE,
+  type StatechartLayout,
+} from './layout.ts'
 import { isWithinState } from './model.ts'
 
 /** The parts of a statechart to highlight for a run. */
@@ -41,6 +48,32 @@ export function renderStatechartSvg(layout: StatechartLayout, options: Statechar
     ),
   ]
   return renderSvgDocument(layout.title, size, elements, options.theme)
+}
+
+const SLIDE_MARGIN_PX = 32
+const SLIDE_TITLE_SCALE = 2.2
+const SLIDE_NOTE_SCALE = 1.2
+
+/** Renders a slide of 1,280 × 720 px: the title, the layout scaled to fit, and the footnote. */
+export function renderSlideSvg(layout: StatechartLayout, { theme }: StatechartSvgOptions): string {
+  const place = (x: number, y: number, scale: number, content: string) =>
+    `<g transform="translate(${round(x)} ${round(y)}) scale(${scale.toFixed(3)})">${content}</g>`
+  const origin = { x: 0, y: 0 }
+  const { x, y, width, height } = SLIDE_CHART_BOX
+  const scale = getSlideScale(layout)
+  const textWidthPx = SLIDE_SIZE.width - 2 * SLIDE_MARGIN_PX
+  const titleScale = Math.min(SLIDE_TITLE_SCALE, textWidthPx / measureText(layout.title, 'heading'))
+  const notes = layout.notes.flatMap(({ text }) => wrapText(text, textWidthPx / SLIDE_NOTE_SCALE))
+  const chart = [
+    ...layout.nodes.map((node) => renderNode(node, {})),
+    ...layout.edges.map((edge) => renderEdge(edge, false)),
+  ]
+  const elements = [
+    place(SLIDE_MARGIN_PX, SLIDE_MARGIN_PX, titleScale, renderText([layout.title], origin, 'heading')),
+    place(x + (width - layout.width * scale) / 2, y + (height - layout.height * scale) / 2, scale, chart.join('\n')),
+    place(SLIDE_MARGIN_PX, y + height + MARGIN_PX, SLIDE_NOTE_SCALE, renderText(notes, origin, 'muted')),
+  ]
+  return renderSvgDocument(layout.title, SLIDE_SIZE, elements, theme)
 }
 
 function renderNode(node: PositionedStatechartNode, { overlay, linkTo }: StatechartSvgOptions): string {

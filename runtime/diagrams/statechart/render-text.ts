@@ -55,13 +55,15 @@ const toOneLine = (text: string): string => text.replaceAll(/\s+/g, ' ')
 export function renderStatechartMermaid(view: StatechartView): string {
   const escape = (text: string) =>
     toOneLine(text).replaceAll(/[#;:"<>{}%]/g, (character) => `#${character.charCodeAt(0)};`)
-  return ['stateDiagram-v2', ...indent(renderStateDiagram(view, escape, '<br>')), ''].join('\n')
+  const direction = view.isSlide ? ['direction LR'] : []
+  return ['stateDiagram-v2', ...indent([...direction, ...renderStateDiagram(view, escape, '<br>')]), ''].join('\n')
 }
 
 export function renderStatechartPlantUml(view: StatechartView): string {
   const escape = (text: string) =>
     toOneLine(text).replaceAll(/["<>\\%!]/g, (character) => `&#${character.charCodeAt(0)};`)
-  return ['@startuml', 'hide empty description', ...renderStateDiagram(view, escape, '\\n'), '@enduml', ''].join('\n')
+  const header = ['@startuml', 'hide empty description', ...(view.isSlide ? ['left to right direction'] : [])]
+  return [...header, ...renderStateDiagram(view, escape, '\\n'), '@enduml', ''].join('\n')
 }
 
 const DOT_SHAPES: Partial<Record<StatechartViewNode['kind'], string>> = {
@@ -88,6 +90,7 @@ export function renderStatechartDot(view: StatechartView): string {
     listChildren(view, id).length > 0 ? ` ${attribute}=cluster_${getAlias(view, id)}` : ''
   const body = [
     `graph [compound=true newrank=true fontname=Helvetica label=${quote(view.notes.map(({ text }) => text))}]`,
+    ...(view.isSlide ? ['rankdir=LR'] : []),
     'node [shape=box style=rounded fontname=Helvetica]',
     'edge [fontname=Helvetica fontsize=11]',
     ...listChildren(view, undefined).flatMap(renderNode),

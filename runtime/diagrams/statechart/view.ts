@@ -1,4 +1,5 @@
 /** Selects what one picture of a statechart shows, and lists what it leaves out. */
+import { findNearestName } from '../../nearest.ts'
 import { DiagramOptionsError } from '../errors.ts'
 import {
   formatTransitionLabel,
@@ -45,6 +46,8 @@ export interface StatechartViewEdge {
 export interface StatechartView {
   readonly title: string
   readonly focus: string
+  /** Whether the view is a slide, which runs from left to right. */
+  readonly isSlide?: boolean
   /** Parents come before their children. */
   readonly nodes: readonly StatechartViewNode[]
   readonly edges: readonly StatechartViewEdge[]
@@ -67,15 +70,34 @@ interface Connection {
   readonly transition: StatechartTransition
 }
 
-/** @throws {DiagramOptionsError} When `focus` names no compound or parallel state, or several. */
-function resolveFocusState(statechart: Statechart, focus = ''): StatechartState {
-  const parents = listFocusableStates(statechart)
-  const named = parents.filter(({ name }) => name === focus)
-  const state = parents.find(({ path }) => path === focus) ?? (named.length === 1 ? named[0] : undefined)
+/**
+ * Finds a state by its path, or by its name if that is unique.
+ *
+ * @throws {DiagramOptionsError} With the nearest paths, after `failure` and the name.
+ */
+export function resolveState(states: readonly StatechartState[], name: string, failure: string): StatechartState {
+  const named = states.filter((state) => state.name === name)
+  const state = states.find(({ path }) => path === name) ?? (named.length === 1 ? named[0] : undefined)
   if (state !== undefined) return state
-  const paths = parents.slice(1).map(({ path }) => path)
-  const advice = paths.length === 0 ? 'it has no nested states' : `choose one of ${paths.join(', ')}`
-  throw new DiagramOptionsError(`cannot focus on "${focus}" in machine ${statechart.id}: ${advice}`)
+  const nested = states.filter(({ path }) => path !== '')
+  const nearest = findNearestName(
+    name,
+    nested.flatMap((each) => [each.name, each.path]),
+  )
+  const paths = nested.filter((each) => each.name === nearest || each.path === nearest).map(({ path }) => path)
+  const advice = paths.length === 0 ? 'the machine has no nested states' : `did you mean ${paths.join(' or ')}?`
+  throw new DiagramOptionsError(`${failure} "${name}": ${advice}`)
+}
+
+/** @throws {DiagramOptionsError} When `focus` names no compound or parallel state, or several. */
+export function resolveFocusState(statechart: Statechart, focus = ''): StatechartState {
+  const parents = listFocusableStates(statechart)
+  const matches = ({ path, name }: StatechartState) => path === focus || name === focus
+  const leaf = parents.some(matches) ? undefined : statechart.states.find(matches)
+  const failure = `machine ${statechart.id} cannot focus on`
+  if (leaf === undefined) return resolveState(parents, focus, failure)
+  const advice = leaf.parent ? `focus on ${leaf.parent}` : 'draw the whole machine'
+  throw new DiagramOptionsError(`${failure} "${focus}": it has no states inside; ${advice}`)
 }
 
 /** Lists the root and every state that has children. */
@@ -335,8 +357,7 @@ function connect(
   }
   const isSourceHidden = source.state?.path !== transition.source
   if (source === target && (isSourceHidden || targetPath !== transition.source)) return undefined
-  const needsSourceName = isSourceHidden && (transition.guard ?? 'else') === 'else'
-  const label = needsSourceName ? `${text} from ${transition.source.split('.').at(-1)}`.trim() : text
+  const label = isSourceHidden && transition.guard === 'else' ? formatFallback(statechart, transition, detail) : text
   if (target === undefined) return { source, target: createReference('to', targetPath), label, transition }
   const isInward = source.kind === 'group' && isWithinState(targetPath, transition.source)
   const isReentry = target.kind === 'group' && isWithinState(transition.source, targetPath)
@@ -348,7 +369,17 @@ function connect(
   }
 }
 
-function shorten(items: readonly string[], limit: number): string[] {
+/** `[else]` says nothing without the alternatives, which a collapsed state hides. A single one is spelled out. */
+function formatFallback({ transitions }: Statechart, fallback: StatechartTransition, detail: boolean): string {
+  const [first, ...others] = transitions.filter(
+    ({ id, source, trigger }) => id < fallback.id && source === fallback.source && trigger === fallback.trigger,
+  )
+  const guard = first !== undefined && others.length === 0 ? `unless ${first.guard}` : undefined
+  return formatTransitionLabel({ ...fallback, guard }, detail)
+}
+
+/** Removes empty and repeated items, and replaces those beyond `limit` with their number. */
+export function shorten(items: readonly string[], limit: number): string[] {
   const unique = [...new Set(items)].filter(Boolean)
   return unique.length <= limit ? unique : [...unique.slice(0, limit - 1), `+${unique.length - limit + 1} more`]
 }

@@ -56,9 +56,8 @@ test('depth, focus and detail select what is drawn', async () => {
   ])
   expect(await drawStatechart(playerMachine)).not.toContain('/ assign')
   expect(await drawStatechart(playerMachine, { detail: true })).toMatch(/&lt;the&gt; &quot;disc.*\/ assign/s)
-  await expect(drawStatechart(playerMachine, { focus: 'off' })).rejects.toThrow(
-    'choose one of on, on.playback, on.sound',
-  )
+  await expect(drawStatechart(playerMachine, { focus: 'sond' })).rejects.toThrow('did you mean on.sound?')
+  await expect(drawStatechart(playerMachine, { focus: 'muted' })).rejects.toThrow('no states inside; focus on on.sound')
   await expect(drawStatechart(playerMachine, { depth: 0 })).rejects.toThrow('positive integer')
 })
 

@@ -46,6 +46,10 @@ const DRAW: readonly Case[] = [
     control: ['--focus=open'],
   },
   {
+    command: 'draw deployment',
+    flags: { '--slide': prints(/^<svg[^>]* width="1280" height="720".*Hidden: error and retry paths/s) },
+  },
+  {
     command: 'draw unit --nodes=1',
     files: { 'example.ts': createScenario("cluster.faults.stop('kube-proxy/node-1'); run('1s')") },
     flags: {

@@ -24,7 +24,8 @@ test.each([
 test.each([
   ['', 'name one machine'],
   [`${MANIFEST} --lifecycle pdos`, 'did you mean pods?'],
-  ['etcd --focus nothing', 'choose one of'],
+  ['etcd --focus roles', 'did you mean serving.role?'],
+  ['etcd --slide --format html', 'a slide cannot be drawn as html'],
   ['unit --out unit.gif', 'cannot draw a .gif file'],
   ['unit --format png', 'a PNG needs --out'],
   [`${MANIFEST} --since 1s`, 'needs --timeline or --sequence'],

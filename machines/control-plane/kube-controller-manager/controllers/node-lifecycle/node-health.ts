@@ -11,6 +11,25 @@ import { nodeTaintsRegion } from './states/taints.ts'
 
 export const nodeHealthMachine = nodeHealthSetup.createMachine({
   id: 'node-health',
+  meta: {
+    slide: {
+      title: "A node's health in the node lifecycle controller",
+      states: {
+        healthy: 'Ready',
+        markingUnknown: 'Mark node: Ready becomes Unknown',
+        marking: 'Mark its pods: as not ready',
+        unreachable: 'Unreachable: a NoExecute taint starts the eviction timers',
+        notReady: 'Not ready: its pods are marked, and it is tainted too',
+      },
+      arrows: {
+        'healthy > markingUnknown': 'heartbeats stop',
+        'markingUnknown > marking > unreachable': '',
+        'unreachable > healthy': 'the kubelet reports again',
+        'healthy > notReady': 'the kubelet reports a problem',
+        'notReady > healthy': 'it recovers',
+      },
+    },
+  },
   description: "Tracks one node's health, taints it, and marks its pods as not ready.",
   context: initialContext((input: NodeHealthInput) => ({
     noExecuteAction: 'keep' as const,
