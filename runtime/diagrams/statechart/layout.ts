@@ -98,7 +98,15 @@ export async function layoutSlide(view: StatechartView): Promise<StatechartLayou
   const rows = [await layOut(130), await layOut(100), await layOut(76)]
   const row = rows.find((layout) => getSlideFontPx(layout) >= GOOD_SLIDE_FONT_PX) ?? selectLargest(rows)
   if (getSlideFontPx(row) >= MIN_SLIDE_FONT_PX) return row
-  return selectLargest([row, await layOut(110, { aspectRatio: 2.2 }), await layOut(110, { aspectRatio: 1.4 })])
+  const wrapped = [await layOut(130, { aspectRatio: 2.2 }), await layOut(100, { aspectRatio: 1.4 })]
+  return selectLargest([row, ...wrapped.filter(areEdgesAttached)])
+}
+
+/** When ELK wraps a graph, it sometimes loses the part of an edge that is in the next row. */
+function areEdgesAttached({ nodes, edges }: StatechartLayout): boolean {
+  const touches = (id: string, { x, y }: Point = { x: NaN, y: NaN }) =>
+    nodes.some((n) => n.id === id && x > n.x - 1 && x < n.x + n.width + 1 && y > n.y - 1 && y < n.y + n.height + 1)
+  return edges.every(({ source, target, points }) => touches(source, points[0]) && touches(target, points.at(-1)))
 }
 
 const countStates = ({ nodes }: StatechartView): number => nodes.filter(({ id }) => id.startsWith('state:')).length

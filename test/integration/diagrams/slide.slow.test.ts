@@ -115,6 +115,11 @@ test.each([
   expect(findGeometryDefects(layout)).toEqual([])
 })
 
+test('a wrapped slide with cycles keeps its arrows attached', async () => {
+  const layout = await layoutSlide(createSlideView(describeStatechart(getMachine('probe-worker'))))
+  expect(findGeometryDefects(layout).filter((defect) => defect.includes('detached'))).toEqual([])
+})
+
 test('no arrow of an overview or a slide names a hidden state, or is its bare else', () => {
   for (const statechart of machines.map(describeStatechart)) {
     const overviews = listFocusableStates(statechart).map(({ path }) =>
