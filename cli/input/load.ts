@@ -101,6 +101,8 @@ export async function loadTestFile(file: string): Promise<DeclaredTests & { read
   return { ...declared, exported: await importModule(file, await createTestStubs(declared)) }
 }
 
+const MISSING_TEST_GLOBAL = /^(describe|suite|test|it|expect|vi|(before|after)(All|Each)) is not defined$/
+
 /** Loads TypeScript or JavaScript, ESM or CommonJS. The module shares this process's copy of the library. */
 export async function importModule(file: string, stubs: Record<string, unknown> = {}): Promise<unknown> {
   const { createJiti } = await import('jiti')
@@ -140,7 +142,11 @@ export async function importModule(file: string, stubs: Record<string, unknown> 
       () => new Error('it calls process.exit while it is loaded, so nothing was checked'),
     )
   } catch (error) {
-    throw new InvalidInputError(`${file}: ${getErrorMessage(error).split('\nRequire stack:')[0]}`)
+    const [message = ''] = getErrorMessage(error).split('\nRequire stack:')
+    const hint = MISSING_TEST_GLOBAL.test(message)
+      ? "; import it from 'vitest', whose globals orrery does not define"
+      : ''
+    throw new InvalidInputError(`${file}: ${message}${hint}`)
   }
 }
 

@@ -38,7 +38,8 @@ async function loadAssertions(): Promise<Record<string, unknown>> {
     const refuse = (): never => {
       throw new UsageError(`the test's assertions need vitest, which cannot be loaded: ${getErrorMessage(error)}`)
     }
-    const unavailable = new Proxy(refuse, { get: () => refuse })
+    // Declaring matchers is no assertion. Vitest 3 cannot be loaded outside its own runner.
+    const unavailable = new Proxy(refuse, { get: (_, name) => (name === 'extend' ? ignore : refuse) })
     return { expect: unavailable, assert: unavailable, vi: ignore }
   }
 }

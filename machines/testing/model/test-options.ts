@@ -146,7 +146,7 @@ const givenPaths = v.pipe(
     v.custom<GivenPath>(
       (path) =>
         isEventList(Array.isArray(path) ? path : Object(path).steps?.map?.((step: object) => Object(step).event)),
-      expecting("a path from @xstate/graph, or a list of events such as [{ type: 'open' }]"),
+      expecting("a path from @xstate/graph, or a list of event objects such as [{ type: 'open' }], not of names"),
     ),
   ),
   v.nonEmpty('the list is empty, so nothing would be tested'),

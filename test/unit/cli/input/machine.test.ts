@@ -93,6 +93,10 @@ test('does not run', () => process.exit(1))`
     expect(await load(VITEST, body, '#door-2')).toBe('door.b')
   })
 
+  test("that uses Vitest's globals is told to import them", async () => {
+    await expect(load(VITEST, "describe('door', () => {})")).rejects.toThrow("import it from 'vitest'")
+  })
+
   test('without a machine is rejected', async () => {
     await expect(load(VITEST, '')).rejects.toThrow('export the result of createMachine, or pass it to testModel')
   })
