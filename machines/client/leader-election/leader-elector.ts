@@ -112,6 +112,19 @@ export const leaderElectorMachine = setup({
 }).createMachine({
   id: 'leader-elector',
   meta: {
+    ...declareCauses<LeaderElectorContext>({
+      heartbeat: ({ lease, identity, apiserver }) => ({
+        lease: `kube-system/${lease}`,
+        holder: identity,
+        apiserver,
+        timeoutMs: REQUEST_TIMEOUT_MS,
+        survivesRestart: false,
+      }),
+      effect: (effect, { after }) =>
+        effect.do === 'send' && effect.event.type === 'leadership.gained'
+          ? { written: after.observedRecord.lease?.metadata.resourceVersion }
+          : undefined,
+    }),
     slide: {
       title: 'Leader election with a Lease',
       states: {
@@ -135,19 +148,6 @@ export const leaderElectorMachine = setup({
     },
   },
   description: 'Acquires and renews the Lease that makes one replica of a component the leader.',
-  meta: declareCauses<LeaderElectorContext>({
-    heartbeat: ({ lease, identity, apiserver }) => ({
-      lease: `kube-system/${lease}`,
-      holder: identity,
-      apiserver,
-      timeoutMs: REQUEST_TIMEOUT_MS,
-      survivesRestart: false,
-    }),
-    effect: (effect, { after }) =>
-      effect.do === 'send' && effect.event.type === 'leadership.gained'
-        ? { written: after.observedRecord.lease?.metadata.resourceVersion }
-        : undefined,
-  }),
   context: initialContext((input: LeaderElectorInput) => ({ observedRecord: NO_OBSERVED_LEASE, tries: 0, ...input })),
   initial: 'acquiring',
   states: {

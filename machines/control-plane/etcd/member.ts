@@ -20,6 +20,7 @@ import { watchServerState } from './states/watches.ts'
 export const etcdMachine = etcdSetup.createMachine({
   id: 'etcd',
   meta: {
+    ...declareCauses<EtcdMemberContext>({ batchesRequests: true, isStalled: ({ lead }) => lead === '' }),
     slide: {
       title: 'The Raft roles of an etcd member',
       states: {
@@ -40,7 +41,6 @@ export const etcdMachine = etcdSetup.createMachine({
     },
   },
   description: 'One etcd member: a Raft node, its write-ahead log and the multi-version store.',
-  meta: declareCauses<EtcdMemberContext>({ batchesRequests: true, isStalled: ({ lead }) => lead === '' }),
   context: initialContext(createEtcdMemberContext),
   initial: 'starting',
   states: {

@@ -32,6 +32,7 @@ const SCHEDULING_QUEUE_CAUSES = declareCauses<SchedulerContext>({
 export const schedulerMachine = schedulerSetup.createMachine({
   id: 'scheduler',
   meta: {
+    ...SCHEDULING_QUEUE_CAUSES,
     slide: {
       title: 'The scheduling cycle of kube-scheduler',
       states: {
@@ -54,7 +55,6 @@ export const schedulerMachine = schedulerSetup.createMachine({
     },
   },
   description: 'Takes one pod at a time from its queue through filtering, scoring and, if no node fits, preemption.',
-  meta: SCHEDULING_QUEUE_CAUSES,
   context: initialContext((input: SchedulerInput, delivery) =>
     createSchedulerContext(input, delivery.at, getFeatures(delivery)),
   ),
