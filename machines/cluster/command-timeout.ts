@@ -2,9 +2,10 @@
 import type { KubectlCommand } from '#protocol/kubectl'
 import type { ApiObject, Pod } from '#protocol/objects'
 import { findStoredObject } from './command-effects.ts'
-import type { ObjectReader } from './queries/object-reader.ts'
+import { formatName, isTerminating } from './diagnosis/blocker.ts'
+import { diagnose, diagnoseEviction } from './diagnosis/diagnose.ts'
+import { createLiveReader } from './diagnosis/live-reader.ts'
 import { describeBlockers, type ObservedCluster } from './queries/readiness.ts'
-import { isReady } from './queries/views.ts'
 
 const MAX_LISTED_PODS = 10
 
@@ -20,21 +21,15 @@ export function explainCommandTimeout(
     command.command === 'delete' ? [command] : remainingPods.map(({ metadata }) => ({ resource: 'pods', ...metadata }))
   const remaining = awaited.flatMap((each) => findStoredObject(reader, each) ?? []).slice(0, MAX_LISTED_PODS)
   const target = command.command === 'rollout status' ? findStoredObject(reader, command) : undefined
-  return target ? describeBlockers(cluster, [target]) : remaining.map((object) => describeRemaining(reader, object))
-}
-
-function describeRemaining(reader: ObjectReader, object: ApiObject): string {
-  const { namespace, name } = object.metadata
-  return `${object.kind} ${[namespace, name].filter(Boolean).join('/')} still exists: ${findObstacle(reader, object)}`
-}
-
-function findObstacle(reader: ObjectReader, object: ApiObject): string {
-  const { deletionTimestamp, deletionGracePeriodSeconds, finalizers = [] } = object.metadata
-  if (deletionTimestamp === undefined) return 'its deletion has not been accepted'
-  if (finalizers.length > 0) return `it waits for the finalizers ${finalizers.join(', ')}`
-  if (object.kind === 'Namespace') return 'it waits for its objects to be deleted'
-  const nodeName = object.kind === 'Pod' ? (object as Pod).spec.nodeName : undefined
-  if (nodeName !== undefined && !isReady(reader.find('nodes', nodeName)))
-    return `its node ${nodeName} is not Ready, so no kubelet confirms that it has stopped`
-  return `it is terminating, with a grace period of ${deletionGracePeriodSeconds ?? 0}s`
+  if (target !== undefined) return describeBlockers(cluster, [target])
+  const live = createLiveReader(cluster)
+  const describeRemaining = (object: ApiObject): string[] => {
+    if (isTerminating(object)) return diagnose(live, object).map(({ message }) => message)
+    const budgets = command.command === 'delete' ? [] : diagnoseEviction(live, object as Pod)
+    return [
+      `${formatName(object)} still exists: its deletion has not been accepted`,
+      ...budgets.map(({ message }) => message),
+    ]
+  }
+  return [...new Set(remaining.flatMap(describeRemaining))]
 }

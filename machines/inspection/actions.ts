@@ -2,6 +2,7 @@
 import type { EventObject } from 'xstate'
 import type { HpaSyncContext } from '#control-plane/kube-controller-manager/controllers/horizontal-pod-autoscaler/sync'
 import type { Interception } from '#faults/interceptions'
+import type { ContainerContext } from '#node/workload/container-context'
 import type { ApiRequest, ApiResponse, WatchEvents } from '#protocol/api'
 import type { RecordEventMessage } from '#protocol/cache'
 import type { CloudRequest } from '#protocol/cloud'
@@ -20,8 +21,8 @@ import type {
 } from '#protocol/kubelet'
 import type { ApiObject, Pod } from '#protocol/objects'
 import type { ContainerExited, ContainerInput } from '#protocol/workload'
-import { ACTOR_START_EVENT, type TraceRecord } from '#runtime/trace'
-import type { TracedAction, TracedInterception } from './trace.ts'
+import { ACTOR_START_EVENT, type ActorStepSnapshots, type TraceRecord } from '#runtime/trace'
+import type { TracedAction, TracedInterception, TraceStepDetails } from './trace.ts'
 
 type Action = Omit<TracedAction, 'step'>
 
@@ -73,6 +74,14 @@ export function findStatedReason(record: TraceRecord, context: unknown): string 
   const request = findSentEvent<ApiRequest>(record, 'api.request')
   const isRescale = request?.verb === 'update' && request.subresource === 'scale'
   return isRescale ? (context as HpaSyncContext).rescaleReason : undefined
+}
+
+/** Returns what a step of a container has changed about its last failed connection. */
+export function findConnectionChange({ before, after }: ActorStepSnapshots): TraceStepDetails {
+  const [previous, next] = [before, after].map(
+    (each) => (each?.context as ContainerContext | undefined)?.failedConnection,
+  )
+  return previous === next ? {} : { failedConnection: next ?? null }
 }
 
 const formatCall = ({ system, call }: ExternalRequest): string => `${system}.${call}`

@@ -19,7 +19,7 @@ import { describeStatechart, listActiveStatePaths, listTransitionDefinitions } f
 import { Simulation } from '#runtime/simulation/simulation'
 import { ACTOR_START_EVENT, type ActorStepSnapshots, type OperationListener, type TraceRecord } from '#runtime/trace'
 import { abbreviateValue, diffActorContexts } from './abbreviate.ts'
-import { describeInterception, findAction, findStatedReason } from './actions.ts'
+import { describeInterception, findAction, findConnectionChange, findStatedReason } from './actions.ts'
 import { CauseTracker } from './causes.ts'
 import {
   formatEventType,
@@ -200,7 +200,12 @@ export class TraceRecorder {
         isRequest: call > 0,
         isBackground: isBackground ?? (from !== to && this.backgroundSteps[cause] === true),
       },
-      { ...details, ...(reason && { reason }), ...(from === OPERATOR_ADDRESS && { client: OPERATOR_CONTROLLER }) },
+      {
+        ...details,
+        ...(machine === 'container' && findConnectionChange(snapshots)),
+        ...(reason && { reason }),
+        ...(from === OPERATOR_ADDRESS && { client: OPERATOR_CONTROLLER }),
+      },
     )
     this.stepsByDelivery.set(record.n, step)
     this.lastAddress = to

@@ -4,6 +4,7 @@ import type { ResourceInfo } from '#api/schema/schema'
 import type { CloudLoadBalancerView } from '#cluster/queries/cloud-view'
 import type { ConditionReads } from '#cluster/queries/read-log'
 import type { Interception } from '#faults/interceptions'
+import type { FailedConnection } from '#node/workload/network/types'
 import type { NoteTarget } from '#runtime/actor-system'
 import type { Statechart } from '#runtime/diagrams/statechart/model'
 import type { DiagnosticKind, VerdictStatus } from '#runtime/verdict'
@@ -56,6 +57,8 @@ export interface TraceStepDetails {
   readonly reason?: string
   /** The name of a sender outside the simulation, if it is known without a User-Agent. */
   readonly client?: string
+  /** Set when the last failed connection of a container changes; null once it has succeeded. */
+  readonly failedConnection?: FailedConnection | null
 }
 
 /** One stored version of an API object. */

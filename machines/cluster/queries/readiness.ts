@@ -1,10 +1,12 @@
 /** The one definition of "ready": a workload has no problem (`workloads.ts`) throughout a stability window. */
 
 import { isSystemWorkload } from '#addons/kubeadm/manifests'
-import { describeUntoleratedTaints } from '#api/scheduling/fit-error'
 import { parseTime } from '#base/time/time'
-import { findMissingObjects } from '#manifests/placeholders'
-import { type ApiObject, type Event, type Node, objectKey, type Pod, toNamespacedKey } from '#protocol/objects'
+import { type ApiObject, type Event, type Pod, toNamespacedKey } from '#protocol/objects'
+import { describeEvent, formatName } from '../diagnosis/blocker.ts'
+import { diagnose } from '../diagnosis/diagnose.ts'
+import { createLiveReader } from '../diagnosis/live-reader.ts'
+import { diagnoseWorkload } from '../diagnosis/workloads.ts'
 import {
   isFullWindow,
   MAX_WINDOW_MS,
@@ -18,13 +20,7 @@ import {
 import { addLabel, type ReadLog } from './read-log.ts'
 import { getObjectCondition, hasTrueCondition } from './views.ts'
 import { findUncheckedWorkloads, listRemovedWorkloads, type WorkloadSource } from './workload-coverage.ts'
-import {
-  assessWorkloadReadiness,
-  findPodProblem,
-  getContainerStatuses,
-  WORKLOAD_RESOURCES,
-  type Workload,
-} from './workloads.ts'
+import { assessWorkloadReadiness, getContainerStatuses, WORKLOAD_RESOURCES, type Workload } from './workloads.ts'
 
 /** The part of `Cluster` that readiness needs. */
 export interface ObservedCluster extends Omit<WorkloadSource, 'system'>, ObservedControlPlane {
@@ -133,8 +129,7 @@ export function awaitReadiness(cluster: ObservedCluster, query: ReadinessQuery =
   }
   cluster.clock.advance(isDecided, { every: POLL_MS, wakeAtMs })
 
-  const warnings = listWarnings(cluster)
-  const reasons = new Map(unstable.map((each) => [each.workload, explainUnstable(cluster, each, warnings)]))
+  const reasons = new Map(unstable.map((each) => [each.workload, explainUnstable(cluster, each)]))
   return {
     workloads: observations.map(({ workload }) => toStatus(workload, reasons.get(workload))),
     problems: [...[...reasons].flatMap(([workload, lines]) => addName(workload, lines)), ...blockers],
@@ -159,15 +154,15 @@ const isHealthyNewJob = ({ workload, lastUnready }: Observation): boolean =>
 const isRunningNewJob = (each: Observation): boolean =>
   isHealthyNewJob(each) && !hasTrueCondition(each.workload.object, 'Complete')
 
-/** Describes what holds up those of the objects that are not ready at this instant. */
+/** Describes what holds up the first few of the objects that wait for something. */
 export function describeBlockers(cluster: ObservedCluster, objects: readonly ApiObject[]): string[] {
-  const warnings = listWarnings(cluster)
-  const stored = WORKLOAD_RESOURCES.flatMap((resource) => cluster.get(resource))
-  const uids = new Set(objects.map(({ metadata }) => metadata.uid))
-  return assessWorkloadReadiness(stored, cluster.options.epochMs + cluster.now)
-    .filter(({ object, problem }) => problem !== undefined && uids.has(object.metadata.uid))
-    .slice(0, MAX_DIAGNOSED_OBJECTS)
-    .flatMap((each) => addName(each, explain(cluster, each, warnings)))
+  const reader = createLiveReader(cluster)
+  const diagnoses: string[][] = []
+  for (const object of objects) {
+    const messages = diagnose(reader, object).map(({ message }) => message)
+    if (messages.length > 0 && diagnoses.push(messages) === MAX_DIAGNOSED_OBJECTS) break
+  }
+  return [...new Set(diagnoses.flat())]
 }
 
 /** Describes a wait that has timed out. An exception in one of the user's controllers is shown whatever was read. */
@@ -245,52 +240,23 @@ const listWarnings = (cluster: ObservedCluster): readonly Event[] =>
     .filter(({ type }) => type === 'Warning')
     .sort((a, b) => Number(a.metadata.resourceVersion) - Number(b.metadata.resourceVersion))
 
-function explainUnstable(
-  cluster: WorkloadSource,
-  { workload, lastUnready }: Observation,
-  warnings: readonly Event[],
-): readonly string[] {
-  if (workload.problem !== undefined) return explain(cluster, workload, warnings)
+/** Returns the workload's problem, followed by its blockers. */
+function explainUnstable(cluster: ObservedCluster, { workload, lastUnready }: Observation): readonly string[] {
+  const reader = createLiveReader(cluster)
   const restarts = workload.pods.flatMap(getContainerStatuses).reduce((sum, each) => sum + each.restartCount, 0)
-  if (restarts === 0 && lastUnready !== undefined) return explain(cluster, lastUnready, warnings)
-  return explain(cluster, { ...workload, problem: `did not stay ready (${restarts} container restarts)` }, warnings)
-}
-
-/** The problem, one unready pod as an example, and the latest Warning Event. */
-function explain(
-  cluster: WorkloadSource,
-  { object, problem = '', pods, members }: Workload,
-  warnings: readonly Event[],
-): readonly string[] {
-  const lines = [problem]
-  const pod = pods.find((each) => each !== object && findPodProblem(each) !== undefined)
-  if (pod !== undefined) lines.push(`Pod ${objectKey(pod)} is ${findPodProblem(pod)}`)
-  lines.push(
-    ...pods
-      .flatMap((each) =>
-        describeUntoleratedTaints(each, cluster.get<Node>('nodes'), cluster.get('persistentvolumeclaims')),
-      )
-      .slice(0, 1),
+  const unready = workload.problem === undefined && restarts === 0 ? (lastUnready ?? workload) : workload
+  if (unready.problem === undefined) {
+    const warning = describeEvent(reader, workload.members)
+    return [`did not stay ready (${restarts} container restarts)`, ...(warning === undefined ? [] : [warning])]
+  }
+  const blockers = diagnoseWorkload(reader, unready).filter(
+    ({ reason, object }) => object !== unready.object || (reason !== 'WorkloadNotReady' && reason !== 'PodFailed'),
   )
-  const uids = new Set(members.map(({ metadata }) => metadata.uid))
-  const warning = warnings.findLast(({ involvedObject }) => uids.has(involvedObject.uid))
-  if (warning === undefined) return lines
-  lines.push(formatWarning(warning))
-  const lacksObject = pods.some((each) => findPodProblem(each) !== undefined && refersToMissingObject(cluster, each))
-  return lacksObject ? [...lines, MISSING_OBJECT_HINT] : lines
+  return [unready.problem, ...blockers.map(({ message }) => message)]
 }
-
-const refersToMissingObject = (cluster: WorkloadSource, pod: Pod): boolean =>
-  findMissingObjects([{ resource: 'pods', object: pod }]).some(
-    ({ placeholder: { resource, object } }) =>
-      !cluster.get(resource).some((each) => objectKey(each) === objectKey(object)),
-  )
-
-const MISSING_OBJECT_HINT =
-  'Simulated programs create no API objects: supply the object, or list it under `creates` in a container profile'
 
 const addName = ({ object }: Workload, [problem, ...details]: readonly string[]): readonly string[] => [
-  `${object.kind} ${objectKey(object)}: ${problem}`,
+  `${formatName(object)}: ${problem}`,
   ...details,
 ]
 

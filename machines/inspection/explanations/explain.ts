@@ -3,7 +3,7 @@ import { formatSeconds } from '#runtime/options/duration'
 import { findOrigin, formatObjectKey, listChanges } from '../changes/changes.ts'
 import type { Change, Explanation, ExplanationLine } from '../changes/types.ts'
 import { type ClusterTrace, findLastAtMost } from '../trace.ts'
-import { diagnose } from './blockers.ts'
+import { diagnoseWithHistory } from './blockers.ts'
 import { type Diagnosis, isWatchEvent, TraceMoment } from './moment.ts'
 import { resolveObjectKey } from './subject.ts'
 
@@ -23,7 +23,7 @@ export function explainObject(trace: ClusterTrace, reference: string, step = Inf
   if (actor >= 0) return render(moment, '', diagnoseActor(moment, actor))
   const key = resolveObjectKey(trace, reference)
   const object = moment.read(key)
-  return render(moment, key, (object && diagnose(moment, object)) ?? describeHistory(moment, key))
+  return render(moment, key, (object && diagnoseWithHistory(moment, object)) ?? describeHistory(moment, key))
 }
 
 /**
@@ -41,7 +41,7 @@ export function explainBlockers(trace: ClusterTrace, keys: readonly string[]): E
   const moment = new TraceMoment(trace, Infinity)
   for (const key of keys) {
     const object = moment.read(key)
-    const diagnosis = object === undefined ? describeHistory(moment, key) : diagnose(moment, object)
+    const diagnosis = object === undefined ? describeHistory(moment, key) : diagnoseWithHistory(moment, object)
     if (diagnosis !== undefined && !diagnosis.isIntended) return render(moment, key, diagnosis)
   }
   return undefined
@@ -209,7 +209,8 @@ function shorten(links: readonly Link[], limit: number): ExplanationLine[] {
 function render(moment: TraceMoment, key: string, { question, changes, notes }: Diagnosis): Explanation {
   const { trace, step } = moment
   const present = [...new Set(notes.filter((note) => note !== undefined))]
-    .slice(0, MAX_LINES / 2)
+    // The first blocker is the symptom, and the last ones are its root.
+    .filter((_, i, all) => i === 0 || i > all.length - MAX_LINES / 2)
     .map((text) => ({ atMs: trace.getTimeMs(step), step, text }))
   const links = listLinks(
     moment,

@@ -1,8 +1,12 @@
 /** The objects, changes and outages of a trace as of one step. */
 import { deepEqual } from '#base/collections/equality'
 import { getControllerOf } from '#client/controller/owner-references'
+import type { DiagnosisReader, ObjectOf } from '#cluster/diagnosis/blocker'
+import { isReady } from '#cluster/queries/views'
 import { assessWorkloadReadiness, WORKLOAD_RESOURCES, type Workload } from '#cluster/queries/workloads'
-import type { ApiObject, Event, ObjectTypeByResource } from '#protocol/objects'
+import type { FailedConnection } from '#node/workload/network/types'
+import { CONTAINER_RUNTIME_NAMES } from '#protocol/container-runtimes'
+import type { ApiObject } from '#protocol/objects'
 import { formatObjectKey, listChanges } from '../changes/changes.ts'
 import type { Change } from '../changes/types.ts'
 import { parseRevision } from '../objects.ts'
@@ -17,8 +21,8 @@ export interface AwaitedWrites {
   readonly writes: readonly (Change | undefined)[]
 }
 
-/** What keeps an object from its goal. */
-export interface Blocker {
+/** How an object came to be held up. */
+export interface History {
   /** The changes that led there. An explanation shows them with their causes. */
   readonly changes: readonly (Change | undefined)[]
   /** Sentences about the present state. */
@@ -26,7 +30,7 @@ export interface Blocker {
   readonly awaited?: readonly AwaitedWrites[]
 }
 
-export interface Diagnosis extends Blocker {
+export interface Diagnosis extends History {
   readonly question: string
   /** Whether the object does what its spec says, as a suspended Job does. */
   readonly isIntended?: boolean
@@ -35,22 +39,19 @@ export interface Diagnosis extends Blocker {
 export const CONTROLLER_MANAGER = 'kube-controller-manager'
 export const SCHEDULER = 'kube-scheduler'
 export const isWatchEvent = ({ watchedRevisions }: Change): boolean => watchedRevisions !== undefined
-export const isTerminating = ({ metadata }: ApiObject): boolean => metadata.deletionTimestamp !== undefined
 export const isIntent = ({ topic }: Change): boolean => topic === 'spec' || topic === 'create'
 
-export const mergeBlockers = (...blockers: readonly (Partial<Blocker> | undefined)[]): Blocker => ({
-  changes: blockers.flatMap((blocker) => blocker?.changes ?? []),
-  notes: blockers.flatMap((blocker) => blocker?.notes ?? []),
-  awaited: blockers.flatMap((blocker) => blocker?.awaited ?? []),
+export const mergeHistories = (...histories: readonly (Partial<History> | undefined)[]): History => ({
+  changes: histories.flatMap((history) => history?.changes ?? []),
+  notes: histories.flatMap((history) => history?.notes ?? []),
+  awaited: histories.flatMap((history) => history?.awaited ?? []),
 })
 
-export const awaitControllerManager = (writes: AwaitedWrites['writes']): Partial<Blocker> => ({
+export const awaitControllerManager = (writes: AwaitedWrites['writes']): Partial<History> => ({
   awaited: [{ program: CONTROLLER_MANAGER, writes }],
 })
 
-type ObjectOf<R> = R extends keyof ObjectTypeByResource ? ObjectTypeByResource[R] : ApiObject
-
-export class TraceMoment {
+export class TraceMoment implements DiagnosisReader {
   readonly trace: ClusterTrace
   readonly step: number
   readonly changes: readonly Change[]
@@ -171,17 +172,39 @@ export class TraceMoment {
     return isOvercome ? undefined : latest
   }
 
-  /** Describes the latest Event about one of the objects, by default the latest Warning. */
-  describeEvent(
-    objects: readonly ApiObject[],
-    matches = (event: Event): boolean => event.type === 'Warning',
-  ): string | undefined {
-    const uids = new Set(objects.map(({ metadata }) => metadata.uid))
-    const [event] = this.list('events')
-      .filter((each) => uids.has(each.involvedObject?.uid) && matches(each))
-      .sort((a, b) => Number(b.metadata.resourceVersion) - Number(a.metadata.resourceVersion))
-    const object = objects.find(({ metadata }) => metadata.uid === event?.involvedObject.uid)
-    return event && object && `${this.getName(object)} has the Event ${event.reason}: ${event.message}`
+  isNodeLost(name: string): boolean {
+    return this.findNodeOutage(name) !== undefined
+  }
+
+  /** Returns undefined for a node that is ready, and that no fault has cut off. */
+  findNodeOutage(name: string): History | undefined {
+    const node = this.get('nodes', name)
+    const outages = this.findOutages(['kubelet', ...CONTAINER_RUNTIME_NAMES], name).slice(0, 1)
+    if (node === undefined)
+      return { changes: [this.findDeletion(`nodes//${name}`)], notes: [`there is no Node ${name}`] }
+    if (isReady(node)) return outages.length === 0 ? undefined : { changes: outages, notes: [] }
+    const readiness = this.findChange(node, ({ topic }) => topic === 'readiness')
+    const hasCause = readiness !== undefined && readiness.cause >= 0
+    return { changes: hasCause ? [readiness] : [...outages, readiness], notes: [] }
+  }
+
+  /** Finds the latest request for a pod of one of the controllers, if it was rejected. */
+  findRejection(controllers: readonly ApiObject[]) {
+    const byUid = new Map(controllers.map((each) => [each.metadata.uid ?? '', each]))
+    const change = this.changes.findLast(
+      ({ topic, ownerUid }) => (topic === 'rejection' || topic === 'create') && byUid.has(ownerUid ?? ''),
+    )
+    const controller = byUid.get(change?.ownerUid ?? '')
+    return controller && change?.topic === 'rejection'
+      ? { controller, change, message: change.reason ?? '' }
+      : undefined
+  }
+
+  findFailedConnection(container: string): FailedConnection | undefined {
+    const { trace } = this
+    const { steps = [] } = trace.actors.findLast(({ address }) => address === container) ?? {}
+    const step = steps.findLast((each) => each <= this.step && 'failedConnection' in trace.getDetails(each))
+    return step === undefined ? undefined : (trace.getDetails(step).failedConnection ?? undefined)
   }
 
   /** Finds the faults that keep one of the programs from running or from being reached, on one host or on any. */
@@ -215,7 +238,7 @@ export class TraceMoment {
    * Explains why a control plane component does nothing: the faults of it or of the API since it last wrote. A leader
    * renews its Lease every few seconds, so this excludes the loss of a standby and includes a restart in progress.
    */
-  blameControlPlane(program: string): Blocker | undefined {
+  blameControlPlane(program: string): History | undefined {
     const programs = [program, 'kube-apiserver', 'etcd']
     const lastWrite = this.changes.findLast(({ kind, component }) => kind === 'write' && component === program)
     const isUnanswered = ({ step }: Change): boolean => step > (lastWrite?.decisionStep ?? -1)

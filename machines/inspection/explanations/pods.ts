@@ -1,66 +1,28 @@
-/** Why a pod is not scheduled, not ready or not gone. */
-
-import { describeUntoleratedTaints, omitPostFilterMessage } from '#api/scheduling/fit-error'
-import { findResourceClaimProblem, RESOURCE_CLAIMS } from '#api/scheduling/resource-claims'
-import { getPodClaims } from '#api/storage/pod-claims'
-import { getObjectCondition, isReady } from '#cluster/queries/views'
-import { findPodProblem, getContainerStatuses } from '#cluster/queries/workloads'
-import { CONTAINER_RUNTIME_NAMES } from '#protocol/container-runtimes'
+/** The changes that have left a pod unscheduled, unready or terminating. */
+import { findEvent } from '#cluster/diagnosis/blocker'
+import { findUnreadyContainer, STARTING_REASONS } from '#cluster/diagnosis/pods'
+import { getObjectCondition } from '#cluster/queries/views'
+import { getContainerStatuses } from '#cluster/queries/workloads'
 import type { ApiObject, ObjectTypeByResource, Pod } from '#protocol/objects'
 import type { Change } from '../changes/types.ts'
-import {
-  awaitControllerManager,
-  type Blocker,
-  CONTROLLER_MANAGER,
-  isIntent,
-  isTerminating,
-  mergeBlockers,
-  SCHEDULER,
-  type TraceMoment,
-} from './moment.ts'
+import { CONTROLLER_MANAGER, type History, isIntent, mergeHistories, SCHEDULER, type TraceMoment } from './moment.ts'
 import { listNodeExclusions, listObstacles } from './nodes.ts'
 import { listTemplateChanges } from './templates.ts'
 
 const DEFAULT_SCHEDULER = 'default-scheduler'
 
-export const formatLabels = (labels: Readonly<Record<string, string>> = {}): string =>
-  Object.entries(labels)
-    .map((pair) => pair.join('='))
-    .join(',')
+export const findCreation = (moment: TraceMoment, object: ApiObject): Change | undefined =>
+  moment.findChange(object, ({ topic }) => topic === 'create')
 
-/** Returns undefined for a pod that is ready or has succeeded. */
-export function findPodBlocker(moment: TraceMoment, pod: Pod): Blocker | undefined {
-  if (findPodProblem(pod) === undefined) return undefined
-  if (isTerminating(pod)) return findTerminationBlocker(moment, pod)
-  const { nodeName } = pod.spec
-  const creation = { changes: [moment.findChange(pod, ({ topic }) => topic === 'create')] }
-  // Whatever created a replica that fails, its template may be what is wrong.
-  const failure = moment.findChange(pod, ({ isFailure }) => isFailure === true) ?? moment.describeEvent([pod])
-  const controller = failure === undefined ? undefined : moment.findController(pod)
-  const template = { changes: listTemplateChanges(moment, controller, creation.changes[0]) }
-  if (!nodeName) return mergeBlockers(template, creation, findSchedulingBlocker(moment, pod))
-  if (pod.status?.phase === 'Failed') {
-    const exit = moment.findChange(pod, ({ topic, isFailure }) => topic === 'exit' && isFailure === true)
-    return { changes: [exit, moment.findChange(pod, ({ label }) => label === 'Failed')], notes: [] }
-  }
-  const nodeBlocker = findNodeOutage(moment, nodeName)
-  if (nodeBlocker === undefined)
-    return mergeBlockers(template, findContainerBlocker(moment, pod), awaitKubelet(moment, pod))
-  const readiness = moment.findChange(pod, ({ topic }) => topic === 'readiness')
-  const notes = [`${moment.getName(pod)} is not ready, and ${nodeName} does not report on it`]
-  return mergeBlockers(readiness === undefined ? creation : { changes: [readiness] }, nodeBlocker, { notes })
+/** Whatever created a replica that fails, its template may be what is wrong. */
+function listFailingTemplateChanges(moment: TraceMoment, pod: Pod): (Change | undefined)[] {
+  const failure = moment.findChange(pod, ({ isFailure }) => isFailure === true) ?? findEvent(moment, [pod])
+  return listTemplateChanges(moment, failure && moment.findController(pod), findCreation(moment, pod))
 }
 
-/** Returns undefined for a node that is ready, and that no fault has cut off. */
-export function findNodeOutage(moment: TraceMoment, name: string): Blocker | undefined {
-  const node = moment.get('nodes', name)
-  const outages = moment.findOutages(['kubelet', ...CONTAINER_RUNTIME_NAMES], name).slice(0, 1)
-  if (node === undefined)
-    return { changes: [moment.findDeletion(`nodes//${name}`)], notes: [`there is no Node ${name}`] }
-  if (isReady(node)) return outages.length === 0 ? undefined : { changes: outages, notes: [] }
-  const readiness = moment.findChange(node, ({ topic }) => topic === 'readiness')
-  const hasCause = readiness !== undefined && readiness.cause >= 0
-  return { changes: hasCause ? [readiness] : [...outages, readiness], notes: [] }
+export function traceNodeLoss(moment: TraceMoment, pod: Pod): History {
+  const readiness = moment.findChange(pod, ({ topic }) => topic === 'readiness') ?? findCreation(moment, pod)
+  return mergeHistories({ changes: [readiness] }, moment.findNodeOutage(pod.spec.nodeName ?? ''))
 }
 
 const BUILT_IN_FINALIZERS = new Set([
@@ -72,77 +34,42 @@ const BUILT_IN_FINALIZERS = new Set([
 ])
 
 /** The controller that removes a finalizer must first see the deletion. */
-export function awaitFinalizers(moment: TraceMoment, object: ApiObject): Partial<Blocker> {
+export function awaitFinalizers(moment: TraceMoment, object: ApiObject): Partial<History> {
   const { finalizers = [] } = object.metadata
   const writes = [moment.findDeletion(object)]
   const getProgram = (finalizer: string) => (BUILT_IN_FINALIZERS.has(finalizer) ? CONTROLLER_MANAGER : undefined)
   return { awaited: finalizers.map((finalizer) => ({ program: getProgram(finalizer), writes })) }
 }
 
-function findTerminationBlocker(moment: TraceMoment, pod: Pod): Blocker {
+export function tracePodTermination(moment: TraceMoment, pod: Pod): History {
   const { deletionGracePeriodSeconds, finalizers = [] } = pod.metadata
   const { nodeName = '' } = pod.spec
-  const deletion = { changes: [moment.findDeletion(pod)] }
-  const prefix = `${moment.getName(pod)} is still Terminating`
+  const changes = [moment.findDeletion(pod)]
   if (deletionGracePeriodSeconds === 0 && finalizers.length > 0)
-    return mergeBlockers(deletion, awaitFinalizers(moment, pod), {
-      notes: [`${prefix}: it waits for the finalizer ${finalizers.join(', ')}`],
-    })
-  const outage = findNodeOutage(moment, nodeName)
-  const reason =
-    outage === undefined
-      ? `its containers have up to ${deletionGracePeriodSeconds}s to stop`
-      : `the kubelet on ${nodeName} cannot confirm that its containers have stopped`
-  const awaited = [{ program: 'kubelet', host: nodeName, writes: deletion.changes }]
-  return mergeBlockers(deletion, outage, { notes: [`${prefix}: ${reason}`], awaited })
+    return mergeHistories({ changes }, awaitFinalizers(moment, pod))
+  const awaited = [{ program: 'kubelet', host: nodeName, writes: changes }]
+  return mergeHistories({ changes, awaited }, moment.findNodeOutage(nodeName))
 }
 
-function findSchedulingBlocker(moment: TraceMoment, pod: Pod): Blocker {
-  const name = moment.getName(pod)
-  const { schedulingGates = [], schedulerName } = pod.spec
-  if (schedulingGates.length > 0) {
-    const gates = schedulingGates.map((gate) => gate.name).join(', ')
-    return { changes: [], notes: [`${name} is not scheduled until the scheduling gate ${gates} is removed`] }
-  }
-  const claimProblem = findResourceClaimProblem(pod, (claim) =>
-    moment.read(`${RESOURCE_CLAIMS}/${pod.metadata.namespace}/${claim}`),
-  )
-  if (claimProblem !== undefined) {
-    const event = moment.describeEvent([pod], ({ reason }) => reason === 'FailedResourceClaimCreation')
-    return { changes: [], notes: [`${name} is not scheduled: ${claimProblem}`, event] }
-  }
-  const { message, reason } = getObjectCondition(pod, 'PodScheduled') ?? {}
-  const outage =
-    schedulerName === DEFAULT_SCHEDULER ? findSchedulerOutage(moment, reason === 'Unschedulable') : undefined
-  const program = schedulerName === DEFAULT_SCHEDULER ? SCHEDULER : undefined
-  // The API server sets the reason SchedulingGated, and leaves it when the last gate is removed.
-  if (message === undefined || reason === 'SchedulingGated') {
-    const awaited = [{ program, writes: [moment.findChange(pod, isIntent)] }]
-    return mergeBlockers(outage, {
-      notes: [`${name} is Pending: ${schedulerName} has not tried to schedule it`],
-      awaited,
-    })
-  }
-  if (reason === 'SchedulerError')
-    return mergeBlockers(outage, { notes: [`${name} could not be scheduled: ${message}`] })
-  const claims = getPodClaims(pod).map((claim) => findClaimBlocker(moment, claim.name, pod.metadata.namespace))
-  const claim = claims.find((blocker) => blocker !== undefined)
-  const rejection = {
-    notes: [
-      `kube-scheduler finds no node for ${name}: ${omitPostFilterMessage(message)}`,
-      ...describeUntoleratedTaints(pod, moment.list('nodes'), moment.list('persistentvolumeclaims')),
-    ],
-  }
-  if (claim !== undefined) return mergeBlockers(outage, rejection, claim)
-  const constraints = listConstraints(pod)
-  const changes = listNodeExclusions(moment, pod)
+/** @param obstacle What the pod waits for: its own spec, a first attempt, room on a node, or anything else. */
+export function traceScheduling(
+  moment: TraceMoment,
+  pod: Pod,
+  obstacle: 'spec' | 'attempt' | 'room' | 'other',
+): History {
+  const origin = { changes: [...listFailingTemplateChanges(moment, pod), findCreation(moment, pod)] }
+  const program = pod.spec.schedulerName === DEFAULT_SCHEDULER ? SCHEDULER : undefined
+  const isUnschedulable = getObjectCondition(pod, 'PodScheduled')?.reason === 'Unschedulable'
+  const outage = program && obstacle !== 'spec' ? findSchedulerOutage(moment, isUnschedulable) : undefined
+  if (obstacle === 'attempt')
+    return mergeHistories(origin, outage, { awaited: [{ program, writes: [moment.findChange(pod, isIntent)] }] })
+  if (obstacle !== 'room') return mergeHistories(origin, outage)
   const awaited = [{ program, writes: listOpenings(moment, pod) }]
-  const notes = constraints.length === 0 ? [] : [`${name} asks for ${constraints.join('; ')}`]
-  return mergeBlockers(outage, rejection, { changes, notes, awaited })
+  return mergeHistories(origin, outage, { changes: listNodeExclusions(moment, pod), awaited })
 }
 
 /** An outage does not hold up a pod that was found unschedulable, unless there may be room for it since. */
-function findSchedulerOutage(moment: TraceMoment, isUnschedulable: boolean): Blocker | undefined {
+function findSchedulerOutage(moment: TraceMoment, isUnschedulable: boolean): History | undefined {
   const outage = moment.blameControlPlane(SCHEDULER)
   const makesRoom = ({ key, topic, isBackground }: Change): boolean =>
     !isBackground && (key.startsWith('nodes/') || (key.startsWith('pods/') && topic === 'delete'))
@@ -158,60 +85,6 @@ function listOpenings(moment: TraceMoment, pod: Pod): Change[] {
     ...moment.listWrites(nodes),
     ...removals.filter((removal) => names.has(moment.readVersions<Pod>(removal).before?.spec.nodeName ?? '')),
   ]
-}
-
-function listConstraints({ spec }: Pod): string[] {
-  const { nodeAffinity, podAffinity, podAntiAffinity } = spec.affinity ?? {}
-  const requests = (spec.resources?.requests ? [spec] : spec.containers)
-    .map(({ resources }) => formatLabels(resources?.requests))
-    .filter(Boolean)
-  const nodeTerms = nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms ?? []
-  const formatTerms = (label: string, terms: readonly { readonly topologyKey: string }[] = []) =>
-    terms.map(({ topologyKey }) => `${label} by ${topologyKey}`)
-  const spread = spec.topologySpreadConstraints?.filter(
-    ({ whenUnsatisfiable }) => whenUnsatisfiable === 'DoNotSchedule',
-  )
-  return [
-    ...(requests.length > 0 ? [requests.join(' + ')] : []),
-    ...(spec.nodeSelector === undefined ? [] : [`a node with ${formatLabels(spec.nodeSelector)}`]),
-    ...nodeTerms
-      .flatMap(({ matchExpressions = [] }) => matchExpressions)
-      .map(({ key, operator, values }) => `a node with ${key} ${operator}${values ? ` (${values.join(', ')})` : ''}`),
-    ...formatTerms('pod affinity', podAffinity?.requiredDuringSchedulingIgnoredDuringExecution),
-    ...formatTerms('pod anti-affinity', podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution),
-    ...formatTerms('an even spread', spread),
-    ...spec.containers.flatMap(({ ports = [] }) =>
-      ports.flatMap(({ hostPort }) => (hostPort ? `host port ${hostPort}` : [])),
-    ),
-  ]
-}
-
-/** Returns undefined for a claim that is bound, or that only waits for its pod to be scheduled. */
-function findClaimBlocker(moment: TraceMoment, name: string, namespace: string | undefined): Blocker | undefined {
-  const claim = moment.get('persistentvolumeclaims', name, namespace)
-  if (claim !== undefined) return waitsForConsumer(moment, claim) ? undefined : findBindingBlocker(moment, claim)
-  const deletion = moment.findDeletion(`persistentvolumeclaims/${namespace}/${name}`)
-  return { changes: [deletion], notes: [`there is no PersistentVolumeClaim ${namespace}/${name}`] }
-}
-
-type Claim = ObjectTypeByResource['persistentvolumeclaims']
-
-const getStorageClass = (moment: TraceMoment, { spec }: Claim) =>
-  moment.get('storageclasses.storage.k8s.io', spec?.storageClassName)
-const waitsForConsumer = (moment: TraceMoment, claim: Claim): boolean =>
-  getStorageClass(moment, claim)?.volumeBindingMode === 'WaitForFirstConsumer'
-
-/** Returns undefined for a claim that is bound. */
-export function findBindingBlocker(moment: TraceMoment, claim: Claim): Blocker | undefined {
-  if (claim.status?.phase === 'Bound') return undefined
-  const className = claim.spec?.storageClassName
-  const lacksClass = className && getStorageClass(moment, claim) === undefined
-  const note = lacksClass
-    ? `${moment.getName(claim)} is not bound: there is no StorageClass ${className}, and no volume of that class fits`
-    : (moment.describeEvent([claim], () => true) ?? `${moment.getName(claim)} is not bound`)
-  const creation = moment.findChange(claim, ({ topic }) => topic === 'create')
-  const watch = lacksClass ? undefined : awaitControllerManager([creation])
-  return mergeBlockers({ changes: [creation], notes: [note] }, moment.blameControlPlane(CONTROLLER_MANAGER), watch)
 }
 
 /** A Secret or ConfigMap, and the entries that a pod needs from it. */
@@ -258,7 +131,7 @@ function findConfigurationLoss(moment: TraceMoment, { key, entries }: Configurat
 }
 
 /** The kubelet must see the pod and, while a container waits, its configuration. */
-function awaitKubelet(moment: TraceMoment, pod: Pod): Partial<Blocker> {
+function awaitKubelet(moment: TraceMoment, pod: Pod): Partial<History> {
   const reasons = getContainerStatuses(pod).map(({ state }) => state?.waiting?.reason ?? '')
   const isWaiting = reasons.some((reason) => STARTING_REASONS.has(reason) || reason === 'CreateContainerConfigError')
   const keys = isWaiting ? listConfigurationReferences(pod).map(({ key }) => key) : []
@@ -266,37 +139,16 @@ function awaitKubelet(moment: TraceMoment, pod: Pod): Partial<Blocker> {
   return { awaited: [{ program: 'kubelet', host: pod.spec.nodeName, writes }] }
 }
 
-/** These reasons only say that the kubelet is at work. */
-const STARTING_REASONS = new Set(['ContainerCreating', 'PodInitializing'])
-
-function findContainerBlocker(moment: TraceMoment, pod: Pod): Blocker {
-  const name = moment.getName(pod)
-  const status = getContainerStatuses(pod).find(({ ready }) => !ready)
-  const { waiting, running } = status?.state ?? {}
-  const hasEnded = (status?.state?.terminated ?? status?.lastState?.terminated) !== undefined
+export function traceContainer(moment: TraceMoment, pod: Pod): History {
+  const status = findUnreadyContainer(pod)
   const latest = moment.findChange(pod, (change) => {
     const isOtherContainer = change.container !== undefined && change.container !== status?.name
     const isOutcome = change.topic === 'exit' || (change.kind === 'action' && change.isFailure === true)
     return !isOtherContainer && isOutcome
   })
   const start = moment.findChange(pod, ({ topic }) => topic === 'start' || topic === 'spec' || topic === 'create')
-  const event = moment.describeEvent([pod], ({ type, reason }) => type === 'Warning' && reason !== 'FailedScheduling')
-  const references = waiting === undefined ? [] : listConfigurationReferences(pod)
+  const references = status?.state?.waiting === undefined ? [] : listConfigurationReferences(pod)
   const edits = references.map((reference) => findConfigurationLoss(moment, reference))
-  const changes = [latest ?? start, ...edits]
-  if (status === undefined) return { changes, notes: [event ?? `${name} is ${findPodProblem(pod)}`] }
-  const container = `container ${status.name} of ${name}`
-  if (hasEnded) {
-    const state = waiting?.reason === undefined ? '' : ` and is in ${waiting.reason}`
-    return { changes, notes: [`${container} has restarted ${status.restartCount} times${state}`] }
-  }
-  if (running !== undefined) {
-    const isInit = pod.spec.initContainers?.some((init) => init.name === status.name && init.restartPolicy !== 'Always')
-    const note = isInit ? `init ${container} has not finished` : `${container} runs but is not ready`
-    return { changes, notes: [note, latest === undefined ? event : undefined] }
-  }
-  if (STARTING_REASONS.has(waiting?.reason ?? 'ContainerCreating'))
-    return { changes, notes: [`${container} has not started yet`, event] }
-  const message = latest === undefined && waiting?.message ? `: ${waiting.message}` : ''
-  return { changes, notes: [`${container} cannot start: ${waiting?.reason}${message}`] }
+  const changes = [...listFailingTemplateChanges(moment, pod), latest ?? start, ...edits]
+  return mergeHistories({ changes }, awaitKubelet(moment, pod))
 }

@@ -33,6 +33,7 @@ import { listStartupGaps, recordContainerSimulationGap } from './assumptions.ts'
 import { markContentUnknown, withVolumeFile } from './files.ts'
 import { pushLogLines } from './log-follow.ts'
 import { syncNetworkClients } from './network/container-requests.ts'
+import type { FailedConnection } from './network/types.ts'
 import {
   buildContainerEnv,
   type ContainerProgram,
@@ -88,6 +89,8 @@ export interface ContainerContext extends Omit<ContainerInput, 'behaviours' | 'v
   /** The stream on which the logging agent follows the log. */
   readonly logStream?: CallId<LogAppended | LogResponse> | undefined
   readonly exit: ContainerExitStatus | undefined
+  /** The last failed request, until one to the same destination succeeds. Only explanations read it. */
+  readonly failedConnection?: FailedConnection | undefined
 }
 
 /** Log rotation keeps at most this many lines. */

@@ -55,6 +55,7 @@ import {
   handleRequestResult,
   PROBE_CONNECTION_REFUSED,
   type ResponseDue,
+  recordConnection,
   sendDueResponse,
 } from './serving.ts'
 import { exceedsMemoryLimit, MEMORY_ALLOCATION_MS } from './usage.ts'
@@ -181,6 +182,7 @@ export const containerMachine = setup({
     'serve packet': updateWithEffects('packet', handleContainerPacket),
     'pass packet on': effect('packet', (_, packet) => offerPacketToNextListener(packet)),
     'send delayed response': effect('response.due', sendDueResponse),
+    'record connection': update('request.finished', recordConnection),
     'handle request result': updateWithEffects('request.finished', handleRequestResult),
     'apply volume change': updateWithEffects('volume.changed', (context, event, clock) =>
       applyVolumeChange(context, event, clock),
@@ -269,7 +271,7 @@ export const containerMachine = setup({
     'http.request': { actions: 'refuse HTTP connection' },
     packet: [{ guard: 'main process is running', actions: 'serve packet' }, { actions: 'pass packet on' }],
     'response.due': { actions: 'send delayed response' },
-    'request.finished': { guard: 'main process is running', actions: 'handle request result' },
+    'request.finished': { guard: 'main process is running', actions: ['record connection', 'handle request result'] },
     'container.execute': { actions: 'reject exec' },
     'container.input': { actions: 'reject exec' },
   },

@@ -1,5 +1,6 @@
 /** Handles packets, probes and proxied HTTP requests to a container. */
 
+import { deepEqual } from '#base/collections/equality'
 import { formatDuration } from '#base/time/duration'
 import type { ProbeRequest, ProbeResponse } from '#protocol/cri'
 import { corednsActor } from '#protocol/dns'
@@ -151,6 +152,25 @@ export function handleRequestResult(
       ...recordContainerSimulationGap(context.config, gaps),
     ],
   ]
+}
+
+/** Remembers the failure of a request, unless that came from `kubectl exec`. */
+export function recordConnection(
+  context: ContainerContext,
+  { result: { ip, failure } }: RequestFinished,
+  { from }: EventDeliveryMetadata,
+): Partial<ContainerContext> {
+  const { blocked, isUserCommand } =
+    context.shell.processes.find(
+      (each) => each.blocked?.on === 'network' && getClientAddress(context, each.blocked.id) === from,
+    ) ?? {}
+  const request = blocked?.on === 'network' ? blocked.request : undefined
+  if (isUserCommand || request?.review || (request === undefined && context.probes[from] === undefined)) return {}
+  const destination = request === undefined ? ip : `${request.host}${request.payload ? `:${request.port}` : ''}`
+  if (failure === undefined)
+    return context.failedConnection?.destination === destination ? { failedConnection: undefined } : {}
+  const failedConnection = { destination, ip, failure }
+  return deepEqual(failedConnection, context.failedConnection) ? {} : { failedConnection }
 }
 
 const listKnownPorts = ({ config, program }: ContainerContext): number[] => [

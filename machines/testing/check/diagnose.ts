@@ -1,9 +1,11 @@
 /** Derives the cause of an unready workload, and a fix, from the statuses and Events that Kubernetes produced. */
 
 import { describeUntoleratedTaints, omitPostFilterMessage } from '#api/scheduling/fit-error'
-import { findResourceClaimProblem, RESOURCE_CLAIMS } from '#api/scheduling/resource-claims'
 import { getPodClaims } from '#api/storage/pod-claims'
 import type { Cluster } from '#cluster/cluster'
+import { diagnose } from '#cluster/diagnosis/diagnose'
+import { createLiveReader } from '#cluster/diagnosis/live-reader'
+import { findFailedWebhook, WEBHOOK_FAILURE } from '#cluster/diagnosis/workloads'
 import { getObjectCondition } from '#cluster/queries/views'
 import { findPodProblem, getContainerStatuses, getController, type Workload } from '#cluster/queries/workloads'
 import { getNodesFromClusterDump } from '#cluster/topology/dump'
@@ -15,7 +17,7 @@ import { getArguments, getId, isTerminating, listContainers } from './objects.ts
 import type { SuggestedPatch, Violation } from './types.ts'
 import { EXCLUSIVE_ACCESS_MODES } from './volumes.ts'
 
-/** The `reason` of an Event, a status or a container state, or the name of a scheduler plugin that rejects a pod. */
+/** The `reason` of a blocker, an Event, a status or a container state, or the name of a scheduler plugin that rejects a pod. */
 interface Symptom {
   readonly reason?: string | undefined
   readonly message?: string | undefined
@@ -35,7 +37,6 @@ interface Cause {
 }
 
 export const IMAGE_PULL_REASONS = ['ErrImagePull', 'ImagePullBackOff', 'ErrImageNeverPull', 'InvalidImageName']
-const WEBHOOK_FAILURE = /failed calling webhook "([^"]+)"/
 const PUBLISH_PEERS = 'Set publishNotReadyAddresses: true, so that the pods can find each other before they are ready.'
 
 /** The first match wins. */
@@ -290,19 +291,16 @@ function listSchedulingSymptoms(cluster: Cluster, pod: Pod): Symptom[] {
 }
 
 function listPodSymptoms(cluster: Cluster, pod: Pod): Symptom[] {
-  const scheduled = getObjectCondition(pod, 'PodScheduled')
-  const claimProblem = pod.status?.podIP
-    ? undefined
-    : findResourceClaimProblem(pod, (name) => cluster.reader.find(RESOURCE_CLAIMS, name, pod.metadata.namespace))
-  if (claimProblem !== undefined) return [{ reason: 'ResourceClaimMissing', message: claimProblem }]
-  if (scheduled?.reason === 'Unschedulable') return [scheduled, ...listSchedulingSymptoms(cluster, pod)]
+  const blockers = diagnose(createLiveReader(cluster), pod).filter(({ object }) => object === pod)
+  if (blockers[0]?.reason === 'ResourceClaimMissing') return blockers
+  if (blockers[0]?.reason === 'Unschedulable') return [...blockers, ...listSchedulingSymptoms(cluster, pod)]
   return [
     pod.status ?? {},
     ...getContainerStatuses(pod).flatMap(({ state, lastState }) => [
       state?.waiting ?? state?.terminated ?? {},
       lastState?.terminated ?? {},
     ]),
-    ...describeRunningInitContainers(pod).map(() => ({ reason: 'InitContainerRunning' })),
+    ...blockers,
   ]
 }
 
@@ -387,27 +385,16 @@ export function diagnoseUnready(
 }
 
 function blameWebhook(cluster: Cluster, workload: Workload, events: readonly Event[]): Partial<Violation> {
-  const name = WEBHOOK_FAILURE.exec(events.map(({ message }) => message).join())?.[1]
-  for (const { kind, metadata, webhooks } of [
-    ...cluster.get('mutatingwebhookconfigurations'),
-    ...cluster.get('validatingwebhookconfigurations'),
-  ]) {
-    const webhook = webhooks?.find((each) => each.name === name)
-    if (webhook === undefined) continue
-    const object = `${kind}/${metadata.name}`
-    const { namespace } = webhook.clientConfig.service ?? workload.object.metadata
-    const exemption = { key: 'kubernetes.io/metadata.name', operator: 'NotIn', values: [namespace] }
-    const namespaceSelector = { matchExpressions: [...(webhook.namespaceSelector?.matchExpressions ?? []), exemption] }
-    return {
-      object,
-      patches: [
-        {
-          object,
-          patch: { webhooks: [{ name, namespaceSelector }] },
-          description: `Exempt the namespace ${namespace} with a namespaceSelector.`,
-        },
-      ],
-    }
+  const failed = findFailedWebhook(createLiveReader(cluster), events.map(({ message }) => message).join())
+  if (failed === undefined) return {}
+  const { configuration, webhook } = failed
+  const object = `${configuration.kind}/${configuration.metadata.name}`
+  const { namespace } = webhook.clientConfig.service ?? workload.object.metadata
+  const exemption = { key: 'kubernetes.io/metadata.name', operator: 'NotIn', values: [namespace] }
+  const namespaceSelector = { matchExpressions: [...(webhook.namespaceSelector?.matchExpressions ?? []), exemption] }
+  const description = `Exempt the namespace ${namespace} with a namespaceSelector.`
+  return {
+    object,
+    patches: [{ object, patch: { webhooks: [{ name: webhook.name, namespaceSelector }] }, description }],
   }
-  return {}
 }

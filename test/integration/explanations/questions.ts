@@ -682,7 +682,7 @@ export const QUESTIONS: Readonly<Record<string, Question>> = {
   'a Service with unready pods': {
     script: askAbout('service/web', web({ pod: 'nodeSelector: { disk: ssd },' }) + service()),
     question: /no ready endpoints\?$/,
-    lines: [/disk=ssd/, /none of the pods that the Service selects is ready/],
+    lines: [/none of the pods that the Service selects is ready/, /disk=ssd/],
   },
   'a Service whose Deployment was scaled to zero': {
     script: after(web() + service(), (c) => c.kubectl.scale('deployment/web', 0), 'service/web'),

@@ -40,6 +40,14 @@ export interface RequestFailure {
   /** The NetworkPolicies that denied it, as `namespace/name`. */
   readonly policies?: readonly string[]
 }
+/** A request of a container's script or probe that has failed. */
+export interface FailedConnection {
+  /** `host:port` as the script gave it, or the IP address for a probe. */
+  readonly destination: string
+  /** Empty if the name was not resolved. */
+  readonly ip: string
+  readonly failure: RequestFailure
+}
 /** The result of one request. */
 export interface RequestResult {
   /** Undefined if the request succeeded. */

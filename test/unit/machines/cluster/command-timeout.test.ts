@@ -35,11 +35,11 @@ test.each([0, undefined])('delete does not wait for a replacement of the same na
 })
 
 test.each<[string, (cluster: Cluster) => unknown, RegExp]>([
-  ['delete', (c) => c.kubectl.delete('cm/held', { within }), /after 1m30s.*"within".*finalizers example.com\/hold/s],
+  ['delete', (c) => c.kubectl.delete('cm/held', { within }), /after 1m30s.*"within".*finalizer example.com\/hold/s],
   [
     'delete on a lost node',
     (c) => [c.faults.powerOff('node-1'), c.kubectl.delete('pod/db-0', { within })],
-    /Pod default\/db-0 still exists: its node node-1 is not Ready/,
+    /Pod default\/db-0 is still Terminating: the kubelet on node-1 cannot confirm/,
   ],
   ['drain', (c) => c.kubectl.drain('node-1', { within }), /disruption budget.*db-0 still exists/s],
   ['removeNode', (c) => c.removeNode('node-1', { within }), /pods to leave node-1/],

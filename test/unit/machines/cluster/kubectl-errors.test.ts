@@ -96,5 +96,5 @@ test('a workload that needs a missing Secret gets a hint, and one that only fail
     return describeBlockers(fork, fork.get('pods', 'default')).join('\n')
   }
   expect(explain({ envFrom: [{ secretRef: { name: 'absent' } }] })).toContain('supply the object')
-  expect(explain({}, { disk: 'none' })).toMatch(/FailedScheduling[^\n]*$/)
+  expect(explain({}, { disk: 'none' })).toMatch(/asks for a node with disk=none$/)
 })

@@ -50,7 +50,7 @@ test('workloads that cannot create pods are unready, with the Warning Event as t
     workload('Job', { ...once('true'), ...absent }),
   )
   expect(awaitReadiness(cluster, { within: '5s' }).workloads).toMatchObject(
-    Array(5).fill({ ready: false, reason: expect.stringMatching(/^0\/1 .*FailedCreate.*"absent" not found/) }),
+    Array(5).fill({ ready: false, reason: expect.stringMatching(/^0\/1 .*cannot create a pod.*"absent" not found/) }),
   )
 })
 
@@ -108,9 +108,9 @@ test('waiting for no workloads is an error', () => {
   expect(() => base.fork().waitForReady({ stableFor: 0 })).toThrow('the cluster has no workloads')
 })
 
-test('a timeout reports the seed, the time, the pod status and its Warning Event', () => {
+test('a timeout reports the seed, the time, what it read and what blocks that', () => {
   const cluster = deploy(workload('Pod', shell('true', { resources: { requests: { cpu: '999' } } })))
   expect(() => cluster.runUntil((c) => c.pod('pod').ready, { within: '5s' })).toThrow(
-    /\(seed 42, at [\d.]+s\)\n.*ready = false\n {2}Blocked by: {2}Pod default\/pod: Pending: .*Insufficient cpu/,
+    /\(seed 42, at [\d.]+s\)\n.*ready = false\n {2}Blocked by: {2}kube-scheduler finds no node for Pod default\/pod: .*Insufficient cpu/,
   )
 })

@@ -1,0 +1,119 @@
+/** What holds an object up, and the reader from which that is found. */
+import type { FailedConnection } from '#node/workload/network/types'
+import { type ApiObject, type Event, type ObjectTypeByResource, objectKey } from '#protocol/objects'
+import type { Workload } from '../queries/workloads.ts'
+
+/** `Detail` adds to the blocker before it, such as an Event or a taint. */
+export type BlockerReason =
+  | 'Detail'
+  | 'DependencyCycle'
+  | 'Terminating'
+  | 'NotReady'
+  | PodReason
+  | WorkloadReason
+  | ServiceReason
+type PodReason =
+  | 'SchedulingGated'
+  | 'ResourceClaimMissing'
+  | 'NotScheduled'
+  | 'SchedulerError'
+  | 'Unschedulable'
+  | 'ClaimMissing'
+  | 'ClaimNotBound'
+  | 'StorageClassMissing'
+  | 'PodFailed'
+  | 'NodeLost'
+  | 'InitContainerRunning'
+  | 'ContainerNotReady'
+  | 'ConnectionFailed'
+  | 'DisruptionBudget'
+type WorkloadReason =
+  | 'WorkloadNotReady'
+  | 'CreationRejected'
+  | 'WebhookUnreachable'
+  | 'OutdatedPod'
+  | 'Paused'
+  | 'Suspended'
+  | 'NoMatchingNode'
+  | 'OnDelete'
+  | 'JobStillActive'
+type ServiceReason =
+  | 'ServiceMissing'
+  | 'NoSelector'
+  | 'SelectorMismatch'
+  | 'ScaledToZero'
+  | 'NoReadyPods'
+  | 'WrongTargetPort'
+  | 'EndpointsPending'
+  | 'NoLoadBalancer'
+
+export interface Blocker {
+  readonly reason: BlockerReason
+  /** The object that is held up. */
+  readonly object: ApiObject
+  /** The object that it waits for, if that exists. */
+  readonly awaited?: ApiObject | undefined
+  /** The object that it waits for, as `resource/namespace/name`, if that does not exist. */
+  readonly missingKey?: string
+  /** A sentence about the present state. */
+  readonly message: string
+}
+
+export type ObjectOf<R> = R extends keyof ObjectTypeByResource ? ObjectTypeByResource[R] : ApiObject
+
+/** A cluster at one instant: a live one, or a step of a trace. Resources are given by their full names. */
+export interface DiagnosisReader {
+  get<R extends string>(resource: R, name: string | undefined, namespace?: string): ObjectOf<R> | undefined
+  /** @param namespace Default: all namespaces. */
+  list<R extends string>(resource: R, namespace?: string): ObjectOf<R>[]
+  /** Lists the objects of every resource except Events. */
+  listAll(namespace?: string): ApiObject[]
+  listWorkloads(namespace: string | undefined): readonly Workload[]
+  /** Whether a node is missing, is not ready, or is known to be cut off. */
+  isNodeLost(name: string): boolean
+  /** Finds the latest request for a pod of one of the controllers, if it was rejected. */
+  findRejection(controllers: readonly ApiObject[]): { controller: ApiObject; message: string } | undefined
+  /** @param container The address of a container's actor. */
+  findFailedConnection(container: string): FailedConnection | undefined
+}
+
+/** The objects that wait for the one that is being diagnosed. */
+export type Dependents = readonly ApiObject[]
+
+/** For example `Pod shop/web-1`. */
+export const formatName = (object: ApiObject): string => `${object.kind} ${objectKey(object)}`
+
+export const formatLabels = (labels: Readonly<Record<string, string>> = {}): string =>
+  Object.entries(labels)
+    .map((pair) => pair.join('='))
+    .join(',')
+
+export const isTerminating = ({ metadata }: ApiObject): boolean => metadata.deletionTimestamp !== undefined
+
+export const toDetails = (object: ApiObject, ...messages: readonly (string | undefined)[]): Blocker[] =>
+  messages.flatMap((message) => (message === undefined ? [] : { reason: 'Detail' as const, object, message }))
+
+export function findCycle(object: ApiObject, dependents: Dependents): Blocker[] | undefined {
+  if (!dependents.some(({ metadata }) => metadata.uid === object.metadata.uid)) return undefined
+  return [{ reason: 'DependencyCycle', object, message: `${formatName(object)} therefore waits for itself` }]
+}
+
+/** Finds the latest Event about one of the objects, by default the latest Warning. They share a namespace. */
+export function findEvent(
+  reader: Pick<DiagnosisReader, 'list'>,
+  objects: readonly ApiObject[],
+  matches = (event: Event): boolean => event.type === 'Warning',
+): Event | undefined {
+  const uids = new Set(objects.map(({ metadata }) => metadata.uid))
+  return reader
+    .list('events', objects[0]?.metadata.namespace)
+    .filter((event) => uids.has(event.involvedObject?.uid) && matches(event))
+    .sort((a, b) => Number(a.metadata.resourceVersion) - Number(b.metadata.resourceVersion))
+    .at(-1)
+}
+
+export function describeEvent(...query: Parameters<typeof findEvent>): string | undefined {
+  const event = findEvent(...query)
+  const object = query[1].find(({ metadata }) => metadata.uid === event?.involvedObject.uid)
+  return event && object && `${formatName(object)} has the Event ${event.reason}: ${event.message}`
+}

@@ -1,0 +1,43 @@
+/** Reads a running cluster for `diagnose`, without affecting it. */
+import { findResourceByName } from '#api/schema/schema'
+import type { ContainerContext } from '#node/workload/container-context'
+import type { ActorSystem } from '#runtime/actor-system'
+import type { ObjectReader } from '../queries/object-reader.ts'
+import { isReady } from '../queries/views.ts'
+import { assessWorkloadReadiness, WORKLOAD_RESOURCES } from '../queries/workloads.ts'
+import { type DiagnosisReader, findEvent, type ObjectOf } from './blocker.ts'
+
+export interface DiagnosedCluster {
+  readonly system: ActorSystem
+  readonly reader: ObjectReader
+  readonly options: { readonly epochMs: number }
+  readonly now: number
+}
+
+export function createLiveReader({ system, reader, options, now }: DiagnosedCluster): DiagnosisReader {
+  const isServed = (resource: string): boolean => findResourceByName(reader.profile, resource) !== undefined
+  const list = <R extends string>(resource: R, namespace?: string) =>
+    (isServed(resource) ? reader.list(resource, namespace) : []) as ObjectOf<R>[]
+  const get = <R extends string>(resource: R, name: string | undefined, namespace?: string) =>
+    (name && isServed(resource) ? reader.find(resource, name, namespace) : undefined) as ObjectOf<R> | undefined
+  return {
+    get,
+    list,
+    listAll: (namespace) =>
+      reader.profile.resources
+        .filter(({ name, namespaced }) => !name.startsWith('events') && (namespaced || namespace === undefined))
+        .flatMap((resource) => reader.list(resource, namespace)),
+    listWorkloads(namespace) {
+      const objects = WORKLOAD_RESOURCES.flatMap((resource) => reader.list(resource, namespace))
+      return assessWorkloadReadiness(objects, options.epochMs + now)
+    },
+    isNodeLost: (name) => !isReady(get('nodes', name)),
+    findRejection(controllers) {
+      const event = findEvent({ list }, controllers, ({ reason = '' }) => /^(Failed|Successful)Create$/.test(reason))
+      const controller = controllers.find(({ metadata }) => metadata.uid === event?.involvedObject.uid)
+      return controller && event?.reason === 'FailedCreate' ? { controller, message: event.message ?? '' } : undefined
+    },
+    findFailedConnection: (container) =>
+      (system.snapshot(container)?.context as ContainerContext | undefined)?.failedConnection,
+  }
+}

@@ -1,0 +1,162 @@
+/** Why a pod is not scheduled, not ready or not gone. What its containers connect to is left to `workloads.ts`. */
+import { describeUntoleratedTaints, omitPostFilterMessage } from '#api/scheduling/fit-error'
+import { findResourceClaimProblem, RESOURCE_CLAIMS } from '#api/scheduling/resource-claims'
+import { getPodClaims } from '#api/storage/pod-claims'
+import { findMissingObjects } from '#manifests/placeholders'
+import type { Event, PersistentVolumeClaim, Pod } from '#protocol/objects'
+import { getObjectCondition } from '../queries/views.ts'
+import { findPodProblem, getContainerStatuses } from '../queries/workloads.ts'
+import {
+  type Blocker,
+  type BlockerReason,
+  type DiagnosisReader,
+  describeEvent,
+  formatLabels,
+  formatName,
+  isTerminating,
+  toDetails,
+} from './blocker.ts'
+
+const MISSING_OBJECT_HINT =
+  'Simulated programs create no API objects: supply the object, or list it under `creates` in a container profile'
+
+/** These reasons only say that the kubelet is at work. */
+export const STARTING_REASONS = new Set(['ContainerCreating', 'PodInitializing'])
+
+const block = (reason: BlockerReason, object: Pod, message: string): Blocker[] => [{ reason, object, message }]
+
+export const findUnreadyContainer = (pod: Pod) => getContainerStatuses(pod).find(({ ready }) => !ready)
+
+/** Returns nothing for a pod that is ready or has succeeded. */
+export function diagnosePodStatus(reader: DiagnosisReader, pod: Pod): Blocker[] {
+  const problem = findPodProblem(pod)
+  if (problem === undefined) return []
+  const name = formatName(pod)
+  const { nodeName } = pod.spec
+  if (isTerminating(pod))
+    return block('Terminating', pod, `${name} is still Terminating: ${describeTermination(reader, pod)}`)
+  if (pod.status?.phase === 'Failed') return block('PodFailed', pod, `${name} is ${problem}`)
+  const claimProblem = pod.status?.podIP
+    ? undefined
+    : findResourceClaimProblem(pod, (claim) => reader.get(RESOURCE_CLAIMS, claim, pod.metadata.namespace))
+  if (claimProblem !== undefined) {
+    const event = describeEvent(reader, [pod], ({ reason }) => reason === 'FailedResourceClaimCreation')
+    const message = `${name} ${nodeName ? 'cannot start' : 'is not scheduled'}: ${claimProblem}`
+    return [...block('ResourceClaimMissing', pod, message), ...toDetails(pod, event)]
+  }
+  if (!nodeName) return diagnoseScheduling(reader, pod)
+  if (reader.isNodeLost(nodeName))
+    return block('NodeLost', pod, `${name} is not ready, and ${nodeName} does not report on it`)
+  return diagnoseContainer(reader, pod)
+}
+
+function describeTermination(reader: DiagnosisReader, { metadata, spec }: Pod): string {
+  const { deletionGracePeriodSeconds, finalizers = [] } = metadata
+  if (deletionGracePeriodSeconds === 0 && finalizers.length > 0)
+    return `it waits for the finalizer ${finalizers.join(', ')}`
+  return reader.isNodeLost(spec.nodeName ?? '')
+    ? `the kubelet on ${spec.nodeName} cannot confirm that its containers have stopped`
+    : `its containers have up to ${deletionGracePeriodSeconds}s to stop`
+}
+
+function diagnoseScheduling(reader: DiagnosisReader, pod: Pod): Blocker[] {
+  const name = formatName(pod)
+  const { schedulingGates = [], schedulerName } = pod.spec
+  const gates = schedulingGates.map((gate) => gate.name).join(', ')
+  if (gates !== '')
+    return block('SchedulingGated', pod, `${name} is not scheduled until the scheduling gate ${gates} is removed`)
+  const { message, reason } = getObjectCondition(pod, 'PodScheduled') ?? {}
+  // The API server sets the reason SchedulingGated, and leaves it when the last gate is removed.
+  if (message === undefined || reason === 'SchedulingGated')
+    return block('NotScheduled', pod, `${name} is Pending: ${schedulerName} has not tried to schedule it`)
+  if (reason === 'SchedulerError') return block('SchedulerError', pod, `${name} could not be scheduled: ${message}`)
+  const claims = getPodClaims(pod).flatMap((claim) => diagnosePodClaim(reader, pod, claim.name))
+  const constraints = listConstraints(pod).join('; ')
+  return [
+    ...block('Unschedulable', pod, `kube-scheduler finds no node for ${name}: ${omitPostFilterMessage(message)}`),
+    ...toDetails(pod, ...describeUntoleratedTaints(pod, reader.list('nodes'), reader.list('persistentvolumeclaims'))),
+    ...(claims.length > 0 || constraints === '' ? claims : toDetails(pod, `${name} asks for ${constraints}`)),
+  ]
+}
+
+function listConstraints({ spec }: Pod): string[] {
+  const { nodeAffinity, podAffinity, podAntiAffinity } = spec.affinity ?? {}
+  const requests = (spec.resources?.requests ? [spec] : spec.containers)
+    .map(({ resources }) => formatLabels(resources?.requests))
+    .filter(Boolean)
+  const nodeTerms = nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms ?? []
+  const formatTerms = (label: string, terms: readonly { readonly topologyKey: string }[] = []) =>
+    terms.map(({ topologyKey }) => `${label} by ${topologyKey}`)
+  const spread = spec.topologySpreadConstraints?.filter(
+    ({ whenUnsatisfiable }) => whenUnsatisfiable === 'DoNotSchedule',
+  )
+  return [
+    ...(requests.length > 0 ? [requests.join(' + ')] : []),
+    ...(spec.nodeSelector === undefined ? [] : [`a node with ${formatLabels(spec.nodeSelector)}`]),
+    ...nodeTerms
+      .flatMap(({ matchExpressions = [] }) => matchExpressions)
+      .map(({ key, operator, values }) => `a node with ${key} ${operator}${values ? ` (${values.join(', ')})` : ''}`),
+    ...formatTerms('pod affinity', podAffinity?.requiredDuringSchedulingIgnoredDuringExecution),
+    ...formatTerms('pod anti-affinity', podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution),
+    ...formatTerms('an even spread', spread),
+    ...spec.containers.flatMap(({ ports = [] }) =>
+      ports.flatMap(({ hostPort }) => (hostPort ? `host port ${hostPort}` : [])),
+    ),
+  ]
+}
+
+const getStorageClass = (reader: DiagnosisReader, { spec }: PersistentVolumeClaim) =>
+  reader.get('storageclasses.storage.k8s.io', spec?.storageClassName)
+
+/** Returns nothing for a claim that is bound, or that only waits for its pod to be scheduled. */
+function diagnosePodClaim(reader: DiagnosisReader, pod: Pod, name: string): Blocker[] {
+  const { namespace } = pod.metadata
+  const claim = reader.get('persistentvolumeclaims', name, namespace)
+  if (claim !== undefined)
+    return getStorageClass(reader, claim)?.volumeBindingMode === 'WaitForFirstConsumer'
+      ? []
+      : diagnoseClaim(reader, claim)
+  const message = `there is no PersistentVolumeClaim ${namespace}/${name}`
+  return [{ reason: 'ClaimMissing', object: pod, missingKey: `persistentvolumeclaims/${namespace}/${name}`, message }]
+}
+
+export function diagnoseClaim(reader: DiagnosisReader, object: PersistentVolumeClaim): Blocker[] {
+  if (object.status?.phase === 'Bound') return []
+  const className = object.spec?.storageClassName
+  const unbound = `${formatName(object)} is not bound`
+  if (!className || getStorageClass(reader, object) !== undefined)
+    return [{ reason: 'ClaimNotBound', object, message: describeEvent(reader, [object], () => true) ?? unbound }]
+  const message = `${unbound}: there is no StorageClass ${className}, and no volume of that class fits`
+  return [{ reason: 'StorageClassMissing', object, message }]
+}
+
+function diagnoseContainer(reader: DiagnosisReader, pod: Pod): Blocker[] {
+  const status = findUnreadyContainer(pod)
+  const isRelevant = ({ type, reason }: Event): boolean => type === 'Warning' && reason !== 'FailedScheduling'
+  const event = describeEvent(reader, [pod], isRelevant)
+  const lacksObject = findMissingObjects([{ resource: 'pods', object: pod }]).some(
+    ({ placeholder: { resource, object } }) => !reader.get(resource, object.metadata.name, object.metadata.namespace),
+  )
+  const hint = lacksObject && !status?.state?.running ? MISSING_OBJECT_HINT : undefined
+  const notReady = (message: string, detail?: string): Blocker[] => [
+    ...block('ContainerNotReady', pod, message),
+    ...toDetails(pod, detail, hint),
+  ]
+  if (status === undefined) return notReady(`${formatName(pod)} is ${findPodProblem(pod)}`, event)
+  const { waiting, running, terminated = status.lastState?.terminated } = status.state ?? {}
+  const container = `container ${status.name} of ${formatName(pod)}`
+  const isInit = pod.spec.initContainers?.some((init) => init.name === status.name && init.restartPolicy !== 'Always')
+  if (isInit && running !== undefined) {
+    const restarts = terminated && `it has restarted ${status.restartCount} times`
+    return [...block('InitContainerRunning', pod, `init ${container} has not finished`), ...toDetails(pod, restarts)]
+  }
+  if (terminated !== undefined) {
+    const state = waiting?.reason === undefined ? '' : ` and is in ${waiting.reason}`
+    const exit = `it last ended with ${terminated.reason} (exit code ${terminated.exitCode})`
+    return notReady(`${container} has restarted ${status.restartCount} times${state}; ${exit}`)
+  }
+  if (running !== undefined) return notReady(`${container} runs but is not ready`, event)
+  if (STARTING_REASONS.has(waiting?.reason ?? 'ContainerCreating'))
+    return notReady(`${container} has not started yet`, event)
+  return notReady(`${container} cannot start: ${[waiting?.reason, waiting?.message].filter(Boolean).join(': ')}`)
+}

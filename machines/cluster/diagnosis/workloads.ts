@@ -1,0 +1,250 @@
+/** Follows a workload to its pods, a pod to the Service that it connects to, and a Service to its workload again. */
+import { matchesLabelSelector } from '#api/selectors/selector'
+import { findNearestName } from '#base/collections/nearest'
+import type { FailedConnection } from '#node/workload/network/types'
+import type { ApiObject, DaemonSet, Deployment, Job, Pod, Service, StatefulSet } from '#protocol/objects'
+import { containerActor } from '#protocol/workload'
+import type { ResourceTypes } from '../queries/resource-types.ts'
+import { isReady, toDeploymentView } from '../queries/views.ts'
+import { countReplicas, findPodProblem, type Workload } from '../queries/workloads.ts'
+import {
+  type Blocker,
+  type BlockerReason,
+  type Dependents,
+  type DiagnosisReader,
+  describeEvent,
+  findCycle,
+  formatLabels,
+  formatName,
+  isTerminating,
+  toDetails,
+} from './blocker.ts'
+import { diagnosePodStatus, findUnreadyContainer } from './pods.ts'
+
+export function diagnoseWorkload(reader: DiagnosisReader, workload: Workload, dependents: Dependents = []): Blocker[] {
+  const { object, problem, members, pods } = workload
+  if (object.kind === 'Pod') return diagnosePod(reader, object as Pod, dependents)
+  const name = formatName(object)
+  const isPaused = (object as Deployment).spec.paused && !toDeploymentView(object as Deployment).rolledOut
+  const paused: Blocker[] = isPaused ? [{ reason: 'Paused', object, message: `${name} is paused` }] : []
+  if (problem === undefined) return [...paused, ...diagnoseIdleWorkload(object)]
+  const cycle = findCycle(object, dependents)
+  if (cycle !== undefined) return cycle
+  const path = [...dependents, object]
+  const controllers = members.filter(({ kind }) => kind !== 'Pod')
+  const rejection = diagnoseRejection(reader, controllers, path)
+  const candidates = [...pods.filter((pod) => !isTerminating(pod)).toReversed(), ...pods.filter(isTerminating)]
+  const pod = rejection.length > 0 ? undefined : candidates.find((each) => findPodProblem(each) !== undefined)
+  const summary: Blocker[] = [
+    ...paused,
+    { reason: 'WorkloadNotReady', object, awaited: pod, message: `${name}: ${problem}` },
+  ]
+  if (rejection.length > 0) return [...summary, ...rejection]
+  if (pod !== undefined) return [...summary, ...diagnosePod(reader, pod, path), ...diagnoseOutdatedPod(object, pod)]
+  return [...summary, ...toDetails(object, describeMinReadyWait(object, pods) ?? describeEvent(reader, controllers))]
+}
+
+/** Such a workload counts as ready, but may not do what its author expects. */
+function diagnoseIdleWorkload(object: ApiObject): Blocker[] {
+  const name = formatName(object)
+  if (object.kind === 'Job' && (object as Job).spec.suspend)
+    return [{ reason: 'Suspended', object, message: `${name} is suspended` }]
+  if (object.kind !== 'StatefulSet' && object.kind !== 'DaemonSet') return []
+  const { desired } = countReplicas(object)
+  if (object.kind === 'DaemonSet' && desired === 0) {
+    const message = `no node matches the node selector, affinity and tolerations of ${name}`
+    return [{ reason: 'NoMatchingNode', object, message }]
+  }
+  const { updatedReplicas, updatedNumberScheduled } = (object as StatefulSet & DaemonSet).status ?? {}
+  const isOutdated = (updatedReplicas ?? updatedNumberScheduled ?? 0) < desired
+  if (!isOutdated || (object as StatefulSet).spec.updateStrategy?.type !== 'OnDelete') return []
+  const message = `${name} has the update strategy OnDelete, so a pod is updated only when it is deleted`
+  return [{ reason: 'OnDelete', object, message }]
+}
+
+/** A StatefulSet does not replace a pod of an earlier revision until that pod is ready. */
+function diagnoseOutdatedPod(object: ApiObject, pod: Pod): Blocker[] {
+  const revision = object.kind === 'StatefulSet' ? (object as StatefulSet).status?.updateRevision : undefined
+  const isOutdated = revision !== undefined && revision !== pod.metadata.labels?.['controller-revision-hash']
+  if (!isOutdated || isTerminating(pod)) return []
+  const message = `${formatName(pod)} has an earlier template; to update it before it is ready, delete it`
+  return [{ reason: 'OutdatedPod', object, awaited: pod, message }]
+}
+
+function describeMinReadyWait(object: ApiObject, pods: readonly Pod[]): string | undefined {
+  const { minReadySeconds = 0 } = (object as Deployment).spec
+  if (minReadySeconds === 0 || pods.length <= countReplicas(object).reported) return undefined
+  return `the pods of ${formatName(object)} are ready, but are available only after minReadySeconds: ${minReadySeconds}`
+}
+
+/** The API server's error for a webhook that it could not call. */
+export const WEBHOOK_FAILURE = /failed calling webhook "([^"]+)"/
+
+/** Finds the webhook that an error message of the API server names. */
+export function findFailedWebhook(reader: DiagnosisReader, message: string) {
+  const name = WEBHOOK_FAILURE.exec(message)?.[1]
+  const configurations = [
+    ...reader.list('mutatingwebhookconfigurations.admissionregistration.k8s.io'),
+    ...reader.list('validatingwebhookconfigurations.admissionregistration.k8s.io'),
+  ] as ResourceTypes['validatingwebhookconfigurations'][]
+  for (const configuration of configurations) {
+    const webhook = configuration.webhooks?.find((each) => each.name === name)
+    if (webhook !== undefined) return { configuration, webhook }
+  }
+  return undefined
+}
+
+function diagnoseRejection(reader: DiagnosisReader, controllers: readonly ApiObject[], path: Dependents): Blocker[] {
+  const rejection = reader.findRejection(controllers)
+  if (rejection === undefined) return []
+  const { controller: object, message } = rejection
+  const rejected: Blocker = {
+    reason: 'CreationRejected',
+    object,
+    message: `${formatName(object)} cannot create a pod: ${message}`,
+  }
+  const { configuration, webhook } = findFailedWebhook(reader, message) ?? {}
+  const reference = webhook?.clientConfig.service
+  if (configuration === undefined || reference === undefined) return [rejected]
+  const { name, namespace } = reference
+  const service = reader.get('services', name, namespace)
+  const call = `the webhook ${webhook?.name} of ${formatName(configuration)} calls Service ${namespace}/${name}`
+  return [
+    rejected,
+    { reason: 'WebhookUnreachable', object: configuration, awaited: service, message: call },
+    ...(service ? diagnoseService(reader, service, path) : [toMissingService(configuration, namespace, name)]),
+  ]
+}
+
+const toMissingService = (object: ApiObject, namespace: string, name: string): Blocker => ({
+  reason: 'ServiceMissing',
+  object,
+  missingKey: `services/${namespace}/${name}`,
+  message: `there is no Service ${namespace}/${name}`,
+})
+
+export function diagnosePod(reader: DiagnosisReader, pod: Pod, dependents: Dependents = []): Blocker[] {
+  const cycle = findCycle(pod, dependents)
+  if (cycle !== undefined) return cycle
+  const blockers = diagnosePodStatus(reader, pod)
+  const { name, containerID } = findUnreadyContainer(pod) ?? {}
+  const awaitsContainer = blockers[0]?.reason === 'InitContainerRunning' || blockers[0]?.reason === 'ContainerNotReady'
+  if (!awaitsContainer || containerID === undefined) return blockers
+  const container = containerActor.at(pod.spec.nodeName ?? '', containerID.replace(/^.*:\/\//, ''))
+  const connection = reader.findFailedConnection(container)
+  if (connection === undefined) return blockers
+  const { destination, failure } = connection
+  const service = findConnectedService(reader, pod, connection)
+  const message = `the last connection of container ${name} to ${destination} failed: ${failure.reason}`
+  const failed: Blocker[] = [...blockers, { reason: 'ConnectionFailed', object: pod, awaited: service, message }]
+  if (service === undefined || failure.hop === 'network-policy') return failed
+  const endpoints = diagnoseService(reader, service, [...dependents, pod])
+  return [...failed, ...(endpoints.length > 0 ? endpoints : diagnoseRefusal(service, connection))]
+}
+
+/** Finds a Service by its IP address or, if it is headless and so has no record without endpoints, by its name. */
+function findConnectedService(reader: DiagnosisReader, pod: Pod, { destination, ip, failure }: FailedConnection) {
+  const [host = ''] = destination.split(':')
+  const isNamed = ({ metadata: { name, namespace } }: Service): boolean => {
+    const qualified = `.${host.replace(/\.svc(\..*)?$/, '')}`
+    const isLocal = namespace === pod.metadata.namespace && qualified.endsWith(`.${name}`)
+    return isLocal || qualified.endsWith(`.${name}.${namespace}`)
+  }
+  return reader
+    .list('services')
+    .find((service) =>
+      failure.error === 'unknown-host'
+        ? service.spec?.clusterIP === 'None' && isNamed(service)
+        : service.spec?.clusterIPs?.includes(ip),
+    )
+}
+
+function diagnoseRefusal(object: Service, { destination, failure }: FailedConnection): Blocker[] {
+  const { port, targetPort } = object.spec?.ports?.find((each) => destination.endsWith(`:${each.port}`)) ?? {}
+  if (failure.hop !== 'container' || failure.error !== 'refused' || port === undefined) return []
+  const message = `${formatName(object)} forwards port ${port} to the targetPort ${targetPort}, which refused the connection`
+  return [{ reason: 'WrongTargetPort', object, message }]
+}
+
+export const listEndpointSlices = (reader: DiagnosisReader, { metadata: { name, namespace } }: Service) =>
+  reader
+    .list('endpointslices.discovery.k8s.io', namespace)
+    .filter(({ metadata }) => metadata.labels?.['kubernetes.io/service-name'] === name)
+
+export const listSelectedPods = (reader: DiagnosisReader, { metadata, spec }: Service): Pod[] =>
+  reader
+    .list('pods', metadata.namespace)
+    .filter((pod) => matchesLabelSelector({ matchLabels: spec?.selector ?? {} }, pod.metadata.labels))
+
+/** Returns nothing for a Service that has a ready endpoint for each port. */
+export function diagnoseService(reader: DiagnosisReader, object: Service, dependents: Dependents = []): Blocker[] {
+  const { selector, type, ports = [] } = object.spec ?? {}
+  const name = formatName(object)
+  const block = (reason: BlockerReason, message: string): Blocker[] => [{ reason, object, message }]
+  const serving = listEndpointSlices(reader, object).filter(({ endpoints }) =>
+    endpoints?.some(({ conditions }) => conditions?.ready !== false),
+  )
+  const unserved = ports.find(
+    (port) => !serving.some((slice) => slice.ports?.some((each) => (each.name ?? '') === (port.name ?? ''))),
+  )
+  if (type === 'ExternalName' || (serving.length > 0 && unserved === undefined)) return []
+  if (selector === undefined)
+    return block('NoSelector', `${name} has no selector, and no EndpointSlice has addresses for it`)
+  const cycle = findCycle(object, dependents)
+  if (cycle !== undefined) return cycle
+  const path = [...dependents, object]
+  const pods = listSelectedPods(reader, object)
+  const pod = pods.findLast((each) => findPodProblem(each) !== undefined)
+  if (pods.length === 0) return diagnoseBackend(reader, object, selector, path)
+  const portNames = pods
+    .flatMap(({ spec }) => spec.containers.flatMap((each) => each.ports ?? []))
+    .flatMap((each) => each.name ?? [])
+  const targetPort = unserved?.targetPort
+  if (typeof targetPort === 'string' && !portNames.includes(targetPort)) {
+    const nearest = findNearestName(targetPort, portNames)
+    const hint = nearest === undefined ? '' : `; the nearest is ${nearest}`
+    return block('WrongTargetPort', `no pod of ${name} has a port named ${targetPort}, its targetPort${hint}`)
+  }
+  if (pod === undefined || pods.some(isReady))
+    return block('EndpointsPending', `${name} selects ready pods, but they are not its endpoints yet`)
+  return [...block('NoReadyPods', `none of the pods that ${name} selects is ready`), ...diagnosePod(reader, pod, path)]
+}
+
+/** Finds why a Service selects no pod. */
+function diagnoseBackend(
+  reader: DiagnosisReader,
+  object: Service,
+  matchLabels: Readonly<Record<string, string>>,
+  path: Dependents,
+): Blocker[] {
+  const { namespace } = object.metadata
+  const name = formatName(object)
+  const backends = reader.listWorkloads(namespace).filter((each) => {
+    const labels = (each.object as Partial<Deployment>).spec?.template?.metadata?.labels
+    return each.topLevel && matchesLabelSelector({ matchLabels }, labels)
+  })
+  const unready = backends.find(({ problem }) => problem !== undefined)
+  if (unready !== undefined)
+    return [
+      { reason: 'NoReadyPods', object, message: `no pod of ${name} exists` },
+      ...diagnoseWorkload(reader, unready, path),
+    ]
+  const awaited = backends.find((each) => (each.object as Deployment).spec.replicas === 0)?.object
+  if (awaited !== undefined)
+    return [
+      {
+        reason: 'ScaledToZero',
+        object,
+        awaited,
+        message: `${formatName(awaited)}, whose pods ${name} selects, is scaled to 0`,
+      },
+    ]
+  const candidates = reader.list('pods', namespace).map(({ metadata: { labels = {} } }) => {
+    const shared = Object.entries(labels).filter(([key]) => Object.hasOwn(matchLabels, key))
+    return formatLabels(shared.length > 0 ? Object.fromEntries(shared) : labels)
+  })
+  const nearest = findNearestName(formatLabels(matchLabels), candidates.filter(Boolean))
+  const hint = nearest === undefined ? '' : `; the nearest labels are ${nearest}`
+  const message = `the selector ${formatLabels(matchLabels)} of ${name} matches no pod${hint}`
+  return [{ reason: 'SelectorMismatch', object, message }]
+}

@@ -1,0 +1,52 @@
+import { expect, test } from 'vitest'
+import { diagnose } from '#cluster/diagnosis/diagnose'
+import { createLiveReader } from '#cluster/diagnosis/live-reader'
+import { explainObject } from '#inspection/explanations/explain'
+import { formatExplanation } from '#inspection/explanations/format'
+import { TraceMoment } from '#inspection/explanations/moment'
+import type { ApiObject } from '#protocol/objects'
+import { forkCluster } from './ask.ts'
+import { web } from './questions.ts'
+
+const service = (name: string, app = name, spec = 'ports: [{ port: 80 }]'): string =>
+  `\n{ apiVersion: v1, kind: Service, metadata: { name: ${name} }, spec: { selector: { app: ${app} }, ${spec} } }\n---`
+const client = (name: string, host: string): string =>
+  web({
+    name,
+    pod: `initContainers: [{ name: wait, image: busybox, command: [sh, -c, 'until nc -z ${host} 80; do sleep 2; done'] }],`,
+  })
+const WEBHOOK = `
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingWebhookConfiguration
+metadata: { name: policy }
+webhooks:
+  - { name: policy.example.com, admissionReviewVersions: [v1], sideEffects: None,
+      objectSelector: { matchLabels: { app: guarded } }, clientConfig: { service: { name: db, namespace: default, port: 80 } },
+      rules: [{ operations: [CREATE], apiGroups: [''], apiVersions: [v1], resources: [pods] }] }`
+
+const cluster = forkCluster()
+cluster.apply(web({ name: 'db' }) + service('db') + web({ name: 'cache' }) + WEBHOOK)
+cluster.apply(service('cache', 'cache', 'ports: [{ port: 80, targetPort: 81 }]') + service('typo', 'cahce'))
+cluster.apply(service('headless', 'db', 'clusterIP: None, ports: [{ port: 80 }]') + service('egg') + service('hen'))
+cluster.run('5s')
+cluster.kubectl.scale('deployment/db', 0)
+cluster.run('5s')
+cluster.apply(['db', 'cache', 'typo', 'headless'].map((host) => client(`to-${host}`, host)).join(''))
+cluster.apply(client('egg', 'hen') + client('hen', 'egg') + web({ name: 'guarded' }))
+cluster.run('15s')
+const trace = cluster.traceRun()
+
+test.each([
+  ['to-db', 'ConnectionFailed ScaledToZero', /kubectl scale.*--replicas=0[^]*to db:80 failed/],
+  ['to-headless', 'ConnectionFailed ScaledToZero', /is scaled to 0/],
+  ['to-cache', 'ConnectionFailed WrongTargetPort', /targetPort 81/],
+  ['to-typo', 'ConnectionFailed SelectorMismatch', /nearest labels are app=cache/],
+  ['egg', 'ConnectionFailed NoReadyPods DependencyCycle', /waits for itself/],
+  ['guarded', 'CreationRejected WebhookUnreachable ScaledToZero', /kubectl scale.*--replicas=0/],
+])('the blockers of %s end with %s, live and in the trace', (name, ending, history) => {
+  for (const reader of [createLiveReader(cluster), new TraceMoment(trace, Infinity)]) {
+    const blockers = diagnose(reader, reader.get('deployments.apps', name, 'default') as ApiObject)
+    expect(blockers.map(({ reason }) => reason).join(' ')).toMatch(new RegExp(`${ending}$`))
+  }
+  expect(formatExplanation(explainObject(trace, `deployment/${name}`))).toMatch(history)
+})
