@@ -85,6 +85,7 @@ export class ActorSystem {
   private readonly stepper: ActorStepper
   private readonly operationListeners = new Set<OperationListener>()
   private readonly operationHooks = new Set<(operation: ExternalOperation) => void>()
+  private readonly recordingListeners: ((entry: RecordedExternalOperation) => void)[] = []
   private readonly restoreListeners: (() => void)[] = []
   private readonly throwListeners: ((error: unknown) => void)[] = []
   private operations: RecordedExternalOperation[] | undefined
@@ -315,6 +316,15 @@ export class ActorSystem {
     this.operations = undefined
   }
 
+  /**
+   * Calls `listener` with each operation that a replay needs, even after `discardRecording()`.
+   *
+   * @internal
+   */
+  observeRecording(listener: (entry: RecordedExternalOperation) => void): void {
+    this.recordingListeners.push(listener)
+  }
+
   /** Adds a powered-off host, with the actor to start when it boots. This is initial setup and is not recorded. */
   addHost(name: string, boot?: { address: Address; machine: string; input: unknown }): void {
     this.state.hosts.set(name, { ...getHostState(this.state, name), up: false, boot })
@@ -358,7 +368,7 @@ export class ActorSystem {
     if (operation.op !== 'skip') this.state.lastActivityAt = at
     const { boot, number } = applyExternalOperation(this.state, operation)
     if (boot !== undefined) assertAddressUnused(this.state, boot.address)
-    if (!this.isInFaultScheduler) this.operations?.push({ after, steps, at, operation })
+    if (!this.isInFaultScheduler) this.record({ after, steps, at, operation })
     this.stepper.notify(this.operationListeners, operation, at, { id, isScheduled: this.isInFaultScheduler })
     if (boot !== undefined) this.startProcess(boot.address, boot.machine, boot.input, id)
     if (operation.op === 'fault') this.callFaultScheduler((scheduler) => scheduler.handle(this, operation.event))
@@ -367,10 +377,15 @@ export class ActorSystem {
     return number ?? 0
   }
 
+  private record(entry: RecordedExternalOperation): void {
+    this.operations?.push(entry)
+    for (const listener of this.recordingListeners) listener(entry)
+  }
+
   /** A note must not change the run, so it calls no hook and does not count as activity. */
   private recordNote(operation: ExternalOperation): number {
     const { count: after, steps, now: at } = this.state
-    this.operations?.push({ after, steps, at, operation })
+    this.record({ after, steps, at, operation })
     this.stepper.notify(this.operationListeners, operation, at)
     return 0
   }

@@ -1,16 +1,20 @@
 /** `orrery inspect`: opens the inspector on a live cluster, a scenario or a recording. */
 
+import { existsSync } from 'node:fs'
+import { basename, dirname, resolve } from 'node:path'
 import { createCluster } from '#cluster/create'
 import type { ClusterOptions } from '#cluster/options/options'
 import { InvalidInputError, reportError } from '../errors.ts'
 import { applyManifestInput, warnAboutMissingObjects } from '../input/apply-manifests.ts'
 import { withConfig } from '../input/config.ts'
 import { type InputFlags, loadManifestPaths } from '../input/manifests.ts'
+import { createLesson } from '../inspector/lesson.ts'
 import { LiveInspector } from '../inspector/live.ts'
 import { renderLivePage, renderPlaygroundPage, renderReportPage } from '../inspector/page.ts'
 import { openInBrowser } from '../inspector/report.ts'
-import { isModulePath, isRecordingArgument, runInputAndRecordTrace } from '../inspector/run-input.ts'
+import { isModulePath, isRecordingArgument, recordInput, runInputAndRecordTrace } from '../inspector/run-input.ts'
 import { type InspectorServer, startInspectorServer } from '../inspector/server.ts'
+import { recordWalkthroughs } from '../inspector/walkthroughs.ts'
 import {
   createCommandWithInputFlags,
   INPUT_FLAG_NAMES,
@@ -18,7 +22,7 @@ import {
   rejectFlags,
   toClusterOptions,
 } from '../options.ts'
-import { writeOutputFile } from '../output/files.ts'
+import { createOutputFolder, writeOutputFile, writePrivateFile } from '../output/files.ts'
 import { assertSafeOutputs } from '../output/overwrite.ts'
 import { printLine } from '../output/terminal.ts'
 import { LiveClock } from '../serve/live-clock.ts'
@@ -28,21 +32,21 @@ export const inspectCommand = () =>
     .argument('[paths...]', 'manifests for a live cluster, a scenario file, or a recording')
     .option('--port <n>', 'the loopback port; 0 takes any free port', parseWholeNumberFlag, 0)
     .option('--no-open', 'only print the URL')
-    .option('--playground <file>', 'write the playground instead: one HTML file that runs a cluster in the browser')
+    .option(
+      '--playground <file>',
+      'write one HTML file instead, which runs the cluster in the browser and shows the run as a lesson',
+    )
     .action(async (paths, flags, command) => {
       const options = toClusterOptions(flags)
-      if (flags.playground !== undefined) {
-        if (paths.length + Object.keys(options).length > 0)
-          throw new InvalidInputError('--playground takes no paths or cluster options; apply manifests in the page')
-        rejectFlags(command, [...INPUT_FLAG_NAMES, 'port'], 'has no effect with --playground')
-        assertSafeOutputs({ playground: flags.playground })
-        writeOutputFile(flags.playground, await renderPlaygroundPage(), 'html')
-        return printLine(`Playground: ${flags.playground}`)
-      }
       if (paths.every((path) => isModulePath(path) || isRecordingArgument(path)))
         rejectFlags(command, INPUT_FLAG_NAMES, 'needs manifests to apply')
       if (flags.port > 65_535) throw new InvalidInputError('--port must be at most 65535')
       const title = paths.filter((path) => path.length < 100).join(' ') || 'orrery inspect'
+      if (flags.playground !== undefined) {
+        rejectFlags(command, ['port'], 'has no effect with --playground')
+        assertSafeOutputs({ playground: flags.playground }, paths)
+        return writePlayground(flags.playground, paths, options, flags)
+      }
       const { url } = paths.some((path) => isModulePath(path) || isRecordingArgument(path))
         ? await startInspectorServer(
             await renderReportPage(title, await runInputAndRecordTrace(paths, options, flags, { hasScript: true })),
@@ -52,6 +56,26 @@ export const inspectCommand = () =>
       printLine(`Inspector: ${url}\nPress Ctrl-C to stop.`)
       if (flags.open) await openInBrowser(url)
     })
+
+async function writePlayground(
+  file: string,
+  paths: readonly string[],
+  options: Partial<ClusterOptions>,
+  flags: InputFlags,
+): Promise<void> {
+  if (paths.length === 0) {
+    if (Object.keys(options).length > 0)
+      throw new InvalidInputError('with --playground, cluster options need manifests or a scenario')
+    writeOutputFile(file, await renderPlaygroundPage(recordWalkthroughs()), 'html')
+    return printLine(`Playground: ${file}`)
+  }
+  // The file is meant to be shared, so its title names no folders, and no replay token.
+  const title = paths.flatMap((path) => (existsSync(path) ? basename(resolve(path)) : [])).join(' ') || 'A recorded run'
+  const page = await renderPlaygroundPage([await createLesson(title, await recordInput(paths, options, flags))])
+  createOutputFolder(dirname(file))
+  writePrivateFile(file, page)
+  printLine(`Playground: ${file}\nThe file holds the input of the run, including the values of any Secrets.`)
+}
 
 async function inspectLiveCluster(
   title: string,

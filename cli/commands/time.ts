@@ -1,10 +1,11 @@
 /** `orrery time`: shows or controls the clock of a running `orrery serve`. */
 import { Argument, Command } from '@commander-js/extra-typings'
+import { formatDuration } from '#base/time/duration'
 import { formatVirtualTime } from '#runtime/options/duration'
 import { InvalidInputError } from '../errors.ts'
 import { parseDurationFlag } from '../options.ts'
 import { withSuggestions } from '../output/completion.ts'
-import { printLine } from '../output/terminal.ts'
+import { printErrorLine, printLine } from '../output/terminal.ts'
 import type { TimeControlRequest, VirtualTimeStatus } from '../serve/control-api.ts'
 import { postToControlApi, resolveKubeconfigPath } from '../serve/control-client.ts'
 
@@ -27,7 +28,22 @@ export const timeCommand = () =>
         toTimeRequest(action, value),
       )
       printLine(`${now}  ${formatVirtualTime(virtualMs)} since power-on, speed ${speed}`)
+      warnAboutAges(Date.parse(now) - Date.now(), speed)
     })
+
+/** kubectl prints an age as `<invalid>` if the timestamp is at least this far in its future. */
+const MAX_LEAD_MS = 2_000
+
+/** No server can correct the ages that kubectl computes itself, short of falsifying the timestamps of objects. */
+function warnAboutAges(leadMs: number, speed: string): void {
+  const isGaining = speed === 'max' || Number.parseFloat(speed) > 1
+  if (leadMs < MAX_LEAD_MS && !isGaining) return
+  const lead =
+    leadMs < MAX_LEAD_MS ? 'runs faster than' : `is ${formatDuration(Math.round(leadMs / 1_000) * 1_000)} ahead of`
+  printErrorLine(
+    `The cluster's clock ${lead} this computer's. "kubectl describe" and "kubectl events" compute ages from the computer's clock, so theirs are too small or <invalid>. Those of "kubectl get", including "kubectl get events", are correct.`,
+  )
+}
 
 function toTimeRequest(action: string | undefined, value: string | undefined): TimeControlRequest {
   if (value !== undefined && (action === 'pause' || action === 'resume'))

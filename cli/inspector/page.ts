@@ -8,7 +8,7 @@ import type { TimelineMarker } from '#inspection/trace'
 import { escapeXml } from '#runtime/diagrams/text'
 import { filterJson, filterText } from '../output/filter.ts'
 import { PACKAGE_ROOT } from '../package-root.ts'
-import type { CheckSummary, InspectorPageConfig, ReportTrace } from './protocol.ts'
+import type { CheckSummary, InspectorPageConfig, Lesson, ReportTrace } from './protocol.ts'
 
 const builtAssets = new Map<string, string>()
 
@@ -72,5 +72,9 @@ export const renderReportPage = (
 
 export const renderLivePage = (title: string): Promise<string> => renderPage({ source: 'live', title })
 
-export const renderPlaygroundPage = async (): Promise<string> =>
-  renderPage({ source: 'playground', title: 'A cluster in your browser' }, await loadAsset('worker.js'))
+/** The first line of the payload holds the lessons, which are not redacted. The worker's code follows. */
+export const renderPlaygroundPage = async (lessons: readonly Lesson[]): Promise<string> =>
+  renderPage(
+    { source: 'playground', title: 'A cluster in your browser', lessons: lessons.map(({ title }) => title) },
+    `${JSON.stringify(lessons)}\n${await loadAsset('worker.js')}`,
+  )

@@ -1,46 +1,48 @@
 /** The cluster behind the playground. It runs in a Web Worker, which supplies the clock ticks and the commands. */
+import { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import { type InspectorCommand, LiveSession } from '#inspection/live-session'
 import { builtInMachines as machines } from '#machines/catalogue'
 import { describeStatechart } from '#runtime/diagrams/statechart/model'
-import type { TraceUpdate, WalkthroughCommand } from './protocol.ts'
-import { WALKTHROUGHS, type Walkthrough } from './walkthroughs.ts'
+import { replayRecording } from '#runtime/record'
+import type { Lesson, TraceUpdate } from './protocol.ts'
 
 export class Playground {
   private speed = 1
-  private current = this.start()
+  private readonly cluster: Cluster
+  private readonly session: LiveSession
+
+  /**
+   * @param lesson Is replayed to its end, where the cluster is paused. Default: an empty cluster that runs.
+   * @throws {ReplayDivergedError} When the run departs from the lesson's recording.
+   */
+  constructor(lesson?: Lesson) {
+    const { setting = { nodes: 3 }, operations = [] } = lesson?.recording ?? {}
+    const { system, options, kubectl } = createCluster({ ...setting, strict: false })
+    // New kubectl commands must not take the numbers of replayed ones.
+    this.cluster = new Cluster(system, options, kubectl.commandCount + operations.length)
+    // The last steps of the boot would be the first changes in the trace.
+    if (lesson === undefined) this.cluster.run('1s')
+    this.session = new LiveSession(this.cluster, (speed) => void (this.speed = speed))
+    if (lesson === undefined) return
+    this.speed = 0
+    replayRecording(system, lesson.recording)
+  }
 
   /** Advances virtual time by what `elapsedMs` of real time amount to. */
-  tick(elapsedMs: number): TraceUpdate {
-    if (this.speed > 0) this.current.cluster.run(elapsedMs * this.speed)
-    return this.takeUpdate()
+  tick(elapsedMs: number): void {
+    if (this.speed > 0) this.cluster.run(elapsedMs * this.speed)
   }
 
-  execute(command: InspectorCommand | WalkthroughCommand): TraceUpdate {
-    if (command.type === 'walkthrough') this.runWalkthrough(command)
+  execute(command: InspectorCommand): void {
     // Unlike a live session, this waits for the API server, so that a rejected field is reported with its line.
-    else if (command.type === 'apply') this.current.cluster.apply(command.yaml)
-    else this.current.session.execute(command)
-    return this.takeUpdate()
+    if (command.type === 'apply') this.cluster.apply(command.yaml)
+    else this.session.execute(command)
   }
 
-  private runWalkthrough(command: WalkthroughCommand): void {
-    const { options, run } = WALKTHROUGHS[command.walkthrough] ?? {}
-    this.current = this.start(options)
-    this.speed = 0
-    run?.(this.current.cluster)
-  }
-
-  private start(options?: Walkthrough['options']) {
-    const cluster = createCluster({ nodes: 3, strict: false, ...options })
-    // The last steps of the boot would be the first changes in the trace.
-    cluster.run('1s')
-    return { cluster, session: new LiveSession(cluster, (speed) => void (this.speed = speed)) }
-  }
-
-  private takeUpdate(): TraceUpdate {
-    const chunk = this.current.session.takeChunk()
+  takeUpdate(): TraceUpdate {
+    const chunk = this.session.takeChunk()
     const statecharts = chunk.firstStep === 0 ? machines.map(describeStatechart) : []
-    return { chunks: [{ ...chunk, statecharts }], speed: this.speed, faults: this.current.session.faultMenu }
+    return { chunks: [{ ...chunk, statecharts }], speed: this.speed, faults: this.session.faultMenu }
   }
 }

@@ -1,9 +1,11 @@
 /** The data exchanged between the inspector's page and its server or worker. */
 
+import type { ClusterOptionsInput } from '#cluster/options/options'
 import type { FaultMenu } from '#inspection/live-session'
 import type { TraceChunk } from '#inspection/trace'
 import type { Statechart } from '#runtime/diagrams/statechart/model'
 import type { StatechartOverlay } from '#runtime/diagrams/statechart/render-svg'
+import type { Recording } from '#runtime/record'
 import type { CheckStatus, Finding, ManifestCheckReport, TimeSeries } from '#testing/check/types'
 
 export interface InspectorPageConfig {
@@ -12,6 +14,8 @@ export interface InspectorPageConfig {
   readonly check?: CheckSummary | undefined
   readonly model?: ModelSummary | undefined
   readonly script?: readonly ScriptStep[] | undefined
+  /** The titles of a playground's lessons. */
+  readonly lessons?: readonly string[]
 }
 
 /** The content of a report. */
@@ -92,10 +96,10 @@ export interface TraceUpdate {
   readonly cursor?: number
 }
 
-/** Starts a new cluster, and runs a walkthrough on it to its end. */
-export interface WalkthroughCommand {
-  readonly type: 'walkthrough'
-  readonly walkthrough: number
+/** A run that the playground replays. Its notes are the captions. */
+export interface Lesson {
+  readonly title: string
+  readonly recording: Recording<ClusterOptionsInput>
 }
 
 export type WorkerMessage = TraceUpdate | { readonly error: string | undefined }

@@ -9,11 +9,12 @@ import { getConfiguredProfile, withConfig } from '../input/config.ts'
 import { loadInputFiles } from '../input/load.ts'
 import { type InputFlags, readTextFile } from '../input/manifests.ts'
 import { readRecording } from '../input/recording.ts'
+import type { RunRecording } from '../input/recording-setup.ts'
 import { createScenarioSetup, ScenarioRunner } from '../input/run-scenario.ts'
 import { printErrorLine } from '../output/terminal.ts'
 import { runReadinessTest } from '../until.ts'
 import type { ReportTrace } from './protocol.ts'
-import { listScriptSteps, replayRecordingToTrace } from './report.ts'
+import { listScriptSteps, replayRecordingToTrace, type TestOutcome } from './report.ts'
 
 export const isModulePath = (path: string): boolean => /\.[cm]?[jt]s$/.test(path)
 
@@ -26,17 +27,29 @@ export function isRecordingArgument(argument: string): boolean {
   return isToken(text) || /^\s*\{\s*"version"/.test(text)
 }
 
+export interface RecordedInput extends Pick<ReportTrace, 'script'> {
+  readonly recording: RunRecording
+  readonly scenarioFile?: string | undefined
+  readonly outcome?: TestOutcome
+}
+
+/** Runs the input to its end and returns the trace. */
+export async function runInputAndRecordTrace(...input: Parameters<typeof recordInput>): Promise<ReportTrace> {
+  const { recording, scenarioFile, outcome, script } = await recordInput(...input)
+  return { ...(await replayRecordingToTrace(recording, scenarioFile, outcome)), script }
+}
+
 /**
- * Runs the input to its end and returns the trace.
+ * Runs the input to its end, unless it is a recording already.
  *
  * @param report.hasScript Whether to list a scenario's calls too.
  */
-export async function runInputAndRecordTrace(
+export async function recordInput(
   paths: readonly string[],
   options: Partial<ClusterOptions>,
   flags: InputFlags = {},
   { hasScript = false } = {},
-): Promise<ReportTrace> {
+): Promise<RecordedInput> {
   const [first = '', scenarioFile] = paths
   if (isRecordingArgument(first)) {
     if (Object.keys(options).length > 0 || !paths.slice(1).every(isModulePath))
@@ -45,7 +58,7 @@ export async function runInputAndRecordTrace(
       )
     const recording = readRecording(first)
     const script = hasScript ? await listScriptSteps(recording, scenarioFile) : undefined
-    return { ...(await replayRecordingToTrace(recording, scenarioFile)), script }
+    return { recording, scenarioFile, script }
   }
   const {
     scenarios: [scenario, ...others],
@@ -61,9 +74,9 @@ export async function runInputAndRecordTrace(
       undefined,
       failures[0] ?? (hasScript ? inconclusive[0] : undefined),
     )
-    return { ...(await replayRecordingToTrace(recording, scenario.file, { name: scenario.name, status })), script }
+    return { recording, scenarioFile: scenario.file, outcome: { name: scenario.name, status }, script }
   }
   const cluster = createCluster(withConfig(options))
   runReadinessTest(cluster, input, {})
-  return replayRecordingToTrace(cluster.recording)
+  return { recording: cluster.recording }
 }

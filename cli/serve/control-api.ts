@@ -1,6 +1,6 @@
 /**
- * The endpoints under /orrery/ behind `orrery time`, `fault`, `snapshot`, `logs` and `rules`. They share a port with the
- * Kubernetes API, and are documented in docs/reference/control-api.md.
+ * The endpoints under /orrery/ behind `orrery time`, `fault`, `snapshot`, `logs`, `why` and `rules`. They share a port
+ * with the Kubernetes API, and are documented in docs/reference/control-api.md.
  */
 
 import type { EventEmitter } from 'node:events'
@@ -15,7 +15,9 @@ import type { Fault } from '#faults/kinds'
 import type { FaultState } from '#faults/schedule'
 import type { UserInfo } from '#protocol/api'
 import { parseSimulationPace, type SimulationPace } from '#runtime/drivers/pacing'
-import { redactSecrets } from '../output/filter.ts'
+import { answerQuestion, type WhyQuestion } from '../inspector/answer.ts'
+import { filterJson, redactSecrets } from '../output/filter.ts'
+import type { ServedHistory } from './history.ts'
 import type { LiveClock } from './live-clock.ts'
 import type { Snapshots } from './snapshots.ts'
 
@@ -23,6 +25,7 @@ export interface ControlApiContext {
   readonly cluster: Cluster
   readonly live: LiveClock
   readonly snapshots: Snapshots
+  readonly history: ServedHistory
 }
 /** The body of a request to /orrery/time. `advanceMs` advances virtual time by that much as fast as possible. */
 export interface TimeControlRequest {
@@ -90,6 +93,7 @@ async function dispatchControlRequest(
 const OPTIONAL_FIELDS: Readonly<Record<string, readonly string[]>> = {
   time: ['speed', 'resume', 'advanceMs'],
   'faults/end': ['id'],
+  why: ['subject', 'messages'],
 }
 
 function rejectUnknownFields(endpoint: string, request: object): void {
@@ -118,6 +122,11 @@ const ENDPOINTS: Readonly<Record<string, Endpoint>> = {
   // `orrery logs` runs in another process, which does not know this cluster's Secrets.
   logs: (query, { cluster }) =>
     cluster.searchLogs(query).map((entry) => ({ ...entry, text: redactSecrets(entry.text) })),
+  why(question: WhyQuestion, { history }): unknown {
+    if (typeof question.subject !== 'string') throw new Error('subject must be a string, for example "pod/web"')
+    const { notice, ...run } = history.read()
+    return JSON.parse(filterJson({ ...answerQuestion(run, question), notice }))
+  },
   rules: ({ node }: { readonly node?: unknown }, { cluster }) => ({ rules: cluster.proxyRules(String(node)) }),
   'faults/inject': (fault: Fault, { cluster }) => cluster.faults.inject(fault),
   'faults/list': (_, { cluster }) => ({ faults: cluster.faults.list() }),

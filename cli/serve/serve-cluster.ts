@@ -12,6 +12,7 @@ import { ExternalClientGateway } from './client-gateway.ts'
 import type { DataDirectory } from './data-directory/data-directory.ts'
 import type { ExternalEtcdGateway } from './etcd-gateway.ts'
 import { SchedulerExtenderGateway } from './extender-gateway.ts'
+import { ServedHistory } from './history.ts'
 import { createApiHttpsServer } from './https-server.ts'
 import { writeKubeconfig } from './kubeconfig.ts'
 import { LiveClock } from './live-clock.ts'
@@ -99,12 +100,13 @@ export async function serveCluster(cluster: Cluster, options: ClusterServerOptio
     live.notifyActivity()
   })
   const snapshots = new SnapshotStore({ cluster, live, gateway, handlers })
+  const history = new ServedHistory(cluster)
   const streams = new PodStreamHandlers(handlers, gateway, live)
   const server = createApiHttpsServer(serving, {
     warnings: options.warnings ?? [],
     api: handlers,
     streams,
-    control: { cluster, live, snapshots },
+    control: { cluster, live, snapshots, history },
   })
   // A new connection counts as client activity, because a request is about to follow.
   for (const eventName of ['connection', 'secureConnection'] as const) server.on(eventName, live.notifyActivity)
@@ -112,6 +114,7 @@ export async function serveCluster(cluster: Cluster, options: ClusterServerOptio
   const port = await listen(server, options.port)
   const close = (): void => {
     live.close()
+    history.close()
     webhooks.close()
     store?.close()
     dataDirectory?.close()

@@ -49,3 +49,24 @@ export function explainRun(trace: ClusterTrace, step: number): Explanation | und
   if (explanation === undefined || check === undefined) return explanation
   return { ...explanation, question: `No cause of the failure was found. The latest change: ${explanation.question}` }
 }
+
+/**
+ * Returns the key of the object that the story at a step is about, and the address of the actor that changed it.
+ * Before any change, they are a node and the latest actor.
+ *
+ * @param byMessage Whether the actor is the receiver of the step's message instead.
+ */
+export function findSubject(
+  trace: ClusterTrace,
+  step: number,
+  byMessage: boolean,
+): { readonly object: string | undefined; readonly actor: string | undefined } {
+  const changes = trace.isCluster ? listChanges(trace) : []
+  const lines = trace.isCluster ? (explainRun(trace, step)?.lines ?? []) : []
+  const explained = lines.flatMap(({ change = -1 }) => changes[change] ?? [])
+  const isCandidate = (change: Change) => change.step <= step && isUserChange(change) && trace.objects.has(change.key)
+  const subject = explained.findLast(isCandidate) ?? changes.findLast(isCandidate)
+  const actingStep = byMessage ? step : (subject?.decisionStep ?? step)
+  const { actor = 0 } = trace.steps.findLast((each, id) => id <= actingStep && each.actor >= 0) ?? {}
+  return { object: subject?.key ?? trace.listObjects('nodes', step)[0]?.key, actor: trace.actors[actor]?.address }
+}

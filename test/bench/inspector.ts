@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { chromium } from 'playwright-core'
-import { createSampleManifest } from '#cli/inspector/walkthroughs'
+import { createSampleManifest } from '#cli/inspector/sample-manifest'
 import { CHROMIUM } from '../support/chromium.ts'
 
 const RUNS = 3

@@ -1,4 +1,4 @@
-import { useState } from 'preact/hooks'
+import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { shortenAddress } from '#inspection/labels'
 import { usePaging } from './paged.tsx'
 import { type PanelProps, showActor } from './state.ts'
@@ -21,7 +21,7 @@ const listActorRows = (trace: PanelProps['trace'], step: number) =>
 /** The running actors by host, process and parent. A search lists those whose address, machine or state matches. */
 export function ActorTree({ trace, step, selection, select }: PanelProps) {
   const [query, setQuery] = useState('')
-  const [toggled, setToggled] = useState<readonly string[]>([])
+  const [toggled, setToggled] = useState<Readonly<Record<string, boolean>>>({})
   const actors = listActorRows(trace, step)
   const hosts = (trace.topologies.at(-1)?.hosts ?? []).map(({ name }) => ({
     id: -1,
@@ -35,7 +35,10 @@ export function ActorTree({ trace, step, selection, select }: PanelProps) {
     if (!children.has(actor.parent)) children.set(actor.parent, [])
     children.get(actor.parent)?.push(actor)
   }
-  const isOpen = (address: string) => toggled.includes(address) !== (hosts.length < 10 && !address.includes('/'))
+  const containsSelection = (parent: string): boolean =>
+    (children.get(parent) ?? []).some(({ address }) => address === selection.actor || containsSelection(address))
+  const isOpen = (address: string) =>
+    toggled[address] ?? ((hosts.length < 10 && !address.includes('/')) || containsSelection(address))
   const flatten = (parent: string, depth: number): ((typeof actors)[number] & { depth: number })[] =>
     (children.get(parent) ?? []).flatMap((row) => [
       { ...row, depth },
@@ -49,8 +52,10 @@ export function ActorTree({ trace, step, selection, select }: PanelProps) {
       )
       .map((actor) => ({ ...actor, name: actor.address, depth: 0 }))
   const [rows, more] = usePaging(terms.length > 0 ? search() : flatten('', 0), 200)
-  const toggle = (address: string) =>
-    setToggled(toggled.includes(address) ? toggled.filter((other) => other !== address) : [...toggled, address])
+  const list = useRef<HTMLDivElement>(null)
+  useLayoutEffect(() => {
+    list.current?.querySelector('[aria-current=true]')?.scrollIntoView({ block: 'nearest' })
+  }, [selection.actor])
   return (
     <aside class="tree" aria-label="Actors">
       <input
@@ -59,7 +64,7 @@ export function ActorTree({ trace, step, selection, select }: PanelProps) {
         placeholder={`Search ${actors.length} actors  ( / )`}
         onInput={(event) => setQuery(event.currentTarget.value)}
       />
-      <div class="scroll">
+      <div ref={list} class="scroll">
         {rows.map(({ id, address, name, depth }) => (
           <div key={address} class="branch" style={{ paddingLeft: `${depth * 12}px` }}>
             {terms.length === 0 && (
@@ -68,7 +73,7 @@ export function ActorTree({ trace, step, selection, select }: PanelProps) {
                 disabled={!children.has(address)}
                 aria-label={`Children of ${address}`}
                 aria-expanded={isOpen(address)}
-                onClick={() => toggle(address)}
+                onClick={() => setToggled({ ...toggled, [address]: !isOpen(address) })}
               >
                 {isOpen(address) ? '▾' : '▸'}
               </button>

@@ -10,6 +10,7 @@ import { ActorPanel } from './actor-panel.tsx'
 import { ActorTree } from './actor-tree.tsx'
 import { Controls } from './controls.tsx'
 import { FindingsPanel } from './findings-panel.tsx'
+import { LessonBar } from './lesson-bar.tsx'
 import { ManifestPanel } from './manifest-panel.tsx'
 import { MapPanel } from './map-panel.tsx'
 import { ModelPanel } from './model-panel.tsx'
@@ -17,10 +18,9 @@ import { ObjectsPanel } from './objects-panel.tsx'
 import { Playback } from './playback.tsx'
 import { SequencePanel } from './sequence-panel.tsx'
 import { createSource, type TraceSource } from './sources.ts'
-import { type PanelProps, useSelection } from './state.ts'
+import { type PanelProps, useSelection, useSubject } from './state.ts'
 import { StatechartGallery } from './statechart-view.tsx'
 import { StoryPanel, VerdictBanner } from './story-panel.tsx'
-import { WalkthroughBar } from './walkthrough-bar.tsx'
 import { findQuestion, WhyPanel } from './why-panel.tsx'
 
 const VIEW_LABELS = {
@@ -73,7 +73,6 @@ function App({ config, source }: { config: InspectorPageConfig; source: TraceSou
   const [faults, setFaults] = useState<FaultMenu>()
   const [{ trace, speed }, setData] = useState<{ trace?: ClusterTrace; speed?: number | undefined }>({})
   const [error, setError] = useState('')
-  const [isEditing, setEditing] = useState(config.source === 'playground' && innerWidth >= MIN_EDITING_WIDTH_PX)
   useEffect(() => {
     let current = new ClusterTrace()
     source
@@ -102,9 +101,24 @@ function App({ config, source }: { config: InspectorPageConfig; source: TraceSou
 
   const requested = /^\d+$/.test(selection.step ?? '') ? Number(selection.step) : openingStep
   const step = Math.min(requested, trace.steps.length - 1)
+  return <Page {...{ config, source, trace, step, selection, select, speed, faults, error }} />
+}
+
+interface PageProps extends PanelProps {
+  readonly config: InspectorPageConfig
+  readonly source: TraceSource
+  readonly speed: number | undefined
+  readonly faults: FaultMenu | undefined
+  readonly error: string
+}
+
+function Page({ config, source, speed, faults, error, ...chosen }: PageProps) {
+  const { trace, selection, select } = chosen
+  const [isEditing, setEditing] = useState(config.source === 'playground' && innerWidth >= MIN_EDITING_WIDTH_PX)
+  const isLive = source.send !== undefined
   const views = listViews(config, trace)
   const view = views.find((id) => id === selection.view) ?? views[0]
-  const props = { trace, step, selection, select }
+  const props = useSubject(chosen, view)
   const isObjectUnknown = selection.object !== undefined && !trace.objects.has(selection.object)
   const question = ['findings', 'model', 'story', 'statecharts'].includes(view) ? undefined : findQuestion(props)
   return (
@@ -135,7 +149,7 @@ function App({ config, source }: { config: InspectorPageConfig; source: TraceSou
       )}
       {isObjectUnknown && view !== 'objects' && <p class="banner">This run has no object {selection.object}.</p>}
       {view !== 'findings' && <VerdictBanner {...props} hasDetails={view === views[0] || view === 'story'} />}
-      {config.source === 'playground' && <WalkthroughBar {...props} source={source} />}
+      {config.lessons && <LessonBar {...props} source={source} titles={config.lessons} />}
       <div class="split">
         {isLive && <ManifestPanel {...props} source={source} isOpen={isEditing} />}
         <div class="workspace">

@@ -1,5 +1,5 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
-import { createSampleManifest } from '../walkthroughs.ts'
+import { createSampleManifest } from '../sample-manifest.ts'
 import type { createEditor, ManifestEditor } from './editor.ts'
 import type { TraceSource } from './sources.ts'
 import type { PanelProps } from './state.ts'

@@ -1,13 +1,15 @@
 /** The three origins of a trace, behind one interface: a report file, a live server and a Web Worker. */
 import type { InspectorCommand } from '#inspection/live-session'
 import type { TraceChunk } from '#inspection/trace'
-import type { InspectorPageConfig, TraceUpdate, WalkthroughCommand, WorkerMessage } from '../protocol.ts'
+import type { InspectorPageConfig, Lesson, TraceUpdate, WorkerMessage } from '../protocol.ts'
 
 export interface TraceSource {
   /** Delivers updates for as long as there are any. Rejects with a message for the user. */
   connect(onUpdate: (update: TraceUpdate) => void): Promise<void>
   /** Absent for a recorded run. */
-  readonly send?: (command: InspectorCommand | WalkthroughCommand) => Promise<void>
+  readonly send?: (command: InspectorCommand) => Promise<void>
+  /** Replaces the playground's cluster with that of a lesson. */
+  readonly startLesson?: (index: number) => Promise<void>
 }
 
 export function createSource({ source }: InspectorPageConfig): TraceSource {
@@ -59,14 +61,22 @@ function createServerSource(): TraceSource {
 }
 
 function createWorkerSource(): TraceSource {
-  const started = readPayload().then(
-    (code) => new Worker(URL.createObjectURL(new Blob([code], { type: 'text/javascript' }))),
-  )
+  const started = readPayload().then((payload) => {
+    const end = payload.indexOf('\n')
+    const code = new Blob([payload.slice(end)], { type: 'text/javascript' })
+    return { lessons: JSON.parse(payload.slice(0, end)) as Lesson[], worker: new Worker(URL.createObjectURL(code)) }
+  })
   // The worker answers commands in order.
   const awaitingReply: ((error: string | undefined) => void)[] = []
+  const send = async (command: object): Promise<void> => {
+    const { worker } = await started
+    worker.postMessage(command, [])
+    const error = await new Promise<string | undefined>((resolve) => awaitingReply.push(resolve))
+    if (error !== undefined) throw new Error(error)
+  }
   return {
     async connect(onUpdate) {
-      const worker = await started
+      const { worker } = await started
       worker.addEventListener('message', ({ data }: MessageEvent<WorkerMessage>) =>
         'chunks' in data ? onUpdate(data) : awaitingReply.shift()?.(data.error),
       )
@@ -74,11 +84,7 @@ function createWorkerSource(): TraceSource {
         worker.addEventListener('error', ({ message }) => reject(new Error(`The simulation failed: ${message}`))),
       )
     },
-    async send(command) {
-      const worker = await started
-      worker.postMessage(command, [])
-      const error = await new Promise<string | undefined>((resolve) => awaitingReply.push(resolve))
-      if (error !== undefined) throw new Error(error)
-    },
+    send,
+    startLesson: async (index) => send({ type: 'lesson', lesson: (await started).lessons[index] }),
   }
 }

@@ -1,8 +1,9 @@
 /** The state that all panels share: the trace, the current step and the selection. */
 
-import { useEffect, useState } from 'preact/hooks'
+import { useEffect, useMemo, useState } from 'preact/hooks'
 import { listChanges } from '#inspection/changes/changes'
 import type { Change } from '#inspection/changes/types'
+import { findSubject } from '#inspection/story'
 import type { ClusterTrace } from '#inspection/trace'
 import { formatShortTime } from '#runtime/diagrams/text'
 import type { InspectorSelection } from '../protocol.ts'
@@ -52,6 +53,27 @@ export function useSelection() {
   }, [selection])
   const select = (changes: InspectorSelection) => setSelection((current) => mergeSelection(current, changes))
   return { selection, select }
+}
+
+/**
+ * Opens the Objects and Actor views on the story's subject if nothing is selected. The subject stays while time moves,
+ * and becomes the selection when the user acts in the view.
+ */
+export function useSubject(props: PanelProps, view: string): PanelProps {
+  const { trace, step, selection, select } = props
+  const field = view === 'objects' ? 'object' : 'actor'
+  const isNeeded = (view === 'objects' || view === 'actor') && selection[field] === undefined
+  const subject = useMemo(
+    () => (isNeeded ? { [field]: findSubject(trace, step, isByMessage(props))[field] } : undefined),
+    [trace, field, isNeeded],
+  )
+  if (subject === undefined) return props
+  return {
+    trace,
+    step,
+    selection: { ...selection, ...subject },
+    select: (changes) => select({ ...subject, ...changes }),
+  }
 }
 
 export const isByMessage = ({ trace, selection }: PanelProps): boolean => selection.by === 'message' || !trace.isCluster

@@ -4,13 +4,18 @@ import type { WorkerMessage } from '../protocol.ts'
 
 const TICK_MS = 200
 
-const playground = new Playground()
+let playground = new Playground()
 const post = (message: WorkerMessage): void => postMessage(message)
 
-setInterval(() => post(playground.tick(TICK_MS)), TICK_MS)
+setInterval(() => {
+  playground.tick(TICK_MS)
+  post(playground.takeUpdate())
+}, TICK_MS)
 addEventListener('message', ({ data }) => {
   try {
-    post(playground.execute(data))
+    if (data.type === 'lesson') playground = new Playground(data.lesson)
+    else playground.execute(data)
+    post(playground.takeUpdate())
     post({ error: undefined })
   } catch (error) {
     post({ error: (error as Error).message })

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import { Command } from '@commander-js/extra-typings'
 import { renderPlaygroundPage } from '../../inspector/page.ts'
+import { recordWalkthroughs } from '../../inspector/walkthroughs.ts'
 import { PACKAGE_ROOT } from '../../package-root.ts'
 import { listDocFiles } from '../doc-links.ts'
 import { areToolsInstalled, importTool, TOOL_MODULES } from '../optional-tools.ts'
@@ -51,7 +52,7 @@ try {
   for (const image of listDocFiles(PACKAGE_ROOT).filter(isImage))
     cpSync(join(PACKAGE_ROOT, image), join(staging, 'public', image))
   cpSync(join(TOOL_MODULES, 'mermaid/dist/mermaid.min.js'), join(staging, 'public/mermaid.min.js'))
-  stageFile('public/playground.html', await renderPlaygroundPage())
+  stageFile('public/playground.html', await renderPlaygroundPage(recordWalkthroughs()))
   const settings = {
     base: `/${flags.base}/`.replaceAll(/\/+/g, '/'),
     description: JSON.parse(readFileSync(join(PACKAGE_ROOT, 'package.json'), 'utf8')).description,

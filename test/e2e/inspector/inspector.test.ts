@@ -8,8 +8,9 @@ import { createMachine } from 'xstate'
 import { checkCommand } from '#cli/commands/check'
 import { LiveInspector } from '#cli/inspector/live'
 import { renderLivePage, renderPlaygroundPage } from '#cli/inspector/page'
+import { createSampleManifest } from '#cli/inspector/sample-manifest'
 import { startInspectorServer } from '#cli/inspector/server'
-import { createSampleManifest, WALKTHROUGHS } from '#cli/inspector/walkthroughs'
+import { recordWalkthroughs } from '#cli/inspector/walkthroughs'
 import { writeReport } from '#cli/node'
 import { LiveClock } from '#cli/serve/live-clock'
 import { createCluster } from '#cluster/create'
@@ -17,6 +18,7 @@ import { recordTrace } from '#inspection/recorder'
 import { builtInMachines as machines } from '#machines/catalogue'
 import { createSimulation } from '#runtime/index'
 import { createTempDirectory, runCliCommand } from '#test/unit/cli/helpers'
+import { listNotes } from './notes.ts'
 import { click, closeBrowser, expectText, getRegion, listMapDefects, openPage, poll } from './pages.ts'
 
 const directory = createTempDirectory()
@@ -184,7 +186,9 @@ test('the controls act on a live cluster', async (context) => {
 })
 
 test('the playground runs its walkthroughs and lists every statechart, with no server', async (context) => {
-  const page = await openPage(context, pathToFileURL(writeFile('playground.html', await renderPlaygroundPage())).href)
+  const lessons = recordWalkthroughs()
+  const file = writeFile('playground.html', await renderPlaygroundPage(lessons))
+  const page = await openPage(context, pathToFileURL(file).href)
   const endings = [
     /deployment-controller reported Deployment default\/web as 1\/1 ready/,
     /kubelet completed the deletion of Pod/,
@@ -193,14 +197,14 @@ test('the playground runs its walkthroughs and lists every statechart, with no s
     /netfilter\/node-\d → Pod default\/web-/,
   ]
   const caption = getRegion(page, 'Map').locator('.caption')
-  for (const [i, { title, steps }] of WALKTHROUGHS.entries()) {
+  for (const [i, { title, recording }] of lessons.entries()) {
     // The walkthroughs take turns, so that each theme is seen at each width.
     await page.emulateMedia({ colorScheme: i % 2 === 0 ? 'light' : 'dark' })
     await page.setViewportSize({ width: i % 4 < 2 ? 1_024 : 1_440, height: 768 })
-    for (const [step, [, text]] of steps.entries()) {
+    for (const [step, text] of listNotes(recording).entries()) {
       const previous = await caption.textContent()
       await click(page, step === 0 ? title : 'Next')
-      await expectText(getRegion(page, 'Walkthroughs')).toContain(text)
+      await expectText(getRegion(page, 'Lessons')).toContain(text)
       // A step that finds nothing in the run would leave the map as it was.
       await expectText(caption).not.toBe(previous)
       await page.locator('.flow-label.main').waitFor()

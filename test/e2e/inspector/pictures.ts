@@ -7,13 +7,16 @@ import { pathToFileURL } from 'node:url'
 import { chromium, type Page } from 'playwright-core'
 import UPNG from 'upng-js'
 import { renderPlaygroundPage } from '#cli/inspector/page'
-import { createSampleManifest, WALKTHROUGHS } from '#cli/inspector/walkthroughs'
+import type { Lesson } from '#cli/inspector/protocol'
+import { createSampleManifest } from '#cli/inspector/sample-manifest'
+import { recordWalkthroughs } from '#cli/inspector/walkthroughs'
 import { writeReport } from '#cli/node'
 import { createCluster } from '#cluster/create'
 import { listChanges } from '#inspection/changes/changes'
 import { recordTrace } from '#inspection/recorder'
 import { CHROMIUM } from '#test/support/chromium'
 import { createScenarioSource, KNOWN_FAILURES } from './failures.ts'
+import { listNotes } from './notes.ts'
 
 const PICTURES = 'docs/guides/pictures'
 /** Without its header and footer, the page is 1,200 × 660 px. */
@@ -41,15 +44,16 @@ const waitForChart = (page: Page) => page.waitForSelector('.canvas:not([aria-bus
 
 /** Sets the time of the page's animations for each frame, so that the result does not depend on the machine's speed. */
 async function recordWalkthrough(page: Page, file: string): Promise<Frame[]> {
-  const { title = '', steps = [] } = WALKTHROUGHS[0] ?? {}
-  writeFileSync(file, await renderPlaygroundPage())
+  const lessons = recordWalkthroughs()
+  const [{ title, recording }] = lessons as [Lesson]
+  writeFileSync(file, await renderPlaygroundPage(lessons))
   await page.goto(pathToFileURL(file).href)
   await page.addStyleTag({
     content: '.flow * { animation-play-state: paused !important } .started button, .toolbar { display: none }',
   })
   await page.getByRole('button', { name: title }).click()
   const frames: Frame[] = []
-  for (const [, caption] of steps) {
+  for (const caption of listNotes(recording)) {
     await page.getByText(caption).waitFor()
     await page.waitForSelector('.leg', { state: 'attached' })
     await waitForChart(page)

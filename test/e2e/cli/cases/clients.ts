@@ -47,6 +47,8 @@ const TIME: readonly Case[] = [
   },
 ]
 
+const WHY: Case = { command: 'why pod/web', flags: { [KUBECONFIG]: prints('Pod default/web') } }
+
 const listSnapshots = async (invocation: Invocation) =>
   JSON.stringify(await connect(invocation).control('snapshots/list'))
 
@@ -192,7 +194,7 @@ const RULES: readonly Case[] = [
   { command: 'rules node-1 --no-config', flags: { [KUBECONFIG]: prints(/-A KUBE-SERVICES .*default\/web/) } },
 ]
 
-export const CLIENT_CASES = [...TIME, ...SNAPSHOT, ...LOGS, ...FAULT, ...RULES].map(
+export const CLIENT_CASES = [...TIME, WHY, ...SNAPSHOT, ...LOGS, ...FAULT, ...RULES].map(
   (testCase): Case => ({
     ...testCase,
     async prepare(workspace) {

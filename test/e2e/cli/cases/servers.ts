@@ -251,6 +251,15 @@ const INSPECT: readonly Case[] = [
     },
   },
   {
+    command: 'inspect web.yaml --nodes=1',
+    files: WEB,
+    readyWhen: /Playground: |Inspector: /,
+    flags: {
+      '--playground=out.html': ({ workspace }) =>
+        expect(readPagePayload(workspace.read('out.html'))).toMatch(/^\[\{"title":"web.yaml"/),
+    },
+  },
+  {
     command: 'demo',
     terminal: true,
     prepare: installBrowser,

@@ -11,6 +11,8 @@ test.each([
   ['draw replicaset --all', 'but not both'],
   ['draw --all --pages --theme=dark', "cannot be used with option '--theme"],
   ['draw --sequence --actor=kubelet/node-1', '--actor needs --overlay'],
+  ['why pod/web --nodes=2', '--nodes needs manifests or a scenario'],
+  ['why pod/web web.yaml --kubeconfig=config', '--kubeconfig names a served cluster'],
   ['inspect orrery1.token --namespace=shop', '--namespace needs manifests'],
   ['inspect --playground=/ --port=1', '--port has no effect with --playground'],
   ['serve --namespace=shop --etcd=2', '--namespace needs --apply'],

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { createSampleManifest } from '#cli/inspector/walkthroughs'
+import { createSampleManifest } from '#cli/inspector/sample-manifest'
 import { createCluster } from '#cluster/create'
 import { listChanges } from '#inspection/changes/changes'
 import type { Change } from '#inspection/changes/types'

@@ -1,6 +1,6 @@
 import { createInspector, type StatelyInspectionEvent } from '@statelyai/inspect'
 import { expect, test } from 'vitest'
-import { createSampleManifest } from '#cli/inspector/walkthroughs'
+import { createSampleManifest } from '#cli/inspector/sample-manifest'
 import { createCluster } from '#cluster/create'
 import { getActorState } from '#inspection/actor-state'
 import { summarizeHosts } from '#inspection/hosts'

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { createSampleManifest } from '#cli/inspector/walkthroughs'
+import { createSampleManifest } from '#cli/inspector/sample-manifest'
 import { createCluster } from '#cluster/create'
 import { drawSequence } from '#inspection/draw'
 import { recordTrace } from '#inspection/recorder'

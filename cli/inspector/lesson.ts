@@ -1,0 +1,56 @@
+/** Turns the recording of a user's run into a lesson that the playground can replay. */
+import type { ClusterOptions } from '#cluster/options/options'
+import { usesExternalEtcd } from '#cluster/topology/topology'
+import { MAX_TRACE_STEPS } from '#inspection/live-session'
+import { ClusterTrace } from '#inspection/trace'
+import { getErrorMessage, InvalidInputError } from '../errors.ts'
+import { containsCode, toRecordedOptions } from '../input/config.ts'
+import { createClusterForReplay, hasSpawnedMachines } from '../input/recording-setup.ts'
+import { printErrorLine } from '../output/terminal.ts'
+import { listCaptions } from './captions.ts'
+import { Playground } from './playground.ts'
+import type { Lesson } from './protocol.ts'
+import type { RecordedInput } from './run-input.ts'
+
+/**
+ * Rehearses the lesson as the page will play it, and warns about what a student would not expect.
+ *
+ * @throws {InvalidInputError} When the run needs more than its recording, or is too long for the page.
+ */
+export async function createLesson(title: string, { recording, scenarioFile }: RecordedInput): Promise<Lesson> {
+  const { version, seed, operations, end, test, failure } = recording
+  const { options, system } = await createClusterForReplay(recording.setting, scenarioFile)
+  const obstacle = hasSpawnedMachines({ ...recording, setting: options })
+    ? 'it spawns machines of its own'
+    : findObstacle(options, end.count - system.counts.count)
+  if (obstacle !== undefined)
+    throw new InvalidInputError(
+      `${title}: cannot run in a playground, because ${obstacle}. For a file that only shows the run, use orrery run --report FILE.`,
+    )
+  const json = JSON.stringify({ version, seed, setting: toRecordedOptions(options), operations, end })
+  const lesson = { title: test?.kind === 'scenario' ? test.name : title, recording: JSON.parse(json) }
+  for (const { text, missingTarget } of listCaptions(rehearse(lesson)))
+    if (missingTarget) printErrorLine(`Nothing after the note "${text}" matches ${JSON.stringify(missingTarget)}.`)
+  if (failure !== undefined) printErrorLine(`The run did not pass, and the lesson ends there: ${failure.messages[0]}`)
+  const hasOperator = test?.kind === 'scenario' && test.operatorCommand !== undefined
+  if (hasOperator || operations.some(({ operation }) => operation.op === 'stream' || operation.op === 'respond'))
+    printErrorLine('The lesson replays what external programs did. They do not react when a student goes on by hand.')
+  return lesson
+}
+
+function findObstacle(options: ClusterOptions, stepCount: number): string | undefined {
+  const [code] = Object.entries(options).find(([, value]) => containsCode(value)) ?? []
+  if (code !== undefined) return `its option "${code}" contains code`
+  if (usesExternalEtcd(options)) return 'it uses an external etcd'
+  return stepCount > MAX_TRACE_STEPS ? `it has ${stepCount} steps, and a trace holds ${MAX_TRACE_STEPS}` : undefined
+}
+
+function rehearse(lesson: Lesson): ClusterTrace {
+  try {
+    return new Playground(lesson).takeUpdate().chunks.reduce((trace, chunk) => trace.append(chunk), new ClusterTrace())
+  } catch (error) {
+    throw new InvalidInputError(
+      `${lesson.title}: the run cannot be replayed from its recording alone: ${getErrorMessage(error)}`,
+    )
+  }
+}

@@ -1,0 +1,74 @@
+import { useEffect, useLayoutEffect, useMemo, useState } from 'preact/hooks'
+import { listCaptions } from '../captions.ts'
+import type { TraceSource } from './sources.ts'
+import type { PanelProps } from './state.ts'
+
+type LessonProps = PanelProps & { readonly source: TraceSource }
+
+/** Offers the lessons, or shows the current one. An only lesson starts by itself. */
+export function LessonBar({ titles, ...props }: LessonProps & { titles: readonly string[] }) {
+  const [current, setCurrent] = useState<string>()
+  const [isLoading, setLoading] = useState(false)
+  const [error, setError] = useState('')
+  const start = (index: number) => {
+    setLoading(true)
+    setError('')
+    props.source
+      .startLesson?.(index)
+      .then(
+        () => setCurrent(titles[index]),
+        (failure: Error) => setError(`The lesson cannot be replayed in this browser: ${failure.message}`),
+      )
+      .finally(() => setLoading(false))
+  }
+  useEffect(() => void (titles.length === 1 && start(0)), [])
+  if (current !== undefined) return <Captions {...props} title={current} onExit={() => setCurrent(undefined)} />
+  return (
+    <section class="lesson" aria-label="Lessons" aria-busy={isLoading}>
+      <b>{isLoading ? 'Loading…' : 'Lessons'}</b>
+      {titles.map((title, index) => (
+        <button disabled={isLoading} onClick={() => start(index)}>
+          {title}
+        </button>
+      ))}
+      {error && (
+        <pre class="banner" role="alert">
+          {error}
+        </pre>
+      )}
+    </section>
+  )
+}
+
+function Captions({ trace, select, source, title, onExit }: LessonProps & { title: string; onExit: () => void }) {
+  const captions = useMemo(() => listCaptions(trace), [])
+  const [index, setIndex] = useState(0)
+  const { text, step, change, isMessage } = captions[index] ?? {}
+  useLayoutEffect(() => {
+    const moment = { step: step?.toString(), change: change?.toString(), by: isMessage && 'message' }
+    select({ view: 'map', object: undefined, actor: undefined, ...moment })
+  }, [index])
+  const goOn = () => {
+    select({ step: undefined, by: undefined })
+    void source.send?.({ type: 'speed', factor: 1 })
+    onExit()
+  }
+  const isLast = index + 1 === captions.length
+  return (
+    <section class="lesson started" aria-label="Lessons">
+      <div class="grow">
+        <small class="muted">
+          {title} · {index + 1} of {captions.length}
+        </small>
+        <p aria-live="polite">{text}</p>
+      </div>
+      <button disabled={index === 0} onClick={() => setIndex(index - 1)}>
+        Back
+      </button>
+      <button class="primary" onClick={isLast ? goOn : () => setIndex(index + 1)}>
+        {isLast ? 'Go on by hand' : 'Next'}
+      </button>
+      <button onClick={onExit}>Exit</button>
+    </section>
+  )
+}

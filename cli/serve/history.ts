@@ -1,0 +1,107 @@
+/** Keeps the recent past of a served cluster as checkpoints and operations, so that `orrery why` can replay it. */
+import { Cluster } from '#cluster/cluster'
+import { usesExternalEtcd } from '#cluster/topology/topology'
+import type { ActorSystem, RecordedExternalOperation } from '#runtime/actor-system'
+import { formatVirtualTime } from '#runtime/options/duration'
+import { UsageError } from '#runtime/options/usage-error'
+import { RECORDING_VERSION } from '#runtime/record'
+import type { RecordedRun } from '../inspector/answer.ts'
+
+/** A period ends at either limit, and two are kept. The steps bound the time of a replay, and the bytes the memory. */
+const PERIOD_LIMITS = { steps: 100_000, bytes: 8 * 2 ** 20 }
+const CHECK_INTERVAL_MS = 500
+
+interface Period {
+  readonly checkpoint: ActorSystem
+  readonly operations: RecordedExternalOperation[]
+  /** Why nothing is known before the checkpoint. Undefined if the cluster has just booted there. */
+  readonly gap: string | undefined
+  bytes: number
+}
+
+export class ServedHistory {
+  private readonly cluster: Cluster
+  private readonly limits: typeof PERIOD_LIMITS
+  private readonly timer: NodeJS.Timeout | undefined
+  private previous: Period | undefined
+  private current: Period
+
+  constructor(cluster: Cluster, limits = PERIOD_LIMITS) {
+    this.cluster = cluster
+    this.limits = limits
+    // A cluster that was not booted as usual has objects that no recorded step has written.
+    this.current = cluster.options.ready
+      ? {
+          checkpoint: cluster.rewindToStart().system,
+          operations: [...cluster.recording.operations],
+          gap: undefined,
+          bytes: 0,
+        }
+      : this.startPeriod('the server started with what was stored')
+    if (usesExternalEtcd(cluster.options)) return
+    cluster.system.observeRecording((entry) => {
+      this.current.operations.push(entry)
+      this.current.bytes += estimateBytes(entry.operation)
+    })
+    // The restore goes on after this listener, and is not replayable.
+    cluster.system.onRestore(() => queueMicrotask(() => this.restart('a snapshot was restored')))
+    this.timer = setInterval(() => this.dropOldSteps(), CHECK_INTERVAL_MS).unref()
+  }
+
+  /**
+   * Returns what is kept, with a notice if that is not the whole run.
+   *
+   * @throws {UsageError} When etcd is external.
+   */
+  read(): RecordedRun & { readonly notice: string | undefined } {
+    const { system, options } = this.cluster
+    if (usesExternalEtcd(options))
+      throw new UsageError('with --etcd-servers, the history of objects is not recorded; use kubectl describe')
+    const { checkpoint, gap } = this.previous ?? this.current
+    const operations = [...(this.previous?.operations ?? []), ...this.current.operations]
+    const end = { count: system.counts.count, steps: system.counts.steps, at: system.now }
+    return {
+      cluster: new Cluster(checkpoint.fork(), options),
+      recording: { version: RECORDING_VERSION, seed: system.seed, setting: options, operations, end },
+      notice: gap && `The history begins at ${formatVirtualTime(checkpoint.now)}: ${gap}. Earlier causes are unknown.`,
+    }
+  }
+
+  close(): void {
+    clearInterval(this.timer)
+  }
+
+  private dropOldSteps(): void {
+    const { checkpoint, bytes } = this.current
+    const steps = this.cluster.system.counts.count - checkpoint.counts.count
+    if (steps < this.limits.steps && bytes < this.limits.bytes) return
+    this.previous = this.current
+    this.current = this.startPeriod('the server keeps only its latest steps')
+  }
+
+  private restart(gap: string): void {
+    this.previous = undefined
+    this.current = this.startPeriod(gap)
+  }
+
+  private startPeriod(gap: string): Period {
+    const checkpoint = this.cluster.system.fork()
+    checkpoint.discardRecording()
+    return { checkpoint, operations: [], gap, bytes: 0 }
+  }
+}
+
+const BYTES_PER_VALUE = 16
+
+/** A request may be nested too deeply for recursion. */
+function estimateBytes(operation: object): number {
+  const pending = new Set<unknown>([operation])
+  let bytes = 0
+  for (const value of pending) {
+    bytes += BYTES_PER_VALUE
+    if (typeof value === 'string' || value instanceof Uint8Array) bytes += value.length
+    else if (typeof value === 'object' && value !== null)
+      for (const [key, item] of Object.entries(value)) pending.add(key).add(item)
+  }
+  return bytes
+}

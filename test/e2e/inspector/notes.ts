@@ -1,0 +1,4 @@
+import type { Recording } from '#runtime/record'
+
+export const listNotes = ({ operations }: Recording): string[] =>
+  operations.flatMap(({ operation }) => (operation.op === 'note' ? operation.text : []))
