@@ -386,7 +386,7 @@ export class ActorSystem {
   private recordNote(operation: ExternalOperation): number {
     const { count: after, steps, now: at } = this.state
     this.record({ after, steps, at, operation })
-    this.stepper.notify(this.operationListeners, operation, at)
+    this.stepper.notify(this.operationListeners, operation, at, { id: -1 - this.state.seq, isScheduled: false })
     return 0
   }
 
