@@ -8,7 +8,7 @@ import { RECORDING_VERSION } from '#runtime/record'
 import type { RecordedRun } from '../inspector/answer.ts'
 
 /** A period ends at either limit, and two are kept. The steps bound the time of a replay, and the bytes the memory. */
-const PERIOD_LIMITS = { steps: 100_000, bytes: 8 * 2 ** 20 }
+const PERIOD_LIMITS = { steps: 50_000, bytes: 8 * 2 ** 20 }
 const CHECK_INTERVAL_MS = 500
 
 interface Period {

@@ -72,6 +72,17 @@ test('a report opens at the failure, and the map follows the timeline', async (c
   await expectText(page.locator('.map')).toContain('Running')
 })
 
+test("a report's Objects and Actor views open on the subject, which does not replace the story's question", async (context) => {
+  const page = await openPage(context, reportUrl)
+  const question = await getRegion(page, 'Why').getByRole('heading').textContent()
+  await click(page, 'Objects')
+  await expectText(page.locator('main .toolbar b')).toContain('default/web')
+  await click(page, 'Actor')
+  await page.locator('.canvas .active').first().waitFor()
+  await click(page, 'Story')
+  await expectText(getRegion(page, 'Why').getByRole('heading')).toBe(question)
+})
+
 test('the actor panel highlights, steps, zooms and drills down, and survives a reload', async (context) => {
   const page = await openPage(context, `${reportUrl}#view=actor&by=message`, {
     viewport: { width: 1_024, height: 768 },
