@@ -395,7 +395,7 @@ export class Cluster {
   waitForReady(options?: WaitOptions): void {
     const { within, stableForMs } = resolveWait('waitForReady', options)
     this.clock.checkedWaits++
-    const { workloads, problems, isStale } = awaitReadiness(this, { within, stableFor: stableForMs })
+    const { workloads, problems, isStale = false } = awaitReadiness(this, { within, stableFor: stableForMs })
     this.rejectUnmodelled()
     const unready = workloads.find(({ ready }) => !ready)?.object
     if (problems.length > 0)

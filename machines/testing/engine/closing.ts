@@ -68,7 +68,11 @@ export function awaitSettled(cluster: Cluster, options: WaitOptions): void {
   const { within, stableForMs } = resolveWait('', {}, options)
   awaitTimedFaults(cluster)
   const findBlockers = (): readonly string[] => findConvergenceBlockers(cluster)
-  const { problems, workloads, isStale } = awaitReadiness(cluster, { within, stableFor: stableForMs, findBlockers })
+  const {
+    problems,
+    workloads,
+    isStale = false,
+  } = awaitReadiness(cluster, { within, stableFor: stableForMs, findBlockers })
   const unready = workloads.find(({ ready }) => !ready)?.object
   if (problems.length > 0)
     throw new WaitTimeoutError(`the cluster did not settle within ${within}`, cluster, {
