@@ -104,7 +104,7 @@ test('a failed matcher explains the state of the cluster', () => {
   const cluster = createCluster({ nodes: 0 })
   cluster.apply(WEB_DEPLOYMENT_YAML)
   expect(() => expect(cluster).toBecomeReady({ within: '20s' })).toThrow(
-    /seed 42, at .*0\/2 available.*Pending.*Replay: .*Inspect: /s,
+    /seed 42, at .*0\/2 available.*finds no node.*Replay: .*Inspect: /s,
   )
 })
 
