@@ -3,7 +3,6 @@
 import { extname, join } from 'node:path'
 import { Argument, type CommandUnknownOpts, Option } from '@commander-js/extra-typings'
 import type { AnyStateMachine } from 'xstate'
-import { createCluster } from '#cluster/create'
 import {
   createStatechartRunOverlay,
   type DrawSequenceOptions,
@@ -12,16 +11,12 @@ import {
   drawSequence,
   drawTimeline,
 } from '#inspection/draw'
-import { recordTrace } from '#inspection/recorder'
 import { ClusterTrace } from '#inspection/trace'
 import { builtInMachines as machines } from '#machines/catalogue'
 import { drawStatechart, STATECHART_FORMATS } from '#runtime/diagrams/statechart/draw'
 import { InvalidInputError } from '../errors.ts'
-import { applyManifestInput } from '../input/apply-manifests.ts'
-import { withConfig } from '../input/config.ts'
 import { loadLifecycle } from '../input/lifecycle.ts'
 import { loadMachine } from '../input/machine.ts'
-import { loadManifestPaths } from '../input/manifests.ts'
 import { createStateOption } from '../input/state-function.ts'
 import { isWatchLog } from '../input/watch-log.ts'
 import { runInputAndRecordTrace } from '../inspector/run-input.ts'
@@ -58,6 +53,11 @@ const EXTENSIONS: Record<Format, string> = {
 }
 
 const STATECHART_FLAGS = ['all', 'focus', 'depth', 'detail', 'overlay', 'slide']
+
+const createActorsOption = () =>
+  new Option('--actors <names>', 'only the rows from or to these lanes, such as kubelet,etcd/cp-1')
+    .argParser((names) => names.split(','))
+    .implies({ sequence: true })
 
 const defineCommand = () =>
   createCommandWithClusterFlags('draw')
@@ -116,7 +116,7 @@ const defineCommand = () =>
       new Option(
         '--timeline',
         'draw the states of nodes and pods over time, with faults and failed requests',
-      ).conflicts(['sequence', 'object', 'messages', 'background', 'architecture', ...STATECHART_FLAGS]),
+      ).conflicts(['sequence', 'object', 'actors', 'messages', 'background', 'architecture', ...STATECHART_FLAGS]),
     )
     .option('--pods-in <namespace>', 'with --timeline: the pods of one namespace (default: all but system pods)')
     .addOption(
@@ -128,6 +128,7 @@ const defineCommand = () =>
         'only the changes of this object and of what it owns, and their causes',
       ).implies({ sequence: true }),
     )
+    .addOption(createActorsOption())
     .addOption(
       new Option('--since <time>', 'the start of the range, in virtual time since power-on').argParser(
         parseDurationFlag,
@@ -240,7 +241,10 @@ async function drawAllMachines(flags: DrawFlags): Promise<void> {
 async function drawRun(inputs: readonly string[], format: TextFormat, flags: DrawFlags): Promise<string> {
   if (flags.architecture) {
     if (format !== 'svg') throw new InvalidInputError('the architecture is drawn as svg or png only')
-    return drawArchitecture(inputs.length === 0 ? traceShopFromPowerOn(flags) : await loadTrace(inputs, flags), flags)
+    return drawArchitecture(
+      await loadTrace(inputs.length === 0 ? [join(PACKAGE_ROOT, 'docs/examples/shop')] : inputs, flags),
+      flags,
+    )
   }
   if (inputs.length === 0) throw new InvalidInputError('name the run to draw: manifests, a scenario or a recording')
   const range = { fromMs: flags.since, toMs: flags.until }
@@ -257,17 +261,6 @@ async function drawRun(inputs: readonly string[], format: TextFormat, flags: Dra
     ...flags,
     format: format as DrawSequenceOptions['format'],
     ...range,
-  })
-}
-
-/** Starts at power-on, because that is when the components open their watches. */
-function traceShopFromPowerOn(flags: DrawFlags): ClusterTrace {
-  const cluster = createCluster({ ...withConfig(toClusterOptions(flags)), ready: false })
-  const shop = join(PACKAGE_ROOT, 'docs/examples/shop')
-  return recordTrace(cluster, () => {
-    cluster.run('20s')
-    applyManifestInput(cluster, loadManifestPaths([shop], cluster.profile))
-    cluster.run('40s')
   })
 }
 

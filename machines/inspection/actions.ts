@@ -30,9 +30,9 @@ type Action = Omit<TracedAction, 'step'>
 const ROUTINE_ERROR_CODES = new Set([404, 409, 410])
 const WRITE_VERBS = new Set(['create', 'update', 'patch', 'delete', 'deletecollection'])
 
-const getPodKey = ({ metadata }: Pod): string => `pods/${metadata.namespace}/${metadata.name}`
+export const getPodKey = ({ metadata }: Pod): string => `pods/${metadata.namespace}/${metadata.name}`
 
-function findSentEvent<T extends EventObject>({ effects }: TraceRecord, type: T['type']): T | undefined {
+export function findSentEvent<T extends EventObject>({ effects }: TraceRecord, type: T['type']): T | undefined {
   for (const effect of effects) if ('event' in effect && effect.event.type === type) return effect.event as T
   return undefined
 }
@@ -53,9 +53,10 @@ export function findAction(
       return key === undefined ? undefined : findContainerAction(record, context as ContainerInput, key)
     }
     case 'container-killer': {
-      const { pod, name: container } = context as ContainerKillerInput
+      const { pod, name: container, graceSeconds } = context as ContainerKillerInput
       if (record.event.type !== ACTOR_START_EVENT) return undefined
-      return { type: 'kill', key: getPodKey(pod), container, label: `stop container ${container}` }
+      const label = `begin to stop container ${container} (grace period ${graceSeconds}s)`
+      return { type: 'kill', key: getPodKey(pod), container, label }
     }
     case 'probe-worker':
       return findProbeAction(record, context as ProbeWorkerInput)

@@ -6,12 +6,16 @@ import type { ClusterTrace, TraceStep } from './trace.ts'
 
 /** Processes that are not Kubernetes components. */
 export const HIDDEN_PROGRAMS = new Set(['host', 'pod-sandbox', 'addon-installer', 'default-storage-class'])
+/** The infrastructure around a cluster is drawn only if a run uses it. */
+const INFRASTRUCTURE = new Set(['router', 'storage'])
 const GROUPS = [
   ['Control plane', 'kube-apiserver'],
   ['Nodes', 'kubelet'],
 ] as const
 
-function classifyMessage({ label, isRequest }: TraceStep, receiver: string): string | undefined {
+type Message = Pick<TraceStep, 'sender' | 'actor' | 'label' | 'isRequest'>
+
+function classifyMessage({ label, isRequest }: Message, receiver: string): string | undefined {
   if (label.startsWith('Msg')) return 'Raft'
   if (label === 'container.start') return 'runs'
   if (receiver === 'netfilter' && label.startsWith('rules.')) return 'writes rules'
@@ -26,6 +30,14 @@ function classifyMessage({ label, isRequest }: TraceStep, receiver: string): str
   return label.startsWith('probe.') ? 'probes' : ''
 }
 
+/** A component is a program that the init system of a host runs, whether or not it did anything. */
+const listComponents = ({ actors }: ClusterTrace): string[] =>
+  actors.flatMap(({ parent, address, process }) => {
+    const [program = ''] = process.split('/')
+    const isUnit = address === process && actors[parent]?.machine === 'unit'
+    return isUnit && !HIDDEN_PROGRAMS.has(program) && !INFRASTRUCTURE.has(program) ? program : []
+  })
+
 /** Returns one box per program, and an arrow from each client to each server that it used. */
 export function createArchitectureView(trace: ClusterTrace): StatechartView {
   const programs = trace.actors.map(({ process }) => process.split('/')[0] ?? '')
@@ -33,7 +45,10 @@ export function createArchitectureView(trace: ClusterTrace): StatechartView {
     ...new Set(trace.actors.filter((_, id) => programs[id] === program).map(({ host }) => host)),
   ]
   const links = new Map<string, { source: string; target: string; labels: Set<string> }>()
-  for (const step of trace.steps) {
+  const openStreams = trace.actors.flatMap(({ streams = [] }, sender) =>
+    streams.map(([server, label]): Message => ({ sender, actor: trace.findActor(server, 0), label, isRequest: true })),
+  )
+  for (const step of [...openStreams, ...trace.steps]) {
     const [source, target] = [programs[step.sender], programs[step.actor]]
     if (source === undefined || target === undefined || HIDDEN_PROGRAMS.has(source) || HIDDEN_PROGRAMS.has(target))
       continue
@@ -43,19 +58,19 @@ export function createArchitectureView(trace: ClusterTrace): StatechartView {
     links.set(`${source}>${target}`, link)
     if (label !== '') link.labels.add(label)
   }
-  const boxes = [...new Set([...links.values()].flatMap(({ source, target }) => [source, target]))].map(
-    (program): StatechartViewNode => {
-      const hosts = listHosts(program).sort()
-      const parent = GROUPS.find(([, member]) => listHosts(member).includes(hosts.at(-1) ?? ''))?.[0]
-      return {
-        id: program,
-        kind: 'state',
-        parent,
-        title: program,
-        body: [hosts.length > 3 ? `${hosts.length} hosts` : hosts.join(', ')],
-      }
-    },
-  )
+  const boxes = [
+    ...new Set([...[...links.values()].flatMap(({ source, target }) => [source, target]), ...listComponents(trace)]),
+  ].map((program): StatechartViewNode => {
+    const hosts = listHosts(program).sort()
+    const parent = GROUPS.find(([, member]) => listHosts(member).includes(hosts.at(-1) ?? ''))?.[0]
+    return {
+      id: program,
+      kind: 'state',
+      parent,
+      title: program,
+      body: [hosts.length > 3 ? `${hosts.length} hosts` : hosts.join(', ')],
+    }
+  })
   const groups = GROUPS.filter(([id]) => boxes.some(({ parent }) => parent === id)).map(
     ([id]): StatechartViewNode => ({ id, kind: 'group', parent: undefined, title: id, body: [] }),
   )
@@ -69,7 +84,10 @@ export function createArchitectureView(trace: ClusterTrace): StatechartView {
       transitions: [],
     })),
     notes: [
-      { text: 'Arrows point from client to server, and show only the requests made in this run.', transitions: [] },
+      {
+        text: 'Arrows point from client to server, and show the watches and the requests of this run.',
+        transitions: [],
+      },
     ],
   }
 }

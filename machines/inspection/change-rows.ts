@@ -1,57 +1,113 @@
 /** Turns changes into the rows of a sequence diagram. Like changes of replicas share a row. */
 import type { SequenceMessage } from '#runtime/diagrams/sequence'
 import { truncateText } from '#runtime/diagrams/text'
-import { listChanges } from './changes/changes.ts'
+import { findOrigin, formatObjectKey, listChanges } from './changes/changes.ts'
 import type { Change } from './changes/types.ts'
 import { listExternalCallRows } from './external-call-rows.ts'
 import { parseRevision } from './objects.ts'
 import { formatOutage, getPartitionKey } from './outages.ts'
-import type { ClusterTrace } from './trace.ts'
+import type { ClusterTrace, TracedActivity } from './trace.ts'
 
-type Group = [Change, ...Change[]]
+/** A change or an activity. */
+export type SequenceEvent = Omit<Change, 'topic'> & { readonly topic: Change['topic'] | TracedActivity['type'] }
+type Group = [SequenceEvent, ...SequenceEvent[]]
+/** Returns the lane of a component's replica on a host. */
+export type LaneResolver = (replica: Pick<Change, 'component' | 'host'>) => string
 
-const API_SERVER = 'kube-apiserver'
+export const CONTAINER_LANE = 'container'
+/** What a kubelet does to a container, through the container runtime. */
+const CONTAINER_TOPICS = new Set<SequenceEvent['topic']>(['start', 'hook', 'signal', 'probe'])
+export const API_SERVER = 'kube-apiserver'
 /** Changes that are further apart than this are not drawn as one event, or as an event and the reaction to it. */
 const MAX_GAP_MS = 1_000
 const MAX_LISTED_LABELS = 3
-const MAX_TEXT_WIDTH_PX = 420
+const MAX_TEXT_WIDTH_PX = 560
 
-const isIntervention = ({ kind }: Change): boolean => kind === 'command' || kind === 'fault'
-const getResource = ({ key }: Change): string => key.split('/')[0] ?? ''
+const isIntervention = ({ kind }: SequenceEvent): boolean => kind === 'command' || kind === 'fault'
+const getResource = ({ key }: SequenceEvent): string => key.split('/')[0] ?? ''
 
 /** Returns whether a change is a request to the API server, accepted or not. */
-export const isApiRequest = ({ kind, topic }: Change): boolean => kind === 'write' || topic === 'rejection'
+export const isApiRequest = ({ kind, topic }: SequenceEvent): boolean => kind === 'write' || topic === 'rejection'
 
 /** Returns the write of another component to which a change is the prompt reaction. */
-export function findWatchedWrite(trace: ClusterTrace, change: Change): Change | undefined {
+export function findWatchedWrite(trace: ClusterTrace, change: SequenceEvent): Change | undefined {
   const cause = listChanges(trace)[change.cause]
   if (cause?.kind !== 'write' || [cause.component, API_SERVER, 'kubectl'].includes(change.component)) return undefined
   return change.atMs - cause.atMs <= MAX_GAP_MS ? cause : undefined
 }
 
+/** The API server makes several writes for one eviction, which its client has not asked for. */
+function labelEvictionWrites(changes: readonly Change[]): Change[] {
+  const evictions = new Set(changes.flatMap(({ label, decisionStep }) => (label === 'evict' ? decisionStep : [])))
+  return changes.map((change) => {
+    const isSideEffect = change.kind === 'write' && change.label !== 'evict' && evictions.has(change.decisionStep)
+    return isSideEffect ? { ...change, label: `eviction request sets ${change.label}` } : change
+  })
+}
+
+/** Lists the changes and the activities of a run, in order. */
+export function listSequenceEvents(trace: ClusterTrace): SequenceEvent[] {
+  const changes = listChanges(trace)
+  const activities = trace.activities.map(({ type, detail, ...activity }, i): SequenceEvent => {
+    const { step, key, label } = activity
+    const { atMs = 0, actor = -1, sender = -1, cause = -1 } = trace.steps[step] ?? {}
+    const { component = '', host = '' } = trace.actors[type === 'rules' ? sender : actor] ?? {}
+    return {
+      ...activity,
+      id: changes.length + i,
+      kind: 'action',
+      topic: type,
+      atMs,
+      decisionStep: step,
+      component: type === 'signal' ? 'kubelet' : component,
+      host,
+      subject: formatObjectKey(trace, key),
+      sentence: label,
+      ...(detail && { reason: detail }),
+      // The other activities continue what a kubelet has begun.
+      cause: (type === 'rules' || type === 'scheduling' ? findOrigin(trace, cause)?.id : undefined) ?? -1,
+      isBackground: false,
+    }
+  })
+  const probeSteps = new Set(activities.flatMap(({ topic, step }) => (topic === 'probe' ? step : [])))
+  const others = changes.filter(({ topic, step }) => topic !== 'probe' || !probeSteps.has(step))
+  const latestActions = new Map<string, string>()
+  // A kubelet finds at each sync that a back-off goes on.
+  const isNew = ({ kind, topic, key, label }: SequenceEvent): boolean => {
+    const isRepeated = topic === 'back-off' && latestActions.get(key) === label
+    if (kind === 'action') latestActions.set(key, label)
+    return !isRepeated
+  }
+  // A signal precedes the exit that it causes in the same step.
+  const rank = ({ topic }: SequenceEvent): number => (topic === 'signal' ? 0 : 1)
+  return [...labelEvictionWrites(others), ...activities]
+    .sort((a, b) => a.step - b.step || rank(a) - rank(b))
+    .filter(isNew)
+}
+
 /** Changes with the same signature may share a row. */
-function getSignature(trace: ClusterTrace, change: Change): string {
-  const { key, component, topic, label, isFailure = false } = change
+function getSignature(trace: ClusterTrace, change: SequenceEvent, lane: string): string {
+  const { key, topic, label, isFailure = false } = change
   const resource = getResource(change)
   const isCount = topic === 'readiness' && resource !== 'pods' && resource !== 'nodes'
   if (isIntervention(change)) return getPartitionKey(change.outage, change.atMs) ?? `${change.id}`
   if (change.callee !== undefined) return `${change.id}`
-  if (isCount) return [component, key, isFailure].join()
+  if (isCount) return [lane, key, isFailure].join()
   const first = trace.objects.get(key)?.[0]
   const owner = first && parseRevision(first)?.metadata.ownerReferences?.[0]?.uid
   const family = resource === 'nodes' ? '' : (owner ?? key)
   const isBinding = topic === 'spec' && resource === 'pods'
-  return [component, resource, family, topic, isBinding ? '' : label].join()
+  return [lane, resource, family, topic, isBinding ? '' : label].join()
 }
 
 /** A change joins an earlier row only if it then still follows its cause and the earlier changes of its object. */
-function groupChanges(trace: ClusterTrace, changes: readonly Change[]): Group[] {
+function groupChanges(trace: ClusterTrace, changes: readonly SequenceEvent[], getLane: LaneResolver): Group[] {
   const groups: Group[] = []
   const rowsBySignature = new Map<string, number>()
   const rowsByChange = new Map<number, number>()
   const rowsByObject = new Map<string, number>()
   for (const change of changes) {
-    const signature = getSignature(trace, change)
+    const signature = getSignature(trace, change, getLane(change))
     if (isIntervention(change) && !rowsBySignature.has(signature)) rowsBySignature.clear()
     const candidate = rowsBySignature.get(signature) ?? -1
     const group = groups[candidate]
@@ -75,7 +131,7 @@ function findCommonPrefix([first = '', ...others]: readonly string[], separator:
 }
 
 /** For example `Pod web-5d4f-x2v4q` or `Pod web-5d4f-* ×3`. */
-function formatSubjects(changes: readonly Change[]): string {
+function formatSubjects(changes: readonly SequenceEvent[]): string {
   const subjects = [...new Set(changes.map(({ subject }) => subject.replace(' default/', ' ')))]
   if (subjects.length === 1) return subjects.join()
   return `${findCommonPrefix(subjects, '-') || findCommonPrefix(subjects, ' ')}* ×${subjects.length}`
@@ -92,45 +148,56 @@ function formatLabels(group: Group): string {
   return prefix + endings.slice(0, MAX_LISTED_LABELS).join(', ') + more
 }
 
-function toRow(group: Group): SequenceMessage {
+function getEnds(event: SequenceEvent, lane: string): Pick<SequenceMessage, 'from' | 'to'> {
+  if (event.topic === 'exit') return { from: CONTAINER_LANE, to: lane }
+  if (CONTAINER_TOPICS.has(event.topic)) return { from: lane, to: CONTAINER_LANE }
+  return { from: lane, to: isApiRequest(event) ? API_SERVER : lane }
+}
+
+function toRow(group: Group, lane: string): SequenceMessage {
   const [first] = group
-  const { step, atMs, kind, component, reason, outage } = first
+  const { step, atMs, kind, reason, outage } = first
   if (kind === 'command' || kind === 'fault') {
     const links = group.length > 1 && outage && { ...outage, hosts: outage.hosts.with(1, `${group.length} hosts`) }
-    const label = truncateText(links ? formatOutage(links) : first.sentence, 2 * MAX_TEXT_WIDTH_PX)
+    const label = truncateText(links ? formatOutage(links) : first.sentence, 1.5 * MAX_TEXT_WIDTH_PX)
     return { step, atMs, from: API_SERVER, to: API_SERVER, kind, label }
   }
   const sharesReason = group.every((change) => change.reason === reason)
   const subject = [formatSubjects(group), sharesReason && reason].filter(Boolean).join(': ')
+  const ends = getEnds(first, lane)
   return {
     step,
     atMs,
-    from: component,
-    to: isApiRequest(first) ? API_SERVER : component,
+    ...ends,
     // A note can be wider than its lane, so it names its component.
-    label: truncateText(`${isApiRequest(first) ? '' : `${component}: `}${formatLabels(group)}`, MAX_TEXT_WIDTH_PX),
+    label: truncateText(`${ends.from === ends.to ? `${lane}: ` : ''}${formatLabels(group)}`, MAX_TEXT_WIDTH_PX),
     ...(subject && { subject: truncateText(subject, MAX_TEXT_WIDTH_PX) }),
     ...(first.isFailure && { isFailure: true }),
   }
 }
 
-/** Each component has one lane, whatever its host. A watch event precedes a component's first reaction to a write. */
-export function listChangeRows(trace: ClusterTrace, changes: readonly Change[]): SequenceMessage[] {
-  const groups = groupChanges(trace, changes)
+/** A watch event precedes a component's first reaction to a write. */
+export function listChangeRows(
+  trace: ClusterTrace,
+  changes: readonly SequenceEvent[],
+  getLane: LaneResolver,
+): SequenceMessage[] {
+  const groups = groupChanges(trace, changes, getLane)
   const groupsByChange = new Map(groups.flatMap((group) => group.map((change) => [change, group] as const)))
   const delivered = new Set<string>()
   const rows = groups.flatMap((group): SequenceMessage[] => {
-    const { step, atMs, component, callee } = group[0]
-    const ownRows = callee === undefined ? [toRow(group)] : []
-    const write = findWatchedWrite(trace, group[0])
+    const { step, atMs, callee } = group[0]
+    const lane = getLane(group[0])
+    const ownRows = callee === undefined ? [toRow(group, lane)] : []
+    const write = CONTAINER_TOPICS.has(group[0].topic) ? undefined : findWatchedWrite(trace, group[0])
     const watched = write && (groupsByChange.get(write) ?? [write])
-    const delivery = `${component} ${watched?.[0]?.id}`
+    const delivery = `${lane} ${watched?.[0]?.id}`
     if (watched === undefined || delivered.has(delivery)) return ownRows
     delivered.add(delivery)
     const subject = formatSubjects(watched)
-    return [{ step, atMs, from: API_SERVER, to: component, kind: 'watch', label: 'watch', subject }, ...ownRows]
+    return [{ step, atMs, from: API_SERVER, to: lane, kind: 'watch', label: 'watch', subject }, ...ownRows]
   })
-  const calls = changes.filter(({ callee }) => callee !== undefined)
+  const calls = changes.filter((change): change is Change => change.callee !== undefined)
   const { requests, responses } = listExternalCallRows(trace, calls)
   // Within a step, a controller receives a response or a watch event before it makes the next call.
   return [...responses, ...rows, ...requests].sort((a, b) => a.step - b.step)

@@ -22,7 +22,7 @@ export interface DrawSequenceOptions extends SequenceDiagramFilter {
  * Draws who changed which object as a sequence diagram, with replicas folded into one row. With `messages`, and for a
  * simulation without a cluster, it draws each message.
  *
- * @throws {DiagramOptionsError} When the format is unknown, or nothing matches.
+ * @throws {DiagramOptionsError} When the format or an actor is unknown, or nothing matches.
  * @throws {UsageError} When the run has no such object; names the nearest one.
  * @example
  * drawSequence(trace, { object: 'deployment/web' })
@@ -32,10 +32,13 @@ export function drawSequence(
   { format = 'svg', theme, ...filter }: DrawSequenceOptions = {},
 ): string {
   const diagram = selectSequence(trace, filter)
-  if (diagram.messages.length === 0)
+  if (diagram.messages.every(({ kind }) => kind === 'note')) {
+    const rows = filter.messages || filter.background || !trace.isCluster ? 'messages' : 'changes'
+    const actors = filter.actors === undefined ? '' : ` that involve ${filter.actors.join(' or ')}`
     throw new DiagramOptionsError(
-      `${filter.object ?? 'the run'} has no ${filter.messages || filter.background || !trace.isCluster ? 'messages' : 'changes'} in this time range; widen it or choose another object`,
+      `${filter.object ?? 'the run'} has no ${rows}${actors} in this time range; widen it or choose ${actors ? 'other actors' : 'another object'}`,
     )
+  }
   if (format === 'svg') return renderSequenceSvg(diagram, { theme })
   if (format === 'mermaid') return renderSequenceMermaid(diagram)
   if (format === 'json') return `${JSON.stringify(diagram, undefined, 2)}\n`

@@ -71,7 +71,7 @@ function locateActor(trace: ClusterTrace, id: number | undefined, step: number):
   return { id: process, host, ...(!process.startsWith(`${component}/`) && { controller: component }) }
 }
 
-function findPodKey(trace: ClusterTrace, container: string, step: number): string | undefined {
+export function findPodKey(trace: ClusterTrace, container: string, step: number): string | undefined {
   const id = trace.findActor(container, step)
   const { context } = getActorState(trace, id, trace.actors[id]?.firstStep ?? 0)
   const uid = (context as { podUid?: string } | undefined)?.podUid

@@ -4,6 +4,7 @@ import type { EventObject } from 'xstate'
 import type { SimulatorAssumption } from '#api/assumptions/assumption'
 import type { ResourceInfo } from '#api/schema/schema'
 import { deepEqual } from '#base/collections/equality'
+import { groupBy } from '#base/collections/group-by'
 import { formatSimulationGapOccurrence } from '#cluster/queries/assumptions'
 import { usesExternalEtcd } from '#cluster/topology/topology'
 import { getAnnouncement } from '#faults/announcement'
@@ -20,6 +21,7 @@ import { Simulation } from '#runtime/simulation/simulation'
 import { ACTOR_START_EVENT, type ActorStepSnapshots, type OperationListener, type TraceRecord } from '#runtime/trace'
 import { abbreviateValue, diffActorContexts } from './abbreviate.ts'
 import { describeInterception, findAction, findConnectionChange, findStatedReason } from './actions.ts'
+import { listActivities } from './activities.ts'
 import { CauseTracker } from './causes.ts'
 import {
   formatEventType,
@@ -81,6 +83,7 @@ const createChunkLists = (): ChunkLists => ({
   revisions: [],
   markers: [],
   actions: [],
+  activities: [],
   topologies: [],
   statecharts: [],
   resources: [],
@@ -138,6 +141,7 @@ export class TraceRecorder {
           : {},
       )
     }
+    this.pending.actors = addOpenStreams(this.pending.actors, system)
     const lacksObjects = cluster !== undefined && usesExternalEtcd(cluster.options)
     this.mark('note', `Trace starts${lacksObjects ? '. Objects are not recorded with an external etcd.' : ''}`)
     const stopDeliveries = system.observe((record, around) => this.recordDelivery(record, around))
@@ -212,6 +216,7 @@ export class TraceRecorder {
     if (this.objects !== undefined) {
       const action = findAction(record, after?.context, (uid) => this.objects?.findPodKey(uid))
       if (action !== undefined) this.addAction({ ...action, step })
+      if (this.hasPayloads) this.recordActivities(record, snapshots, step)
       if (event.type === 'etcd.Txn') this.objects.addTransaction(event as TxnRequest, step)
       if (machine.startsWith('kubectl-')) this.recordCommand(record, step)
     }
@@ -238,7 +243,12 @@ export class TraceRecorder {
     this.pending.actions.push(this.redactAction(action))
   }
 
-  private redactAction(action: TracedAction): TracedAction {
+  private recordActivities(record: TraceRecord, snapshots: ActorStepSnapshots, step: number): void {
+    for (const activity of listActivities(record, snapshots, (uid) => this.objects?.findPodKey(uid)))
+      this.pending.activities.push(this.redactAction({ ...activity, step }))
+  }
+
+  private redactAction<T extends Pick<TracedAction, 'detail'>>(action: T): T {
     return { ...action, detail: action.detail && this.redactor.redactText(action.detail) }
   }
 
@@ -392,6 +402,17 @@ export class TraceRecorder {
   private addMarker(marker: TimelineMarker): void {
     this.pending.markers.push({ ...marker, text: this.redactor.redactText(marker.text) })
   }
+}
+
+function addOpenStreams(actors: readonly TracedActor[], { internals }: ActorSystem): TracedActor[] {
+  const groups = groupBy([...internals.streams.values()], ({ client }) => client)
+  const streamsByClient = new Map(groups.map((group) => [String(group[0].client), group]))
+  return actors.map((actor) => {
+    const streams = streamsByClient
+      .get(actor.address)
+      ?.map(({ server, request }) => [server, formatMessageLabel(request)] as const)
+    return streams === undefined ? actor : { ...actor, streams }
+  })
 }
 
 const toStepDetails = ({ event, effects, at }: TraceRecord, { before, after }: ActorStepSnapshots) => ({

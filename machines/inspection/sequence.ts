@@ -1,19 +1,31 @@
 /** Selects the changes or messages of a trace that a sequence diagram shows. */
 
 import { CONTAINER_RUNTIME_NAMES } from '#protocol/container-runtimes'
-import type { SequenceDiagram, SequenceMessage } from '#runtime/diagrams/sequence'
+import { DiagramOptionsError } from '#runtime/diagrams/errors'
+import { isBanner, type SequenceDiagram, type SequenceMessage } from '#runtime/diagrams/sequence'
+import { findNearestName } from '#runtime/nearest'
 import { isLongDuration } from '#runtime/options/duration'
-import { listChangeRows } from './change-rows.ts'
+import {
+  API_SERVER,
+  CONTAINER_LANE,
+  type LaneResolver,
+  listChangeRows,
+  listSequenceEvents,
+  type SequenceEvent,
+} from './change-rows.ts'
 import { listChanges } from './changes/changes.ts'
-import type { Change } from './changes/types.ts'
+import { CLIENT_LANE, listLeaseRows, listPacketRows, listRaftRows } from './exchange-rows.ts'
 import { resolveObjectKey } from './explanations/subject.ts'
 import { formatSkip } from './labels.ts'
+import { listNotes } from './notes.ts'
 import { listRevisionsWithDependents } from './objects.ts'
 import { type ClusterTrace, findAtStep, findLastAtMost, type TracedActor, type TraceStep } from './trace.ts'
 
 export interface SequenceDiagramFilter {
   /** `deployment/web` or `shop/deployment/web`: shows the changes of the object and of what it owns, with their causes. */
   readonly object?: string | undefined
+  /** Shows only the rows from or to these lanes: components such as `kubelet`, or replicas such as `etcd/cp-1`. */
+  readonly actors?: readonly string[] | undefined
   /** The range of virtual time. Default: the whole trace. */
   readonly fromMs?: number | undefined
   readonly toMs?: number | undefined
@@ -28,35 +40,71 @@ export interface SequenceDiagramFilter {
 /** Reads and successful responses, which would double the length of an object's diagram. */
 const ROUTINE_LABEL = /^(get |response (2|404)|etcd\.|cri\.response)/
 const DEFAULT_LIMIT = 300
+const MAX_PACKET_STEPS = 40
+const MAX_SUGGESTIONS = 3
 const OUTSIDE_LANE = 'outside'
 const LEADING_LANES = ['kubectl', 'operator', 'external client', 'etcd', 'kube-apiserver']
 const NODE_COMPONENTS = new Set([
-  'kubelet',
-  ...CONTAINER_RUNTIME_NAMES,
   'kube-proxy',
   'flanneld',
   'calico-node',
   'netfilter',
+  'kubelet',
+  ...CONTAINER_RUNTIME_NAMES,
 ])
+/** The control plane's other components come before these. */
+const TRAILING_LANES = [...NODE_COMPONENTS, CONTAINER_LANE, 'coredns', 'pod']
 
-const isOnNode = (lane: string): boolean => lane.includes('/') || lane === 'container' || NODE_COMPONENTS.has(lane)
-
-/** @throws {UsageError} When `object` matches no object of the trace, or several. */
+/**
+ * @throws {UsageError} When `object` matches no object of the trace, or several.
+ * @throws {DiagramOptionsError} When one of `actors` is unknown.
+ */
 export function selectSequence(trace: ClusterTrace, filter: SequenceDiagramFilter = {}): SequenceDiagram {
   const showsMessages = filter.messages || filter.background || !trace.isCluster
   const key = filter.object === undefined ? undefined : resolveObjectKey(trace, filter.object)
-  const rows = showsMessages
-    ? selectMessages(trace, key, filter)
-    : listChangeRows(trace, selectChanges(trace, key, filter))
-  const matching = insertSkipRows(trace, rows)
+  const rows = showsMessages ? selectMessages(trace, key, filter) : selectChangeRows(trace, key, filter)
+  const matching = insertSkipRows(trace, selectActors(trace, rows, filter))
   const messages = matching.slice(0, filter.limit ?? DEFAULT_LIMIT)
-  const getRank = (lane: string): number => {
-    const index = LEADING_LANES.findIndex((name) => lane.startsWith(name))
-    return index < 0 ? LEADING_LANES.length + Number(isOnNode(lane)) : index
-  }
-  const lanes = [...new Set(messages.flatMap(({ from, to }) => [from, to]))]
-  if (trace.isCluster) lanes.sort((a, b) => getRank(a) - getRank(b))
+  const arrows = messages.filter((message) => !isBanner(message))
+  const lanes = [...new Set((arrows.length > 0 ? arrows : messages).flatMap(({ from, to }) => [from, to]))]
+  if (trace.isCluster) lanes.sort(compareLanes)
   return { lanes, messages, omitted: matching.length - messages.length }
+}
+
+function rankLane(lane: string): number {
+  const [component = ''] = lane.split('/')
+  const leading = LEADING_LANES.indexOf(component)
+  return leading >= 0 ? leading : LEADING_LANES.length + TRAILING_LANES.indexOf(component) + 1
+}
+
+/** The replicas of a listed component are ordered by host. Other lanes keep the order in which they appear. */
+function compareLanes(a: string, b: string): number {
+  const areReplicas = a.split('/')[0] === b.split('/')[0] && rankLane(a) < LEADING_LANES.length
+  return areReplicas ? Number(a > b) - Number(a < b) : rankLane(a) - rankLane(b)
+}
+
+/** The name of a component stands for all its replicas. */
+const matchesActor = (lane: string, actor: string): boolean => lane === actor || lane.startsWith(`${actor}/`)
+
+function selectActors(
+  trace: ClusterTrace,
+  rows: readonly SequenceMessage[],
+  { actors }: SequenceDiagramFilter,
+): readonly SequenceMessage[] {
+  if (actors === undefined) return rows
+  const replicas = trace.actors.map(({ component, host }) => (trace.isCluster ? `${component}/${host}` : component))
+  const lanes = [...rows.flatMap(({ from, to }) => [from, to]), ...replicas]
+  const unknown = actors.find((actor) => !lanes.some((lane) => matchesActor(lane, actor)))
+  if (unknown !== undefined) {
+    const names = [...new Set(lanes.map((lane) => (unknown.includes('/') ? lane : (lane.split('/')[0] ?? ''))))]
+    const containing = names.filter((name) => name.includes(unknown)).slice(0, MAX_SUGGESTIONS)
+    const nearest = containing.join(' or ') || findNearestName(unknown, names)
+    throw new DiagramOptionsError(`the run has no actor "${unknown}"; did you mean ${nearest}?`)
+  }
+  const isSelected = ({ from, to }: SequenceMessage) =>
+    actors.some((actor) => matchesActor(from, actor) || matchesActor(to, actor))
+  const selected = rows.filter((row) => isBanner(row) || isSelected(row))
+  return selected.every(isBanner) ? [] : selected
 }
 
 /** Puts one row between two others if a long time was skipped between them. */
@@ -76,14 +124,44 @@ function insertSkipRows(trace: ClusterTrace, rows: readonly SequenceMessage[]): 
 const isInRange = (atMs: number, { fromMs = 0, toMs = Infinity }: SequenceDiagramFilter): boolean =>
   fromMs <= atMs && atMs <= toMs
 
-function selectChanges(trace: ClusterTrace, key: string | undefined, filter: SequenceDiagramFilter): Change[] {
+/** A component has one lane, unless its replicas hold an election or `actors` names one of them. */
+function selectChangeRows(
+  trace: ClusterTrace,
+  key: string | undefined,
+  filter: SequenceDiagramFilter,
+): SequenceMessage[] {
+  const { actors = [] } = filter
+  const isShown = ({ atMs }: SequenceMessage) => isInRange(atMs, filter)
+  const elections = key === undefined ? [...listRaftRows(trace), ...listLeaseRows(trace)].filter(isShown) : []
+  const replicas = [...actors, ...elections.map(({ from }) => from)].filter((lane) => lane.includes('/'))
+  const replicated = new Set(replicas.map((lane) => lane.split('/')[0]))
+  const getLane: LaneResolver = ({ component, host }) =>
+    replicated.has(component) ? `${component}/${host}` : component
+  const changes = listChangeRows(trace, selectChanges(trace, key, filter), getLane)
+  const packets = key === undefined ? listPacketRows(trace, selectPacketSteps(trace, filter)) : []
+  const notes = listNotes(trace)
+    .map((note): SequenceMessage => ({ ...note, from: API_SERVER, to: API_SERVER }))
+    .filter(isShown)
+  return [...notes, ...changes, ...elections, ...packets].sort((a, b) => a.step - b.step)
+}
+
+/** Continuous traffic would bury the changes, so it is shown only on request. */
+function selectPacketSteps(trace: ClusterTrace, filter: SequenceDiagramFilter): number[] {
+  const steps = trace.steps.flatMap(({ label, atMs }, step) =>
+    (label === 'packet' || label === 'packet.reply') && isInRange(atMs, filter) ? step : [],
+  )
+  return steps.length <= MAX_PACKET_STEPS || filter.actors?.includes(CLIENT_LANE) ? steps : []
+}
+
+function selectChanges(trace: ClusterTrace, key: string | undefined, filter: SequenceDiagramFilter): SequenceEvent[] {
   const changes = listChanges(trace)
-  const isShown = ({ isBackground, atMs }: Change) => !isBackground && isInRange(atMs, filter)
-  if (key === undefined) return changes.filter(isShown)
+  const events = listSequenceEvents(trace).filter(({ isBackground }) => !isBackground)
+  const isShown = ({ atMs }: SequenceEvent) => isInRange(atMs, filter)
+  if (key === undefined) return events.filter(isShown)
   const keys = new Set(listRevisionsWithDependents(trace, key).map((revision) => revision.key))
-  const related = new Set(changes.filter((change) => keys.has(change.key) && !change.isBackground))
+  const related = new Set(events.filter((event) => keys.has(event.key)))
   for (const { cause } of related) if (changes[cause] !== undefined) related.add(changes[cause])
-  return changes.filter((change) => related.has(change) && isShown(change))
+  return events.filter((event) => related.has(event) && isShown(event))
 }
 
 function selectMessages(

@@ -10,6 +10,7 @@ import type {
   TimelineTone,
 } from '#runtime/diagrams/timeline/types'
 import { listChanges } from './changes/changes.ts'
+import { listNotes } from './notes.ts'
 import { listNodeLanes, listPodLanes, type PodLane } from './object-lanes.ts'
 import { getPartitionKey } from './outages.ts'
 import type { ClusterTrace, TimelineMarker } from './trace.ts'
@@ -110,11 +111,13 @@ export function listStoryMarkers(trace: ClusterTrace): TimelineMarker[] {
   return [...foldPartitionMarkers(trace), ...writes].sort((a, b) => a.step - b.step)
 }
 
-const listMarks = (trace: ClusterTrace): TimelineMark[] =>
-  listStoryMarkers(trace).flatMap(({ kind, step, text }) => {
+const listMarks = (trace: ClusterTrace): TimelineMark[] => [
+  ...listNotes(trace),
+  ...listStoryMarkers(trace).flatMap(({ kind, step, text }) => {
     if (kind !== 'command' && kind !== 'fault' && kind !== 'failure') return []
     return { kind, step, atMs: trace.getTimeMs(step), label: text.split('\n')[0] ?? '' }
-  })
+  }),
+]
 
 const hasFailed = ({ segments }: TimelineLane): boolean => segments.some(({ tone }) => tone === 'failed')
 

@@ -21,6 +21,8 @@ export interface TracedActor {
   readonly component: string
   readonly parent: number
   readonly firstStep: number
+  /** The streams that it had open when the trace began: the address of each server, and the label of the request. */
+  readonly streams?: readonly (readonly [server: string, label: string])[]
 }
 
 /** One delivery to an actor, a fault, or a skip of idle time. */
@@ -131,6 +133,11 @@ export interface TracedAction {
   readonly interception?: TracedInterception
 }
 
+/** Work between two changes, which only sequence diagrams show. */
+export interface TracedActivity extends Pick<TracedAction, 'step' | 'key' | 'label' | 'detail' | 'isFailure'> {
+  readonly type: 'scheduling' | 'hook' | 'signal' | 'probe' | 'back-off' | 'rules'
+}
+
 export interface TracedInterception {
   readonly message: 'request' | 'response' | 'watch event'
   readonly outcome: Interception['outcome']
@@ -184,6 +191,7 @@ export interface TraceChunk {
   readonly revisions: readonly ObjectRevision[]
   readonly markers: readonly TimelineMarker[]
   readonly actions: readonly TracedAction[]
+  readonly activities: readonly TracedActivity[]
   readonly topologies: readonly TopologySnapshot[]
   readonly statecharts: readonly Statechart[]
   readonly resources: readonly ResourceInfo[]
@@ -220,6 +228,7 @@ export class ClusterTrace {
   readonly objects = new Map<string, ObjectRevision[]>()
   readonly markers: TimelineMarker[] = []
   readonly actions: TracedAction[] = []
+  readonly activities: TracedActivity[] = []
   readonly topologies: TopologySnapshot[] = []
   readonly statecharts = new Map<string, Statechart>()
   readonly resources = new Map<string, ResourceInfo>()
@@ -252,6 +261,7 @@ export class ClusterTrace {
     for (const details of chunk.details) this.details.push(details)
     for (const marker of chunk.markers) this.markers.push(marker)
     for (const action of chunk.actions) this.actions.push(action)
+    for (const activity of chunk.activities) this.activities.push(activity)
     for (const topology of chunk.topologies) this.topologies.push(topology)
     for (const statechart of chunk.statecharts) this.statecharts.set(statechart.id, statechart)
     for (const resource of chunk.resources) this.resources.set(resource.name, resource)

@@ -14,8 +14,8 @@ export interface SequenceMessage {
   readonly label: string
   /** What the label is about, such as `Pod web-* ×3`. */
   readonly subject?: string
-  /** A command, fault or skip spans all lanes. A watch event is dashed, and has the step and time of the reaction to it. */
-  readonly kind?: 'command' | 'fault' | 'skip' | 'watch'
+  /** A command, fault, note or skip spans all lanes. A watch event is dashed, and has the step and time of the reaction to it. */
+  readonly kind?: 'command' | 'fault' | 'note' | 'skip' | 'watch'
   readonly isFailure?: boolean
 }
 
@@ -46,16 +46,19 @@ function wrapLaneName(name: string): string[] {
 /** Translucent, so that it suits both themes. */
 const FAULT_TINT = 'fill="#e5484d" fill-opacity="0.25" stroke="#e5484d"'
 const SUBJECT_GAP_PX = 8
-const measureLabel = ({ label, subject }: SequenceMessage): number =>
-  measureText(label) + (subject === undefined ? 0 : SUBJECT_GAP_PX + measureText(subject))
+const measureLabel = ({ label, subject, kind }: SequenceMessage): number =>
+  measureText(label, kind === 'note' ? 'heading' : 'body') +
+  (subject === undefined ? 0 : SUBJECT_GAP_PX + measureText(subject))
 
 function renderLabel({ label, subject, kind, isFailure }: SequenceMessage, top: Point): string {
+  if (kind === 'note') return renderText([label], top, 'heading')
   const labelClass = isFailure ? 'accent' : kind === 'watch' || kind === 'skip' ? 'muted' : ''
   const subjectTop = { ...top, x: top.x + measureText(label) + SUBJECT_GAP_PX }
   return renderText([label], top, labelClass) + renderText(subject === undefined ? [] : [subject], subjectTop, 'muted')
 }
 
-const isBanner = ({ kind }: SequenceMessage): boolean => kind === 'command' || kind === 'fault' || kind === 'skip'
+/** Returns whether a row spans all lanes. */
+export const isBanner = ({ kind }: SequenceMessage): boolean => kind !== undefined && kind !== 'watch'
 
 interface RowLayout {
   /** The height of the arrow. */
@@ -76,7 +79,9 @@ function renderRow(message: SequenceMessage, { y, labelX, laneXs, rightEdge }: R
   const x = labelX - 6
   const box = { x, y: y - 15, width: isBanner(message) ? rightEdge - x : width + 12, height: LINE_HEIGHT_PX + 4 }
   const tint = message.kind === 'fault' ? `<g ${FAULT_TINT}>${renderRect(box, 'tint')}</g>` : ''
-  return renderRect(box, 'box') + tint + renderLabel(message, { x: labelX, y: y - 13 })
+  return (
+    renderRect(box, message.kind === 'note' ? 'paper' : 'box') + tint + renderLabel(message, { x: labelX, y: y - 13 })
+  )
 }
 
 /** @param options.currentStep Highlights the last message at or before this step. */
@@ -89,10 +94,13 @@ export function renderSequenceSvg(
     (widest, { atMs }) => Math.max(widest, measureText(formatSeconds(atMs, 3)) + 12),
     MIN_TIME_COLUMN_PX,
   )
-  const getX = (lane: string): number => timeColumnPx + (lanes.indexOf(lane) + 0.5) * LANE_WIDTH_PX
+  // A few lanes spread out beneath the widest label.
+  const widestPx = messages.reduce((widest, message) => Math.max(widest, measureLabel(message)), 0)
+  const laneWidthPx = Math.max(LANE_WIDTH_PX, Math.ceil(widestPx / Math.max(2, lanes.length)))
+  const getX = (lane: string): number => timeColumnPx + (lanes.indexOf(lane) + 0.5) * laneWidthPx
   const getY = (row: number): number => 12 + headerPx + (row + 1) * ROW_HEIGHT_PX
   const bottom = getY(messages.length) - 12
-  const lanesEnd = timeColumnPx + lanes.length * LANE_WIDTH_PX
+  const lanesEnd = timeColumnPx + lanes.length * laneWidthPx
   const getLabelX = (message: SequenceMessage): number => {
     if (isBanner(message)) return timeColumnPx + 9
     if (message.from !== message.to) return Math.min(getX(message.from), getX(message.to)) + 12
@@ -110,7 +118,8 @@ export function renderSequenceSvg(
     ...messages.map((message, row) => {
       const y = getY(row)
       const laneXs = [message.from, message.to].map(getX)
-      const time = hasTimes && message.kind !== 'watch' ? [formatSeconds(message.atMs, 3)] : []
+      const time =
+        hasTimes && message.kind !== 'watch' && message.kind !== 'note' ? [formatSeconds(message.atMs, 3)] : []
       return [
         `<g${message === current ? ` class="taken${message.from === message.to ? ' active' : ''}"` : ''} data-step="${message.step}">`,
         renderText(time, { x: 10, y: y - 13 }, 'muted'),

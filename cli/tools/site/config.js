@@ -16,6 +16,7 @@ export const createConfig = ({ base, description, sidebar }) => ({
     sidebar,
     nav: [
       { text: 'Documentation', link: '/docs/' },
+      { text: 'Lessons', link: '/docs/lessons' },
       { text: 'API', link: '/docs/reference/api/', activeMatch: '/reference/api/' },
       { text: 'Statecharts', link: '/docs/reference/statecharts/', activeMatch: '/reference/statecharts/' },
       { text: 'Playground', link: '/playground.html', target: '_blank' },

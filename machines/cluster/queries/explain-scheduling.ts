@@ -15,6 +15,7 @@ import {
   getInFlightPod,
   listWatchedResources,
   SCHEDULER_WATCHED_RESOURCES,
+  type SchedulerContext,
 } from '#control-plane/kube-scheduler/scheduling-cycle'
 import { type SchedulerProtocol, schedulerActor } from '#control-plane/kube-scheduler/states/events'
 import type { ApiObject, Pod } from '#protocol/objects'
@@ -107,22 +108,40 @@ export class SchedulingAttemptRecorder {
     })
   }
 
-  private handleTraceRecord({ machine, to, at, before, after, effects }: TraceRecord): void {
-    if (machine !== 'scheduler' || before === undefined || after === undefined) return
-    if (!isAttemptState(formatStateValue(before)) || isAttemptState(formatStateValue(after))) return
+  private handleTraceRecord(record: TraceRecord): void {
     // Trace records are emitted before the step is committed, so this snapshot is the input of the decision.
-    const schedulerState = readContext<'scheduler'>(this.system, to)
-    const pod = schedulerState && getInFlightPod(schedulerState.queue, schedulerState.attempt)
-    if (schedulerState === undefined || pod === undefined || !this.shouldRecord(pod.key)) return
-    this.recorded.push({ at, scheduler: to, schedulerState, pod: pod.pod, node: findSelectedNode(effects) })
+    const decision = findSchedulingDecision(record, () => readContext<'scheduler'>(this.system, record.to))
+    if (decision !== undefined && this.shouldRecord(decision.key)) this.recorded.push(decision)
   }
+}
+
+/**
+ * Returns the scheduling attempt that a step ends, if any.
+ *
+ * @param getState Returns the scheduler's context before the step.
+ */
+export function findSchedulingDecision(
+  { machine, to, at, before, after, effects }: TraceRecord,
+  getState: () => SchedulerContext | undefined,
+): RecordedAttempt | undefined {
+  if (machine !== 'scheduler' || before === undefined || after === undefined) return undefined
+  if (!isAttemptState(formatStateValue(before))) return undefined
+  const node = findSelectedNode(effects)
+  // The step that selects a node may also begin the next attempt.
+  if (node === undefined && isAttemptState(formatStateValue(after))) return undefined
+  const schedulerState = getState()
+  const pod = schedulerState && getInFlightPod(schedulerState.queue, schedulerState.attempt)
+  if (schedulerState === undefined || pod === undefined) return undefined
+  return { at, scheduler: to, schedulerState, key: pod.key, pod: pod.pod, node }
 }
 /** Returns the node passed to the binding cycle that these effects spawn, if any. */
 function findSelectedNode(effects: TraceRecord['effects']): string | undefined {
   const cycle = effects.find((effect) => effect.do === 'spawn' && effect.machine === 'binding-cycle')
   return (cycle as { readonly input?: Pick<BindingCycleInput, 'node'> } | undefined)?.input?.node
 }
-interface RecordedAttempt {
+export interface RecordedAttempt {
+  /** The pod's `namespace/name`. */
+  readonly key: string
   readonly at: number
   readonly scheduler: ActorAddress<SchedulerProtocol>
   readonly schedulerState: SchedulingDecisionInput

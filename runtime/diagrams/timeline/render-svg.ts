@@ -195,15 +195,15 @@ interface PlacedMark extends TimelineMark {
   readonly textX: number
 }
 
-/** Gives each label the first row in which it fits. Failures and faults choose before commands. */
+/** Gives each label the first row in which it fits. Notes, failures and faults choose before commands. */
 function placeMarks(marks: readonly TimelineMark[], scale: TimeScale, widthPx: number): PlacedMark[] {
-  const priority = ['failure', 'fault', 'command']
+  const priority = ['note', 'failure', 'fault', 'command']
   const occupied = Array.from({ length: MAX_MARK_ROWS }, (): (readonly [number, number])[] => [])
   return marks
     .toSorted((a, b) => priority.indexOf(a.kind) - priority.indexOf(b.kind))
     .map((mark) => {
       const x = scale.toX(mark.atMs)
-      const text = truncateText(mark.label, MAX_MARK_LABEL_PX)
+      const text = truncateText(mark.label, mark.kind === 'note' ? 2 * MAX_MARK_LABEL_PX : MAX_MARK_LABEL_PX)
       const width = measureText(text)
       const textX = x + width + 8 > widthPx ? x - width - 5 : x + 5
       const [from, to] = [textX - 8, textX + width + 8]
@@ -220,12 +220,12 @@ function renderMark(
   bottom: number,
 ): string {
   const y = row < 0 ? axisY : MARGIN_PX + row * LINE_HEIGHT_PX
-  const style =
-    kind === 'command' ? '' : ` style="stroke:${FAULT_COLOR};stroke-width:${kind === 'failure' ? 2.5 : 1.5}"`
+  const isSetback = kind === 'fault' || kind === 'failure'
+  const style = !isSetback ? '' : ` style="stroke:${FAULT_COLOR};stroke-width:${kind === 'failure' ? 2.5 : 1.5}"`
   const textBox = { x: textX, y, width: measureText(text), height: LINE_HEIGHT_PX }
   const labelSvg = renderText([text], textBox).replace(
     '<text',
-    kind === 'command' ? '<text' : `<text style="fill:${FAULT_COLOR}"`,
+    isSetback ? `<text style="fill:${FAULT_COLOR}"` : '<text',
   )
   return [
     `<g class="${kind}" data-step="${step}"><title>${escapeXml(`${formatShortTime(atMs)} ${label}`)}</title>`,

@@ -41,7 +41,7 @@ export interface TimelineSection {
 export interface TimelineMark {
   readonly atMs: number
   readonly step: number
-  readonly kind: 'command' | 'fault' | 'failure'
+  readonly kind: 'command' | 'fault' | 'failure' | 'note'
   readonly label: string
 }
 

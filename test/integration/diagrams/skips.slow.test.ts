@@ -16,7 +16,7 @@ import { ClusterTrace } from '#inspection/trace'
 import { TimeScale } from '#runtime/diagrams/timeline/scale'
 import { SKIP_EVENT, type TraceRecord } from '#runtime/trace'
 import { createTempDirectory, runCliCommand } from '#test/unit/cli/helpers'
-import { web } from '../../../docs/examples/timeline/web.ts'
+import { web } from '../../../docs/examples/lessons/web.ts'
 
 const deployed = createCluster({ nodes: 3 })
 deployed.apply(web)

@@ -6,7 +6,7 @@ import { recordTrace } from '#inspection/recorder'
 import { selectTimeline } from '#inspection/timeline-diagram'
 import { TimeScale } from '#runtime/diagrams/timeline/scale'
 import type { TimelineDiagram, TimelineLane } from '#runtime/diagrams/timeline/types'
-import { web } from '../../../docs/examples/timeline/web.ts'
+import { web } from '../../../docs/examples/lessons/web.ts'
 
 const deployed = createCluster({ nodes: 3 })
 deployed.apply(web)

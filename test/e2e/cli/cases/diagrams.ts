@@ -101,6 +101,14 @@ const DRAW: readonly Case[] = [
     flags: { '--messages': ({ stdout }) => expect(stdout).toContain('create pods/binding') },
   },
   {
+    command: 'draw web.yaml --nodes=1 --format=json --sequence',
+    files: WEB,
+    flags: {
+      '--actors=kube-scheduler': ({ json }) => expect(json.lanes).toEqual(['kube-apiserver', 'kube-scheduler']),
+    },
+    control: ['--actors=kube-scheduler'],
+  },
+  {
     command: 'draw web.yaml --nodes=1 --system-pods --format=json --timeline',
     files: WEB,
     flags: { '--pods-in=kube-system': ({ json }) => expect(json.sections[1].title).toContain('kube-system') },

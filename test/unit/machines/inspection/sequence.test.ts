@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { createSampleManifest } from '#cli/inspector/sample-manifest'
 import { createCluster } from '#cluster/create'
-import { drawSequence } from '#inspection/draw'
+import { drawArchitecture, drawSequence } from '#inspection/draw'
 import { recordTrace } from '#inspection/recorder'
 import { type SequenceDiagramFilter, selectSequence } from '#inspection/sequence'
 
@@ -31,12 +31,13 @@ test('a Deployment of three replicas is drawn as its changes, with the replicas 
       "watch: watch ReplicaSet web-H",
       "replicaset-controller: create Pod web-H-* ×3",
       "watch: watch Pod web-H-* ×3",
+      "kube-scheduler: kube-scheduler: filter and score nodes Pod web-H-* ×3",
       "kube-scheduler: bind to node-1, node-2, node-3 Pod web-H-* ×3",
       "deployment-controller: Available=False Deployment web: Deployment does not have minimum availability.",
       "watch: watch Pod web-H-* ×3",
       "kubelet: ContainerCreating Pod web-H-* ×3",
       "kubelet: kubelet: pull image Pod web-H-* ×3: docker.io/library/nginx:1.27",
-      "kubelet: kubelet: start container web Pod web-H-* ×3",
+      "kubelet: start container web Pod web-H-* ×3",
       "kubelet: Ready=True Pod web-H-* ×3",
       "watch: watch Pod web-H-* ×3",
       "replicaset-controller: 1/3 ready → 3/3 ready ReplicaSet web-H",
@@ -96,4 +97,62 @@ test('messages are drawn on request', () => {
 
 test('an object that did not change gives a clear message', () => {
   expect(() => drawSequence(trace, { object: 'namespace/default' })).toThrow('namespace/default has no changes')
+})
+
+test('actors select lanes, by component or by replica', () => {
+  expect(selectSequence(trace, { actors: ['kube-scheduler'] }).lanes).toEqual(['kube-apiserver', 'kube-scheduler'])
+  expect(selectSequence(trace, { actors: ['kubelet/node-1'] }).lanes).toEqual([
+    'kube-apiserver',
+    'kubelet/node-1',
+    'container',
+  ])
+})
+
+test.each([
+  ['kublet', 'no actor "kublet"; did you mean kubelet?'],
+  ['scheduler', 'did you mean kube-scheduler?'],
+  ['etcd', 'the run has no changes that involve etcd'],
+])('the actor %s gives a clear message', (actor, message) => {
+  expect(() => drawSequence(trace, { actors: [actor] })).toThrow(message)
+})
+
+test('the architecture has the watches that were opened before the trace', async () => {
+  const svg = await drawArchitecture(recordTrace(cluster.fork(), () => undefined))
+  expect(svg).toContain('>kube-proxy<')
+  expect(svg.match(/>watch</g)).toHaveLength(7)
+})
+
+test('hooks, failed probes and signals are drawn at their times', () => {
+  const small = createCluster({
+    nodes: 1,
+    images: [{ image: 'app', exits: 'never', onTerm: 'ignored' }],
+  })
+  const killed = recordTrace(small, () => {
+    small.apply(`
+      apiVersion: v1
+      kind: Pod
+      metadata: { name: app }
+      spec:
+        restartPolicy: Never
+        terminationGracePeriodSeconds: 7
+        containers:
+          - name: app
+            image: app
+            lifecycle: { postStart: { sleep: { seconds: 1 } }, preStop: { sleep: { seconds: 3 } } }
+            livenessProbe: { exec: { command: ['false'] }, periodSeconds: 1, failureThreshold: 2 }`)
+    small.run('25s')
+  })
+  const rows = selectSequence(killed, { actors: ['container'] }).messages.slice(1)
+  expect(rows.map(({ label }) => label)).toEqual([
+    'start container app',
+    'postStart hook: sleep 1s',
+    'liveness probe failed (1 of 2)',
+    'liveness probe failed (2 of 2)',
+    'preStop hook: sleep 3s',
+    'SIGTERM',
+    'SIGKILL',
+    'exit 137',
+  ])
+  const hookMs = rows[4]?.atMs ?? 0
+  expect(rows.slice(5).map(({ atMs }) => Math.round((atMs - hookMs) / 1_000))).toEqual([3, 7, 7])
 })

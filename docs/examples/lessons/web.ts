@@ -1,9 +1,10 @@
-export const web = `
+/** The application of the lessons. */
+export const createDeployment = (replicas: number) => `
 apiVersion: apps/v1
 kind: Deployment
 metadata: { name: web }
 spec:
-  replicas: 3
+  replicas: ${replicas}
   selector: { matchLabels: { app: web } }
   template:
     metadata: { labels: { app: web } }
@@ -13,9 +14,13 @@ spec:
           image: nginx:1.27
           readinessProbe: { httpGet: { port: 80 }, initialDelaySeconds: 2, periodSeconds: 2 }
           lifecycle: { preStop: { sleep: { seconds: 3 } } }
----
+`
+
+export const service = `
 apiVersion: v1
 kind: Service
 metadata: { name: web }
 spec: { selector: { app: web }, ports: [{ port: 80 }] }
 `
+
+export const web = `${createDeployment(3)}---${service}`

@@ -1,0 +1,21 @@
+/** Runs the commands of docs/lessons.md. `ORRERY_SLOW_TESTS=1 npm test -- lessons -u` regenerates the pictures. */
+import { readFileSync } from 'node:fs'
+import { expect, test } from 'vitest'
+import { drawCommand } from '#cli/commands/draw'
+import { runCommand } from '#cli/commands/run'
+import { runCliCommand } from '#test/unit/cli/helpers'
+
+const page = readFileSync('docs/lessons.md', 'utf8')
+const lessons = [...page.matchAll(/^npx orrery draw (\S+) (.*) --out (\S+)$/gm)].map(
+  ([, file = '', flags = '', picture = '']) => ({ file, flags, picture }),
+)
+
+test('the page has ten lessons', () => {
+  expect(lessons).toHaveLength(10)
+})
+
+test.each(lessons)('$file passes, and its picture is current', async ({ file, flags, picture }) => {
+  const { out } = await runCliCommand(drawCommand(), file, ...flags.split(' '))
+  await expect(out).toMatchFileSnapshot(picture)
+  expect(await runCliCommand(runCommand(), file)).toMatchObject({ code: 0 })
+})

@@ -1,0 +1,14 @@
+import { scenario } from 'kube-orrery'
+
+export default scenario('a Raft election', { nodes: 1, controlPlanes: 3 }, ({ cluster, faults, run, assert }) => {
+  const findLeader = () =>
+    ['etcd/cp-1', 'etcd/cp-2', 'etcd/cp-3'].find((member) => cluster.state(member)?.includes('role.leader'))
+  run('10s')
+  cluster.note("A Raft election in etcd: the leader's heartbeats stop.")
+  run('200ms')
+  faults.stop(findLeader() ?? '')
+  cluster.note('A follower times out, and first asks whether it could win.', { message: 'etcd preCandidate' })
+  cluster.note('The candidate needs a majority: its own vote and one more.', { message: 'MsgVote' })
+  run('3s')
+  assert.ok(findLeader())
+})

@@ -1,0 +1,25 @@
+import { scenario } from 'kube-orrery'
+import { service } from './web.ts'
+
+const createPod = (name: string, node: string) => `
+apiVersion: v1
+kind: Pod
+metadata: { name: ${name}, labels: { app: ${name} } }
+spec: { nodeName: ${node}, containers: [{ name: app, image: nginx }] }
+`
+
+export default scenario('a Service request', { nodes: 2 }, ({ cluster, apply, run, assert }) => {
+  apply([createPod('frontend', 'node-1'), createPod('web', 'node-2')].join('---'))
+  run('23s')
+  cluster.note("A Service is a set of rules: kube-proxy writes them into each node's netfilter.")
+  apply(service)
+  run('2s')
+  cluster.note(
+    "A pod on node-1 requests http://web. DNS gives the cluster IP, which its own node rewrites to a pod's IP.",
+  )
+  const { hops } = cluster.request('http://web', { from: 'pod/frontend' })
+  assert.deepEqual(
+    hops.map(({ hop }) => hop),
+    ['dns', 'service', 'route', 'container'],
+  )
+})
