@@ -15,7 +15,8 @@ test('the page has ten lessons', () => {
 })
 
 test.each(lessons)('$file passes, and its picture is current', async ({ file, flags, picture }) => {
-  const { out } = await runCliCommand(drawCommand(), file, ...flags.split(' '))
+  const { code, out, err } = await runCliCommand(drawCommand(), file, ...flags.split(' '))
+  expect(code, err).toBe(0)
   await expect(out).toMatchFileSnapshot(picture)
   expect(await runCliCommand(runCommand(), file)).toMatchObject({ code: 0 })
 })
