@@ -49,7 +49,7 @@ export function findCompileProblems(machine: AnyStateMachine): readonly string[]
 
 /** Whether a machine is written for the compiler: one of its named actions comes from `createActionHelpers`. */
 export const usesActionHelpers = ({ implementations }: AnyStateMachine): boolean =>
-  Object.values(implementations.actions).some((action) => action && 'compilable' in action)
+  Object.values(implementations.actions).some((action) => 'compilable' in Object(action))
 
 const formatProblem = (node: AnyStateNode, message: string): string => `${formatStateLocation(node)}: ${message}`
 
