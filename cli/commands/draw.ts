@@ -19,7 +19,7 @@ import { loadLifecycle } from '../input/lifecycle.ts'
 import { loadMachine } from '../input/machine.ts'
 import { createStateOption } from '../input/state-function.ts'
 import { isWatchLog } from '../input/watch-log.ts'
-import { runInputAndRecordTrace } from '../inspector/run-input.ts'
+import { runInputAndRecordTrace, warnAboutUnmatchedNotes } from '../inspector/run-input.ts'
 import {
   CLUSTER_FLAG_NAMES,
   createCommandWithClusterFlags,
@@ -203,8 +203,11 @@ function getSyntax(format: TextFormat): OutputFormat | 'html' {
   return format === 'json' || format === 'html' ? format : 'text'
 }
 
-const loadTrace = async (inputs: readonly string[], flags: DrawFlags) =>
-  new ClusterTrace().append(await runInputAndRecordTrace(inputs, toClusterOptions(flags)))
+async function loadTrace(inputs: readonly string[], flags: DrawFlags): Promise<ClusterTrace> {
+  const trace = new ClusterTrace().append(await runInputAndRecordTrace(inputs, toClusterOptions(flags)))
+  warnAboutUnmatchedNotes(trace)
+  return trace
+}
 
 async function drawInputs(inputs: readonly string[], format: TextFormat, flags: DrawFlags): Promise<string> {
   if (flags.sequence || flags.architecture || flags.timeline) return drawRun(inputs, format, flags)

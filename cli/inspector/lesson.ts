@@ -7,10 +7,9 @@ import { getErrorMessage, InvalidInputError } from '../errors.ts'
 import { containsCode, toRecordedOptions } from '../input/config.ts'
 import { createClusterForReplay, hasSpawnedMachines } from '../input/recording-setup.ts'
 import { printErrorLine } from '../output/terminal.ts'
-import { listCaptions } from './captions.ts'
 import { Playground } from './playground.ts'
 import type { Lesson } from './protocol.ts'
-import type { RecordedInput } from './run-input.ts'
+import { type RecordedInput, warnAboutUnmatchedNotes } from './run-input.ts'
 
 /**
  * Rehearses the lesson as the page will play it, and warns about what a student would not expect.
@@ -29,8 +28,7 @@ export async function createLesson(title: string, { recording, scenarioFile }: R
     )
   const json = JSON.stringify({ version, seed, setting: toRecordedOptions(options), operations, end })
   const lesson = { title: test?.kind === 'scenario' ? test.name : title, recording: JSON.parse(json) }
-  for (const { text, missingTarget } of listCaptions(rehearse(lesson)))
-    if (missingTarget) printErrorLine(`Nothing after the note "${text}" matches ${JSON.stringify(missingTarget)}.`)
+  warnAboutUnmatchedNotes(rehearse(lesson))
   if (failure !== undefined) printErrorLine(`The run did not pass, and the lesson ends there: ${failure.messages[0]}`)
   const hasOperator = test?.kind === 'scenario' && test.operatorCommand !== undefined
   if (hasOperator || operations.some(({ operation }) => operation.op === 'stream' || operation.op === 'respond'))

@@ -3,6 +3,8 @@
 import { statSync } from 'node:fs'
 import { createCluster } from '#cluster/create'
 import type { ClusterOptions } from '#cluster/options/options'
+import { listNoteCaptions } from '#inspection/notes'
+import type { ClusterTrace } from '#inspection/trace'
 import { judge } from '#testing/engine/verdict'
 import { InvalidInputError } from '../errors.ts'
 import { getConfiguredProfile, withConfig } from '../input/config.ts'
@@ -25,6 +27,11 @@ export function isRecordingArgument(argument: string): boolean {
   if (!statSync(argument, { throwIfNoEntry: false })?.isFile()) return false
   const text = readTextFile(argument)
   return isToken(text) || /^\s*\{\s*"version"/.test(text)
+}
+
+export function warnAboutUnmatchedNotes(trace: ClusterTrace): void {
+  for (const { text, missingTarget } of listNoteCaptions(trace))
+    if (missingTarget) printErrorLine(`Nothing after the note "${text}" matches ${JSON.stringify(missingTarget)}.`)
 }
 
 export interface RecordedInput extends Pick<ReportTrace, 'script'> {

@@ -1,6 +1,7 @@
 /** The `Cluster` class and the errors that it throws. */
 
 import type { Observable } from 'rxjs'
+import * as v from 'valibot'
 import type { AnyActorLogic, AnyStateMachine, InputFrom } from 'xstate'
 import { WORKLOAD_LOAD_ANNOTATION } from '#addons/metrics-server/load'
 import type { SimulatorAssumption } from '#api/assumptions/assumption'
@@ -24,6 +25,8 @@ import { formatStateValue } from '#runtime/inspect/state'
 import { trace$ } from '#runtime/inspect/trace'
 import { SynchronousObservable, withSynchronousErrors } from '#runtime/observable'
 import { type Duration, formatMilliseconds, formatSeconds, toMilliseconds } from '#runtime/options/duration'
+import { parseOptions } from '#runtime/options/parse'
+import { closedObject, stringSchema } from '#runtime/options/schema'
 import { UsageError } from '#runtime/options/usage-error'
 import { reportRead } from '#runtime/reads'
 import { createRecording, type Recording } from '#runtime/record'
@@ -80,6 +83,11 @@ import { StaticPodManifests } from './topology/static-pods.ts'
 import { usesExternalEtcd } from './topology/topology.ts'
 import { type RequestOptions, sendRequest, startTraffic, type Traffic, type TrafficOptions } from './traffic.ts'
 import { type LimitOptions, resolveLimit, resolveWait, type WaitOptions } from './waiting.ts'
+
+const noteSchema = closedObject({
+  text: stringSchema,
+  target: closedObject({ change: v.exactOptional(stringSchema), message: v.exactOptional(stringSchema) }),
+})
 
 type TimeoutField = 'details' | 'object' | 'isStale' | 'reads'
 
@@ -333,11 +341,12 @@ export class Cluster {
    * Adds a note to the recording, without changing the run. Reports list it, and a playground shows it as a caption.
    *
    * @param target Default: the command or fault that directly follows the note, or else the present.
+   * @throws {InvalidOptionsError} When the text is not a string, or the target has an unknown field.
    * @example
    * cluster.note('The scheduler chooses a node.', { change: 'bound Pod' })
    */
   note(text: string, target: NoteTarget = {}): void {
-    this.system.operate({ op: 'note', text, target })
+    this.system.operate({ op: 'note', ...parseOptions(noteSchema, { text, target }, 'cluster.note') })
   }
 
   /**

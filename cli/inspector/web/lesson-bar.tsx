@@ -1,5 +1,7 @@
 import { useEffect, useLayoutEffect, useMemo, useState } from 'preact/hooks'
-import { listCaptions } from '../captions.ts'
+import { type Caption, listNoteCaptions } from '#inspection/notes'
+import { explainRun, findOpeningStep } from '#inspection/story'
+import type { ClusterTrace } from '#inspection/trace'
 import type { TraceSource } from './sources.ts'
 import type { PanelProps } from './state.ts'
 
@@ -71,4 +73,12 @@ function Captions({ trace, select, source, title, onExit }: LessonProps & { titl
       <button onClick={onExit}>Exit</button>
     </section>
   )
+}
+
+/** Lists the notes of a run. Without any, the lines of the run's explanation are the captions. */
+function listCaptions(trace: ClusterTrace): readonly Caption[] {
+  const captions = listNoteCaptions(trace)
+  if (captions.length > 0) return captions
+  const lines = explainRun(trace, findOpeningStep(trace))?.lines ?? []
+  return lines.length > 0 ? lines : [{ text: 'Nothing has changed in this run.', step: trace.steps.length - 1 }]
 }

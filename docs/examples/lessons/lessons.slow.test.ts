@@ -16,7 +16,7 @@ test('the page has ten lessons', () => {
 
 test.each(lessons)('$file passes, and its picture is current', async ({ file, flags, picture }) => {
   const { code, out, err } = await runCliCommand(drawCommand(), file, ...flags.split(' '))
-  expect(code, err).toBe(0)
+  expect({ code, err }).toEqual({ code: 0, err: '' })
   await expect(out).toMatchFileSnapshot(picture)
   expect(await runCliCommand(runCommand(), file)).toMatchObject({ code: 0 })
 })

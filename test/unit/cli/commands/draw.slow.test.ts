@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync } from 'node:fs'
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { drawCommand } from '#cli/commands/draw'
@@ -44,4 +44,18 @@ test('--out chooses the format by extension, and --all fills a folder', async ()
   expect(await runCliCommand(drawCommand(), 'unit', '--out', join(directory, 'unit.png'))).toMatchObject({ code: 0 })
   await runCliCommand(drawCommand(), '--all', '--format', 'json', '--out', join(directory, 'all'))
   expect(readdirSync(join(directory, 'all'))).toHaveLength(machines.length)
+})
+
+test('a note whose target matches nothing gives a warning', async () => {
+  const file = join(directory, 'notes.mjs')
+  writeFileSync(
+    file,
+    `import { scenario } from 'kube-orrery'
+    export default scenario('notes', { nodes: 1 }, ({ note, kubectl }) => {
+      note('A typo.', { change: 'cordonned' })
+      kubectl.cordon('node-1')
+    })`,
+  )
+  const err = 'Nothing after the note "A typo." matches {"change":"cordonned"}.\n'
+  expect(await draw(`${file} --sequence`)).toMatchObject({ code: 0, err })
 })

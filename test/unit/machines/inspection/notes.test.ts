@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import type { Cluster } from '#cluster/cluster'
+import { createCluster } from '#cluster/create'
 import { runScenario, scenario } from '#testing/scenario/scenario'
 
 const run = (addNote: (cluster: Cluster) => void): Cluster =>
@@ -19,4 +20,12 @@ test('a note is part of the trace of a replay, and does not change the run', () 
   expect(noted.recording.end).toEqual(run(() => undefined).recording.end)
   const note = { kind: 'note', text: 'Look.', target: { change: 'created' } }
   expect(noted.traceRun().markers.filter(({ target }) => target !== undefined)).toMatchObject([note, note])
+})
+
+test.each<[unknown, unknown, string]>([
+  [42, {}, 'text: expected a string'],
+  ['Look.', 'bound Pod', 'target: expected'],
+  ['Look.', { chnage: 'bound Pod' }, 'did you mean'],
+])('the note %j with the target %j is rejected', (text, target, message) => {
+  expect(() => createCluster({ nodes: 1 }).note(text as never, target as never)).toThrow(message)
 })
