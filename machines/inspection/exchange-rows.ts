@@ -6,12 +6,14 @@ import { isWithinState } from '#runtime/diagrams/statechart/model'
 import { formatSeconds } from '#runtime/options/duration'
 import { getActorState } from './actor-state.ts'
 import { API_SERVER } from './change-rows.ts'
-import { formatObjectKey, listChanges } from './changes/changes.ts'
+import { listChanges } from './changes/changes.ts'
+import type { Change } from './changes/types.ts'
 import { findPodKey } from './flows.ts'
 import { parseRevision } from './objects.ts'
 import type { ClusterTrace, TraceStep } from './trace.ts'
 
 export const CLIENT_LANE = 'client'
+const SYSTEM_LEASES = 'leases.coordination.k8s.io/kube-system/'
 
 const listSteps = (trace: ClusterTrace, machine: string): number[] =>
   trace.actors.flatMap((actor) => (actor.machine === machine ? actor.steps : [])).sort((a, b) => a - b)
@@ -31,8 +33,6 @@ function toArrow(trace: ClusterTrace, step: number, label: string, subject?: str
 
 const toNote = (row: SequenceMessage): SequenceMessage => ({ ...row, from: row.to, label: `${row.to}: ${row.label}` })
 
-const isIn = (states: readonly string[], state: string): boolean => states.some((path) => isWithinState(path, state))
-
 const RAFT_ROLES = new Map([
   ['preCandidate', 'election timeout, becomes pre-candidate'],
   ['candidate', 'becomes candidate'],
@@ -40,11 +40,13 @@ const RAFT_ROLES = new Map([
   ['follower', 'becomes follower'],
 ])
 const getRaftRole = (states: readonly string[]) =>
-  [...RAFT_ROLES.keys()].find((role) => isIn(states, `serving.role.${role}`))
+  [...RAFT_ROLES.keys()].find((role) => states.some((path) => isWithinState(path, `serving.role.${role}`)))
 
 /** Lists the votes and changes of role in etcd. Of the leaders' messages, it keeps the first and last to each member. */
 export function listRaftRows(trace: ClusterTrace): SequenceMessage[] {
   const getTerm = (step: number) => `term ${(trace.getDetails(step).event as { term?: number } | undefined)?.term}`
+  const toLeaderRow = (step: number, label: string) =>
+    toArrow(trace, step, label, `from the leader of ${getTerm(step)}`)
   const rows: SequenceMessage[] = []
   /** By member, the step of the latest message from a leader. */
   const contacts = new Map<number, number>()
@@ -57,7 +59,7 @@ export function listRaftRows(trace: ClusterTrace): SequenceMessage[] {
     const hasNewRole = previousRole !== undefined && role !== undefined && role !== previousRole
     const isVote = vote !== undefined
     if ((isVote || hasNewRole) && contact !== undefined && contact >= 0)
-      rows.push(toArrow(trace, contact, 'last heartbeat', `from the leader of ${getTerm(contact)}`))
+      rows.push(toLeaderRow(contact, 'last heartbeat'))
     if (isVote || hasNewRole) contacts.set(actor, -1)
     if (isVote) {
       const { reject } = (trace.getDetails(step).event ?? {}) as { reject?: boolean }
@@ -65,14 +67,7 @@ export function listRaftRows(trace: ClusterTrace): SequenceMessage[] {
       rows.push(toArrow(trace, step, `${verb} ${prefix ? 'pre-vote' : 'vote'}`, getTerm(step)))
     }
     if (isFromLeader && contact === -1)
-      rows.push(
-        toArrow(
-          trace,
-          step,
-          label === 'MsgApp' ? 'append entries' : 'heartbeat',
-          `from the leader of ${getTerm(step)}`,
-        ),
-      )
+      rows.push(toLeaderRow(step, label === 'MsgApp' ? 'append entries' : 'heartbeat'))
     if (isFromLeader && sender >= 0) contacts.set(actor, step)
     if (!hasNewRole) continue
     const { term } = (getActorState(trace, actor, step).context ?? {}) as { term?: number }
@@ -81,39 +76,29 @@ export function listRaftRows(trace: ClusterTrace): SequenceMessage[] {
   return rows
 }
 
-/** Lists each takeover of a Lease, with the last renewal and the successor's attempts in between. */
+/** Lists what leads to each takeover of a Lease: the last renewal, and the successor's attempts. The takeover is a change. */
 export function listLeaseRows(trace: ClusterTrace): SequenceMessage[] {
-  const writes = listChanges(trace).filter(({ key }) => key.startsWith('leases.coordination.k8s.io/kube-system/'))
-  const takeovers = writes.flatMap(({ step, atMs, key, revision, decisionStep }): SequenceMessage[] => {
-    const elector = trace.steps[decisionStep]?.actor ?? -1
-    if (revision === undefined || trace.actors[elector]?.machine !== 'leader-elector') return []
-    if (!isIn(trace.getStates(elector, decisionStep), 'acquiring')) return []
-    const [lane, subject] = [getLane(trace, elector), formatObjectKey(trace, key)]
-    const acquisition = { step, atMs, from: lane, to: API_SERVER, label: 'acquire: becomes leader', subject }
-    const renewal = writes.findLast((write) => write.key === key && write.step < step)
-    if (renewal?.revision === undefined) return [acquisition]
+  const getWriter = ({ decisionStep }: Change) => trace.actors[trace.steps[decisionStep]?.actor ?? -1]
+  const isByElector = (write: Change): boolean => getWriter(write)?.machine === 'leader-elector'
+  const writes = listChanges(trace).filter(({ key, kind }) => kind === 'write' && key.startsWith(SYSTEM_LEASES))
+  const takeovers = writes.flatMap((takeover): SequenceMessage[] => {
+    if (takeover.isBackground || !isByElector(takeover)) return []
+    const renewal = writes.findLast(({ key, step }) => key === takeover.key && step < takeover.step)
+    // A Lease that someone else has edited need not have expired.
+    if (renewal?.revision === undefined || !isByElector(renewal)) return []
     const { spec } = parseRevision(renewal.revision) as Lease
     const duration = formatSeconds((spec?.leaseDurationSeconds ?? 0) * 1_000, 0)
-    const attempts = (trace.actors[elector]?.steps ?? []).filter(
-      (id) => renewal.step < id && id <= decisionStep && trace.steps[id]?.label === 'response 200',
+    const toRequest = ({ component, host }: Change, step: number, label: string, subject: string) =>
+      ({ step, atMs: trace.getTimeMs(step), from: `${component}/${host}`, to: API_SERVER, label, subject }) as const
+    const attempts = (getWriter(takeover)?.steps ?? []).filter(
+      (step) => renewal.step < step && step <= takeover.decisionStep && trace.steps[step]?.label === 'response 200',
     )
-    const toAttempt = (id: number): SequenceMessage => ({
-      ...toArrow(
-        trace,
-        id,
-        'read Lease',
-        `held by ${renewal.host}; ${id === decisionStep ? `no renewal seen for ${duration}, so it has expired` : 'wait'}`,
-      ),
-      from: lane,
-      to: API_SERVER,
-    })
-    const holder = `${renewal.component}/${renewal.host}`
-    const lastRenewal = { ...acquisition, step: renewal.step, atMs: renewal.atMs, from: holder }
-    return [
-      { ...lastRenewal, label: `leader's last renewal, for ${duration}` },
-      ...attempts.map(toAttempt),
-      acquisition,
-    ]
+    const toAttempt = (step: number): SequenceMessage => {
+      const result = step === takeover.decisionStep ? `no renewal seen for ${duration}, so it has expired` : 'wait'
+      return toRequest(takeover, step, 'read Lease', `held by ${renewal.host}; ${result}`)
+    }
+    const lastRenewal = toRequest(renewal, renewal.step, `leader's last renewal, for ${duration}`, renewal.subject)
+    return [lastRenewal, ...attempts.map(toAttempt)]
   })
   const losses = listSteps(trace, 'leader-elector').filter((step) => trace.steps[step]?.states.includes('lost'))
   const toLoss = (step: number) => toNote(toArrow(trace, step, 'cannot renew the Lease, and exits'))

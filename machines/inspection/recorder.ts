@@ -244,8 +244,9 @@ export class TraceRecorder {
   }
 
   private recordActivities(record: TraceRecord, snapshots: ActorStepSnapshots, step: number): void {
-    for (const activity of listActivities(record, snapshots, (uid) => this.objects?.findPodKey(uid)))
-      this.pending.activities.push(this.redactAction({ ...activity, step }))
+    // The label of a hook has the path of its request.
+    for (const { label, ...activity } of listActivities(record, snapshots, (uid) => this.objects?.findPodKey(uid)))
+      this.pending.activities.push(this.redactAction({ ...activity, step, label: this.redactor.redactText(label) }))
   }
 
   private redactAction<T extends Pick<TracedAction, 'detail'>>(action: T): T {

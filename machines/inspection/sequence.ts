@@ -124,6 +124,16 @@ function insertSkipRows(trace: ClusterTrace, rows: readonly SequenceMessage[]): 
 const isInRange = (atMs: number, { fromMs = 0, toMs = Infinity }: SequenceDiagramFilter): boolean =>
   fromMs <= atMs && atMs <= toMs
 
+/** Lists the components of those lanes that name a replica, such as `etcd` for `etcd/cp-1`. */
+const listReplicated = (lanes: readonly string[]): string[] => [
+  ...new Set(lanes.flatMap((lane) => lane.split('/').slice(0, -1))),
+]
+
+const createLaneResolver =
+  (replicated: readonly string[]): LaneResolver =>
+  ({ component, host }) =>
+    replicated.includes(component) ? `${component}/${host}` : component
+
 /** A component has one lane, unless its replicas hold an election or `actors` names one of them. */
 function selectChangeRows(
   trace: ClusterTrace,
@@ -133,10 +143,7 @@ function selectChangeRows(
   const { actors = [] } = filter
   const isShown = ({ atMs }: SequenceMessage) => isInRange(atMs, filter)
   const elections = key === undefined ? [...listRaftRows(trace), ...listLeaseRows(trace)].filter(isShown) : []
-  const replicas = [...actors, ...elections.map(({ from }) => from)].filter((lane) => lane.includes('/'))
-  const replicated = new Set(replicas.map((lane) => lane.split('/')[0]))
-  const getLane: LaneResolver = ({ component, host }) =>
-    replicated.has(component) ? `${component}/${host}` : component
+  const getLane = createLaneResolver(listReplicated([...actors, ...elections.map(({ from }) => from)]))
   const changes = listChangeRows(trace, selectChanges(trace, key, filter), getLane)
   const packets = key === undefined ? listPacketRows(trace, selectPacketSteps(trace, filter)) : []
   const notes = listNotes(trace)
@@ -169,14 +176,15 @@ function selectMessages(
   key: string | undefined,
   filter: SequenceDiagramFilter,
 ): SequenceMessage[] {
-  const { background = false } = filter
+  const { background = false, actors = [] } = filter
+  const getLane = createLaneResolver([...NODE_COMPONENTS, ...(background ? ['etcd'] : []), ...listReplicated(actors)])
   const writes = new Map([...trace.objects.values()].flat().map((revision) => [revision.cause, revision]))
   const causes = key === undefined ? undefined : collectCauses(trace, key, writes)
   return trace.steps.flatMap(({ atMs, isBackground }, id) => {
     const isSelected = isBackground ? background : (causes?.has(id) ?? true)
     if (!isSelected || !isInRange(atMs, filter)) return []
     if (!trace.isCluster) return toActorMessages(trace, id)
-    const message = toMessage(trace, id, background)
+    const message = toMessage(trace, id, getLane)
     const write = writes.get(id)
     if (message === undefined || write === undefined) return message ?? []
     return { ...message, label: `${write.json ? 'put' : 'delete'} (rev ${write.revision})` }
@@ -220,7 +228,7 @@ const isRelay = (actor: TracedActor | undefined): boolean =>
   actor?.machine === 'load-balancer' ||
   (actor?.machine === 'reflector' && actor.component === 'kube-controller-manager')
 
-function toMessage(trace: ClusterTrace, id: number, hasEtcdLanes: boolean): SequenceMessage | undefined {
+function toMessage(trace: ClusterTrace, id: number, getLane: LaneResolver): SequenceMessage | undefined {
   const step = trace.steps[id] as TraceStep
   const receiver = trace.actors[step.actor]
   if (receiver === undefined || isRelay(receiver) || receiver.firstStep === id) return undefined
@@ -234,8 +242,6 @@ function toMessage(trace: ClusterTrace, id: number, hasEtcdLanes: boolean): Sequ
     (sender === undefined && !origin.isRequest)
   )
     return undefined
-  const getLane = ({ component, host }: TracedActor): string =>
-    NODE_COMPONENTS.has(component) || (hasEtcdLanes && component === 'etcd') ? `${component}/${host}` : component
   const from = sender === undefined ? (trace.getDetails(originId).client ?? 'external client') : getLane(sender)
   const to = getLane(receiver)
   return from === to ? undefined : { step: id, atMs: step.atMs, from, to, label: origin.label }

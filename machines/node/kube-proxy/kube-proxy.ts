@@ -8,6 +8,7 @@
 import { setup } from 'xstate'
 import type { ApiServerAddress } from '#protocol/api'
 import { type InformerCacheChanged, reflectorActor } from '#protocol/cache'
+import { declareCauses } from '#protocol/causes'
 import type { EndpointSlice, Node } from '#protocol/objects'
 import { offerPacketToNextListener, type Packet, replyToPacket, type SocketBound } from '#protocol/packet'
 import {
@@ -142,6 +143,15 @@ function respondToHealthCheck(context: KubeProxyContext, packet: Packet, { at, s
   return replyToPacket(packet, { kind: 'response', ...response, server: self })
 }
 
+/** A sync is caused by the last change that it includes. A change that arrives during a sync waits for the next one. */
+const SYNC_CAUSES = declareCauses<KubeProxyContext>({
+  queue({ after, deltas }) {
+    const isWaiting = after.tracker.dirty.size > 0 && after.rules !== after.writtenRules
+    return deltas.slice(-1).map((delta) => ({ key: `sync ${after.syncs + (isWaiting ? 2 : 1)}`, delta }))
+  },
+  step: ({ before, after }) => (after.syncs > before.syncs ? { queued: `sync ${after.syncs}` } : undefined),
+})
+
 export const kubeProxyMachine = setup({
   types: { context: {} as KubeProxyContext, events: {} as Events, input: {} as KubeProxyInput },
   delays: {
@@ -200,6 +210,7 @@ export const kubeProxyMachine = setup({
 }).createMachine({
   id: 'kube-proxy',
   description: 'Makes services reachable on one node.',
+  meta: SYNC_CAUSES,
   context: initialContext((input: KubeProxyInput, { at }) => ({
     ...input,
     tracker: EMPTY_PROXY_CHANGE_TRACKER,

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { createSampleManifest } from '#cli/inspector/sample-manifest'
+import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import { drawArchitecture, drawSequence } from '#inspection/draw'
 import { recordTrace } from '#inspection/recorder'
@@ -155,4 +156,63 @@ test('hooks, failed probes and signals are drawn at their times', () => {
   ])
   const hookMs = rows[4]?.atMs ?? 0
   expect(rows.slice(5).map(({ atMs }) => Math.round((atMs - hookMs) / 1_000))).toEqual([3, 7, 7])
+})
+
+test('a replica can be selected among messages', () => {
+  expect(selectSequence(trace, { messages: true, actors: ['kube-scheduler/cp-1'] }).lanes).toEqual([
+    'kube-apiserver',
+    'kube-scheduler/cp-1',
+  ])
+})
+
+test('a change that arrives during a sync of kube-proxy prompts the next one, and no hook shows a Secret', () => {
+  const small = createCluster({ nodes: 1 })
+  const served = recordTrace(small, () => {
+    small.apply({ apiVersion: 'v1', kind: 'Secret', metadata: { name: 'key' }, stringData: { key: 'hunter2-hunter2' } })
+    small.apply(`
+      apiVersion: v1
+      kind: Pod
+      metadata: { name: hooked }
+      spec:
+        containers:
+          - { name: web, image: nginx, lifecycle: { postStart: { httpGet: { port: 80, path: /hunter2-hunter2 } } } }`)
+    small.apply(createSampleManifest(1))
+    small.run('10s')
+    small.apply({
+      apiVersion: 'v1',
+      kind: 'Service',
+      metadata: { name: 'web' },
+      spec: { selector: { app: 'web' }, ports: [{ port: 80 }] },
+    })
+    small.run('1s')
+  })
+  const { messages } = selectSequence(served)
+  expect(messages.filter(({ to }) => to === 'kube-proxy').map(({ label, subject }) => `${label} ${subject}`)).toEqual([
+    'watch Service web',
+    expect.stringContaining('→ reject'),
+    expect.stringContaining('watch EndpointSlice web-'),
+    expect.stringContaining('→ 10.244.'),
+  ])
+  expect(messages.map(({ label }) => label)).toContain('postStart hook: GET /<redacted>')
+})
+
+const LEASE = 'lease/kube-scheduler'
+const SYSTEM = { namespace: 'kube-system' }
+
+test.each<[string, (cluster: Cluster) => unknown, number]>([
+  ['expires', () => undefined, 1],
+  ['is deleted', ({ kubectl }) => kubectl.delete(LEASE, SYSTEM), 0],
+  ['is cleared', ({ kubectl }) => kubectl.patch(LEASE, { spec: { holderIdentity: '' } }, SYSTEM), 0],
+])('a takeover of a Lease that %s is drawn once at most, and as an expiry only if it is one', (_, edit, expiries) => {
+  const small = createCluster({ nodes: 1 })
+  const failover = recordTrace(small, () => {
+    small.run('3s')
+    small.faults.stop('kube-scheduler/cp-1')
+    edit(small)
+    small.faults.start('kube-scheduler/cp-1')
+    small.run('25s')
+  })
+  const { messages } = selectSequence(failover)
+  expect(messages.filter(({ subject }) => subject?.includes('has expired'))).toHaveLength(expiries)
+  expect(messages.filter(({ label }) => label.startsWith('acquire')).length).toBeLessThanOrEqual(1)
 })
