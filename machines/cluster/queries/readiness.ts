@@ -165,13 +165,32 @@ export function describeBlockers(cluster: ObservedCluster, objects: readonly Api
   return [...new Set(diagnoses.flat())]
 }
 
-/** Describes a wait that has timed out. An exception in one of the user's controllers is shown whatever was read. */
+/** Describes a wait that has timed out. */
 export function describeUnmetCondition(cluster: ObservedCluster, log: ReadLog) {
   if (!cluster.reader.isReadable) return { details: log.describeReads() }
-  const blockers = addLabel('Blocked by', describeBlockers(cluster, log.listObjects()))
-  const errors = listWarnings(cluster).filter(({ reason }) => reason === 'ReconcileError')
-  const details = [...log.describeReads(), ...blockers, ...errors.slice(-MAX_DIAGNOSED_OBJECTS).map(formatWarning)]
+  const objects = log.listObjects()
+  const blockers = addLabel('Blocked by', describeBlockers(cluster, objects))
+  const details = [...log.describeReads(), ...blockers, ...describeReconcileErrors(cluster, objects)]
   return { details, reads: log.summarize() }
+}
+
+/**
+ * Describes the exceptions of the user's controllers about the objects or their owners. If there are no objects, any
+ * controller may have failed to create one.
+ */
+function describeReconcileErrors(cluster: ObservedCluster, objects: readonly ApiObject[]): string[] {
+  const reader = createLiveReader(cluster)
+  const owners = new Map(reader.listAll().map(({ metadata }) => [metadata.uid, metadata.ownerReferences]))
+  const uids = new Set(objects.map(({ metadata }) => metadata.uid))
+  for (const uid of uids) for (const owner of owners.get(uid) ?? []) uids.add(owner.uid)
+  const errors = reader
+    .list('events')
+    .filter(({ reason }) => reason === 'ReconcileError')
+    .filter(({ involvedObject }) => objects.length === 0 || uids.has(involvedObject.uid))
+    .sort((a, b) => Number(a.metadata.resourceVersion) - Number(b.metadata.resourceVersion))
+    .slice(-MAX_DIAGNOSED_OBJECTS)
+    .map(formatWarning)
+  return objects.length === 0 && errors.length > 0 ? ['These errors may be unrelated:', ...errors] : errors
 }
 
 const formatWarning = ({ reason, message, involvedObject: { kind, namespace, name = '' } }: Event): string =>
@@ -232,13 +251,6 @@ function computeWindowMs(pod: Pod): number {
   const longestMs = Math.max(...livenessKillsMs, ...previousRunsMs) + STATUS_LAG_MS
   return Math.min(MAX_WINDOW_MS, Math.max(MIN_WINDOW_MS, longestMs))
 }
-
-/** Lists the Warning Events, oldest first. */
-const listWarnings = (cluster: ObservedCluster): readonly Event[] =>
-  cluster
-    .get<Event>('events')
-    .filter(({ type }) => type === 'Warning')
-    .sort((a, b) => Number(a.metadata.resourceVersion) - Number(b.metadata.resourceVersion))
 
 /** Returns the workload's problem, followed by its blockers. */
 function explainUnstable(cluster: ObservedCluster, { workload, lastUnready }: Observation): readonly string[] {

@@ -159,6 +159,16 @@ test.each([
   )
 })
 
+test('a timeout shows an error for the dependents of its object, and for no other object', () => {
+  const cluster = start((_, { client, setControllerReference }) => {
+    client.apply(setControllerReference(configMap('owned')))
+    throw new Error('no key')
+  })
+  const wait = (name: string) => () => cluster.runUntil((c) => !c.exists('configmaps', name), { within: 0 })
+  expect(wait('owned')).toThrow(/exists = true\n {2}Warning ReconcileError on Note default\/a: no key$/)
+  expect(wait('kube-root-ca.crt')).toThrow(/exists = true$/)
+})
+
 test('rejects list options and watch keys that would be ignored', () => {
   expect(() => start((_, { client }) => void client.list('cm', { labelSelector: 'a=b' } as never))).toThrow(
     'matchingLabels',
