@@ -205,9 +205,10 @@ export function diagnoseService(reader: DiagnosisReader, object: Service, depend
     const hint = nearest === undefined ? '' : `; the nearest is ${nearest}`
     return block('WrongTargetPort', `no pod of ${name} has a port named ${targetPort}, its targetPort${hint}`)
   }
-  if (pod === undefined || pods.some(isReady))
+  if (pods.some((each) => isReady(each) && !isTerminating(each)))
     return block('EndpointsPending', `${name} selects ready pods, but they are not its endpoints yet`)
-  return [...block('NoReadyPods', `none of the pods that ${name} selects is ready`), ...diagnosePod(reader, pod, path)]
+  const blockers = pod === undefined ? [] : diagnosePod(reader, pod, path)
+  return [...block('NoReadyPods', `none of the pods that ${name} selects is ready`), ...blockers]
 }
 
 /** Finds why a Service selects no pod. */

@@ -28,6 +28,9 @@ const cluster = forkCluster()
 cluster.apply(web({ name: 'db' }) + service('db') + web({ name: 'cache' }) + WEBHOOK)
 cluster.apply(service('cache', 'cache', 'ports: [{ port: 80, targetPort: 81 }]') + service('typo', 'cahce'))
 cluster.apply(service('headless', 'db', 'clusterIP: None, ports: [{ port: 80 }]') + service('egg') + service('hen'))
+cluster.apply(`${service('done')}
+{ apiVersion: v1, kind: Pod, metadata: { name: done, labels: { app: done } },
+  spec: { restartPolicy: Never, containers: [{ name: c, image: busybox, command: ['true'] }] } }`)
 cluster.run('5s')
 cluster.kubectl.scale('deployment/db', 0)
 cluster.run('5s')
@@ -49,4 +52,8 @@ test.each([
     expect(blockers.map(({ reason }) => reason).join(' ')).toMatch(new RegExp(`${ending}$`))
   }
   expect(formatExplanation(explainObject(trace, `deployment/${name}`))).toMatch(history)
+})
+
+test('a pod that has succeeded is not a ready pod of its Service', () => {
+  expect(formatExplanation(explainObject(trace, 'service/done'))).toMatch(/none of the pods .* is ready$/)
 })
