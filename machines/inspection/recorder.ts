@@ -69,7 +69,11 @@ export function recordTrace(source: RecordedCluster | Simulation, run: () => voi
   }
 }
 
-const ENDING_OPERATIONS = new Set<ExternalOperation['op']>(['crash', 'stop', 'powerOff', 'removeHost'])
+/** Returns whether an operation ends an actor, if that is running. */
+function endsActor(operation: ExternalOperation, { process, host }: TracedActor): boolean {
+  if (operation.op === 'crash' || operation.op === 'stop') return operation.process === process
+  return (operation.op === 'powerOff' || operation.op === 'removeHost') && operation.host === host
+}
 
 type ChunkLists = {
   [K in Exclude<keyof TraceChunk, 'firstStep' | 'seed' | 'epochMs' | 'isCluster'>]: TraceChunk[K][number][]
@@ -265,15 +269,22 @@ export class TraceRecorder {
     }
   }
 
-  /** Records what the runtime does not report to observers: applied writes, assumptions and stopped actors. */
-  private catchUp(): void {
+  /**
+   * Records what the runtime does not report to observers: applied writes, assumptions and stopped actors.
+   *
+   * @param applied An operation that has been applied but has no step yet. The actors that it has ended are left out.
+   */
+  private catchUp(applied?: ExternalOperation): void {
     const { internals } = this.system
     if (this.lastAddress.startsWith('etcd/')) this.recordWrites(this.stepCount - 1)
     if (getAddressHost(this.lastAddress) === CLOUD_HOST) this.recordTopology(this.stepCount - 1)
     if (internals.notes !== this.notes) this.recordAssumptions()
     const checkStopped = (address: string): void => {
-      if (internals.actors.has(address) || !this.running.delete(address)) return
-      this.pending.stops.push([this.actorIds.get(address) ?? -1, this.stepCount - 1])
+      if (internals.actors.has(address) || !this.running.has(address)) return
+      const id = this.actorIds.get(address) ?? -1
+      if (applied !== undefined && endsActor(applied, this.actors[id] as TracedActor)) return
+      this.running.delete(address)
+      this.pending.stops.push([id, this.stepCount - 1])
       this.causes?.removeActor(address, this.stepCount - 1)
     }
     checkStopped(this.lastAddress)
@@ -302,9 +313,7 @@ export class TraceRecorder {
   }
 
   private recordFault(text: string, operation: ExternalOperation): number {
-    // The operation has been applied. Only one that ends actors may be blamed for those that are gone.
-    if (ENDING_OPERATIONS.has(operation.op)) this.recordWrites(this.stepCount - 1)
-    else this.catchUp()
+    this.catchUp(operation)
     const step = this.addStep({ label: text })
     this.causes?.absences.addFault(operation, step)
     if (operation.op === 'fault') this.lastAnnouncement = step

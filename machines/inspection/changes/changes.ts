@@ -14,6 +14,8 @@ type UnlinkedChange = Omit<Change, 'id' | 'cause'>
 const RELAY_COMPONENTS = new Set(['etcd', 'kube-apiserver', 'load-balancer'])
 const RELAY_MACHINES = new Set(['api-client', 'status-manager'])
 const BACKGROUND_RESOURCES = new Set(['leases.coordination.k8s.io', 'events'])
+const READINESS_TAINT = /^(add|remove) taint .*node\.kubernetes\.io\/(not-ready|unreachable):/
+const OUT_OF_SERVICE_TAINT = /^add taint .*node\.kubernetes\.io\/out-of-service:/
 
 const builders = new WeakMap<ClusterTrace, ChangeListBuilder>()
 
@@ -128,10 +130,13 @@ class ChangeListBuilder {
   }
 
   /** A kubelet that has restarted retries a failed pull or container, but its restart is not the cause of that. */
-  private findPreviousAttempt({ topic, key, container, isFailure, decisionStep }: UnlinkedChange): number | undefined {
+  private findPreviousAttempt(change: UnlinkedChange): number | undefined {
+    const { topic, key, container, isFailure, reason, decisionStep } = change
     if (topic !== 'start' && !(topic === 'pull' && isFailure)) return undefined
     const getLandmark = (name: string): number => this.landmarks.get(name) ?? -1
     const previous = this.changes[getLandmark(topic === 'pull' ? `pull ${key}` : `exit ${key} ${container}`)]
+    // A pull does not say which container it is for, but its error names the image.
+    if (topic === 'pull' && previous?.reason !== reason) return undefined
     const since = Math.max(
       getLandmark(`create ${key}`),
       topic === 'pull' ? -1 : getLandmark(`start ${key} ${container}`),
@@ -141,7 +146,7 @@ class ChangeListBuilder {
   }
 
   /** A periodic loop or a graph reads state instead of reacting to a message, so its causes are found by subject. */
-  private findLandmark({ component, key, container, topic, revision }: UnlinkedChange): number | undefined {
+  private findLandmark({ component, key, container, topic, label, revision }: UnlinkedChange): number | undefined {
     if (topic === 'probe') return this.landmarks.get(`start ${key} ${container}`)
     // A busy pod worker learns of a deletion first, and acts on it after its next relist.
     if (topic === 'kill') return this.findDeletion(key) ?? this.findFailedProbe(`${key} ${container}`)
@@ -150,14 +155,17 @@ class ChangeListBuilder {
     switch (component) {
       case 'node-lifecycle-controller':
         if (key.startsWith('pods/')) return this.landmarks.get(`readiness nodes//${getPod()?.spec.nodeName}`)
-        return topic === 'spec' && key.startsWith('nodes/') ? this.findTaintCause(key, revision) : undefined
+        return READINESS_TAINT.test(label) ? this.findTaintCause(key, revision) : undefined
       case 'pod-garbage-collector-controller': {
         const node = `nodes//${getPod()?.spec?.nodeName}`
-        return this.landmarks.get(`delete ${node}`) ?? this.landmarks.get(`spec ${node}`)
+        const isOutOfService = (each: Change): boolean => each.key === node && OUT_OF_SERVICE_TAINT.test(each.label)
+        return this.findDeletion(node) ?? this.changes.findLast(isOutOfService)?.id
       }
       case 'garbage-collector-controller': {
-        const owner = getPod()?.metadata.ownerReferences?.[0]
-        return topic === 'delete' ? this.landmarks.get(`delete ${owner?.uid}`) : undefined
+        // An object is collected when the last of its owners is deleted.
+        const owners = topic === 'delete' ? (getPod()?.metadata.ownerReferences ?? []) : []
+        const deletions = owners.flatMap(({ uid }) => this.landmarks.get(`delete ${uid}`) ?? [])
+        return deletions.length === 0 ? undefined : Math.max(...deletions)
       }
       default:
         return undefined

@@ -164,11 +164,11 @@ interface Link {
   readonly count: number
 }
 
-function listLinks({ changes: all }: TraceMoment, results: readonly Change[]): Link[] {
-  const chain = new Set<Change>()
-  for (const result of results)
-    for (let change: Change | undefined = result; change && !chain.has(change); change = all[change.cause])
-      chain.add(change)
+function listLinks(moment: TraceMoment, results: readonly Change[]): Link[] {
+  const all = moment.changes
+  const chain = new Set(results)
+  for (const change of chain)
+    for (const cause of [all[change.cause], moment.findWaitingWrite(change)]) if (cause) chain.add(cause)
   const faultSteps = new Set([...chain].map(({ faultStep }) => faultStep))
   for (const change of all) if (change.kind === 'fault' && faultSteps.has(change.step)) chain.add(change)
   const links = new Map<string, Link>()

@@ -36,6 +36,7 @@ export interface Diagnosis extends History {
   readonly isIntended?: boolean
 }
 
+const LEASES = 'leases.coordination.k8s.io'
 export const CONTROLLER_MANAGER = 'kube-controller-manager'
 export const SCHEDULER = 'kube-scheduler'
 export const isWatchEvent = ({ watchedRevisions }: Change): boolean => watchedRevisions !== undefined
@@ -235,20 +236,48 @@ export class TraceMoment implements DiagnosisReader {
   }
 
   /**
-   * Explains why a control plane component does nothing: the faults of it or of the API since it last wrote. A leader
-   * renews its Lease every few seconds, so this excludes the loss of a standby and includes a restart in progress.
+   * Explains why a control plane component does nothing: the outages of its leader, of the leader's API server or of
+   * etcd's quorum. A leader that works renews its Lease every few seconds, which rules out all outages before that.
    */
   blameControlPlane(program: string): History | undefined {
-    const programs = [program, 'kube-apiserver', 'etcd']
-    const lastWrite = this.changes.findLast(({ kind, component }) => kind === 'write' && component === program)
-    const isUnanswered = ({ step }: Change): boolean => step > (lastWrite?.decisionStep ?? -1)
-    const active = this.findOutages(programs).filter(isUnanswered)
-    const latest = this.listOutageChanges(programs)
-      .map(({ change }) => change)
-      .filter(isUnanswered)
-      .slice(-2)
-    const changes = active.length > 0 ? active : latest
-    return changes.length === 0 ? undefined : { changes, notes: [] }
+    const lease = this.get(LEASES, program, 'kube-system')
+    const host = lease?.spec?.holderIdentity?.split('_')[0]
+    const renewal = this.changes.findLast(({ revision }) => revision?.key === `${LEASES}/kube-system/${program}`)
+    const isUnanswered = ({ step }: Change): boolean => step > (renewal?.decisionStep ?? -1)
+    const isLocal = ({ outage }: Change): boolean => outage?.kind !== 'partition'
+    const programs = [program, 'kube-apiserver']
+    const active = this.findOutages(programs, host).filter(isLocal)
+    const recent = this.listOutageChanges(programs, host).map(({ change }) => change)
+    // After an outage has ended, the leader may still have to restart and to wait for its Lease.
+    const changes = [active, this.findQuorumLoss(host, isUnanswered), recent.filter(isLocal)]
+      .map((candidates) => candidates.filter(isUnanswered))
+      .find(({ length }) => length > 0)
+    return changes && { changes, notes: [] }
+  }
+
+  /** Lists the active and recent outages of etcd's members, if they leave an API server's host without a majority. */
+  private findQuorumLoss(host: string | undefined, isRecent: (change: Change) => boolean): Change[] {
+    const members = new Set(this.trace.actors.flatMap((actor) => (actor.component === 'etcd' ? actor.host : [])))
+    const active = this.findOutages(['etcd'])
+    const losses = this.listOutageChanges(['etcd']).flatMap(({ outage: { kind, hosts }, change }) => {
+      const peer = hosts.includes(host ?? '') ? hosts.find((each) => each !== host) : undefined
+      const member = (kind === 'partition' ? peer : hosts[0]) ?? ''
+      return members.has(member) && (active.includes(change) || isRecent(change)) ? { member, change } : []
+    })
+    const lostCount = new Set(losses.map(({ member }) => member)).size
+    return lostCount >= members.size / 2 ? losses.map(({ change }) => change) : []
+  }
+
+  /** For the work of a new leader, finds the object's creation or its controller's new spec, if that waited for one. */
+  findWaitingWrite({ key, ownerUid, cause }: Change): Change | undefined {
+    const takeover = this.changes[cause]
+    if (!takeover?.key.startsWith(`${LEASES}/`)) return undefined
+    const renewal = this.changes.slice(0, cause).findLast(({ revision }) => revision?.key === takeover.key)
+    const intents = this.changes.slice(renewal?.id, cause).filter(isIntent)
+    return (
+      intents.findLast((each) => each.key === key && each.topic === 'create') ??
+      intents.findLast((each) => this.readVersions(each).after?.metadata.uid === ownerUid)
+    )
   }
 
   findController(object: ApiObject): ApiObject | undefined {

@@ -1,8 +1,14 @@
 import { describe, expect, test } from 'vitest'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
+import { listChanges } from '#inspection/changes/changes'
 import { formatExplanation } from '#inspection/explanations/format'
+import { forkCluster } from './ask.ts'
 import { checkGeneratedCase } from './generated-causes.ts'
+import { web } from './questions.ts'
+
+const POD = '{ apiVersion: v1, kind: Pod, metadata: { name: p }, spec: { containers: [{ name: p, image: nginx }] } }'
+const ask = (cluster: Cluster, subject: string): string => formatExplanation(cluster.why(subject))
 
 test.each([1, 2, 3, 4, 7, 12])('generated case %i names a necessary cause, whatever else fails', (number) => {
   const { isStable, isNecessary, report } = checkGeneratedCase(number)
@@ -11,7 +17,6 @@ test.each([1, 2, 3, 4, 7, 12])('generated case %i names a necessary cause, whate
 
 describe('with three control planes', () => {
   const booted = createCluster({ controlPlanes: 3, nodes: 2 })
-  const ask = (cluster: Cluster, subject: string): string => formatExplanation(cluster.why(subject))
   const leader = booted.object('leases', 'kube-scheduler', 'kube-system')?.spec?.holderIdentity?.split('_')[0]
 
   test('a pod that waited for a new scheduler is explained by the old one and its Lease', () => {
@@ -19,16 +24,35 @@ describe('with three control planes', () => {
     cluster.faults.stop(`kube-scheduler/${leader}`)
     cluster.run('3s')
     cluster.faults.crash('kube-proxy/node-2')
-    cluster.apply(
-      '{ apiVersion: v1, kind: Pod, metadata: { name: p }, spec: { containers: [{ name: p, image: nginx }] } }',
-    )
+    cluster.apply(POD)
     cluster.waitForReady()
     const text = ask(cluster, 'pod/p')
     expect(text).toMatch(`kube-scheduler on ${leader} was stopped`)
     expect(text).toMatch(/acquired Lease kube-system\/kube-scheduler for cp-\d: cp-\d did not renew the Lease in time/)
     expect(text).not.toMatch('kube-proxy')
-    expect(ask(cluster, 'kube-system/lease/kube-scheduler')).toMatch(/was stopped\n.*acquired the Lease/)
+    expect(ask(cluster, 'kube-system/lease/kube-scheduler')).toMatch(/was stopped[^]*acquired the Lease/)
     expect(ask(cluster, 'kube-system/lease/kube-controller-manager')).toMatch(/only routine updates/)
+  })
+
+  const [first, second] = ['cp-1', 'cp-2', 'cp-3'].filter((host) => host !== leader)
+
+  test('the leader is blamed, and neither a standby nor a minority of etcd', () => {
+    const cluster = booted.fork()
+    cluster.faults.crash(`kube-scheduler/${leader}`)
+    cluster.apply(POD)
+    cluster.faults.stop(`kube-scheduler/${first}`)
+    cluster.faults.crash(`kube-apiserver/${second}`)
+    cluster.faults.stop(`etcd/${first}`)
+    cluster.run('3s')
+    expect(ask(cluster, 'pod/p').match(/\S+ on cp-.*/g)).toEqual([`kube-scheduler on ${leader} crashed`])
+  })
+
+  test('a majority of etcd is blamed', () => {
+    const cluster = booted.fork()
+    cluster.apply(web())
+    for (const host of [first, second]) cluster.faults.pause(`etcd/${host}`)
+    cluster.run('3s')
+    expect(ask(cluster, 'deployment/web').match(/etcd on cp-. was paused/g)).toHaveLength(2)
   })
 
   test('an election is caused by the fault of the etcd leader, not by a later one', () => {
@@ -56,4 +80,40 @@ test('missing heartbeats that no fault of the node explains have an unknown caus
     cause: -1,
     reason: 'no heartbeat for 50s; the cause is unknown',
   })
+})
+
+test('the first work of a leader is also explained by the write that waited for it', () => {
+  const cluster = createCluster({ nodes: 0 })
+  cluster.apply(web())
+  cluster.run('5s')
+  expect(ask(cluster, 'deployment/web')).toMatch(/kubectl apply[^]*created Lease[^]*created ReplicaSet/)
+})
+
+test('a fault is not blamed for an actor that ended just before it', () => {
+  const cluster = forkCluster()
+  cluster.faults.stop('kube-scheduler/cp-1')
+  while (cluster.system.snapshot('kube-scheduler/cp-1') !== undefined) cluster.system.step()
+  cluster.faults.crash('kube-proxy/node-2')
+  const { actors, steps } = cluster.traceRun()
+  const getLastStep = (address: string) => steps[actors.findLast((each) => each.address === address)?.stoppedAt ?? -1]
+  expect(getLastStep('kube-proxy/node-2')?.label).toMatch('crash')
+  expect(getLastStep('kube-scheduler/cp-1')?.label).not.toMatch('crash')
+})
+
+test('a change that is found by its subject is not tied to whatever last happened to the node', () => {
+  const cluster = forkCluster()
+  cluster.apply(POD)
+  cluster.run('5s')
+  const { node = '' } = cluster.pod('p')
+  cluster.faults.powerOff(node)
+  cluster.run('60s')
+  const taints = [{ key: 'node.kubernetes.io/out-of-service', effect: 'NoExecute' }]
+  cluster.kubectl.patch(`node/${node}`, { spec: { taints } })
+  cluster.faults.crash('kube-controller-manager/cp-1')
+  cluster.kubectl.cordon(node)
+  cluster.run('50s')
+  const changes = listChanges(cluster.traceRun())
+  const getCause = (text: RegExp) => changes[changes.findLast(({ sentence }) => text.test(sentence))?.cause ?? -1]
+  expect(getCause(/^pod-garbage-collector.* Pod default\/p/)?.label).toMatch('out-of-service')
+  expect(getCause(/added the taint.*unschedulable/)?.label).not.toMatch('Ready=')
 })
