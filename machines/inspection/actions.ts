@@ -128,7 +128,7 @@ function findPullAction({ event }: TraceRecord, pod: Pod): Action | undefined {
     return { type: 'pull', key: getPodKey(pod), label: 'image pull failed', detail, isFailure: true }
   }
   if (event.type !== 'image.pulled') return undefined
-  return { type: 'pull', key: getPodKey(pod), label: 'pull image', detail: (event as ImagePulled).image.repoTags[0] }
+  return { type: 'pull', key: getPodKey(pod), label: 'image pulled', detail: (event as ImagePulled).image.repoTags[0] }
 }
 
 /** A rejected body may be malformed. */
@@ -143,7 +143,7 @@ function findRejection(record: TraceRecord, request: ApiRequest): Action | undef
     type: 'rejection',
     key: getRequestKey(request),
     verb: getVerb(request),
-    label: `${getVerb(request)} rejected`,
+    label: `${getVerb(request)} rejected (${response.code})`,
     // A message about a rejected Secret may quote a value that the redactor has never seen.
     detail: request.resource === 'secrets' ? response.status?.reason : response.status?.message,
     ownerUid: request.verb === 'create' ? findOwnerUid(getBodyMetadata(request)?.ownerReferences) : undefined,

@@ -145,15 +145,21 @@ function describeRules({ clusterIP, port, cluster, local, localReadyIps }: Servi
     localReadyIps.length === 0 && local.some(({ ip }) => cluster.some((endpoint) => endpoint.ip === ip))
   const targets =
     cluster.length > MAX_LISTED_ENDPOINTS ? `${cluster.length} endpoints` : cluster.map(formatEndpoint).join(', ')
-  return `${clusterIP}:${port} → ${targets || 'reject'}${isFallback ? ' (terminating, as none is ready)' : ''}`
+  return `${clusterIP}:${port} → ${targets || 'no endpoints, so refuse connections'}${isFallback ? ' (terminating, as none is ready)' : ''}`
 }
+
+const listTargets = (ports: readonly ServicePortInfo[] = []): string[] =>
+  ports.flatMap(({ cluster }) => cluster.map(formatEndpoint))
 
 function listRuleChanges(before: NodeNetwork, after: NodeNetwork): Activity[] {
   const activities: Activity[] = []
   after.rules.byService.differences(before.rules.byService, (service, ports, previous) => {
     if (deepEqual(ports, previous)) return
     const label = ports === undefined ? 'remove rules' : `write rules: ${ports.map(describeRules).join('; ')}`
-    activities.push({ type: 'rules', key: `services/${service}`, label })
+    const targets = new Set(listTargets(ports))
+    const removed = ports && listTargets(previous).filter((target) => !targets.has(target))
+    const detail = removed?.length ? `no longer to ${removed.join(', ')}` : undefined
+    activities.push({ type: 'rules', key: `services/${service}`, label, detail })
   })
   return activities
 }

@@ -8,8 +8,12 @@ import { parseRevision } from './objects.ts'
 import { formatOutage, getPartitionKey } from './outages.ts'
 import type { ClusterTrace, TracedActivity } from './trace.ts'
 
-/** A change or an activity. */
-export type SequenceEvent = Omit<Change, 'topic'> & { readonly topic: Change['topic'] | TracedActivity['type'] }
+/** A change, an activity, or a request whose outcome is drawn separately. */
+export interface SequenceEvent extends Omit<Change, 'topic'> {
+  readonly topic: Change['topic'] | TracedActivity['type'] | 'request'
+  /** Whether the API server made the write while it served a request of `component`. */
+  readonly isSideEffect?: boolean
+}
 type Group = [SequenceEvent, ...SequenceEvent[]]
 /** Returns the lane of a component's replica on a host. */
 export type LaneResolver = (replica: Pick<Change, 'component' | 'host'>) => string
@@ -36,12 +40,17 @@ export function findWatchedWrite(trace: ClusterTrace, change: SequenceEvent): Ch
   return change.atMs - cause.atMs <= MAX_GAP_MS ? cause : undefined
 }
 
-/** The API server makes several writes for one eviction, which its client has not asked for. */
-function labelEvictionWrites(changes: readonly Change[]): Change[] {
+/** Separates a request from its outcome if that is a rejection, or the several writes of an eviction. */
+function splitRequests(trace: ClusterTrace, changes: readonly Change[]): SequenceEvent[] {
   const evictions = new Set(changes.flatMap(({ label, decisionStep }) => (label === 'evict' ? decisionStep : [])))
-  return changes.map((change) => {
-    const isSideEffect = change.kind === 'write' && change.label !== 'evict' && evictions.has(change.decisionStep)
-    return isSideEffect ? { ...change, label: `eviction request sets ${change.label}` } : change
+  return changes.flatMap((change): SequenceEvent[] => {
+    const { kind, topic, label, verb = label, decisionStep: step } = change
+    const isSideEffect = kind === 'write' && evictions.has(step)
+    if (!isSideEffect && topic !== 'rejection') return [change]
+    const outcome = isSideEffect ? { ...change, isSideEffect, isFailure: false } : change
+    if (isSideEffect && label !== 'evict') return [outcome]
+    const sent = { step, atMs: trace.getTimeMs(step), label: verb, reason: '', detail: '', isFailure: false }
+    return [{ ...change, ...sent, topic: 'request' }, isSideEffect ? { ...outcome, label: 'delete' } : outcome]
   })
 }
 
@@ -80,7 +89,7 @@ export function listSequenceEvents(trace: ClusterTrace): SequenceEvent[] {
   }
   // A signal precedes the exit that it causes in the same step.
   const rank = ({ topic }: SequenceEvent): number => (topic === 'signal' ? 0 : 1)
-  return [...labelEvictionWrites(others), ...activities]
+  return [...splitRequests(trace, others), ...activities]
     .sort((a, b) => a.step - b.step || rank(a) - rank(b))
     .filter(isNew)
 }
@@ -149,9 +158,11 @@ function formatLabels(group: Group): string {
 }
 
 function getEnds(event: SequenceEvent, lane: string): Pick<SequenceMessage, 'from' | 'to'> {
+  if (event.isSideEffect) return { from: API_SERVER, to: API_SERVER }
+  if (event.topic === 'rejection') return { from: API_SERVER, to: lane }
   if (event.topic === 'exit') return { from: CONTAINER_LANE, to: lane }
   if (CONTAINER_TOPICS.has(event.topic)) return { from: lane, to: CONTAINER_LANE }
-  return { from: lane, to: isApiRequest(event) ? API_SERVER : lane }
+  return { from: lane, to: event.topic === 'request' || isApiRequest(event) ? API_SERVER : lane }
 }
 
 function toRow(group: Group, lane: string): SequenceMessage {
@@ -163,15 +174,17 @@ function toRow(group: Group, lane: string): SequenceMessage {
     return { step, atMs, from: API_SERVER, to: API_SERVER, kind, label }
   }
   const sharesReason = group.every((change) => change.reason === reason)
-  const subject = [formatSubjects(group), sharesReason && reason].filter(Boolean).join(': ')
+  const details = [sharesReason && reason, ...new Set(group.map(({ detail }) => detail))].filter(Boolean).join('; ')
+  const subject = [formatSubjects(group), details].filter(Boolean).join(': ')
   const ends = getEnds(first, lane)
   return {
     step,
     atMs,
     ...ends,
     // A note can be wider than its lane, so it names its component.
-    label: truncateText(`${ends.from === ends.to ? `${lane}: ` : ''}${formatLabels(group)}`, MAX_TEXT_WIDTH_PX),
+    label: truncateText(`${ends.from === ends.to ? `${ends.from}: ` : ''}${formatLabels(group)}`, MAX_TEXT_WIDTH_PX),
     ...(subject && { subject: truncateText(subject, MAX_TEXT_WIDTH_PX) }),
+    ...(first.isSideEffect && { onBehalfOf: lane }),
     ...(first.isFailure && { isFailure: true }),
   }
 }

@@ -64,7 +64,8 @@ export function listRaftRows(trace: ClusterTrace): SequenceMessage[] {
     if (isVote) {
       const { reject } = (trace.getDetails(step).event ?? {}) as { reject?: boolean }
       const verb = isResponse ? (reject ? 'reject' : 'grant') : 'request'
-      rows.push(toArrow(trace, step, `${verb} ${prefix ? 'pre-vote' : 'vote'}`, getTerm(step)))
+      const term = prefix && !reject ? `proposed ${getTerm(step)}` : getTerm(step)
+      rows.push(toArrow(trace, step, `${verb} ${prefix ? 'pre-vote' : 'vote'}`, term))
     }
     if (isFromLeader && contact === -1)
       rows.push(toLeaderRow(step, label === 'MsgApp' ? 'append entries' : 'heartbeat'))
@@ -97,7 +98,7 @@ export function listLeaseRows(trace: ClusterTrace): SequenceMessage[] {
       const result = step === takeover.decisionStep ? `no renewal seen for ${duration}, so it has expired` : 'wait'
       return toRequest(takeover, step, 'read Lease', `held by ${renewal.host}; ${result}`)
     }
-    const lastRenewal = toRequest(renewal, renewal.step, `leader's last renewal, for ${duration}`, renewal.subject)
+    const lastRenewal = toRequest(renewal, renewal.step, `leader's last renewal, valid for ${duration}`, renewal.subject)
     return [lastRenewal, ...attempts.map(toAttempt)]
   })
   const losses = listSteps(trace, 'leader-elector').filter((step) => trace.steps[step]?.states.includes('lost'))
@@ -125,7 +126,10 @@ export function listPacketRows(trace: ClusterTrace, steps: readonly number[]): S
 
 function listReplyRows(trace: ClusterTrace, step: number, { outcome }: PacketReply): SequenceMessage[] {
   if (outcome.kind === 'pending') return []
-  if (outcome.kind === 'dns') return [toArrow(trace, step, 'DNS response', outcome.response.code)]
+  if (outcome.kind === 'dns') {
+    const { answers, code } = outcome.response
+    return [toArrow(trace, step, 'DNS response', `${answers[0]?.value ?? code}${answers.length > 1 ? ', …' : ''}`)]
+  }
   if (outcome.kind !== 'response') return [{ ...toArrow(trace, step, outcome.kind, outcome.reason), isFailure: true }]
   return [toArrow(trace, step, outcome.status === undefined ? 'response' : `HTTP ${outcome.status}`)]
 }

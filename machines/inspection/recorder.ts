@@ -14,6 +14,7 @@ import { CLOUD_HOST } from '#protocol/cloud'
 import type { TxnRequest } from '#protocol/etcd'
 import type { KubectlFinished, KubectlInput } from '#protocol/kubectl'
 import type { Event } from '#protocol/objects'
+import type { PacketReply } from '#protocol/packet'
 import type { ActorSystem, ExternalOperation, NoteTarget } from '#runtime/actor-system'
 import { type Effect, getAddressHost } from '#runtime/contract'
 import { describeStatechart, listActiveStatePaths, listTransitionDefinitions } from '#runtime/diagrams/statechart/model'
@@ -425,8 +426,12 @@ function addOpenStreams(actors: readonly TracedActor[], { internals }: ActorSyst
   })
 }
 
+/** Its answers lie deeper than the details of other events. */
+const isDnsReply = (event: TraceRecord['event']): boolean =>
+  event.type === 'packet.reply' && (event as PacketReply).outcome.kind === 'dns'
+
 const toStepDetails = ({ event, effects, at }: TraceRecord, { before, after }: ActorStepSnapshots) => ({
-  event: event.type === ACTOR_START_EVENT ? undefined : abbreviateValue(event),
+  event: event.type === ACTOR_START_EVENT ? undefined : abbreviateValue(event, isDnsReply(event) ? 5 : 3),
   patches: after === undefined ? [] : diffActorContexts(before?.context, after.context),
   timers: listTimerChanges(effects, at),
 })

@@ -101,8 +101,8 @@ function selectActors(
     const nearest = containing.join(' or ') || findNearestName(unknown, names)
     throw new DiagramOptionsError(`the run has no actor "${unknown}"; did you mean ${nearest}?`)
   }
-  const isSelected = ({ from, to }: SequenceMessage) =>
-    actors.some((actor) => matchesActor(from, actor) || matchesActor(to, actor))
+  const isSelected = ({ from, to, onBehalfOf = from }: SequenceMessage) =>
+    actors.some((actor) => [from, to, onBehalfOf].some((lane) => matchesActor(lane, actor)))
   const selected = rows.filter((row) => isBanner(row) || isSelected(row))
   return selected.every(isBanner) ? [] : selected
 }
@@ -162,7 +162,7 @@ function selectPacketSteps(trace: ClusterTrace, filter: SequenceDiagramFilter): 
 
 function selectChanges(trace: ClusterTrace, key: string | undefined, filter: SequenceDiagramFilter): SequenceEvent[] {
   const changes = listChanges(trace)
-  const events = listSequenceEvents(trace).filter(({ isBackground }) => !isBackground)
+  const events = listSequenceEvents(trace).filter(({ isBackground, detail }) => !isBackground || detail)
   const isShown = ({ atMs }: SequenceEvent) => isInRange(atMs, filter)
   if (key === undefined) return events.filter(isShown)
   const keys = new Set(listRevisionsWithDependents(trace, key).map((revision) => revision.key))

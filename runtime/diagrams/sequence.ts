@@ -17,6 +17,8 @@ export interface SequenceMessage {
   /** A command, fault, note or skip spans all lanes. A watch event is dashed, and has the step and time of the reaction to it. */
   readonly kind?: 'command' | 'fault' | 'note' | 'skip' | 'watch'
   readonly isFailure?: boolean
+  /** The lane whose request a note belongs to. */
+  readonly onBehalfOf?: string
 }
 
 export interface SequenceDiagram {

@@ -8,10 +8,13 @@ export default scenario('a drain with a budget', { nodes: 2 }, ({ cluster, kubec
   run('23s')
   always('every eviction respects the budget', createEvictionBudgetCheck())
   cluster.note('A drain with a budget: node-1 has two of four pods, and only one may be unavailable.')
-  cluster.note('The first eviction has used up the budget, so the second is refused.', { change: 'could not evict' })
-  cluster.note('The replacement is Ready, so the budget allows the next eviction.', { change: 'to Ready=True' })
-  cluster.note('kubectl retries after five seconds, and the second pod moves too.', {
-    change: 'DisruptionAllowed=False',
+  cluster.note('kubectl sends one POST per pod. To grant one, the API server makes three writes.', {
+    change: 'disruptionsAllowed',
+  })
+  cluster.note('The budget is used up, so the other eviction is refused.', { change: 'could not evict' })
+  cluster.note('The replacement is Ready on node-2. That restores the budget, and the retry after 5s succeeds.', {
+    change: 'to Ready=True',
   })
   kubectl.drain('node-1')
+  cluster.note('Both pods have terminated, so kubectl reports: node/node-1 drained.')
 })

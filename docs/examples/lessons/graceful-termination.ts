@@ -14,7 +14,11 @@ export default scenario(
   ({ cluster, kubectl, apply, run, assert }) => {
     apply([createPod('web-1'), createPod('web-2'), service].join('---'))
     run('23s')
-    cluster.note('Graceful termination: the Service stops using the pod while its preStop hook runs.')
+    const [first, second] = ['web-1', 'web-2'].map((name) => cluster.pod(name).object?.status?.podIP)
+    cluster.note(`Graceful termination: a Service has the pods web-1 (${first}) and web-2 (${second}).`)
+    cluster.note('The delete only marks the pod, which leaves the Service while its preStop hook runs.', {
+      change: 'deleted Pod',
+    })
     cluster.note('After the hook comes SIGTERM. SIGKILL would follow at the end of the grace period.', {
       message: 'container.stop',
     })

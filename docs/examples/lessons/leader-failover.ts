@@ -10,8 +10,8 @@ export default scenario(
     cluster.note('Leader failover: of the replicas of the scheduler, only the holder of the Lease works.')
     run('2s')
     const leader = getLeader()
-    faults.stop(`kube-scheduler/${leader}`)
-    cluster.note('A new pod stays Pending, while a standby waits for the Lease to expire.')
+    faults.crash(`kube-scheduler/${leader}`)
+    cluster.note('A crash does not release the Lease. A new pod stays Pending until the Lease expires.')
     apply('{ apiVersion: v1, kind: Pod, metadata: { name: web }, spec: { containers: [{ name: web, image: nginx }] } }')
     cluster.note('The first standby to update the Lease leads, and does the waiting work.', {
       message: 'leader-elector updatingLease',

@@ -1,15 +1,16 @@
 import { scenario } from 'kube-orrery'
-import { web } from './web.ts'
+import { createDeployment, service } from './web.ts'
 
 export default scenario('a rolling update', { nodes: 3 }, ({ cluster, kubectl, apply, runUntil, run, assert }) => {
-  apply(web)
+  apply(`${createDeployment(3, 4)}---${service}`)
   runUntil(() => cluster.deployment('web').rolledOut)
   run('1s')
   const traffic = cluster.traffic('http://web')
   run('5s')
-  cluster.note('A rolling update: an old pod is deleted only when a new one is Ready, so no request fails.')
+  cluster.note('A rolling update with maxSurge=1 and maxUnavailable=0: an old pod is deleted only when a new one is Ready.')
+  cluster.note('No request fails, because a preStop delay of 3s also keeps each old pod serving until it has left the Service.')
   kubectl.setImage('deployment/web', { web: 'nginx:1.28' })
-  run('30s')
+  run('35s')
   traffic.stop()
   assert.ok(cluster.deployment('web').rolledOut)
   assert.equal(traffic.failed, 0)

@@ -9,7 +9,7 @@ spec: { containers: [{ name: app, image: nginx, resources: { requests: { cpu: ${
 
 export default scenario('scheduling', { nodes: 2 }, ({ cluster, kubectl, apply, run, assert }) => {
   const getNode = (pod: string) => cluster.pod(pod).object?.spec.nodeName
-  cluster.note('Scheduling on two nodes of 4 CPUs. A pod that requests 2 CPUs fits on both.')
+  cluster.note('Scheduling on two nodes of 4 CPUs. A pod of 2 CPUs fits on both, and a tie is broken at random.')
   apply(createPod('medium', 2))
   run('5s')
   cluster.note('A pod of 1 CPU fits on both too, and the emptier node scores higher.')
@@ -20,7 +20,8 @@ export default scenario('scheduling', { nodes: 2 }, ({ cluster, kubectl, apply, 
   apply(createPod('large', 3.5))
   run('5s')
   assert.equal(getNode('large'), undefined)
-  cluster.note('When a pod is gone, the scheduler tries again.')
+  cluster.note('A deleted pod keeps its CPU until the kubelet reports that it has ended.')
+  cluster.note('Only then does the scheduler try again.', { change: 'as Succeeded' })
   kubectl.delete('pod/small')
   run('5s')
   assert.notEqual(getNode('large'), undefined)

@@ -1,5 +1,5 @@
 /** The application of the lessons. */
-export const createDeployment = (replicas: number) => `
+export const createDeployment = (replicas: number, probeDelaySeconds = 2) => `
 apiVersion: apps/v1
 kind: Deployment
 metadata: { name: web }
@@ -12,7 +12,7 @@ spec:
       containers:
         - name: web
           image: nginx:1.27
-          readinessProbe: { httpGet: { port: 80 }, initialDelaySeconds: 2, periodSeconds: 2 }
+          readinessProbe: { httpGet: { port: 80 }, initialDelaySeconds: ${probeDelaySeconds}, periodSeconds: 2 }
           lifecycle: { preStop: { sleep: { seconds: 3 } } }
 `
 

@@ -295,6 +295,7 @@ function toWrite(trace: ClusterTrace, revision: ObjectRevision, previous: Object
     sentence: `${location.component} ${predicate.replace(OBJECT, () => subject)}`,
     ownerUid: object && getControllerOf(object)?.uid,
     ...(reason && { reason }),
+    ...(description.detail && { detail: description.detail }),
     ...(description.isNewTemplate && { isNewTemplate: true }),
     ...(description.isFailure && { isFailure: true }),
     // The writer is unknown if its request was in flight when the trace began.

@@ -8,6 +8,7 @@ export interface WriteDescription {
   /** The predicate of a sentence about the writer, in which {@link OBJECT} stands for the object. */
   readonly predicate: string
   readonly reason?: string | undefined
+  readonly detail?: string
   readonly isFailure?: boolean
   readonly isNewTemplate?: boolean
   /** `removal` completes a `delete`, `status` only reports on earlier changes, and `routine` says nothing new. */
@@ -41,6 +42,7 @@ interface CommonObject extends Pick<ApiObject, 'kind' | 'metadata'> {
     readonly readyReplicas?: number
     readonly numberReady?: number
     readonly desiredNumberScheduled?: number
+    readonly disruptionsAllowed?: number
   }
 }
 
@@ -86,11 +88,13 @@ const findDisruption = ({ status }: CommonObject): string | undefined =>
     (each) => each.type === 'DisruptionTarget' && each.status === 'True' && REPORTED_DISRUPTIONS.has(each.reason ?? ''),
   )?.message
 
+const TERMINATING = 'sets deletionTimestamp (Terminating)'
+
 const describeDeletion: Describer = ({ metadata: before }, object) => {
   const after = object.metadata
   if (after.deletionTimestamp === undefined) return undefined
   if (before.deletionTimestamp === undefined)
-    return describe('delete', 'delete', `deleted ${OBJECT}`, findDisruption(object))
+    return { ...describe('delete', 'delete', `deleted ${OBJECT}`, findDisruption(object)), detail: TERMINATING }
   return before.deletionGracePeriodSeconds === after.deletionGracePeriodSeconds ? undefined : ROUTINE_WRITE
 }
 
@@ -132,19 +136,33 @@ const describeLease: Describer = (before, after) => {
   return describe('spec', `acquire for ${holder}`, `acquired ${OBJECT} for ${holder}`)
 }
 
-function countReadyEndpoints(object: CommonObject): number | undefined {
-  if (object.kind === 'EndpointSlice')
-    return toList((object as EndpointSlice).endpoints).filter(({ conditions }) => conditions?.ready !== false).length
-  if (object.kind !== 'Endpoints') return undefined
-  return toList((object as Endpoints).subsets).flatMap(({ addresses }) => toList(addresses)).length
+const formatAddress = (ip = '', target?: core.ObjectReference): string => (target ? `${target.name} (${ip})` : ip)
+
+function listReadyEndpoints(object: CommonObject): string[] {
+  const ready = toList((object as EndpointSlice).endpoints).filter(({ conditions }) => conditions?.ready !== false)
+  const listed = toList((object as Endpoints).subsets).flatMap(({ addresses }) => toList(addresses))
+  return [
+    ...ready.map(({ addresses, targetRef }) => formatAddress(toList(addresses)[0], targetRef)),
+    ...listed.map(({ ip, targetRef }) => formatAddress(ip, targetRef)),
+  ]
 }
 
 const describeEndpoints: Describer = (before, after) => {
-  const count = countReadyEndpoints(after)
-  if (count === undefined) return undefined
-  const label = `${count} ready ${count === 1 ? 'endpoint' : 'endpoints'}`
-  const topic = count === countReadyEndpoints(before) ? 'routine' : 'readiness'
-  return describe(topic, label, `updated ${OBJECT} to ${label}`)
+  if (after.kind !== 'EndpointSlice' && after.kind !== 'Endpoints') return undefined
+  const [previous, current] = [listReadyEndpoints(before), listReadyEndpoints(after)]
+  const label = `${current.length} ready ${current.length === 1 ? 'endpoint' : 'endpoints'}`
+  const predicate = `updated ${OBJECT} to ${label}`
+  if (current.length === previous.length) return describe('routine', label, predicate)
+  const difference =
+    current.length > previous.length ? `with ${listAdded(previous, current)}` : `without ${listAdded(current, previous)}`
+  return { ...describe('readiness', label, predicate), detail: `${previous.length} → ${current.length}, ${difference}` }
+}
+
+const describeBudget: Describer = (before, after) => {
+  const [previous, current] = [before, after].map(({ status }) => status?.disruptionsAllowed ?? 0)
+  if (previous === current) return undefined
+  const label = `disruptionsAllowed ${previous} → ${current}`
+  return describe('status', label, `set disruptionsAllowed of ${OBJECT} to ${current}`)
 }
 
 /** The API does not declare the polarity of a condition. By convention, these are false when all is well. */
@@ -190,6 +208,19 @@ function hasFinishedWork({ spec, status }: Pod): boolean {
   return haveSucceeded && (spec.restartPolicy === 'Never' || spec.restartPolicy === 'OnFailure')
 }
 
+const getStateReason = ({ state }: core.ContainerStatus): string =>
+  (state?.terminated ?? state?.waiting)?.reason ?? 'Running'
+
+/** The report of an exit or a restart is routine, because the exit and the start are changes of their own. */
+function describeContainerStatus(before: Pod, after: Pod): WriteDescription | undefined {
+  const summarize = (status: core.ContainerStatus) => [status.name, getStateReason(status), status.restartCount].join()
+  const previous = toList(before.status?.containerStatuses).map(summarize)
+  const changed = toList(after.status?.containerStatuses).find((status) => !previous.includes(summarize(status)))
+  if (changed === undefined) return undefined
+  const detail = `container ${changed.name}, restartCount ${changed.restartCount}`
+  return { ...ROUTINE_WRITE, label: getStateReason(changed), detail }
+}
+
 const describePodStatus: Describer = (before, after) => {
   if (after.kind !== 'Pod') return undefined
   const phase = describePhase(before, after)
@@ -210,20 +241,22 @@ const describePodStatus: Describer = (before, after) => {
   const previousReasons = listWaitingStates(before as Pod).map(({ reason }) => reason)
   const { reason, message } =
     listWaitingStates(after as Pod).find((waiting) => !previousReasons.includes(waiting.reason)) ?? {}
-  if (reason !== undefined) return describe('status', reason, `reported ${OBJECT} as ${reason}`, message)
-  return phase
+  if (reason === undefined) return phase ?? describeContainerStatus(before as Pod, after as Pod)
+  // The message of a back-off ends with the name and UID of the pod.
+  return describe('status', reason, `reported ${OBJECT} as ${reason}`, message?.replace(/ pod=\S+$/, ''))
 }
 
 const countReadyPods = ({ status }: CommonObject): number => status?.readyReplicas ?? status?.numberReady ?? 0
 
 const describeStatus: Describer = (before, after) => {
+  const [condition] = after.kind === 'Pod' ? [] : listChangedConditions(before, after)
   if (countReadyPods(before) !== countReadyPods(after)) {
     const desired = after.spec?.replicas ?? after.status?.desiredNumberScheduled
     const label = `${countReadyPods(after)}${desired === undefined ? '' : `/${desired}`} ready`
     const isFailure = countReadyPods(after) < Math.min(countReadyPods(before), desired ?? Infinity)
-    return { ...describe('readiness', label, `reported ${OBJECT} as ${label}`), isFailure }
+    const detail = condition === undefined ? '' : describeCondition(condition).label
+    return { ...describe('readiness', label, `reported ${OBJECT} as ${label}`), isFailure, detail }
   }
-  const [condition] = after.kind === 'Pod' ? [] : listChangedConditions(before, after)
   return describePhase(before, after) ?? (condition && describeCondition(condition))
 }
 
@@ -246,7 +279,7 @@ const ROUTINE_FIELDS = new Set([
   'renewTime',
 ])
 /** What matters in their status has a description of its own. The rest is counters and inventories. */
-const FULLY_DESCRIBED_KINDS = new Set(['Pod', 'Node', 'ReplicaSet', 'Deployment', 'StatefulSet', 'DaemonSet'])
+const FULLY_DESCRIBED_KINDS = new Set(['Pod', 'Node', 'ReplicaSet', 'Deployment', 'StatefulSet', 'DaemonSet', 'PodDisruptionBudget'])
 const MAX_LABEL_VALUE_LENGTH = 24
 
 export const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
@@ -286,6 +319,7 @@ const DESCRIBERS = [
   describeLease,
   describeSpec,
   describeEndpoints,
+  describeBudget,
   describePodStatus,
   describeStatus,
   describeMetadata,

@@ -32,6 +32,8 @@ export interface Change {
   readonly subject: string
   /** A label for a diagram, such as `bind to node-2`, `Ready=True` or `kubectl apply Deployment/web`. */
   readonly label: string
+  /** What a sequence diagram adds to the label, such as `restartCount 2`. It shows a routine change that has one. */
+  readonly detail?: string
   /** For example `kube-scheduler bound Pod shop/web-1 to node-2`, without the reason. */
   readonly sentence: string
   /** Whether it is a setback, such as a failed probe, a rejected request or a loss of readiness. */

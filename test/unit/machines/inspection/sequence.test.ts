@@ -37,13 +37,13 @@ test('a Deployment of three replicas is drawn as its changes, with the replicas 
       "deployment-controller: Available=False Deployment web: Deployment does not have minimum availability.",
       "watch: watch Pod web-H-* ×3",
       "kubelet: ContainerCreating Pod web-H-* ×3",
-      "kubelet: kubelet: pull image Pod web-H-* ×3: docker.io/library/nginx:1.27",
+      "kubelet: kubelet: image pulled Pod web-H-* ×3: docker.io/library/nginx:1.27",
       "kubelet: start container web Pod web-H-* ×3",
       "kubelet: Ready=True Pod web-H-* ×3",
       "watch: watch Pod web-H-* ×3",
       "replicaset-controller: 1/3 ready → 3/3 ready ReplicaSet web-H",
       "watch: watch ReplicaSet web-H",
-      "deployment-controller: 1/3 ready → 3/3 ready Deployment web",
+      "deployment-controller: 1/3 ready → 3/3 ready Deployment web: Available=True",
     ]
   `)
 })
@@ -57,7 +57,7 @@ test('the diagram of an object starts at the fault behind its changes', async ()
       "watch: watch Pod web-H",
       "replicaset-controller: 2/3 ready ReplicaSet web-H",
       "watch: watch ReplicaSet web-H",
-      "deployment-controller: 2/3 ready Deployment web",
+      "deployment-controller: 2/3 ready Deployment web: Available=False",
     ]
   `)
   expect(drawSequence(trace, { object, format: 'mermaid' })).toMatch(/Note over p0,p\d: \S+ node-2 lost power/)
@@ -189,7 +189,7 @@ test('a change that arrives during a sync of kube-proxy prompts the next one, an
   const { messages } = selectSequence(served)
   expect(messages.filter(({ to }) => to === 'kube-proxy').map(({ label, subject }) => `${label} ${subject}`)).toEqual([
     'watch Service web',
-    expect.stringContaining('→ reject'),
+    expect.stringContaining('→ no endpoints, so refuse connections'),
     expect.stringContaining('watch EndpointSlice web-'),
     expect.stringContaining('→ 10.244.'),
   ])
