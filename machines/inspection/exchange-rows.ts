@@ -98,7 +98,12 @@ export function listLeaseRows(trace: ClusterTrace): SequenceMessage[] {
       const result = step === takeover.decisionStep ? `no renewal seen for ${duration}, so it has expired` : 'wait'
       return toRequest(takeover, step, 'read Lease', `held by ${renewal.host}; ${result}`)
     }
-    const lastRenewal = toRequest(renewal, renewal.step, `leader's last renewal, valid for ${duration}`, renewal.subject)
+    const lastRenewal = toRequest(
+      renewal,
+      renewal.step,
+      `leader's last renewal, valid for ${duration}`,
+      renewal.subject,
+    )
     return [lastRenewal, ...attempts.map(toAttempt)]
   })
   const losses = listSteps(trace, 'leader-elector').filter((step) => trace.steps[step]?.states.includes('lost'))
@@ -106,17 +111,26 @@ export function listLeaseRows(trace: ClusterTrace): SequenceMessage[] {
   return [...takeovers, ...losses.map((step) => ({ ...toLoss(step), isFailure: true }))]
 }
 
+/** Returns whether a container passes a packet to a process of its own pod, such as CoreDNS, which needs no lane. */
+function isWithinPod({ steps, actors }: ClusterTrace, step: number): boolean {
+  const { label, sender = -1, actor = -1 } = steps[step] ?? {}
+  return label === 'packet' && actors[sender]?.component === 'container' && actors[actor]?.machine !== 'netfilter'
+}
+
 /** Lists the hops of packets, with the address translations between them. */
 export function listPacketRows(trace: ClusterTrace, steps: readonly number[]): SequenceMessage[] {
   return steps.flatMap((step): SequenceMessage[] => {
     const event = trace.getDetails(step).event as Packet | PacketReply | undefined
-    if (event === undefined) return []
-    if (event.type === 'packet.reply') return listReplyRows(trace, step, event)
+    if (event === undefined || isWithinPod(trace, step)) return []
+    const { cause } = trace.steps[step] as TraceStep
+    if (event.type === 'packet.reply') {
+      const pod = isWithinPod(trace, cause) ? { from: toArrow(trace, cause, '').from } : {}
+      return listReplyRows(trace, step, event).map((row) => ({ ...row, ...pod }))
+    }
     const { payload, destinationIp, port, hops } = event
     const request =
       payload.kind === 'dns' ? `DNS query ${payload.name}` : payload.kind === 'http' ? `GET ${payload.path}` : 'connect'
     const arrow = toArrow(trace, step, request, `to ${destinationIp}:${port}`)
-    const { cause } = trace.steps[step] as TraceStep
     const earlierHops = (trace.getDetails(cause).event as Partial<Packet> | undefined)?.hops ?? []
     const translations = hops.slice(earlierHops.length).filter(({ hop }) => hop === 'service')
     const atSender = { step: cause, atMs: trace.getTimeMs(cause), from: arrow.from, to: arrow.from }

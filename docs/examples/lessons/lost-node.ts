@@ -8,7 +8,9 @@ export default scenario('a lost node', { nodes: 3 }, ({ cluster, faults, apply, 
   run('5s')
   cluster.note('A lost node: node-2 runs one of three pods. At first, nothing changes in the API.')
   faults.powerOff('node-2')
-  cluster.note('The control plane misses its heartbeats, and takes the pod out of the Service.', { change: 'Ready=Unknown' })
+  cluster.note('The control plane misses its heartbeats, and takes the pod out of the Service.', {
+    change: 'Ready=Unknown',
+  })
   run('1m')
   traffic.stop()
   cluster.note(`Until the rules changed, the Service still used the dead pod: ${traffic.failed} requests failed.`)

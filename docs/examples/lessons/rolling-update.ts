@@ -7,8 +7,12 @@ export default scenario('a rolling update', { nodes: 3 }, ({ cluster, kubectl, a
   run('1s')
   const traffic = cluster.traffic('http://web')
   run('5s')
-  cluster.note('A rolling update with maxSurge=1 and maxUnavailable=0: an old pod is deleted only when a new one is Ready.')
-  cluster.note('No request fails, because a preStop delay of 3s also keeps each old pod serving until it has left the Service.')
+  cluster.note(
+    'A rolling update with maxSurge=1 and maxUnavailable=0: an old pod is deleted only when a new one is Ready.',
+  )
+  cluster.note(
+    'No request fails, because a preStop delay of 3s also keeps each old pod serving until it has left the Service.',
+  )
   kubectl.setImage('deployment/web', { web: 'nginx:1.28' })
   run('35s')
   traffic.stop()

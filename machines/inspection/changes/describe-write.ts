@@ -154,7 +154,9 @@ const describeEndpoints: Describer = (before, after) => {
   const predicate = `updated ${OBJECT} to ${label}`
   if (current.length === previous.length) return describe('routine', label, predicate)
   const difference =
-    current.length > previous.length ? `with ${listAdded(previous, current)}` : `without ${listAdded(current, previous)}`
+    current.length > previous.length
+      ? `with ${listAdded(previous, current)}`
+      : `without ${listAdded(current, previous)}`
   return { ...describe('readiness', label, predicate), detail: `${previous.length} → ${current.length}, ${difference}` }
 }
 
@@ -279,7 +281,15 @@ const ROUTINE_FIELDS = new Set([
   'renewTime',
 ])
 /** What matters in their status has a description of its own. The rest is counters and inventories. */
-const FULLY_DESCRIBED_KINDS = new Set(['Pod', 'Node', 'ReplicaSet', 'Deployment', 'StatefulSet', 'DaemonSet', 'PodDisruptionBudget'])
+const FULLY_DESCRIBED_KINDS = new Set([
+  'Pod',
+  'Node',
+  'ReplicaSet',
+  'Deployment',
+  'StatefulSet',
+  'DaemonSet',
+  'PodDisruptionBudget',
+])
 const MAX_LABEL_VALUE_LENGTH = 24
 
 export const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
