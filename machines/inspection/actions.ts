@@ -3,6 +3,8 @@ import type { EventObject } from 'xstate'
 import type { HpaSyncContext } from '#control-plane/kube-controller-manager/controllers/horizontal-pod-autoscaler/sync'
 import type { Interception } from '#faults/interceptions'
 import type { ContainerContext } from '#node/workload/container-context'
+import { describePendingConnection, type NetworkClientContext } from '#node/workload/network/client-context'
+import { findAwaitedClient } from '#node/workload/serving'
 import type { ApiRequest, ApiResponse, WatchEvents } from '#protocol/api'
 import type { RecordEventMessage } from '#protocol/cache'
 import type { CloudRequest } from '#protocol/cloud'
@@ -77,12 +79,21 @@ export function findStatedReason(record: TraceRecord, context: unknown): string 
   return isRescale ? (context as HpaSyncContext).rescaleReason : undefined
 }
 
-/** Returns what a step of a container has changed about its last failed connection. */
+/** Returns what a step of a container has changed about its last failed connection and the one that it waits for. */
 export function findConnectionChange({ before, after }: ActorStepSnapshots): TraceStepDetails {
-  const [previous, next] = [before, after].map(
-    (each) => (each?.context as ContainerContext | undefined)?.failedConnection,
-  )
-  return previous === next ? {} : { failedConnection: next ?? null }
+  const [previous, next] = [before, after].map((each) => each?.context as ContainerContext | undefined)
+  const client = findAwaitedClient(next)
+  return {
+    ...(previous?.failedConnection !== next?.failedConnection && { failedConnection: next?.failedConnection ?? null }),
+    ...(findAwaitedClient(previous) !== client && { awaitedClient: client ?? null }),
+  }
+}
+
+/** Returns what a step of a container's network client has learned about its request. */
+export function findRequestChange({ before, after }: ActorStepSnapshots): TraceStepDetails {
+  const [previous, next] = [before, after].map((each) => each?.context as NetworkClientContext | undefined)
+  if (next === undefined || next.reply === previous?.reply || !next.owner.startsWith('container/')) return {}
+  return { pendingConnection: describePendingConnection(next) ?? null }
 }
 
 const formatCall = ({ system, call }: ExternalRequest): string => `${system}.${call}`

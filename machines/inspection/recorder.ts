@@ -21,7 +21,13 @@ import { describeStatechart, listActiveStatePaths, listTransitionDefinitions } f
 import { Simulation } from '#runtime/simulation/simulation'
 import { ACTOR_START_EVENT, type ActorStepSnapshots, type OperationListener, type TraceRecord } from '#runtime/trace'
 import { abbreviateValue, diffActorContexts } from './abbreviate.ts'
-import { describeInterception, findAction, findConnectionChange, findStatedReason } from './actions.ts'
+import {
+  describeInterception,
+  findAction,
+  findConnectionChange,
+  findRequestChange,
+  findStatedReason,
+} from './actions.ts'
 import { listActivities } from './activities.ts'
 import { CauseTracker } from './causes.ts'
 import {
@@ -212,6 +218,7 @@ export class TraceRecorder {
       {
         ...details,
         ...(machine === 'container' && findConnectionChange(snapshots)),
+        ...(machine === 'network-client' && findRequestChange(snapshots)),
         ...(reason && { reason }),
         ...(from === OPERATOR_ADDRESS && { client: OPERATOR_CONTROLLER }),
       },

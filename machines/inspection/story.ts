@@ -65,8 +65,10 @@ export function findSubject(
   const lines = trace.isCluster ? (explainRun(trace, step)?.lines ?? []) : []
   const explained = lines.flatMap(({ change = -1 }) => changes[change] ?? [])
   const isCandidate = (change: Change) => change.step <= step && isUserChange(change) && trace.objects.has(change.key)
-  const subject = explained.findLast(isCandidate) ?? changes.findLast(isCandidate)
-  const actingStep = byMessage ? step : (subject?.decisionStep ?? step)
+  const command = explained.at(-1)?.kind === 'command' ? explained.at(-1) : undefined
+  const target = command && changes.find(({ kind, cause }) => kind === 'write' && cause === command.id)
+  const subject = target ?? explained.findLast(isCandidate) ?? changes.findLast(isCandidate)
+  const actingStep = byMessage || target ? step : (subject?.decisionStep ?? step)
   const { actor = 0 } = trace.steps.findLast((each, id) => id <= actingStep && each.actor >= 0) ?? {}
   return { object: subject?.key ?? trace.listObjects('nodes', step)[0]?.key, actor: trace.actors[actor]?.address }
 }

@@ -4,7 +4,7 @@ import type { ResourceInfo } from '#api/schema/schema'
 import type { CloudLoadBalancerView } from '#cluster/queries/cloud-view'
 import type { ConditionReads } from '#cluster/queries/read-log'
 import type { Interception } from '#faults/interceptions'
-import type { FailedConnection } from '#node/workload/network/types'
+import type { FailedConnection, PendingConnection } from '#node/workload/network/types'
 import type { NoteTarget } from '#runtime/actor-system'
 import type { Statechart } from '#runtime/diagrams/statechart/model'
 import type { DiagnosticKind, VerdictStatus } from '#runtime/verdict'
@@ -61,6 +61,10 @@ export interface TraceStepDetails {
   readonly client?: string
   /** Set when the last failed connection of a container changes; null once it has succeeded. */
   readonly failedConnection?: FailedConnection | null
+  /** Set when the network client for which a container's main process waits changes; null if there is none. */
+  readonly awaitedClient?: string | null
+  /** Set when a container's network client has received a reply; null unless its request is still open. */
+  readonly pendingConnection?: PendingConnection | null
 }
 
 /** One stored version of an API object. */

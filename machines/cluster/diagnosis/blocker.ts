@@ -1,5 +1,5 @@
 /** What holds an object up, and the reader from which that is found. */
-import type { FailedConnection } from '#node/workload/network/types'
+import type { FailedConnection, PendingConnection, RequestFailure } from '#node/workload/network/types'
 import { type ApiObject, type Event, type ObjectTypeByResource, objectKey } from '#protocol/objects'
 import type { Workload } from '../queries/workloads.ts'
 
@@ -55,6 +55,8 @@ export interface Blocker {
   readonly awaited?: ApiObject | undefined
   /** The object that it waits for, as `resource/namespace/name`, if that does not exist. */
   readonly missingKey?: string
+  /** Why its connection fails. */
+  readonly failure?: RequestFailure
   /** A sentence about the present state. */
   readonly message: string
 }
@@ -75,7 +77,16 @@ export interface DiagnosisReader {
   findRejection(controllers: readonly ApiObject[]): { controller: ApiObject; message: string } | undefined
   /** @param container The address of a container's actor. */
   findFailedConnection(container: string): FailedConnection | undefined
+  /** Finds the connection for which the main process of a container waits, if it is overdue. */
+  findPendingConnection(container: string): PendingConnection | undefined
 }
+
+/** A packet that is merely in transit arrives sooner than this. */
+const OVERDUE_MS = 1_000
+
+/** @param nowMs Since the Unix epoch. */
+export const keepIfOverdue = (connection: PendingConnection | undefined, nowMs: number) =>
+  connection && nowMs - connection.startedAt >= OVERDUE_MS ? connection : undefined
 
 /** The objects that wait for the one that is being diagnosed. */
 export type Dependents = readonly ApiObject[]

@@ -127,20 +127,35 @@ export function diagnosePod(reader: DiagnosisReader, pod: Pod, dependents: Depen
   const cycle = findCycle(pod, dependents)
   if (cycle !== undefined) return cycle
   const blockers = diagnosePodStatus(reader, pod)
-  const { name, containerID } = findUnreadyContainer(pod) ?? {}
+  const { name, containerID, state, lastState } = findUnreadyContainer(pod) ?? {}
   const awaitsContainer = blockers[0]?.reason === 'InitContainerRunning' || blockers[0]?.reason === 'ContainerNotReady'
   if (!awaitsContainer || containerID === undefined) return blockers
   const container = containerActor.at(pod.spec.nodeName ?? '', containerID.replace(/^.*:\/\//, ''))
-  const connection = reader.findFailedConnection(container)
-  if (connection === undefined) return blockers
+  const pending = blockers[0]?.reason === 'InitContainerRunning' ? reader.findPendingConnection(container) : undefined
+  const connection = pending ?? reader.findFailedConnection(container)
+  const exit = state?.running ? undefined : (state?.terminated ?? lastState?.terminated)
+  if (connection === undefined || (exit !== undefined && !explainsExit(connection, exit))) return blockers
   const { destination, failure } = connection
   const service = findConnectedService(reader, pod, connection)
-  const message = `the last connection of container ${name} to ${destination} failed: ${failure.reason}`
-  const failed: Blocker[] = [...blockers, { reason: 'ConnectionFailed', object: pod, awaited: service, message }]
+  const target = service === undefined ? destination : `${destination} (${formatName(service)})`
+  const message = pending
+    ? `container ${name} still waits for its connection to ${target}: ${failure.reason}`
+    : `the last connection of container ${name} to ${destination} failed: ${failure.reason}`
+  const failed: Blocker[] = [
+    ...blockers,
+    { reason: 'ConnectionFailed', object: pod, awaited: service, failure, message },
+  ]
   if (service === undefined || failure.hop === 'network-policy') return failed
   const endpoints = diagnoseService(reader, service, [...dependents, pod])
   return [...failed, ...(endpoints.length > 0 ? endpoints : diagnoseRefusal(service, connection))]
 }
+
+/** The exit codes after SIGKILL and SIGTERM. */
+const KILLED_EXIT_CODES = new Set([137, 143])
+
+/** Whether the failure gave the exit code, or still held the container up when that was stopped. */
+const explainsExit = (connection: FailedConnection, { exitCode, reason }: { exitCode: number; reason?: string }) =>
+  connection.exitCode === exitCode || (KILLED_EXIT_CODES.has(exitCode) && reason !== 'OOMKilled')
 
 /** Finds a Service by its IP address or, if it is headless and so has no record without endpoints, by its name. */
 function findConnectedService(reader: DiagnosisReader, pod: Pod, { destination, ip, failure }: FailedConnection) {
@@ -175,6 +190,19 @@ export const listSelectedPods = (reader: DiagnosisReader, { metadata, spec }: Se
   reader
     .list('pods', metadata.namespace)
     .filter((pod) => matchesLabelSelector({ matchLabels: spec?.selector ?? {} }, pod.metadata.labels))
+
+/** Describes each numeric `targetPort` that differs from all declared ports. That is no blocker: a program may use any. */
+export function describeUndeclaredPorts(reader: DiagnosisReader, service: Service): string[] {
+  const pods = service.spec?.selector === undefined ? [] : listSelectedPods(reader, service)
+  const containers = pods.flatMap(({ spec }) => [...spec.containers, ...(spec.initContainers ?? [])])
+  const declared = new Set(containers.flatMap(({ ports = [] }) => ports.map(({ containerPort }) => containerPort)))
+  return (service.spec?.ports ?? [])
+    .filter(({ targetPort }) => typeof targetPort === 'number' && declared.size > 0 && !declared.has(targetPort))
+    .map(
+      ({ port, targetPort }) =>
+        `${formatName(service)} forwards port ${port} to the targetPort ${targetPort}, but its pods declare only ${[...declared].join(', ')}; connections fail unless they also listen on ${targetPort}`,
+    )
+}
 
 /** Returns nothing for a Service that has a ready endpoint for each port. */
 export function diagnoseService(reader: DiagnosisReader, object: Service, dependents: Dependents = []): Blocker[] {

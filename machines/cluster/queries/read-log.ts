@@ -86,9 +86,9 @@ export class ReadLog implements ReadListener {
     return { objects: [...new Set(named)].reverse(), ...(this.write && { write: this.write }) }
   }
 
-  /** The objects that the last evaluation received, by name or in a list. Those of a view's `pods` are left out. */
-  listObjects(): ApiObject[] {
-    const queries = [...this.reads.values()].filter(({ field }) => field === 'object' || field === 'items')
+  /** The objects that the last evaluation received, by name or in lists. Those of a view's `pods` are left out. */
+  listObjects(source: 'object' | 'items'): ApiObject[] {
+    const queries = [...this.reads.values()].filter(({ field }) => field === source)
     return queries.flatMap(({ value }) => (value as ApiObject | ApiObject[] | undefined) ?? [])
   }
 
@@ -123,7 +123,7 @@ export class ReadLog implements ReadListener {
   }
 
   private formatSubject({ resource, namespace, name }: ObjectRead): string {
-    if (name === undefined) return namespace === undefined ? resource : `${resource} in ${namespace}`
+    if (name === undefined) return `the whole list of ${resource}${namespace === undefined ? '' : ` in ${namespace}`}`
     return `${this.reader.resolve(resource).kind} ${toNamespacedKey(namespace, name)}`
   }
 }

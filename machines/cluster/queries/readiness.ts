@@ -168,9 +168,21 @@ export function describeBlockers(cluster: ObservedCluster, objects: readonly Api
 /** Describes a wait that has timed out. */
 export function describeUnmetCondition(cluster: ObservedCluster, log: ReadLog) {
   if (!cluster.reader.isReadable) return { details: log.describeReads() }
-  const objects = log.listObjects()
-  const blockers = addLabel('Blocked by', describeBlockers(cluster, objects))
-  const details = [...log.describeReads(), ...blockers, ...describeReconcileErrors(cluster, objects)]
+  const [named, listed] = [log.listObjects('object'), log.listObjects('items')]
+  const blockers = describeBlockers(cluster, named)
+  const errors = named.length > 0 || listed.length === 0 ? describeReconcileErrors(cluster, named) : []
+  // Which items of a list matter to the condition is unknown.
+  const others = (
+    listed.length === 0 ? [] : [...describeBlockers(cluster, listed), ...describeReconcileErrors(cluster, listed)]
+  )
+    .filter((line) => !blockers.includes(line) && !errors.includes(line))
+    .map((line) => `  ${line}`)
+  const details = [
+    ...log.describeReads(),
+    ...addLabel('Blocked by', blockers),
+    ...errors,
+    ...(others.length > 0 ? ['These problems of listed objects may be unrelated:', ...others] : []),
+  ]
   return { details, reads: log.summarize() }
 }
 

@@ -1,4 +1,6 @@
 /** Answers why something happened to an object, or why it is not happening. */
+import { describeUndeclaredPorts } from '#cluster/diagnosis/workloads'
+import type { Service } from '#protocol/objects'
 import { formatSeconds } from '#runtime/options/duration'
 import { findOrigin, formatObjectKey, listChanges } from '../changes/changes.ts'
 import type { Change, Explanation, ExplanationLine } from '../changes/types.ts'
@@ -74,7 +76,7 @@ function describeHistory(moment: TraceMoment, key: string): Diagnosis {
     return {
       question: askAbout({ ...result, subject: name }),
       changes: [result, findLastEffect(moment, result)],
-      notes: [],
+      notes: object && key.startsWith('services/') ? describeUndeclaredPorts(moment, object as Service) : [],
     }
   const note = describeRoutineHistory(moment, key)
   return { question: `What happened to ${name}?`, changes: [], notes: [`${name} ${note}`] }

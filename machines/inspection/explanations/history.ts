@@ -74,6 +74,8 @@ function traceBlocker(moment: TraceMoment, blocker: Blocker, all: readonly Block
     case 'InitContainerRunning':
     case 'ContainerNotReady':
       return traceContainer(moment, pod)
+    case 'ConnectionFailed':
+      return blocker === all.at(-1) ? traceConnection(moment, blocker) : {}
     case 'DisruptionBudget':
       return blocker.awaited ? {} : awaitBudget(moment, object as Budget)
     case 'WorkloadNotReady':
@@ -96,6 +98,14 @@ function traceBlocker(moment: TraceMoment, blocker: Blocker, all: readonly Block
     default:
       return object.kind === 'Service' ? traceService(moment, blocker) : {}
   }
+}
+
+/** Finds the fault at the hop where a connection fails although its Service is in order. */
+function traceConnection(moment: TraceMoment, { object, awaited, failure }: Blocker): Partial<History> {
+  const { nodeName = '' } = (object as Pod).spec
+  if (failure?.hop === 'service' && awaited) return from(...moment.findOutages(['kube-proxy'], nodeName))
+  const peer = /(\S+) is unreachable/.exec(failure?.reason ?? '')?.[1]
+  return from(peer === undefined ? undefined : moment.findLinkOutage(nodeName, peer))
 }
 
 function traceService(moment: TraceMoment, { reason, object, awaited }: Blocker): Partial<History> {

@@ -1,17 +1,17 @@
 /** The objects, changes and outages of a trace as of one step. */
 import { deepEqual } from '#base/collections/equality'
 import { getControllerOf } from '#client/controller/owner-references'
-import type { DiagnosisReader, ObjectOf } from '#cluster/diagnosis/blocker'
+import { type DiagnosisReader, keepIfOverdue, type ObjectOf } from '#cluster/diagnosis/blocker'
 import { isReady } from '#cluster/queries/views'
 import { assessWorkloadReadiness, WORKLOAD_RESOURCES, type Workload } from '#cluster/queries/workloads'
-import type { FailedConnection } from '#node/workload/network/types'
+import type { FailedConnection, PendingConnection } from '#node/workload/network/types'
 import { CONTAINER_RUNTIME_NAMES } from '#protocol/container-runtimes'
 import type { ApiObject } from '#protocol/objects'
 import { formatObjectKey, listChanges } from '../changes/changes.ts'
 import type { Change } from '../changes/types.ts'
 import { parseRevision } from '../objects.ts'
 import { getOutageKey, type Outage } from '../outages.ts'
-import { type ClusterTrace, findAtStep, findLastAtMost } from '../trace.ts'
+import { type ClusterTrace, findAtStep, findLastAtMost, type TraceStepDetails } from '../trace.ts'
 
 /** Writes that a program must see before an object can make progress. */
 export interface AwaitedWrites {
@@ -202,10 +202,30 @@ export class TraceMoment implements DiagnosisReader {
   }
 
   findFailedConnection(container: string): FailedConnection | undefined {
+    return this.findDetail(container, 'failedConnection')
+  }
+
+  findPendingConnection(container: string): PendingConnection | undefined {
+    const connection = this.findDetail(this.findDetail(container, 'awaitedClient'), 'pendingConnection')
+    return keepIfOverdue(connection, this.trace.epochMs + this.trace.getTimeMs(this.step))
+  }
+
+  /** Finds the latest value of a detail among the steps of an actor. */
+  private findDetail<Key extends keyof TraceStepDetails>(actor: string | undefined, key: Key) {
     const { trace } = this
-    const { steps = [] } = trace.actors.findLast(({ address }) => address === container) ?? {}
-    const step = steps.findLast((each) => each <= this.step && 'failedConnection' in trace.getDetails(each))
-    return step === undefined ? undefined : (trace.getDetails(step).failedConnection ?? undefined)
+    const { steps = [] } = trace.actors.findLast(({ address }) => address === actor) ?? {}
+    const step = steps.findLast((each) => each <= this.step && key in trace.getDetails(each))
+    return step === undefined ? undefined : (trace.getDetails(step)[key] ?? undefined)
+  }
+
+  /** Finds the partition or the loss of power that keeps one host from reaching another. */
+  findLinkOutage(from: string, to: string): Change | undefined {
+    const outages = this.changes.flatMap((change) => (change.outage ? { ...change.outage, change } : []))
+    const latest = new Map(outages.map((outage) => [getOutageKey(outage), outage]))
+    return [...latest.values()].find(
+      ({ kind, hosts, isOver }) =>
+        !isOver && hosts.includes(to) && (kind === 'power' || (kind === 'partition' && hosts.includes(from))),
+    )?.change
   }
 
   /** Finds the faults that keep one of the programs from running or from being reached, on one host or on any. */

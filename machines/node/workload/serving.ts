@@ -35,6 +35,8 @@ import {
   getCurrentShellState,
   type PendingContainerCaller,
 } from './container-context.ts'
+import { findConsequence, findForegroundWait } from './network/blocking.ts'
+import { formatDestination } from './network/client-context.ts'
 import {
   getClientAddress,
   getNetfilterAddress,
@@ -154,23 +156,34 @@ export function handleRequestResult(
   ]
 }
 
-/** Remembers the failure of a request, unless that came from `kubectl exec`. */
+/** Remembers the failure of a request, unless the script ignores it or it came from `kubectl exec`. */
 export function recordConnection(
   context: ContainerContext,
-  { result: { ip, failure } }: RequestFinished,
-  { from }: EventDeliveryMetadata,
+  { result }: RequestFinished,
+  delivery: EventDeliveryMetadata,
 ): Partial<ContainerContext> {
-  const { blocked, isUserCommand } =
-    context.shell.processes.find(
-      (each) => each.blocked?.on === 'network' && getClientAddress(context, each.blocked.id) === from,
-    ) ?? {}
-  const request = blocked?.on === 'network' ? blocked.request : undefined
-  if (isUserCommand || request?.review || (request === undefined && context.probes[from] === undefined)) return {}
-  const destination = request === undefined ? ip : `${request.host}${request.payload ? `:${request.port}` : ''}`
-  if (failure === undefined)
+  const { ip, failure } = result
+  const { from } = delivery
+  const process = context.shell.processes.find(
+    ({ blocked }) => blocked?.on === 'network' && getClientAddress(context, blocked.id) === from,
+  )
+  const request = process?.blocked?.on === 'network' ? process.blocked.request : undefined
+  if (process?.isUserCommand || request?.review || (request ?? context.probes[from]) === undefined) return {}
+  const destination = request === undefined ? ip : formatDestination(request)
+  const consequence =
+    failure && process
+      ? findConsequence(getCurrentShellState(context, delivery), getMonotonicTime(delivery), process, result)
+      : {}
+  if (failure === undefined || consequence === undefined)
     return context.failedConnection?.destination === destination ? { failedConnection: undefined } : {}
-  const failedConnection = { destination, ip, failure }
+  const failedConnection = { destination, ip, failure, ...consequence }
   return deepEqual(failedConnection, context.failedConnection) ? {} : { failedConnection }
+}
+
+/** Returns the address of the network client for which the main process waits. */
+export function findAwaitedClient(context: ContainerContext | undefined): string | undefined {
+  const wait = context && findForegroundWait(context.shell)
+  return context && wait && getClientAddress(context, wait.id)
 }
 
 const listKnownPorts = ({ config, program }: ContainerContext): number[] => [

@@ -17,7 +17,7 @@ import {
   shorten,
 } from './view.ts'
 
-const ERROR_WORDS = /\b(errors?|fail\w*|retry\w*|backoff|backing off|lost|timeout)\b/i
+const ERROR_WORDS = /\b(errors?|fail(s|ed|ing|ures?)?|retry\w*|backoff|backing off|lost|timeout)\b/i
 const MAX_NAMED_STATES = 6
 const MAX_LABELS = 2
 const START: StatechartViewNode = { id: 'initial:', kind: 'initial', parent: undefined, title: '', body: [] }
@@ -34,7 +34,8 @@ const getNodeId = ({ path }: StatechartState): string => `state:${path}`
 /**
  * Returns the view of a slide. The `meta.slide` of the focus can select and name its steps and arrows.
  *
- * @throws {DiagramOptionsError} When the meta names a state or an arrow that the machine lacks, or no step remains.
+ * @throws {DiagramOptionsError} When the meta names a state or an arrow that the machine lacks, has a text that is
+ * not a string, or leaves no step.
  */
 export function createSlideView(statechart: Statechart, focusName?: string): StatechartView {
   const focus = resolveFocusState(statechart, focusName)
@@ -42,6 +43,11 @@ export function createSlideView(statechart: Statechart, focusName?: string): Sta
   const meta = focus.slide ?? {}
   const inner = statechart.states.filter((state) => state !== focus && isWithinState(state.path, focus.path))
   const resolve = (state: string) => resolveState(inner, state.trim(), `meta.slide of ${name} has no state`)
+  for (const [key, text] of [...Object.entries(meta.states ?? {}), ...Object.entries(meta.arrows ?? {})])
+    if (typeof text !== 'string')
+      throw new DiagramOptionsError(
+        `meta.slide of ${name} needs a string as the text of "${key}", not ${JSON.stringify(text)}`,
+      )
   const steps = meta.states ? Object.keys(meta.states).map(resolve) : listMainStates(statechart, focus)
   const captions = meta.states ? Object.values(meta.states) : steps.map((step) => toWords(step.name))
   const allArrows = findArrows(statechart, steps)

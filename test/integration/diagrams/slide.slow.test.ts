@@ -70,6 +70,7 @@ test('meta selects and names steps and arrows, which may lead through hidden sta
 test.each<[SlideMeta, string]>([
   [{ states: { chargin: 'Charge' } }, 'has no state "chargin": did you mean paying.charging?'],
   [{ arrows: { 'open > sent': '' } }, 'the arrow "open > sent", but no transitions join these steps'],
+  [{ states: { a: 1 as unknown as string } }, 'needs a string as the text of "a", not 1'],
   [{ states: {} }, 'the slide of order is empty'],
 ])('the meta %j is rejected', (slide, message) => {
   expect(() => listArrows(slide)).toThrow(message)
@@ -140,4 +141,10 @@ test('no arrow of an overview or a slide names a hidden state, or is its bare el
 test('the picture in the guide is current (update it with -u)', async () => {
   const svg = await drawStatechart(getMachine('scheduler'), { slide: true })
   await expect(svg).toMatchFileSnapshot('../../../docs/guides/pictures/scheduler-slide.svg')
+})
+
+test('a slide hides the forms of the word "fail", but no other word that begins with it', () => {
+  const states = { up: { on: { a: 'failover', b: 'failed' } }, failover: {}, failed: {} }
+  const { nodes } = createSlideView(describeStatechart(createMachine({ initial: 'up', states })))
+  expect(nodes.map(({ title }) => title).filter(Boolean)).toEqual(['up', 'failover'])
 })

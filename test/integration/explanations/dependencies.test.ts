@@ -36,6 +36,21 @@ cluster.kubectl.scale('deployment/db', 0)
 cluster.run('5s')
 cluster.apply(['db', 'cache', 'typo', 'headless'].map((host) => client(`to-${host}`, host)).join(''))
 cluster.apply(client('egg', 'hen') + client('hen', 'egg') + web({ name: 'guarded' }))
+const SCRIPTS = [
+  ['nc -z db 80 || true; echo bad config; exit 3', false],
+  ['nc -z db 80 && wget db; exit 3', false],
+  ['for i in 1 2; do nc -z db 80 && break; sleep 1; done; sleep 1000', false],
+  ['while true; do nc -z db 80; sleep 5; done', false],
+  ['(until nc -z db 80; do sleep 5; done) & sleep 1000', false],
+  ['nc -z db 80 || exit 3', true],
+  ['nslookup headless || exit 3', true],
+  ['for i in 1 2; do nc -z db 80 && exit; sleep 1; done; exit 1', true],
+  ['while true; do nc -z db 80 && break; sleep 5; done', true],
+  ['until wget -qO- db | grep ok; do sleep 5; done', true],
+] as const
+for (const [i, [script]] of SCRIPTS.entries())
+  cluster.apply(`{ apiVersion: v1, kind: Pod, metadata: { name: script-${i} }, spec: { containers: [{ name: c, image: nginx }],
+    initContainers: [{ name: wait, image: busybox, command: [sh, -c, '${script}'] }] } }`)
 cluster.run('15s')
 const trace = cluster.traceRun()
 
@@ -52,6 +67,42 @@ test.each([
     expect(blockers.map(({ reason }) => reason).join(' ')).toMatch(new RegExp(`${ending}$`))
   }
   expect(formatExplanation(explainObject(trace, `deployment/${name}`))).toMatch(history)
+})
+
+test.each(SCRIPTS.map(([script, isBlocker], i) => ({ script, isBlocker, i })))(
+  'whether the connection holds up `$script` is $isBlocker',
+  ({ isBlocker, i }) => {
+    const text = formatExplanation(explainObject(trace, `pod/script-${i}`))
+    expect(text.includes('the last connection'), text).toBe(isBlocker)
+  },
+)
+
+test('a connection that hangs is explained by its fault, live and in the trace', () => {
+  const on = (node: string): string => `nodeName: ${node},`
+  const pinned = (name: string, host: string): string =>
+    client(name, host).replace('initContainers', `${on('node-1')} initContainers`)
+  const hanging = forkCluster()
+  hanging.apply(web({ name: 'db', pod: on('node-2') }) + service('db'))
+  hanging.run('10s')
+  hanging.faults.stop('kube-proxy/node-1')
+  hanging.faults.partition('node-1', 'node-2')
+  hanging.apply(pinned('cut', 'db') + pinned('stale', 'new') + service('new', 'db'))
+  hanging.run('10s')
+  const reader = createLiveReader(hanging)
+  const blockers = diagnose(reader, reader.get('deployments.apps', 'cut', 'default') as ApiObject)
+  expect(blockers.at(-1)?.message).toMatch(/still waits for its connection to db:80 \(Service default\/db\)/)
+  const moments = hanging.traceRun()
+  const [cut, stale] = ['cut', 'stale'].map((name) => formatExplanation(explainObject(moments, `deployment/${name}`)))
+  expect(cut).toMatch(/partitioned[^]*node-2 is unreachable/)
+  expect(cut).not.toContain('kube-proxy')
+  expect(stale).toMatch(/kube-proxy on node-1 was stopped[^]*no rule for the Service IP/)
+  expect(stale).not.toContain('partition')
+})
+
+test('a Service points out a targetPort that its pods do not declare', () => {
+  expect(formatExplanation(explainObject(trace, 'service/cache'))).toMatch(
+    /targetPort 81, but its pods declare only 80/,
+  )
 })
 
 test('a pod that has succeeded is not a ready pod of its Service', () => {

@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest'
 import { toRecordedFailure } from '#cli/input/recording-setup'
 import { traceCluster } from '#cli/inspector/report'
-import { explainRun, findOpeningStep } from '#inspection/story'
+import { listChanges } from '#inspection/changes/changes'
+import { explainRun, findOpeningStep, findSubject } from '#inspection/story'
 import { ClusterTrace } from '#inspection/trace'
 import { formatDiagnostics } from '#testing/engine/verdict'
 import { runScenario, type ScenarioBody, scenario } from '#testing/scenario/scenario'
@@ -34,7 +35,7 @@ test.each<[string, ScenarioBody, RegExp]>([
       always('two pods', (c) => c.get('pods', 'default').length === 2)
       kubectl.scale('deployment/web', 1)
     },
-    /pods in default: items.length = 1 \(was 2\)\n.*Changed by: .*Pod default\/web-.*\n.*Because: +kubectl scale/,
+    /the whole list of pods in default: items.length = 1 \(was 2\)\n.*Changed by: .*Pod default\/web-.*\n.*Because: +kubectl scale/,
   ],
   [
     'the contents of an object',
@@ -81,6 +82,22 @@ test('a wait outside a test shows what it read', () => {
   expect(() => base.fork().runUntil((c) => c.exists('secrets', 'key'), { within: 0 })).toThrow(
     /\n {2}It read: +Secret default\/key: exists = false$/,
   )
+})
+
+test('a wait does not call the items of a list its blockers', () => {
+  expect(() => base.fork().runUntil((c) => c.get('pods').length === 0, { within: 0 })).toThrow(
+    /items.length = \d+\n {2}These problems of listed objects may be unrelated:\n.*junk/,
+  )
+})
+
+test('the story of a command is about its target', () => {
+  const cluster = base.fork()
+  cluster.kubectl.scale('deployment/web', 3)
+  const trace = cluster.traceRun()
+  const { step = -1 } = listChanges(trace).findLast(({ kind }) => kind === 'command') ?? {}
+  const { object, actor } = findSubject(trace, step, false)
+  expect(object).toBe('deployments.apps/default/web')
+  expect(actor).toMatch(/^kubectl/)
 })
 
 test('the HTML report has the same explanation', () => {

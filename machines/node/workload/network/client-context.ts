@@ -14,7 +14,14 @@ import {
   send,
 } from '#runtime/contract'
 import { isLoopback, listDnsSearchNames, resolveLocally } from './resolver.ts'
-import type { RequestFailure, RequestFinished, RequestResult, RequestStarted } from './types.ts'
+import type {
+  NetworkRequest,
+  PendingConnection,
+  RequestFailure,
+  RequestFinished,
+  RequestResult,
+  RequestStarted,
+} from './types.ts'
 
 export interface NetworkClientContext {
   readonly owner: Recipient<RequestFinished>
@@ -156,6 +163,17 @@ function describeFailure(context: Context): RequestFailure | undefined {
   const denial = 'policies' in outcome && { policies: outcome.policies }
   if (ip !== '') return { hop, error, reason, ...denial }
   return { hop: 'dns', error, reason: `the query for ${request.host} failed at ${hop}: ${reason}`, ...denial }
+}
+
+export const formatDestination = ({ host, port, payload }: NetworkRequest): string =>
+  payload ? `${host}:${port}` : host
+
+/** Describes a request whose last packet was dropped or has not been answered. */
+export function describePendingConnection(context: Context): PendingConnection | undefined {
+  const { reply, current, ip, startedAt } = context
+  const isOpen = reply?.outcome.kind === 'pending' || reply?.outcome.kind === 'dropped'
+  const failure = isOpen ? describeFailure(context) : undefined
+  return failure && { destination: formatDestination(current.request), ip, failure, startedAt }
 }
 
 /** Reports what the last reply implies, and closes the connection unless it is kept alive. */

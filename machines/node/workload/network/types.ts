@@ -40,13 +40,20 @@ export interface RequestFailure {
   /** The NetworkPolicies that denied it, as `namespace/name`. */
   readonly policies?: readonly string[]
 }
-/** A request of a container's script or probe that has failed. */
+/** A request of a container's script or probe that has failed, and that the container does not ignore. */
 export interface FailedConnection {
   /** `host:port` as the script gave it, or the IP address for a probe. */
   readonly destination: string
   /** Empty if the name was not resolved. */
   readonly ip: string
   readonly failure: RequestFailure
+  /** The exit code to which the failure leads the container, if any. */
+  readonly exitCode?: number
+}
+/** A request that is still open, with the failure that it will have if nothing else arrives. */
+export interface PendingConnection extends FailedConnection {
+  /** In milliseconds since the Unix epoch, without clock skew. */
+  readonly startedAt: number
 }
 /** The result of one request. */
 export interface RequestResult {
