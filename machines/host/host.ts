@@ -1,6 +1,7 @@
 /** A host boots, then keeps its init system units running until it loses power. */
 
 import { setup } from 'xstate'
+import { declareCauses } from '#protocol/causes'
 import { type HostInput, type HostProtocol, type HostUnitInput, unitActor } from '#protocol/host'
 import { evictionManagerActor, kubeletActor } from '#protocol/kubelet'
 import { DEFAULT_SHUTDOWN_GRACE_PERIODS, type HostUsageChanged } from '#protocol/node-pressure'
@@ -53,6 +54,10 @@ export const hostMachine = setup({
   id: 'host',
   description: 'A host and its init system. The actor exists only while the host is powered on.',
   context: initialContext((input: HostInput) => ({ ...input, usage: undefined, inhibitDelayMs: 0 })),
+  meta: declareCauses({
+    queue: ({ event }) =>
+      event.type === 'usage.hostChanged' ? Object.keys((event as HostUsageChanged).usage).map((key) => ({ key })) : [],
+  }),
   initial: 'booting',
   on: {
     'usage.hostChanged': { actions: ['store usage', 'report usage'] },

@@ -80,6 +80,12 @@ export class AbsenceTracker {
     return this.list(`full disk ${host}`).find(isActive)?.step
   }
 
+  /** Finds the start of a process's outage or, if that is over, its end. */
+  findLastOutageStep(process: Address): number {
+    const outages = this.listOutages(process)
+    return outages.find(isActive)?.step ?? Math.max(-1, ...outages.map(({ endStep }) => endStep))
+  }
+
   /** Finds what has kept a holder from renewing its Lease since the step of its last renewal. */
   explainExpiry(term: LeaseTerm, renewalStep: number): number {
     const sender = this.senders.get(toTermKey(term))

@@ -114,12 +114,14 @@ export class CauseTracker {
   }
 
   private resolve(
-    { queued, written, expired, silent, reason }: Cause,
+    { queued, queuedAt, written, expired, silent, polled, reason }: Cause,
     actor: ActorCauses,
     fallback: number,
   ): ResolvedCause {
-    if (queued !== undefined) return { cause: actor.work.get(queued)?.step ?? fallback, reason }
+    const owner = queuedAt === undefined ? actor : this.actors.get(queuedAt)
+    if (queued !== undefined) return { cause: owner?.work.get(queued)?.step ?? fallback, reason }
     if (written !== undefined) return { cause: this.objects.findWriteStep(Number(written)) ?? fallback, reason }
+    if (polled !== undefined) return { cause: this.absences.findLastOutageStep(polled), reason }
     if (silent !== undefined) actor.silence = this.absences.explainSilence(actor.process, silent, actor.lastHeard)
     else if (expired === undefined) return { cause: fallback, reason }
     const cause = expired === undefined ? actor.silence : this.explainExpiry(expired)

@@ -46,12 +46,16 @@ export interface LeaseTerm {
 export interface Cause {
   /** Whatever queued this work. */
   readonly queued?: WorkKey | undefined
+  /** The actor in whose queue that work is. Default: this one. */
+  readonly queuedAt?: Address
   /** The write that stored this resourceVersion. */
   readonly written?: string | undefined
   /** Whatever kept the holder from renewing a Lease, of which `observed` is the last version that the actor saw. */
   readonly expired?: LeaseTerm & { readonly observed: Lease | undefined }
   /** Whatever kept the messages of one of these processes from arriving within `timeoutMs`. */
   readonly silent?: { readonly peers: readonly Address[]; readonly timeoutMs: number }
+  /** Whatever last stopped, paused, started or resumed this process, which a poll has noticed. */
+  readonly polled?: Address
   /** Why it happened at this time, such as `no heartbeat for 50s`. A timer's reason also applies to what follows. */
   readonly reason?: string
 }

@@ -266,7 +266,8 @@ function toInterception(trace: ClusterTrace, change: UnlinkedChange, interceptio
     'watch event': `the watch event for ${subject} to ${location.component}`,
   }
   const sentence = `a fault ${outcome} ${objects[message]}`
-  return { ...change, ...location, faultStep, sentence, ...(revisions && { watchedRevisions: revisions }) }
+  const details = { faultStep, sentence, isLostRequest: message === 'request' && outcome !== 'delayed' }
+  return { ...change, ...location, ...details, ...(revisions && { watchedRevisions: revisions }) }
 }
 
 function toWrite(trace: ClusterTrace, revision: ObjectRevision, previous: ObjectRevision | undefined): UnlinkedChange {

@@ -50,6 +50,8 @@ export interface Change {
   readonly outage?: Outage
   /** For an interception, the step at which its fault began. */
   readonly faultStep?: number
+  /** Whether a fault rejected or dropped a request, which therefore had no effect. */
+  readonly isLostRequest?: boolean
   /** For an intercepted watch event, the revisions that it reports. */
   readonly watchedRevisions?: readonly number[]
   /** The program that an external call goes to. */

@@ -30,7 +30,8 @@ export function diagnoseWithHistory(moment: TraceMoment, object: ApiObject): Dia
   if (diagnosis === undefined) return undefined
   const changes = diagnosis.changes.filter((change) => change !== undefined)
   const request = moment.findInterception(moment.getKey(object), changes)
-  return { ...diagnosis, changes: [...changes, request, findHeldWatchEvent(moment, diagnosis.awaited ?? [])] }
+  const heldEvent = findHeldWatchEvent(moment, diagnosis.awaited ?? [])
+  return { ...diagnosis, changes: [...changes, request, heldEvent], isAboutPresent: true }
 }
 
 function diagnoseByResource(moment: TraceMoment, object: ApiObject): Diagnosis | undefined {

@@ -6,6 +6,7 @@ import { findOrigin, formatObjectKey, listChanges } from '../changes/changes.ts'
 import type { Change, Explanation, ExplanationLine } from '../changes/types.ts'
 import { type ClusterTrace, findLastAtMost } from '../trace.ts'
 import { diagnoseWithHistory } from './blockers.ts'
+import { findCauseBeforeDelay } from './delays.ts'
 import { type Diagnosis, isWatchEvent, TraceMoment } from './moment.ts'
 import { resolveObjectKey } from './subject.ts'
 
@@ -166,11 +167,14 @@ interface Link {
   readonly count: number
 }
 
-function listLinks(moment: TraceMoment, results: readonly Change[]): Link[] {
+function listLinks(moment: TraceMoment, results: readonly Change[], isAboutPresent: boolean): Link[] {
   const all = moment.changes
   const chain = new Set(results)
-  for (const change of chain)
-    for (const cause of [all[change.cause], moment.findWaitingWrite(change)]) if (cause) chain.add(cause)
+  for (const change of chain) {
+    const original = isAboutPresent ? findCauseBeforeDelay(moment, change) : undefined
+    for (const cause of original ? [original] : [all[change.cause], moment.findWaitingWrite(change)])
+      if (cause) chain.add(cause)
+  }
   const faultSteps = new Set([...chain].map(({ faultStep }) => faultStep))
   for (const change of all) if (change.kind === 'fault' && faultSteps.has(change.step)) chain.add(change)
   const links = new Map<string, Link>()
@@ -208,7 +212,8 @@ function shorten(links: readonly Link[], limit: number): ExplanationLine[] {
   })
 }
 
-function render(moment: TraceMoment, key: string, { question, changes, notes }: Diagnosis): Explanation {
+function render(moment: TraceMoment, key: string, diagnosis: Diagnosis): Explanation {
+  const { question, changes, notes, isAboutPresent = false } = diagnosis
   const { trace, step } = moment
   const present = [...new Set(notes.filter((note) => note !== undefined))]
     // The first blocker is the symptom, and the last ones are its root.
@@ -217,6 +222,7 @@ function render(moment: TraceMoment, key: string, { question, changes, notes }: 
   const links = listLinks(
     moment,
     changes.filter((change) => change !== undefined),
+    isAboutPresent,
   )
   const lines = [...shorten(links, MAX_LINES - present.length), ...present]
   return { question, lines: lines.map((line) => ({ ...line, text: abbreviate(trace, key, line.text) })) }

@@ -34,6 +34,8 @@ export interface Diagnosis extends History {
   readonly question: string
   /** Whether the object does what its spec says, as a suspended Job does. */
   readonly isIntended?: boolean
+  /** Whether the question is about what holds the object up now, which an old delay does not explain. */
+  readonly isAboutPresent?: boolean
 }
 
 const LEASES = 'leases.coordination.k8s.io'
@@ -41,6 +43,10 @@ export const CONTROLLER_MANAGER = 'kube-controller-manager'
 export const SCHEDULER = 'kube-scheduler'
 export const isWatchEvent = ({ watchedRevisions }: Change): boolean => watchedRevisions !== undefined
 export const isIntent = ({ topic }: Change): boolean => topic === 'spec' || topic === 'create'
+
+/** The key of a request with a `generateName` ends in `*`. */
+export const isAboutSameObject = ({ key }: Change, other: Change): boolean =>
+  key.endsWith('*') ? other.key.startsWith(key.slice(0, -1)) : other.key === key
 
 export const mergeHistories = (...histories: readonly (Partial<History> | undefined)[]): History => ({
   changes: histories.flatMap((history) => history?.changes ?? []),
@@ -164,12 +170,12 @@ export class TraceMoment implements DiagnosisReader {
     if (latest === undefined) return undefined
     const resource = latest.key.split('/')[0]
     const isRetry = (each: Change): boolean =>
-      each.kind === 'write'
+      each.kind === 'write' || each.topic === 'rejection'
         ? each.component === latest.component && each.key.split('/')[0] === resource
         : each.callee !== undefined && latest.key === ''
     const isOvercome =
       this.listEffects([latest]).some(isRetry) ||
-      this.changes.slice(latest.id).some((each) => each.key === latest.key && isRetry(each))
+      this.changes.slice(latest.id).some((each) => isAboutSameObject(latest, each) && isRetry(each))
     return isOvercome ? undefined : latest
   }
 
@@ -185,8 +191,9 @@ export class TraceMoment implements DiagnosisReader {
       return { changes: [this.findDeletion(`nodes//${name}`)], notes: [`there is no Node ${name}`] }
     if (isReady(node)) return outages.length === 0 ? undefined : { changes: outages, notes: [] }
     const readiness = this.findChange(node, ({ topic }) => topic === 'readiness')
-    const hasCause = readiness !== undefined && readiness.cause >= 0
-    return { changes: hasCause ? [readiness] : [...outages, readiness], notes: [] }
+    // A restart does not explain why a node stays unready.
+    const cause = this.changes[readiness?.cause ?? -1]
+    return { changes: cause && !cause.outage?.isOver ? [readiness] : [...outages, readiness], notes: [] }
   }
 
   /** Finds the latest request for a pod of one of the controllers, if it was rejected. */

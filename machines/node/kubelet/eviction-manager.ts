@@ -3,8 +3,12 @@
  * (pkg/kubelet/eviction). The real manager checks every 10 s. The simulation skips checks that cannot find anything new.
  */
 import { setup } from 'xstate'
+import { type Cause, declareCauses } from '#protocol/causes'
+import { hostActor } from '#protocol/host'
 import type { EvictionManagerInput, EvictionManagerProtocol } from '#protocol/kubelet'
 import {
+  type ContainerUsageChanged,
+  type KillPodRequest,
   type MemoryAndDiskUsage,
   NO_MEMORY_OR_DISK_USAGE,
   type NodePressureChanged,
@@ -29,6 +33,7 @@ import {
 import {
   addContainerUsage,
   EMPTY_POD_STATS,
+  getPodUsageBytes,
   type MeasuredPod,
   measureVolumesIfDue,
   type PodStats,
@@ -138,6 +143,32 @@ const evictPods = (
   ]),
 ]
 
+/** Blames the host's usage of a resource or, if the pods meet the threshold without that, the pod that uses most. */
+function blameConsumer({ pods, parts }: EvictionManagerContext, { field }: MetEvictionThreshold): Cause {
+  const thresholds = findMetThresholds(pods, NO_MEMORY_OR_DISK_USAGE, parts.capacity)
+  const [largest] = pods.toSorted((a, b) => getPodUsageBytes(b, field) - getPodUsageBytes(a, field))
+  if (largest && thresholds.some((each) => each.field === field)) return { queued: getUid(largest.pod) }
+  return { queued: field, queuedAt: hostActor.at(parts.node) }
+}
+
+/** What a check finds is caused by the usage that it is about, not by the report that set the timer. */
+const USAGE_CAUSES = declareCauses<EvictionManagerContext>({
+  queue: ({ event }) =>
+    event.type === 'usage.containerChanged' ? [{ key: (event as ContainerUsageChanged).podUid }] : [],
+  step({ before, after }) {
+    const context = after.thresholds.length > 0 ? after : before
+    const [threshold] = context.thresholds
+    return threshold && before.pods !== after.pods ? blameConsumer(context, threshold) : undefined
+  },
+  effect(effect, { before, after }) {
+    if (effect.do !== 'send') return undefined
+    const added = after.thresholds.find(({ condition }) => !before.pressure.includes(condition))
+    if (effect.event.type === 'node.pressureChanged') return added && blameConsumer(after, added)
+    const kill = effect.event as KillPodRequest
+    return kill.type === 'pod.kill' && !kill.isDisruption ? { queued: kill.uid } : undefined
+  },
+})
+
 export const evictionManagerMachine = setup({
   types: { context: {} as EvictionManagerContext, events: {} as Events, input: {} as EvictionManagerInput },
   delays: {
@@ -189,6 +220,7 @@ export const evictionManagerMachine = setup({
   },
 }).createMachine({
   id: 'eviction-manager',
+  meta: USAGE_CAUSES,
   description: 'Evicts pods when they, or the node, run short of memory or disk.',
   context: initialContext(({ parts }) => ({
     parts,

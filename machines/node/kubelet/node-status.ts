@@ -9,6 +9,7 @@ import { deepEqual } from '#base/collections/equality'
 import { buildPatchRequest, isSuccessResponse, type ObjectRequestTarget } from '#client/requests'
 import type { ApiResponse, UserInfo } from '#protocol/api'
 import type { EventRecorderAddress } from '#protocol/cache'
+import { declareCauses } from '#protocol/causes'
 import type { CriErrorResponse, CriResponse, Image } from '#protocol/cri'
 import { LONG_HEARTBEAT_ROUND_MS } from '#protocol/heartbeats'
 import type { KubeletInput, NodeImagesChangedEvent, NodeMarkedUnknown, RuntimeReadiness } from '#protocol/kubelet'
@@ -107,6 +108,23 @@ const getListedImages = (reply: unknown): readonly Image[] => (reply as { images
 const computeCurrentConditions = ({ problems, conditions, pressure, isShuttingDown }: NodeStatusContext, at: number) =>
   buildNodeConditions(isShuttingDown ? [...problems, 'node is shutting down'] : problems, conditions, at, pressure)
 
+/** Lists the conditions that the next report will change. `Ready` goes first, because `why` names a write after it. */
+function listUnreportedChanges(context: NodeStatusContext): string[] {
+  const format = ({ type, status, message }: core.NodeCondition): string => `${type}=${status}: ${message}`
+  const reported = context.conditions.map(format)
+  const current = computeCurrentConditions(context, context.reportedAt).map(format)
+  return current.reverse().filter((each) => !reported.includes(each))
+}
+
+/** A report is caused by whatever changed a condition, not by whatever set the timer of the sync. */
+const REPORT_CAUSES = declareCauses<NodeStatusContext>({
+  queue({ before, after }) {
+    const known = listUnreportedChanges(before)
+    return listUnreportedChanges(after).flatMap((key) => (known.includes(key) ? [] : { key }))
+  },
+  effect: (effect, { after }) => (effect.do === 'call' ? { queued: listUnreportedChanges(after)[0] } : undefined),
+})
+
 export const nodeStatusMachine = setup({
   types: { context: {} as NodeStatusContext, events: {} as Events, input: {} as NodeStatusInput },
   delays: {
@@ -198,6 +216,7 @@ export const nodeStatusMachine = setup({
   },
 }).createMachine({
   id: 'node-status',
+  meta: REPORT_CAUSES,
   description: "Reports the node's conditions and capacity.",
   context: initialContext((input, { at }) => ({
     ...input,

@@ -4,6 +4,7 @@
  * lost.
  */
 import { setup } from 'xstate'
+import { declareCauses } from '#protocol/causes'
 import type { RuntimeAddress } from '#protocol/container-runtimes'
 import type { CriErrorResponse, CriResponse, RuntimeCondition } from '#protocol/cri'
 import type { KubeletProtocol } from '#protocol/kubelet'
@@ -40,6 +41,7 @@ type Events = CriResponse | CriErrorResponse | CallLostEvent | PeerLostEvent
 const POLL_INTERVAL_MS = 5_000
 /** The runtime is considered down after this long without a response (`maxWaitForContainerRuntime`). */
 const RUNTIME_DOWN_AFTER_MS = 30_000
+const RUNTIME_DOWN_MESSAGE = 'container runtime is down'
 const { update, effect, updateWithEffects, when } = createActionHelpers<RuntimeHealthContext, Events>()
 
 const getRuntimeConditions = ({ reply }: CriResponse) =>
@@ -71,7 +73,7 @@ export const runtimeHealthMachine = setup({
       ]
     }),
     'report runtime down': updateWithEffects((context) => {
-      const problems = ['container runtime is down']
+      const problems = [RUNTIME_DOWN_MESSAGE]
       return [{ problems }, problems.join() === context.problems.join() ? [] : sendReadiness(context, problems)]
     }),
     'monitor runtime process': effect(({ runtime }) => monitor(runtime)),
@@ -80,6 +82,12 @@ export const runtimeHealthMachine = setup({
   },
 }).createMachine({
   id: 'runtime-health',
+  meta: declareCauses<RuntimeHealthContext>({
+    effect(effect, { before, after: { problems, runtime } }) {
+      const isAboutOutage = [...before.problems, ...problems].includes(RUNTIME_DOWN_MESSAGE)
+      return effect.do === 'send' && isAboutOutage ? { polled: runtime } : undefined
+    },
+  }),
   context: initialContext((input, { at }) => ({ ...input, lastSeenAt: at, problems: [STATUS_CHECK_PENDING_MESSAGE] })),
   initial: 'polling',
   states: {

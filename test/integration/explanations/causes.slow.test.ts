@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
+import type { Fault } from '#faults/kinds'
 import { listChanges } from '#inspection/changes/changes'
 import { formatExplanation } from '#inspection/explanations/format'
 import { forkCluster } from './ask.ts'
@@ -10,7 +11,7 @@ import { web } from './questions.ts'
 const POD = '{ apiVersion: v1, kind: Pod, metadata: { name: p }, spec: { containers: [{ name: p, image: nginx }] } }'
 const ask = (cluster: Cluster, subject: string): string => formatExplanation(cluster.why(subject))
 
-test.each([1, 2, 3, 4, 7, 12])('generated case %i names a necessary cause, whatever else fails', (number) => {
+test.each([1, 2, 3, 4, 7, 8, 9, 10, 15])('generated case %i names a necessary cause, whatever else fails', (number) => {
   const { isStable, isNecessary, report } = checkGeneratedCase(number)
   expect({ isStable, isNecessary }, report).toEqual({ isStable: true, isNecessary: true })
 })
@@ -85,7 +86,7 @@ test('missing heartbeats that no fault of the node explains have an unknown caus
 test('the first work of a leader is also explained by the write that waited for it', () => {
   const cluster = createCluster({ nodes: 0 })
   cluster.apply(web())
-  cluster.run('5s')
+  cluster.run('2s')
   expect(ask(cluster, 'deployment/web')).toMatch(/kubectl apply[^]*created Lease[^]*created ReplicaSet/)
 })
 
@@ -116,4 +117,59 @@ test('a change that is found by its subject is not tied to whatever last happene
   const getCause = (text: RegExp) => changes[changes.findLast(({ sentence }) => text.test(sentence))?.cause ?? -1]
   expect(getCause(/^pod-garbage-collector.* Pod default\/p/)?.label).toMatch('out-of-service')
   expect(getCause(/added the taint.*unschedulable/)?.label).not.toMatch('Ready=')
+})
+
+test('the readiness of a node follows its runtime, whatever set the timer of the report', () => {
+  const cluster = forkCluster()
+  cluster.apply(web({ pod: 'nodeSelector: { kubernetes.io/hostname: node-1 },' }))
+  cluster.run('15s')
+  cluster.faults.inject({ kind: 'stop', process: 'containerd/node-1', duration: '60s' })
+  cluster.run('55s')
+  expect(ask(cluster, 'node/node-1')).toMatch(/\?\n.*containerd on node-1 was stopped\n.*runtime is down$/)
+  cluster.run('25s')
+  expect(ask(cluster, 'node/node-1')).toMatch(/\?\n.*containerd on node-1 was started\n.*Ready=True/)
+})
+
+test('pressure and its eviction are caused by the resource that ran out', () => {
+  const cluster = forkCluster()
+  cluster.apply(POD)
+  cluster.run('10s')
+  const { node: host = '' } = cluster.pod('p')
+  cluster.faults.inject({ kind: 'consume-disk', host, quantity: '1Mi' })
+  cluster.faults.inject({ kind: 'consume-memory', host, quantity: '1000Gi' })
+  cluster.run('1s')
+  cluster.faults.crash(`kubelet/${host}`)
+  cluster.run('40s')
+  for (const subject of ['pod/p', `node/${host}`])
+    expect(ask(cluster, subject).match(/fault: .*/g)).toEqual([`fault: consume 1000Gi of memory on ${host}`])
+})
+
+test.each<Fault>([
+  { kind: 'stop', process: 'kube-controller-manager/cp-1', duration: '20s' },
+  { kind: 'stop', process: 'kube-scheduler/cp-1', duration: '20s' },
+  { kind: 'stop', process: 'kubelet/node-1', duration: '20s' },
+  { kind: 'fail-request', verb: 'create', resource: 'pods', times: 2 },
+  { kind: 'fail-request', resource: 'pods', subresource: 'binding', times: 1 },
+  { kind: 'hold-watch', resource: 'pods', duration: '10s' },
+])('a fault that has ended does not explain a missing image: %j', (fault) => {
+  const cluster = forkCluster()
+  cluster.faults.inject(fault)
+  cluster.run('2s')
+  cluster.apply(web({ pod: 'nodeSelector: { kubernetes.io/hostname: node-1 },' }).replace('nginx:1', 'missing'))
+  cluster.run('80s')
+  const text = ask(cluster, 'deployment/web')
+  expect(text).toMatch(/\?\n.*kubectl apply[^]*could not pull/)
+  expect(text).not.toMatch(/\bfault|was (stopped|started)|Lease/)
+})
+
+test.each([1, 2])('%i failed requests do not explain what a quota rejects later', (times) => {
+  const cluster = forkCluster()
+  cluster.apply('{ apiVersion: v1, kind: ResourceQuota, metadata: { name: q }, spec: { hard: { pods: "1" } } }')
+  cluster.run('10s')
+  cluster.faults.inject({ kind: 'fail-request', verb: 'create', resource: 'pods', times })
+  cluster.apply(web({ replicas: 2 }))
+  cluster.run('1m')
+  const text = ask(cluster, 'deployment/web')
+  expect(text).toMatch('exceeded quota')
+  expect(text).not.toMatch(/\bfault/)
 })

@@ -8,6 +8,7 @@ import { explainObject } from '#inspection/explanations/explain'
 import { formatExplanation } from '#inspection/explanations/format'
 import { TraceRecorder } from '#inspection/recorder'
 import { ClusterTrace } from '#inspection/trace'
+import type { Pod } from '#protocol/objects'
 import { deriveRandom } from '#runtime/contract'
 import { web } from './questions.ts'
 
@@ -20,6 +21,8 @@ interface Effect {
   /** What the user does once the faults have begun. */
   readonly act?: (cluster: Cluster) => unknown
   readonly durationMs: number
+  /** Harmless faults that come close to the effect. Three of four cases use one. */
+  readonly decoys?: readonly Fault[]
   /** Both functions also get the cluster as it was before the faults. */
   readonly getSubject: (initial: Cluster) => string
   readonly hasOccurred: (cluster: Cluster, initial: Cluster) => boolean
@@ -62,6 +65,8 @@ function listLeaderFaults(cluster: Cluster, program: string): Fault[] {
     { kind: 'partition', from: host, to: '*' },
   ]
 }
+
+const SMALL_DISK_USE: Fault = { kind: 'consume-disk', host: 'node-1', quantity: '1Mi' }
 
 const EFFECTS: readonly Effect[] = [
   {
@@ -137,6 +142,40 @@ const EFFECTS: readonly Effect[] = [
     durationMs: 25_000,
     getSubject: () => 'pod/new',
     hasOccurred: (cluster, initial) => getHolder(cluster, 'kube-scheduler') !== getHolder(initial, 'kube-scheduler'),
+  },
+  {
+    name: 'a runtime that is down',
+    controlPlanes: 1,
+    listCauses: () => [{ kind: 'stop', process: 'containerd/node-1' }],
+    decoys: [SMALL_DISK_USE, { kind: 'consume-disk', host: 'node-1', quantity: '500Ti' }],
+    durationMs: 55_000,
+    getSubject: () => 'node/node-1',
+    hasOccurred: (cluster) => !cluster.get('nodes').some((node) => node.metadata.name === 'node-1' && isReady(node)),
+  },
+  {
+    name: 'an eviction under pressure',
+    controlPlanes: 1,
+    listCauses: () => [{ kind: 'consume-memory', host: 'node-1', quantity: '500Gi' }],
+    decoys: [SMALL_DISK_USE],
+    durationMs: 20_000,
+    getSubject: (initial) => `pod/${getFirstPodName(initial)}`,
+    hasOccurred: (cluster, initial) => !isReady(cluster.object('pods', getFirstPodName(initial), 'default') as Pod),
+  },
+  {
+    name: 'a rollout that fails after a delay',
+    controlPlanes: 1,
+    listCauses: () => [{ kind: 'fail-request', resource: 'pods', subresource: 'binding' }],
+    decoys: [
+      { kind: 'stop', process: 'kube-controller-manager/cp-1', duration: '5s' },
+      { kind: 'pause', process: 'kube-controller-manager/cp-1', duration: '5s' },
+      { kind: 'fail-request', verb: 'create', resource: 'pods', times: 2 },
+      { kind: 'fail-request', verb: 'create', resource: 'replicasets', times: 1 },
+      { kind: 'hold-watch', resource: 'replicasets', duration: '8s' },
+    ],
+    act: (cluster) => cluster.kubectl.setImage('deployment/web', { web: 'nginx:2' }),
+    durationMs: 70_000,
+    getSubject: () => 'deployment/web',
+    hasOccurred: (cluster) => cluster.get('pods', 'default').some(({ spec }) => spec.nodeName === undefined),
   },
 ]
 
@@ -243,7 +282,8 @@ export function checkGeneratedCase(number: number): CauseVerdict {
   const causes = [{ fault: pick('cause', candidates), atMs: CAUSE_AT_MS }]
   if (number % 5 === 0) causes.push({ fault: pick('second cause', candidates), atMs: CAUSE_AT_MS + 1_000 })
   const atMs = pick('time', [0, CAUSE_AT_MS, ACTION_AT_MS, 9_000, effect.durationMs - 1_000])
-  const faults = [...causes, { fault: pick('unrelated', UNRELATED_FAULTS), atMs }]
+  const decoy = effect.decoys && pick('is decoy', [true, true, true, false]) ? pick('decoy', effect.decoys) : undefined
+  const faults = [...causes, decoy ? { fault: decoy, atMs: 0 } : { fault: pick('unrelated', UNRELATED_FAULTS), atMs }]
   const title = `${effect.name}, with ${faults.map((each) => `${describeFault(each.fault)} at ${each.atMs} ms`).join('; ')}`
 
   const alone = runAndAsk(effect, initial, causes)
