@@ -89,7 +89,10 @@ const noteSchema = closedObject({
   target: closedObject({ change: v.exactOptional(stringSchema), message: v.exactOptional(stringSchema) }),
 })
 
-type TimeoutField = 'details' | 'object' | 'isStale' | 'reads'
+interface TimeoutDetails extends Partial<Pick<WaitTimeoutError, 'details' | 'object' | 'isStale'>> {
+  /** @internal */
+  readonly reads?: ConditionReads | undefined
+}
 
 /** Thrown when a wait reaches its limit. The message gives the seed, the virtual time and the details. */
 export class WaitTimeoutError extends Error {
@@ -105,11 +108,8 @@ export class WaitTimeoutError extends Error {
   /** @internal */
   readonly reads: ConditionReads | undefined
 
-  constructor(
-    summary: string,
-    cluster: Cluster,
-    { details = [], object, isStale = false, reads }: Partial<Pick<WaitTimeoutError, TimeoutField>> = {},
-  ) {
+  constructor(summary: string, cluster: Cluster, options: TimeoutDetails = {}) {
+    const { details = [], object, isStale = false, reads } = options
     const heading = `${summary} (seed ${cluster.system.seed}, at ${formatSeconds(cluster.now, 1)})`
     super([heading, ...details].join('\n  '))
     this.summary = summary

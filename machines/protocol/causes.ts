@@ -7,6 +7,7 @@
  */
 import type { EventObject } from 'xstate'
 import type { Address, Effect } from '#runtime/contract'
+import type { ApiServerAddress } from './api.ts'
 import type { CacheDelta } from './cache.ts'
 import type { Lease } from './objects.ts'
 
@@ -61,7 +62,7 @@ export interface Cause {
 }
 
 export interface Heartbeat extends LeaseTerm {
-  readonly apiserver: Address
+  readonly apiserver: ApiServerAddress
   /** How long a renewal may take, in milliseconds. A shorter delay is not blamed. */
   readonly timeoutMs: number
   /** Whether a restarted process goes on as the same holder. */

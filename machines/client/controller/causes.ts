@@ -18,7 +18,8 @@ export const WORK_QUEUE_CAUSES = declareCauses<{ readonly queue: WorkQueue }>({
   },
   effect(effect, { self }) {
     const to = effect.do === 'send' ? effect.to : effect.do === 'spawn' ? effect.address : ''
-    return to.startsWith(`${self}/`) ? { queued: to.slice(self.length + 1) } : undefined
+    const isChild = to.startsWith(self) && to[self.length] === '/'
+    return isChild ? { queued: to.slice(self.length + 1) } : undefined
   },
 })
 

@@ -109,7 +109,7 @@ const OUTPUTS: Record<string, readonly (() => Promise<string>)[]> = {
   'model-based-testing.md': [
     () => runModelCases(),
     () => runModelCases({ uncordon: () => undefined }),
-    () => runExample('example-3.ts'),
+    () => runExample('example-4.ts'),
   ],
   'proxy-and-cni.md': [() => runCli(rulesCommand(), 'node-1', 'docs/examples/shop', '--proxy-mode=ipvs')],
   'systematic-faults.md': [() => runExample('example-1.ts')],

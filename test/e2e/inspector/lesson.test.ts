@@ -1,10 +1,11 @@
 /** Lessons from a user's own input, and the views that open on the story's subject. */
-import { statSync, writeFileSync } from 'node:fs'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { afterAll, expect, test } from 'vitest'
 import { inspectCommand } from '#cli/commands/inspect'
 import { createSampleManifest } from '#cli/inspector/sample-manifest'
+import { expectFileMode } from '#test/support/prerequisites'
 import { createTempDirectory, runCliCommand } from '#test/unit/cli/helpers'
 import { click, closeBrowser, expectText, getRegion, openPage, poll } from './pages.ts'
 
@@ -32,7 +33,7 @@ test("a student steps through a scenario's notes, and goes on by hand", async (c
   const { code, out, err } = await writeLesson('scale.mjs', toScenario('{ nodes: 2 }', body))
   expect({ code, err }).toEqual({ code: 0, err: 'Nothing after the note "A typo." matches {"change":"bund Pod"}.\n' })
   expect(out).toContain('including the values of any Secrets')
-  expect(statSync(file).mode & 0o777).toBe(0o600)
+  expectFileMode(file, 0o600)
   const page = await openPage(context, pathToFileURL(file).href)
   for (const [caption, moment] of [
     ['Scaling up · 1 of 4One pod is ready.', 'as 1/1 ready'],
