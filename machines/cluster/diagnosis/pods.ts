@@ -152,8 +152,9 @@ function diagnoseContainer(reader: DiagnosisReader, pod: Pod): Blocker[] {
   }
   if (terminated !== undefined) {
     const state = waiting?.reason === undefined ? '' : ` and is in ${waiting.reason}`
-    const exit = `it last ended with ${terminated.reason} (exit code ${terminated.exitCode})`
-    return notReady(`${container} has restarted ${status.restartCount} times${state}; ${exit}`)
+    const exit = `ended with ${terminated.reason} (exit code ${terminated.exitCode})`
+    if (status.restartCount === 0) return notReady(`${container} ${exit}${state}`)
+    return notReady(`${container} has restarted ${status.restartCount} times${state}; it last ${exit}`)
   }
   if (running !== undefined) return notReady(`${container} runs but is not ready`, event)
   if (STARTING_REASONS.has(waiting?.reason ?? 'ContainerCreating'))

@@ -55,7 +55,7 @@ test.each(['--quiet', '--for=15s', '--until=quiet', '--until=deployment/web=Avai
     expect(code).toBe(1)
     expect(JSON.parse(out)).toMatchObject({
       ok: false,
-      workloads: [{ object: 'Deployment/default/web', ready: false, reason: expect.stringContaining('restarts') }],
+      workloads: [{ object: 'Deployment/default/web', ready: false, reason: expect.stringContaining('exit code 1') }],
     })
   },
 )

@@ -100,7 +100,7 @@ describe('written paths', () => {
   const elsewhere = [{ steps: [{ event: { type: 'xstate.init' } }, { event: { type: 'add' }, state: paid }] }]
   it.each([
     [{ paths: [] }, 'the list is empty'],
-    [{ paths: toEvents('add') }, 'paths[0]: expected a path from @xstate/graph, or a list of events'],
+    [{ paths: toEvents('add') }, 'paths[0]: expected a path from @xstate/graph, or a list of event objects'],
     [
       { paths: [[], toEvents('add ship')] },
       'paths[1], event 2 (ship): the model cannot take it in "cart", which handles pay',
