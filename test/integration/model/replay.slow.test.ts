@@ -114,7 +114,8 @@ test('a random path under faults is shrunk, and replayed with its payloads and f
   writeRandomModel(false)
   const [error, ...others] = await runCases()
   expect(others).toEqual([])
-  const failure = /0\. setup.*\n +1\. write \{"size":"2n"\}.*\n +Found by[^]*crash kube-controller-manager/
+  const failure =
+    /0\. setup.*\n +1\. write \{"size":"2n"\}.*\n +It read:.*\n +Found by[^]*crash kube-controller-manager/
   expect(error?.message).toMatch(failure)
   const replay = (...flags: string[]) =>
     runCliCommand(
