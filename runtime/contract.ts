@@ -25,6 +25,7 @@ export { deriveRandom, hashString, mixHashes } from './random.ts'
 export type { FailedActorStep } from './recovery.ts'
 export { housekeeping, periodic } from './timer-class.ts'
 export type { PeriodicOptions } from './timer-declaration.ts'
+export { withCreateStateConfig } from './xstate/state-config.ts'
 
 /**
  * The call on `channel` will get no response. `refused`: the request was not sent, because no actor has the address or

@@ -26,6 +26,8 @@ const exists = (...path) => existsSync(join(ROOT, ...path))
 /**
  * Returns whether the packages are installed, and no installed package has another version than the lock file's.
  * A linked package, or one that another package manager has installed, may have any version.
+ *
+ * @public Its test imports it in a child process.
  */
 export function isInstalled(names = Object.keys(allPackages)) {
   if (OTHER_INSTALLED_LISTS.some((file) => exists('node_modules', file)))

@@ -1,9 +1,15 @@
 /** Vitest setup that runs before each test file. */
+import { afterAll } from 'vitest'
 import { resetFilter } from '#cli/output/filter'
+import { currentEventDeliveryMetadata } from '#runtime/contract'
 import { resetMachineCoverage } from './machine-harness.ts'
 
 resetMachineCoverage()
 resetFilter()
+
+// Test harnesses set the delivery directly, and files share a process.
+const initialDelivery = { ...currentEventDeliveryMetadata }
+afterAll(() => void Object.assign(currentEventDeliveryMetadata, initialDelivery))
 
 // The CLI warns on stderr. Through the console, Vitest shows that only for a test that fails.
 process.stderr.write = (text: string | Uint8Array, ...rest: unknown[]) => {

@@ -1,7 +1,7 @@
 /** The XState setup of the scheduler machine: its delays, guards and actions. */
 import { setup } from 'xstate'
 import { REQUEST_TIMEOUT_MS } from '#client/requests'
-import { withCreateStateConfig } from '#runtime/xstate/state-config'
+import { withCreateStateConfig } from '#runtime/contract'
 import { numFeasibleNodesToFind } from '../framework/sampling.ts'
 import { getNextUnschedulableFlushTime } from '../queue/queue.ts'
 import { reserveRateLimitToken } from '../rate-limiter.ts'

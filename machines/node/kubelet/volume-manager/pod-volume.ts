@@ -36,8 +36,8 @@ import {
   periodic,
   send,
   spawnProcess,
+  withCreateStateConfig,
 } from '#runtime/contract'
-import { withCreateStateConfig } from '#runtime/xstate/state-config'
 import { nodeStatusActor } from '../node-status.ts'
 import type { FilesystemStatus, RemoteFilesystemInput, RemoteFilesystemProtocol } from './remote-filesystem.ts'
 import { formatClaimError, getClaimName, getVolumeSource, validateClaim, validateMount } from './volumes.ts'
