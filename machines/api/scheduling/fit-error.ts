@@ -23,10 +23,11 @@ export function describeUntoleratedTaints(
   const { metadata, spec, status } = pod
   if (status?.conditions?.find(({ type }) => type === 'PodScheduled')?.reason !== 'Unschedulable') return []
   const terms = spec.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms
-  // A toleration would not help on a node that is cordoned or that the pod's affinity excludes.
-  const nodes = allNodes.filter(
-    (node) => node.spec?.unschedulable !== true && (terms === undefined || matchesNodeSelectorTerms(terms, node)),
-  )
+  const isSelected = (node: Node): boolean =>
+    Object.entries(spec.nodeSelector ?? {}).every(([key, value]) => node.metadata.labels?.[key] === value) &&
+    (terms === undefined || matchesNodeSelectorTerms(terms, node))
+  // A toleration would not help on a node that is cordoned or that the pod does not select.
+  const nodes = allNodes.filter((node) => node.spec?.unschedulable !== true && isSelected(node))
   const toleratesSomeNode = nodes.some((node) => !findUntoleratedTaint(spec.tolerations, node.spec?.taints ?? []))
   if (toleratesSomeNode && mayWaitForClaims(pod, claims)) return []
   const nodesByTaint = new Map<string, string[]>()

@@ -138,9 +138,10 @@ export function diagnosePod(reader: DiagnosisReader, pod: Pod, dependents: Depen
   const { destination, failure } = connection
   const service = findConnectedService(reader, pod, connection)
   const target = service === undefined ? destination : `${destination} (${formatName(service)})`
+  const client = `container ${name} of ${formatName(pod)}`
   const message = pending
-    ? `container ${name} still waits for its connection to ${target}: ${failure.reason}`
-    : `the last connection of container ${name} to ${destination} failed: ${failure.reason}`
+    ? `${client} still waits for its connection to ${target}: ${failure.reason}`
+    : `the last connection of ${client} to ${destination} failed: ${failure.reason}`
   const failed: Blocker[] = [
     ...blockers,
     { reason: 'ConnectionFailed', object: pod, awaited: service, failure, message },

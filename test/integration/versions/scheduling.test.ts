@@ -40,12 +40,16 @@ test('an explanation omits the error of the DynamicResources plugin, but not a m
   expect(omitPostFilterMessage(message)).toBe(message)
 })
 
-test('a taint is not blamed on a node that the pod does not select', () => {
+const TERMS = 'nodeSelectorTerms: [{matchFields: [{key: metadata.name, operator: In, values: [node-2]}]}]'
+
+test.each([
+  `affinity: {nodeAffinity: {requiredDuringSchedulingIgnoredDuringExecution: {${TERMS}}}}`,
+  'nodeSelector: {kubernetes.io/hostname: node-2}',
+])('a taint is not blamed on a node that the pod does not select (%#)', (selection) => {
   const cluster = createCluster({ nodes: 2 })
   cluster.apply(TAINTED_NODE)
-  const terms = 'nodeSelectorTerms: [{matchFields: [{key: metadata.name, operator: In, values: [node-2]}]}]'
   cluster.apply(`{apiVersion: v1, kind: Pod, metadata: {name: web}, spec: {
-    affinity: {nodeAffinity: {requiredDuringSchedulingIgnoredDuringExecution: {${terms}}}},
+    ${selection},
     containers: [{name: web, image: nginx, resources: {requests: {cpu: "500"}}}]}}`)
   cluster.run('2s')
   const text = formatExplanation(cluster.why('pod/web'))
