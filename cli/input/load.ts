@@ -101,6 +101,7 @@ export async function loadTestFile(file: string): Promise<DeclaredTests & { read
   return { ...declared, exported: await importModule(file, await createTestStubs(declared)) }
 }
 
+/** A ReferenceError gives the missing name only in its message. The match adds a hint, and decides nothing else. */
 const MISSING_TEST_GLOBAL = /^(describe|suite|test|it|expect|vi|(before|after)(All|Each)) is not defined$/
 
 /** Loads TypeScript or JavaScript, ESM or CommonJS. The module shares this process's copy of the library. */
