@@ -1,3 +1,3 @@
 /** `kube-orrery/testing` in Node.js, where a model's failure can be saved as a recording and a report. */
-export * from '#testing/index'
+export * from '#machines/testing'
 export { testModelWithReports as testModel } from './vitest/model-test.ts'

@@ -24,13 +24,6 @@ import { logAgentMachine } from './addons/logging/log-agent.ts'
 import { logStoreMachine } from './addons/logging/log-store.ts'
 import { metricsServerMachine } from './addons/metrics-server/metrics-server.ts'
 import { routerMachine } from './addons/router/router.ts'
-import { apiClientMachine } from './client/api-client.ts'
-import { reflectorMachine } from './client/cache/reflector.ts'
-import type { ControllerDefinition } from './client/controller/definition.ts'
-import type { ControllerRegistration } from './client/controller/registration.ts'
-import { eventRecorderMachine } from './client/events/event-recorder.ts'
-import { leadingProcessMachine } from './client/leader-election/leader-elected-process.ts'
-import { leaderElectorMachine } from './client/leader-election/leader-elector.ts'
 import { cloudControllers } from './cloud/cloud-controller-manager/index.ts'
 import { cloudApiMachine } from './cloud/provider/cloud-api.ts'
 import { cloudInstanceMachine } from './cloud/provider/instance.ts'
@@ -96,6 +89,13 @@ import { containerMachine } from './node/workload/container.ts'
 import { networkClientMachine } from './node/workload/network/client.ts'
 import { senderFinderMachine } from './node/workload/network/sender-finder.ts'
 import { trafficMachine } from './node/workload/network/traffic.ts'
+import { apiClientMachine } from './shared/client/api-client.ts'
+import { reflectorMachine } from './shared/client/cache/reflector.ts'
+import type { ControllerDefinition } from './shared/client/controller/definition.ts'
+import type { ControllerRegistration } from './shared/client/controller/registration.ts'
+import { eventRecorderMachine } from './shared/client/events/event-recorder.ts'
+import { leadingProcessMachine } from './shared/client/leader-election/leader-elected-process.ts'
+import { leaderElectorMachine } from './shared/client/leader-election/leader-elector.ts'
 
 /** A built-in machine, the component that runs it and the file that defines it. */
 export interface MachineCatalogEntry {
@@ -120,7 +120,7 @@ const createEntries = (component: string, sources: Readonly<Record<string, Machi
  * The source files of controller machines, by id. Unlisted machines are instances of the generic controller supervisor.
  */
 const CONTROLLER_SOURCES: Readonly<Record<string, string>> = {
-  'aggregated-clusterrole': 'client/controller/reconciler.ts',
+  'aggregated-clusterrole': 'shared/client/controller/reconciler.ts',
   'cloud-node': 'cloud/cloud-controller-manager/node/cloud-node.ts',
   'cloud-node-address-controller': 'cloud/cloud-controller-manager/node/address-controller.ts',
   'cloud-node-lifecycle-controller': 'cloud/cloud-controller-manager/node-lifecycle/controller.ts',
@@ -129,17 +129,17 @@ const CONTROLLER_SOURCES: Readonly<Record<string, string>> = {
   'service-load-balancer': 'cloud/cloud-controller-manager/service/service-load-balancer.ts',
   'attachdetach-controller': 'control-plane/kube-controller-manager/controllers/attach-detach/attach-detach.ts',
   'attach-detach-operation': 'control-plane/kube-controller-manager/controllers/attach-detach/operation.ts',
-  'expanding-claim': 'client/controller/reconciler.ts',
+  'expanding-claim': 'shared/client/controller/reconciler.ts',
   'csr-approval': 'control-plane/kube-controller-manager/controllers/certificates/approval.ts',
-  'csr-signing': 'client/controller/reconciler.ts',
-  'csr-cleanup': 'client/controller/reconciler.ts',
-  'cluster-info': 'client/controller/reconciler.ts',
-  'bootstrap-token': 'client/controller/reconciler.ts',
+  'csr-signing': 'shared/client/controller/reconciler.ts',
+  'csr-cleanup': 'shared/client/controller/reconciler.ts',
+  'cluster-info': 'shared/client/controller/reconciler.ts',
+  'bootstrap-token': 'shared/client/controller/reconciler.ts',
   cronjob: 'control-plane/kube-controller-manager/controllers/cronjob/cron-job.ts',
   daemonset: 'control-plane/kube-controller-manager/controllers/daemonset/daemon-set.ts',
   deployment: 'control-plane/kube-controller-manager/controllers/deployment/deployment.ts',
   'disruption-budget': 'control-plane/kube-controller-manager/controllers/disruption/disruption-budget.ts',
-  'pod-disruption': 'client/controller/reconciler.ts',
+  'pod-disruption': 'shared/client/controller/reconciler.ts',
   'service-endpoints': 'control-plane/kube-controller-manager/controllers/endpoints/service-endpoints.ts',
   'service-slices': 'control-plane/kube-controller-manager/controllers/endpointslice/service-slices.ts',
   'garbage-collector-controller':
@@ -154,35 +154,35 @@ const CONTROLLER_SOURCES: Readonly<Record<string, string>> = {
   'node-health': 'control-plane/kube-controller-manager/controllers/node-lifecycle/node-health.ts',
   'persistent-volume-claim': 'control-plane/kube-controller-manager/controllers/persistentvolume-binder/claim.ts',
   'persistent-volume': 'control-plane/kube-controller-manager/controllers/persistentvolume-binder/volume.ts',
-  'protected-volume': 'client/controller/reconciler.ts',
+  'protected-volume': 'shared/client/controller/reconciler.ts',
   'protected-claim':
     'control-plane/kube-controller-manager/controllers/persistentvolumeclaim-protection/protected-claim.ts',
-  'ephemeral-volumes': 'client/controller/reconciler.ts',
+  'ephemeral-volumes': 'shared/client/controller/reconciler.ts',
   'pod-garbage-collector-controller': 'control-plane/kube-controller-manager/controllers/pod-gc/pod-gc.ts',
   job: 'control-plane/kube-controller-manager/controllers/job/job.ts',
-  'orphaned-job-pod': 'client/controller/reconciler.ts',
-  'finished-job': 'client/controller/reconciler.ts',
+  'orphaned-job-pod': 'shared/client/controller/reconciler.ts',
+  'finished-job': 'shared/client/controller/reconciler.ts',
   replicaset: 'control-plane/kube-controller-manager/controllers/replicaset/replica-set.ts',
   replicationcontroller: 'control-plane/kube-controller-manager/controllers/replicaset/replica-set.ts',
   statefulset: 'control-plane/kube-controller-manager/controllers/statefulset/stateful-set.ts',
   'taint-eviction-controller': 'control-plane/kube-controller-manager/controllers/taint-eviction/taint-eviction.ts',
   'pod-eviction': 'control-plane/kube-controller-manager/controllers/taint-eviction/pod-eviction.ts',
-  'node-ttl': 'client/controller/reconciler.ts',
-  'default-service-account': 'client/controller/reconciler.ts',
-  'pod-resource-claims': 'client/controller/reconciler.ts',
+  'node-ttl': 'shared/client/controller/reconciler.ts',
+  'default-service-account': 'shared/client/controller/reconciler.ts',
+  'pod-resource-claims': 'shared/client/controller/reconciler.ts',
   'resource-quota': 'control-plane/kube-controller-manager/controllers/resourcequota/resource-quota.ts',
-  'root-certificate': 'client/controller/reconciler.ts',
-  'mirrored-endpoints': 'client/controller/reconciler.ts',
+  'root-certificate': 'shared/client/controller/reconciler.ts',
+  'mirrored-endpoints': 'shared/client/controller/reconciler.ts',
   'token-secret': 'control-plane/kube-controller-manager/controllers/serviceaccount-token/token-secret.ts',
   'definition-naming-controller': 'control-plane/apiextensions/naming.ts',
   'definition-deletion': 'control-plane/apiextensions/crd-finalizer.ts',
-  'api-service-availability': 'client/controller/reconciler.ts',
-  'definition-establishment': 'client/controller/reconciler.ts',
+  'api-service-availability': 'shared/client/controller/reconciler.ts',
+  'definition-establishment': 'shared/client/controller/reconciler.ts',
   'csi-claim': 'addons/csi/sidecar.ts',
   'csi-volume': 'addons/csi/sidecar.ts',
   'csi-attachment': 'addons/csi/sidecar.ts',
   'csi-expansion': 'addons/csi/sidecar.ts',
-  'csi-node': 'client/controller/reconciler.ts',
+  'csi-node': 'shared/client/controller/reconciler.ts',
   'local-path-claim': 'addons/local-path-provisioner/provisioning.ts',
   'local-path-volume': 'addons/local-path-provisioner/deletion.ts',
 }
@@ -196,7 +196,7 @@ const createControllerEntries = (
     return machines.map((machine) => ({
       machine,
       component,
-      source: `machines/${CONTROLLER_SOURCES[machine.id] ?? 'client/controller/controller.ts'}`,
+      source: `machines/${CONTROLLER_SOURCES[machine.id] ?? 'shared/client/controller/controller.ts'}`,
       resource: machine.id === object ? resource : undefined,
     }))
   })
@@ -230,11 +230,11 @@ export const machineCatalog: readonly MachineCatalogEntry[] = [
   }),
   ...createControllerEntries('kube-apiserver', [...crdControllers, apiServiceRegistration]),
   ...createEntries('client-go', {
-    'client/leader-election/leader-elected-process.ts': leadingProcessMachine,
-    'client/leader-election/leader-elector.ts': leaderElectorMachine,
-    'client/cache/reflector.ts': reflectorMachine,
-    'client/events/event-recorder.ts': eventRecorderMachine,
-    'client/api-client.ts': apiClientMachine,
+    'shared/client/leader-election/leader-elected-process.ts': leadingProcessMachine,
+    'shared/client/leader-election/leader-elector.ts': leaderElectorMachine,
+    'shared/client/cache/reflector.ts': reflectorMachine,
+    'shared/client/events/event-recorder.ts': eventRecorderMachine,
+    'shared/client/api-client.ts': apiClientMachine,
   }),
   ...createEntries('kube-controller-manager', {
     'control-plane/kube-controller-manager/service-accounts.ts': controllerAccountsMachine,

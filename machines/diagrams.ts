@@ -13,6 +13,6 @@ export {
   drawArchitecture,
   drawSequence,
   drawTimeline,
-} from './inspection/draw.ts'
-export { recordTrace } from './inspection/recorder.ts'
-export type { ClusterTrace, RecordedTrace } from './inspection/trace.ts'
+} from './simulator/inspection/draw.ts'
+export { recordTrace } from './simulator/inspection/recorder.ts'
+export type { ClusterTrace, RecordedTrace } from './simulator/inspection/trace.ts'

@@ -28,13 +28,6 @@ import { logStoreMachine } from './addons/logging/log-store.ts'
 import { metricsServerMachine } from './addons/metrics-server/metrics-server.ts'
 import { routerMachine } from './addons/router/router.ts'
 import { builtInMachines } from './catalogue.ts'
-import { apiClientMachine } from './client/api-client.ts'
-import { reflectorMachine } from './client/cache/reflector.ts'
-import type { createControllerMachine } from './client/controller/controller.ts'
-import type { createReconcilerMachine } from './client/controller/reconciler.ts'
-import { eventRecorderMachine } from './client/events/event-recorder.ts'
-import { leadingProcessMachine } from './client/leader-election/leader-elected-process.ts'
-import { leaderElectorMachine } from './client/leader-election/leader-elector.ts'
 import { cloudNodeAddressControllerMachine } from './cloud/cloud-controller-manager/node/address-controller.ts'
 import { cloudNodeMachine } from './cloud/cloud-controller-manager/node/cloud-node.ts'
 import { cloudNodeLifecycleControllerMachine } from './cloud/cloud-controller-manager/node-lifecycle/controller.ts'
@@ -151,6 +144,13 @@ import { containerMachine } from './node/workload/container.ts'
 import { networkClientMachine } from './node/workload/network/client.ts'
 import { senderFinderMachine } from './node/workload/network/sender-finder.ts'
 import { trafficMachine } from './node/workload/network/traffic.ts'
+import { apiClientMachine } from './shared/client/api-client.ts'
+import { reflectorMachine } from './shared/client/cache/reflector.ts'
+import type { createControllerMachine } from './shared/client/controller/controller.ts'
+import type { createReconcilerMachine } from './shared/client/controller/reconciler.ts'
+import { eventRecorderMachine } from './shared/client/events/event-recorder.ts'
+import { leadingProcessMachine } from './shared/client/leader-election/leader-elected-process.ts'
+import { leaderElectorMachine } from './shared/client/leader-election/leader-elector.ts'
 
 export { type MachineCatalogEntry, machineCatalog } from './catalogue.ts'
 export {
@@ -158,7 +158,7 @@ export {
   jobLifecycleMachine,
   nodeLifecycleMachine,
   podLifecycleMachine,
-} from './inspection/lifecycle/machines.ts'
+} from './simulator/inspection/lifecycle/machines.ts'
 
 const getMachine = <M>(id: string): M => builtInMachines.find((machine) => machine.id === id) as M
 

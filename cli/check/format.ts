@@ -1,8 +1,8 @@
 /** Formatting helpers that all report formats of the manifest check share. */
 import { stringify } from 'yaml'
 import { groupBy } from '#base/collections/group-by'
+import type { Finding, ManifestCheckReport, Measurement, ObjectChange } from '#check/types'
 import { formatExplanation } from '#inspection/explanations/format'
-import type { Finding, ManifestCheckReport, Measurement, ObjectChange } from '#testing/check/types'
 import type { CheckSummary } from '../inspector/protocol.ts'
 import { redactSecrets, toSingleLine } from '../output/filter.ts'
 import { quoteForShell } from '../output/shell.ts'

@@ -1,11 +1,12 @@
 /** The parts of a manifest check that run on worker threads: deploying, running experiments and explaining findings. */
+
+import { ManifestCheck } from '#check/check-manifests'
+import { judgeFinding } from '#check/report'
+import type { CheckHandlers } from '#check/steps'
+import type { ExperimentJob, ExperimentResult } from '#check/types'
 import { type CheckSettings, listExperimentNames, type ResolvedCheckSettings } from '#cluster/options/check-settings'
 import type { ClusterOptions } from '#cluster-core/options/options'
 import { attachManifestSource } from '#manifests/source-position'
-import { ManifestCheck } from '#testing/check/check-manifests'
-import { judgeFinding } from '#testing/check/report'
-import type { CheckHandlers } from '#testing/check/steps'
-import type { ExperimentJob, ExperimentResult } from '#testing/check/types'
 import type { Diagnostic } from '#testing/engine/verdict'
 import { InvalidInputError, trackRunForCrashReport } from '../errors.ts'
 import { type Config, restoreConfigCode, toRecordedOptions, withConfig } from '../input/config.ts'

@@ -1,11 +1,11 @@
 /** `orrery check MANIFESTS`: runs the experiments and writes the reports. */
 
 import { deepEqual } from '#base/collections/equality'
+import { coordinateCheck } from '#check/coordinate'
+import { buildManifestReport } from '#check/report'
+import type { ManifestCheckReport } from '#check/types'
 import { type CheckSettings, type ResolvedCheckSettings, resolveCheckSettings } from '#cluster/options/check-settings'
 import { type Duration, formatSeconds } from '#runtime/options/duration'
-import { coordinateCheck } from '#testing/check/coordinate'
-import { buildManifestReport } from '#testing/check/report'
-import type { ManifestCheckReport } from '#testing/check/types'
 import { createDiagnostic } from '#testing/engine/verdict'
 import { describeError, EXIT_CODES, InvalidInputError } from '../errors.ts'
 import { getConfiguredProfile } from '../input/config.ts'

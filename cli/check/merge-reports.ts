@@ -1,7 +1,7 @@
 /** Joins the reports of environments that were checked in clusters of their own. */
 import { groupBy } from '#base/collections/group-by'
-import { getCauseKey } from '#testing/check/change/compare-with-base'
-import type { CheckStatus } from '#testing/check/types'
+import { getCauseKey } from '#check/change/compare-with-base'
+import type { CheckStatus } from '#check/types'
 import type { ReportedCheck } from './types.ts'
 
 const STATUSES_WORST_FIRST: readonly CheckStatus[] = ['error', 'warning', 'untested', 'down', 'passed', 'not-run']

@@ -1,12 +1,12 @@
 /** Prints the result of a manifest check, and writes its reports. */
 
 import type { ApiProfile } from '#api/schema/schema'
+import { getCauseKey, getWorkloadId } from '#check/change/compare-with-base'
+import { formatExperimentJob } from '#check/report'
+import { FINDINGS_PAGE } from '#check/rules/index'
+import type { Finding, ManifestCheckReport } from '#check/types'
 import type { ResolvedCheckSettings } from '#cluster/options/check-settings'
 import { formatSimulatorAssumptions } from '#cluster-core/queries/assumptions'
-import { getCauseKey, getWorkloadId } from '#testing/check/change/compare-with-base'
-import { formatExperimentJob } from '#testing/check/report'
-import { FINDINGS_PAGE } from '#testing/check/rules/index'
-import type { Finding, ManifestCheckReport } from '#testing/check/types'
 import { createDiagnostic } from '#testing/engine/verdict'
 import { EXIT_CODES } from '../errors.ts'
 import { readChartFiles } from '../input/chart-files.ts'

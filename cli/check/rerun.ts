@@ -1,9 +1,9 @@
 /** Builds the command that reproduces a finding without its recording, which holds Secrets and must stay private. */
 import type { CommandUnknownOpts } from '@commander-js/extra-typings'
 import { listScalars } from '#base/collections/scalars'
+import type { Finding } from '#check/types'
 import { REDACTED, SENSITIVE_NAME } from '#inspection/redact'
 import type { ApiObject } from '#protocol/objects'
-import type { Finding } from '#testing/check/types'
 import { redactSecrets } from '../output/filter.ts'
 import { quoteForShell } from '../output/shell.ts'
 

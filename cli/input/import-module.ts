@@ -56,7 +56,7 @@ async function createLoader(filename: string, loaders: ModuleLoaders) {
     'kube-orrery': await import('#machines/index'),
     'kube-orrery/diagrams': await import('#machines/diagrams'),
     'kube-orrery/machines': await import('#machines/machines'),
-    'kube-orrery/testing': await import('#testing/index'),
+    'kube-orrery/testing': await import('#machines/testing'),
     'kube-orrery/controller': await import('#client/index'),
     'kube-orrery/runtime': await import('#runtime/index'),
   }

@@ -89,7 +89,7 @@ class TestCollector {
 
   /** Returns the loaders of the modules that declare tests. Only a file that imports vitest needs it installed. */
   private async createModules(): Promise<Record<string, () => unknown>> {
-    const testing = await import('#testing/index')
+    const testing = await import('#machines/testing')
     const scenarioTest = createScenarioTest((scenario, testOptions) => this.declare({ scenario, testOptions }))
     const testModel = (model: DeclaredTest['model']) => this.declare({ model })
     const operatorTest = ({ scenario, model, ...options }: DeclaredTest) => {

@@ -1,12 +1,12 @@
 /** The data exchanged between the inspector's page and its server or worker. */
 
+import type { CheckStatus, Finding, ManifestCheckReport, TimeSeries } from '#check/types'
 import type { FaultMenu } from '#cluster/live-session'
 import type { ClusterOptionsInput } from '#cluster-core/options/options'
 import type { TraceChunk } from '#inspection/trace'
 import type { Statechart } from '#runtime/diagrams/statechart/model'
 import type { StatechartOverlay } from '#runtime/diagrams/statechart/render-svg'
 import type { Recording } from '#runtime/record'
-import type { CheckStatus, Finding, ManifestCheckReport, TimeSeries } from '#testing/check/types'
 
 export interface InspectorPageConfig {
   readonly source: 'report' | 'live' | 'playground'

@@ -14,12 +14,12 @@ export const GENERIC_MACHINES: readonly GenericMachine[] = [
     id: 'work-queue',
     description:
       'Runs the work queue of a controller, and dispatches each key to the actor that reconciles that object.',
-    source: 'machines/client/controller/controller.ts',
+    source: 'machines/shared/client/controller/controller.ts',
   },
   {
     id: 'reconciler',
     description: 'Sends the writes that a pure function computes for one object.',
-    source: 'machines/client/controller/reconciler.ts',
+    source: 'machines/shared/client/controller/reconciler.ts',
   },
 ]
 

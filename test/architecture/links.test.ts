@@ -27,7 +27,7 @@ test('the guides, reference pages and headings that comments and messages name e
 test.each([
   ['[the oracle](../../test/oracle.ts)', 'the oracle (`test/oracle.ts`)'],
   ['[`oracle.ts`](../../test/oracle.ts)', '`test/oracle.ts`'],
-  ['[`api/`](../../machines/api/)', '`machines/api`'],
+  ['[`api/`](../../machines/shared/api/)', '`machines/shared/api`'],
   ['[kubelet](../../machines/kubelet)', 'kubelet (`machines/kubelet`)'],
   ['[shop](../examples/shop), `[a](../../cli)`', '[shop](../examples/shop), `[a](../../cli)`'],
 ])('a guide publishes %s as %s', (written, published) => {

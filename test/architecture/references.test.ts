@@ -46,7 +46,7 @@ test('every spawn names its machine, which the compiler compares with the addres
     // A child process, not an actor.
     'cli/operator/process-group.ts',
     // Controllers, which all have one protocol.
-    'machines/client/controller/enqueue.ts',
+    'machines/shared/client/controller/enqueue.ts',
     'machines/control-plane/apiextensions/index.ts',
     // The request handlers, whose inputs are typed by machine.
     'machines/control-plane/kube-apiserver/handlers/request-delegation.ts',

@@ -1,5 +1,5 @@
 /** The `model-200` row: random paths through the rollout model, with the default stability window. */
-import { createRolloutModel, formatDiagnostics, runModel } from '#testing/index'
+import { createRolloutModel, formatDiagnostics, runModel } from '#machines/testing'
 
 /** Returns milliseconds of CPU time over all threads, which is the time on one core. */
 export async function measureRandomPaths(

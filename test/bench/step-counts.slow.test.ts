@@ -4,11 +4,11 @@
  */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
+import { checkManifests } from '#check/check-manifests'
 import { bootedClusters, createCluster } from '#cluster/create'
 import type { ClusterOptions } from '#cluster-core/options/options'
 import { SHOP_MANIFESTS } from '#test/integration/determinism/digest'
 import { countComputedSteps } from '#test/support/step-count'
-import { checkManifests } from '#testing/check/check-manifests'
 import { runScenario, scenario } from '#testing/scenario/scenario'
 import { measureFaultRuns } from './fault-search.ts'
 import { generateApplication } from './manifest-check.ts'

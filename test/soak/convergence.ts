@@ -1,6 +1,7 @@
 /** Runs the convergence test of every controller, with each fault injected at every step. */
+
+import { type Counterexample, formatDiagnostics } from '#machines/testing'
 import { checkConvergence } from '#test/support/convergence/check-convergence'
-import { type Counterexample, formatDiagnostics } from '#testing/index'
 import { CONVERGENCE_FIXTURES, getConvergenceTest } from '../integration/convergence/fixtures.ts'
 import { isKnownFailure } from '../integration/convergence/known-failures.ts'
 import { type SoakTotals, ThrottledLogger } from './outcome.ts'

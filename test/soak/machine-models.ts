@@ -1,6 +1,6 @@
-/** Traverses the model of every built-in machine. If no run starts a new one, extend machines/testing/model/runs. */
+/** Traverses the model of every built-in machine. If no run starts a new one, extend machines/simulator/testing/model/runs. */
 import { builtInMachines } from '#machines/catalogue'
-import { createMachineModel } from '#testing/index'
+import { createMachineModel } from '#machines/testing'
 import { assertPathsReplay } from '../support/model-paths.ts'
 import type { SoakTotals } from './outcome.ts'
 

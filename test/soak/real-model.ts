@@ -1,7 +1,7 @@
 /** Runs the rollout model on the simulator and, through a kubeconfig, on a real control plane. */
 import { createKubeconfigTarget } from '#cli/kubeconfig-target'
+import { createRolloutModel, type ModelVerdict, runModel } from '#machines/testing'
 import { formatDiagnostics } from '#testing/engine/verdict'
-import { createRolloutModel, type ModelVerdict, runModel } from '#testing/index'
 import { formatModelCoverage } from '#testing/model/coverage'
 import type { SoakTotals } from './outcome.ts'
 import { canRunHere, withRealControlPlane } from './real-control-plane.ts'

@@ -18,12 +18,12 @@ const CODE_OPTIONS: readonly (keyof ClusterOptions)[] = [
 ]
 
 const SOURCES = [
-  'machines/cluster/options/config.ts',
-  'machines/cluster-core/options/schema.ts',
-  'machines/cluster-core/options/node-options.ts',
-  'machines/cluster/options/check-settings.ts',
+  'machines/simulator/cluster/options/config.ts',
+  'machines/simulator/cluster-core/options/schema.ts',
+  'machines/simulator/cluster-core/options/node-options.ts',
+  'machines/simulator/cluster/options/check-settings.ts',
   'machines/node/kube-proxy/config.ts',
-  'machines/protocol/workload.ts',
+  'machines/shared/protocol/workload.ts',
 ]
 
 /** The doc comments of one object schema, by key. */

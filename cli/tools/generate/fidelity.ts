@@ -9,8 +9,8 @@ export const FIDELITY_DOC_URL = new URL('../../../docs/reference/fidelity.md', i
 
 /** @throws When the page lacks the comments that delimit a generated section. */
 export function updateFidelityDocTable(page: string): string {
-  const withGates = replaceSection(page, 'machines/api/versions/gate-table.ts', formatUnmodelledFeatureGates())
-  return replaceSection(withGates, 'machines/api/assumptions/features.ts', formatAssumptions())
+  const withGates = replaceSection(page, 'machines/shared/api/versions/gate-table.ts', formatUnmodelledFeatureGates())
+  return replaceSection(withGates, 'machines/shared/api/assumptions/features.ts', formatAssumptions())
 }
 
 function replaceSection(page: string, source: string, table: string): string {

@@ -63,7 +63,7 @@ export {
   jobLifecycleMachine,
   nodeLifecycleMachine,
   podLifecycleMachine,
-} from './inspection/lifecycle/machines.ts'
+} from './simulator/inspection/lifecycle/machines.ts'
 
 const getMachine = <M>(id: string): M => builtInMachines.find((machine) => machine.id === id) as M
 

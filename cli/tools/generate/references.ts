@@ -1,8 +1,8 @@
 /** Writes the CLI reference, the config schema, the machines' entry point and the lifecycle diagrams: `npm run docs`. */
 import { writeFileSync } from 'node:fs'
+import { FINDINGS_PAGE } from '#check/rules/index'
 import { lifecycleMachines } from '#inspection/lifecycle/machines'
 import { drawStatechart } from '#runtime/diagrams/statechart/draw'
-import { FINDINGS_PAGE } from '#testing/check/rules/index'
 import { renderCliReference } from './cli-reference.ts'
 import { CONFIG_SCHEMA_PATH, renderConfigSchema } from './config-schema.ts'
 import { renderFindingsReference } from './findings.ts'

@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs'
 import moment from 'moment-timezone'
 
-const OUTPUT = new URL('../../../machines/base/time/time-zones.generated.ts', import.meta.url)
+const OUTPUT = new URL('../../../machines/shared/base/time/time-zones.generated.ts', import.meta.url)
 const FIRST_YEAR = 2020
 const LAST_YEAR = 2059
 

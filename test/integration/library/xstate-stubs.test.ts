@@ -17,8 +17,8 @@ import {
 import { createStatechartRunOverlay } from '#inspection/draw'
 import { recordTrace } from '#inspection/recorder'
 import { type ActorStub, createCluster } from '#machines/index'
+import { runScenario } from '#machines/testing'
 import { replayRecording } from '#runtime/record'
-import { runScenario } from '#testing/index'
 
 const base = createCluster({ nodes: 1 })
 const never = (): never => expect.fail('the real function was called')

@@ -1,7 +1,7 @@
 /** Patches and advice must be safe to follow on a real cluster. */
 import { expect, test } from 'vitest'
 import type { Manifest } from '#machines/index'
-import { type CheckManifestsOptions, checkManifests } from '#testing/index'
+import { type CheckManifestsOptions, checkManifests } from '#machines/testing'
 import { object, service, statefulSet, targeting, unknown, web } from './fixtures.ts'
 
 const cluster = { nodes: 1, zones: 1 }

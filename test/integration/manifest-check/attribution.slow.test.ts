@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { Manifest } from '#machines/index'
-import { type CheckManifestsOptions, checkManifests } from '#testing/index'
+import { type CheckManifestsOptions, checkManifests } from '#machines/testing'
 import { access, budget, configMap, configured, networkPolicy, object, script, service, slow, web } from './fixtures.ts'
 
 const SMALL: CheckManifestsOptions = { verify: false, timeout: '1m', lookAhead: 0, cluster: { nodes: 1, zones: 1 } }

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import type { Manifest } from '#machines/index'
-import { type CheckManifestsOptions, checkManifests } from '#testing/index'
+import { type CheckManifestsOptions, checkManifests } from '#machines/testing'
 import { abrupt, configMap, crowded, object, script, service, web } from './fixtures.ts'
 import { hook, rename } from './upgrade-cases.ts'
 

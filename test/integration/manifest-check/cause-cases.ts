@@ -1,7 +1,7 @@
 /** For each cause, an input in which it appears and a similar one in which it does not. */
 import { readFileSync } from 'node:fs'
 import type { Manifest } from '#machines/index'
-import type { CheckManifestsOptions, ExperimentName, FindingCause } from '#testing/index'
+import type { CheckManifestsOptions, ExperimentName, FindingCause } from '#machines/testing'
 import {
   abrupt,
   access,

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { Manifest } from '#machines/index'
-import { type CheckManifestsOptions, checkManifests } from '#testing/index'
+import { type CheckManifestsOptions, checkManifests } from '#machines/testing'
 import { CAUSE_CASES } from './cause-cases.ts'
 import { describeFindings } from './fixtures.ts'
 

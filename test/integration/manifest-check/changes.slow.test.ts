@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import type { Manifest } from '#machines/index'
+import { type CheckManifestsOptions, checkManifests, type ManifestCheckReport } from '#machines/testing'
 import { NOT_RENDERED_ANNOTATION } from '#manifests/applications'
-import { type CheckManifestsOptions, checkManifests, type ManifestCheckReport } from '#testing/index'
 import { budget, configMap, cronJob, object, release, script, service, web } from './fixtures.ts'
 import { app, hook, rename } from './upgrade-cases.ts'
 

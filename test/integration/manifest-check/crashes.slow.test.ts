@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { checkManifests } from '#testing/index'
+import { checkManifests } from '#machines/testing'
 import { script, service, web } from './fixtures.ts'
 
 const check = (text: string, container = {}, verify = false) =>

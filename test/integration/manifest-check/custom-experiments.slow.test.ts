@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { expect, test } from 'vitest'
 import { type CustomExperiment, defineExperiment } from '#machines/index'
-import { type CheckManifestsOptions, checkManifests } from '#testing/index'
+import { type CheckManifestsOptions, checkManifests } from '#machines/testing'
 import { service, web } from './fixtures.ts'
 
 const check = (fields: Partial<CustomExperiment>, options: CheckManifestsOptions = {}) =>

@@ -1,8 +1,8 @@
 /** Similar inputs that the check must tell apart: an error from a warning, and a finding from a measurement. */
 import { expect, test } from 'vitest'
+import { ManifestCheck } from '#check/check-manifests'
 import type { Manifest } from '#machines/index'
-import { ManifestCheck } from '#testing/check/check-manifests'
-import { type CheckManifestsOptions, checkManifests, type ExperimentName } from '#testing/index'
+import { type CheckManifestsOptions, checkManifests, type ExperimentName } from '#machines/testing'
 import {
   autoscaler,
   budget,

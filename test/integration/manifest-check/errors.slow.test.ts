@@ -1,12 +1,12 @@
 /** An exception during a check belongs to whoever wrote the code: the simulator, or the user's controller. */
 import { afterEach, describe, expect, test, vi } from 'vitest'
+import { ManifestCheck } from '#check/check-manifests'
+import { rollout } from '#check/experiments/releases'
+import { Monitor } from '#check/observation/monitor'
 import { getExitCode } from '#cli/output/verdict'
 import { defineController } from '#machines/index'
+import { type CheckManifestsOptions, checkManifests } from '#machines/testing'
 import { MachineCrashedError } from '#runtime/actor-system'
-import { ManifestCheck } from '#testing/check/check-manifests'
-import { rollout } from '#testing/check/experiments/releases'
-import { Monitor } from '#testing/check/observation/monitor'
-import { type CheckManifestsOptions, checkManifests } from '#testing/index'
 import { object, service, web } from './fixtures.ts'
 
 const OPTIONS: CheckManifestsOptions = { experiments: ['rollout'], timeout: '30s', cluster: { nodes: 1, zones: 1 } }

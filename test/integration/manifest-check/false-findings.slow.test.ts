@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { type CheckManifestsOptions, checkManifests } from '#testing/index'
+import { type CheckManifestsOptions, checkManifests } from '#machines/testing'
 import { cronJob, object, script, web } from './fixtures.ts'
 
 const options: CheckManifestsOptions = { timeout: '90s', verify: false, cluster: { nodes: 1, zones: 1 } }

@@ -1,5 +1,5 @@
 /** Builders for small inputs. Unless changed, each describes a sound application named `web`. */
-import type { Finding } from '#testing/index'
+import type { Finding } from '#machines/testing'
 
 const labels = { app: 'web' }
 export const selector = { matchLabels: labels }

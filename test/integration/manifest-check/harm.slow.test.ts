@@ -1,7 +1,7 @@
 /** Harm is neither hidden behind unrelated harm, nor found in a state that only an experiment creates. */
 import { expect, test } from 'vitest'
 import { defineExperiment, type Manifest } from '#machines/index'
-import { type CheckManifestsOptions, checkManifests, type ManifestCheckReport } from '#testing/index'
+import { type CheckManifestsOptions, checkManifests, type ManifestCheckReport } from '#machines/testing'
 import { annotatePods, budget, configMap, object, pod, script, service, slow, statefulSet, web } from './fixtures.ts'
 
 const SMALL: CheckManifestsOptions = { verify: false, timeout: '1m', cluster: { nodes: 1, zones: 1 } }

@@ -1,6 +1,6 @@
 /** Publicly reported failures: the bad manifest must have a finding for its problem, and the good one must not. */
 import { expect, test } from 'vitest'
-import { checkManifests, type Finding } from '#testing/index'
+import { checkManifests, type Finding } from '#machines/testing'
 import { INCIDENTS, readIncident as read } from './cause-cases.ts'
 import { describeFindings } from './fixtures.ts'
 

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { createCluster } from '#cluster/create'
 import type { ExperimentName } from '#cluster/options/check-settings'
 import type { Manifest } from '#machines/index'
-import { type CheckManifestsOptions, checkManifests } from '#testing/index'
+import { type CheckManifestsOptions, checkManifests } from '#machines/testing'
 import { budget, cronJob, job, object, web } from './fixtures.ts'
 
 const check = (manifests: Manifest[], experiment: ExperimentName, options: CheckManifestsOptions = {}) =>

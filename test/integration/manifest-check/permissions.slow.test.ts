@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { type Cluster, createCluster, type Manifest } from '#machines/index'
-import { type CheckManifestsOptions, checkManifests } from '#testing/index'
+import { type CheckManifestsOptions, checkManifests } from '#machines/testing'
 import { access, calling, pod, web } from './fixtures.ts'
 
 const ACCOUNT = '/var/run/secrets/kubernetes.io/serviceaccount'

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { ManifestCheck } from '#testing/check/check-manifests'
-import { checkManifests } from '#testing/index'
+import { ManifestCheck } from '#check/check-manifests'
+import { checkManifests } from '#machines/testing'
 import { budget, daemonSet, object, script, selector, service, web } from './fixtures.ts'
 
 test('a suggested preStop sleep extends a short grace period', () => {

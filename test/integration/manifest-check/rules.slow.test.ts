@@ -1,21 +1,21 @@
 /** Harm comes before its cause, and the rules that name the cause are independent of each other. */
 import { readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
+import { type DeployedApplication, deployApplication } from '#check/deployed-application'
+import { planExperiments, runExperiment } from '#check/experiments/index'
+import { resolveObservation } from '#check/resolve'
+import { FINDINGS_PAGE, RULES } from '#check/rules/index'
 import { renderFindingsReference } from '#cli/tools/generate/findings'
 import { resolveCheckSettings } from '#cluster/options/check-settings'
 import { readApplication } from '#cluster/read-manifests'
 import { createCluster, defineExperiment, type Manifest } from '#machines/index'
-import { deriveRandom } from '#runtime/contract'
-import { type DeployedApplication, deployApplication } from '#testing/check/deployed-application'
-import { planExperiments, runExperiment } from '#testing/check/experiments/index'
-import { resolveObservation } from '#testing/check/resolve'
-import { FINDINGS_PAGE, RULES } from '#testing/check/rules/index'
 import {
   type CheckManifestsOptions,
   checkManifests,
   type ExperimentName,
   type ManifestCheckReport,
-} from '#testing/index'
+} from '#machines/testing'
+import { deriveRandom } from '#runtime/contract'
 import { autoscaler, budget, script, service, slow, statefulSet, web } from './fixtures.ts'
 
 const SMALL: CheckManifestsOptions = { verify: false, timeout: '1m', cluster: { nodes: 1, zones: 1 } }

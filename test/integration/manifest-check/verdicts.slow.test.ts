@@ -1,18 +1,18 @@
 /** A check passes only if something was tested, and never blames the manifests for its own actions. */
 import { describe, expect, test } from 'vitest'
+import { getCauseKey } from '#check/change/compare-with-base'
+import { ManifestCheck } from '#check/check-manifests'
+import { buildManifestReport, judgeFinding } from '#check/report'
+import { FINDING_CAUSES } from '#check/rules/index'
 import { EXPERIMENT_NAMES, resolveCheckSettings } from '#cluster/options/check-settings'
 import type { Cluster, Manifest } from '#machines/index'
-import { getCauseKey } from '#testing/check/change/compare-with-base'
-import { ManifestCheck } from '#testing/check/check-manifests'
-import { buildManifestReport, judgeFinding } from '#testing/check/report'
-import { FINDING_CAUSES } from '#testing/check/rules/index'
 import {
   type CheckManifestsOptions,
   checkManifests,
   type ExperimentJob,
   type ExperimentName,
   type ExperimentResult,
-} from '#testing/index'
+} from '#machines/testing'
 import { CAUSE_CASES, INCIDENTS } from './cause-cases.ts'
 import {
   annotatePods,

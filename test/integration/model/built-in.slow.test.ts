@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { type AnyStateMachine, setup } from 'xstate'
 import { builtInMachines } from '#machines/catalogue'
 import { leaderElectorMachine } from '#machines/machines'
-import { createMachineModel, type MachineModel, type ModelPath, type SampleRun } from '#testing/index'
+import { createMachineModel, type MachineModel, type ModelPath, type SampleRun } from '#machines/testing'
 import { assertPathsReplay } from '../../support/model-paths.ts'
 
 const models = new Map<string, MachineModel<AnyStateMachine>>()

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { createMachine } from 'xstate'
 import type { Cluster } from '#cluster/cluster'
 import { type CustomObject, createCluster, defineController, scenario } from '#machines/index'
-import { exploreFaults, formatDiagnostics, runModel } from '#testing/index'
+import { exploreFaults, formatDiagnostics, runModel } from '#machines/testing'
 
 /** The controller forgets the previous ConfigMap before it deletes it. */
 const controller = defineController<CustomObject<{ version: string }, { published: string }>>({

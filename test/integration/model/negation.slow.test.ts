@@ -5,15 +5,15 @@ import { expect, test } from 'vitest'
 import type { AnyStateMachine } from 'xstate'
 import { loadTestFile } from '#cli/input/test-file'
 import { Cluster } from '#cluster/cluster'
-import { createTempDirectory } from '#test/unit/cli/helpers'
-import { mergeNames } from '#testing/engine/names'
 import {
   createLeaderElectionModel,
   createNodeFailureModel,
   createPodLifecycleModel,
   createRolloutModel,
   type ModelTest,
-} from '#testing/index'
+} from '#machines/testing'
+import { createTempDirectory } from '#test/unit/cli/helpers'
+import { mergeNames } from '#testing/engine/names'
 import { listActiveKeys, type PlannedPath } from '#testing/model/path'
 import { runPath } from '#testing/model/run-path'
 import type { ParsedModelTest } from '#testing/model/test-options'

@@ -1,7 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import type { AnyStateMachine } from 'xstate'
 import { builtInMachines } from '#machines/catalogue'
-import { createActionHelpers } from '#runtime/contract'
 import {
   createLeaderElectionModel,
   createNodeFailureModel,
@@ -10,7 +9,8 @@ import {
   type ModelVerdict,
   runModel,
   testModel,
-} from '#testing/index'
+} from '#machines/testing'
+import { createActionHelpers } from '#runtime/contract'
 
 testModel({ test, ...createPodLifecycleModel() })
 testModel({ test, ...createRolloutModel() })

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { createMachine } from 'xstate'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
-import { createSimulatedTarget, type ModelTest, runModel } from '#testing/index'
+import { createSimulatedTarget, type ModelTest, runModel } from '#machines/testing'
 import { buildObject, buildPod } from '#testing/model/manifests'
 
 const booted = createCluster({ nodes: 1, seed: 7 })

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { defineController, scenario } from '#machines/index'
-import { exploreFaults } from '#testing/index'
+import { exploreFaults } from '#machines/testing'
 
 const controller = defineController({
   for: { group: 'example.com', kind: 'App' },

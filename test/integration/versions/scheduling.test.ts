@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest'
 import { omitPostFilterMessage } from '#api/scheduling/fit-error'
+import { observeSymptoms } from '#check/observation/symptoms'
 import { createCluster } from '#cluster/create'
 import { listWorkloads } from '#cluster/readiness'
 import { formatExplanation } from '#inspection/explanations/format'
-import { observeSymptoms } from '#testing/check/observation/symptoms'
 
 const TAINTED_NODE =
   '{apiVersion: v1, kind: Node, metadata: {name: node-1}, spec: {taints: [{key: gpu, value: large, effect: NoSchedule}]}}'

@@ -1,5 +1,5 @@
 /** Shrinks a failing etcd schedule. */
-import { shrinkList } from '../../../machines/testing/engine/shrink.ts'
+import { shrinkList } from '../../../machines/simulator/testing/engine/shrink.ts'
 import { type EtcdSchedule, runEtcdSchedule } from './run-schedule.ts'
 
 /** Removes operations for as long as the schedule still violates a guarantee. */

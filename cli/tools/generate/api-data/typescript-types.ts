@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import type { SchemaWithUnresolvedRefs as Schema } from '#api/schema/schema'
 
-/** The module of each namespace of machines/protocol/objects.ts. */
+/** The module of each namespace of machines/shared/protocol/objects.ts. */
 const MODULES: Readonly<Record<string, string>> = {
   admission: 'admissionregistration/v1',
   apps: 'apps/v1',

@@ -2,9 +2,9 @@
 import { execFileSync } from 'node:child_process'
 import { Redis } from 'ioredis'
 import { expect } from 'vitest'
+import type { Finding } from '#check/types'
 import type { Fault } from '#faults/kinds'
 import { findFreePort } from '#test/support/real-etcd'
-import type { Finding } from '#testing/check/types'
 import type { Assertion, Case } from '../case.ts'
 import {
   CRASHING_LATE,

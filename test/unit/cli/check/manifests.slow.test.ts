@@ -7,8 +7,8 @@ import type { ReportedCheck, ReportedFinding } from '#cli/check/types'
 import { checkCommand } from '#cli/commands/check'
 import { replayCommand } from '#cli/commands/replay'
 import { assertSafeOutputs } from '#cli/output/overwrite'
+import { checkManifests } from '#machines/testing'
 import { createDiagnostic } from '#testing/engine/verdict'
-import { checkManifests } from '#testing/index'
 import { createTempDirectory, runCliCommand, WEB_DEPLOYMENT_YAML } from '../helpers.ts'
 
 const directory = createTempDirectory()

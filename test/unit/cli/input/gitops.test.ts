@@ -3,6 +3,7 @@ import { existsSync, mkdirSync, mkdtempSync, writeFileSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
 import { beforeEach, describe, expect, onTestFinished, test } from 'vitest'
 import { stringify } from 'yaml'
+import { checkManifests } from '#check/check-manifests'
 import { loadBase } from '#cli/input/base'
 import { substitute } from '#cli/input/gitops/substitute'
 import { type InputFlags, loadManifestPaths } from '#cli/input/manifests'
@@ -16,7 +17,6 @@ import {
 import { attachManifestSource, getManifestId } from '#manifests/source-position'
 import { createSymbolicLink, skipUnlessInstalled } from '#test/support/prerequisites'
 import { profile } from '#test/support/profile'
-import { checkManifests } from '#testing/check/check-manifests'
 import { createTempDirectory } from '../helpers.ts'
 
 const directory = createTempDirectory()

@@ -5,7 +5,6 @@ import { cloudProviders } from '#cloud/provider/providers'
 import type { CloudRequest } from '#protocol/cloud'
 import type { ApiObject } from '#protocol/objects'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
-import { callLostEvent, errorResponse, okResponse } from '#test/unit/machines/client/response-fixtures'
 import {
   makeCaches,
   makeNode,
@@ -18,6 +17,7 @@ import {
   makeClaim,
   makeStorageClass,
 } from '#test/unit/machines/control-plane/kube-controller-manager/controllers/volume-fixtures'
+import { callLostEvent, errorResponse, okResponse } from '#test/unit/machines/shared/client/response-fixtures'
 
 const sync = (attachment: ApiObject, nodes = [makeNode('node-1')]) =>
   startMachine(csiAttachmentMachine, objectInput('va')).on(

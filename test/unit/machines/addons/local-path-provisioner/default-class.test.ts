@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { defaultStorageClassMachine } from '#addons/local-path-provisioner/default-class'
 import { SortedMap } from '#runtime/sorted-map'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
-import { callLostEvent, errorResponse, okResponse } from '#test/unit/machines/client/response-fixtures'
+import { callLostEvent, errorResponse, okResponse } from '#test/unit/machines/shared/client/response-fixtures'
 
 const input = { apiserver: 'kube-apiserver/cp-1', user: { name: 'admin', groups: [] } }
 

@@ -2,7 +2,6 @@ import { expect, test } from 'vitest'
 import { localPathVolumeMachine } from '#addons/local-path-provisioner/deletion'
 import type { PersistentVolume } from '#protocol/objects'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
-import { callLostEvent, errorResponse, okResponse } from '#test/unit/machines/client/response-fixtures'
 import {
   objectInput,
   syncRequestedEvent,
@@ -11,6 +10,7 @@ import {
   makeStorageCaches,
   makeVolume,
 } from '#test/unit/machines/control-plane/kube-controller-manager/controllers/volume-fixtures'
+import { callLostEvent, errorResponse, okResponse } from '#test/unit/machines/shared/client/response-fixtures'
 
 const PROVISIONED = { annotations: { 'pv.kubernetes.io/provisioned-by': 'rancher.io/local-path' } }
 const DELETE = { persistentVolumeReclaimPolicy: 'Delete' }

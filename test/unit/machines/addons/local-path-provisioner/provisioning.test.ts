@@ -2,7 +2,6 @@ import { expect, test } from 'vitest'
 import { localPathClaimMachine, shouldProvisionLocalVolume } from '#addons/local-path-provisioner/provisioning'
 import type { ApiObject } from '#protocol/objects'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
-import { callLostEvent, errorResponse, okResponse } from '#test/unit/machines/client/response-fixtures'
 import {
   objectInput,
   syncRequestedEvent,
@@ -13,6 +12,7 @@ import {
   makeStorageClass,
   makeVolume,
 } from '#test/unit/machines/control-plane/kube-controller-manager/controllers/volume-fixtures'
+import { callLostEvent, errorResponse, okResponse } from '#test/unit/machines/shared/client/response-fixtures'
 
 const WITH_PROVISIONER = { 'volume.kubernetes.io/storage-provisioner': 'rancher.io/local-path' }
 const SELECTED = { ...WITH_PROVISIONER, 'volume.kubernetes.io/selected-node': 'node-1' }

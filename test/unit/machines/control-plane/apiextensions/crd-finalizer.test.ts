@@ -8,8 +8,13 @@ import {
   makeAcceptedCrdStatus,
   makeCrd,
   WIDGET_NAMES,
-} from '#test/unit/machines/api/crd/fixtures'
-import { callLostEvent, errorResponse, listResponse, okResponse } from '#test/unit/machines/client/response-fixtures'
+} from '#test/unit/machines/shared/api/crd/fixtures'
+import {
+  callLostEvent,
+  errorResponse,
+  listResponse,
+  okResponse,
+} from '#test/unit/machines/shared/client/response-fixtures'
 import {
   makeCaches,
   makeObject,

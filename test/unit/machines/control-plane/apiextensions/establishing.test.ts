@@ -7,7 +7,7 @@ import {
   makeAcceptedCrdStatus,
   makeCrd,
   WIDGET_NAMES,
-} from '#test/unit/machines/api/crd/fixtures'
+} from '#test/unit/machines/shared/api/crd/fixtures'
 import { makeCaches, objectInput, syncRequestedEvent } from '../kube-controller-manager/controllers/fixtures.ts'
 
 const startSync = (...crds: readonly ReturnType<typeof makeCrd>[]) =>

@@ -3,8 +3,8 @@ import { CRD_RESOURCE } from '#api/crd/crd'
 import { definitionNamingControllerMachine } from '#control-plane/apiextensions/naming'
 import type { ApiRequest } from '#protocol/api'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
-import { makeAcceptedCrdStatus, makeCrd, WIDGET_NAMES } from '#test/unit/machines/api/crd/fixtures'
-import { callLostEvent, errorResponse, okResponse } from '#test/unit/machines/client/response-fixtures'
+import { makeAcceptedCrdStatus, makeCrd, WIDGET_NAMES } from '#test/unit/machines/shared/api/crd/fixtures'
+import { callLostEvent, errorResponse, okResponse } from '#test/unit/machines/shared/client/response-fixtures'
 import { cacheFilledEvent, controllerInput } from '../kube-controller-manager/controllers/fixtures.ts'
 
 const gadgets = { ...WIDGET_NAMES, plural: 'gadgets' }

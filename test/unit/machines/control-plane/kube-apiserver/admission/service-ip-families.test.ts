@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { validateIpFamiliesForCluster } from '#control-plane/kube-apiserver/admission/service-ip-families'
-import { FEATURES_1_32 } from '#test/unit/machines/api/validation/collect-errors'
+import { FEATURES_1_32 } from '#test/unit/machines/shared/api/validation/collect-errors'
 
 const validate = (spec: object) =>
   validateIpFamiliesForCluster({ selector: { a: 'b' }, ...spec } as never, FEATURES_1_32).map(

@@ -7,7 +7,7 @@ import {
   errorResponse,
   listResponse,
   okResponse,
-} from '#test/unit/machines/client/response-fixtures'
+} from '#test/unit/machines/shared/client/response-fixtures'
 import { makeApiObject } from '../fixtures.ts'
 
 const selector = { matchLabels: { app: 'web' } }

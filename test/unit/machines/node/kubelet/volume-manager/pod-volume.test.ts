@@ -1,7 +1,6 @@
 import { expect, test } from 'vitest'
 import { podVolumeMachine } from '#node/kubelet/volume-manager/pod-volume'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
-import { callLostEvent, errorResponse, okResponse } from '#test/unit/machines/client/response-fixtures'
 import { makeCaches, makeNode } from '#test/unit/machines/control-plane/kube-controller-manager/controllers/fixtures'
 import {
   CSI_CLAIM,
@@ -9,6 +8,7 @@ import {
   CSI_VOLUME_NAME,
   makeVolume,
 } from '#test/unit/machines/control-plane/kube-controller-manager/controllers/volume-fixtures'
+import { callLostEvent, errorResponse, okResponse } from '#test/unit/machines/shared/client/response-fixtures'
 import { createPod, KUBELET_DEPENDENCIES } from '../fixtures.ts'
 
 const NOT_FOUND = errorResponse(404, 'NotFound')

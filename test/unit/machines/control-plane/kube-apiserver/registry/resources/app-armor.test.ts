@@ -4,8 +4,8 @@ import {
   getAppArmorWarnings,
 } from '#control-plane/kube-apiserver/registry/resources/app-armor'
 import type { Pod } from '#protocol/objects'
-import { FEATURES_1_32 } from '#test/unit/machines/api/validation/collect-errors'
 import { makeApiObject, makeWriteAttempt } from '#test/unit/machines/control-plane/kube-apiserver/fixtures'
+import { FEATURES_1_32 } from '#test/unit/machines/shared/api/validation/collect-errors'
 
 const key = (name: string) => `container.apparmor.security.beta.kubernetes.io/${name}`
 const profile = (type: string, fields = {}) => ({ appArmorProfile: { type, ...fields } })

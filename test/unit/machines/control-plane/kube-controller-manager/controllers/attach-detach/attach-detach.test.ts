@@ -7,7 +7,7 @@ import { formatMultiAttachError } from '#control-plane/kube-controller-manager/c
 import type { OperationInput } from '#control-plane/kube-controller-manager/controllers/attach-detach/operation'
 import type { ApiObject } from '#protocol/objects'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
-import { callLostEvent, errorResponse, okResponse } from '#test/unit/machines/client/response-fixtures'
+import { callLostEvent, errorResponse, okResponse } from '#test/unit/machines/shared/client/response-fixtures'
 import { cacheChangedEvent, cacheFilledEvent, controllerInput, makeNode, makeObject, makePod } from '../fixtures.ts'
 import { CSI_CLAIM, CSI_VOLUME, CSI_VOLUME_NAME, makeAttachment, makePodWithClaim } from '../volume-fixtures.ts'
 

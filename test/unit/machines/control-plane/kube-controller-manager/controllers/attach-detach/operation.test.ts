@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { attachDetachOperationMachine } from '#control-plane/kube-controller-manager/controllers/attach-detach/operation'
 import type { ApiObject } from '#protocol/objects'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
-import { callLostEvent, errorResponse, okResponse } from '#test/unit/machines/client/response-fixtures'
+import { callLostEvent, errorResponse, okResponse } from '#test/unit/machines/shared/client/response-fixtures'
 import { makeCaches, makePod, objectInput } from '../fixtures.ts'
 import { CSI_VOLUME, CSI_VOLUME_NAME, makeAttachment } from '../volume-fixtures.ts'
 

@@ -11,7 +11,7 @@ import { csrCleanupMachine, HOUR_MS } from '#control-plane/kube-controller-manag
 import { csrSigningMachine } from '#control-plane/kube-controller-manager/controllers/certificates/signing'
 import { getRecordedSigningRequest } from '#test/integration/certificates/recording'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
-import { callLostEvent, errorResponse, okResponse } from '#test/unit/machines/client/response-fixtures'
+import { callLostEvent, errorResponse, okResponse } from '#test/unit/machines/shared/client/response-fixtures'
 import { makeCaches, objectInput, syncRequestedEvent } from '../fixtures.ts'
 
 const EPOCH = '1970-01-01T00:00:00Z'

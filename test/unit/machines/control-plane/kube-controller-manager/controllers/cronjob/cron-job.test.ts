@@ -3,7 +3,7 @@ import { cronJobMachine } from '#control-plane/kube-controller-manager/controlle
 import { cronJobController } from '#control-plane/kube-controller-manager/controllers/cronjob/index'
 import type { CronJob, Job } from '#protocol/objects'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
-import { asEvent, callLostEvent, errorResponse, okResponse } from '#test/unit/machines/client/response-fixtures'
+import { asEvent, callLostEvent, errorResponse, okResponse } from '#test/unit/machines/shared/client/response-fixtures'
 import { objectInput } from '../fixtures.ts'
 import { MIDNIGHT, MINUTE_BEFORE_MIDNIGHT, makeActiveStatus, makeCaches, makeCronJob, makeJob } from './fixtures.ts'
 

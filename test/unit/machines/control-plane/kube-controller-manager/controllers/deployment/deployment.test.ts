@@ -3,7 +3,7 @@ import { deploymentMachine } from '#control-plane/kube-controller-manager/contro
 import type { InformerCaches, ObjectReconcilerInput } from '#protocol/cache'
 import type { Deployment, Pod, ReplicaSet } from '#protocol/objects'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
-import { asEvent, callLostEvent, errorResponse, okResponse } from '#test/unit/machines/client/response-fixtures'
+import { asEvent, callLostEvent, errorResponse, okResponse } from '#test/unit/machines/shared/client/response-fixtures'
 import {
   makeCache,
   makeCaches,

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { disruptionBudgetMachine } from '#control-plane/kube-controller-manager/controllers/disruption/disruption-budget'
 import type { Pod } from '#protocol/objects'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
-import { callLostEvent, errorResponse, okResponse } from '#test/unit/machines/client/response-fixtures'
+import { callLostEvent, errorResponse, okResponse } from '#test/unit/machines/shared/client/response-fixtures'
 import { makeCaches, makePod, objectInput, syncRequestedEvent } from '../fixtures.ts'
 import { BUDGETS, makeBudget, makeOwnedPod, makeOwnerReference, makeWorkload } from './fixtures.ts'
 

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { podDisruptionMachine } from '#control-plane/kube-controller-manager/controllers/disruption/pod-disruption'
 import type { Pod } from '#protocol/objects'
 import { startMachine } from '#test/support/machine-harness'
-import { errorResponse, okResponse } from '#test/unit/machines/client/response-fixtures'
+import { errorResponse, okResponse } from '#test/unit/machines/shared/client/response-fixtures'
 import { makeCaches, makePod, objectInput, syncRequestedEvent } from '../fixtures.ts'
 import { BUDGETS, makeBudget } from './fixtures.ts'
 

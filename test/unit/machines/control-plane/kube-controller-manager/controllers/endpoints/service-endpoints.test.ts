@@ -5,7 +5,7 @@ import type { ApiResponse } from '#protocol/api'
 import type { ApiObject, Endpoints } from '#protocol/objects'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import { features } from '#test/support/profile'
-import { callLostEvent, errorResponse, okResponse } from '#test/unit/machines/client/response-fixtures'
+import { callLostEvent, errorResponse, okResponse } from '#test/unit/machines/shared/client/response-fixtures'
 import { makeCaches, makePod, makeService, objectInput, syncRequestedEvent } from '../fixtures.ts'
 
 const web = makeService('web')

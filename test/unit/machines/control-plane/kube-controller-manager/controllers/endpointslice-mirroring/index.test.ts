@@ -6,7 +6,7 @@ import {
 import { planMirroredSlices } from '#control-plane/kube-controller-manager/controllers/endpointslice-mirroring/reconciler'
 import type { ApiObject, Endpoints } from '#protocol/objects'
 import { startMachine } from '#test/support/machine-harness'
-import { okResponse } from '#test/unit/machines/client/response-fixtures'
+import { okResponse } from '#test/unit/machines/shared/client/response-fixtures'
 import { makeCaches, makeObject, makeService, objectInput, syncRequestedEvent } from '../fixtures.ts'
 
 const endpoints = (metadata: Record<string, unknown> = {}, ip = '198.51.100.1') =>

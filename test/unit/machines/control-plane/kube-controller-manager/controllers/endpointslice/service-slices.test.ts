@@ -7,7 +7,7 @@ import {
 import type { ApiResponse } from '#protocol/api'
 import type { ApiObject, EndpointSlice, Service } from '#protocol/objects'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
-import { callLostEvent, errorResponse, okResponse } from '#test/unit/machines/client/response-fixtures'
+import { callLostEvent, errorResponse, okResponse } from '#test/unit/machines/shared/client/response-fixtures'
 import { makeCaches, makeNode, makePod, makeService, objectInput, syncRequestedEvent } from '../fixtures.ts'
 
 const SLICES = 'endpointslices.discovery.k8s.io'

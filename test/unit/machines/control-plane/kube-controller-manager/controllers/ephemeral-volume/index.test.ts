@@ -5,7 +5,7 @@ import {
 } from '#control-plane/kube-controller-manager/controllers/ephemeral-volume/index'
 import type { ApiObject } from '#protocol/objects'
 import { startMachine } from '#test/support/machine-harness'
-import { errorResponse } from '#test/unit/machines/client/response-fixtures'
+import { errorResponse } from '#test/unit/machines/shared/client/response-fixtures'
 import { makePod, objectInput, syncRequestedEvent } from '../fixtures.ts'
 import { makeClaim, makeStorageCaches } from '../volume-fixtures.ts'
 

@@ -6,7 +6,7 @@ import type { GcObjectIdentity } from '#control-plane/kube-controller-manager/co
 import type { GcAttemptInput } from '#control-plane/kube-controller-manager/controllers/garbage-collector/messages'
 import type { OwnerReference } from '#protocol/objects'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
-import { callLostEvent, errorResponse, okResponse } from '#test/unit/machines/client/response-fixtures'
+import { callLostEvent, errorResponse, okResponse } from '#test/unit/machines/shared/client/response-fixtures'
 import { controllerInput, makeObject, WIDGETS } from '../fixtures.ts'
 
 const identity = (name: string, namespace: string | undefined = 'default'): GcObjectIdentity => ({

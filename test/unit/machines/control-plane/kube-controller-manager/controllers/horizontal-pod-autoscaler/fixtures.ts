@@ -2,7 +2,7 @@
 import type { ApiResponse } from '#protocol/api'
 import type { PodMetrics } from '#protocol/metrics'
 import type { ApiObject, autoscaling, HorizontalPodAutoscaler, Pod } from '#protocol/objects'
-import { listResponse } from '#test/unit/machines/client/response-fixtures'
+import { listResponse } from '#test/unit/machines/shared/client/response-fixtures'
 import { makeObject, makePod } from '../fixtures.ts'
 
 export const HPA_RESOURCE = 'horizontalpodautoscalers.autoscaling'

@@ -4,7 +4,7 @@ import { horizontalPodAutoscalerController } from '#control-plane/kube-controlle
 import type { ApiResponse } from '#protocol/api'
 import type { ApiObject, autoscaling, HorizontalPodAutoscaler, Pod } from '#protocol/objects'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
-import { asEvent, callLostEvent, errorResponse, okResponse } from '#test/unit/machines/client/response-fixtures'
+import { asEvent, callLostEvent, errorResponse, okResponse } from '#test/unit/machines/shared/client/response-fixtures'
 import { makeCaches, makeCrd, makeObject, objectInput, syncRequestedEvent, WIDGETS } from '../fixtures.ts'
 import {
   HPA_RESOURCE,

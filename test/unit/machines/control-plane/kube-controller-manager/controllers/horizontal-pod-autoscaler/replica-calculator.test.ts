@@ -6,7 +6,7 @@ import {
 } from '#control-plane/kube-controller-manager/controllers/horizontal-pod-autoscaler/replica-calculator'
 import { parsePodMetrics } from '#control-plane/kube-controller-manager/controllers/horizontal-pod-autoscaler/samples'
 import type { Pod } from '#protocol/objects'
-import { errorResponse, listResponse } from '#test/unit/machines/client/response-fixtures'
+import { errorResponse, listResponse } from '#test/unit/machines/shared/client/response-fixtures'
 import { makeMetricsResponse, makePodMetrics, makeWorkerPod, makeWorkerPods, NOON } from './fixtures.ts'
 
 const makeInput = (pods: readonly Pod[], ...amounts: readonly string[]): ReplicaCalculatorInput => ({

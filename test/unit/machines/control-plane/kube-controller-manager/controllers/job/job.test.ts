@@ -3,7 +3,7 @@ import { jobMachine } from '#control-plane/kube-controller-manager/controllers/j
 import type { InformerCaches, ObjectReconcilerInput } from '#protocol/cache'
 import type { batch, Job, Pod } from '#protocol/objects'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
-import { asEvent, callLostEvent, errorResponse, okResponse } from '#test/unit/machines/client/response-fixtures'
+import { asEvent, callLostEvent, errorResponse, okResponse } from '#test/unit/machines/shared/client/response-fixtures'
 import { makeCaches, makeIndexedJob, makeJob, makePod, NOW_TIMESTAMP } from './fixtures.ts'
 
 const input: ObjectReconcilerInput = {

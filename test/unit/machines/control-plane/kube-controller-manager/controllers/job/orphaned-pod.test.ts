@@ -6,7 +6,7 @@ import {
 } from '#control-plane/kube-controller-manager/controllers/job/orphaned-pod'
 import type { ApiObject, Job, Pod } from '#protocol/objects'
 import { startMachine } from '#test/support/machine-harness'
-import { asEvent } from '#test/unit/machines/client/response-fixtures'
+import { asEvent } from '#test/unit/machines/shared/client/response-fixtures'
 import { makeCaches, makeJob, makePod } from './fixtures.ts'
 
 const completedJob = makeJob({}, { conditions: [{ type: 'Complete', status: 'True' }] })

@@ -3,7 +3,12 @@ import { resolveFeatures } from '#api/versions/features'
 import { createNamespaceDeletionMachine } from '#control-plane/kube-controller-manager/controllers/namespace/namespace-deletion'
 import type { ApiObject } from '#protocol/objects'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
-import { callLostEvent, errorResponse, listResponse, okResponse } from '#test/unit/machines/client/response-fixtures'
+import {
+  callLostEvent,
+  errorResponse,
+  listResponse,
+  okResponse,
+} from '#test/unit/machines/shared/client/response-fixtures'
 import {
   makeCaches,
   makeCrd,

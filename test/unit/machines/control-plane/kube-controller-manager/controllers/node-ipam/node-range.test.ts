@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { nodeRangeMachine } from '#control-plane/kube-controller-manager/controllers/node-ipam/node-range'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
-import { callLostEvent, errorResponse, okResponse } from '#test/unit/machines/client/response-fixtures'
+import { callLostEvent, errorResponse, okResponse } from '#test/unit/machines/shared/client/response-fixtures'
 import { controllerInput } from '../fixtures.ts'
 
 const start = () =>

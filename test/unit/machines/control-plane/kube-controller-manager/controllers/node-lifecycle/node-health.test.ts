@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { nodeHealthMachine } from '#control-plane/kube-controller-manager/controllers/node-lifecycle/node-health'
 import type { Node, Pod } from '#protocol/objects'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
-import { callLostEvent, errorResponse, okResponse } from '#test/unit/machines/client/response-fixtures'
+import { callLostEvent, errorResponse, okResponse } from '#test/unit/machines/shared/client/response-fixtures'
 import { controllerInput, makeNode, makeNodeWithoutConditions, makePod, NOW_MS } from '../fixtures.ts'
 
 const UNREACHABLE_NO_SCHEDULE = { key: 'node.kubernetes.io/unreachable', effect: 'NoSchedule' }

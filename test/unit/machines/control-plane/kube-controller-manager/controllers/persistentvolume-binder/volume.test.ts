@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { persistentVolumeMachine } from '#control-plane/kube-controller-manager/controllers/persistentvolume-binder/volume'
 import type { ApiObject } from '#protocol/objects'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
-import { callLostEvent, errorResponse, okResponse } from '#test/unit/machines/client/response-fixtures'
+import { callLostEvent, errorResponse, okResponse } from '#test/unit/machines/shared/client/response-fixtures'
 import { objectInput, syncRequestedEvent } from '../fixtures.ts'
 import { claimRefTo, makeClaim, makeStorageCaches, makeVolume } from '../volume-fixtures.ts'
 

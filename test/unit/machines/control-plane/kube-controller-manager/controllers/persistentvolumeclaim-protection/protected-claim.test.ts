@@ -2,7 +2,12 @@ import { expect, test } from 'vitest'
 import { protectedClaimMachine } from '#control-plane/kube-controller-manager/controllers/persistentvolumeclaim-protection/protected-claim'
 import type { ApiObject, PersistentVolumeClaim } from '#protocol/objects'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
-import { callLostEvent, errorResponse, listResponse, okResponse } from '#test/unit/machines/client/response-fixtures'
+import {
+  callLostEvent,
+  errorResponse,
+  listResponse,
+  okResponse,
+} from '#test/unit/machines/shared/client/response-fixtures'
 import { objectInput, syncRequestedEvent } from '../fixtures.ts'
 import { makeClaim, makePodWithClaim, makeStorageCaches } from '../volume-fixtures.ts'
 

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { podGcRegistration } from '#control-plane/kube-controller-manager/controllers/pod-gc/index'
 import { podGarbageCollectorControllerMachine } from '#control-plane/kube-controller-manager/controllers/pod-gc/pod-gc'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
-import { callLostEvent, errorResponse, okResponse } from '#test/unit/machines/client/response-fixtures'
+import { callLostEvent, errorResponse, okResponse } from '#test/unit/machines/shared/client/response-fixtures'
 import { cacheFilledEvent, controllerInput, makeNode, makePod, NOW_MS } from '../fixtures.ts'
 
 const orphanedPods = [makePod('p'), makePod('done', { status: { phase: 'Succeeded' } })]

@@ -6,7 +6,7 @@ import { createReplicaSetMachine } from '#control-plane/kube-controller-manager/
 import type { InformerCaches, ObjectReconcilerInput } from '#protocol/cache'
 import { objectKey, type Pod } from '#protocol/objects'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
-import { asEvent, callLostEvent, errorResponse, okResponse } from '#test/unit/machines/client/response-fixtures'
+import { asEvent, callLostEvent, errorResponse, okResponse } from '#test/unit/machines/shared/client/response-fixtures'
 import { makeCaches, makePod, makeReplicaSet } from './fixtures.ts'
 
 const machine = createReplicaSetMachine(replicaSetKind)

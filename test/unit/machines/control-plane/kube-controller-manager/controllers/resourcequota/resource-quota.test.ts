@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { resourceQuotaMachine } from '#control-plane/kube-controller-manager/controllers/resourcequota/resource-quota'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
-import { asEvent, callLostEvent, errorResponse, okResponse } from '#test/unit/machines/client/response-fixtures'
+import { asEvent, callLostEvent, errorResponse, okResponse } from '#test/unit/machines/shared/client/response-fixtures'
 import { makeCaches, makeObject, makePod, objectInput, syncRequestedEvent } from '../fixtures.ts'
 
 const hard = { pods: '2' }

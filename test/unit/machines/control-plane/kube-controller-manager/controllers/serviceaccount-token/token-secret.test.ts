@@ -3,7 +3,7 @@ import { populateTokenSecret } from '#control-plane/kube-controller-manager/cont
 import { tokenSecretMachine } from '#control-plane/kube-controller-manager/controllers/serviceaccount-token/token-secret'
 import type { ApiObject, Secret, ServiceAccount } from '#protocol/objects'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
-import { callLostEvent, errorResponse, okResponse } from '#test/unit/machines/client/response-fixtures'
+import { callLostEvent, errorResponse, okResponse } from '#test/unit/machines/shared/client/response-fixtures'
 import { makeCaches, makeObject, objectInput, syncRequestedEvent } from '../fixtures.ts'
 
 const account = makeObject('v1', 'ServiceAccount', 'bot', { metadata: { namespace: 'default' } })

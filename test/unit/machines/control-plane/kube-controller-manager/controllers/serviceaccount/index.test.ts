@@ -5,7 +5,7 @@ import {
 } from '#control-plane/kube-controller-manager/controllers/serviceaccount/index'
 import type { ApiObject } from '#protocol/objects'
 import { startMachine } from '#test/support/machine-harness'
-import { errorResponse } from '#test/unit/machines/client/response-fixtures'
+import { errorResponse } from '#test/unit/machines/shared/client/response-fixtures'
 import { makeCaches, makeObject, objectInput, syncRequestedEvent } from '../fixtures.ts'
 
 const namespace = (phase: string) => makeObject('v1', 'Namespace', 'team', { status: { phase } })

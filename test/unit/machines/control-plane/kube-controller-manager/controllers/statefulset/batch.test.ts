@@ -10,7 +10,7 @@ import {
   EMPTY_SYNC_STATE,
   type StatefulSetSyncContext,
 } from '#control-plane/kube-controller-manager/controllers/statefulset/sync'
-import { errorResponse, okResponse } from '#test/unit/machines/client/response-fixtures'
+import { errorResponse, okResponse } from '#test/unit/machines/shared/client/response-fixtures'
 import { objectInput } from '../fixtures.ts'
 import { makeStatefulSet } from './fixtures.ts'
 

@@ -3,7 +3,7 @@ import { statefulSetMachine } from '#control-plane/kube-controller-manager/contr
 import type { InformerCaches } from '#protocol/cache'
 import type { StatefulSet } from '#protocol/objects'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
-import { asEvent, callLostEvent, errorResponse, okResponse } from '#test/unit/machines/client/response-fixtures'
+import { asEvent, callLostEvent, errorResponse, okResponse } from '#test/unit/machines/shared/client/response-fixtures'
 import { objectInput, syncRequestedEvent } from '../fixtures.ts'
 import {
   FIRST_REVISION,

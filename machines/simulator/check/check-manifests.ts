@@ -1,0 +1,354 @@
+/** Deploys manifests once, and runs each experiment on a fork (a copy) of the cluster. */
+
+import type { SimulatorAssumption } from '#api/assumptions/assumption'
+import { bootForCheck, requireCheckableOptions } from '#cluster/checkable'
+import type { Cluster } from '#cluster/cluster'
+import { createCluster } from '#cluster/create'
+import { type ApplyOptions, ManifestRejectedError } from '#cluster/install'
+import { KubectlError } from '#cluster/kubectl-result'
+import {
+  type CheckSettings,
+  listSelectedExperiments,
+  type ResolvedCheckSettings,
+  resolveCheckSettings,
+} from '#cluster/options/check-settings'
+import { InvalidManifestError, readApplication } from '#cluster/read-manifests'
+import type { ClusterOptionsInput } from '#cluster-core/options/options'
+import type { Manifests } from '#cluster-core/queries/resource-types'
+import { getNodesFromClusterDump } from '#cluster-core/topology/dump'
+import type { Explanation } from '#inspection/changes/types'
+import type { LocatedManifest } from '#manifests/problems'
+import { findManifestSource, getManifestId } from '#manifests/source-position'
+import { explainObjectIds, tryTraceRun } from '#testing/engine/explain'
+import { applyPatch } from './apply-patch.ts'
+import { type AbsentNodes, describeAbsentNodes, isAbsentNode } from './change/absent-nodes.ts'
+import { affectsNoWorkload, listChangedObjects, listUnaffectedWorkloads } from './change/affected-workloads.ts'
+import { planPlaceholders, type SuppliedPlaceholders } from './change/base-evidence.ts'
+import { isRolloutRestart } from './change/compare-with-base.ts'
+import { planChanges } from './change/coverage.ts'
+import { deployWithExternalHosts } from './change/unknown-hosts.ts'
+import { coordinateCheck } from './coordinate.ts'
+import {
+  type DeployedApplication,
+  deployApplication,
+  type InputChange,
+  type ShouldStopWaiting,
+} from './deployed-application.ts'
+import { actsOnlyOn, getExperiment, planExperiments, runExperiment } from './experiments/index.ts'
+import { BROKEN_IMAGE } from './experiments/releases.ts'
+import { listSettledWhatIfs } from './experiments/what-ifs.ts'
+import type { ExplanationJob } from './explain.ts'
+import { isInformational, listFacts } from './observation/facts.ts'
+import { getId } from './queries/objects.ts'
+import { listCustomObjects } from './queries/operators.ts'
+import type { CheckHandlers } from './steps.ts'
+import type {
+  CheckPlan,
+  ExperimentJob,
+  ExperimentResult,
+  InputVersion,
+  ManifestCheckReport,
+  SuggestedPatch,
+  Violation,
+} from './types.ts'
+
+export interface CheckManifestsOptions extends CheckSettings, Omit<ApplyOptions, 'within'> {
+  /**
+   * The cluster to deploy to. By default it has three nodes in three zones, Calico if the input has a NetworkPolicy,
+   * and metrics-server if it has a HorizontalPodAutoscaler.
+   */
+  readonly cluster?: ClusterOptionsInput
+  /**
+   * The manifests before the change. The `upgrade` experiment then runs, and only new findings fail the check. A base
+   * that is invalid or does not install is reported in `report.base`. The objects, keys, node labels and hosts that
+   * the base needs and lacks are supplied to both versions, and listed in `report.assumptions`. Default: none.
+   */
+  readonly base?: Manifests | undefined
+}
+
+/** What only the CLI knows about a change, because it loads and renders both versions. */
+interface LoadedChange {
+  /** Why the base could not be loaded. It takes the place of `base`. */
+  readonly baseProblems?: readonly string[] | undefined
+  /** The input as Helm renders it for an upgrade. */
+  readonly upgraded?: Manifests | undefined
+}
+
+/** A deployed application and its experiments, for running them one by one. `checkManifests` runs them all. */
+export class ManifestCheck {
+  readonly settings: ResolvedCheckSettings
+  /** The options that the cluster was created with. Replaying a recorded run needs them. */
+  readonly clusterOptions: ClusterOptionsInput
+  private readonly deployed: DeployedApplication
+  private readonly assumptions: readonly SimulatorAssumption[]
+  private readonly absentNodes: AbsentNodes
+  /** Caches the last installation with suggested patches. `deployed` is undefined if the patches were rejected. */
+  private patched: { readonly key: string; readonly deployed: DeployedApplication | undefined } | undefined
+
+  /**
+   * @throws As `checkManifests`.
+   */
+  constructor(
+    manifests: Manifests,
+    { cluster, file, namespace, assumeMissing, base, ...settings }: CheckManifestsOptions = {},
+    { baseProblems, upgraded }: LoadedChange = {},
+  ) {
+    this.settings = resolveCheckSettings(settings)
+    requireCheckableOptions(cluster)
+    const parser = createCluster({ ...cluster, ready: false })
+    const located = readApplication(manifests, parser, { file, namespace })
+    const applied = upgraded ? readApplication(upgraded, parser, { file, namespace }) : located
+    const previous = baseProblems ? { manifests: [], problems: baseProblems } : readBase(base, parser, namespace)
+    const has = (kind: string) =>
+      [...located, ...(previous?.manifests ?? [])].some(({ object }) => object.kind === kind)
+    const options: ClusterOptionsInput = {
+      ...(getNodesFromClusterDump(parser.options.objects).size === 0 && { zones: 3 }),
+      metricsServer: has('HorizontalPodAutoscaler'),
+      ...(has('NetworkPolicy') && { cni: 'calico' }),
+      ...cluster,
+      images: [BROKEN_IMAGE, ...parser.options.images],
+    }
+    const plain = bootForCheck(options)
+    const supplies =
+      previous?.problems.length === 0
+        ? planPlaceholders(previous.manifests, upgraded ? [...located, ...applied] : located, plain, assumeMissing)
+        : undefined
+    let clusterOptions = { ...options, ...supplies?.nodeOptions }
+    this.assumptions = supplies?.assumptions ?? []
+    let empty = supplies?.nodeOptions ? bootForCheck(clusterOptions) : plain
+    this.absentNodes = describeAbsentNodes(empty, previous?.manifests, located)
+    const prepare = (input: readonly LocatedManifest[]) =>
+      (supplies?.addKeys(input) ?? input).filter((each) => !isAbsentNode(empty, each))
+    const deploy = (
+      input: readonly LocatedManifest[],
+      supplied: SuppliedPlaceholders = { assumeMissing },
+      shouldStopWaiting?: ShouldStopWaiting,
+    ): DeployedApplication => ({
+      ...deployApplication(empty.fork(), prepare(input), this.settings, supplied, shouldStopWaiting),
+      newReferences: supplied.newReferences,
+      redeploy: (other) => deploy(other, supplied),
+    })
+    const deployedBase =
+      previous &&
+      deployWithExternalHosts(previous.manifests, (hosts, shouldStopWaiting) => {
+        if (hosts.length > 0) {
+          clusterOptions = { ...clusterOptions, externalHosts: [...parser.options.externalHosts, ...hosts] }
+          empty = bootForCheck(clusterOptions)
+        }
+        return deployBase((input) => deploy(input, supplies?.base, shouldStopWaiting), previous)
+      })
+    this.clusterOptions = clusterOptions
+    const deployed = deploy(located, supplies?.target)
+    this.deployed = { ...deployed, change: deployedBase && describeChange(deployed, prepare(applied), deployedBase) }
+  }
+
+  /** Lists the selected experiments. They are independent, and may run in any order or process. */
+  plan(version: InputVersion = {}): CheckPlan {
+    const deployed = this.findDeployedVersion(version)
+    const change = deployed?.change ?? this.deployed.change
+    const skipped = change?.unaffected ?? []
+    const all = deployed === undefined ? [] : this.planJobs(deployed, version)
+    const skipsTeardown = affectsNoWorkload(deployed?.change ? deployed : this.deployed)
+    const omitted = all.filter((job) =>
+      job.experiment === 'teardown' ? skipsTeardown : deployed && actsOnlyOn(deployed, job, skipped),
+    )
+    const changes =
+      deployed === this.deployed ? [...planChanges(this.deployed), ...this.absentNodes.changes] : undefined
+    const base = change && { problems: change.problems, skipped }
+    return { jobs: all.filter((job) => !omitted.includes(job)), omitted, base, changes }
+  }
+
+  /** @param job One of `plan(version).jobs`. */
+  run(job: ExperimentJob, version: InputVersion = {}): ExperimentResult {
+    const deployed = this.findDeployedVersion(version) as DeployedApplication
+    const { run, result, resolution } = runExperiment(deployed, job)
+    const { cluster } = run
+    const { violations, harms, risks = [], measurements, untested } = resolution
+    const { setting, ...recording } = cluster.recording
+    const settled = listSettledWhatIfs(deployed, job.experiment).filter(({ object }) => run.affected.includes(object))
+    return {
+      job,
+      violations: violations.map((violation) => addSourceLocation(deployed.manifests, violation)),
+      harms,
+      risks,
+      measurements: [
+        ...measurements,
+        ...(job.experiment === 'deploy' && !job.variant ? this.absentNodes.measurements : []),
+      ],
+      untested,
+      workloads: run.affected.filter((id) => !untested.some(({ object }) => object === id)),
+      series: run.monitor.series,
+      requests: deployed.connectivity.requests.map((request) => ({
+        service: request.service,
+        backends: request.backends,
+        isInformational: isInformational(request),
+      })),
+      result: { ...result, assumptions: [...result.assumptions, ...this.assumptions, ...settled] },
+      endMs: cluster.now,
+      customObjects: listCustomObjects(deployed.cluster)
+        .map(getId)
+        .filter((id) => !deployed.preExisting.has(id)),
+      recording,
+    }
+  }
+
+  /** Runs a finding's `job` and returns the cluster at its end, for `rewind` or `writeReport`. */
+  replay(job: ExperimentJob): Cluster {
+    return runExperiment(this.deployed, job).run.cluster
+  }
+
+  /** Replays the `recording` of a run, and returns an explanation or null for each of its findings. */
+  explain(
+    { job, findings }: ExplanationJob,
+    { recording }: Pick<ExperimentResult, 'recording'>,
+  ): (Explanation | null)[] {
+    const trace = tryTraceRun(this.deployed.cluster, { ...recording, setting: this.clusterOptions })
+    return findings.map(({ property, object, workload = object }) => {
+      // A drain that does not complete is stuck on its node, although the workload is healthy.
+      const node =
+        property === 'completes' && getExperiment(this.deployed, job)?.targetsNodes ? [`Node/${job.target}`] : []
+      return (trace && explainObjectIds(trace, [...node, workload, object])) ?? null
+    })
+  }
+
+  private planJobs(deployed: DeployedApplication, { base }: InputVersion): ExperimentJob[] {
+    const names = listSelectedExperiments(this.settings)
+    // Failures during the upgrade are compared with those during a `rollout restart` of the base.
+    const needsRestarts = base && names.includes('upgrade') && !names.includes('rollout')
+    const restarts = needsRestarts ? planExperiments(deployed, ['rollout']).filter(isRolloutRestart) : []
+    return [...planExperiments(deployed, names), ...restarts]
+  }
+
+  private findDeployedVersion({ base, patches }: InputVersion): DeployedApplication | undefined {
+    if (base) return this.deployed.change?.base
+    if (patches === undefined) return this.deployed
+    const key = JSON.stringify(patches)
+    if (this.patched?.key !== key) this.patched = { key, deployed: deployWithPatches(this.deployed, patches) }
+    return this.patched.deployed
+  }
+}
+
+function addSourceLocation(manifests: readonly LocatedManifest[], violation: Violation): Violation {
+  const source =
+    findManifestSource(manifests, violation.object) ?? findManifestSource(manifests, violation.workload ?? '')
+  return source === undefined ? violation : { ...violation, file: source.file, line: source.line }
+}
+
+interface BaseInput {
+  readonly manifests: readonly LocatedManifest[]
+  readonly problems: readonly string[]
+}
+
+function readBase(base: Manifests | undefined, parser: Cluster, namespace?: string): BaseInput | undefined {
+  if (base === undefined) return undefined
+  try {
+    return { manifests: readApplication(base, parser, { file: 'base', namespace }), problems: [] }
+  } catch (error) {
+    if (!(error instanceof InvalidManifestError)) throw error
+    return { manifests: [], problems: error.message.split('\n') }
+  }
+}
+
+interface DeploymentAttempt {
+  readonly deployed?: DeployedApplication | undefined
+  readonly problems: readonly string[]
+}
+
+function tryToDeploy(
+  deploy: DeployedApplication['redeploy'],
+  manifests: readonly LocatedManifest[],
+): DeploymentAttempt {
+  try {
+    return { deployed: deploy(manifests), problems: [] }
+  } catch (error) {
+    if (!(error instanceof KubectlError)) throw error
+    return { problems: error instanceof ManifestRejectedError ? error.problems : [error.message] }
+  }
+}
+
+function deployBase(deploy: DeployedApplication['redeploy'], { manifests, problems }: BaseInput): DeploymentAttempt {
+  const result = problems.length > 0 ? { problems } : tryToDeploy(deploy, manifests)
+  const { error, facts = [] } = result.deployed ?? {}
+  const failures = [
+    ...(error === undefined ? [] : [String(error)]),
+    ...listFacts({ facts }, 'failed-hook').map(({ object, message }) => `${object}: ${message}`),
+  ]
+  return failures.length > 0 ? { problems: failures } : result
+}
+
+function describeChange(
+  target: DeployedApplication,
+  manifests: readonly LocatedManifest[],
+  { deployed: base, problems }: DeploymentAttempt,
+): InputChange {
+  const objects = [target.manifests, manifests].flatMap((each) => listChangedObjects(base?.manifests ?? [], each))
+  const maySkip = base !== undefined && !target.settings.failOnExisting
+  return {
+    manifests,
+    objects,
+    unaffected: maySkip ? listUnaffectedWorkloads(base, target, objects) : [],
+    base,
+    problems,
+  }
+}
+
+/** Returns undefined if a patch does not apply. */
+function applyPatches(
+  { profile }: Cluster,
+  original: readonly LocatedManifest[],
+  patches: readonly SuggestedPatch[],
+): LocatedManifest[] | undefined {
+  const manifests = [...original]
+  for (const { object: id, patch } of patches) {
+    const index = manifests.findIndex((each) => getManifestId(each) === id)
+    const manifest = manifests[index]
+    if (manifest === undefined) return undefined
+    const object = applyPatch(manifest.object, patch, profile)
+    if (object === undefined) return undefined
+    manifests[index] = { ...manifest, object }
+  }
+  return manifests
+}
+
+/** Returns undefined if a patch does not apply, or if the API server rejects the result. */
+function deployWithPatches(
+  original: DeployedApplication,
+  patches: readonly SuggestedPatch[],
+): DeployedApplication | undefined {
+  const { cluster, change } = original
+  const manifests = applyPatches(cluster, original.manifests, patches)
+  const patched = manifests && tryToDeploy(original.redeploy, manifests).deployed
+  // The look-ahead for delayed failures is skipped, because its findings have no patches to verify.
+  const deployed = patched && { ...patched, settings: { ...patched.settings, lookAhead: 0 } }
+  if (deployed === undefined || change === undefined) return deployed
+  const upgraded = applyPatches(cluster, change.manifests, patches)
+  const base = { deployed: change.base, problems: change.problems }
+  return upgraded && { ...deployed, change: describeChange(deployed, upgraded, base) }
+}
+
+/**
+ * Deploys manifests, sends requests to every Service, and reports what breaks in rollouts, drains, node losses and the
+ * other experiments of `orrery check`. It runs synchronously, on one thread. The verdict is inconclusive if no workload
+ * was tested, or if an experiment named in `experiments` could not act, unless `allowUntested` is set.
+ *
+ * @throws {InvalidManifestError} When a manifest is malformed, or there is none.
+ * @throws {KubectlError} When the API server rejects an object.
+ * @throws {InvalidOptionsError} When an option is unknown or invalid.
+ * @example
+ * const { ok, findings } = checkManifests(await loadManifests('k8s/'), { experiments: ['rollout', 'drain'] })
+ */
+export function checkManifests(manifests: Manifests, options: CheckManifestsOptions = {}): ManifestCheckReport {
+  const check = new ManifestCheck(manifests, options)
+  const handlers: CheckHandlers<ExperimentResult> = {
+    plan: (version) => check.plan(version),
+    run: ({ job, version }) => check.run(job, version),
+    explain: (job) => check.explain(job, job.result),
+  }
+  const steps = coordinateCheck(check.settings)
+  let step = steps.next()
+  while (!step.done) {
+    const { handler, inputs } = step.value
+    step = steps.next(inputs.map((input) => handlers[handler](input as never)))
+  }
+  return step.value.report
+}

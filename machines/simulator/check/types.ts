@@ -1,0 +1,195 @@
+/** The jobs and results of `checkManifests`. They are JSON data. */
+
+import type { ExperimentName, ManifestProperty } from '#cluster/options/check-settings'
+import type { Explanation } from '#inspection/changes/types'
+import type { Recording } from '#runtime/record'
+import type { Coverage, RunResult, Verdict } from '#testing/engine/verdict'
+import type { ExperimentJob, HarmKind, Measurement, SuggestedPatch, TimeSeries } from './observation/types.ts'
+import type { FindingCause } from './rules/index.ts'
+
+export type { ExperimentJob, HarmKind, Measurement, SuggestedPatch, TimeSeries }
+
+/** A property that did not hold in one run. */
+export interface Violation {
+  readonly property: ManifestProperty
+  readonly severity: 'error' | 'warning'
+  /** The object to change, as `Kind/namespace/name`. */
+  readonly object: string
+  /** Where the input declares `object`, or else `workload`. Absent for objects that were built in code. */
+  readonly file?: string
+  readonly line?: number
+  /** The affected workload, where that is another object. */
+  readonly workload?: string | undefined
+  /** Violations with the same object, cause and detail are one finding. */
+  readonly cause: FindingCause
+  /** What the finding is about, if the object can have several with this cause: a missing key, a `host:port`, a variable. */
+  readonly detail?: string | undefined
+  /** The harm that the simulation showed. Absent if the finding follows from the manifests, or from a single request. */
+  readonly harm?: HarmKind | undefined
+  readonly message: string
+  readonly evidence: readonly string[]
+  readonly fix: string
+  /** Whether the workload recovered when the run followed `fix`, an operation on the cluster. Absent if it was not tried. */
+  readonly recoversWithFix?: boolean
+  /** An assumption behind the violation that may not hold in the user's cluster. Such a violation is a warning. */
+  readonly assumption?: string | undefined
+  /** For a delayed failure, the time since the deployment, in virtual milliseconds. */
+  readonly lookAheadMs?: number
+  /** Patches to try, in order. */
+  readonly patches?: readonly SuggestedPatch[]
+}
+
+/** An object on which an experiment could not act, or had no effect. */
+export interface UntestedObject {
+  readonly experiment: ExperimentName
+  readonly object: string
+  readonly reason: string
+  /** Set if the experiment acted on the pods of this Service, but could send no requests to one of its ports. */
+  readonly requestsOnly?: true
+}
+
+export interface ExperimentResult {
+  readonly job: ExperimentJob
+  readonly violations: readonly Violation[]
+  /** Every bad effect in the run, such as downtime, even if it is not a finding. Patch verification compares these. */
+  readonly harms: readonly { readonly kind: HarmKind; readonly workload: string }[]
+  /** The misconfigurations that cause failures only with unlucky timing. Default: none. */
+  readonly risks?: readonly { readonly object: string; readonly cause: string }[]
+  readonly measurements: readonly Measurement[]
+  readonly untested: readonly UntestedObject[]
+  /** The workloads that the run acted on. */
+  readonly workloads: readonly string[]
+  readonly series: readonly TimeSeries[]
+  /** The Services that answer requests before any disruption, with the workloads behind them. */
+  readonly requests: readonly {
+    readonly service: string
+    readonly backends: readonly string[]
+    /**
+     * Whether failed requests are only noted and cannot fail the check, as for a headless Service or a metrics port.
+     */
+    readonly isInformational: boolean
+  }[]
+  /** The result from the test engine. It has failures such as the crash of a controller, but no rule violations. */
+  readonly result: RunResult
+  /** The virtual time at the end of the run. */
+  readonly endMs: number
+  /** The custom resources of the input, as `Kind/namespace/name`. */
+  readonly customObjects: readonly string[]
+  /** The recording of the run, without the cluster options, which may contain code. */
+  readonly recording: Omit<Recording, 'setting'>
+}
+
+/** Selects what to deploy: the input as it is, its base, or the input with patches. */
+export interface InputVersion {
+  readonly base?: true
+  readonly patches?: readonly SuggestedPatch[]
+}
+
+/** An object that differs from the base, or a workload whose variables, arguments or files change as a result. */
+export interface ObjectChange {
+  /** As `Kind/namespace/name`. */
+  readonly object: string
+  readonly action: 'added' | 'changed' | 'removed'
+  /** Whether an experiment exercised the object in its new form. */
+  readonly tested: boolean
+  /** How the change was tested, or why it was not. */
+  readonly reason: string
+  /** Whether the change can affect pods. If so, the check is inconclusive unless the change is tested. */
+  readonly needsTest: boolean
+  /**
+   * Descriptions of the changed container settings and of the removed RBAC permissions, without secrets. Images
+   * do not run, so these are never tested.
+   */
+  readonly differences: readonly string[]
+}
+
+/** How to test a changed object: `experiment` must run, and must act on one of `workloads` if they are given. */
+export interface ChangeTest {
+  /** Absent if nothing can test the change. */
+  readonly experiment?: ExperimentName
+  readonly workloads?: readonly string[]
+  /** The report's text for how the change is tested, or for why it cannot be. */
+  readonly reason: string
+  readonly isRequired?: boolean
+}
+
+export interface PlannedChange extends Pick<ObjectChange, 'object' | 'action' | 'differences'> {
+  readonly test: ChangeTest
+}
+
+export interface CheckPlan {
+  /** Empty if the version does not install. */
+  readonly jobs: readonly ExperimentJob[]
+  /** The jobs that are left out because they act only on workloads that the change cannot affect. */
+  readonly omitted: readonly ExperimentJob[]
+  readonly base?: BaseSummary | undefined
+  readonly changes?: readonly PlannedChange[] | undefined
+}
+
+/** One problem in the report. It merges the violations with the same object, cause and detail. */
+export interface Finding extends Omit<Violation, 'patches'> {
+  /** The documentation of the cause, such as `docs/reference/findings.md#quota`. Absent for custom experiments. */
+  readonly reference?: string
+  /** The experiment that the message describes. */
+  readonly experiment: ExperimentName
+  /** Every experiment in which the finding occurred. */
+  readonly experiments: readonly ExperimentName[]
+  /** With a base: whether the base has a finding with the same object, cause and detail. Only new findings fail the check. */
+  readonly status?: 'new' | 'existing'
+  /** Whether the whole check was run again with `patch`: the finding was gone, and nothing new appeared. */
+  readonly verified: boolean
+  readonly patch?: SuggestedPatch
+  /** The chain of events that led to the finding, if the object was stuck or lost readiness. */
+  readonly explanation?: Explanation
+  readonly job: ExperimentJob
+  readonly seed: number
+  /** How to repeat the run: a command from the CLI, or an expression from the library. */
+  readonly replay: string
+  /** The command that opens the run in the inspector. Absent in the library: pass the replay to `writeReport`. */
+  readonly inspect?: string
+}
+
+/**
+ * `down`: the workload had no ready pod for a while, which is informational. `untested`: the experiment could not act, or
+ * had no effect. `not-run`: it does not apply to the object.
+ */
+export type CheckStatus = 'passed' | 'down' | 'warning' | 'error' | 'untested' | 'not-run'
+
+export interface ManifestCoverage extends Coverage {
+  /** The number of workloads that were tested. */
+  readonly workloads: number
+}
+
+/** What became of the base, the version of the input before the change. */
+export interface BaseSummary {
+  /** Why the base cannot be installed. Then `upgrade` has not run, and every finding counts as new. */
+  readonly problems: readonly string[]
+  /** The workloads that the change cannot affect. They are deployed, but no experiment acts on them alone. */
+  readonly skipped: readonly string[]
+}
+
+/** A verdict whose failures are the violations at or above `failOn`. See docs/guides/check-manifests.md. */
+export interface ManifestCheckReport extends Verdict<ManifestCoverage> {
+  /** False if planned runs are missing, for example after Ctrl-C. */
+  readonly complete: boolean
+  /** `runs` counts the runs that tested something. Without any, `passed` is null. */
+  readonly experiments: readonly {
+    readonly name: ExperimentName
+    readonly runs: number
+    readonly passed: boolean | null
+  }[]
+  readonly workloads: readonly {
+    readonly object: string
+    readonly results: Partial<Record<ExperimentName, CheckStatus>>
+  }[]
+  readonly findings: readonly Finding[]
+  readonly suppressed: readonly Finding[]
+  /** The findings of the base version that were tested again and are gone. Empty without a base. */
+  readonly fixed: readonly Omit<Finding, 'replay' | 'inspect'>[]
+  /** What differs from the base, and whether it was tested. Empty without a base. */
+  readonly changes: readonly ObjectChange[]
+  /** Absent without a base. */
+  readonly base?: BaseSummary
+  readonly measurements: readonly Measurement[]
+  readonly untested: readonly UntestedObject[]
+}

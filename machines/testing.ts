@@ -1,0 +1,63 @@
+/**
+ * Model-based tests, fault searches and the manifest check. This module runs in browsers too.
+ *
+ * @module kube-orrery/testing
+ */
+
+export { type CheckManifestsOptions, checkManifests } from '#check/check-manifests'
+export type { FindingCause } from '#check/rules/index'
+export type * from '#check/types'
+export type {
+  BuiltInExperimentName,
+  CheckSettings,
+  ExperimentName,
+  ManifestProperty,
+  Suppression,
+} from '#cluster/options/check-settings'
+export type { FaultProfile } from '#faults/random'
+export type { StateFunction } from '#inspection/lifecycle/states'
+export type { RetriedCondition } from '#testing/engine/goal'
+export type { AlwaysHandle, ClusterPredicate } from '#testing/engine/properties'
+export {
+  type Coverage,
+  type Diagnostic,
+  type DiagnosticKind,
+  formatDiagnostics,
+  type Harm,
+  type UnreachedTimer,
+  type Verdict,
+  type VerdictStatus,
+} from '#testing/engine/verdict'
+export {
+  type Lifecycle,
+  type LifecycleOptions,
+  type ObservedTransition,
+  observeLifecycle,
+} from '#testing/lifecycle/observe'
+export type { ModelCoverage, ModelCoverageCount } from '#testing/model/coverage'
+export {
+  createMachineModel,
+  type MachineModel,
+  type MachineModelOptions,
+  type ModelPath,
+  type SampleEvent,
+} from '#testing/model/machine-model'
+export { createLeaderElectionModel } from '#testing/model/models/leader-election'
+export { createNodeFailureModel } from '#testing/model/models/node-failure'
+export { createPodLifecycleModel } from '#testing/model/models/pod-lifecycle'
+export { createRolloutModel } from '#testing/model/models/rollout'
+export type { PayloadArbitrary } from '#testing/model/payloads'
+export type { SampleRun } from '#testing/model/record'
+export { type ModelFailure, type ModelTestCoverage, type ModelVerdict, runModel } from '#testing/model/run-model'
+export type { GraphOptions } from '#testing/model/search'
+export type { ModelEvent } from '#testing/model/step'
+export { createSimulatedTarget, type ModelClock, type ModelTarget } from '#testing/model/target'
+export { type RegisterTest, type TestModelOptions, testModel } from '#testing/model/test-model'
+export type { ModelCondition, ModelTest, TraversalOptions } from '#testing/model/test-options'
+export { type RunScenarioOptions, runScenario, type ScenarioResult } from '#testing/scenario/scenario'
+export type { Counterexample, SearchJob, SearchVerdict } from '#testing/search/search'
+export { type CheckScenarioOptions, checkScenario } from '#testing/search/seeds'
+export type { AcceptedFinding, AcceptedFindingUse } from '#testing/search/systematic/accepted'
+export { type FaultCount, type FaultCoverage, formatFaultCoverage } from '#testing/search/systematic/coverage'
+export { type ExploreFaultsOptions, exploreFaults } from '#testing/search/systematic/explore-faults'
+export type { SystematicFaultKind } from '#testing/search/systematic/writes'

@@ -1,0 +1,25 @@
+import { expect, test } from 'vitest'
+import { discoverCustomResources, mergeDiscoveredResources, toDiscoveredResources } from '#client/discovery'
+import { SortedMap } from '#runtime/sorted-map'
+import { makeCrd, makeObject, WIDGETS } from '../../control-plane/kube-controller-manager/controllers/fixtures.ts'
+
+test('returns one entry per resource, in its first version', () => {
+  const jobs = { plural: 'jobs', group: 'batch', version: 'v1', kind: 'Job', namespaced: true }
+  const pods = { ...jobs, plural: 'pods', group: '', kind: 'Pod' }
+  const kinds = toDiscoveredResources([jobs, { ...jobs, version: 'v1beta1' }, pods])
+  expect(kinds.map(({ resource, version }) => [resource, version])).toEqual([
+    ['jobs.batch', 'v1'],
+    ['pods', 'v1'],
+  ])
+})
+
+test('discovers only established CRDs', () => {
+  const unestablished = makeObject('apiextensions.k8s.io/v1', 'CustomResourceDefinition', 'lamps.example.com')
+  const crds = SortedMap.of([makeCrd(WIDGETS), unestablished].map((crd) => [crd.metadata.name, crd] as const))
+  expect(discoverCustomResources(crds)).toEqual([WIDGETS])
+  expect(discoverCustomResources(undefined)).toEqual([])
+})
+
+test('keeps the first entry for a duplicate resource', () => {
+  expect(mergeDiscoveredResources([WIDGETS], [{ ...WIDGETS, version: 'v2' }])).toEqual([WIDGETS])
+})

@@ -1,0 +1,77 @@
+import { expect, test } from 'vitest'
+import { findDependencies, listMountedFiles, mentionsPort } from '#check/queries/dependencies'
+import { createCluster } from '#cluster/create'
+import type { Workload } from '#cluster-core/queries/workloads'
+import { configMap, configured, object, web } from '#test/integration/manifest-check/fixtures'
+
+const cluster = createCluster({ nodes: 0 })
+const service = (name: string, spec: object) => object('v1', 'Service', spec, { name })
+cluster.apply([
+  service('db', { ports: [{ port: 5432 }] }),
+  service('dns', { ports: [{ port: 53, protocol: 'UDP' }] }),
+  service('peers', { clusterIP: 'None' }),
+  configMap({ data: { a: 'x', b: 'y' } }),
+])
+
+function toWorkload(manifest: ReturnType<typeof web>): Workload {
+  const deployment = { ...manifest, metadata: { name: 'web', namespace: 'default' } }
+  return { object: deployment, members: [deployment], pods: [] } as unknown as Workload
+}
+
+test.each([
+  ['A', 'http://db/path', ['db:80']],
+  ['A', 'https://db', ['db:443']],
+  ['A', 'postgres://jo:secret@db/shop', ['db:5432']],
+  ['A', 'db:65535', ['db:65535']],
+  ['A', 'db:65536', []],
+  ['A', 'db:1000,db:1000,db.default:1000', ['db:1000', 'db.default:1000']],
+  ['A', 'db-0.db.default.svc.cluster.local:99', ['db-0.db.default.svc.cluster.local:99']],
+  ['A', 'db', []],
+  ['DB_HOST', 'db', ['db:5432']],
+  ['DB_HOST', 'other', []],
+  ['DB_HOST', 'other.shop.svc', ['other.shop.svc:80']],
+  ['dbAddress', 'peers', ['peers:80']],
+  ['A', 'other:1000', []],
+  ['A_URL', 'other:1000', ['other:1000']],
+  ['A', 'http://other', ['other:80']],
+  ['A_URL', 'https://db.example.com', []],
+  ['A_URL', 'http://localhost', []],
+  ['A_URL', 'https://kubernetes.default.svc', []],
+  ['A_URL', 'dns:53', []],
+])('%s=%s names the addresses %j', (name, value, addresses) => {
+  const workload = toWorkload(web({}, {}, { env: [{ name, value }] }))
+  expect(findDependencies(cluster, workload).map(({ address }) => address)).toEqual(addresses)
+})
+
+test('a mount has every key of its ConfigMap, unless it has a subPath', () => {
+  const list = (mount: object) => listMountedFiles(cluster, toWorkload(configured(mount)))
+  expect(list({})).toMatchObject([
+    { key: 'a', path: '/v/a', container: 'web', usesSubPath: false },
+    { key: 'b', path: '/v/b' },
+  ])
+  expect(list({ subPath: 'b' })).toMatchObject([{ key: 'b', path: '/v', usesSubPath: true }])
+})
+
+test.each([
+  ['--port=80', true],
+  ['0.0.0.0:80', true],
+  ['$(POD_IP):80', true],
+  ['db:80', false],
+  ['db1:80', false],
+  ['version 1.80', false],
+  ['8080 800 80s', false],
+])('whether %s mentions port 80 is %s', (text, expected) => {
+  expect(mentionsPort(text, 80)).toBe(expected)
+})
+
+test.each([
+  ['host: db', ['db:5432']],
+  ['{"dbHost": "db"}', ['db:5432']],
+  ['--db-host=db', ['db:5432']],
+  ['driver: db', []],
+  ['server:\n  db: 1', []],
+  ['host: db.example.com', []],
+])('the setting %j names the addresses %j', (text, addresses) => {
+  const workload = toWorkload(web({}, {}, { args: [text] }))
+  expect(findDependencies(cluster, workload).map(({ address }) => address)).toEqual(addresses)
+})

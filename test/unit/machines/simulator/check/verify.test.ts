@@ -1,0 +1,93 @@
+import { expect, test } from 'vitest'
+import type { RunOutcome } from '#check/change/compare-with-base'
+import type { ExperimentJob, InputVersion, SuggestedPatch, Violation } from '#check/types'
+import { verifyPatches } from '#check/verify'
+import { resolveCheckSettings } from '#cluster/options/check-settings'
+
+const JOBS: ExperimentJob[] = [{ experiment: 'rollout' }, { experiment: 'drain' }]
+const patch = (object: string, name: string): SuggestedPatch => ({ object, description: name, patch: { [name]: true } })
+const violation = (object: string, names: string[] = [], cause = 'single-replica') =>
+  ({ object, cause, severity: 'warning', patches: names.map((name) => patch(object, name)) }) as unknown as Violation
+
+/** @param simulate Returns the violations of an experiment, given the fields that the patches set. */
+function verify(simulate: (experiment: string, fields: string[]) => Violation[], harms: RunOutcome['harms'] = []) {
+  const run = (job: ExperimentJob, { patches = [] }: InputVersion) => {
+    const violations = simulate(
+      job.experiment,
+      patches.flatMap((each) => Object.keys(each.patch)),
+    )
+    return { job, violations, harms, untested: [], result: { failures: [] } } as unknown as RunOutcome
+  }
+  const steps = verifyPatches(
+    JOBS.map((job) => run(job, {})),
+    resolveCheckSettings({}),
+    undefined,
+  )
+  let trials = 0
+  let step = steps.next()
+  while (!step.done) {
+    const { handler, inputs } = step.value
+    if (handler === 'plan') trials++
+    const calls = inputs as { job: ExperimentJob; version: InputVersion }[]
+    step = steps.next(handler === 'plan' ? [{ jobs: JOBS }] : calls.map(({ job, version }) => run(job, version)))
+  }
+  return { trials, verified: [...step.value.values()].map(({ description }) => description) }
+}
+
+/** Each object has a finding in a rollout, which the patch of the same name removes. */
+const inRollout = (objects: string[], fields: string[]) =>
+  objects.filter((name) => !fields.includes(name)).map((name) => violation(name, [name]))
+
+test('patches that all help are verified by one check', () => {
+  const result = verify((experiment, fields) => (experiment === 'rollout' ? inRollout(['a', 'b', 'c'], fields) : []))
+  expect(result).toEqual({ trials: 1, verified: ['a', 'b', 'c'] })
+})
+
+test('the next patch is tried if the finding remains in any experiment', () => {
+  const { verified } = verify((experiment, fields) =>
+    fields.includes('second') || (experiment === 'rollout' && fields.includes('first'))
+      ? []
+      : [violation('a', ['first', 'second'])],
+  )
+  expect(verified).toEqual(['second'])
+})
+
+test('a patch that harms another object in another experiment is found by bisection', () => {
+  const { verified } = verify((experiment, fields) =>
+    experiment === 'rollout' ? inRollout(['a', 'b', 'c', 'd'], fields) : fields.includes('c') ? [violation('z')] : [],
+  )
+  expect(verified).toEqual(['a', 'b', 'd'])
+})
+
+test('a patch that turns another warning into an error is not verified', () => {
+  const { verified } = verify((experiment, fields) =>
+    experiment === 'rollout'
+      ? inRollout(['a'], fields)
+      : [{ ...violation('z'), severity: fields.includes('a') ? 'error' : 'warning' }],
+  )
+  expect(verified).toEqual([])
+})
+
+test('a patch that uncovers another problem is verified only with the patch for that', () => {
+  const { verified } = verify((_, fields) => {
+    if (!fields.includes('replicas')) return [violation('a', ['replicas'])]
+    return fields.includes('preStop') ? [] : [violation('a', ['preStop'], 'dropped-requests')]
+  })
+  expect(verified).toEqual(['replicas preStop'])
+})
+
+test('of two patches that give a field different values, only the first is tried', () => {
+  const setting = (cause: string, replicas: number) => ({
+    ...violation('a', [], cause),
+    patches: [{ object: 'a', description: cause, patch: { replicas } }],
+  })
+  const { verified } = verify((_, fields) => (fields.length > 0 ? [] : [setting('skew', 2), setting('quota', 3)]))
+  expect(verified).toEqual(['skew'])
+})
+
+test('a patch that removes the finding and leaves its harm is not verified', () => {
+  const simulate = (experiment: string, fields: string[]) =>
+    (experiment === 'rollout' ? inRollout(['a'], fields) : []).map((each) => ({ ...each, harm: 'downtime' as const }))
+  expect(verify(simulate, [{ kind: 'downtime', workload: 'a' }]).verified).toEqual([])
+  expect(verify(simulate, [{ kind: 'downtime', workload: 'b' }]).verified).toEqual(['a'])
+})

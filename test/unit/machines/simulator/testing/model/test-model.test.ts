@@ -1,0 +1,233 @@
+import { describe, expect, it, vi } from 'vitest'
+import { createMachine } from 'xstate'
+import { type ModelTest, runModel, testModel } from '#machines/testing'
+
+const machine = createMachine({
+  id: 'door',
+  initial: 'open',
+  states: {
+    open: { on: { close: 'closed' } },
+    closed: { on: { lock: 'locked', open: 'open' } },
+    locked: { on: { unlock: 'closed' } },
+  },
+})
+interface Door {
+  state: string
+  fork?(): Door
+}
+const moveTo = (state: string) => vi.fn(async (door: Door) => Object.assign(door, { state }))
+const createTest = (overrides = {}): ModelTest<typeof machine, Door> => ({
+  machine,
+  setup: () => ({ state: 'open' }),
+  events: {
+    close: moveTo('closed'),
+    open: moveTo('open'),
+    lock: moveTo('locked'),
+    unlock: moveTo('closed'),
+    ...overrides,
+  },
+  states: { '*': (door, { value }) => door.state === value },
+})
+
+describe('model tests', () => {
+  it('runs a shared prefix once if the system can fork', async () => {
+    const close = moveTo('closed')
+    const setup = (): Door => ({
+      state: 'open',
+      fork() {
+        return { ...this }
+      },
+    })
+    expect(await runModel({ ...createTest({ close }), setup })).toMatchObject({ ok: true, coverage: { paths: 2 } })
+    expect(close).toHaveBeenCalledTimes(1)
+  })
+
+  it('otherwise sets up and tears down each path, and counts only steps that passed', async () => {
+    const [close, teardown] = [moveTo('closed'), vi.fn()]
+    const report = await runModel({ ...createTest({ close, lock: moveTo('jammed') }), teardown })
+    expect(report).toMatchObject({ ok: false, coverage: { states: { unreached: ['locked'] } } })
+    expect([close.mock.calls.length, teardown.mock.calls.length]).toEqual([2, 2])
+  })
+
+  it('registers a case per path, and a summary with the shortest failure', async () => {
+    const cases = new Map<string, () => Promise<void>>()
+    testModel({
+      ...createTest({ open: moveTo('jammed'), unlock: moveTo('jammed') }),
+      test: (name, body) => cases.set(name, body),
+    })
+    expect([...cases.keys()]).toEqual([
+      'door: close → open',
+      'door: close → lock → unlock',
+      'door: 2 paths cover 3/3 states, 4/4 transitions',
+    ])
+    const [, longer, summary] = cases.values()
+    await expect(longer?.()).rejects.toThrow('3. unlock: closed')
+    await expect(summary?.()).rejects.toThrow(
+      /^FAIL {2}states: the condition for "\*" is not true\n.*\n.*\n.*\n +2\. open: open\n/,
+    )
+  })
+
+  it.each([
+    [{ events: {} }, 'add an action for "close"'],
+    [createTest({ kick: moveTo('open') }), 'the model never takes "kick"'],
+    [{ states: { open: () => true } }, 'add a condition or an assertion for "closed"'],
+    [{ states: { opened: () => true } }, 'states: there is no state "opened"'],
+    [{ assertions: { opened: () => true } }, 'assertions: there is no state "opened"'],
+    [{ allowUnreached: ['opened'] }, 'allowUnreached: there is no state "opened"'],
+    [{ assertions: { open: () => false } }, '"open" returned false'],
+    [{ states: { '*': () => 'yes' as never } }, 'must return a boolean, got string'],
+    [{ states: { '*': { condition: () => true, withn: 1 } } }, 'did you mean "within"'],
+    [{ assertion: {} }, 'did you mean "assertions"'],
+    [{ stableFor: 'soon' as never }, 'stableFor: expected a duration'],
+  ])('rejects invalid definition %#', async (changes, message) => {
+    await expect(runModel({ ...createTest(), ...changes })).rejects.toThrow(message)
+  })
+
+  it('does not take undefined for true', async () => {
+    expect((await runModel({ ...createTest(), states: { '*': () => undefined } })).status).toBe('failed')
+  })
+})
+
+describe('coverage', () => {
+  const listGaps = async (test: object) =>
+    (await runModel({ ...createTest(), ...test })).inconclusive.map(({ property }) => property)
+  const createTill = (transition: object, states = {}) => ({
+    machine: createMachine({
+      initial: 'open',
+      states: { open: { on: { pay: { guard: ({ event }) => event.amount > 0, ...transition } } }, ...states },
+    }),
+    events: { pay: moveTo('paid') },
+  })
+  const paid = { initial: 'cash', states: { cash: {} } }
+
+  it.each([
+    ['a bound', { traversal: { maxDepth: 1 } }, ['state locked', 'event open'], ['locked', 'open']],
+    ['a missing payload', createTill({ target: 'paid' }, { paid }), ['state paid', 'state paid.cash'], ['paid']],
+    ['an event without a target', createTill({ actions: 'pay' }), ['event pay'], ['pay']],
+  ])('is inconclusive because of %s, unless that is allowed', async (_, test, gaps, allowUnreached) => {
+    expect(await listGaps(test)).toEqual(gaps)
+    expect(await listGaps({ ...test, allowUnreached })).toEqual([])
+  })
+
+  it('is inconclusive when no path stops in a state that has a condition', async () => {
+    const till = createTill({ guard: undefined, target: 'paid' }, { paid: { always: 'open' } })
+    const states = { open: () => true }
+    expect(await listGaps({ ...till, states })).toEqual([])
+    expect(await listGaps({ ...till, states: { ...states, paid: () => true } })).toEqual(['state paid'])
+  })
+
+  it('fails the summary case when it is inconclusive', async () => {
+    const bodies: (() => Promise<void>)[] = []
+    testModel({ ...createTest(), traversal: { maxDepth: 1 }, test: (_, body) => bodies.push(body) })
+    await expect(bodies.at(-1)?.()).rejects.toThrow('INCONCLUSIVE  no path stops in the state "locked"')
+  })
+})
+
+describe('shrinking', () => {
+  const detour = createMachine({
+    initial: 'a',
+    states: {
+      a: { on: { leave: 'b', finish: 'end' } },
+      b: { on: { return: 'c' } },
+      c: { on: { finish: 'end' } },
+      end: {},
+    },
+  })
+  const listFailingPaths = async (assertions: Record<string, (log: string[]) => void>) => {
+    const record = (log: string[], { type }: { type: string }) => log.push(type)
+    const { failures } = await runModel({
+      machine: detour,
+      setup: (): string[] => [],
+      events: { leave: record, return: record, finish: record },
+      assertions: { '*': () => undefined, ...assertions },
+    })
+    return failures.map(({ events }) => events.map(({ type }) => type).join())
+  }
+
+  it('removes the events that the failure does not need', async () => {
+    expect(await listFailingPaths({ end: (log) => expect(log).toEqual([]) })).toEqual(['finish'])
+  })
+
+  it('keeps the same property failing', async () => {
+    const end = (log: string[]): void => {
+      expect(log).not.toContain('leave')
+      expect(log).toEqual([])
+    }
+    expect(await listFailingPaths({ end })).toEqual(['finish', 'leave,return,finish'])
+  })
+})
+
+describe('a system with a clock', () => {
+  const poll = async (isTrueAt: (nowMs: number) => boolean, wait: object) => {
+    let nowMs = 0
+    const clock = { now: () => nowMs, sleep: async (durationMs: number) => (nowMs += durationMs) }
+    const states = { '*': async () => isTrueAt(nowMs) }
+    const { status } = await runModel({
+      machine: createMachine({}),
+      setup: () => ({ clock }),
+      events: {},
+      states,
+      ...wait,
+    })
+    return [status, nowMs]
+  }
+
+  it('is polled until the condition has held for its window', async () => {
+    const wait = { within: '10s', stableFor: '5s' }
+    expect(await poll((nowMs) => nowMs >= 10_000, wait)).toEqual(['passed', 15_000])
+    expect(await poll((nowMs) => nowMs > 10_000, wait)).toEqual(['failed', 10_000])
+    expect(await poll((nowMs) => nowMs !== 4_000, wait)).toEqual(['passed', 9_500])
+    expect(await poll((nowMs) => nowMs < 5_000, wait)).toEqual(['failed', 10_000])
+  })
+
+  it('has the usual defaults', async () => {
+    expect(await poll(() => true, {})).toEqual(['passed', 60_000])
+    expect(await poll(() => false, {})).toEqual(['failed', 600_000])
+  })
+
+  it('is needed for within and stableFor to have an effect', async () => {
+    expect((await runModel({ ...createTest(), stableFor: '1s' })).warnings).toMatchObject([{ property: 'waiting' }])
+  })
+})
+
+describe('a model does not pass with less checked', () => {
+  it.each(['shortest', 'simple'] as const)('reports the events that %s paths leave out', async (paths) => {
+    const { status, inconclusive } = await runModel({ ...createTest(), paths })
+    expect(status).toBe('inconclusive')
+    expect(inconclusive.map(({ property }) => property)).toEqual(['event open', 'event unlock'])
+    expect(inconclusive[0]?.message).toContain("Use paths: 'transitions'")
+    const allowed = await runModel({ ...createTest(), paths, allowUnreached: ['open', 'unlock'] })
+    expect(allowed).toMatchObject({ status: 'passed', warnings: [] })
+  })
+
+  it('warns about a guarded transition whose event and states other paths cover', async () => {
+    const guarded = createMachine({
+      initial: 'a',
+      states: { a: { on: { go: 'b' } }, b: { on: { go: { guard: () => false, target: 'a' } } } },
+    })
+    const test = { machine: guarded, setup: () => ({}), events: { go: () => undefined }, states: { '*': () => true } }
+    expect(await runModel(test)).toMatchObject({
+      status: 'passed',
+      warnings: [{ property: 'transitions' }, { property: 'refused events' }],
+    })
+    expect((await runModel({ ...test, allowUnreached: ['go'] })).warnings).toEqual([])
+  })
+
+  it('rejects a misspelled state in matches', async () => {
+    const test = runModel({ ...createTest(), states: { '*': (_, snapshot) => !snapshot.matches('lockd') } })
+    await expect(test).rejects.toThrow('has no state "lockd". Did you mean "locked"?')
+  })
+})
+
+describe('always, without a simulated cluster', () => {
+  it.each([
+    ['failed', (door: Door) => door.state !== 'locked'],
+    ['failed', (door: Door) => door.state !== 'locked' || undefined],
+    ['passed', async (door: Door) => door.state !== 'broken'],
+    ['inconclusive', () => undefined],
+  ])('is %s for %s', async (status, holds) => {
+    const verdict = await runModel({ ...createTest(), always: { holds } })
+    const failure = { kind: 'always', property: 'holds', events: [{ type: 'close' }, { type: 'lock' }] }
+    expect(verdict).toMatchObject({ status, failures: status === 'failed' ? [failure] : [] })
+  })
+})
