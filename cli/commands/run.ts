@@ -9,6 +9,7 @@ import { LOG_STORE_ADDRESS } from '#protocol/logging'
 import { MachineCrashedError } from '#runtime/actor-system'
 import { formatVirtualTime } from '#runtime/options/duration'
 import { explainVerdict } from '#testing/engine/explain'
+import { parseRunOptions } from '#testing/engine/run-options'
 import { judge, type RunResult, type Verdict } from '#testing/engine/verdict'
 import { InvalidInputError, trackRunForCrashReport } from '../errors.ts'
 import { getConfiguredProfile, recordCluster } from '../input/config.ts'
@@ -169,12 +170,7 @@ function runScenarios({ scenarios }: LoadedInputFiles, flags: RunFlags): RunRepo
 function runAndReportScenario(scenario: LoadedScenario, flags: RunFlags): { result: RunResult; report: RunReport } {
   let observer: RunObserver | undefined
   if (flags.json !== true) printLine(colorize('bold', scenario.name))
-  const strategy = {
-    kind: 'once',
-    runAfterMs: flags.for,
-    stableFor: flags.stableFor,
-    lookAhead: flags.lookAhead,
-  } as const
+  const strategy = { kind: 'once', runAfterMs: flags.for, options: parseRunOptions(flags) } as const
   const runner = new ScenarioRunner(
     scenario,
     createScenarioSetup(scenario, toClusterOptions(flags), strategy),

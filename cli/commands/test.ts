@@ -1,6 +1,7 @@
 /** `orrery test`: runs scenarios, models or an operator under random or systematic faults. */
 
 import { requireSimulatedEtcd } from '#cluster/checkable'
+import { parseRunOptions } from '#testing/engine/run-options'
 import type { CheckScenarioOptions } from '#testing/search/seeds'
 import { SYSTEMATIC_FAULT_KINDS, type SystematicFaultKind } from '#testing/search/systematic/writes'
 import { recordFlags } from '../check/rerun.ts'
@@ -30,10 +31,10 @@ export const testCommand = () =>
       const scenarios = selectTests(tests, flags.operator !== undefined)
       const overrides = toClusterOptions({ ...flags, seed: undefined })
       rejectFlagsForModels(command, scenarios, overrides)
-      const { seeds, seed, every, until, linearizable, settles, stableFor, lookAhead, within } = flags
+      const { seeds, seed, every, until } = flags
       if (seeds === 0) throw new InvalidInputError('--seeds must be at least 1; otherwise nothing is checked')
       const faults = parseFaultsFlag(flags.faults)
-      const common = { seeds, seed, linearizable, settles, stableFor, lookAhead, within }
+      const common = { ...parseRunOptions(flags), seeds, seed }
       if (flags.systematic === true) {
         const { controllers, depth, budget, faultDuration } = flags
         const options = {

@@ -12,6 +12,7 @@ import type { CheckSettings } from '#cluster/options/check-settings'
 import type { ClusterOptions, ClusterOptionsInput } from '#cluster-core/options/options'
 import { describeStatechart } from '#runtime/diagrams/statechart/model'
 import type { Recording } from '#runtime/record'
+import type { CommonRunOptions } from '#testing/engine/run-options'
 import type { Diagnostic } from '#testing/engine/verdict'
 import type { ModelFailure } from '#testing/model/run-model'
 import { executeScenario, type Scenario } from '#testing/scenario/scenario'
@@ -48,12 +49,7 @@ export interface ScenarioSetup {
   readonly overrides: ClusterOptionsInput
   readonly initialManifests: ManifestInput | undefined
   readonly strategy:
-    | {
-        readonly kind: 'once'
-        readonly runAfterMs?: number | undefined
-        readonly stableFor?: number | undefined
-        readonly lookAhead?: number | undefined
-      }
+    | { readonly kind: 'once'; readonly runAfterMs?: number | undefined; readonly options?: CommonRunOptions }
     | { readonly kind: 'seeds'; readonly options: CheckScenarioOptions }
     | {
         readonly kind: 'systematic'

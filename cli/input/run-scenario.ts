@@ -5,6 +5,7 @@ import type { ClusterOptions } from '#cluster-core/options/options'
 import { MachineCrashedError } from '#runtime/actor-system'
 import { RunEndedError } from '#testing/engine/errors'
 import type { FinishedRun, TestRun } from '#testing/engine/run'
+import { parseRunOptions } from '#testing/engine/run-options'
 import type { Diagnostic } from '#testing/engine/verdict'
 import { executeScenario, type Scenario } from '#testing/scenario/scenario'
 import type { SearchJob, SearchStrategy } from '#testing/search/search'
@@ -103,9 +104,12 @@ export class ScenarioRunner {
   run(job?: SearchJob): FinishedRun {
     const { strategy } = this.setup
     if (strategy.kind !== 'once') return this.withStrategy((search) => search.run(job as SearchJob))
-    const { runAfterMs, stableFor, lookAhead } = strategy
+    const { runAfterMs, options = {} } = strategy
     const after = ({ cluster }: TestRun): void => cluster.run(runAfterMs ?? 0)
-    return this.locateErrors(() => executeScenario(this.scenario, { seed: job?.seed, stableFor, lookAhead, after }))
+    // The options are parsed again, because they may come from an untrusted recording.
+    return this.locateErrors(() =>
+      executeScenario(this.scenario, { ...parseRunOptions(options), seed: job?.seed, after }),
+    )
   }
 
   /** Like `run`, but also lists the scenario's calls with their source lines, for a report. */

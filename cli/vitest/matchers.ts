@@ -3,17 +3,18 @@ import { type MatcherState, onTestFailed } from 'vitest'
 import type { StateValue } from 'xstate'
 import { closedObject } from '#base/schema'
 import { Cluster, WaitTimeoutError } from '#cluster/cluster'
-import { resolveWait, type WaitOptions, waitEntries } from '#cluster/waiting'
+import { resolveWait, type WaitOptions } from '#cluster/waiting'
 import { getObjectCondition } from '#cluster-core/queries/views'
 import type { ApiObject } from '#protocol/objects'
 import { ActorHandle } from '#runtime/actor-handle'
-import { durationSchema, parseOptions } from '#runtime/options/parse'
+import { parseOptions } from '#runtime/options/parse'
 import { UsageError } from '#runtime/options/usage-error'
 import { explainFailure } from '#testing/engine/explain'
 import type { RetriedCondition } from '#testing/engine/goal'
 import { canLookAhead } from '#testing/engine/look-ahead'
 import type { ClusterPredicate } from '#testing/engine/properties'
-import { type RunOptions, runTest, type TestRun } from '#testing/engine/run'
+import { runTest, type TestRun } from '#testing/engine/run'
+import { type RunOptions, runOptionsSchema } from '#testing/engine/run-options'
 import { createDiagnostic, type Diagnostic, getDiagnosticKey, judge, type RunResult } from '#testing/engine/verdict'
 import { containsCode } from '../input/config.ts'
 import { hasSpawnedMachines, toRecordedFailure } from '../input/recording-setup.ts'
@@ -131,7 +132,7 @@ function runClusterMatcher(
   return { pass, message: () => reportFailure(received, state.currentTestName, diagnostic) }
 }
 
-const alwaysOptionsSchema = closedObject({ stableFor: waitEntries.stableFor, lookAhead: v.optional(durationSchema) })
+const alwaysOptionsSchema = closedObject(v.pick(runOptionsSchema, ['stableFor', 'lookAhead']).entries)
 
 type MatcherImplementations = {
   [Name in keyof ClusterMatchers]: (

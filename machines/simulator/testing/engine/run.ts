@@ -9,8 +9,7 @@ import { mergeSimulatorAssumptions } from '#cluster-core/queries/assumptions'
 import { listEtcdMembers } from '#cluster-core/topology/topology'
 import type { EtcdHistoryRecorder } from '#control-plane/etcd/history/recorder'
 import type { Fault } from '#faults/kinds'
-import { type Duration, toMilliseconds } from '#runtime/options/duration'
-import { durationSchema, parseOptions } from '#runtime/options/parse'
+import { toMilliseconds } from '#runtime/options/duration'
 import { UsageError } from '#runtime/options/usage-error'
 import { createClusterHistoryRecorder, judgeEtcdHistory } from '../etcd/consistency.ts'
 import { formatInvariantViolation, InvariantMonitor } from '../invariants/invariants.ts'
@@ -30,6 +29,7 @@ import {
   requireInvariant,
 } from './properties.ts'
 import { RegressionMonitor } from './regression.ts'
+import { parseRunOptions, type RunOptions } from './run-options.ts'
 import { awaitSettled, awaitStabilityWindow, awaitTimedFaults } from './settle-period.ts'
 import { listTrafficRequirements, prepareTrafficForLookAhead } from './traffic.ts'
 import { UserCodeMonitor } from './user-code.ts'
@@ -41,34 +41,6 @@ import {
   type RunResult,
   type UnreachedTimer,
 } from './verdict.ts'
-
-/** The options of one run. `within` and `stableFor` are the defaults for `eventually`, `always` and `settles`. */
-export interface RunOptions extends WaitOptions {
-  /**
-   * How far to advance virtual time after the test script, so that pending timers fire while the `always` conditions
-   * and the invariants are still checked. 0 disables this look-ahead. Default `'24h'`.
-   */
-  readonly lookAhead?: Duration | undefined
-  /**
-   * False if the test continues after this run. The run then skips the look-ahead and reports no pending timers.
-   *
-   * @internal
-   */
-  readonly endsTest?: boolean | undefined
-  /** Checks the components' invariants after each step. Default true. */
-  readonly invariants?: boolean | undefined
-  /** Also checks that every etcd key is linearizable and every watch is complete and ordered. Default false. */
-  readonly linearizable?: boolean | undefined
-  /** Requires ready workloads and nodes, finished deletions and current endpoints at the end. Default false. */
-  readonly settles?: boolean | undefined
-  /**
-   * Which names are checked for misspellings. `true`, the default, checks queries, scripted faults and webhook keys.
-   * `false` skips queries. `'queries'` checks only queries, and does not warn of unused controllers or webhooks.
-   */
-  readonly names?: boolean | 'queries' | undefined
-  /** Whether the script is part of Orrery. An unexpected exception is then rethrown as a bug. Default false. */
-  readonly isBuiltIn?: boolean | undefined
-}
 
 /** An `eventually` condition. `options` default to those of the run. */
 export type GoalRequest = Omit<GoalDefinition, 'wait'> & { readonly options?: WaitOptions | undefined }
@@ -132,11 +104,9 @@ export class TestRun {
   private isScriptReplaced = false
 
   constructor(cluster: Cluster, options: RunOptions = {}) {
-    const { invariants = true, linearizable = false, within, stableFor } = options
-    resolveWait('', { within, stableFor })
-    this.lookAheadMs = toMilliseconds(
-      parseOptions(durationSchema, options.lookAhead ?? DEFAULT_LOOK_AHEAD, 'lookAhead'),
-    )
+    const { invariants = true } = options
+    const { linearizable, lookAhead } = parseRunOptions(options)
+    this.lookAheadMs = toMilliseconds(lookAhead ?? DEFAULT_LOOK_AHEAD)
     this.lookAhead = new LookAhead(cluster)
     if (options.endsTest !== false) this.cleanups.push(cluster.system.observe(this.lookAhead.sink))
     this.cluster = cluster

@@ -5,6 +5,7 @@ import { acceptsWrites } from '#cluster-core/queries/write-probe'
 import { type Fault, getTrigger } from '#faults/kinds'
 import { toMilliseconds } from '#runtime/options/duration'
 import type { TestRun } from '../engine/run.ts'
+import { parseRunOptions } from '../engine/run-options.ts'
 import { type Diagnostic, getDiagnosticKey, type RunResult, type TestDiagnostics } from '../engine/verdict.ts'
 import type { RunScenarioOptions } from '../scenario/scenario.ts'
 import { concludeSearch, runSearchJobs, type SearchStrategy } from '../search/search.ts'
@@ -61,7 +62,7 @@ export class PathSearch {
   constructor(test: ParsedModelTest, path: PlannedPath, systems: SystemFactory, index = 0) {
     this.systems = systems
     const { cluster } = systems
-    const { faults, within, stableFor, every, seeds = DEFAULT_SEED_COUNT, seed = 1 } = test
+    const { faults, every, seeds = DEFAULT_SEED_COUNT, seed = 1 } = test
     const { controllers, depth, budget, faultDuration, compareFinalState, ignoredFields } = test
     const { until = Math.max(1, path.length - 1) * FAULT_SLOT_MS } = test
     const systemUnderTest = createClusterUnderTest(
@@ -69,9 +70,10 @@ export class PathSearch {
       (options) => playPath(test, path, systems, options),
       ignoredFields,
     )
-    const systematic = { controllers, depth, budget, faultDuration, compareFinalState, within, stableFor }
+    const systematic = { controllers, depth, budget, faultDuration, compareFinalState }
     this.strategy = test.systematic
       ? createSystematicStrategy(systemUnderTest, {
+          ...parseRunOptions(test),
           ...systematic,
           faults: (faults === 'all' ? undefined : faults) as ExploreFaultsOptions['faults'],
           seed: cluster.system.seed,

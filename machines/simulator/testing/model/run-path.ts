@@ -12,6 +12,7 @@ import { describeLastException, describeTimeout, isPassedAssertion, isRetryableC
 import type { CoverageCheck, RunNames } from '../engine/names.ts'
 import { NEVER_TRUE_REMARK } from '../engine/properties.ts'
 import { type GoalRequest, TestRun } from '../engine/run.ts'
+import { parseRunOptions } from '../engine/run-options.ts'
 import {
   createDiagnostic,
   createRunResult,
@@ -191,8 +192,8 @@ export class SimulatedRun extends TestRun implements PathRun {
   private usedNames: RunNames | undefined
 
   /** Pending timers are run after the path only if the model has `always` conditions to check meanwhile. */
-  constructor(cluster: Cluster, { within, stableFor, lookAhead, always }: ParsedModelTest) {
-    super(cluster, { within, stableFor, lookAhead, endsTest: Object.keys(always).length > 0 })
+  constructor(cluster: Cluster, test: ParsedModelTest) {
+    super(cluster, { ...parseRunOptions(test), endsTest: Object.keys(test.always).length > 0 })
   }
 
   addInvariant(name: string, evaluate: () => unknown): void {

@@ -1,8 +1,7 @@
 /** The strategy that runs a scenario with consecutive seeds, each with its own random faults. */
 import * as v from 'valibot'
-import { booleanSchema, closedObject, listOf, oneOf, wholeNumber } from '#base/schema'
+import { closedObject, listOf, oneOf, wholeNumber } from '#base/schema'
 import type { Cluster } from '#cluster/cluster'
-import { type WaitOptions, waitEntries } from '#cluster/waiting'
 import { FAULT_KINDS, type Fault } from '#faults/kinds'
 import {
   DEFAULT_RANDOM_FAULT_KINDS,
@@ -14,7 +13,7 @@ import { type Duration, toMilliseconds } from '#runtime/options/duration'
 import { durationSchema, parseOptions, positiveMillisecondsSchema } from '#runtime/options/parse'
 import { UsageError } from '#runtime/options/usage-error'
 import { DEFAULT_SEED } from '#runtime/random'
-import type { RunOptions } from '../engine/run.ts'
+import { type CommonRunOptions, runOptionsSchema } from '../engine/run-options.ts'
 import { requireTargetedActor, warnOfSparedActors } from '../engine/spawned-actors.ts'
 import { createDiagnostic } from '../engine/verdict.ts'
 import { executeScenario, type Scenario } from '../scenario/scenario.ts'
@@ -22,7 +21,7 @@ import { runSearch, type SearchStrategy, type SearchVerdict } from './search.ts'
 import type { SystemUnderTest } from './systematic/system-under-test.ts'
 
 /** The options correspond to the flags of `orrery test`. */
-export interface CheckScenarioOptions extends WaitOptions, Pick<RunOptions, 'lookAhead' | 'settles' | 'linearizable'> {
+export interface CheckScenarioOptions extends CommonRunOptions {
   /** The number of runs. Default 20. */
   readonly seeds?: number | undefined
   /**
@@ -52,10 +51,7 @@ const faultKindsSchema = v.pipe(
 )
 
 export const checkScenarioEntries = {
-  ...waitEntries,
-  lookAhead: v.optional(durationSchema),
-  settles: v.optional(booleanSchema),
-  linearizable: v.optional(booleanSchema),
+  ...runOptionsSchema.entries,
   seeds: v.optional(wholeNumber(1, MAX_SEEDS)),
   seed: v.optional(wholeNumber(0)),
   faults: v.optional(v.lazy((input) => (Array.isArray(input) ? faultKindsSchema : oneOf(['all', 'none', 'pods'])))),

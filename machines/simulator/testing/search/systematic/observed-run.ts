@@ -4,7 +4,7 @@ import { describeFault, type Fault } from '#faults/kinds'
 import { listScheduledFaults } from '#faults/schedule'
 import { OPERATOR_CONTROLLER } from '#faults/senders'
 import type { TestRun } from '../../engine/run.ts'
-import type { RunScenarioOptions } from '../../scenario/scenario.ts'
+import { type CommonRunOptions, parseRunOptions } from '../../engine/run-options.ts'
 import { UNJUDGED_RUN } from './coverage.ts'
 import type { SystemRun, SystemUnderTest } from './system-under-test.ts'
 import { type SystematicFaultKind, WriteObserver } from './writes.ts'
@@ -17,8 +17,7 @@ const MAX_QUIET_PERIODS = 6
 export const RECOVERY_MS = 30_000
 
 /** The options of `exploreFaults` that affect a single run. `faultDuration` is in milliseconds. */
-interface RunOptions
-  extends Pick<RunScenarioOptions, 'within' | 'stableFor' | 'lookAhead' | 'settles' | 'linearizable'> {
+interface SystematicRunOptions extends CommonRunOptions {
   readonly controllers?: readonly string[] | undefined
   readonly faults: readonly SystematicFaultKind[]
   readonly faultDuration: number
@@ -29,7 +28,7 @@ interface RunOptions
 
 export interface SearchSetup {
   readonly systemUnderTest: SystemUnderTest
-  readonly options: RunOptions
+  readonly options: SystematicRunOptions
 }
 
 export type ObservedRun = SystemRun & { readonly observer: WriteObserver }
@@ -51,15 +50,10 @@ export function observeRun(
 ): ObservedRun {
   const { systemUnderTest, options } = setup
   const chosen = listChosenControllers(setup)
-  const { within, stableFor, lookAhead, settles, linearizable } = options
   let observer!: WriteObserver
   const finished = systemUnderTest.run({
+    ...parseRunOptions(options),
     faults,
-    within,
-    stableFor,
-    lookAhead,
-    settles,
-    linearizable,
     before(run) {
       observer = new WriteObserver(run.cluster, chosen.length > 0 ? chosen : undefined, systemUnderTest.operator?.user)
       before?.(run, observer)
