@@ -9,6 +9,7 @@ import { InvalidOptionsError } from '#cluster-core/options/options'
 import { SchedulerPluginError } from '#control-plane/kube-scheduler/plugins/custom'
 import { MachineCrashedError } from '#runtime/actor-system'
 import { DiagramOptionsError } from '#runtime/diagrams/errors'
+import { getErrorMessage } from '#runtime/error-message'
 import { UsageError } from '#runtime/options/usage-error'
 import { saveResultFile } from './output/results.ts'
 import { printErrorLine } from './output/terminal.ts'
@@ -55,8 +56,6 @@ export function printError(error: unknown): void {
       : String(error)
   printErrorLine(text)
 }
-
-export const getErrorMessage = (error: unknown): string => (error instanceof Error ? error.message : String(error))
 
 export const INTERNAL_ERROR_ADVICE =
   'This is a bug in kube-orrery. Please report it and attach the recording, which contains your manifests.'

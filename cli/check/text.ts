@@ -1,6 +1,6 @@
 /** The result of a manifest check for the terminal: on one screen, or in full. */
-import { isObject } from '#api/patch/result'
 import { groupBy } from '#base/collections/group-by'
+import { isRecord } from '#base/collections/records'
 import { isUnmodelledBehaviour } from '#cluster-core/queries/assumptions'
 import { formatAssumptionSummary } from '../output/assumptions.ts'
 import { redactSecrets } from '../output/filter.ts'
@@ -133,7 +133,7 @@ function formatHeading(finding: ReportedFinding): string {
 function listPatchFields(value: unknown, path = ''): string[] {
   if (Array.isArray(value) && value.length > 0 && value.every((item) => typeof item?.name === 'string'))
     return value.flatMap(({ name, ...fields }) => listPatchFields(fields, `${path}[${name}]`))
-  if (!isObject(value) || Object.keys(value).length === 0) return [`${path}: ${JSON.stringify(value)}`]
+  if (!isRecord(value) || Object.keys(value).length === 0) return [`${path}: ${JSON.stringify(value)}`]
   return Object.entries(value).flatMap(([key, field]) => listPatchFields(field, path === '' ? key : `${path}.${key}`))
 }
 

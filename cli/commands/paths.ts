@@ -3,6 +3,7 @@ import { Command, InvalidArgumentError, Option } from '@commander-js/extra-typin
 import type { AnyStateMachine } from 'xstate'
 import { builtInMachines } from '#machines/catalogue'
 import { formatStatePath, listStateNodes } from '#runtime/coverage'
+import { getErrorMessage } from '#runtime/error-message'
 import { AT_REST_TAG } from '#runtime/lint'
 import { formatModelCoverage } from '#testing/model/coverage'
 import { findDeadEnds } from '#testing/model/dead-ends'
@@ -13,7 +14,7 @@ import {
   type ModelPath,
 } from '#testing/model/machine-model'
 import { formatModelEvent } from '#testing/model/path'
-import { EXIT_CODES, getErrorMessage, InvalidInputError } from '../errors.ts'
+import { EXIT_CODES, InvalidInputError } from '../errors.ts'
 import { loadMachine } from '../input/machine.ts'
 import { parseWholeNumberFlag } from '../options.ts'
 import { colorize, pluralize, printErrorLine, printJson, printLine } from '../output/terminal.ts'

@@ -1,9 +1,10 @@
 /** Reads the `--accepted` file, which lists the known findings that do not fail a systematic fault search. */
 import { parse } from 'yaml'
+import { getErrorMessage } from '#runtime/error-message'
 import { InvalidOptionsError } from '#runtime/options/invalid-options-error'
 import { parseOptions } from '#runtime/options/parse'
 import { type AcceptedFinding, acceptedFindingsSchema } from '#testing/search/systematic/accepted'
-import { getErrorMessage, InvalidInputError } from '../errors.ts'
+import { InvalidInputError } from '../errors.ts'
 import { registerUntrustedText } from '../output/filter.ts'
 import { findLine } from './config.ts'
 import { readTextFile } from './manifests.ts'

@@ -16,8 +16,9 @@ import {
   InvalidOptionsError,
   resolveClusterOptions,
 } from '#cluster-core/options/options'
+import { getErrorMessage } from '#runtime/error-message'
 import type { OptionPath } from '#runtime/options/invalid-options-error'
-import { getErrorMessage, InvalidInputError } from '../errors.ts'
+import { InvalidInputError } from '../errors.ts'
 import { registerUntrustedText } from '../output/filter.ts'
 import { findUnsafeReason, reportSkipped } from './confine.ts'
 import { importModule } from './import-module.ts'

@@ -2,7 +2,8 @@
 import { readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { getErrorMessage, InvalidInputError } from '../errors.ts'
+import { getErrorMessage } from '#runtime/error-message'
+import { InvalidInputError } from '../errors.ts'
 import { PACKAGE_ROOT } from '../package-root.ts'
 import { interceptExit } from './intercept-exit.ts'
 

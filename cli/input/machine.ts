@@ -1,8 +1,9 @@
 /** Finds the machine named on the command line. */
 import { type AnyStateMachine, createMachine } from 'xstate'
 import type { ApiProfile } from '#api/schema/schema'
+import { getErrorMessage } from '#runtime/error-message'
 import { isMachine } from '#runtime/xstate/actor-kind'
-import { getErrorMessage, InvalidInputError } from '../errors.ts'
+import { InvalidInputError } from '../errors.ts'
 import { isModulePath } from '../inspector/run-input.ts'
 import { printErrorLine } from '../output/terminal.ts'
 import { findBuiltInMachine } from './machine-name.ts'

@@ -1,11 +1,12 @@
 /** Finds the model of a recording in a test file, and runs the recorded path again. */
 import type { Fault } from '#faults/kinds'
+import { getErrorMessage } from '#runtime/error-message'
 import { RunEndedError } from '#testing/engine/errors'
 import { followEvents, listEventKeys } from '#testing/model/path'
 import { ModelRunner } from '#testing/model/run-model'
 import { listCaseNames } from '#testing/model/test-model'
 import { planModelTest } from '#testing/model/test-plan'
-import { getErrorMessage, InvalidInputError } from '../errors.ts'
+import { InvalidInputError } from '../errors.ts'
 import { interceptExit } from './intercept-exit.ts'
 import { loadScenarios } from './load.ts'
 import { applyModelOverrides, type ModelOverrides } from './model-overrides.ts'

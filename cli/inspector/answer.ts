@@ -8,8 +8,9 @@ import { type CausalMessage, listCausalMessages } from '#inspection/explanations
 import { resolveObjectKey } from '#inspection/explanations/object-reference'
 import { traceRecording } from '#inspection/replay'
 import type { ClusterTrace } from '#inspection/trace'
+import { getErrorMessage } from '#runtime/error-message'
 import type { Recording } from '#runtime/record'
-import { getErrorMessage, InvalidInputError } from '../errors.ts'
+import { InvalidInputError } from '../errors.ts'
 
 export interface RecordedRun {
   /** The cluster at the start of the recording. Tracing advances it to the end. */

@@ -5,7 +5,7 @@ import { createServer, type IncomingMessage } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { json } from 'node:stream/consumers'
 import type { InspectorCommand } from '#cluster/live-session'
-import { getErrorMessage } from '../errors.ts'
+import { getErrorMessage } from '#runtime/error-message'
 import type { LiveInspector } from './live.ts'
 
 export interface InspectorServer {

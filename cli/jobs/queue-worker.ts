@@ -2,7 +2,8 @@
 import { hostname } from 'node:os'
 import { deserialize, serialize } from 'node:v8'
 import { LRUCache } from 'lru-cache'
-import { describeError, getErrorMessage, InvalidInputError } from '../errors.ts'
+import { getErrorMessage } from '#runtime/error-message'
+import { describeError, InvalidInputError } from '../errors.ts'
 import { pluralize, printErrorLine, printLine } from '../output/terminal.ts'
 import { confineToCheckout, digestCodeFiles, getBuildVersion } from './checkout.ts'
 import {

@@ -2,7 +2,9 @@
  * What both ends of the queue share. A check keeps its contexts, inputs and results in one Redis hash that expires
  * unless the check renews it. BullMQ jobs only point into that hash, so no manifest or Secret outlives its check.
  */
-import { getErrorMessage, InvalidInputError } from '../errors.ts'
+
+import { getErrorMessage } from '#runtime/error-message'
+import { InvalidInputError } from '../errors.ts'
 import type { JobContext } from './types.ts'
 
 export const QUEUE_NAME = 'orrery'

@@ -8,6 +8,7 @@ import {
 } from '#control-plane/etcd/gateway/client'
 import type { EtcdGatewayJson } from '#control-plane/etcd/gateway/wire'
 import type { EtcdErrorResponse, EtcdRequest, EtcdResponse, EtcdWatchRequest, EtcdWatchResponse } from '#protocol/etcd'
+import { getErrorMessage } from '#runtime/error-message'
 
 /** This gRPC code means that the outcome is unknown and the request may be retried on another member. */
 const GRPC_UNAVAILABLE = 14
@@ -31,7 +32,7 @@ export class EtcdHttpClient {
       return {
         type: 'etcd.failed',
         code: GRPC_UNAVAILABLE,
-        error: error instanceof Error ? error.message : String(error),
+        error: getErrorMessage(error),
       }
     }
   }

@@ -2,7 +2,7 @@
 
 import { existsSync, readFileSync } from 'node:fs'
 import { type Document, isMap, isSeq, parseDocument } from 'yaml'
-import { isObject } from '#api/patch/result'
+import { isRecord } from '#base/collections/records'
 import { InvalidInputError } from '../errors.ts'
 import { updateOwnerOnlyFile } from '../output/private-file.ts'
 import type { ClusterCertificates, PemCertificateAndKey } from './certificates.ts'
@@ -115,13 +115,13 @@ function parseKubeconfig(file: string, content: string): { readonly document: Do
     if (document.errors[0] !== undefined) throw document.errors[0]
     const config: unknown = document.toJS() ?? {}
     if (
-      !isObject(config) ||
+      !isRecord(config) ||
       (config['kind'] !== 'Config' && Object.keys(config).some((key) => !KUBECONFIG_KEYS.has(key)))
     )
       throw new Error('expected an object of kind Config')
     for (const section of KUBECONFIG_SECTIONS) {
       const entries = config[section] ?? []
-      if (!Array.isArray(entries) || !entries.every(isObject)) throw new Error(`${section} must be a list of objects`)
+      if (!Array.isArray(entries) || !entries.every(isRecord)) throw new Error(`${section} must be a list of objects`)
     }
     return { document, config }
   } catch (error) {

@@ -1,6 +1,7 @@
 /** Saves a run of `orrery serve`, with its client requests and webhook responses, for `orrery replay`. */
 import type { Cluster } from '#cluster/cluster'
-import { getErrorMessage, InvalidInputError } from '../errors.ts'
+import { getErrorMessage } from '#runtime/error-message'
+import { InvalidInputError } from '../errors.ts'
 import { recordCluster } from '../input/config.ts'
 import { onExit } from '../on-exit.ts'
 import { assertSafeOutputs } from '../output/overwrite.ts'

@@ -1,8 +1,8 @@
 /** Computes the annotation and patch for client-side `kubectl apply` (kubectl/pkg/cmd/apply, patcher.go). */
 
 import { createThreeWayJsonMergePatch } from '#api/patch/merge'
-import { isObject, type JsonObject } from '#api/patch/result'
 import { createThreeWayStrategicPatch } from '#api/patch/strategic-diff'
+import { isRecord, type JsonObject } from '#base/collections/records'
 import { shallowMerge } from '#base/collections/shallow-merge'
 import { marshalGoJson } from '#base/encoding/go-format'
 import type { PatchType } from '#protocol/api'
@@ -57,5 +57,5 @@ function parseLastApplied({ metadata }: ApiObject): JsonObject {
   const text = metadata.annotations?.[LAST_APPLIED_ANNOTATION]
   if (text === undefined) return {}
   const value: unknown = JSON.parse(text)
-  return isObject(value) ? value : {}
+  return isRecord(value) ? value : {}
 }

@@ -4,6 +4,7 @@ import type { EventObject } from 'xstate'
 import { isAssertionError } from '../assertion.ts'
 import type { Address, Effect } from '../contract.ts'
 import { DiskFullError } from '../disk.ts'
+import { getErrorMessage } from '../error-message.ts'
 import type { ActorSnapshot, MachineStepResult } from '../logic.ts'
 import { formatMilliseconds } from '../options/duration.ts'
 import { LimitExceededError } from '../options/usage-error.ts'
@@ -324,5 +325,3 @@ function createStartItem(
   const event = { type: ACTOR_START_EVENT, machine, input } as EventObject
   return { ...EVENT_QUEUE_ITEM_DEFAULTS, due, to: address, from: parent ?? '', event, cause }
 }
-
-export const getErrorMessage = (error: unknown): string => (error instanceof Error ? error.message : String(error))

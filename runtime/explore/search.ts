@@ -1,8 +1,8 @@
 /** Breadth-first search of the states of a simulation, which yields shortest counterexamples. */
 import * as v from 'valibot'
 import { withCheckedStateNames } from '../actor-handle.ts'
-import { getErrorMessage } from '../actor-system/stepper.ts'
 import type { ActorSystem } from '../actor-system.ts'
+import { getErrorMessage } from '../error-message.ts'
 import { parseOptions } from '../options/parse.ts'
 import { closedObject, expecting, functionSchema, listOf, mapOf, wholeNumber } from '../options/schema.ts'
 import { UsageError } from '../options/usage-error.ts'

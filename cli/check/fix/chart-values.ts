@@ -1,7 +1,7 @@
 /** Lists the values of a Helm chart, and ranks them by how likely each one is to control a given manifest field. */
 import { posix } from 'node:path'
 import { parseDocument } from 'yaml'
-import { isObject } from '#api/patch/result'
+import { isRecord } from '#base/collections/records'
 
 export interface ChartValue {
   readonly path: readonly string[]
@@ -55,7 +55,7 @@ export function listChartValues(files: ReadonlyMap<string, string>, userValues: 
   }
   const addTree = (path: readonly string[], value: unknown): void => {
     if (path.length > 0) get(path).values.push(value)
-    if (isObject(value) && path.length < MAX_VALUES_DEPTH)
+    if (isRecord(value) && path.length < MAX_VALUES_DEPTH)
       for (const [key, child] of Object.entries(value)) addTree([...path, key], child)
   }
   const addTemplate = (prefix: readonly string[], lines: readonly string[]): void => {

@@ -15,9 +15,9 @@ import {
   type YAMLMap,
   type YAMLSeq,
 } from 'yaml'
-import { isObject, type JsonObject } from '#api/patch/result'
 import { deepEqual } from '#base/collections/equality'
 import { getOwnProperty } from '#base/collections/own-property'
+import { isRecord, type JsonObject } from '#base/collections/records'
 import { withExactYamlIntegers } from '#base/encoding/int64'
 import { isJson } from '#base/encoding/json'
 
@@ -61,12 +61,12 @@ class YamlEditor {
 
   /** Returns the splices for the first difference between the value of `node` and `wanted`. */
   findEdit(node: Node, current: unknown, wanted: unknown): Splice[] {
-    if (isMap(node) && isObject(current) && isObject(wanted)) return this.editMap(node, current, wanted)
+    if (isMap(node) && isRecord(current) && isRecord(wanted)) return this.editMap(node, current, wanted)
     if (isSeq(node) && Array.isArray(current) && Array.isArray(wanted)) return this.editSeq(node, current, wanted)
     const start = getStart(node)
     const end = this.findEnd(node)
     const extendsAlias =
-      isAlias(node) && isObject(current) && isObject(wanted) && Object.keys(current).every((key) => key in wanted)
+      isAlias(node) && isRecord(current) && isRecord(wanted) && Object.keys(current).every((key) => key in wanted)
     // The alias becomes a merge key, so other users of the anchor are unaffected. Later edits add the changed fields.
     if (extendsAlias) return [[start, end, `{ <<: *${node.source} }`]]
     const quotes = isScalar(node) && QUOTE_STYLES.find((style) => style === node.type)

@@ -1,8 +1,8 @@
 /** Finds the Helm values that have the same effect as a patch. Each candidate is tested by rendering the chart. */
-import { isObject } from '#api/patch/result'
 import type { ApiProfile } from '#api/schema/schema'
 import { deepEqual } from '#base/collections/equality'
 import { getOwnProperty } from '#base/collections/own-property'
+import { isRecord } from '#base/collections/records'
 import { applyPatch } from '#check/apply-patch'
 import type { ApiObject } from '#protocol/objects'
 import { InvalidInputError } from '../../errors.ts'
@@ -48,7 +48,7 @@ const formatAssignment = (path: FieldPath, value: unknown): string =>
   `${formatPath(path)}=${escapeForSet(String(value ?? null), /[\\,{]/g)}`
 
 const listObjectAndContainerNames = (value: unknown): string[] =>
-  Object.entries(isObject(value) || Array.isArray(value) ? value : {}).flatMap(([key, child]) => {
+  Object.entries(isRecord(value) || Array.isArray(value) ? value : {}).flatMap(([key, child]) => {
     if (key === 'name' && typeof child === 'string') return child
     return STRUCTURAL_KEYS.has(key) || Array.isArray(value) ? listObjectAndContainerNames(child) : []
   })
@@ -198,7 +198,7 @@ export class HelmValueFinder {
 function listObjects(value: unknown): ApiObject[] {
   const items = getChild(value, 'items')
   if (Array.isArray(items)) return items.flatMap(listObjects)
-  return isObject(getChild(value, 'metadata')) ? [value as ApiObject] : []
+  return isRecord(getChild(value, 'metadata')) ? [value as ApiObject] : []
 }
 
 /** Compares kind, name and namespace. A missing namespace matches any, because templates may omit it. */

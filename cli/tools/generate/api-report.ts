@@ -7,6 +7,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import ts from 'typescript'
+import { compareStrings } from '#base/collections/compare'
 
 export const API_REPORT_PATH = 'docs/reference/api-report.md'
 
@@ -22,7 +23,7 @@ export function renderApiReport(packageRoot: string): string {
     const source = program.getSourceFile(file)
     const module = source && checker.getSymbolAtLocation(source)
     if (module === undefined) throw new Error(`${file} is missing; run npm run build`)
-    const symbols = checker.getExportsOfModule(module).toSorted((a, b) => (a.name < b.name ? -1 : 1))
+    const symbols = checker.getExportsOfModule(module).toSorted((a, b) => compareStrings(a.name, b.name))
     // The type of a machine is its whole statechart, which has its own reference.
     const lines = symbols.map((symbol) => (name.endsWith('/machines') ? symbol.name : renderExport(checker, symbol)))
     return [`## ${name}`, '', '```ts fragment', ...lines, '```', ''].join('\n')

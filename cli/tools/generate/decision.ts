@@ -5,6 +5,7 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { argv } from 'node:process'
 import { fileURLToPath } from 'node:url'
+import { compareStrings } from '#base/collections/compare'
 import type { NodeFitExplanation, SchedulingExplanation } from '#control-plane/kube-scheduler/explain'
 import { explainSchedulingFromFiles } from '../../commands/schedule.ts'
 
@@ -42,7 +43,7 @@ function replaceGeneratedSections(page: string, sections: Readonly<Record<string
 }
 
 const sortNodesByName = ({ nodes }: SchedulingExplanation): readonly NodeFitExplanation[] =>
-  [...nodes].sort((a, b) => (a.node < b.node ? -1 : 1))
+  [...nodes].sort((a, b) => compareStrings(a.node, b.node))
 const listRejectionReasons = ({ filter }: NodeFitExplanation): readonly string[] =>
   Object.entries(filter).flatMap(([plugin, result]) =>
     result === 'passed' ? [] : [`${plugin}: ${result.reasons.join(', ')}`],

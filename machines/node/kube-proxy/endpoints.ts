@@ -5,6 +5,7 @@
  * Modelled on pkg/proxy/topology.go (CategorizeEndpoints) and pkg/proxy/endpointslicecache.go.
  */
 
+import { compareKeys } from '#base/collections/compare'
 import type { Endpoint, Protocol } from '#protocol/network'
 import type { EndpointSlice } from '#protocol/objects'
 
@@ -88,7 +89,7 @@ function collectEndpoints(
       if (previous === undefined || (!previous.ready && candidate.ready)) byAddress.set(address, candidate)
     }
   }
-  return [...byAddress].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, candidate]) => candidate)
+  return [...byAddress].sort(compareKeys).map(([, candidate]) => candidate)
 }
 
 /**

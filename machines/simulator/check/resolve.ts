@@ -1,5 +1,6 @@
 /** Turns the observations of an experiment into violations: applies every rule, and selects the causes to report. */
 
+import { compareStrings } from '#base/collections/compare'
 import { getWorkloadId } from './change/compare-with-base.ts'
 import { listFacts } from './observation/facts.ts'
 import { describeOutage, type Harm, type HarmSummary, listHarm } from './observation/harm.ts'
@@ -107,7 +108,7 @@ function leadsTo(earlier: Harm, later: Harm, causes: readonly CandidateViolation
 
 /** Selects the violations to report: the causes of each primary harm, then the violations that stand on their own. */
 function selectCauses(observation: ObservationWithHarms, rules: readonly Rule[]): CandidateViolation[] {
-  const all = rules.toSorted((a, b) => (a.id < b.id ? -1 : 1)).flatMap((rule) => applyRule(rule, observation))
+  const all = rules.toSorted((a, b) => compareStrings(a.id, b.id)).flatMap((rule) => applyRule(rule, observation))
   const remaining = all.filter((candidate) => !all.some((other) => supersedes(other, candidate)))
   const causesByHarm = new Map<Harm, CandidateViolation[]>()
   for (const harm of observation.harms) {

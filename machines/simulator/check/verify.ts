@@ -1,7 +1,7 @@
 /** Runs the whole check with the suggested patches. A patch is verified if its harm is gone and nothing new appears. */
 
-import { isObject } from '#api/patch/result'
 import { deepEqual } from '#base/collections/equality'
+import { isRecord } from '#base/collections/records'
 import type { ResolvedCheckSettings } from '#cluster/options/check-settings'
 import {
   type BaseResults,
@@ -51,9 +51,9 @@ const isRelatedToPatch = (other: Violation, { violation, patch }: PatchAttempt):
 
 /** Whether two patches give one field different values. Items of a list are the same if they have the same name. */
 function haveConflictingValues(a: unknown, b: unknown): boolean {
-  if (Array.isArray(a) && Array.isArray(b) && [...a, ...b].every((item) => isObject(item) && 'name' in item))
+  if (Array.isArray(a) && Array.isArray(b) && [...a, ...b].every((item) => isRecord(item) && 'name' in item))
     return a.some((item) => b.some((other) => item.name === other.name && haveConflictingValues(item, other)))
-  if (!isObject(a) || !isObject(b)) return !deepEqual(a, b)
+  if (!isRecord(a) || !isRecord(b)) return !deepEqual(a, b)
   return Object.keys(a).some((key) => key in b && haveConflictingValues(a[key], b[key]))
 }
 const patchesConflict = ({ patch: a }: PatchAttempt, { patch: b }: PatchAttempt): boolean =>
@@ -185,7 +185,7 @@ function combinePatches(first: SuggestedPatch, second: SuggestedPatch | undefine
 }
 
 function mergeDisjoint(a: unknown, b: unknown): object | undefined {
-  if (!isObject(a) || !isObject(b)) return undefined
+  if (!isRecord(a) || !isRecord(b)) return undefined
   const shared = Object.keys(a)
     .filter((key) => key in b)
     .map((key) => [key, mergeDisjoint(a[key], b[key])] as const)

@@ -13,11 +13,11 @@ const MAX_PATCHES = 200
 const SENSITIVE_FIELD =
   /^(token|env|envs|environment|variables|files|stdin|stdout|stderr|output|shell|execResult|stringData|data)$/
 
-const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
+const isObjectLiteral = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === Object.prototype
 
 const isApiObject = (value: object): value is ApiObject =>
-  'kind' in value && value.kind !== 'Status' && 'metadata' in value && isRecord(value.metadata)
+  'kind' in value && value.kind !== 'Status' && 'metadata' in value && isObjectLiteral(value.metadata)
 
 /** Copies a value down to `depth` levels. API objects become references, because the trace stores them separately. */
 export function abbreviateValue(value: unknown, depth = 3): unknown {
@@ -40,7 +40,7 @@ export function abbreviateValue(value: unknown, depth = 3): unknown {
       value.range('', undefined, (item, key) => entries.push([key, abbreviateValue(item, depth - 1)]) < MAX_ENTRIES)
     return Object.fromEntries(entries.length < value.size ? [...entries, ['…', '<more entries>']] : entries)
   }
-  if (!isRecord(value) || depth <= 0) return '<object>'
+  if (!isObjectLiteral(value) || depth <= 0) return '<object>'
   const copy: Record<string, unknown> = {}
   for (const key of Object.keys(value))
     if (value[key] !== undefined)
@@ -62,7 +62,13 @@ export function diffActorContexts(previous: unknown, current: unknown): ActorCon
     if (after === undefined) patches.push([path])
     else if (canDescend && before instanceof SortedMap && after instanceof SortedMap)
       after.differences(before, (key) => visit(before.get(key), after.get(key), [...path, key]))
-    else if (canDescend && isRecord(before) && isRecord(after) && !isApiObject(before) && !isApiObject(after)) {
+    else if (
+      canDescend &&
+      isObjectLiteral(before) &&
+      isObjectLiteral(after) &&
+      !isApiObject(before) &&
+      !isApiObject(after)
+    ) {
       for (const key of Object.keys(after)) {
         if (before[key] === after[key]) continue
         if (isSensitive(after, key)) patches.push([[...path, key], REDACTED])

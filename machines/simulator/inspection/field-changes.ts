@@ -1,6 +1,6 @@
 /** Compares two JSON values field by field. */
-import { isObject } from '#api/patch/result'
 import { deepEqual } from '#base/collections/equality'
+import { isRecord } from '#base/collections/records'
 
 /** A field that was added, removed or replaced. The side on which it does not exist is undefined. */
 export interface FieldChange {
@@ -28,11 +28,11 @@ export function listFieldChanges(before: unknown, after: unknown, path = ''): Fi
 /** Returns the fields of both values by path, or undefined if the values are compared as a whole. */
 function pairFields(before: unknown, after: unknown, path: string) {
   const pair = <T>(a: T, b: T, list: (value: T) => [string, unknown][]) => [new Map(list(a)), new Map(list(b))] as const
-  if (isObject(before) && isObject(after))
+  if (isRecord(before) && isRecord(after))
     return pair(before, after, (record) =>
       Object.entries(record).map(([name, value]) => [path === '' ? name : `${path}.${name}`, value]),
     )
-  if (!Array.isArray(before) || !Array.isArray(after) || ![...before, ...after].every(isObject)) return undefined
+  if (!Array.isArray(before) || !Array.isArray(after) || ![...before, ...after].every(isRecord)) return undefined
   const identifies = (key: string, items: Record<string, unknown>[]): boolean =>
     new Set(items.map((item) => item[key]).filter((id) => typeof id === 'string')).size === items.length
   const mergeKey = MERGE_KEYS.find((key) => identifies(key, before) && identifies(key, after))

@@ -2,6 +2,7 @@
 
 import { getTableColumns } from '#api/printers/columns'
 import { buildTableRow } from '#api/printers/rows'
+import { compareStrings } from '#base/collections/compare'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import type { ApiObject } from '#protocol/objects'
 import type { ClusterTrace, ObjectRevision } from './trace.ts'
@@ -38,7 +39,7 @@ export function getObjectTable(
   })
   return {
     columns: columns.filter(({ priority, name }) => priority === 0 || name === 'Node').map(({ name }) => name),
-    rows: rows.sort((a, b) => (a.key < b.key ? -1 : 1)),
+    rows: rows.sort((a, b) => compareStrings(a.key, b.key)),
   }
 }
 

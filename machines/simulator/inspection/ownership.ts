@@ -1,6 +1,7 @@
 /** The objects of a trace at one step, as a tree of namespaces, owners and dependents. */
 import { getTableColumns } from '#api/printers/columns'
 import { buildTableRow } from '#api/printers/rows'
+import { compareStrings } from '#base/collections/compare'
 import { groupBy } from '#base/collections/group-by'
 import { isReady } from '#cluster-core/queries/views'
 import type { ApiObject, Deployment, Pod } from '#protocol/objects'
@@ -25,11 +26,10 @@ const FIRST_KINDS = ['Deployment', 'StatefulSet', 'DaemonSet', 'CronJob', 'Job',
 
 export const isSystemKey = (key: string): boolean => SYSTEM_NAMESPACES.has(key.split('/')[1] ?? '')
 
-const compareText = (a: string, b: string): number => Number(a > b) - Number(a < b)
 const rankKind = ({ kind }: OwnershipNode): number =>
   FIRST_KINDS.includes(kind) ? FIRST_KINDS.indexOf(kind) : FIRST_KINDS.length
 const compareObjects = (a: OwnershipNode, b: OwnershipNode): number =>
-  rankKind(a) - rankKind(b) || compareText(a.kind, b.kind) || compareText(a.name, b.name)
+  rankKind(a) - rankKind(b) || compareStrings(a.kind, b.kind) || compareStrings(a.name, b.name)
 const readMetadata = (revision: ObjectRevision) => (parseRevision(revision) as ApiObject).metadata
 
 /** The user's namespaces come first. An object is listed once, under its controller or else its first owner. */
@@ -62,7 +62,7 @@ export function buildOwnershipTree(trace: ClusterTrace, step: number): Ownership
       const isFolded = name === CLUSTER_SCOPED || SYSTEM_NAMESPACES.has(name)
       return { key: name, kind: '', name, isFolded, children }
     })
-    .sort((a, b) => rankGroup(a) - rankGroup(b) || compareText(a.name, b.name))
+    .sort((a, b) => rankGroup(a) - rankGroup(b) || compareStrings(a.name, b.name))
 }
 
 const getGroupName = ({ key }: OwnershipNode): string =>

@@ -7,10 +7,10 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
-import { isObject } from '#api/patch/result'
 import type { ApiProfile } from '#api/schema/schema'
 import type { FeatureGates } from '#api/versions/features'
 import type { KubernetesVersion } from '#api/versions/releases'
+import { isRecord } from '#base/collections/records'
 import { createCluster } from '#cluster/create'
 import type { Status } from '#protocol/api'
 import type { ApiObject } from '#protocol/objects'
@@ -169,7 +169,7 @@ function toDryRun(request: Request): Request {
   // A watch does not end.
   if (method === 'GET') return { ...request, path: path.replaceAll('watch=', 'pretty=') }
   // The body of a deletion replaces its query.
-  if (method === 'DELETE' && (isObject(body) || body === null))
+  if (method === 'DELETE' && (isRecord(body) || body === null))
     return { ...request, body: { ...body, dryRun: ['All'] } }
   return { ...request, path: `${path}${path.includes('?') ? '&' : '?'}dryRun=All` }
 }

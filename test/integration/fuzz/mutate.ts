@@ -1,8 +1,8 @@
 /** Schema-driven mutation of JSON documents. All randomness comes from a fast-check generator. */
 import fc from 'fast-check'
-import { isObject } from '#api/patch/result'
 import type { Schema } from '#api/schema/schema'
 import { getOwnProperty } from '#base/collections/own-property'
+import { isRecord } from '#base/collections/records'
 
 export type Random = fc.GeneratorValue
 export const pick = <T>(random: Random, items: readonly T[]): T => items[random(fc.nat) % items.length] as T
@@ -95,7 +95,7 @@ function collectSites(site: Site, sites: Site[] = []): Site[] {
   if (typeof value !== 'object' || value === null) return sites
   // A field set has as many sites as the rest of its object, and they are all alike.
   if (path.at(-2) === 'fieldsV1') return sites
-  const declared = isObject(value) ? Object.keys(schema.properties ?? {}) : []
+  const declared = isRecord(value) ? Object.keys(schema.properties ?? {}) : []
   for (const key of new Set([...Object.keys(value), ...declared])) {
     const child = getOwnProperty(schema.properties, key) ?? schema.items ?? schema.additionalProperties ?? {}
     const isNestedSchema = child.definition?.includes('JSONSchemaPropsOr') === true
@@ -122,7 +122,7 @@ function chooseReplacement(random: Random, { path, schema, value }: Site): unkno
   if (schema.type === 'array' && chance(random, 20)) return pick(random, [[], [null]])
   if (Array.isArray(value))
     return [...value, chance(random, 30) ? (value[0] ?? null) : generateEither(random, schema.items ?? {}, name)]
-  if (isObject(value) && (schema.properties === undefined || chance(random, 30)))
+  if (isRecord(value) && (schema.properties === undefined || chance(random, 30)))
     return { ...value, [pick(random, MAP_KEYS)]: generate(random, schema.additionalProperties ?? {}, name) }
   // Some annotations hold JSON that the API server or a controller parses.
   if (typeof value === 'string' && /^\[?\{".*\}\]?$/.test(value))
@@ -137,11 +137,11 @@ const generateEither = (random: Random, schema: Schema, name: string): unknown =
 function renameEverywhere(random: Random, document: unknown, sites: readonly Site[]): unknown {
   const names = sites.flatMap(({ path, schema, value }) => {
     if (typeof value === 'string' && path.length > 1) return [value]
-    return isObject(value) && schema.additionalProperties !== undefined ? Object.keys(value) : []
+    return isRecord(value) && schema.additionalProperties !== undefined ? Object.keys(value) : []
   })
   const [from, to] = [pick(random, names), pick(random, PROTOTYPE_KEYS)]
   return JSON.parse(JSON.stringify(document), (_, value) => {
-    if (!isObject(value)) return value === from ? to : value
+    if (!isRecord(value)) return value === from ? to : value
     return Object.fromEntries(Object.entries(value).map(([key, part]) => [key === from ? to : key, part]))
   })
 }

@@ -1,10 +1,10 @@
 /** Generates one fuzz case: a request derived from the corpus and from what the cluster currently holds. */
 
 import { createJsonMergePatch } from '#api/patch/merge'
-import { isObject } from '#api/patch/result'
 import { type ApiProfile, type ResourceInfo, type Schema } from '#api/schema/schema'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import { getOwnProperty } from '#base/collections/own-property'
+import { isRecord } from '#base/collections/records'
 import type { ApiObject } from '#protocol/objects'
 import type { Request } from './client.ts'
 import { collectionPath, findResource, instantiate, listServedTemplates } from './corpus.ts'
@@ -118,7 +118,7 @@ function generateUpdate(random: Random, { path, schema, document, focus }: Targe
   let body =
     type === 'json'
       ? diffAsJsonPatch(random, before, after)
-      : isObject(after)
+      : isRecord(after)
         ? createJsonMergePatch(before, after)
         : after
   if (type === 'strategic-merge' && chance(random, 30)) body = addDirectives(random, body)
@@ -129,7 +129,7 @@ function generateUpdate(random: Random, { path, schema, document, focus }: Targe
 function diffAsJsonPatch(random: Random, before: unknown, after: unknown, path = ''): readonly object[] {
   if (before === after) return []
   if (after === undefined) return [{ op: 'remove', path }]
-  if (!isObject(before) || !isObject(after)) {
+  if (!isRecord(before) || !isRecord(after)) {
     if (JSON.stringify(before) === JSON.stringify(after)) return []
     if (chance(random, 85)) return [{ op: before === undefined ? 'add' : 'replace', path, value: after }]
     const from = pick(random, ['', path, '/metadata', '/spec', '/constructor', '/metadata/__proto__'])
@@ -153,7 +153,7 @@ function diffAsJsonPatch(random: Random, before: unknown, after: unknown, path =
 
 function addDirectives(random: Random, patch: unknown): unknown {
   return JSON.parse(JSON.stringify(patch), (_, value) => {
-    if (!isObject(value) || chance(random, 70)) return value
+    if (!isRecord(value) || chance(random, 70)) return value
     const key = pick(random, Object.keys(value)) ?? 'constructor'
     const directive = pick<object>(random, [
       { $patch: pick(random, ['replace', 'delete', 'merge']) },

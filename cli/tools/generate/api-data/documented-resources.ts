@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto'
 import { guessPlural } from '#api/meta/plural'
 import type { GeneratedResource } from '#api/schema/profile'
 import type { KubernetesVersion } from '#api/versions/releases'
+import { compareStrings } from '#base/collections/compare'
 import type { ServerRecording } from './recording.ts'
 
 interface DocumentedResource {
@@ -94,5 +95,5 @@ export function addDocumentedResources(
   const resources = [...previous, ...(DOCUMENTED_RESOURCES[release] ?? []).map(buildResource)]
   const findGroupVersion = ({ group, version }: GeneratedResource): number =>
     resources.findIndex((other) => other.group === group && other.version === version)
-  return [...resources].sort((a, b) => findGroupVersion(a) - findGroupVersion(b) || (a.plural < b.plural ? -1 : 1))
+  return [...resources].sort((a, b) => findGroupVersion(a) - findGroupVersion(b) || compareStrings(a.plural, b.plural))
 }

@@ -1,7 +1,8 @@
 /** Merges one JSON value per release into one value with `since` and `until` marks: the inverse of `selectRelease`. */
-import { isObject, type JsonObject } from '#api/patch/result'
+
 import type { ReleaseVariant } from '#api/versions/marks'
 import type { KubernetesVersion } from '#api/versions/releases'
+import { isRecord, type JsonObject } from '#base/collections/records'
 
 /** A value in consecutive releases. It is undefined in those that lack it. */
 type ValuesByRelease = readonly (readonly [KubernetesVersion, unknown])[]
@@ -24,7 +25,7 @@ function groupConsecutiveReleases(history: ValuesByRelease): ValuesByRelease[] {
   for (const entry of history) {
     const run = runs.at(-1)
     const [previous, value] = [run?.at(-1)?.[1], entry[1]]
-    const continues = (isObject(previous) && isObject(value)) || JSON.stringify(previous) === JSON.stringify(value)
+    const continues = (isRecord(previous) && isRecord(value)) || JSON.stringify(previous) === JSON.stringify(value)
     if (run !== undefined && continues) run.push(entry)
     else runs.push([entry])
   }
@@ -33,7 +34,7 @@ function groupConsecutiveReleases(history: ValuesByRelease): ValuesByRelease[] {
 
 function mergeReleaseGroup(run: ValuesByRelease): unknown {
   const first = run[0]?.[1]
-  if (!isObject(first)) return first
+  if (!isRecord(first)) return first
   const keys = mergeKeys(run.map(([, object]) => Object.keys(object as JsonObject)))
   const getHistory = (key: string): ValuesByRelease =>
     run.map(([release, object]) => [release, (object as JsonObject)[key]])

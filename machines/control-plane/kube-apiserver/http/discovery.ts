@@ -2,6 +2,7 @@
 
 import { getEmptyObjectMeta } from '#api/schema/empty-metadata'
 import type { ApiProfile, ResourceInfo, SubresourceInfo } from '#api/schema/schema'
+import { compareStrings } from '#base/collections/compare'
 import { createUnsupportedFormatStatus } from './response/errors.ts'
 import { encodeHttpResponse, statusToHttpResponse } from './response/index.ts'
 import { type AcceptHeaderClause, negotiateResponseFormat, parseAcceptHeader } from './response/negotiation.ts'
@@ -148,7 +149,7 @@ function serveAggregated({ features }: ApiProfile, list: readonly ApiGroup[]): H
 }
 
 const sortByPlural = (resources: readonly ResourceInfo[]): readonly ResourceInfo[] =>
-  [...resources].sort((a, b) => (a.plural < b.plural ? -1 : a.plural > b.plural ? 1 : 0))
+  [...resources].sort((a, b) => compareStrings(a.plural, b.plural))
 
 const sortStrings = (list: readonly string[]): readonly string[] => [...list].sort()
 const omitIfEmpty = (name: string, list: readonly unknown[]): object => (list.length === 0 ? {} : { [name]: list })

@@ -2,9 +2,9 @@
  * Splits a value into the children that can have separate field managers (typed/helpers.go in structured-merge-diff).
  */
 
-import { isObject } from '#api/patch/result'
 import type { Schema } from '#api/schema/schema'
 import { getOwnProperty } from '#base/collections/own-property'
+import { isRecord } from '#base/collections/records'
 
 export interface ManagedChildField {
   readonly schema: Schema
@@ -26,7 +26,7 @@ const EMPTY_SCHEMA: Schema = {}
 export function getManagedChildFields(schema: Schema, value: unknown): ManagedChildFields | undefined {
   if (Array.isArray(value)) return getListChildren(schema, value)
   const isAtomic = schema['x-kubernetes-map-type'] === 'atomic' || schema.definition === RAW_EXTENSION
-  if (!isObject(value) || isAtomic) return undefined
+  if (!isRecord(value) || isAtomic) return undefined
   const { properties, additionalProperties = EMPTY_SCHEMA } = schema
   const children = new Map<string, ManagedChildField>()
   for (const name of Object.keys(value)) {

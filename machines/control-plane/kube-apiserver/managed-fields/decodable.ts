@@ -1,5 +1,6 @@
 /** Checks `metadata.managedFields` that a client wrote: DecodeManagedFields in apimachinery's managedfields package. */
-import { isObject } from '#api/patch/result'
+
+import { isRecord } from '#base/collections/records'
 import type { ManagedFieldsEntry } from './entry.ts'
 
 /** If any entry is not decodable, the server ignores the whole list and keeps the stored one. */
@@ -15,13 +16,13 @@ export const isManagedFieldsEntryDecodable = ({
   isFieldSet(fieldsV1)
 
 const isFieldSet = (value: unknown): boolean =>
-  isObject(value) && Object.entries(value).every(([element, child]) => isPathElement(element) && isFieldSet(child))
+  isRecord(value) && Object.entries(value).every(([element, child]) => isPathElement(element) && isFieldSet(child))
 
 function isPathElement(element: string): boolean {
   if (/^(\.$|f:|i:\d+$)/.test(element)) return true
   try {
     const value: unknown = JSON.parse(element.slice(2))
-    return element.startsWith('v:') || (element.startsWith('k:') && isObject(value))
+    return element.startsWith('v:') || (element.startsWith('k:') && isRecord(value))
   } catch {
     return false
   }

@@ -1,9 +1,9 @@
 /** Type-checks an apply configuration, with the error messages of structured-merge-diff (typed/validate.go). */
 
-import { isObject } from '#api/patch/result'
 import type { Schema } from '#api/schema/schema'
 import { isEnabled } from '#api/versions/features'
 import { getOwnProperty } from '#base/collections/own-property'
+import { isRecord } from '#base/collections/records'
 import { formatGoSyntax, formatGoValue, getGoTypeName } from '#base/encoding/go-format'
 import { roundLargeInteger } from '#base/encoding/int64'
 import { formatPathElement } from './field-set.ts'
@@ -19,7 +19,7 @@ function validateValue(root: Schema, declared: Schema, value: unknown, path: str
   if (value === null || value === undefined) return []
   if (acceptsAnyValue(schema)) return []
   if (schema.type === 'object')
-    return isObject(value)
+    return isRecord(value)
       ? validateFields(root, schema, value, path)
       : errorAt(path, `expected map, ${formatActual(value)}`)
   if (schema.type === 'array')
@@ -96,7 +96,7 @@ const toPathElement = (schema: Schema, item: unknown): string =>
 
 function validateListMapItem(schema: Schema, item: unknown): string | undefined {
   if (item === null) return 'associative list with keys may not have a null element'
-  if (!isObject(item)) return 'associative list with keys may not have non-map elements'
+  if (!isRecord(item)) return 'associative list with keys may not have non-map elements'
   const { 'x-kubernetes-list-map-keys': keys = [] } = schema
   const missing = keys.find((key) => getKeyValue(schema, item, key) === undefined)
   if (missing === undefined) return undefined
@@ -109,5 +109,5 @@ function validateListMapItem(schema: Schema, item: unknown): string | undefined 
 function validateSetItem(item: unknown): string | undefined {
   if (item === null) return "associative list without keys has an element that's an explicit null"
   if (Array.isArray(item)) return 'not supported: associative list with lists as elements'
-  return isObject(item) ? "associative list without keys has an element that's a map type" : undefined
+  return isRecord(item) ? "associative list without keys has an element that's a map type" : undefined
 }

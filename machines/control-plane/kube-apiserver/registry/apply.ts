@@ -1,11 +1,11 @@
 /** Server-side apply (`applyPatcher` in endpoints/handlers/patch.go, and apimachinery pkg/util/managedfields). */
 
 import { convertToRequestedVersion, getRequestedResourceInfo } from '#api/conversion/index'
-import { isObject } from '#api/patch/result'
 import { decodeObject } from '#api/schema/decoding'
 import { omitFields, omitNestedFields } from '#api/schema/omit-fields'
 import { getJsonKind } from '#api/schema/unmarshal-error'
 import { wrapIntegers } from '#api/schema/unstructured-error'
+import { isRecord } from '#base/collections/records'
 import { stringOrEmpty } from '#base/encoding/go-format'
 import type { ApiRequest, Status } from '#protocol/api'
 import type { ApiObject } from '#protocol/objects'
@@ -110,7 +110,7 @@ function refusedConfiguration(
   const type = formatType(config)
   if (kind !== resourceInfo.kind || apiVersion !== resourceInfo.apiVersion)
     return newBadRequest(`invalid object type: ${type}`)
-  if (Array.isArray(metadata?.managedFields) && metadata.managedFields.every(isObject))
+  if (Array.isArray(metadata?.managedFields) && metadata.managedFields.every(isRecord))
     return newBadRequest('metadata.managedFields must be nil')
   const errors = validateApplyConfiguration(resourceInfo.schema, config)
   if (errors.length > 0) return newTypedPatchError(describeObject(config), errors)

@@ -5,13 +5,13 @@ import { applyDefaults } from '#api/defaults/defaults'
 import { applyJsonPatch } from '#api/patch/json'
 import { applyJsonMergePatch } from '#api/patch/merge'
 import type { PatchFailure } from '#api/patch/result'
-import { isObject } from '#api/patch/result'
 import { serializePatchedDocument } from '#api/patch/serialize'
 import { applyStrategicMergePatch } from '#api/patch/strategic'
 import { decodeObject } from '#api/schema/decoding'
 import { omitNestedFields } from '#api/schema/omit-fields'
 import type { ResourceInfo } from '#api/schema/schema'
 import { findUnstructuredConversionError, wrapIntegers } from '#api/schema/unstructured-error'
+import { isRecord } from '#base/collections/records'
 import { shallowMerge } from '#base/collections/shallow-merge'
 import { formatGoValue, quoteGoString } from '#base/encoding/go-format'
 import type { PatchType, Status } from '#protocol/api'
@@ -94,7 +94,7 @@ function decodePatchResult(
     )
   }
   // Upstream decodes a document without apiVersion as its internal type, which has no `metadata` field.
-  const isUnversioned = isObject(document) && !document['apiVersion'] && resourceInfo.custom !== true
+  const isUnversioned = isRecord(document) && !document['apiVersion'] && resourceInfo.custom !== true
   if (isUnversioned && checkTypeMeta(document) === undefined)
     return rejectWrite(newBadRequest(checkNameMatchesUrl(undefined, request) as string))
   const strict =

@@ -3,11 +3,11 @@
 import { formatObjectId } from '#api/assumptions/assumption'
 import { CRD_RESOURCE, type CustomResourceDefinition } from '#api/crd/crd'
 import { applyDefaults } from '#api/defaults/defaults'
-import { isObject } from '#api/patch/result'
 import { decodeObject } from '#api/schema/decoding'
 import { type ApiProfile, findResourceByKind, findResourceByName, type ResourceInfo } from '#api/schema/schema'
 import { validateAnnotations, validateLabels } from '#api/validation/common/labels'
 import type { ErrorList } from '#api/validation/field-errors'
+import { isRecord } from '#base/collections/records'
 import type { ApiRequest } from '#protocol/api'
 import type { ApiObject } from '#protocol/objects'
 import { deepFreeze } from '../storage/versioner.ts'
@@ -147,7 +147,7 @@ function restoreMetadata(original: ApiObject, converted: Partial<ApiObject>, api
 }
 
 function checkMetadataMap(name: 'labels' | 'annotations', values: unknown): string | undefined {
-  if (!isObject(values) || Object.values(values).some((value) => typeof value !== 'string'))
+  if (!isRecord(values) || Object.values(values).some((value) => typeof value !== 'string'))
     return `metadata.${name} must be a map of strings in converted object`
   const errors: ErrorList = []
   const validate = name === 'labels' ? validateLabels : validateAnnotations

@@ -2,7 +2,7 @@
 import { getOwnProperty } from '#base/collections/own-property'
 import { encodeBase64 } from '#base/encoding/base64'
 import type { WebhookFunctions } from '#protocol/webhook'
-import { isAssertionError } from '#runtime/contract'
+import { getErrorMessage, isAssertionError } from '#runtime/contract'
 import type { WebhookCall, WebhookResult } from './types.ts'
 
 export const hasWebhookFunction = ({ admission, conversion }: WebhookFunctions, { webhook, review }: WebhookCall) =>
@@ -20,7 +20,7 @@ export function answerReview(
   } catch (error) {
     if (isAssertionError(error)) throw error
     return {
-      error: `the webhook function failed: ${error instanceof Error ? error.message : String(error)}`,
+      error: `the webhook function failed: ${getErrorMessage(error)}`,
       isFunctionError: true,
     }
   }

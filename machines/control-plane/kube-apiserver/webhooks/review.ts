@@ -1,7 +1,7 @@
 /** The checks that AdmissionReview and ConversionReview responses share. */
-import { isObject } from '#api/patch/result'
 import { decodeObject } from '#api/schema/decoding'
 import type { Schema } from '#api/schema/schema'
+import { isRecord } from '#base/collections/records'
 import type { WebhookResult, WebhookReview } from './types.ts'
 
 /** Returns the first review version that the API server supports. Validation guarantees that there is one. */
@@ -46,7 +46,7 @@ export interface ReviewResponse<T> {
 /** Returns the response body, or the error of the call or of decoding. */
 export function decodeReview<T>(schema: Schema, { body, error }: WebhookResult): ReviewResponse<T> | string {
   if (error !== undefined) return error
-  const decoded = decodeObject(schema, isObject(body) ? body : {})
+  const decoded = decodeObject(schema, isRecord(body) ? body : {})
   return decoded.error ?? (decoded.value as ReviewResponse<T>)
 }
 

@@ -1,5 +1,5 @@
 /** Reads user-supplied configuration field by field, collecting validation errors with their paths. */
-import { isObject } from '#api/patch/result'
+import { isRecord } from '#base/collections/records'
 
 export interface ConfigFieldProblem {
   /** The field path, such as `profiles[0].pluginConfig[1].args.hardPodAffinityWeight`. Empty for the document root. */
@@ -27,7 +27,7 @@ export class ConfigFieldReader {
 
   /** Returns a reader for a child field, which is absent if this value is not an object. */
   get(key: string): ConfigFieldReader {
-    const child = isObject(this.value) ? this.value[key] : undefined
+    const child = isRecord(this.value) ? this.value[key] : undefined
     return new ConfigFieldReader(child, this.problems, this.path === '' ? key : `${this.path}.${key}`)
   }
 
@@ -60,8 +60,8 @@ export class ConfigFieldReader {
 
   /** Reports every field that is not in `keys`, as strict decoding does. */
   rejectUnknownFields(...keys: readonly string[]): this {
-    if (this.isPresent && !isObject(this.value)) this.reportError('expected an object')
-    for (const key of Object.keys(isObject(this.value) ? this.value : {}))
+    if (this.isPresent && !isRecord(this.value)) this.reportError('expected an object')
+    for (const key of Object.keys(isRecord(this.value) ? this.value : {}))
       if (!keys.includes(key)) this.get(key).reportError(`unknown field "${this.get(key).path}"`)
     return this
   }

@@ -3,6 +3,7 @@
 import { parseQuantityValue } from '#api/meta/quantity'
 import { type Features, isEnabled } from '#api/versions/features'
 import { getGitVersion } from '#api/versions/releases'
+import { compareStrings } from '#base/collections/compare'
 import { shallowMerge } from '#base/collections/shallow-merge'
 import { formatRfc3339 } from '#base/time/time'
 import { PROVIDED_NODE_IP_ANNOTATION } from '#protocol/cloud'
@@ -168,7 +169,7 @@ export const buildInitialNode = (input: KubeletInput, ids: NodeSystemIds, at: nu
 /** Builds the Node's `status.images`: the 50 largest images (`nodeStatusMaxImages`), each with at most five names. */
 export const toNodeStatusImages = (images: readonly Image[]): core.ContainerImage[] =>
   [...images]
-    .sort((a, b) => b.sizeBytes - a.sizeBytes || (a.id < b.id ? -1 : 1))
+    .sort((a, b) => b.sizeBytes - a.sizeBytes || compareStrings(a.id, b.id))
     .slice(0, 50)
     .map(({ imageRef, repoTags, sizeBytes }) => ({
       names: [...(imageRef.includes('@') ? [imageRef] : []), ...repoTags].slice(0, 5),

@@ -4,6 +4,7 @@
  */
 
 import { isStatusConditionTrue } from '#api/meta/conditions'
+import { compareStrings } from '#base/collections/compare'
 import { getOwnProperty } from '#base/collections/own-property'
 import { shallowMerge } from '#base/collections/shallow-merge'
 import { formatRfc3339 } from '#base/time/time'
@@ -42,7 +43,7 @@ export const parseContainerId = (containerID: string | undefined): string => con
 /** Builds `status.containerStatuses`, sorted by name. */
 export function buildContainerStatuses(inputs: ContainerStatusInputs): core.ContainerStatus[] {
   const statuses = inputs.pod.spec.containers.map((container) => buildRegularStatus(container, inputs))
-  return statuses.sort((a, b) => (a.name < b.name ? -1 : 1))
+  return statuses.sort((a, b) => compareStrings(a.name, b.name))
 }
 const buildRegularStatus = (container: core.Container, inputs: ContainerStatusInputs): core.ContainerStatus =>
   applyProbeResults(container, buildStatus(container, inputs, inputs.old.containerStatuses, false), inputs, false)
@@ -64,7 +65,7 @@ export const buildEphemeralContainerStatuses = (inputs: ContainerStatusInputs): 
       const { started: _, ...status } = buildStatus(container, inputs, inputs.old.ephemeralContainerStatuses, false)
       return status
     })
-    .sort((a, b) => (a.name < b.name ? -1 : 1))
+    .sort((a, b) => compareStrings(a.name, b.name))
 
 function buildStatus(
   container: core.Container,

@@ -1,5 +1,6 @@
 /** Reports the fields that the API server of a release drops, and those that it keeps without simulating them. */
 import { getOwnProperty } from '#base/collections/own-property'
+import { isObjectLike } from '#base/collections/records'
 import type { ApiRequest } from '#protocol/api'
 import type { ApiObject } from '#protocol/objects'
 import { omitFields } from '../schema/omit-fields.ts'
@@ -10,7 +11,6 @@ import { describeFieldReleases } from '../versions/other-releases.ts'
 import { formatObjectId, getSimulatorAssumptionKey, type SimulationGapOccurrence } from './assumption.ts'
 import { isCreatedFromTemplate } from './origin.ts'
 
-type Json = Readonly<Record<string, unknown>>
 type FieldUse = Omit<SimulationGapOccurrence, 'object'>
 
 /** @param draft The object that the request was decoded into. It no longer has the dropped fields. */
@@ -23,7 +23,7 @@ export function detectGatedFieldsInRequest(
   const isExternalStatus = subresource === 'status' && userAgent !== undefined
   const writesSpec = subresource === undefined || subresource === 'ephemeralcontainers' || subresource === 'resize'
   if (!isExternalStatus && !writesSpec) return []
-  const parts = (Array.isArray(body) ? body.map(toPartialObject) : [body]).filter(isObject)
+  const parts = (Array.isArray(body) ? body.map(toPartialObject) : [body]).filter(isObjectLike)
   const uses = parts.flatMap((part) =>
     detectInPart(resourceInfo, isExternalStatus ? { status: part.status } : omitFields(part, 'status'), draft),
   )
@@ -54,7 +54,7 @@ function detectInPart({ schema, features, custom }: ResourceInfo, part: unknown,
 }
 
 function collectUses(uses: FieldUse[], features: Features, schema: Schema, value: unknown, path: string): void {
-  if (!isObject(value)) return
+  if (!isObjectLike(value)) return
   const { items, properties, additionalProperties, definition } = schema
   if (Array.isArray(value)) {
     // Unlike a loop, forEach skips the holes that stand for the items that a JSON Patch leaves alone.
@@ -76,16 +76,14 @@ function collectUses(uses: FieldUse[], features: Features, schema: Schema, value
     const property = getOwnProperty(properties, name) ?? additionalProperties
     const detail = property === undefined && !isEmpty(child) ? describeFieldReleases(schema, name) : undefined
     if (detail !== undefined) uses.push({ feature: 'dropped-field', field: prefix + name, detail })
-    if (property !== undefined && name !== 'metadata' && isObject(child))
+    if (property !== undefined && name !== 'metadata' && isObjectLike(child))
       collectUses(uses, features, property, child, prefix + name)
   }
 }
 
-const isObject = (value: unknown): value is Json => typeof value === 'object' && value !== null
-
 /** Charts render `resources: {}` and the like for values that are not set. */
 const isEmpty = (value: unknown): boolean =>
-  isObject(value) ? Object.keys(value).length === 0 : value === undefined || value === null || value === ''
+  isObjectLike(value) ? Object.keys(value).length === 0 : value === undefined || value === null || value === ''
 
 /** The part of an object that a JSON Patch operation sets. */
 function toPartialObject({ op, path, value }: { op: string; path: string; value?: unknown }): unknown {

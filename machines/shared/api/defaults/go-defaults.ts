@@ -4,6 +4,7 @@
  */
 
 import { deepEqual } from '#base/collections/equality'
+import { type JsonObject } from '#base/collections/records'
 import { shallowMerge } from '#base/collections/shallow-merge'
 import { omitFields } from '../schema/omit-fields.ts'
 import type { Schema } from '../schema/schema.ts'
@@ -21,7 +22,6 @@ import {
   applyStatefulSetDefaults,
 } from './workload-defaults.ts'
 
-export type JsonObject = Readonly<Record<string, unknown>>
 type Defaulter = (object: JsonObject, features: Features) => JsonObject
 
 /** Returns the function that drops the disabled fields of a Go type and defaults the others, if it has one. */

@@ -1,6 +1,6 @@
 /** Evaluates a JSONPath as client-go does with `AllowMissingKeys(true)`. */
 
-import { isObject } from '../patch/result.ts'
+import { isRecord } from '#base/collections/records'
 import { type JsonPath, JsonPathError, type JsonPathFilter, type JsonPathSegment, type JsonPathSlice } from './parse.ts'
 
 type Values = readonly unknown[]
@@ -34,7 +34,7 @@ function charge(values: Values, budget: Budget): Values {
 function applySegment(values: Values, segment: JsonPathSegment, budget: Budget): Values {
   switch (segment.kind) {
     case 'field':
-      return values.filter(isObject).flatMap((map) => (Object.hasOwn(map, segment.name) ? [map[segment.name]] : []))
+      return values.filter(isRecord).flatMap((map) => (Object.hasOwn(map, segment.name) ? [map[segment.name]] : []))
     case 'wildcard':
       return values.flatMap((value) => charge(getChildren(value), budget))
     case 'descendants':

@@ -2,8 +2,10 @@
  * Orders the items of merged lists (`normalizeElementOrder` and its helpers in
  * k8s.io/apimachinery/pkg/util/strategicpatch).
  */
+
+import { isRecord, type JsonObject } from '#base/collections/records'
 import { formatGoValue, getGoTypeName } from '#base/encoding/go-format'
-import { createInternalPatchFailure, isObject, type JsonObject, PatchError } from './result.ts'
+import { createInternalPatchFailure, PatchError } from './result.ts'
 
 type List = readonly unknown[]
 export const PATCH_DIRECTIVE = '$patch'
@@ -41,7 +43,7 @@ function comesBefore(order: List, a: unknown, b: unknown, mergeKey: string): boo
  * itself.
  */
 export const getMergeKeyValue = (item: unknown, mergeKey: string): unknown =>
-  mergeKey === '' ? item : isObject(item) ? item[mergeKey] : undefined
+  mergeKey === '' ? item : isRecord(item) ? item[mergeKey] : undefined
 
 export function findIndexByMergeKey(list: List, item: unknown, mergeKey: string): number {
   const key = getMergeKeyValue(item, mergeKey)
@@ -80,7 +82,7 @@ function assertMergeKeys(list: List, mergeKey: string): void {
   if (mergeKey !== '') for (const item of list) assertMergeKey(item, mergeKey)
 }
 export function assertMergeKey(item: unknown, mergeKey: string): void {
-  if (!isObject(item))
+  if (!isRecord(item))
     throw new PatchError(createInternalPatchFailure(formatPatchBadTypeError('map[string]interface {}', item)))
   if (!(mergeKey in item)) throw new PatchError(createInternalPatchFailure(formatMissingMergeKeyError(item, mergeKey)))
 }

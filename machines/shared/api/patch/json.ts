@@ -2,13 +2,13 @@
 
 import { deepEqual } from '#base/collections/equality'
 import { getOwnProperty, setOwnProperty } from '#base/collections/own-property'
+import { isRecord } from '#base/collections/records'
 import { exceedsNestingDepth, MAX_BODY_BYTES } from '../meta/request-limits.ts'
 import { getJsonKind } from '../schema/unmarshal-error.ts'
 import {
   catchPatchError,
   createBadRequestPatchFailure,
   createInvalidPatchFailure,
-  isObject,
   PatchError,
   type PatchResult,
 } from './result.ts'
@@ -39,7 +39,7 @@ export function applyJsonPatch(document: unknown, operations: unknown): PatchRes
 
 function findTypeError(operation: unknown): string | undefined {
   if (operation === null) return undefined
-  if (!isObject(operation)) return `${getJsonKind(operation)} into Go value of type handlers.jsonPatchOp`
+  if (!isRecord(operation)) return `${getJsonKind(operation)} into Go value of type handlers.jsonPatchOp`
   const field = ['op', 'path', 'from'].find((name) => typeof (operation[name] ?? '') !== 'string')
   return field && `${getJsonKind(operation[field])} into Go struct field jsonPatchOp.${field} of type string`
 }
@@ -157,7 +157,7 @@ function resolvePointer(document: unknown, path: readonly string[]): unknown {
 
 function getChild(parent: unknown, part: string): unknown {
   if (Array.isArray(parent)) return parent[parseArrayIndex(parent, part, false)]
-  if (!isObject(parent) || !Object.hasOwn(parent, part)) throw createInvalidPatchError()
+  if (!isRecord(parent) || !Object.hasOwn(parent, part)) throw createInvalidPatchError()
   return getOwnProperty(parent, part)
 }
 
@@ -175,7 +175,7 @@ function parseArrayIndex(list: readonly unknown[], part: string, adding: boolean
 function readOrNull(document: unknown, path: readonly string[]): unknown {
   const last = path.at(-1)
   const parent = last === undefined ? undefined : resolvePointer(document, path.slice(0, -1))
-  return (isObject(parent) ? getOwnProperty(parent, last as string) : resolvePointer(document, path)) ?? null
+  return (isRecord(parent) ? getOwnProperty(parent, last as string) : resolvePointer(document, path)) ?? null
 }
 
 function assertEqual(document: unknown, path: readonly string[], value: unknown): void {

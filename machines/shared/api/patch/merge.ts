@@ -2,13 +2,14 @@
 
 import { deepEqual } from '#base/collections/equality'
 import { getOwnProperty, setOwnProperty } from '#base/collections/own-property'
+import { isRecord, type JsonObject } from '#base/collections/records'
 import { getGoTypeName } from '#base/encoding/go-format'
-import { createBadRequestPatchFailure, isObject, type JsonObject, type PatchResult } from './result.ts'
+import { createBadRequestPatchFailure, type PatchResult } from './result.ts'
 
 /** Applies a merge patch: null deletes a key, objects are merged recursively, and other values replace the original. */
 export function applyJsonMergePatch(document: unknown, patch: unknown): PatchResult {
   if (patch === null) return { error: createBadRequestPatchFailure('Invalid JSON Patch') }
-  if (!isObject(patch))
+  if (!isRecord(patch))
     return {
       error: createBadRequestPatchFailure(
         `error decoding patch: json: cannot unmarshal ${getJsonTypeName(patch)} into Go value of type map[string]interface {}`,
@@ -22,9 +23,9 @@ const getJsonTypeName = (patch: unknown): string =>
 
 function mergeValue(document: unknown, patch: unknown): unknown {
   // Unlike RFC 7386, upstream's library also removes null fields from the objects in a list.
-  if (Array.isArray(patch) && !isObject(document)) return patch.map((item) => mergeValue(undefined, item))
-  if (!isObject(patch)) return patch
-  const result: Record<string, unknown> = isObject(document) ? { ...document } : {}
+  if (Array.isArray(patch) && !isRecord(document)) return patch.map((item) => mergeValue(undefined, item))
+  if (!isRecord(patch)) return patch
+  const result: Record<string, unknown> = isRecord(document) ? { ...document } : {}
   for (const [key, value] of Object.entries(patch)) {
     if (value === null) delete result[key]
     else setOwnProperty(result, key, mergeValue(getOwnProperty(result, key), value))
@@ -38,7 +39,7 @@ export function createJsonMergePatch(from: JsonObject, to: JsonObject): JsonObje
   for (const [key, value] of Object.entries(to)) {
     const previous = getOwnProperty(from, key)
     if (!Object.hasOwn(from, key)) setOwnProperty(patch, key, value)
-    else if (isObject(value) && isObject(previous)) {
+    else if (isRecord(value) && isRecord(previous)) {
       const inner = createJsonMergePatch(previous, value)
       if (Object.keys(inner).length > 0) setOwnProperty(patch, key, inner)
     } else if (!deepEqual(previous, value)) setOwnProperty(patch, key, value)
@@ -67,7 +68,7 @@ function filterNulls(patch: unknown, withoutNulls: boolean): unknown {
   for (const [key, value] of Object.entries(patch as JsonObject)) {
     if (value === null) {
       if (!withoutNulls) setOwnProperty(result, key, null)
-    } else if (isObject(value)) {
+    } else if (isRecord(value)) {
       const inner = filterNulls(value, withoutNulls) as JsonObject
       if (withoutNulls || Object.keys(inner).length > 0) setOwnProperty(result, key, inner)
     } else if (withoutNulls) setOwnProperty(result, key, value)
@@ -79,7 +80,7 @@ function combinePatches(a: JsonObject, b: JsonObject): JsonObject {
   const result: Record<string, unknown> = { ...a }
   for (const [key, value] of Object.entries(b)) {
     const previous = getOwnProperty(result, key)
-    setOwnProperty(result, key, isObject(previous) && isObject(value) ? combinePatches(previous, value) : value)
+    setOwnProperty(result, key, isRecord(previous) && isRecord(value) ? combinePatches(previous, value) : value)
   }
   return result
 }

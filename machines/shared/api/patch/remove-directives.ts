@@ -1,8 +1,8 @@
 /** Strips directives from the parts of a strategic merge patch that have no counterpart in the document. */
 
 import { setOwnProperty } from '#base/collections/own-property'
+import { isRecord, type JsonObject } from '#base/collections/records'
 import { PATCH_DIRECTIVE } from './element-order.ts'
-import { isObject, type JsonObject } from './result.ts'
 
 type MutableObject = Record<string, unknown>
 type List = readonly unknown[]
@@ -19,7 +19,7 @@ export function setOrDeleteProperty(result: MutableObject, key: string, value: u
  */
 export function removePatchDirectives(value: unknown, keepNulls: boolean): unknown {
   if (Array.isArray(value)) return removeFromList(value, keepNulls)
-  if (!isObject(value)) return value
+  if (!isRecord(value)) return value
   const isDirective = PATCH_DIRECTIVE in value && (keepNulls || value[PATCH_DIRECTIVE] !== null)
   return isDirective ? undefined : removeFromMap(value, keepNulls)
 }

@@ -43,7 +43,3 @@ export function catchPatchError(patch: () => unknown): PatchResult {
     throw error
   }
 }
-
-export type JsonObject = Readonly<Record<string, unknown>>
-export const isObject = (value: unknown): value is JsonObject =>
-  typeof value === 'object' && value !== null && !Array.isArray(value)

@@ -3,9 +3,9 @@
  */
 
 import { getOwnProperty } from '#base/collections/own-property'
+import { isRecord, type JsonObject } from '#base/collections/records'
 import { escapeHtmlInJson } from '#base/encoding/go-format'
 import type { Schema } from '../schema/schema.ts'
-import { isObject, type JsonObject } from './result.ts'
 
 /** @param original The unpatched object, with which `document` shares its unchanged subtrees. */
 export const serializePatchedDocument = (schema: Schema, document: unknown, original: unknown): string =>
@@ -14,7 +14,7 @@ export const serializePatchedDocument = (schema: Schema, document: unknown, orig
 function serialize(schema: Schema | undefined, value: unknown, original: unknown): string {
   if (Array.isArray(value))
     return `[${value.map((item, i) => serialize(schema?.items, item, (original as readonly unknown[] | undefined)?.[i])).join(',')}]`
-  if (!isObject(value)) return JSON.stringify(value)
+  if (!isRecord(value)) return JSON.stringify(value)
   const [originalFields, isUnchanged] = [(original ?? {}) as JsonObject, value === original]
   const fields = getOrderedKeys(schema, value, isUnchanged).map(
     (key) =>

@@ -5,6 +5,7 @@
 
 import { deepEqual } from '#base/collections/equality'
 import { getOwnProperty, setOwnProperty } from '#base/collections/own-property'
+import { isRecord, type JsonObject } from '#base/collections/records'
 import { formatGoValue } from '#base/encoding/go-format'
 import type { Schema } from '../schema/schema.ts'
 import {
@@ -15,7 +16,6 @@ import {
   normalizePatchSliceOrder,
   PATCH_DIRECTIVE,
 } from './element-order.ts'
-import { isObject, type JsonObject } from './result.ts'
 import {
   DELETE_FROM_LIST_DIRECTIVE,
   getFieldSchema,
@@ -86,7 +86,7 @@ function diffField(
 ): void {
   const original = getOwnProperty(from, key)
   const field = getFieldSchema(schema, key)
-  if (Object.hasOwn(from, key) && isObject(original) && isObject(value))
+  if (Object.hasOwn(from, key) && isRecord(original) && isRecord(value))
     diffMap(patch, key, original, value, field, options)
   else if (Object.hasOwn(from, key) && Array.isArray(original) && Array.isArray(value))
     diffList(patch, key, original, value, field, options)
@@ -128,7 +128,7 @@ function diffList(
     if (value.length > 0 && !options.ignoreAdditions) setOwnProperty(patch, key, value)
     return
   }
-  if (isObject(original[0] ?? value[0]))
+  if (isRecord(original[0] ?? value[0]))
     diffMapLists(patch, key, original, value, field as Schema, { ...options, retainKeys })
   else diffScalarLists(patch, key, original, value, options)
 }

@@ -6,6 +6,7 @@
 
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import { getOwnProperty, setOwnProperty } from '#base/collections/own-property'
+import { isRecord, type JsonObject } from '#base/collections/records'
 import { shallowMerge } from '#base/collections/shallow-merge'
 import { formatGoValue } from '#base/encoding/go-format'
 import type { Schema } from '../schema/schema.ts'
@@ -25,8 +26,6 @@ import {
   catchPatchError,
   createBadRequestPatchFailure,
   createInternalPatchFailure,
-  isObject,
-  type JsonObject,
   PatchError,
   type PatchResult,
 } from './result.ts'
@@ -44,7 +43,7 @@ type List = readonly unknown[]
 
 export function applyStrategicMergePatch(schema: Schema, document: unknown, patch: unknown): PatchResult {
   if (patch === null) return { value: document }
-  if (!isObject(patch))
+  if (!isRecord(patch))
     return {
       error: createBadRequestPatchFailure('json: cannot unmarshal into Go value of type map[string]interface {}'),
     }
@@ -189,10 +188,10 @@ function extractFieldName(key: string, directiveName: string): string {
 function validatePatchOrder(patchItems: List, order: List, mergeKey: string): void {
   if (order.length === 0 || patchItems.length === 0) return
   const items =
-    mergeKey === '' ? patchItems : patchItems.filter((item) => isObject(item) && item[PATCH_DIRECTIVE] !== 'delete')
+    mergeKey === '' ? patchItems : patchItems.filter((item) => isRecord(item) && item[PATCH_DIRECTIVE] !== 'delete')
   let index = 0
   for (const item of items) {
-    if (isObject(item) && PATCH_DIRECTIVE in item) continue
+    if (isRecord(item) && PATCH_DIRECTIVE in item) continue
     if (mergeKey !== '') assertMergeKey(item, mergeKey)
     while (index < order.length && getMergeKeyValue(order[index], mergeKey) !== getMergeKeyValue(item, mergeKey))
       index++
@@ -230,7 +229,7 @@ function mergeField(
   }
   const field = getFieldSchema(schema, key)
   if (Array.isArray(value)) setOwnProperty(result, key, mergeList(previous as List, value, field, isDeletion, options))
-  else if (!isObject(value)) setOwnProperty(result, key, value)
+  else if (!isRecord(value)) setOwnProperty(result, key, value)
   else
     setOwnProperty(
       result,
@@ -254,7 +253,7 @@ function mergeList(
   if (!isDeletion && getPatchStrategy(field).strategy !== 'merge') return patch
   if (live.length === 0 && patch.length === 0) return live
   validateElementTypes([...live, ...patch])
-  if (!isObject(live[0] ?? patch[0])) return mergeScalars(live, patch, isDeletion, options)
+  if (!isRecord(live[0] ?? patch[0])) return mergeScalars(live, patch, isDeletion, options)
   const mergeKey = getPatchMergeKey(field)
   if (mergeKey === '')
     throw new PatchError(

@@ -1,5 +1,6 @@
 /** Table rows for ResourceQuotas, PriorityClasses, RuntimeClasses, webhook configurations and admission policies. */
 
+import { compareKeys } from '#base/collections/compare'
 import { getOwnProperty } from '#base/collections/own-property'
 import type { admission, core, meta, runtimes, scheduling } from '#protocol/objects'
 import { formatAge } from './age.ts'
@@ -11,7 +12,7 @@ export function printResourceQuota(
   now: number,
   columns: readonly TableColumnDefinition[],
 ): readonly TableCell[] {
-  const hardLimits = Object.entries(status?.hard ?? {}).sort(([a], [b]) => (a < b ? -1 : 1))
+  const hardLimits = Object.entries(status?.hard ?? {}).sort(compareKeys)
   const formatUsage = (isLimitColumn: boolean): string =>
     hardLimits
       .filter(([name]) => name.startsWith('limits.') === isLimitColumn)

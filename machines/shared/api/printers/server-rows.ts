@@ -1,4 +1,6 @@
 /** Table rows for APIServices, FlowSchemas and PriorityLevelConfigurations. */
+
+import { compareStrings } from '#base/collections/compare'
 import type { ApiObject, flowcontrol, ResourceName } from '#protocol/objects'
 import { formatAge } from './age.ts'
 import type { TableCell } from './table.ts'
@@ -49,5 +51,5 @@ export function printPriorityLevelConfiguration({ metadata, spec }: PriorityLeve
 export function sortObjectsForTable<O extends ApiObject>(resource: ResourceName, objects: readonly O[]): readonly O[] {
   if (resource !== 'flowschemas.flowcontrol.apiserver.k8s.io') return objects
   const precedence = (object: O): number => (object as flowcontrol.FlowSchema).spec?.matchingPrecedence ?? 0
-  return [...objects].sort((a, b) => precedence(a) - precedence(b) || (a.metadata.name < b.metadata.name ? -1 : 1))
+  return [...objects].sort((a, b) => precedence(a) - precedence(b) || compareStrings(a.metadata.name, b.metadata.name))
 }

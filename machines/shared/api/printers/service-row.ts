@@ -1,4 +1,6 @@
 /** Table rows for Services. */
+
+import { compareKeys } from '#base/collections/compare'
 import type { Service } from '#protocol/objects'
 import { formatAge } from './age.ts'
 import type { TableCell } from './table.ts'
@@ -18,7 +20,7 @@ export function printService(service: Service, now: number): readonly TableCell[
 
 /** Formats labels as `a=b,c=d`, or `<none>` if there are none (`labels.FormatLabels`). */
 export function formatLabelsCell(labels: Readonly<Record<string, string>> | undefined): string {
-  const entries = Object.entries(labels ?? {}).sort(([a], [b]) => (a < b ? -1 : 1))
+  const entries = Object.entries(labels ?? {}).sort(compareKeys)
   return entries.length === 0 ? '<none>' : entries.map(([key, value]) => `${key}=${value}`).join(',')
 }
 

@@ -1,4 +1,6 @@
 /** Parses label selector strings (k8s.io/apimachinery/pkg/labels). */
+
+import { compareStrings } from '#base/collections/compare'
 import { validateLabelValue, validateQualifiedName } from '../validation/common/formats.ts'
 import {
   type LabelRequirement,
@@ -19,7 +21,7 @@ export function parseLabelSelector(text: string): SelectorParseResult<ParsedLabe
   const parser = new LabelParser(tokenize(text))
   const requirements = parser.parse()
   if (typeof requirements === 'string') return { error: requirements }
-  const sorted = [...requirements].sort((a, b) => (a.key < b.key ? -1 : a.key > b.key ? 1 : 0))
+  const sorted = [...requirements].sort((a, b) => compareStrings(a.key, b.key))
   return { value: { requirements: sorted, matches: (labels) => matchesLabelRequirements(sorted, labels) } }
 }
 

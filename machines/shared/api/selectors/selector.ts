@@ -3,6 +3,7 @@
  * pkg/fields), and node selector terms.
  */
 
+import { compareKeys } from '#base/collections/compare'
 import { getOwnProperty } from '#base/collections/own-property'
 import type { core, LabelSelector } from '#protocol/objects'
 import { type LabelRequirement, type Labels, matchesLabelRequirement, type SelectorOperator } from './requirement.ts'
@@ -75,7 +76,7 @@ export function formatLabelSelector(selector: LabelSelector | undefined): string
     ({ key, operator, values = [] }) => [key, formatExpression(key, operator, values)] as const,
   )
   return [...exact, ...sets]
-    .sort(([a], [b]) => (a < b ? -1 : a > b ? 1 : 0))
+    .sort(compareKeys)
     .map(([, text]) => text)
     .join(',')
 }

@@ -3,6 +3,7 @@
  * of the template with sorted keys, encoded with name-safe characters.
  */
 
+import { compareKeys } from '#base/collections/compare'
 import { memoize } from '#base/collections/memoize'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import { encodeUtf8 } from '#base/encoding/base64'
@@ -144,7 +145,7 @@ const dumpList = (value: unknown, { print }: Printer): string =>
   Array.isArray(value) ? `[${value.map(print).join(' ')}]` : '<nil>'
 
 function dumpMap(value: unknown, { print }: Printer): string {
-  const entries = Object.entries(value as Json).sort(([a], [b]) => (a < b ? -1 : a > b ? 1 : 0))
+  const entries = Object.entries(value as Json).sort(compareKeys)
   return `map[${entries.map(([key, item]) => `${key}:${print(item)}`).join(' ')}]`
 }
 

@@ -1,4 +1,6 @@
 /** Formats values like Go's `%#v`, because some API error messages include whole structs. */
+
+import { compareKeys } from '#base/collections/compare'
 import type { core, LabelSelector } from '#protocol/objects'
 import { parseQuantity } from '../meta/quantity.ts'
 import { GoLiteral } from './field-errors.ts'
@@ -7,7 +9,7 @@ const quote = (text: string): string => JSON.stringify(text)
 
 /** Formats a map as `map[string]string{"a":"b"}`, sorted by key. */
 export function formatGoStringMap(map: Readonly<Record<string, string>> | undefined): string {
-  const entries = Object.entries(map ?? {}).sort(([a], [b]) => (a < b ? -1 : 1))
+  const entries = Object.entries(map ?? {}).sort(compareKeys)
   if (map === undefined || entries.length === 0) return 'map[string]string(nil)'
   return `map[string]string{${entries.map(([key, value]) => `${quote(key)}:${quote(value)}`).join(', ')}}`
 }

@@ -1,4 +1,6 @@
 /** Answers whether a cluster has a feature. Behaviour asks for a gate, never for a version. */
+
+import { compareKeys } from '#base/collections/compare'
 import { getOwnProperty } from '#base/collections/own-property'
 import type { EventDeliveryMetadata } from '#runtime/contract'
 import { FEATURE_GATES, type FeatureGateSpec } from './gate-table.ts'
@@ -34,7 +36,7 @@ export function resolveFeatures({
   readonly kubernetesVersion?: KubernetesVersion | undefined
   readonly featureGates?: FeatureGates | undefined
 } = {}): Features {
-  const overrides = Object.entries(featureGates).sort(([a], [b]) => (a < b ? -1 : 1))
+  const overrides = Object.entries(featureGates).sort(compareKeys)
   const key = [release, ...overrides].join()
   const features = featuresByKey.get(key) ?? { release, gates: Object.fromEntries(overrides) }
   featuresByKey.set(key, features)

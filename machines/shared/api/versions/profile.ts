@@ -1,4 +1,6 @@
 /** The built-in API of a release. */
+
+import { compareStrings } from '#base/collections/compare'
 import { memoize } from '#base/collections/memoize'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import { createApiProfile, type GeneratedResource } from '../schema/profile.ts'
@@ -45,7 +47,7 @@ function applyResizeGate(resource: GeneratedResource, features: Features): Gener
   if (resource.plural !== 'pods') return resource
   const others = resource.subresources?.filter(({ name }) => name !== RESIZE.name) ?? []
   const subresources = isEnabled(features, 'InPlacePodVerticalScaling') ? [...others, RESIZE] : others
-  return { ...resource, subresources: subresources.sort((a, b) => (a.name < b.name ? -1 : 1)) }
+  return { ...resource, subresources: subresources.sort((a, b) => compareStrings(a.name, b.name)) }
 }
 
 const applyDeprecation = (resource: GeneratedResource, features: Features): GeneratedResource =>

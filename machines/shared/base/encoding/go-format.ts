@@ -1,9 +1,11 @@
+import { compareKeys } from '../collections/compare.ts'
+
 /** Formats a value as Go's `%v` does, for API error messages: `map[a:b c:[1 2]]`. */
 export function formatGoValue(value: unknown): string {
   if (value === null || value === undefined) return '<nil>'
   if (Array.isArray(value)) return `[${value.map(formatGoValue).join(' ')}]`
   if (typeof value !== 'object') return String(value)
-  const entries = Object.entries(value).sort(([a], [b]) => (a < b ? -1 : a > b ? 1 : 0))
+  const entries = Object.entries(value).sort(compareKeys)
   return `map[${entries.map(([key, item]) => `${key}:${formatGoValue(item)}`).join(' ')}]`
 }
 
@@ -12,7 +14,7 @@ export function formatGoSyntax(value: unknown): string {
   if (value === null || value === undefined) return 'interface {}(nil)'
   if (Array.isArray(value)) return `[]interface {}{${value.map(formatGoSyntax).join(', ')}}`
   if (typeof value !== 'object') return JSON.stringify(value)
-  const entries = Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1))
+  const entries = Object.entries(value).sort(compareKeys)
   return `map[string]interface {}{${entries.map(([key, item]) => `${JSON.stringify(key)}:${formatGoSyntax(item)}`).join(', ')}}`
 }
 
@@ -24,7 +26,7 @@ export const escapeHtmlInJson = (json: string): string =>
 export function sortKeysDeep(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(sortKeysDeep)
   if (typeof value !== 'object' || value === null) return value
-  const entries = Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1))
+  const entries = Object.entries(value).sort(compareKeys)
   return Object.fromEntries(entries.map(([key, item]) => [key, sortKeysDeep(item)]))
 }
 

@@ -10,6 +10,7 @@ import { decodeObject } from '#api/schema/decoding'
 import type { Schema } from '#api/schema/schema'
 import type { Labels } from '#api/selectors/selector'
 import { getNewestApiProfile } from '#api/versions/profile'
+import { compareStrings } from '#base/collections/compare'
 import { semanticEqual } from '#base/collections/equality'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import type { InformerCache } from '#protocol/cache'
@@ -106,7 +107,6 @@ function compareRevisions(a: ApiObject, b: ApiObject): number {
   ]
   return byNumber || compareStrings(createdAt, otherCreatedAt) || compareStrings(name, otherName)
 }
-const compareStrings = (a: string, b: string): number => (a === b ? 0 : a < b ? -1 : 1)
 
 /** Returns the highest revision number plus one (`nextRevision`). */
 export const nextRevisionNumber = (revisions: readonly ControllerRevision[]): number =>

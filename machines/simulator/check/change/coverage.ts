@@ -1,7 +1,7 @@
 /** Decides for each changed object which experiment would test it, and then whether that has happened. */
 
-import { isObject } from '#api/patch/result'
 import { deepEqual } from '#base/collections/equality'
+import { isRecord } from '#base/collections/records'
 import { getNotRenderedReason, getUnreadContent } from '#manifests/applications'
 import { listHookEvents } from '#manifests/hooks'
 import type { ApiObject, CronJob, Deployment, HorizontalPodAutoscaler, Pod } from '#protocol/objects'
@@ -17,7 +17,7 @@ import { listDifferences } from './setting-changes.ts'
 
 /** Whether a value has a reference such as `sourceRef` or `valuesFrom` to the object. */
 const refersTo = (value: unknown, object: ApiObject): boolean =>
-  (isObject(value) && value['kind'] === object.kind && value['name'] === object.metadata.name) ||
+  (isRecord(value) && value['kind'] === object.kind && value['name'] === object.metadata.name) ||
   (typeof value === 'object' && value !== null && Object.values(value).some((each) => refersTo(each, object)))
 
 /** Leaves out what cannot change the pods: labels, annotations, and how often Flux reconciles. */

@@ -12,6 +12,7 @@ import type {
   ExperimentProperty,
 } from '#cluster/options/custom-experiment'
 import { isAssertionError } from '#runtime/contract'
+import { getErrorMessage } from '#runtime/error-message'
 import { parseOptions } from '#runtime/options/parse'
 import { UsageError } from '#runtime/options/usage-error'
 import { isClusterError } from '#testing/engine/errors'
@@ -59,7 +60,7 @@ function callUserCode<T>(name: string, field: string, code: () => T): T {
     throw new Error('it returned a promise, but experiments are synchronous')
   } catch (error) {
     if (field !== 'plan' && isClusterError(error) && !(error instanceof KubectlError)) throw error
-    const message = error instanceof Error ? error.message : String(error)
+    const message = getErrorMessage(error)
     throw new UsageError(`the experiment "${name}" failed in ${field}: ${message}`, { cause: error })
   }
 }

@@ -7,6 +7,7 @@ import {
 } from '#control-plane/kube-scheduler/configuration/configuration'
 import { formatConfigProblem } from '#control-plane/kube-scheduler/configuration/field-reader'
 import { EXTENSION_POINTS_BY_PLUGIN } from '#control-plane/kube-scheduler/framework/profile'
+import { getErrorMessage } from '#runtime/error-message'
 import { InvalidOptionsError } from '#runtime/options/invalid-options-error'
 import type { ClusterOptions } from './schema.ts'
 
@@ -54,6 +55,6 @@ function parseConfiguration(source: string | object): unknown {
   try {
     return parse(source, { version: '1.1' })
   } catch (error) {
-    throw InvalidOptionsError.at(PATH, error instanceof Error ? error.message : String(error))
+    throw InvalidOptionsError.at(PATH, getErrorMessage(error))
   }
 }

@@ -1,5 +1,6 @@
 /** Status summaries of single objects, for use in scenario conditions. */
 import { findStatusCondition } from '#api/meta/conditions'
+import { compareStrings } from '#base/collections/compare'
 import { parseTime } from '#base/time/time'
 import type { ApiObject, Deployment, Node, Pod } from '#protocol/objects'
 
@@ -54,4 +55,4 @@ export const isReady = (object: Pod | Node | undefined): boolean => hasTrueCondi
 /** Sorts objects oldest first, breaking ties by name. */
 export const compareByCreationTime = (a: ApiObject, b: ApiObject): number =>
   parseTime(a.metadata.creationTimestamp ?? '') - parseTime(b.metadata.creationTimestamp ?? '') ||
-  (a.metadata.name < b.metadata.name ? -1 : 1)
+  compareStrings(a.metadata.name, b.metadata.name)

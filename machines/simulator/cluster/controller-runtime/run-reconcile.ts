@@ -11,6 +11,7 @@ import type { ApiResponse } from '#protocol/api'
 import type { InformerCaches, RecordEventMessage } from '#protocol/cache'
 import type { ExternalResponse } from '#protocol/external-system'
 import type { ApiObject, ResourceName } from '#protocol/objects'
+import { getErrorMessage } from '#runtime/error-message'
 import { toMilliseconds } from '#runtime/options/duration'
 import { UsageError } from '#runtime/options/usage-error'
 import { type ClientRequest, copyJson, createControllerClient } from './client.ts'
@@ -103,7 +104,7 @@ export function runReconcile(reconciler: Reconciler, key: string, history: Recon
   } catch (error) {
     const isSuspended = requests.length > exchanges.length && !(error instanceof UsageError)
     if (isProgrammingError(error) && !isSuspended) throw error
-    recordEvent('Warning', 'ReconcileError', error instanceof Error ? error.message : String(error))
+    recordEvent('Warning', 'ReconcileError', getErrorMessage(error))
   }
   const changed = exchanges.find(({ request }, i) => !semanticEqual(request, requests[i]))?.request
   if (changed !== undefined)

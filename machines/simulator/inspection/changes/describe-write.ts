@@ -2,6 +2,7 @@
 import { type Autoscaler, formatHpaTargets } from '#api/printers/autoscaler-row'
 import { RESIZE_PENDING } from '#api/scheduling/pod-resize'
 import { deepEqual } from '#base/collections/equality'
+import { isObjectLike } from '#base/collections/records'
 import type { ApiObject, core, EndpointSlice, Endpoints, Lease, Pod } from '#protocol/objects'
 
 export interface WriteDescription {
@@ -325,9 +326,6 @@ const FULLY_DESCRIBED_KINDS = new Set([
 ])
 const MAX_LABEL_VALUE_LENGTH = 24
 
-export const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  typeof value === 'object' && value !== null
-
 interface ChangedField {
   /** For example `spec.size=3` or `spec.ports`. */
   readonly text: string
@@ -337,12 +335,12 @@ interface ChangedField {
 /** Lists the changed fields down to the second level. */
 function listChangedFields(before: unknown, after: unknown, path: readonly string[]): ChangedField[] {
   const verb = before === undefined ? 'set' : after === undefined ? 'clear' : 'update'
-  if (!isRecord(before ?? {}) || !isRecord(after)) {
-    const isShort = after !== undefined && !isRecord(after) && String(after).length <= MAX_LABEL_VALUE_LENGTH
+  if (!isObjectLike(before ?? {}) || !isObjectLike(after)) {
+    const isShort = after !== undefined && !isObjectLike(after) && String(after).length <= MAX_LABEL_VALUE_LENGTH
     const showsValue = isShort && (path[0] === 'spec' || path[0] === 'status')
     return before === after ? [] : [{ verb, text: showsValue ? `${path.join('.')}=${after}` : path.join('.') }]
   }
-  const previous = isRecord(before) ? before : {}
+  const previous = isObjectLike(before) ? before : {}
   const fields = [...new Set([...Object.keys(after), ...Object.keys(previous)])]
     .filter((key) => !ROUTINE_FIELDS.has(key))
     .flatMap((key) => listChangedFields(previous[key], after[key], [...path, key]))

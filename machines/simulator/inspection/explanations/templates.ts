@@ -1,8 +1,8 @@
 /** Finds the changes of a pod template that may be why its pods fail. */
 import { deepEqual } from '#base/collections/equality'
+import { isObjectLike } from '#base/collections/records'
 import { getContainerStatuses } from '#cluster-core/queries/workloads'
 import type { ApiObject, Deployment } from '#protocol/objects'
-import { isRecord } from '../changes/describe-write.ts'
 import type { Change } from '../changes/types.ts'
 import { TraceSnapshot } from './trace-snapshot.ts'
 
@@ -52,7 +52,7 @@ function workedBefore({ trace }: TraceSnapshot, { key, step }: Change): boolean 
 /** Returns whether `current` keeps any of the values in which `after` differs from `before`. */
 function isStillInEffect(before: unknown, after: unknown, current: unknown): boolean {
   if (deepEqual(before, after)) return false
-  if (!isRecord(after) || !isRecord(current)) return deepEqual(after, current)
-  const previous = isRecord(before) ? before : {}
+  if (!isObjectLike(after) || !isObjectLike(current)) return deepEqual(after, current)
+  const previous = isObjectLike(before) ? before : {}
   return Object.keys({ ...previous, ...after }).some((key) => isStillInEffect(previous[key], after[key], current[key]))
 }

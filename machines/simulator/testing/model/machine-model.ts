@@ -11,6 +11,7 @@ import {
 } from 'xstate'
 import { machineCatalog } from '#machines/catalogue'
 import { formatStatePath, listStateNodes } from '#runtime/coverage'
+import { getErrorMessage } from '#runtime/error-message'
 import { UsageError } from '#runtime/options/usage-error'
 import { ACTOR_START_EVENT } from '#runtime/trace'
 import { isMachine } from '#runtime/xstate/actor-kind'
@@ -19,14 +20,7 @@ import { createGraphLogic } from './graph-logic.ts'
 import { GuidedSearch } from './guided-search.ts'
 import { recordSamples, type SampleRun } from './record.ts'
 import { BUILT_IN_SAMPLE_RUNS } from './runs/index.ts'
-import {
-  GRAPH_OPTIONS,
-  type GraphOptions,
-  getErrorMessage,
-  type ModelGraph,
-  type SearchSettings,
-  searchExhaustively,
-} from './search.ts'
+import { GRAPH_OPTIONS, type GraphOptions, type ModelGraph, type SearchSettings, searchExhaustively } from './search.ts'
 import { type ModelEvent, type ModelNode, type Stimulus, stepMachine, toModelEvent } from './step.ts'
 
 /** An event of the machine, or one that XState sends for a timer or an invoked actor. */

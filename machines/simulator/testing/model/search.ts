@@ -1,5 +1,6 @@
 /** The exhaustive search of a machine's states, and the helpers that it shares with the coverage-guided search. */
 import type { AnyMachineSnapshot, AnyStateMachine, EventObject } from 'xstate'
+import { getErrorMessage } from '#runtime/error-message'
 import { createEventKeys, fingerprintValue } from './identity.ts'
 import { listHandledEventTypes, type ModelNode, type Stimulus, stepMachine } from './step.ts'
 
@@ -33,8 +34,6 @@ export interface SearchSettings extends GraphOptions {
 
 /** The outgoing edges of each node. `step` is an event's result, and `target` is the first node found in that state. */
 export type ModelGraph = Map<ModelNode, { readonly step: ModelNode; readonly target: ModelNode }[]>
-
-export const getErrorMessage = (error: unknown): string => (error instanceof Error ? error.message : String(error))
 
 /** Applies an event to a node. Returns undefined if the machine throws, or the settings exclude the step. */
 export function tryStep(

@@ -1,16 +1,16 @@
 /** Matches partial, hand-written events with recorded events, and formats events for messages. */
 import type { EventObject } from 'xstate'
 import { deepEqual } from '#base/collections/equality'
+import { isRecord, type JsonObject } from '#base/collections/records'
 import { SortedMap } from '#runtime/sorted-map'
 import type { ModelEvent } from './step.ts'
 
-const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value) && !(value instanceof SortedMap)
+const isDataRecord = (value: unknown): value is JsonObject => isRecord(value) && !(value instanceof SortedMap)
 
 /** Whether `actual` has every field of `written`, at any depth. */
 export function hasFields(actual: unknown, written: unknown): boolean {
   if (actual === written) return true
-  if (!isRecord(actual) || !isRecord(written)) return deepEqual(actual, written)
+  if (!isDataRecord(actual) || !isDataRecord(written)) return deepEqual(actual, written)
   return Object.entries(written).every(([key, value]) => hasFields(actual[key], value))
 }
 

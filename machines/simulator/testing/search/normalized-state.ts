@@ -5,6 +5,7 @@
 
 import { formatObjectId } from '#api/assumptions/assumption'
 import { getOwnProperty } from '#base/collections/own-property'
+import { isRecord } from '#base/collections/records'
 import type { Cluster } from '#cluster/cluster'
 import { readExternalState } from '#cluster-core/external-systems/state'
 import { findLatestEtcdStore } from '#cluster-core/queries/objects'
@@ -165,9 +166,6 @@ function normalizeObject(object: ApiObject, find: FindPlaceholder, ignoredFields
 /** Conditions are sorted because their order depends on the run's history. */
 const compareByType = (a: { readonly type?: string }, b: { readonly type?: string }): number =>
   (a.type ?? '') < (b.type ?? '') ? -1 : 1
-export const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value)
-
 export interface StateDifference {
   /** `Kind/namespace/name`, with `*` for the random part of a generated name. */
   readonly object: string | null

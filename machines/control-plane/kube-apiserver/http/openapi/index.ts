@@ -4,11 +4,12 @@
  */
 
 import type { ApiProfile, ResourceInfo } from '#api/schema/schema'
+import { type JsonObject } from '#base/collections/records'
 import { deriveRandom } from '#runtime/contract'
 import { parseAcceptHeader } from '../response/negotiation.ts'
 import type { HttpResponse } from '../types.ts'
 import { buildOpenApiPaths, collectOpenApiSchemaRefs, type OpenApiPaths } from './paths.ts'
-import { collectOpenApiSchemas, getOpenApiSchemaName, type JsonObject } from './schemas.ts'
+import { collectOpenApiSchemas, getOpenApiSchemaName } from './schemas.ts'
 import { convertToOpenApiV2, type OpenApiV3Document } from './v2.ts'
 import { encodeOpenApiV2Protobuf } from './v2-protobuf.ts'
 

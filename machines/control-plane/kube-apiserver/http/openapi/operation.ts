@@ -1,5 +1,7 @@
 /** Describes and renders one operation of an OpenAPI document (apiserver/pkg/endpoints/installer.go). */
-import { type JsonObject, toOpenApiRef } from './schemas.ts'
+
+import { type JsonObject } from '#base/collections/records'
+import { toOpenApiRef } from './schemas.ts'
 
 export const RESPONSE_MEDIA_TYPES = ['application/json', 'application/vnd.kubernetes.protobuf', 'application/yaml']
 export const WATCH_MEDIA_TYPES = [

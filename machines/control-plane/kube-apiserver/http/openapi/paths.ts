@@ -1,5 +1,7 @@
 /** Generates the OpenAPI paths for every verb of every resource (apiserver/pkg/endpoints/installer.go). */
 import type { ApiProfile, ResourceInfo } from '#api/schema/schema'
+import { compareKeys } from '#base/collections/compare'
+import { type JsonObject } from '#base/collections/records'
 import {
   buildOpenApiPathParameter,
   buildOpenApiQueryParameter,
@@ -9,7 +11,7 @@ import {
   renderOpenApiOperation,
   WATCH_MEDIA_TYPES,
 } from './operation.ts'
-import { type JsonObject, META_V1_SCHEMA_PREFIX } from './schemas.ts'
+import { META_V1_SCHEMA_PREFIX } from './schemas.ts'
 import {
   buildOpenApiCreateOperation,
   buildOpenApiDeleteCollectionOperation,
@@ -44,7 +46,7 @@ export function buildOpenApiPaths(
     }
   }
   for (const resourceInfo of resources) addResourcePaths(profile, groupVersionPath, resourceInfo, add)
-  return Object.fromEntries(Object.entries(paths).sort(([a], [b]) => (a < b ? -1 : 1)))
+  return Object.fromEntries(Object.entries(paths).sort(compareKeys))
 }
 
 /** Returns the names of the schemas that the operations refer to. */

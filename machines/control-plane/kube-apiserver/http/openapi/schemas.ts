@@ -1,7 +1,7 @@
 /** Converts the API schemas to OpenAPI v3 components, with `$ref`s and `x-kubernetes-group-version-kind`. */
 import type { ApiProfile, ResourceInfo, Schema } from '#api/schema/schema'
-
-export type JsonObject = Readonly<Record<string, unknown>>
+import { compareKeys } from '#base/collections/compare'
+import { type JsonObject } from '#base/collections/records'
 
 export const META_V1_SCHEMA_PREFIX = 'io.k8s.apimachinery.pkg.apis.meta.v1.'
 
@@ -28,7 +28,7 @@ export function collectOpenApiSchemas(profile: ApiProfile, names: readonly strin
     for (const ref of findRefs(schema)) visit(ref)
   }
   for (const name of names) visit(name)
-  return Object.fromEntries(Object.entries(schemas).sort(([a], [b]) => (a < b ? -1 : 1)))
+  return Object.fromEntries(Object.entries(schemas).sort(compareKeys))
 }
 
 const REF_PREFIX = '#/components/schemas/'

@@ -3,13 +3,13 @@
  * (OpenAPIv2.proto).
  */
 
+import { type JsonObject } from '#base/collections/records'
 import {
   concatBytes,
   encodeProtobufBoolField,
   encodeProtobufMessageField,
   encodeProtobufStringField,
 } from '../protobuf/wire-writer.ts'
-import type { JsonObject } from './schemas.ts'
 
 type Entries = Readonly<Record<string, JsonObject>>
 const toEntries = (value: unknown): readonly [string, JsonObject][] => Object.entries((value ?? {}) as Entries)

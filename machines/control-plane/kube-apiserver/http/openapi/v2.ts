@@ -2,7 +2,9 @@
  * Builds /openapi/v2, one document for all groups. Older clients use it, and so does kubectl when it handles a List.
  * As in kube-openapi's pkg/builder, a `$ref` has no siblings, defaults are omitted and unions become strings.
  */
-import type { JsonObject } from './schemas.ts'
+
+import { compareKeys } from '#base/collections/compare'
+import { type JsonObject } from '#base/collections/records'
 
 /** The parts of an OpenAPI v3 document that the conversion to v2 reads. */
 export interface OpenApiV3Document {
@@ -25,7 +27,7 @@ export function convertToOpenApiV2(documents: readonly OpenApiV3Document[], vers
 }
 
 const sortByKey = <T>(entries: readonly (readonly [string, T])[]): readonly (readonly [string, T])[] =>
-  [...entries].sort(([a], [b]) => (a < b ? -1 : a > b ? 1 : 0))
+  [...entries].sort(compareKeys)
 
 const convertPathItem = (item: Readonly<Record<string, unknown>>): JsonObject =>
   Object.fromEntries(

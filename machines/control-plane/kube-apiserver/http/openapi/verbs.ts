@@ -3,6 +3,7 @@
  * (apiserver/pkg/endpoints/installer.go).
  */
 import { type ApiProfile, findResourceByGvr, type ResourceInfo, type SubresourceInfo } from '#api/schema/schema'
+import { type JsonObject } from '#base/collections/records'
 import {
   ANY_MEDIA_TYPE,
   DELETE_COLLECTION_QUERY_PARAMETERS,
@@ -19,7 +20,7 @@ import {
   WATCH_MEDIA_TYPES,
   WRITE_QUERY_PARAMETERS,
 } from './operation.ts'
-import { getOpenApiListSchemaName, getOpenApiSchemaName, type JsonObject, META_V1_SCHEMA_PREFIX } from './schemas.ts'
+import { getOpenApiListSchemaName, getOpenApiSchemaName, META_V1_SCHEMA_PREFIX } from './schemas.ts'
 
 export const capitalize = (text: string): string => text.slice(0, 1).toUpperCase() + text.slice(1)
 

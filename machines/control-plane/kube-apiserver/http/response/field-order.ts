@@ -1,4 +1,6 @@
 /** Orders JSON fields like the object's Go struct. The order is visible in raw responses (`kubectl get --raw`). */
+
+import { compareKeys } from '#base/collections/compare'
 import type { ApiObject } from '#protocol/objects'
 
 /** The fields of `metav1.ObjectMeta`, in declaration order. */
@@ -44,5 +46,5 @@ function orderMetadataFields(metadata: ApiObject['metadata']): object {
 function sortKeys(map: unknown): unknown {
   if (typeof map !== 'object' || map === null) return map
   if (Object.keys(map).every((key, i, keys) => i === 0 || (keys[i - 1] as string) < key)) return map
-  return Object.fromEntries(Object.entries(map).sort(([a], [b]) => (a < b ? -1 : 1)))
+  return Object.fromEntries(Object.entries(map).sort(compareKeys))
 }

@@ -1,5 +1,6 @@
 /** Reads a CronJob's Jobs from the informer caches and reconciles its status with them (cronjob_controllerv2.go). */
 import { findStatusCondition } from '#api/meta/conditions'
+import { compareStrings } from '#base/collections/compare'
 import { parseTime } from '#base/time/time'
 import { buildEvent } from '#client/controller/sync'
 import type { InformerCaches, RecordEventMessage } from '#protocol/cache'
@@ -43,7 +44,7 @@ export function findJobsOverHistoryLimit({ spec }: CronJob, jobs: readonly Job[]
 }
 /** Orders Jobs by start time, then by name (`byJobStartTime`). */
 const compareByStartTime = (a: Job, b: Job): number =>
-  getStartTime(a) - getStartTime(b) || (a.metadata.name < b.metadata.name ? -1 : 1)
+  getStartTime(a) - getStartTime(b) || compareStrings(a.metadata.name, b.metadata.name)
 const getStartTime = ({ status }: Job): number => parseTime(status?.startTime ?? '9999-01-01T00:00:00Z')
 
 /** Removes finished Jobs from `status.active` and updates `lastSuccessfulTime`. Also returns the Events to emit. */

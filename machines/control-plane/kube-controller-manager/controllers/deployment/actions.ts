@@ -162,7 +162,7 @@ export const deploymentActions = {
       getOldReplicaSets(context),
       getFeatures(delivery),
     )
-    return { createError: formatReplicaSetCreateError(metadata.name, getErrorMessage(event)) }
+    return { createError: formatReplicaSetCreateError(metadata.name, describeRequestFailure(event)) }
   }),
   'emit ReplicaSetCreateError event': effect((context) =>
     recordEvent(context, requireDeployment(context), 'Warning', 'ReplicaSetCreateError', context.createError),
@@ -291,7 +291,7 @@ const upsertReplicaSet = (sets: readonly ReplicaSet[], replicaSet: ReplicaSet): 
     : sets.map((existing) => (existing.metadata.name === replicaSet.metadata.name ? replicaSet : existing))
 
 /** Returns the error message that client-go would give for the failed request. */
-function getErrorMessage(event: DeploymentSyncEvent): string {
+function describeRequestFailure(event: DeploymentSyncEvent): string {
   if (event.type === 'api.response') return event.status?.message ?? ''
   return event.type === 'call.lost' ? 'unexpected EOF' : 'context deadline exceeded'
 }

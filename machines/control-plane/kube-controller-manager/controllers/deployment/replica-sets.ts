@@ -2,6 +2,7 @@
 
 import { computePodTemplateHash } from '#api/template-hash/template-hash'
 import type { Features } from '#api/versions/features'
+import { compareStrings } from '#base/collections/compare'
 import { semanticEqual } from '#base/collections/equality'
 import type { core, Deployment, ReplicaSet } from '#protocol/objects'
 import { getRevisionAnnotation } from './revision.ts'
@@ -13,8 +14,7 @@ export const isReplicaSetActive = (replicaSet: ReplicaSet): boolean => getSpecRe
 
 type Comparator = (a: ReplicaSet, b: ReplicaSet) => number
 const getCreationTimestamp = ({ metadata }: ReplicaSet): string => metadata.creationTimestamp ?? ''
-const compareByName: Comparator = (a, b) =>
-  a.metadata.name < b.metadata.name ? -1 : a.metadata.name > b.metadata.name ? 1 : 0
+const compareByName: Comparator = (a, b) => compareStrings(a.metadata.name, b.metadata.name)
 /** Models `ReplicaSetsByCreationTimestamp`. Timestamps in the same format can be compared as strings. */
 export const compareOldestFirst: Comparator = (a, b) =>
   getCreationTimestamp(a) < getCreationTimestamp(b)

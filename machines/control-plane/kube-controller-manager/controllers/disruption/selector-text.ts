@@ -1,9 +1,11 @@
 /** Formats a label selector like Go's `%v`, which calls the generated `String` method. */
+
+import { compareKeys } from '#base/collections/compare'
 import type { LabelSelector } from '#protocol/objects'
 
 export function formatSelectorAsGoStruct(selector: LabelSelector | undefined): string {
   if (selector === undefined) return 'nil'
-  const labels = Object.entries(selector.matchLabels ?? {}).sort(([a], [b]) => (a < b ? -1 : 1))
+  const labels = Object.entries(selector.matchLabels ?? {}).sort(compareKeys)
   const expressions = (selector.matchExpressions ?? []).map(
     ({ key, operator, values = [] }) =>
       `LabelSelectorRequirement{Key:${key},Operator:${operator},Values:[${values.join(' ')}],},`,

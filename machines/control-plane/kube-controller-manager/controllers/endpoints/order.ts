@@ -2,6 +2,8 @@
  * Sorts Endpoints ports and subsets by the MD5 of their Go representation (`SortSubsets` in pkg/api/v1/endpoints). The
  * order is arbitrary but visible to users, for example `dns-tcp`, `dns`, `metrics`.
  */
+
+import { compareKeys } from '#base/collections/compare'
 import { md5 } from '#base/encoding/md5'
 import type { core } from '#protocol/objects'
 
@@ -15,7 +17,7 @@ function sortByMd5<T>(items: readonly T[], format: (item: T) => string): T[] {
   if (items.length < 2) return [...items]
   return items
     .map((item) => [md5(format(item)), item] as const)
-    .sort(([a], [b]) => (a < b ? -1 : a > b ? 1 : 0))
+    .sort(compareKeys)
     .map(([, item]) => item)
 }
 

@@ -1,5 +1,6 @@
 /** Computes the subsets of a Service's Endpoints in canonical order (pkg/controller/endpoint, pkg/api/v1/endpoints). */
 
+import { compareStrings } from '#base/collections/compare'
 import { isIpv6 } from '#base/net/ipv4'
 import { isPodReady } from '#client/controller/pod-utils'
 import type { core, Pod, Service } from '#protocol/objects'
@@ -101,8 +102,6 @@ function toSubset({
     ...(ports.length === 0 ? {} : { ports: sortEndpointPorts(ports) }),
   }
 }
-
-const compareStrings = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0)
 
 /**
  * Limits the subsets proportionally to 1000 addresses in total, preferring ready ones (`truncateEndpoints`).

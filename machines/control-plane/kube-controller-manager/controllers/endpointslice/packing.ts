@@ -1,4 +1,6 @@
 /** Packs endpoints into slices of at most 100 while minimizing writes (`reconcileByPortMapping` in reconciler.go). */
+
+import { compareStrings } from '#base/collections/compare'
 import { areEndpointDetailsEqual, getEndpointIdentity, type SliceEndpoint } from './endpoint.ts'
 import type { EndpointSliceDraft } from './slice.ts'
 
@@ -101,7 +103,7 @@ const fillFullestFirst = (slices: readonly EndpointSliceDraft[], unassigned: Sli
 function getSliceToFill(slices: readonly EndpointSliceDraft[], count: number): EndpointSliceDraft | undefined {
   let best: EndpointSliceDraft | undefined
   let leastRoom = MAX_ENDPOINTS_PER_SLICE
-  for (const slice of [...slices].sort((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1))) {
+  for (const slice of [...slices].sort((a, b) => compareStrings(a.metadata.name, b.metadata.name))) {
     const room = MAX_ENDPOINTS_PER_SLICE - slice.endpoints.length - count
     if (room >= 0 && room < leastRoom) [best, leastRoom] = [slice, room]
   }

@@ -1,6 +1,7 @@
 /** Selects the pods that the pod garbage collector deletes (pkg/controller/podgc/gc_controller.go). */
 
 import { isStatusConditionTrue } from '#api/meta/conditions'
+import { compareStrings } from '#base/collections/compare'
 import { isPodTerminal } from '#client/controller/pod-utils'
 import { isTerminating, type Node, type Pod } from '#protocol/objects'
 import { MemoizedTreeFold, type SortedMap } from '#runtime/sorted-map'
@@ -52,7 +53,6 @@ function compareEvictedThenOldest(a: Pod, b: Pod): number {
   )
 }
 const isEvicted = ({ status }: Pod): boolean => status?.phase === 'Failed' && status.reason === 'Evicted'
-const compareStrings = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0)
 
 /** Returns the terminating pods on unready nodes that have the out-of-service taint (`gcTerminating`). */
 export const findPodsOnOutOfServiceNodes = (pods: SortedMap<Pod>, nodes: SortedMap<Node>): readonly PodGcCandidate[] =>

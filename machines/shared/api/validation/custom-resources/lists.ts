@@ -1,6 +1,7 @@
 /** Rejects duplicates in lists whose `x-kubernetes-list-type` is `set` or `map` (pkg/apiserver/schema/listtype). */
 
 import { getOwnProperty } from '#base/collections/own-property'
+import { isRecord } from '#base/collections/records'
 import type { Schema } from '../../schema/schema.ts'
 import { type ErrorList, fieldDuplicate, fieldInvalid, GoLiteral } from '../field-errors.ts'
 import { joinFieldPath } from './target.ts'
@@ -55,6 +56,4 @@ function validateUnique(errors: ErrorList, path: string, list: readonly unknown[
 
 /** Formats an object like Go's `%#v`: `map[string]interface {}{"p":1}`. */
 const toGoValue = (item: unknown): unknown =>
-  typeof item === 'object' && item !== null && !Array.isArray(item)
-    ? new GoLiteral(`map[string]interface {}${JSON.stringify(item)}`)
-    : item
+  isRecord(item) ? new GoLiteral(`map[string]interface {}${JSON.stringify(item)}`) : item

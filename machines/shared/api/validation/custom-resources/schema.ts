@@ -2,6 +2,7 @@
 
 import { deepEqual, semanticEqual } from '#base/collections/equality'
 import { getOwnProperty } from '#base/collections/own-property'
+import { isRecord } from '#base/collections/records'
 import { isLargeInteger } from '#base/encoding/int64'
 import type { Schema } from '../../schema/schema.ts'
 import { type ErrorList, fieldInvalid, fieldNotSupported, fieldRequired, fieldTooMany } from '../field-errors.ts'
@@ -31,8 +32,7 @@ export function validateAgainstSchema(errors: ErrorList, schema: Schema, target:
         schema.enum.map((candidate) => (typeof candidate === 'string' ? candidate : JSON.stringify(candidate))),
       ),
     )
-  if (typeof value === 'object' && value !== null && !Array.isArray(value))
-    validateObject(errors, schema, target, value as Json)
+  if (isRecord(value)) validateObject(errors, schema, target, value as Json)
 }
 
 /** Returns the JSON Schema type name of a value. */

@@ -1,7 +1,8 @@
 /** Reports the last status of each custom resource without faults, which shows how far the test drove the operator. */
 import { findResourceByName } from '#api/schema/schema'
+import { isRecord } from '#base/collections/records'
 import { createDiagnostic, type Diagnostic } from '../../engine/verdict.ts'
-import { getId, isRecord } from '../normalized-state.ts'
+import { getId } from '../normalized-state.ts'
 import type { WriteObserver } from './writes.ts'
 
 export interface ReachedState {

@@ -4,8 +4,9 @@
  */
 import { groupBy } from '#base/collections/group-by'
 import { getOwnProperty } from '#base/collections/own-property'
+import { isRecord } from '#base/collections/records'
 import type { ApiObject } from '#protocol/objects'
-import { compareAsJson, getId, isRecord, parseObject } from '../normalized-state.ts'
+import { compareAsJson, getId, parseObject } from '../normalized-state.ts'
 import {
   type GeneratedField,
   labelGeneratedValues,

@@ -4,9 +4,9 @@ import {
   createBadRequestPatchFailure,
   createInternalPatchFailure,
   createInvalidPatchFailure,
-  isObject,
   PatchError,
 } from '#api/patch/result'
+import { isRecord } from '#base/collections/records'
 
 test('converts a PatchError to a failure result', () => {
   expect(catchPatchError(() => 1)).toEqual({ value: 1 })
@@ -25,6 +25,6 @@ test('rethrows other errors', () => {
     }),
   ).toThrow('broken')
 })
-test('isObject rejects arrays and null', () => {
-  expect([isObject({}), isObject([]), isObject(null)]).toEqual([true, false, false])
+test('isRecord rejects arrays and null', () => {
+  expect([isRecord({}), isRecord([]), isRecord(null)]).toEqual([true, false, false])
 })
