@@ -3,6 +3,7 @@
 import { findResourceByAlias } from '#api/schema/schema'
 import type { Cluster } from '#cluster/cluster'
 import { describeMissingObjects, HookFailedError } from '#cluster/install'
+import { awaitQuiet, trackLastChange } from '#cluster/quiet'
 import { awaitReadiness, type ClusterReadiness, type WorkloadStatus } from '#cluster/readiness'
 import { DEFAULT_WITHIN } from '#cluster/waiting'
 import { hasTrueCondition } from '#cluster-core/queries/views'
@@ -117,7 +118,7 @@ function runUntilReadinessVerdict(run: TestRun, flags: ReadinessWaitFlags): Clus
     cluster.run(within)
     return evaluateCurrentReadiness(cluster, flags)
   }
-  const diagnosis = until === 'quiet' ? awaitQuiet(cluster, within) : awaitObject(run, until, within, flags)
+  const diagnosis = until === 'quiet' ? awaitNoWrites(cluster, within) : awaitObject(run, until, within, flags)
   const { problems, ...state } = evaluateCurrentReadiness(cluster, flags)
   const required = until === 'quiet' ? problems : []
   if (diagnosis !== undefined)
@@ -185,11 +186,7 @@ function awaitObject(run: TestRun, until: string, within: number, flags: Readine
   return problems.length === 0 ? undefined : problems
 }
 
-function awaitQuiet(cluster: Cluster, within: number): TimeoutDiagnosis {
-  let [writes, lastWriteMs] = [cluster.changeCount, cluster.now]
-  const isQuiet = (): boolean => {
-    if (cluster.changeCount !== writes) [writes, lastWriteMs] = [cluster.changeCount, cluster.now]
-    return cluster.now - lastWriteMs >= QUIET_PERIOD_MS
-  }
-  return cluster.clock.advance(isQuiet, { withinMs: within }) ? undefined : []
+function awaitNoWrites(cluster: Cluster, withinMs: number): TimeoutDiagnosis {
+  const findLastActivityMs = trackLastChange(cluster.clock, () => cluster.changeCount)
+  return awaitQuiet(cluster.clock, { quietMs: QUIET_PERIOD_MS, withinMs, findLastActivityMs }) ? undefined : []
 }

@@ -3,6 +3,7 @@ import { type Actor, createActor, type EventObject, type StateValueFrom } from '
 import { findResourceByName } from '#api/schema/schema'
 import type { RealTimePeer } from '#cluster/clock'
 import type { Cluster } from '#cluster/cluster'
+import { awaitQuiet } from '#cluster/quiet'
 import { listWorkloads } from '#cluster/readiness'
 import { getControlPlaneEndpoint } from '#cluster-core/topology/topology'
 import type { HttpRequest } from '#control-plane/kube-apiserver/http'
@@ -150,11 +151,15 @@ export class OperatorSession implements RealTimePeer {
   /** @param deadlineMs The virtual time after which unready workloads are no longer waited for. */
   private awaitQuietCluster(deadlineMs: number): void {
     const { cluster } = this
-    const isQuiet = (): boolean => !this.isAwake && cluster.now >= this.lastActivityAtMs + QUIET_PERIOD_MS
     const isStarting = (): boolean => listWorkloads(cluster).some(({ problem }) => problem !== undefined)
     do {
       this.lastActivityAtMs = cluster.now
-      cluster.clock.advance(isQuiet, { withinMs: SETTLE_TIMEOUT_MS })
+      awaitQuiet(cluster.clock, {
+        quietMs: QUIET_PERIOD_MS,
+        withinMs: SETTLE_TIMEOUT_MS,
+        findLastActivityMs: () => this.lastActivityAtMs,
+        isBusy: () => this.isAwake,
+      })
     } while (cluster.now < deadlineMs && isStarting())
   }
 

@@ -1,6 +1,7 @@
 /** Defines experiments and their runs. An experiment disrupts the cluster and records facts; rules derive findings. */
 
 import type { Cluster } from '#cluster/cluster'
+import { awaitQuiet } from '#cluster/quiet'
 import { awaitReadiness, listWorkloads } from '#cluster/readiness'
 import { isReady } from '#cluster-core/queries/views'
 import type { Workload } from '#cluster-core/queries/workloads'
@@ -193,18 +194,27 @@ export class ExperimentRun {
     const selects = ({ id }: Workload) => workloads.some((each) => each.id === id)
     const isUnsettled = (each: Workload) => selects(each) && (each.problem !== undefined || this.isStopping(each))
     const listUnsettled = () => listWorkloads(cluster).filter(isUnsettled)
-    // The effects of the last old pod's termination may appear only a little later.
-    const isQuiet = () => cluster.now - this.monitor.lastProgressMs >= MIN_STABLE_DURATION_MS
-    const findBlockers = () => (isQuiet() ? listUnsettled().map(({ id }) => id) : ['a pod has just changed'])
+    const findBlockers = () => listUnsettled().map(({ id }) => id)
     const hasStalled = this.startTimeout(minTimeoutMs)
     for (;;) {
       const { changeCount } = cluster
       const wait = { within: UNSCHEDULABLE_TIMEOUT_MS, stableFor: MIN_STABLE_DURATION_MS, selects, findBlockers }
-      if (awaitReadiness(cluster, wait).problems.length === 0) return []
+      const hasCalmedDown = awaitReadiness(cluster, wait).problems.length === 0 && this.awaitQuietPods()
       const unsettled = listUnsettled()
+      if (hasCalmedDown && unsettled.length === 0) return []
       const isIdle = cluster.changeCount === changeCount
       if (hasStalled() || (isIdle && unsettled.every((each) => this.waitsOnlyForNodes(each)))) return unsettled
     }
+  }
+
+  /** The effects of the last old pod's termination may appear only a little later. */
+  private awaitQuietPods(): boolean {
+    return awaitQuiet(this.cluster.clock, {
+      quietMs: MIN_STABLE_DURATION_MS,
+      withinMs: UNSCHEDULABLE_TIMEOUT_MS,
+      findLastActivityMs: () => this.monitor.lastProgressMs,
+      every: POLL_INTERVAL_MS,
+    })
   }
 
   /** Returns a function that says whether the operation has stopped making progress. */

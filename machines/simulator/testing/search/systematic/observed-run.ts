@@ -1,5 +1,6 @@
 /** Runs the system under test, with or without faults, and records its writes. */
 import type { Cluster } from '#cluster/cluster'
+import { awaitQuiet, trackLastChange } from '#cluster/quiet'
 import { describeFault, type Fault } from '#faults/kinds'
 import { listScheduledFaults } from '#faults/schedule'
 import { OPERATOR_CONTROLLER } from '#faults/senders'
@@ -69,14 +70,14 @@ export function observeRun(
 
 /** Advances time until the written objects stop changing. Returns false if they keep changing. */
 export function awaitStableState(systemUnderTest: SystemUnderTest, run: TestRun, observer: WriteObserver): boolean {
+  const { clock } = run.cluster
   const readState = (): string => systemUnderTest.normalize(run.cluster, observer.writtenKinds).join()
-  let previous: string | undefined
-  const isQuiet = (): boolean => {
-    const [before, present] = [previous, readState()]
-    previous = present
-    return before === present
-  }
-  return run.cluster.clock.advance(isQuiet, { every: QUIET_PERIOD_MS, withinMs: MAX_QUIET_PERIODS * QUIET_PERIOD_MS })
+  return awaitQuiet(clock, {
+    quietMs: QUIET_PERIOD_MS,
+    withinMs: MAX_QUIET_PERIODS * QUIET_PERIOD_MS,
+    findLastActivityMs: trackLastChange(clock, readState),
+    every: QUIET_PERIOD_MS,
+  })
 }
 
 export function reportUncomparedState(run: TestRun, reason: string, details: readonly string[] = []): void {
