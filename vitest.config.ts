@@ -1,15 +1,17 @@
 import { fileURLToPath } from 'node:url'
 import { defineConfig, type TestUserConfig } from 'vitest/config'
+import { IS_SOAK } from './test/support/soak.ts'
 import tsconfig from './tsconfig.json' with { type: 'json' }
 
 /** Vite identifies modules by paths with forward slashes. */
 const resolvePath = (path: string): string => fileURLToPath(new URL(path, import.meta.url)).replaceAll('\\', '/')
 
 /**
- * `npm test` has five minutes on two cores, so it leaves out slow tests. A test's folder or name says whether it is
- * slow. CI and `npm run soak` set `ORRERY_SLOW_TESTS`, and run everything.
+ * `npm test` has two minutes on two cores, so it leaves out slow tests. A test's folder or name says whether it is slow.
+ * `.ci/run` sets `ORRERY_SLOW_TESTS` to add them, and `npm run soak` sets `ORRERY_SOAK` to run everything.
  */
-const includesSlowTests = Boolean(process.env.ORRERY_SLOW_TESTS)
+const includesSlowTests = IS_SOAK || Boolean(process.env.ORRERY_SLOW_TESTS)
+const SOAK = IS_SOAK ? [] : ['**/*.soak.test.ts']
 const SLOW = ['test/reference/**', '**/*.slow.test.ts']
 /** These start servers, browsers and the installed executable. They are slow. */
 const END_TO_END = 'test/e2e/**/*.test.ts'
@@ -43,14 +45,14 @@ const simulation = defineProject('simulation', {
   ...nativeModules,
   isolate: false,
   include: ['{test,docs/examples}/**/*.test.ts'],
-  exclude: [END_TO_END, MOCKED, ...(includesSlowTests ? [] : SLOW)],
+  exclude: [END_TO_END, MOCKED, ...SOAK, ...(includesSlowTests ? [] : SLOW)],
 })
 
 /** Each of these files gets a process, so that leaked resources are released. */
 const isolatedProjects = [
-  defineProject('e2e', { ...nativeModules, include: [END_TO_END], exclude: [OPERATORS] }),
+  defineProject('e2e', { ...nativeModules, include: [END_TO_END], exclude: [OPERATORS, ...SOAK] }),
   defineProject('mocked', { include: [MOCKED] }),
-  defineProject('operators', { ...nativeModules, include: [OPERATORS] }),
+  defineProject('operators', { ...nativeModules, include: [OPERATORS], exclude: SOAK }),
 ]
 
 export default defineConfig({

@@ -45,18 +45,6 @@ export function normalizeInputError(error: unknown): unknown {
   return error
 }
 
-/** Writes the error to stderr, with a stack trace only if it is unexpected. */
-export function printError(error: unknown): void {
-  const isExpected =
-    error instanceof InvalidInputError || error instanceof KubectlError || error instanceof MachineCrashedError
-  const text = isExpected
-    ? (error as Error).message
-    : error instanceof Error
-      ? (error.stack ?? error.message)
-      : String(error)
-  printErrorLine(text)
-}
-
 export const INTERNAL_ERROR_ADVICE =
   'This is a bug in kube-orrery. Please report it and attach the recording, which contains your manifests.'
 

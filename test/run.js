@@ -7,8 +7,10 @@ import { installAll, ROOT } from '../cli/tools/install.js'
 
 installAll()
 const args = process.argv.slice(2)
-// A file that is asked for runs even if it is slow.
 const { parseCLI } = await import('vitest/node')
-if (parseCLI(['vitest', 'run', ...args]).filter.length > 0) process.env.ORRERY_SLOW_TESTS = '1'
+const { filter } = parseCLI(['vitest', 'run', ...args])
+// A file that is asked for runs even if it is slow, or belongs to the soak.
+if (filter.length > 0) process.env.ORRERY_SLOW_TESTS = '1'
+if (filter.some((path) => path.includes('.soak'))) process.env.ORRERY_SOAK = '1'
 const vitest = [join(ROOT, 'node_modules/vitest/vitest.mjs'), 'run', ...args]
 process.exit(spawnSync(process.execPath, vitest, { cwd: ROOT, stdio: 'inherit' }).status ?? 1)

@@ -14,21 +14,13 @@ concurrency:
 
 jobs:
   all-tests:
-    name: Node.js ${{ matrix.node }}, ${{ matrix.tests }}
+    name: Node.js ${{ matrix.node }}
     runs-on: ubuntu-24.04
-    timeout-minutes: 30
+    timeout-minutes: 45
     strategy:
       fail-fast: false
       matrix:
         node: [20, 22, 24]
-        tests:
-          - --project=!operators --shard=1/3
-          - --project=!operators --shard=2/3
-          - --project=!operators --shard=3/3
-        # The searches of real operators wait in real time, so they run on one version only.
-        include:
-          - node: 20
-            tests: --project=operators
     steps:
       - uses: actions/checkout@v5
         with:
@@ -41,7 +33,7 @@ jobs:
             package-lock.json
             .ci/tools/package-lock.json
       - uses: mamba-org/setup-micromamba@v2
-      - run: .ci/run ${{ matrix.tests }}
+      - run: .ci/run
 
   fresh-clone:
     name: npm test, ${{ matrix.os }}
@@ -50,7 +42,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        os: [macos-latest, windows-latest]
+        os: [ubuntu-24.04, macos-latest, windows-latest]
     steps:
       - uses: actions/checkout@v5
         with:
@@ -60,6 +52,3 @@ jobs:
           node-version: 24
           cache: npm
       - run: npm test
-        env:
-          # A test whose tool is missing is then skipped.
-          CI: 'false'

@@ -91,7 +91,11 @@ export function mergeFilterState({ secrets, names, multilineTexts: texts }: Outp
   for (const text of texts) multilineTexts.add(text)
 }
 
-/** Clears the filter's state, for a process that runs unrelated inputs in turn. */
+/**
+ * Clears the filter's state between tests that share a process.
+ *
+ * @internal
+ */
 export function resetFilter(): void {
   redactor = new SecretRedactor()
   multilineTexts.clear()

@@ -45,8 +45,7 @@ test('every spawn names its machine, which the compiler compares with the addres
   ).toEqual([
     // A child process, not an actor.
     'cli/operator/process-group.ts',
-    // Controllers, which all have one protocol.
-    'machines/shared/client/controller/enqueue.ts',
+    // A controller. All controllers have one protocol.
     'machines/control-plane/apiextensions/index.ts',
     // The request handlers, whose inputs are typed by machine.
     'machines/control-plane/kube-apiserver/handlers/request-delegation.ts',
@@ -54,6 +53,8 @@ test('every spawn names its machine, which the compiler compares with the addres
     'machines/host/host.ts',
     // The machine of a user's container profile.
     'machines/node/workload/program-actors.ts',
+    // The other controllers.
+    'machines/shared/client/controller/enqueue.ts',
   ])
 })
 

@@ -19,8 +19,9 @@ import {
   type EmittedEffects,
   type EventDeliveryMetadata,
 } from '#runtime/contract'
-import { type CoverageReport, listStateNodes, MachineCoverage } from '#runtime/coverage'
+import { listStateNodes } from '#runtime/coverage'
 import { startInterpretedMachine, stepInterpretedMachine, type TransitionListener } from '#runtime/interpreter'
+import { type CoverageReport, MachineCoverage } from './machine-coverage.ts'
 
 export interface MachineSamples {
   readonly inputs: readonly unknown[]

@@ -7,10 +7,10 @@ import { expect, test } from 'vitest'
 import type { AnyMachineSnapshot, AnyStateMachine, EventObject } from 'xstate'
 import { resolveFeatures } from '#api/versions/features'
 import { currentEventDeliveryMetadata, type Effect, type EventDeliveryMetadata, hashString } from '#runtime/contract'
-import { MachineCoverage } from '#runtime/coverage'
 import { formatStateValue } from '#runtime/inspect/state'
 import { startInterpretedMachine, stepInterpretedMachine } from '#runtime/interpreter'
 import { RECORDED_RELEASE } from '#test/reference/recorded-release'
+import { MachineCoverage } from './machine-coverage.ts'
 
 let coverage = new MachineCoverage()
 /** Resets coverage before each test file, because Vitest workers reuse modules across files. */

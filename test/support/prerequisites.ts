@@ -6,11 +6,12 @@ import { areToolsInstalled } from '#cli/tools/optional-tools'
 /**
  * Skips the test if a tool is missing.
  *
- * @throws {Error} Instead of skipping, when `CI=true`.
+ * @throws {Error} Instead of skipping, when `ORRERY_REQUIRE_TOOLS` is set, as it is by `.ci/run`.
  */
 export function skipUnlessInstalled({ skip }: TestContext, toolName: string, isInstalled: boolean): void {
   if (isInstalled) return
-  if (process.env['CI'] === 'true') throw new Error(`${toolName} is missing, and under CI=true nothing may be skipped`)
+  if (process.env['ORRERY_REQUIRE_TOOLS'])
+    throw new Error(`${toolName} is missing, and ORRERY_REQUIRE_TOOLS forbids skipping its tests`)
   skip(`${toolName} is missing`)
 }
 

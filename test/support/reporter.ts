@@ -1,12 +1,13 @@
 /**
  * The Vitest reporter for `npm test`. It prints failures in full, the reasons for skips and a final `N passed, N failed`
- * line, and on a terminal the progress. `ORRERY_MACHINE_COVERAGE=1` adds each machine's coverage.
+ * line, and on a terminal the progress. A run of more than 20 files also lists the slowest.
+ * `ORRERY_MACHINE_COVERAGE=1` adds each machine's coverage.
  */
 
 import { basename } from 'node:path'
 import type { SerializedError, TestCase, TestModule, TestModuleState, TestRunEndReason } from 'vitest/node'
 import { DefaultReporter } from 'vitest/node'
-import type { CoverageReport } from '#runtime/coverage'
+import type { CoverageReport } from './machine-coverage.ts'
 
 /** The task metadata set by `expectFullCoverage` and by the cluster coverage test. */
 interface CoverageMeta {
@@ -16,6 +17,7 @@ interface CoverageMeta {
 }
 
 const LONG_FILE_MS = 10_000
+const SLOWEST_FILE_COUNT = 20
 
 export default class Reporter extends DefaultReporter {
   /** Files that take long are listed too, so that a CI log shows progress. */
@@ -36,13 +38,31 @@ export default class Reporter extends DefaultReporter {
     super.onTestRunEnd(modules as TestModule[], errors as SerializedError[], reason)
     const tests = modules.flatMap((module) => [...module.children.allTests()])
     const coverage = process.env['ORRERY_MACHINE_COVERAGE'] ? formatMachineCoverage(tests) : []
-    for (const line of [...coverage, ...formatSkips(tests)]) this.log(line)
+    for (const line of [...coverage, ...formatSlowestFiles(modules), ...formatSkips(tests)]) this.log(line)
     const otherFailures = modules.filter((module) => failedOutsideTests(module)).length
     this.log(formatSummary(tests, otherFailures + errors.length))
   }
 }
 
-const isLong = (module: TestModule): boolean => module.diagnostic().duration > LONG_FILE_MS
+const isLong = (module: TestModule): boolean => getDurationMs(module) > LONG_FILE_MS
+
+/** Includes the import of the file, during which many files boot a cluster or install the package. */
+function getDurationMs(module: TestModule): number {
+  const { collectDuration, duration } = module.diagnostic()
+  return collectDuration + duration
+}
+
+function formatSlowestFiles(modules: readonly TestModule[]): string[] {
+  if (modules.length <= SLOWEST_FILE_COUNT) return []
+  const slowest = modules.toSorted((a, b) => getDurationMs(b) - getDurationMs(a)).slice(0, SLOWEST_FILE_COUNT)
+  const totalMs = modules.reduce((sum, module) => sum + getDurationMs(module), 0)
+  const formatRow = (ms: number, name: string): string => `${(ms / 1_000).toFixed(1).padStart(8)}s  ${name}`
+  return [
+    'Slowest files:',
+    ...slowest.map((module) => formatRow(getDurationMs(module), module.relativeModuleId)),
+    formatRow(totalMs, `all ${modules.length} files`),
+  ]
+}
 
 /** Returns whether a file failed without a failing test, for example on import or in a hook. */
 const failedOutsideTests = (module: TestModule): boolean =>
@@ -61,7 +81,7 @@ function formatSkips(tests: readonly TestCase[]): string[] {
   for (const test of tests) {
     const result = test.result()
     if (result.state !== 'skipped') continue
-    const reason = result.note ?? 'not selected'
+    const reason = result.note ?? 'not selected, or left to the soak'
     filesByReason.set(reason, [...(filesByReason.get(reason) ?? []), basename(test.module.moduleId)])
   }
   return [...filesByReason].map(

@@ -1,7 +1,7 @@
 /** State and transition coverage of all machines in a run. */
 
 import type { ActorSystem } from '../../runtime/actor-system.ts'
-import { type CoverageReport, MachineCoverage } from '../../runtime/coverage.ts'
+import { type CoverageReport, MachineCoverage } from './machine-coverage.ts'
 
 export interface SystemCoverage {
   /** The coverage by machine ID, including machines that never started. */

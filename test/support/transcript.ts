@@ -5,9 +5,9 @@
 
 import type { ActorSystem, ExternalOperation } from '#runtime/actor-system'
 import type { Address } from '#runtime/contract'
-import { CausalTrace, matchStateChange } from '#runtime/inspect/causal-trace'
 import { formatStateValue } from '#runtime/inspect/state'
 import { ACTOR_START_EVENT, type TraceRecord } from '#runtime/trace'
+import { CausalTrace, matchStateChange } from '#test/support/causal-trace'
 import {
   createCounterSystem,
   createLeaseSystem,

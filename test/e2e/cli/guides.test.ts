@@ -16,10 +16,7 @@ import { extractExamples, listGuides, listQuotedOutputs } from '#test/support/gu
 import { createTempDirectory, runCliCommand } from '../../unit/cli/helpers.ts'
 
 const directory = createTempDirectory()
-afterEach(() => {
-  vi.unstubAllEnvs()
-  vi.restoreAllMocks()
-})
+afterEach(() => void vi.restoreAllMocks())
 
 function write(name: string, text: string): string {
   writeFileSync(join(directory, name), text)
@@ -163,7 +160,6 @@ test.each(QUOTATIONS)(
   async (name, index, page, quoted) => {
     const print = OUTPUTS[name]?.[index]
     if (print === undefined) throw new Error('add what prints this block to OUTPUTS')
-    vi.stubEnv('CI', '')
     extractExamples(page, directory)
     const printed = listLines(await print())
     const lines = listLines(quoted)

@@ -3,6 +3,7 @@
  * `step`, and prints the output of `hostname` in the pod `box`. It then becomes the leader, if the library can elect
  * one, and prints each `step` that its informer sees.
  */
+
 import { execFileSync, spawn, spawnSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -13,6 +14,7 @@ import { type RunningServer, startServer } from '#cli/serve/start-server'
 import { listWatchedResources } from '#faults/kinds/clients'
 import { buildGoProgram, GO_OPERATOR_SOURCE } from '#test/support/go-operator'
 import { skipUnlessInstalled } from '#test/support/prerequisites'
+import { IS_SOAK } from '#test/support/soak'
 import { CONFIG_MAPS, createClient } from '../serve/client.ts'
 
 type Command = readonly [file: string, ...args: string[]]
@@ -81,7 +83,7 @@ function start([file, ...args]: Command, { kubeconfig }: RunningServer): () => r
   return () => [...lines]
 }
 
-test.for(process.env['ORRERY_ALL_CLIENTS'] ? [...PROGRAMS, ...SOAK_PROGRAMS] : PROGRAMS)(
+test.for(IS_SOAK ? [...PROGRAMS, ...SOAK_PROGRAMS] : PROGRAMS)(
   '$name writes, runs a command, renews its lock if it has one, and survives broken watches',
   { timeout: 900_000 },
   async ({ probe, install, lock }, context) => {

@@ -5,7 +5,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { EtcdHttpClient } from '#cli/serve/etcd-http-client'
 import { encodeEtcdGatewayRequest } from '#control-plane/etcd/gateway/client'
-import { etcdResponseToJson, watchEventToJson } from '#control-plane/etcd/gateway/gateway'
 import type { EtcdGatewayJson } from '#control-plane/etcd/gateway/wire'
 import type {
   EtcdErrorResponse,
@@ -17,6 +16,7 @@ import type {
 } from '#protocol/etcd'
 import type { ActorSystem } from '#runtime/actor-system'
 import { createEtcdCluster } from '#test/support/etcd/etcd-cluster'
+import { etcdResponseToJson, watchEventToJson } from '#test/support/etcd/gateway'
 
 type EtcdResult = EtcdResponse | EtcdErrorResponse
 

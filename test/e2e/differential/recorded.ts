@@ -4,9 +4,9 @@
  */
 import { isDeepStrictEqual } from 'node:util'
 import type { EtcdHttpClient } from '#cli/serve/etcd-http-client'
-import { etcdResponseToJson, parseEtcdGatewayRequest } from '#control-plane/etcd/gateway/gateway'
 import type { EtcdGatewayJson } from '#control-plane/etcd/gateway/wire'
 import type { EtcdRequest } from '#protocol/etcd'
+import { etcdResponseToJson, parseEtcdGatewayRequest } from '#test/support/etcd/gateway'
 import { getInstalledEtcdVersion } from '#test/support/real-etcd'
 import { RealEtcdClient } from './etcd.ts'
 

@@ -1,10 +1,12 @@
 /** A shared boot and the steps that fault runs share must change nothing but the amount of work. */
+
 import { expect, test, vi } from 'vitest'
 import { type Cluster, type ClusterOptionsInput, createCluster, defineController, scenario } from '#machines/index'
 import { formatTraceRecord } from '#runtime/inspect/log'
+import { sampleEvenly } from '#test/support/sample-evenly'
 import { countComputedSteps } from '#test/support/step-count'
 import { executeScenario, type RunScenarioOptions } from '#testing/scenario/scenario'
-import { runSearchJob, sampleEvenly } from '#testing/search/search'
+import { runSearchJob } from '#testing/search/search'
 import { createSystematicStrategy } from '#testing/search/systematic/explore-faults'
 import { createScenarioUnderTest } from '#testing/search/systematic/system-under-test'
 import { createLogHasher } from './digest.ts'

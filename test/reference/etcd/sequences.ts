@@ -7,7 +7,7 @@ import {
   etcdResponseToJson,
   parseEtcdGatewayRequest,
   watchEventToJson,
-} from '#control-plane/etcd/gateway/gateway'
+} from '#test/support/etcd/gateway'
 import { EtcdTestCluster } from '#test/unit/machines/control-plane/etcd/test-cluster'
 import { createCaseFamily, type RecordingFamily } from '../family.ts'
 import { readJsonLines } from '../recording-files.ts'

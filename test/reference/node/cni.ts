@@ -6,18 +6,18 @@
  * range sets in errors and subnets in case names. An allocation that appears or disappears without a recorded call is
  * attributed to an omitted one.
  */
+
 import { join } from 'node:path'
 import { formatIpNetwork, getNetworkBaseAddress, parseIpNetwork } from '#base/net/ip-address'
 import {
-  CNI_VERSION_INFO,
   type CniAttachments,
   type CniNetworkConfig,
   EMPTY_CNI_ATTACHMENTS,
   runCniAdd,
-  runCniCheck,
   runCniDel,
 } from '#node/cni/bridge'
 import type { IpRangeConfig } from '#node/cni/range-set'
+import { CNI_VERSION_INFO, runCniCheck } from '#test/support/cni'
 import { type RecordingFamily, type ReplayOutcome, summarizeOutcomes } from '../family.ts'
 import { readJsonLines } from '../recording-files.ts'
 

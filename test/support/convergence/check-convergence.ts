@@ -14,6 +14,7 @@ import type { ApiRequest } from '#protocol/api'
 import { type Duration, toMilliseconds } from '#runtime/options/duration'
 import { durationSchema, parseOptions } from '#runtime/options/parse'
 import { DEFAULT_SEED } from '#runtime/random'
+import { sampleEvenly } from '#test/support/sample-evenly'
 import { type FinishedRun, runTest, type TestRun } from '#testing/engine/run'
 import { type Coverage, judge } from '#testing/engine/verdict'
 import type { ScenarioResult } from '#testing/scenario/scenario'
@@ -26,7 +27,6 @@ import {
   type SearchJobResult,
   type SearchStrategy,
   type SearchVerdict,
-  sampleEvenly,
 } from '#testing/search/search'
 import { MUTATING_VERBS } from '#testing/search/systematic/writes'
 import {

@@ -1,5 +1,5 @@
-import { expect, test, vi } from 'vitest'
-import { InvalidInputError, normalizeInputError, printError } from '#cli/errors'
+import { expect, test } from 'vitest'
+import { InvalidInputError, normalizeInputError } from '#cli/errors'
 import { InvalidManifestError } from '#cluster/read-manifests'
 import { InvalidOptionsError } from '#cluster-core/options/options'
 
@@ -8,16 +8,4 @@ test('converts library errors caused by user input to InvalidInputError', () => 
     expect(normalizeInputError(error)).toEqual(new InvalidInputError(error.message))
   const other = new TypeError('internal')
   expect(normalizeInputError(other)).toBe(other)
-})
-
-test('prints a stack trace only for unexpected errors', () => {
-  const write = vi.spyOn(process.stderr, 'write').mockReturnValue(true)
-  printError(new InvalidInputError('write 3'))
-  printError(new TypeError('internal'))
-  printError('a text')
-  const output = write.mock.calls.map(([text]) => String(text))
-  write.mockRestore()
-  expect(output[0]).toBe('write 3\n')
-  expect(output[1]).toMatch(/^TypeError: internal\n +at /)
-  expect(output[2]).toBe('a text\n')
 })

@@ -2,14 +2,9 @@ import { expect, test } from 'vitest'
 import type { AnyStateNode } from 'xstate'
 import { type EventObject, setup } from 'xstate'
 import { createActionHelpers } from '#runtime/contract'
-import {
-  formatStatePath,
-  getActionOrGuardName,
-  listStateNodes,
-  listTransitions,
-  MachineCoverage,
-} from '#runtime/coverage'
+import { formatStatePath, getActionOrGuardName, listStateNodes, listTransitions } from '#runtime/coverage'
 import { startInterpretedMachine, stepInterpretedMachine } from '#runtime/interpreter'
+import { MachineCoverage } from '#test/support/machine-coverage'
 
 const { update, when } = createActionHelpers<Record<string, never>, EventObject>()
 const sampleMachine = setup({

@@ -7,7 +7,7 @@ import { findStatusCondition } from '#api/meta/conditions'
 import type { Pod, Service } from '#protocol/objects'
 import { SortedMap } from '#runtime/sorted-map'
 
-export const LAST_CHANGE_TRIGGER_TIME_ANNOTATION = 'endpoints.kubernetes.io/last-change-trigger-time'
+const LAST_CHANGE_TRIGGER_TIME_ANNOTATION = 'endpoints.kubernetes.io/last-change-trigger-time'
 
 /**
  * The trigger times seen by the last sync. They are whole-second RFC 3339 strings, so string order is chronological.

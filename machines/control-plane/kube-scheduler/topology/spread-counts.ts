@@ -90,6 +90,8 @@ function createMatchCounter(namespace: string, constraint: SpreadConstraint): (p
   const key = buildCacheKey('matching', namespace, constraint.selector)
   return (pods) => aggregateMapEntriesMemoized(pods, key, () => createMatchAggregator(namespace, constraint))
 }
+
+/** countPodsMatchSelector: terminating pods are not counted, and an empty selector counts nothing. */
 function createMatchAggregator(namespace: string, { selector }: SpreadConstraint): MapEntryAggregator<PodInfo, number> {
   const selects = isNonEmptySelector(selector)
   return {
@@ -144,10 +146,6 @@ function createDomainAggregator(
     },
   }
 }
-
-/** countPodsMatchSelector: terminating pods are not counted, and an empty selector counts nothing. */
-export const podMatchesSpreadConstraint = (pod: PodInfo, { selector }: SpreadConstraint, namespace: string): boolean =>
-  isNonEmptySelector(selector) && isSelected(pod, selector, namespace)
 
 const isNonEmptySelector = (selector: SpreadConstraint['selector']): boolean =>
   selector !== undefined && !isEmptyLabelSelector(selector)

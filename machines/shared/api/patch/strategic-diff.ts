@@ -1,6 +1,5 @@
 /**
- * Computes strategic merge patches for `kubectl apply` and controllers (`CreateTwoWayMergePatch` and
- * `CreateThreeWayMergePatch` in strategicpatch).
+ * Computes strategic merge patches for `kubectl apply` (`CreateThreeWayMergePatch` in strategicpatch).
  */
 
 import { deepEqual } from '#base/collections/equality'
@@ -34,15 +33,6 @@ interface DiffOptions {
 }
 type List = readonly unknown[]
 type MutableObject = Record<string, unknown>
-
-/** Returns the strategic merge patch that turns `from` into `to`. */
-export const createTwoWayStrategicPatch = (schema: Schema, from: unknown, to: unknown): JsonObject =>
-  diffMaps(from as JsonObject, to as JsonObject, schema, {
-    setOrder: true,
-    ignoreDeletions: false,
-    ignoreAdditions: false,
-    retainKeys: false,
-  })
 
 /** Combines additions and changes relative to the live object with deletions relative to the last applied one. */
 export function createThreeWayStrategicPatch(

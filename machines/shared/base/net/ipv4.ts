@@ -35,11 +35,6 @@ export const cidrContains = ({ base, size }: Cidr, ip: number): boolean => ip >=
 /** Returns the address at a zero-based index in the range. */
 export const getIndexedIp = ({ base }: Cidr, index: number): string => formatIpv4(base + index)
 
-/** Yields every address in the range, in ascending order. */
-export function* iterateCidrAddresses({ base, size }: Cidr): Generator<number> {
-  for (let i = 0; i < size; i++) yield base + i
-}
-
 /**
  * Returns the subnet at `index` with prefix length `bits`, such as a node's pod CIDR, or undefined if it does not fit
  * in the range.

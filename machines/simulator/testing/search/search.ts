@@ -276,10 +276,3 @@ export const formatRunCount = (count: number): string => `${count} ${count === 1
 const FLAKY_FAILURE_ADVICE = 'Look for a race in the operator. On a busy machine, raise --quiet-time.'
 const NONDETERMINISM_HINT =
   'The failure did not recur with the same seed and faults. A scenario must not use the real clock, Math.random or state from other runs.'
-
-/** Picks `count` evenly spaced items, including the first and, for two or more, the last. */
-export function sampleEvenly<T>(items: readonly T[], count = items.length): readonly T[] {
-  if (items.length <= count) return items
-  const stride = (items.length - 1) / Math.max(1, count - 1)
-  return Array.from({ length: count }, (_, i) => items[Math.floor(i * stride)] as T)
-}

@@ -14,11 +14,6 @@ export interface NamespaceContentDeletionOutcome {
   readonly finalizers: Readonly<Record<string, number>>
   readonly failures: readonly string[]
 }
-export const EMPTY_NAMESPACE_DELETION_OUTCOME: NamespaceContentDeletionOutcome = {
-  remaining: {},
-  finalizers: {},
-  failures: [],
-}
 
 interface DesiredCondition {
   readonly type: string

@@ -15,7 +15,7 @@ const DESCRIPTION_ANNOTATION = 'kubernetes.io/description'
 const DESCRIPTION_TEXT =
   'Contains a CA bundle that can be used to verify the kube-apiserver when using internal endpoints such as the internal service IP or kubernetes.default.svc. No other usage is guaranteed across distributions of Kubernetes clusters.'
 
-const controller: ControllerDefinition = {
+export const rootCaPublisherController: ControllerDefinition = {
   name: 'root-ca-certificate-publisher',
   component: 'root-ca-cert-publisher',
   serviceAccount: 'root-ca-cert-publisher',
@@ -55,10 +55,9 @@ export function createRootCaPublisherMachine(certificate: string) {
 
 /** Registers the publisher with a specific PEM bundle. */
 const createRootCaPublisherRegistration = (certificate: string): ControllerRegistration =>
-  defineQueueController(controller, createRootCaPublisherMachine(certificate))
+  defineQueueController(rootCaPublisherController, createRootCaPublisherMachine(certificate))
 export const rootCaPublisherRegistration: ControllerRegistration =
   createRootCaPublisherRegistration(PLACEHOLDER_CERTIFICATE)
-export const rootCaPublisherController: ControllerDefinition = controller
 
 function computeDesiredConfigMap(namespace: string, current: ConfigMap | undefined, certificate: string): unknown {
   const isUpToDate =

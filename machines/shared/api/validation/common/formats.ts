@@ -13,7 +13,6 @@ const LABEL_VALUE = `(${QUALIFIED})?`
 const WILDCARD = `\\*\\.${SUBDOMAIN}`
 const CONFIG_KEY = '[-._a-zA-Z0-9]+'
 const C_IDENTIFIER = '[A-Za-z_][A-Za-z0-9_]*'
-const ENV_NAME = '[-._a-zA-Z][-._a-zA-Z0-9]*'
 
 const toAnchoredRegExp = (pattern: string): RegExp => new RegExp(`^${pattern}$`)
 const IS_LABEL = toAnchoredRegExp(LABEL)
@@ -24,7 +23,6 @@ const IS_LABEL_VALUE = toAnchoredRegExp(LABEL_VALUE)
 const IS_WILDCARD = toAnchoredRegExp(WILDCARD)
 const IS_CONFIG_KEY = toAnchoredRegExp(CONFIG_KEY)
 const IS_C_IDENTIFIER = toAnchoredRegExp(C_IDENTIFIER)
-const IS_ENV_NAME = toAnchoredRegExp(ENV_NAME)
 
 const validateMaxLength = (value: string, maxLength: number): ErrorMessages =>
   value.length > maxLength ? [`must be no more than ${maxLength} characters`] : []
@@ -163,19 +161,6 @@ export function validateRelaxedEnvVarName(value: string): ErrorMessages {
 }
 const IS_RELAXED = /^[ -<>-~]+$/
 const RELAXED_ERROR = "a valid environment variable name must consist only of printable ASCII characters other than '='"
-
-/** Ports the stricter `IsEnvVarName`, used for `envFrom` prefixes before v1.32. */
-export const validateStrictEnvVarName = (value: string): ErrorMessages => [
-  ...(IS_ENV_NAME.test(value) ? [] : [ENV_NAME_ERROR]),
-  ...validateNoDotSegments(value),
-]
-const ENV_NAME_ERROR = regexError(
-  "a valid environment variable name must consist of alphabetic characters, digits, '_', '-', or '.', and must not start with a digit",
-  ENV_NAME,
-  'my.env-name',
-  'MY_ENV.NAME',
-  'MyEnvName1',
-)
 
 /** Ports upstream's `IsValidPortNum`. */
 export const validatePortNumber = (port: unknown): ErrorMessages =>

@@ -4,7 +4,6 @@ import {
   createPodNetworkConfig,
   EMPTY_CNI_ATTACHMENTS,
   runCniAdd,
-  runCniCheck,
   runCniDel,
 } from '#node/cni/bridge'
 
@@ -42,16 +41,4 @@ test('ADD creates nothing if the network namespace is missing', () => {
 })
 test('DEL succeeds for an unknown container', () => {
   expect(runCniDel(withOneContainer(), 'c9')).toEqual(withOneContainer())
-})
-test('CHECK reports missing interfaces and IPs', () => {
-  const prevResult = { interfaces: ['cni0', 'veth', 'eth0'], ips: [{ ip: '10.99.0.2', prefixLength: 29, gateway: '' }] }
-  expect(runCniCheck(network, withOneContainer(), 'c1', prevResult)).toBeUndefined()
-  expect(runCniCheck(network, withOneContainer(), 'c1', { ...prevResult, interfaces: [] })).toBe(
-    'Interface name missing ',
-  )
-  expect(runCniCheck(network, EMPTY_CNI_ATTACHMENTS, 'c1', prevResult)).toBe('interface eth0 not found')
-  const other = { ...prevResult, ips: [{ ip: '10.99.0.3', prefixLength: 29, gateway: '' }] }
-  expect(runCniCheck(network, withOneContainer(), 'c1', other)).toBe(
-    'host-local: Failed to find address added by container c1',
-  )
 })

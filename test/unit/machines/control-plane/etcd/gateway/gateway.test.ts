@@ -6,16 +6,16 @@ import {
   decodeWatchResponse,
   encodeEtcdGatewayRequest,
 } from '#control-plane/etcd/gateway/client'
+import { type EtcdGatewayJson, fromEtcdWireJson, toEtcdWireJson } from '#control-plane/etcd/gateway/wire'
+import type { EtcdErrorResponse, EtcdResponse, EtcdWatchResponse } from '#protocol/etcd'
+import { getRecordingsDir, readJsonLines } from '#test/reference/recording-files'
 import {
   decodeEtcdGatewayRequest,
   encodeEtcdGatewayResponse,
   encodeWatchResponse,
   etcdResponseToJson,
   parseEtcdGatewayRequest,
-} from '#control-plane/etcd/gateway/gateway'
-import { type EtcdGatewayJson, fromEtcdWireJson, toEtcdWireJson } from '#control-plane/etcd/gateway/wire'
-import type { EtcdErrorResponse, EtcdResponse, EtcdWatchResponse } from '#protocol/etcd'
-import { getRecordingsDir, readJsonLines } from '#test/reference/recording-files'
+} from '#test/support/etcd/gateway'
 
 interface Step {
   readonly path: string

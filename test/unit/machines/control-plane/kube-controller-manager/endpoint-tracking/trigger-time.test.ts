@@ -2,10 +2,11 @@ import { expect, test } from 'vitest'
 import {
   computeLastChangeTriggerTime,
   EMPTY_ENDPOINT_TRIGGER_TIMES,
-  LAST_CHANGE_TRIGGER_TIME_ANNOTATION,
   withTriggerTimeAnnotation,
 } from '#control-plane/kube-controller-manager/endpoint-tracking/trigger-time'
 import { CREATION_TIMESTAMP, makePod, makeService } from '../controllers/fixtures.ts'
+
+const LAST_CHANGE_TRIGGER_TIME_ANNOTATION = 'endpoints.kubernetes.io/last-change-trigger-time'
 
 const readyAt = (name: string, lastTransitionTime: string) =>
   makePod(name, { status: { conditions: [{ type: 'Ready', status: 'True', lastTransitionTime }] } })

@@ -7,7 +7,6 @@ import {
   computeTopologyDomainStats,
   EMPTY_TOPOLOGY_DOMAIN_STATS,
   mergeTopologyDomainStats,
-  podMatchesSpreadConstraint,
   type TopologyDomainStats,
 } from '#control-plane/kube-scheduler/topology/spread-counts'
 import { HOSTNAME_TOPOLOGY_KEY } from '#control-plane/kube-scheduler/topology/tally'
@@ -67,18 +66,12 @@ test('includes empty domains, also for the hostname key', () => {
   })
   expect(domains('rack')).toBeUndefined()
 })
-test('ignores terminating pods and pods in other namespaces', () => {
-  const makePodInfo = (metadata: object) =>
-    toPodInfo(makePod('p', { metadata: { labels: { app: 'web' }, ...metadata } } as object))
-  const matching = (metadata: object, constraint: SpreadConstraint = makeConstraint('zone')) =>
-    podMatchesSpreadConstraint(makePodInfo(metadata), constraint, 'default')
-  expect([matching({}), matching({ deletionTimestamp: 'now' }), matching({ namespace: 'other' })]).toEqual([
-    true,
-    false,
-    false,
-  ])
-  expect([{}, undefined].map((none) => matching({}, { ...makeConstraint('zone'), selector: none }))).toEqual([
-    false,
-    false,
-  ])
+test('ignores terminating pods and pods in other namespaces, and counts nothing for an empty selector', () => {
+  const count = (metadata: object, constraint = makeConstraint('zone')) => {
+    const pod = makePod('p', { metadata: { labels: { app: 'web' }, ...metadata }, spec: { nodeName: 'n1' } } as object)
+    const cache = makeSchedulerCache([nodeInZone('n1', 'a')], [pod])
+    return computeSpreadCounts(web('new'), constraint, ['zone'], cache).matching.get('a') ?? 0
+  }
+  expect([count({}), count({ deletionTimestamp: 'now' }), count({ namespace: 'other' })]).toEqual([1, 0, 0])
+  expect([{}, undefined].map((none) => count({}, { ...makeConstraint('zone'), selector: none }))).toEqual([0, 0])
 })

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { applyStrategicMergePatch } from '#api/patch/strategic'
-import { createThreeWayStrategicPatch, createTwoWayStrategicPatch } from '#api/patch/strategic-diff'
+import { createThreeWayStrategicPatch } from '#api/patch/strategic-diff'
 import { findResourceByName, type ResourceInfo } from '#api/schema/schema'
 import { profile } from '#test/support/profile'
 
@@ -10,7 +10,7 @@ const deployment = (containers: readonly object[], rest: object = {}) => ({
   spec: { replicas: 2, template: { spec: { containers } }, ...rest },
 })
 
-describe('a two-way strategic merge patch', () => {
+describe('the patch for an object that no other client has changed', () => {
   test.each([
     ['is empty for equal objects', deployment([{ name: 'a' }]), deployment([{ name: 'a' }]), {}],
     [
@@ -59,7 +59,7 @@ describe('a two-way strategic merge patch', () => {
       },
     ],
   ])('%s', (_name, from, to, expected) => {
-    const patch = createTwoWayStrategicPatch(schema, from, to)
+    const patch = createThreeWayStrategicPatch(schema, from, to, from)
     expect(patch).toEqual(expected)
     expect(applyStrategicMergePatch(schema, from, patch).value).toEqual(to)
   })

@@ -7,7 +7,6 @@ import {
   getIndexedIp,
   getSubnet,
   isIpv6,
-  iterateCidrAddresses,
   parseCidr,
   parseIpv4,
 } from '#base/net/ipv4'
@@ -26,8 +25,7 @@ test.each(['1.2.3', '1.2.3.4.5', '1.2.3.256', '01.2.3.4', '1.2.3.x', ''])(
 test.each(['10.0.0.0', '10.0.0.0/33', '10.0.0/8', '10.0.0.0/08'])('rejects the invalid CIDR "%s"', (text) => {
   expect(parseCidr(text)).toBeUndefined()
 })
-test('enumerates, indexes and tests the addresses of a CIDR', () => {
-  expect([...iterateCidrAddresses(range)].map(formatIpv4)).toEqual(['10.96.0.0', '10.96.0.1', '10.96.0.2', '10.96.0.3'])
+test('indexes and tests the addresses of a CIDR', () => {
   expect(getIndexedIp(range, 2)).toBe('10.96.0.2')
   expect([
     cidrContains(range, parseIpv4('10.96.0.3') as number),

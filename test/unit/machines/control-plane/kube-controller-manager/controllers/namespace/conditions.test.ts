@@ -1,12 +1,11 @@
 import { expect, test } from 'vitest'
-import {
-  computeNamespaceConditions,
-  EMPTY_NAMESPACE_DELETION_OUTCOME,
-} from '#control-plane/kube-controller-manager/controllers/namespace/conditions'
+import { computeNamespaceConditions } from '#control-plane/kube-controller-manager/controllers/namespace/conditions'
 import { NOW_MS } from '../fixtures.ts'
 
+const EMPTY_OUTCOME = { remaining: {}, finalizers: {}, failures: [] }
+
 test('a clean pass sets five False conditions, and does not rewrite them', () => {
-  const first = computeNamespaceConditions(undefined, EMPTY_NAMESPACE_DELETION_OUTCOME, NOW_MS)
+  const first = computeNamespaceConditions(undefined, EMPTY_OUTCOME, NOW_MS)
   expect(first?.map(({ type, status, reason }) => [type, status, reason])).toEqual([
     ['NamespaceDeletionDiscoveryFailure', 'False', 'ResourcesDiscovered'],
     ['NamespaceDeletionGroupVersionParsingFailure', 'False', 'ParsedGroupVersions'],
@@ -14,13 +13,13 @@ test('a clean pass sets five False conditions, and does not rewrite them', () =>
     ['NamespaceContentRemaining', 'False', 'ContentRemoved'],
     ['NamespaceFinalizersRemaining', 'False', 'ContentHasNoFinalizers'],
   ])
-  expect(computeNamespaceConditions(first, EMPTY_NAMESPACE_DELETION_OUTCOME, NOW_MS + 5_000)).toBeUndefined()
+  expect(computeNamespaceConditions(first, EMPTY_OUTCOME, NOW_MS + 5_000)).toBeUndefined()
 })
 
 test('lists remaining content, and changes lastTransitionTime only with the status', () => {
   const finalizerCounts = { 'example.com/b': 1, 'example.com/a': 2 }
   const remains = {
-    ...EMPTY_NAMESPACE_DELETION_OUTCOME,
+    ...EMPTY_OUTCOME,
     remaining: { 'pods.': 2, 'deployments.apps': 1 },
     finalizers: finalizerCounts,
   }
@@ -31,16 +30,12 @@ test('lists remaining content, and changes lastTransitionTime only with the stat
   ])
   const fewer = computeNamespaceConditions(first, { ...remains, remaining: { 'pods.': 1 } }, NOW_MS + 5_000)
   expect(fewer?.[3]?.lastTransitionTime).toBe('2026-01-01T00:00:00Z')
-  const none = computeNamespaceConditions(fewer, EMPTY_NAMESPACE_DELETION_OUTCOME, NOW_MS + 5_000)
+  const none = computeNamespaceConditions(fewer, EMPTY_OUTCOME, NOW_MS + 5_000)
   expect(none?.[3]?.lastTransitionTime).toBe('2026-01-01T00:00:05Z')
 })
 
 test('reports deletion failures and their count', () => {
-  const conditions = computeNamespaceConditions(
-    [],
-    { ...EMPTY_NAMESPACE_DELETION_OUTCOME, failures: ['b', 'a'] },
-    NOW_MS,
-  )
+  const conditions = computeNamespaceConditions([], { ...EMPTY_OUTCOME, failures: ['b', 'a'] }, NOW_MS)
   expect(conditions?.[2]).toMatchObject({
     status: 'True',
     reason: 'ContentDeletionFailed',
@@ -49,10 +44,6 @@ test('reports deletion failures and their count', () => {
 })
 
 test('reports a discovery failure', () => {
-  const conditions = computeNamespaceConditions(
-    [],
-    { ...EMPTY_NAMESPACE_DELETION_OUTCOME, discoveryError: 'no' },
-    NOW_MS,
-  )
+  const conditions = computeNamespaceConditions([], { ...EMPTY_OUTCOME, discoveryError: 'no' }, NOW_MS)
   expect(conditions?.[0]).toMatchObject({ status: 'True', reason: 'DiscoveryFailed', message: 'no' })
 })

@@ -11,7 +11,6 @@ describe.each([
   ['validateConfigMapKey', ['a.B_c-d', '.a'], ['', '.', '..', '..a', 'a b', 'x'.repeat(254)]],
   ['validateCIdentifier', ['_a1'], ['1a', 'a-b']],
   ['validateRelaxedEnvVarName', ['A_B', 'a b', 'x.y'], ['', 'a=b', 'é']],
-  ['validateStrictEnvVarName', ['A.b-c'], ['1a', 'a b', '..']],
   ['validatePortName', ['http', 'a-1'], ['', '80', 'A', 'a--b', '-a', 'x'.repeat(16)]],
   ['validatePathSegmentName', ['a:b', 'A'], ['.', '..', 'a/b', 'a%b']],
 ] as const)('%s', (name, good, bad) => {

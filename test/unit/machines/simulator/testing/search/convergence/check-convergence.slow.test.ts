@@ -4,7 +4,7 @@ import { replayRecording } from '#runtime/record'
 import { createObjectAction, makeObject } from '#test/integration/convergence/builders'
 import { checkConvergence, replayConvergence } from '#test/support/convergence/check-convergence'
 import type { ConvergenceTest } from '#test/support/convergence/types'
-import { sampleEvenly } from '#testing/search/search'
+import { sampleEvenly } from '#test/support/sample-evenly'
 import {
   alwaysWritingController,
   cacheTrustingController,

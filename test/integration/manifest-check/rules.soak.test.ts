@@ -1,11 +1,9 @@
 /** Harm comes before its cause, and the rules that name the cause are independent of each other. */
-import { readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
 import { type DeployedApplication, deployApplication } from '#check/deployed-application'
 import { planExperiments, runExperiment } from '#check/experiments/index'
 import { resolveObservation } from '#check/resolve'
 import { FINDINGS_PAGE, RULES } from '#check/rules/index'
-import { renderFindingsReference } from '#cli/tools/generate/findings'
 import { resolveCheckSettings } from '#cluster/options/check-settings'
 import { readApplication } from '#cluster/read-manifests'
 import { createCluster, defineExperiment, type Manifest } from '#machines/index'
@@ -28,20 +26,6 @@ const listMeasurements = ({ measurements }: ManifestCheckReport) =>
 const TWO_NODES = { cluster: { nodes: 2, zones: 2 } }
 
 describe('the table of rules', () => {
-  test('has its generated reference page', () => {
-    expect(readFileSync(FINDINGS_PAGE, 'utf8')).toBe(renderFindingsReference())
-  })
-
-  test('has unique IDs, and supersedes only known causes, without a cycle', () => {
-    const supersedes = new Map<string, readonly string[]>(RULES.map(({ id, supersedes = [] }) => [id, supersedes]))
-    expect(supersedes.size).toBe(RULES.length)
-    for (const { id } of RULES) {
-      const reached = new Set(supersedes.get(id))
-      for (const cause of reached) for (const next of supersedes.get(cause) ?? []) reached.add(next)
-      expect([...reached].filter((cause) => cause === id || !supersedes.has(cause))).toEqual([])
-    }
-  })
-
   test('gives the same result in any order', () => {
     const named = (name: string, workload: ReturnType<typeof web>) =>
       JSON.parse(JSON.stringify(workload).replaceAll('"web"', `"${name}"`)) as Manifest

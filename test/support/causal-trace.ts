@@ -1,6 +1,6 @@
 /** Causal analysis: finds the chain of deliveries that led to a given delivery. */
-import type { Address } from '../contract.ts'
-import type { TraceRecord } from '../trace.ts'
+import type { Address } from '#runtime/contract'
+import type { TraceRecord } from '#runtime/trace'
 
 /**
  * Retains at least the last `capacity` trace records (all by default) and follows their causes.

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import { CausalTrace, matchStateChange } from '#runtime/inspect/causal-trace'
 import type { TraceRecord } from '#runtime/trace'
+import { CausalTrace, matchStateChange } from '#test/support/causal-trace'
 import { createLeaseSystem, createRequestSystem } from '#test/support/systems/sample-systems'
 
 const formatRecord = ({ to, event }: TraceRecord): string => `${to} ${event.type}`

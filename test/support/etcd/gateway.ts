@@ -5,6 +5,7 @@
  */
 
 import { getOwnProperty } from '#base/collections/own-property'
+import { type EtcdGatewayJson, fromEtcdWireJson, toEtcdWireJson } from '#control-plane/etcd/gateway/wire'
 import type {
   DeleteRangeReply,
   EtcdErrorResponse,
@@ -28,8 +29,7 @@ import type {
   TxnReply,
   TxnRequest,
 } from '#protocol/etcd'
-import { ETCD_ADMIN_REPLY_SERIALIZERS, ETCD_ADMIN_REQUEST_PARSERS } from './admin.ts'
-import { type EtcdGatewayJson, fromEtcdWireJson, toEtcdWireJson } from './wire.ts'
+import { ETCD_ADMIN_REPLY_SERIALIZERS, ETCD_ADMIN_REQUEST_PARSERS } from './gateway-admin.ts'
 
 export type { EtcdGatewayJson }
 

@@ -1,0 +1,42 @@
+name: Soak
+
+on:
+  schedule:
+    - cron: '17 2 * * *'
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  soak:
+    name: ${{ matrix.parts }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 360
+    strategy:
+      fail-fast: false
+      matrix:
+        # Every part of test/soak/main.ts, except `real-api` and `real-model`, which need real Kubernetes servers.
+        parts:
+          - slow-tests
+          - operators
+          - determinism,nodes,clone,peers,data-dir
+          - schedules,differential,model-check
+          - faults
+          - convergence,machine-models
+          - fuzz,causes
+          - oracle
+          - idle-time,idle-week
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 24
+          cache: npm
+          cache-dependency-path: |
+            package-lock.json
+            .ci/tools/package-lock.json
+      - uses: mamba-org/setup-micromamba@v2
+      - run: .ci/run soak --only ${{ matrix.parts }}

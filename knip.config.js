@@ -1,0 +1,37 @@
+const isProduction = process.argv.includes('--production')
+
+export default {
+  // In addition to the files named by package.json and vitest.config.ts. The run with `--production` sees only the
+  // patterns that end in `!`, and so finds the code that only tests use.
+  entry: [
+    'machines/{index,diagrams,machines,testing,shared/client/index}.ts!',
+    'cli/{node,node-test,peers,testing,vitest/index}.ts!',
+    'runtime/index.ts!',
+    'cli/{main.ts,orrery.js,start.js}!',
+    'cli/tools/{build.js,version.js,pack-docs.ts,site/build.ts}!',
+    'cli/tools/generate/{api-data/index,api-report,decision,fidelity,references,time-zones}.ts!',
+    'docs/examples/**/*.{ts,js,mjs}',
+    // Bundled for the browser.
+    'cli/inspector/web/{editor.ts,main.tsx,worker.ts}!',
+    'cli/tools/site/{config,theme,typedoc.config,typedoc-plugin}.js!',
+    // Run by hand or as child processes.
+    'test/reference/releases/record.ts',
+    'cli/jobs/{thread.ts,thread-from-source.js}!',
+    'cli/operator/{relay-thread.ts,relay-from-source.js}!',
+    'test/bench/profile.ts',
+    'test/e2e/differential/{admission,api,webhooks}/record.ts',
+    'test/integration/fuzz/record.ts',
+    'test/reference/controllers/recorder/record.ts',
+    'test/support/strip-types.js',
+    'test/integration/determinism/print.ts',
+  ],
+  project: ['{cli,machines,runtime}/**/*.{ts,tsx,js}!', 'test/**/*.{ts,tsx,js}'],
+  // Declaration files can name an interface in an inferred type only if it is exported. Tests may import
+  // whatever its own file uses.
+  ignoreExportsUsedInFile: isProduction || { interface: true },
+  // The site's build takes the first three from .ci/tools. The package tests find the others by name.
+  ignoreDependencies: ['typedoc', 'vitepress', 'vue', '@xstate/graph-oldest', 'rxjs-oldest'],
+  // Only the built code imports #peers/*.
+  ignoreIssues: { 'package.json': ['subpaths'] },
+  ignoreBinaries: ['etcd', 'go', 'helm', 'kubectl', 'mvn', 'openssl', 'redis-server', 'unshare'],
+}

@@ -1,0 +1,20 @@
+import { readFileSync } from 'node:fs'
+import { describe, expect, test } from 'vitest'
+import { FINDINGS_PAGE, RULES } from '#check/rules/index'
+import { renderFindingsReference } from '#cli/tools/generate/findings'
+
+describe('the table of rules', () => {
+  test('has its generated reference page', () => {
+    expect(readFileSync(FINDINGS_PAGE, 'utf8')).toBe(renderFindingsReference())
+  })
+
+  test('has unique IDs, and supersedes only known causes, without a cycle', () => {
+    const supersedes = new Map<string, readonly string[]>(RULES.map(({ id, supersedes = [] }) => [id, supersedes]))
+    expect(supersedes.size).toBe(RULES.length)
+    for (const { id } of RULES) {
+      const reached = new Set(supersedes.get(id))
+      for (const cause of reached) for (const next of supersedes.get(cause) ?? []) reached.add(next)
+      expect([...reached].filter((cause) => cause === id || !supersedes.has(cause))).toEqual([])
+    }
+  })
+})
