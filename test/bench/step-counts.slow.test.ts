@@ -1,7 +1,9 @@
 /**
  * Step counts are deterministic, so a test can notice that the simulator does more work, which times cannot. Each row of
  * the benchmark runs here at a small size. After an intended change, run `ORRERY_UPDATE_STEPS=1 npm test -- step-counts`.
+ * A count that rises also needs `ORRERY_STEPS_REASON`, which is stored with it.
  */
+
 import { readFileSync, writeFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { checkManifests } from '#check/check-manifests'
@@ -14,6 +16,7 @@ import { measureFaultRuns } from './fault-search.ts'
 import { generateApplication } from './manifest-check.ts'
 import { measurePodFaults } from './pod-faults.ts'
 import { measureRandomPaths } from './random-paths.ts'
+import { type StepBaseline, updateBaseline } from './step-baseline.ts'
 import {
   createLargeCluster,
   createProbedCluster,
@@ -28,7 +31,7 @@ import {
 
 const COUNTS_FILE = new URL('step-counts.json', import.meta.url)
 const TOLERANCE = 1.1
-const committed = JSON.parse(readFileSync(COUNTS_FILE, 'utf8')) as Record<string, number>
+const committed = JSON.parse(readFileSync(COUNTS_FILE, 'utf8')) as Record<string, StepBaseline>
 
 const application = generateApplication(1)
 const webStarts = scenario('web starts', { nodes: 3 }, ({ apply, eventually }) => {
@@ -74,9 +77,15 @@ test('every row of the benchmark is counted', () => {
 test.each(Object.entries(SMALL_WORKLOADS))('%s takes the committed number of steps', async (name, work) => {
   bootedClusters.clear()
   const steps = await countComputedSteps(work)
-  if (process.env.ORRERY_UPDATE_STEPS)
-    writeFileSync(COUNTS_FILE, `${JSON.stringify(Object.assign(committed, { [name]: steps }), undefined, 2)}\n`)
-  const expected = committed[name] ?? 0
+  if (process.env.ORRERY_UPDATE_STEPS) {
+    committed[name] = updateBaseline(committed[name], steps, process.env.ORRERY_STEPS_REASON)
+    writeFileSync(
+      COUNTS_FILE,
+      `${JSON.stringify(committed, undefined, 2)}
+`,
+    )
+  }
+  const expected = committed[name]?.steps ?? 0
   expect(steps, 'the simulator does more work').toBeLessThan(expected * TOLERANCE)
   expect(steps, 'commit the gain, so that it is kept').toBeGreaterThan(expected / TOLERANCE)
 })

@@ -11,8 +11,8 @@ export interface Case {
   /** The flags to append, each with an assertion that would fail without it. The assertions run in order. */
   readonly flags?: Readonly<Record<string, Assertion>>
   /**
-   * Flags to leave out of a second invocation, in which their assertions must fail. An assertion that something is
-   * absent needs this control, because it would otherwise outlive what it looks for.
+   * Flags that the soak leaves out of a second invocation, in which their assertions must fail. An assertion that
+   * something is absent needs this control, because it would otherwise outlive what it looks for.
    */
   readonly control?: readonly string[]
   /** The contents of the working directory, by path. */
@@ -24,6 +24,8 @@ export interface Case {
   readonly readyWhen?: RegExp
   /** Runs the command in a pseudo-terminal. */
   readonly terminal?: true
+  /** Leaves the case to the soak, because it waits long in real time, and another case has the same feature. */
+  readonly soak?: true
   /** Default 0. */
   readonly exitCode?: number
 }

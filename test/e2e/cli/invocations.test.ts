@@ -4,6 +4,7 @@ import { afterAll, describe, expect, test } from 'vitest'
 import { findOnPath } from '#test/support/find-on-path'
 import { installPackage } from '#test/support/installed-package'
 import { skipOnWindows, skipUnlessInstalled } from '#test/support/prerequisites'
+import { IS_SOAK } from '#test/support/soak'
 import { type Case, formatCommandLine } from './case.ts'
 import { sharedServer } from './shared-server.ts'
 import { CASES } from './table.ts'
@@ -52,14 +53,14 @@ const expectNoEffects = (testCase: Case, omitted: readonly string[]): Promise<vo
 afterAll(() => sharedServer.close())
 
 describe.each(Object.entries(CASES))('%s', (_, cases) => {
-  for (const testCase of cases)
+  for (const testCase of cases.filter(({ soak }) => IS_SOAK || !soak))
     test(`orrery ${formatCommandLine(testCase)}`, { timeout: controlsEveryFlag ? 0 : 300_000 }, async (context) => {
       skipOnWindows('POSIX signals and executable scripts')
       const { needs = [], terminal, flags = {}, control } = testCase
       for (const program of terminal ? [...needs, 'script'] : needs)
         skipUnlessInstalled(context, program, findOnPath(program) !== undefined)
       await expectEffects(testCase)
-      if (control !== undefined) await expectNoEffects(testCase, control)
+      if (IS_SOAK && control !== undefined) await expectNoEffects(testCase, control)
       if (controlsEveryFlag) for (const flag of Object.keys(flags)) await expectNoEffects(testCase, [flag])
     })
 })

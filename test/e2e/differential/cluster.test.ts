@@ -1,4 +1,5 @@
 /** Tests a simulated cluster that stores its state in a real etcd. Requires etcd to be installed. */
+
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { VirtualTimeStatus } from '#cli/serve/control-api'
 import { postToControlApi } from '#cli/serve/control-client'
@@ -10,6 +11,7 @@ import type { Deployment, Node, Pod } from '#protocol/objects'
 import { type Recording, replayRecording } from '#runtime/record'
 import { skipOnWindows, skipUnlessInstalled } from '#test/support/prerequisites'
 import { getInstalledEtcdVersion, type RealEtcd, startEtcd } from '#test/support/real-etcd'
+import { IS_SOAK } from '#test/support/soak'
 import { createTempDirectory } from '#test/unit/cli/helpers'
 
 let realEtcd: RealEtcd | undefined
@@ -136,48 +138,56 @@ test('replays a recorded run without the real etcd', async (context) => {
   expect(replayed.pod('once')).toEqual(cluster.pod('once'))
 }, 120_000)
 
-test('advancing time by ten minutes evicts the pods of a powered-off node', async (context) => {
-  skipUnlessInstalled(context, 'etcd', realEtcd !== undefined)
-  const here = await served((realEtcd as RealEtcd).url)
-  const { cluster, kubeconfig, close } = here
-  const { virtualMs } = await postToControlApi<VirtualTimeStatus>(kubeconfig, '/orrery/time', { speed: 'paused' })
-  await postToControlApi(kubeconfig, '/orrery/fault', { fault: 'power', args: ['off', 'node-2'] })
-  const after = await postToControlApi<VirtualTimeStatus>(kubeconfig, '/orrery/time', { advanceMs: 600_000 })
-  expect(after.virtualMs - virtualMs).toBeGreaterThanOrEqual(600_000)
-  expect([cluster.node('node-1').ready, cluster.node('node-2').ready]).toEqual([true, false])
-  expect(cluster.deployment('web').available).toBe(true)
-  const remaining = listPods(here).filter(({ metadata }) => metadata.deletionTimestamp === undefined)
-  expect(remaining.map(({ spec }) => spec.nodeName)).not.toContain('node-2')
-  close()
-}, 120_000)
+test.runIf(IS_SOAK)(
+  'advancing time by ten minutes evicts the pods of a powered-off node',
+  async (context) => {
+    skipUnlessInstalled(context, 'etcd', realEtcd !== undefined)
+    const here = await served((realEtcd as RealEtcd).url)
+    const { cluster, kubeconfig, close } = here
+    const { virtualMs } = await postToControlApi<VirtualTimeStatus>(kubeconfig, '/orrery/time', { speed: 'paused' })
+    await postToControlApi(kubeconfig, '/orrery/fault', { fault: 'power', args: ['off', 'node-2'] })
+    const after = await postToControlApi<VirtualTimeStatus>(kubeconfig, '/orrery/time', { advanceMs: 600_000 })
+    expect(after.virtualMs - virtualMs).toBeGreaterThanOrEqual(600_000)
+    expect([cluster.node('node-1').ready, cluster.node('node-2').ready]).toEqual([true, false])
+    expect(cluster.deployment('web').available).toBe(true)
+    const remaining = listPods(here).filter(({ metadata }) => metadata.deletionTimestamp === undefined)
+    expect(remaining.map(({ spec }) => spec.nodeName)).not.toContain('node-2')
+    close()
+  },
+  120_000,
+)
 
-test('API servers recover after etcd is killed or paused', async (context) => {
-  skipOnWindows('POSIX signals')
-  skipUnlessInstalled(context, 'etcd', realEtcd !== undefined)
-  const etcd = realEtcd as RealEtcd
-  const here = await served(etcd.url)
-  const pods = '/api/v1/namespaces/default/pods'
-  const pod = (name: string) => ({ apiVersion: 'v1', kind: 'Pod', metadata: { name }, spec: WEB.spec.template.spec })
-  const ready = (name: string) => expect.poll(() => here.cluster.pod(name).ready, { timeout: 60_000 }).toBe(true)
-  // As upstream, a failed taint removal is retried only with the next status heartbeat, five minutes later.
-  const tainted = () => here.cluster.get<Node>('nodes').filter(({ spec }) => (spec?.taints ?? []).length > 0)
-  await expect.poll(() => tainted().map(({ metadata }) => metadata.name), { timeout: 60_000 }).toEqual([])
-  await etcd.kill()
-  await expect(postToControlApi(here.kubeconfig, pods, pod('refused'), 201)).rejects.toThrow('connection refused')
-  await etcd.restart()
-  await expect
-    .poll(() => postToControlApi(here.kubeconfig, pods, pod('after-death'), 201).then(() => 'made', String), {
-      timeout: 60_000,
-    })
-    .toMatch(/made|already exists/)
-  await ready('after-death')
-  etcd.pause()
-  const created = postToControlApi(here.kubeconfig, pods, pod('meanwhile'), 201)
-  setTimeout(() => etcd.resume(), 500)
-  await created
-  await ready('meanwhile')
-  here.close()
-}, 120_000)
+test.runIf(IS_SOAK)(
+  'API servers recover after etcd is killed or paused',
+  async (context) => {
+    skipOnWindows('POSIX signals')
+    skipUnlessInstalled(context, 'etcd', realEtcd !== undefined)
+    const etcd = realEtcd as RealEtcd
+    const here = await served(etcd.url)
+    const pods = '/api/v1/namespaces/default/pods'
+    const pod = (name: string) => ({ apiVersion: 'v1', kind: 'Pod', metadata: { name }, spec: WEB.spec.template.spec })
+    const ready = (name: string) => expect.poll(() => here.cluster.pod(name).ready, { timeout: 60_000 }).toBe(true)
+    // As upstream, a failed taint removal is retried only with the next status heartbeat, five minutes later.
+    const tainted = () => here.cluster.get<Node>('nodes').filter(({ spec }) => (spec?.taints ?? []).length > 0)
+    await expect.poll(() => tainted().map(({ metadata }) => metadata.name), { timeout: 60_000 }).toEqual([])
+    await etcd.kill()
+    await expect(postToControlApi(here.kubeconfig, pods, pod('refused'), 201)).rejects.toThrow('connection refused')
+    await etcd.restart()
+    await expect
+      .poll(() => postToControlApi(here.kubeconfig, pods, pod('after-death'), 201).then(() => 'made', String), {
+        timeout: 60_000,
+      })
+      .toMatch(/made|already exists/)
+    await ready('after-death')
+    etcd.pause()
+    const created = postToControlApi(here.kubeconfig, pods, pod('meanwhile'), 201)
+    setTimeout(() => etcd.resume(), 500)
+    await created
+    await ready('meanwhile')
+    here.close()
+  },
+  120_000,
+)
 
 test('an API server fails over from an unreachable etcd member', async (context) => {
   skipUnlessInstalled(context, 'etcd', realEtcd !== undefined)

@@ -1,10 +1,12 @@
 /** The first screen of a report, and the views that it leads to. */
+
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import type { Locator, Page } from 'playwright-core'
 import { afterAll, expect, test } from 'vitest'
 import { runCommand } from '#cli/commands/run'
+import { IS_SOAK, sampleRows } from '#test/support/soak'
 import { createTempDirectory, runCliCommand } from '#test/unit/cli/helpers'
 import { createScenarioSource, KNOWN_FAILURES } from './failures.ts'
 import { click, closeBrowser, expectText, getRegion, openPage, poll } from './pages.ts'
@@ -26,7 +28,7 @@ async function createReport(name: string, scenario: Parameters<typeof createScen
 
 const getQuestion = (page: Page) => getRegion(page, 'Why').getByRole('heading')
 
-test.for(Object.entries(KNOWN_FAILURES))(
+test.for(sampleRows(Object.entries(KNOWN_FAILURES), 1))(
   'the first screen of %s has the root cause and the source lines',
   async ([name, failure], context) => {
     const page = await openPage(context, await createReport(name, failure), { viewport: { width: 1_024, height: 600 } })
@@ -67,7 +69,7 @@ test('a passing run opens where it was worst', async (context) => {
   await expectText(getRegion(page, 'Steps').locator('[aria-current=true]')).toContain("run('70s')")
 })
 
-test('a month-long run has readable times, and shows its skips', async (context) => {
+test.runIf(IS_SOAK)('a month-long run has readable times, and shows its skips', async (context) => {
   const body = ["run('30d')", "kubectl.scale('deployment/web', 3)", 'waitForReady({ stableFor: 0 })']
   const page = await openPage(context, await createReport('month', { ...NODE_LOSS, body }))
   await expectText(page.getByRole('timer')).toMatch(/^30d/)

@@ -1,7 +1,8 @@
 /**
- * Searches the example operators with the installed executable, and with no hint about their bugs. The soak sets
- * `ORRERY_OPERATOR_SEARCHES`, the number of searches of each fixed version.
+ * Searches the example operators with the installed executable, and with no hint about their bugs. CI looks for one bug
+ * of each. The soak looks for all, and sets `ORRERY_OPERATOR_SEARCHES`, the number of searches of each fixed version.
  */
+
 import { execFile, spawnSync } from 'node:child_process'
 import { cpSync } from 'node:fs'
 import { join } from 'node:path'
@@ -10,6 +11,7 @@ import { beforeAll, beforeEach, describe, test } from 'vitest'
 import { buildGoOperator, GO_OPERATOR_SOURCE } from '#test/support/go-operator'
 import { type InstalledPackage, installPackage } from '#test/support/installed-package'
 import { skipUnlessInstalled } from '#test/support/prerequisites'
+import { sampleRows } from '#test/support/soak'
 import { formatDiagnostics } from '#testing/engine/verdict'
 import type { SearchVerdict } from '#testing/search/search'
 import type { FaultCoverage } from '#testing/search/systematic/coverage'
@@ -74,7 +76,7 @@ describe.concurrent.each([
     return JSON.parse(output)[0]
   }
 
-  test.for(bugs)('has a bug that %s exposes', async (bug, { annotate, expect, signal }) => {
+  test.for(sampleRows(bugs, 1))('has a bug that %s exposes', async (bug, { annotate, expect, signal }) => {
     const verdict = await search(`--bug ${bug}`, signal)
     const kinds = verdict.failures.flatMap(({ exposedBy = [] }) => exposedBy)
     expect(kinds, formatDiagnostics(verdict)).toContain(bug)

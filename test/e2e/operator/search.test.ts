@@ -1,4 +1,5 @@
 /** Searches a real process, on the test's own thread. The flags are tested in test/e2e/cli. */
+
 import { readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
 import { createMachine } from 'xstate'
@@ -12,6 +13,7 @@ import { operatorTest } from '#cli/vitest/index'
 import { assertOperator } from '#cli/vitest/operator-test'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
+import { IS_SOAK, sampleRows } from '#test/support/soak'
 import { runCliCommand } from '#test/unit/cli/helpers'
 import { formatDiagnostics } from '#testing/engine/verdict'
 import { type Scenario, scenario } from '#testing/scenario/scenario'
@@ -70,11 +72,11 @@ describe('a search', { timeout: 600_000 }, () => {
     expect(failures[0]?.details.join('\n')).toMatch(/missing ConfigMap.*reconciling a.*killed.*reconciling a/s)
   })
 
-  test('finds what a deletion leaves behind, which a recreated resource would adopt', () => {
+  test.runIf(IS_SOAK)('finds what a deletion leaves behind, which a recreated resource would adopt', () => {
     expect(search(deletion, getCommand('leak')).failures).toMatchObject([{ object: 'ConfigMap/default/unowned' }])
   })
 
-  test('learns which fields are random, and starts the operator after the CRDs of the body', () => {
+  test.runIf(IS_SOAK)('learns which fields are random, and starts the operator after the CRDs of the body', () => {
     const verdict = search(provisioning, getCommand('random'))
     expectPass(verdict, 3)
     expect(verdict.coverage.varying).toEqual(['Secret/default/a data.password'])
@@ -84,7 +86,7 @@ describe('a search', { timeout: 600_000 }, () => {
     expectPass(search(provisioning, getCommand('requeue'), { faults: ['lose-response'] }, PATIENT), 3)
   })
 
-  test('finds harm that a late retry does after the conditions hold', () => {
+  test.runIf(IS_SOAK)('finds harm that a late retry does after the conditions hold', () => {
     const { failures } = search(provisioning, getCommand('late-harm'), { faults: ['lose-response'] }, PATIENT)
     expect(failures).toMatchObject([{ object: 'ConfigMap/default/late' }])
     expect(failures[0]?.details.join('\n')).toMatch(
@@ -92,11 +94,14 @@ describe('a search', { timeout: 600_000 }, () => {
     )
   })
 
-  test.each(['leader', 'configmap-leader'])('ignores renewals, and releases the lock of a killed %s', (behaviour) => {
-    expectPass(search(provisioning, getCommand(behaviour), { faults: ['crash'] }, PATIENT), 3)
-  })
+  test.runIf(IS_SOAK).each(['leader', 'configmap-leader'])(
+    'ignores renewals, and releases the lock of a killed %s',
+    (behaviour) => {
+      expectPass(search(provisioning, getCommand(behaviour), { faults: ['crash'] }, PATIENT), 3)
+    },
+  )
 
-  test('shows the log around a stale restart, not around the earlier freeze', () => {
+  test.runIf(IS_SOAK)('shows the log around a stale restart, not around the earlier freeze', () => {
     const { failures } = search(provisioning, getCommand('restart-harm', 'informer'), {
       faults: ['stale-restart'],
       budget: 1,
@@ -106,7 +111,7 @@ describe('a search', { timeout: 600_000 }, () => {
     )
   })
 
-  test('serves a watch over WebSocket, and ends it with a fault', () => {
+  test.runIf(IS_SOAK)('serves a watch over WebSocket, and ends it with a fault', () => {
     const command = getCommand('websocket', 'exit-after-watch')
     const verdict = search(provisioning, command, { faults: ['missed-event'], budget: 1 })
     expect(verdict.failures).toEqual([])
@@ -115,12 +120,12 @@ describe('a search', { timeout: 600_000 }, () => {
     )
   })
 
-  test('a stale restart leaves a list current that fills no informer', () => {
+  test.runIf(IS_SOAK)('a stale restart leaves a list current that fills no informer', () => {
     const verdict = search(provisioning, getCommand('restart-harm'), { faults: ['stale-restart'], budget: 1 })
     expect(verdict.status, formatDiagnostics(verdict)).toBe('passed')
   })
 
-  test('restarts an operator that exits after a fault, with a warning', () => {
+  test.runIf(IS_SOAK)('restarts an operator that exits after a fault, with a warning', () => {
     const verdict = search(provisioning, getCommand('exit-on-error'), { faults: ['lose-response'] }, PATIENT)
     expectPass(verdict, 3)
     expect(verdict.warnings).toMatchObject([{ message: expect.stringContaining('exited with code 1') }])
@@ -134,7 +139,7 @@ describe('a search', { timeout: 600_000 }, () => {
     expectPass(search({ ...defaulting, initialManifests: read(CRD, WEBHOOK, WIDGET) }, getCommand('webhook')), 3)
   })
 
-  test('is inconclusive if the ServiceAccount lacks a permission', () => {
+  test.runIf(IS_SOAK)('is inconclusive if the ServiceAccount lacks a permission', () => {
     const check = (...resources: string[]) =>
       search(
         { ...provisioning, initialManifests: read(...createAccount(resources)) },
@@ -160,18 +165,18 @@ describe('a search', { timeout: 600_000 }, () => {
     return search(executing, getCommand(), { faults: ['crash'], budget: 1 })
   }
 
-  test('lets the operator run a command in a pod', () => {
+  test.runIf(IS_SOAK)('lets the operator run a command in a pod', () => {
     const execs = ['web/exec?command=echo&command=hello', 'absent/exec?command=true']
     const verdict = searchWithExecs(execs, ['hello\n', expect.stringContaining('404')])
     expect(verdict.status, formatDiagnostics(verdict)).toBe('passed')
   })
 
-  test('is inconclusive if the operator needs a stream to a pod', () => {
+  test.runIf(IS_SOAK)('is inconclusive if the operator needs a stream to a pod', () => {
     const verdict = searchWithExecs(['web/exec?command=cat&stdin=true'], [expect.stringContaining('400')])
     expect(verdict.inconclusive).toMatchObject([{ message: expect.stringContaining('exec with input') }])
   })
 
-  test('runs the paths of a model', () => {
+  test.runIf(IS_SOAK)('runs the paths of a model', () => {
     const [path] = listPathScenarios({
       machine: createMachine({
         id: 'widget',
@@ -189,7 +194,7 @@ describe('a search', { timeout: 600_000 }, () => {
   })
 })
 
-describe("an operator's timers and clock", { timeout: 600_000 }, () => {
+describe.runIf(IS_SOAK)("an operator's timers and clock", { timeout: 600_000 }, () => {
   const RESTARTED = { message: expect.stringContaining('restarted in place of waiting') }
   const LOST_RESPONSE = { faults: ['lose-response'], budget: 1 } as const
   const DEFAULTS = { requeueTime: undefined }
@@ -240,19 +245,28 @@ describe("an operator's timers and clock", { timeout: 600_000 }, () => {
   })
 })
 
-test('a second definition of a custom resource is applied as a change', () => {
-  const change = listLifecycleScenarios(read(CRD, WIDGET, { ...WIDGET, spec: { size: 'large' } })).at(-1)
-  expect(change?.name).toBe('create and change Widget/default/a')
-  expect(search(change as LoadedScenario, getCommand()).failures).toMatchObject([{ object: 'ConfigMap/default/a' }])
-}, 600_000)
+test.runIf(IS_SOAK)(
+  'a second definition of a custom resource is applied as a change',
+  () => {
+    const change = listLifecycleScenarios(read(CRD, WIDGET, { ...WIDGET, spec: { size: 'large' } })).at(-1)
+    expect(change?.name).toBe('create and change Widget/default/a')
+    expect(search(change as LoadedScenario, getCommand()).failures).toMatchObject([{ object: 'ConfigMap/default/a' }])
+  },
+  600_000,
+)
 
 describe('an operator that cannot be tested', () => {
-  test.each([
-    ['./no-such-operator', /exited with code 127 before it sent a request.*was not found.*no-such-operator/s],
-    ['echo bad flag >&2; exit 3', /exited with code 3.*end of the operator's log:\n.*bad flag$/s],
-    ['echo waiting; sleep 100', /sent no request within 10s.*KUBECONFIG.*waiting$/s],
-    [getCommand('loop'), /did not become idle within 10s/],
-  ])('%s', (command, message) => {
+  test.each(
+    sampleRows(
+      [
+        ['./no-such-operator', /exited with code 127 before it sent a request.*was not found.*no-such-operator/s],
+        ['echo bad flag >&2; exit 3', /exited with code 3.*end of the operator's log:\n.*bad flag$/s],
+        ['echo waiting; sleep 100', /sent no request within 10s.*KUBECONFIG.*waiting$/s],
+        [getCommand('loop'), /did not become idle within 10s/],
+      ],
+      1,
+    ),
+  )('%s', (command, message) => {
     expect(() => search(provisioning, command, {}, { operatorTimeout: '10s', quietTime: '5s' })).toThrow(message)
   })
 
@@ -270,17 +284,21 @@ describe('an operator that cannot be tested', () => {
   })
 })
 
-test('a failed operatorTest shows the fault and the log, and saves a report and a recording', async () => {
-  const loaded = { ...recreation, operatorCommand: getCommand('bug') }
-  const operator = parseOperatorSettings({ requeueTime: '200ms' })
-  const options = { faults: ['crash'] } as const
-  const message = await assertOperator(loaded, { kind: 'systematic', options, operator }).then(String, String)
-  expect(message).toMatch(/FAIL.*missing ConfigMap.*killed.*3 of 3 repeats of\s+crash the client/s)
-  const [, recording = '', report = ''] = /orrery replay (\S+) --operator .*\n +Inspect: (.*)/.exec(message) ?? []
-  expect(readFileSync(report, 'utf8')).toContain('<html')
-  const replay = (command: string) => runCliCommand(replayCommand(), recording, '--operator', command)
-  expect((await replay(getCommand('bug'))).out).toContain('missing ConfigMap')
-  expect((await replay(getCommand())).out).toContain('PASS')
-}, 600_000)
+test.runIf(IS_SOAK)(
+  'a failed operatorTest shows the fault and the log, and saves a report and a recording',
+  async () => {
+    const loaded = { ...recreation, operatorCommand: getCommand('bug') }
+    const operator = parseOperatorSettings({ requeueTime: '200ms' })
+    const options = { faults: ['crash'] } as const
+    const message = await assertOperator(loaded, { kind: 'systematic', options, operator }).then(String, String)
+    expect(message).toMatch(/FAIL.*missing ConfigMap.*killed.*3 of 3 repeats of\s+crash the client/s)
+    const [, recording = '', report = ''] = /orrery replay (\S+) --operator .*\n +Inspect: (.*)/.exec(message) ?? []
+    expect(readFileSync(report, 'utf8')).toContain('<html')
+    const replay = (command: string) => runCliCommand(replayCommand(), recording, '--operator', command)
+    expect((await replay(getCommand('bug'))).out).toContain('missing ConfigMap')
+    expect((await replay(getCommand())).out).toContain('PASS')
+  },
+  600_000,
+)
 
 operatorTest({ command: getCommand(), scenario: provisioning, faults: ['crash'], requeueTime: '200ms' })

@@ -8,6 +8,7 @@ import { beforeAll, describe, expect, test } from 'vitest'
 import { extractExamples, listGuides } from '#test/support/guides'
 import { type InstalledPackage, installPackage, runCommand as run } from '#test/support/installed-package'
 import { PEER_RANGES } from '#test/support/peers'
+import { sampleRows } from '#test/support/soak'
 import manifest from '../../../package.json' with { type: 'json' }
 
 const modules = fileURLToPath(new URL('../../../node_modules', import.meta.url))
@@ -16,10 +17,15 @@ const NATIVE_COMPILER = join(modules, 'typescript-7/bin/tsc')
 const newestModules = process.env.ORRERY_NEWEST_PEERS ?? modules
 
 // Each run type-checks the examples with one of the two TypeScript compilers.
-describe.for([
-  { name: 'newest', locate: (peer: string) => join(newestModules, peer), tsc: join(modules, 'typescript/bin/tsc') },
-  { name: 'oldest', locate: (peer: string) => join(modules, `${peer}-oldest`), tsc: NATIVE_COMPILER },
-])('with the $name peers', ({ locate, tsc }) => {
+describe.for(
+  sampleRows(
+    [
+      { name: 'newest', locate: (peer: string) => join(newestModules, peer), tsc: join(modules, 'typescript/bin/tsc') },
+      { name: 'oldest', locate: (peer: string) => join(modules, `${peer}-oldest`), tsc: NATIVE_COMPILER },
+    ],
+    1,
+  ),
+)('with the $name peers', ({ locate, tsc }) => {
   let project: string
   let packageRoot: string
   beforeAll(async () => {
@@ -134,15 +140,18 @@ describe('with unsupported peers', () => {
     expect(code.filter((file) => unchecked.test(readFileSync(join(dist, file), 'utf8')))).toEqual([])
   })
 
-  test.for(['4.38.3', '5.18.2', '6.0.0-alpha.3', '6.0.0', undefined])('the CLI rejects xstate %s', (version) => {
-    replacePeer('xstate', version)
-    expect(runNode(join(installed.packageRoot, 'cli/orrery.js'), 'check', 'k8s')).toMatchObject({
-      status: 2,
-      stderr: `kube-orrery needs xstate ^5.19.0, but ${version ?? 'none'} is installed.
+  test.for(sampleRows(['4.38.3', '5.18.2', '6.0.0-alpha.3', '6.0.0', undefined], 2))(
+    'the CLI rejects xstate %s',
+    (version) => {
+      replacePeer('xstate', version)
+      expect(runNode(join(installed.packageRoot, 'cli/orrery.js'), 'check', 'k8s')).toMatchObject({
+        status: 2,
+        stderr: `kube-orrery needs xstate ^5.19.0, but ${version ?? 'none'} is installed.
 Run: npm install --save-dev "xstate@^5.19.0"
 `,
-    })
-  })
+      })
+    },
+  )
 
   test('every entry point names each unmet peer', () => {
     replacePeer('xstate', '4.38.3')

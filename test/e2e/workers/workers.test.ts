@@ -1,4 +1,5 @@
 /** Runs `orrery check` and `orrery test` on threads and through a real Redis on loopback. */
+
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { cpSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
@@ -11,6 +12,7 @@ import { checkCommand } from '#cli/commands/check'
 import { testCommand } from '#cli/commands/test'
 import { PACKAGE_ROOT } from '#cli/package-root'
 import { skipOnWindows, skipUnlessInstalled } from '#test/support/prerequisites'
+import { sampleRows } from '#test/support/soak'
 import { createTempDirectory, runCliCommand, WEB_DEPLOYMENT_YAML } from '#test/unit/cli/helpers'
 import { createNodeBuildConfig } from '../../../cli/tools/bundle.js'
 
@@ -122,7 +124,7 @@ describe('on a queue', () => {
   })
   beforeEach((context) => skipUnlessInstalled(context, 'redis-server', hasRedis))
 
-  test.each([MANIFESTS, SEEDS, FAULTS])('%s gives the result of the main thread', async (args) => {
+  test.each(sampleRows([MANIFESTS, SEEDS, FAULTS], 2))('%s gives the result of the main thread', async (args) => {
     expect(await enqueue(args).result).toMatchObject({ code: 1, out: (await checkInProcess(args)).out })
   })
 

@@ -1,9 +1,11 @@
 /** Checks that each documented schedule violates an etcd guarantee with its bug injected, and none without it. */
+
 import { describe, expect, test } from 'vitest'
 import { readEtcdBugSchedule, readEtcdBugsPage, renderEtcdBugsPage } from '#test/support/etcd/bugs-page'
 import { INJECTABLE_ETCD_BUGS } from '#test/support/etcd/injectable-bugs'
 import { runEtcdSchedule } from '#test/support/etcd/run-schedule'
 import { shrinkEtcdSchedule } from '#test/support/etcd/shrink'
+import { IS_SOAK } from '#test/support/soak'
 
 describe.each(INJECTABLE_ETCD_BUGS)('the schedule of %s', (bug) => {
   const { options, ...rest } = readEtcdBugSchedule(bug)
@@ -15,7 +17,7 @@ describe.each(INJECTABLE_ETCD_BUGS)('the schedule of %s', (bug) => {
     expect(runEtcdSchedule({ ...rest, options: withoutBug }).violations).toEqual([])
   })
 
-  test('cannot be shrunk further', () => {
+  test.runIf(IS_SOAK)('cannot be shrunk further', () => {
     expect(shrinkEtcdSchedule({ ...rest, options }).operations).toEqual(rest.operations)
   })
 })

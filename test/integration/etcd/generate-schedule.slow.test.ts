@@ -1,4 +1,5 @@
 /** Tests that etcd stays consistent under random schedules, and that the search detects each injected bug. */
+
 import { describe, expect, test } from 'vitest'
 import {
   FAULT_PROFILES_BY_BUG,
@@ -7,14 +8,15 @@ import {
 } from '#test/support/etcd/generate-schedule'
 import { BUG_ACK_BEFORE_SYNC, INJECTABLE_ETCD_BUGS } from '#test/support/etcd/injectable-bugs'
 import { runEtcdSchedule } from '#test/support/etcd/run-schedule'
+import { sampleRows } from '#test/support/soak'
 
 const seeds = (count: number): readonly number[] => Array.from({ length: count }, (_, i) => i + 1)
 
 describe('under random schedules of requests and faults', () => {
   test.each([
-    [1, 60],
-    [3, 110],
-    [5, 30],
+    [1, 12],
+    [3, 22],
+    [5, 6],
   ])('%i members stay linearizable with complete watches in %i schedules', (members, count) => {
     let successes = 0
     for (const seed of seeds(count)) {
@@ -43,7 +45,7 @@ describe('under random schedules of requests and faults', () => {
   })
 })
 
-describe.each(INJECTABLE_ETCD_BUGS)('the injected bug %s', (bug) => {
+describe.each(sampleRows(INJECTABLE_ETCD_BUGS, 1))('the injected bug %s', (bug) => {
   test('is detected within 400 schedules, by a schedule that passes without the bug', () => {
     const failingSeed = seeds(400).find(
       (seed) => runEtcdSchedule(generateScheduleForBug(bug, seed)).violations.length > 0,

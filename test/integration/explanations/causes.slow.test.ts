@@ -4,6 +4,7 @@ import { createCluster } from '#cluster/create'
 import type { Fault } from '#faults/kinds'
 import { listChanges } from '#inspection/changes/changes'
 import { formatExplanation } from '#inspection/explanations/format'
+import { sampleRows } from '#test/support/soak'
 import { forkCluster } from './ask.ts'
 import { checkGeneratedCase } from './generated-causes.ts'
 import { web } from './questions.ts'
@@ -11,10 +12,13 @@ import { web } from './questions.ts'
 const POD = '{ apiVersion: v1, kind: Pod, metadata: { name: p }, spec: { containers: [{ name: p, image: nginx }] } }'
 const ask = (cluster: Cluster, target: string): string => formatExplanation(cluster.why(target))
 
-test.each([1, 2, 3, 4, 7, 8, 9, 10, 15])('generated case %i names a necessary cause, whatever else fails', (number) => {
-  const { isStable, isNecessary, report } = checkGeneratedCase(number)
-  expect({ isStable, isNecessary }, report).toEqual({ isStable: true, isNecessary: true })
-})
+test.each(sampleRows([1, 2, 3, 4, 7, 8, 9, 10, 15], 2))(
+  'generated case %i names a necessary cause, whatever else fails',
+  (number) => {
+    const { isStable, isNecessary, report } = checkGeneratedCase(number)
+    expect({ isStable, isNecessary }, report).toEqual({ isStable: true, isNecessary: true })
+  },
+)
 
 describe('with three control planes', () => {
   const booted = createCluster({ controlPlanes: 3, nodes: 2 })
@@ -144,14 +148,19 @@ test('pressure and its eviction are caused by the resource that ran out', () => 
     expect(ask(cluster, target).match(/fault: .*/g)).toEqual([`fault: consume 1000Gi of memory on ${host}`])
 })
 
-test.each<Fault>([
-  { kind: 'stop', process: 'kube-controller-manager/cp-1', duration: '20s' },
-  { kind: 'stop', process: 'kube-scheduler/cp-1', duration: '20s' },
-  { kind: 'stop', process: 'kubelet/node-1', duration: '20s' },
-  { kind: 'fail-request', verb: 'create', resource: 'pods', times: 2 },
-  { kind: 'fail-request', resource: 'pods', subresource: 'binding', times: 1 },
-  { kind: 'hold-watch', resource: 'pods', duration: '10s' },
-])('a fault that has ended does not explain a missing image: %j', (fault) => {
+test.each(
+  sampleRows<Fault>(
+    [
+      { kind: 'stop', process: 'kube-controller-manager/cp-1', duration: '20s' },
+      { kind: 'stop', process: 'kube-scheduler/cp-1', duration: '20s' },
+      { kind: 'stop', process: 'kubelet/node-1', duration: '20s' },
+      { kind: 'fail-request', verb: 'create', resource: 'pods', times: 2 },
+      { kind: 'fail-request', resource: 'pods', subresource: 'binding', times: 1 },
+      { kind: 'hold-watch', resource: 'pods', duration: '10s' },
+    ],
+    2,
+  ),
+)('a fault that has ended does not explain a missing image: %j', (fault) => {
   const cluster = forkCluster()
   cluster.faults.inject(fault)
   cluster.run('2s')

@@ -1,14 +1,16 @@
 /** `npm run soak -- --only idle-time` runs more cases, and `--from n --idle-cases 1` repeats one. */
+
 import { expect, test } from 'vitest'
 import { nodeLifecycleControllerMachine } from '#control-plane/kube-controller-manager/controllers/node-lifecycle/node-lifecycle'
 import { MAX_NODE_LEASE_INTERVAL_MS } from '#protocol/heartbeats'
 import { periodic } from '#runtime/contract'
+import { sampleRows } from '#test/support/soak'
 import { assertSkippingAgrees, compareWithPlainRuns } from './compare.ts'
 import { generateCase, type IdleCase } from './generate.ts'
 
 const NUMBERS = Array.from({ length: 20 }, (_, i) => 8 + i)
 
-test.each(NUMBERS)('case %i agrees with and without skipping', (number) => {
+test.each(sampleRows(NUMBERS, 4))('case %i agrees with and without skipping', (number) => {
   expect(assertSkippingAgrees(number).skipping.milestones.size).toBeGreaterThan(0)
 })
 

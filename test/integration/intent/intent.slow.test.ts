@@ -2,7 +2,9 @@
  * Tests whose authors had read only the README and the cheat sheet, and wrote down the verdict that they intended before
  * running them. Unlike the oracle, they do not share the engine's definitions.
  */
+
 import { expect, test } from 'vitest'
+import { sampleRows } from '#test/support/soak'
 import type { IntentCase } from './case.ts'
 import { cases as controllersAndModels } from './controllers-and-models.ts'
 import { cases as faultsAndLongRuns } from './faults-and-long-runs.ts'
@@ -33,6 +35,11 @@ const cases = [
   infrastructure,
 ].flat()
 
-test.each(cases.map((each) => [each.name, each] as const))('%s', async (_, each) => {
+test.each(
+  sampleRows(
+    cases.map((each) => [each.name, each] as const),
+    30,
+  ),
+)('%s', async (_, each) => {
   expect(await isAsIntended(each)).toBe(!KNOWN_FALSE_PASSES.includes(each.name))
 })

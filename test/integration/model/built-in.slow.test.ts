@@ -4,6 +4,7 @@ import { type AnyStateMachine, setup } from 'xstate'
 import { builtInMachines } from '#machines/catalogue'
 import { leaderElectorMachine } from '#machines/machines'
 import { createMachineModel, type MachineModel, type ModelPath, type SampleRun } from '#machines/testing'
+import { sampleRows } from '#test/support/soak'
 import { assertPathsReplay } from '../../support/model-paths.ts'
 
 const models = new Map<string, MachineModel<AnyStateMachine>>()
@@ -16,7 +17,7 @@ function getModel(id: string): MachineModel<AnyStateMachine> {
 
 describe('models of built-in machines', { timeout: 120_000 }, () => {
   // `npm run soak -- --only machine-models` checks all machines.
-  it.each(['api-request', 'scheduler', 'deployment', 'kubelet', 'pod-worker', 'kube-proxy', 'etcd'])(
+  it.each(sampleRows(['api-request', 'scheduler', 'deployment', 'kubelet', 'pod-worker', 'kube-proxy', 'etcd'], 2))(
     '%s reaches four fifths of its states on paths that replay',
     (id) => {
       assertPathsReplay(getModel(id))

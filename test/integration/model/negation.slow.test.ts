@@ -1,4 +1,5 @@
 /** For each shipped model and the guide's: negating a condition, or misspelling a name in it, must not pass. */
+
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
@@ -12,6 +13,7 @@ import {
   createRolloutModel,
   type ModelTest,
 } from '#machines/testing'
+import { sampleRows } from '#test/support/soak'
 import { createTempDirectory } from '#test/unit/cli/helpers'
 import { mergeNames } from '#testing/engine/names'
 import { listActiveKeys, type PlannedPath } from '#testing/model/path'
@@ -35,13 +37,18 @@ const misspell = (cluster: Cluster): Cluster =>
     object: (resource: string, name: string, namespace?: string) => cluster.object(resource, `${name}x`, namespace),
   })
 
-test.each([
-  ['pod-lifecycle', createPodLifecycleModel, 6],
-  ['rollout', createRolloutModel, 0],
-  ['node-failure', createNodeFailureModel, 2],
-  ['leader-election', createLeaderElectionModel, 6],
-  ['guide', loadGuideModel, 3],
-])('%s', async (_, create, conditionsWithNames) => {
+test.each(
+  sampleRows(
+    [
+      ['pod-lifecycle', createPodLifecycleModel, 6],
+      ['rollout', createRolloutModel, 0],
+      ['node-failure', createNodeFailureModel, 2],
+      ['leader-election', createLeaderElectionModel, 6],
+      ['guide', loadGuideModel, 3],
+    ],
+    2,
+  ),
+)('%s', async (_, create, conditionsWithNames) => {
   const model = (await create()) as unknown as ModelTest<AnyStateMachine, System>
   const { test: original, paths } = planModelTest({ within: '1m', ...model })
   const forks = new Map<unknown, System>([[undefined, await model.setup()]])

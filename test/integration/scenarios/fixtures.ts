@@ -25,6 +25,5 @@ export const getScenarioPath = (name: string): string =>
 
 export const SOAK_OPTIONS: CheckScenarioOptions = { every: '15s', settles: true }
 
-/** Seeds per scenario in `npm run soak`. CI runs a fiftieth of them. */
+/** Seeds per scenario in `npm run soak`. */
 export const SOAK_SEED_COUNT = 200
-export const QUICK_SEED_COUNT = SOAK_SEED_COUNT / 50

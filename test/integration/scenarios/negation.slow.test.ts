@@ -4,11 +4,13 @@
  * Two kinds of condition describe a moment instead of a lasting state, so their negation can hold too: `sometimes`, and
  * a `runUntil` that is false at its call. A `runUntil` that is true at its call is an assertion, and is negated.
  */
+
 import { fileURLToPath } from 'node:url'
 import { describe, expect, test } from 'vitest'
 import { loadScenarios } from '#cli/input/load'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
+import { sampleRows } from '#test/support/soak'
 import type { ClusterPredicate } from '#testing/engine/properties'
 import { executeScenario, type Scenario } from '#testing/scenario/scenario'
 import { fixedControllerScenario } from '../../../docs/examples/custom-controller/scenario.ts'
@@ -65,7 +67,7 @@ function misspellQueries(cluster: Cluster, selects: Selector): void {
 
 test('the scenario of the starter project is found', () => expect(starterScenarios).toHaveLength(1))
 
-describe.each(SCENARIOS)('$name', (scenario) => {
+describe.each(sampleRows(SCENARIOS, 2))('$name', (scenario) => {
   test('passes, but not with a negated condition or a misspelled name', () => {
     const booted = createCluster(scenario.options)
     const getStatus = (selects: Selector) =>

@@ -1,6 +1,8 @@
 /** Mutation tests for the trace comparison: it must detect each alteration of a recording. */
+
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
+import { sampleRows } from '#test/support/soak'
 import { BUNDLED_RECORDINGS_DIR, readJsonFile } from '../recording-files.ts'
 import { normalizeTimeline } from './normalize.ts'
 import { ControllerTraceReplay } from './replay.ts'
@@ -17,7 +19,7 @@ const SCENARIOS = [
   'resourcequota/quota-recalc-terminating',
 ]
 
-describe.each(SCENARIOS)('comparison with %s', (path) => {
+describe.each(sampleRows(SCENARIOS, 2))('comparison with %s', (path) => {
   const trace = readJsonFile<ControllerTrace>(
     join(BUNDLED_RECORDINGS_DIR, 'controllers/traces', `${path}.json`),
   ) as ControllerTrace

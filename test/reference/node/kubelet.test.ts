@@ -2,8 +2,10 @@
  * Mutation tests for the kubelet comparison. For each family, a simulated run serves as an exactly matching recording,
  * and each alteration of it must be detected.
  */
+
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
+import { sampleRows } from '#test/support/soak'
 import { BUNDLED_RECORDINGS_DIR, listBaseNames, readJsonLines } from '../recording-files.ts'
 import type { RecordedKubeletRun } from './intervals.ts'
 import { diffKubeletRun } from './kubelet.ts'
@@ -18,7 +20,7 @@ const FAMILIES = listBaseNames(join(BUNDLED_RECORDINGS_DIR, 'node/kubelet'), '.j
   (name) => !OTHER_FILES.includes(name),
 )
 
-describe.each(FAMILIES)('kubelet comparison for %s', (family) => {
+describe.each(sampleRows(FAMILIES, 2))('kubelet comparison for %s', (family) => {
   const scenarios =
     readJsonLines<KubeletScenario>(join(BUNDLED_RECORDINGS_DIR, 'node/kubelet', `${family}.jsonl`)) ?? []
   const scenario =

@@ -110,6 +110,7 @@ export const OPERATOR_CASES: readonly Case[] = [
     // The tenth process, that of the second fault, never connects.
     command: `${QUICK_TEST} --workers=1 --operator-timeout=5m --job-timeout=50s`,
     files,
+    soak: true,
     prepare: withOperator('stall'),
     exitCode: 2,
     async effect(check) {
@@ -121,6 +122,7 @@ export const OPERATOR_CASES: readonly Case[] = [
     // An error ends the search as a timeout does, but at the same run on any machine: the one after the first fault.
     command: `${QUICK_TEST.replace('widgets.yaml', 'provisioning.ts')} --workers=1 --operator-timeout=5m`,
     files: { 'provisioning.ts': PROVISIONING },
+    soak: true,
     prepare: withOperator('bug', 'quit'),
     exitCode: 1,
     async effect(check) {
@@ -129,7 +131,7 @@ export const OPERATOR_CASES: readonly Case[] = [
     },
   },
   interruptsWith('SIGINT', ({ output }) => expect(output).toMatch(/INCOMPLETE.*[1-9] generated fault/)),
-  interruptsWith('SIGKILL', ({ output }) => expect(output).not.toContain('PASS')),
+  { ...interruptsWith('SIGKILL', ({ output }) => expect(output).not.toContain('PASS')), soak: true },
   {
     command: 'tools worker --queue=$REDIS --workers=1',
     needs: ['redis-server'],

@@ -1,4 +1,5 @@
 /** Loads each script in its real shell, and completes command lines. */
+
 import { execFileSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -7,6 +8,7 @@ import { completionCommand } from '#cli/commands/completion'
 import { loadCommands } from '#cli/commands/index'
 import { findOnPath } from '#test/support/find-on-path'
 import { skipOnWindows, skipUnlessInstalled } from '#test/support/prerequisites'
+import { sampleRows } from '#test/support/soak'
 import { createTempDirectory, runCliCommand } from '../helpers.ts'
 
 const directory = createTempDirectory()
@@ -57,7 +59,7 @@ const SHELLS = {
   },
 } as const
 
-test.for(['bash', 'zsh', 'fish', 'powershell'] as const)(
+test.for(sampleRows(['bash', 'zsh', 'fish', 'powershell'] as const, 1))(
   '%s completes commands, flags and choices',
   async (shell, context) => {
     const [program, ...flags] = SHELLS[shell].command

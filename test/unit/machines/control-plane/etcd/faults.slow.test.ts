@@ -2,9 +2,11 @@
  * Injects crashes, power losses, pauses and partitions (including one-way ones) while clients read and write. Raft's
  * invariants must hold after every step, and the revisions in the responses must agree with real-time order.
  */
+
 import { expect, test } from 'vitest'
 import type { EtcdResponse, RangeReply } from '#protocol/etcd'
 import { deriveRandom } from '#runtime/contract'
+import { sampleRows } from '#test/support/soak'
 import { EtcdTestCluster, putRequest, rangeRequest } from './test-cluster.ts'
 
 interface ClientRequest {
@@ -13,7 +15,10 @@ interface ClientRequest {
   readonly value: number | undefined
 }
 
-const seeds = Array.from({ length: 15 }, (_, i) => i + 1)
+const seeds = sampleRows(
+  Array.from({ length: 15 }, (_, i) => i + 1),
+  3,
+)
 
 test.each([3, 5])('%i members stay linearizable under faults', (count) => {
   for (const seed of seeds) {

@@ -1,7 +1,9 @@
 /** An empty YAML value is null. The API server must respond whichever field is null. */
+
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { BUNDLED_RECORDINGS_DIR, readJsonLines } from '#test/reference/recording-files'
+import { sampleRows } from '#test/support/soak'
 import { ApiServerHttpHarness, type TestHttpRequest } from './http-harness.ts'
 
 type Json = Readonly<Record<string, unknown>>
@@ -36,7 +38,12 @@ function createServer(): ApiServerHttpHarness {
 }
 
 describe('a null field never crashes the API server', () => {
-  test.each(cases.map((testCase) => [testCase.name, testCase] as const))('%s', (_, { steps }) => {
+  test.each(
+    sampleRows(
+      cases.map((testCase) => [testCase.name, testCase] as const),
+      12,
+    ),
+  )('%s', (_, { steps }) => {
     const server = createServer()
     for (const { request } of steps) {
       const { path, body } = request

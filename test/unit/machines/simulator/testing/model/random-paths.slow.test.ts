@@ -3,6 +3,7 @@ import { describe, expect, expectTypeOf, it } from 'vitest'
 import { assign, createMachine, setup } from 'xstate'
 import { drawStatechart } from '#machines/diagrams'
 import { createMachineModel, type ModelTest, runModel, testModel } from '#machines/testing'
+import { sampleRows } from '#test/support/soak'
 import { followEvents, formatPath } from '#testing/model/path'
 import { planModelTest } from '#testing/model/test-plan'
 
@@ -61,7 +62,7 @@ describe('walks', () => {
     expect(list(7).map((path) => path.split('→').length)).toEqual(Array(30).fill(10))
   })
 
-  it.each([1, 2, 3])('open a combination lock that chance would not (seed %i)', async (seed) => {
+  it.each(sampleRows([1, 2, 3], 1))('open a combination lock that chance would not (seed %i)', async (seed) => {
     const digits = Array.from({ length: 20 }, (_, i) => [`s${i}`, { on: { right: `s${i + 1}`, wrong: 's0' } }])
     const { coverage } = await runModel({
       machine: createMachine({ initial: 's0', states: { ...Object.fromEntries(digits), s20: {} } }),
@@ -128,15 +129,18 @@ describe('walks', () => {
 })
 
 describe('shrinking', () => {
-  it.each([1, 2, 3, 4, 5])('keeps the guards true, and finds the smallest payloads (seed %i)', async (seed) => {
-    const { failures } = await runModel({ ...createTest(300), seed })
-    expect(failures.map(({ events }) => events)).toEqual([
-      [
-        { type: 'deposit', amount: 300 },
-        { type: 'withdraw', amount: 300 },
-      ],
-    ])
-  })
+  it.each(sampleRows([1, 2, 3, 4, 5], 1))(
+    'keeps the guards true, and finds the smallest payloads (seed %i)',
+    async (seed) => {
+      const { failures } = await runModel({ ...createTest(300), seed })
+      expect(failures.map(({ events }) => events)).toEqual([
+        [
+          { type: 'deposit', amount: 300 },
+          { type: 'withdraw', amount: 300 },
+        ],
+      ])
+    },
+  )
 
   it('replaces a detour', async () => {
     const states = { a: { on: { long: 'b', short: 'd' } }, b: { on: { on: 'c' } }, c: { on: { on: 'd' } }, d: {} }
