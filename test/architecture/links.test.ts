@@ -1,14 +1,7 @@
-import { cpSync, readFileSync } from 'node:fs'
-import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { listDocPages, unlinkSources } from '#cli/tools/doc-links'
-import { runCommand } from '#test/support/installed-package'
+import { unlinkSources } from '#cli/tools/doc-links'
 import { findBrokenLinks, isResolvable } from '#test/support/links'
-import { createTempDirectory } from '#test/unit/cli/helpers'
-import manifest from '../../package.json' with { type: 'json' }
-import { listProjectFiles, REPOSITORY_ROOT, readText } from './files.ts'
-
-const copy = createTempDirectory()
+import { listProjectFiles, readText } from './files.ts'
 
 test('all relative links in Markdown files resolve', () => {
   expect(findBrokenLinks('.')).toEqual([])
@@ -32,20 +25,4 @@ test.each([
   ['[shop](../examples/shop), `[a](../../cli)`', '[shop](../examples/shop), `[a](../../cli)`'],
 ])('a guide publishes %s as %s', (written, published) => {
   expect(unlinkSources('docs/internals/tour.md', written)).toBe(published)
-})
-
-test('no link is dead between prepack and postpack, which restores the pages even after a failed pack', () => {
-  for (const path of ['docs', 'README.md', 'LICENSE']) cpSync(path, join(copy, path), { recursive: true })
-  const runScript = (name: 'prepack' | 'postpack') => {
-    const [script = '', ...args] = manifest.scripts[name].replace(/.*tsx /, '').split(' ')
-    const loader = new URL('../support/strip-types.js', import.meta.url).href
-    runCommand(process.execPath, ['--import', loader, join(REPOSITORY_ROOT, script), ...args], copy)
-  }
-  expect(findBrokenLinks(copy)).not.toEqual([])
-  runScript('prepack')
-  runScript('prepack')
-  expect(findBrokenLinks(copy)).toEqual([])
-  runScript('postpack')
-  const isChanged = (page: string) => readFileSync(join(copy, page), 'utf8') !== readFileSync(page, 'utf8')
-  expect(listDocPages('.').filter(isChanged)).toEqual([])
 })

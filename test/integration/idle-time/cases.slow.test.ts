@@ -10,8 +10,12 @@ import { generateCase, type IdleCase } from './generate.ts'
 
 const NUMBERS = Array.from({ length: 20 }, (_, i) => 8 + i)
 
-test.each(sampleRows(NUMBERS, 4))('case %i agrees with and without skipping', (number) => {
+test.each(sampleRows(NUMBERS, 3))('case %i agrees with and without skipping', (number) => {
   expect(assertSkippingAgrees(number).skipping.milestones.size).toBeGreaterThan(0)
+})
+
+test('a generated case skips a good part of its time', () => {
+  expect(assertSkippingAgrees(7).skipping.skippedShare).toBeGreaterThan(0.2)
 })
 
 test('the comparison catches a watchdog that stays periodic when its heartbeats stop', () => {

@@ -1,10 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import { assertSkippingAgrees, listDifferences } from './compare.ts'
+import { listDifferences } from './compare.ts'
 import type { Outcome } from './run.ts'
-
-test('a generated case agrees with and without skipping', () => {
-  expect(assertSkippingAgrees(7).skipping.skippedShare).toBeGreaterThan(0.2)
-})
 
 describe('what counts as a difference', () => {
   const createOutcome = (times: readonly number[], verdict = 'passed'): Outcome => ({
