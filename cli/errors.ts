@@ -1,7 +1,7 @@
 /** Exit codes and error reporting for the CLI. */
 
 import { inspect } from 'node:util'
-import { WaitTimeoutError } from '#cluster/cluster'
+import { WaitTimeoutError } from '#cluster/checked-waits'
 import { ManifestRejectedError } from '#cluster/install'
 import { KubectlError } from '#cluster/kubectl-result'
 import { InvalidManifestError } from '#cluster/read-manifests'

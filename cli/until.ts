@@ -45,7 +45,7 @@ export function runReadinessTest(cluster: Cluster, input: ManifestInput, flags: 
   const property = flags.until ?? 'ready'
   const script = (run: TestRun): void => {
     const lookAhead = new LookAhead(cluster)
-    run.onFinish(cluster.system.observe(lookAhead.sink))
+    run.onFinish(cluster.system.observers.trace.subscribe(lookAhead.sink))
     readiness = installAndAwaitVerdict(run, input, flags)
     if (readiness.problems.length === 0 && waitsForReadiness(flags))
       readiness = findDelayedFailure(run, lookAhead, flags) ?? readiness
@@ -187,6 +187,6 @@ function awaitObject(run: TestRun, until: string, within: number, flags: Readine
 }
 
 function awaitNoWrites(cluster: Cluster, withinMs: number): TimeoutDiagnosis {
-  const findLastActivityMs = trackLastChange(cluster.clock, () => cluster.changeCount)
+  const findLastActivityMs = trackLastChange(cluster.clock, () => cluster.reader.changeCount)
   return awaitQuiet(cluster.clock, { quietMs: QUIET_PERIOD_MS, withinMs, findLastActivityMs }) ? undefined : []
 }

@@ -10,18 +10,14 @@ import type { Callee, Recipient, SpawnAddress } from './actor-definition.ts'
 import { crossNetwork, resolveDeliverableActorEvent } from './actor-system/deliver.ts'
 import type { FaultScheduler } from './actor-system/fault-scheduler.ts'
 import { getHostState, powerOnHost } from './actor-system/faults.ts'
-import {
-  getRoundMs,
-  hasMessagesInFlight,
-  isFaultOrOutage,
-  isIdle,
-  isOrdinaryTimer,
-  listPendingTimers,
-  type PendingTimer,
-  planSkip,
-} from './actor-system/idle.ts'
+import { IdleTime, isFaultOrOutage, isOrdinaryTimer } from './actor-system/idle.ts'
 import { assertAddressUnused, getHostTime } from './actor-system/lifecycle.ts'
-import { applyExternalOperation, type ExternalOperation } from './actor-system/operations.ts'
+import { Observers } from './actor-system/observers.ts'
+import {
+  applyExternalOperation,
+  type ExternalOperation,
+  type RecordedExternalOperation,
+} from './actor-system/operations.ts'
 import type { EventQueueItem } from './actor-system/queue-item.ts'
 import {
   type ActorIncarnation,
@@ -34,29 +30,19 @@ import {
   type PendingNondeterministicChoice,
 } from './actor-system/state.ts'
 import type { StepCache } from './actor-system/step-cache.ts'
-import { ActorStepper, EVENT_QUEUE_ITEM_DEFAULTS, type MachineCrashedError } from './actor-system/stepper.ts'
+import { ActorStepper, EVENT_QUEUE_ITEM_DEFAULTS } from './actor-system/stepper.ts'
 import { type Address, deriveRandom, getAddressHost } from './contract.ts'
 import { Lineage } from './lineage.ts'
 import type { ActorSnapshot, MachineLogic } from './logic.ts'
 import { DEFAULT_LATENCIES } from './network.ts'
 import { DEFAULT_SEED } from './random.ts'
-import type { OperationListener, TraceSink } from './trace.ts'
 
 export type { PendingTimer } from './actor-system/idle.ts'
-export type { ExternalOperation, NoteTarget } from './actor-system/operations.ts'
+export type { ExternalOperation, NoteTarget, RecordedExternalOperation } from './actor-system/operations.ts'
 export type { EventQueueItem } from './actor-system/queue-item.ts'
 export type { ActorSystemOptions, PendingNondeterministicChoice } from './actor-system/state.ts'
 export { MachineCrashedError } from './actor-system/stepper.ts'
 
-/** An external operation and the point in the run at which it was applied. */
-export interface RecordedExternalOperation {
-  /** The number of the last delivery before the operation. */
-  readonly after: number
-  /** The number of steps before the operation, including steps that reached no actor. */
-  readonly steps: number
-  readonly at: number
-  readonly operation: ExternalOperation
-}
 /** Picks one of the options of a `choose` effect. */
 export type ExplorationChoiceStrategy = (pending: PendingNondeterministicChoice, seed: number) => string
 
@@ -84,20 +70,18 @@ const DEFAULT_OPTIONS: ActorSystemOptions = {
  * system.snapshot('counter/host-1')?.context
  */
 export class ActorSystem {
+  /** Subscribes to steps, operations and errors. */
+  readonly observers = new Observers()
+  /** Detects and skips idle time. */
+  readonly idle: IdleTime
   private readonly state: ActorSystemState
   private readonly stepper: ActorStepper
-  private readonly operationListeners = new Set<OperationListener>()
-  private readonly operationHooks = new Set<(operation: ExternalOperation) => void>()
-  private readonly recordingListeners: ((entry: RecordedExternalOperation) => void)[] = []
-  private readonly restoreListeners: (() => void)[] = []
-  private readonly throwListeners: ((error: unknown) => void)[] = []
   private operations: RecordedExternalOperation[] | undefined
   /** Resolves `choose` effects. The default derives the option from the seed. */
   chooser: ExplorationChoiceStrategy = chooseBySeed
   /** Handles `fault` operations and queue items. Forks share it. */
   faultScheduler: FaultScheduler<ActorSystem> | undefined
   private isInFaultScheduler = false
-  private timeReads = 0
   /** @internal */
   readonly lineage: Lineage<ActorSystem>
 
@@ -114,7 +98,8 @@ export class ActorSystem {
       source === undefined
         ? createSystemState(logics, { ...DEFAULT_OPTIONS, ...options })
         : forkSystemState(source.state)
-    this.stepper = new ActorStepper(this.state)
+    this.stepper = new ActorStepper(this.state, this.observers)
+    this.idle = new IdleTime(this.state, (toMs) => this.operate({ op: 'skip', toMs }))
     this.operations = source === undefined ? [] : source.operations?.slice()
     if (source !== undefined) this.chooser = source.chooser
     this.faultScheduler = source?.faultScheduler
@@ -144,51 +129,14 @@ export class ActorSystem {
     const kept = { ...this.counts, seq: Math.max(seq, saved.state.seq), logics, externalHandlers }
     Object.assign(this.state, forkSystemState(saved.state), kept)
     this.discardRecording()
-    for (const listener of this.restoreListeners) listener()
+    this.observers.restores.emit()
     this.finishStep()
-  }
-
-  /** Calls `listener` after each `restore()`. */
-  onRestore(listener: () => void): void {
-    this.restoreListeners.push(listener)
   }
 
   /** The virtual time in ms since the simulation began. */
   get now(): number {
-    this.timeReads++
+    this.idle.noteTimeRead()
     return this.state.now
-  }
-  /** How much of the virtual time was idle and has been skipped, in ms. */
-  get skippedMs(): number {
-    return this.state.skippedMs
-  }
-  /**
-   * Whether the last full round of periodic timers has caused nothing else, as far as `skipIdleTime` has seen.
-   *
-   * @internal
-   */
-  get isIdle(): boolean {
-    return isIdle(this.state)
-  }
-  /**
-   * The length of a full round of the periodic timers, in ms.
-   *
-   * @internal
-   */
-  get roundMs(): number {
-    return getRoundMs(this.state)
-  }
-  /** @internal */
-  get hasMessagesInFlight(): boolean {
-    return hasMessagesInFlight(this.state)
-  }
-  /**
-   * The virtual time of the last ordinary timer, fault or external operation.
-   *
-   * @internal
-   */
-  get lastActivityMs(): number {
-    return this.state.lastActivityAt
   }
   get seed(): number {
     return this.state.options.seed
@@ -276,68 +224,12 @@ export class ActorSystem {
   }
   /** Returns a host's wall-clock time, including skew, in ms since the Unix epoch. */
   clock(host: string): number {
-    this.timeReads++
+    this.idle.noteTimeRead()
     return getHostTime(this.state, host)
   }
 
-  /**
-   * Calls `sink` for every subsequent delivery and actor start. If it throws, the step is finished first, and the
-   * exception is then thrown from the call that caused the step.
-   *
-   * @returns A function that unsubscribes.
-   */
-  observe(sink: TraceSink): () => void {
-    return this.stepper.observe(sink)
-  }
-
-  /**
-   * Calls `listener` when a step, operation or restore has had all its effects. Returns a function that unsubscribes it.
-   *
-   * @internal
-   */
-  afterStep(listener: () => void): () => void {
-    this.stepper.afterStepListeners.add(listener)
-    return () => void this.stepper.afterStepListeners.delete(listener)
-  }
-
-  /**
-   * Calls `listener` after each operation, including those of scheduled faults, with the virtual time at which it began.
-   * Returns a function that unsubscribes it.
-   */
-  observeOperations(listener: OperationListener): () => void {
-    this.operationListeners.add(listener)
-    return () => void this.operationListeners.delete(listener)
-  }
-
-  /**
-   * Calls `hook` before each operation, except those of scheduled faults. It may advance time. Returns a function that
-   * removes it.
-   *
-   * @internal
-   */
-  beforeOperation(hook: (operation: ExternalOperation) => void): () => void {
-    this.operationHooks.add(hook)
-    return () => void this.operationHooks.delete(hook)
-  }
-
-  /** Calls `listener` for each exception that a non-strict system catches. The original exception is its `cause`. */
-  onInternalError(listener: (error: MachineCrashedError) => void): void {
-    this.stepper.errorListeners.push(listener)
-  }
-
-  /** Calls `listener` before an observer's exception or an actor's failed assertion is thrown to the caller. */
-  onDeferredError(listener: (error: unknown) => void): void {
-    this.throwListeners.push(listener)
-  }
-
-  /** Calls the observers that wait for the end of a step or operation, and throws any deferred error. */
   private finishStep(): void {
-    if (this.isInFaultScheduler) return
-    this.stepper.notifyAfterStep()
-    const deferred = this.stepper.takeDeferredError()
-    if (deferred === undefined) return
-    for (const listener of this.throwListeners) listener(deferred.error)
-    throw deferred.error
+    if (!this.isInFaultScheduler) this.observers.finishStep()
   }
 
   /**
@@ -345,15 +237,6 @@ export class ActorSystem {
    */
   discardRecording(): void {
     this.operations = undefined
-  }
-
-  /**
-   * Calls `listener` with each operation that a replay needs, even after `discardRecording()`.
-   *
-   * @internal
-   */
-  observeRecording(listener: (entry: RecordedExternalOperation) => void): void {
-    this.recordingListeners.push(listener)
   }
 
   /** Adds a powered-off host, with the actor to start when it boots. This is initial setup and is not recorded. */
@@ -391,7 +274,7 @@ export class ActorSystem {
    */
   operate(operation: ExternalOperation): number {
     if (operation.op === 'note') return this.recordNote(operation)
-    if (!this.isInFaultScheduler) for (const hook of this.operationHooks) hook(operation)
+    if (!this.isInFaultScheduler) this.observers.beforeOperation.emit(operation)
     const { count: after, steps, now: at } = this.state
     // Whatever an operation schedules takes a sequence number, so no two operations that have effects share an ID.
     const id = -1 - this.state.seq
@@ -400,7 +283,7 @@ export class ActorSystem {
     const { boot, number } = applyExternalOperation(this.state, operation)
     if (boot !== undefined) assertAddressUnused(this.state, boot.address)
     if (!this.isInFaultScheduler) this.record({ after, steps, at, operation })
-    this.stepper.notify(this.operationListeners, operation, at, { id, isScheduled: this.isInFaultScheduler })
+    this.observers.notify(this.observers.operations, operation, at, { id, isScheduled: this.isInFaultScheduler })
     if (boot !== undefined) this.startProcess(boot.address, boot.machine, boot.input, id)
     if (operation.op === 'fault') this.callFaultScheduler((scheduler) => scheduler.handle(this, operation.event))
     if (boot !== undefined && !this.isInFaultScheduler) this.notifyActorStart()
@@ -410,14 +293,14 @@ export class ActorSystem {
 
   private record(entry: RecordedExternalOperation): void {
     this.operations?.push(entry)
-    for (const listener of this.recordingListeners) listener(entry)
+    this.observers.recording.emit(entry)
   }
 
   /** A note must not change the run, so it calls no hook and does not count as activity. */
   private recordNote(operation: ExternalOperation): number {
     const { count: after, steps, now: at } = this.state
     this.record({ after, steps, at, operation })
-    this.stepper.notify(this.operationListeners, operation, at, { id: -1 - this.state.seq, isScheduled: false })
+    this.observers.notify(this.observers.operations, operation, at, { id: -1 - this.state.seq, isScheduled: false })
     return 0
   }
 
@@ -523,50 +406,6 @@ export class ActorSystem {
     this.sleep(untilMs)
   }
 
-  /**
-   * If the system is idle, skips to one round of periodic timers before the next other event, or before the virtual time
-   * `limitMs`. The skip is a recorded operation. Call this method directly after each step.
-   *
-   * @param isBusy Tells whether the ticks have changed anything that the runtime cannot see, since its previous call.
-   * @internal
-   */
-  skipIdleTime(limitMs: number, isBusy: () => boolean = isNeverBusy): void {
-    const toMs = planSkip(this.state, limitMs, isBusy)
-    if (toMs !== undefined) this.operate({ op: 'skip', toMs })
-  }
-
-  /**
-   * Evaluates a condition. If it reads the time, its result can change while nothing happens, so no time is skipped.
-   *
-   * @internal
-   */
-  evaluateCondition<T>(condition: () => T): T {
-    const { timeReads } = this
-    try {
-      return condition()
-    } finally {
-      if (this.timeReads !== timeReads) this.state.lastActivityAt = this.state.now
-    }
-  }
-
-  /**
-   * Makes the condition that is being evaluated count as one that reads the time.
-   *
-   * @internal
-   */
-  noteHeartbeatRead(): void {
-    this.timeReads++
-  }
-
-  /**
-   * Lists the ordinary timers and the deadlines of periodic ones, earliest first.
-   *
-   * @internal
-   */
-  listPendingTimers(): readonly PendingTimer[] {
-    return listPendingTimers(this.state)
-  }
-
   /** Advances the clock to `untilMs` or to the next due event, whichever is earlier, without processing events. */
   sleep(untilMs: number): void {
     const latest = Math.min(untilMs, this.due ?? untilMs)
@@ -614,8 +453,6 @@ export class ActorSystem {
     return true
   }
 }
-
-const isNeverBusy = (): boolean => false
 
 const chooseBySeed: ExplorationChoiceStrategy = ({ address, key, options }, seed) =>
   options[deriveRandom(seed, address, 'choose', key) % options.length] as string

@@ -71,7 +71,7 @@ export function followActor(system: ActorSystem, locate: () => Address, follower
   let actor = findActor(system, address)
   let unreported: ActorSnapshot | undefined
   let isSubscribed = true
-  const stopObserving = system.observe(({ to }, { after, incarnation }) => {
+  const stopObserving = system.observers.trace.subscribe(({ to }, { after, incarnation }) => {
     if (after === undefined || incarnation === undefined) return
     const isFollowed = actor === undefined ? to.startsWith(role) && to === locate() : incarnation === actor.incarnation
     if (!isFollowed) return
@@ -80,7 +80,7 @@ export function followActor(system: ActorSystem, locate: () => Address, follower
     watchActor(system.internals, incarnation)
     follower.onSeen(actor)
   })
-  const stopReporting = system.afterStep(() => {
+  const stopReporting = system.observers.afterStep.subscribe(() => {
     if (actor === undefined || !isSubscribed) return
     const reading = readActor(system, actor)
     const hasEnded = reading.status !== 'active'

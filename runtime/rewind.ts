@@ -27,6 +27,6 @@ export function rewindToTime(checkpoint: ActorSystem, system: ActorSystem, atMs:
 
 /** The original run was idle at that time, so the copy makes a shorter skip of its own. */
 function runSkipping(system: ActorSystem, untilMs: number): ActorSystem {
-  system.run(untilMs, () => system.skipIdleTime(untilMs))
+  system.run(untilMs, () => system.idle.skip(untilMs))
   return system
 }

@@ -101,7 +101,7 @@ async function runInput(paths: readonly string[], flags: WhyFlags): Promise<Reco
 }
 
 const toRecordedRun = (finished: Cluster): RecordedRun => ({
-  cluster: finished.rewindToStart(),
+  cluster: finished.history.rewindToStart(),
   recording: finished.recording,
 })
 

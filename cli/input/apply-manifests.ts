@@ -12,7 +12,7 @@ import type { ManifestInput } from './manifests.ts'
  */
 export function applyManifestInput(cluster: Cluster, input: ManifestInput): void {
   try {
-    cluster.runSteps(planInstall(cluster, input.manifests, input))
+    cluster.clock.runSteps(planInstall(cluster, input.manifests, input))
   } catch (error) {
     throw normalizeInputError(error)
   }

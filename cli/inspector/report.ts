@@ -44,7 +44,7 @@ export async function replayRecordingToTrace(
 
 /** Traces the run that led to a cluster's present state. */
 export function traceCluster(finished: Cluster, failure?: RunRecording['failure']): ReportTrace {
-  return traceReplay(finished.rewindToStart(), { ...finished.recording, ...(failure && { failure }) })
+  return traceReplay(finished.history.rewindToStart(), { ...finished.recording, ...(failure && { failure }) })
 }
 
 export async function writeTraceReport(file: string, title: string, trace: ReportTrace): Promise<void> {

@@ -102,7 +102,7 @@ export class OperatorSession implements RealTimePeer {
     system.operate({ op: 'bindExternal', address: WEBHOOK_GATEWAY_ADDRESS })
     system.bindExternal(WEBHOOK_GATEWAY_ADDRESS, (call) => this.callWebhook(call))
     run.onFinish(observeClientCrashes(system, (user) => user === launch.user.name && this.kill('killed')))
-    run.onFinish(system.observeOperations(({ op }) => op === 'spawn' && this.noteCommand()))
+    run.onFinish(system.observers.operations.subscribe(({ op }) => op === 'spawn' && this.noteCommand()))
     run.onFinish(() => {
       cluster.clock.peer = undefined
       this.stop('finish')

@@ -247,7 +247,7 @@ function findPrerequisites({ name, options, body }: Scenario, booted: Cluster, n
   const resources = new Set([CRD_RESOURCE, ...(needsRoles ? ROLE_RESOURCES : [])])
   const found = new Map<string, ManifestObject>()
   const cluster = booted.fork()
-  cluster.system.observeOperations((operation) => {
+  cluster.system.observers.operations.subscribe((operation) => {
     const { command } = (operation.op === 'spawn' ? (operation.input ?? {}) : {}) as Partial<KubectlInput>
     for (const manifest of command?.command === 'apply' ? command.objects : []) {
       const { resource, object } = manifest

@@ -34,19 +34,19 @@ export class ServedHistory {
     // A cluster that was restored from stored data cannot be replayed from its boot, so its history starts now.
     this.current = cluster.options.ready
       ? {
-          checkpoint: cluster.rewindToStart().system,
+          checkpoint: cluster.history.rewindToStart().system,
           operations: [...cluster.recording.operations],
           gap: undefined,
           bytes: 0,
         }
       : this.startSegment('the server started from stored data')
     if (usesExternalEtcd(cluster.options)) return
-    cluster.system.observeRecording((entry) => {
+    cluster.system.observers.recording.subscribe((entry) => {
       this.current.operations.push(entry)
       this.current.bytes += estimateBytes(entry.operation)
     })
     // The history restarts only after the restore has finished, because a restore cannot be replayed.
-    cluster.system.onRestore(() => queueMicrotask(() => this.restart('a snapshot was restored')))
+    cluster.system.observers.restores.subscribe(() => queueMicrotask(() => this.restart('a snapshot was restored')))
     this.timer = setInterval(() => this.dropOldSteps(), TRIM_INTERVAL_MS).unref()
   }
 

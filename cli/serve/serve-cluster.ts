@@ -66,7 +66,7 @@ export async function serveCluster(cluster: Cluster, options: ClusterServerOptio
   const countOutboundCalls = () => extenders.pendingCount + webhooks.blockingCount + (store?.pendingCount ?? 0)
   // An observer's exception or a failed assertion is thrown after its step is complete, so the cluster can go on.
   let deferredError: unknown
-  cluster.system.onDeferredError((error) => {
+  cluster.system.observers.deferredErrors.subscribe((error) => {
     deferredError = error
   })
   const live: LiveClock = new LiveClock(cluster.system, {
@@ -92,8 +92,8 @@ export async function serveCluster(cluster: Cluster, options: ClusterServerOptio
   const extenders = new SchedulerExtenderGateway(cluster, live.notifyActivity, options.allowedWebhookHosts)
   if (store !== undefined) store.onActivity = live.scheduleTick
   const handlers = new ApiHttpHandlers(cluster, gateway, live, options.logError)
-  cluster.system.onInternalError(options.logError)
-  cluster.system.observeOperations(({ op }) => {
+  cluster.system.observers.internalErrors.subscribe(options.logError)
+  cluster.system.observers.operations.subscribe(({ op }) => {
     if (op !== 'fault') return
     // Starting or ending a fault can send messages, which must be delivered even while the clock is paused.
     live.keepRunningFor(estimateWatchDelayMs(cluster.options))

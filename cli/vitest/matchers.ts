@@ -2,7 +2,8 @@ import * as v from 'valibot'
 import { type MatcherState, onTestFailed } from 'vitest'
 import type { StateValue } from 'xstate'
 import { closedObject } from '#base/schema'
-import { Cluster, WaitTimeoutError } from '#cluster/cluster'
+import { WaitTimeoutError } from '#cluster/checked-waits'
+import { Cluster } from '#cluster/cluster'
 import { resolveWait, type WaitOptions } from '#cluster/waiting'
 import { getObjectCondition } from '#cluster-core/queries/views'
 import type { ApiObject } from '#protocol/objects'
@@ -60,7 +61,7 @@ export function withoutFailureReports<T>(run: () => T): T {
   }
 }
 
-const isInTestRun = (cluster: Cluster): boolean => isInScenario || cluster.queryListener !== undefined
+const isInTestRun = (cluster: Cluster): boolean => isInScenario || cluster.queries.listener !== undefined
 
 function reportFailure(cluster: Cluster, name: string | undefined, diagnostic: Diagnostic): string {
   if (isInTestRun(cluster)) return [diagnostic.message, ...diagnostic.details].join('\n  ')

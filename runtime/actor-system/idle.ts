@@ -46,21 +46,6 @@ function getTransitMs({ network, options, hosts }: ActorSystemState): number {
   return MAX_HEARTBEAT_HOPS * Math.max(diskMs, getLongestLatencyMs(network, options.latencies))
 }
 
-/** Lists the ordinary timers and the deadlines of periodic ones, earliest first. */
-export const listPendingTimers = (state: ActorSystemState): PendingTimer[] =>
-  listLiveItems(state)
-    .filter(({ kind, schedule }) => kind === 'timer' && schedule?.class !== 'housekeeping')
-    .map((timer) => ({ timer, dueMs: getBarrierMs(timer) }))
-    .filter(({ dueMs }) => dueMs < Infinity)
-    .sort((a, b) => a.dueMs - b.dueMs || a.timer.seq - b.timer.seq)
-
-/** Whether the last full round of periodic timers has caused nothing else. */
-export const isIdle = ({ quietPeriod, lastActivityAt }: ActorSystemState): boolean =>
-  quietPeriod !== undefined && quietPeriod.isIdle && quietPeriod.sinceMs > lastActivityAt
-
-/** Returns the time in which every periodic timer sees what it reacts to, in milliseconds. */
-export const getRoundMs = (state: ActorSystemState): number => computeRoundMs(state, listLiveItems(state))
-
 /** The round of a watchdog includes the time that its heartbeats are under way. */
 function computeRoundMs(state: ActorSystemState, items: readonly EventQueueItem[]): number {
   const transitMs = getTransitMs(state)
@@ -72,9 +57,75 @@ function computeRoundMs(state: ActorSystemState, items: readonly EventQueueItem[
 
 const isInFlight = ({ kind }: EventQueueItem): boolean => kind !== 'timer' && kind !== 'fault' && kind !== 'check'
 
-export function hasMessagesInFlight({ eventQueue }: ActorSystemState): boolean {
-  const { next } = eventQueue
-  return next !== undefined && (isInFlight(next) || eventQueue.items.some(isInFlight))
+export class IdleTime {
+  private readonly state: ActorSystemState
+  private readonly applySkip: (toMs: number) => void
+  private timeReads = 0
+
+  constructor(state: ActorSystemState, applySkip: (toMs: number) => void) {
+    this.state = state
+    this.applySkip = applySkip
+  }
+
+  /** How much of the virtual time was idle and has been skipped, in ms. */
+  get skippedMs(): number {
+    return this.state.skippedMs
+  }
+
+  /** The virtual time of the last ordinary timer, fault or external operation. */
+  get lastActivityMs(): number {
+    return this.state.lastActivityAt
+  }
+
+  /** Whether the last full round of periodic timers has caused nothing else, as far as `skip` has seen. */
+  get isIdle(): boolean {
+    const { quietPeriod, lastActivityAt } = this.state
+    return quietPeriod !== undefined && quietPeriod.isIdle && quietPeriod.sinceMs > lastActivityAt
+  }
+
+  /** The time in which every periodic timer sees what it reacts to, in ms. */
+  get roundMs(): number {
+    return computeRoundMs(this.state, listLiveItems(this.state))
+  }
+
+  get hasMessagesInFlight(): boolean {
+    const { eventQueue } = this.state
+    const { next } = eventQueue
+    return next !== undefined && (isInFlight(next) || eventQueue.items.some(isInFlight))
+  }
+
+  /** Lists the ordinary timers and the deadlines of periodic ones, earliest first. */
+  listPendingTimers(): readonly PendingTimer[] {
+    return listLiveItems(this.state)
+      .filter(({ kind, schedule }) => kind === 'timer' && schedule?.class !== 'housekeeping')
+      .map((timer) => ({ timer, dueMs: getBarrierMs(timer) }))
+      .filter(({ dueMs }) => dueMs < Infinity)
+      .sort((a, b) => a.dueMs - b.dueMs || a.timer.seq - b.timer.seq)
+  }
+
+  /**
+   * If the system is idle, skips to one round of periodic timers before the next other event, or before the virtual time
+   * `limitMs`. The skip is a recorded operation. See `planSkip` for when to call this method, and for `isBusy`.
+   */
+  skip(limitMs: number, isBusy?: () => boolean): void {
+    const toMs = planSkip(this.state, limitMs, isBusy)
+    if (toMs !== undefined) this.applySkip(toMs)
+  }
+
+  /** Evaluates a condition. If it reads the time, its result can change while nothing happens, so no time is skipped. */
+  evaluateCondition<T>(condition: () => T): T {
+    const { timeReads } = this
+    try {
+      return condition()
+    } finally {
+      if (this.timeReads !== timeReads) this.state.lastActivityAt = this.state.now
+    }
+  }
+
+  /** Notes that the condition that is being evaluated has read the time, or something that each heartbeat changes. */
+  noteTimeRead(): void {
+    this.timeReads++
+  }
 }
 
 /**
@@ -84,7 +135,7 @@ export function hasMessagesInFlight({ eventQueue }: ActorSystemState): boolean {
  * @param limitMs The end of the wait.
  * @param isBusy Tells whether something that the runtime cannot see has happened since its previous call.
  */
-export function planSkip(state: ActorSystemState, limitMs: number, isBusy: () => boolean): number | undefined {
+function planSkip(state: ActorSystemState, limitMs: number, isBusy?: () => boolean): number | undefined {
   const { now, quietPeriod, lastActivityAt, eventQueue } = state
   if (now < Math.max(lastActivityAt, quietPeriod?.sampledAtMs ?? 0) + SAMPLE_INTERVAL_MS) return undefined
   const { next } = eventQueue
@@ -93,7 +144,7 @@ export function planSkip(state: ActorSystemState, limitMs: number, isBusy: () =>
   if (items.some(isInFlight)) return undefined
 
   const signature = computeSignature(state, items)
-  const isUnchanged = !isBusy() && quietPeriod?.signature.every((part, i) => part === signature[i]) === true
+  const isUnchanged = !isBusy?.() && quietPeriod?.signature.every((part, i) => part === signature[i]) === true
   const sinceMs = isUnchanged && quietPeriod.sinceMs > lastActivityAt ? quietPeriod.sinceMs : now
   const roundMs = computeRoundMs(state, items)
   const hasLasted = now > sinceMs && now >= sinceMs + roundMs

@@ -76,10 +76,20 @@ export type ExternalOperation =
   | { readonly op: 'loseDisk'; readonly process: Address }
   /** A command for the system's `FaultScheduler`. */
   | { readonly op: 'fault'; readonly event: EventObject }
-  /** Skips idle time up to the virtual time `toMs`. `ActorSystem.skipIdleTime` decides when that is safe. */
+  /** Skips idle time up to the virtual time `toMs`. `IdleTime.skip` decides when that is safe. */
   | { readonly op: 'skip'; readonly toMs: number }
   /** A caption for those who observe the run. It has no effect. */
   | { readonly op: 'note'; readonly text: string; readonly target: NoteTarget }
+
+/** An external operation and the point in the run at which it was applied. */
+export interface RecordedExternalOperation {
+  /** The number of the last delivery before the operation. */
+  readonly after: number
+  /** The number of steps before the operation, including steps that reached no actor. */
+  readonly steps: number
+  readonly at: number
+  readonly operation: ExternalOperation
+}
 
 /** What a lesson shows with a note: the first match after the note, and after what the previous note shows. */
 export interface NoteTarget {

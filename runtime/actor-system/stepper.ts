@@ -8,7 +8,7 @@ import { getErrorMessage } from '../error-message.ts'
 import type { ActorSnapshot, MachineStepResult } from '../logic.ts'
 import { formatMilliseconds } from '../options/duration.ts'
 import { LimitExceededError } from '../options/usage-error.ts'
-import { ACTOR_START_EVENT, type ActorStepSnapshots, type TraceRecord, type TraceSink } from '../trace.ts'
+import { ACTOR_START_EVENT, type ActorStepSnapshots, type TraceRecord } from '../trace.ts'
 import { applyEffect } from './apply-effects.ts'
 import { isOrdinaryTimer } from './idle.ts'
 import {
@@ -22,6 +22,7 @@ import {
   terminateActor,
   watchActor,
 } from './lifecycle.ts'
+import type { Observers } from './observers.ts'
 import type { EventQueueItem } from './queue-item.ts'
 import type { DeliverableActorEvent } from './resolved-delivery.ts'
 import { maybeSweepStaleTimers } from './scheduling.ts'
@@ -44,55 +45,12 @@ export class MachineCrashedError extends Error {
 
 export class ActorStepper {
   private readonly state: ActorSystemState
-  /** Replaced on each change, so that a sink can unsubscribe while it is being called. */
-  private sinks: readonly TraceSink[] = []
-  readonly errorListeners: ((error: MachineCrashedError) => void)[] = []
-  readonly afterStepListeners = new Set<() => void>()
-  private isAfterStepDue = false
+  private readonly observers: Observers
   cachedSteps: StepSource | undefined
-  private deferred: { readonly error: unknown } | undefined
-  private isNotifying = false
 
-  constructor(state: ActorSystemState) {
+  constructor(state: ActorSystemState, observers: Observers) {
     this.state = state
-  }
-
-  /** Calls observers. The first exception is kept for `takeDeferredError`, so that the step in progress can finish. */
-  notify<A extends unknown[]>(observers: Iterable<(...args: A) => void>, ...args: A): void {
-    const wasNotifying = this.isNotifying
-    this.isNotifying = true
-    for (const observer of observers)
-      try {
-        observer(...args)
-      } catch (error) {
-        this.deferred ??= { error }
-      }
-    this.isNotifying = wasNotifying
-  }
-
-  /** Calls the listeners after a step or operation, and again if one of them has caused another. */
-  notifyAfterStep(): void {
-    this.isAfterStepDue = this.afterStepListeners.size > 0
-    while (this.isAfterStepDue && !this.isNotifying) {
-      this.isAfterStepDue = false
-      this.notify([...this.afterStepListeners])
-    }
-  }
-
-  /** Returns an observer's exception or an actor's failed assertion once, but not to an operation of an observer. */
-  takeDeferredError(): { readonly error: unknown } | undefined {
-    const { deferred } = this
-    if (deferred === undefined || this.isNotifying) return undefined
-    this.deferred = undefined
-    return deferred
-  }
-
-  /** Calls `sink` for every subsequent delivery and actor start. Returns a function that unsubscribes. */
-  observe(sink: TraceSink): () => void {
-    this.sinks = [...this.sinks, sink]
-    return () => {
-      this.sinks = this.sinks.filter((other) => other !== sink)
-    }
+    this.observers = observers
   }
 
   deliver(resolved: DeliverableActorEvent): void {
@@ -107,7 +65,7 @@ export class ActorStepper {
     const { seed } = incarnation
     const { environment } = state.options
     const delivery = { self: item.to, at, skewMs, from: item.from, seed, call, channel, disk: undefined, environment }
-    const transitions = this.sinks.length > 0 ? [] : undefined
+    const transitions = this.observers.trace.isObserved ? [] : undefined
     let result: MachineStepResult
     try {
       result = this.runStep({ logic: incarnation.logic, snapshot: actor.snapshot, event, delivery }, transitions)
@@ -117,7 +75,7 @@ export class ActorStepper {
       return this.handleCrash(item, actor, error)
     }
     const { snapshot, effects } = result
-    if (this.sinks.length > 0) this.emitTrace(item, actor, snapshot, effects, { call, channel, transitions })
+    if (this.observers.trace.isObserved) this.emitTrace(item, actor, snapshot, effects, { call, channel, transitions })
     const writableActor = getWritableActor(state, item.to, actor)
     writableActor.snapshot = snapshot
     writableActor.timers = resolved.timers
@@ -131,7 +89,7 @@ export class ActorStepper {
     const { cause } = state
     state.started++
     state.cause = ++state.count
-    const transitions = this.sinks.length > 0 ? [] : undefined
+    const transitions = this.observers.trace.isObserved ? [] : undefined
     let result: MachineStepResult
     try {
       result = this.runStep(createInitialStepInput(state, incarnation, request), transitions)
@@ -144,7 +102,7 @@ export class ActorStepper {
       return
     }
     const { snapshot, effects } = result
-    if (this.sinks.length > 0)
+    if (this.observers.trace.isObserved)
       this.emitTrace(createStartItem(request, state.now, cause), toUnstartedActor(incarnation), snapshot, effects, {
         transitions,
       })
@@ -216,20 +174,16 @@ export class ActorStepper {
   private handleCrash(item: EventQueueItem, actor: ActorBeforeStep, error: unknown): void {
     const { process, logic } = actor.incarnation
     const { now, cause, options } = this.state
-    if (isAssertionError(error) || error instanceof LimitExceededError) this.deferred ??= { error }
+    if (isAssertionError(error) || error instanceof LimitExceededError) this.observers.defer(error)
     else if (!(error instanceof DiskFullError)) {
       const location = `${item.to} (${logic.id}) at ${formatMilliseconds(now)}, delivery ${cause}, seed ${options.seed}`
       const message = `${location} crashed on ${item.event.type} from ${item.from}: ${getErrorMessage(error)}`
       const failure = new MachineCrashedError(message, { cause: error, machine: logic.id })
       if (options.strict) {
-        const { deferred } = this
-        this.keepFailure(item.to, actor, error)
-        this.notifyAfterStep()
-        // The failure takes the place of any exception that it has caused in an observer.
-        this.deferred = deferred
+        this.observers.finishFailedStep(() => this.keepFailure(item.to, actor, error))
         throw failure
       }
-      this.notify(this.errorListeners, failure)
+      this.observers.notify(this.observers.internalErrors, failure)
     }
     const crash = error instanceof Error ? (error.stack ?? error.message) : String(error)
     this.emitTrace(item, actor, undefined, [], { crash })
@@ -288,7 +242,7 @@ export class ActorStepper {
     const ordinaryTimer = isOrdinaryTimer(item) ? item : undefined
     const { process } = incarnation
     const snapshots = { before, after, call, delivery, operation, ordinaryTimer, process, incarnation, transitions }
-    this.notify(this.sinks, record, snapshots)
+    this.observers.notify(this.observers.trace, record, snapshots)
   }
 }
 

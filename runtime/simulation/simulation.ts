@@ -116,7 +116,7 @@ export class Simulation {
    */
   run(duration: Duration): void {
     const untilMs = this.now + toMilliseconds(parseOptions(durationSchema, duration, 'run'))
-    this.system.run(untilMs, () => this.system.skipIdleTime(untilMs))
+    this.system.run(untilMs, () => this.system.idle.skip(untilMs))
   }
 
   /** @throws {UsageError} When the fault is invalid, names an unknown process or host, or cannot act now. */

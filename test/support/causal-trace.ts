@@ -7,7 +7,7 @@ import type { TraceRecord } from '#runtime/trace'
  *
  * @example
  * const trace = new CausalTrace()
- * system.observe(trace.sink)
+ * system.observers.trace.subscribe(trace.sink)
  * system.run(10_000)
  * const change = trace.findLast(matchStateChange('kubelet/node-1'))
  * const chain = change && trace.causalChain(change)

@@ -15,7 +15,7 @@ export function watchStepInvariants(system: ActorSystem, check: StepInvariant): 
   const violations: string[] = []
   let finish: () => void = () => {}
   // Observers run before a step is committed, so its result is read when the next step is observed.
-  system.observe(({ to, at, machine, event }) => {
+  system.observers.trace.subscribe(({ to, at, machine, event }) => {
     finish()
     const before = system.snapshot(to)?.context
     finish = () => {

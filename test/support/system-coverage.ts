@@ -19,7 +19,7 @@ export function startSystemCoverage(system: ActorSystem): () => SystemCoverage {
   const coverage = new MachineCoverage()
   for (const { incarnation, snapshot } of actors.values())
     coverage.recordStep(incarnation.logic.machine, snapshot.value)
-  const unsubscribe = system.observe(({ machine, after }, { transitions }) => {
+  const unsubscribe = system.observers.trace.subscribe(({ machine, after }, { transitions }) => {
     const logic = logics.get(machine)
     if (logic !== undefined && after !== undefined) coverage.recordStep(logic.machine, after, transitions)
   })

@@ -106,8 +106,8 @@ class TranscriptRunner {
       throw new Error(`Unknown sample system "${name}"; expected one of ${Object.keys(SAMPLE_SYSTEMS).join(', ')}`)
     this.system = createSystem()
     this.trace = new CausalTrace()
-    this.system.observe(this.trace.sink)
-    this.system.observe((record) => this.out.push(formatRecord(record)))
+    this.system.observers.trace.subscribe(this.trace.sink)
+    this.system.observers.trace.subscribe((record) => this.out.push(formatRecord(record)))
     this.out.push(...this.system.addresses.map((address) => this.describeActor(address)))
   }
 

@@ -175,7 +175,7 @@ export class DataDirectory {
       tokenKey: this.tokenKey.toString('base64'),
     }
     commit(new Map([['identity', JSON.stringify(identity satisfies StoredClusterSettings)]]))
-    const unobserve = system.observe(followEtcd)
+    const unobserve = system.observers.trace.subscribe(followEtcd)
     const commitOrReport = (): void => {
       try {
         commit()

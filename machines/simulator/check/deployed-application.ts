@@ -150,7 +150,7 @@ function observeUnready(cluster: Cluster, workload: Workload): StuckWorkload {
 /** Runs the steps of an installation, and returns the Helm hook that ended it, if any. */
 export function runInstallSteps(cluster: Cluster, steps: InstallSteps): FactOf<'failed-hook'>[] {
   try {
-    cluster.runSteps(steps)
+    cluster.clock.runSteps(steps)
     return []
   } catch (error) {
     if (!(error instanceof HookFailedError)) throw error

@@ -2,7 +2,8 @@
 
 import type { ClusterOptionsInput } from '#cluster-core/options/options'
 import { UsageError } from '#runtime/options/usage-error'
-import { type Cluster, WaitTimeoutError } from './cluster.ts'
+import { WaitTimeoutError } from './checked-waits.ts'
+import type { Cluster } from './cluster.ts'
 import { createCluster } from './create.ts'
 
 export function requireSimulatedEtcd({ etcd }: ClusterOptionsInput): void {

@@ -71,8 +71,8 @@ export class ClusterClock {
     this.system = system
     this.source = source
     this.lastWrite = { revision: source.readRevision(), atMs: -Infinity }
-    system.onDeferredError(this.reportError)
-    system.observeOperations(({ op }) => {
+    system.observers.deferredErrors.subscribe(this.reportError)
+    system.observers.operations.subscribe(({ op }) => {
       if (op !== 'note') this.hasUnobservedOperation = true
     })
   }
@@ -161,11 +161,11 @@ export class ClusterClock {
    */
   skipIdleTime(limitMs: number): void {
     const { system } = this
-    const { skippedMs } = system
+    const { skippedMs } = system.idle
     const untilMs = this.now < this.noSkipBeforeMs ? this.now : Math.min(limitMs, this.findNextObservationMs())
-    system.skipIdleTime(untilMs, this.isBusy)
+    system.idle.skip(untilMs, this.isBusy)
     // The heartbeats that were skipped count as writes.
-    if (system.skippedMs !== skippedMs) this.lastWrite = { revision: this.source.readRevision(), atMs: system.now }
+    if (system.idle.skippedMs !== skippedMs) this.lastWrite = { revision: this.source.readRevision(), atMs: system.now }
   }
 
   private readonly isBusy = (): boolean => {
@@ -210,6 +210,11 @@ export class ClusterClock {
     return true
   }
 
+  /** Advances virtual time through the waits of an installation. */
+  runSteps(steps: Iterable<{ until(): boolean; readonly withinMs: number }>): void {
+    for (const { until, withinMs } of steps) this.advance(until, { withinMs, every: 'step' })
+  }
+
   /** Virtual time outruns the timers of a peer, so a wait starts again if the peer was only asleep. */
   awaitLateWork(): boolean {
     return this.reportErrors(() => this.peer?.awaitLateWork() ?? false)
@@ -219,7 +224,7 @@ export class ClusterClock {
     const { withinMs = Infinity, every = 'observation', wakeAtMs } = options
     const { system } = this
     const deadlineMs = system.now + withinMs
-    const isDone = wakeAtMs === undefined ? () => system.evaluateCondition(condition) : condition
+    const isDone = wakeAtMs === undefined ? () => system.idle.evaluateCondition(condition) : condition
     const skipLimitMs = (): number => Math.min(deadlineMs, wakeAtMs?.() ?? Infinity)
     if (isDone()) return true
     if (typeof every !== 'number') return this.stepUntil(isDone, deadlineMs, skipLimitMs, every === 'step')

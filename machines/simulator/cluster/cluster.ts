@@ -1,12 +1,11 @@
-/** The `Cluster` class and the errors that it throws. */
+/** The `Cluster` class: the public face of the modules in this folder. */
 
 import type { Observable } from 'rxjs'
 import * as v from 'valibot'
 import type { AnyActorLogic, AnyStateMachine, InputFrom } from 'xstate'
 import { WORKLOAD_LOAD_ANNOTATION } from '#addons/metrics-server/load'
 import type { SimulatorAssumption } from '#api/assumptions/assumption'
-import type { ApiProfile, ResourceInfo } from '#api/schema/schema'
-import { evaluateClusterPredicate } from '#cluster-core/condition'
+import type { ApiProfile } from '#api/schema/schema'
 import { countExternalChanges, readExternalState, requireExternalSystem } from '#cluster-core/external-systems/state'
 import type { ExternalSystem } from '#cluster-core/external-systems/types'
 import { listZones } from '#cluster-core/options/cloud-options'
@@ -14,21 +13,17 @@ import type { ClusterOptions } from '#cluster-core/options/options'
 import { type ActorFilter, getActor, listActors, spawnActor } from '#cluster-core/queries/actors'
 import {
   isModelledWithOptions,
-  isUnmodelledBehaviour,
   listOptionAssumptions,
   listSimulatorAssumptions,
   mergeSimulatorAssumptions,
-  UnmodelledFeatureError,
 } from '#cluster-core/queries/assumptions'
 import { type CloudView, readCloud } from '#cluster-core/queries/cloud-view'
 import { explainPodScheduling } from '#cluster-core/queries/explain-scheduling'
 import { type LogEntry, type LogQuery, queryLogs } from '#cluster-core/queries/logs'
 import { formatNodeProxyRules } from '#cluster-core/queries/node-network'
 import { ObjectReader } from '#cluster-core/queries/object-reader'
-import { type ConditionReads, ReadLog, reportQuery } from '#cluster-core/queries/read-log'
 import type { Manifests, ResourceTypes, UntypedManifest } from '#cluster-core/queries/resource-types'
-import { isReady } from '#cluster-core/queries/views'
-import { listWatchEvents, type WatchEvent } from '#cluster-core/queries/watch'
+import { type WatchEvent } from '#cluster-core/queries/watch'
 import {
   type CronJobView,
   createCronJobView,
@@ -36,7 +31,6 @@ import {
   createNodeView,
   createPodView,
   createReplicatedView,
-  createWorkloadView,
   type JobView,
   type NodeView,
   type PodView,
@@ -44,91 +38,51 @@ import {
 } from '#cluster-core/queries/workload-views'
 import { type AddNodeOptions, addWorker } from '#cluster-core/topology/node-membership'
 import { StaticPodManifests } from '#cluster-core/topology/static-pods'
-import { usesExternalEtcd } from '#cluster-core/topology/topology'
 import type { daemonSetMachine } from '#control-plane/kube-controller-manager/controllers/daemonset/daemon-set'
 import type { deploymentMachine } from '#control-plane/kube-controller-manager/controllers/deployment/deployment'
 import type { statefulSetMachine } from '#control-plane/kube-controller-manager/controllers/statefulset/stateful-set'
 import type { SchedulingExplanation } from '#control-plane/kube-scheduler/explain'
-import { FaultInjector, type FaultNameListener } from '#faults/injector'
+import { FaultInjector } from '#faults/injector'
 import type { Explanation } from '#inspection/changes/types'
 import { explainObject } from '#inspection/explanations/explain'
-import { traceRecording } from '#inspection/replay'
-import type { ClusterTrace } from '#inspection/trace'
 import type { RequestResult } from '#node/workload/network/types'
 import type { ManifestObject } from '#protocol/kubectl'
-import type { ApiObject, DaemonSet, Deployment, Event, Pod, ReplicaSet, StatefulSet } from '#protocol/objects'
+import type { ApiObject, DaemonSet, Deployment, Event, ReplicaSet, StatefulSet } from '#protocol/objects'
 import type { ActorHandle } from '#runtime/actor-handle'
 import type { ActorSystem, NoteTarget } from '#runtime/actor-system'
 import type { Address } from '#runtime/contract'
-import { formatStateValue } from '#runtime/inspect/state'
 import { trace$ } from '#runtime/inspect/trace'
-import { SynchronousObservable, withSynchronousErrors } from '#runtime/observable'
-import { type Duration, formatMilliseconds, formatSeconds, toMilliseconds } from '#runtime/options/duration'
+import { type Duration, toMilliseconds } from '#runtime/options/duration'
 import { parseOptions } from '#runtime/options/parse'
 import { closedObject, stringSchema } from '#runtime/options/schema'
-import { UsageError } from '#runtime/options/usage-error'
 import { reportRead } from '#runtime/reads'
-import { createRecording, type Recording } from '#runtime/record'
-import { rewindToTime } from '#runtime/rewind'
+import { type Recording } from '#runtime/record'
 import type { TraceRecord } from '#runtime/trace'
 import type { SpawnOptions } from '#runtime/xstate/spawn-options'
+import { rejectUnmodelled, runUntil, WaitTimeoutError, waitForReady } from './checked-waits.ts'
 import { ClusterClock } from './clock.ts'
-import { hasChangedSince, LEASES, needsEveryTick } from './idle-time.ts'
-import { type ApplyOptions, type InstallSteps, planInstall } from './install.ts'
+import { RunHistory } from './history.ts'
+import { hasChangedSince, needsEveryTick } from './idle-time.ts'
+import { type ApplyOptions, planInstall } from './install.ts'
 import { Kubectl } from './kubectl.ts'
-import { KubectlError, toFailedResult } from './kubectl-result.ts'
 import { type RemoveNodeOptions, removeWorker, resizeNodePool } from './node-removal.ts'
-import { type ContainerOptions, type ExecResult, execInPod, type LogOptions, readPodLog } from './pod-commands.ts'
+import {
+  type ContainerOptions,
+  type ExecResult,
+  execInPod,
+  type LogOptions,
+  readPodLog,
+  selectPod,
+} from './pod-commands.ts'
 import { readLocatedManifests, readManifestsToApply } from './read-manifests.ts'
-import { awaitReadiness, describeUnmetCondition } from './readiness.ts'
+import { TrackedQueries } from './tracked-queries.ts'
 import { type RequestOptions, sendRequest, startTraffic, type Traffic, type TrafficOptions } from './traffic.ts'
-import { type LimitOptions, resolveLimit, resolveWait, type WaitOptions } from './waiting.ts'
+import { type LimitOptions, resolveLimit, type WaitOptions } from './waiting.ts'
 
 const noteSchema = closedObject({
   text: stringSchema,
   target: closedObject({ change: v.exactOptional(stringSchema), message: v.exactOptional(stringSchema) }),
 })
-
-interface TimeoutDetails extends Partial<Pick<WaitTimeoutError, 'details' | 'object' | 'isStale'>> {
-  /** @internal */
-  readonly reads?: ConditionReads | undefined
-}
-
-/** Thrown when a wait reaches its limit. The message gives the seed, the virtual time and the details. */
-export class WaitTimeoutError extends Error {
-  override name = 'WaitTimeoutError'
-  /** What was waited for. */
-  readonly summary: string
-  /** What a condition read, and what holds up the objects that were waited for, one per line. */
-  readonly details: readonly string[]
-  /** The object that was waited for, as `Kind/namespace/name`, if known. */
-  readonly object: string | undefined
-  /** Whether the status was stale, so that the result is unknown. A test is then inconclusive. */
-  readonly isStale: boolean
-  /** @internal */
-  readonly reads: ConditionReads | undefined
-
-  constructor(summary: string, cluster: Cluster, options: TimeoutDetails = {}) {
-    const { details = [], object, isStale = false, reads } = options
-    const heading = `${summary} (seed ${cluster.system.seed}, at ${formatSeconds(cluster.now, 1)})`
-    super([heading, ...details].join('\n  '))
-    this.summary = summary
-    this.details = details
-    this.object = object
-    this.isStale = isStale
-    this.reads = reads
-  }
-}
-
-/** Learns which names a test uses, so that a misspelled one cannot pass. */
-export interface QueryListener extends FaultNameListener {
-  /** `name` is undefined for a list, and `namespace` for all namespaces. */
-  onQuery(resource: ResourceInfo, namespace?: string, name?: string, outcome?: 'found' | 'missing' | 'exempt'): void
-  onActorQuery(address: Address, isRunning: boolean): void
-  onFork(fork: Cluster): void
-  /** Returns the function that `runUntil` evaluates in place of `evaluate`, and the log of what that reads. */
-  onWait(cluster: Cluster, name: string, evaluate: () => boolean | undefined): [typeof evaluate, ReadLog]
-}
 
 /**
  * A simulated Kubernetes cluster, created by `createCluster`. All methods are synchronous: virtual time advances only
@@ -146,11 +100,10 @@ export class Cluster {
   /** @internal */
   readonly clock: ClusterClock
   /** @internal */
-  queryListener: QueryListener | undefined
+  readonly queries: TrackedQueries<Cluster>
+  /** @internal */
+  readonly history: RunHistory<Cluster>
   private readonly actorSystem: ActorSystem
-  private recordingStart = 0
-  /** A fork from the start of the recording, from which `rewind` replays. */
-  private origin: ActorSystem | undefined
 
   /** @internal */
   constructor(system: ActorSystem, options: ClusterOptions, commands = 0) {
@@ -165,8 +118,10 @@ export class Cluster {
         return store === undefined || hasChangedSince(store, revision) || needsEveryTick(system, options)
       },
     })
+    this.queries = new TrackedQueries<Cluster>(this)
+    this.history = new RunHistory<Cluster>(this, (copy, commandCount) => new Cluster(copy, options, commandCount))
     this.kubectl = new Kubectl(this, commands)
-    this.faults = new FaultInjector(system, options, () => this.queryListener)
+    this.faults = new FaultInjector(system, options, () => this.queries.listener)
   }
 
   /** The actor system that runs all components of this cluster. */
@@ -198,15 +153,9 @@ export class Cluster {
     return all.filter((assumption) => !isModelledWithOptions(assumption, this.options))
   }
 
-  private rejectUnmodelled(): void {
-    if (this.options.unmodelled !== 'error') return
-    const unmodelled = this.assumptions.filter(isUnmodelledBehaviour)
-    if (unmodelled.length > 0) throw new UnmodelledFeatureError(unmodelled)
-  }
-
   /** Returns an independent copy of the cluster in its current state. Forking is cheap. Observers are not copied. */
   fork(): Cluster {
-    const copy = this.withSystem(this.system.fork())
+    const copy = this.history.branch(this.system.fork())
     copy.clock.continueFrom(this.clock)
     return copy
   }
@@ -218,40 +167,7 @@ export class Cluster {
    * @throws {UsageError} When the time is in the future, or before `createCluster` returned.
    */
   rewind(time: Duration): Cluster {
-    const offsetMs =
-      typeof time === 'string' && time.startsWith('-') ? -toMilliseconds(time.slice(1)) : toMilliseconds(time)
-    const atMs = offsetMs < 0 ? this.now + offsetMs : offsetMs
-    const { origin = this.system } = this
-    if (atMs < origin.now || atMs > this.now)
-      throw new UsageError(
-        `rewind: ${formatMilliseconds(atMs)} is out of range; this run covers ${formatMilliseconds(origin.now)} to ${formatMilliseconds(this.now)} after power-on`,
-      )
-    return this.withSystem(rewindToTime(origin, this.system, atMs))
-  }
-
-  /**
-   * Returns a copy of the cluster as it was when `recording` began, on which that can be replayed.
-   *
-   * @internal
-   */
-  rewindToStart(): Cluster {
-    return this.withSystem(this.forkOrigin())
-  }
-
-  /** The copy also knows the machines that were spawned since. */
-  private forkOrigin(): ActorSystem {
-    const start = (this.origin ?? this.system).fork()
-    start.copyMachinesFrom(this.system)
-    return start
-  }
-
-  private withSystem(system: ActorSystem): Cluster {
-    const copy = new Cluster(system, this.options, this.kubectl.commandCount)
-    copy.origin = this.origin
-    copy.recordingStart = this.recordingStart
-    copy.clock.inheritErrorListeners(this.clock)
-    this.queryListener?.onFork(copy)
-    return copy
+    return this.history.rewind(time)
   }
 
   /**
@@ -267,19 +183,10 @@ export class Cluster {
     const upgradesByStage = new Map<string | undefined, boolean>()
     const attempt = (): void => {
       const input = readManifestsToApply(manifests, this.profile, options)
-      this.runSteps(planInstall(this, input, { ...options, within, upgradesByStage }))
+      this.clock.runSteps(planInstall(this, input, { ...options, within, upgradesByStage }))
     }
     this.kubectl.retrier.run(attempt, limit)
-    this.rejectUnmodelled()
-  }
-
-  /**
-   * Advances virtual time through the waits of an installation.
-   *
-   * @internal
-   */
-  runSteps(steps: InstallSteps): void {
-    for (const { until, withinMs } of steps) this.clock.advance(until, { withinMs, every: 'step' })
+    rejectUnmodelled(this)
   }
 
   /**
@@ -356,7 +263,7 @@ export class Cluster {
    */
   run(duration: Duration): void {
     this.clock.run(toMilliseconds(duration))
-    this.rejectUnmodelled()
+    rejectUnmodelled(this)
   }
 
   /**
@@ -380,16 +287,7 @@ export class Cluster {
    * cluster.runUntil((c) => c.deployment('web').available, { within: '2m' })
    */
   runUntil(condition: (cluster: Cluster) => boolean | undefined, options?: Pick<WaitOptions, 'within'>): void {
-    const { within, withinMs, stableForMs } = resolveWait('runUntil', options)
-    if (stableForMs) throw new UsageError('runUntil has no stability window; use eventually or waitForReady')
-    this.clock.checkedWaits++
-    const name = String(condition).slice(0, 200)
-    const evaluate = (): boolean | undefined => evaluateClusterPredicate<Cluster>(condition, this, 'runUntil')
-    const ownLog = new ReadLog(this.reader)
-    const [tracked, log] = this.queryListener?.onWait(this, name, evaluate) ?? [() => ownLog.record(evaluate), ownLog]
-    const met = this.clock.advance(() => tracked() === true, { withinMs })
-    this.rejectUnmodelled()
-    if (!met) throw new WaitTimeoutError(`not within ${within}: ${name}`, this, describeUnmetCondition(this, log))
+    runUntil<Cluster>(this, condition, options)
   }
 
   /**
@@ -403,34 +301,13 @@ export class Cluster {
    * cluster.waitForReady({ within: '2m' })
    */
   waitForReady(options?: WaitOptions): void {
-    const { within, stableForMs } = resolveWait('waitForReady', options)
-    this.clock.checkedWaits++
-    const { workloads, problems, isStale = false } = awaitReadiness(this, { within, stableFor: stableForMs })
-    this.rejectUnmodelled()
-    const unready = workloads.find(({ ready }) => !ready)?.object
-    if (problems.length > 0)
-      throw new WaitTimeoutError(`workloads not ready within ${within}`, this, {
-        details: problems,
-        object: unready,
-        isStale,
-      })
-    if (workloads.length === 0 && this.get('cronjobs').length === 0)
-      throw new UsageError('waitForReady: the cluster has no workloads. Apply manifests first.')
+    waitForReady(this, options)
   }
 
   /** The last revision that etcd has committed, even if it is down now; 0 before it starts. */
   get revision(): number {
-    this.system.noteHeartbeatRead()
+    this.system.idle.noteTimeRead()
     return this.reader.revision
-  }
-
-  /**
-   * The number of API writes so far, excluding Leases and Events. With an external etcd, all writes count.
-   *
-   * @internal
-   */
-  get changeCount(): number {
-    return this.reader.changeCount
   }
 
   /**
@@ -443,12 +320,7 @@ export class Cluster {
   get<R extends keyof ResourceTypes>(resource: R, namespace?: string): ResourceTypes[R][]
   get<T extends ApiObject = ApiObject>(resource: string, namespace?: string): T[]
   get<T extends ApiObject>(resource: string, namespace?: string): T[] {
-    const resourceInfo = this.reader.resolve(resource)
-    if (resourceInfo.name === LEASES) this.system.noteHeartbeatRead()
-    this.queryListener?.onQuery(resourceInfo, namespace)
-    const items = this.reader.list(resourceInfo, namespace)
-    reportQuery(resourceInfo, namespace, undefined, items)
-    return items as T[]
+    return this.queries.list(resource, namespace) as T[]
   }
 
   /**
@@ -461,12 +333,7 @@ export class Cluster {
   object<R extends keyof ResourceTypes>(resource: R, name: string, namespace?: string): ResourceTypes[R] | undefined
   object<T extends ApiObject = ApiObject>(resource: string, name: string, namespace?: string): T | undefined
   object<T extends ApiObject>(resource: string, name: string, namespace = 'default'): T | undefined {
-    const resourceInfo = this.reader.resolve(resource)
-    if (resourceInfo.name === LEASES) this.system.noteHeartbeatRead()
-    const object = this.reader.find(resourceInfo, name, namespace)
-    this.queryListener?.onQuery(resourceInfo, namespace, name, object === undefined ? 'missing' : 'found')
-    reportQuery(resourceInfo, namespace, name, object)
-    return object as T | undefined
+    return this.queries.find(resource, name, namespace) as T | undefined
   }
 
   /**
@@ -476,11 +343,7 @@ export class Cluster {
    * @throws {UsageError} When the API does not serve the resource.
    */
   exists(resource: string, name: string, namespace = 'default'): boolean {
-    const resourceInfo = this.reader.resolve(resource)
-    this.queryListener?.onQuery(resourceInfo, namespace, name, 'exempt')
-    const object = this.reader.find(resourceInfo, name, namespace)
-    reportQuery(resourceInfo, namespace, name, object)
-    return object !== undefined
+    return this.queries.exists(resource, name, namespace)
   }
 
   /** Returns a Deployment with its replica counts and rollout status. A missing one is reported as unavailable. */
@@ -523,15 +386,7 @@ export class Cluster {
    * @param namespace Default: all namespaces.
    */
   events(object?: string, namespace?: string): readonly Event[] {
-    const [resource, name] = object?.split('/') ?? []
-    const resourceInfo = resource === undefined ? undefined : this.reader.resolve(resource)
-    const events = this.get('events', namespace).filter(
-      ({ involvedObject: target }) =>
-        target.kind === (resourceInfo?.kind ?? target.kind) && target.name === (name ?? target.name),
-    )
-    if (resourceInfo !== undefined)
-      this.queryListener?.onQuery(resourceInfo, namespace, name, events.length === 0 ? 'missing' : 'found')
-    return events.sort((a, b) => Number(a.metadata.resourceVersion) - Number(b.metadata.resourceVersion))
+    return this.queries.listEvents(object, namespace)
   }
 
   /**
@@ -543,7 +398,7 @@ export class Cluster {
    */
   exec(pod: string, command: string | readonly string[], options: ContainerOptions = {}): ExecResult {
     const attempt = (withinMs: number): ExecResult =>
-      execInPod(this.kubectl, this.selectPod(pod, options.namespace), command, options, withinMs)
+      execInPod(this.kubectl, selectPod(this, pod, options.namespace), command, options, withinMs)
     return this.kubectl.retrier.run(attempt, resolveLimit('exec', { within: options.within }))
   }
 
@@ -555,21 +410,8 @@ export class Cluster {
    */
   logs(pod: string, options: LogOptions = {}): string {
     const attempt = (withinMs: number): string =>
-      readPodLog(this.kubectl, this.selectPod(pod, options.namespace), options, withinMs)
+      readPodLog(this.kubectl, selectPod(this, pod, options.namespace), options, withinMs)
     return this.kubectl.retrier.run(attempt, resolveLimit('logs', { within: options.within }))
-  }
-
-  private selectPod(reference: string, namespace = 'default'): Pod {
-    const [name = '', resource = 'pods'] = reference.split('/').reverse()
-    const kind = this.reader.resolve(resource).kind.toLowerCase()
-    const pods =
-      kind === 'pod' ? [this.pod(name, namespace).object] : createWorkloadView(this, kind, name, namespace).pods
-    const pod = pods.find((each) => isReady(each) && !each?.metadata.deletionTimestamp) ?? pods[0]
-    if (pod !== undefined) return pod
-    throw new KubectlError(
-      { command: 'get' },
-      toFailedResult({ reason: 'CommandFailed', message: `no pod found for "${reference}" in namespace ${namespace}` }),
-    )
   }
 
   /**
@@ -628,20 +470,7 @@ export class Cluster {
   watch$<R extends keyof ResourceTypes>(resource: R, namespace?: string): Observable<WatchEvent<ResourceTypes[R]>>
   watch$<T extends ApiObject = ApiObject>(resource: string, namespace?: string): Observable<WatchEvent<T>>
   watch$(resource: string, namespace?: string): Observable<WatchEvent> {
-    const resourceInfo = this.reader.resolve(resource)
-    if (usesExternalEtcd(this.options)) throw new UsageError('watch$ needs the simulated etcd')
-    return new SynchronousObservable(this.clock.reportError, (subscriber) => {
-      if (resourceInfo.name === LEASES) subscriber.add(this.clock.requireEveryTick())
-      let { revision } = this
-      for (const object of this.get(resource, namespace)) subscriber.next({ type: 'ADDED', object })
-      return this.addObserver(() => {
-        const { store } = this.reader
-        if (store === undefined || store.revision <= revision) return
-        const events = listWatchEvents(store, revision, resourceInfo, namespace)
-        revision = store.revision
-        for (const event of events) withSynchronousErrors(() => subscriber.next(event))
-      })
-    })
+    return this.queries.watch(resource, namespace)
   }
 
   /**
@@ -722,16 +551,7 @@ export class Cluster {
    * console.log(formatExplanation(cluster.why('deployment/web')))
    */
   why(target: string): Explanation {
-    return explainObject(this.traceRun(), target)
-  }
-
-  /**
-   * Replays the run, or another one with the same start, and returns its trace.
-   *
-   * @internal
-   */
-  traceRun(recording: Recording = this.recording): ClusterTrace {
-    return traceRecording(new Cluster(this.forkOrigin(), this.options), recording)
+    return explainObject(this.history.trace(), target)
   }
 
   /** Edits the static pod manifests of the nodes. */
@@ -752,25 +572,11 @@ export class Cluster {
 
   /** Returns an actor's state as a dotted path (`parent.child`), or undefined when no actor has this address. */
   state(address: Address): string | undefined {
-    const value = this.system.snapshot(address)?.value
-    this.queryListener?.onActorQuery(address, value !== undefined)
-    return value === undefined ? undefined : formatStateValue(value)
+    return this.queries.readState(address)
   }
 
   /** The options and all operations since the cluster was created, from which this run can be replayed. */
   get recording(): Recording<ClusterOptions> {
-    const recording = createRecording(this.system, this.options)
-    return { ...recording, operations: recording.operations.slice(this.recordingStart) }
-  }
-
-  /**
-   * Excludes the operations so far from `recording`, because `createCluster` repeats them during a replay.
-   *
-   * @internal
-   */
-  startRecording(): this {
-    this.recordingStart = this.system.recordedOperations.length
-    this.origin = this.system.fork()
-    return this
+    return this.history.recording
   }
 }

@@ -42,7 +42,7 @@ export class CommandRetrier {
     const isInObserver = clock.isStepping
     let startMs: number | undefined
     // A test completes its open stability windows before a command is sent. That time is not the command's.
-    const unsubscribe = system.beforeOperation(({ op }) => {
+    const unsubscribe = system.observers.beforeOperation.subscribe(({ op }) => {
       const isSending = clock.isStepping === isInObserver && (op === 'spawn' || op === 'call')
       if (!isSending || startMs !== undefined) return
       startMs = system.now

@@ -77,7 +77,8 @@ export function createCluster(
   const boot = (): Cluster => {
     const cluster = powerOn(resolved, sink, beforeBoot)
     if (resolved.ready) awaitBoot(cluster)
-    return cluster.startRecording()
+    cluster.history.start()
+    return cluster
   }
   const isObserved = sink !== undefined || beforeBoot !== undefined
   const cluster = isObserved || !mayShareBoot(resolved) ? boot() : forkSharedBoot(resolved, boot)
@@ -178,7 +179,7 @@ function powerOn(options: ClusterOptions, sink?: TraceSink, beforeBoot?: (system
     skipIdle,
     environment: features,
   })
-  if (sink !== undefined) system.observe(sink)
+  if (sink !== undefined) system.observers.trace.subscribe(sink)
   // Placeholders for the adapter that forwards requests to the external etcd. A replay uses recorded responses instead.
   if (usesExternalEtcd(options))
     for (const member of listEtcdMembers(options)) system.bindExternal(member, () => undefined)

@@ -42,7 +42,7 @@ export class LiveSession {
     this.cluster = cluster
     this.setSpeed = setSpeed
     this.recorder = new TraceRecorder(cluster)
-    cluster.system.onRestore(() => this.restartTrace('A snapshot was restored.'))
+    cluster.system.observers.restores.subscribe(() => this.restartTrace('A snapshot was restored.'))
   }
 
   /** Returns what happened since the previous call. A chunk whose `firstStep` is 0 starts a new trace. */

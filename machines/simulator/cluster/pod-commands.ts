@@ -1,4 +1,6 @@
 /** `kubectl exec` and `kubectl logs` for scenarios. */
+import { isReady } from '#cluster-core/queries/views'
+import { createPodView, createWorkloadView, type ViewSource } from '#cluster-core/queries/workload-views'
 import type { Pod } from '#protocol/objects'
 import type { Kubectl } from './kubectl.ts'
 import { KubectlError, toFailedResult } from './kubectl-result.ts'
@@ -53,4 +55,20 @@ export function readPodLog(
   const body = { container, previous }
   const { log = [] } = kubectl.requestOnce({ ...toTarget(pod), verb: 'get', subresource: 'log', body }, withinMs)
   return log.map(({ text }) => text).join('')
+}
+
+/** Returns the pod that `reference` names or, for a workload such as `deployment/web`, preferably a ready one. */
+export function selectPod(cluster: ViewSource, reference: string, namespace = 'default'): Pod {
+  const [name = '', resource = 'pods'] = reference.split('/').reverse()
+  const kind = cluster.reader.resolve(resource).kind.toLowerCase()
+  const pods =
+    kind === 'pod'
+      ? [createPodView(cluster, name, namespace).object]
+      : createWorkloadView(cluster, kind, name, namespace).pods
+  const pod = pods.find((each) => isReady(each) && !each?.metadata.deletionTimestamp) ?? pods[0]
+  if (pod !== undefined) return pod
+  throw new KubectlError(
+    { command: 'get' },
+    toFailedResult({ reason: 'CommandFailed', message: `no pod found for "${reference}" in namespace ${namespace}` }),
+  )
 }

@@ -144,9 +144,9 @@ export class StatusFreshness {
     this.isStale = !isServing || isQuiet()
     // A Lease that is no longer renewed shows only in time that is simulated.
     this.startMs ??= nowMs
-    const changedAtMs = Math.max(this.startMs, this.system.lastActivityMs)
+    const changedAtMs = Math.max(this.startMs, this.system.idle.lastActivityMs)
     this.clock.postponeSkipping(changedAtMs + SILENT_NODE_MS + 2 * NODE_CHECK_INTERVAL_MS)
-    const simulatedMs = nowMs - this.system.skippedMs
+    const simulatedMs = nowMs - this.system.idle.skippedMs
     if (simulatedMs - (this.samples.at(-1)?.atMs ?? -Infinity) >= NODE_CHECK_INTERVAL_MS)
       this.checkLeases(nowMs, simulatedMs)
   }

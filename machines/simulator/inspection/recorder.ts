@@ -153,8 +153,8 @@ export class TraceRecorder {
     this.pending.actors = addOpenStreams(this.pending.actors, system)
     const lacksObjects = cluster !== undefined && usesExternalEtcd(cluster.options)
     this.mark('note', `Trace starts${lacksObjects ? '. Objects are not recorded with an external etcd.' : ''}`)
-    const stopDeliveries = system.observe((record, around) => this.recordDelivery(record, around))
-    const stopOperations = system.observeOperations((...args) => this.recordOperation(...args))
+    const stopDeliveries = system.observers.trace.subscribe((record, around) => this.recordDelivery(record, around))
+    const stopOperations = system.observers.operations.subscribe((...args) => this.recordOperation(...args))
     const stopInterceptions = observeInterceptions(system, (interception) => this.recordInterception(interception))
     this.stop = () => {
       stopDeliveries()

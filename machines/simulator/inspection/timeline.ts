@@ -31,8 +31,8 @@ export class ClusterTimeline {
   constructor(cluster: ClusterHosts, onEntry: (entry: TimelineEntry) => void = () => undefined) {
     this.reader = new ObjectReader(cluster.system, cluster.options)
     this.onEntry = onEntry
-    const unobserve = cluster.system.observe((record) => this.handleRecord(record))
-    const unobserveOperations = cluster.system.observeOperations((operation, atMs) =>
+    const unobserve = cluster.system.observers.trace.subscribe((record) => this.handleRecord(record))
+    const unobserveOperations = cluster.system.observers.operations.subscribe((operation, atMs) =>
       this.handleOperation(operation, atMs),
     )
     this.stop = () => {

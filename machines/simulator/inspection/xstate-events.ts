@@ -31,7 +31,7 @@ export function emitInspectionEvents(system: ActorSystem, observer: InspectionOb
   }
   for (const [address, { incarnation, snapshot }] of system.internals.actors)
     announce(address, incarnation.logic.machine, incarnation.parent ?? '', snapshot)
-  system.observe(({ to, from, event, machine: id }, { after }) => {
+  system.observers.trace.subscribe(({ to, from, event, machine: id }, { after }) => {
     const machine = system.machine(id)
     if (machine === undefined || after === undefined) return
     const actor = actors.get(to)

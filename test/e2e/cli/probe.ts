@@ -21,16 +21,22 @@ export type ObservedCluster = { readonly [R in (typeof RESOURCES)[number]]: read
 /** Returns the source of a config file with these options. */
 export const createProbeConfig = (options: object): string => `import { writeFileSync } from 'node:fs'
 import { createCluster } from 'kube-orrery'
-const prototype = Object.getPrototypeOf(createCluster({ apiOnly: true }))
+const sample = createCluster({ apiOnly: true })
+const clustersByClock = new WeakMap()
 let latest
-// A cluster calls the first when it has booted, and the second to install manifests.
-for (const name of ['startRecording', 'runSteps']) {
+function afterCall(instance, name, listener) {
+  const prototype = Object.getPrototypeOf(instance)
   const method = prototype[name]
   prototype[name] = function (...args) {
-    latest = this
-    return method.apply(this, args)
+    const result = method.apply(this, args)
+    listener(this, result)
+    return result
   }
 }
+// The cluster of interest is the last one that has booted or installed manifests.
+afterCall(sample.history, 'start', ({ cluster }) => clustersByClock.set(cluster.clock, (latest = cluster)))
+afterCall(sample.history, 'branch', (_, copy) => clustersByClock.set(copy.clock, copy))
+afterCall(sample.clock, 'runSteps', (clock) => (latest = clustersByClock.get(clock) ?? latest))
 process.on('SIGTERM', () => process.exit())
 process.on('exit', () => {
   const cluster = latest.fork()

@@ -29,7 +29,7 @@ async function runController(controllerDelay: DelaySchedule, clusterDelay: Delay
   cluster.apply(FLEET)
   const log: string[] = []
   let isFinished = false
-  const stopObserving = cluster.system.observe((record) => {
+  const stopObserving = cluster.system.observers.trace.subscribe((record) => {
     if (isFinished) return
     log.push(formatTraceRecord(record))
     // Events after the controller's last write depend on when this process receives the response.

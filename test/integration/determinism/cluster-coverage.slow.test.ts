@@ -14,7 +14,7 @@ const coverage = new MachineCoverage()
 
 test('whole-cluster runs exercise every machine', ({ task }) => {
   const observeSteps = ({ system }: Pick<Cluster, 'system'>) =>
-    system.observe((record, { transitions }) => {
+    system.observers.trace.subscribe((record, { transitions }) => {
       const logic = system.internals.logics.get(record.machine)
       if (record.after !== undefined && logic !== undefined)
         coverage.recordStep(logic.machine, record.after, transitions)

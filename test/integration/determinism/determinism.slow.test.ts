@@ -34,7 +34,7 @@ test('a replay from the token has the same log', () => {
   const recording = decodeReplayToken(token)
   const cluster = createCluster(recording.setting as typeof SHOP_CLUSTER_OPTIONS)
   const { line, hex } = createLogHasher()
-  cluster.system.observe((record) => line(formatTraceRecord(record)))
+  cluster.system.observers.trace.subscribe((record) => line(formatTraceRecord(record)))
   replayRecording(cluster.system, recording)
   expect(hex()).toBe(baselineHash)
 })

@@ -24,7 +24,7 @@ const createWeb = (image = 'nginx') => ({
 
 function hashLog({ system }: Cluster): () => string {
   const { line, hex } = createLogHasher()
-  system.observe((record, { transitions }) =>
+  system.observers.trace.subscribe((record, { transitions }) =>
     line(`${formatTraceRecord(record)} ${JSON.stringify(record.event)} ${transitions?.length}`),
   )
   return hex

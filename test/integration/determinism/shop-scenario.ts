@@ -28,7 +28,7 @@ export function runShopScenario(
 ): Cluster {
   const { options = {}, timeSlices = 1, line } = scenarioOptions
   const cluster = createCluster({ ...SHOP_CLUSTER_OPTIONS, ...options })
-  cluster.system.observe((record) => line(formatTraceRecord(record)))
+  cluster.system.observers.trace.subscribe((record) => line(formatTraceRecord(record)))
   const advance = (seconds: number): void => {
     const { now } = cluster
     for (let i = 1; i <= timeSlices; i++) cluster.system.run(now + (seconds * 1_000 * i) / timeSlices)

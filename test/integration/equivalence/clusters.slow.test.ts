@@ -40,7 +40,7 @@ function runAndHashLog(engine: ClusterOptions['engine']) {
   const getCalls = countTransitions([...cluster.system.internals.logics.values()].map(({ machine }) => machine))
   const hash = createHash('sha256')
   let [lines, last] = [0, '']
-  cluster.system.observe((record) => {
+  cluster.system.observers.trace.subscribe((record) => {
     last = formatTraceRecord(record)
     hash.update(last + record.effects.map((effect) => effect.do).join())
     lines++

@@ -35,7 +35,7 @@ export function recordMachineSamples(): RecordedMachineSamples {
   const collectors = new Map<string, SampleCollector>()
   const deliveries = new WeakMap<EventObject, Partial<EventDeliveryMetadata>>()
   const watch = ({ system }: Pick<Cluster, 'system'>, shouldRecord: (machine: string) => boolean): void => {
-    system.observe((record, { call = 0, delivery }) => {
+    system.observers.trace.subscribe((record, { call = 0, delivery }) => {
       if (!shouldRecord(record.machine)) return
       const collector = collectors.get(record.machine) ?? new SampleCollector()
       collectors.set(record.machine, collector)

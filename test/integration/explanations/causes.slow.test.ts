@@ -68,7 +68,7 @@ describe('with three control planes', () => {
     cluster.faults.pause(old)
     cluster.faults.crash('kube-proxy/node-2')
     cluster.run('3s')
-    const trace = cluster.traceRun()
+    const trace = cluster.history.trace()
     const campaign = trace.steps.findIndex(({ states }) => states.some((state) => state.endsWith('preCandidate')))
     expect(trace.steps[trace.steps[campaign]?.cause ?? -1]?.label).toBe(`pause ${old}`)
   })
@@ -80,7 +80,7 @@ test('missing heartbeats that no fault of the node explains have an unknown caus
   cluster.run('20s')
   cluster.faults.crash('kubelet/node-2')
   cluster.run('40s')
-  const trace = cluster.traceRun()
+  const trace = cluster.history.trace()
   expect(trace.steps.find(({ label }) => label === 'heartbeat.stopped')).toMatchObject({
     cause: -1,
     reason: 'no heartbeat for 50s; the cause is unknown',
@@ -99,7 +99,7 @@ test('a fault is not blamed for an actor that ended just before it', () => {
   cluster.faults.stop('kube-scheduler/cp-1')
   while (cluster.system.snapshot('kube-scheduler/cp-1') !== undefined) cluster.system.step()
   cluster.faults.crash('kube-proxy/node-2')
-  const { actors, steps } = cluster.traceRun()
+  const { actors, steps } = cluster.history.trace()
   const getLastStep = (address: string) => steps[actors.findLast((each) => each.address === address)?.stoppedAt ?? -1]
   expect(getLastStep('kube-proxy/node-2')?.label).toMatch('crash')
   expect(getLastStep('kube-scheduler/cp-1')?.label).not.toMatch('crash')
@@ -117,7 +117,7 @@ test('a change that is found by its object is not tied to whatever last happened
   cluster.faults.crash('kube-controller-manager/cp-1')
   cluster.kubectl.cordon(node)
   cluster.run('50s')
-  const changes = listChanges(cluster.traceRun())
+  const changes = listChanges(cluster.history.trace())
   const getCause = (text: RegExp) => changes[changes.findLast(({ sentence }) => text.test(sentence))?.cause ?? -1]
   expect(getCause(/^pod-garbage-collector.* Pod default\/p/)?.label).toMatch('out-of-service')
   expect(getCause(/added the taint.*unschedulable/)?.label).not.toMatch('Ready=')

@@ -52,7 +52,7 @@ for (const [i, [script]] of SCRIPTS.entries())
   cluster.apply(`{ apiVersion: v1, kind: Pod, metadata: { name: script-${i} }, spec: { containers: [{ name: c, image: nginx }],
     initContainers: [{ name: wait, image: busybox, command: [sh, -c, '${script}'] }] } }`)
 cluster.run('15s')
-const trace = cluster.traceRun()
+const trace = cluster.history.trace()
 
 test.each([
   ['to-db', 'ConnectionFailed ScaledToZero', /kubectl scale.*--replicas=0[^]*to db:80 failed/],
@@ -91,7 +91,7 @@ test('a connection that hangs is explained by its fault, live and in the trace',
   const reader = createLiveReader(hanging)
   const blockers = diagnose(reader, reader.get('deployments.apps', 'cut', 'default') as ApiObject)
   expect(blockers.at(-1)?.message).toMatch(/still waits for its connection to db:80 \(Service default\/db\)/)
-  const hangingTrace = hanging.traceRun()
+  const hangingTrace = hanging.history.trace()
   const [cut, stale] = ['cut', 'stale'].map((name) =>
     formatExplanation(explainObject(hangingTrace, `deployment/${name}`)),
   )

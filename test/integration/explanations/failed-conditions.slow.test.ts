@@ -93,7 +93,7 @@ test('a wait does not call the items of a list its blockers', () => {
 test('the summary of a command is about its target', () => {
   const cluster = base.fork()
   cluster.kubectl.scale('deployment/web', 3)
-  const trace = cluster.traceRun()
+  const trace = cluster.history.trace()
   const { step = -1 } = listChanges(trace).findLast(({ kind }) => kind === 'command') ?? {}
   const { object, actor } = findDefaultSelection(trace, step, false)
   expect(object).toBe('deployments.apps/default/web')

@@ -62,7 +62,7 @@ describe('the target of a question', () => {
   const cluster = forkCluster()
   cluster.apply(web())
   cluster.run('1s')
-  const trace = cluster.traceRun()
+  const trace = cluster.history.trace()
   test.each([
     ['deployment/wbe', 'deployment/wbe: the run has no such object; did you mean deployment/web?'],
     ['deploymnet/web', 'the run has no object of the kind "deploymnet"; did you mean deployment/web?'],

@@ -39,7 +39,7 @@ export function runCase(testCase: IdleCase, overrides: ClusterOptionsInput): Out
     cluster.run(finalWaitMs)
     stopRecording()
     recordFinalState(cluster, results)
-    skippedShare = cluster.system.skippedMs / cluster.now
+    skippedShare = cluster.system.idle.skippedMs / cluster.now
     eventually('web is available', (c) => c.deployment('web').available, { within: '3m' })
   })
   // Without skipping, the look-ahead reaches its limit of steps much earlier.

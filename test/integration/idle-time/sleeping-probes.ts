@@ -134,7 +134,7 @@ function runGeneratedScenario(seed: number, options: ClusterOptionsInput = {}) {
     // A skip would shift the heartbeats, and `skipIdle: false` would also keep the probes awake.
     cluster.clock.requireEveryTick()
     recordTimeline(cluster, timeline)
-    cluster.system.observe(({ event }) => void (probes += Number(event.type === 'probe.request')))
+    cluster.system.observers.trace.subscribe(({ event }) => void (probes += Number(event.type === 'probe.request')))
     for (const [i, name] of NAMES.entries()) apply(createDeployment(name, templates[i as 0 | 1]))
     for (const each of actions) {
       cluster.run(SCRIPT_MS / actions.length)

@@ -42,9 +42,9 @@ test('reconciles dependents, status and finalizers, and then stops writing', () 
   cluster.kubectl.patch('cm/a', { data: { text: 'drift' } })
   cluster.run('5s')
   expect(cluster.object('cm', 'a')?.data).toEqual({ text: 'hello' })
-  const { changeCount } = cluster
+  const { changeCount } = cluster.reader
   cluster.run('1m')
-  expect(cluster.changeCount).toBe(changeCount)
+  expect(cluster.reader.changeCount).toBe(changeCount)
   cluster.kubectl.delete('note/a')
   cluster.run('5s')
   expect(cluster.get('cm', 'default').map(({ metadata }) => metadata.name)).toEqual(['archive', 'kube-root-ca.crt'])

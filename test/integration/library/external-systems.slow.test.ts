@@ -72,7 +72,7 @@ test('a call happens once, and its state forks, rewinds, replays and outlasts an
   expect(listBuckets(cluster)).toEqual(['one'])
   expect(listBuckets(booted)).toEqual([])
   expect(listBuckets(cluster.rewind(booted.now))).toEqual([])
-  const replayed = cluster.rewindToStart()
+  const replayed = cluster.history.rewindToStart()
   replayRecording(replayed.system, cluster.recording)
   expect(listBuckets(replayed)).toEqual(['one'])
   cluster.faults.inject({ kind: 'power', host: 'external', duration: '5s' })

@@ -79,7 +79,7 @@ test.each<[string, AnyActorLogic, ActorStub, unknown[], unknown[]]>([
   cluster.run('1500ms')
   const fork = cluster.fork()
   for (const each of [fork, cluster]) each.run('2s')
-  const replay = cluster.rewindToStart()
+  const replay = cluster.history.rewindToStart()
   replayRecording(replay.system, JSON.parse(JSON.stringify({ ...cluster.recording, setting: {} })))
   expect(read(cluster.rewind('-2s'))).toEqual(['started', ...early])
   for (const each of [cluster, fork, replay]) expect(read(each)).toEqual(['started', ...early, ...late])
@@ -112,7 +112,7 @@ test('without a stub an actor stays pending, and each fork settles it differentl
   actor.resolve('work', 1)
   fork.actor(actor.id).reject('job', new TypeError('no'))
   for (const each of [fork, cluster]) each.run('1s')
-  const replay = fork.rewindToStart()
+  const replay = fork.history.rewindToStart()
   replayRecording(replay.system, JSON.parse(JSON.stringify({ ...fork.recording, setting: {} })))
   expect([cluster, fork, replay].map((each) => each.actor(actor.id).getSnapshot().context.log[1])).toEqual([
     ['done', 1],

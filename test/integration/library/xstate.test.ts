@@ -231,7 +231,7 @@ test('a handle and the references to its actor are identical, also in a replay',
   const to = cluster.spawn(registry, { input: [first, first.getSnapshot().children.child] })
   for (const each of [first, cluster.spawn(member)]) each.send({ type: 'greet', to })
   cluster.run('1s')
-  const replay = cluster.rewindToStart()
+  const replay = cluster.history.rewindToStart()
   replayRecording(replay.system, JSON.parse(JSON.stringify({ ...cluster.recording, setting: {} })))
   expect([to, replay.actor(to.id)].map((actor) => summarize(actor).n)).toEqual([2, 2])
   expect(to.getSnapshot().context.known[0]).toBe(first)

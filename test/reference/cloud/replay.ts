@@ -64,7 +64,7 @@ export class CloudReplay {
       this.tasks.push({ at: system.now + seconds * 1_000, run })
     })
     // The actor that handles an API request learns the revision of its write, which gives what an audit log would.
-    system.observe(({ event }, { before }) => {
+    system.observers.trace.subscribe(({ event }, { before }) => {
       if (event.type !== 'etcd.response') return
       const { revision, reply } = event as unknown as { revision: number; reply: TxnReply }
       const request = (before?.context as { request?: ApiRequest } | undefined)?.request

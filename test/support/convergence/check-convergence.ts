@@ -187,7 +187,7 @@ class ConvergenceStrategy implements SearchStrategy<ConvergenceCoverage> {
     const stepTimesMs: number[] = []
     const { now: startMs, system } = cluster
     let lastStep = 0
-    const stopRecording = system.observe(({ machine, at }) => {
+    const stopRecording = system.observers.trace.subscribe(({ machine, at }) => {
       if (!this.isControllerMachine(machine) || lastStep === system.counts.steps) return
       lastStep = system.counts.steps
       stepTimesMs.push(at)
@@ -230,7 +230,7 @@ class ConvergenceStrategy implements SearchStrategy<ConvergenceCoverage> {
   private idle(run: TestRun, faults: readonly Fault[]): void {
     const { cluster } = run
     const writes: ApiRequest[] = []
-    cluster.system.observe(({ machine, effects }) => {
+    cluster.system.observers.trace.subscribe(({ machine, effects }) => {
       for (const effect of this.isControllerMachine(machine) ? effects : [])
         if (effect.do === 'call' && isWrite(effect.event)) writes.push(effect.event)
     })

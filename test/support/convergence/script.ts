@@ -84,7 +84,7 @@ export class ConvergenceScript {
   startController(reads: ReflectorApiServerChoice = 'primary'): this {
     const { cluster } = this
     startControllerManager(cluster, this.convergenceTest, reads)
-    cluster.startRecording()
+    cluster.history.start()
     this.progress = { ...this.progress, readyAt: cluster.now + PAUSE_MS }
     this.startPolling(getNextPollMs(cluster.now))
     return this

@@ -162,7 +162,7 @@ const MAX_ARROWS = 70
 
 /** Records the messages between members and clients, except heartbeats that do not confirm a read. */
 function recordTraffic(system: ActorSystem, traffic: DiagramMessage[]): void {
-  system.observe(({ at, from, to, event }) => {
+  system.observers.trace.subscribe(({ at, from, to, event }) => {
     const label = from === to ? undefined : formatMessage(event)
     if (label !== undefined && from !== '') traffic.push({ at, from, to, label })
   })

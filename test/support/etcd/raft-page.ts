@@ -70,7 +70,7 @@ function renderSequence({ start, durationMs }: RaftExample): string {
   const system = createEtcdCluster({ members: 3 })
   system.run(LEADER_ELECTED_BY_MS)
   const lines: string[] = []
-  system.observe((record, snapshots) => lines.push(...renderRecord(record, snapshots)))
+  system.observers.trace.subscribe((record, snapshots) => lines.push(...renderRecord(record, snapshots)))
   system.bindExternal(CLIENT, ({ from, event }) => lines.push(`${toParticipantName(from)}->>client: ${event.type}`))
   const leader = getEtcdMemberContext(system, MEMBERS[0] as Address)?.lead ?? ''
   const roles = start(

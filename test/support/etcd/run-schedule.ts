@@ -42,8 +42,9 @@ export function runEtcdSchedule(
   const system = createEtcdCluster(options)
   const history = new EtcdHistoryRecorder()
   const raftViolations: string[] = []
-  system.observe(history.sink)
-  if (invariants) system.observe(() => raftViolations.push(...findInvariantViolations(system, options)))
+  system.observers.trace.subscribe(history.sink)
+  if (invariants)
+    system.observers.trace.subscribe(() => raftViolations.push(...findInvariantViolations(system, options)))
   before?.(system)
   for (const { at, operation } of operations) {
     system.run(at)

@@ -237,7 +237,7 @@ test('subscribers do not change a run', () => {
   const run = (isObserved: boolean): string[] => {
     const cluster = base.fork()
     const log: string[] = []
-    cluster.system.observe((record) => log.push(formatTraceRecord(record)))
+    cluster.system.observers.trace.subscribe((record) => log.push(formatTraceRecord(record)))
     if (isObserved) for (const actor of cluster.actors({ host: 'node-1' })) recordNotifications(actor)
     cluster.faults.crash(KUBELET)
     cluster.run('15s')

@@ -17,7 +17,7 @@ import {
 /** Returns an array that collects the system's subsequent log lines. */
 function captureLog(system: ActorSystem): string[] {
   const lines: string[] = []
-  system.observe((record) => lines.push(formatTraceRecord(record)))
+  system.observers.trace.subscribe((record) => lines.push(formatTraceRecord(record)))
   return lines
 }
 const SAMPLE_SYSTEMS: readonly (readonly [string, Readonly<Record<string, AnyStateMachine>>])[] = [
@@ -109,7 +109,7 @@ describe('ActorSystem', () => {
   test('notifies observers until they unsubscribe, and never from a fork', () => {
     const system = createLeaseSystem()
     const lines: string[] = []
-    const unsubscribe = system.observe((record) => lines.push(formatTraceRecord(record)))
+    const unsubscribe = system.observers.trace.subscribe((record) => lines.push(formatTraceRecord(record)))
     system.run(3_000)
     const observedCount = lines.length
     system.fork().run(20_000)
@@ -131,7 +131,7 @@ describe('ActorSystem', () => {
   test('numbers trace records consecutively, with causes before effects', () => {
     const system = createLeaseSystem()
     const numbers: (readonly [number, number])[] = []
-    system.observe(({ n, cause }) => numbers.push([n, cause]))
+    system.observers.trace.subscribe(({ n, cause }) => numbers.push([n, cause]))
     system.run(30_000)
     expect(numbers.map(([n]) => n)).toEqual(numbers.map((_, i) => i + 4))
     expect(numbers.every(([n, cause]) => cause < n)).toBe(true)

@@ -14,7 +14,7 @@ import { createSeededDriver } from '#test/support/systems/seeded-driver'
 
 function captureLog(system: ActorSystem): string[] {
   const lines: string[] = []
-  system.observe((record) => lines.push(formatTraceRecord(record)))
+  system.observers.trace.subscribe((record) => lines.push(formatTraceRecord(record)))
   return lines
 }
 /** Serializes and parses a recording, as saving it to a file or token would. */

@@ -6,7 +6,7 @@ import { RuntimeHarness } from '#test/support/systems/runtime-harness'
 function captureTrace(act: (harness: RuntimeHarness) => unknown, strict = true): readonly TraceRecord[] {
   const harness = new RuntimeHarness(['one/a', 'far/b'], { strict })
   const records: TraceRecord[] = []
-  harness.system.observe((record) => records.push(record))
+  harness.system.observers.trace.subscribe((record) => records.push(record))
   act(harness)
   return records
 }

@@ -7,7 +7,7 @@ const formatRecord = ({ to, event }: TraceRecord): string => `${to} ${event.type
 function recordRun(capacity?: number) {
   const system = createLeaseSystem()
   const trace = new CausalTrace(capacity)
-  system.observe(trace.sink)
+  system.observers.trace.subscribe(trace.sink)
   system.run(60_000)
   return { system, trace }
 }
@@ -16,7 +16,7 @@ describe('a causal chain', () => {
   test('lists the deliveries that led to a state, oldest first', () => {
     const system = createRequestSystem()
     const trace = new CausalTrace()
-    system.observe(trace.sink)
+    system.observers.trace.subscribe(trace.sink)
     system.run(10_000)
     const last = trace.findLast(matchStateChange('asker/a')) as TraceRecord
     expect(trace.causalChain(last).map(formatRecord)).toEqual(['server/b request', 'asker/a response'])

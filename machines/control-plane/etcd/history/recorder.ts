@@ -36,7 +36,7 @@ interface TraceDelivery {
   readonly effects: readonly Effect[]
 }
 
-/** Records etcd operations from an actor system's trace: `system.observe(history.sink)`. */
+/** Records etcd operations from an actor system's trace: `system.observers.trace.subscribe(history.sink)`. */
 export class EtcdHistoryRecorder {
   readonly operations = new Map<number, RecordedEtcdOperation>()
   readonly watches = new Map<number, RecordedEtcdWatch>()

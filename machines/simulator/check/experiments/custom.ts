@@ -3,7 +3,7 @@
 import * as v from 'valibot'
 import { findNearestName } from '#base/collections/nearest'
 import { closedObject, listOf, oneOf, openObject, stringOf } from '#base/schema'
-import { WaitTimeoutError } from '#cluster/cluster'
+import { WaitTimeoutError } from '#cluster/checked-waits'
 import { KubectlError } from '#cluster/kubectl-result'
 import type {
   CustomExperiment,

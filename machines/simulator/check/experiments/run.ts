@@ -197,12 +197,12 @@ export class ExperimentRun {
     const findBlockers = () => listUnsettled().map(({ id }) => id)
     const hasStalled = this.startTimeout(minTimeoutMs)
     for (;;) {
-      const { changeCount } = cluster
+      const { changeCount } = cluster.reader
       const wait = { within: UNSCHEDULABLE_TIMEOUT_MS, stableFor: MIN_STABLE_DURATION_MS, selects, findBlockers }
       const hasCalmedDown = awaitReadiness(cluster, wait).problems.length === 0 && this.awaitQuietPods()
       const unsettled = listUnsettled()
       if (hasCalmedDown && unsettled.length === 0) return []
-      const isIdle = cluster.changeCount === changeCount
+      const isIdle = cluster.reader.changeCount === changeCount
       if (hasStalled() || (isIdle && unsettled.every((each) => this.waitsOnlyForNodes(each)))) return unsettled
     }
   }

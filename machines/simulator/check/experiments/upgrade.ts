@@ -86,7 +86,7 @@ function deleteForRecreation(run: ExperimentRun, manifests: readonly LocatedMani
     const { status } = run.cluster.kubectl.attempt({ command: 'apply', objects: [{ resource, object }] })
     if (status?.reason !== 'Invalid') continue
     run.facts.push({ type: 'replacement', object, message: status.message ?? '', isRollback })
-    run.cluster.runSteps(planPrune(run.cluster, [{ resource, object }]))
+    run.cluster.clock.runSteps(planPrune(run.cluster, [{ resource, object }]))
   }
 }
 
@@ -108,7 +108,7 @@ const applyAllButWorkloads = (run: ExperimentRun): boolean =>
   applySelectedManifests(run, getNewVersion(run), (each) => !isAppliedLast(each))
 
 function prune(run: ExperimentRun, manifests: readonly LocatedManifest[]): void {
-  run.cluster.runSteps(planPrune(run.cluster, manifests))
+  run.cluster.clock.runSteps(planPrune(run.cluster, manifests))
   for (const manifest of manifests)
     run.facts.push({ type: 'pruning', manifest, isCertain: isKnownToBePruned(manifest, getNewVersion(run).manifests) })
 }
@@ -213,7 +213,7 @@ function rollBack(run: ExperimentRun): void {
     install(run, planHooks(cluster, deployed.manifests, 'pre-rollback'), true) &&
     applySelectedManifests(run, deployed, () => true)
   if (!isApplied) return
-  cluster.runSteps(planPrune(cluster, listUnusedManifests(getNewVersion(run).manifests, deployed.manifests)))
+  cluster.clock.runSteps(planPrune(cluster, listUnusedManifests(getNewVersion(run).manifests, deployed.manifests)))
   install(run, planHooks(cluster, deployed.manifests, 'post-rollback'), true)
   run.recordStuck(run.settle(), 'rollback')
 }

@@ -280,7 +280,7 @@ export const clusterOptionsSchema = closedObject({
   bootMs: v.optional(millisecondsSchema, 2_000),
   /**
    * Fails immediately when a machine throws, with seed, step and address. Default true. If false, an API request that
-   * throws gets a 500 Status, and any other actor crashes its simulated process; see `system.onInternalError`.
+   * throws gets a 500 Status, and any other actor crashes its simulated process; see `system.observers.internalErrors`.
    */
   strict: v.optional(booleanSchema, true),
   /**

@@ -98,7 +98,7 @@ export class SchedulingAttemptRecorder {
   constructor(system: ActorSystem, shouldRecord: (key: string) => boolean) {
     this.system = system
     this.shouldRecord = shouldRecord
-    system.observe((record) => this.handleTraceRecord(record))
+    system.observers.trace.subscribe((record) => this.handleTraceRecord(record))
   }
 
   /** The recorded scheduling attempts, oldest first. */

@@ -81,6 +81,7 @@ export class ObjectReader {
     return !usesExternalEtcd(this.options) || this.cache !== undefined
   }
 
+  /** The number of API writes so far, excluding Leases and Events. With an external etcd, all writes count. */
   get changeCount(): number {
     const { store, changeCounter } = this
     if (store === undefined) return this.revision

@@ -26,7 +26,7 @@ import { hasTrueCondition, isReady, toDeploymentView } from './views.ts'
 import { findExpiredJob } from './workload-coverage.ts'
 import { countReplicas, getContainerStatuses } from './workloads.ts'
 
-interface ViewSource {
+export interface ViewSource {
   readonly system: ActorSystem
   readonly options: ClusterOptions
   readonly reader: ObjectReader

@@ -26,7 +26,7 @@ interface ClientCrash extends FaultAnnouncement {
  * calls and watches, and start it again before much virtual time passes. Returns a function that unsubscribes.
  */
 export const observeClientCrashes = (system: ActorSystem, listener: (user: string) => void): (() => void) =>
-  system.observeOperations((operation) => {
+  system.observers.operations.subscribe((operation) => {
     if (operation.op === 'fault' && 'crashedUser' in operation.event)
       listener((operation.event as ClientCrash).crashedUser)
   })

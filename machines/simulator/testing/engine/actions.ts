@@ -32,7 +32,7 @@ const READ_ONLY_KUBECTL_COMMANDS: readonly string[] = ['get', 'rollout status', 
  * @returns A function that unsubscribes.
  */
 export const observeActions = ({ system, clock }: Cluster, listener: (kind: ActionKind) => void): (() => void) =>
-  system.beforeOperation((operation) => {
+  system.observers.beforeOperation.subscribe((operation) => {
     const kind = clock.isStepping ? undefined : classifyOperation(operation, system)
     if (kind !== undefined) listener(kind)
   })

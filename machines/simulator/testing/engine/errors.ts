@@ -1,5 +1,6 @@
 /** Turns the exception that ended a run into a diagnostic. */
-import { type Cluster, WaitTimeoutError } from '#cluster/cluster'
+import { WaitTimeoutError } from '#cluster/checked-waits'
+import type { Cluster } from '#cluster/cluster'
 import { KubectlError } from '#cluster/kubectl-result'
 import { InvalidManifestError } from '#cluster/read-manifests'
 import { StorageUnavailableError } from '#cluster-core/queries/object-reader'

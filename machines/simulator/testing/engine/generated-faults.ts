@@ -105,11 +105,11 @@ export class GeneratedFaults {
    */
   followSpawns(): () => void {
     const { system } = this.cluster
-    return system.observeOperations((operation) => {
+    return system.observers.operations.subscribe((operation) => {
       if (this.generator === undefined || operation.op !== 'spawn') return
       if (!system.internals.logics.get(operation.machine)?.supportsChildren) return
       // The actor starts only after the operation's listeners have been called.
-      const unsubscribe = system.afterStep(() => {
+      const unsubscribe = system.observers.afterStep.subscribe(() => {
         unsubscribe()
         this.aimPendingFaults()
       })

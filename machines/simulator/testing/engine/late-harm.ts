@@ -40,10 +40,10 @@ export function findLateHarm(
   const { cluster } = lookAhead
   const earlier = new Set(listAllWorkloadFailures(cluster).map(({ id }) => id))
   const harms = new Map<string, LateHarm>()
-  let observedChanges = cluster.changeCount
+  let observedChanges = cluster.reader.changeCount
   const observe = (): boolean => {
-    if (cluster.changeCount === observedChanges) return false
-    observedChanges = cluster.changeCount
+    if (cluster.reader.changeCount === observedChanges) return false
+    observedChanges = cluster.reader.changeCount
     for (const { id, ...harm } of listAllWorkloadFailures(cluster)) {
       const isFirst = !earlier.has(id) && !harms.has(harm.workload.id)
       if (isFirst && selects(harm.workload)) harms.set(harm.workload.id, { ...harm, cluster: cluster.fork() })

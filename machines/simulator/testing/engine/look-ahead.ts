@@ -92,7 +92,7 @@ export class LookAhead {
     if (!canLookAhead(this.cluster)) return this
     const copy = new LookAhead(this.cluster.fork())
     for (const key of this.fired) copy.fired.add(key)
-    copy.cluster.system.observe(copy.sink)
+    copy.cluster.system.observers.trace.subscribe(copy.sink)
     return copy
   }
 
@@ -118,13 +118,13 @@ export class LookAhead {
     const isDone = (): boolean => {
       if (this.placeholderExitWarning !== undefined || hasFailed() || system.counts.steps >= maxSteps) return true
       // A control loop that is waiting for a response has not set its next timer yet.
-      if (clock.now < nextCheckMs || system.hasMessagesInFlight) return false
+      if (clock.now < nextCheckMs || system.idle.hasMessagesInFlight) return false
       nextCheckMs = clock.now + TIMER_POLL_INTERVAL_MS
-      const timers = system.listPendingTimers().filter(({ dueMs }) => dueMs <= startMs + limitMs)
+      const timers = system.idle.listPendingTimers().filter(({ dueMs }) => dueMs <= startMs + limitMs)
       const followed = timers.find((each) => this.shouldWaitFor(each))
       const endMs = followed?.dueMs ?? this.findEndOfEffectsMs(timers[0])
       // Skip no time while the cluster is busy: it may become idle, and the look-ahead must not end right after a skip.
-      wakeAtMs = followed !== undefined || system.isIdle ? endMs : clock.now
+      wakeAtMs = followed !== undefined || system.idle.isIdle ? endMs : clock.now
       if (followed !== undefined || endMs > clock.now) mayEndSinceMs = Infinity
       else mayEndSinceMs = Math.min(mayEndSinceMs, clock.now)
       // An operation in progress, such as a container's request, may still set a timer to wait for.
@@ -144,9 +144,9 @@ export class LookAhead {
   private findEndOfEffectsMs(nextTimer: PendingTimer | undefined): number {
     const { cluster, lastNewTimerMs } = this
     const { now } = cluster.clock
-    const { isIdle } = cluster.system
+    const { isIdle } = cluster.system.idle
     if (isIdle && nextTimer === undefined) return now
-    const roundEndMs = lastNewTimerMs + Math.max(MIN_WINDOW_MS, cluster.system.roundMs + TIMER_POLL_INTERVAL_MS)
+    const roundEndMs = lastNewTimerMs + Math.max(MIN_WINDOW_MS, cluster.system.idle.roundMs + TIMER_POLL_INTERVAL_MS)
     if (!isIdle && now < roundEndMs) return roundEndMs
     const windowEndMs = lastNewTimerMs + computeDefaultWindowMs(cluster)
     return isIdle && (nextTimer?.dueMs ?? Infinity) > windowEndMs ? now : windowEndMs
@@ -174,7 +174,7 @@ export class LookAhead {
 
   private summarize(ending: EndReason): LookAheadResult {
     const { cluster, placeholderExitWarning } = this
-    const timers = cluster.system.listPendingTimers().filter((each) => !isRequestTimeout(cluster, each.timer))
+    const timers = cluster.system.idle.listPendingTimers().filter((each) => !isRequestTimeout(cluster, each.timer))
     const describe = ({ timer, dueMs }: PendingTimer): UnreachedTimer => {
       const { object, description } = describeTimer(cluster, timer)
       return { object, description, atMs: Math.round(dueMs) }
@@ -206,7 +206,7 @@ export class LookAhead {
 export function awaitPendingRequeues(cluster: Cluster, fromMs: number): boolean {
   const { system, clock } = cluster
   if (clock.peer !== undefined) return false
-  const last = system
+  const last = system.idle
     .listPendingTimers()
     .findLast(({ timer, dueMs }) => isRequeue(timer) && dueMs <= fromMs + USER_TIMER_LOOK_AHEAD_MS)
   if (last !== undefined) clock.run(last.dueMs - clock.now)

@@ -2,7 +2,8 @@
 import { parseImageName } from '#api/meta/image-name'
 import type { ResourceInfo } from '#api/schema/schema'
 import { findNearestName } from '#base/collections/nearest'
-import type { Cluster, QueryListener } from '#cluster/cluster'
+import type { Cluster } from '#cluster/cluster'
+import type { QueryListener } from '#cluster/tracked-queries'
 import { findRemovedObject } from '#cluster-core/queries/objects'
 import type { MvccStore } from '#control-plane/etcd/mvcc/store'
 import { forEachKeyVersion, isLiveKeyVersion } from '#control-plane/etcd/mvcc/versions'
@@ -37,7 +38,7 @@ export interface RunNames {
 
 const WEBHOOK_CONFIGURATIONS = ['mutatingwebhookconfigurations', 'validatingwebhookconfigurations']
 
-export class NameTracker implements QueryListener {
+export class NameTracker implements QueryListener<Cluster> {
   /** The tested cluster and its forks. */
   readonly clusters: Cluster[] = []
   /** What the condition of each `runUntil` has read. */
@@ -54,29 +55,29 @@ export class NameTracker implements QueryListener {
   private readonly cleanups: (() => void)[] = []
 
   /** The tracker of an enclosing test, such as the scenario that calls a matcher. Queries are forwarded to it. */
-  private readonly outer: QueryListener | undefined
+  private readonly outer: QueryListener<Cluster> | undefined
   private readonly onTrack: ((cluster: Cluster) => void) | undefined
 
   /** @param onTrack Called with the cluster, and later with each fork. */
   constructor(cluster: Cluster, onTrack?: (cluster: Cluster) => void) {
     this.onTrack = onTrack
-    this.outer = cluster.queryListener
+    this.outer = cluster.queries.listener
     this.onFork(cluster)
   }
 
   onFork(cluster: Cluster): void {
-    const { queryListener: previous } = cluster
+    const previous = cluster.queries.listener
     let { store } = cluster.reader
     const stopObserving = cluster.addObserver(() => {
       const current = cluster.reader.store
       if (store !== undefined && current?.compactRevision !== store.compactRevision) this.earlierStores.push(store)
       store = current
     })
-    cluster.queryListener = this
+    cluster.queries.listener = this
     this.clusters.push(cluster)
     this.onTrack?.(cluster)
     this.cleanups.push(stopObserving, () => {
-      cluster.queryListener = previous
+      cluster.queries.listener = previous
     })
   }
 

@@ -27,7 +27,7 @@ export class Condition extends Reads {
     if (names.reads === this) throw new UsageError(`${this.kind}: ${this.name}: a condition must not advance time`)
     const evaluate = () => evaluateClusterPredicate(this.predicate, cluster, `${this.kind}: ${this.name}`)
     const evaluateOnce = (): void => {
-      const value = cluster.system.evaluateCondition(() => names.track(this, cluster, evaluate))
+      const value = cluster.system.idle.evaluateCondition(() => names.track(this, cluster, evaluate))
       // A result that is true only because the object was deleted is retried, since the object may be recreated.
       const result = value && (this.kind === 'always' || !this.isVacuous)
       onResult(result)

@@ -108,7 +108,7 @@ export class TestRun {
     const { linearizable, lookAhead } = parseRunOptions(options)
     this.lookAheadMs = toMilliseconds(lookAhead ?? DEFAULT_LOOK_AHEAD)
     this.lookAhead = new LookAhead(cluster)
-    if (options.endsTest !== false) this.cleanups.push(cluster.system.observe(this.lookAhead.sink))
+    if (options.endsTest !== false) this.cleanups.push(cluster.system.observers.trace.subscribe(this.lookAhead.sink))
     this.cluster = cluster
     this.options = options
     this.earlierWaits = cluster.clock.checkedWaits
@@ -121,7 +121,7 @@ export class TestRun {
     this.goals = new OpenGoals(cluster, this.generatedFaults, (error) => this.end(error))
     this.cleanups.push(observeActions(cluster, this.guard(this.beginAction.bind(this))), () => this.dropGoals())
     this.history = linearizable ? createClusterHistoryRecorder(cluster) : undefined
-    if (this.history !== undefined) this.cleanups.push(cluster.system.observe(this.history.sink))
+    if (this.history !== undefined) this.cleanups.push(cluster.system.observers.trace.subscribe(this.history.sink))
     if (invariants) this.monitorInvariants()
   }
 
@@ -501,13 +501,13 @@ export class TestRun {
 
   private monitorUserCode({ system }: Cluster): void {
     const sink = this.userCode.createSink(system)
-    if (sink !== undefined) this.cleanups.push(system.observe(this.guard(sink)))
+    if (sink !== undefined) this.cleanups.push(system.observers.trace.subscribe(this.guard(sink)))
   }
 
   private monitorInvariants(): void {
     const { system, profile, options } = this.cluster
     const monitor = new InvariantMonitor(system, profile, listEtcdMembers(options))
-    this.cleanups.push(system.observe(monitor.sink))
+    this.cleanups.push(system.observers.trace.subscribe(monitor.sink))
     this.monitor(() => {
       for (const bug of monitor.upstreamBugs.splice(0)) this.report('warning', { kind: 'invariant', ...bug })
       const { violation } = monitor

@@ -1,6 +1,7 @@
 /** The settle period follows the test script. It waits for faults to end and for the cluster to stabilize. */
 
-import { type Cluster, WaitTimeoutError } from '#cluster/cluster'
+import { WaitTimeoutError } from '#cluster/checked-waits'
+import type { Cluster } from '#cluster/cluster'
 import { awaitReadiness } from '#cluster/readiness'
 import { resolveWait, StatusFreshness, type WaitOptions } from '#cluster/waiting'
 import { type FaultState, listScheduledFaults } from '#faults/schedule'

@@ -79,7 +79,7 @@ export class InvariantMonitor {
     this.members = members
     this.history = new EtcdCommitHistory(profile, findLatestEtcdStore(system, members)?.revision ?? 0)
     this.objects = new ObjectInvariants(system, members)
-    system.observeOperations((operation) => {
+    system.observers.operations.subscribe((operation) => {
       if (operation.op === 'resume') this.recordResume(operation.process)
       // When idle time is skipped, each leader is assumed to have renewed its lease meanwhile.
       if (operation.op === 'skip') for (const process of this.leaderships.keys()) this.recordResume(process)

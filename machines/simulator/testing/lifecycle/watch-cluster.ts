@@ -26,7 +26,7 @@ export function watchVersions(cluster: Cluster, resource: ResourceInfo, namespac
   const recorder = new ObjectRecorder(cluster)
   const writers: string[] = []
   const latest = new Map<string, ApiObject>()
-  const stop = system.observe(({ event, from }) => {
+  const stop = system.observers.trace.subscribe(({ event, from }) => {
     if (event.type !== 'etcd.Txn') return
     const context = system.snapshot(from)?.context as { readonly request?: ApiRequest } | undefined
     const writer = context?.request && formatWriter(context.request.user.name)

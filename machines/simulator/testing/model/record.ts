@@ -55,7 +55,7 @@ export function recordSamples(run: SampleRun): RunSamples {
         histories.set(config, (histories.get(config) ?? new Set<readonly Stimulus[]>()).add(history))
       }
     }
-  run.run(createCluster(run.options, undefined, (system) => system.observe(createSink(system))))
+  run.run(createCluster(run.options, undefined, (system) => system.observers.trace.subscribe(createSink(system))))
   samplesByRun.set(run, { histories, failures })
   return { histories, failures }
 }

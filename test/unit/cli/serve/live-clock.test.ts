@@ -63,7 +63,7 @@ test('real speed catches up after a suspension, even if that takes many slices',
   const now = performance.now.bind(performance)
   let busyMs = 0
   const spy = vi.spyOn(performance, 'now').mockImplementation(() => now() + busyMs)
-  system.observe(() => {
+  system.observers.trace.subscribe(() => {
     busyMs += 5
     vi.setSystemTime(Date.now() + 5)
   })
@@ -90,13 +90,13 @@ test('idle time is skipped in an advance, and not at any speed', () => {
   const { system, clock } = startClock({ pace: { times: 1_000 } })
   vi.advanceTimersByTime(2_000)
   expect(system.now).toBeGreaterThan(1_000_000)
-  expect(system.skippedMs).toBe(0)
+  expect(system.idle.skippedMs).toBe(0)
   clock.speed = 'paused'
   const targetMs = system.now + 86_400_000
   clock.fastForward(86_400_000, () => undefined)
   vi.advanceTimersByTime(1_000)
   expect(system.now).toBe(targetMs)
-  expect(system.skippedMs).toBeGreaterThan(80_000_000)
+  expect(system.idle.skippedMs).toBeGreaterThan(80_000_000)
 })
 
 test('lockstep keeps to its maximum lead', () => {

@@ -8,7 +8,7 @@ const HELLO = { type: 'hello' }
 const createMonitoredHarness = (strict: boolean) => {
   const harness = new RuntimeHarness(['one/a', 'far/b'], { strict }).perform('far/b', monitor('one/a'))
   const records: TraceRecord[] = []
-  harness.system.observe((record) => records.push(record))
+  harness.system.observers.trace.subscribe((record) => records.push(record))
   return { harness, records }
 }
 

@@ -186,7 +186,9 @@ test('an event pushed to a closed stream is a dead letter', () => {
 test('every trace record names its cause, including send.refused', () => {
   const harness = createHarness()
   const causes: string[] = []
-  harness.system.observe(({ n, cause, to, event }) => causes.push(`${n} ${to} ${event.type} because of ${cause}`))
+  harness.system.observers.trace.subscribe(({ n, cause, to, event }) =>
+    causes.push(`${n} ${to} ${event.type} because of ${cause}`),
+  )
   harness
     .perform('one/a', send('missing/b', HELLO))
     .perform('far/b', setTimer('t', 1.5, { type: 'tick' }))

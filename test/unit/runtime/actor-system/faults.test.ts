@@ -332,7 +332,7 @@ describe('a disk', () => {
       .perform('server/b', writeDisk('1', 1), syncDisk())
       .wait(5)
     const crashes: (string | undefined)[] = []
-    harness.system.observe(({ crash }) => crash !== undefined && crashes.push(crash.split('\n')[0]))
+    harness.system.observers.trace.subscribe(({ crash }) => crash !== undefined && crashes.push(crash.split('\n')[0]))
     inject(harness, { op: 'fillDisk', host: 'b' }).perform('server/b', writeDisk('2', 2))
     expect(harness.isRunning('server/b')).toBe(true)
     harness.perform('server/b', syncDisk(), send('client/a', HELLO)).wait(5)

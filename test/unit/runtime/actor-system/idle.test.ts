@@ -27,7 +27,7 @@ function startLoop(options: PeriodicOptions<(context: unknown, at: number) => nu
   const { system } = simulation
   simulation.spawn(createLoop('loop', periodic(10_000, options)))
   const timers: { readonly machine: string; readonly at: number }[] = []
-  system.observe(({ machine, event }) => {
+  system.observers.trace.subscribe(({ machine, event }) => {
     if (event.type.startsWith('xstate.after')) timers.push({ machine, at: system.now })
   })
   const listTicks = (id = 'loop'): number[] => timers.filter(({ machine }) => machine === id).map(({ at }) => at)
@@ -40,7 +40,7 @@ describe('planning a skip', () => {
     simulation.run(1_005_000)
     expect(listSkips(system)).toEqual([[20_000, 995_000]])
     expect(listTicks()).toEqual([10_000, 20_000, 1_000_000])
-    expect([system.now, system.skippedMs]).toEqual([1_005_000, 975_000])
+    expect([system.now, system.idle.skippedMs]).toEqual([1_005_000, 975_000])
   })
 
   test.for([
@@ -82,7 +82,7 @@ describe('planning a skip', () => {
   test('a housekeeping timer fires on time, and no round follows it', () => {
     const { simulation, system, listTicks } = startLoop()
     simulation.spawn(createAlarm(housekeeping(505_000)))
-    expect(system.listPendingTimers()).toEqual([])
+    expect(system.idle.listPendingTimers()).toEqual([])
     simulation.run(1_000_000)
     expect(listTicks('alarm')).toEqual([505_000])
     expect(listSkips(system)[1]).toEqual([505_000, 990_000])
@@ -91,7 +91,7 @@ describe('planning a skip', () => {
   test('the end of idleForMs acts as an ordinary timer, and later ticks are ordinary', () => {
     const { epochMs } = createSimulation().system.internals.options
     const { simulation, system, listTicks } = startLoop({ idleForMs: (_, at) => epochMs + 505_000 - at })
-    expect(system.listPendingTimers()).toMatchObject([{ dueMs: 505_000 }])
+    expect(system.idle.listPendingTimers()).toMatchObject([{ dueMs: 505_000 }])
     simulation.run(600_000)
     expect(listSkips(system)).toEqual([[20_000, 495_000]])
     expect(listTicks()).toHaveLength(2 + 11)
@@ -101,7 +101,7 @@ describe('planning a skip', () => {
     const { simulation, system } = startLoop()
     simulation.spawn(createLoop('other', 15_000))
     simulation.run('10m')
-    expect(system.skippedMs).toBe(0)
+    expect(system.idle.skippedMs).toBe(0)
   })
 
   test('skipIdle: false runs every tick', () => {
@@ -112,13 +112,13 @@ describe('planning a skip', () => {
 
   test.for([true, false])('the caller can report activity that the runtime cannot see: %s', (isBusy) => {
     const { system } = startLoop()
-    system.run(100_000, () => system.skipIdleTime(100_000, () => isBusy))
-    expect(system.skippedMs > 0).toBe(!isBusy)
+    system.run(100_000, () => system.idle.skip(100_000, () => isBusy))
+    expect(system.idle.skippedMs > 0).toBe(!isBusy)
   })
 
   test('a wait without a limit does not skip to infinity', () => {
     const { system } = startLoop()
-    system.run(100_000, () => system.skipIdleTime(Infinity))
+    system.run(100_000, () => system.idle.skip(Infinity))
     expect(system.now).toBe(100_000)
   })
 })
@@ -156,7 +156,7 @@ describe('the skip operation', () => {
     const { system } = startLoop()
     const fork = system.fork()
     system.operate({ op: 'skip', toMs: 500_000 })
-    expect([fork.now, fork.due, fork.skippedMs]).toEqual([0, 10_000, 0])
+    expect([fork.now, fork.due, fork.idle.skippedMs]).toEqual([0, 10_000, 0])
   })
 })
 
@@ -199,10 +199,10 @@ describe('a heartbeat and its watchdog', () => {
   test.for(DECLARATIONS)('a skip is not taken for silence, and silence is noticed on time, %s', ([, timeout]) => {
     const { simulation, system, getState } = startPair(timeout)
     simulation.run(86_400_500)
-    expect(system.skippedMs).toBeGreaterThan(86_000_000)
+    expect(system.idle.skippedMs).toBeGreaterThan(86_000_000)
     expect(getState()).toBe('alive')
     let lostAtMs = 0
-    system.observe(({ machine }) => void (lostAtMs = machine === 'watchdog' ? system.now : lostAtMs))
+    system.observers.trace.subscribe(({ machine }) => void (lostAtMs = machine === 'watchdog' ? system.now : lostAtMs))
     simulation.inject({ kind: 'power', host: 'b' })
     simulation.run('1d')
     expect(getState()).toBe('lost')
@@ -213,13 +213,13 @@ describe('a heartbeat and its watchdog', () => {
     const { simulation, system, getState } = startPair(periodic(1_700, { heartbeatMs: 1_000 }))
     system.operate({ op: 'delay', from: 'b', to: 'a', ms: 600 })
     for (let i = 0; i < 100; i++) simulation.run(100_000 + 137 * i)
-    expect(system.skippedMs).toBeGreaterThan(0)
+    expect(system.idle.skippedMs).toBeGreaterThan(0)
     expect(getState()).toBe('alive')
   })
 
   test('a watchdog that declares nothing prevents skipping', () => {
     const { simulation, system, getState } = startPair(5_000)
     simulation.run('2m')
-    expect([system.skippedMs, getState()]).toEqual([0, 'alive'])
+    expect([system.idle.skippedMs, getState()]).toEqual([0, 'alive'])
   })
 })

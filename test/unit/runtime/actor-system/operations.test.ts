@@ -55,7 +55,7 @@ describe('an operation', () => {
   test('appears in the trace as cause 0', () => {
     const harness = createHarness()
     const causes: number[] = []
-    harness.system.observe(({ cause }) => causes.push(cause))
+    harness.system.observers.trace.subscribe(({ cause }) => causes.push(cause))
     harness.perform('one/a', send('far/b', { type: 'hello' })).wait(5)
     harness.system.send('far/b', { type: 'news' })
     harness.wait(5)

@@ -31,7 +31,7 @@ describe('a message', () => {
   test('carries its sender and cause', () => {
     const harness = createHarness()
     const causes: [number, number, string][] = []
-    harness.system.observe(({ n, cause, to }) => causes.push([n, cause, to]))
+    harness.system.observers.trace.subscribe(({ n, cause, to }) => causes.push([n, cause, to]))
     harness.perform('one/a', send('far/b', { type: 'hello' })).wait(5)
     expect(harness.last('far/b', 'hello').from).toBe('one/a')
     expect(causes).toEqual([

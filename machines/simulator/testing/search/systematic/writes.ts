@@ -98,7 +98,7 @@ export class WriteObserver {
     this.controllers = controllers
     this.operatorUser = operatorUser
     this.finalCluster = cluster
-    this.stopObserving = cluster.system.observe((record, { process, after, call = 0 }) => {
+    this.stopObserving = cluster.system.observers.trace.subscribe((record, { process, after, call = 0 }) => {
       const { machine, event } = record
       const isApiRequest = event.type === 'api.request' && API_ENDPOINTS.has(machine)
       if (isApiRequest || isExternalRequest(event)) this.recordWrite(record, call)

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import { type Cluster, WaitTimeoutError } from '#cluster/cluster'
+import { WaitTimeoutError } from '#cluster/checked-waits'
+import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import { KubectlError } from '#cluster/kubectl-result'
 import { InvalidManifestError } from '#cluster/read-manifests'
@@ -66,12 +67,12 @@ describe('queries', () => {
   test('changeCount ignores heartbeats and counts other writes', () => {
     const cluster = forkCluster()
     cluster.run('5s')
-    const { changeCount, revision } = cluster
+    const { changeCount, revision } = cluster.reader
     cluster.run('30s')
     expect(cluster.revision).toBeGreaterThan(revision)
-    expect(cluster.changeCount).toBe(changeCount)
+    expect(cluster.reader.changeCount).toBe(changeCount)
     cluster.apply(configMap('a'))
-    expect(cluster.changeCount).toBeGreaterThan(changeCount)
+    expect(cluster.reader.changeCount).toBeGreaterThan(changeCount)
   })
 })
 
@@ -125,7 +126,7 @@ describe('a fork', () => {
   test('produces an identical trace for the same operations', () => {
     const lines = [forkCluster(), forkCluster()].map((cluster) => {
       const log: string[] = []
-      cluster.system.observe((record) => log.push(formatTraceRecord(record)))
+      cluster.system.observers.trace.subscribe((record) => log.push(formatTraceRecord(record)))
       cluster.apply(POD)
       cluster.run('5s')
       return log
@@ -137,14 +138,14 @@ describe('a fork', () => {
 test('replaying a recording produces an identical trace', () => {
   const original = createCluster({ nodes: 1, seed: 5 })
   const log: string[] = []
-  original.system.observe((record) => log.push(formatTraceRecord(record)))
+  original.system.observers.trace.subscribe((record) => log.push(formatTraceRecord(record)))
   original.apply(POD)
   original.run('2s')
   original.faults.crash('kubelet/node-1')
   original.run('10s')
   const replayed = createCluster(original.recording.setting)
   const replayLog: string[] = []
-  replayed.system.observe((record) => replayLog.push(formatTraceRecord(record)))
+  replayed.system.observers.trace.subscribe((record) => replayLog.push(formatTraceRecord(record)))
   replayRecording(replayed.system, JSON.parse(JSON.stringify(original.recording)))
   expect(replayLog).toEqual(log)
   expect(replayed.now).toBe(original.now)

@@ -26,9 +26,10 @@ function startIdleCluster(options: ClusterOptionsInput = {}): Cluster {
 
 /** Returns the share of the time that is skipped during `wait`. */
 function measureSkipping(cluster: Cluster, wait = (): void => cluster.run('5m')): number {
-  const { now, skippedMs } = cluster.system
+  const { now } = cluster
+  const { skippedMs } = cluster.system.idle
   wait()
-  return (cluster.system.skippedMs - skippedMs) / (cluster.now - now)
+  return (cluster.system.idle.skippedMs - skippedMs) / (cluster.now - now)
 }
 
 const listSkips = ({ system }: Cluster) => system.recordedOperations.filter(({ operation }) => operation.op === 'skip')
@@ -188,7 +189,7 @@ describe('the same run', () => {
 
   test('a replay repeats the skips', () => {
     const cluster = loseNode(startIdleCluster())
-    const replay = cluster.rewindToStart()
+    const replay = cluster.history.rewindToStart()
     replayRecording(replay.system, JSON.parse(JSON.stringify(cluster.recording)))
     expect(summarize(replay)).toEqual(summarize(cluster))
   })

@@ -19,7 +19,7 @@ const applyNamespace = (cluster: Cluster, step: string, name = 'shop'): void =>
 /** Collects the `step` label of each version of the namespace that the controller is told about. */
 function observeSteps(cluster: Cluster): readonly unknown[] {
   const steps: unknown[] = []
-  cluster.system.observe(({ to, event }) => {
+  cluster.system.observers.trace.subscribe(({ to, event }) => {
     if (to !== CONTROLLER || event.type !== 'cache.changed') return
     for (const { key, current } of (event as InformerCacheChanged).deltas)
       if (key === 'shop') steps.push(current?.metadata.labels?.['step'])
@@ -42,7 +42,7 @@ test.each<[Fault, string]>([
   applyNamespace(cluster, 'c')
   cluster.run('1s')
   expect(steps.join('')).toBe(`${seen}c`)
-  const replayed = cluster.rewindToStart()
+  const replayed = cluster.history.rewindToStart()
   const replayedSteps = observeSteps(replayed)
   replayRecording(replayed.system, cluster.recording)
   expect(replayedSteps).toEqual(steps)
@@ -60,7 +60,7 @@ test('a resync reaches a controller from its own informers only', () => {
   const cluster = forkCluster()
   cluster.run('1s')
   const resources = new Set<string>()
-  cluster.system.observe(({ to, event }) => {
+  cluster.system.observers.trace.subscribe(({ to, event }) => {
     if (to === CONTROLLER && event.type === 'cache.changed') resources.add((event as InformerCacheChanged).resource)
   })
   cluster.faults.inject({ kind: 'resync', address: CONTROLLER })
@@ -130,7 +130,7 @@ test('a trigger finds its controller behind the load balancer', () => {
 test('each request of a component is attributed to its controller', () => {
   const cluster = forkCluster()
   const sendersByUser = new Map<string, unknown>()
-  cluster.system.observe(({ from, event, machine }) => {
+  cluster.system.observers.trace.subscribe(({ from, event, machine }) => {
     if (machine !== 'kube-apiserver' || event.type !== 'api.request') return
     const request = event as ApiRequest
     sendersByUser.set(request.user.name.replace(/.*:/, ''), findSender(cluster, from, request)?.controller)
@@ -162,7 +162,9 @@ test('the API server to freeze is on another host, which runs a replica of the p
 test('clients of the load balancer leave a frozen API server, and the restarted one returns', () => {
   const cluster = forkBalancedCluster()
   const assignments: unknown[] = []
-  cluster.system.observe(({ event }) => void (event.type === 'clients.assign' && assignments.push(event)))
+  cluster.system.observers.trace.subscribe(
+    ({ event }) => void (event.type === 'clients.assign' && assignments.push(event)),
+  )
   cluster.faults.inject({
     kind: 'stale-restart',
     process: 'kubelet/node-1',

@@ -6,7 +6,7 @@ const base = createCluster({ nodes: 1, controlPlanes: 1 })
 
 function observeOperations({ system }: typeof base) {
   const operations: ExternalOperation[] = []
-  system.observeOperations((operation) => void (operation.op !== 'fault' && operations.push(operation)))
+  system.observers.operations.subscribe((operation) => void (operation.op !== 'fault' && operations.push(operation)))
   return operations
 }
 

@@ -501,7 +501,7 @@ test('skipping idle time and sleeping probes change nothing', () => {
       cluster.runUntil(() => cluster.pod('api').ready === ready)
       return Math.round(cluster.now / 100)
     })
-    return { changes, hasSkipped: cluster.system.skippedMs > 0 }
+    return { changes, hasSkipped: cluster.system.idle.skippedMs > 0 }
   }
   expect(runWith(true)).toEqual({ ...runWith(false), hasSkipped: true })
 })

@@ -11,7 +11,7 @@ const POWER = { kind: 'power', host } as const
 
 function observeOperations({ system }: Cluster) {
   const operations: [string, number][] = []
-  system.observeOperations(({ op }) => void (op.startsWith('power') && operations.push([op, system.now])))
+  system.observers.operations.subscribe(({ op }) => void (op.startsWith('power') && operations.push([op, system.now])))
   return operations
 }
 const summarize = (cluster: Cluster) =>
@@ -59,7 +59,7 @@ describe('timing', () => {
     faulty.faults.inject({ ...POWER, start: { request: { verb: 'deletecollection' } } })
     const [expected, actual] = [plain, faulty].map((cluster) => {
       const trace: string[] = []
-      cluster.system.observe(({ at, to, event }) => void trace.push(`${at} ${to} ${event.type}`))
+      cluster.system.observers.trace.subscribe(({ at, to, event }) => void trace.push(`${at} ${to} ${event.type}`))
       cluster.run('5s')
       return trace
     })
@@ -145,7 +145,9 @@ describe('composition', () => {
     const cluster = forkCloudCluster()
     const [first] = cluster.zones.map((zone) => cluster.faults.inject({ kind: 'zone-outage', zone }))
     const restored: unknown[] = []
-    cluster.system.observe(({ event }) => void (event.type === 'cloud.restoreZone' && restored.push(event)))
+    cluster.system.observers.trace.subscribe(
+      ({ event }) => void (event.type === 'cloud.restoreZone' && restored.push(event)),
+    )
     first?.end()
     cluster.run(100)
     expect(restored).toMatchObject([{ zone: cluster.zones[0] }])

@@ -150,7 +150,9 @@ test.each([
 test('only a request that a fault holds back counts as withheld', () => {
   const { cluster, inject, create } = start()
   const requests: EventObject[] = []
-  cluster.system.observeOperations((operation) => void (operation.op === 'call' && requests.push(operation.event)))
+  cluster.system.observers.operations.subscribe(
+    (operation) => void (operation.op === 'call' && requests.push(operation.event)),
+  )
   inject({ kind: 'delay-request', delay: '1s', skip: 1 })
   for (const name of 'abc') create(name)
   const listWithheld = () => requests.map((request) => isRequestWithheld(cluster.system, request))
@@ -168,7 +170,9 @@ test('a delayed watch that its client has closed does not reach the API server',
   const number = Math.max(...system.internals.externalChannels.keys())
   system.operate({ op: 'closeChannel', number, from: ADDRESS })
   let delivered = 0
-  system.observe(({ from, event }) => void (from === ADDRESS && event.type === 'api.request' && delivered++))
+  system.observers.trace.subscribe(
+    ({ from, event }) => void (from === ADDRESS && event.type === 'api.request' && delivered++),
+  )
   cluster.run('1s')
   expect(delivered).toBe(1)
 })

@@ -19,7 +19,7 @@ test('a note is part of the trace of a replay, and does not change the run', () 
   const noted = run((cluster) => cluster.note('Look.', { change: 'created' }))
   expect(noted.recording.end).toEqual(run(() => undefined).recording.end)
   const note = { kind: 'note', text: 'Look.', target: { change: 'created' } }
-  expect(noted.traceRun().markers.filter(({ target }) => target !== undefined)).toMatchObject([note, note])
+  expect(noted.history.trace().markers.filter(({ target }) => target !== undefined)).toMatchObject([note, note])
 })
 
 test.each<[unknown, unknown, string]>([

@@ -24,7 +24,7 @@ function start(options = {}) {
   const { system } = cluster
   const errors: string[] = []
   const responses: EventObject[] = []
-  system.onInternalError(({ message }) => errors.push(message))
+  system.observers.internalErrors.subscribe(({ message }) => errors.push(message))
   system.bindExternal(CLIENT, ({ event }) => responses.push(event))
   const call = (event: EventObject, to = SERVER): void => {
     system.operate({ op: 'call', to, event, from: CLIENT })

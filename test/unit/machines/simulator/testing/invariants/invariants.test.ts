@@ -32,7 +32,7 @@ function runWithMutatedStep(
   const cluster = base.fork()
   const monitor = createMonitor(cluster)
   let isDone = false
-  cluster.system.observe((record, around) => {
+  cluster.system.observers.trace.subscribe((record, around) => {
     const mutated = isDone ? undefined : mutate(record, around)
     if (mutated === undefined) return monitor.sink(record, around)
     isDone = true
@@ -55,7 +55,7 @@ const withContextChange = (record: TraceRecord, around: ActorStepSnapshots, chan
 test('a normal run violates no invariant', () => {
   const cluster = base.fork()
   const monitor = createMonitor(cluster)
-  cluster.system.observe(monitor.sink)
+  cluster.system.observers.trace.subscribe(monitor.sink)
   cluster.apply(web)
   cluster.run('20s')
   expect(monitor.violation).toBeUndefined()
@@ -164,7 +164,7 @@ test('detects a leader that writes after its lease has expired', () => {
   const cluster = base.fork()
   const monitor = createMonitor(cluster)
   let late: ObservedStep | undefined
-  cluster.system.observe((record, around) => {
+  cluster.system.observers.trace.subscribe((record, around) => {
     monitor.sink(record, around)
     const isWrite =
       record.machine === 'replicaset' && record.effects.some(({ do: effectType }) => effectType === 'call')
@@ -183,7 +183,7 @@ test('checks extra invariants on the steps of their machine', () => {
   const { system, profile, options } = cluster
   const extraInvariants = [{ machine: 'replicaset', description: 'it never works', findViolation: () => 'it does' }]
   const monitor = new InvariantMonitor(system, profile, listEtcdMembers(options), extraInvariants)
-  system.observe(monitor.sink)
+  system.observers.trace.subscribe(monitor.sink)
   cluster.apply(web)
   cluster.run('2s')
   expect(monitor.violation).toMatchObject({ description: 'it never works', detail: 'it does' })

@@ -59,7 +59,7 @@ describe('checkConvergence', () => {
     assert(failure !== undefined)
     const { failures, cluster } = replayConvergence(unsafe, failure, { within })
     expect(failures).toMatchObject([{ seed: 7, object: 'ConfigMap/shop/kept', atMs: failure.atMs }])
-    const replayed = cluster.rewindToStart()
+    const replayed = cluster.history.rewindToStart()
     replayRecording(replayed.system, failure.recording)
     expect(replayed.get('configmaps', 'shop')).toEqual(cluster.get('configmaps', 'shop'))
     const fixed = replayConvergence({ ...unsafe, controller: correctController }, failure)

@@ -1,0 +1,95 @@
+/** The waits of a `Cluster` that throw at their limit, and so count as checks. */
+
+import type { SimulatorAssumption } from '#api/assumptions/assumption'
+import { evaluateClusterPredicate } from '#cluster-core/condition'
+import { isUnmodelledBehaviour, UnmodelledFeatureError } from '#cluster-core/queries/assumptions'
+import { type ConditionReads, ReadLog } from '#cluster-core/queries/read-log'
+import { formatSeconds } from '#runtime/options/duration'
+import { UsageError } from '#runtime/options/usage-error'
+import { awaitReadiness, describeUnmetCondition, type ObservedCluster } from './readiness.ts'
+import type { TrackedQueries } from './tracked-queries.ts'
+import { resolveWait, type WaitOptions } from './waiting.ts'
+
+/** The part of `Cluster` that these waits need. */
+interface WaitTarget extends ObservedCluster {
+  readonly assumptions: readonly SimulatorAssumption[]
+  readonly revision: number
+}
+
+interface TimeoutDetails extends Partial<Pick<WaitTimeoutError, 'details' | 'object' | 'isStale'>> {
+  /** @internal */
+  readonly reads?: ConditionReads | undefined
+}
+
+/** Thrown when a wait reaches its limit. The message gives the seed, the virtual time and the details. */
+export class WaitTimeoutError extends Error {
+  override name = 'WaitTimeoutError'
+  /** What was waited for. */
+  readonly summary: string
+  /** What a condition read, and what holds up the objects that were waited for, one per line. */
+  readonly details: readonly string[]
+  /** The object that was waited for, as `Kind/namespace/name`, if known. */
+  readonly object: string | undefined
+  /** Whether the status was stale, so that the result is unknown. A test is then inconclusive. */
+  readonly isStale: boolean
+  /** @internal */
+  readonly reads: ConditionReads | undefined
+
+  constructor(
+    summary: string,
+    cluster: { readonly now: number; readonly system: { readonly seed: number } },
+    options: TimeoutDetails = {},
+  ) {
+    const { details = [], object, isStale = false, reads } = options
+    const heading = `${summary} (seed ${cluster.system.seed}, at ${formatSeconds(cluster.now, 1)})`
+    super([heading, ...details].join('\n  '))
+    this.summary = summary
+    this.details = details
+    this.object = object
+    this.isStale = isStale
+    this.reads = reads
+  }
+}
+
+/** Throws if the option `unmodelled` is `'error'` and the run has used a feature that is not modelled. */
+export function rejectUnmodelled(cluster: WaitTarget): void {
+  if (cluster.options.unmodelled !== 'error') return
+  const unmodelled = cluster.assumptions.filter(isUnmodelledBehaviour)
+  if (unmodelled.length > 0) throw new UnmodelledFeatureError(unmodelled)
+}
+
+export function runUntil<C extends WaitTarget & { readonly queries: TrackedQueries<C> }>(
+  cluster: C,
+  condition: (cluster: C) => boolean | undefined,
+  options?: Pick<WaitOptions, 'within'>,
+): void {
+  const { within, withinMs, stableForMs } = resolveWait('runUntil', options)
+  if (stableForMs) throw new UsageError('runUntil has no stability window; use eventually or waitForReady')
+  cluster.clock.checkedWaits++
+  const name = String(condition).slice(0, 200)
+  const evaluate = (): boolean | undefined => evaluateClusterPredicate<C>(condition, cluster, 'runUntil')
+  const ownLog = new ReadLog(cluster.reader)
+  const [tracked, log] = cluster.queries.listener?.onWait(cluster, name, evaluate) ?? [
+    () => ownLog.record(evaluate),
+    ownLog,
+  ]
+  const met = cluster.clock.advance(() => tracked() === true, { withinMs })
+  rejectUnmodelled(cluster)
+  if (!met) throw new WaitTimeoutError(`not within ${within}: ${name}`, cluster, describeUnmetCondition(cluster, log))
+}
+
+export function waitForReady(cluster: WaitTarget, options?: WaitOptions): void {
+  const { within, stableForMs } = resolveWait('waitForReady', options)
+  cluster.clock.checkedWaits++
+  const { workloads, problems, isStale = false } = awaitReadiness(cluster, { within, stableFor: stableForMs })
+  rejectUnmodelled(cluster)
+  const unready = workloads.find(({ ready }) => !ready)?.object
+  if (problems.length > 0)
+    throw new WaitTimeoutError(`workloads not ready within ${within}`, cluster, {
+      details: problems,
+      object: unready,
+      isStale,
+    })
+  if (workloads.length === 0 && cluster.get('cronjobs').length === 0)
+    throw new UsageError('waitForReady: the cluster has no workloads. Apply manifests first.')
+}

@@ -1,0 +1,83 @@
+/** A cluster's recording, and the copies of the cluster that are made from it. */
+import type { ClusterOptions } from '#cluster-core/options/options'
+import type { RecordedCluster } from '#inspection/recorder'
+import { traceRecording } from '#inspection/replay'
+import type { ClusterTrace } from '#inspection/trace'
+import type { ActorSystem } from '#runtime/actor-system'
+import { type Duration, formatMilliseconds, toMilliseconds } from '#runtime/options/duration'
+import { UsageError } from '#runtime/options/usage-error'
+import { createRecording, type Recording } from '#runtime/record'
+import { rewindToTime } from '#runtime/rewind'
+import type { ClusterClock } from './clock.ts'
+import type { Kubectl } from './kubectl.ts'
+
+/** The part of `Cluster` that its history needs. */
+interface HistoryOwner<Cluster extends HistoryOwner<Cluster>> extends RecordedCluster {
+  readonly kubectl: Kubectl
+  readonly clock: ClusterClock
+  readonly queries: { readonly listener: { onFork(fork: Cluster): void } | undefined }
+  readonly history: RunHistory<Cluster>
+}
+
+export class RunHistory<Cluster extends HistoryOwner<Cluster>> {
+  private readonly cluster: Cluster
+  private readonly createCluster: (system: ActorSystem, commandCount?: number) => Cluster
+  /** A fork from the start of the recording, from which `rewind` replays. */
+  private origin: ActorSystem | undefined
+
+  constructor(cluster: Cluster, createCluster: RunHistory<Cluster>['createCluster']) {
+    this.cluster = cluster
+    this.createCluster = createCluster
+  }
+
+  /** Excludes the operations so far from `recording`, because `createCluster` repeats them during a replay. */
+  start(): void {
+    this.origin = this.cluster.system.fork()
+  }
+
+  get recording(): Recording<ClusterOptions> {
+    const recording = createRecording(this.cluster.system, this.cluster.options)
+    return { ...recording, operations: recording.operations.slice(this.origin?.recordedOperations.length) }
+  }
+
+  /** Returns a cluster around a fork of this run's system, with the same origin and listeners. */
+  branch(system: ActorSystem): Cluster {
+    const { kubectl, clock, queries } = this.cluster
+    const copy = this.createCluster(system, kubectl.commandCount)
+    copy.history.origin = this.origin
+    copy.clock.inheritErrorListeners(clock)
+    queries.listener?.onFork(copy)
+    return copy
+  }
+
+  rewind(time: Duration): Cluster {
+    const { system } = this.cluster
+    const { now } = system
+    const offsetMs =
+      typeof time === 'string' && time.startsWith('-') ? -toMilliseconds(time.slice(1)) : toMilliseconds(time)
+    const atMs = offsetMs < 0 ? now + offsetMs : offsetMs
+    const { origin = system } = this
+    if (atMs < origin.now || atMs > now)
+      throw new UsageError(
+        `rewind: ${formatMilliseconds(atMs)} is out of range; this run covers ${formatMilliseconds(origin.now)} to ${formatMilliseconds(now)} after power-on`,
+      )
+    return this.branch(rewindToTime(origin, system, atMs))
+  }
+
+  /** Returns a copy of the cluster as it was when `recording` began, on which that can be replayed. */
+  rewindToStart(): Cluster {
+    return this.branch(this.forkOrigin())
+  }
+
+  /** Replays the run, or another one with the same start, and returns its trace. */
+  trace(recording: Recording = this.recording): ClusterTrace {
+    return traceRecording(this.createCluster(this.forkOrigin()), recording)
+  }
+
+  /** The copy also knows the machines that were spawned since. */
+  private forkOrigin(): ActorSystem {
+    const start = (this.origin ?? this.cluster.system).fork()
+    start.copyMachinesFrom(this.cluster.system)
+    return start
+  }
+}
