@@ -1,4 +1,6 @@
 /** Estimates how long a systematic search takes in real time, and enforces a `--budget` that is a duration. */
+
+import { formatElapsedTime } from '#runtime/options/duration'
 import { parseOptions, positiveMillisecondsSchema } from '#runtime/options/parse'
 import { getHarmKey, hasFailed, type SearchJob, type SearchJobResult, type SearchPacer } from '#testing/search/search'
 import { pluralize, printErrorLine } from '../output/terminal.ts'
@@ -83,12 +85,12 @@ export class SearchTimer implements SearchPacer {
     const { total, finished, noun } = this.batch
     // The median is used, because each worker's first duration also includes its runs without faults.
     const medianMs = this.durationsMs.toSorted((a, b) => a - b)[Math.floor((this.durationsMs.length - 1) / 2)] ?? 0
-    const time = formatRoundedDuration(Math.ceil(total / workers) * medianMs)
+    const time = formatElapsedTime(roundEstimate(Math.ceil(total / workers) * medianMs))
     const allowed = finished + Math.ceil((Math.max(0, endMs - this.now()) * workers) / medianMs)
     const limit = allowed < total ? `; the budget allows about ${allowed}` : ''
     return `${name}: ${pluralize(total, 'run')} with ${noun}, about ${time} on ${pluralize(workers, 'worker')}${limit}`
   }
 }
 
-const formatRoundedDuration = (ms: number): string =>
-  ms < 120_000 ? `${Math.ceil(ms / 1_000)}s` : `${Math.round(ms / 60_000)}m`
+const roundEstimate = (ms: number): number =>
+  ms < 120_000 ? Math.ceil(ms / 1_000) * 1_000 : Math.round(ms / 60_000) * 60_000

@@ -6,7 +6,7 @@ import type { Address, Effect } from '../contract.ts'
 import { DiskFullError } from '../disk.ts'
 import { getErrorMessage } from '../error-message.ts'
 import type { ActorSnapshot, MachineStepResult } from '../logic.ts'
-import { formatMilliseconds } from '../options/duration.ts'
+import { formatVirtualTime } from '../options/duration.ts'
 import { LimitExceededError } from '../options/usage-error.ts'
 import { ACTOR_START_EVENT, type ActorStepSnapshots, type TraceRecord } from '../trace.ts'
 import { applyEffect } from './apply-effects.ts'
@@ -176,7 +176,7 @@ export class ActorStepper {
     const { now, cause, options } = this.state
     if (isAssertionError(error) || error instanceof LimitExceededError) this.observers.defer(error)
     else if (!(error instanceof DiskFullError)) {
-      const location = `${item.to} (${logic.id}) at ${formatMilliseconds(now)}, delivery ${cause}, seed ${options.seed}`
+      const location = `${item.to} (${logic.id}) at ${formatVirtualTime(now)}, delivery ${cause}, seed ${options.seed}`
       const message = `${location} crashed on ${item.event.type} from ${item.from}: ${getErrorMessage(error)}`
       const failure = new MachineCrashedError(message, { cause: error, machine: logic.id })
       if (options.strict) {

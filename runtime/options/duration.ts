@@ -36,18 +36,21 @@ export function toMilliseconds(duration: number | string): number {
 /** From an hour on, a count of seconds or milliseconds is hard to read. */
 export const isLongDuration = (ms: number): boolean => Number.isFinite(ms) && Math.abs(ms) >= 3_600_000
 
-/** Formats a long duration to the millisecond, without trailing zeros: `3d`, `1d12h` or `2h0m5.25s`. */
-export function formatLongDuration(ms: number): string {
-  const total = Math.round(Math.abs(ms))
+/**
+ * Formats a span of time without trailing zeros: `70ms`, `1.5s`, `2m30s`, `2h0m5.25s` or `1d12h`. A long duration is
+ * rounded to milliseconds. A finite span that is not negative becomes a valid {@link Duration}.
+ */
+export function formatElapsedTime(ms: number): string {
+  if (!Number.isFinite(ms)) return String(ms)
+  if (ms < 0) return `-${formatElapsedTime(-ms)}`
+  const total = isLongDuration(ms) ? Math.round(ms) : ms
+  if (total > 0 && total < 1_000) return `${Number(total.toFixed(6))}ms`
   const days = Math.floor(total / 86_400_000)
   const hours = Math.floor(total / 3_600_000) % 24
   const minutes = Math.floor(total / 60_000) % 60
-  const text = `${days === 0 ? '' : `${days}d`}${hours}h${minutes}m${(total % 60_000) / 1_000}s`
-  return `${ms < 0 ? '-' : ''}${text.replace(/(?<=[dhm])(0[hms])+$/, '')}`
+  const seconds = Number(((total % 60_000) / 1_000).toFixed(9))
+  return `${days}d${hours}h${minutes}m${seconds}s`.replace(/^(0[dhm])+/, '').replace(/(?<=[dhm])(0[hms])+$/, '')
 }
-
-/** Formats milliseconds as `1500 ms`, or as a long duration. */
-export const formatMilliseconds = (ms: number): string => (isLongDuration(ms) ? formatLongDuration(ms) : `${ms} ms`)
 
 /**
  * Formats milliseconds as `1.5s`, or as a long duration.
@@ -55,14 +58,14 @@ export const formatMilliseconds = (ms: number): string => (isLongDuration(ms) ? 
  * @param digits The number of decimals. Default: as many as are needed.
  */
 export function formatSeconds(ms: number, digits?: number): string {
-  if (isLongDuration(ms)) return formatLongDuration(ms)
+  if (isLongDuration(ms)) return formatElapsedTime(ms)
   return `${digits === undefined ? ms / 1_000 : (ms / 1_000).toFixed(digits)}s`
 }
 
-/** Formats milliseconds as `2.300s` or `1m05.000s`, or as a long duration. */
+/** Formats a point in virtual time as `2.300s` or `1m05.000s`, or as a long duration. */
 export function formatVirtualTime(ms: number): string {
   const wholeMs = Math.round(ms)
-  if (isLongDuration(wholeMs)) return formatLongDuration(wholeMs)
+  if (isLongDuration(wholeMs)) return formatElapsedTime(wholeMs)
   const minutes = Math.floor(wholeMs / 60_000)
   const seconds = formatSeconds(wholeMs % 60_000, 3)
   return minutes === 0 ? seconds : `${minutes}m${seconds.padStart(7, '0')}`

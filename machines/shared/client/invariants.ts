@@ -6,7 +6,7 @@ import type { ApiRequest, ApiResponse, ListResult, WatchChange, WatchEvents } fr
 import type { InformerCache } from '#protocol/cache'
 import type { ActorTransitionToCheck } from '#protocol/invariants'
 import type { Lease } from '#protocol/objects'
-import { formatMilliseconds } from '#runtime/contract'
+import { formatVirtualTime } from '#runtime/contract'
 
 /** The part of a reflector's context that the invariants read. */
 export interface ReflectorInvariantContext {
@@ -94,8 +94,8 @@ export function findWriteAfterLeaseDeadline(
   const deadline = Math.max(renewedAt + RETRY_PERIOD_MS, thawedAt) + RENEW_DEADLINE_MS
   const mutation = step.at > deadline ? describeFirstWrite(step) : undefined
   if (mutation === undefined) return undefined
-  const pauseNote = thawedAt > renewedAt ? `was frozen until ${formatMilliseconds(thawedAt)} and` : ''
-  return `tried to ${mutation} at ${formatMilliseconds(step.at)}, but ${pauseNote} renewed its lease at ${formatMilliseconds(renewedAt)} for the last time`
+  const pauseNote = thawedAt > renewedAt ? `was frozen until ${formatVirtualTime(thawedAt)} and` : ''
+  return `tried to ${mutation} at ${formatVirtualTime(step.at)}, but ${pauseNote} renewed its lease at ${formatVirtualTime(renewedAt)} for the last time`
 }
 
 const MUTATING_VERBS: ReadonlySet<string> = new Set(['create', 'update', 'patch', 'delete', 'deletecollection'])

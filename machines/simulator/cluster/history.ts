@@ -4,7 +4,7 @@ import type { RecordedCluster } from '#inspection/recorder'
 import { traceRecording } from '#inspection/replay'
 import type { ClusterTrace } from '#inspection/trace'
 import type { ActorSystem } from '#runtime/actor-system'
-import { type Duration, formatMilliseconds, toMilliseconds } from '#runtime/options/duration'
+import { type Duration, formatElapsedTime, toMilliseconds } from '#runtime/options/duration'
 import { UsageError } from '#runtime/options/usage-error'
 import { createRecording, type Recording } from '#runtime/record'
 import { rewindToTime } from '#runtime/rewind'
@@ -59,7 +59,7 @@ export class RunHistory<Cluster extends HistoryOwner<Cluster>> {
     const { origin = system } = this
     if (atMs < origin.now || atMs > now)
       throw new UsageError(
-        `rewind: ${formatMilliseconds(atMs)} is out of range; this run covers ${formatMilliseconds(origin.now)} to ${formatMilliseconds(now)} after power-on`,
+        `rewind: ${formatElapsedTime(atMs)} is out of range; this run covers ${formatElapsedTime(origin.now)} to ${formatElapsedTime(now)} after power-on`,
       )
     return this.branch(rewindToTime(origin, system, atMs))
   }

@@ -1,14 +1,13 @@
 /** The options and defaults that every wait shares, and the check that a status is current. See docs/reference/verdicts.md. */
 import * as v from 'valibot'
 import { closedObject } from '#base/schema'
-import { formatDuration } from '#base/time/duration'
 import type { ClusterOptions } from '#cluster-core/options/options'
 import type { ObjectReader } from '#cluster-core/queries/object-reader'
 import { isReady } from '#cluster-core/queries/views'
 import { acceptsWrites } from '#cluster-core/queries/write-probe'
 import type { ApiObject } from '#protocol/objects'
 import type { ActorSystem } from '#runtime/actor-system'
-import { type Duration, formatLongDuration, isLongDuration, toMilliseconds } from '#runtime/options/duration'
+import { type Duration, formatElapsedTime, toMilliseconds } from '#runtime/options/duration'
 import { durationSchema, parseOptions } from '#runtime/options/parse'
 import type { ClusterClock } from './clock.ts'
 
@@ -45,7 +44,7 @@ const waitSchema = closedObject(waitEntries)
 function addUnit(duration: Duration): Duration {
   const isInRange = typeof duration === 'number' && (duration === 0 || duration >= 1) && duration < Infinity
   if (!isInRange) return duration
-  return (isLongDuration(duration) ? formatLongDuration(duration) : formatDuration(duration)) as Duration
+  return formatElapsedTime(duration) as Duration
 }
 
 export interface ResolvedWait {

@@ -7,7 +7,7 @@ import { CLOUD_API_ADDRESS } from '#protocol/cloud'
 import { objectKey } from '#protocol/objects'
 import type { ActorSystem } from '#runtime/actor-system'
 import { type Address, getAddressHost } from '#runtime/contract'
-import { type Duration, formatMilliseconds, toMilliseconds } from '#runtime/options/duration'
+import { type Duration, formatElapsedTime, toMilliseconds } from '#runtime/options/duration'
 import { UsageError } from '#runtime/options/usage-error'
 import { reportRead } from '#runtime/reads'
 import { assignClients, avoidFrozenApiServers, listReplicas, planRestartAgainst } from './kinds/caches.ts'
@@ -78,7 +78,7 @@ export class FaultInjector {
     const startMs = getStartMs(parsed, now) ?? now
     if (startMs < now)
       throw new UsageError(
-        `${parsed.kind}: start is ${formatMilliseconds(startMs)} after power-on, but it is already ${formatMilliseconds(now)}; for a delay, write start: { after: '10s' }`,
+        `${parsed.kind}: start is ${formatElapsedTime(startMs)} after power-on, but it is already ${formatElapsedTime(now)}; for a delay, write start: { after: '10s' }`,
       )
     const trigger = getTrigger(parsed)
     const start = trigger && { ...trigger, request: resolveResourceAlias(this.cluster, trigger.request) }

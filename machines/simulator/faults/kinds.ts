@@ -4,7 +4,7 @@ import * as v from 'valibot'
 import { closedObject } from '#base/schema'
 import { formatDuration } from '#base/time/duration'
 import type { ClusterHosts } from '#cluster-core/topology/node-membership'
-import { type Duration, formatMilliseconds, toMilliseconds } from '#runtime/options/duration'
+import { type Duration, formatElapsedTime, toMilliseconds } from '#runtime/options/duration'
 import { parseFaultFields, requireFaultKind } from '#runtime/options/faults'
 import { durationSchema } from '#runtime/options/parse'
 import { UsageError } from '#runtime/options/usage-error'
@@ -152,13 +152,13 @@ export function checkFault(fault: Fault, cluster: ClusterHosts): void {
   checkRequestFilter(getTrigger(fault)?.request ?? {}, cluster)
 }
 
-/** Describes a fault with its duration and trigger but not its start time, such as `power off node-1 for 5000 ms`. */
+/** Describes a fault with its duration and trigger but not its start time, such as `power off node-1 for 5s`. */
 export function describeFault(fault: Fault): string {
   const definition = getFaultBehaviour(fault)
   const parts = [definition.describe(fault)]
   if ('times' in fault && fault.times !== undefined) parts.push(fault.times === 1 ? 'once' : `${fault.times} times`)
   if ('skip' in fault && fault.skip) parts.push(`after skipping ${fault.skip}`)
-  const format = 'pods' in fault ? formatDuration : formatMilliseconds
+  const format = 'pods' in fault ? formatDuration : formatElapsedTime
   if (fault.duration !== undefined && !definition.isInstant)
     parts.push(`for ${format(Math.round(toMilliseconds(fault.duration)))}`)
   const trigger = getTrigger(fault)

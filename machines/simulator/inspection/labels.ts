@@ -7,7 +7,7 @@ import type { ApiRequest, ApiResponse, WatchEvents } from '#protocol/api'
 import type { KubectlCommand } from '#protocol/kubectl'
 import type { ExternalOperation } from '#runtime/actor-system'
 import { formatShortTime } from '#runtime/diagrams/text'
-import { formatMilliseconds } from '#runtime/options/duration'
+import { formatElapsedTime } from '#runtime/options/duration'
 import { ACTOR_START_EVENT } from '#runtime/trace'
 
 const stripGroup = (resource: string): string => resource.replace(/\..*/, '')
@@ -80,7 +80,7 @@ export function formatFaultOperation(operation: ExternalOperation): string | und
   if (operation.op === 'skip' || operation.op === 'note') return undefined
   if ('event' in operation || 'number' in operation || 'address' in operation) return undefined
   const action = operation.op.replace(/[A-Z]/, (letter) => ` ${letter.toLowerCase()}`)
-  const duration = 'ms' in operation ? ` (${formatMilliseconds(operation.ms)})` : ''
+  const duration = 'ms' in operation ? ` (${formatElapsedTime(operation.ms)})` : ''
   if ('process' in operation) return `${action} ${operation.process}`
   if ('host' in operation) return `${action} ${operation.host}${duration}`
   if ('from' in operation) return `${action} ${operation.from} – ${operation.to}${duration}`

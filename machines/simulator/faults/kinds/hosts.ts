@@ -12,7 +12,7 @@ import {
   type MemoryAndDiskUsage,
   type NodeShutdownRequest,
 } from '#protocol/node-pressure'
-import { type Duration, formatMilliseconds, isDuration, toMilliseconds } from '#runtime/options/duration'
+import { type Duration, formatElapsedTime, isDuration, toMilliseconds } from '#runtime/options/duration'
 import { HOST_FIELDS } from '#runtime/options/faults'
 import { durationSchema } from '#runtime/options/parse'
 import { UsageError } from '#runtime/options/usage-error'
@@ -150,7 +150,7 @@ export const HOST_FAULTS = {
     {
       summary: "Offsets a host's wall clock, forwards or backwards. Timers are not affected.",
       positional: ['host', 'offset'],
-      describe: ({ host, offset }) => `skew the clock of ${host} by ${formatMilliseconds(toOffsetMs(offset))}`,
+      describe: ({ host, offset }) => `skew the clock of ${host} by ${formatElapsedTime(toOffsetMs(offset))}`,
       check: checkHost,
       plan: ({ host, offset }) => [
         {
@@ -169,7 +169,7 @@ export const HOST_FAULTS = {
       summary: 'Sets how long each disk sync (fsync) on a host takes.',
       positional: ['host', 'latency'],
       describe: ({ host, latency }) =>
-        `slow the disk of ${host} to ${formatMilliseconds(toMilliseconds(latency))} per sync`,
+        `slow the disk of ${host} to ${formatElapsedTime(toMilliseconds(latency))} per sync`,
       check: checkHost,
       plan: ({ host, latency }, { system }) => [
         {

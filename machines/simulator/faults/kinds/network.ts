@@ -1,7 +1,7 @@
 /** Faults of the network between hosts. Those between pods are in `pod-network.ts`. */
 
 import type { ClusterHosts } from '#cluster-core/topology/node-membership'
-import { formatMilliseconds, toMilliseconds } from '#runtime/options/duration'
+import { formatElapsedTime, toMilliseconds } from '#runtime/options/duration'
 import {
   checkHostPair,
   DELAY_FIELDS,
@@ -77,7 +77,7 @@ export const NETWORK_FAULTS = {
       summary: 'Adds latency to the traffic from one host to another.',
       positional: ['from', 'to', 'latency'],
       describe: ({ from, to, latency }) =>
-        `delay ${from} to ${describePeer(to)} by ${formatMilliseconds(toMilliseconds(latency))}`,
+        `delay ${from} to ${describePeer(to)} by ${formatElapsedTime(toMilliseconds(latency))}`,
       check: checkPair,
       plan: ({ from, latency, ...peer }, cluster) =>
         listPeers({ from, ...peer }, cluster.system.hosts).map((to) => ({

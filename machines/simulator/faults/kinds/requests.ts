@@ -10,7 +10,7 @@ import { newFailureStatus } from '#control-plane/kube-apiserver/statuses'
 import type { ApiRequest, ApiResponse } from '#protocol/api'
 import { type ExternalFailure, isExternalRequest } from '#protocol/external-system'
 import { reset, respond, type StreamEndedEvent } from '#runtime/contract'
-import { formatMilliseconds, toMilliseconds } from '#runtime/options/duration'
+import { formatElapsedTime, toMilliseconds } from '#runtime/options/duration'
 import { durationSchema } from '#runtime/options/parse'
 import {
   CALL_FILTER_FIELDS,
@@ -143,7 +143,7 @@ export const REQUEST_FAULTS = {
   'delay-request': defineFault(DELAYED, {
     ...FILTERED,
     summary: 'Executes the request after `delay`, even if the client has given up.',
-    describe: (fault) => `delay ${describeRequests(fault)} by ${formatMilliseconds(toMilliseconds(fault.delay))}`,
+    describe: (fault) => `delay ${describeRequests(fault)} by ${formatElapsedTime(toMilliseconds(fault.delay))}`,
     interceptor: { ...ANY_REQUEST, onRequest: ({ delay }, exchange) => withhold(exchange, delay) },
     pickRandom: pickDelay,
   }),
@@ -152,7 +152,7 @@ export const REQUEST_FAULTS = {
     ...FILTERED,
     summary: 'Executes the request, and responds after `delay`.',
     describe: (fault) =>
-      `delay the response to ${describeRequests(fault)} by ${formatMilliseconds(toMilliseconds(fault.delay))}`,
+      `delay the response to ${describeRequests(fault)} by ${formatElapsedTime(toMilliseconds(fault.delay))}`,
     interceptor: {
       ...ANY_REQUEST,
       onRequest: ({ delay }, exchange) => (isWatch(exchange) ? withhold(exchange, delay) : followResponses(exchange)),

@@ -3,7 +3,7 @@ import type { Cluster } from '#cluster/cluster'
 import { computeDefaultWindowMs } from '#cluster/readiness'
 import { MAX_WINDOW_MS, MIN_WINDOW_MS, type StatusFreshness } from '#cluster/waiting'
 import { evaluateClusterPredicate } from '#cluster-core/condition'
-import { formatMilliseconds } from '#runtime/options/duration'
+import { formatVirtualTime } from '#runtime/options/duration'
 import { UsageError } from '#runtime/options/usage-error'
 import { RunEndedError } from './errors.ts'
 import type { NameTracker } from './names.ts'
@@ -56,7 +56,7 @@ export function requireInvariant(condition: Condition, result: boolean | undefin
   if (result === true || (result === undefined && !condition.wasTrue)) return
   const cause = result === undefined ? ': the condition became undefined' : ''
   throw new RunEndedError('failed', {
-    ...condition.describe(`violated at ${formatMilliseconds(nowMs)}${cause}`),
+    ...condition.describe(`violated at ${formatVirtualTime(nowMs)}${cause}`),
     details: [...condition.describeReads(), ...(condition.wasTrue ? [] : ['The condition was never true.'])],
     // A violated `always` is explained by the write that broke it, so the objects that it read are left out.
     reads: { ...condition.summarize(), objects: [] },

@@ -31,7 +31,7 @@ import type { ApiRequest, ApiResponse, WatchEvents } from '#protocol/api'
 import type { ReflectorInput } from '#protocol/cache'
 import type { ActorTransitionToCheck, Invariant } from '#protocol/invariants'
 import type { ActorSystem } from '#runtime/actor-system'
-import { formatMilliseconds } from '#runtime/options/duration'
+import { formatVirtualTime } from '#runtime/options/duration'
 import type { ActorStepSnapshots, TraceRecord } from '#runtime/trace'
 import { EtcdCommitHistory } from './commit-history.ts'
 import { ObjectInvariants } from './objects.ts'
@@ -50,7 +50,7 @@ export interface ClusterInvariantViolation {
   readonly at: number
 }
 export const formatInvariantViolation = ({ description, actor, detail, at }: ClusterInvariantViolation): string =>
-  `always: ${description} (at ${formatMilliseconds(at)}, ${actor}: ${detail})`
+  `always: ${description} (at ${formatVirtualTime(at)}, ${actor}: ${detail})`
 
 /** Checks invariants on each step of an actor system. Its bookkeeping is kept outside the simulation's state. */
 export class InvariantMonitor {

@@ -1,9 +1,8 @@
 /** The scenario condition `conformsTo`. */
 import type { AnyStateMachine } from 'xstate'
-import { formatDuration } from '#base/time/duration'
 import { StateTracker } from '#inspection/lifecycle/history'
 import { findKindMismatch } from '#inspection/lifecycle/machines'
-import { formatLongDuration, isLongDuration } from '#runtime/options/duration'
+import { formatVirtualTime } from '#runtime/options/duration'
 import { parseOptions } from '#runtime/options/parse'
 import { UsageError } from '#runtime/options/usage-error'
 import { reportRead } from '#runtime/reads'
@@ -22,9 +21,7 @@ export function createConformsTo(run: TestRun) {
     const resourceInfo = cluster.reader.resolve(resource)
     const mismatch = state === undefined ? findKindMismatch(machine, resourceInfo.kind) : undefined
     if (mismatch !== undefined) throw new UsageError(`conformsTo: ${mismatch}; name another machine or resource`)
-    const checker = new ConformanceChecker(machine, (atMs) =>
-      isLongDuration(atMs) ? formatLongDuration(atMs) : formatDuration(Math.round(atMs)),
-    )
+    const checker = new ConformanceChecker(machine, formatVirtualTime)
     const { property, warning } = checker
     const tracker = new StateTracker(state)
     const watch = watchVersions(cluster, resourceInfo, namespace)

@@ -2,12 +2,12 @@
 import * as v from 'valibot'
 import { type AnyStateMachine, createMachine } from 'xstate'
 import { closedObject, functionSchema, stringOf } from '#base/schema'
-import { formatDuration, formatHumanDuration } from '#base/time/duration'
 import type { Cluster } from '#cluster/cluster'
 import type { ResourceTypes } from '#cluster-core/queries/resource-types'
 import { type StateChange, StateTracker } from '#inspection/lifecycle/history'
 import { ABSENT, DELETED, type StateFunction } from '#inspection/lifecycle/states'
 import type { ApiObject } from '#protocol/objects'
+import { formatElapsedTime } from '#runtime/options/duration'
 import { parseOptions } from '#runtime/options/parse'
 import { watchVersions } from './watch-cluster.ts'
 
@@ -127,15 +127,16 @@ const toStateId = (name: string): string => encodeURIComponent(name).replaceAll(
 
 /** For example `kubelet ×3 (4s in state)`. The word `after` is avoided, because it denotes a timeout in a statechart. */
 function formatEdgeLabel({ writer, count, medianMs }: ObservedTransition): string {
-  const timeInState = medianMs !== undefined && `(${formatRoundedDuration(medianMs)} in state)`
+  const timeInState = medianMs !== undefined && `(${formatMedian(medianMs)} in state)`
   return [writer, `×${count}`, timeInState].filter(Boolean).join(' ')
 }
 
-/** Formats milliseconds as `4ms`, `1.6s` or `5m10s`. 0 becomes `<1s`, because watch logs have only whole seconds. */
-function formatRoundedDuration(ms: number): string {
+/** Rounds to `4ms`, `1.6s` or `5m10s`. 0 becomes `<1s`, because watch logs have only whole seconds. */
+function formatMedian(ms: number): string {
   if (ms === 0) return '<1s'
-  if (ms >= 10_000) return formatHumanDuration(Math.round(ms / 1_000) * 1_000)
-  return formatDuration(ms < 1_000 ? Math.ceil(ms) : Math.round(ms / 100) * 100)
+  if (ms < 1_000) return formatElapsedTime(Math.ceil(ms))
+  const unitMs = ms < 10_000 ? 100 : 1_000
+  return formatElapsedTime(Math.round(ms / unitMs) * unitMs)
 }
 
 /** Lists the states that are reachable from `start`, in breadth-first order. */

@@ -116,13 +116,13 @@ describe('a leader', () => {
   test('may act for the retry period and the renew deadline after it renewed', () => {
     const leadership = { renewedAt: 1_000, thawedAt: never }
     expect(findWriteAfterLeaseDeadline(at(13_000), leadership)).toBeUndefined()
-    expect(findWriteAfterLeaseDeadline(at(13_001), leadership)).toMatch(/^tried to delete pods default\/a at 13001 ms/)
+    expect(findWriteAfterLeaseDeadline(at(13_001), leadership)).toMatch(/^tried to delete pods default\/a at 13\.001s/)
     expect(findWriteAfterLeaseDeadline(at(99_000, []), leadership)).toBeUndefined()
   })
   test('that was frozen may act for the renew deadline', () => {
     const leadership = { renewedAt: 1_000, thawedAt: 50_000 }
     expect(findWriteAfterLeaseDeadline(at(60_000), leadership)).toBeUndefined()
-    expect(findWriteAfterLeaseDeadline(at(60_001), leadership)).toMatch(/frozen until 50000 ms/)
+    expect(findWriteAfterLeaseDeadline(at(60_001), leadership)).toMatch(/frozen until 50\.000s/)
   })
   test('counts as renewed on acquiring the Lease and after each successful renewal', () => {
     const T0 = 86_400_000

@@ -3,7 +3,7 @@ import { parseBehaviourAnnotation } from '#api/meta/behaviour-annotation'
 import { parseDuration } from '#base/time/duration'
 import { resolveWait } from '#cluster/waiting'
 import { formatShortTime } from '#runtime/diagrams/text'
-import { formatMilliseconds, formatSeconds, formatVirtualTime, toMilliseconds } from '#runtime/options/duration'
+import { formatElapsedTime, formatSeconds, formatVirtualTime, toMilliseconds } from '#runtime/options/duration'
 
 test.each([
   ['90s', 90_000],
@@ -30,13 +30,15 @@ test("the simulator's annotation accepts days, and the Go durations of Kubernete
 })
 
 test.each([
-  [0, '0 ms', '0.0s', '0.000s'],
-  [2_300, '2300 ms', '2.3s', '2.300s'],
-  [65_000, '65000 ms', '65.0s', '1m05.000s'],
-  [119_999.9, '119999.9 ms', '120.0s', '2m00.000s'],
-  [3_599_999, '3599999 ms', '3600.0s', '59m59.999s'],
+  [0, '0s', '0.0s', '0.000s'],
+  [70.5, '70.5ms', '0.1s', '0.071s'],
+  [600_000, '10m', '600.0s', '10m00.000s'],
+  [2_300, '2.3s', '2.3s', '2.300s'],
+  [65_000, '1m5s', '65.0s', '1m05.000s'],
+  [119_999.9, '1m59.9999s', '120.0s', '2m00.000s'],
+  [3_599_999, '59m59.999s', '3600.0s', '59m59.999s'],
 ])('the short time %i is formatted as %s, %s and %s', (ms, ...texts) => {
-  expect([formatMilliseconds(ms), formatSeconds(ms, 1), formatVirtualTime(ms)]).toEqual(texts)
+  expect([formatElapsedTime(ms), formatSeconds(ms, 1), formatVirtualTime(ms)]).toEqual(texts)
 })
 
 test.each([
@@ -49,8 +51,8 @@ test.each([
   [259_200_001, '3d0h0m0.001s'],
 ])('the long time %i is formatted as %s, which is a valid duration', (ms, text) => {
   const { within } = resolveWait('', { within: ms })
-  expect([formatMilliseconds(ms), formatSeconds(ms, 1), formatVirtualTime(ms), within]).toEqual(Array(4).fill(text))
-  expect(formatMilliseconds(-ms)).toBe(`-${text}`)
+  expect([formatElapsedTime(ms), formatSeconds(ms, 1), formatVirtualTime(ms), within]).toEqual(Array(4).fill(text))
+  expect(formatElapsedTime(-ms)).toBe(`-${text}`)
   expect(toMilliseconds(text)).toBe(ms)
 })
 

@@ -38,10 +38,10 @@ const LASTING: [Fault, string, (cluster: Cluster) => unknown, unknown][] = [
   ],
   [{ kind: 'power', host }, 'power off node-1', (c) => c.system.isUp(host), false],
   [{ kind: 'shutdown', host }, 'shut down node-1', (c) => c.system.isUp(host), false],
-  [{ kind: 'skew', host, offset: '-2s' }, 'skew the clock of node-1 by -2000 ms', (c) => getHost(c)?.skewMs, -2_000],
+  [{ kind: 'skew', host, offset: '-2s' }, 'skew the clock of node-1 by -2s', (c) => getHost(c)?.skewMs, -2_000],
   [
     { kind: 'slow-disk', host, latency: '1s' },
-    'slow the disk of node-1 to 1000 ms per sync',
+    'slow the disk of node-1 to 1s per sync',
     (c) => getHost(c)?.diskMs,
     1_000,
   ],
@@ -60,7 +60,7 @@ const LASTING: [Fault, string, (cluster: Cluster) => unknown, unknown][] = [
   ],
   [
     { kind: 'delay', from: host, to: 'cp-1', latency: 70 },
-    'delay node-1 to cp-1 by 70 ms',
+    'delay node-1 to cp-1 by 70ms',
     getDelays,
     { 'node-1>cp-1': 70 },
   ],
@@ -199,8 +199,8 @@ test('timelines show scheduled faults and those without an operation', () => {
   cluster.run(50)
   expect(timeline.entries.filter(({ kind }) => kind === 'fault').map(({ at, text }) => [at - start, text])).toEqual([
     [0, 'power off node-1'],
-    [1, 'hold watch pods for 1 ms'],
-    [2, 'end: hold watch pods for 1 ms'],
+    [1, 'hold watch pods for 1ms'],
+    [2, 'end: hold watch pods for 1ms'],
     [3, 'break watch secrets with 410'],
     [10, 'power on node-1'],
     [20, 'stop kube-scheduler/cp-1'],
@@ -226,9 +226,9 @@ test.each<[Fault, string]>([
     { kind: 'lose-response', clients: 'external', userAgent: 'op' },
     'lose the response to any request by op, external clients',
   ],
-  [{ kind: 'delay-request', delay: '1s', clients: 'components' }, 'delay any request by components by 1000 ms'],
-  [{ kind: 'delay-response', delay: 5, verb: 'get' }, 'delay the response to get by 5 ms'],
-  [{ kind: 'stale-list', resource: 'pods', duration: '1s' }, 'serve a stale list pods for 1000 ms'],
+  [{ kind: 'delay-request', delay: '1s', clients: 'components' }, 'delay any request by components by 1s'],
+  [{ kind: 'delay-response', delay: 5, verb: 'get' }, 'delay the response to get by 5ms'],
+  [{ kind: 'stale-list', resource: 'pods', duration: '1s' }, 'serve a stale list pods for 1s'],
   [
     { kind: 'reset', from: 'a', to: 'b', start: { request: { verb: 'patch' }, nth: 3 } },
     'reset a and b at request 3 of: patch',

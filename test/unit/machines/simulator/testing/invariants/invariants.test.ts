@@ -69,7 +69,7 @@ test('detects an etcd member that applies uncommitted entries', () => {
   )
   expect(violation).toMatchObject({ description: 'raft keeps its five safety properties', actor: 'etcd/cp-1' })
   expect(formatInvariantViolation(violation as NonNullable<typeof violation>)).toMatch(
-    /^always: raft keeps .* \(at [\d.]+ ms, etcd\/cp-1: order: /,
+    /^always: raft keeps .* \(at [\d.m]+s, etcd\/cp-1: order: /,
   )
 })
 
