@@ -1,7 +1,6 @@
 /** Formatting helpers that all report formats of the manifest check share. */
 import { stringify } from 'yaml'
-import { groupBy } from '#base/collections/group-by'
-import type { Finding, ManifestCheckReport, Measurement, ObjectChange } from '#check/types'
+import type { Finding, ManifestCheckReport } from '#check/types'
 import { formatExplanation } from '#inspection/explanations/format'
 import type { CheckSummary } from '../inspector/protocol.ts'
 import { redactSecrets, toSingleLine } from '../output/filter.ts'
@@ -102,71 +101,6 @@ export const listTableRows = (report: ReportedCheck): TableRow[] =>
     return { object, results: Object.fromEntries(cells) }
   })
 
-/** A titled list in the result. It is left out if it has no items. */
-export type Section = CheckSummary['sections'][number]
-
-/** Says what has changed and whether it was tested, beginning with what most needs a reviewer. */
-export function describeChanges({ base, changes }: ManifestCheckReport, maxDifferences = Infinity): Section {
-  if (base === undefined) return { title: '', items: [] }
-  if (changes.length === 0)
-    return { title: 'Nothing has changed', items: ['The input has the same objects as the base.'] }
-  const rank = ({ tested, needsTest, differences }: ObjectChange) =>
-    [needsTest && !tested, differences.length > 0, !tested, true].indexOf(true)
-  const items = changes
-    .toSorted((a, b) => rank(a) - rank(b))
-    .map(({ object, action, tested, reason, differences }) => {
-      const rest = differences.length > maxDifferences ? [`and ${differences.length - maxDifferences} more`] : []
-      const listed = [...differences.slice(0, maxDifferences), ...rest].join('; ')
-      const summary = `${object} (${action}) was ${tested ? 'tested' : 'not tested'}: ${reason}`
-      return listed === ''
-        ? summary
-        : `${summary}. Images do not run, so the effect on the program is not tested: ${listed}`
-    })
-  const count = changes.filter(({ tested }) => tested).length
-  return { title: `${pluralize(changes.length, 'object')} changed, ${count} tested`, items }
-}
-
-function listRepositorySections(repository: ReportedCheck['repository']): Section[] {
-  if (repository === undefined) return []
-  const { changed, leftOut, environments, notLoaded, otherFiles } = repository
-  return [
-    { title: 'Changed applications', items: changed.length > 0 ? changed : ['none, so nothing was simulated'] },
-    { title: 'Checked in separate clusters, because they define the same objects', items: environments },
-    { title: 'Left out', items: leftOut > 0 ? [pluralize(leftOut, 'unchanged application')] : [] },
-    { title: 'Unchanged, and not loaded', items: notLoaded },
-    { title: 'Changed files outside the changed applications', items: otherFiles },
-  ]
-}
-
-/** What the comparison with the base has shown, apart from the new findings. */
-export const listBaseSections = ({ base, fixed, repository }: ReportedCheck): Section[] =>
-  [
-    ...listRepositorySections(repository),
-    {
-      title: 'The base does not install, so the upgrade was not tested and every finding counts as new',
-      items: base?.problems ?? [],
-    },
-    {
-      title: 'Fixed by this change',
-      items: fixed.map(({ object, cause, message }) => `${object} [${cause}]: ${message}`),
-    },
-    { title: 'Skipped, because the change cannot affect them', items: base?.skipped ?? [] },
-  ].filter(({ items }) => items.length > 0)
-
-/** Lists the untested objects, except those that a warning or an inconclusive result already mentions. */
-export function listUntested({ untested, warnings, inconclusive }: ManifestCheckReport): string[] {
-  const remarks = [...warnings, ...inconclusive]
-  const others = untested.filter(
-    ({ experiment, object, requestsOnly }) =>
-      !remarks.some(
-        (remark) => remark.object === object && remark.property === (requestsOnly ? 'requests' : experiment),
-      ),
-  )
-  return groupBy(others, ({ object, reason }) => `${object} ${reason}`).map(
-    (group) => `${group.map(({ experiment }) => experiment).join(', ')} of ${group[0].object}: ${group[0].reason}`,
-  )
-}
-
 export function formatCounts({ findings, suppressed, fixed, base, experiments }: ManifestCheckReport): string {
   const added = findings.filter(({ status }) => status !== 'existing')
   const counts = ['error', 'warning'].map((name) =>
@@ -178,15 +112,3 @@ export function formatCounts({ findings, suppressed, fixed, base, experiments }:
   const total = used.reduce((sum, { runs }) => sum + runs, 0)
   return `${counts.join(', ')} in ${pluralize(total, 'run')} of ${pluralize(used.length, 'experiment')}`
 }
-
-const formatMeasurement = ({ object, message }: Measurement): string => `${object}: ${message}`
-
-export const listOutages = ({ measurements }: ReportedCheck): string[] =>
-  measurements
-    .filter(({ outageMs }) => outageMs !== undefined)
-    .sort((a, b) => (b.outageMs ?? 0) - (a.outageMs ?? 0))
-    .map(formatMeasurement)
-
-export const listNotes = ({ measurements }: ReportedCheck): string[] => [
-  ...new Set(measurements.filter(({ outageMs }) => outageMs === undefined).map(formatMeasurement)),
-]

@@ -3,13 +3,8 @@ import type { ExperimentName } from '#cluster/options/check-settings'
 import { formatSimulatorAssumptions } from '#cluster-core/queries/assumptions'
 import type { Diagnostic } from '#testing/engine/verdict'
 import { formatJunitSuites, type TestCase } from '../output/junit.ts'
-import {
-  formatFindingDetails,
-  formatObjectLocation,
-  IMAGE_NOTICE,
-  listBaseSections,
-  listFindingsForWorkload,
-} from './format.ts'
+import { formatFindingDetails, formatObjectLocation, IMAGE_NOTICE, listFindingsForWorkload } from './format.ts'
+import { type CheckSection, listSections, type SectionKind } from './sections.ts'
 import type { ReportedCheck, ReportedFinding } from './types.ts'
 
 function formatFinding(finding: ReportedFinding): string {
@@ -36,25 +31,22 @@ function listTestCases(report: ReportedCheck, experiment: ExperimentName): TestC
   })
 }
 
+const NAME_PREFIXES: Partial<Record<SectionKind, string>> = { inconclusive: 'inconclusive: ', warnings: 'warning: ' }
+
+function toTestCases({ kind, title, items, diagnostics }: CheckSection): TestCase[] {
+  if (diagnostics === undefined) return [{ name: title, element: 'system-out', text: items.join('\n') }]
+  return diagnostics.map(({ message, details }) => ({
+    name: (NAME_PREFIXES[kind] ?? '') + message,
+    element: kind === 'warnings' ? 'system-out' : 'error',
+    message,
+    text: details.join('\n'),
+  }))
+}
+
 /** Formats the report as JUnit XML. Failed runs and inconclusive results become errors in an extra suite, `check`. */
 export function formatJunit(report: ReportedCheck, runFailures: readonly Diagnostic[]): string {
   const suites = new Map<string, TestCase[]>(report.experiments.map(({ name }) => [name, listTestCases(report, name)]))
-  const toCase =
-    (element: 'error' | 'system-out', prefix: string) =>
-    ({ message, details }: Diagnostic): TestCase => ({
-      name: prefix + message,
-      element,
-      message,
-      text: details.join('\n'),
-    })
-  const others = [
-    ...runFailures.map(toCase('error', '')),
-    ...report.inconclusive.map(toCase('error', 'inconclusive: ')),
-    ...report.warnings.map(toCase('system-out', 'warning: ')),
-    ...listBaseSections(report).map(
-      ({ title, items }): TestCase => ({ name: title, element: 'system-out', text: items.join('\n') }),
-    ),
-  ]
+  const others = listSections(report, 'junit', runFailures).flatMap(toTestCases)
   if (others.length > 0) suites.set('check', others)
   return formatJunitSuites(
     'check',

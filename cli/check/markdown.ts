@@ -1,26 +1,15 @@
 /** The result of a manifest check as a comment on a pull request. */
 import type { Diagnostic } from '#testing/engine/verdict'
+import { escapeText, formatComment, formatDetails, formatSection, MAX_ITEMS } from '../output/markdown.ts'
 import {
-  escapeText,
-  formatComment,
-  formatDetails,
-  formatDiagnostic,
-  formatSection,
-  MAX_ITEMS,
-} from '../output/markdown.ts'
-import {
-  describeChanges,
   formatAdvice,
   formatCounts,
   formatFindingDetails,
   formatObjectLocation,
   IMAGE_NOTICE,
-  listBaseSections,
-  listNotes,
-  listOutages,
-  listUntested,
   needsAttention,
 } from './format.ts'
+import { describeChanges, listSections } from './sections.ts'
 import type { ReportedCheck, ReportedFinding } from './types.ts'
 
 const MAX_DIFFERENCES_PER_OBJECT = 5
@@ -46,15 +35,7 @@ export function formatMarkdown(report: ReportedCheck, input: string, runFailures
     `Checked ${escapeText(input)}: ${formatCounts(report)}. ${IMAGE_NOTICE}`,
     ...formatSection(describeChanges(report, MAX_DIFFERENCES_PER_OBJECT)),
   ]
-  const sections = [
-    { title: 'Failed runs', items: runFailures.map(formatDiagnostic) },
-    { title: 'Not checked', items: report.inconclusive.map(formatDiagnostic) },
-    ...listBaseSections(report),
-    { title: 'Not tested', items: listUntested(report) },
-    { title: 'Remarks', items: report.warnings.map(formatDiagnostic) },
-    { title: 'Measured outages, longest first', items: listOutages(report) },
-    { title: 'Notes', items: listNotes(report) },
-  ]
+  const sections = listSections(report, 'markdown', runFailures)
   const entries = findings.filter(needsAttention).map(formatFinding)
   return formatComment({ command: 'check', status, introduction, entries, sections, assumptions })
 }

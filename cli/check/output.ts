@@ -31,12 +31,10 @@ import {
 import { fixFiles, formatFixResult, isFixable } from './fix/fix.ts'
 import { createPatchLocator } from './fix/placement.ts'
 import {
-  describeChanges,
   formatCounts,
   formatFindingDetails,
   formatObjectLocation,
   IMAGE_NOTICE,
-  listBaseSections,
   listTableRows,
   needsAttention,
   withoutRecordings,
@@ -47,6 +45,7 @@ import { formatMarkdown } from './markdown.ts'
 import { mergeReports } from './merge-reports.ts'
 import { createRerunFormatter, type GivenFlag } from './rerun.ts'
 import { formatSarif } from './sarif.ts'
+import { listSections } from './sections.ts'
 import { formatFullReport, formatSummary } from './text.ts'
 import type { ReportedCheck } from './types.ts'
 
@@ -112,7 +111,7 @@ async function renderPage(
     summary: [formatCounts(report), ...report.inconclusive.map(({ message }) => message)].join('; '),
     experiments,
     workloads: listTableRows(report),
-    sections: [...(report.base ? [describeChanges(report)] : []), ...listBaseSections(report)],
+    sections: listSections(report, 'html'),
     assumptions: [IMAGE_NOTICE, ...formatSimulatorAssumptions(assumptions)],
     findings: findings.map((finding) => ({
       severity: finding.severity,

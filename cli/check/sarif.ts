@@ -4,7 +4,8 @@ import { pathToFileURL } from 'node:url'
 import { getCauseKey } from '#check/change/compare-with-base'
 import { FINDINGS_PAGE, findRule } from '#check/rules/index'
 import type { Diagnostic } from '#testing/engine/verdict'
-import { formatFindingDetails, IMAGE_NOTICE, listBaseSections } from './format.ts'
+import { formatFindingDetails, IMAGE_NOTICE } from './format.ts'
+import { type CheckSection, listSections } from './sections.ts'
 import type { ReportedCheck, ReportedFinding } from './types.ts'
 
 const BASELINE_STATES = { new: 'new', existing: 'unchanged' }
@@ -14,12 +15,20 @@ function toUri(file: string): string {
   return segments[0] === '..' ? pathToFileURL(file).href : segments.map(encodeURIComponent).join('/')
 }
 
+const notify = (level: string, lines: readonly string[]) => ({ level, message: { text: lines.join('\n') } })
+
+function toNotifications({ kind, title, items, diagnostics }: CheckSection) {
+  if (diagnostics === undefined) return [notify('note', [`${title}:`, ...items])]
+  const level = kind === 'warnings' ? 'warning' : 'error'
+  return diagnostics.map(({ message, details }) => notify(level, [message, ...details]))
+}
+
 /**
  * @param input Locates findings on objects that no file declares, because GitHub rejects results without a location.
  * @param runFailures Errors that ended a run, such as the crash of a controller. They are not findings.
  */
 export function formatSarif(report: ReportedCheck, input: string, runFailures: readonly Diagnostic[]): string {
-  const { status, findings, suppressed, inconclusive, warnings, untested } = report
+  const { status, findings, suppressed, untested } = report
   const toResult = (finding: ReportedFinding) => {
     const { cause, severity, object, file = input, line = 1, experiments, property, verified } = finding
     return {
@@ -45,19 +54,16 @@ export function formatSarif(report: ReportedCheck, input: string, runFailures: r
       ...(fix && { help: { text: `${fix} See ${FINDINGS_PAGE}#${id}.` } }),
     }
   })
-  const notify = (level: string, lines: readonly string[]) => ({ level, message: { text: lines.join('\n') } })
-  const errors = [...runFailures, ...inconclusive]
   const toolExecutionNotifications = [
-    ...errors.map(({ message, details }) => notify('error', [message, ...details])),
-    ...warnings.map(({ message, details }) => notify('warning', [message, ...details])),
-    ...untested.map(({ experiment, object, reason }) => notify('note', [`${experiment} of ${object}: ${reason}`])),
     // Fixed findings are listed as notes, because GitHub ignores the state `absent` and would keep their alerts open.
-    ...listBaseSections(report).map(({ title, items }) => notify('note', [`${title}:`, ...items])),
+    ...listSections(report, 'sarif', runFailures).flatMap(toNotifications),
+    ...untested.map(({ experiment, object, reason }) => notify('note', [`${experiment} of ${object}: ${reason}`])),
     notify('note', [IMAGE_NOTICE]),
   ]
+  const executionSuccessful = toolExecutionNotifications.every(({ level }) => level !== 'error')
   const run = {
     tool: { driver: { name: 'kube-orrery', rules } },
-    invocations: [{ executionSuccessful: errors.length === 0, toolExecutionNotifications }],
+    invocations: [{ executionSuccessful, toolExecutionNotifications }],
     results: findings.map(toResult),
     properties: { status, suppressed: suppressed.length },
   }

@@ -1,28 +1,23 @@
 /** The result of a manifest check for the terminal: on one screen, or in full. */
 import { groupBy } from '#base/collections/group-by'
 import { isRecord } from '#base/collections/records'
-import { isUnmodelledBehaviour } from '#cluster-core/queries/assumptions'
 import { formatAssumptionSummary } from '../output/assumptions.ts'
 import { redactSecrets } from '../output/filter.ts'
+import { type Section } from '../output/sections.ts'
 import { colorize, pluralize } from '../output/terminal.ts'
 import { formatWarningsAndUnchecked } from '../output/verdict.ts'
 import {
   addLabel,
-  describeChanges,
   formatAdvice,
   formatFindingDetails,
   formatObjectLocation,
   formatPatchInstructions,
   LABEL_WIDTH,
-  listBaseSections,
-  listNotes,
-  listOutages,
   listTableRows,
-  listUntested,
   needsAttention,
-  type Section,
   type TableRow,
 } from './format.ts'
+import { type CheckSection, describeChanges, listSections } from './sections.ts'
 import type { ReportedCheck, ReportedFinding } from './types.ts'
 
 /** The height of the summary, excluding its last three lines. Findings that fail the check may exceed this limit. */
@@ -189,11 +184,9 @@ function formatFindingGroups(findings: readonly ReportedFinding[], maxLines: num
   return layOut(count, MAX_LIST_ITEMS_SHOWN + Math.max(0, maxLines - layOut(count, MAX_LIST_ITEMS_SHOWN).length))
 }
 
-/** Lists one assumption per feature, starting with the features that are not modelled. */
-function listAssumedFeatures({ assumptions }: ReportedCheck): string[] {
-  const sorted = assumptions.toSorted((a, b) => Number(isUnmodelledBehaviour(b)) - Number(isUnmodelledBehaviour(a)))
-  return groupBy(sorted, ({ feature }) => feature).map(([{ category, assumed }]) => `${category}: ${assumed}`)
-}
+/** Adds the table's symbol for an untested workload to the title of the section that explains it. */
+const addLegend = (section: CheckSection): Section =>
+  section.kind === 'untested' ? { ...section, title: `${section.title} (${STATUS_CELLS.untested[1]})` } : section
 
 const formatSection = ({ title, items }: Section): string[] =>
   items.length === 0 ? [] : [colorize('bold', title), ...items.map(indent)]
@@ -214,13 +207,7 @@ export function formatSummary(report: ReportedCheck): string[] {
     items: truncate(items, MAX_CHANGED_OBJECTS_SHOWN).flatMap((item) => wrap(item, 2)),
   })
   const table = joinBlocks([changes, formatShortTable(report)])
-  const sections = [
-    ...listBaseSections(report),
-    { title: 'Not tested (?)', items: listUntested(report) },
-    { title: 'Longest outage', items: listOutages(report).slice(0, 1) },
-    { title: 'Notes', items: listNotes(report) },
-    { title: `Assumptions (${report.assumptions.length})`, items: listAssumedFeatures(report) },
-  ].flatMap(formatShortSection)
+  const sections = listSections(report, 'summary').map(addLegend).flatMap(formatShortSection)
   const usedLines = table.length + sections.length + formatWarningsAndUnchecked(report).length
   const entries = formatFindingGroups(report.findings.filter(needsAttention), SCREEN_LINES - usedLines)
   return [...table, ...entries, ...sections]
@@ -229,17 +216,11 @@ export function formatSummary(report: ReportedCheck): string[] {
 /** Everything that the check has found. */
 export function formatFullReport(report: ReportedCheck): string[] {
   const names = report.experiments.map(({ name }) => name)
-  const sections = [
-    ...listBaseSections(report),
-    { title: 'Not tested (?)', items: listUntested(report) },
-    { title: 'Measured outages, longest first', items: listOutages(report) },
-    { title: 'Notes', items: listNotes(report) },
-  ]
   return joinBlocks([
     formatSection(describeChanges(report)),
     formatTable(names, listTableRows(report)),
     ...report.findings.map((finding) => [formatHeading(finding), ...formatFindingDetails(finding).map(indent)]),
-    ...sections.map(formatSection),
+    ...listSections(report, 'verbose').map(addLegend).map(formatSection),
     formatAssumptionSummary(report.assumptions, Infinity),
   ])
 }

@@ -5,8 +5,8 @@
 
 import type { SimulatorAssumption } from '#api/assumptions/assumption'
 import { formatSimulatorAssumptions } from '#cluster-core/queries/assumptions'
-import type { Diagnostic } from '#testing/engine/verdict'
 import { filterText, toSingleLine } from './filter.ts'
+import { type Section } from './sections.ts'
 import { pluralize } from './terminal.ts'
 
 /** The size limit of a comment. GitHub allows 65,536 characters, which leaves room for a workflow's own text. */
@@ -21,11 +21,6 @@ const HEADINGS_BY_STATUS = {
   failed: 'failed',
   inconclusive: 'is inconclusive',
   unchecked: 'checked nothing',
-}
-
-interface Section {
-  readonly title: string
-  readonly items: readonly string[]
 }
 
 interface Comment {
@@ -61,8 +56,6 @@ export function formatSection({ title, items }: Section): string[] {
   const list = [...items.slice(0, MAX_ITEMS), ...rest].map((item) => `- ${escapeText(item)}`)
   return items.length === 0 ? [] : [`**${title}**\n\n${list.join('\n')}`]
 }
-
-export const formatDiagnostic = ({ message, details }: Diagnostic): string => [message, ...details].join(' – ')
 
 /** Returns the first blocks that fit into `maxBytes` together. */
 function takeBlocksThatFit(blocks: readonly string[], maxBytes: number): string[] {

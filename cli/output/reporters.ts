@@ -9,8 +9,9 @@ import type { Diagnostic, Verdict } from '#testing/engine/verdict'
 import { writeOutputFile } from './files.ts'
 import { filterText } from './filter.ts'
 import { formatJunitSuites, type TestCase } from './junit.ts'
-import { escapeText, formatComment, formatDetails, formatDiagnostic } from './markdown.ts'
+import { escapeText, formatComment, formatDetails } from './markdown.ts'
 import { assertSafeOutputs, removeStaleOutputs } from './overwrite.ts'
+import { formatDiagnostic } from './sections.ts'
 import { formatFailure } from './verdict.ts'
 
 export interface ReporterFlags {

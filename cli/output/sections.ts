@@ -1,0 +1,18 @@
+/** The titled lists of which reports consist. */
+import type { Diagnostic } from '#testing/engine/verdict'
+
+/** A titled list in a report. It is left out if it has no items. */
+export interface Section {
+  readonly title: string
+  readonly items: readonly string[]
+  /** The source of each item, for formats that give every diagnostic an entry of its own. */
+  readonly diagnostics?: readonly Diagnostic[]
+}
+
+export const formatDiagnostic = ({ message, details }: Diagnostic): string => [message, ...details].join(' – ')
+
+export const createDiagnosticSection = (title: string, diagnostics: readonly Diagnostic[]): Section => ({
+  title,
+  items: diagnostics.map(formatDiagnostic),
+  diagnostics,
+})
