@@ -2,7 +2,6 @@
 
 import * as v from 'valibot'
 import { closedObject } from '#base/schema'
-import { formatDuration } from '#base/time/duration'
 import type { ClusterHosts } from '#cluster-core/topology/node-membership'
 import { type Duration, formatElapsedTime, toMilliseconds } from '#runtime/options/duration'
 import { parseFaultFields, requireFaultKind } from '#runtime/options/faults'
@@ -158,9 +157,8 @@ export function describeFault(fault: Fault): string {
   const parts = [definition.describe(fault)]
   if ('times' in fault && fault.times !== undefined) parts.push(fault.times === 1 ? 'once' : `${fault.times} times`)
   if ('skip' in fault && fault.skip) parts.push(`after skipping ${fault.skip}`)
-  const format = 'pods' in fault ? formatDuration : formatElapsedTime
   if (fault.duration !== undefined && !definition.isInstant)
-    parts.push(`for ${format(Math.round(toMilliseconds(fault.duration)))}`)
+    parts.push(`for ${formatElapsedTime(Math.round(toMilliseconds(fault.duration)))}`)
   const trigger = getTrigger(fault)
   if (trigger === undefined) return parts.join(' ')
   const { nth = 1, request, controller } = trigger
