@@ -1,7 +1,10 @@
 /** Scenarios as test cases, for any test framework. */
-import { runSearch } from '#testing/search/search'
+import type { Cluster } from '#cluster/cluster'
+import { runLocalSearch } from '#testing/search/search'
 import type { LoadedScenario } from './input/load.ts'
 import { createScenarioSetup, ScenarioRunner } from './input/run-scenario.ts'
+import type { ScriptStep } from './inspector/protocol.ts'
+import { recordScript } from './inspector/script.ts'
 import { resolveScenarioTestOptions, type ScenarioTestOptions } from './scenario-test-options.ts'
 import { assertVerdict } from './vitest/report.ts'
 
@@ -17,11 +20,13 @@ export async function runScenarioTest(
   around: <T>(run: () => T) => T = (run) => run(),
 ): Promise<void> {
   const strategy = { kind: 'seeds', options: resolveScenarioTestOptions(scenario, testOptions) } as const
-  const runner = new ScenarioRunner(scenario, createScenarioSetup(scenario, {}, strategy))
-  const verdict = around(() => runner.withStrategy((search) => runSearch(search)))
-  await assertVerdict(scenario.name, verdict, (failure) => {
-    const job = { seed: failure.seed, faults: failure.faults }
-    const run = around(() => runner.runWithScript(job))
-    return { ...run, recording: runner.record(run.cluster.recording, job, failure) }
-  })
+  const scripts = new WeakMap<Cluster, () => ScriptStep[]>()
+  const setup = createScenarioSetup(scenario, {}, strategy)
+  const runner = new ScenarioRunner(scenario, setup, (run) => scripts.set(run.cluster, recordScript(run)))
+  const { verdict } = around(() => runner.withStrategy((search) => runLocalSearch(search)))
+  await assertVerdict(scenario.name, verdict, ({ run, ...failure }) => ({
+    ...run,
+    recording: runner.recordSearchRun(run, failure),
+    script: scripts.get(run.cluster)?.() ?? [],
+  }))
 }

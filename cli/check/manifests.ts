@@ -6,6 +6,7 @@ import { buildManifestReport } from '#check/report'
 import type { ManifestCheckReport } from '#check/types'
 import { type CheckSettings, type ResolvedCheckSettings, resolveCheckSettings } from '#cluster/options/check-settings'
 import { type Duration, formatSeconds } from '#runtime/options/duration'
+import { runTaskAsync } from '#testing/engine/task'
 import { createDiagnostic } from '#testing/engine/verdict'
 import { describeError, EXIT_CODES, InvalidInputError } from '../errors.ts'
 import { getConfiguredProfile } from '../input/config.ts'
@@ -52,15 +53,16 @@ function resolveSettings(flags: ManifestCheckFlags): ResolvedCheckSettings {
 async function runExperiments(runner: JobRunner, setup: ManifestJobSetup, flags: ManifestCheckFlags) {
   const { strict } = flags
   const batch = runner.open('manifests', omitExperimentCode(setup))
-  const steps = coordinateCheck<RecordedExperiment>(setup.settings, { strict, explains: showsDetails(flags) })
-  let step = steps.next()
-  while (!step.done) {
-    const { handler, inputs, labels } = step.value
-    // Every thread needs its own deployed cluster, so all of them deploy at once.
-    const calls = handler === 'plan' ? Array.from({ length: runner.threads }, () => inputs[0]) : inputs
-    step = steps.next(await batch.runAll(handler, calls as never[], (input) => labels[inputs.indexOf(input)] ?? ''))
+  // The only single job is the plan. Every thread needs its own deployed cluster, so all of them deploy at once.
+  const run: typeof batch.run = async (name, input, label) => {
+    const copies = Array.from({ length: runner.threads }, () => input)
+    return (await batch.runAll(name, copies, () => label))[0]
   }
-  return { ...step.value, report: applyStrictMode(step.value.report, { strict }) }
+  const options = { strict, explains: showsDetails(flags) }
+  const { report, results } = await runTaskAsync(
+    coordinateCheck<RecordedExperiment>({ ...batch, run }, setup.settings, options),
+  )
+  return { report: applyStrictMode(report, { strict }), results }
 }
 
 type Flags = ManifestCheckFlags & Parameters<typeof toClusterOptions>[0]

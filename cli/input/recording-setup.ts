@@ -14,6 +14,7 @@ import { describeStatechart } from '#runtime/diagrams/statechart/model'
 import { getErrorMessage } from '#runtime/error-message'
 import type { Recording } from '#runtime/record'
 import type { CommonRunOptions } from '#testing/engine/run-options'
+import { withoutConsoleOutput } from '#testing/engine/silence'
 import type { Diagnostic } from '#testing/engine/verdict'
 import type { ModelFailure } from '#testing/model/run-model'
 import { executeScenario, type Scenario } from '#testing/scenario/scenario'
@@ -194,7 +195,8 @@ export async function createClusterForReplay(
   try {
     if (!isScenarioReference(setting)) return createCluster(restoreConfigCode(setting, config))
     if (setting.model !== undefined && typeof file === 'string') {
-      const { options, system } = (await replayModelPath(setting.model, file)).cluster
+      const { model } = setting
+      const { options, system } = (await withoutConsoleOutput(() => replayModelPath(model, file))).cluster
       const cluster = createCluster(options)
       cluster.system.copyMachinesFrom(system)
       return cluster
@@ -205,7 +207,8 @@ export async function createClusterForReplay(
     const manifests = setting.spawnsMachines
     if (manifests !== undefined) {
       const setup = (target: Cluster) => applyManifestInput(target, manifests)
-      cluster.system.copyMachinesFrom(executeScenario({ ...scenario, options, setup }).cluster.system)
+      const finished = withoutConsoleOutput(() => executeScenario({ ...scenario, options, setup }))
+      cluster.system.copyMachinesFrom(finished.cluster.system)
     }
     return cluster
   } catch (error) {

@@ -132,7 +132,7 @@ export class ScenarioRunner {
       name: loaded.name,
       ...(loaded.createSystemUnderTest && { isModelPath: true as const }),
     }
-    return {
+    const recorded: RunRecording = {
       ...recording,
       setting: toRecordedClusterSetup(reference, loaded.options, setup, recording),
       test: {
@@ -141,9 +141,24 @@ export class ScenarioRunner {
         setup,
         job: job ?? { seed: recording.seed },
         ...(loaded.operatorCommand !== undefined && { operatorCommand: loaded.operatorCommand }),
-        ...(diagnostic?.kind === 'sometimes' && { needsSearch: true }),
       },
-      ...(diagnostic && { failure: toRecordedFailure(loaded.name, diagnostic) }),
+    }
+    return this.addFailure(recorded, diagnostic)
+  }
+
+  /** Like `record`, for a run of a search. A replay injects the faults that have fired. */
+  recordSearchRun({ cluster, result }: FinishedRun, diagnostic?: Diagnostic): RunRecording {
+    return this.record(cluster.recording, { seed: result.seed, faults: result.faults }, diagnostic)
+  }
+
+  addFailure(recording: RunRecording, diagnostic: Diagnostic | undefined): RunRecording {
+    if (diagnostic === undefined) return recording
+    const { test } = recording
+    const needsSearch = diagnostic.kind === 'sometimes' && test?.kind === 'scenario'
+    return {
+      ...recording,
+      ...(needsSearch && { test: { ...test, needsSearch } }),
+      failure: toRecordedFailure(this.loaded.name, diagnostic),
     }
   }
 

@@ -1,13 +1,12 @@
 /** Turns recordings into inspector reports. */
 
-import { Console } from 'node:console'
-import { Writable } from 'node:stream'
 import { isDeepStrictEqual } from 'node:util'
 import type { Cluster } from '#cluster/cluster'
 import { MAX_TRACE_STEPS } from '#cluster/live-session'
 import { formatSimulatorAssumptions } from '#cluster-core/queries/assumptions'
 import { usesExternalEtcd } from '#cluster-core/topology/topology'
 import { TraceRecorder } from '#inspection/recorder'
+import { withoutConsoleOutput } from '#testing/engine/silence'
 import type { Verdict, VerdictStatus } from '#testing/engine/verdict'
 import type { Scenario } from '#testing/scenario/scenario'
 import type { Config, ConfigFlag } from '../input/config.ts'
@@ -44,7 +43,8 @@ export async function replayRecordingToTrace(
 
 /** Traces the run that led to a cluster's present state. */
 export function traceCluster(finished: Cluster, failure?: RunRecording['failure']): ReportTrace {
-  return traceReplay(finished.history.rewindToStart(), { ...finished.recording, ...(failure && { failure }) })
+  const recording = { ...finished.recording, ...(failure && { failure }) }
+  return withoutConsoleOutput(() => traceReplay(finished.history.rewindToStart(), recording))
 }
 
 export async function writeTraceReport(file: string, title: string, trace: ReportTrace): Promise<void> {
@@ -88,17 +88,6 @@ export async function listScriptSteps(
   const runner = new ScenarioRunner({ ...(await findScenario(test, scenarioFile)), config }, test.setup)
   const { cluster, script } = withoutConsoleOutput(() => runner.runWithScript(test.job))
   return isDeepStrictEqual(cluster.recording.end, end) ? script : undefined
-}
-
-/** Silences the console during `action`, so that a scenario's output is not printed a second time. */
-function withoutConsoleOutput<T>(action: () => T): T {
-  const { console } = globalThis
-  globalThis.console = new Console(new Writable({ write: (_chunk, _encoding, done) => done() }))
-  try {
-    return action()
-  } finally {
-    globalThis.console = console
-  }
 }
 
 type ReportedVerdict = Pick<Verdict, 'status' | 'inconclusive' | 'warnings' | 'assumptions'>

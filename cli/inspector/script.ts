@@ -1,4 +1,4 @@
-/** Records the calls of a scenario with their source lines. Stack traces are slow, so only a report asks for them. */
+/** Records the calls of a scenario with their source lines. Formatting a stack is slow, so only a report does it. */
 import { readFileSync } from 'node:fs'
 import { isAbsolute, join, normalize, relative, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -9,7 +9,9 @@ import { filterText } from '../output/filter.ts'
 import { PACKAGE_ROOT } from '../package-root.ts'
 import type { ScriptStep } from './protocol.ts'
 
-const MAX_RECORDED_CALLS = 500
+const MAX_LISTED_STEPS = 500
+/** Calls are counted before those from one source line are merged, and include the engine's own. */
+const MAX_RECORDED_CALLS = 5_000
 const MAX_STACK_FRAMES = 40
 const MAX_SOURCE_LENGTH = 200
 const LIBRARY_FOLDERS = ['cli', 'machines', 'runtime', 'dist'].map((folder) => join(PACKAGE_ROOT, folder, sep))
@@ -18,12 +20,19 @@ const STACK_FRAME_PATTERN = /^\s*at (?:.*? \()?(?:async )?(.+?):(\d+):\d+\)?$/
 
 interface Call {
   kind: ScriptStep['kind']
+  /** A wait becomes a command when it sends one. */
+  readonly beganAsWait: boolean
   readonly startMs: number
   endMs: number
-  readonly file: string
-  readonly line: number
+  /** An error that was created in the call. Its stack is formatted when it is first read. */
+  readonly origin: Error
   /** Whether the call sends Secret values. If they are never stored, the output filter does not know them. */
   sendsSecret?: boolean
+}
+
+interface SourceLine {
+  readonly file: string
+  readonly line: number
 }
 
 /**
@@ -37,13 +46,14 @@ export function recordScript(run: TestRun): () => ScriptStep[] {
   let depth = 0
   let outer: Call | undefined
   const begin = (kind: Call['kind']): Call | undefined => {
-    const caller = calls.length < MAX_RECORDED_CALLS ? findCaller() : undefined
-    if (caller === undefined) return undefined
-    const last = calls.at(-1)
-    // Consecutive calls from one source line are merged, because a function such as `apply` makes several.
-    const continuesLast = last?.file === caller.file && last.line === caller.line
-    if (continuesLast && (kind === 'wait' || last.kind === kind)) return last
-    const call = { kind, startMs: cluster.now, endMs: cluster.now, ...caller }
+    if (calls.length >= MAX_RECORDED_CALLS) return undefined
+    const call = {
+      kind,
+      beganAsWait: kind === 'wait',
+      startMs: cluster.now,
+      endMs: cluster.now,
+      origin: captureStack(),
+    }
     calls.push(call)
     return call
   }
@@ -71,11 +81,29 @@ export function recordScript(run: TestRun): () => ScriptStep[] {
   observe(cluster.clock, 'wait', ['run', 'advance'])
   observe(run, 'condition', ['always', 'eventually', 'sometimes'])
   return () =>
-    calls.map(({ file, line, sendsSecret = false, ...call }) => ({
+    mergeCalls(calls).map(({ origin, beganAsWait, file, line, sendsSecret = false, ...call }) => ({
       ...call,
       location: `${relative(process.cwd(), file)}:${line}`,
       source: readLine(file, line, sendsSecret),
     }))
+}
+
+/** Locates the user's calls. Those in a row from one line are merged, because a function such as `apply` makes several. */
+function mergeCalls(calls: readonly Call[]): (Call & SourceLine)[] {
+  const merged: (Call & SourceLine)[] = []
+  for (const call of calls) {
+    const caller = findCaller(call.origin)
+    if (caller === undefined) continue
+    const last = merged.at(-1)
+    const continuesLast = last?.file === caller.file && last.line === caller.line
+    if (continuesLast && (call.beganAsWait || last.kind === call.kind)) {
+      if (last.kind === 'wait') last.kind = call.kind
+      last.endMs = call.endMs
+      last.sendsSecret ||= call.sendsSecret ?? false
+    } else if (merged.length < MAX_LISTED_STEPS) merged.push({ ...call, ...caller })
+    else break
+  }
+  return merged
 }
 
 /** Recognizes a kubectl command or an API request with the content of a Secret. */
@@ -98,15 +126,19 @@ function wrapMethods(
   }
 }
 
+function captureStack(): Error {
+  const { stackTraceLimit } = Error
+  Error.stackTraceLimit = MAX_STACK_FRAMES
+  const error = new Error('caller')
+  Error.stackTraceLimit = stackTraceLimit
+  return error
+}
+
 /**
  * Finds the innermost frame of the user's code. It reads the text of the stack, because loaders apply their source maps
  * only to that. The engine's own calls, such as those of the settle period, have no such frame above `runTest`.
  */
-function findCaller(): Pick<Call, 'file' | 'line'> | undefined {
-  const { stackTraceLimit } = Error
-  Error.stackTraceLimit = MAX_STACK_FRAMES
-  const { stack = '' } = new Error('caller')
-  Error.stackTraceLimit = stackTraceLimit
+function findCaller({ stack = '' }: Error): SourceLine | undefined {
   for (const frame of stack.split('\n')) {
     const [, location = '', line] = STACK_FRAME_PATTERN.exec(frame) ?? []
     const file = location.startsWith('file:') ? fileURLToPath(location) : normalize(location)

@@ -1,5 +1,6 @@
 /** Distributes the jobs of a check, shows their progress and handles Ctrl-C. */
 import { randomUUID } from 'node:crypto'
+import type { JobBatch } from '#testing/engine/jobs'
 import { InvalidInputError, JobError } from '../errors.ts'
 import { type ConfigFlag, containsCode } from '../input/config.ts'
 import type { LoadedScenario } from '../input/load.ts'
@@ -14,30 +15,6 @@ export interface RunnerFlags extends ConfigFlag {
   readonly workers?: number | undefined
   readonly queue?: string | undefined
   readonly jobTimeout?: number | undefined
-}
-
-type JobInput<Handler> = Handler extends (input: infer T, ...rest: never[]) => unknown ? T : never
-type JobOutput<Handler> = Handler extends (...args: never[]) => infer T ? Awaited<T> : never
-
-/** Runs jobs that share one `JobContext`. A result is undefined only if the command was interrupted. */
-export interface JobBatch<Handlers> {
-  run<Name extends keyof Handlers>(
-    name: Name,
-    input: JobInput<Handlers[Name]>,
-    label: string,
-  ): Promise<JobOutput<Handlers[Name]> | undefined>
-  /**
-   * Behaves like a loop over `inputs` that ends at the first error, or at the first result that satisfies `isLast`.
-   *
-   * @param isOver Asked after each result. If it returns true, no further job starts.
-   */
-  runAll<Name extends keyof Handlers>(
-    name: Name,
-    inputs: readonly JobInput<Handlers[Name]>[],
-    getLabel: (input: JobInput<Handlers[Name]>) => string,
-    isLast?: (result: JobOutput<Handlers[Name]>) => boolean,
-    isOver?: () => boolean,
-  ): Promise<(JobOutput<Handlers[Name]> | undefined)[]>
 }
 
 const DEFAULT_TIMEOUTS_MS = { manifests: 600_000, search: 120_000, model: 120_000, operator: 600_000 }

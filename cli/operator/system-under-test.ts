@@ -13,7 +13,7 @@ import type { Diagnostic } from '#testing/engine/verdict'
 import { executeScenario, type RunScenarioOptions, type Scenario } from '#testing/scenario/scenario'
 import { diffClusterStates } from '#testing/search/normalized-state'
 import type { SearchStrategy } from '#testing/search/search'
-import { createSystematicStrategy, type ExploreFaultsOptions } from '#testing/search/systematic/explore-faults'
+import { createWriteFaultStrategy, type ExploreFaultsOptions } from '#testing/search/systematic/explore-faults'
 import {
   createClusterUnderTest,
   type SystemRun,
@@ -64,9 +64,9 @@ export function createOperatorStrategy(
   if (createPathUnderTest !== undefined && hasOwnSeeds)
     throw new InvalidInputError('a model creates its own cluster, so its seed cannot be changed')
   const needsRoles = setup.settings.serviceAccount !== undefined
-  const strategy = createSystematicStrategy(scenario, { ...options, depth: options.depth ?? 1 }, (seed) =>
-    createOperatorUnderTest(createPathUnderTest ?? createScenarioFactory(scenario, seed, needsRoles), setup, options),
-  )
+  const create = (seed: number) =>
+    createOperatorUnderTest(createPathUnderTest ?? createScenarioFactory(scenario, seed, needsRoles), setup, options)
+  const strategy = createWriteFaultStrategy(create, { ...options, depth: options.depth ?? 1 }, scenario.options)
   return { ...strategy, repeats: FAILURE_RERUN_COUNT }
 }
 

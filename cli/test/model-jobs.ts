@@ -1,6 +1,7 @@
 /** Tests a whole model in one job, because its paths share checkpoints and its failures are minimized together. */
 import { relative } from 'node:path'
 import { explainFailure } from '#testing/engine/explain'
+import { withoutConsoleOutput } from '#testing/engine/silence'
 import { formatPath, listEventKeys, type PlannedPath } from '#testing/model/path'
 import { type ModelFailure, ModelRunner } from '#testing/model/run-model'
 import type { PathOutcome } from '#testing/model/run-path'
@@ -50,5 +51,5 @@ export function createModelJobs(overrides: ModelOverrides, { model, name, file }
 
 async function runLongestPath(plan: ModelPlan): Promise<PathOutcome> {
   const [longest] = plan.paths.toSorted((a, b) => b.length - a.length)
-  return (await new ModelRunner(plan).replayPath(longest as PlannedPath)).outcome
+  return (await withoutConsoleOutput(() => new ModelRunner(plan).replayPath(longest as PlannedPath))).outcome
 }

@@ -2,18 +2,18 @@
 
 import { groupBy } from '#base/collections/group-by'
 import type { ClusterOptions } from '#cluster-core/options/options'
-import { describeFault } from '#faults/kinds'
+import { runTaskAsync } from '#testing/engine/task'
 import { createDiagnostic, judge, type Verdict } from '#testing/engine/verdict'
 import { formatModelCoverage } from '#testing/model/coverage'
 import type { ModelTestCoverage } from '#testing/model/run-model'
-import { driveSearch, getHarmKey, type SearchJob, type SearchJobResult } from '#testing/search/search'
+import { driveSearch, getHarmKey, type SearchJobResult, type SearchPacer } from '#testing/search/search'
 import { warnOfUnusedAcceptedFindings } from '#testing/search/systematic/accepted'
 import { type FaultCoverage, formatFaultCoverage } from '#testing/search/systematic/coverage'
 import { describeError, EXIT_CODES } from '../errors.ts'
 import type { ConfigFlag } from '../input/config.ts'
 import type { LoadedScenario } from '../input/load.ts'
 import { readRecording } from '../input/recording.ts'
-import type { ScenarioSetup } from '../input/recording-setup.ts'
+import type { RunRecording, ScenarioSetup } from '../input/recording-setup.ts'
 import { createScenarioSetup } from '../input/run-scenario.ts'
 import { writeRequestedReport } from '../inspector/report.ts'
 import { type JobRunner, type RunnerFlags, withJobRunner } from '../jobs/runner.ts'
@@ -130,24 +130,18 @@ async function searchScenario(
 ): Promise<ScenarioOutcome> {
   const { name } = scenario
   const batch = runner.open('search', setup, scenario)
-  const getLabel = ({ seed, faults = [] }: SearchJob): string =>
-    `${name}: ${[`seed ${seed}`, ...faults.map(describeFault)].join('; ')}`
-  let results: readonly SearchJobResult[] = []
+  let results: readonly SearchJobResult<unknown, RunRecording>[] = []
   const finished: SearchJobResult[] = []
-  const isOver = (): boolean => timer.isOver()
-  const runAll = (jobs: readonly SearchJob[], isLast: (result: SearchJobResult) => boolean) => {
-    const collect = (result: ReturnType<SearchJobs['run']>): boolean => {
+  const pacer: SearchPacer = {
+    notePlan: (jobs) => timer.notePlan(jobs),
+    noteResult(result: ReturnType<SearchJobs['run']>) {
       timer.noteResult(result, result.durationMs)
       finished.push(result)
-      return isLast(result)
-    }
-    return batch.runAll('run', jobs, getLabel, collect, isOver)
+    },
+    isOver: () => timer.isOver(),
   }
   const search = async () => {
-    const driver = driveSearch({ plan: (done) => batch.run('plan', done, `${name}: planning`), runAll }, timer)
-    let next = driver.next()
-    while (!next.done) next = driver.next(await next.value)
-    results = next.value
+    results = await runTaskAsync(driveSearch<unknown, RunRecording>(batch, name, pacer))
     return batch.run('conclude', results, `${name}: judging the runs`)
   }
   const verdict = await search().catch((error: unknown) => {

@@ -1,41 +1,48 @@
 /** The worker jobs that plan, run and evaluate a random or systematic fault search for a scenario. */
-import { concludeSearch, hasFailed, runSearchJob, type SearchJob, type SearchJobResult } from '#testing/search/search'
+import type { FinishedRun } from '#testing/engine/run'
+import { withoutConsoleOutput } from '#testing/engine/silence'
+import {
+  concludeSearch,
+  planSearchJobs,
+  runSearchJob,
+  type SearchJob,
+  type SearchJobResult,
+} from '#testing/search/search'
 import type { LoadedScenario } from '../input/load.ts'
-import type { ScenarioSetup } from '../input/recording-setup.ts'
+import type { RunRecording, ScenarioSetup } from '../input/recording-setup.ts'
 import { ScenarioRunner } from '../input/run-scenario.ts'
 import { encodeReplayToken } from '../input/token.ts'
 import type { ReportProgress } from '../jobs/types.ts'
 
+type RecordedJobResult = SearchJobResult<unknown, RunRecording>
+
 export function createSearchJobs(setup: ScenarioSetup, scenario: LoadedScenario) {
   const runner = new ScenarioRunner(scenario, setup)
+  // Another thread may conclude the search, so a run is kept as its recording, which is JSON data.
+  const keep = (run: FinishedRun): RunRecording => runner.recordSearchRun(run)
   return {
-    plan: (results: readonly SearchJobResult[]) =>
-      runner.withStrategy((strategy) => ({
-        jobs: strategy.planJobs(results),
-        stopsAtFailure: strategy.stopsAtFailure,
-      })),
+    plan: (results: readonly RecordedJobResult[]) =>
+      runner.withStrategy((strategy) => planSearchJobs(strategy, results)),
     run(job: SearchJob) {
       const startMs = performance.now()
-      const jobResult = runner.withStrategy((strategy) => runSearchJob(strategy, job))
+      const jobResult = runner.withStrategy((strategy) => runSearchJob(strategy, job, keep))
       return { ...jobResult, durationMs: performance.now() - startMs }
     },
     /** Computes the verdict, and adds to each failure a token that replays its minimized run. */
-    conclude(results: readonly SearchJobResult[], onProgress: ReportProgress) {
+    conclude(results: readonly RecordedJobResult[], onProgress: ReportProgress) {
       const verdict = runner.withStrategy((strategy) =>
-        concludeSearch(strategy, results, (text) => onProgress(`${scenario.name}: ${text}`)),
+        concludeSearch(strategy, results, keep, (text) => onProgress(`${scenario.name}: ${text}`)),
       )
-      const failures = verdict.failures.map(({ recording, ...failure }) => ({
+      const failures = verdict.failures.map(({ run, ...failure }) => ({
         ...failure,
-        token: encodeReplayToken(runner.record(recording, { seed: failure.seed, faults: failure.faults }, failure)),
+        token: encodeReplayToken(runner.addFailure(run, failure)),
       }))
       return { ...verdict, failures }
     },
     /** Returns a token that replays a run which has no failure to show. */
-    record(jobResult: SearchJobResult): string {
-      const { job, result } = jobResult
-      const repeated = { seed: job.seed, faults: result.faults }
-      const diagnostic = hasFailed(jobResult) ? result.failures[0] : result.inconclusive[0]
-      return encodeReplayToken(runner.record(runner.run(repeated).cluster.recording, repeated, diagnostic))
+    record({ job, result, run }: RecordedJobResult): string {
+      const recording = run ?? keep(withoutConsoleOutput(() => runner.run({ seed: job.seed, faults: result.faults })))
+      return encodeReplayToken(runner.addFailure(recording, result.failures[0] ?? result.inconclusive[0]))
     },
   }
 }

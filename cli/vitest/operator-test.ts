@@ -1,13 +1,12 @@
 import * as v from 'valibot'
 import { test } from 'vitest'
 import type { AnyStateMachine } from 'xstate'
-import { createCluster } from '#cluster/create'
 import type { Duration } from '#runtime/options/duration'
 import { parseOptions } from '#runtime/options/parse'
-import type { Diagnostic } from '#testing/engine/verdict'
+import type { Diagnostic, Verdict } from '#testing/engine/verdict'
 import type { ModelTest } from '#testing/model/test-options'
 import type { Scenario } from '#testing/scenario/scenario'
-import { runSearch, type SearchPacer, type SearchVerdict } from '#testing/search/search'
+import { runLocalSearch, type SearchPacer } from '#testing/search/search'
 import { warnOfUnusedAcceptedFindings } from '#testing/search/systematic/accepted'
 import { formatAcceptedFindings } from '#testing/search/systematic/coverage'
 import type { ExploreFaultsOptions } from '#testing/search/systematic/explore-faults'
@@ -16,7 +15,6 @@ import { getConfiguredProfile } from '../input/config.ts'
 import type { LoadedScenario } from '../input/load.ts'
 import { loadManifestPaths } from '../input/manifests.ts'
 import { listPathScenarios } from '../input/model-scenarios.ts'
-import { replayRecording } from '../input/recording.ts'
 import type { ScenarioSetup } from '../input/recording-setup.ts'
 import { createScenarioSetup, ScenarioRunner } from '../input/run-scenario.ts'
 import { listLifecycleScenarios } from '../operator/manifests.ts'
@@ -69,8 +67,8 @@ export function operatorTest<M extends AnyStateMachine, S>(input: OperatorTestOp
   const scripted = [...(scenario ? [scenario] : []), ...(model ? listPathScenarios(model) : [])]
   const cases = scripted.length > 0 ? scripted : listLifecycleScenarios(initialManifests)
   const timer = new SearchTimer(timeMs)
-  const verdicts: SearchVerdict[] = []
-  const listWarnings = (verdict: SearchVerdict): readonly Diagnostic[] => {
+  const verdicts: Verdict[] = []
+  const listWarnings = (verdict: Verdict): readonly Diagnostic[] => {
     verdicts.push(verdict)
     return verdicts.length === cases.length ? warnOfUnusedAcceptedFindings(verdicts, options) : []
   }
@@ -93,17 +91,17 @@ export async function assertOperator(
   scenario: LoadedScenario,
   strategy: ScenarioSetup['strategy'],
   pacer?: SearchPacer,
-  listWarnings: (verdict: SearchVerdict) => readonly Diagnostic[] = () => [],
+  listWarnings: (verdict: Verdict) => readonly Diagnostic[] = () => [],
 ): Promise<void> {
   const runner = new ScenarioRunner(scenario, createScenarioSetup(scenario, {}, strategy))
-  const verdict = withoutFailureReports(() => runner.withStrategy((search) => runSearch(search, undefined, pacer)))
+  const { verdict } = withoutFailureReports(() =>
+    runner.withStrategy((search) => runLocalSearch(search, undefined, pacer)),
+  )
   for (const line of formatAcceptedFindings(verdict.coverage)) printErrorLine(line)
   const warnings = [...verdict.warnings, ...listWarnings(verdict)]
-  await assertVerdict(scenario.name, { ...verdict, warnings }, (failure) => {
-    // The report replays the recording, because an operator's timing differs in every run.
-    const recording = runner.record(failure.recording, { seed: failure.seed, faults: failure.faults }, failure)
-    const cluster = createCluster(failure.recording.setting)
-    replayRecording(cluster.system, recording)
-    return { cluster, recording, error: undefined }
-  })
+  await assertVerdict(scenario.name, { ...verdict, warnings }, ({ run, ...failure }) => ({
+    cluster: run.cluster,
+    recording: runner.recordSearchRun(run, failure),
+    error: undefined,
+  }))
 }

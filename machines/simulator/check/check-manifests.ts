@@ -20,6 +20,8 @@ import type { Explanation } from '#inspection/changes/types'
 import type { LocatedManifest } from '#manifests/problems'
 import { findManifestSource, getManifestId } from '#manifests/source-position'
 import { explainObjectIds, tryTraceRun } from '#testing/engine/explain'
+import { createLocalBatch } from '#testing/engine/jobs'
+import { runTaskSync } from '#testing/engine/task'
 import { applyPatch } from './apply-patch.ts'
 import { type AbsentNodes, describeAbsentNodes, isAbsentNode } from './change/absent-nodes.ts'
 import { affectsNoWorkload, listChangedObjects, listUnaffectedWorkloads } from './change/affected-workloads.ts'
@@ -339,16 +341,10 @@ function deployWithPatches(
  */
 export function checkManifests(manifests: Manifests, options: CheckManifestsOptions = {}): ManifestCheckReport {
   const check = new ManifestCheck(manifests, options)
-  const handlers: CheckHandlers<ExperimentResult> = {
+  const batch = createLocalBatch<CheckHandlers<ExperimentResult>>({
     plan: (version) => check.plan(version),
     run: ({ job, version }) => check.run(job, version),
     explain: (job) => check.explain(job, job.result),
-  }
-  const steps = coordinateCheck(check.settings)
-  let step = steps.next()
-  while (!step.done) {
-    const { handler, inputs } = step.value
-    step = steps.next(inputs.map((input) => handlers[handler](input as never)))
-  }
-  return step.value.report
+  })
+  return runTaskSync(coordinateCheck(batch, check.settings)).report
 }

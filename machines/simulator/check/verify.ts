@@ -3,6 +3,7 @@
 import { deepEqual } from '#base/collections/equality'
 import { isRecord } from '#base/collections/records'
 import type { ResolvedCheckSettings } from '#cluster/options/check-settings'
+import type { Task } from '#testing/engine/task'
 import {
   type BaseResults,
   getCauseKey,
@@ -11,7 +12,7 @@ import {
   type RunOutcome,
 } from './change/compare-with-base.ts'
 import { listNewViolations, listUnsuppressedViolations } from './report.ts'
-import { type CheckSteps, requestPlan, requestRuns } from './steps.ts'
+import { type CheckBatch, requestPlan, requestRuns } from './steps.ts'
 import type { SuggestedPatch, UntestedObject, Violation } from './types.ts'
 
 /** The maximum number of times that the check is repeated with patches. Remaining patches stay unverified. */
@@ -32,14 +33,15 @@ interface VerificationFailure {
 }
 
 /** Returns the verified patches by `getCauseKey`. They have all passed together. */
-export function* verifyPatches(
+export function* verifyPatches<Result extends RunOutcome>(
+  batch: CheckBatch<Result>,
   results: readonly RunOutcome[],
   settings: ResolvedCheckSettings,
   base: BaseResults | undefined,
-): CheckSteps<ReadonlyMap<string, SuggestedPatch>> {
+): Task<ReadonlyMap<string, SuggestedPatch>> {
   const violations = listNewViolations(results, settings, settings.failOnExisting ? undefined : base)
   const attempts = violations.flatMap((violation) => createAttempt(violation, violation.patches ?? []))
-  const accepted = yield* new PatchVerifier(results, settings).extend([], attempts)
+  const accepted = yield* new PatchVerifier(batch, results, settings).extend([], attempts)
   return new Map(accepted.map(({ violation, patch }) => [getCauseKey(violation), patch]))
 }
 
@@ -61,18 +63,20 @@ const patchesConflict = ({ patch: a }: PatchAttempt, { patch: b }: PatchAttempt)
 
 const getUntestedKey = ({ experiment, object }: UntestedObject): string => `${experiment} ${object}`
 
-class PatchVerifier {
+class PatchVerifier<Result extends RunOutcome> {
   private trials = 0
+  private readonly batch: CheckBatch<Result>
   private readonly original: readonly RunOutcome[]
   private readonly settings: ResolvedCheckSettings
 
-  constructor(original: readonly RunOutcome[], settings: ResolvedCheckSettings) {
+  constructor(batch: CheckBatch<Result>, original: readonly RunOutcome[], settings: ResolvedCheckSettings) {
+    this.batch = batch
     this.original = original
     this.settings = settings
   }
 
   /** Returns `accepted` plus the patches that pass together with it. Bisects if a failure points to no single patch. */
-  *extend(accepted: readonly PatchAttempt[], attempts: readonly PatchAttempt[]): CheckSteps<readonly PatchAttempt[]> {
+  *extend(accepted: readonly PatchAttempt[], attempts: readonly PatchAttempt[]): Task<readonly PatchAttempt[]> {
     const all = [...accepted, ...attempts]
     const overruled = attempts.find((attempt) =>
       all.slice(0, all.indexOf(attempt)).some((other) => patchesConflict(other, attempt)),
@@ -113,9 +117,9 @@ class PatchVerifier {
   }
 
   /** Returns undefined if the check passes with the patches. The runs that are most likely to fail come first. */
-  private *runTrial(attempts: readonly PatchAttempt[]): CheckSteps<VerificationFailure | undefined> {
+  private *runTrial(attempts: readonly PatchAttempt[]): Task<VerificationFailure | undefined> {
     const version = { patches: [...new Set(attempts.map(({ patch }) => patch))] }
-    const { jobs } = yield* requestPlan(version)
+    const { jobs } = yield* requestPlan(this.batch, version)
     if (jobs.length === 0) return { ineffective: [], appeared: [] }
     const keys = new Set(attempts.map(({ violation }) => getCauseKey(violation)))
     const runsWithFindings = this.original.filter(({ violations }) =>
@@ -124,7 +128,7 @@ class PatchVerifier {
     const hadFinding = ({ experiment }: RunOutcome['job']) =>
       runsWithFindings.some(({ job }) => job.experiment === experiment)
     for (const stage of [jobs.filter(hadFinding), jobs.filter((job) => !hadFinding(job))]) {
-      const rejection = this.findFailure(yield* requestRuns(version, stage), attempts)
+      const rejection = this.findFailure(yield* requestRuns(this.batch, version, stage), attempts)
       if (rejection !== undefined) return rejection
     }
     return undefined

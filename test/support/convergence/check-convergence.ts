@@ -171,7 +171,7 @@ class ConvergenceStrategy implements SearchStrategy<ConvergenceCoverage> {
     return finished
   }
 
-  groupFailures(failed: readonly SearchJobResult[]): readonly (readonly SearchJobResult[])[] {
+  groupFailures<J extends SearchJobResult>(failed: readonly J[]): readonly (readonly J[])[] {
     const getKey = ({ job, result }: SearchJobResult): string =>
       JSON.stringify([job.variant, result.failures[0]?.details])
     return [...new Set(failed.map(getKey))].map((key) => failed.filter((each) => getKey(each) === key))

@@ -7,6 +7,7 @@ import { explainFailedCheck, isExplainable } from '#inspection/explanations/fail
 import { findKeyOfObjectId } from '#inspection/explanations/object-reference'
 import type { ClusterTrace } from '#inspection/trace'
 import type { Recording } from '#runtime/record'
+import { withoutConsoleOutput } from './silence.ts'
 import type { Diagnostic } from './verdict.ts'
 
 /**
@@ -40,7 +41,7 @@ export const explainObjectIds = (trace: ClusterTrace, ids: readonly string[]): E
 /** Replays a run to trace it. Returns undefined if the replay throws, as with a nondeterministic user controller. */
 export function tryTraceRun(cluster: Cluster, recording?: Recording): ClusterTrace | undefined {
   try {
-    return cluster.history.trace(recording)
+    return withoutConsoleOutput(() => cluster.history.trace(recording))
   } catch {
     return undefined
   }

@@ -6,20 +6,27 @@ import { type Fault, getTrigger } from '#faults/kinds'
 import { toMilliseconds } from '#runtime/options/duration'
 import type { TestRun } from '../engine/run.ts'
 import { parseRunOptions } from '../engine/run-options.ts'
-import { type Diagnostic, getDiagnosticKey, type RunResult, type TestDiagnostics } from '../engine/verdict.ts'
+import { runTaskSync } from '../engine/task.ts'
+import {
+  type Coverage,
+  type Diagnostic,
+  getDiagnosticKey,
+  type RunResult,
+  type TestDiagnostics,
+} from '../engine/verdict.ts'
 import type { RunScenarioOptions } from '../scenario/scenario.ts'
-import { concludeSearch, runSearchJobs, type SearchStrategy } from '../search/search.ts'
-import { type CheckScenarioOptions, createSeedStrategy } from '../search/seeds.ts'
+import { runLocalSearch, type SearchStrategy } from '../search/search.ts'
+import { type CheckScenarioOptions, createRandomFaultStrategy } from '../search/seeds.ts'
 import { type FaultCount, type FaultCoverage, UNTRIED_FAULTS } from '../search/systematic/coverage.ts'
-import { createSystematicStrategy, type ExploreFaultsOptions } from '../search/systematic/explore-faults.ts'
+import { createWriteFaultStrategy, type ExploreFaultsOptions } from '../search/systematic/explore-faults.ts'
 import { createClusterUnderTest } from '../search/systematic/system-under-test.ts'
 import type { PlannedPath } from './path.ts'
 import {
   addInvariants,
   findCluster,
   type PathOutcome,
+  requireSynchronous,
   runStep,
-  runSynchronously,
   SimulatedRun,
   toOutcome,
 } from './run-path.ts'
@@ -56,7 +63,7 @@ const DEFAULT_SEED_COUNT = 10
 /** The random or systematic fault search for one path of a model. */
 export class PathSearch {
   private readonly systems: SystemFactory
-  private readonly strategy: SearchStrategy
+  private readonly strategy: SearchStrategy<Coverage, unknown, ReturnType<typeof playPath>>
 
   /** @param index The index of the path, which gives each path different seeds for its random faults. */
   constructor(test: ParsedModelTest, path: PlannedPath, systems: SystemFactory, index = 0) {
@@ -65,46 +72,36 @@ export class PathSearch {
     const { faults, every, seeds = DEFAULT_SEED_COUNT, seed = 1 } = test
     const { controllers, depth, budget, faultDuration, compareFinalState, ignoredFields } = test
     const { until = Math.max(1, path.length - 1) * FAULT_SLOT_MS } = test
-    const systemUnderTest = createClusterUnderTest(
-      cluster,
-      (options) => playPath(test, path, systems, options),
-      ignoredFields,
-    )
-    const systematic = { controllers, depth, budget, faultDuration, compareFinalState }
-    this.strategy = test.systematic
-      ? createSystematicStrategy(systemUnderTest, {
-          ...parseRunOptions(test),
-          ...systematic,
-          faults: (faults === 'all' ? undefined : faults) as ExploreFaultsOptions['faults'],
-          seed: cluster.system.seed,
-        })
-      : createSeedStrategy(systemUnderTest, {
-          faults,
-          every,
-          until,
-          seeds,
-          seed: seed + index * seeds,
-        } as CheckScenarioOptions)
+    const play = (options: RunScenarioOptions) => playPath(test, path, systems, options)
+    if (test.systematic) {
+      const kinds = (faults === 'all' ? undefined : faults) as ExploreFaultsOptions['faults']
+      const options = { controllers, depth, budget, faultDuration, compareFinalState, faults: kinds }
+      const systemUnderTest = createClusterUnderTest(cluster, play, ignoredFields)
+      this.strategy = createWriteFaultStrategy(
+        () => systemUnderTest,
+        { ...parseRunOptions(test), ...options },
+        cluster.options,
+      )
+    } else {
+      const options = { faults, every, until, seeds, seed: seed + index * seeds }
+      this.strategy = createRandomFaultStrategy(play, options as CheckScenarioOptions)
+    }
   }
 
   search(): PathSearchResult {
-    const { strategy } = this
-    const jobResults = runSearchJobs(strategy)
-    const { failures } = concludeSearch(strategy, jobResults)
-    const failed = failures.map(({ faults, recording, originalFaultCount, runs, firstRun, exposedBy, ...failure }) => {
-      const outcome = this.run(faults)
-      return { ...outcome, result: { ...outcome.result, failures: [failure] } }
-    })
-    return { ...strategy.summarize(jobResults), results: jobResults.map(({ result }) => result), failed }
+    const { verdict, results } = runLocalSearch(this.strategy)
+    const failed = verdict.failures.map(
+      ({ run, faults, originalFaultCount, runs, firstRun, exposedBy, ...failure }) => ({
+        ...run,
+        result: { ...run.result, failures: [failure] },
+      }),
+    )
+    return { ...this.strategy.summarize(results), results: results.map(({ result }) => result), failed }
   }
 
   /** Runs the path once, with the `result.faults` of an earlier run. */
   run(faults: readonly Fault[]): PathOutcome {
-    // The cast is safe, because both strategies return the result of `playPath` with additional fields.
-    return this.strategy.run({ seed: this.systems.cluster.system.seed, faults }) as Omit<
-      PathOutcome,
-      'path'
-    > as PathOutcome
+    return this.strategy.run({ seed: this.systems.cluster.system.seed, faults })
   }
 }
 
@@ -133,7 +130,8 @@ export function playPath(
       run.execute(() => {
         if (i === 0) addInvariants(test, system, run)
         const afterAction = schedule.begin(slot)
-        runSynchronously(runStep(test, system, step, run, afterAction))
+        const task = runStep(test, system, step, run, afterAction)
+        runTaskSync(task, (result) => requireSynchronous(result, 'actions and assertions'))
       })
     }
     run.execute(() => after?.(run))

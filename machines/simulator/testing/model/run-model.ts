@@ -9,6 +9,7 @@ import type { Recording } from '#runtime/record'
 import { isAuthoringError } from '../engine/errors.ts'
 import { type CoverageCheck, mergeNames } from '../engine/names.ts'
 import { isSameFailure } from '../engine/shrink.ts'
+import { withoutConsoleOutput } from '../engine/silence.ts'
 import {
   type Coverage,
   createDiagnostic,
@@ -169,7 +170,8 @@ export class ModelRunner {
     const all = [...outcomes.filter(hasFailed), ...searches.flatMap(({ failed }) => failed)].sort(byLength)
     // Many random paths fail for one reason, so only the shortest is shrunk.
     const originals = plan.test.paths === 'random' ? uniqueBy(all, getFailureKey) : all
-    for (const outcome of originals) if (!this.shrunk.has(outcome)) this.shrunk.set(outcome, await this.shrink(outcome))
+    for (const outcome of originals)
+      if (!this.shrunk.has(outcome)) this.shrunk.set(outcome, await withoutConsoleOutput(() => this.shrink(outcome)))
     const smallest = originals.map((outcome) => this.shrunk.get(outcome) as PathOutcome)
     const failed = uniqueBy(smallest.sort(byLength), (each) => getKeyWithoutPayloads(each.path) + getFailureKey(each))
     const passed = outcomes.map(({ path }) => path.filter((step) => this.passed.has(step)))

@@ -13,6 +13,7 @@ import type { CoverageCheck, RunNames } from '../engine/names.ts'
 import { NEVER_TRUE_REMARK } from '../engine/properties.ts'
 import { type GoalRequest, TestRun } from '../engine/run.ts'
 import { parseRunOptions } from '../engine/run-options.ts'
+import { runTaskAsync, type Task } from '../engine/task.ts'
 import {
   createDiagnostic,
   createRunResult,
@@ -84,8 +85,7 @@ export async function runPath(
     const step = path[end++] as PlannedStep
     try {
       if (end === start + 1) addInvariants(test, system, run)
-      const calls = runStep(test, system, step, run)
-      for (let next = calls.next(); !next.done; ) next = calls.next(await next.value)
+      await runTaskAsync(runStep(test, system, step, run))
       if (!run.hasEnded) await onPassed(step)
     } catch (error) {
       run.end(error)
@@ -121,15 +121,6 @@ function addStepsToDiagnostics(result: RunResult, path: PlannedPath): RunResult 
   return { ...result, failures: result.failures.map(add), inconclusive: result.inconclusive.map(add) }
 }
 
-/** A generator that yields values that may be promises, and is resumed with their resolved values. */
-type StepGenerator = Generator<unknown, void, unknown>
-
-/** @throws {UsageError} When a call returns a promise. */
-export function runSynchronously(calls: StepGenerator): void {
-  for (let next = calls.next(); !next.done; )
-    next = calls.next(requireSynchronous(next.value, 'actions and assertions'))
-}
-
 /** @throws {UsageError} When `result` is a promise. */
 export function requireSynchronous(result: unknown, description: string): unknown {
   const promise = result as Partial<PromiseLike<unknown>> | undefined
@@ -144,7 +135,7 @@ export function* runStep(
   step: PlannedStep,
   run: PathRun,
   afterAction?: () => void,
-): StepGenerator {
+): Task {
   const { event } = step
   const state = withCheckedMatches(step.state)
   const selectActive = <T>(table: Readonly<Record<string, T>>): (readonly [string, T])[] =>

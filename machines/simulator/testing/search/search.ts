@@ -2,9 +2,12 @@
 import type { ClusterOptions } from '#cluster-core/options/options'
 import { describeFault, type Fault } from '#faults/kinds'
 import type { Recording } from '#runtime/record'
-import { explainFailure } from '../engine/explain.ts'
+import { explainFailure, explainVerdict } from '../engine/explain.ts'
+import { createLocalBatch, type JobBatch } from '../engine/jobs.ts'
 import type { FinishedRun } from '../engine/run.ts'
 import { isSameFailure, shrinkFaults } from '../engine/shrink.ts'
+import { withoutConsoleOutput } from '../engine/silence.ts'
+import { runTaskSync, type Task, waitFor } from '../engine/task.ts'
 import {
   type Coverage,
   type Diagnostic,
@@ -27,23 +30,27 @@ export interface SearchJob {
 }
 
 /** The JSON result of a job. `found` holds the strategy's own data for planning jobs and measuring coverage. */
-export interface SearchJobResult<F = unknown> {
+export interface SearchJobResult<F = unknown, K = unknown> {
   readonly job: SearchJob
   readonly result: RunResult
   readonly found?: F
+  /** What the caller keeps of a run that may be reported, so that the test need not run again. */
+  readonly run?: K
 }
 
 /** Chooses and executes the runs of a search. Each worker creates its own instance from the same arguments. */
-export interface SearchStrategy<C extends Coverage = Coverage, F = unknown> {
+export interface SearchStrategy<C extends Coverage = Coverage, F = unknown, R extends FinishedRun = FinishedRun> {
   /** Whether the jobs after a failed one are skipped. */
   readonly stopsAtFailure: boolean
+  /** Whether the search is one run without faults. That run is reported as it is, and never repeated. */
+  readonly isSingleRun?: boolean
   /** How often to repeat a failed run that depends on real time. A failure that never recurs is inconclusive. */
   readonly repeats?: number
   /** Returns the next jobs, given all results so far in any order. An empty list ends the search. */
   planJobs(results: readonly SearchJobResult<F>[]): readonly SearchJob[]
-  run(job: SearchJob): FinishedRun & Pick<SearchJobResult<F>, 'found'>
+  run(job: SearchJob): R & Pick<SearchJobResult<F>, 'found'>
   /** Groups the failed runs that probably have one cause. The first of each group is shrunk and reported. */
-  groupFailures(failed: readonly SearchJobResult<F>[]): readonly (readonly SearchJobResult<F>[])[]
+  groupFailures<J extends SearchJobResult<F>>(failed: readonly J[]): readonly (readonly J[])[]
   describeGroup?(group: readonly SearchJobResult<F>[]): Pick<Counterexample, 'exposedBy' | 'firstRun'>
   /** Returns the strategy-specific coverage, and the diagnostics that concern the whole search. */
   summarize(results: readonly SearchJobResult<F>[]): TestDiagnostics & { readonly coverage: Omit<C, keyof Coverage> }
@@ -79,75 +86,89 @@ export interface SearchPacer {
   isOver(): boolean
 }
 
-interface SearchPlan extends Pick<SearchStrategy, 'stopsAtFailure'> {
-  readonly jobs: readonly SearchJob[]
+/** A counterexample, and what the caller has kept of the run that it describes. */
+export type KeptCounterexample<K> = Omit<Counterexample, 'recording'> & { readonly run: K }
+export type KeptVerdict<C extends Coverage, K> = Omit<Verdict<C>, 'failures'> & {
+  readonly failures: readonly KeptCounterexample<K>[]
 }
 
-/** Runs a search's jobs on this thread or on workers. An interrupted call or job returns undefined. */
-interface SearchExecutor<F> {
-  plan(results: readonly SearchJobResult<F>[]): SearchPlan | PromiseLike<SearchPlan | undefined>
-  /** Runs the jobs in order, up to the first result that satisfies `isLast`. */
-  runAll(
-    jobs: readonly SearchJob[],
-    isLast: (result: SearchJobResult) => boolean,
-  ): Iterable<SearchJobResult<F>> | PromiseLike<Iterable<SearchJobResult<F> | undefined>>
+/** The jobs that `driveSearch` needs. */
+export interface SearchHandlers<F, K> {
+  plan(results: readonly SearchJobResult<F, K>[]): ReturnType<typeof planSearchJobs>
+  run(job: SearchJob): SearchJobResult<F, K>
 }
 
-/**
- * The loop of every search: plans and runs jobs until none is left, and returns their results. It yields the return
- * value of each call to the executor. The caller passes that value back, after awaiting it if it is a promise.
- */
-export function* driveSearch<F>(
-  executor: SearchExecutor<F>,
+/** The loop of every search: plans and runs jobs until none is left, and returns their results. */
+export function* driveSearch<F, K>(
+  batch: JobBatch<SearchHandlers<F, K>>,
+  name: string,
   pacer?: SearchPacer,
-): Generator<unknown, SearchJobResult<F>[], unknown> {
-  const results: SearchJobResult<F>[] = []
+): Task<SearchJobResult<F, K>[]> {
+  const results: SearchJobResult<F, K>[] = []
+  const getLabel = ({ seed, faults = [] }: SearchJob): string =>
+    `${name}: ${[`seed ${seed}`, ...faults.map(describeFault)].join('; ')}`
+  const isOver = (): boolean => pacer?.isOver() ?? false
   for (;;) {
-    const plan = (yield executor.plan(results)) as SearchPlan | undefined
+    const plan = yield* waitFor(batch.run('plan', results, `${name}: planning`))
     if (plan === undefined || plan.jobs.length === 0) return results
     pacer?.notePlan(plan.jobs)
     const isLast = (result: SearchJobResult): boolean => plan.stopsAtFailure && hasFailed(result)
-    const batch = (yield executor.runAll(plan.jobs, isLast)) as Iterable<SearchJobResult<F> | undefined>
-    for (const result of batch) if (result !== undefined) results.push(result)
-    if (results.some(isLast) || pacer?.isOver()) return results
+    const onResult = (result: SearchJobResult): boolean => {
+      pacer?.noteResult(result)
+      return isLast(result)
+    }
+    const finished = yield* waitFor(batch.runAll('run', plan.jobs, getLabel, onResult, isOver))
+    for (const result of finished) if (result !== undefined) results.push(result)
+    if (results.some(isLast) || isOver()) return results
   }
 }
 
 /** Runs a search on this thread and returns its verdict. */
-export const runSearch = <C extends Coverage, F>(
+export function runSearch<C extends Coverage, F>(
   strategy: SearchStrategy<C, F>,
   onProgress?: (text: string) => void,
   pacer?: SearchPacer,
-): SearchVerdict<C> => concludeSearch(strategy, runSearchJobs(strategy, onProgress, pacer), onProgress)
-
-/** Runs all jobs of a search on this thread, without shrinking failures. */
-export function runSearchJobs<F>(
-  strategy: SearchStrategy<Coverage, F>,
-  onProgress?: (text: string) => void,
-  pacer?: SearchPacer,
-): SearchJobResult<F>[] {
-  let runCount = 0
-  const executor: SearchExecutor<F> = {
-    plan: (results) => ({ jobs: strategy.planJobs(results), stopsAtFailure: strategy.stopsAtFailure }),
-    *runAll(jobs, isLast) {
-      for (const job of jobs) {
-        onProgress?.(`run ${++runCount}, ${job.variant ?? `seed ${job.seed}`}`)
-        const jobResult = runSearchJob(strategy, job)
-        pacer?.noteResult(jobResult)
-        yield jobResult
-        if (isLast(jobResult) || pacer?.isOver()) return
-      }
-    },
-  }
-  const search = driveSearch(executor, pacer)
-  let next = search.next()
-  while (!next.done) next = search.next(next.value)
-  return next.value
+): SearchVerdict<C> {
+  const { verdict } = runLocalSearch(strategy, onProgress, pacer)
+  const failures = verdict.failures.map(({ run, ...failure }) => ({ ...failure, recording: run.cluster.recording }))
+  return { ...verdict, failures }
 }
 
-export function runSearchJob<F>(strategy: SearchStrategy<Coverage, F>, job: SearchJob): SearchJobResult<F> {
-  const { result, found } = strategy.run(job)
-  return { job, result, ...(found !== undefined && { found }) }
+/** Like `runSearch`, but each failure comes with its run, and the results of all jobs are returned too. */
+export function runLocalSearch<C extends Coverage, F, R extends FinishedRun>(
+  strategy: SearchStrategy<C, F, R>,
+  onProgress?: (text: string) => void,
+  pacer?: SearchPacer,
+): { readonly verdict: KeptVerdict<C, R>; readonly results: readonly SearchJobResult<F>[] } {
+  const keep = (run: R): R => run
+  let runCount = 0
+  const batch = createLocalBatch<SearchHandlers<F, R>>({
+    plan: (results) => planSearchJobs(strategy, results),
+    run(job) {
+      onProgress?.(`run ${++runCount}, ${job.variant ?? `seed ${job.seed}`}`)
+      return runSearchJob(strategy, job, keep)
+    },
+  })
+  const results = runTaskSync(driveSearch(batch, 'search', pacer))
+  return { verdict: concludeSearch(strategy, results, keep, onProgress), results }
+}
+
+export const planSearchJobs = <F>(strategy: SearchStrategy<Coverage, F>, results: readonly SearchJobResult<F>[]) => ({
+  jobs: strategy.planJobs(results),
+  stopsAtFailure: strategy.stopsAtFailure,
+})
+
+/** @param keep Returns what a report needs of a run. Only a run that ends the search is kept, to limit memory use. */
+export function runSearchJob<F, R extends FinishedRun, K>(
+  strategy: SearchStrategy<Coverage, F, R>,
+  job: SearchJob,
+  keep?: (run: R) => K,
+): SearchJobResult<F, K> {
+  const run = strategy.run(job)
+  const { found } = run
+  const result = strategy.isSingleRun ? explainVerdict(run.cluster, run.result) : run.result
+  const endsSearch = strategy.isSingleRun || (strategy.stopsAtFailure && hasFailed(run))
+  return { job, result, ...(found !== undefined && { found }), ...(endsSearch && keep && { run: keep(run) }) }
 }
 
 export const hasFailed = ({ result }: Pick<SearchJobResult, 'result'>): boolean => result.failures.length > 0
@@ -163,16 +184,33 @@ export function getHarmKey({ failures: [failure] }: Pick<RunResult, 'failures'>)
 
 const hasSameHarm = (a: RunResult, b: RunResult): boolean => getHarmKey(a) === getHarmKey(b)
 
-/** Shrinks the failures and judges the search. */
-export function concludeSearch<C extends Coverage, F>(
-  strategy: SearchStrategy<C, F>,
-  results: readonly SearchJobResult<F>[],
-  onProgress: (text: string) => void = () => undefined,
-): SearchVerdict<C> {
+/** What is needed to turn the failed jobs of a search into counterexamples. */
+interface Conclusion<F, R extends FinishedRun, K> {
+  readonly strategy: SearchStrategy<Coverage, F, R>
+  readonly keep: (run: R) => K
+  /** Runs a job again, without the test's console output. */
+  rerun(job: SearchJob, progress: string): R
+}
+
+/**
+ * Shrinks the failures and judges the search.
+ *
+ * @param keep As for `runSearchJob`.
+ */
+export function concludeSearch<C extends Coverage, F, R extends FinishedRun, K>(
+  strategy: SearchStrategy<C, F, R>,
+  results: readonly SearchJobResult<F, K>[],
+  keep: (run: R) => K,
+  onProgress?: (text: string) => void,
+): KeptVerdict<C, K> {
+  const rerun = (job: SearchJob, progress: string): R => {
+    onProgress?.(progress)
+    return withoutConsoleOutput(() => strategy.run(job))
+  }
   const groups = strategy.groupFailures(results.filter(hasFailed))
   const confirm = strategy.repeats === undefined ? shrinkFailure : repeatFailure
   const confirmed = groups.map((group) => {
-    const failure = confirm(strategy, group, onProgress)
+    const failure = confirm({ strategy, keep, rerun }, group)
     return failure && { ...failure, ...strategy.describeGroup?.(group) }
   })
   const unconfirmed = groups.filter((_, i) => confirmed[i] === undefined)
@@ -189,43 +227,43 @@ export function concludeSearch<C extends Coverage, F>(
     diagnostics,
   )
   const counterexamples = confirmed.filter((failure) => failure !== undefined)
-  const failures =
-    counterexamples.length > 0
-      ? counterexamples
-      : verdict.failures.map((failure) => toCounterexample(failure, strategy.run({ seed: failure.seed, faults: [] })))
+  // A failure of the whole search, such as a `sometimes` that never held, is shown on a run without faults.
+  const addRun = (failure: Diagnostic): KeptCounterexample<K> => {
+    const run = results[0]?.run ?? keep(rerun({ seed: failure.seed, faults: [] }, 'recording a run'))
+    return toCounterexample(failure, [], run)
+  }
+  const failures = counterexamples.length > 0 ? counterexamples : verdict.failures.map(addRun)
   return { ...verdict, failures, coverage: { ...verdict.coverage, ...coverage } as C }
 }
 
-const toCounterexample = (failure: Diagnostic, { result, cluster }: FinishedRun): Counterexample => ({
+const toCounterexample = <K>(failure: Diagnostic, faults: readonly Fault[], run: K): KeptCounterexample<K> => ({
   ...failure,
-  faults: result.faults,
-  originalFaultCount: result.faults.length,
+  faults,
+  originalFaultCount: faults.length,
   runs: 1,
-  recording: cluster.recording,
+  run,
 })
 
-function shrinkFailure<F>(
-  strategy: SearchStrategy<Coverage, F>,
-  group: readonly SearchJobResult<F>[],
-  onProgress: (text: string) => void,
-): Counterexample {
-  const { job, result } = group[0] as SearchJobResult<F>
+function shrinkFailure<F, R extends FinishedRun, K>(
+  { strategy, keep, rerun }: Conclusion<F, R, K>,
+  group: readonly SearchJobResult<F, K>[],
+): KeptCounterexample<K> {
+  const { job, result, run } = group[0] as SearchJobResult<F, K>
+  const found = result.failures[0] as Diagnostic
+  if (strategy.isSingleRun && run !== undefined) return toCounterexample(found, [], run)
   let runCount = 0
-  const rerun = (faults: readonly Fault[]): FinishedRun => {
-    onProgress(`seed ${job.seed} failed; shrinking, run ${++runCount}`)
-    return strategy.run({ ...job, faults })
-  }
-  const repeated = rerun(result.faults)
+  const runWith = (faults: readonly Fault[]): R =>
+    rerun({ ...job, faults }, `seed ${job.seed} failed; shrinking, run ${++runCount}`)
+  const repeated = runWith(result.faults)
   const { variant } = job
   const original = { originalFaultCount: result.faults.length, runs: group.length, ...(variant && { variant }) }
   if (!isSameFailure(repeated.result, result)) {
-    const failure = result.failures[0] as Diagnostic
-    const details = [...failure.details, NONDETERMINISM_HINT]
-    return { ...toCounterexample({ ...failure, details }, repeated), ...original }
+    const failure = { ...found, details: [...found.details, NONDETERMINISM_HINT] }
+    return { ...toCounterexample(failure, result.faults, run ?? keep(repeated)), ...original }
   }
-  const smallest = shrinkFaults(repeated, rerun, hasSameHarm)
+  const smallest = shrinkFaults(repeated, runWith, hasSameHarm)
   const failure = explainFailure(smallest.cluster, smallest.result.failures[0] as Diagnostic)
-  return { ...toCounterexample(failure, smallest), ...original }
+  return { ...toCounterexample(failure, smallest.result.faults, keep(smallest)), ...original }
 }
 
 /** How many runs with the same failure are tried again before the failure counts as not reproducible. */
@@ -238,25 +276,23 @@ const countRepeats = ({ repeats = 1 }: Pick<SearchStrategy, 'repeats'>, { faults
 /**
  * Reruns similar failures, and returns the first that recurs. It is not shrunk, which would make it recur less often.
  */
-function repeatFailure<F>(
-  strategy: SearchStrategy<Coverage, F>,
-  group: readonly SearchJobResult<F>[],
-  onProgress: (text: string) => void,
-): Counterexample | undefined {
+function repeatFailure<F, R extends FinishedRun, K>(
+  { strategy, keep, rerun }: Conclusion<F, R, K>,
+  group: readonly SearchJobResult<F, K>[],
+): KeptCounterexample<K> | undefined {
   for (const { job, result } of group.slice(0, MAX_REPEATED_RUNS)) {
     const repeats = countRepeats(strategy, job)
-    const reruns = Array.from({ length: repeats }, (_, i) => {
-      onProgress(`a run failed; repeating it, ${i + 1} of ${repeats}`)
-      return strategy.run(job)
-    })
-    const failed = reruns.filter((rerun) => hasSameHarm(rerun.result, result) || isSameFailure(rerun.result, result))
-    const exact = failed.find((rerun) => hasSameHarm(rerun.result, result))
+    const reruns = Array.from({ length: repeats }, (_, i) =>
+      rerun(job, `a run failed; repeating it, ${i + 1} of ${repeats}`),
+    )
+    const failed = reruns.filter((each) => hasSameHarm(each.result, result) || isSameFailure(each.result, result))
+    const exact = failed.find((each) => hasSameHarm(each.result, result))
     const first = exact ?? failed[0]
     if (first === undefined) continue
     // If the repeats show only some of the original problems, report the original failure.
     const failure = explainFailure(first.cluster, (exact?.result ?? result).failures[0] as Diagnostic)
     const recurrence = job.faults?.length ? { recurrence: { failed: failed.length, repeats } } : {}
-    return { ...toCounterexample(failure, first), runs: group.length, ...recurrence }
+    return { ...toCounterexample(failure, first.result.faults, keep(first)), runs: group.length, ...recurrence }
   }
   return undefined
 }

@@ -13,12 +13,12 @@ import { type Duration, toMilliseconds } from '#runtime/options/duration'
 import { durationSchema, parseOptions, positiveMillisecondsSchema } from '#runtime/options/parse'
 import { UsageError } from '#runtime/options/usage-error'
 import { DEFAULT_SEED } from '#runtime/random'
+import type { FinishedRun } from '../engine/run.ts'
 import { type CommonRunOptions, runOptionsSchema } from '../engine/run-options.ts'
 import { requireTargetedActor, warnOfSparedActors } from '../engine/spawned-actors.ts'
-import { createDiagnostic } from '../engine/verdict.ts'
-import { executeScenario, type Scenario } from '../scenario/scenario.ts'
+import { type Coverage, createDiagnostic } from '../engine/verdict.ts'
+import { executeScenario, type RunScenarioOptions, type Scenario } from '../scenario/scenario.ts'
 import { runSearch, type SearchStrategy, type SearchVerdict } from './search.ts'
-import type { SystemUnderTest } from './systematic/system-under-test.ts'
 
 /** The options correspond to the flags of `orrery test`. */
 export interface CheckScenarioOptions extends CommonRunOptions {
@@ -71,17 +71,27 @@ export const checkScenarioEntries = {
 export const checkScenario = (scenario: Scenario, options: CheckScenarioOptions = {}): SearchVerdict =>
   runSearch(createSeedStrategy(scenario, options))
 
-export function createSeedStrategy(test: Scenario | SystemUnderTest, options: CheckScenarioOptions): SearchStrategy {
-  const scenario = 'body' in test ? test : undefined
-  const run: SystemUnderTest['run'] = (each) => ('body' in test ? executeScenario(test, each) : test.run(each))
+export const createSeedStrategy = (scenario: Scenario, options: CheckScenarioOptions): SearchStrategy =>
+  createRandomFaultStrategy((each) => executeScenario(scenario, each), options, scenario)
+
+/**
+ * @param run Runs the test once.
+ * @param scenario Supplies the defaults of the seed and of the faults.
+ */
+export function createRandomFaultStrategy<R extends FinishedRun>(
+  run: (options: RunScenarioOptions) => R,
+  options: CheckScenarioOptions,
+  scenario?: Scenario,
+): SearchStrategy<Coverage, unknown, R> {
   const profile = scenario?.faultProfile ?? {}
   const parsed = parseOptions(closedObject(checkScenarioEntries), options)
   const { seeds = 20, seed: chosenSeed = scenario?.options.seed, faults, every, until, ...runOptions } = parsed
   const selection = faults ?? profile.kinds ?? DEFAULT_RANDOM_FAULT_KINDS
   if (selection.length === 0) throw new UsageError(`faultProfile.kinds: ${EMPTY_FAULT_KINDS_MESSAGE}`)
   const hasFaults = selection !== 'none'
+  const isSingleRun = seeds === 1 && !hasFaults
   // A single run without faults uses the same seed as `runScenario` and `orrery run`.
-  const firstSeed = chosenSeed ?? (seeds === 1 && !hasFaults ? DEFAULT_SEED : 1)
+  const firstSeed = chosenSeed ?? (isSingleRun ? DEFAULT_SEED : 1)
   const untilMs = parseOptions(positiveMillisecondsSchema, until ?? profile.untilMs ?? '5m', 'until')
   const generateFaults = (cluster: Cluster, seed: number): readonly Fault[] =>
     hasFaults
@@ -101,6 +111,7 @@ export function createSeedStrategy(test: Scenario | SystemUnderTest, options: Ch
   const areCrashesRequested = [faults ?? profile.kinds].flat().includes('crash')
   return {
     stopsAtFailure: true,
+    isSingleRun,
     planJobs: (results) =>
       results.length > 0 ? [] : Array.from({ length: seeds }, (_, i) => ({ seed: firstSeed + i })),
     run({ seed, faults: given }) {

@@ -1,7 +1,8 @@
 import { setImmediate } from 'node:timers/promises'
 import { expect, test } from 'vitest'
-import { type JobBatch, JobRunner } from '#cli/jobs/runner'
+import { JobRunner } from '#cli/jobs/runner'
 import type { JobExecutor, JobOutcome } from '#cli/jobs/types'
+import type { JobBatch } from '#testing/engine/jobs'
 
 const [PASSED, FAILED] = [{ failed: false }, { failed: true }]
 

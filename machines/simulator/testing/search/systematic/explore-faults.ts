@@ -29,7 +29,7 @@ import { runWithFaults } from './fault-run.ts'
 import { assessHarm } from './harm.ts'
 import { learnReference, type Reference } from './learn.ts'
 import { orderJobs } from './order.ts'
-import { createScenarioUnderTest, type SystemUnderTest } from './system-under-test.ts'
+import { createScenarioUnderTest, type SystemRun, type SystemUnderTest } from './system-under-test.ts'
 import { SYSTEMATIC_FAULT_KINDS, type SystematicFaultKind } from './writes.ts'
 
 /** The options correspond to the flags of `orrery test --systematic`. */
@@ -108,27 +108,34 @@ export function exploreFaults(test: Scenario, options: ExploreFaultsOptions = {}
   return { ...verdict, warnings: [...verdict.warnings, ...warnOfUnusedAcceptedFindings([verdict], options)] }
 }
 
-/** @param createOwnSystemUnderTest Overrides how the system under test is created for each seed. */
 export function createSystematicStrategy(
-  test: Scenario | SystemUnderTest,
-  input: ExploreFaultsOptions,
-  createOwnSystemUnderTest?: (seed: number) => SystemUnderTest,
+  scenario: Scenario,
+  options: ExploreFaultsOptions,
 ): SearchStrategy<FaultCoverage, WriteFindings> {
-  if (typeof test !== 'object' || test === null || !('body' in test || 'ownControllers' in test))
+  if (typeof scenario?.body !== 'function')
     throw new UsageError("exploreFaults takes a scenario: exploreFaults(scenario('…', {}, body))")
+  const create = (seed: number) => createScenarioUnderTest(scenario, seed, options.ignoredFields)
+  return createWriteFaultStrategy(create, options, scenario.options)
+}
+
+/**
+ * @param createSystemUnderTest Called once for each seed.
+ * @param cluster The cluster's options, which supply the defaults of the seed and of the faults.
+ */
+export function createWriteFaultStrategy<R extends SystemRun>(
+  createSystemUnderTest: (seed: number) => SystemUnderTest<R>,
+  input: ExploreFaultsOptions,
+  cluster: Pick<Scenario['options'], 'seed' | 'externalSystems'> = {},
+): SearchStrategy<FaultCoverage, WriteFindings, R> {
   const parsed = parseOptions(optionsSchema, input)
-  const { externalSystems = [] } = 'body' in test ? test.options : test
+  const { externalSystems = [] } = cluster
   const defaultFaults = SYSTEMATIC_FAULT_KINDS.filter((kind) => {
     if (kind === 'fail-request') return externalSystems.length > 0
     return kind !== 'concurrent-write' || parsed.compareFinalState
   })
   const options = { ...parsed, faults: parsed.faults ?? defaultFaults }
-  const { seeds = 1, seed: firstSeed = ('body' in test ? test.options.seed : undefined) ?? 1, ignoredFields } = options
-  const createSystemUnderTest = (seed: number): SystemUnderTest => {
-    if (createOwnSystemUnderTest !== undefined) return createOwnSystemUnderTest(seed)
-    return 'body' in test ? createScenarioUnderTest(test, seed, ignoredFields) : test
-  }
-  let reference: Reference | undefined
+  const { seeds = 1, seed: firstSeed = cluster.seed ?? 1 } = options
+  let reference: Reference<R> | undefined
   return {
     stopsAtFailure: false,
     planJobs(results) {
@@ -178,7 +185,7 @@ function planSeedJobs(seed: number, results: readonly WriteResult[], budget: num
 }
 
 /** Sorts results independently of the order in which workers finished: fewer and earlier faults come first. */
-const sortResults = (results: readonly WriteResult[]): readonly WriteResult[] =>
+const sortResults = <J extends WriteResult>(results: readonly J[]): readonly J[] =>
   results.toSorted(
     (a, b) =>
       countFaults(a) - countFaults(b) ||

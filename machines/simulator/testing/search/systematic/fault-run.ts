@@ -17,12 +17,13 @@ import {
   RECOVERY_MS,
   reportUncomparedState,
 } from './observed-run.ts'
+import type { SystemRun } from './system-under-test.ts'
 import type { WriteObserver } from './writes.ts'
 
-export function runWithFaults(
-  reference: Reference,
+export function runWithFaults<R extends SystemRun>(
+  reference: Reference<R>,
   faults: readonly Fault[],
-): ObservedRun & { readonly found: WriteFindings } {
+): ObservedRun<R> & { readonly found: WriteFindings } {
   const { options, transientGoals } = reference
   const concurrentWrite = faults.find((fault) => fault.kind === 'concurrent-write')
   const finished = observeRun(reference, faults, {

@@ -22,6 +22,7 @@ import {
   type SearchSetup,
 } from './observed-run.ts'
 import { listReachedStates } from './reached-states.ts'
+import type { SystemRun } from './system-under-test.ts'
 import { isApiWrite, type WriteObserver } from './writes.ts'
 
 /**
@@ -42,12 +43,12 @@ interface SettleResult {
   /** The names of the `eventually` conditions that turn false again even without faults. */
   readonly transientGoals: readonly string[]
 }
-type ReferenceRun = ObservedRun & { readonly settleResult: SettleResult }
+type ReferenceRun<R extends SystemRun = SystemRun> = ObservedRun<R> & { readonly settleResult: SettleResult }
 
 /** The expected behaviour, learned from the runs without faults of one seed. */
-export interface Reference extends SearchSetup, SettleResult {
+export interface Reference<R extends SystemRun = SystemRun> extends SearchSetup<R>, SettleResult {
   /** The representative run without faults, and the faults to inject at its writes. */
-  readonly referenceRun: ObservedRun & { readonly found: WriteFindings }
+  readonly referenceRun: ObservedRun<R> & { readonly found: WriteFindings }
   /** The write observers of `referenceRun` and of the other passing runs without faults. */
   readonly observers: readonly WriteObserver[]
   /** The resources that are created on a timer. */
@@ -55,14 +56,15 @@ export interface Reference extends SearchSetup, SettleResult {
   readonly getExpectedStates: GetExpectedStates
 }
 
-export function learnReference(setup: SearchSetup): Reference {
+export function learnReference<R extends SystemRun>(setup: SearchSetup<R>): Reference<R> {
   const { systemUnderTest } = setup
   const isExternal = systemUnderTest.operator !== undefined
   const { passed, failed } = repeatWithoutFaults(setup)
   // Later reference runs start later, which a script may not expect. In a simulation, only the first must pass.
   const hasFailed = isExternal ? failed.length === REQUIRED_FAILING_RUNS : passed.length === 0
   const runs = hasFailed ? failed.slice(0, 1) : passed
-  const { settleResult, ...run } = runs[0] as ReferenceRun
+  const run = runs[0] as ReferenceRun<R>
+  const { settleResult } = run
   const observers = runs.map(({ observer }) => observer)
   const getExpectedStates = learnExpectedStates(systemUnderTest, observers)
   const periodic = observers.flatMap((observer) => listPeriodicResources(observer, listOwnControllers(systemUnderTest)))
@@ -93,9 +95,11 @@ export function learnReference(setup: SearchSetup): Reference {
   }
 }
 
-function repeatWithoutFaults(setup: SearchSetup): Record<'passed' | 'failed', readonly ReferenceRun[]> {
-  const passed: ReferenceRun[] = []
-  const failed: ReferenceRun[] = []
+function repeatWithoutFaults<R extends SystemRun>(
+  setup: SearchSetup<R>,
+): Record<'passed' | 'failed', readonly ReferenceRun<R>[]> {
+  const passed: ReferenceRun<R>[] = []
+  const failed: ReferenceRun<R>[] = []
   const maxFailures = setup.systemUnderTest.operator === undefined ? 1 : REQUIRED_FAILING_RUNS
   while (failed.length < maxFailures && passed.length < countNeededRuns(setup, passed)) {
     const run = runShiftedReference(setup, [...passed, ...failed])
@@ -109,7 +113,10 @@ function repeatWithoutFaults(setup: SearchSetup): Record<'passed' | 'failed', re
 /**
  * Performs another reference run with different times and names. Returns undefined if the script cannot start later.
  */
-function runShiftedReference(setup: SearchSetup, earlier: readonly ReferenceRun[]): ReferenceRun | undefined {
+function runShiftedReference<R extends SystemRun>(
+  setup: SearchSetup<R>,
+  earlier: readonly ReferenceRun[],
+): ReferenceRun<R> | undefined {
   if (earlier.length === 0) return runWithoutFaults(setup)
   try {
     return runWithoutFaults(setup, ({ cluster }) => {
@@ -149,7 +156,7 @@ function skipGeneratedNames({ system, options }: Cluster, { apiWrites }: WriteOb
   }
 }
 
-function runWithoutFaults(setup: SearchSetup, before?: RunHook): ReferenceRun {
+function runWithoutFaults<R extends SystemRun>(setup: SearchSetup<R>, before?: RunHook): ReferenceRun<R> {
   const { systemUnderTest } = setup
   let settleResult: SettleResult = { hasFinalState: false, dependsOnRequeue: false, transientGoals: [] }
   const after: RunHook = (run, observer) => {

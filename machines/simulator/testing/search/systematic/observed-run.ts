@@ -27,12 +27,12 @@ interface SystematicRunOptions extends CommonRunOptions {
   readonly ignoredFields?: readonly string[] | undefined
 }
 
-export interface SearchSetup {
-  readonly systemUnderTest: SystemUnderTest
+export interface SearchSetup<R extends SystemRun = SystemRun> {
+  readonly systemUnderTest: SystemUnderTest<R>
   readonly options: SystematicRunOptions
 }
 
-export type ObservedRun = SystemRun & { readonly observer: WriteObserver }
+export type ObservedRun<R extends SystemRun = SystemRun> = R & { readonly observer: WriteObserver }
 export type RunHook = (run: TestRun, observer: WriteObserver) => void
 
 export const listOwnControllers = ({ ownControllers, operator }: SystemUnderTest): readonly string[] => [
@@ -44,11 +44,11 @@ export const listChosenControllers = ({ systemUnderTest, options }: SearchSetup)
   options.controllers ?? listOwnControllers(systemUnderTest)
 
 /** Runs the system under test once and records its writes. The hooks are called before and after its script. */
-export function observeRun(
-  setup: SearchSetup,
+export function observeRun<R extends SystemRun>(
+  setup: SearchSetup<R>,
   faults: readonly Fault[],
   { before, after }: Partial<Record<'before' | 'after', RunHook | undefined>>,
-): ObservedRun {
+): ObservedRun<R> {
   const { systemUnderTest, options } = setup
   const chosen = listChosenControllers(setup)
   let observer!: WriteObserver

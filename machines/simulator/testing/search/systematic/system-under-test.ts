@@ -13,16 +13,15 @@ export interface SystemRun extends FinishedRun {
   readonly formatLog?: (writeAtMs?: number) => readonly string[]
 }
 
-export interface SystemUnderTest {
+export interface SystemUnderTest<R extends SystemRun = SystemRun> {
   readonly ownControllers: readonly string[]
   /**
    * An operator outside the simulation, identified by this user name and a `userAgent`, and reported as the controller
    * `operator`. The system under test must restart the process when `observeClientCrashes` reports a crash.
    */
   readonly operator?: { readonly user: string }
-  readonly externalSystems?: Cluster['options']['externalSystems']
   /** Runs the system under test on a fork of its booted cluster. */
-  run(options: RunScenarioOptions): SystemRun
+  run(options: RunScenarioOptions): R
   normalize(cluster: Cluster, kinds: readonly string[]): readonly string[]
 }
 
@@ -49,15 +48,14 @@ const createStepCache = ({ options }: Cluster): StepCache =>
   new StepCache(({ machine }) => options.schedulerPlugins.length === 0 && BUILT_IN_MACHINES.has(machine))
 
 /** @param run Runs the system under test on a cluster that starts out like `booted`. */
-export function createClusterUnderTest(
+export function createClusterUnderTest<R extends SystemRun>(
   booted: Cluster,
-  run: SystemUnderTest['run'],
+  run: SystemUnderTest<R>['run'],
   ignoredFields: readonly string[] = [],
-): SystemUnderTest {
+): SystemUnderTest<R> {
   const placements = new Set(booted.get('nodes').flatMap(listNodeAndZoneNames))
   return {
     ownControllers: booted.options.controllers.map(({ descriptor }) => descriptor.name),
-    externalSystems: booted.options.externalSystems,
     run,
     normalize: (cluster, kinds) =>
       normalizeClusterState(cluster, ignoredFields, kinds)

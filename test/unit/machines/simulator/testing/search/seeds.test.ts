@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { resolveWait } from '#cluster/waiting'
 import { runScenario, type ScenarioBody, scenario } from '#testing/scenario/scenario'
 import { runSearch } from '#testing/search/search'
@@ -121,9 +121,36 @@ test('shrinking keeps the script, and the faults that the failure needs', () => 
   expect(repeated.cluster.system.isUp('node-1')).toBe(false)
 })
 
+test.each<[string, ScenarioBody]>([
+  ['an assertion', ({ assert }) => assert.equal(1, 2)],
+  ['a sometimes', ({ sometimes }) => sometimes('never', () => false)],
+])('one seed without faults runs once when %s fails', (_, failingBody) => {
+  const body = vi.fn(failingBody)
+  expect(check(body, { seeds: 1, faults: 'none', lookAhead: 0 }).status).toBe('failed')
+  expect(body).toHaveBeenCalledOnce()
+})
+
+test('a repeated run prints nothing', () => {
+  const log = vi.spyOn(console, 'log').mockImplementation(() => undefined)
+  const body = vi.fn<ScenarioBody>(({ assert }) => {
+    console.log('running')
+    assert.equal(1, 2)
+  })
+  check(body, { seeds: 2, faults: 'none' })
+  console.log('done')
+  expect(body).toHaveBeenCalledTimes(2)
+  expect(log.mock.calls).toEqual([['running'], ['done']])
+  log.mockRestore()
+})
+
 test('a failure that does not recur is reported as it was found', () => {
   let runs = 0
-  const { failures } = check(() => expect(runs++).toBeGreaterThan(0), { seeds: 1, faults: 'none' })
+  const body: ScenarioBody = ({ run }) => {
+    run(++runs * 1_000)
+    expect(runs).toBeGreaterThan(1)
+  }
+  const { failures } = check(body, { seeds: 2, faults: 'none' })
+  expect(failures[0]?.recording.end.at).toBe(failures[0]?.atMs)
   expect(failures[0]?.details.at(-1)).toContain('did not recur')
 })
 

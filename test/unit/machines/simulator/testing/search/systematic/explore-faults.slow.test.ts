@@ -53,9 +53,11 @@ describe('a bug that needs a second fault during recovery', () => {
     const results: WriteResult[] = []
     for (let jobs = search.planJobs(results); jobs.length > 0; jobs = search.planJobs(results))
       for (const job of copy(jobs).toReversed()) results.unshift(copy(runSearchJob(worker, job)))
-    expect(copy(concludeSearch(search, results))).toEqual(copy(report))
+    const { failures, ...verdict } = concludeSearch(search, results, ({ cluster }) => cluster.recording)
+    const recorded = failures.map(({ run, ...failure }) => ({ ...failure, recording: run }))
+    expect(copy({ ...verdict, failures: recorded })).toEqual(copy(report))
     const unfired = results.map((each) => ({ ...each, result: { ...each.result, faults: [], failures: [] } }))
-    expect(concludeSearch(search, unfired)).toMatchObject({
+    expect(concludeSearch(search, unfired, () => undefined)).toMatchObject({
       status: 'inconclusive',
       inconclusive: [{ message: 'no fault was injected: 4 runs in which a fault did not fire' }],
       coverage: { exhausted: false },

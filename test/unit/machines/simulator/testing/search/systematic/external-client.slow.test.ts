@@ -12,7 +12,7 @@ import type { ApiObject } from '#protocol/objects'
 import { sampleRows } from '#test/support/soak'
 import { executeScenario, type Scenario } from '#testing/scenario/scenario'
 import { runSearch } from '#testing/search/search'
-import { createSystematicStrategy, type ExploreFaultsOptions } from '#testing/search/systematic/explore-faults'
+import { createWriteFaultStrategy, type ExploreFaultsOptions } from '#testing/search/systematic/explore-faults'
 import { createClusterUnderTest, createScenarioUnderTest } from '#testing/search/systematic/system-under-test'
 import { type SystematicFaultKind, WriteObserver } from '#testing/search/systematic/writes'
 
@@ -79,7 +79,7 @@ function search(booted: Cluster, kind: SystematicFaultKind) {
     return executeScenario(mirror, { ...options, cluster })
   })
   const options = { faults: [kind], depth: 1, compareFinalState: false, stableFor: 0 }
-  const strategy = createSystematicStrategy({ ...systemUnderTest, operator: { user: 'op' } }, options)
+  const strategy = createWriteFaultStrategy(() => ({ ...systemUnderTest, operator: { user: 'op' } }), options)
   const verdict = runSearch(strategy)
   expect(verdict.ok, formatDiagnostics(verdict)).toBe(true)
   const faults = strategy.run({ seed: 1, faults: [] }).found?.nextFaults
@@ -204,7 +204,7 @@ describe('a client that cleans up by name', () => {
       return executeScenario(recreation, { ...options, cluster })
     })
     const options = { faults: ['stale-restart'], depth: 1, stableFor: 0 } as const
-    const strategy = createSystematicStrategy({ ...systemUnderTest, operator: { user: 'op' } }, options)
+    const strategy = createWriteFaultStrategy(() => ({ ...systemUnderTest, operator: { user: 'op' } }), options)
     const verdict = runSearch({ ...strategy, repeats: 1 })
     expect(verdict.failures, formatDiagnostics(verdict)).toMatchObject([
       {
@@ -237,7 +237,12 @@ describe('a controller that differs from run to run', () => {
       return body(context)
     })
     const systemUnderTest = { ...createScenarioUnderTest(counted, 1), operator: { user: 'op' } }
-    const strategy = createSystematicStrategy(systemUnderTest, { depth: 1, within: '1m', stableFor: 0, ...options })
+    const strategy = createWriteFaultStrategy(() => systemUnderTest, {
+      depth: 1,
+      within: '1m',
+      stableFor: 0,
+      ...options,
+    })
     return runSearch({ ...strategy, repeats: 3 })
   }
 

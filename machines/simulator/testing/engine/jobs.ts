@@ -1,0 +1,46 @@
+/** The jobs of a search or a manifest check. The library runs them on the calling thread, and the CLI on workers. */
+import type { Awaitable } from './task.ts'
+
+type JobInput<Handler> = Handler extends (input: infer T, ...rest: never[]) => unknown ? T : never
+type JobOutput<Handler> = Handler extends (...args: never[]) => infer T ? Awaited<T> : never
+
+/** Calls handlers by name. A result is undefined only if the command was interrupted. Labels show the progress. */
+export interface JobBatch<Handlers> {
+  run<Name extends keyof Handlers>(
+    name: Name,
+    input: JobInput<Handlers[Name]>,
+    label: string,
+  ): Awaitable<JobOutput<Handlers[Name]> | undefined>
+  /**
+   * Behaves like a loop over `inputs` that ends at the first error, or at the first result that satisfies `isLast`.
+   *
+   * @param isOver Asked after each result. If it returns true, no further job starts.
+   */
+  runAll<Name extends keyof Handlers>(
+    name: Name,
+    inputs: readonly JobInput<Handlers[Name]>[],
+    getLabel: (input: JobInput<Handlers[Name]>) => string,
+    isLast?: (result: JobOutput<Handlers[Name]>) => boolean,
+    isOver?: () => boolean,
+  ): Awaitable<(JobOutput<Handlers[Name]> | undefined)[]>
+}
+
+/** Returns a batch that calls the handlers synchronously. It ignores the labels. */
+export function createLocalBatch<Handlers extends Record<keyof Handlers, (input: never) => unknown>>(
+  handlers: Handlers,
+): JobBatch<Handlers> {
+  const run = <Name extends keyof Handlers>(name: Name, input: JobInput<Handlers[Name]>) =>
+    handlers[name](input as never) as JobOutput<Handlers[Name]>
+  return {
+    run,
+    runAll(name, inputs, _getLabel, isLast, isOver) {
+      const results = []
+      for (const input of inputs) {
+        const result = run(name, input)
+        results.push(result)
+        if (isLast?.(result) || isOver?.()) break
+      }
+      return results
+    },
+  }
+}

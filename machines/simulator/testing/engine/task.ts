@@ -1,0 +1,39 @@
+/**
+ * Code that is written once, and runs either synchronously or asynchronously. A task is a generator that yields
+ * wherever an async function would await. Searches, manifest checks and the steps of a model are tasks.
+ */
+
+export type Awaitable<T> = T | PromiseLike<T>
+
+/** A generator that yields values that may be promises, is resumed with their results, and returns a `T`. */
+export type Task<T = void> = Generator<unknown, T, unknown>
+
+/** The `await` of a task: `const plan = yield* waitFor(jobs.run('plan', results, 'planning'))`. */
+export function* waitFor<T>(value: Awaitable<T>): Task<T> {
+  return (yield value) as T
+}
+
+/**
+ * Runs a task that yields no promises.
+ *
+ * @param inspect Called with each yielded value. It can throw, to reject a promise that the user's code has returned.
+ */
+export function runTaskSync<T>(task: Task<T>, inspect?: (value: unknown) => void): T {
+  let next = task.next()
+  while (!next.done) {
+    inspect?.(next.value)
+    next = task.next(next.value)
+  }
+  return next.value
+}
+
+/** Runs a task, and awaits each value that it yields. A rejection is thrown inside the task. */
+export async function runTaskAsync<T>(task: Task<T>): Promise<T> {
+  let next = task.next()
+  while (!next.done)
+    next = await Promise.resolve(next.value).then(
+      (value) => task.next(value),
+      (error: unknown) => task.throw(error),
+    )
+  return next.value
+}
