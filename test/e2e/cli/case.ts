@@ -24,8 +24,8 @@ export interface Case {
   readonly readyWhen?: RegExp
   /** Runs the command in a pseudo-terminal. */
   readonly terminal?: true
-  /** Leaves the case to the soak, because it waits long in real time, and another case has the same feature. */
-  readonly soak?: true
+  /** Leaves the case to the soak. Another case must test the same feature. */
+  readonly soak?: boolean
   /** Default 0. */
   readonly exitCode?: number
 }

@@ -6,6 +6,7 @@ import { getSlideFontPx, layoutSlide } from '#runtime/diagrams/statechart/layout
 import { describeStatechart } from '#runtime/diagrams/statechart/model'
 import { createSlideView } from '#runtime/diagrams/statechart/slide'
 import { createStatechartView, listFocusableStates } from '#runtime/diagrams/statechart/view'
+import { sampleRows } from '#test/support/soak'
 import { findGeometryDefects } from './geometry.ts'
 
 const createOrder = (slide?: SlideMeta) =>
@@ -95,22 +96,27 @@ test.each([
   expect(warnings).toEqual(expected)
 })
 
-test.each([
-  'deployment',
-  'replicaset',
-  'statefulset',
-  'daemonset',
-  'job',
-  'cronjob',
-  'horizontal-pod-autoscaler',
-  'scheduler',
-  'pod-worker',
-  'container',
-  'api-request',
-  'etcd',
-  'node-health',
-  'leader-elector',
-])('the slide of %s has text of at least 14 px, and no geometry defect', async (id) => {
+test.each(
+  sampleRows(
+    [
+      'deployment',
+      'replicaset',
+      'statefulset',
+      'daemonset',
+      'job',
+      'cronjob',
+      'horizontal-pod-autoscaler',
+      'scheduler',
+      'pod-worker',
+      'container',
+      'api-request',
+      'etcd',
+      'node-health',
+      'leader-elector',
+    ],
+    4,
+  ),
+)('the slide of %s has text of at least 14 px, and no geometry defect', async (id) => {
   const layout = await layoutSlide(createSlideView(describeStatechart(getMachine(id))))
   expect(getSlideFontPx(layout)).toBeGreaterThanOrEqual(14)
   expect(findGeometryDefects(layout)).toEqual([])

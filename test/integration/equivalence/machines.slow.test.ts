@@ -2,11 +2,13 @@
  * Runs every machine three ways: with XState's transition function, compiled, and under `createActor`. States, contexts
  * and effects must match on event sequences recorded from a cluster and on random events.
  */
+
 import { describe, expect, test } from 'vitest'
 import type { AnyStateMachine, EventObject } from 'xstate'
 import { machineCatalog } from '#machines/catalogue'
 import { listStateNodes } from '#runtime/coverage'
 import { assertCompiledMatchesXState, type MachineSamples } from '#test/support/equivalence'
+import { sampleRows } from '#test/support/soak'
 import { recordMachineSamples } from './record-samples.ts'
 
 /** The machines that the recorded scenarios never start, with the reason. */
@@ -21,7 +23,10 @@ test('the scenarios exercise every machine except the listed ones', () => {
 })
 
 describe('interpreted, compiled and createActor runs agree', () => {
-  for (const machine of machines.filter(({ id }) => samples.has(id))) {
+  for (const machine of sampleRows(
+    machines.filter(({ id }) => samples.has(id)),
+    20,
+  )) {
     test(machine.id, () => {
       const machineSamples = samples.get(machine.id) as MachineSamples
       const events = [...machineSamples.events, ...listMalformedEvents(machine)]

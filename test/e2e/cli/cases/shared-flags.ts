@@ -163,7 +163,9 @@ function toCase(form: Form, { flags, files, ...rest }: FlagSet): Case {
   return { ...form, ...rest, files: { ...SCENARIO, ...files }, flags: Object.fromEntries(assertions) }
 }
 
-const toCases = (form: Form, ...sets: readonly FlagSet[]) => sets.map((set) => toCase(form, set))
+/** CI tests every set on `orrery run`, and the first set of each other command. */
+const toCases = (form: Form, ...sets: readonly FlagSet[]): Case[] =>
+  sets.map((set, index) => ({ ...toCase(form, set), soak: form !== RUN && index > 0 }))
 
 /** The config file that would be found makes every command fail. */
 const ignoresConfig = ({ command, readyWhen }: Form): Case => ({
@@ -172,6 +174,7 @@ const ignoresConfig = ({ command, readyWhen }: Form): Case => ({
   files: { ...APP, ...SCENARIO, 'orrery.config.ts': "throw new Error('the config file ran')" },
   flags: { '--no-config': ({ output }) => expect(output).not.toContain('the config file ran') },
   control: ['--no-config'],
+  soak: command !== RUN.command,
 })
 
 const RUN = { command: 'run app --stable-for=1s' }
