@@ -52,6 +52,8 @@ async function exitOnUnmetPeerDependencies(): Promise<void> {
 /** Exit codes: 0 success, 1 failed check, 2 invalid input, 3 internal error. */
 async function runCommand(): Promise<void> {
   const { EXIT_CODES, reportError } = await import('./errors.ts')
+  const { showLookAheadProgress } = await import('./output/look-ahead-progress.ts')
+  showLookAheadProgress()
   process.on('uncaughtException', (error) => {
     // Leftover callbacks of an invalid scenario may still throw. Its actual error has already been printed.
     if (process.exitCode === EXIT_CODES.invalidInput) process.exit()

@@ -6,11 +6,14 @@
 import { test } from 'node:test'
 import { stripVTControlCharacters } from 'node:util'
 import { filterText } from './output/filter.ts'
+import { showLookAheadProgress } from './output/look-ahead-progress.ts'
 import { runScenarioTest } from './scenario-test.ts'
 import { createScenarioTest, type ScenarioTest } from './scenario-test-options.ts'
 import { createNameNumbering } from './vitest/tasks.ts'
 
 export type { ScenarioTestOptions } from './scenario-test-options.ts'
+
+showLookAheadProgress()
 
 /** Numbers duplicate test names. One counter is enough, because Node.js runs each test file in its own process. */
 const makeTestNameUnique = createNameNumbering()

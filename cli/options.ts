@@ -256,6 +256,7 @@ export const toConfiguredOptions = (flags: ClusterFlags): Partial<ClusterOptions
   withConfig(toClusterOptions(flags), flags.loadedConfig)
 
 export const createLookAheadOption = () =>
-  new Option('--look-ahead <duration>', 'how far to follow timers after the end (default: 24h; 0 is off)').argParser(
-    parseDurationFlag,
-  )
+  new Option(
+    '--look-ahead <duration>',
+    'follow timers this far after the end (default: up to 24h; 0 is off)',
+  ).argParser(parseDurationFlag)

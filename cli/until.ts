@@ -11,10 +11,10 @@ import { WORKLOAD_RESOURCES } from '#cluster-core/queries/workloads'
 import { listUnrenderedApplications } from '#manifests/applications'
 import { type Duration, formatSeconds, formatVirtualTime, toMilliseconds } from '#runtime/options/duration'
 import { RunEndedError } from '#testing/engine/errors'
-import { findLateHarm } from '#testing/engine/late-harm'
-import { LookAhead } from '#testing/engine/look-ahead'
+import { findLateFailures } from '#testing/engine/late-failures'
+import { canLookAhead } from '#testing/engine/look-ahead'
 import { type FinishedRun, runTest, type TestRun } from '#testing/engine/run'
-import { judge, type Verdict } from '#testing/engine/verdict'
+import { formatLookAhead, judge, type Verdict } from '#testing/engine/verdict'
 import { InvalidInputError } from './errors.ts'
 import { applyManifestInput } from './input/apply-manifests.ts'
 import { recordCluster } from './input/config.ts'
@@ -44,36 +44,41 @@ export function runReadinessTest(cluster: Cluster, input: ManifestInput, flags: 
   let readiness: ClusterReadiness = { workloads: [], problems: [], unchecked: new Map() }
   const property = flags.until ?? 'ready'
   const script = (run: TestRun): void => {
-    const lookAhead = new LookAhead(cluster)
-    run.onFinish(cluster.system.observers.trace.subscribe(lookAhead.sink))
     readiness = installAndAwaitVerdict(run, input, flags)
     if (readiness.problems.length === 0 && waitsForReadiness(flags))
-      readiness = findDelayedFailure(run, lookAhead, flags) ?? readiness
+      readiness = findDelayedFailure(run, flags) ?? readiness
     const { workloads, problems, unchecked, isStale } = readiness
     const [message, ...details] = problems
     const object = workloads.find(({ ready }) => !ready)?.object ?? null
-    run.countCheck('waits')
+    run.diagnostics.countCheck('waits')
     const outcome = isStale ? 'inconclusive' : 'failed'
-    if (message !== undefined) run.report(outcome, { kind: 'wait', property, object, message, details })
+    if (message !== undefined) run.diagnostics.report(outcome, { kind: 'wait', property, object, message, details })
     const unrendered = listUnrenderedApplications(input.manifests).map(
       ({ object, reason }) => [object, reason] as const,
     )
     for (const [id, reason] of [...unchecked, ...unrendered])
-      run.report('warning', { kind: 'coverage', property, object: id, message: `${id} was not checked: ${reason}` })
+      run.diagnostics.report('warning', {
+        kind: 'coverage',
+        property,
+        object: id,
+        message: `${id} was not checked: ${reason}`,
+      })
     for (const missing of describeMissingObjects(cluster, input.manifests))
-      run.report('warning', { kind: 'name', property: missing, message: missing })
+      run.diagnostics.report('warning', { kind: 'name', property: missing, message: missing })
   }
-  const finished = runTest(cluster, script, { invariants: false, isBuiltIn: true, endsTest: false })
+  const finished = runTest(cluster, script, { invariants: false, isBuiltIn: true })
   // A failed `--until` condition ends the run by throwing, so the workloads have not been listed yet.
   if (finished.error instanceof RunEndedError) readiness = evaluateCurrentReadiness(cluster, flags)
   const { workloads, unchecked } = readiness
   const ready = `${workloads.filter((workload) => workload.ready).length} of ${pluralize(workloads.length, 'workload')} ready`
+  const waited = flags.until === undefined ? ready : `until ${flags.until}: ${ready}`
+  const verdict = judge([finished.result])
   return {
     ...finished,
-    verdict: judge([finished.result]),
+    verdict,
     workloads,
     checked: flags.until?.includes('/') === true || workloads.some(({ object }) => !unchecked.has(object)),
-    summary: flags.until === undefined ? ready : `until ${flags.until}: ${ready}`,
+    summary: [waited, ...formatLookAhead(verdict.coverage)].join('; '),
   }
 }
 
@@ -127,20 +132,18 @@ function runUntilReadinessVerdict(run: TestRun, flags: ReadinessWaitFlags): Clus
 }
 
 /** Runs a copy of the cluster ahead to find later failures. If one occurs, the original follows, to record it. */
-function findDelayedFailure(
-  run: TestRun,
-  lookAhead: LookAhead,
-  flags: ReadinessWaitFlags,
-): ClusterReadiness | undefined {
+function findDelayedFailure(run: TestRun, flags: ReadinessWaitFlags): ClusterReadiness | undefined {
+  if (!canLookAhead(run.cluster)) return undefined
   const waitEndMs = run.cluster.now
-  const options = { limit: flags.lookAhead, stopsAtHarm: true }
-  const trial = findLateHarm(lookAhead.fork(), options)
-  const [expected] = trial.harms
+  const options = { limit: flags.lookAhead, stopsAtFailure: true }
+  const trial = findLateFailures(run.cluster.fork(), options)
+  const [expected] = trial.failures
   if (expected === undefined) {
-    run.reportLookAhead(trial)
+    run.diagnostics.reportLateFailures(trial)
     return undefined
   }
-  const [{ cluster, workload, description } = expected] = findLateHarm(lookAhead, options).harms
+  const { failures } = findLateFailures(run.cluster, options)
+  const { cluster, workload, description } = failures[0] ?? expected
   const { workloads, unchecked } = evaluateCurrentReadiness(cluster, { stableFor: 0 })
   const { kind, metadata } = workload.object
   const others = workloads.filter(({ object }) => object !== workload.id)
@@ -179,7 +182,7 @@ function awaitObject(run: TestRun, until: string, within: number, flags: Readine
   if (!WORKLOAD_RESOURCES.includes(resourceInfo.name) || !/^(ready|available)$/i.test(condition)) {
     const isTrue = () => hasTrueCondition(cluster.object(kind, name, namespace), condition)
     const options = { within: formatSeconds(within) as Duration, stableFor: stableFor ?? 0 }
-    run.awaitGoals({ name: until, predicate: isTrue, options })
+    run.conditions.awaitGoals({ name: until, predicate: isTrue, options })
     return undefined
   }
   const { problems } = awaitReadiness(cluster, { within, stableFor, only: `${resourceInfo.kind}/${namespace}/${name}` })

@@ -8,8 +8,8 @@ import { listAllStateNodes } from './compile/nodes.ts'
 import type { SetTimerEffect } from './effects.ts'
 import type { PeriodicOptions, TimerDeclaration } from './timer-declaration.ts'
 
-/** Computes `idleForMs` when the timer is set. `at` is the host's time in milliseconds since the epoch. */
-type ComputeIdleTime<Context> = (context: Context, at: number) => number
+/** Computes `idleForMs` or `roundMs` when the timer is set. `at` is the host's time in milliseconds since the epoch. */
+type ComputeTime<Context> = (context: Context, at: number) => number
 type Delay<Args> = (args: Args) => number
 
 /**
@@ -22,11 +22,11 @@ type Delay<Args> = (args: Args) => number
 export function periodic(timer: SetTimerEffect, options?: PeriodicOptions): SetTimerEffect
 export function periodic<Context>(
   delayMs: number,
-  options?: PeriodicOptions<ComputeIdleTime<Context>>,
+  options?: PeriodicOptions<ComputeTime<Context>>,
 ): Delay<{ context: Context }>
 export function periodic<Args extends { context: unknown }>(
   delay: Delay<Args>,
-  options?: PeriodicOptions<ComputeIdleTime<Args['context']>>,
+  options?: PeriodicOptions<ComputeTime<Args['context']>>,
 ): Delay<Args>
 export function periodic(timer: Declarable, options: PeriodicOptions<unknown> = {}): unknown {
   return declare(timer, { class: 'periodic', ...options })
@@ -57,14 +57,14 @@ export function getFixedDelayMs(implementation: unknown): number | undefined {
   return (implementation as { readonly fixedMs?: number } | undefined)?.fixedMs
 }
 
-type DeclaredDelays = ReadonlyMap<string, TimerDeclaration<ComputeIdleTime<unknown>>>
+type DeclaredDelays = ReadonlyMap<string, TimerDeclaration<ComputeTime<unknown>>>
 const declaredDelays = new WeakMap<AnyStateMachine, DeclaredDelays>()
 
 /** Returns the declarations of a machine's `after` transitions, by the keys of their timers. */
 export function getDeclaredDelays(machine: AnyStateMachine): DeclaredDelays {
   const known = declaredDelays.get(machine)
   if (known !== undefined) return known
-  const declared = new Map<string, TimerDeclaration<ComputeIdleTime<unknown>>>()
+  const declared = new Map<string, TimerDeclaration<ComputeTime<unknown>>>()
   for (const { after } of listAllStateNodes(machine.root as AnyStateNode))
     for (const { delay, eventType } of after) {
       const implementation = machine.implementations.delays[delay as string] as { declaration?: never } | undefined

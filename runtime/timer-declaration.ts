@@ -1,19 +1,22 @@
 /** The data with which a timer is declared periodic or housekeeping. */
 
-/** What the runtime must know to skip the ticks of a periodic timer. All times are in milliseconds. */
-export interface PeriodicOptions<IdleFor = number> {
+/**
+ * What the runtime must know to skip the ticks of a periodic timer. All times are in milliseconds. For a named delay,
+ * `roundMs` and `idleForMs` may be functions of the context.
+ */
+export interface PeriodicOptions<Time = number> {
   /**
    * How long the loop must run, both before a skip and after it, in order to see everything that it reacts to. Default:
    * its delay. A longer loop ticks once within this time after a skip. With 0, the runtime never waits for a tick.
    */
-  readonly roundMs?: number
+  readonly roundMs?: number | Time | undefined
   /** Marks a watchdog, and gives the period of the heartbeats that it checks. After a skip, those are sent first. */
   readonly heartbeatMs?: number
   /**
    * How long the ticks will change nothing, if nothing else happens. The runtime treats the end of that time as an
    * ordinary timer. With 0, the next tick is ordinary. Default: Infinity.
    */
-  readonly idleForMs?: IdleFor
+  readonly idleForMs?: Time
   /**
    * The timer stands for a tick at this interval up to its due time, because the loop sleeps while its result cannot
    * change. An actor cannot see a fault such as a pause coming, so any fault brings the timer forward to its next tick.
@@ -24,6 +27,6 @@ export interface PeriodicOptions<IdleFor = number> {
 }
 
 /** The class of a timer that is not ordinary. */
-export type TimerDeclaration<IdleFor = number> =
-  | ({ readonly class: 'periodic' } & PeriodicOptions<IdleFor>)
+export type TimerDeclaration<Time = number> =
+  | ({ readonly class: 'periodic' } & PeriodicOptions<Time>)
   | { readonly class: 'housekeeping' }

@@ -3,6 +3,7 @@ import { setImmediate } from 'node:timers/promises'
 import { deserialize } from 'node:v8'
 import type { MessagePort } from 'node:worker_threads'
 import { exportFilterState } from '../output/filter.ts'
+import { showLookAheadProgress } from '../output/look-ahead-progress.ts'
 import { JobHost } from './host.ts'
 import type { Job, JobContext, JobOutcome } from './types.ts'
 
@@ -18,6 +19,8 @@ const host = new JobHost()
 let context: JobContext | undefined
 let hasFailed = false
 let isRunning = false
+
+showLookAheadProgress()
 
 process.on('uncaughtException', (error) => {
   // Leftover callbacks of a failed job may still throw. They are ignored, so that the job's own error is reported.

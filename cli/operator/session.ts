@@ -194,7 +194,11 @@ export class OperatorSession implements RealTimePeer {
     const { idleness, wakeUpRestarts } = this
     if (this.wakeups.size >= MAX_AWAITED_REQUEUES) {
       const message = `the operator's timers kept triggering work, so the test stopped waiting for them after ${MAX_AWAITED_REQUEUES} changes`
-      this.run.require(message, { kind: 'coverage', property: 'the operator comes to rest', message }, 'warning')
+      this.run.diagnostics.require(
+        message,
+        { kind: 'coverage', property: 'the operator comes to rest', message },
+        'warning',
+      )
       return false
     }
     const afterRestartMs = Math.max(WAIT_AFTER_RESTART_MS, idleness.longestSleepMs * TIMER_WAIT_FACTOR)
@@ -323,13 +327,13 @@ export class OperatorSession implements RealTimePeer {
     this.log.note(this.cluster.now, problem)
     const message = `${problem} to ${this.launch.user.name}. Add the permission to its roles.`
     const isEvent = resourcePath.split('/').slice(-2).includes('events')
-    this.run.require(property, { kind: 'name', property, message }, isEvent ? 'warning' : 'inconclusive')
+    this.run.diagnostics.require(property, { kind: 'name', property, message }, isEvent ? 'warning' : 'inconclusive')
   }
 
   private reportUnsupported({ path }: HttpRequest): void {
     const property = 'the operator needs no attach, port-forward or exec with input'
     const message = `the operator requested ${path.split('?')[0]}, but attach, port-forward and exec with input are not available to it`
-    this.run.require(property, { kind: 'name', property, message }, 'inconclusive')
+    this.run.diagnostics.require(property, { kind: 'name', property, message }, 'inconclusive')
   }
 
   private expectReaction(): void {
@@ -436,7 +440,7 @@ export class OperatorSession implements RealTimePeer {
       )
     }
     const message = `the operator ${ending} after a fault, and was restarted`
-    this.run.report('warning', { kind: 'coverage', property, message, details: this.log.formatTail() })
+    this.run.diagnostics.report('warning', { kind: 'coverage', property, message, details: this.log.formatTail() })
     this.restart(ending)
   }
 

@@ -185,8 +185,8 @@ class OperatorRunner {
   private reportRestarts(run: TestRun, { restarts }: Pacing, changes: readonly string[]): void {
     if (changes.length === 0 || run.hasEnded) return
     const hasSlowTimers = restarts === 'always' || this.retriesSlowly
-    if (hasSlowTimers) run.report('warning', createForcedRestartWarning(changes))
-    else run.report('inconclusive', createUnseenRetryDiagnostic(changes))
+    if (hasSlowTimers) run.diagnostics.report('warning', createForcedRestartWarning(changes))
+    else run.diagnostics.report('inconclusive', createUnseenRetryDiagnostic(changes))
   }
 }
 
@@ -264,7 +264,7 @@ function findPrerequisites({ name, options, body }: Scenario, booted: Cluster, n
   try {
     executeScenario(
       { name, options, body },
-      { cluster, invariants: false, endsTest: false, before: (run) => run.monitor(endEarly) },
+      { cluster, invariants: false, lookAhead: 0, before: (run) => run.monitor(endEarly) },
     )
   } catch {
     // Errors in the scenario are ignored in this dry run, because the real runs report them.

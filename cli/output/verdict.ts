@@ -6,7 +6,7 @@ import { isBuiltInExperiment } from '#cluster/options/check-settings'
 import { describeFault, type Fault } from '#faults/kinds'
 import { formatExplanation } from '#inspection/explanations/format'
 import { formatVirtualTime } from '#runtime/options/duration'
-import type { Coverage, Diagnostic, Verdict } from '#testing/engine/verdict'
+import { type Coverage, type Diagnostic, formatLookAhead, type Verdict } from '#testing/engine/verdict'
 import type { Counterexample } from '#testing/search/search'
 import { EXIT_CODES, INTERNAL_ERROR_ADVICE } from '../errors.ts'
 import { type Config, needsConfigCode } from '../input/config.ts'
@@ -38,10 +38,15 @@ export function formatVerdict(exitCode: number): string {
   return exitCode === EXIT_CODES.success ? colorize('green', 'PASS') : colorize('red', 'FAIL')
 }
 
-/** Names what was checked and what was not reached, such as `2 conditions, waits; 1 timer still pending`. */
-export function formatChecks({ conditions, checks, pending }: Coverage): string {
+/**
+ * Names what was checked and for how long, such as `2 conditions, waits; held until 2m; no timer is left`.
+ *
+ * @param counts Further items of the list, such as `3 generated faults`.
+ */
+export function formatChecks(coverage: Coverage, ...counts: readonly string[]): string {
+  const { conditions, checks } = coverage
   const checked = [...(conditions > 0 ? [pluralize(conditions, 'condition')] : []), ...checks].join(', ') || 'no checks'
-  return pending.length === 0 ? checked : `${checked}; ${pluralize(pending.length, 'timer')} still pending`
+  return [[checked, ...counts].join(', '), ...formatLookAhead(coverage)].join('; ')
 }
 
 const indent = (text: string): string => text.trimEnd().replace(/^(?=.)/gm, '  ')

@@ -174,7 +174,7 @@ function judgeIncompleteSearch(results: readonly SearchJobResult[], message: str
 }
 
 const formatCounts = ({ coverage }: Verdict): string =>
-  [pluralize(coverage.runs, 'run'), formatChecks(coverage), pluralize(coverage.faults, 'generated fault')].join(', ')
+  `${pluralize(coverage.runs, 'run')}, ${formatChecks(coverage, pluralize(coverage.faults, 'generated fault'))}`
 
 function formatCoverage({ coverage }: Verdict): string[] {
   if ('paths' in coverage) return formatModelTestCoverage(coverage as ModelTestCoverage)

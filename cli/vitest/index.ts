@@ -6,6 +6,7 @@
 import { expect, test } from 'vitest'
 import type { AnyStateMachine } from 'xstate'
 import type { TestModelOptions } from '#testing/model/test-model'
+import { showLookAheadProgress } from '../output/look-ahead-progress.ts'
 import { withFilteredMessages } from './filter.ts'
 import { type ClusterMatchers, matchers } from './matchers.ts'
 import { testModelWithReports } from './model-test.ts'
@@ -30,6 +31,7 @@ export const testModel = <M extends AnyStateMachine, S>(options: TestModelOption
   testModelWithReports({ test, ...options })
 
 expect.extend(withFilteredMessages(matchers))
+showLookAheadProgress()
 
 declare module 'vitest' {
   interface Matchers extends ClusterMatchers {}

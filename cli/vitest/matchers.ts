@@ -16,13 +16,21 @@ import { canLookAhead } from '#testing/engine/look-ahead'
 import type { ClusterPredicate } from '#testing/engine/properties'
 import { runTest, type TestRun } from '#testing/engine/run'
 import { type RunOptions, runOptionsSchema } from '#testing/engine/run-options'
-import { createDiagnostic, type Diagnostic, getDiagnosticKey, judge, type RunResult } from '#testing/engine/verdict'
+import {
+  createDiagnostic,
+  type Diagnostic,
+  getDiagnosticKey,
+  judge,
+  type RunResult,
+  warnOfStepBudget,
+} from '#testing/engine/verdict'
 import { containsCode } from '../input/config.ts'
 import { hasSpawnedMachines, toRecordedFailure } from '../input/recording-setup.ts'
 import { traceCluster, writeTraceReport } from '../inspector/report.ts'
 import { filterText } from '../output/filter.ts'
 import { getResultPath } from '../output/results.ts'
 import { formatFailure, formatReplayCommands, formatWarningsAndUnchecked } from '../output/verdict.ts'
+import { printUnreachedTime } from './report.ts'
 
 /**
  * The matchers that `kube-orrery/vitest` adds to `expect`. The first three advance virtual time. An inconclusive
@@ -81,9 +89,9 @@ const printedWarnings = new Set<string>()
 /** Prints the warnings of a matcher, even after a failure, because `.not` turns that failure into a pass. */
 function printWarnings({ currentTestName }: MatcherState, cluster: Cluster, result: RunResult): void {
   const missed = result.requirements.flatMap(({ unmet }) => (unmet?.outcome === 'warning' ? [unmet.diagnostic] : []))
-  // Inside a scenario or model, coverage warnings are left to that test.
+  // Inside a scenario or model, coverage warnings are left to that test, which does not see the matcher's look-ahead.
   const reported = result.warnings.filter(({ kind }) => kind !== 'coverage' || !isInTestRun(cluster))
-  for (const warning of [...reported, ...missed]) {
+  for (const warning of [...reported, ...warnOfStepBudget([result]), ...missed]) {
     const key = `${currentTestName} ${getDiagnosticKey(warning)}`
     if (printedWarnings.has(key)) continue
     printedWarnings.add(key)
@@ -105,11 +113,12 @@ function runClusterMatcher(
   // Unused faults and webhooks are not reported, because the rest of the test may still use them.
   const { result, error } = runTest(received, script, {
     invariants: false,
-    names: 'queries',
-    endsTest: false,
+    scope: 'matcher',
+    lookAhead: 0,
     ...options,
   })
-  const { failures, inconclusive } = judge([result])
+  const verdict = judge([result])
+  const { failures, inconclusive } = verdict
   const [failure] = failures
   if (failure !== undefined && !CONDITION_FAILURE_KINDS.includes(failure.kind)) throw error
   const lastException = failure?.kind === 'eventually' ? (error as Error).cause : undefined
@@ -118,6 +127,8 @@ function runClusterMatcher(
   if (inconclusive.length > 0 && (failure === undefined || state.isNot)) throw new UsageError(remarks.join('\n'))
   printWarnings(state, received, result)
   const pass = failure === undefined
+  const hasLookedAhead = 'lookAhead' in options
+  if (hasLookedAhead && !isInTestRun(received)) printUnreachedTime(state.currentTestName ?? expectation, verdict)
   const message = `expected the cluster ${pass ? 'not ' : ''}to ${expectation}`
   const details = [...remarks, ...(failure?.details ?? [])]
   const diagnostic = createDiagnostic({
@@ -149,24 +160,24 @@ export const matchers: MatcherImplementations = {
   },
   toEventuallySatisfy(received, condition, options) {
     const { within } = resolveWait('toEventuallySatisfy', options)
-    const script = (run: TestRun): void => run.eventually(String(condition), condition, options)
+    const script = (run: TestRun): void => run.conditions.eventually(String(condition), condition, options)
     return runClusterMatcher(this, received, `satisfy ${condition} within ${within}`, script)
   },
   toAlwaysSatisfy(received, condition, options = {}) {
     const { stableFor, lookAhead } = parseOptions(alwaysOptionsSchema, options, 'toAlwaysSatisfy')
-    const script = (run: TestRun): void => void run.always(String(condition), condition)
+    const script = (run: TestRun): void => void run.conditions.always(String(condition), condition)
     const expectation = `satisfy ${condition} for ${stableFor ?? 'a stability window'}`
     const result = runClusterMatcher(this, received, expectation, script, { stableFor })
     const cluster = received as Cluster
     const looksAhead = stableFor === undefined ? lookAhead !== 0 : Boolean(lookAhead)
     if (!result.pass || !looksAhead || !canLookAhead(cluster)) return result
-    const later = { stableFor: 0, lookAhead, endsTest: true }
+    const later = { stableFor: 0, lookAhead }
     return runClusterMatcher(this, cluster.fork(), `${expectation} and the look-ahead`, script, later)
   },
   toHaveEvent(received, reason, object) {
     const expectation = `have an Event ${reason} for ${object ?? 'any object'}`
     return runClusterMatcher(this, received, expectation, (run) => {
-      run.countCheck('events')
+      run.diagnostics.countCheck('events')
       if (!run.cluster.events(object).some((event) => event.reason === reason))
         throw new WaitTimeoutError(expectation, run.cluster)
     })

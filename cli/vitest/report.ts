@@ -2,7 +2,7 @@
 import { stripVTControlCharacters } from 'node:util'
 import { explainFailure } from '#testing/engine/explain'
 import type { FinishedRun } from '#testing/engine/run'
-import type { Diagnostic, Verdict } from '#testing/engine/verdict'
+import { type Diagnostic, formatLookAhead, type Verdict } from '#testing/engine/verdict'
 import type { RunRecording } from '../input/recording-setup.ts'
 import type { ScriptStep } from '../inspector/protocol.ts'
 import { traceCluster, writeTraceReport } from '../inspector/report.ts'
@@ -33,7 +33,7 @@ export async function assertVerdict<F extends Diagnostic>(
     ...formatWarningsAndUnchecked({ ...verdict, inconclusive: [] }),
   ]
   if (notes.length > 0) console.warn(filterText(notes.join('\n')))
-  if (verdict.ok) return
+  if (verdict.ok) return printUnreachedTime(name, verdict)
   const reasons = formatWarningsAndUnchecked({ ...verdict, warnings: [] })
   const [failure] = verdict.failures
   if (failure === undefined) throw new Error([`INCONCLUSIVE  ${name}`, ...reasons].join('\n'))
@@ -47,6 +47,11 @@ export async function assertVerdict<F extends Diagnostic>(
   const others = verdict.failures.slice(1).filter(({ harms }) => harms !== undefined)
   const message = [...lines, ...others.flatMap((other) => formatFailure(name, other))].join('\n')
   throw failure.kind === 'assertion' && error instanceof Error ? withMessage(error, message) : new Error(message)
+}
+
+/** Says how far a test that has passed looked ahead, unless no timer was left. */
+export function printUnreachedTime(name: string, { coverage }: Pick<Verdict, 'coverage'>): void {
+  if (coverage.pending.length > 0) console.info(filterText(`PASS  ${name} (${formatLookAhead(coverage).join()})`))
 }
 
 /** Writes the recording and the report, and returns the lines that name them. */

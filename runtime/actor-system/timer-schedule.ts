@@ -21,13 +21,15 @@ export function withDeclaration(
   if (declaration.class === 'housekeeping') return { ...timer, declaration }
   const { idleForMs = Infinity, roundMs } = declaration
   const isRestarted = roundMs === undefined && earlierTimers.some(({ key }) => key === timer.key)
+  const resolve = (time: typeof idleForMs): number =>
+    typeof time === 'number' ? time : time(snapshot.context, getHostTime(state, incarnation.host))
   return {
     ...timer,
     declaration: {
       ...(isRestarted && { heartbeatMs: timer.afterMs }),
       ...declaration,
-      idleForMs:
-        typeof idleForMs === 'number' ? idleForMs : idleForMs(snapshot.context, getHostTime(state, incarnation.host)),
+      roundMs: roundMs === undefined ? undefined : resolve(roundMs),
+      idleForMs: resolve(idleForMs),
     },
   }
 }

@@ -59,7 +59,7 @@ export interface DeployedApplication<C = Cluster> extends SuppliedPlaceholders {
 
 /** Runs built-in check code on the test engine. An exception in that code is a bug, so it is rethrown. */
 export const runCheckScript = (cluster: Cluster, script: (test: TestRun) => void) =>
-  runTest(cluster, script, { names: false, invariants: false, isBuiltIn: true, endsTest: false })
+  runTest(cluster, script, { names: false, invariants: false, isBuiltIn: true, lookAhead: 0 })
 
 /** Returns true to stop waiting for a workload early, when the caller is going to retry the installation anyway. */
 export type ShouldStopWaiting = (cluster: Cluster, workload: Workload) => boolean

@@ -24,7 +24,7 @@ const HEADLESS =
 const FILES = {
   'web.yaml': `${WEB_DEPLOYMENT_YAML}  strategy: { type: Recreate }\n---\n${HEADLESS}\n`,
   'custom.mjs': `export default { check: { customExperiments: [
-    { name: 'mine', disrupt: (run) => run.report({ object: run.affected[0], message: 'is mine' }) }] } }`,
+    { name: 'mine', disrupt: (run) => run.diagnostics.report({ object: run.affected[0], message: 'is mine' }) }] } }`,
   'quick.mjs': `export default { name: 'quick', options: { nodes: 0 }, body({ cluster, eventually }) {
     eventually('a pod exists', (c) => c.get('pods').length > 0 && cluster.system.seed !== 2, { within: '5s' }) } }`,
   'endless.mjs': `export default { name: 'endless', options: { nodes: 0 }, body({ cluster, always, run }) {

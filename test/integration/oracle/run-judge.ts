@@ -283,8 +283,7 @@ export class RunJudge {
    * that it can foresee, the eviction of the pods on a silent node, and the longest outlasts all that a case can have.
    */
   private lookAhead(startMs: number): number {
-    const isJudged = ({ type }: Step, index: number): boolean =>
-      type === 'sometimes' || (type === 'always' && !this.alwaysEnds.has(index))
+    const isJudged = ({ type }: Step, index: number): boolean => type === 'always' && !this.alwaysEnds.has(index)
     if (this.failures.length > 0 || this.brokenAtMs <= startMs || !this.testCase.script.some(isJudged)) return startMs
     const earlier = this.listStates(0, startMs)
     const start = earlier.at(-1) as State

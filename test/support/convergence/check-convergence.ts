@@ -193,7 +193,11 @@ class ConvergenceStrategy implements SearchStrategy<ConvergenceCoverage> {
       stepTimesMs.push(at)
     })
     const play = (run: TestRun): void => {
-      run.awaitGoals({ name: this.test.expectedState, predicate: () => script.isConverged, options: { stableFor: 0 } })
+      run.conditions.awaitGoals({
+        name: this.test.expectedState,
+        predicate: () => script.isConverged,
+        options: { stableFor: 0 },
+      })
       cluster.run(STEP_ROUNDING_MS - ((cluster.now - startMs) % STEP_ROUNDING_MS))
       stopRecording()
       cluster.run(SETTLE_MS)
@@ -236,11 +240,11 @@ class ConvergenceStrategy implements SearchStrategy<ConvergenceCoverage> {
     })
     run.inject(faults)
     cluster.run(2 * IDLE_MS)
-    run.countCheck('no unnecessary writes')
+    run.diagnostics.countCheck('no unnecessary writes')
     if (writes[0] === undefined) return
     const property = 'a converged controller sends no writes'
     const details = [...new Set(writes.map((write) => describeWrite(cluster, write)))]
-    run.report('failed', {
+    run.diagnostics.report('failed', {
       kind: 'always',
       property,
       message: `always: ${property}`,
@@ -255,7 +259,7 @@ class ConvergenceStrategy implements SearchStrategy<ConvergenceCoverage> {
 }
 
 /** The components' invariants are left to scenarios and `exploreFaults`, because they slow down every step. */
-const UNMONITORED = { invariants: false, endsTest: false }
+const UNMONITORED = { invariants: false, lookAhead: 0 }
 
 const getStartMs = ({ start }: Fault): number => (typeof start === 'number' ? start : 0)
 

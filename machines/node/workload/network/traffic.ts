@@ -197,10 +197,18 @@ function countResult(context: TrafficContext, { id, result }: RequestFinished): 
 const countMissedRequests = ({ input, startedAt, sent, unsent }: TrafficContext, clock: HostClock): number =>
   Math.max(0, Math.round((getMonotonicTime(clock) - startedAt) / input.intervalMs) - sent - unsent)
 
-/** Whether the requests of the last round have succeeded. A round is long enough for any request to time out. */
-function isSucceeding({ input, sent, unsent, outages, last }: TrafficContext): boolean {
-  const { startMs, intervalMs, request } = input
-  const roundStartMs = startMs + (sent + unsent - 2) * intervalMs - request.timeoutMs
+/**
+ * How many requests must succeed in a row, after each change of the cluster, before the rest may be skipped. Fewer would
+ * often miss the one bad endpoint of a Service.
+ */
+const SAMPLED_REQUESTS = 200
+
+/** A round is long enough for the sampled requests to finish or time out. */
+const getRoundMs = ({ input }: TrafficContext): number => SAMPLED_REQUESTS * input.intervalMs + input.request.timeoutMs
+
+function isSucceeding(context: TrafficContext): boolean {
+  const { input, sent, unsent, outages, last } = context
+  const roundStartMs = input.startMs + (sent + unsent) * input.intervalMs - getRoundMs(context)
   return last !== undefined && last.failure === undefined && (outages.at(-1)?.endMs ?? -Infinity) < roundStartMs
 }
 
@@ -212,7 +220,7 @@ export const trafficMachine = setup({
   delays: {
     'request interval': periodic(
       delay(({ input }) => input.intervalMs),
-      { idleForMs: getIdleTimeMs },
+      { idleForMs: getIdleTimeMs, roundMs: getRoundMs },
     ),
   },
   guards: {

@@ -15,8 +15,8 @@ import { getProgramExit } from '#node/workload/program'
 import { getNextShellWakeTime } from '#node/workload/shell/shell'
 import type { CronJob } from '#protocol/objects'
 import { containerActor } from '#protocol/workload'
-import { formatVirtualTime, toMilliseconds } from '#runtime/options/duration'
-import { DEFAULT_LOOK_AHEAD, MAX_LOOK_AHEAD_STEPS } from '#testing/engine/look-ahead'
+import { formatVirtualTime } from '#runtime/options/duration'
+import { lookAhead } from '#testing/engine/look-ahead'
 import type { DeployedApplication } from '../deployed-application.ts'
 import { observeSymptoms } from '../observation/symptoms.ts'
 import { countRestarts, formatRoundedSeconds, getId, getNamespace, toReference } from '../queries/objects.ts'
@@ -122,32 +122,27 @@ function suspendIfAllowed({ kubectl }: Cluster, cronJob: CronJob): void {
 }
 
 /**
- * Follows Jobs that outlast the timeout to their end, on a fork and within the limits of the look-ahead. `LookAhead`
- * itself would stop too early, because it takes the retries of a Job for a periodic timer.
+ * Follows a Job that outlasts the timeout to its end, on a fork.
  *
- * @param jobs The Jobs by the ID of their CronJob.
+ * @param id The ID of its CronJob.
  */
-function followLongJobs(run: ExperimentRun, jobs: ReadonlyMap<string, Workload>): void {
+function followLongJob(run: ExperimentRun, id: string, job: Workload): void {
   const { deployed } = run
+  const { name, namespace } = job.object.metadata
   const cluster = run.cluster.fork()
-  // Scheduled runs would use up the step limit, and the look-ahead already covers them.
+  // Scheduled runs would use up the steps, and the look-ahead of the deployment already covers them.
   for (const cronJob of listCronJobs(deployed)) suspendIfAllowed(cluster, cronJob)
-  const getView = ({ object: { metadata } }: Workload) => cluster.job(metadata.name, metadata.namespace)
-  const maxSteps = cluster.system.counts.steps + MAX_LOOK_AHEAD_STEPS
-  const endMs = cluster.now + toMilliseconds(deployed.settings.lookAhead ?? DEFAULT_LOOK_AHEAD)
-  for (const [id, job] of jobs) {
-    const isDone = () => getView(job).finished || cluster.system.counts.steps >= maxSteps
-    cluster.clock.advance(isDone, { withinMs: Math.max(0, endMs - cluster.now), every: 1_000, wakeAtMs: () => endMs })
-    if (getView(job).complete) continue
-    const [current = job] = listWorkloads(cluster, job.id)
-    const lookAheadMs = Math.round(cluster.now - deployed.cluster.now)
-    const elapsed = formatVirtualTime(lookAheadMs)
-    if (getView(job).finished || hasFailedAttempt(current)) {
-      const message = `its Job has not succeeded after ${elapsed}: ${current.problem}`
-      const symptoms = observeSymptoms(cluster, current, deployed.cluster.revision)
-      run.facts.push({ type: 'stuck', id, stage: 'look-ahead', message, lookAheadMs, ...symptoms })
-    } else run.measure(id, `not checked: how its Job ends, because the look-ahead reached its limit after ${elapsed}`)
-  }
+  const hasFinished = (): boolean => cluster.job(name, namespace).finished === true
+  lookAhead(cluster, { limit: deployed.settings.lookAhead, isDone: hasFinished })
+  if (cluster.job(name, namespace).complete) return
+  const [current = job] = listWorkloads(cluster, job.id)
+  const lookAheadMs = Math.round(cluster.now - deployed.cluster.now)
+  const elapsed = formatVirtualTime(lookAheadMs)
+  if (hasFinished() || hasFailedAttempt(current)) {
+    const message = `its Job has not succeeded after ${elapsed}: ${current.problem}`
+    const symptoms = observeSymptoms(cluster, current, deployed.cluster.revision)
+    run.facts.push({ type: 'stuck', id, stage: 'look-ahead', message, lookAheadMs, ...symptoms })
+  } else run.measure(id, `not checked: how its Job ends, because the look-ahead ended after ${elapsed}`)
 }
 
 export function runEachCronJobOnce(run: ExperimentRun): void {
@@ -170,7 +165,7 @@ export function runEachCronJobOnce(run: ExperimentRun): void {
       run.skip(object, error.message)
     }
   }
-  if (longJobs.size > 0) followLongJobs(run, longJobs)
+  for (const [id, job] of longJobs) followLongJob(run, id, job)
 }
 
 /** Returns the shortest interval between two scheduled times of the CronJob. */

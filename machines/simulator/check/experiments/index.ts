@@ -119,14 +119,14 @@ export function runExperiment(input: DeployedApplication, job: ExperimentJob) {
   const { result }: { result: RunResult } = runCheckScript(run.cluster, (test) => {
     if (deployed.error !== undefined) throw deployed.error
     // Marks the check's own broken-image profile as used, so that the user gets no "unused profile" warning for it.
-    test.require(`profile ${BROKEN_IMAGE.image}`)
+    test.diagnostics.require(`profile ${BROKEN_IMAGE.image}`)
     try {
       if (experiment === undefined || plan === undefined)
         throw new CannotActError('the target of the experiment is not running')
       if (plan.skipReason !== undefined) throw new CannotActError(plan.skipReason)
       observation = disruptAndObserve(experiment, run)
-      test.countCheck(job.experiment)
-      if (run.lookAhead !== undefined) test.reportLookAhead(run.lookAhead)
+      test.diagnostics.countCheck(job.experiment)
+      if (run.late !== undefined) test.diagnostics.reportLateFailures(run.late)
     } catch (error) {
       const reason = findSkipReason(error, run.description)
       if (reason === undefined) throw error

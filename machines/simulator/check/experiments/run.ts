@@ -6,7 +6,7 @@ import { awaitReadiness, listWorkloads } from '#cluster/readiness'
 import { isReady } from '#cluster-core/queries/views'
 import type { Workload } from '#cluster-core/queries/workloads'
 import type { Deployment, Pod } from '#protocol/objects'
-import type { LookAheadResult } from '#testing/engine/look-ahead'
+import type { LateFailures } from '#testing/engine/late-failures'
 import type { DeployedApplication } from '../deployed-application.ts'
 import type { Fact, Stage, StuckWorkload } from '../observation/facts.ts'
 import { copyHistory, Monitor } from '../observation/monitor.ts'
@@ -89,8 +89,8 @@ export class ExperimentRun {
   readonly untested: UntestedObject[] = []
   /** The workloads that the experiment stops on purpose. Their downtime and restarts are not reported. */
   readonly stopped = new Set<string>()
-  /** The limits of the search for delayed failures (the look-ahead), if the experiment ran one. */
-  lookAhead: LookAheadResult | undefined
+  /** The result of the look-ahead, if the experiment ran one. */
+  late: LateFailures | undefined
   private ending: Pick<Observation, 'after' | 'histories' | 'requests'> | undefined
 
   constructor(deployed: DeployedApplication, job: ExperimentJob, { target = '', description, affected }: RunPlan) {

@@ -3,8 +3,7 @@
 import { listWorkloads } from '#cluster/readiness'
 import { getContainerStatuses, type Workload } from '#cluster-core/queries/workloads'
 import { formatVirtualTime } from '#runtime/options/duration'
-import { findLateHarm } from '#testing/engine/late-harm'
-import { LookAhead } from '#testing/engine/look-ahead'
+import { findLateFailures } from '#testing/engine/late-failures'
 import { listFacts } from '../observation/facts.ts'
 import { Monitor, type WorkloadHistory } from '../observation/monitor.ts'
 import { observeSymptoms } from '../observation/symptoms.ts'
@@ -22,12 +21,17 @@ function getOwnerId({ id, object }: Workload): string {
 export function runLookAhead(run: ExperimentRun): void {
   const { deployed } = run
   const isStuck = (workload: Workload) => listFacts(run, 'stuck').some(({ id }) => id === getOwnerId(workload))
-  const { harms, ...result } = findLateHarm(new LookAhead(deployed.cluster).fork(), {
+  const late = findLateFailures(deployed.cluster.fork(), {
     limit: deployed.settings.lookAhead,
     selects: (each) => !isPreExisting(deployed.preExisting, each.object) && !isStuck(each),
   })
-  run.lookAhead = result
-  for (const { cluster, workload, reason, description } of harms) {
+  run.late = late
+  const { isOutOfSteps, endMs, pending } = late.lookAhead
+  if (isOutOfSteps) {
+    const reason = `what happens after ${formatVirtualTime(endMs)}, because the look-ahead used up its steps`
+    run.measure(pending.find(({ object }) => object !== null)?.object ?? 'the deployment', `not checked: ${reason}`)
+  }
+  for (const { cluster, workload, reason, description } of late.failures) {
     if (isStuck(workload)) continue
     const lookAheadMs = Math.round(cluster.now - deployed.cluster.now)
     run.facts.push({

@@ -2,17 +2,11 @@
 
 import { formatObjectId } from '#api/assumptions/assumption'
 import { findResourceByName } from '#api/schema/schema'
-import { getControllerOf } from '#client/controller/owner-references'
-import { getProbeSpec, type ProbeState } from '#node/kubelet/probe/probe-state'
-import type { ContainerContext } from '#node/workload/container-context'
-import { type ProbeWorkerInput } from '#protocol/kubelet'
-import { type ApiObject, type CronJob, type Job, objectKey, type Pod } from '#protocol/objects'
+import { type ApiObject, objectKey, type Pod } from '#protocol/objects'
 import type { ActorSystem, EventQueueItem } from '#runtime/actor-system'
 import type { ClusterOptions } from '../options/options.ts'
 import { listClusterControllers } from '../topology/controllers.ts'
 import type { ObjectReader } from './object-reader.ts'
-import { hasTrueCondition } from './views.ts'
-import { getContainerStatuses } from './workloads.ts'
 
 interface TimerSource {
   readonly system: ActorSystem
@@ -23,40 +17,38 @@ interface TimerSource {
 export interface TimerDescription {
   /** The object that the timer belongs to, as `Kind/namespace/name`, or null if there is none. */
   readonly object: string | null
-  /** What will happen, such as `the next scheduled run`. */
+  /** What will happen, such as `CronJob/default/report runs`. */
   readonly description: string
-  /** Equal for the successive timers of one loop, and for those of the successive Jobs of one CronJob. */
-  readonly loop: string
 }
 
-/** What a delayed requeue means, by controller. */
+/** What a delayed requeue means for its object, by controller. */
 const REQUEUES: Readonly<Record<string, string>> = {
-  cronjob: 'the next scheduled run',
-  deployment: 'the progress deadline',
-  job: 'the next retry, or activeDeadlineSeconds',
-  'ttl-after-finished': 'the deletion after ttlSecondsAfterFinished',
-  'horizontal-pod-autoscaler': 'the end of a stabilization window or scaling period',
+  cronjob: 'runs',
+  deployment: 'reaches its progress deadline',
+  job: 'retries or reaches its activeDeadlineSeconds',
+  'ttl-after-finished': 'reaches its ttlSecondsAfterFinished',
+  'horizontal-pod-autoscaler': 'reaches the end of a stabilization window or scaling period',
 }
 
-/** Descriptions of timers, by machine and name of the delay or event. An unlisted timer is shown by its name. */
+/**
+ * What a timer means for its pod, or else for its actor, by machine and name of the delay or event. An unlisted timer is
+ * shown by its name.
+ */
 const TIMERS: Readonly<Record<string, string>> = {
-  'pod-eviction toleration seconds': 'the eviction after tolerationSeconds',
-  'pod-worker deadline.passed': 'activeDeadlineSeconds',
-  'pod-worker sync retry delay': 'the next restart or retry after a back-off',
-  'container program.exited': "the container's exit",
-  'container script.due': "the end of a sleep in the container's script",
-  'container health.changed': "a change of the container's health",
-  'container time until ready': "the container's readiness",
-  'container grace period': 'SIGKILL at the end of the grace period',
-  'probe-worker probe.due': "a probe that will see the container's health change",
-  'probe-worker next probe tick': 'the next probe',
-  'node-lifecycle-controller node monitor period': 'the end of the grace period of a silent node',
-  'scheduler flush of unschedulable pods': 'the next attempt to schedule the unschedulable pods',
-  'traffic request interval': 'the next request of the traffic',
+  'pod-eviction toleration seconds': 'is evicted',
+  'pod-worker deadline.passed': 'reaches its activeDeadlineSeconds',
+  'pod-worker sync retry delay': 'ends a back-off',
+  'container program.exited': 'has a container that exits',
+  'container script.due': 'has a script that ends a sleep',
+  'container health.changed': 'has a container whose health changes',
+  'container time until ready': 'has a container that becomes ready',
+  'container grace period': 'reaches the end of its grace period',
+  'probe-worker probe.due': 'is probed',
+  'probe-worker next probe tick': 'is probed',
+  'node-lifecycle-controller node monitor period': 'ends the grace period of a silent node',
+  'scheduler flush of unschedulable pods': 'retries the unschedulable pods',
+  'traffic request interval': 'sends a request',
 }
-
-/** A shorter timer that belongs to no object is a step of some operation, such as the setup of a sandbox. */
-export const MAX_OPERATION_MS = 10_000
 
 export function describeTimer(source: TimerSource, timer: EventQueueItem): TimerDescription {
   const { to, event } = timer
@@ -64,54 +56,10 @@ export function describeTimer(source: TimerSource, timer: EventQueueItem): Timer
   const name = /^xstate\.after\.([^.]+)/.exec(event.type)?.[1] ?? event.type
   const requeue = findRequeue(source, machine, timer)
   const object = requeue === undefined ? findPod(source, to) : requeue.object
-  const fallback = `the timer "${name}" of ${object === undefined ? to : machine}`
-  return {
-    object: object === undefined ? null : formatObjectId(object.kind ?? '', object.metadata),
-    description: requeue?.description ?? TIMERS[`${machine} ${name}`] ?? fallback,
-    loop: `${identifyLoop(source, machine, timer, object)} ${name} ${countProgress(source, machine, timer, object)}`,
-  }
+  const id = object === undefined ? null : formatObjectId(object.kind ?? '', object.metadata)
+  const predicate = requeue?.predicate ?? TIMERS[`${machine} ${name}`] ?? `fires the timer "${name}"`
+  return { object: id, description: `${id ?? to} ${predicate}` }
 }
-
-/** A restarted container and the next Job of a CronJob have new actors, but continue the loops of the earlier ones. */
-function identifyLoop(
-  { system, reader }: TimerSource,
-  machine: string,
-  { to, key, upTo: delayMs }: EventQueueItem,
-  object?: ApiObject,
-) {
-  const cronJob = findCronJobKey(reader, object)
-  if (cronJob !== undefined) return `${cronJob} ${machine}`
-  // Each pod has new actors for its image pulls and its sandbox, too.
-  if (object === undefined && delayMs < MAX_OPERATION_MS) return machine
-  if (machine !== 'container') return `${to} ${key}`
-  const { podUid, config } = system.snapshot(to)?.context as ContainerContext
-  return `${podUid} ${config.metadata.name} ${key}`
-}
-
-/** A loop that must come to an end has not recurred while this number changes. */
-function countProgress({ system }: TimerSource, machine: string, timer: EventQueueItem, object?: ApiObject): number {
-  if (machine === 'probe-worker') {
-    const worker = system.snapshot(timer.to)?.context as ProbeWorkerInput & ProbeState
-    const { failureThreshold = 3, successThreshold = 1 } = getProbeSpec(worker)
-    return Math.min(worker.consecutiveResults, Math.max(failureThreshold, successThreshold))
-  }
-  if (object?.kind === 'CronJob') return (object as CronJob).status?.active?.length ?? 0
-  if (object?.kind === 'Job') {
-    // A work queue keeps only the earliest requeue of a key, so the retries hide the one for the deadline.
-    const { spec, status } = object as Job
-    const isFinished = hasTrueCondition(object, 'Complete') || hasTrueCondition(object, 'Failed')
-    return spec.activeDeadlineSeconds === undefined || isFinished ? (status?.failed ?? 0) : timer.due
-  }
-  const pod = object as Pod | undefined
-  // A Job counts the restarts of its pods towards its backoffLimit, so their crash loops end.
-  const isJobPod = machine === 'pod-worker' && pod !== undefined && getControllerOf(pod)?.kind === 'Job'
-  if (isJobPod && getContainerStatuses(pod).some(({ restartCount }) => restartCount > 0)) return timer.due
-  if (!isScriptTimer(timer) || pod?.spec.restartPolicy === 'Always') return 0
-  const { startedAt } = system.snapshot(timer.to)?.context as ContainerContext
-  return Math.round((system.options.epochMs + timer.due - startedAt) / 1_000)
-}
-
-export const isScriptTimer = ({ event }: EventQueueItem): boolean => event.type === 'script.due'
 
 export const isRequeue = ({ event }: EventQueueItem): boolean => event.type === 'key.due'
 
@@ -123,10 +71,8 @@ function findRequeue({ reader, options }: TimerSource, machine: string, timer: E
   const { name, resource } = controller.descriptor as { readonly name: string; readonly resource?: string }
   const isServed = findResourceByName(reader.profile, resource ?? '') !== undefined
   const { key } = timer.event as { readonly key?: string }
-  return {
-    object: isServed ? findByKey(reader, resource as string, key) : undefined,
-    description: REQUEUES[name] ?? `a requeue by the ${name} controller`,
-  }
+  const object = isServed ? findByKey(reader, resource as string, key) : undefined
+  return { object, predicate: object === undefined ? `requeues ${key}` : (REQUEUES[name] ?? 'is requeued') }
 }
 
 /** Finds the pod that an actor works on. The actor's context holds either the pod or the pod's key. */
@@ -142,11 +88,4 @@ function findPod({ system, reader }: TimerSource, address: string): ApiObject | 
 function findByKey(reader: ObjectReader, resource: string, key = ''): ApiObject | undefined {
   const [name = '', namespace] = key.split('/').reverse()
   return reader.isReadable ? reader.find(resource, name, namespace) : undefined
-}
-
-function findCronJobKey(reader: ObjectReader, object: ApiObject | undefined): string | undefined {
-  const owner = object && getControllerOf(object)
-  const key = `${object?.metadata.namespace}/${owner?.name}`
-  if (owner?.kind === 'Job') return findCronJobKey(reader, findByKey(reader, 'jobs.batch', key))
-  return owner?.kind === 'CronJob' ? key : undefined
 }

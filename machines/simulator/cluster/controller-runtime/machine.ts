@@ -7,7 +7,6 @@ import type { ObjectReconcilerInput, SyncRequested } from '#protocol/cache'
 import { toExternalSystemAddress } from '#protocol/external-system'
 import { type CallLostEvent, call, closeChannel, createActionHelpers, initialContext, send } from '#runtime/contract'
 import {
-  CLOCK_READERS_TOPIC,
   type ReconcileHistory,
   type ReconcileProgress,
   type ReconcileResponse,
@@ -81,11 +80,7 @@ export const createObjectMachine = (reconciler: Reconciler) =>
       ),
       'store timeout': update((context) => addResponse(context, toTransportError('late'))),
       'cancel request': effect(() => closeChannel('')),
-      'finish sync': effect((context) => {
-        const { requeueAfterMs, readsClock } = context.progress
-        const note = { do: 'note', topic: CLOCK_READERS_TOPIC, key: context.supervisor, value: {} } as const
-        return [finishSync(context, 'done', requeueAfterMs), ...(readsClock ? [note] : [])]
-      }),
+      'finish sync': effect((context) => finishSync(context, 'done', context.progress.requeueAfterMs)),
       'requeue with backoff': effect((context) => finishSync(context, 'failed')),
       'report object deleted': effect((context) => finishSync(context, 'gone')),
       'clear sync state': update(() => IDLE),

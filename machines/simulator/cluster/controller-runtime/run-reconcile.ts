@@ -36,14 +36,9 @@ export interface ReconcileProgress {
   readonly outcome: 'waiting' | 'done' | 'failed' | 'gone'
   readonly request?: ReconcileRequest
   readonly requeueAfterMs?: number
-  /** Whether a reconcile that asks for a requeue has read `nowMs`, so that a later one may act differently. */
-  readonly readsClock?: boolean
   /** The Events recorded since the last response. */
   readonly events: readonly RecordEventMessage[]
 }
-
-/** The notes of this topic have the addresses of the controllers that requeue after reading the clock. */
-export const CLOCK_READERS_TOPIC = 'controllers that read the clock'
 
 const SUSPENDED = new Error(
   'The reconcile is waiting for a response. Catch only the errors that you expect, and rethrow this one.',
@@ -85,21 +80,17 @@ export function runReconcile(reconciler: Reconciler, key: string, history: Recon
   const setControllerReference = (dependent: Manifest) => addControllerReference(profile, object, dependent)
   let end: Omit<ReconcileProgress, 'events'> = { outcome: 'failed' }
   try {
-    let readsClock = false
     const context = {
       client,
       external,
       log,
       recordEvent,
       setControllerReference,
-      get nowMs() {
-        readsClock = true
-        return startedAt
-      },
+      nowMs: startedAt,
     }
     const result = reconcile(copyJson(object), context)
     assertSynchronousResult(result, 'reconcile')
-    if (result?.requeueAfter) end = { outcome: 'done', requeueAfterMs: toMilliseconds(result.requeueAfter), readsClock }
+    if (result?.requeueAfter) end = { outcome: 'done', requeueAfterMs: toMilliseconds(result.requeueAfter) }
     else if (!result?.requeue) end = { outcome: 'done' }
   } catch (error) {
     const isSuspended = requests.length > exchanges.length && !(error instanceof UsageError)

@@ -56,13 +56,17 @@ export class NameTracker implements QueryListener<Cluster> {
 
   /** The tracker of an enclosing test, such as the scenario that calls a matcher. Queries are forwarded to it. */
   private readonly outer: QueryListener<Cluster> | undefined
-  private readonly onTrack: ((cluster: Cluster) => void) | undefined
+  private onTrack: ((cluster: Cluster) => void) | undefined
 
-  /** @param onTrack Called with the cluster, and later with each fork. */
-  constructor(cluster: Cluster, onTrack?: (cluster: Cluster) => void) {
-    this.onTrack = onTrack
+  constructor(cluster: Cluster) {
     this.outer = cluster.queries.listener
     this.onFork(cluster)
+  }
+
+  /** Calls `listener` with the tested cluster, and later with each fork. */
+  forEachCluster(listener: (cluster: Cluster) => void): void {
+    this.onTrack = listener
+    for (const cluster of this.clusters) listener(cluster)
   }
 
   onFork(cluster: Cluster): void {
@@ -123,29 +127,33 @@ export class NameTracker implements QueryListener<Cluster> {
     this.recordFaultTarget(describeFault(fault), problem)
   }
 
-  /** Stops tracking, and returns the names as plain data, so that the clusters can be garbage-collected. */
+  /** Returns the names as plain data, so that the clusters can be garbage-collected. */
   summarize(): RunNames {
     const objectKeys = new Set<string>()
     for (const { keys } of this.stores) for (const key of keys.keys()) objectKeys.add(key)
     return {
-      checks: this.finish(true),
+      checks: [...this.checkQueries(), ...this.checkDeclarations()],
       missingObjects: [...this.objects.values()].filter((missing) => missing !== undefined),
       objectKeys: [...objectKeys],
       finishedActors: this.clusters.flatMap(({ system }) => [...system.internals.finalSnapshots.keys()]),
     }
   }
 
-  /** Stops tracking, and returns the names that were used. See `RunOptions.names`. */
-  finish(selection: boolean | 'queries'): CoverageCheck[] {
+  stop(): void {
     for (const cleanup of this.cleanups.splice(0)) cleanup()
-    if (selection === false) for (const names of [this.objects, this.addresses]) names.clear()
+  }
+
+  /** Checks the objects and actors that the test has asked for. */
+  checkQueries(): CoverageCheck[] {
     return [
       ...[...this.objects].map(([id, missing]) => this.checkObject(id, missing)),
       ...[...this.addresses].map(([address, wasRunning]) => this.checkAddress(address, wasRunning)),
-      ...(selection === 'queries'
-        ? []
-        : [...this.checkFaults(), ...this.checkWebhooks(), ...this.checkStubs(), ...this.checkImageProfiles()]),
     ]
+  }
+
+  /** Checks that the test's faults, webhook functions, stubs and container profiles have matched something. */
+  checkDeclarations(): CoverageCheck[] {
+    return [...this.checkFaults(), ...this.checkWebhooks(), ...this.checkStubs(), ...this.checkImageProfiles()]
   }
 
   private wasRemoved({ reader }: Cluster, { resource, namespace, name }: NamedObject): boolean {

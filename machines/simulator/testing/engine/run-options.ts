@@ -12,7 +12,8 @@ import { durationSchema, parseOptions } from '#runtime/options/parse'
 export interface CommonRunOptions extends WaitOptions {
   /**
    * How far to advance virtual time after the test script, so that pending timers fire while the `always` conditions
-   * and the invariants are still checked. 0 disables this look-ahead. Default `'24h'`.
+   * and the invariants are still checked. It is followed in full, and 0 disables it. By default, a run with an active
+   * `always` looks ahead for 24 hours, within a budget of steps, and other runs do not look ahead.
    */
   readonly lookAhead?: Duration | undefined
   /** Also checks that every etcd key is linearizable and every watch is complete and ordered. Default false. */
@@ -24,18 +25,16 @@ export interface CommonRunOptions extends WaitOptions {
 /** The options of one run. */
 export interface RunOptions extends CommonRunOptions {
   /**
-   * False if the test continues after this run. The run then skips the look-ahead and reports no pending timers.
+   * What the run covers. The caller judges the names of all `path`s of a model together. After a `matcher`, the test
+   * continues, and may still use its faults, controllers and traffic. Default `'test'`.
    *
    * @internal
    */
-  readonly endsTest?: boolean | undefined
+  readonly scope?: 'test' | 'path' | 'matcher' | undefined
   /** Checks the components' invariants after each step. Default true. */
   readonly invariants?: boolean | undefined
-  /**
-   * Which names are checked for misspellings. `true`, the default, checks queries, scripted faults and webhook keys.
-   * `false` skips queries. `'queries'` checks only queries, and does not warn of unused controllers or webhooks.
-   */
-  readonly names?: boolean | 'queries' | undefined
+  /** Checks the names in queries for misspellings. Default true. */
+  readonly names?: boolean | undefined
   /** Whether the script is part of Orrery. An unexpected exception is then rethrown as a bug. Default false. */
   readonly isBuiltIn?: boolean | undefined
 }

@@ -24,12 +24,14 @@ export function prepareTrafficForLookAhead({ system }: Cluster, hasActiveAlways:
 /**
  * Requires each traffic generator to have a running sender, and the test to read its request counters.
  *
- * @param isWholeTest False for a run that is only a part of a test, which may read the counters later.
+ * @param options.mustReadCounters False for a run that is only a part of a test, which may read the counters later.
  */
-export const listTrafficRequirements = ({ system }: Cluster, isWholeTest: boolean): CoverageCheck[] =>
+export const listTrafficRequirements = ({ system }: Cluster, { mustReadCounters = true }): CoverageCheck[] =>
   listTrafficGenerators(system).flatMap((address) => {
     const traffic = readContext<'traffic'>(system, address) as TrafficContext
-    const reader = isWholeTest ? checkCountersWereRead(traffic, address, getCounterRead(system, address)) : undefined
+    const reader = mustReadCounters
+      ? checkCountersWereRead(traffic, address, getCounterRead(system, address))
+      : undefined
     return [checkSenderHadPods(traffic), reader].filter((each) => each !== undefined)
   })
 

@@ -1,5 +1,6 @@
 /** The JSON-serializable results of runs, and `judge`, which combines them into the verdict of a test. */
 import type { SimulatorAssumption } from '#api/assumptions/assumption'
+import { formatDuration } from '#base/time/duration'
 import { mergeSimulatorAssumptions } from '#cluster-core/queries/assumptions'
 import type { ConditionReads } from '#cluster-core/queries/read-log'
 import { describeFault, type Fault } from '#faults/kinds'
@@ -20,7 +21,7 @@ export type { DiagnosticKind, VerdictStatus }
 export interface UnreachedTimer {
   /** The object that the timer belongs to, as `Kind/namespace/name`, or null if there is none. */
   readonly object: string | null
-  /** What would have happened, such as `the next scheduled run`. */
+  /** What would have happened, such as `CronJob/default/report runs`. */
   readonly description: string
   /** When the timer would have fired, in virtual milliseconds since power-on. */
   readonly atMs: number
@@ -28,8 +29,22 @@ export interface UnreachedTimer {
 
 /** What a test has and has not checked. Each kind of test adds its own fields. */
 export interface Coverage extends BaseCoverage {
-  /** Up to 100 timers that were still pending when the runs ended. */
+  /**
+   * The earliest virtual time at which a look-ahead ended, in milliseconds since power-on. A run that left no timer
+   * counts only if all did. Null if the test has failed or has not looked ahead.
+   */
+  readonly heldUntilMs: number | null
+  /** Up to 100 timers that were pending at `heldUntilMs`, earliest first. */
   readonly pending: readonly UnreachedTimer[]
+}
+
+/** How far the look-ahead of one run got. */
+export interface LookAheadResult {
+  /** The virtual time at which it ended, in milliseconds since power-on. */
+  readonly endMs: number
+  /** The timers that were left, earliest first. */
+  readonly pending: readonly UnreachedTimer[]
+  readonly isOutOfSteps: boolean
 }
 
 /** One problem that a fault has caused. The fields other than `message` identify the problem across runs. */
@@ -72,7 +87,8 @@ export interface RunResult {
   readonly faults: readonly Fault[]
   /** Whether a generated fault fired during an `always`, or between the first command and an `eventually`. */
   readonly hasTestedFault: boolean
-  readonly pending: readonly UnreachedTimer[]
+  /** Absent if the run has not looked ahead, or has failed meanwhile. */
+  readonly lookAhead?: LookAheadResult | undefined
   readonly assumptions: readonly SimulatorAssumption[]
 }
 
@@ -100,7 +116,6 @@ export const createRunResult = (fields: Partial<RunResult>): RunResult => ({
   checks: [],
   faults: [],
   hasTestedFault: false,
-  pending: [],
   assumptions: [],
   ...fields,
 })
@@ -126,7 +141,6 @@ export function judge(
     ...results.flatMap((result) => result[list]),
     ...(test[list] ?? []),
   ]
-  const coverage = measureCoverage(results)
   const lists = { failed: collect('failures'), inconclusive: collect('inconclusive'), warning: collect('warnings') }
   const endedEarly = lists.failed.length + lists.inconclusive.length > 0
   for (const { outcome, diagnostic } of listUnmetRequirements(results)) {
@@ -134,6 +148,8 @@ export function judge(
     if (endedEarly && diagnostic.kind !== 'name') continue
     lists[isSample && outcome === 'failed' ? 'warning' : outcome].push(diagnostic)
   }
+  lists.warning.push(...warnOfStepBudget(results))
+  const coverage = measureCoverage(results, lists.failed.length > 0)
   const unreached = lists.warning.filter(({ kind }) => kind === 'sometimes').length
   if (!endedEarly && coverage.conditions + coverage.checks.length === unreached)
     lists.inconclusive.push(NOTHING_CHECKED_DIAGNOSTIC)
@@ -155,19 +171,53 @@ const NOTHING_CHECKED_DIAGNOSTIC = createDiagnostic({
     "The scenario's assert and vitest's expect are counted; node:assert is not.",
 })
 
-const measureCoverage = (results: readonly RunResult[]): Coverage => ({
-  runs: results.length,
-  conditions: results.reduce((most, { conditions }) => Math.max(most, conditions), 0),
-  checks: [...new Set(results.flatMap(({ checks }) => checks))],
-  faults: results.reduce((sum, { faults }) => sum + faults.length, 0),
-  pending: mergePendingTimers(results.flatMap(({ pending }) => pending)),
-})
+function measureCoverage(results: readonly RunResult[], hasFailed: boolean): Coverage {
+  const shortest = hasFailed ? undefined : findShortestLookAhead(results)
+  return {
+    runs: results.length,
+    conditions: results.reduce((most, { conditions }) => Math.max(most, conditions), 0),
+    checks: [...new Set(results.flatMap(({ checks }) => checks))],
+    faults: results.reduce((sum, { faults }) => sum + faults.length, 0),
+    heldUntilMs: shortest?.endMs ?? null,
+    pending: shortest?.pending ?? [],
+  }
+}
 
-const MAX_PENDING_TIMERS = 100
+/** A run that left no timer has nothing more to show, however early it ended, so the other runs come first. */
+function findShortestLookAhead(results: readonly RunResult[]): LookAheadResult | undefined {
+  const all = results.flatMap(({ lookAhead }) => lookAhead ?? []).sort((a, b) => a.endMs - b.endMs)
+  return all.find(({ pending }) => pending.length > 0) ?? all[0]
+}
 
-function mergePendingTimers(timers: readonly UnreachedTimer[]): UnreachedTimer[] {
-  const byKey = new Map(timers.toReversed().map((timer) => [`${timer.object} ${timer.description}`, timer]))
-  return [...byKey.values()].sort((a, b) => a.atMs - b.atMs).slice(0, MAX_PENDING_TIMERS)
+const HOUR_MS = 3_600_000
+
+/** Rounds down to seconds, and from one hour on to minutes. */
+function formatRoughTime(ms: number): string {
+  const unitMs = ms < HOUR_MS ? 1_000 : 60_000
+  return formatDuration(ms - (ms % unitMs)).replace(/(?<=[hm])(0[ms])+$/, '')
+}
+
+/** Says how far a test has looked ahead, if at all, as in `held until 24h1m; next: Trial/a is requeued at 48h`. */
+export function formatLookAhead({ heldUntilMs, pending }: Pick<Coverage, 'heldUntilMs' | 'pending'>): string[] {
+  if (heldUntilMs === null) return []
+  const [next] = pending
+  const rest = next === undefined ? 'no timer is left' : `next: ${next.description} at ${formatRoughTime(next.atMs)}`
+  return [`held until ${formatRoughTime(heldUntilMs)}; ${rest}`]
+}
+
+/** Returns one warning for all runs whose look-ahead used up its steps, if there are any. */
+export function warnOfStepBudget(results: readonly RunResult[]): Diagnostic[] {
+  const exhausted = results.filter(({ lookAhead }) => lookAhead?.isOutOfSteps)
+  const shortest = findShortestLookAhead(exhausted)
+  if (shortest === undefined) return []
+  const { endMs, pending } = shortest
+  const runs = `${exhausted.length} of ${results.length} ${results.length === 1 ? 'run' : 'runs'}`
+  const [reached] = formatLookAhead({ heldUntilMs: endMs, pending })
+  const message =
+    `the look-ahead used up its steps in ${runs} (${reached}). ` +
+    'Set lookAhead (--look-ahead) to the time that matters, which is then followed in full.'
+  const seed = exhausted.find(({ lookAhead }) => lookAhead === shortest)?.seed ?? 0
+  return [createDiagnostic({ kind: 'coverage', property: 'look-ahead', message, atMs: endMs, seed })]
 }
 
 function listUnmetRequirements(results: readonly RunResult[]): NonNullable<Requirement['unmet']>[] {

@@ -28,12 +28,12 @@ export function createConformsTo(run: TestRun) {
     const id = `${property} #${++calls}`
     const scope = namespace === undefined ? '' : ` in namespace ${namespace}`
     const message = `${property}: no ${resourceInfo.kind}${scope} appeared or changed its state, so nothing was checked`
-    if (warning !== undefined) run.report('warning', warning)
+    if (warning !== undefined) run.diagnostics.report('warning', warning)
     run.onFinish(() => {
       watch.stop()
-      run.require(id, checker.checked > 0 ? undefined : { kind: 'coverage', property, message })
+      run.diagnostics.require(id, checker.checked > 0 ? undefined : { kind: 'coverage', property, message })
     })
-    run.always(property, () => {
+    run.conditions.always(property, () => {
       reportRead(cluster.system)
       for (const change of watch.take().flatMap((version) => tracker.add(version))) {
         const violation = checker.check(change)

@@ -116,7 +116,8 @@ export function playPath(
   const system = systems.create()
   try {
     const cluster = findCluster(system) as Cluster
-    const run = new SimulatedRun(cluster, test)
+    const pathRun = new SimulatedRun(cluster, test)
+    const run = pathRun.testRun
     before?.(run)
     const schedule = new StepFaultSchedule(run, typeof faults === 'function' ? faults(cluster) : faults)
     run.execute(() => beforeScript?.(run))
@@ -128,14 +129,14 @@ export function playPath(
       // path without events uses slot 0 for its initial state.
       const slot = path.length === 1 ? 0 : i - 1
       run.execute(() => {
-        if (i === 0) addInvariants(test, system, run)
+        if (i === 0) addInvariants(test, system, pathRun)
         const afterAction = schedule.begin(slot)
-        const task = runStep(test, system, step, run, afterAction)
+        const task = runStep(test, system, step, pathRun, afterAction)
         runTaskSync(task, (result) => requireSynchronous(result, 'actions and assertions'))
       })
     }
     run.execute(() => after?.(run))
-    const { result, ...outcome } = toOutcome(run, path.slice(0, end))
+    const { result, ...outcome } = toOutcome(pathRun, path.slice(0, end))
     const scheduled = result.faults.map((fault) => schedule.findOriginal(fault))
     return { ...outcome, cluster, faults: result.faults, result: { ...result, faults: scheduled } }
   } finally {

@@ -123,12 +123,15 @@ export class ModelRunner {
     return judged
   }
 
-  /** Judges one path. Requirements that any path may meet, such as a fault firing, are left to `judgeModel`. */
+  /**
+   * Judges one path. Requirements that any path may meet, such as a fault firing, and the extent of the look-ahead are
+   * left to `judgeModel`.
+   */
   async judgePath(path: PlannedPath): Promise<JudgedPaths> {
     const outcome = await this.run(path)
     const searches = await this.searchFaults([path], [outcome])
     const results = [outcome.result, ...searches.flatMap(({ results }) => results)]
-    const verdict = judge(results.map(withoutAlwaysRequirements))
+    const verdict = judge(results.map((result) => ({ ...withoutAlwaysRequirements(result), lookAhead: undefined })))
     return this.conclude([outcome], searches, verdict)
   }
 

@@ -7,11 +7,12 @@ import { withCheckedMatches } from '#runtime/inspect/checked-matches'
 import { formatStateValue } from '#runtime/inspect/state'
 import { UsageError } from '#runtime/options/usage-error'
 import { AssertionCounter } from '../engine/assertions.ts'
+import type { GoalRequest } from '../engine/conditions.ts'
 import { describeAssertion, isAuthoringError, RunEndedError } from '../engine/errors.ts'
 import { describeLastException, describeTimeout, isPassedAssertion, isRetryableConditionError } from '../engine/goal.ts'
-import type { CoverageCheck, RunNames } from '../engine/names.ts'
+import type { RunNames } from '../engine/names.ts'
 import { NEVER_TRUE_REMARK } from '../engine/properties.ts'
-import { type GoalRequest, TestRun } from '../engine/run.ts'
+import { TestRun } from '../engine/run.ts'
 import { parseRunOptions } from '../engine/run-options.ts'
 import { runTaskAsync, type Task } from '../engine/task.ts'
 import {
@@ -58,7 +59,8 @@ interface StateCondition {
 }
 
 /** The operations that running a path needs, on either a simulated cluster or an external system. */
-interface PathRun extends Pick<TestRun, 'hasEnded' | 'end' | 'countCheck'> {
+interface PathRun extends Pick<TestRun, 'hasEnded' | 'end'> {
+  countCheck(name: string): void
   addInvariant(name: string, evaluate: () => unknown): void
   /** Evaluates the `always` conditions now. */
   verify(): void | Promise<void>
@@ -179,16 +181,31 @@ const treatPassedAssertionsAsTrue = (result: unknown, assertions: AssertionCount
 const explainUndefinedCondition = (result: unknown): string[] =>
   result === undefined ? [`The condition returned undefined, which is not true. ${ASSERTION_HINT}`] : []
 
-export class SimulatedRun extends TestRun implements PathRun {
-  private usedNames: RunNames | undefined
+export class SimulatedRun implements PathRun {
+  readonly testRun: TestRun
 
-  /** Pending timers are run after the path only if the model has `always` conditions to check meanwhile. */
   constructor(cluster: Cluster, test: ParsedModelTest) {
-    super(cluster, { ...parseRunOptions(test), endsTest: Object.keys(test.always).length > 0 })
+    this.testRun = new TestRun(cluster, { ...parseRunOptions(test), scope: 'path' })
+  }
+
+  get hasEnded(): boolean {
+    return this.testRun.hasEnded
+  }
+
+  end(error: unknown): void {
+    this.testRun.end(error)
+  }
+
+  countCheck(name: string): void {
+    this.testRun.diagnostics.countCheck(name)
+  }
+
+  verify(): void {
+    this.testRun.verify()
   }
 
   addInvariant(name: string, evaluate: () => unknown): void {
-    this.always(name, () => this.evaluate(`always: "${name}"`, evaluate))
+    this.testRun.conditions.always(name, () => this.evaluate(`always: "${name}"`, evaluate))
   }
 
   awaitConditions(conditions: readonly StateCondition[]): void {
@@ -204,21 +221,17 @@ export class SimulatedRun extends TestRun implements PathRun {
       const explain = () => ({ details: explainUndefinedCondition(result) })
       return { name: key, predicate, options: wait, explain }
     }
-    this.awaitGoals(...conditions.map(toRequest))
+    this.testRun.conditions.awaitGoals(...conditions.map(toRequest))
   }
 
   /** Ends the run of a path. While the cluster settles, only `always` conditions and invariants are checked. */
-  override finish() {
-    return { ...super.finish(), names: this.usedNames }
-  }
-
-  protected override finishNames(): readonly CoverageCheck[] {
-    this.usedNames = this.names.summarize()
-    return []
+  finish(): Omit<PathOutcome, 'path'> {
+    const { testRun } = this
+    return { ...testRun.finish(), names: testRun.names.summarize() }
   }
 
   private evaluate(label: string, condition: () => unknown): boolean | undefined {
-    return toTruthValue(label, callWithoutWaiting(this.cluster, label, condition))
+    return toTruthValue(label, callWithoutWaiting(this.testRun.cluster, label, condition))
   }
 }
 

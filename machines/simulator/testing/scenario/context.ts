@@ -105,9 +105,9 @@ export function createScenarioContext(run: TestRun): ScenarioContext {
     assert: run.assertions.assert,
     kubectl: cluster.kubectl,
     faults: cluster.faults,
-    always: (name, condition) => run.always(name, condition),
-    eventually: (name, condition, options) => run.eventually(name, condition, options),
-    sometimes: (name, condition) => run.sometimes(name, condition),
+    always: (name, condition) => run.conditions.always(name, condition),
+    eventually: (name, condition, options) => run.conditions.eventually(name, condition, options),
+    sometimes: (name, condition) => run.conditions.sometimes(name, condition),
     conformsTo: createConformsTo(run),
   }
 }

@@ -143,11 +143,11 @@ function playScenario({ body, setup }: Scenario, run: TestRun, options: RunScena
     throw new UsageError(
       'the scenario returned false, which is not a check. Use always(), eventually() or an assertion.',
     )
-  if (run.assertionCount > 0) run.countCheck('assertions')
+  if (run.assertionCount > 0) run.diagnostics.countCheck('assertions')
   if (run.hasEnded) return
-  run.close()
+  run.conditions.settle()
   after?.(run)
-  run.reportUncheckedAction()
+  run.conditions.reportUncheckedAction()
 }
 
 const isTriggeredByRequest = (fault: Fault): boolean => getTrigger(fault) !== undefined

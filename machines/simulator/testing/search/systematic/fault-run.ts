@@ -1,6 +1,6 @@
 /** Performs one run with faults, and compares its writes and final state with those of the runs without faults. */
 import { type Fault, getTrigger } from '#faults/kinds'
-import { awaitPendingRequeues } from '../../engine/look-ahead.ts'
+import { awaitRequeues } from '../../engine/look-ahead.ts'
 import type { TestRun } from '../../engine/run.ts'
 import { requireFinalState } from '../final-state.ts'
 import { hasPassed } from '../search.ts'
@@ -32,7 +32,9 @@ export function runWithFaults<R extends SystemRun>(
       awaitRecovery(reference, run)
       if (options.compareFinalState && reference.hasFinalState) compareWithReference(reference, run, observer)
       // The fault may have fired after an `eventually` had passed, so conditions that are false now must recover.
-      run.awaitAgain(run.listRegressedGoals().filter(({ condition }) => !transientGoals.includes(condition.name)))
+      run.conditions.awaitAgain(
+        run.conditions.listRegressedGoals().filter(({ condition }) => !transientGoals.includes(condition.name)),
+      )
     },
   })
   const [fired] = listGeneratedFaults(finished.cluster)
@@ -58,7 +60,7 @@ function awaitRecovery({ referenceRun }: Reference, { cluster }: TestRun): void 
 function compareWithReference(reference: Reference, run: TestRun, observer: WriteObserver): void {
   const { cluster } = run
   const { referenceRun, options, getExpectedStates } = reference
-  if (reference.dependsOnRequeue) awaitPendingRequeues(cluster, cluster.now)
+  awaitRequeues(cluster, cluster.now)
   const findDifferences = () => diffFinalState(cluster, getExpectedStates(observer.writtenKinds))
   if (hasDifferentScriptWrites(observer, referenceRun.observer)) {
     const details = [
@@ -71,7 +73,7 @@ function compareWithReference(reference: Reference, run: TestRun, observer: Writ
   }
   // A different final state ends the run, so extra writes are reported from a callback that runs in any case.
   run.onFinish(() => {
-    for (const extra of findExtraWrites(reference, observer)) run.report('failed', extra)
+    for (const extra of findExtraWrites(reference, observer)) run.diagnostics.report('failed', extra)
   })
   requireFinalState(run, findDifferences, { stableFor: options.stableFor ?? 0 })
 }

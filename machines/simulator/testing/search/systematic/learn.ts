@@ -6,7 +6,7 @@ import type { ApiRequest } from '#protocol/api'
 import { ADMIN_USER } from '#protocol/kubectl'
 import type { ApiObject } from '#protocol/objects'
 import { UsageError } from '#runtime/options/usage-error'
-import { awaitPendingRequeues } from '../../engine/look-ahead.ts'
+import { awaitRequeues } from '../../engine/look-ahead.ts'
 import { describeFlakyFailure, hasPassed } from '../search.ts'
 import type { WriteFindings } from './coverage.ts'
 import { type GetExpectedStates, learnExpectedStates } from './expected-states.ts'
@@ -38,8 +38,6 @@ const START_TIME_SHIFT_MS = 3_317
 /** Describes whether and how the cluster stopped changing at the end of a reference run. */
 interface SettleResult {
   readonly hasFinalState: boolean
-  /** Whether a requeue has changed the final state, so that a run with faults must wait for its requeues too. */
-  readonly dependsOnRequeue: boolean
   /** The names of the `eventually` conditions that turn false again even without faults. */
   readonly transientGoals: readonly string[]
 }
@@ -90,7 +88,6 @@ export function learnReference<R extends SystemRun>(setup: SearchSetup<R>): Refe
     periodic,
     getExpectedStates,
     hasFinalState: settleResult.hasFinalState,
-    dependsOnRequeue: runs.some((each) => each.settleResult.dependsOnRequeue),
     transientGoals: runs.flatMap((each) => each.settleResult.transientGoals),
   }
 }
@@ -158,7 +155,7 @@ function skipGeneratedNames({ system, options }: Cluster, { apiWrites }: WriteOb
 
 function runWithoutFaults<R extends SystemRun>(setup: SearchSetup<R>, before?: RunHook): ReferenceRun<R> {
   const { systemUnderTest } = setup
-  let settleResult: SettleResult = { hasFinalState: false, dependsOnRequeue: false, transientGoals: [] }
+  let settleResult: SettleResult = { hasFinalState: false, transientGoals: [] }
   const after: RunHook = (run, observer) => {
     const { cluster } = run
     const scriptEndMs = cluster.now
@@ -166,12 +163,11 @@ function runWithoutFaults<R extends SystemRun>(setup: SearchSetup<R>, before?: R
     // A reconcile that is under way at the end of the script has not asked for its requeue yet.
     const wasQuiet = awaitStableState(systemUnderTest, run, observer)
     const earlier = readState()
-    const hasRequeued = awaitPendingRequeues(cluster, scriptEndMs)
-    const hasFinalState = hasRequeued ? awaitStableState(systemUnderTest, run, observer) : wasQuiet
+    awaitRequeues(cluster, scriptEndMs)
+    const hasFinalState = readState() === earlier ? wasQuiet : awaitStableState(systemUnderTest, run, observer)
     settleResult = {
       hasFinalState,
-      dependsOnRequeue: hasRequeued && readState() !== earlier,
-      transientGoals: run.listRegressedGoals().map(({ condition }) => condition.name),
+      transientGoals: run.conditions.listRegressedGoals().map(({ condition }) => condition.name),
     }
   }
   const finished = observeRun(setup, [], { before, after })

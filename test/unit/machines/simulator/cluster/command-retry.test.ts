@@ -175,7 +175,7 @@ test("a stability window that is completed before a command does not use up the 
         times: 1,
       },
     ])
-    run.eventually('web is available', (c) => c.deployment('web').available)
+    run.conditions.eventually('web is available', (c) => c.deployment('web').available)
     cluster.kubectl.scale('deploy/web', 3, { within: '20s' })
   })
   expect([result.failures, result.faults.length]).toEqual([[], 1])

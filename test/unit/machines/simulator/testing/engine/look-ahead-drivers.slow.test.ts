@@ -123,11 +123,11 @@ test('orrery run and orrery replay fail at an eviction in the look-ahead', async
 })
 
 test('there is no look-ahead with a program that runs in real time', () => {
-  const { status, warnings, cluster } = runBody(({ apply, always, cluster: { clock } }) => {
+  const { status, coverage, cluster } = runBody(({ apply, always, cluster: { clock } }) => {
     clock.peer = { synchronize: () => false, awaitLateWork: () => false }
     apply(CRASHING)
     always('db has not failed', hasNotFailed)
   })
   expect([status, getSeconds(cluster) < 100]).toEqual(['passed', true])
-  expect(warnings).toMatchObject([{ message: expect.stringContaining('is not possible in real time') }])
+  expect(coverage).toMatchObject({ heldUntilMs: Math.round(cluster.now), pending: [{ object: 'Pod/default/db' }] })
 })

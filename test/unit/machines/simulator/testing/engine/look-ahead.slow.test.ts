@@ -1,9 +1,19 @@
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
+import { assign, createMachine } from 'xstate'
+import { showLookAheadProgress } from '#cli/output/look-ahead-progress'
 import { defineController } from '#cluster/controller-runtime/define-controller'
 import type { Traffic } from '#cluster/traffic'
 import type { ClusterOptionsInput } from '#cluster-core/options/options'
-import { executeScenario, type RunScenarioOptions, type ScenarioBody, scenario } from '#testing/scenario/scenario'
-import { getSeconds, runBody } from './fixtures.ts'
+import { setLookAheadListener } from '#testing/engine/progress'
+import { formatLookAhead, judge } from '#testing/engine/verdict'
+import {
+  executeScenario,
+  type RunScenarioOptions,
+  type ScenarioBody,
+  type ScenarioResult,
+  scenario,
+} from '#testing/scenario/scenario'
+import { getSeconds, runBody, webDeployment } from './fixtures.ts'
 
 const MINUTE = 60_000
 const pod = (behaviour: string, container: object = {}, spec: object = {}) =>
@@ -15,9 +25,9 @@ const pod = (behaviour: string, container: object = {}, spec: object = {}) =>
   })
 const jobSpec = (command: string, fields = '') =>
   `{${fields} template: {spec: {restartPolicy: Never, containers: [{name: a, image: busybox, command: [sh, -c, '${command}']}]}}}`
-const cronJob = (schedule: string, fields = '') =>
+const cronJob = (schedule: string) =>
   `{apiVersion: batch/v1, kind: CronJob, metadata: {name: report},
-    spec: {schedule: '${schedule}', jobTemplate: {spec: ${jobSpec('true', fields)}}}}`
+    spec: {schedule: '${schedule}', jobTemplate: {spec: ${jobSpec('true')}}}}`
 const SERVICE =
   '{apiVersion: v1, kind: Service, metadata: {name: db}, spec: {selector: {app: db}, ports: [{port: 80}]}}'
 
@@ -40,16 +50,11 @@ describe('a node that loses power at the end of the script', () => {
     )
   })
 
-  test.each([
-    [0, 'is turned off'],
-    ['2m', 'is limited to 2m'],
-  ] as const)('names the pending eviction if lookAhead is %s', (lookAhead, reason) => {
-    const { status, warnings, coverage } = runOn({ nodes: 2 }, losingTheNode, { lookAhead })
-    expect(status).toBe('passed')
-    expect(coverage.pending).toMatchObject([
-      { object: 'Pod/default/db', description: 'the eviction after tolerationSeconds' },
-    ])
-    expect(warnings).toMatchObject([{ property: 'pending timers', message: expect.stringContaining(reason) }])
+  test.each([0, '2m'] as const)('names the pending eviction if lookAhead is %s', (lookAhead) => {
+    const { status, warnings, coverage, cluster } = runOn({ nodes: 2 }, losingTheNode, { lookAhead })
+    expect([status, warnings, coverage.heldUntilMs]).toEqual(['passed', [], Math.round(cluster.now)])
+    expect(formatLookAhead(coverage)[0]).toMatch(/^held until \dm\S*; next: Pod\/default\/db is evicted at 7m\S*$/)
+    expect(coverage.pending).toMatchObject([{ object: 'Pod/default/db', description: 'Pod/default/db is evicted' }])
   })
 
   test('takes the limit from the scenario, unless an option overrides it', () => {
@@ -108,57 +113,64 @@ test('an always that has ended is not judged', () => {
   expect(status).toBe('passed')
 })
 
-test('an eventually that turns false in the look-ahead is a warning', () => {
-  const { status, warnings } = runBody(({ apply, eventually }) => {
+test.each([
+  [undefined, [], null],
+  ['2h', [{ property: 'db is ready' }], expect.any(Number)],
+] as const)('without an always, lookAhead: %s decides whether a late regression shows', (lookAhead, ...expected) => {
+  const body: ScenarioBody = ({ apply, eventually }) => {
     apply(pod('exitAfter: 60m; exitCode: 1', {}, { restartPolicy: 'Never' }))
     eventually('db is ready', (c) => c.pod('db').ready)
-  })
-  expect([status, warnings]).toMatchObject(['passed', [{ property: 'db is ready' }]])
+  }
+  const { status, warnings, coverage } = runBody(body, { lookAhead })
+  expect([status, warnings, coverage.heldUntilMs]).toMatchObject(['passed', ...expected])
 })
 
-describe('a timer that recurs', () => {
-  const holding = (manifest: string) =>
-    runBody(({ apply, always }) => {
-      apply(manifest)
-      always('web is up', (c) => c.deployment('web').available)
-    })
-
-  test('ends the look-ahead once a crash loop has reached its longest back-off', () => {
-    const { cluster, coverage, warnings } = holding(pod('exitAfter: 1s; exitCode: 1'))
-    expect(getSeconds(cluster)).toBeLessThan(30 * 60)
-    expect([coverage.pending, warnings]).toMatchObject([[{ object: 'Pod/default/db' }], []])
-  })
-
-  test.each(['ttlSecondsAfterFinished: 900,', 'activeDeadlineSeconds: 900,'])(
-    'ends it after a few runs of a CronJob whose Jobs have %s',
-    (field) => {
-      const { cluster, coverage, warnings } = holding(cronJob('*/10 * * * *', field))
-      expect(getSeconds(cluster)).toBeLessThan(60 * 60)
-      expect(coverage.pending).toContainEqual(expect.objectContaining({ description: 'the next scheduled run' }))
-      expect(warnings).toEqual([])
+/** Gives up after `tries` delays. */
+const createUploader = (tries: number, delayMs: number) =>
+  createMachine({
+    id: 'uploader',
+    context: { tries: 1 },
+    initial: 'retrying',
+    states: {
+      retrying: {
+        after: {
+          [delayMs]: [
+            { guard: ({ context }) => context.tries >= tries, target: 'gaveUp' },
+            { target: 'retrying', reenter: true, actions: assign({ tries: ({ context }) => context.tries + 1 }) },
+          ],
+        },
+      },
+      gaveUp: {},
     },
-  )
-
-  test('ends it after a few runs of a CronJob that never leaves the cluster idle for long', () => {
-    const { cluster, warnings } = holding(cronJob('* * * * *'))
-    expect([getSeconds(cluster) < 10 * 60, warnings]).toEqual([true, []])
   })
 
-  test('ends it after the second exit of a container that runs for hours', () => {
-    const { cluster, warnings } = holding(pod('exitAfter: 2h; exitCode: 1'))
-    expect([getSeconds(cluster) < 5 * 3_600, warnings]).toEqual([true, []])
+const uploading =
+  (tries: number, delayMs: number): ScenarioBody =>
+  ({ cluster, always }) => {
+    const actor = cluster.spawn(createUploader(tries, delayMs))
+    always('it never gives up', () => !actor.getSnapshot().matches('gaveUp'))
+  }
+
+describe('a timer that repeats', () => {
+  test('is followed to the fifth retry of a machine', () => {
+    const [failure] = runBody(uploading(5, 5 * MINUTE)).failures
+    expect(Math.floor((failure?.atMs ?? 0) / MINUTE)).toBe(25)
   })
 
-  test('ends it while the control plane stays down, although the retries have jitter', () => {
-    const { cluster } = runBody(({ faults, always }) => {
-      faults.powerOff('cp-1')
-      always('node-1 is up', (c) => c.system.isUp('node-1'))
+  test('is followed while an autoscaler removes one replica after another', () => {
+    const options = { nodes: 1, metricsServer: true, images: [{ image: 'nginx*', cpuMillis: 10 }] }
+    const { failures } = runOn(options, ({ apply, waitForReady, always }) => {
+      apply(webDeployment('resources: {requests: {cpu: 200m}}').replace('replicas: 1', 'replicas: 5'))
+      apply(`{apiVersion: autoscaling/v2, kind: HorizontalPodAutoscaler, metadata: {name: web},
+        spec: {maxReplicas: 5, scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: web},
+          behavior: {scaleDown: {policies: [{type: Pods, value: 1, periodSeconds: 600}]}}}}`)
+      waitForReady()
+      always('two replicas remain', (c) => c.deployment('web').desiredReplicas >= 2)
     })
-    expect(getSeconds(cluster)).toBeLessThan(30 * 60)
+    expect(failures[0]?.atMs).toBeGreaterThan(30 * MINUTE)
   })
 
   test.each([
-    ['whose back-off grows', jobSpec('exit 1')],
     ['whose back-off has stopped growing', jobSpec('exit 1', 'backoffLimit: 9,')],
     ['whose pod restarts', jobSpec('exit 1', 'backoffLimit: 12,').replace('Never', 'OnFailure')],
     ['whose script sleeps in a loop', jobSpec('for i in $(seq 20); do sleep 60; done; exit 1', 'backoffLimit: 0,')],
@@ -170,71 +182,84 @@ describe('a timer that recurs', () => {
     expect(failures[0]?.atMs).toBeGreaterThan(10 * MINUTE)
   })
 
-  test.each([
-    [9, 'failed'],
-    [12, 'passed'],
-  ])("is followed for ten minutes in the user's controller: a bug after %i minutes has %s", (minutes, status) => {
-    let reconciles = 0
+  test('is followed for 24 hours, and the verdict says what comes next', () => {
     const controller = defineController({
-      for: { group: 'example.com', kind: 'Poller' },
-      reconcile() {
-        expect(++reconciles).toBeLessThan(minutes)
-        return { requeueAfter: '1m' }
-      },
+      for: { group: 'example.com', kind: 'Trial' },
+      reconcile: () => ({ requeueAfter: '24h' }),
     })
-    const body: ScenarioBody = ({ apply, assert }) => {
-      apply({ apiVersion: 'example.com/v1', kind: 'Poller', metadata: { name: 'a' } })
-      assert(true)
-    }
-    expect(runOn({ nodes: 0, controllers: [controller] }, body).status).toBe(status)
+    const { coverage, warnings } = runOn({ nodes: 0, controllers: [controller] }, ({ apply, always }) => {
+      apply({ apiVersion: 'example.com/v1', kind: 'Trial', metadata: { name: 'a' } })
+      always('it exists', (c) => c.exists('trials', 'a'))
+    })
+    expect(warnings).toEqual([])
+    expect(formatLookAhead(coverage)[0]).toMatch(/^held until 24h1m; next: Trial\/default\/a is requeued at 48h/)
   })
 })
 
-test('a CronJob that has not fired within the limit is a warning, and one that has is not', () => {
-  const run = (duration: '1m' | '8d') =>
-    runBody(({ apply, always, run }) => {
-      apply(cronJob('0 0 * * 0'))
-      always('web is up', (c) => c.deployment('web').available)
-      run(duration)
-    })
-  expect(run('1m').warnings).toMatchObject([
-    { object: 'CronJob/default/report', message: expect.stringContaining('the next scheduled run, at 3d') },
+describe('the budget of steps', () => {
+  const forEver = uploading(Infinity, MINUTE)
+  const countSteps = ({ cluster }: ScenarioResult): number => cluster.system.counts.steps
+  const stepsBefore = countSteps(runBody(forEver, { lookAhead: 0 }))
+
+  test('ends a default look-ahead, with one warning for all runs', () => {
+    const run = runBody(forEver)
+    expect(countSteps(run) - stepsBefore).toBe(30_000)
+    const { warnings } = judge([run.result, runBody(forEver, { lookAhead: 0 }).result, { ...run.result, seed: 2 }])
+    expect(warnings).toMatchObject([
+      { message: expect.stringMatching(/steps in 2 of 3 runs \(held until .*lookAhead/) },
+    ])
+  })
+
+  test('is smaller with generated faults, but still covers ten minutes', () => {
+    const faults = [{ kind: 'crash', process: 'kube-scheduler/cp-1', duration: '1s' }] as const
+    const { coverage, warnings } = runBody(forEver, { faults })
+    const startMs = runBody(forEver, { faults, lookAhead: 0 }).cluster.now
+    expect(Math.round(((coverage.heldUntilMs ?? 0) - startMs) / MINUTE)).toBe(10)
+    expect(warnings).toMatchObject([{ property: 'look-ahead' }])
+  })
+
+  test('is 100,000 steps in the first ten minutes', () => {
+    const busy = uploading(Infinity, 2)
+    const options = { stableFor: 0 }
+    expect(countSteps(runBody(busy, options)) - countSteps(runBody(busy, { ...options, lookAhead: 0 }))).toBe(100_000)
+  })
+
+  test('does not apply to a lookAhead that is set, which reports its progress', () => {
+    const lines: string[] = []
+    let nowMs = 0
+    const clock = vi.spyOn(performance, 'now').mockImplementation(() => (nowMs += 10))
+    showLookAheadProgress((line) => lines.push(line))
+    const run = runBody(forEver, { lookAhead: '2h' })
+    clock.mockRestore()
+    setLookAheadListener(() => undefined)
+    expect(countSteps(run) - stepsBefore).toBeGreaterThan(30_000)
+    expect([Math.round(getSeconds(run.cluster)), run.warnings]).toEqual([60 + 7_200, []])
+    expect(lines[0]).toMatch(/^Looking ahead: \d+m\S* of 2h/)
+  })
+})
+
+test('a CronJob that does not run within 24 hours is named as the next timer', () => {
+  const { warnings, coverage } = runBody(({ apply, always }) => {
+    apply(cronJob('0 0 * * 0'))
+    always('web is up', (c) => c.deployment('web').available)
+  })
+  expect([warnings, formatLookAhead(coverage)[0]]).toEqual([
+    [],
+    expect.stringContaining('next: CronJob/default/report runs at 72h'),
   ])
-  expect(run('8d')).toMatchObject({ warnings: [], coverage: { pending: [{ object: 'CronJob/default/report' }] } })
 })
 
 test.each([
-  ['sleep 3600', 'passed', [{ property: 'look-ahead', object: 'Pod/default/db' }]],
-  ['sleep 3600; exit 1', 'failed', []],
-])('the script "%s" has %s', (script, status, warnings) => {
-  const result = runBody(({ apply, waitForReady, always }) => {
-    apply(pod('', { image: 'busybox', command: ['sh', '-c', script] }))
+  [['sh', '-c', 'echo migrating; sleep 300; echo done'], true],
+  [['sleep', '3600'], true],
+  [['sh', '-c', 'sleep 3600; exit 1'], false],
+])('the end of %j fails an always, with the hint about sleep infinity: %s', (command, hasHint) => {
+  const { failures } = runBody(({ apply, waitForReady, always }) => {
+    apply(pod('', { image: 'busybox', command }))
     waitForReady()
     always('db is ready', (c) => c.pod('db').ready)
   })
-  expect(result).toMatchObject({ status, warnings })
-})
-
-test.each([
-  ['echo tick', []],
-  ['i=$((i + 1))', ['recurring timer']],
-  ['wget -q -T 1 -O /dev/null http://nowhere; i=$((i + 1))', ['recurring timer']],
-  ['echo tick >> /tmp/log', ['recurring timer']],
-])('a script that repeats "%s" for ever gives the warnings %j', (command, properties) => {
-  const { warnings } = runBody(({ apply, always }) => {
-    apply(pod('', { image: 'busybox', command: ['sh', '-c', `while true; do ${command}; sleep 120; done`] }))
-    always('db never restarts', (c) => c.pod('db').restarts === 0)
-  })
-  expect(warnings.map(({ property }) => property)).toEqual(properties)
-})
-
-test('a cluster that is never idle ends the look-ahead after a fixed number of steps', () => {
-  const { status, warnings } = runBody(({ apply, always }) => {
-    apply(pod('exitAfter: 600m; exitCode: 1'))
-    always('reads the time', (c) => c.now >= 0 && c.pod('db').restarts === 0)
-  })
-  expect(status).toBe('passed')
-  expect(warnings[0]?.message).toMatch(/Pod\/default\/db: the container's exit.*stayed busy for 100000 steps/)
+  expect(failures[0]?.details.some((line) => line.includes('sleep infinity'))).toBe(hasHint)
 })
 
 describe('traffic', () => {
@@ -255,6 +280,17 @@ describe('traffic', () => {
     const { status, requests, seconds, cluster } = sendTo('')
     expect([status, seconds > 11 * 3_600, cluster.system.counts.steps < 30_000]).toEqual(['passed', true, true])
     expect(Math.abs(requests.succeeded - 2 * seconds)).toBeLessThan(2)
+  })
+
+  test.each([1, 2, 3])('meets the one bad replica of five, with seed %i', (seed) => {
+    const healthy = ['a', 'b', 'c', 'd'].map((name) => pod('').replace('"name":"db"', `"name":"${name}"`))
+    const { failures } = runOn({ nodes: 1, seed }, ({ apply, waitForReady, traffic, always }) => {
+      apply([...healthy, pod('failsAfter: 20m'), SERVICE].join('\n---\n'))
+      waitForReady()
+      const requests = traffic('http://db', { perSecond: 0.2 })
+      always('at most ten requests fail', () => requests.failed <= 10)
+    })
+    expect(failures[0]?.atMs).toBeGreaterThan(20 * MINUTE)
   })
 
   test('meets a short outage that no probe sees', () => {

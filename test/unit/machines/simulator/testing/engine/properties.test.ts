@@ -7,7 +7,7 @@ import { judge } from '#testing/engine/verdict'
 import { configMap, deployed, getSeconds, runBody as runWithLookAhead, START_MS, webDeployment } from './fixtures.ts'
 
 /** These tests are about the stability window, so the run ends with it. */
-const runBody: typeof runWithLookAhead = (body, options) => runWithLookAhead(body, { endsTest: false, ...options })
+const runBody: typeof runWithLookAhead = (body, options) => runWithLookAhead(body, { lookAhead: 0, ...options })
 const isAvailable = (cluster: Cluster): boolean => cluster.deployment('web').available
 /** Registers an `eventually` that is true in the given intervals, in seconds. */
 const runEventually = (intervals: readonly (readonly [number, number])[], options?: WaitOptions) =>
@@ -419,7 +419,7 @@ describe('eventually', () => {
     const { result } = runTest(createCluster({ apiOnly: true }), (run) => {
       run.cluster.apply(configMap('a'))
       if (process !== undefined) run.cluster.faults.pause(process)
-      run.eventually('x', (c) => c.exists('cm', 'a'), { within: '20s' })
+      run.conditions.eventually('x', (c) => c.exists('cm', 'a'), { within: '20s' })
     })
     expect(judge([result]).status).toBe(status)
   })

@@ -21,7 +21,7 @@ test.each([
     (run) => {
       const fault = { kind: 'pause', process: 'kubelet/node-1', start: { after: '2s' }, duration: '1s' } as const
       run.cluster.faults.inject(fault, { owner })
-      run.awaitGoals({ name: 'x', predicate: () => true, options: { stableFor: 0 } })
+      run.conditions.awaitGoals({ name: 'x', predicate: () => true, options: { stableFor: 0 } })
     },
     { lookAhead: 0 },
   )
@@ -99,7 +99,9 @@ test('the linearizable option allows for the expiry of a lease that was granted 
 
 test('an external etcd leaves linearizability undecided, and also a query while it is unreachable', () => {
   const cluster = createCluster({ nodes: 0, etcd: ['http://127.0.0.1:2379'], images: [{ image: 'nginx' }] })
-  const { result } = runTest(cluster, (run) => run.always('x', (c) => !c.exists('cm', 'a')), { linearizable: true })
+  const { result } = runTest(cluster, (run) => run.conditions.always('x', (c) => !c.exists('cm', 'a')), {
+    linearizable: true,
+  })
   expect(judge([result])).toMatchObject({
     status: 'inconclusive',
     inconclusive: [

@@ -61,7 +61,7 @@ function runScript(script: (cluster: Cluster) => void, base = strict) {
   const { result, error, cluster } = runTest(
     base.fork(),
     (run) => {
-      run.countCheck('assertions')
+      run.diagnostics.countCheck('assertions')
       script(run.cluster)
     },
     { names: false },

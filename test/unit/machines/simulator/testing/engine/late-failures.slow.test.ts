@@ -59,11 +59,11 @@ describe('orrery run', () => {
 
   test.each([
     ['a Job that succeeds', cronJob('true'), 'ready'],
-    ['a stand-in', pod('', script('sleep 3600')), 'look-ahead'],
+    ['a stand-in', pod('', script('sleep 3600')), 'late exit'],
     [
       'a sidecar that is a stand-in',
       pod('', {}, { initContainers: [{ name: 'side', restartPolicy: 'Always', ...script('sleep 3600') }] }),
-      'look-ahead',
+      'late exit',
     ],
   ])('passes %s, and keeps its time', async (_, manifest, property) => {
     const { status, warnings, virtualMs } = await run(manifest)
@@ -73,7 +73,7 @@ describe('orrery run', () => {
   test('records the limit for a replay', async () => {
     const [limited, full] = [await run(CRASHING, '--look-ahead=1h'), await run(CRASHING, '--until=ready')]
     const pending = {
-      warnings: [{ property: 'pending timers' }],
+      warnings: [],
       coverage: { pending: [{ object: 'Pod/default/db' }] },
     }
     expect(await replay(limited.token)).toMatchObject({ status: 'passed', ...pending })
@@ -92,7 +92,6 @@ describe('the deploy experiment', () => {
 
   test.each([
     ['crash', 'Pod/default/db', CRASHING],
-    ['restarts', 'Pod/default/db', pod('exitAfter: 120m; exitCode: 0')],
     ['evicted', 'Pod/default/db', FILLING],
     ['liveness-probe', 'Pod/default/db', pod('failsAfter: 2h', { livenessProbe: { httpGet: { port: 80 } } })],
     ['crash', 'CronJob/default/report', cronJob('sleep 7200; exit 1')],
@@ -100,6 +99,20 @@ describe('the deploy experiment', () => {
     const { status, findings } = check(manifest)
     expect([status, findings]).toMatchObject(['failed', [{ cause, object }]])
     expect(findings[0]?.lookAheadMs).toBeGreaterThan(HOUR)
+  })
+
+  test('warns about a late exit with 0, and still finds a crash after it', () => {
+    const standIn = pod('', script('sleep 3600')).replace('"name":"db"', '"name":"stand-in"')
+    expect(check(standIn)).toMatchObject({ status: 'passed', warnings: [{ property: 'late exit' }] })
+    expect(check(`${standIn}\n---\n${CRASHING}`).findings).toMatchObject([{ cause: 'crash', object: 'Pod/default/db' }])
+  })
+
+  test('lists a look-ahead that has used up its steps as not checked', () => {
+    const { status, measurements } = check(cronJob('true').replace('0 3 * * *', '* * * * *'))
+    expect([status, measurements]).toMatchObject([
+      'passed',
+      [{ message: expect.stringContaining('not checked: what') }],
+    ])
   })
 
   test('warns about a late preemption, which rests on the size of the cluster', () => {
@@ -114,7 +127,7 @@ describe('the deploy experiment', () => {
   test('names the timer that lookAhead leaves out', () => {
     expect(check(CRASHING, { lookAhead: '1h' })).toMatchObject({
       status: 'passed',
-      warnings: [{ property: 'pending timers' }],
+      warnings: [],
       coverage: { pending: [{ object: 'Pod/default/db' }] },
     })
   })
@@ -126,7 +139,7 @@ describe('the deploy experiment', () => {
 
 test.each([
   [{}, false, 0],
-  [{ lookAhead: '1h' }, true, 1],
+  [{ lookAhead: '1h' }, true, 0],
   [{ lookAhead: 0 }, true, 0],
   [{ stableFor: '1m' }, true, 0],
   [{ stableFor: '1m', lookAhead: '3h' }, false, 0],

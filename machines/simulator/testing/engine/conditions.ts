@@ -1,0 +1,265 @@
+/** The `always`, `sometimes` and `eventually` conditions of one run. See docs/reference/verdicts.md. */
+import { resolveWait, type WaitOptions } from '#cluster/waiting'
+import { UsageError } from '#runtime/options/usage-error'
+import { type Action, type ActionKind, mayHaveEffect, observeActions, UNCHECKED_ACTION } from './actions.ts'
+import { Goal, type GoalDefinition, type RetriedCondition } from './goal.ts'
+import { awaitDecision, OpenGoals } from './open-goals.ts'
+import {
+  type AlwaysHandle,
+  type ClusterPredicate,
+  Condition,
+  listTruthRequirements,
+  requireInvariant,
+} from './properties.ts'
+import { RegressionMonitor } from './regression.ts'
+import type { RunContext } from './run-context.ts'
+import { awaitStabilityWindow, awaitTimedFaults } from './settle-period.ts'
+
+/** An `eventually` condition. `options` default to those of the run. */
+export type GoalRequest = Omit<GoalDefinition, 'wait'> & { readonly options?: WaitOptions | undefined }
+
+export class Conditions {
+  private readonly run: RunContext
+  private readonly earlierWaits: number
+  private readonly conditions: Condition[] = []
+  /** The `always` conditions that have not been ended. */
+  private readonly invariants = new Set<Condition>()
+  private readonly goals: OpenGoals
+  /** A monitor for each `eventually` since the script's last action, mapped to the function that stops the monitor. */
+  private readonly regressionMonitors = new Map<RegressionMonitor, () => void>()
+  /** When the last settle period ended. If time advances or a condition is added, the run must settle again. */
+  private settledAtMs: number | undefined
+  private firstActionMs: number | undefined
+  private lastAction: Action | undefined
+  private isFinished = false
+  private isAbandoned = false
+
+  /** @internal */
+  constructor(run: RunContext) {
+    const { cluster } = run
+    this.run = run
+    this.earlierWaits = cluster.clock.checkedWaits
+    this.goals = new OpenGoals(cluster, run.generatedFaults, (error) => run.end(error))
+    run.onFinish(observeActions(cluster, run.guard(this.beginAction.bind(this))))
+    run.onFinish(() => {
+      this.isFinished = true
+      this.dropGoals()
+    })
+  }
+
+  get count(): number {
+    return this.conditions.length
+  }
+
+  get hasActiveAlways(): boolean {
+    return this.invariants.size > 0
+  }
+
+  /** The error of an `eventually` that could not be decided, if any. */
+  get undecided(): Error | undefined {
+    return this.goals.undecided
+  }
+
+  always(name: string, predicate: ClusterPredicate): AlwaysHandle {
+    const { cluster, names, generatedFaults } = this.run
+    this.requireValidCondition('always', name, predicate)
+    if (!this.conditions.some(({ kind }) => kind === 'always')) generatedFaults.extend()
+    const condition = new Condition(cluster, 'always', name, predicate)
+    const period = generatedFaults.addTestedPeriod(cluster.now, Infinity)
+    const verify = (): void => {
+      if (!this.isAbandoned)
+        condition.evaluate(cluster, names, (result) => requireInvariant(condition, result, cluster.now))
+    }
+    this.conditions.push(condition)
+    this.invariants.add(condition)
+    this.settledAtMs = undefined
+    const stop = this.run.monitor(verify)
+    const end = (): void => {
+      if (this.isFinished || !this.invariants.delete(condition)) return
+      stop()
+      period.toMs = cluster.now
+      this.lastAction = undefined
+      this.run.guard(verify)()
+    }
+    return { end }
+  }
+
+  sometimes(name: string, predicate: ClusterPredicate): void {
+    this.requireValidCondition('sometimes', name, predicate)
+    const condition = new Condition(this.run.cluster, 'sometimes', name, predicate)
+    this.conditions.push(condition)
+    this.settledAtMs = undefined
+    this.run.monitor(() => {
+      if (condition.wasTrue || this.isAbandoned) return
+      this.lastAction = undefined
+      condition.evaluate(this.run.cluster, this.run.names, () => undefined)
+    })
+  }
+
+  /**
+   * Advances time until the condition is true. The condition must then stay true for its stability window, which
+   * overlaps later waits and is completed before the script's next action, or else in the settle period.
+   */
+  eventually(name: string, predicate: RetriedCondition, options?: WaitOptions): void {
+    const { goals } = this
+    const { cluster } = this.run
+    const goal = this.createGoal({ name, predicate, options })
+    this.run.generatedFaults.addTestedPeriod(this.firstActionMs ?? 0, cluster.now)
+    goals.add([goal])
+    // A condition that advances time would disturb the script's other waits, so its window is completed here.
+    awaitDecision(cluster, () => !goals.has(goal) || (goal.isReached && !goal.advancesTime))
+    const regression = new RegressionMonitor(cluster, goal)
+    const update = this.run.guard(() => regression.update(!goals.has(goal), this.run.isLookingAhead))
+    this.regressionMonitors.set(regression, cluster.addObserver(update))
+  }
+
+  /**
+   * Waits until the scheduled faults have ended, and then until each condition has held for its stability window. The
+   * conditions are awaited concurrently, so that a slow one does not extend the timeout of another.
+   */
+  awaitGoals(...requests: readonly GoalRequest[]): void {
+    const goals = requests.map((request) => this.createGoal(request))
+    this.run.generatedFaults.suspend()
+    awaitTimedFaults(this.run.cluster)
+    this.goals.add(goals)
+    this.goals.complete()
+  }
+
+  /**
+   * Lists the `eventually` conditions that have passed since the script's last action, but are false now.
+   *
+   * @internal
+   */
+  listRegressedGoals(): Goal[] {
+    return [...this.regressionMonitors.keys()].map(({ goal }) => goal).filter((goal) => !goal.holds())
+  }
+
+  /**
+   * Waits for the conditions again, each with a new timeout and stability window.
+   *
+   * @internal
+   */
+  awaitAgain(goals: readonly Goal[]): void {
+    if (goals.length === 0) return
+    for (const goal of goals) goal.restart()
+    this.goals.add(goals)
+    this.goals.complete()
+  }
+
+  /**
+   * Runs the settle period: cancels the generated faults that are still scheduled, and completes all stability windows.
+   * If an `always` is active or a `sometimes` has not been true, it also waits for the faults to end, and then for one
+   * more stability window. The run calls this method when it finishes, too.
+   */
+  settle(): void {
+    const { conditions } = this
+    const { cluster, options } = this.run
+    this.run.generatedFaults.stop()
+    this.run.verify()
+    const isAwaited = ({ kind, wasTrue }: Condition): boolean => kind === 'sometimes' && !wasTrue
+    const isFirstSettlePeriod = this.settledAtMs === undefined
+    const isNeeded = (): boolean => this.invariants.size > 0 || (isFirstSettlePeriod && conditions.some(isAwaited))
+    if (this.settledAtMs !== cluster.now && isNeeded()) {
+      const freshness = awaitStabilityWindow(cluster, resolveWait('', {}, options).stableForMs, isNeeded)
+      for (const condition of this.invariants) {
+        const problem = condition.findStaleness(freshness)
+        if (problem !== undefined) this.run.diagnostics.report('warning', condition.describe(problem))
+      }
+    }
+    this.goals.complete()
+    this.settledAtMs = cluster.now
+  }
+
+  /** Warns if no condition, wait or assertion follows the last action of the test script. */
+  reportUncheckedAction(): void {
+    const { lastAction: action } = this
+    if (action === undefined || this.invariants.size > 0 || this.run.options.settles) return
+    const isAfterLastCheck = action.checks > 0 && action.checks === this.countChecks()
+    if (!isAfterLastCheck || !mayHaveEffect(action, this.run.cluster)) return
+    const message =
+      'the script acts after its last check, and no always is active. Add an eventually, a wait or an assertion at its end.'
+    this.run.diagnostics.report('warning', { kind: 'coverage', property: UNCHECKED_ACTION, atMs: action.atMs, message })
+  }
+
+  /**
+   * Abandons all conditions, without passing or failing them.
+   *
+   * @internal
+   */
+  abandon(): void {
+    this.isAbandoned = true
+    this.dropGoals()
+  }
+
+  /**
+   * Warns of each `eventually` condition that has passed, and has turned false since.
+   *
+   * @internal
+   */
+  reportRegressions(): void {
+    const monitors = [...this.regressionMonitors.keys()]
+    for (const warning of monitors.flatMap((monitor) => monitor.findRegression() ?? []))
+      this.run.diagnostics.report('warning', warning)
+  }
+
+  /**
+   * Reports the conditions that prove nothing, because they were never true, or read stale data or none.
+   *
+   * @internal
+   */
+  finish(): void {
+    const { diagnostics, names } = this.run
+    for (const { id, problem, outcome } of listTruthRequirements(this.conditions))
+      diagnostics.require(id, problem, outcome)
+    for (const reads of [...this.conditions, ...names.waits]) {
+      const inconclusiveReason = reads.findInconclusiveReason()
+      if (inconclusiveReason !== undefined) diagnostics.report('inconclusive', inconclusiveReason)
+      else diagnostics.require(`reads of ${reads.kind}: ${reads.name}`, reads.findConstantResult(), 'warning')
+    }
+    if (this.countWaits() > 0) diagnostics.countCheck('waits')
+  }
+
+  private requireValidCondition(kind: Condition['kind'], name: unknown, predicate: unknown): void {
+    if (typeof name !== 'string' || typeof predicate !== 'function')
+      throw new UsageError(`${kind} takes a name and a function: ${kind}('web is ready', (c) => c.pod('web').ready)`)
+    if (this.isFinished)
+      throw new UsageError(`${kind}: ${name}: registered after the scenario ended. Remove timers and callbacks.`)
+  }
+
+  private createGoal({ options, ...definition }: GoalRequest): Goal {
+    const { name, predicate } = definition
+    this.requireValidCondition('eventually', name, predicate)
+    const wait = resolveWait(`eventually: ${name}`, options, this.run.options)
+    const goal = new Goal(this.run, this.run.names, { ...definition, wait })
+    this.conditions.push(goal.condition)
+    return goal
+  }
+
+  private beginAction(kind: ActionKind): void {
+    if (this.goals.isUpdating || this.run.hasEnded) return
+    this.goals.complete()
+    this.dropGoals()
+    if (this.firstActionMs === undefined) this.run.generatedFaults.extend()
+    this.firstActionMs ??= this.run.cluster.now
+    this.lastAction = {
+      kind,
+      atMs: this.run.cluster.now,
+      revision: this.run.cluster.revision,
+      checks: this.countChecks(),
+    }
+  }
+
+  private dropGoals(): void {
+    this.goals.clear()
+    for (const stop of this.regressionMonitors.values()) stop()
+    this.regressionMonitors.clear()
+  }
+
+  private countWaits(): number {
+    return this.run.names.clusters.reduce((sum, { clock }) => sum + clock.checkedWaits, 0) - this.earlierWaits
+  }
+
+  private countChecks(): number {
+    return this.conditions.length + this.countWaits() + this.run.assertionCount
+  }
+}

@@ -1,0 +1,72 @@
+/** Collects what one run has checked and found. */
+import type { Cluster } from '#cluster/cluster'
+import type { LateFailures } from './late-failures.ts'
+import {
+  createDiagnostic,
+  type Diagnostic,
+  type DiagnosticInput,
+  type LookAheadResult,
+  type Requirement,
+  type RunResult,
+} from './verdict.ts'
+
+type Outcome = 'failed' | 'inconclusive' | 'warning'
+
+export class Diagnostics {
+  /** How far the run has looked ahead, if at all. */
+  lookAhead: LookAheadResult | undefined
+  private readonly cluster: Cluster
+  private readonly checks = new Set<string>()
+  private readonly requirements: Requirement[] = []
+  private readonly lists: Record<Outcome, Diagnostic[]> = { failed: [], inconclusive: [], warning: [] }
+
+  constructor(cluster: Cluster) {
+    this.cluster = cluster
+  }
+
+  /** Adds a diagnostic without ending the run. */
+  report(outcome: Outcome, diagnostic: DiagnosticInput): void {
+    this.lists[outcome].push(this.addTimeAndSeed(diagnostic))
+  }
+
+  /**
+   * Records the warnings and the extent of a look-ahead on a fork. The caller judges its failures.
+   *
+   * @internal
+   */
+  reportLateFailures({ warnings, lookAhead }: LateFailures): void {
+    this.lookAhead = lookAhead
+    for (const warning of warnings) this.report('warning', warning)
+  }
+
+  /** Records a check that is neither a condition nor a wait, such as `assertions`. */
+  countCheck(name: string): void {
+    this.checks.add(name)
+  }
+
+  /**
+   * Records a requirement that at least one run of the test must meet.
+   *
+   * @param problem The diagnostic to report if no run meets it, or undefined if this run has met it.
+   */
+  require(id: string, problem?: DiagnosticInput, outcome: Outcome = 'inconclusive'): void {
+    if (problem === undefined) this.requirements.push({ id })
+    else this.requirements.push({ id, unmet: { outcome, diagnostic: this.addTimeAndSeed(problem) } })
+  }
+
+  /** @internal */
+  toResult(): Partial<RunResult> {
+    return {
+      failures: this.lists.failed,
+      inconclusive: this.lists.inconclusive,
+      warnings: this.lists.warning,
+      requirements: this.requirements,
+      checks: [...this.checks],
+      ...(this.lookAhead && { lookAhead: this.lookAhead }),
+    }
+  }
+
+  private addTimeAndSeed(diagnostic: DiagnosticInput): Diagnostic {
+    return createDiagnostic({ atMs: this.cluster.now, seed: this.cluster.system.seed, ...diagnostic })
+  }
+}

@@ -1,0 +1,84 @@
+/** The checks that every run makes besides its conditions. To add a rule for all tests, add a monitor to the list. */
+import { listEtcdMembers } from '#cluster-core/topology/topology'
+import { createClusterHistoryRecorder, judgeEtcdHistory } from '../etcd/consistency.ts'
+import { formatInvariantViolation, InvariantMonitor } from '../invariants/invariants.ts'
+import { RunEndedError } from './errors.ts'
+import type { CoverageCheck } from './names.ts'
+import type { RunContext } from './run-context.ts'
+import { listTrafficRequirements } from './traffic.ts'
+import { UserCodeMonitor } from './user-code.ts'
+
+/** A monitor that has started. `finish` reports its findings, after the run has stopped observing the cluster. */
+export interface Monitor {
+  finish(): void
+}
+
+export const startMonitors = (run: RunContext): Monitor[] =>
+  [monitorUserCode, monitorNames, monitorTraffic, monitorEtcdHistory, monitorInvariants].flatMap(
+    (start) => start(run) ?? [],
+  )
+
+function requireAll({ diagnostics }: RunContext, checks: readonly CoverageCheck[]): void {
+  for (const { id, problem, outcome } of checks) diagnostics.require(id, problem, outcome)
+}
+
+function monitorUserCode(run: RunContext): Monitor {
+  const { cluster, options, diagnostics } = run
+  const monitor = new UserCodeMonitor(cluster.options)
+  run.names.forEachCluster(({ system }) => {
+    const sink = monitor.createSink(system)
+    if (sink !== undefined) run.onFinish(system.observers.trace.subscribe(run.guard(sink)))
+  })
+  return {
+    finish() {
+      if (options.scope !== 'matcher')
+        for (const { id, problem } of monitor.checkFunctions()) diagnostics.require(id, problem, 'warning')
+      for (const warning of monitor.listUnfinishedSyncs()) diagnostics.report('warning', warning)
+    },
+  }
+}
+
+function monitorNames(run: RunContext): Monitor | undefined {
+  const { names, options } = run
+  if (options.scope === 'path') return undefined
+  return {
+    finish() {
+      if (options.names !== false) requireAll(run, names.checkQueries())
+      if (options.scope !== 'matcher') requireAll(run, names.checkDeclarations())
+    },
+  }
+}
+
+function monitorTraffic(run: RunContext): Monitor {
+  const { scope, isBuiltIn } = run.options
+  const mustReadCounters = scope !== 'matcher' && !isBuiltIn
+  return { finish: () => requireAll(run, listTrafficRequirements(run.cluster, { mustReadCounters })) }
+}
+
+function monitorEtcdHistory(run: RunContext): Monitor | undefined {
+  const { cluster, options, diagnostics } = run
+  if (!options.linearizable) return undefined
+  const history = createClusterHistoryRecorder(cluster)
+  run.onFinish(cluster.system.observers.trace.subscribe(history.sink))
+  return {
+    finish() {
+      diagnostics.countCheck('linearizable')
+      for (const [outcome, diagnostic] of judgeEtcdHistory(cluster, history)) diagnostics.report(outcome, diagnostic)
+    },
+  }
+}
+
+/** A violation ends the run at once, so there is nothing to report at its end. */
+function monitorInvariants(run: RunContext): undefined {
+  if (run.options.invariants === false) return
+  const { system, profile, options } = run.cluster
+  const monitor = new InvariantMonitor(system, profile, listEtcdMembers(options))
+  run.onFinish(system.observers.trace.subscribe(monitor.sink))
+  run.monitor(() => {
+    for (const bug of monitor.upstreamBugs.splice(0)) run.diagnostics.report('warning', { kind: 'invariant', ...bug })
+    const { violation } = monitor
+    if (violation === undefined) return
+    const message = formatInvariantViolation(violation)
+    throw new RunEndedError('failed', { kind: 'invariant', property: violation.description, message })
+  })
+}

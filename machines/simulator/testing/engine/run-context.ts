@@ -1,0 +1,19 @@
+import type { Diagnostics } from './diagnostics.ts'
+import type { GeneratedFaults } from './generated-faults.ts'
+import type { GoalContext } from './goal.ts'
+import type { NameTracker } from './names.ts'
+import type { RunOptions } from './run-options.ts'
+
+/** The members of `TestRun` that its conditions and monitors use. */
+export interface RunContext extends GoalContext {
+  readonly options: RunOptions
+  readonly diagnostics: Diagnostics
+  readonly names: NameTracker
+  readonly generatedFaults: GeneratedFaults
+  readonly isLookingAhead: boolean
+  end(error: unknown): void
+  guard<A extends unknown[]>(verify: (...args: A) => void): (...args: A) => void
+  monitor(verify: () => void): () => void
+  verify(): void
+  onFinish(cleanup: () => void): void
+}
