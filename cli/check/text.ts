@@ -3,7 +3,7 @@ import { groupBy } from '#base/collections/group-by'
 import { isRecord } from '#base/collections/records'
 import { formatAssumptionSummary } from '../output/assumptions.ts'
 import { redactSecrets } from '../output/filter.ts'
-import { type Section } from '../output/sections.ts'
+import type { Section } from '../output/sections.ts'
 import { colorize, pluralize } from '../output/terminal.ts'
 import { formatWarningsAndUnchecked } from '../output/verdict.ts'
 import {

@@ -6,7 +6,7 @@
 import type { SimulatorAssumption } from '#api/assumptions/assumption'
 import { formatSimulatorAssumptions } from '#cluster-core/queries/assumptions'
 import { filterText, toSingleLine } from './filter.ts'
-import { type Section } from './sections.ts'
+import type { Section } from './sections.ts'
 import { pluralize } from './terminal.ts'
 
 /** The size limit of a comment. GitHub allows 65,536 characters, which leaves room for a workflow's own text. */

@@ -2,13 +2,7 @@
 import { setup } from 'xstate'
 import { PROVISIONED_BY_ANNOTATION } from '#api/storage/binding'
 import { finishSync } from '#client/controller/sync'
-import {
-  buildDeleteRequest,
-  getErrorReason,
-  isSuccessResponse,
-  keyToObjectRequestTarget,
-  REQUEST_TIMEOUT_MS,
-} from '#client/requests'
+import { buildDeleteRequest, isSuccessOrNotFound, keyToObjectRequestTarget, REQUEST_TIMEOUT_MS } from '#client/requests'
 import type { ApiResponse } from '#protocol/api'
 import type { ObjectReconcilerInput, SyncRequested } from '#protocol/cache'
 import type { PersistentVolume } from '#protocol/objects'
@@ -35,10 +29,7 @@ export const localPathVolumeMachine = setup({
   delays: { 'request timeout': REQUEST_TIMEOUT_MS, 'helper pod run time': HELPER_POD_DURATION_MS },
   guards: {
     'volume needs no deletion': when(({ uid }) => uid === undefined),
-    'volume deleted': when(
-      'api.response',
-      (_, reply) => isSuccessResponse(reply) || getErrorReason(reply) === 'NotFound',
-    ),
+    'volume deleted': when('api.response', (_, reply) => isSuccessOrNotFound(reply)),
   },
   actions: {
     'read volume from cache': update('sync.requested', ({ key }, { view }) => {

@@ -75,26 +75,16 @@ export const cancelEmptyRangeWatch = (
 export const rejectWatch = (_: EtcdMemberContext, __: unknown, { call }: EventDeliveryMetadata): Effect =>
   endStream(call)
 
-export const openSyncedWatch = (
-  context: EtcdMemberContext,
-  request: EtcdWatchRequest,
-  delivery: RequestDelivery<EtcdWatchResponse>,
-) => {
-  const watcher = buildWatcher(context, request, delivery)
-  const timer = watcher.progressNotify ? [progressTimer(context)] : []
-  const change: EtcdContextUpdate = { watchers: addSyncedWatcher(context.watchers, watcher) }
-  return [change, [pushToStream(delivery.call, buildWatchResponse(context, { created: true })), ...timer]] as const
-}
-export const openUnsyncedWatch = (
-  context: EtcdMemberContext,
-  request: EtcdWatchRequest,
-  delivery: RequestDelivery<EtcdWatchResponse>,
-) => {
-  const watcher = buildWatcher(context, request, delivery)
-  const timer = watcher.progressNotify ? [progressTimer(context)] : []
-  const change: EtcdContextUpdate = { watchers: addUnsyncedWatcher(context.watchers, watcher) }
-  return [change, [pushToStream(delivery.call, buildWatchResponse(context, { created: true })), ...timer]] as const
-}
+const openWatch =
+  (addWatcher: typeof addSyncedWatcher) =>
+  (context: EtcdMemberContext, request: EtcdWatchRequest, delivery: RequestDelivery<EtcdWatchResponse>) => {
+    const watcher = buildWatcher(context, request, delivery)
+    const timer = watcher.progressNotify ? [progressTimer(context)] : []
+    const change: EtcdContextUpdate = { watchers: addWatcher(context.watchers, watcher) }
+    return [change, [pushToStream(delivery.call, buildWatchResponse(context, { created: true })), ...timer]] as const
+  }
+export const openSyncedWatch = openWatch(addSyncedWatcher)
+export const openUnsyncedWatch = openWatch(addUnsyncedWatcher)
 export const closeWatch = (
   { watchers }: EtcdMemberContext,
   { stream }: { readonly stream: CallId<EtcdWatchResponse> },

@@ -2,9 +2,18 @@
 import { shallowMerge } from '#base/collections/shallow-merge'
 import type { ApiRequest, ApiResponse, Status, StatusDetails } from '#protocol/api'
 import type { ResourceName } from '#protocol/objects'
+import { type Address, type CallId, respond } from '#runtime/contract'
 
 /** Wraps a failure Status in an API response. */
 export const toErrorResponse = (status: Status): ApiResponse => ({ type: 'api.response', code: status.code, status })
+
+/** The call that a handler answers. */
+interface ClientCall {
+  readonly client: Address
+  readonly call: CallId<ApiResponse>
+}
+export const respondToClient = ({ client, call }: ClientCall, response: ApiResponse) => respond(client, call, response)
+export const respondWithError = (caller: ClientCall, status: Status) => respondToClient(caller, toErrorResponse(status))
 
 export function newFailureStatus(code: number, reason: string, message: string, details?: StatusDetails): Status {
   const detailsField = details === undefined ? {} : { details }

@@ -8,7 +8,7 @@ import {
   buildDeleteRequest,
   buildGetRequest,
   buildPatchRequest,
-  getErrorReason,
+  isSuccessOrNotFound,
   isSuccessResponse,
   keyToObjectRequestTarget,
   REQUEST_TIMEOUT_MS,
@@ -75,10 +75,7 @@ export const statusManagerMachine = setup({
       ({ sending }, { object, code }) =>
         code === 200 && (getMirroredUid(object) ?? object?.metadata.uid) === sending?.pod.metadata.uid,
     ),
-    'pod deleted or recreated': when(
-      'api.response',
-      (_, response) => isSuccessResponse(response) || getErrorReason(response) === 'NotFound',
-    ),
+    'pod deleted or recreated': when('api.response', (_, response) => isSuccessOrNotFound(response)),
     'request succeeded': when('api.response', (_, response) => isSuccessResponse(response)),
     'pod status differs': when(({ patch }) => patch !== undefined),
     'pod can be deleted': when(canBeDeleted),

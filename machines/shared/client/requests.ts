@@ -47,6 +47,7 @@ export function keyToObjectRequestTarget(resource: ResourceName, key: string): O
   const slash = key.indexOf('/')
   return slash < 0 ? { resource, name: key } : { resource, namespace: key.slice(0, slash), name: key.slice(slash + 1) }
 }
+export const getKeyNamespace = (key: string): string | undefined => keyToObjectRequestTarget('', key).namespace
 
 export const buildGetRequest = (user: UserInfo, target: ObjectRequestTarget): ApiRequest =>
   buildObjectRequest(user, 'get', target)
@@ -102,6 +103,12 @@ export const buildDeleteCollectionRequest = (
 export const isSuccessResponse = ({ code }: ApiResponse): boolean => code < 300
 /** Returns the Status reason of an error response, such as `NotFound` or `Conflict`, or `''` on success. */
 export const getErrorReason = ({ status }: ApiResponse): string => status?.reason ?? ''
+/** Whether the request succeeded or its object does not exist, as with controller-runtime's `IgnoreNotFound`. */
+export const isSuccessOrNotFound = (response: ApiResponse): boolean =>
+  isSuccessResponse(response) || getErrorReason(response) === 'NotFound'
+/** Whether a creation was rejected because its namespace is being deleted. */
+export const isNamespaceTerminatingError = ({ status }: ApiResponse): boolean =>
+  (status?.details?.causes ?? []).some(({ reason }) => reason === 'NamespaceTerminating')
 
 /** How long a client waits for a response. It matches the API server's `--request-timeout`. */
 export const REQUEST_TIMEOUT_MS = 60_000

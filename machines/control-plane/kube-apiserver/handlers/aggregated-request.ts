@@ -3,7 +3,7 @@
  * pkg/apiserver/handler_proxy.go).
  */
 import { setup } from 'xstate'
-import type { ApiClientAddress, ApiRequest, ApiResponse, Status } from '#protocol/api'
+import type { ApiClientAddress, ApiRequest, ApiResponse } from '#protocol/api'
 import {
   type Address,
   type CallId,
@@ -13,7 +13,7 @@ import {
   initialContext,
   respond,
 } from '#runtime/contract'
-import { newReadTimeoutError, newServiceUnavailable, toErrorResponse } from '../statuses.ts'
+import { newReadTimeoutError, newServiceUnavailable, respondWithError } from '../statuses.ts'
 
 export interface AggregatedRequestInput {
   readonly request: ApiRequest
@@ -23,9 +23,6 @@ export interface AggregatedRequestInput {
 }
 type Events = ApiResponse | CallLostEvent
 const { effect } = createActionHelpers<AggregatedRequestInput, Events>()
-
-const respondWithError = ({ client, call: callId }: AggregatedRequestInput, status: Status) =>
-  respond(client, callId, toErrorResponse(status))
 
 export const apiAggregatedRequestMachine = setup({
   types: { context: {} as AggregatedRequestInput, events: {} as Events, input: {} as AggregatedRequestInput },

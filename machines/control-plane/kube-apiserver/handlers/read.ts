@@ -3,7 +3,7 @@
  * the cache, or a paginated list (apiserver/pkg/storage/cacher, `ConsistentListFromCache`).
  */
 import { setup } from 'xstate'
-import type { ApiRequest, ApiResponse, Status } from '#protocol/api'
+import type { ApiRequest, ApiResponse } from '#protocol/api'
 import type { EtcdAddress, EtcdErrorResponse, EtcdResponse, RangeReply } from '#protocol/etcd'
 import {
   type Address,
@@ -13,7 +13,6 @@ import {
   call,
   createActionHelpers,
   initialContext,
-  respond,
   send,
 } from '#runtime/contract'
 import { READ_REQUEST_LATENCY_MS } from '../latencies.ts'
@@ -23,7 +22,8 @@ import {
   newNotFoundForRequest,
   newReadTimeoutError,
   newTooLargeResourceVersionError,
-  toErrorResponse,
+  respondToClient,
+  respondWithError,
 } from '../statuses.ts'
 import { toEtcdKey } from '../storage/etcd-keys.ts'
 import {
@@ -79,8 +79,6 @@ const requirePredicate = (context: Context): SelectionPredicate => {
 }
 const getEtcdMember = ({ etcd: endpoints, memberIndex }: Context) =>
   endpoints[memberIndex % endpoints.length] as EtcdAddress
-const respondToClient = ({ client, call: callId }: Context, response: ApiResponse) => respond(client, callId, response)
-const respondWithError = (context: Context, status: Status) => respondToClient(context, toErrorResponse(status))
 
 export const apiReadMachine = setup({
   types: { context: {} as Context, events: {} as Events, input: {} as ReadHandlerInput },

@@ -15,11 +15,10 @@ import {
   call,
   createActionHelpers,
   initialContext,
-  respond,
 } from '#runtime/contract'
 import { READ_REQUEST_LATENCY_MS } from '../latencies.ts'
 import { findServedResource, type ServedApi } from '../served-resources.ts'
-import { toErrorResponse } from '../statuses.ts'
+import { respondToClient, respondWithError } from '../statuses.ts'
 import { toEtcdKey } from '../storage/etcd-keys.ts'
 import {
   buildEtcdGet,
@@ -52,8 +51,6 @@ interface Context extends PodLogHandlerInput {
 type Events = EtcdResponse | EtcdErrorResponse | LogResponse | CallLostEvent
 const { update, effect, when } = createActionHelpers<Context, Events>()
 
-const respondToClient = ({ client, call: callId }: Context, response: ApiResponse) => respond(client, callId, response)
-const respondWithError = (context: Context, status: Status) => respondToClient(context, toErrorResponse(status))
 const getEtcdMember = ({ etcd: endpoints, memberIndex }: Context) =>
   endpoints[memberIndex % endpoints.length] as EtcdAddress
 const getLocation = ({ location }: Context): ContainerLocation => location as ContainerLocation

@@ -2,10 +2,10 @@
 
 import { recordSimulatorAssumption } from '#api/assumptions/assumption'
 import { detectGatedFieldsInRequest } from '#api/assumptions/gated-fields'
-import type { ApiResponse, Status } from '#protocol/api'
+import type { Status } from '#protocol/api'
 import type { EtcdAddress, LeaseReply } from '#protocol/etcd'
 import type { ApiObject } from '#protocol/objects'
-import { busy, call, respond, send } from '#runtime/contract'
+import { busy, call, send } from '#runtime/contract'
 import { BUILT_IN_MUTATING_PLUGINS, runMutatingAdmission, runValidatingAdmission } from '../admission/index.ts'
 import { newAuthorizationFailure } from '../auth/authorization.ts'
 import type { DisruptionBudgetRequest } from '../handlers/disruption-claim.ts'
@@ -25,6 +25,8 @@ import {
   newNotFound,
   newUnauthorized,
   newWriteTimeoutError,
+  respondToClient,
+  respondWithError,
   toErrorResponse,
   withUnavailableBackend,
 } from '../statuses.ts'
@@ -228,9 +230,5 @@ export const writeRequestActions = {
   ),
 }
 
-const respondToClient = ({ client, call: callId }: WriteRequestContext, response: ApiResponse) =>
-  respond(client, callId, response)
-const respondWithError = (context: WriteRequestContext, status: Status) =>
-  respondToClient(context, toErrorResponse(status))
 const getEtcdMember = ({ etcd: members, memberIndex }: WriteRequestContext) =>
   members[memberIndex % members.length] as EtcdAddress

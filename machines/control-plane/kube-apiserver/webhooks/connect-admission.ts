@@ -9,13 +9,12 @@ import {
   createActionHelpers,
   type EventDeliveryMetadata,
   initialContext,
-  respond,
 } from '#runtime/contract'
 import type { AdmissionAttributes } from '../admission/policies/attributes.ts'
 import type { PodExecOptions } from '../pod-subresources/exec-location.ts'
 import type { PodProxyOptions } from '../pod-subresources/proxy-location.ts'
 import { findServedResource, getServedResources } from '../served-resources.ts'
-import { newServiceUnavailable, toErrorResponse } from '../statuses.ts'
+import { newServiceUnavailable, respondToClient, toErrorResponse } from '../statuses.ts'
 import { dispatchWebhooksConcurrently } from './dispatch.ts'
 import { advanceWebhookExchange, NO_WEBHOOK_CALLS, storeWebhookResult, type WebhookProgress } from './exchange.ts'
 import type { WebhookExchange, WebhookHandlerInput, WebhookResult } from './types.ts'
@@ -78,8 +77,6 @@ function* admit(
       (yield* dispatchWebhooksConcurrently('validating', attributes, [])),
   }
 }
-
-const respondToClient = ({ client, call: callId }: Context, response: ApiResponse) => respond(client, callId, response)
 
 export const apiConnectAdmissionMachine = setup({
   types: { context: {} as Context, events: {} as Events, input: {} as WebhookHandlerInput },

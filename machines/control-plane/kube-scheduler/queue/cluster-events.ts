@@ -46,37 +46,26 @@ export const STORAGE_KIND_BY_RESOURCE: Readonly<Record<string, StorageKind>> = {
 }
 
 const NO_PLUGINS: readonly string[] = []
+const NODE_ADD_PLUGINS = [
+  'InterPodAffinity',
+  'NodeAffinity',
+  'NodeName',
+  'NodePorts',
+  'NodeResourcesFit',
+  'NodeUnschedulable',
+  'PodTopologySpread',
+  'TaintToleration',
+  'VolumeBinding',
+  'VolumeRestrictions',
+  'VolumeZone',
+]
 /** The plugins registered for each event. Registering for NodeAdd also subscribes a plugin to taint updates. */
 export const PLUGINS_BY_SCHEDULING_EVENT: Readonly<Record<SchedulingEventType, readonly string[]>> = {
-  NodeAdd: [
-    'InterPodAffinity',
-    'NodeAffinity',
-    'NodeName',
-    'NodePorts',
-    'NodeResourcesFit',
-    'NodeUnschedulable',
-    'PodTopologySpread',
-    'TaintToleration',
-    'VolumeBinding',
-    'VolumeRestrictions',
-    'VolumeZone',
-  ],
+  NodeAdd: NODE_ADD_PLUGINS,
   NodeDelete: ['PodTopologySpread'],
   NodeUpdateNodeAllocatable: ['NodeResourcesFit'],
   NodeUpdateNodeLabel: ['InterPodAffinity', 'NodeAffinity', 'PodTopologySpread', 'VolumeBinding', 'VolumeZone'],
-  NodeUpdateNodeTaint: [
-    'InterPodAffinity',
-    'NodeAffinity',
-    'NodeName',
-    'NodePorts',
-    'NodeResourcesFit',
-    'NodeUnschedulable',
-    'PodTopologySpread',
-    'TaintToleration',
-    'VolumeBinding',
-    'VolumeRestrictions',
-    'VolumeZone',
-  ],
+  NodeUpdateNodeTaint: NODE_ADD_PLUGINS,
   AssignedPodAdd: ['InterPodAffinity', 'PodTopologySpread'],
   AssignedPodDelete: [
     'InterPodAffinity',

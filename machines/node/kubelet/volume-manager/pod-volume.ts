@@ -13,6 +13,7 @@ import {
   buildGetRequest,
   buildPatchRequest,
   getErrorReason,
+  isSuccessOrNotFound,
   isSuccessResponse,
   type ObjectRequestTarget,
   REQUEST_TIMEOUT_MS,
@@ -123,10 +124,7 @@ const podVolumeSetup = withCreateStateConfig(
         ({ pod }, reply) => pod.status?.phase === 'Running' && getErrorReason(reply) === 'NotFound',
       ),
       'request succeeded': when('api.response', (_, reply) => isSuccessResponse(reply)),
-      'response is OK or NotFound': when(
-        'api.response',
-        (_, reply) => isSuccessResponse(reply) || getErrorReason(reply) === 'NotFound',
-      ),
+      'response is OK or NotFound': when('api.response', (_, reply) => isSuccessOrNotFound(reply)),
       'volume has a CSI driver': when((context) => getCsiName(context) !== undefined),
       'volume is not attached yet': when('cache.response', (context, reply) => {
         const [node, name] = [getNode(context, reply), context.attachedName]

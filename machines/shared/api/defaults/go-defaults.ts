@@ -4,7 +4,7 @@
  */
 
 import { deepEqual } from '#base/collections/equality'
-import { type JsonObject } from '#base/collections/records'
+import type { JsonObject } from '#base/collections/records'
 import { shallowMerge } from '#base/collections/shallow-merge'
 import { omitFields } from '../schema/omit-fields.ts'
 import type { Schema } from '../schema/schema.ts'

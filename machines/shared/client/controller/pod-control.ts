@@ -1,12 +1,14 @@
 /**
  * Handles the responses to a sync's pod creations and deletions: updates expectations, records the first error and
- * builds Events (`RealPodControl` in k8s.io/kubernetes/pkg/controller).
+ * records Events (`RealPodControl` in k8s.io/kubernetes/pkg/controller).
  */
 import type { ApiResponse } from '#protocol/api'
-import type { RecordEventMessage } from '#protocol/cache'
+import type { ObjectReconcilerInput } from '#protocol/cache'
 import type { ApiObject, Pod } from '#protocol/objects'
+import type { SendEffect } from '#runtime/contract'
+import { isNamespaceTerminatingError } from '../requests.ts'
 import { type ControllerExpectations, expectCreation } from './expectations.ts'
-import { buildEvent } from './sync.ts'
+import { recordEvent } from './sync.ts'
 
 /** The API server's error for a failed pod creation or deletion. */
 export interface PodControlError {
@@ -18,10 +20,11 @@ export interface PodBatchState {
   readonly failure: PodControlError | undefined
   readonly expectations: ControllerExpectations
 }
-export type PodControlResult = readonly [change: PodBatchState, events: readonly RecordEventMessage[]]
+type PodBatchContext = PodBatchState & Pick<ObjectReconcilerInput, 'recorder'>
+type PodControlResult = readonly [change: PodBatchState, effects: readonly SendEffect[]]
 
 export function handlePodCreateResponse(
-  batch: PodBatchState,
+  batch: PodBatchContext,
   owner: ApiObject,
   reply: ApiResponse,
   at: number,
@@ -33,13 +36,13 @@ export function handlePodCreateResponse(
     return handlePodCreateFailure(batch, owner, reply.status?.message ?? '')
   return [
     { open: open - 1, failure, expectations: expectCreation(expectations, reply.object, at) },
-    [buildEvent(owner, 'Normal', 'SuccessfulCreate', `Created pod: ${reply.object.metadata.name}`)],
+    [recordEvent(batch, owner, 'Normal', 'SuccessfulCreate', `Created pod: ${reply.object.metadata.name}`)],
   ]
 }
 
-export const handlePodCreateFailure = (batch: PodBatchState, owner: ApiObject, message: string): PodControlResult => [
+export const handlePodCreateFailure = (batch: PodBatchContext, owner: ApiObject, message: string): PodControlResult => [
   { ...batch, open: batch.open - 1, failure: batch.failure ?? { message } },
-  [buildEvent(owner, 'Warning', 'FailedCreate', `Error creating: ${message}`)],
+  [recordEvent(batch, owner, 'Warning', 'FailedCreate', `Error creating: ${message}`)],
 ]
 
 /**
@@ -47,7 +50,7 @@ export const handlePodCreateFailure = (batch: PodBatchState, owner: ApiObject, m
  * event will follow.
  */
 export function handlePodDeleteResponse(
-  batch: PodBatchState,
+  batch: PodBatchContext,
   owner: ApiObject,
   pod: Pod,
   reply: ApiResponse,
@@ -55,14 +58,14 @@ export function handlePodDeleteResponse(
   if (reply.code < 300)
     return [
       { ...batch, open: batch.open - 1 },
-      [buildEvent(owner, 'Normal', 'SuccessfulDelete', `Deleted pod: ${pod.metadata.name}`)],
+      [recordEvent(batch, owner, 'Normal', 'SuccessfulDelete', `Deleted pod: ${pod.metadata.name}`)],
     ]
   if (reply.code !== 404) return handlePodDeleteFailure(batch, owner, pod, reply.status?.message ?? '')
   return [{ ...batch, open: batch.open - 1, expectations: dropExpectedDeletion(batch.expectations, pod) }, []]
 }
 
 export const handlePodDeleteFailure = (
-  batch: PodBatchState,
+  batch: PodBatchContext,
   owner: ApiObject,
   pod: Pod,
   message: string,
@@ -72,7 +75,7 @@ export const handlePodDeleteFailure = (
     failure: batch.failure ?? { message },
     expectations: dropExpectedDeletion(batch.expectations, pod),
   },
-  [buildEvent(owner, 'Warning', 'FailedDelete', `Error deleting: ${message}`)],
+  [recordEvent(batch, owner, 'Warning', 'FailedDelete', `Error deleting: ${message}`)],
 ]
 
 function dropExpectedDeletion(
@@ -81,6 +84,3 @@ function dropExpectedDeletion(
 ): ControllerExpectations {
   return { resourceVersion, deletions: deletions.filter(({ uid }) => uid !== metadata.uid), since }
 }
-
-const isNamespaceTerminatingError = ({ status }: ApiResponse): boolean =>
-  (status?.details?.causes ?? []).some(({ reason }) => reason === 'NamespaceTerminating')

@@ -1,7 +1,9 @@
 /** Pod status helpers for controllers (k8s.io/kubernetes/pkg/api/v1/pod, pkg/controller/controller_utils.go). */
 import { findStatusCondition, isStatusConditionTrue } from '#api/meta/conditions'
 import { parseTime } from '#base/time/time'
-import type { Pod } from '#protocol/objects'
+import type { InformerCache } from '#protocol/cache'
+import type { ApiObject, Pod } from '#protocol/objects'
+import type { EnqueueRequest } from './definition.ts'
 
 /** Whether the pod has succeeded or failed (`IsPodTerminal`). */
 export const isPodTerminal = ({ status }: Pod): boolean => status?.phase === 'Succeeded' || status?.phase === 'Failed'
@@ -36,4 +38,20 @@ export function maxContainerRestarts(pod: Pod): readonly [container: number, sid
     .filter(({ name }) => sidecars.has(name))
     .map(({ restartCount }) => restartCount)
   return [Math.max(0, ...counts), Math.max(0, ...sidecarCounts)]
+}
+
+/**
+ * Enqueues the owner `minReadySeconds` after its pod becomes ready, plus one second because timestamps are truncated to
+ * seconds.
+ */
+export function enqueueWhenAvailable(
+  previous: Pod | undefined,
+  current: Pod | undefined,
+  ownerKey: string | undefined,
+  owners: InformerCache<ApiObject & { readonly spec: { readonly minReadySeconds?: number } }> | undefined,
+): readonly EnqueueRequest[] {
+  const becameReady = previous !== undefined && current !== undefined && !isPodReady(previous) && isPodReady(current)
+  if (ownerKey === undefined || !becameReady) return []
+  const minReadySeconds = owners?.objects.get(ownerKey)?.spec.minReadySeconds ?? 0
+  return minReadySeconds === 0 ? [] : [{ key: ownerKey, afterMs: minReadySeconds * 1_000 + 1_000 }]
 }

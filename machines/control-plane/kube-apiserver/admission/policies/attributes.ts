@@ -5,13 +5,9 @@ import { convertToRequestedVersion, getRequestedResourceInfo } from '#api/conver
 import type { ResourceInfo } from '#api/schema/schema'
 import type { ApiObject } from '#protocol/objects'
 import type { RegistryWriteAttempt, RegistryWriteOutcome } from '../../registry/attempt.ts'
+import { type GroupVersionKind, SCALE_GVK } from '../../registry/kinds.ts'
 import { toScale } from '../../registry/subresources/scale.ts'
 
-export interface GroupVersionKind {
-  readonly group: string
-  readonly version: string
-  readonly kind: string
-}
 export interface AdmissionAttributes {
   readonly attempt: RegistryWriteAttempt
   readonly operation: 'CREATE' | 'UPDATE' | 'DELETE' | 'CONNECT'
@@ -33,7 +29,6 @@ const CREATED_SUBRESOURCE_KINDS: Readonly<Record<string, GroupVersionKind>> = {
   eviction: { group: 'policy', version: 'v1', kind: 'Eviction' },
   token: { group: 'authentication.k8s.io', version: 'v1', kind: 'TokenRequest' },
 }
-const SCALE_KIND: GroupVersionKind = { group: 'autoscaling', version: 'v1', kind: 'Scale' }
 
 export function buildAdmissionAttributes(
   attempt: RegistryWriteAttempt,
@@ -68,7 +63,7 @@ export function buildAdmissionAttributes(
     const [object, oldObject] = [updated, previous].map((workload) =>
       workload === undefined ? undefined : toScale(workload, resourceInfo.scale),
     )
-    return { ...common, operation: 'UPDATE', kind: SCALE_KIND, object, oldObject }
+    return { ...common, operation: 'UPDATE', kind: SCALE_GVK, object, oldObject }
   }
   const operation = attempt.isNew ? 'CREATE' : 'UPDATE'
   return { ...common, operation, kind: resourceKind, object: updated, oldObject: attempt.isNew ? undefined : previous }

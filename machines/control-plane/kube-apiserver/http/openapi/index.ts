@@ -4,7 +4,7 @@
  */
 
 import type { ApiProfile, ResourceInfo } from '#api/schema/schema'
-import { type JsonObject } from '#base/collections/records'
+import type { JsonObject } from '#base/collections/records'
 import { deriveRandom } from '#runtime/contract'
 import { parseAcceptHeader } from '../response/negotiation.ts'
 import type { HttpResponse } from '../types.ts'

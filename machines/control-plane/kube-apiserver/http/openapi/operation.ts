@@ -1,6 +1,6 @@
 /** Describes and renders one operation of an OpenAPI document (apiserver/pkg/endpoints/installer.go). */
 
-import { type JsonObject } from '#base/collections/records'
+import type { JsonObject } from '#base/collections/records'
 import { toOpenApiRef } from './schemas.ts'
 
 export const RESPONSE_MEDIA_TYPES = ['application/json', 'application/vnd.kubernetes.protobuf', 'application/yaml']

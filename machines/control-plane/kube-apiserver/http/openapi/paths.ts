@@ -1,7 +1,7 @@
 /** Generates the OpenAPI paths for every verb of every resource (apiserver/pkg/endpoints/installer.go). */
 import type { ApiProfile, ResourceInfo } from '#api/schema/schema'
 import { compareKeys } from '#base/collections/compare'
-import { type JsonObject } from '#base/collections/records'
+import type { JsonObject } from '#base/collections/records'
 import {
   buildOpenApiPathParameter,
   buildOpenApiQueryParameter,

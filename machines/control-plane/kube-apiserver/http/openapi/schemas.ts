@@ -1,7 +1,7 @@
 /** Converts the API schemas to OpenAPI v3 components, with `$ref`s and `x-kubernetes-group-version-kind`. */
 import type { ApiProfile, ResourceInfo, Schema } from '#api/schema/schema'
 import { compareKeys } from '#base/collections/compare'
-import { type JsonObject } from '#base/collections/records'
+import type { JsonObject } from '#base/collections/records'
 
 export const META_V1_SCHEMA_PREFIX = 'io.k8s.apimachinery.pkg.apis.meta.v1.'
 

@@ -3,7 +3,7 @@
  * (OpenAPIv2.proto).
  */
 
-import { type JsonObject } from '#base/collections/records'
+import type { JsonObject } from '#base/collections/records'
 import {
   concatBytes,
   encodeProtobufBoolField,

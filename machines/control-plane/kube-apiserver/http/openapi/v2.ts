@@ -4,7 +4,7 @@
  */
 
 import { compareKeys } from '#base/collections/compare'
-import { type JsonObject } from '#base/collections/records'
+import type { JsonObject } from '#base/collections/records'
 
 /** The parts of an OpenAPI v3 document that the conversion to v2 reads. */
 export interface OpenApiV3Document {

@@ -3,7 +3,7 @@
  * (apiserver/pkg/endpoints/installer.go).
  */
 import { type ApiProfile, findResourceByGvr, type ResourceInfo, type SubresourceInfo } from '#api/schema/schema'
-import { type JsonObject } from '#base/collections/records'
+import type { JsonObject } from '#base/collections/records'
 import {
   ANY_MEDIA_TYPE,
   DELETE_COLLECTION_QUERY_PARAMETERS,

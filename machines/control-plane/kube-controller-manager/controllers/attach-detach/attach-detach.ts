@@ -2,7 +2,7 @@
 import { setup } from 'xstate'
 import { CSI_DRIVERS, VOLUME_ATTACHMENTS } from '#api/storage/attachment'
 import type { InformerSubscription } from '#client/controller/definition'
-import { getErrorReason, isSuccessResponse } from '#client/requests'
+import { isSuccessOrNotFound } from '#client/requests'
 import type { ApiResponse } from '#protocol/api'
 import type { ControllerInput, InformerCacheChanged } from '#protocol/cache'
 import { type CallLostEvent, createActionHelpers, initialContext } from '#runtime/contract'
@@ -43,10 +43,7 @@ export const attachDetachControllerMachine = setup({
   guards: {
     'all caches synced': when(({ view }) => ATTACH_DETACH_CACHES.every(({ resource }) => view[resource] !== undefined)),
     'no volumes are in use': when(({ pods, attached, reported }) => pods.size + attached.size + reported.size === 0),
-    'node status is written': when(
-      'api.response',
-      (_, reply) => isSuccessResponse(reply) || getErrorReason(reply) === 'NotFound',
-    ),
+    'node status is written': when('api.response', (_, reply) => isSuccessOrNotFound(reply)),
   },
   actions: {
     'store updated cache': update('cache.changed', applyCacheChange),

@@ -8,7 +8,6 @@ import {
   handlePodCreateResponse,
   handlePodDeleteFailure,
   handlePodDeleteResponse,
-  type PodControlResult,
 } from '#client/controller/pod-control'
 import { buildOwnershipPatch, type OwnershipChange } from '#client/controller/ref-manager'
 import { finishSync, TRANSPORT_ERROR_MESSAGES } from '#client/controller/sync'
@@ -24,7 +23,7 @@ import {
 } from '#client/requests'
 import type { DaemonSet, Pod } from '#protocol/objects'
 import { objectKey } from '#protocol/objects'
-import { call, closeChannel, createActionHelpers, type Effect, send } from '#runtime/contract'
+import { call, closeChannel, createActionHelpers, send } from '#runtime/contract'
 import { buildDaemonPod } from './new-pod.ts'
 import {
   applyOwnershipChange,
@@ -145,19 +144,13 @@ const podActions = {
   }),
   // Upstream's informer usually shows a new pod before the status is computed, so the created pod is counted in this
   // sync.
-  'record pod creation result': updateWithEffects('api.response', (context, reply, { at }) => {
-    const [change, effects] = withRecordedEvents(
-      context,
-      handlePodCreateResponse(context, requireDaemonSet(context), reply, at),
-    )
+  'record create result': updateWithEffects('api.response', (context, reply, { at }) => {
+    const [change, effects] = handlePodCreateResponse(context, requireDaemonSet(context), reply, at)
     const pod = isSuccessResponse(reply) ? (reply.object as Pod | undefined) : undefined
     return [{ ...change, pods: pod === undefined ? context.pods : context.pods.set(objectKey(pod), pod) }, effects]
   }),
   'record lost create request': updateWithEffects('call.lost', (context, { reason }) =>
-    withRecordedEvents(
-      context,
-      handlePodCreateFailure(context, requireDaemonSet(context), TRANSPORT_ERROR_MESSAGES[reason]),
-    ),
+    handlePodCreateFailure(context, requireDaemonSet(context), TRANSPORT_ERROR_MESSAGES[reason]),
   ),
   'delete surplus pods': updateWithEffects(({ apiserver, user, surplus, expectations }, _, { at }) => {
     const calls = surplus.map((pod, index) =>
@@ -171,24 +164,18 @@ const podActions = {
       calls,
     ]
   }),
-  'record pod deletion result': updateWithEffects('api.response', (context, reply, { channel }) =>
-    withRecordedEvents(
-      context,
-      handlePodDeleteResponse(context, requireDaemonSet(context), requirePodBeingDeleted(context, channel), reply),
-    ),
+  'record delete result': updateWithEffects('api.response', (context, reply, { channel }) =>
+    handlePodDeleteResponse(context, requireDaemonSet(context), requirePodBeingDeleted(context, channel), reply),
   ),
   'record lost delete request': updateWithEffects('call.lost', (context, { reason, channel }) =>
-    withRecordedEvents(
+    handlePodDeleteFailure(
       context,
-      handlePodDeleteFailure(
-        context,
-        requireDaemonSet(context),
-        requirePodBeingDeleted(context, channel),
-        TRANSPORT_ERROR_MESSAGES[reason],
-      ),
+      requireDaemonSet(context),
+      requirePodBeingDeleted(context, channel),
+      TRANSPORT_ERROR_MESSAGES[reason],
     ),
   ),
-  'abandon pending requests': updateWithEffects(() => [
+  'cancel pending requests': updateWithEffects(() => [
     { open: 0, failure: { message: TRANSPORT_ERROR_MESSAGES.late } },
     closeChannel(),
   ]),
@@ -227,11 +214,6 @@ function requireNextClaim({ claims }: DaemonSetSyncContext): OwnershipChange {
   if (claim === undefined) throw new Error('Invariant violated: there is no object left to adopt or release')
   return claim
 }
-
-const withRecordedEvents = (
-  { recorder }: DaemonSetSyncContext,
-  [change, events]: PodControlResult,
-): readonly [Partial<DaemonSetSyncContext>, readonly Effect[]] => [change, events.map((event) => send(recorder, event))]
 
 function requirePodBeingDeleted({ surplus }: DaemonSetSyncContext, channel: string): Pod {
   const pod = surplus[Number(channel)]

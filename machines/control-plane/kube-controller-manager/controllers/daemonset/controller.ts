@@ -4,7 +4,7 @@ import { matchesLabelSelector } from '#api/selectors/selector'
 import { semanticEqual } from '#base/collections/equality'
 import type { ControllerDefinition, EnqueueRequest } from '#client/controller/definition'
 import { getControllerKey, getControllerOf } from '#client/controller/owner-references'
-import { isPodReady, isPodTerminal } from '#client/controller/pod-utils'
+import { enqueueWhenAvailable, isPodReady, isPodTerminal } from '#client/controller/pod-utils'
 import { getObjectsInNamespace } from '#client/namespace-objects'
 import type { CacheDelta, InformerCaches } from '#protocol/cache'
 import { type ApiObject, type DaemonSet, type Node, objectKey, type Pod } from '#protocol/objects'
@@ -56,7 +56,7 @@ function mapPodToKeys(delta: CacheDelta<Pod>, view: InformerCaches): readonly En
   return [
     ...getOwnerKeys(delta),
     ...findPotentialAdopters(current, view),
-    ...enqueueWhenAvailable(previous, current, owner, view),
+    ...enqueueWhenAvailable(previous, current, owner, view[DAEMON_SETS_RESOURCE]),
   ]
 }
 
@@ -81,19 +81,4 @@ function findPotentialAdopters(orphan: ApiObject | undefined, view: InformerCach
   if (orphan.metadata.deletionTimestamp !== undefined) return []
   const sets = getObjectsInNamespace(view[DAEMON_SETS_RESOURCE], orphan.metadata.namespace)?.values() ?? []
   return sets.filter(({ spec }) => matchesLabelSelector(spec.selector, orphan.metadata.labels ?? {})).map(objectKey)
-}
-
-/**
- * Schedules a sync for when a newly ready pod becomes available. Adds 1 s because timestamps are truncated to seconds.
- */
-function enqueueWhenAvailable(
-  previous: Pod | undefined,
-  now: Pod | undefined,
-  owner: string | undefined,
-  view: InformerCaches,
-): readonly EnqueueRequest[] {
-  if (owner === undefined || previous === undefined || now === undefined || isPodReady(previous) || !isPodReady(now))
-    return []
-  const minReadySeconds = view[DAEMON_SETS_RESOURCE]?.objects.get(owner)?.spec.minReadySeconds ?? 0
-  return minReadySeconds === 0 ? [] : [{ key: owner, afterMs: minReadySeconds * 1_000 + 1_000 }]
 }

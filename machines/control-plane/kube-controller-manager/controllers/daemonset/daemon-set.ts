@@ -7,6 +7,7 @@ import { setup } from 'xstate'
 import { shallowMerge } from '#base/collections/shallow-merge'
 import { createClaimingState } from '#client/controller/claiming'
 import { NO_EXPECTATIONS } from '#client/controller/expectations'
+import { createCreatingPodsState } from '#client/controller/pod-batches'
 import { REQUEST_TIMEOUT_MS } from '#client/requests'
 import type { ObjectReconcilerInput } from '#protocol/cache'
 import { initialContext } from '#runtime/contract'
@@ -176,35 +177,21 @@ export const daemonSetMachine = setup({
             { target: 'done' },
           ],
         },
-        creatingPods: {
-          description:
-            'Slow start: batches of 1, 2, 4 …, so that a quota or a broken webhook rejects only one request.',
-          entry: 'create next pod batch',
-          on: {
-            'api.response': { actions: 'record pod creation result' },
-            'call.lost': { actions: 'record lost create request' },
-          },
-          always: [
-            { guard: 'pod batch failed', target: 'checkingDeletions' },
-            { guard: 'batch done and more pods needed', target: 'creatingPods', reenter: true },
-            { guard: 'no requests pending', target: 'checkingDeletions' },
-          ],
-          after: { 'request timeout': { target: 'checkingDeletions', actions: 'abandon pending requests' } },
-        },
+        creatingPods: createCreatingPodsState('checkingDeletions'),
         checkingDeletions: {
           always: [{ guard: 'pods need deleting', target: 'deletingPods' }, { target: 'checkingFailures' }],
         },
         deletingPods: {
           entry: 'delete surplus pods',
           on: {
-            'api.response': { actions: 'record pod deletion result' },
+            'api.response': { actions: 'record delete result' },
             'call.lost': { actions: 'record lost delete request' },
           },
-          always: { guard: 'no requests pending', target: 'checkingFailures' },
+          always: { guard: 'all responses received', target: 'checkingFailures' },
           after: {
             'request timeout': {
               target: 'checkingFailures',
-              actions: ['abandon pending requests', 'clear deletion expectations'],
+              actions: ['cancel pending requests', 'clear deletion expectations'],
             },
           },
         },

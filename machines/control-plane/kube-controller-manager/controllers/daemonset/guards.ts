@@ -4,7 +4,8 @@ import { semanticEqual } from '#base/collections/equality'
 import { createClaimingGuards } from '#client/controller/claiming'
 import { areExpectationsSatisfied } from '#client/controller/expectations'
 import type { ControllerRevision } from '#client/controller/history'
-import { getErrorReason, isSuccessResponse } from '#client/requests'
+import { createPodBatchGuards } from '#client/controller/pod-batches'
+import { getErrorReason, isSuccessOrNotFound, isSuccessResponse } from '#client/requests'
 import type { DaemonSet } from '#protocol/objects'
 import { createActionHelpers } from '#runtime/contract'
 import { findCurrentRevision, isNewestRevision, revisionMatchesTemplate } from './revisions.ts'
@@ -39,14 +40,9 @@ export const daemonSetGuards = {
   'rollout is blocked': when(({ failure }) => failure !== undefined),
   'nodes need pods': when(({ missing }) => missing.length > 0),
   'pods need deleting': when(({ surplus }) => surplus.length > 0),
-  'pod batch failed': when(({ open, failure }) => open === 0 && failure !== undefined),
-  'batch done and more pods needed': when(({ open, missing }) => open === 0 && missing.length > 0),
-  'no requests pending': when(({ open }) => open === 0),
+  ...createPodBatchGuards(({ missing }: DaemonSetSyncContext) => missing.length),
   'revisions need pruning': when(({ revisionsToPrune }) => revisionsToPrune.length > 0),
-  'revision deleted': when(
-    'api.response',
-    (_, reply) => isSuccessResponse(reply) || getErrorReason(reply) === 'NotFound',
-  ),
+  'revision deleted': when('api.response', (_, reply) => isSuccessOrNotFound(reply)),
   'status is up to date': when((context) => semanticEqual(requireDaemonSet(context).status, context.status)),
   'request succeeded': when('api.response', (_, reply) => isSuccessResponse(reply)),
   'first status update attempt': when(({ isSecondTry }) => !isSecondTry),

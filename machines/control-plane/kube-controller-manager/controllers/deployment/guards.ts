@@ -3,7 +3,7 @@
 import { getFeatures } from '#api/versions/features'
 import { semanticEqual } from '#base/collections/equality'
 import { createClaimingGuards } from '#client/controller/claiming'
-import { getErrorReason, isSuccessResponse } from '#client/requests'
+import { getErrorReason, isNamespaceTerminatingError, isSuccessOrNotFound, isSuccessResponse } from '#client/requests'
 import { toNamespacedKey } from '#protocol/objects'
 import { createActionHelpers } from '#runtime/contract'
 import { buildNewReplicaSet } from './new-replica-set.ts'
@@ -70,9 +70,7 @@ export const deploymentGuards = {
     )
     return context.view?.['replicasets.apps']?.objects.has(toNamespacedKey(metadata.namespace, metadata.name)) === true
   }),
-  'namespace is terminating': when('api.response', (_, { status }) =>
-    (status?.details?.causes ?? []).some(({ reason }) => reason === 'NamespaceTerminating'),
-  ),
+  'namespace is terminating': when('api.response', (_, reply) => isNamespaceTerminatingError(reply)),
   'progress deadline is set': when((context) => hasProgressDeadline(requireDeployment(context))),
   'replica set needs scaling': when(({ scaleOperations }) => scaleOperations.length > 0),
   'more replica sets to scale': when(
@@ -84,10 +82,7 @@ export const deploymentGuards = {
   ),
   'rollout is waiting for old pods': when(({ oldPodsRunning }) => oldPodsRunning),
   'old replica sets to delete': when(({ replicaSetsToDelete }) => replicaSetsToDelete.length > 0),
-  'replica set deleted': when(
-    'api.response',
-    (_, reply) => isSuccessResponse(reply) || getErrorReason(reply) === 'NotFound',
-  ),
+  'replica set deleted': when('api.response', (_, reply) => isSuccessOrNotFound(reply)),
   'rollout was already complete': when((context) =>
     isDeploymentComplete(requireDeployment(context), requireDeployment(context).status),
   ),

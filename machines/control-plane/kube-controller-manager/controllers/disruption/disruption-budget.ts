@@ -9,6 +9,7 @@ import {
   buildGetRequest,
   buildUpdateRequest,
   getErrorReason,
+  getKeyNamespace,
   isSuccessResponse,
   REQUEST_TIMEOUT_MS,
   toObjectRequestTarget,
@@ -17,13 +18,7 @@ import type { ApiResponse } from '#protocol/api'
 import type { InformerCaches, ObjectReconcilerInput, SyncRequested } from '#protocol/cache'
 import type { OwnerReference, PodDisruptionBudget } from '#protocol/objects'
 import { type CallLostEvent, call, closeChannel, createActionHelpers, initialContext, send } from '#runtime/contract'
-import {
-  createPodCountFailedEvent,
-  evaluatePdb,
-  getCachedPdb,
-  getKeyNamespace,
-  type PdbEvaluation,
-} from './evaluate.ts'
+import { createPodCountFailedEvent, evaluatePdb, getCachedPdb, type PdbEvaluation } from './evaluate.ts'
 import { type FetchedControllerScales, getScaleSubresourceRef, parseScaleResponse } from './scales.ts'
 
 interface Context extends ObjectReconcilerInput {

@@ -17,7 +17,6 @@ import { getOwnProperty } from '#base/collections/own-property'
 import { parseTime } from '#base/time/time'
 import { buildEvent } from '#client/controller/sync'
 import { getObjectsInNamespace } from '#client/namespace-objects'
-import { keyToObjectRequestTarget } from '#client/requests'
 import type { InformerCaches, RecordEventMessage } from '#protocol/cache'
 import type { ApiObject, OwnerReference, Pod, PodDisruptionBudget } from '#protocol/objects'
 import { type FetchedControllerScales, getExpectedScale, type PdbExpectedPodCount } from './scales.ts'
@@ -178,5 +177,3 @@ const hasSameKeys = (a: object, b: object): boolean =>
 
 const formatUnmanagedPodsMessage = ({ spec }: PodDisruptionBudget): string =>
   `Pods selected by this PodDisruptionBudget (selector: ${formatSelectorAsGoStruct(spec?.selector)}) were found to be unmanaged. As a result, the status of the PDB cannot be calculated correctly, which may result in undefined behavior. To account for these pods please set ".spec.minAvailable" field of the PDB to an integer value.`
-
-export const getKeyNamespace = (key: string): string | undefined => keyToObjectRequestTarget('', key).namespace

@@ -8,7 +8,8 @@ import {
   buildCreateRequest,
   buildDeleteRequest,
   buildUpdateRequest,
-  getErrorReason,
+  isNamespaceTerminatingError,
+  isSuccessOrNotFound,
   isSuccessResponse,
   keyToObjectRequestTarget,
   REQUEST_TIMEOUT_MS,
@@ -54,13 +55,8 @@ export const serviceEndpointsMachine = setup({
     'Endpoints are up to date': when(({ desired }) => desired === undefined),
     'Endpoints do not exist': when(({ current }) => current === undefined),
     'request succeeded': when('api.response', (_, reply) => isSuccessResponse(reply)),
-    'Endpoints deleted': when(
-      'api.response',
-      (_, reply) => isSuccessResponse(reply) || getErrorReason(reply) === 'NotFound',
-    ),
-    'namespace is terminating': when('api.response', (_, { status }) =>
-      (status?.details?.causes ?? []).some(({ reason }) => reason === 'NamespaceTerminating'),
-    ),
+    'Endpoints deleted': when('api.response', (_, reply) => isSuccessOrNotFound(reply)),
+    'namespace is terminating': when('api.response', (_, reply) => isNamespaceTerminatingError(reply)),
   },
   actions: {
     'read state from caches': update('sync.requested', ({ key }, { view }) => ({

@@ -9,7 +9,9 @@ import {
   buildCreateRequest,
   buildDeleteRequest,
   buildUpdateRequest,
-  getErrorReason,
+  getKeyNamespace,
+  isNamespaceTerminatingError,
+  isSuccessOrNotFound,
   isSuccessResponse,
   keyToObjectRequestTarget,
   REQUEST_TIMEOUT_MS,
@@ -77,13 +79,8 @@ export const serviceSlicesMachine = setup({
     'slices to delete': when(({ plan }) => plan.remove.length > 0),
     'a pod is on an unknown node': when(({ plan }) => plan.error !== undefined),
     'request succeeded': when('api.response', (_, reply) => isSuccessResponse(reply)),
-    'slice deleted': when(
-      'api.response',
-      (_, reply) => isSuccessResponse(reply) || getErrorReason(reply) === 'NotFound',
-    ),
-    'namespace is terminating': when('api.response', (_, { status }) =>
-      (status?.details?.causes ?? []).some(({ reason }) => reason === 'NamespaceTerminating'),
-    ),
+    'slice deleted': when('api.response', (_, reply) => isSuccessOrNotFound(reply)),
+    'namespace is terminating': when('api.response', (_, reply) => isNamespaceTerminatingError(reply)),
   },
   actions: {
     'read state from caches': update('sync.requested', (context, { view }) => readState(context, view)),
@@ -254,7 +251,6 @@ export const serviceSlicesMachine = setup({
 })
 
 const isExternalName = ({ spec }: Service): boolean => spec.type === 'ExternalName'
-const getKeyNamespace = (key: string): string | undefined => keyToObjectRequestTarget('', key).namespace
 
 const listCachedSlices = (view: InformerCaches, { key, sliceSelector }: Context): readonly EndpointSlice[] =>
   selectObjectsByLabels(getObjectsInNamespace(view[SLICES], getKeyNamespace(key)), sliceSelector)

@@ -9,6 +9,7 @@ import {
   buildGetRequest,
   buildPatchRequest,
   getErrorReason,
+  isSuccessOrNotFound,
   isSuccessResponse,
   type ObjectRequestTarget,
   REQUEST_TIMEOUT_MS,
@@ -65,10 +66,7 @@ export const garbageCollectionAttemptSetup = setup({
       'api.response',
       ({ item }, reply) => isSuccessResponse(reply) && reply.object?.metadata.uid === item.uid,
     ),
-    'object not found or replaced': when(
-      'api.response',
-      (_, reply) => isSuccessResponse(reply) || getErrorReason(reply) === 'NotFound',
-    ),
+    'object not found or replaced': when('api.response', (_, reply) => isSuccessOrNotFound(reply)),
     'object is in foreground deletion': when(({ isDeletingDependents }) => isDeletingDependents),
     'dependent blocks deletion': when(({ isDeletingDependents, isBlocked }) => isDeletingDependents && isBlocked),
     'object has no owners': when(({ latest }) => (latest?.metadata.ownerReferences ?? []).length === 0),
@@ -86,10 +84,7 @@ export const garbageCollectionAttemptSetup = setup({
       ({ owners }, reply) => reply.object?.metadata.uid === owners[0]?.uid && isWaitingForDependents(reply.object),
     ),
     'owner exists': when('api.response', ({ owners }, reply) => reply.object?.metadata.uid === owners[0]?.uid),
-    'owner not found or replaced': when(
-      'api.response',
-      (_, reply) => isSuccessResponse(reply) || getErrorReason(reply) === 'NotFound',
-    ),
+    'owner not found or replaced': when('api.response', (_, reply) => isSuccessOrNotFound(reply)),
     'all owners exist': when(
       ({ solid, dangling, waiting }) => solid.length > 0 && dangling.length === 0 && waiting.length === 0,
     ),
@@ -97,10 +92,7 @@ export const garbageCollectionAttemptSetup = setup({
     'possible ownership cycle': when(
       ({ waiting, hasDependents, hasWaitingDependents }) => waiting.length > 0 && hasDependents && hasWaitingDependents,
     ),
-    'request succeeded or not found': when(
-      'api.response',
-      (_, reply) => isSuccessResponse(reply) || getErrorReason(reply) === 'NotFound',
-    ),
+    'request succeeded or not found': when('api.response', (_, reply) => isSuccessOrNotFound(reply)),
     'update conflict': when('api.response', (_, reply) => getErrorReason(reply) === 'Conflict'),
     'version precondition may have failed': when(
       'api.response',

@@ -6,7 +6,6 @@ import {
   handlePodCreateResponse,
   handlePodDeleteFailure,
   handlePodDeleteResponse,
-  type PodControlResult,
 } from '#client/controller/pod-control'
 import { finishSync, recordEvent, TRANSPORT_ERROR_MESSAGES } from '#client/controller/sync'
 import {
@@ -20,7 +19,7 @@ import {
   toObjectRequestTarget,
 } from '#client/requests'
 import type { Job } from '#protocol/objects'
-import { call, closeChannel, createActionHelpers, type Effect, send } from '#runtime/contract'
+import { call, closeChannel, createActionHelpers, send } from '#runtime/contract'
 import {
   applyJobPodOwnershipChange,
   buildPodOwnershipPatch,
@@ -120,10 +119,11 @@ const podActions = {
   'record create result': updateWithEffects('api.response', (context, reply, { at }) => {
     const { podCounts } = context
     const change = isSuccessResponse(reply) ? { podCounts: { ...podCounts, active: podCounts.active + 1 } } : {}
-    return applyOutcome(context, handlePodCreateResponse(context, requireJob(context), reply, at), change)
+    const [batch, effects] = handlePodCreateResponse(context, requireJob(context), reply, at)
+    return [{ ...batch, ...change }, effects]
   }),
   'record lost create request': updateWithEffects('call.lost', (context, { reason }) =>
-    applyOutcome(context, handlePodCreateFailure(context, requireJob(context), TRANSPORT_ERROR_MESSAGES[reason])),
+    handlePodCreateFailure(context, requireJob(context), TRANSPORT_ERROR_MESSAGES[reason]),
   ),
   'remove tracking finalizers': updateWithEffects(({ apiserver, user, targetPods }) => {
     const tracked = targetPods.flatMap((pod, position) =>
@@ -168,17 +168,15 @@ const podActions = {
     const pod = requireJobPodForRequest(context, channel)
     const isDeleted = isSuccessResponse(reply) || reply.code === 404
     const change = isDeleted ? { podCounts: countPodAsTerminating(context.podCounts, pod) } : {}
-    return applyOutcome(context, handlePodDeleteResponse(context, requireJob(context), pod, reply), change)
+    const [batch, effects] = handlePodDeleteResponse(context, requireJob(context), pod, reply)
+    return [{ ...batch, ...change }, effects]
   }),
   'record lost delete request': updateWithEffects('call.lost', (context, { reason, channel }) =>
-    applyOutcome(
+    handlePodDeleteFailure(
       context,
-      handlePodDeleteFailure(
-        context,
-        requireJob(context),
-        requireJobPodForRequest(context, channel),
-        TRANSPORT_ERROR_MESSAGES[reason],
-      ),
+      requireJob(context),
+      requireJobPodForRequest(context, channel),
+      TRANSPORT_ERROR_MESSAGES[reason],
     ),
   ),
   'cancel pending requests': updateWithEffects(() => [
@@ -237,14 +235,5 @@ const statusActions = {
   'report object deleted': effect((context) => finishSync(context, 'gone')),
   'clear sync state': update(() => EMPTY_SYNC_STATE),
 }
-
-const applyOutcome = (
-  { recorder }: JobSyncContext,
-  [work, events]: PodControlResult,
-  change: Partial<JobSyncContext> = {},
-): readonly [Partial<JobSyncContext>, readonly Effect[]] => [
-  { ...work, ...change },
-  events.map((event) => send(recorder, event)),
-]
 
 export const jobActions = { ...observeActions, ...podActions, ...statusActions }

@@ -2,6 +2,7 @@
 
 import { semanticEqual } from '#base/collections/equality'
 import { createClaimingGuards } from '#client/controller/claiming'
+import { createPodBatchGuards } from '#client/controller/pod-batches'
 import { isSuccessResponse } from '#client/requests'
 import { createActionHelpers } from '#runtime/contract'
 import { isJobFinished } from './outcome.ts'
@@ -23,9 +24,7 @@ export const jobGuards = {
   'too many pods': when(({ plan }) => plan.surplus.length > 0),
   'pod failure backoff is active': when(({ plan }) => plan.waitMs > 0),
   'too few pods': when(({ plan }) => plan.missing.length > 0),
-  'all responses received': when(({ open }) => open === 0),
-  'batch had a failed request': when(({ open, failure }) => open === 0 && failure !== undefined),
-  'batch done and more pods needed': when(({ open, missing }) => open === 0 && missing.length > 0),
+  ...createPodBatchGuards(({ missing }: JobSyncContext) => missing.length),
   'status is up to date': when((context) => semanticEqual(requireJob(context).status, context.status)),
   'request succeeded': when('api.response', (_, reply) => isSuccessResponse(reply)),
   'a pod request failed': when(({ failure }) => failure !== undefined),

@@ -6,6 +6,7 @@
 import { setup } from 'xstate'
 import { shallowMerge } from '#base/collections/shallow-merge'
 import { createClaimingState } from '#client/controller/claiming'
+import { createCreatingPodsState } from '#client/controller/pod-batches'
 import { REQUEST_TIMEOUT_MS } from '#client/requests'
 import type { ObjectReconcilerInput } from '#protocol/cache'
 import { initialContext } from '#runtime/contract'
@@ -130,21 +131,7 @@ export const jobMachine = setup({
           always: { guard: 'all responses received', target: 'done' },
           after: { 'request timeout': { target: 'done', actions: 'cancel pending requests' } },
         },
-        creatingPods: {
-          description:
-            'Slow start: creates pods in batches of 1, 2, 4 …, so that an exhausted quota or a broken webhook fails only one request.',
-          entry: 'create next pod batch',
-          on: {
-            'api.response': { actions: 'record create result' },
-            'call.lost': { actions: 'record lost create request' },
-          },
-          always: [
-            { guard: 'batch had a failed request', target: 'done' },
-            { guard: 'batch done and more pods needed', target: 'creatingPods', reenter: true },
-            { guard: 'all responses received', target: 'done' },
-          ],
-          after: { 'request timeout': { target: 'done', actions: 'cancel pending requests' } },
-        },
+        creatingPods: createCreatingPodsState('done'),
         done: { type: 'final' },
       },
       onDone: 'trackingFinishedPods',

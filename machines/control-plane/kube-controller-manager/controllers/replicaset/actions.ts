@@ -7,7 +7,6 @@ import {
   handlePodCreateResponse,
   handlePodDeleteFailure,
   handlePodDeleteResponse,
-  type PodControlResult,
 } from '#client/controller/pod-control'
 import { isPodActive } from '#client/controller/pod-utils'
 import { buildOwnershipPatch } from '#client/controller/ref-manager'
@@ -23,7 +22,7 @@ import {
   toObjectRequestTarget,
 } from '#client/requests'
 import { objectKey, type Pod, type ReplicaSet } from '#protocol/objects'
-import { call, closeChannel, createActionHelpers, type Effect, send } from '#runtime/contract'
+import { call, closeChannel, createActionHelpers } from '#runtime/contract'
 import { countReplicaSetPods } from './counts.ts'
 import type { ReplicaControllerKind } from './kind.ts'
 import { buildReplicaSetPod } from './new-pod.ts'
@@ -100,13 +99,10 @@ const podCreationActions = (kind: ReplicaControllerKind) => ({
     return [{ batchSize: size, remainingPods: remainingPods - size, open: size }, calls]
   }),
   'record create result': updateWithEffects('api.response', (context, reply, { at }) =>
-    applyOutcome(context, handlePodCreateResponse(context, requireReplicaSet(context), reply, at)),
+    handlePodCreateResponse(context, requireReplicaSet(context), reply, at),
   ),
   'record lost create request': updateWithEffects('call.lost', (context, { reason }) =>
-    applyOutcome(
-      context,
-      handlePodCreateFailure(context, requireReplicaSet(context), TRANSPORT_ERROR_MESSAGES[reason]),
-    ),
+    handlePodCreateFailure(context, requireReplicaSet(context), TRANSPORT_ERROR_MESSAGES[reason]),
   ),
 })
 
@@ -120,20 +116,14 @@ const podDeletionActions = (kind: ReplicaControllerKind) => ({
     return [{ open: surplus.length, surplus, expectations }, calls]
   }),
   'record delete result': updateWithEffects('api.response', (context, reply, { channel }) =>
-    applyOutcome(
-      context,
-      handlePodDeleteResponse(context, requireReplicaSet(context), requirePodForChannel(context, channel), reply),
-    ),
+    handlePodDeleteResponse(context, requireReplicaSet(context), requirePodForChannel(context, channel), reply),
   ),
   'record lost delete request': updateWithEffects('call.lost', (context, { reason, channel }) =>
-    applyOutcome(
+    handlePodDeleteFailure(
       context,
-      handlePodDeleteFailure(
-        context,
-        requireReplicaSet(context),
-        requirePodForChannel(context, channel),
-        TRANSPORT_ERROR_MESSAGES[reason],
-      ),
+      requireReplicaSet(context),
+      requirePodForChannel(context, channel),
+      TRANSPORT_ERROR_MESSAGES[reason],
     ),
   ),
   'cancel pending requests': updateWithEffects(() => [
@@ -176,14 +166,6 @@ const statusActions = (kind: ReplicaControllerKind) => ({
   'report object deleted': effect((context) => finishSync(context, 'gone')),
   'clear sync state': update(() => EMPTY_SYNC_STATE),
 })
-
-const applyOutcome = (
-  { recorder }: ReplicaSetSyncContext,
-  [change, events]: PodControlResult,
-): readonly [Partial<ReplicaSetSyncContext>, readonly Effect[]] => [
-  change,
-  events.map((event) => send(recorder, event)),
-]
 
 function selectExcessPods(kind: ReplicaControllerKind, context: ReplicaSetSyncContext, at: number): readonly Pod[] {
   const replicaSet = requireReplicaSet(context)

@@ -4,9 +4,9 @@ import { matchesLabelSelector } from '#api/selectors/selector'
 import { semanticEqual } from '#base/collections/equality'
 import type { ControllerDefinition, EnqueueRequest } from '#client/controller/definition'
 import { getControllerKey, getControllerOf } from '#client/controller/owner-references'
-import { isPodActive, isPodReady } from '#client/controller/pod-utils'
+import { enqueueWhenAvailable, isPodActive, isPodReady } from '#client/controller/pod-utils'
 import { getObjectsInNamespace } from '#client/namespace-objects'
-import type { CacheDelta, InformerCaches } from '#protocol/cache'
+import type { CacheDelta, InformerCache, InformerCaches } from '#protocol/cache'
 import { objectKey, type Pod, type ReplicaSet } from '#protocol/objects'
 import { type ReplicaControllerKind, replicaSetKind } from './kind.ts'
 
@@ -38,7 +38,8 @@ function getKeysForPod(
   const owners = new Set([ownerBefore, ownerAfter].filter((key) => key !== undefined))
   if (after !== undefined && getControllerOf(after) === undefined)
     return [...owners, ...findAdopterKeys(kind, after, view)]
-  return [...owners, ...enqueueWhenAvailable(kind, before, after, ownerAfter, view)]
+  const sets = view[kind.resource] as InformerCache<ReplicaSet> | undefined
+  return [...owners, ...enqueueWhenAvailable(before, after, ownerAfter, sets)]
 }
 
 /** A ReplicaSet depends on its pods' labels, owner, deletion and readiness, but not on their node or IP. */
@@ -57,28 +58,4 @@ function findAdopterKeys(kind: ReplicaControllerKind, pod: Pod, view: InformerCa
   return sets
     .filter((set) => matchesLabelSelector(kind.getSelector(set as ReplicaSet), pod.metadata.labels ?? {}))
     .map(objectKey)
-}
-
-/**
- * Enqueues the owner `minReadySeconds` after a pod becomes ready, plus one second because timestamps are truncated to
- * seconds.
- */
-function enqueueWhenAvailable(
-  kind: ReplicaControllerKind,
-  previous: Pod | undefined,
-  current: Pod | undefined,
-  owner: string | undefined,
-  view: InformerCaches,
-): readonly EnqueueRequest[] {
-  if (
-    owner === undefined ||
-    previous === undefined ||
-    current === undefined ||
-    isPodReady(previous) ||
-    !isPodReady(current)
-  )
-    return []
-  const set = view[kind.resource]?.objects.get(owner) as ReplicaSet | undefined
-  const minReadySeconds = set?.spec.minReadySeconds ?? 0
-  return minReadySeconds === 0 ? [] : [{ key: owner, afterMs: minReadySeconds * 1_000 + 1_000 }]
 }

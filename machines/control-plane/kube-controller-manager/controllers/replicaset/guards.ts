@@ -2,6 +2,7 @@
 
 import { createClaimingGuards } from '#client/controller/claiming'
 import { areExpectationsSatisfied } from '#client/controller/expectations'
+import { createPodBatchGuards } from '#client/controller/pod-batches'
 import { isSuccessResponse } from '#client/requests'
 import { createActionHelpers } from '#runtime/contract'
 import { computeReplicaDiff } from './observed-state.ts'
@@ -19,9 +20,7 @@ export const replicaSetGuards = {
   ),
   'too few pods': when((context) => computeReplicaDiff(requireReplicaSet(context), context.counts.active) > 0),
   'too many pods': when((context) => computeReplicaDiff(requireReplicaSet(context), context.counts.active) < 0),
-  'batch had a failed request': when(({ open, failure }) => open === 0 && failure !== undefined),
-  'batch done and more pods needed': when(({ open, remainingPods }) => open === 0 && remainingPods > 0),
-  'all responses received': when(({ open }) => open === 0),
+  ...createPodBatchGuards(({ remainingPods }: ReplicaSetSyncContext) => remainingPods),
   'status is up to date': when(
     (context) => context.status !== undefined && isReplicaSetStatusUpToDate(requireReplicaSet(context), context.status),
   ),

@@ -6,6 +6,7 @@
 import { setup } from 'xstate'
 import { createClaimingState } from '#client/controller/claiming'
 import { NO_EXPECTATIONS } from '#client/controller/expectations'
+import { createCreatingPodsState } from '#client/controller/pod-batches'
 import { REQUEST_TIMEOUT_MS } from '#client/requests'
 import type { ObjectReconcilerInput } from '#protocol/cache'
 import { initialContext } from '#runtime/contract'
@@ -98,21 +99,7 @@ export function createReplicaSetMachine(kind: ReplicaControllerKind) {
               { target: 'done' },
             ],
           },
-          creatingPods: {
-            description:
-              'Slow start: creates pods in batches of 1, 2, 4 …, so that an exhausted quota or a broken webhook fails only one request.',
-            entry: 'create next pod batch',
-            on: {
-              'api.response': { actions: 'record create result' },
-              'call.lost': { actions: 'record lost create request' },
-            },
-            always: [
-              { guard: 'batch had a failed request', target: 'done' },
-              { guard: 'batch done and more pods needed', target: 'creatingPods', reenter: true },
-              { guard: 'all responses received', target: 'done' },
-            ],
-            after: { 'request timeout': { target: 'done', actions: 'cancel pending requests' } },
-          },
+          creatingPods: createCreatingPodsState('done'),
           deletingPods: {
             entry: 'delete excess pods',
             on: {

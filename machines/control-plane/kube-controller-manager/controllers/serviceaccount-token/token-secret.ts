@@ -9,6 +9,7 @@ import {
   buildGetRequest,
   buildUpdateRequest,
   getErrorReason,
+  isSuccessOrNotFound,
   isSuccessResponse,
   REQUEST_TIMEOUT_MS,
   toObjectRequestTarget,
@@ -52,10 +53,7 @@ export const tokenSecretMachine = setup({
       (context, reply) =>
         isSuccessResponse(reply) && serviceAccountMatchesSecret(reply.object as ServiceAccount, requireSecret(context)),
     ),
-    'ServiceAccount deleted or replaced': when(
-      'api.response',
-      (_, reply) => isSuccessResponse(reply) || getErrorReason(reply) === 'NotFound',
-    ),
+    'ServiceAccount deleted or replaced': when('api.response', (_, reply) => isSuccessOrNotFound(reply)),
     'cached Secret is current': when(
       'api.response',
       (context, { object }) => object?.metadata.resourceVersion === requireSecret(context).metadata.resourceVersion,

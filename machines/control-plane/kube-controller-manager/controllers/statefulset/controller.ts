@@ -4,7 +4,7 @@ import { matchesLabelSelector } from '#api/selectors/selector'
 import { semanticEqual } from '#base/collections/equality'
 import type { ControllerDefinition, EnqueueRequest } from '#client/controller/definition'
 import { getControllerKey, getControllerOf } from '#client/controller/owner-references'
-import { isPodReady } from '#client/controller/pod-utils'
+import { enqueueWhenAvailable, isPodReady } from '#client/controller/pod-utils'
 import { getObjectsInNamespace } from '#client/namespace-objects'
 import type { CacheDelta, InformerCaches } from '#protocol/cache'
 import { objectKey, type Pod } from '#protocol/objects'
@@ -32,7 +32,7 @@ function getKeysForPod({ previous, current }: CacheDelta, view: InformerCaches):
   const owner = getControllerKey(after, 'StatefulSet')
   const owners = new Set([getControllerKey(before, 'StatefulSet'), owner].filter((key) => key !== undefined))
   if (after !== undefined && getControllerOf(after) === undefined) return [...owners, ...findAdopterKeys(after, view)]
-  return [...owners, ...enqueueWhenAvailable(before, after, owner, view)]
+  return [...owners, ...enqueueWhenAvailable(before, after, owner, view['statefulsets.apps'])]
 }
 
 /** A StatefulSet does not depend on pod fields such as the node or IP. */
@@ -49,26 +49,4 @@ function findAdopterKeys({ metadata }: Pod, view: InformerCaches): readonly stri
   if (metadata.deletionTimestamp !== undefined) return []
   const sets = getObjectsInNamespace(view['statefulsets.apps'], metadata.namespace)?.values() ?? []
   return sets.filter(({ spec }) => matchesLabelSelector(spec.selector, metadata.labels ?? {})).map(objectKey)
-}
-
-/**
- * Enqueues the owner `minReadySeconds` after a pod becomes ready, plus one second because timestamps are truncated to
- * seconds.
- */
-function enqueueWhenAvailable(
-  previous: Pod | undefined,
-  current: Pod | undefined,
-  owner: string | undefined,
-  view: InformerCaches,
-): readonly EnqueueRequest[] {
-  if (
-    owner === undefined ||
-    previous === undefined ||
-    current === undefined ||
-    isPodReady(previous) ||
-    !isPodReady(current)
-  )
-    return []
-  const { minReadySeconds = 0 } = view['statefulsets.apps']?.objects.get(owner)?.spec ?? {}
-  return minReadySeconds > 0 ? [{ key: owner, afterMs: minReadySeconds * 1_000 + 1_000 }] : []
 }

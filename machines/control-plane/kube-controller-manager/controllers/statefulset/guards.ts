@@ -2,7 +2,7 @@
 
 import { createClaimingGuards } from '#client/controller/claiming'
 import { type ControllerRevision, isEqualRevision } from '#client/controller/history'
-import { getErrorReason, isSuccessResponse } from '#client/requests'
+import { getErrorReason, isSuccessOrNotFound, isSuccessResponse } from '#client/requests'
 import { createActionHelpers } from '#runtime/contract'
 import { isStatefulPodBatchDone } from './batch.ts'
 import { isStatefulSetStatusUpToDate } from './status.ts'
@@ -48,9 +48,6 @@ export const statefulSetGuards = {
     ({ key, set }, { cache }) => cache.objects.get(key)?.metadata.uid === set?.metadata.uid,
   ),
   'old revisions to delete': when(({ revisionsToDelete }) => revisionsToDelete.length > 0),
-  'revision deleted': when(
-    'api.response',
-    (_, reply) => isSuccessResponse(reply) || getErrorReason(reply) === 'NotFound',
-  ),
+  'revision deleted': when('api.response', (_, reply) => isSuccessOrNotFound(reply)),
   'a pod operation failed': when(({ hasFailed }) => hasFailed),
 }

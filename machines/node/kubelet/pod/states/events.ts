@@ -4,7 +4,7 @@ import type { ApiResponse } from '#protocol/api'
 import type { CriErrorResponse, CriResponse, ProbeResponse } from '#protocol/cri'
 import type { ImagePulled, ImagePullFailed, PodWorkerProtocol } from '#protocol/kubelet'
 import { type CallLostEvent, createActionHelpers, type ProtocolEvent } from '#runtime/contract'
-import { type PodWorkerContext } from '../worker.ts'
+import type { PodWorkerContext } from '../worker.ts'
 
 export interface ActiveDeadlinePassedEvent {
   readonly type: 'deadline.passed'

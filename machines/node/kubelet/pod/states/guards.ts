@@ -1,7 +1,7 @@
 /** The guards of the pod worker machine. */
 
 import { getFeatures } from '#api/versions/features'
-import { getErrorReason, isSuccessResponse } from '#client/requests'
+import { isSuccessOrNotFound } from '#client/requests'
 import type { ExecResult, ProbeResponse } from '#protocol/cri'
 import { isTerminating } from '#protocol/objects'
 import { isPodPhaseTerminal } from '../../status/phase.ts'
@@ -45,10 +45,7 @@ export const podWorkerGuards = {
   'the sync failed': when(({ failed }) => failed),
 
   'objects remain to fetch': when(({ keysToFetch }) => keysToFetch.length > 0),
-  'response is OK or NotFound': when(
-    'api.response',
-    (_, response) => isSuccessResponse(response) || getErrorReason(response) === 'NotFound',
-  ),
+  'response is OK or NotFound': when('api.response', (_, response) => isSuccessOrNotFound(response)),
   'a volume cannot be mounted': when(
     (context, _event, delivery) =>
       !context.mounted &&

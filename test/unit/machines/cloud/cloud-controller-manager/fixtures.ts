@@ -1,6 +1,6 @@
 import { IMPLEMENTED_ELSEWHERE } from '#protocol/cloud'
 import { SortedMap } from '#runtime/sorted-map'
-import { type MachineHarness } from '#test/support/machine-harness'
+import type { MachineHarness } from '#test/support/machine-harness'
 import { CLOUD_ERROR, cloudResult, LOST } from '../helpers.ts'
 
 export const INPUT = {

@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { applyJsonMergePatch, createJsonMergePatch, createThreeWayJsonMergePatch } from '#api/patch/merge'
 import { deepEqual } from '#base/collections/equality'
-import { type JsonObject } from '#base/collections/records'
+import type { JsonObject } from '#base/collections/records'
 
 test('a merge patch merges maps, deletes null keys and replaces other values', () => {
   const document = { a: { b: 1, c: 2 }, list: [1], d: 'e' }

@@ -1,9 +1,9 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
+import { getKeyNamespace } from '#client/requests'
 import {
   evaluatePdb,
   getCachedPdb,
-  getKeyNamespace,
   getPodsForPdb,
 } from '#control-plane/kube-controller-manager/controllers/disruption/evaluate'
 import type { Pod, PodDisruptionBudget } from '#protocol/objects'
