@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import type { WaitOptions } from '#cluster/waiting'
+import { formatVirtualTime } from '#runtime/options/duration'
 import { runTest } from '#testing/engine/run'
 import { judge } from '#testing/engine/verdict'
 import { configMap, deployed, getSeconds, runBody as runWithLookAhead, START_MS, webDeployment } from './fixtures.ts'
@@ -38,7 +39,7 @@ describe('always', () => {
       s.always('no b', (c) => c.node('node-1').ready && !c.exists('cm', 'b'))
       s.apply([configMap('a'), configMap('b'), configMap('c')])
     })
-    const message = `always: no b (violated at ${cluster.now} ms)`
+    const message = `always: no b (violated at ${formatVirtualTime(cluster.now)})`
     expect(failures).toEqual([
       {
         kind: 'always',
