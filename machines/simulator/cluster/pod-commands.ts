@@ -57,14 +57,18 @@ export function readPodLog(
   return log.map(({ text }) => text).join('')
 }
 
+/** As for kubectl, a deleted workload has no pods. */
+function listPods(cluster: ViewSource, kind: string, name: string, namespace: string): readonly (Pod | undefined)[] {
+  if (kind === 'pod') return [createPodView(cluster, name, namespace).object]
+  const workload = createWorkloadView(cluster, kind, name, namespace)
+  return workload.object === undefined ? [] : workload.pods
+}
+
 /** Returns the pod that `reference` names or, for a workload such as `deployment/web`, preferably a ready one. */
 export function selectPod(cluster: ViewSource, reference: string, namespace = 'default'): Pod {
   const [name = '', resource = 'pods'] = reference.split('/').reverse()
   const kind = cluster.reader.resolve(resource).kind.toLowerCase()
-  const pods =
-    kind === 'pod'
-      ? [createPodView(cluster, name, namespace).object]
-      : createWorkloadView(cluster, kind, name, namespace).pods
+  const pods = listPods(cluster, kind, name, namespace)
   const pod = pods.find((each) => isReady(each) && !each?.metadata.deletionTimestamp) ?? pods[0]
   if (pod !== undefined) return pod
   throw new KubectlError(

@@ -30,7 +30,7 @@ export function isCreatedFromTemplate(object: ApiObject): boolean {
 }
 
 /** A kubelet sees only the pod, so the owner's owner is inferred from the name that its controller generated. */
-function findWorkload(pod: Pod): { readonly kind: string; readonly name: string } {
+export function inferWorkload(pod: Pod): { readonly kind: string; readonly name: string } {
   const { kind, name } = findWorkloadOwner(pod) ?? { kind: 'Pod', name: pod.metadata.name }
   const { labels, creationTimestamp = '' } = pod.metadata
   const dash = name.lastIndexOf('-')
@@ -57,7 +57,7 @@ export function getContainerManifestSource(
     const field = `spec.ephemeralContainers[${ephemeral}]`
     return { object: formatObjectId('Pod', metadata), field, needsNonRootImage, runsToCompletion: true }
   }
-  const { kind, name } = findWorkload(pod)
+  const { kind, name } = inferWorkload(pod)
   const init = indexIn(spec.initContainers)
   const item = init < 0 ? `containers[${indexIn(spec.containers)}]` : `initContainers[${init}]`
   return {

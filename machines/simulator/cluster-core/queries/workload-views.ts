@@ -1,5 +1,7 @@
 /** Summaries of workloads for conditions and assertions. Counts are 0 where the API omits them. */
+
 import type { AnyStateMachine } from 'xstate'
+import { inferWorkload } from '#api/assumptions/origin'
 import { isControlledBy } from '#client/controller/owner-references'
 import type { cronJobMachine } from '#control-plane/kube-controller-manager/controllers/cronjob/cron-job'
 import type { jobMachine } from '#control-plane/kube-controller-manager/controllers/job/job'
@@ -22,9 +24,10 @@ import { reportFieldReads } from '#runtime/reads'
 import type { ClusterOptions } from '../options/options.ts'
 import { followObjectActor } from './actors.ts'
 import { ObjectReader } from './object-reader.ts'
+import { findRemovedObject } from './objects.ts'
 import { hasTrueCondition, isReady, toDeploymentView } from './views.ts'
 import { findExpiredJob } from './workload-coverage.ts'
-import { countReplicas, getContainerStatuses } from './workloads.ts'
+import { countReplicas, getContainerStatuses, getController } from './workloads.ts'
 
 export interface ViewSource {
   readonly system: ActorSystem
@@ -40,7 +43,10 @@ export interface ObjectView<T, M extends AnyStateMachine> {
   readonly actor: ActorHandle<M>
 }
 export interface WorkloadView<T, M extends AnyStateMachine> extends ObjectView<T, M> {
-  /** The workload's pods at the time this field is read, including terminating ones. */
+  /**
+   * The workload's pods at the time this field is read, including terminating ones. Those of a deleted workload are
+   * listed until they are gone, unless the deletion has orphaned them.
+   */
   readonly pods: readonly Pod[]
 }
 /** A Deployment, StatefulSet, DaemonSet or ReplicaSet. */
@@ -99,6 +105,26 @@ const trackView = <T extends { readonly object: unknown }>(
 
 const INTERMEDIATE_OWNERS: Readonly<Record<string, string>> = { deployment: 'replicasets', cronjob: 'jobs' }
 
+/** Lists the pods of a workload that no longer exists. Only its name is left, in the references of its dependents. */
+function listSurvivingPods(reader: ObjectReader, resource: string, name: string, namespace: string): Pod[] {
+  const { kind } = reader.resolve(resource)
+  const intermediate = INTERMEDIATE_OWNERS[resource]
+  const findWorkload = (pod: Pod): { readonly kind: string; readonly name: string } | undefined => {
+    const owner = getController(pod)
+    if (intermediate === undefined || owner === undefined) return owner
+    const info = reader.resolve(intermediate)
+    if (owner.kind !== info.kind) return undefined
+    const parent =
+      reader.find(info, owner.name, namespace) ?? findRemovedObject(reader.store, info, `${namespace}/${owner.name}`)
+    // After a compaction, only the name of a deleted ReplicaSet or Job tells what owned it.
+    return parent === undefined ? inferWorkload(pod) : getController(parent)
+  }
+  return (reader.list('pods', namespace) as Pod[]).filter((pod) => {
+    const workload = findWorkload(pod)
+    return workload?.kind === kind && workload.name === name
+  })
+}
+
 /** `pods` and `actor` are computed on demand, because conditions make a view after every API write. */
 export function createWorkloadView<T extends ApiObject, M extends AnyStateMachine>(
   source: ViewSource,
@@ -117,7 +143,8 @@ export function createWorkloadView<T extends ApiObject, M extends AnyStateMachin
       return followObjectActor<M>(source.system, kind, `${namespace}/${name}`)
     },
     get pods() {
-      return listControlled('pods', listControlled(INTERMEDIATE_OWNERS[kind], object ? [object] : [])) as Pod[]
+      if (object === undefined) return listSurvivingPods(source.reader, kind, name, namespace)
+      return listControlled('pods', listControlled(INTERMEDIATE_OWNERS[kind], [object])) as Pod[]
     },
   })
 }

@@ -39,6 +39,7 @@ export interface GoalContext {
  */
 const CONFIRMATION_INTERVAL_MS = 1_000
 
+const TRANSIENT_STATE_HINT = '; to wait for a state that does not last, use runUntil'
 const UNDEFINED_RESULT_HINT =
   "The condition returned undefined, which is true only after a call of vitest's expect or the context's assert."
 
@@ -188,8 +189,10 @@ export class Goal {
     const { wait, explain } = this.definition
     const explained = explain?.() ?? {}
     const unmet = 'object' in explained ? undefined : describeUnmetCondition(this.run.cluster, condition)
+    // A condition with its own explanation comes from a model, a search or a flag, where runUntil cannot be called.
+    const hint = condition.wasTrue && explain === undefined ? TRANSIENT_STATE_HINT : ''
     const error = new RunEndedError('failed', {
-      ...condition.describe(describeTimeout(wait.within, condition.wasTrue)),
+      ...condition.describe(describeTimeout(wait.within, condition.wasTrue) + hint),
       ...explained,
       ...unmet,
       details: [...this.describeLastAttempt(), ...(explained.details ?? []), ...(unmet?.details ?? [])],

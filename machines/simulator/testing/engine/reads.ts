@@ -22,7 +22,7 @@ const CONTROLLER_MANAGER_CORE_KINDS = /^(ReplicationController|Endpoints|Resourc
 const isUpdatedByControllerManager = ({ group, kind }: ResourceInfo): boolean =>
   group === '' ? CONTROLLER_MANAGER_CORE_KINDS.test(kind) : CONTROLLER_MANAGER_API_GROUPS.includes(group)
 
-/** Whether a field is a number or a pod list. For a missing object, such fields read as 0 or empty. */
+/** Whether a field is a number or a pod list. */
 const isCount = ({ field, value }: FieldRead): boolean => typeof value === 'number' || field === 'pods'
 
 const getFieldKey = ({ target: { resource, namespace, name }, field }: FieldRead): string =>
@@ -39,7 +39,7 @@ export class Reads extends ReadLog {
   object: string | null = null
   /** The fields that the last evaluation read from views such as `cluster.deployment('web')`, in order. */
   fields: FieldRead[] = []
-  /** Whether the last evaluation was true only because deleted objects report 0 replicas, pods and so on. */
+  /** Whether the last evaluation was true only because deleted objects report 0 replicas and so on. */
   isVacuous = false
   /** The first deleted object that made the condition vacuously true. */
   private removedObject: string | undefined
@@ -155,10 +155,12 @@ export class Reads extends ReadLog {
   private listMissingObjects(): NamedObject[] {
     const fields = this.fields.filter(({ isFromEarlierView }) => !isFromEarlierView)
     const counted = fields.filter(isCount)
-    if (counted.length === 0 || counted.some(({ target }) => target.isKnown)) return []
+    if (counted.some(({ target }) => target.isKnown)) return []
+    // The pods of a deleted workload are really counted, unlike its replicas.
+    const defaulted = counted.filter(({ field }) => field !== 'pods')
     const getObject = ({ target }: FieldRead): NamedObject => this.resolve(target)
     const tested = fields.filter(({ field }) => field === 'object').map((read) => formatId(getObject(read)))
-    return counted.map(getObject).filter((each) => ![...tested, ...this.testedForExistence].includes(formatId(each)))
+    return defaulted.map(getObject).filter((each) => ![...tested, ...this.testedForExistence].includes(formatId(each)))
   }
 
   private resolve({ resource, namespace, name }: ViewTarget): NamedObject {
