@@ -85,6 +85,10 @@ export const IN_FLIGHT_MS = 1_000
 /** Three missed heartbeats. */
 const SILENT_NODE_MS = 30_000
 const NODE_CHECK_INTERVAL_MS = 5_000
+/** How long after a change idle time is simulated while a Lease is overdue. That suffices to call its holder silent. */
+const LEASE_WATCH_MS = SILENT_NODE_MS + 2 * NODE_CHECK_INTERVAL_MS
+/** Waits call `update` at least once a second. */
+const MAX_UPDATE_GAP_MS = 2_000
 
 export interface ObservedControlPlane {
   readonly reader: ObjectReader
@@ -112,7 +116,9 @@ export class StatusFreshness {
   private readonly system: ActorSystem
   private readonly acceptsWrites: () => boolean
   private lastWriteMs = -Infinity
-  private startMs: number | undefined
+  private lastChange = { atMs: -Infinity, changeCount: -1, revision: 0 }
+  /** Whether every heartbeat has been seen recently, and since the last change. */
+  private areLeasesRenewed = false
   private lastProbeMs = -Infinity
   /** The times leave out idle time that was skipped, in which no Lease was renewed. */
   private samples: { readonly atMs: number; readonly revision: number }[] = []
@@ -141,28 +147,55 @@ export class StatusFreshness {
       if (this.acceptsWrites()) this.lastWriteMs = nowMs
     }
     this.isStale = !isServing || isQuiet()
-    // A Lease that is no longer renewed shows only in time that is simulated.
-    this.startMs ??= nowMs
-    const changedAtMs = Math.max(this.startMs, this.system.idle.lastActivityMs)
-    this.clock.postponeSkipping(changedAtMs + SILENT_NODE_MS + 2 * NODE_CHECK_INTERVAL_MS)
+    this.trackChanges(nowMs)
     const simulatedMs = nowMs - this.system.idle.skippedMs
     if (simulatedMs - (this.samples.at(-1)?.atMs ?? -Infinity) >= NODE_CHECK_INTERVAL_MS)
       this.checkLeases(nowMs, simulatedMs)
+    // A Lease that is no longer renewed shows only in time that is simulated.
+    if (!this.areLeasesRenewed)
+      this.clock.postponeSkipping(Math.min(nowMs + MAX_UPDATE_GAP_MS, this.lastChange.atMs + LEASE_WATCH_MS))
+  }
+
+  /**
+   * Notes the start of the wait, and each later fault, command, ordinary timer or write. Any of these may stop a
+   * heartbeat, through RBAC or admission for example, so only the renewals that follow it count.
+   */
+  private trackChanges(nowMs: number): void {
+    const { reader, lastChange } = this
+    const { changeCount } = reader
+    const hasWritten = changeCount !== lastChange.changeCount
+    const atMs = Math.max(hasWritten ? nowMs : lastChange.atMs, this.system.idle.lastActivityMs)
+    if (atMs === lastChange.atMs && nowMs > atMs + IN_FLIGHT_MS) return
+    this.lastChange = { atMs, changeCount, revision: reader.revision }
+    this.areLeasesRenewed = false
   }
 
   private checkLeases(nowMs: number, simulatedMs: number): void {
-    this.samples.push({ atMs: simulatedMs, revision: this.reader.revision })
-    const earlier = this.samples.findLast(({ atMs }) => atMs <= simulatedMs - SILENT_NODE_MS)
+    const { reader } = this
+    this.samples.push({ atMs: simulatedMs, revision: reader.revision })
+    const findSample = (ageMs: number) => this.samples.findLast(({ atMs }) => atMs <= simulatedMs - ageMs)
+    const recentRevision = Math.max(this.lastChange.revision, findSample(MAX_WRITE_GAP_MS)?.revision ?? 0)
+    const overdue = this.findLapsedLeases(recentRevision)
+    this.areLeasesRenewed = overdue.node === undefined && !overdue.hasControllerManager
+    const earlier = findSample(SILENT_NODE_MS)
     if (earlier === undefined) return
     this.samples = this.samples.slice(this.samples.indexOf(earlier))
+    const silent = this.findLapsedLeases(earlier.revision)
+    this.isControllerManagerSilent = silent.hasControllerManager
+    this.silentNode = silent.node
+    if (this.silentNode !== undefined) this.nodeLossPendingUntilMs = nowMs + NODE_CHECK_INTERVAL_MS + STATUS_LAG_MS
+  }
+
+  /** Finds out whether the controller manager, or a Ready node, has not renewed its Lease after `revision`. */
+  private findLapsedLeases(revision: number) {
     const { reader } = this
-    const hasLapsed = (lease: ApiObject | undefined): boolean =>
-      Number(lease?.metadata.resourceVersion) <= earlier.revision
+    const hasLapsed = (lease: ApiObject | undefined): boolean => Number(lease?.metadata.resourceVersion) <= revision
     const isSilent = (lease: ApiObject): boolean =>
       hasLapsed(lease) && isReady(reader.find('nodes', lease.metadata.name))
-    this.isControllerManagerSilent = hasLapsed(reader.find('leases', 'kube-controller-manager', 'kube-system'))
-    this.silentNode = reader.list('leases', 'kube-node-lease').find(isSilent)?.metadata.name
-    if (this.silentNode !== undefined) this.nodeLossPendingUntilMs = nowMs + NODE_CHECK_INTERVAL_MS + STATUS_LAG_MS
+    return {
+      hasControllerManager: hasLapsed(reader.find('leases', 'kube-controller-manager', 'kube-system')),
+      node: reader.list('leases', 'kube-node-lease').find(isSilent)?.metadata.name,
+    }
   }
 
   /**

@@ -20,7 +20,7 @@ function startWait() {
     reader,
     clock,
     options,
-    system: { skippedMs: 0, lastActivityMs: 0 },
+    system: { idle: { skippedMs: 0, lastActivityMs: 0 } },
   } as unknown as Cluster)
   freshness.update(0)
   const writeAt = (nowMs: number): void => {
