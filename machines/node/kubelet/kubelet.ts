@@ -16,7 +16,7 @@ import {
 import type { ApiResponse } from '#protocol/api'
 import type { InformerCache } from '#protocol/cache'
 import { hostActor } from '#protocol/host'
-import type { KubeletDependencies, KubeletInput, KubeletProtocol, NodeMarkedUnknown } from '#protocol/kubelet'
+import type { KubeletDependencies, KubeletInput, KubeletProtocol, NodeStatusOverwritten } from '#protocol/kubelet'
 import { type ActivePodsResponse, DEFAULT_SHUTDOWN_GRACE_PERIODS, type UsageRequest } from '#protocol/node-pressure'
 import type { core, Node } from '#protocol/objects'
 import { containerActor } from '#protocol/workload'
@@ -25,6 +25,7 @@ import {
   call,
   closeChannel,
   createActionHelpers,
+  type EventDeliveryMetadata,
   initialContext,
   type ProtocolEvent,
   type Recipient,
@@ -35,7 +36,14 @@ import {
 import { retryPendingResizes } from './allocation.ts'
 import { createKubeletDependencies, spawnKubeletComponents, spawnKubeletReflector } from './components.ts'
 import { recordNodeEvent, recordNodeStatusEvent, recordNodeWarning } from './node/node-events.ts'
-import { buildInitialNode, INITIAL_NODE_NOT_READY_MESSAGE } from './node/node-object.ts'
+import {
+  buildInitialNode,
+  buildNodeConditions,
+  buildNodeStatus,
+  INITIAL_NODE_NOT_READY_MESSAGE,
+  listNodeProblems,
+} from './node/node-object.ts'
+import { hasStatusDrifted } from './node/status-drift.ts'
 import { nodeLeaseActor } from './node-lease.ts'
 import { nodeStatusActor } from './node-status.ts'
 import {
@@ -89,6 +97,19 @@ const generateMachineIds = (seed: number, { node, bootSeed = seed }: KubeletInpu
   systemUUID: generateUid(0, `system ${node}`),
 })
 
+function buildDesiredStatus(
+  { input, problems, pods }: KubeletContext,
+  delivery: EventDeliveryMetadata,
+): core.NodeStatus {
+  const conditions = buildNodeConditions(
+    listNodeProblems(problems, pods.isShuttingDown),
+    [],
+    delivery.at,
+    pods.pressure,
+  )
+  return buildNodeStatus(input, generateMachineIds(delivery.seed, input), conditions, getFeatures(delivery))
+}
+
 export const kubeletMachine = setup({
   types: { context: {} as KubeletContext, events: {} as Events, input: {} as KubeletInput },
   delays: {
@@ -105,11 +126,13 @@ export const kubeletMachine = setup({
       (_, { resource, isInitialList }) => resource === 'pods' && isInitialList,
     ),
     'node changed': when('cache.changed', (_, { resource }) => resource === 'nodes'),
-    'node condition is Unknown': when(
-      'cache.changed',
-      ({ parts }, { resource, cache }) =>
-        resource === 'nodes' && getCachedNodeConditions(cache, parts.node).some(({ status }) => status === 'Unknown'),
-    ),
+    'node status was overwritten': when('cache.changed', (context, { resource, cache }, delivery) => {
+      const stored = resource === 'nodes' ? (cache.objects.get(context.parts.node) as Node | undefined) : undefined
+      return (
+        stored !== undefined &&
+        hasStatusDrifted(context.node.status, stored.status, buildDesiredStatus(context, delivery))
+      )
+    }),
     'services changed': when('cache.changed', (_, { resource }) => resource === 'services'),
     'shutdown has not begun': when(({ pods }) => !pods.isShuttingDown),
     'pods changed': when('cache.changed', (_, { resource }) => resource === 'pods'),
@@ -169,9 +192,9 @@ export const kubeletMachine = setup({
     'store runtime errors': update('runtime.readiness', (_, { problems }) => ({ problems })),
     'request node status update': effect('cache.changed', ({ parts }, { cache }) =>
       send(nodeStatusActor.at(parts.node), {
-        type: 'node.markedUnknown',
+        type: 'node.statusOverwritten',
         conditions: getCachedNodeConditions(cache, parts.node),
-      } satisfies NodeMarkedUnknown),
+      } satisfies NodeStatusOverwritten),
     ),
     'forward runtime readiness': effect('runtime.readiness', ({ parts }, event) =>
       send(nodeStatusActor.at(parts.node), event),
@@ -299,10 +322,10 @@ export const kubeletMachine = setup({
           on: {
             'runtime.readiness': { actions: ['store runtime errors', 'forward runtime readiness'] },
             'cache.changed': {
-              guard: 'node condition is Unknown',
+              guard: 'node status was overwritten',
               actions: ['update node from cache', 'request node status update'],
               description:
-                'Conditions were set to Unknown after missed heartbeats, and stay so until the kubelet reports again.',
+                'Another client changed the status, as the node lifecycle controller does after missed heartbeats.',
             },
           },
         },

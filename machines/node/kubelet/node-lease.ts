@@ -41,7 +41,9 @@ export interface NodeLeaseProtocol {
 }
 export const nodeLeaseActor = defineActor<NodeLeaseProtocol>('node-lease')
 
-interface NodeLeaseContext extends NodeLeaseInput {
+interface NodeLeaseContext extends Omit<NodeLeaseInput, 'uid'> {
+  /** Undefined once the Lease has existed, because the Node may have been deleted with it. */
+  readonly uid: string | undefined
   readonly lease: Lease | undefined
   readonly renewals: number
   readonly attempts: number
@@ -66,7 +68,7 @@ const toLeaseTarget = (name: string): ObjectRequestTarget => ({
   name,
 })
 
-function buildLease({ lease, node, uid }: NodeLeaseContext, at: number): Lease {
+function buildLease({ lease, node, uid = '' }: NodeLeaseContext, at: number): Lease {
   const owner = { apiVersion: 'v1', kind: 'Node', name: node, uid }
   return {
     apiVersion: 'coordination.k8s.io/v1',
@@ -99,6 +101,10 @@ export const nodeLeaseMachine = setup({
     'lease is cached': when(({ lease }) => lease !== undefined),
     'request succeeded': when('api.response', (_, response) => isSuccessResponse(response)),
     'lease not found': when('api.response', (_, response) => getErrorReason(response) === 'NotFound'),
+    'lease not found and owner is known': when(
+      'api.response',
+      ({ uid }, response) => uid !== undefined && getErrorReason(response) === 'NotFound',
+    ),
     'update conflict': when('api.response', (_, response) => getErrorReason(response) === 'Conflict'),
     'retries exhausted': when(({ attempts }) => attempts >= MAX_UPDATE_ATTEMPTS),
     'lease already ensured': when(({ ensured }) => ensured),
@@ -107,6 +113,10 @@ export const nodeLeaseMachine = setup({
     'get the lease': effect(({ apiserver, user, node }) =>
       call(apiserver, buildGetRequest(user, toLeaseTarget(node)), 'lease'),
     ),
+    'get the node': effect(({ apiserver, user, node }) =>
+      call(apiserver, buildGetRequest(user, { resource: 'nodes', name: node }), 'lease'),
+    ),
+    'store owner': update('api.response', (_, { object }) => ({ uid: object?.metadata.uid })),
     'create the lease': effect((context, _, { at }) => {
       const { apiserver, user, node } = context
       return call(apiserver, buildCreateRequest(user, toLeaseTarget(node), buildLease(context, at)), 'lease')
@@ -117,7 +127,7 @@ export const nodeLeaseMachine = setup({
     }),
     'begin a renewal': update(({ renewals }) => ({ renewals: renewals + 1, attempts: 0, ensured: false })),
     'increment attempt count': update(({ attempts }) => ({ attempts: attempts + 1 })),
-    'cache lease': update('api.response', (_, { object }) => ({ lease: object as Lease, failures: 0 })),
+    'cache lease': update('api.response', (_, { object }) => ({ lease: object as Lease, uid: undefined, failures: 0 })),
     'mark lease as ensured': update(() => ({ ensured: true, attempts: 0 })),
     'clear cached lease': update(() => ({ lease: undefined })),
     'increment failure count': update(({ failures }) => ({ failures: failures + 1 })),
@@ -159,8 +169,19 @@ export const nodeLeaseMachine = setup({
           on: {
             'api.response': [
               { guard: 'request succeeded', target: '#node-lease.renewing', actions: 'cache lease' },
-              { guard: 'lease not found', target: 'creating' },
+              { guard: 'lease not found and owner is known', target: 'creating' },
+              { guard: 'lease not found', target: 'gettingOwner', actions: 'clear cached lease' },
               { target: 'backingOff' },
+            ],
+          },
+        },
+        gettingOwner: {
+          description: 'The Lease was deleted. A new one is created only while the Node that owns it exists.',
+          entry: 'get the node',
+          on: {
+            'api.response': [
+              { guard: 'request succeeded', target: 'creating', actions: 'store owner' },
+              { target: '#node-lease.waitingForRenewal' },
             ],
           },
         },

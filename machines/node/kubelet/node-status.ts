@@ -12,7 +12,7 @@ import type { EventRecorderAddress } from '#protocol/cache'
 import { declareCauses } from '#protocol/causes'
 import type { CriErrorResponse, CriResponse, Image } from '#protocol/cri'
 import { LONG_HEARTBEAT_ROUND_MS } from '#protocol/heartbeats'
-import type { KubeletInput, NodeImagesChangedEvent, NodeMarkedUnknown, RuntimeReadiness } from '#protocol/kubelet'
+import type { KubeletInput, NodeImagesChangedEvent, NodeStatusOverwritten, RuntimeReadiness } from '#protocol/kubelet'
 import type { NodePressureChanged, NodePressureCondition, NodeShutdownRequest } from '#protocol/node-pressure'
 import type { core } from '#protocol/objects'
 import type { VolumeInUseChanged } from '#protocol/storage'
@@ -30,7 +30,13 @@ import {
 import { SortedMap } from '#runtime/sorted-map'
 import { NODE_HEARTBEAT_TIMEOUT_MS } from './node/heartbeat.ts'
 import { recordNodeStatusEvent } from './node/node-events.ts'
-import { buildNodeConditions, buildNodeStatus, type NodeSystemIds, toNodeStatusImages } from './node/node-object.ts'
+import {
+  buildNodeConditions,
+  buildNodeStatus,
+  listNodeProblems,
+  type NodeSystemIds,
+  toNodeStatusImages,
+} from './node/node-object.ts'
 import { getNextNodeStatusTick, getNodeStatusTickAt, type NodeStatusTick } from './node/status-ticks.ts'
 
 export interface NodeStatusInput {
@@ -52,7 +58,7 @@ export interface NodeStatusProtocol {
   readonly machine: 'node-status'
   readonly input: NodeStatusInput
   readonly events:
-    | NodeMarkedUnknown
+    | NodeStatusOverwritten
     | RuntimeReadiness
     | VolumeInUseChanged
     | { readonly type: 'volumes.reconstructed' }
@@ -106,7 +112,7 @@ const { update, effect, updateWithEffects, when, delay } = createActionHelpers<
 const toNodeStatusTarget = (name: string): ObjectRequestTarget => ({ resource: 'nodes', name, subresource: 'status' })
 const getListedImages = (reply: unknown): readonly Image[] => (reply as { images: readonly Image[] }).images
 const computeCurrentConditions = ({ problems, conditions, pressure, isShuttingDown }: NodeStatusContext, at: number) =>
-  buildNodeConditions(isShuttingDown ? [...problems, 'node is shutting down'] : problems, conditions, at, pressure)
+  buildNodeConditions(listNodeProblems(problems, isShuttingDown), conditions, at, pressure)
 
 /** Lists the conditions that the next report will change. `Ready` goes first, because `why` names a write after it. */
 function listUnreportedChanges(context: NodeStatusContext): string[] {
@@ -158,7 +164,10 @@ export const nodeStatusMachine = setup({
     'store runtime errors': update('runtime.readiness', (_, { problems }) => ({ problems, dirty: true })),
     'store pressure': update('node.pressureChanged', (_, { pressure }) => ({ pressure, dirty: true })),
     'mark node shutting down': update(() => ({ isShuttingDown: true, dirty: true })),
-    'store Unknown conditions': update('node.markedUnknown', (_, { conditions }) => ({ conditions, dirty: true })),
+    'store overwritten conditions': update('node.statusOverwritten', (_, { conditions }) => ({
+      conditions,
+      dirty: true,
+    })),
     'update volumes in use': update(
       'volume.inUse',
       ({ volumesInUse = SortedMap.of<string>() }, { volume }, { from }) =>
@@ -235,8 +244,8 @@ export const nodeStatusMachine = setup({
   initial: 'starting',
   on: {
     'runtime.readiness': { guard: 'runtime errors changed', actions: 'store runtime errors' },
-    'node.markedUnknown': {
-      actions: 'store Unknown conditions',
+    'node.statusOverwritten': {
+      actions: 'store overwritten conditions',
       description: 'Corrected at the next sync, when the real kubelet compares its status with the stored Node.',
     },
     'volume.inUse': { actions: 'update volumes in use' },

@@ -151,9 +151,9 @@ export interface RuntimeReadiness {
   readonly problems: readonly string[]
 }
 
-/** The node lifecycle controller marked the node's status Unknown after missed heartbeats. */
-export interface NodeMarkedUnknown {
-  readonly type: 'node.markedUnknown'
+/** Another client has overwritten the Node's status, as the node lifecycle controller does after missed heartbeats. */
+export interface NodeStatusOverwritten {
+  readonly type: 'node.statusOverwritten'
   /** The node's conditions as stored in the API. */
   readonly conditions: readonly core.NodeCondition[]
 }

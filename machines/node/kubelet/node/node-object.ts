@@ -73,6 +73,9 @@ const UNDER_PRESSURE: Readonly<Record<string, Omit<ConditionFields, 'type'>>> = 
 /** The Ready condition's message at registration, before any health check has run. */
 export const INITIAL_NODE_NOT_READY_MESSAGE = 'CSINode is not yet initialized'
 
+export const listNodeProblems = (runtimeProblems: readonly string[], isShuttingDown: boolean): readonly string[] =>
+  isShuttingDown ? [...runtimeProblems, 'node is shutting down'] : runtimeProblems
+
 function buildReadyCondition(problems: readonly string[]): ConditionFields {
   if (problems.length === 0) {
     return { type: 'Ready', status: 'True', reason: 'KubeletReady', message: 'kubelet is posting ready status' }

@@ -49,6 +49,16 @@ test('reads the Lease again after a conflict', () => {
   expect(startWithLease().after('renew interval').on(apiFailure(409, 'Conflict')).state).toBe('ensuring.getting')
 })
 
+test('creates a deleted Lease again, but only while the Node exists', () => {
+  const notFound = apiFailure(404, 'NotFound')
+  const gettingOwner = startWithLease().after('renew interval').on(apiFailure(409, 'Conflict')).on(notFound)
+  const creating = gettingOwner.on(apiSuccess({ kind: 'Node', metadata: { name: 'node-1', uid: 'n2' } }))
+  const [create] = creating.effectsOfType('call')
+  expect(create).toMatchObject({ event: { verb: 'create', body: { metadata: { ownerReferences: [{ uid: 'n2' }] } } } })
+  expect(create).not.toHaveProperty('event.body.metadata.resourceVersion')
+  expect(gettingOwner.on(notFound).state).toBe('waitingForRenewal')
+})
+
 const failureModes = [
   (actor: ReturnType<typeof startWithLease>) => actor.on(apiFailure(500, 'InternalError')),
   (actor: ReturnType<typeof startWithLease>) => actor.on(callLostEvent('lease')),
