@@ -51,6 +51,8 @@ export function withReadListener<T>(listener: ReadListener, evaluate: () => T): 
   }
 }
 
+export const isEvaluatingCondition = (): boolean => evaluation !== undefined
+
 /** Reports that the present state of `system` is read, and returns it. */
 export function reportRead<System extends object>(system: System): System {
   evaluation?.listener.onSystemRead(system)

@@ -2,6 +2,7 @@
 
 import type { SimulatorAssumption } from '#api/assumptions/assumption'
 import { evaluateClusterPredicate } from '#cluster-core/condition'
+import { PreconditionError } from '#cluster-core/precondition'
 import { isUnmodelledBehaviour, UnmodelledFeatureError } from '#cluster-core/queries/assumptions'
 import { type ConditionReads, ReadLog } from '#cluster-core/queries/read-log'
 import { formatSeconds } from '#runtime/options/duration'
@@ -91,5 +92,5 @@ export function waitForReady(cluster: WaitTarget, options?: WaitOptions): void {
       isStale,
     })
   if (workloads.length === 0 && cluster.get('cronjobs').length === 0)
-    throw new UsageError('waitForReady: the cluster has no workloads. Apply manifests first.')
+    throw new PreconditionError('waitForReady: the cluster has no workloads. Apply manifests first.')
 }

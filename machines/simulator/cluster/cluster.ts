@@ -61,6 +61,7 @@ import type { TraceRecord } from '#runtime/trace'
 import type { SpawnOptions } from '#runtime/xstate/spawn-options'
 import { rejectUnmodelled, runUntil, WaitTimeoutError, waitForReady } from './checked-waits.ts'
 import { ClusterClock } from './clock.ts'
+import { awaitPrecondition } from './command-retry.ts'
 import { RunHistory } from './history.ts'
 import { hasChangedSince, needsEveryTick } from './idle-time.ts'
 import { type ApplyOptions, planInstall } from './install.ts'
@@ -121,7 +122,12 @@ export class Cluster {
     this.queries = new TrackedQueries<Cluster>(this)
     this.history = new RunHistory<Cluster>(this, (copy, commandCount) => new Cluster(copy, options, commandCount))
     this.kubectl = new Kubectl(this, commands)
-    this.faults = new FaultInjector(system, options, () => this.queries.listener)
+    this.faults = new FaultInjector(
+      system,
+      options,
+      () => this.queries.listener,
+      (call) => awaitPrecondition(this, call),
+    )
   }
 
   /** The actor system that runs all components of this cluster. */
@@ -225,7 +231,7 @@ export class Cluster {
    * console.log(traffic.sent, traffic.failed, traffic.outages)
    */
   traffic(url: string, options: TrafficOptions = {}): Traffic {
-    return startTraffic(this, url, options)
+    return awaitPrecondition(this, () => startTraffic(this, url, options))
   }
 
   /**
@@ -238,7 +244,7 @@ export class Cluster {
    */
   request(url: string, { within, ...options }: RequestOptions & LimitOptions = {}): RequestResult {
     const limit = resolveLimit('request', { within })
-    const result = sendRequest(this, url, options, limit.withinMs)
+    const result = awaitPrecondition(this, () => sendRequest(this, url, options, limit.withinMs), limit.withinMs)
     if (result !== undefined) return result
     const reason = 'its sender is not running, or its "timeout" is longer'
     throw new WaitTimeoutError(`the request to ${url} did not end within ${limit.within}: ${reason}`, this)
@@ -301,7 +307,7 @@ export class Cluster {
    * cluster.waitForReady({ within: '2m' })
    */
   waitForReady(options?: WaitOptions): void {
-    waitForReady(this, options)
+    awaitPrecondition(this, () => waitForReady(this, options))
   }
 
   /** The last revision that etcd has committed, even if it is down now; 0 before it starts. */
@@ -422,7 +428,7 @@ export class Cluster {
    * cluster.actors({ machine: kubeletMachine }).map((kubelet) => kubelet.getSnapshot().value)
    */
   actors<M extends AnyStateMachine = AnyStateMachine>(filter: ActorFilter<M> = {}): ActorHandle<M>[] {
-    return listActors(this.system, filter)
+    return awaitPrecondition(this, () => listActors(this.system, filter))
   }
 
   /**
@@ -431,7 +437,7 @@ export class Cluster {
    * @throws {UsageError} When no actor is running there.
    */
   actor<M extends AnyStateMachine = AnyStateMachine>(address: Address): ActorHandle<M> {
-    return getActor(this.system, address)
+    return awaitPrecondition(this, () => getActor(this.system, address))
   }
 
   /**
@@ -450,7 +456,7 @@ export class Cluster {
       ? [options?: SpawnOptions<M>]
       : [options: SpawnOptions<M> & { readonly input: unknown }]
   ): ActorHandle<M> {
-    return spawnActor(this.system, machine, options)
+    return awaitPrecondition(this, () => spawnActor(this.system, machine, options))
   }
 
   /**
@@ -514,7 +520,7 @@ export class Cluster {
    * @throws {KubectlError} When the drain times out. The node then stays, cordoned.
    */
   removeNode(name: string, options: RemoveNodeOptions = {}): void {
-    removeWorker(this, name, options)
+    awaitPrecondition(this, () => removeWorker(this, name, options))
   }
   /** Calls `addNode`, or `removeNode` on the newest nodes, until a pool has `size` nodes. Returns their names. */
   scaleNodePool(pool: string, size: number, limit: LimitOptions = {}): readonly string[] {
@@ -527,7 +533,7 @@ export class Cluster {
    * @throws {UsageError} When the node does not exist, is powered off or has not started kube-proxy.
    */
   proxyRules(node: string): string {
-    return formatNodeProxyRules(this.system, node)
+    return awaitPrecondition(this, () => formatNodeProxyRules(this.system, node))
   }
 
   /**
@@ -556,7 +562,7 @@ export class Cluster {
 
   /** Edits the static pod manifests of the nodes. */
   get staticPods(): StaticPodManifests {
-    return new StaticPodManifests(this.system, this.profile.features)
+    return new StaticPodManifests(this.system, this.profile.features, (call) => awaitPrecondition(this, call))
   }
 
   /**
@@ -567,7 +573,7 @@ export class Cluster {
    * cluster.searchLogs({ pod: 'web-*', contains: 'error', since: '10m' })
    */
   searchLogs(query: LogQuery = {}): readonly LogEntry[] {
-    return queryLogs(this.system, query)
+    return awaitPrecondition(this, () => queryLogs(this.system, query))
   }
 
   /** Returns an actor's state as a dotted path (`parent.child`), or undefined when no actor has this address. */

@@ -1,11 +1,15 @@
-/** Repeats a command of a test that fails only because of a random fault. See docs/guides/scenarios.md. */
+/** Repeats a command or call of a test that fails only because of a random fault. See docs/reference/faults.md. */
+
 import { isUnavailable } from '#client/errors'
+import { PreconditionError } from '#cluster-core/precondition'
 import { listControlPlaneHosts } from '#cluster-core/topology/topology'
-import type { Fault } from '#faults/kinds'
+import { describeFault, type Fault } from '#faults/kinds'
 import { type FaultState, listScheduledFaults } from '#faults/schedule'
 import { ADMIN_USER } from '#protocol/kubectl'
+import { toMilliseconds } from '#runtime/options/duration'
+import { isEvaluatingCondition } from '#runtime/reads'
 import { KubectlError } from './kubectl-result.ts'
-import { IN_FLIGHT_MS, type ObservedControlPlane, type ResolvedLimit } from './waiting.ts'
+import { DEFAULT_WITHIN, IN_FLIGHT_MS, type ObservedControlPlane, type ResolvedLimit } from './waiting.ts'
 
 const RETRY_INTERVAL_MS = 5_000
 /** How long an outage may outlast its fault: the kubelet's longest restart back-off. */
@@ -75,15 +79,45 @@ export class CommandRetrier {
   }
 }
 
+/** A call's precondition did not hold, and random faults had fired. A test is then inconclusive. */
+export class DisruptedCallError extends Error {
+  override name = 'DisruptedCallError'
+}
+
+/**
+ * Returns the result of `call`. If its precondition does not hold during or soon after a random fault, which the script
+ * cannot foresee, time advances and the call is repeated.
+ *
+ * @param withinMs Default: ten minutes, but 0 in a condition or an observer, which must not advance time.
+ * @throws {DisruptedCallError} When the precondition still does not hold, and any random fault has fired.
+ */
+export function awaitPrecondition<T>(cluster: ObservedControlPlane, call: () => T, withinMs?: number): T {
+  const { clock } = cluster
+  const isObserving = clock.isStepping || isEvaluatingCondition()
+  const deadlineMs = clock.now + (withinMs ?? (isObserving ? 0 : toMilliseconds(DEFAULT_WITHIN)))
+  for (;;) {
+    try {
+      return call()
+    } catch (error) {
+      const last = listFiredRandomFaults(cluster).at(-1)
+      if (!(error instanceof PreconditionError) || last === undefined) throw error
+      const message = `${error.message}. Random faults had fired, the last being: ${describeFault(last.fault)}`
+      const mayRecover = clock.now < deadlineMs && hasRecentRandomFault(cluster)
+      if (!mayRecover) throw new DisruptedCallError(message, { cause: error })
+    }
+    clock.run(RETRY_INTERVAL_MS)
+  }
+}
+
 /** An eviction that a PodDisruptionBudget refuses has the code 429 too, but that is an answer. */
 const isOutage = (error: KubectlError): boolean =>
   isUnavailable(error) && !error.status?.details?.causes?.some(({ reason }) => reason === 'DisruptionBudget')
 
-const hasRecentRandomFault = ({ system }: ObservedControlPlane): boolean =>
-  listScheduledFaults(system).some(
-    ({ owner, injected, endsAtMs = Infinity }) =>
-      owner === 'generated' && injected > 0 && system.now < endsAtMs + RECOVERY_MS,
-  )
+const listFiredRandomFaults = ({ system }: ObservedControlPlane): readonly FaultState[] =>
+  listScheduledFaults(system).filter(({ owner, injected }) => owner === 'generated' && injected > 0)
+
+const hasRecentRandomFault = (cluster: ObservedControlPlane): boolean =>
+  listFiredRandomFaults(cluster).some(({ endsAtMs = Infinity }) => cluster.system.now < endsAtMs + RECOVERY_MS)
 
 /** Returns a function that tells whether one of the script's own faults explains the failure of a command begun now. */
 function watchScriptFaults({ system, clock, options }: ObservedControlPlane): () => boolean {

@@ -1,10 +1,13 @@
 /** Finds where the requests of `cluster.traffic` enter the network. */
+
 import { INGRESS_CONTROLLER_NAME, INGRESS_NAMESPACE } from '#addons/ingress/manifests'
 import { parseIpv4 } from '#base/net/ipv4'
 import type { ParsedUrl } from '#base/net/url'
 import type { ClusterOptions } from '#cluster-core/options/options'
+import { PreconditionError } from '#cluster-core/precondition'
 import { readContext } from '#cluster-core/queries/actor-context'
 import { isReady } from '#cluster-core/queries/views'
+import { listWorkers } from '#cluster-core/topology/node-membership'
 import { getControlPlaneEndpoint } from '#cluster-core/topology/topology'
 import { createClusterResolverConfig, readResolverConfig } from '#node/workload/network/resolver'
 import { isSenderPod, toSenderPod } from '#node/workload/network/sender-finder'
@@ -60,19 +63,14 @@ export function resolveTrafficSource(
     }
   const inside = { clientHost: getAddressHost(ROUTER_ADDRESS), resolver }
   if (from === undefined) {
-    const firstHops = cluster.system.hosts
-      .map((host) => nodeNetworkActor.at(host))
-      .filter((address) => cluster.system.snapshot(address) !== undefined)
-    if (firstHops.length === 0)
-      throw new UsageError('no node is running to send requests from; fake nodes have no network')
-    return { ...inside, sources: firstHops.map((firstHop) => ({ ip: DEFAULT_CLIENT_IP, firstHop })) }
+    return { ...inside, sources: listFirstHops(cluster).map((firstHop) => ({ ip: DEFAULT_CLIENT_IP, firstHop })) }
   }
   const [, resource, name] = /^([^/]+)\/([^/]+)$/.exec(typeof from === 'string' ? from : '') ?? []
   if (resource === undefined || name === undefined)
     throw new UsageError(`invalid source ${JSON.stringify(from)}; use pod/NAME, deployment/NAME, node/NAME or outside`)
   const object = findByName(resource === 'node' ? listNodes(cluster) : cluster.get(resource, namespace), name)
   if (object === undefined)
-    throw new UsageError(`cannot send requests from ${from}: not found; check the name and the namespace option`)
+    throw new PreconditionError(`cannot send requests from ${from}: not found; check the name and the namespace option`)
   if (object.kind === 'Node')
     return { ...inside, sources: [{ ip: getNodeIp(object as Node) ?? '', firstHop: nodeNetworkActor.at(name) }] }
   const workload = { kind: object.kind, namespace, name, apiserver: getControlPlaneEndpoint(cluster.options) }
@@ -82,7 +80,17 @@ export function resolveTrafficSource(
     const { source, resolver, ...sender } = found
     return { ...inside, resolver, sources: [source], sender, workload }
   }
-  throw new UsageError(`cannot send requests from ${from}: no container is running; call waitForReady first`)
+  throw new PreconditionError(`cannot send requests from ${from}: no container is running; call waitForReady first`)
+}
+
+/** Lists the nodes' networks, running ones first. A node that is down now may be the only one that is up later. */
+function listFirstHops(cluster: TrafficCluster) {
+  const { system } = cluster
+  const running = system.hosts.filter((host) => system.snapshot(nodeNetworkActor.at(host)) !== undefined)
+  if (running.length === 0)
+    throw new PreconditionError('no node is running to send requests from; fake nodes have no network')
+  const workers = listWorkers(cluster).map(({ name }) => name)
+  return [...new Set([...running, ...workers])].map((host) => nodeNetworkActor.at(host))
 }
 
 function findSenderPod(system: ActorSystem, pod: Pod): SenderPod | undefined {
@@ -116,7 +124,7 @@ function resolveOutsideDestination(cluster: TrafficCluster, { host, port }: Pars
   const [address] = service.status?.loadBalancer?.ingress ?? []
   if (address !== undefined) return { host: address.ip ?? address.hostname ?? '', port }
   if (service.spec.type === 'LoadBalancer' && cluster.system.hosts.includes(getAddressHost(CLOUD_API_ADDRESS)))
-    throw new UsageError(
+    throw new PreconditionError(
       `the load balancer of Service ${service.metadata.name} is pending; advance time until it has an address, or check the Service's Events`,
     )
   const nodePort = service.spec.ports?.find((entry) => entry.port === port)?.nodePort
@@ -124,5 +132,6 @@ function resolveOutsideDestination(cluster: TrafficCluster, { host, port }: Pars
     throw new UsageError(
       `Service ${service.metadata.name} does not expose port ${port} outside the cluster; use a port of a NodePort or LoadBalancer Service`,
     )
-  return { host: getNodeIp(listNodes(cluster).find(isReady)) ?? host, port: nodePort }
+  const nodes = listNodes(cluster)
+  return { host: getNodeIp(nodes.find(isReady) ?? nodes[0]) ?? host, port: nodePort }
 }

@@ -32,7 +32,7 @@ import {
   toPreviousValue,
 } from './definition.ts'
 import { choosePods, describePods, listLivePods, listMatchingPods, POD_FIELDS, requirePods } from './pod-selector.ts'
-import { isRunning, requireName, UnknownNameError } from './targets.ts'
+import { isRunning, requireName, requireRemainingHost, UnknownNameError } from './targets.ts'
 
 const CONTAINER_FIELDS = {
   ...POD_FIELDS,
@@ -99,10 +99,9 @@ function requireContainerSpec(target: ContainerTarget, cluster: ClusterHosts, co
     throw new UnknownNameError(
       `${description}: the init container ${container} has finished; start the fault while it runs`,
     )
+  requireRemainingHost(pods, cluster)
   if (pods.every(({ spec }) => spec.nodeName && !cluster.system.hosts.includes(spec.nodeName)))
-    throw new UsageError(
-      `${description}: ${pods[0]?.spec.nodeName} is a fake or removed node, which runs no containers`,
-    )
+    throw new UsageError(`${description}: ${pods[0]?.spec.nodeName} is a fake node, which runs no containers`)
 }
 
 interface ContainerFaultDefinition<F> extends Omit<FaultDefinition<F>, 'describe'> {

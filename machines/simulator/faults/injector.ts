@@ -1,6 +1,8 @@
 /** The fault injection API, `cluster.faults`. Every fault is recorded, so runs with faults can be replayed. */
+
 import { parseQuantityValue } from '#api/meta/quantity'
 import type { ClusterOptions } from '#cluster-core/options/options'
+import { type AwaitPrecondition, PreconditionError } from '#cluster-core/precondition'
 import type { ClusterHosts } from '#cluster-core/topology/node-membership'
 import { LOAD_BALANCER_ADDRESS } from '#cluster-core/topology/topology'
 import { CLOUD_API_ADDRESS } from '#protocol/cloud'
@@ -11,7 +13,7 @@ import { type Duration, formatElapsedTime, toMilliseconds } from '#runtime/optio
 import { UsageError } from '#runtime/options/usage-error'
 import { reportRead } from '#runtime/reads'
 import { assignClients, avoidFrozenApiServers, listReplicas, planRestartAgainst } from './kinds/caches.ts'
-import { planPowerLoss, toOffsetMs } from './kinds/hosts.ts'
+import { toOffsetMs } from './kinds/hosts.ts'
 import { getPeerSide, type Side } from './kinds/pod-network.ts'
 import { checkFault, type Fault, type FaultKind, getTrigger, parseFault } from './kinds.ts'
 import { findWorkloadResource, listMatchingPods, type PodSelector, type PodTarget } from './pod-selector.ts'
@@ -54,9 +56,16 @@ export class FaultInjector {
   private readonly system: ActorSystem
   private readonly cluster: ClusterHosts
   private readonly getNameListener: () => FaultNameListener | undefined
+  private readonly awaitPrecondition: AwaitPrecondition
 
   /** @internal */
-  constructor(system: ActorSystem, options: ClusterOptions, getNameListener: () => FaultNameListener | undefined) {
+  constructor(
+    system: ActorSystem,
+    options: ClusterOptions,
+    getNameListener: () => FaultNameListener | undefined,
+    awaitPrecondition: AwaitPrecondition,
+  ) {
+    this.awaitPrecondition = awaitPrecondition
     this.getNameListener = getNameListener
     this.system = system
     this.cluster = { system, options }
@@ -74,12 +83,7 @@ export class FaultInjector {
    */
   inject(fault: Fault, { owner = 'script' }: { readonly owner?: FaultOwner } = {}): FaultHandle {
     const parsed = resolveResourceAlias(this.cluster, parseFault(fault))
-    const { now } = this.system
-    const startMs = getStartMs(parsed, now) ?? now
-    if (startMs < now)
-      throw new UsageError(
-        `${parsed.kind}: start is ${formatElapsedTime(startMs)} after power-on, but it is already ${formatElapsedTime(now)}; for a delay, write start: { after: '10s' }`,
-      )
+    this.awaitPrecondition(() => this.requireFutureStart(parsed))
     const trigger = getTrigger(parsed)
     const start = trigger && { ...trigger, request: resolveResourceAlias(this.cluster, trigger.request) }
     const resolved = start === undefined ? parsed : { ...parsed, start }
@@ -372,21 +376,29 @@ export class FaultInjector {
     this.setValue(fault, parseQuantityValue(fault.quantity))
   }
 
+  private requireFutureStart(fault: Fault): void {
+    const { now } = this.system
+    const startMs = getStartMs(fault, now) ?? now
+    if (startMs < now)
+      throw new PreconditionError(
+        `${fault.kind}: start is ${formatElapsedTime(startMs)} after power-on, but it is already ${formatElapsedTime(now)}; for a delay, write start: { after: '10s' }`,
+      )
+  }
+
   private injectIntoCloud(fault: Fault): void {
     this.check(fault)
-    if (!isRunning(this.cluster, CLOUD_API_ADDRESS))
-      throw new UsageError('the cloud API is not running; advance virtual time until it has started')
+    this.awaitPrecondition(() => {
+      if (!isRunning(this.cluster, CLOUD_API_ADDRESS))
+        throw new PreconditionError('the cloud API is not running; advance virtual time until it has started')
+    })
     this.inject(fault)
   }
 
-  /** Requires the host to be powered on, unless a generated fault, which the script cannot foresee, turned it off. */
   private requirePower(host: string): void {
-    const { target } = planPowerLoss(host)
-    const isGenerated = listScheduledFaults(this.system).some(
-      ({ owner, effects }) => owner === 'generated' && effects.some(({ effect }) => effect.target === target),
-    )
-    const isOff = this.system.hosts.includes(host) && !this.system.isUp(host)
-    if (isOff && !isGenerated) throw new UsageError(`the host "${host}" is powered off`)
+    this.awaitPrecondition(() => {
+      const isOff = this.system.hosts.includes(host) && !this.system.isUp(host)
+      if (isOff) throw new PreconditionError(`the host "${host}" is powered off`)
+    })
   }
 
   private endScripted(matches: (state: FaultState) => boolean): void {
@@ -434,8 +446,12 @@ export class FaultInjector {
   private requireBalancedApiServer(method: string, apiserver: Address): void {
     if (!this.system.hosts.includes(getAddressHost(LOAD_BALANCER_ADDRESS)))
       throw new UsageError(`${method} needs several API servers; create the cluster with controlPlanes: 3`)
-    const running = listReplicas(this.cluster, 'kube-apiserver/cp-1')
-    if (!running.includes(apiserver))
-      throw new UsageError(`${method}: "${apiserver}" is not a running API server; choose from ${running.join(', ')}`)
+    this.awaitPrecondition(() => {
+      const running = listReplicas(this.cluster, 'kube-apiserver/cp-1')
+      if (!running.includes(apiserver))
+        throw new PreconditionError(
+          `${method}: "${apiserver}" is not a running API server; choose from ${running.join(', ')}`,
+        )
+    })
   }
 }

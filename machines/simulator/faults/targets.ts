@@ -9,6 +9,7 @@ import { listApiServers } from '#cluster-core/topology/topology'
 import type { ApiRequest } from '#protocol/api'
 import { type ExternalRequest, isExternalRequest } from '#protocol/external-system'
 import type { HostInput } from '#protocol/host'
+import type { Pod } from '#protocol/objects'
 import type { ActorSpec, Address } from '#runtime/contract'
 import { UsageError } from '#runtime/options/usage-error'
 import { REQUEST_FILTER_FIELDS, type RequestFilter } from './definition.ts'
@@ -37,6 +38,13 @@ export function requireName(what: string, name: string, names: readonly string[]
 }
 
 export const requireHost = ({ system }: ClusterHosts, host: string): void => requireName('host', host, system.hosts)
+
+/** Rejects pods that have all outlived their nodes. A random fault may have removed those in this run only. */
+export function requireRemainingHost(pods: readonly Pod[], { system }: ClusterHosts): void {
+  const nodes = pods.map(({ spec }) => spec.nodeName ?? '')
+  if (nodes.length > 0 && nodes.every((node) => system.host(node)?.removed))
+    throw new UnknownNameError(`${nodes[0]} is a removed node, which runs no containers`)
+}
 
 export const listWorkerNames = (cluster: ClusterHosts): readonly string[] =>
   listWorkers(cluster).map(({ name }) => name)

@@ -1,10 +1,12 @@
 /** Finds and starts actors on behalf of `Cluster`. */
+
 import type { AnyActorLogic, AnyStateMachine } from 'xstate'
 import { ActorHandle, findActorHandle } from '#runtime/actor-handle'
 import type { ActorSystem } from '#runtime/actor-system'
 import { UsageError } from '#runtime/options/usage-error'
 import { spawnProcess } from '#runtime/xstate/spawn'
 import { parseSpawnOptions, type SpawnOptions } from '#runtime/xstate/spawn-options'
+import { PreconditionError } from '../precondition.ts'
 
 /** Selects running actors. All given fields must match. */
 export interface ActorFilter<M extends AnyStateMachine = AnyStateMachine> {
@@ -31,7 +33,8 @@ export function listActors<M extends AnyStateMachine>(
 
 export function getActor<M extends AnyStateMachine>(system: ActorSystem, address: string): ActorHandle<M> {
   const handle = findActorHandle(system, address)
-  if (handle === undefined) throw new UsageError(`no actor is running at "${address}"; cluster.actors() lists them`)
+  if (handle === undefined)
+    throw new PreconditionError(`no actor is running at "${address}"; cluster.actors() lists them`)
   return handle as unknown as ActorHandle<M>
 }
 
@@ -43,7 +46,7 @@ export function spawnActor<M extends AnyActorLogic>(
   const parsed = parseSpawnOptions(options, 'workstation')
   const { host } = parsed
   requireHost(system, host)
-  if (!system.isUp(host)) throw new UsageError(`spawn: ${host} is powered off`)
+  if (!system.isUp(host)) throw new PreconditionError(`spawn: ${host} is powered off`)
   return spawnProcess(system, machine, parsed)
 }
 
@@ -63,6 +66,8 @@ export function followObjectActor<M extends AnyStateMachine>(
   return new ActorHandle(system, system.machine(machineId) as M, locate)
 }
 
-function requireHost({ hosts }: ActorSystem, host: string): void {
+function requireHost(system: ActorSystem, host: string): void {
+  const { hosts } = system
+  if (system.host(host)?.removed) throw new PreconditionError(`the host "${host}" has been removed`)
   if (!hosts.includes(host)) throw new UsageError(`there is no host "${host}"; the hosts are ${hosts.join(', ')}`)
 }

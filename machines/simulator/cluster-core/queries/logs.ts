@@ -1,10 +1,12 @@
 /** Queries the log store. */
+
 import { matchesWildcard } from '#node/workload/wildcard'
 import { LOG_STORE_ADDRESS, type LogRecord, type LogSource } from '#protocol/logging'
 import type { ActorSystem } from '#runtime/actor-system'
 import { getAddressHost } from '#runtime/contract'
 import { type Duration, toMilliseconds } from '#runtime/options/duration'
 import { UsageError } from '#runtime/options/usage-error'
+import { PreconditionError } from '../precondition.ts'
 import { readContext } from './actor-context.ts'
 
 /** Selects log lines. All given fields must match. Names may contain `*` and `?`. */
@@ -41,7 +43,7 @@ export function queryLogs(system: ActorSystem, query: LogQuery): readonly LogEnt
   if (!system.hosts.includes(host))
     throw new UsageError('logs: the cluster has no log store; set the option `logging` or pass --logging')
   const store = readContext(system, LOG_STORE_ADDRESS)
-  if (store === undefined) throw new UsageError(`logs: ${LOG_STORE_ADDRESS} is not running`)
+  if (store === undefined) throw new PreconditionError(`logs: ${LOG_STORE_ADDRESS} is not running`)
   const { contains = '', since, tail = Infinity } = query
   const earliest = since === undefined ? 0 : system.clock(host) - toMilliseconds(since)
   const records = store.records

@@ -1,17 +1,18 @@
 /** Prints the network state of a node's kernel. */
+
 import { netfilterActor } from '#node/kube-proxy/netfilter'
 import { formatIptablesRules } from '#node/kube-proxy/print/iptables'
 import { formatIpvsRules } from '#node/kube-proxy/print/ipvs'
 import { formatNftablesRules } from '#node/kube-proxy/print/nftables'
 import type { ActorSystem } from '#runtime/actor-system'
-import { UsageError } from '#runtime/options/usage-error'
+import { PreconditionError } from '../precondition.ts'
 import { readContext } from './actor-context.ts'
 
 /** @throws {UsageError} When the node does not exist, is powered off or has not started kube-proxy. */
 export function formatNodeProxyRules(system: ActorSystem, node: string): string {
   const tables = readContext(system, netfilterActor.at(node))
   if (tables === undefined)
-    throw new UsageError(`"${node}" has no proxy rules; name a node that is powered on and runs kube-proxy`)
+    throw new PreconditionError(`"${node}" has no proxy rules; name a node that is powered on and runs kube-proxy`)
   if (tables.mode === 'ipvs') return formatIpvsRules(tables)
   return (tables.mode === 'iptables' ? formatIptablesRules : formatNftablesRules)(tables.rules, tables)
 }

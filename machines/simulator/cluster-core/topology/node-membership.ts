@@ -8,6 +8,7 @@ import { UsageError } from '#runtime/options/usage-error'
 import { listZones } from '../options/cloud-options.ts'
 import { findNodeCountProblem, type NodePool } from '../options/node-options.ts'
 import type { ClusterOptions } from '../options/options.ts'
+import { PreconditionError } from '../precondition.ts'
 import { getNodesFromClusterDump } from './dump.ts'
 import { getCloudInstance, getNodePlacement, listNodePools, type NodePlacement } from './node-placement.ts'
 import { createProcessInputFactories } from './processes.ts'
@@ -55,8 +56,11 @@ export function requireNamed<T extends { readonly name: string }>(kind: string, 
     `there is no ${kind} "${name}"; ${names ? `choose from ${names}` : `the cluster has no ${kind}s`}`,
   )
 }
-export const requireWorker = (cluster: ClusterHosts, name: string): WorkerHost =>
-  requireNamed('worker', name, listWorkers(cluster))
+export function requireWorker(cluster: ClusterHosts, name: string): WorkerHost {
+  if (cluster.system.host(name)?.removed)
+    throw new PreconditionError(`there is no worker "${name}"; it has been removed`)
+  return requireNamed('worker', name, listWorkers(cluster))
+}
 const requireZone = ({ options }: ClusterHosts, zone: string): string =>
   requireNamed(
     'zone',

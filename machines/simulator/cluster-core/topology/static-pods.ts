@@ -25,6 +25,7 @@ import { type ApiObject, objectKey, type Pod } from '#protocol/objects'
 import { getMirroredUid, POD_SOURCE_ANNOTATION, type StaticPodManifestChanged } from '#protocol/static-pods'
 import type { ActorSystem } from '#runtime/actor-system'
 import { UsageError } from '#runtime/options/usage-error'
+import { type AwaitPrecondition, PreconditionError } from '../precondition.ts'
 import { readContext } from '../queries/actor-context.ts'
 import type { Manifest, UntypedManifest } from '../queries/resource-types.ts'
 import { flattenManifestLists } from './dump.ts'
@@ -120,11 +121,13 @@ export const listDumpedStaticPods = memoizeByIdentity((features: Features) =>
 export class StaticPodManifests {
   private readonly system: ActorSystem
   private readonly features: Features
+  private readonly awaitPrecondition: AwaitPrecondition
 
   /** @internal */
-  constructor(system: ActorSystem, features: Features) {
+  constructor(system: ActorSystem, features: Features, awaitPrecondition: AwaitPrecondition) {
     this.system = system
     this.features = features
+    this.awaitPrecondition = awaitPrecondition
   }
 
   /**
@@ -133,7 +136,7 @@ export class StaticPodManifests {
    * @throws {UsageError} When the manifest is not one valid Pod, or the node's kubelet is not running.
    */
   write<V extends string = never>(node: string, manifest: string | Manifest | UntypedManifest<V>): void {
-    this.getKubelet(node)
+    this.awaitPrecondition(() => this.getKubelet(node))
     const { pod, gatedFields } = parseStaticPod(manifest, node, this.features)
     this.notify(node, {
       type: 'manifest.changed',
@@ -149,7 +152,7 @@ export class StaticPodManifests {
    */
   remove(node: string, name: string, namespace = 'default'): void {
     const key = `${namespace}/${name}-${node}`
-    const { staticPods } = this.getKubelet(node)
+    const { staticPods } = this.awaitPrecondition(() => this.getKubelet(node))
     if (!staticPods.has(key))
       throw new UsageError(`${node} has no static pod ${key}; it has: ${staticPods.keys().join(', ') || 'none'}`)
     this.notify(node, { type: 'manifest.changed', key })
@@ -162,7 +165,9 @@ export class StaticPodManifests {
   private getKubelet(node: string): KubeletContext {
     const context = readContext(this.system, kubeletActor.at(node))
     if (context === undefined)
-      throw new UsageError(`staticPods: no kubelet is running on "${node}"; check the name, or start the kubelet first`)
+      throw new PreconditionError(
+        `staticPods: no kubelet is running on "${node}"; check the name, or start the kubelet first`,
+      )
     return context
   }
 }

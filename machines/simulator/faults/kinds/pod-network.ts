@@ -37,7 +37,7 @@ import {
   type PodTarget,
   requirePods,
 } from '../pod-selector.ts'
-import { requireHost } from '../targets.ts'
+import { requireHost, requireRemainingHost } from '../targets.ts'
 
 /** One end of a fault: pods, a host with all its pods, or `*` for everything. */
 export type Side = PodTarget | string
@@ -91,6 +91,7 @@ function checkSide(side: Side, cluster: ClusterHosts): void {
   if (side === '*') return
   if (typeof side === 'string') return requireHost(cluster, side)
   const pods = listMatchingPods(side, cluster)
+  requireRemainingHost(pods, cluster)
   if (pods.length > 0 && pods.every((pod) => lacksNetwork(pod, cluster)))
     throw new UsageError(
       `cannot cut or slow the traffic of ${describePods(side)}: a pod on a fake node has no container, and one on the host network has no address of its own; choose other pods, or name the host`,

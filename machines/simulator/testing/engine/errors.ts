@@ -1,6 +1,8 @@
 /** Turns the exception that ended a run into a diagnostic. */
+
 import { WaitTimeoutError } from '#cluster/checked-waits'
 import type { Cluster } from '#cluster/cluster'
+import { DisruptedCallError } from '#cluster/command-retry'
 import { KubectlError } from '#cluster/kubectl-result'
 import { InvalidManifestError } from '#cluster/read-manifests'
 import { StorageUnavailableError } from '#cluster-core/queries/object-reader'
@@ -35,13 +37,20 @@ export const isAuthoringError = (error: unknown): boolean =>
 /** Whether an exception reports a problem in the cluster or a failed assertion, as opposed to a programming error. */
 export const isClusterError = (error: unknown): boolean =>
   isAssertionError(error) ||
-  [RunEndedError, WaitTimeoutError, KubectlError, MachineCrashedError, StorageUnavailableError].some(
-    (type) => error instanceof type,
-  )
+  [
+    RunEndedError,
+    WaitTimeoutError,
+    KubectlError,
+    MachineCrashedError,
+    StorageUnavailableError,
+    DisruptedCallError,
+  ].some((type) => error instanceof type)
 
 export function classifyError(error: unknown, cluster: Cluster): Pick<RunEndedError, 'outcome' | 'diagnostic'> {
   if (error instanceof StorageUnavailableError)
     return { outcome: 'inconclusive', diagnostic: { kind: 'coverage', property: 'storage', message: error.message } }
+  if (error instanceof DisruptedCallError)
+    return { outcome: 'inconclusive', diagnostic: { kind: 'coverage', property: 'script', message: error.message } }
   if (error instanceof RunEndedError && error.outcome === 'inconclusive') return error
   const diagnostic = error instanceof RunEndedError ? error.diagnostic : describeError(error, cluster)
   const outcome = error instanceof WaitTimeoutError && error.isStale ? 'inconclusive' : 'failed'

@@ -463,7 +463,7 @@ describe('a fault that cannot act', () => {
     [{ kind: 'crash', ...WEB, container: 'ap' }, 'choose from app'],
     [{ kind: 'fail-probe', ...WEB, probe: 'liveness' }, 'no container has a liveness probe'],
     [{ kind: 'pause', pods: 'pod/pending' }, 'pod/pending: no container is running'],
-    [{ kind: 'pause', pods: 'pod/fake' }, 'fake-1 is a fake or removed node'],
+    [{ kind: 'pause', pods: 'pod/fake' }, 'fake-1 is a fake node'],
   ])('%j is an error', (fault, message) => {
     const cluster = forkApp(
       toPod('pending', {}, { nodeSelector: { a: 'b' } }),
