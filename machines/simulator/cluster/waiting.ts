@@ -158,7 +158,7 @@ export class StatusFreshness {
 
   /**
    * Notes the start of the wait, and each later fault, command, ordinary timer or write. Any of these may stop a
-   * heartbeat, through RBAC or admission for example, so only the renewals that follow it count.
+   * heartbeat, as a new admission policy can, so only the renewals that follow it count.
    */
   private trackChanges(nowMs: number): void {
     const { reader, lastChange } = this

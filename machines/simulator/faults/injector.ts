@@ -13,7 +13,7 @@ import { type Duration, formatElapsedTime, toMilliseconds } from '#runtime/optio
 import { UsageError } from '#runtime/options/usage-error'
 import { reportRead } from '#runtime/reads'
 import { assignClients, avoidFrozenApiServers, listReplicas, planRestartAgainst } from './kinds/caches.ts'
-import { toOffsetMs } from './kinds/hosts.ts'
+import { planPowerLoss, toOffsetMs } from './kinds/hosts.ts'
 import { getPeerSide, type Side } from './kinds/pod-network.ts'
 import { checkFault, type Fault, type FaultKind, getTrigger, parseFault } from './kinds.ts'
 import { findWorkloadResource, listMatchingPods, type PodSelector, type PodTarget } from './pod-selector.ts'
@@ -394,10 +394,15 @@ export class FaultInjector {
     this.inject(fault)
   }
 
+  /** Requires the host to be powered on, unless a generated fault, which the script cannot foresee, turned it off. */
   private requirePower(host: string): void {
+    const { target } = planPowerLoss(host)
+    const isGenerated = listScheduledFaults(this.system).some(
+      ({ owner, effects }) => owner === 'generated' && effects.some(({ effect }) => effect.target === target),
+    )
     this.awaitPrecondition(() => {
       const isOff = this.system.hosts.includes(host) && !this.system.isUp(host)
-      if (isOff) throw new PreconditionError(`the host "${host}" is powered off`)
+      if (isOff && !isGenerated) throw new PreconditionError(`the host "${host}" is powered off`)
     })
   }
 

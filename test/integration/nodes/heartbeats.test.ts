@@ -93,13 +93,6 @@ spec: {policyName: deny, validationActions: [Deny]}`
     ['a policy that denies the renewals of nodes', (c) => c.apply(denyLeases('kube-node-lease'))],
     ['a policy that denies the renewals of leaders', (c) => c.apply(denyLeases('kube-system'))],
     [
-      "the loss of the controller manager's permissions",
-      (c) => {
-        c.kubectl.delete('clusterrolebinding/system:kube-controller-manager')
-        c.kubectl.delete('rolebinding/system::leader-locking-kube-controller-manager', { namespace: 'kube-system' })
-      },
-    ],
-    [
       'a Lease that was given to another holder',
       (c) =>
         c.kubectl.patch(

@@ -33,7 +33,6 @@ test.each<[string, (cluster: Cluster) => unknown]>([
   ['spawn', (c) => c.spawn(machine, { host: 'node-1' })],
   ['proxyRules', (c) => c.proxyRules('node-1')],
   ['staticPods.write', (c) => c.staticPods.write('node-1', STATIC_POD)],
-  ['faults.shutdown', (c) => c.faults.shutdown('node-1')],
 ])("%s waits for a node that a random fault has powered off, but not after the script's own fault", (_, call) => {
   const cluster = forkWithOutage('generated')
   call(cluster)
