@@ -1,7 +1,9 @@
 /** Formatting helpers that all report formats of the manifest check share. */
+
 import { stringify } from 'yaml'
 import type { Finding, ManifestCheckReport } from '#check/types'
 import { formatExplanation } from '#inspection/explanations/format'
+import { formatLookAhead } from '#testing/engine/verdict'
 import type { CheckSummary } from '../inspector/protocol.ts'
 import { redactSecrets, toSingleLine } from '../output/filter.ts'
 import { quoteForShell } from '../output/shell.ts'
@@ -101,7 +103,9 @@ export const listTableRows = (report: ReportedCheck): TableRow[] =>
     return { object, results: Object.fromEntries(cells) }
   })
 
-export function formatCounts({ findings, suppressed, fixed, base, experiments }: ManifestCheckReport): string {
+/** Counts the findings and runs. If timers were left, it also says how far the deployment was followed. */
+export function formatCounts(report: ManifestCheckReport): string {
+  const { findings, suppressed, fixed, base, experiments, coverage } = report
   const added = findings.filter(({ status }) => status !== 'existing')
   const counts = ['error', 'warning'].map((name) =>
     pluralize(added.filter(({ severity }) => severity === name).length, base === undefined ? name : `new ${name}`),
@@ -110,5 +114,6 @@ export function formatCounts({ findings, suppressed, fixed, base, experiments }:
   if (suppressed.length > 0) counts.push(`${suppressed.length} suppressed`)
   const used = experiments.filter(({ runs }) => runs > 0)
   const total = used.reduce((sum, { runs }) => sum + runs, 0)
-  return `${counts.join(', ')} in ${pluralize(total, 'run')} of ${pluralize(used.length, 'experiment')}`
+  const summary = `${counts.join(', ')} in ${pluralize(total, 'run')} of ${pluralize(used.length, 'experiment')}`
+  return [summary, ...(coverage.pending.length === 0 ? [] : formatLookAhead(coverage))].join('; ')
 }

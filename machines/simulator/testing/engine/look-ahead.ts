@@ -24,11 +24,18 @@ const REQUEUE_PERIOD_MS = 600_000
 const POLL_INTERVAL_MS = 1_000
 const MAX_REPORTED_TIMERS = 100
 
+export interface Spending {
+  readonly virtualMs: number
+  readonly steps: number
+}
+
 export interface LookAheadOptions {
   /** How far to go in virtual time, however many steps that takes. Default: 24 hours, within a budget of steps. */
   readonly limit?: Duration | undefined
   /** Selects the smaller budget. Default false. */
   readonly hasGeneratedFaults?: boolean
+  /** What an earlier look-ahead of the run has used, which counts towards the budget. */
+  readonly spent?: Spending | undefined
   /** Selects the timers to wait for. Default: all. */
   readonly follows?: (timer: PendingTimer) => boolean
   /** Is called after each step, and ends the look-ahead by returning true. */
@@ -54,18 +61,21 @@ export function lookAhead(cluster: Cluster, options: LookAheadOptions = {}): Loo
 }
 
 /** Advances time through the requeues that are due within ten minutes of the virtual time `fromMs`. */
-export function awaitRequeues(cluster: Cluster, fromMs: number): void {
+export function awaitRequeues(cluster: Cluster, fromMs: number): Spending {
+  const { internals } = cluster.system
+  const { now: startMs, steps: startSteps } = internals
   const endMs = fromMs + REQUEUE_PERIOD_MS
   const follows = ({ timer, dueMs }: PendingTimer): boolean => isRequeue(timer) && dueMs <= endMs
-  lookAhead(cluster, { limit: Math.max(0, endMs - cluster.now), follows })
+  lookAhead(cluster, { limit: Math.max(0, endMs - startMs), follows })
+  return { virtualMs: internals.now - startMs, steps: internals.steps - startSteps }
 }
 
 /** @returns Whether the budget of steps was used up. */
 function advanceThroughTimers(cluster: Cluster, limitMs: number, options: LookAheadOptions): boolean {
   const { system, clock } = cluster
-  const { follows = () => true, isDone = () => false } = options
+  const { follows = () => true, isDone = () => false, spent = { virtualMs: 0, steps: 0 } } = options
   const startMs = clock.now
-  const startSteps = system.internals.steps
+  const startSteps = system.internals.steps - spent.steps
   let lastTimerSeenMs = startMs
   let nextPollMs = startMs
   let wakeAtMs = startMs
@@ -84,7 +94,8 @@ function advanceThroughTimers(cluster: Cluster, limitMs: number, options: LookAh
     if (next !== undefined) lastTimerSeenMs = clock.now
     return next === undefined && haveEffectsShown(cluster, clock.now - lastTimerSeenMs)
   }
-  const isOutOfSteps = (): boolean => system.internals.steps - startSteps >= getMaxSteps(clock.now - startMs, options)
+  const isOutOfSteps = (): boolean =>
+    system.internals.steps - startSteps >= getMaxSteps(spent.virtualMs + clock.now - startMs, options)
 
   reportProgress()
   const shouldEnd = (): boolean => isDone() || isOutOfSteps() || areTimersDone()

@@ -13,7 +13,7 @@ import { Diagnostics } from './diagnostics.ts'
 import { classifyError, isAuthoringError, isClusterError, RunEndedError } from './errors.ts'
 import { type FaultGenerator, GeneratedFaults } from './generated-faults.ts'
 import { describeLateFailure } from './late-failures.ts'
-import { canLookAhead, lookAhead } from './look-ahead.ts'
+import { awaitRequeues, canLookAhead, lookAhead, type Spending } from './look-ahead.ts'
 import { type Monitor, startMonitors } from './monitors.ts'
 import { NameTracker } from './names.ts'
 import { parseRunOptions, type RunOptions } from './run-options.ts'
@@ -58,6 +58,7 @@ export class TestRun {
   private readonly verifiers = new Set<() => void>()
   private readonly cleanups: (() => void)[] = []
   private lookAheadStartMs: number | undefined
+  private spentOnRequeues: Spending | undefined
   private ending: { readonly error: unknown } | undefined
 
   constructor(cluster: Cluster, options: RunOptions = {}) {
@@ -133,6 +134,15 @@ export class TestRun {
   inject(faults: readonly Fault[] | FaultGenerator): void {
     if (typeof faults === 'function') this.generatedFaults.generate(faults)
     else this.generatedFaults.inject(faults)
+  }
+
+  /**
+   * Advances time through the requeues that are due within ten minutes of the virtual time `fromMs`.
+   *
+   * @internal
+   */
+  awaitRequeues(fromMs: number): void {
+    this.spentOnRequeues = awaitRequeues(this.cluster, fromMs)
   }
 
   /** Calls `cleanup` when the run has ended, before its result is collected. */
@@ -219,7 +229,8 @@ export class TestRun {
       prepareTrafficForLookAhead(cluster, hasActiveAlways)
       this.lookAheadStartMs = cluster.now
     }
-    const result = lookAhead(cluster, { limit, hasGeneratedFaults: this.generatedFaults.fired.length > 0 })
+    const hasGeneratedFaults = this.generatedFaults.fired.length > 0
+    const result = lookAhead(cluster, { limit, hasGeneratedFaults, spent: this.spentOnRequeues })
     this.verify()
     this.diagnostics.lookAhead = result
   }

@@ -1,6 +1,5 @@
 /** Performs one run with faults, and compares its writes and final state with those of the runs without faults. */
 import { type Fault, getTrigger } from '#faults/kinds'
-import { awaitRequeues } from '../../engine/look-ahead.ts'
 import type { TestRun } from '../../engine/run.ts'
 import { requireFinalState } from '../final-state.ts'
 import { hasPassed } from '../search.ts'
@@ -60,7 +59,7 @@ function awaitRecovery({ referenceRun }: Reference, { cluster }: TestRun): void 
 function compareWithReference(reference: Reference, run: TestRun, observer: WriteObserver): void {
   const { cluster } = run
   const { referenceRun, options, getExpectedStates } = reference
-  awaitRequeues(cluster, cluster.now)
+  run.awaitRequeues(cluster.now)
   const findDifferences = () => diffFinalState(cluster, getExpectedStates(observer.writtenKinds))
   if (hasDifferentScriptWrites(observer, referenceRun.observer)) {
     const details = [

@@ -6,7 +6,6 @@ import type { ApiRequest } from '#protocol/api'
 import { ADMIN_USER } from '#protocol/kubectl'
 import type { ApiObject } from '#protocol/objects'
 import { UsageError } from '#runtime/options/usage-error'
-import { awaitRequeues } from '../../engine/look-ahead.ts'
 import { describeFlakyFailure, hasPassed } from '../search.ts'
 import type { WriteFindings } from './coverage.ts'
 import { type GetExpectedStates, learnExpectedStates } from './expected-states.ts'
@@ -163,7 +162,7 @@ function runWithoutFaults<R extends SystemRun>(setup: SearchSetup<R>, before?: R
     // A reconcile that is under way at the end of the script has not asked for its requeue yet.
     const wasQuiet = awaitStableState(systemUnderTest, run, observer)
     const earlier = readState()
-    awaitRequeues(cluster, scriptEndMs)
+    run.awaitRequeues(scriptEndMs)
     const hasFinalState = readState() === earlier ? wasQuiet : awaitStableState(systemUnderTest, run, observer)
     settleResult = {
       hasFinalState,
