@@ -11,7 +11,7 @@ import { crossNetwork, resolveDeliverableActorEvent } from './actor-system/deliv
 import type { FaultScheduler } from './actor-system/fault-scheduler.ts'
 import { getHostState, powerOnHost } from './actor-system/faults.ts'
 import { IdleTime, isFaultOrOutage, isOrdinaryTimer } from './actor-system/idle.ts'
-import { assertAddressUnused, getHostTime } from './actor-system/lifecycle.ts'
+import { assertAddressUnused, getHostTime, reseedSystem } from './actor-system/lifecycle.ts'
 import { Observers } from './actor-system/observers.ts'
 import {
   applyExternalOperation,
@@ -109,6 +109,15 @@ export class ActorSystem {
   /** Returns an independent copy of the system. Observers are not copied. */
   fork(): ActorSystem {
     return new ActorSystem(this.state.logics, {}, this)
+  }
+
+  /**
+   * Derives all further randomness from `seed`, including that of the running actors. This is not recorded.
+   *
+   * @internal
+   */
+  reseed(seed: number): void {
+    if (seed !== this.seed) reseedSystem(this.state, seed)
   }
 
   /**

@@ -53,6 +53,15 @@ export function createActorIncarnation(
   }
 }
 
+/** Replaces the system's seed, and gives each running actor the seed that it would have started with. */
+export function reseedSystem(state: ActorSystemState, seed: number): void {
+  state.options = { ...state.options, seed }
+  for (const [address, actor] of state.actors) {
+    const incarnation = { ...actor.incarnation, seed: deriveRandom(seed, address, actor.incarnation.generation) }
+    state.actors.set(address, { ...getWritableActor(state, address, actor), incarnation })
+  }
+}
+
 export function assertAddressUnused(state: ActorSystemState, address: Address): void {
   if (state.actors.has(address))
     throw new Error(`${address} is running already; stop it first, or name the new one differently`)

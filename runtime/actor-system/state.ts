@@ -169,7 +169,7 @@ export interface ActorSystemState {
   staleTimers: number
   /** The number of the delivery whose effects are being applied. */
   cause: number
-  readonly options: ActorSystemOptions
+  options: ActorSystemOptions
   /** Shared with forks, so registering a machine replaces the map. */
   logics: ReadonlyMap<string, MachineLogic>
   owner: OwnerToken

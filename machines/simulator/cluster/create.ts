@@ -40,6 +40,7 @@ import { hostActor } from '#protocol/host'
 import { ActorSystem, type ActorSystemOptions } from '#runtime/actor-system'
 import { describeActor } from '#runtime/contract'
 import { createCompiledLogic, createInterpretedLogic, type MachineLogic } from '#runtime/logic'
+import { DEFAULT_SEED } from '#runtime/random'
 import { replayRecording } from '#runtime/record'
 import type { TraceSink } from '#runtime/trace'
 import { createMachineLogic } from '#runtime/xstate/logic'
@@ -50,13 +51,14 @@ const READY_TIMEOUT_MS = 300_000
 /** Extra start-up time per node, because large clusters create their nodes one after another. */
 const READY_TIMEOUT_PER_NODE_MS = 100
 
-/** The latest boots, by their options. Larger clusters are not kept, because they would hold too much memory. */
+/** The latest boots, by their options apart from the seed. Larger clusters are not kept, because they would hold too much memory. */
 export const bootedClusters = new MemoCache<string, Cluster | undefined>(8)
 const MAX_SHARED_NODES = 100
 
 /**
- * Creates a simulated cluster and advances virtual time until all nodes are Ready, unless `ready` is false. A further
- * call with the same options forks the cluster that has booted, unless your own code takes part in the boot.
+ * Creates a simulated cluster and advances virtual time until all nodes are Ready, unless `ready` is false. This boot
+ * uses the default seed, and `seed` applies from its end. A further call with the same options and any seed therefore
+ * forks the cluster that has booted, unless your own code takes part in the boot.
  *
  * @param options By default, one control plane host and three workers.
  * @param sink Receives every trace record from power-on, including those of the boot.
@@ -77,11 +79,12 @@ export function createCluster(
   const boot = (): Cluster => {
     const cluster = powerOn(resolved, sink, beforeBoot)
     if (resolved.ready) awaitBoot(cluster)
-    cluster.history.start()
     return cluster
   }
   const isObserved = sink !== undefined || beforeBoot !== undefined
   const cluster = isObserved || !mayShareBoot(resolved) ? boot() : forkSharedBoot(resolved, boot)
+  cluster.system.reseed(resolved.seed)
+  cluster.history.start()
   if (inspect !== undefined) emitInspectionEvents(cluster.system, inspect)
   return cluster
 }
@@ -102,11 +105,14 @@ const haveControllersSeenObjects = ({ options, profile, reader }: Cluster): bool
 
 function forkSharedBoot(options: ClusterOptions, boot: () => Cluster): Cluster {
   let own: Cluster | undefined
-  const shared = bootedClusters.getOrCompute(toOptionsKey(options), () => {
+  const shared = bootedClusters.getOrCompute(toOptionsKey({ ...options, seed: DEFAULT_SEED }), () => {
     own = boot()
     return haveControllersSeenObjects(own) ? undefined : own
   })
-  return shared?.fork() ?? own ?? boot()
+  if (shared === undefined) return own ?? boot()
+  const copy = new Cluster(shared.system.fork(), options, shared.kubectl.commandCount)
+  copy.clock.continueFrom(shared.clock)
+  return copy
 }
 
 const listNodeNames = (options: ClusterOptions): readonly string[] => [
@@ -165,11 +171,11 @@ export function waitForApiServer(cluster: Cluster): void {
 }
 
 function powerOn(options: ClusterOptions, sink?: TraceSink, beforeBoot?: (system: ActorSystem) => void): Cluster {
-  const { seed, epochMs, latencies, diskMs, strict, skipIdle } = options
+  const { epochMs, latencies, diskMs, strict, skipIdle } = options
   const features = resolveFeatures(options)
   const profile: ApiProfile = withCustomResources(getApiProfile(features), options.resources)
   const system = new ActorSystem(buildMachineRegistry(options), {
-    seed,
+    seed: options.ready ? DEFAULT_SEED : options.seed,
     epochMs,
     latencies,
     diskMs,

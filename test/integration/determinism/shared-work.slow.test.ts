@@ -1,8 +1,10 @@
 /** A shared boot and the steps that fault runs share must change nothing but the amount of work. */
 
 import { expect, test, vi } from 'vitest'
+import { bootedClusters } from '#cluster/create'
 import { type Cluster, type ClusterOptionsInput, createCluster, defineController, scenario } from '#machines/index'
 import { formatTraceRecord } from '#runtime/inspect/log'
+import { replayRecording } from '#runtime/record'
 import { sampleEvenly } from '#test/support/sample-evenly'
 import { countComputedSteps } from '#test/support/step-count'
 import { executeScenario, type RunScenarioOptions } from '#testing/scenario/scenario'
@@ -47,7 +49,29 @@ test('a second cluster does not boot again, and runs as one that has', async () 
   expect(deploy(createCluster(options))).toEqual(expected)
 })
 
-test('another seed or changed data boots again', () => {
+test('another seed forks the same boot, and runs the same in any order and in a replay', async () => {
+  const deploy = (seed: number, create: typeof bootAlone = createCluster) => {
+    const cluster = create({ nodes: 1, seed })
+    const hex = hashLog(cluster)
+    cluster.apply(createWeb())
+    cluster.run('5s')
+    const pods = cluster.get('pods').map(({ metadata }) => metadata.name)
+    return { log: hex(), pods, recording: cluster.recording }
+  }
+  const alone = deploy(2, bootAlone)
+  expect(deploy(1).pods).not.toEqual(alone.pods)
+  expect(await countComputedSteps(() => createCluster({ nodes: 1, seed: 3 }))).toBe(0)
+  expect(deploy(2)).toEqual(alone)
+  bootedClusters.clear()
+  expect(deploy(2)).toEqual(alone)
+  expect(deploy(42)).toEqual(deploy(42, bootAlone))
+  const replayed = createCluster(alone.recording.setting)
+  const hex = hashLog(replayed)
+  replayRecording(replayed.system, alone.recording)
+  expect(hex()).toBe(alone.log)
+})
+
+test('changed data boots again', () => {
   const labels = { tier: 'a' }
   const options = { nodePools: [{ name: 'pool', size: 1, labels }] }
   const readTier = () => createCluster(options).get('nodes').at(-1)?.metadata.labels?.tier

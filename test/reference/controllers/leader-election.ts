@@ -5,8 +5,8 @@
 
 import { join } from 'node:path'
 import type { Cluster } from '#cluster/cluster'
-import { createCluster } from '#cluster/create'
 import type { Lease } from '#protocol/objects'
+import { bootWithSeed } from '#test/support/boot-with-seed'
 import { type RecordingFamily, summarizeOutcomes } from '../family.ts'
 import { RECORDED_RELEASE } from '../recorded-release.ts'
 import { readJsonFile } from '../recording-files.ts'
@@ -84,7 +84,7 @@ function listChanges(records: readonly ElectionRecord[], component: string): (re
 }
 
 function replaySteps(records: readonly ElectionRecord[], seed: number): readonly ElectionRecord[] {
-  const cluster = createCluster({ ...RECORDED_RELEASE, controlPlanes: 2, nodes: 0, seed })
+  const cluster = bootWithSeed({ ...RECORDED_RELEASE, controlPlanes: 2, nodes: 0, seed })
   const { faults } = cluster
   for (const process of PROCESSES.slice(2)) faults.stop(getAddress(process))
   cluster.run('10s')

@@ -5,11 +5,11 @@
 
 import { buildCreateRequest, buildDeleteRequest } from '#client/requests'
 import type { Cluster } from '#cluster/cluster'
-import { createCluster } from '#cluster/create'
 import { findLatestEtcdStore } from '#cluster-core/queries/objects'
 import type { MvccKeyChange } from '#control-plane/etcd/mvcc/store'
 import { isLiveKeyVersion } from '#control-plane/etcd/mvcc/versions'
 import type { ApiObject, Event, Lease } from '#protocol/objects'
+import { bootWithSeed } from '#test/support/boot-with-seed'
 import { ADMIN_USER } from '../controllers/scripted-kubelets.ts'
 import { RECORDED_RELEASE } from '../recorded-release.ts'
 import { createMergePatch, type JsonValue } from './matching.ts'
@@ -45,7 +45,7 @@ const NODE = 'node-1'
 
 /** Creates a cluster whose only node has been powered off and whose Node and Lease have been deleted. */
 export function createClusterWithoutNode(seed: number, { capacity, labels, cgroups }: RecordedNodeConfig): Cluster {
-  const cluster = createCluster({ ...RECORDED_RELEASE, nodes: 1, seed, capacity, cgroups, labels: { [NODE]: labels } })
+  const cluster = bootWithSeed({ ...RECORDED_RELEASE, nodes: 1, seed, capacity, cgroups, labels: { [NODE]: labels } })
   cluster.system.bindExternal(CLIENT_ADDRESS, () => {})
   cluster.run('5s')
   cluster.faults.powerOff(NODE)

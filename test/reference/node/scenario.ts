@@ -4,7 +4,6 @@ import { findResourceByKind } from '#api/schema/schema'
 import { formatRfc3339 } from '#base/time/time'
 import { buildCreateRequest, buildDeleteRequest, buildPatchRequest } from '#client/requests'
 import type { Cluster } from '#cluster/cluster'
-import { createCluster } from '#cluster/create'
 import { findLatestEtcdStore } from '#cluster-core/queries/objects'
 import type { MvccKeyChange } from '#control-plane/etcd/mvcc/store'
 import { isLiveKeyVersion } from '#control-plane/etcd/mvcc/versions'
@@ -12,6 +11,7 @@ import type { ApiRequest } from '#protocol/api'
 import type { ApiObject, Event, Node, Pod } from '#protocol/objects'
 import type { ImageBehaviour, LogResponse } from '#protocol/workload'
 import { deriveRandom } from '#runtime/random'
+import { bootWithSeed } from '#test/support/boot-with-seed'
 import { ADMIN_USER } from '../controllers/scripted-kubelets.ts'
 import { RECORDED_RELEASE } from '../recorded-release.ts'
 import { formatNodeSummary, formatPodSummary, NODE_SEQUENCE, type PodLike } from './pod-summary.ts'
@@ -102,7 +102,7 @@ export const RECORDED_NODE_OPTIONS = {
 } as const
 
 function bootCluster(seed: number, images: readonly ImageBehaviour[], fakeNodes = 0): Cluster {
-  const cluster = createCluster({
+  const cluster = bootWithSeed({
     ...RECORDED_RELEASE,
     ...RECORDED_NODE_OPTIONS,
     seed,

@@ -188,7 +188,10 @@ export const clusterOptionsSchema = closedObject({
    * forward its etcd requests and responses.
    */
   etcd: v.optional(etcdSchema, 1),
-  /** Determines every random choice: the same seed and operations give the same run. Default 42. */
+  /**
+   * Determines every random choice: the same seed and operations give the same run. All seeds share one boot, unless
+   * `ready` is false. Default 42.
+   */
   seed: v.optional(wholeNumber(0), DEFAULT_SEED),
   /**
    * The capacity of each worker node, such as `{ cpu: '8' }`. An omitted resource keeps its default: 4 CPUs, 8Gi of

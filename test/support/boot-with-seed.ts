@@ -1,0 +1,13 @@
+import type { Cluster } from '#cluster/cluster'
+import { createCluster, createNodesReadyCondition, waitForApiServer } from '#cluster/create'
+import type { ClusterOptionsInput } from '#cluster-core/options/options'
+import { listFakeNodeNames, listWorkerHosts } from '#cluster-core/topology/topology'
+
+/** Like `createCluster`, but the seed also varies the boot, and with it the leaders and the phases of timers. */
+export function bootWithSeed(options: ClusterOptionsInput): Cluster {
+  const cluster = createCluster({ ...options, ready: false })
+  const nodes = [...listWorkerHosts(cluster.options), ...listFakeNodeNames(cluster.options)]
+  cluster.runUntil(createNodesReadyCondition(cluster, nodes))
+  if (nodes.length === 0) waitForApiServer(cluster)
+  return cluster
+}
