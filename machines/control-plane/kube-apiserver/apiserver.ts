@@ -128,6 +128,7 @@ export const kubeApiserverMachine = kubeApiserverSetup.createMachine({
               {
                 actions: [
                   'update cache and notify watchers',
+                  'restore deleted bootstrap objects',
                   'update served custom resources',
                   'start APIService controller if needed',
                 ],

@@ -1,6 +1,7 @@
 /**
  * Creates or reconciles a cluster's default objects when an API server starts. Upstream does this in post-start hooks
- * such as rbac/bootstrap-roles, priority-and-fairness-config-producer and bootstrap-controller.
+ * such as rbac/bootstrap-roles, priority-and-fairness-config-producer and bootstrap-controller. It runs again for
+ * the deleted objects of `maintained-objects.ts`.
  */
 
 import { setup } from 'xstate'
@@ -27,13 +28,18 @@ export interface ApiserverBootstrapInput {
   /** This server's endpoint address in the `kubernetes` Service. */
   readonly ip: string
   readonly serviceCidr?: string
+  /** The etcd keys of the objects to write, after those were deleted. Default: all bootstrap objects. */
+  readonly keys?: readonly string[]
 }
 
 export interface ApiserverBootstrapProtocol {
   readonly machine: 'apiserver-bootstrap'
   readonly input: ApiserverBootstrapInput
 }
-export const apiserverBootstrapActor = defineActor<ApiserverBootstrapProtocol>('apiserver-bootstrap')
+export const apiserverBootstrapActor = defineActor<
+  ApiserverBootstrapProtocol,
+  [host: string] | [host: string, revision: number]
+>('apiserver-bootstrap')
 
 interface Context extends ApiserverBootstrapInput {
   readonly member: number
@@ -58,17 +64,24 @@ export const apiserverBootstrapMachine = setup({
     'request cache snapshot': effect(({ server, revision }) =>
       call(server, { type: 'cache.waitForRevision', revision }, 'cache'),
     ),
-    'compute bootstrap writes': update('cache.revisionReached', ({ server, ip, serviceCidr }, { cache }, delivery) => ({
-      writes: computeBootstrapWrites(cache, {
-        profile: getApiProfile(getFeatures(delivery)),
-        host: getAddressHost(server),
-        ip,
-        serviceCidr,
-        seed: delivery.seed,
-        at: delivery.at,
+    'compute bootstrap writes': update(
+      'cache.revisionReached',
+      ({ server, ip, serviceCidr, keys }, { cache }, delivery) => ({
+        writes: computeBootstrapWrites(
+          cache,
+          {
+            profile: getApiProfile(getFeatures(delivery)),
+            host: getAddressHost(server),
+            ip,
+            serviceCidr,
+            seed: delivery.seed,
+            at: delivery.at,
+          },
+          keys,
+        ),
+        completedWrites: 0,
       }),
-      completedWrites: 0,
-    })),
+    ),
     'write first object': effect((context) => call(getEtcdMember(context), context.writes[0] as TxnRequest, 'etcd')),
     'write remaining objects': effect((context) =>
       context.writes.slice(1).map((write, i) => call(getEtcdMember(context), write, `etcd ${i}`)),

@@ -23,6 +23,7 @@ import {
 import { SortedMap } from '#runtime/sorted-map'
 import { hasRemoteApiServices, spawnApiServiceController } from './api-service-availability.ts'
 import { recordSimulationGapsInWatchCache, recordSimulationGapsInWatchEvents } from './assumptions.ts'
+import { listDeletedMaintainedKeys } from './bootstrap/maintained-objects.ts'
 import { apiserverBootstrapActor } from './bootstrap.ts'
 import type { ApiserverFlags } from './flags.ts'
 import {
@@ -214,6 +215,12 @@ export const kubeApiserverSetup = setup({
       }),
       spawn(etcdCompactorActor.at(getAddressHost(self)), 'etcd-compactor', { etcd }),
     ]),
+    'restore deleted bootstrap objects': effect('etcd.watchResponse', ({ ip, etcd, flags }, { events }, { self }) => {
+      const keys = listDeletedMaintainedKeys(events)
+      if (keys.length === 0) return []
+      const address = apiserverBootstrapActor.at(getAddressHost(self), events.at(-1)?.kv.modRevision ?? 0)
+      return spawn(address, 'apiserver-bootstrap', { server: self, etcd, ip, serviceCidr: flags.serviceCidr, keys })
+    }),
     'update cache and notify watchers': updateWithEffects(
       'etcd.watchResponse',
       (context, { events, revision, created }, { at }) => {

@@ -19,6 +19,28 @@ test.each([
   expect(cluster.exists('lease', name, namespace)).toBe(true)
 })
 
+test.each([
+  ['service', 'kubernetes', 'default', true],
+  ['endpoints', 'kubernetes', 'default', true],
+  ['lease', base.get('leases', 'kube-system')[0]?.metadata.name ?? '', 'kube-system', true],
+  ['configmap', 'extension-apiserver-authentication', 'kube-system', true],
+  ['flowschema', 'catch-all', 'default', true],
+  ['apiservice', 'v1.apps', 'default', true],
+  ['clusterrole', 'system:heapster', 'default', false],
+])('whether the API server creates the deleted %s %s in %s again is %s', (kind, name, namespace, isRestored) => {
+  const cluster = base.fork()
+  cluster.kubectl.delete(`${kind}/${name}`, { namespace, wait: false })
+  cluster.run('5s')
+  expect(cluster.exists(kind, name, namespace)).toBe(isRestored)
+})
+
+test('the Leases of the nodes return after their namespace was deleted', () => {
+  const cluster = base.fork()
+  cluster.kubectl.delete('namespace/kube-node-lease')
+  cluster.run('30s')
+  expect(cluster.get('leases', 'kube-node-lease')).toHaveLength(2)
+})
+
 test('the Lease of a deleted Node stays deleted', () => {
   const cluster = base.fork()
   cluster.kubectl.delete('node/node-1')

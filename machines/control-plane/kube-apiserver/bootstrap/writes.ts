@@ -18,10 +18,16 @@ import { type ApiserverStartInfo, buildApiserverObjects } from './server-objects
 
 type FlowSchema = ApiObject & { readonly spec?: { readonly priorityLevelConfiguration: { readonly name: string } } }
 
-export const computeBootstrapWrites = (cache: WatchCache, startInfo: ApiserverStartInfo): readonly TxnRequest[] =>
+/** @param keys The etcd keys to consider. Default: all. */
+export const computeBootstrapWrites = (
+  cache: WatchCache,
+  startInfo: ApiserverStartInfo,
+  keys?: readonly string[],
+): readonly TxnRequest[] =>
   [...getDefaultBootstrapObjects(startInfo.profile), ...buildApiserverObjects(startInfo)].flatMap((desired) => {
     const { resourceInfo, path, object } = desired
     const key = toEtcdKey(resourceInfo, path)
+    if (keys !== undefined && !keys.includes(key)) return []
     const stored = getResourceCache(cache, resourceInfo.name).objects.get(path)
     if (stored === undefined) return buildOptimisticPut(key, 0, prepareNewObject(desired, startInfo), undefined)
     const corrected = reconcileBootstrapObject(resourceInfo.group, stored, object)
