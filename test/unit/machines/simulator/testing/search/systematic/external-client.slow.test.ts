@@ -279,9 +279,10 @@ describe('a controller that differs from run to run', () => {
     ['without', 2, '1 run failed, but 0 of 3 repeats did'],
   ])('is inconclusive if a run %s faults fails only once', (_, failingRun, message) => {
     const verdict = searchLikeOperator(
-      ({ apply, run, always }) => {
+      ({ apply, runUntil, always }) => {
         apply(task)
-        run('1s')
+        // The fault must have fired before the run fails.
+        runUntil((c) => c.exists('configmaps', 'done'))
         always('it is lucky', () => runs !== failingRun)
       },
       { faults: ['lose-response'] },
