@@ -37,7 +37,7 @@ import {
   hasProbedContainerExited,
   INITIAL_PROBE_RESULTS,
   INITIAL_PROBE_STATE,
-  isProbePassing,
+  isProbeSettled,
   isProbeSteady,
   isWithinInitialProbeDelay,
   type ProbeState,
@@ -118,7 +118,7 @@ export const probeWorkerMachine = setup({
     ),
     'next probe tick': periodic(
       delay((context, _, clock) => getDelayToNextProbeMs(context, getProbeSpec(context), clock)),
-      { idleForMs: (context) => (isProbePassing(context, getProbeSpec(context)) ? Infinity : 0) },
+      { idleForMs: (context) => (isProbeSettled(context) ? Infinity : 0) },
     ),
     'probe timeout': delay((context) => getProbeTimeoutMs(getProbeSpec(context))),
   },

@@ -80,7 +80,7 @@ export class Traffic {
   get outages(): readonly TrafficOutage[] {
     return this.context.outages
   }
-  /** The number of successful responses by pod, keyed by `namespace/name`. */
+  /** The number of successful responses by pod, keyed by `namespace/name`. It lacks those that a look-ahead skips. */
   get servers(): Readonly<Record<string, number>> {
     return this.context.servers
   }

@@ -18,6 +18,8 @@ export interface SchedulingQueue {
   /** Keys of the unschedulable and gated pods by each plugin that rejected them. */
   readonly rejectedBy: SortedMap<SortedMap<true>>
   readonly arrivals: number
+  /** The time of the last flush of the unschedulable pods, if any. */
+  readonly flushedAt?: number
   readonly backOff: PodBackoffOptions
 }
 /** podInitialBackoffSeconds and podMaxBackoffSeconds. */
@@ -130,7 +132,8 @@ export function flushBackoffQueue(queue: SchedulingQueue, at: number): Schedulin
 export function flushUnschedulablePods(queue: SchedulingQueue, at: number): SchedulingQueue {
   const expiredKeys: string[] = []
   queue.unschedulable.range('', toSortableTime(at - MAX_UNSCHEDULABLE_MS), (key) => expiredKeys.push(key) > 0)
-  return expiredKeys.reduce((next, key) => movePodToActiveOrBackoffQueue(next, key, at), queue)
+  const flushed: SchedulingQueue = { ...queue, flushedAt: at }
+  return expiredKeys.reduce((next, key) => movePodToActiveOrBackoffQueue(next, key, at), flushed)
 }
 
 /** Returns the time when the oldest unschedulable pod can be flushed, or undefined if there is none. */

@@ -1,7 +1,8 @@
 /** The XState setup of the scheduler machine: its delays, guards and actions. */
 import { setup } from 'xstate'
 import { REQUEST_TIMEOUT_MS } from '#client/requests'
-import { withCreateStateConfig } from '#runtime/contract'
+import { LONG_HEARTBEAT_ROUND_MS } from '#protocol/heartbeats'
+import { periodic, withCreateStateConfig } from '#runtime/contract'
 import { numFeasibleNodesToFind } from '../framework/sampling.ts'
 import { getNextUnschedulableFlushTime } from '../queue/queue.ts'
 import { reserveRateLimitToken } from '../rate-limiter.ts'
@@ -15,6 +16,10 @@ const ATTEMPT_BASE_MS = 0.3
 const ATTEMPT_PER_NODE_MS = 0.0013
 const BACKOFF_FLUSH_INTERVAL_MS = 1_000
 const UNSCHEDULABLE_FLUSH_INTERVAL_MS = 30_000
+
+/** A flush makes up for a missed cluster event. If pods are still unschedulable just after one, the next finds nothing new. */
+const getFlushIdleTimeMs = ({ queue: { flushedAt = -Infinity } }: SchedulerContext, at: number): number =>
+  at - flushedAt < UNSCHEDULABLE_FLUSH_INTERVAL_MS ? Infinity : 0
 
 /** @internal */
 export const schedulerSetup = withCreateStateConfig(
@@ -31,10 +36,13 @@ export const schedulerSetup = withCreateStateConfig(
       'backoff queue flush interval': delay(({ startedAt }, _, { at }) =>
         getMsUntilNextTick(startedAt, at, BACKOFF_FLUSH_INTERVAL_MS),
       ),
-      'flush of unschedulable pods': delay(({ startedAt, queue }, _, { at }) => {
-        const due = Math.max(at, getNextUnschedulableFlushTime(queue) ?? at)
-        return due - at + getMsUntilNextTick(startedAt, due, UNSCHEDULABLE_FLUSH_INTERVAL_MS)
-      }),
+      'flush of unschedulable pods': periodic(
+        delay(({ startedAt, queue }, _, { at }) => {
+          const due = Math.max(at, getNextUnschedulableFlushTime(queue) ?? at)
+          return due - at + getMsUntilNextTick(startedAt, due, UNSCHEDULABLE_FLUSH_INTERVAL_MS)
+        }),
+        { roundMs: LONG_HEARTBEAT_ROUND_MS, idleForMs: getFlushIdleTimeMs },
+      ),
     },
     guards: schedulerGuards,
     actions: schedulerActions,

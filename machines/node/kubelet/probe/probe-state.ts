@@ -82,10 +82,17 @@ export function getDelayToLastSteadyTickMs(state: ProbeState, probe: core.Probe,
 const MAX_SLEEP_MS = 86_400_000
 
 /** Whether further successes would change nothing. */
-export const isProbePassing = (state: ProbeState, probe: core.Probe): boolean =>
+const isProbePassing = (state: ProbeState, probe: core.Probe): boolean =>
   state.reportedResult === 'success' &&
   state.lastResult === 'success' &&
   state.consecutiveResults >= (probe.successThreshold ?? 1)
+
+/** Whether the same result again would change nothing. The failure of another kind of probe kills the container. */
+export function isProbeSettled(state: ProbeState & ProbeSelector): boolean {
+  const staysUnready =
+    state.kind === 'readiness' && state.reportedResult === 'failure' && state.lastResult === 'failure'
+  return staysUnready || isProbePassing(state, getProbeSpec(state))
+}
 
 /** Whether the probe is passing, and at least one probe could be skipped. */
 export const isProbeSteady = (state: ProbeState, probe: core.Probe, clock: HostClock): boolean =>

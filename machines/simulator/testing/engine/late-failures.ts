@@ -2,7 +2,7 @@
 
 import type { Cluster } from '#cluster/cluster'
 import { listWorkloads } from '#cluster/readiness'
-import { getObjectCondition } from '#cluster-core/queries/views'
+import { getObjectCondition, isReady } from '#cluster-core/queries/views'
 import { getContainerStatuses, getController, type Workload } from '#cluster-core/queries/workloads'
 import type { Event, Pod } from '#protocol/objects'
 import { type Duration, formatVirtualTime } from '#runtime/options/duration'
@@ -44,12 +44,18 @@ interface LateFailureOptions {
   readonly stopsAtFailure?: boolean
 }
 
-/** Looks ahead, and lists the workloads with evicted or crashed pods, and failed Jobs. */
+/** Looks ahead, and lists the workloads with evicted or crashed pods or with pods that end up unready, and failed Jobs. */
 export function findLateFailures(cluster: Cluster, options: LateFailureOptions): LateFailures {
   const { limit, selects = () => true, stopsAtFailure = false } = options
   const seen = new Set(listAllWorkloadFailures(cluster).map(({ id }) => id))
   const failures = new Map<string, LateFailure>()
   const warnings = new Map<string, DiagnosticInput>()
+  const readyPodUids = new Set(
+    cluster
+      .get('pods')
+      .filter(isReady)
+      .map(({ metadata }) => metadata.uid),
+  )
   let observedChanges = cluster.reader.changeCount
   const isDone = (): boolean => {
     if (cluster.reader.changeCount === observedChanges) return false
@@ -63,8 +69,18 @@ export function findLateFailures(cluster: Cluster, options: LateFailureOptions):
     return stopsAtFailure && failures.size > 0
   }
   const result = lookAhead(cluster, { limit, isDone })
+  for (const workload of listWorkloads(cluster).filter(selects)) {
+    const pod = workload.pods.find((each) => readyPodUids.has(each.metadata.uid) && isRunningUnready(each))
+    const isExplained = failures.has(workload.id) || warnings.has(workload.id)
+    if (pod === undefined || isExplained || workload.object.kind === 'Job') continue
+    const description = `Pod ${pod.metadata.name} was no longer ready`
+    failures.set(workload.id, { workload, reason: 'Unhealthy', description, cluster: cluster.fork() })
+  }
   return { failures: [...failures.values()], warnings: [...warnings.values()], lookAhead: result }
 }
+
+const isRunningUnready = (pod: Pod): boolean =>
+  pod.status?.phase === 'Running' && pod.metadata.deletionTimestamp === undefined && !isReady(pod)
 
 function describeCleanExit({ now }: Cluster, { id }: Workload, description: string): DiagnosticInput {
   const message = `${id}: ${description} at ${formatVirtualTime(now)}, and is restarted. ${SLEEP_ADVICE}`

@@ -30,13 +30,16 @@ export interface Spending {
 }
 
 export interface LookAheadOptions {
-  /** How far to go in virtual time, however many steps that takes. Default: 24 hours, within a budget of steps. */
+  /**
+   * How far to go in virtual time, however many steps that takes. Default: to the last timer, for at most 24 hours and
+   * within a budget of steps.
+   */
   readonly limit?: Duration | undefined
   /** Selects the smaller budget. Default false. */
   readonly hasGeneratedFaults?: boolean
   /** What an earlier look-ahead of the run has used, which counts towards the budget. */
   readonly spent?: Spending | undefined
-  /** Selects the timers to wait for. Default: all. */
+  /** Selects the timers to wait for. The look-ahead then ends after the last of them, even before its `limit`. */
   readonly follows?: (timer: PendingTimer) => boolean
   /** Is called after each step, and ends the look-ahead by returning true. */
   readonly isDone?: () => boolean
@@ -76,9 +79,11 @@ function advanceThroughTimers(cluster: Cluster, limitMs: number, options: LookAh
   const { follows = () => true, isDone = () => false, spent = { virtualMs: 0, steps: 0 } } = options
   const startMs = clock.now
   const startSteps = system.internals.steps - spent.steps
+  // A condition can also turn false without such a timer, if it reads the clock or an Event that expires.
+  const runsToLimit = options.limit !== undefined && options.follows === undefined
   let lastTimerSeenMs = startMs
   let nextPollMs = startMs
-  let wakeAtMs = startMs
+  let wakeAtMs = runsToLimit ? Infinity : startMs
 
   const reportProgress = (): void => {
     if (options.limit !== undefined) reportLookAheadProgress(clock.now - startMs, limitMs)
@@ -88,6 +93,7 @@ function advanceThroughTimers(cluster: Cluster, limitMs: number, options: LookAh
     if (clock.now < nextPollMs || system.idle.hasMessagesInFlight) return false
     nextPollMs = clock.now + POLL_INTERVAL_MS
     reportProgress()
+    if (runsToLimit) return false
     const next = system.idle.listPendingTimers().find(follows)
     // No time is skipped after the last timer, so that the look-ahead ends as soon as the cluster is idle.
     wakeAtMs = next?.dueMs ?? clock.now

@@ -17,7 +17,7 @@ import { awaitRequeues, canLookAhead, lookAhead, type Spending } from './look-ah
 import { type Monitor, startMonitors } from './monitors.ts'
 import { NameTracker } from './names.ts'
 import { parseRunOptions, type RunOptions } from './run-options.ts'
-import { awaitSettled } from './settle-period.ts'
+import { awaitSettled, countStartedFaults } from './settle-period.ts'
 import { prepareTrafficForLookAhead } from './traffic.ts'
 import { createRunResult, type RunResult } from './verdict.ts'
 
@@ -229,8 +229,11 @@ export class TestRun {
       prepareTrafficForLookAhead(cluster, hasActiveAlways)
       this.lookAheadStartMs = cluster.now
     }
+    const startedFaults = countStartedFaults(cluster)
     const hasGeneratedFaults = this.generatedFaults.fired.length > 0
     const result = lookAhead(cluster, { limit, hasGeneratedFaults, spent: this.spentOnRequeues })
+    // A request has triggered a fault, which must run to its end, and may leave the status stale.
+    if (countStartedFaults(cluster) > startedFaults) this.conditions.settle()
     this.verify()
     this.diagnostics.lookAhead = result
   }

@@ -14,6 +14,9 @@ import { StabilityWindow } from './properties.ts'
 const isTimedAndUnfinished = (fault: FaultState): boolean =>
   isScheduledByScript(fault) || (fault.status === 'active' && fault.endsAtMs !== undefined)
 
+export const countStartedFaults = ({ system }: Cluster): number =>
+  listScheduledFaults(system).filter(({ startedAtMs }) => startedAtMs !== undefined).length
+
 /** Returns a function that tells whether a timed fault is under way. Observers are called when such a fault ends. */
 function watchTimedFaults({ system, clock }: Cluster): () => boolean {
   const observedEndsMs = new Set<number>()
@@ -52,7 +55,7 @@ export function awaitStabilityWindow(
     if (!isNeeded()) return true
     if (isFaultUnderWay()) return false
     // A request can trigger a fault at any time, and each new fault restarts the stability window.
-    const startedFaults = listScheduledFaults(cluster.system).filter((each) => each.startedAtMs !== undefined).length
+    const startedFaults = countStartedFaults(cluster)
     if (last?.startedFaults !== startedFaults)
       last = { window: new StabilityWindow(cluster, stableForMs), startedFaults }
     return last.window.hasEnded(freshness)

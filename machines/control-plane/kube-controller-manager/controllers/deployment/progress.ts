@@ -183,12 +183,14 @@ function findReplicaFailure(
 /**
  * Returns the delay until the next progress deadline check, or undefined if none is needed (`requeueStuckDeployment`).
  * An immediate requeue goes through the rate limiter, whose sustained rate is 10 per second.
+ *
+ * A finished rollout cannot time out. Upstream still requeues it for as long as a pod is unavailable, to no effect.
  */
 export function computeProgressCheckDelayMs(deployment: Deployment, at: number): number | undefined {
   const progressing = findStatusCondition(deployment.status, 'Progressing')
   if (!hasProgressDeadline(deployment) || progressing === undefined) return undefined
-  if (isDeploymentComplete(deployment, deployment.status) || progressing.reason === 'ProgressDeadlineExceeded')
-    return undefined
+  const hasEnded = progressing.reason === 'NewReplicaSetAvailable' || progressing.reason === 'ProgressDeadlineExceeded'
+  if (hasEnded || isDeploymentComplete(deployment, deployment.status)) return undefined
   const remainingMs = getProgressDeadline(deployment, progressing.lastUpdateTime) - at
   return remainingMs < 1_000 ? RATE_LIMITED_MS : remainingMs + 1_000
 }

@@ -28,8 +28,13 @@ export function runWithFaults<R extends SystemRun>(
   const finished = observeRun(reference, faults, {
     before: concurrentWrite && createConcurrentWriteOracle(reference, concurrentWrite),
     after(run, observer) {
+      const scriptEndMs = run.cluster.now
       awaitRecovery(reference, run)
-      if (options.compareFinalState && reference.hasFinalState) compareWithReference(reference, run, observer)
+      if (options.compareFinalState && reference.hasFinalState) {
+        // The reference run counts from the end of its script too. A later requeue would look like a difference.
+        run.awaitRequeues(scriptEndMs)
+        compareWithReference(reference, run, observer)
+      }
       // The fault may have fired after an `eventually` had passed, so conditions that are false now must recover.
       run.conditions.awaitAgain(
         run.conditions.listRegressedGoals().filter(({ condition }) => !transientGoals.includes(condition.name)),
@@ -59,7 +64,6 @@ function awaitRecovery({ referenceRun }: Reference, { cluster }: TestRun): void 
 function compareWithReference(reference: Reference, run: TestRun, observer: WriteObserver): void {
   const { cluster } = run
   const { referenceRun, options, getExpectedStates } = reference
-  run.awaitRequeues(cluster.now)
   const findDifferences = () => diffFinalState(cluster, getExpectedStates(observer.writtenKinds))
   if (hasDifferentScriptWrites(observer, referenceRun.observer)) {
     const details = [
