@@ -87,7 +87,7 @@ export interface SearchPacer {
 }
 
 /** A counterexample, and what the caller has kept of the run that it describes. */
-export type KeptCounterexample<K> = Omit<Counterexample, 'recording'> & { readonly run: K }
+type KeptCounterexample<K> = Omit<Counterexample, 'recording'> & { readonly run: K }
 export type KeptVerdict<C extends Coverage, K> = Omit<Verdict<C>, 'failures'> & {
   readonly failures: readonly KeptCounterexample<K>[]
 }

@@ -1,8 +1,11 @@
 import { expect, test } from 'vitest'
 import type { RunOutcome } from '#check/change/compare-with-base'
+import type { CheckBatch } from '#check/steps'
 import type { ExperimentJob, InputVersion, SuggestedPatch, Violation } from '#check/types'
 import { verifyPatches } from '#check/verify'
 import { resolveCheckSettings } from '#cluster/options/check-settings'
+import { createLocalBatch } from '#testing/engine/jobs'
+import { runTaskSync } from '#testing/engine/task'
 
 const JOBS: ExperimentJob[] = [{ experiment: 'rollout' }, { experiment: 'drain' }]
 const patch = (object: string, name: string): SuggestedPatch => ({ object, description: name, patch: { [name]: true } })
@@ -18,20 +21,17 @@ function verify(simulate: (experiment: string, fields: string[]) => Violation[],
     )
     return { job, violations, harms, untested: [], result: { failures: [] } } as unknown as RunOutcome
   }
-  const steps = verifyPatches(
-    JOBS.map((job) => run(job, {})),
-    resolveCheckSettings({}),
-    undefined,
-  )
   let trials = 0
-  let step = steps.next()
-  while (!step.done) {
-    const { handler, inputs } = step.value
-    if (handler === 'plan') trials++
-    const calls = inputs as { job: ExperimentJob; version: InputVersion }[]
-    step = steps.next(handler === 'plan' ? [{ jobs: JOBS }] : calls.map(({ job, version }) => run(job, version)))
-  }
-  return { trials, verified: [...step.value.values()].map(({ description }) => description) }
+  const batch = createLocalBatch({
+    plan() {
+      trials++
+      return { jobs: JOBS }
+    },
+    run: ({ job, version }: { job: ExperimentJob; version: InputVersion }) => run(job, version),
+  }) as unknown as CheckBatch<RunOutcome>
+  const results = JOBS.map((job) => run(job, {}))
+  const patches = runTaskSync(verifyPatches(batch, results, resolveCheckSettings({}), undefined))
+  return { trials, verified: [...patches.values()].map(({ description }) => description) }
 }
 
 /** Each object has a finding in a rollout, which the patch of the same name removes. */
