@@ -31,7 +31,7 @@ export default {
   ignoreExportsUsedInFile: isProduction || { interface: true },
   // The site's build takes the first three from .ci/tools. The package tests find the others by name.
   ignoreDependencies: ['typedoc', 'vitepress', 'vue', '@xstate/graph-oldest', 'rxjs-oldest'],
-  // Only the built code imports #peers/*.
+  // Only the built code imports #chunks/* and #peers/*.
   ignoreIssues: { 'package.json': ['subpaths'] },
   ignoreBinaries: ['etcd', 'go', 'helm', 'kubectl', 'mvn', 'openssl', 'redis-server', 'unshare'],
 }

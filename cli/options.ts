@@ -260,3 +260,6 @@ export const createLookAheadOption = () =>
     '--look-ahead <duration>',
     'follow timers this far after the end (default: up to 24h; 0 is off)',
   ).argParser(parseDurationFlag)
+
+export const createStrictModeOption = () =>
+  new Option('--strict', 'exit with code 2 if a feature is used that is not modelled')

@@ -1,6 +1,7 @@
 /** Scenarios as test cases, for any test framework. */
 import type { Cluster } from '#cluster/cluster'
 import { runLocalSearch } from '#testing/search/search'
+import { saveCodeCache } from './code-cache.ts'
 import type { LoadedScenario } from './input/load.ts'
 import { createScenarioSetup, ScenarioRunner } from './input/run-scenario.ts'
 import type { ScriptStep } from './inspector/protocol.ts'
@@ -24,6 +25,7 @@ export async function runScenarioTest(
   const setup = createScenarioSetup(scenario, {}, strategy)
   const runner = new ScenarioRunner(scenario, setup, (run) => scripts.set(run.cluster, recordScript(run)))
   const { verdict } = around(() => runner.withStrategy((search) => runLocalSearch(search)))
+  saveCodeCache()
   await assertVerdict(scenario.name, verdict, ({ run, ...failure }) => ({
     ...run,
     recording: runner.recordSearchRun(run, failure),

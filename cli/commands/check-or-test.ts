@@ -7,8 +7,13 @@ import { formatCommandLine, type GivenFlag, getGivenFlags, redactCredentials } f
 import { InvalidInputError } from '../errors.ts'
 import { isModulePath } from '../inspector/run-input.ts'
 import { createQueueOption, createWorkersOption } from '../jobs/options.ts'
-import { createCommandWithInputFlags, createLookAheadOption, parseDurationFlag, rejectFlags } from '../options.ts'
-import { createStrictModeOption } from '../output/assumptions.ts'
+import {
+  createCommandWithInputFlags,
+  createLookAheadOption,
+  createStrictModeOption,
+  parseDurationFlag,
+  rejectFlags,
+} from '../options.ts'
 import { addReporterFlags, removeStaleReports } from '../output/reporters.ts'
 import { createTestFlags } from '../test/flags.ts'
 

@@ -22,16 +22,12 @@ import { writeRequestedReport } from '../inspector/report.ts'
 import {
   createCommandWithInputFlags,
   createLookAheadOption,
+  createStrictModeOption,
   parseDurationFlag,
   toClusterOptions,
   toConfiguredOptions,
 } from '../options.ts'
-import {
-  applyStrictMode,
-  createStrictModeOption,
-  printSimulatorAssumptions,
-  type StrictModeFlag,
-} from '../output/assumptions.ts'
+import { applyStrictMode, printSimulatorAssumptions, type StrictModeFlag } from '../output/assumptions.ts'
 import { formatLogEntry } from '../output/container-logs.ts'
 import { openTraceLog } from '../output/log.ts'
 import {

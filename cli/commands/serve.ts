@@ -19,12 +19,13 @@ import { renderLivePage } from '../inspector/page.ts'
 import { startInspectorServer } from '../inspector/server.ts'
 import {
   createCommandWithInputFlags,
+  createStrictModeOption,
   parseDurationFlag,
   parseWholeNumberFlag,
   rejectFlags,
   toClusterOptions,
 } from '../options.ts'
-import { createStrictModeOption, logSimulatorAssumptions, type StrictModeFlag } from '../output/assumptions.ts'
+import { logSimulatorAssumptions, type StrictModeFlag } from '../output/assumptions.ts'
 import { formatEnvironmentAssignment } from '../output/shell.ts'
 import { colorize, printErrorLine, printLine } from '../output/terminal.ts'
 import { toLiveClusterOptions } from '../serve/cluster-options.ts'

@@ -1,5 +1,4 @@
 /** Reports what the simulator had to assume about features that it does not model, and enforces `--strict`. */
-import { Option } from '@commander-js/extra-typings'
 import { getSimulatorAssumptionKey, type SimulatorAssumption } from '#api/assumptions/assumption'
 import type { Cluster } from '#cluster/cluster'
 import {
@@ -15,9 +14,6 @@ import { colorize, printErrorLine, printLine } from './terminal.ts'
 export interface StrictModeFlag {
   readonly strict?: boolean | undefined
 }
-
-export const createStrictModeOption = () =>
-  new Option('--strict', 'exit with code 2 if a feature is used that is not modelled')
 
 /** Returns one error message if `--strict` rejects these assumptions, otherwise none. */
 function findStrictModeErrors(

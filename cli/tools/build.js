@@ -8,6 +8,7 @@ import { dirname, join, relative, sep } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import { buildIfOutdated } from './build-stamp.js'
 import { createNodeBuildConfig } from './bundle.js'
+import { cachedChunks } from './cached-chunks.js'
 import { installAll, installForCli, ROOT, readJson } from './install.js'
 import { peerLoaders } from './peer-loaders.js'
 
@@ -34,6 +35,7 @@ async function buildCode() {
   const { paths } = readJson('tsconfig.json').compilerOptions
   const entries = [
     ...Object.values(paths).map(([file]) => file.slice('./'.length, -'.ts'.length)),
+    'cli/code-cache',
     'cli/main',
     'cli/peers',
     'cli/testing',
@@ -43,7 +45,10 @@ async function buildCode() {
   const config = createNodeBuildConfig(ROOT, DIST, Object.fromEntries(entries.map((name) => [name, `${name}.ts`])))
   const writeAsset = async (name) =>
     writeFileSync(join(DIST, 'inspector', `${name}.gz`), gzipSync(await buildInspectorAsset(name)))
-  await Promise.all([build({ ...config, plugins: [peerLoaders] }), ...Object.keys(INSPECTOR_ASSETS).map(writeAsset)])
+  await Promise.all([
+    build({ ...config, plugins: [peerLoaders, cachedChunks] }),
+    ...Object.keys(INSPECTOR_ASSETS).map(writeAsset),
+  ])
 }
 
 async function buildTypes() {

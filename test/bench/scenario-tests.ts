@@ -1,4 +1,4 @@
-/** The `scenario-tests-20` row: a vitest process that runs one file of small scenarios against the built package. */
+/** The `scenario-tests` rows: a vitest process that runs one file of small scenarios against the built package. */
 import { spawnSync } from 'node:child_process'
 import { cpSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
@@ -20,8 +20,11 @@ for (let i = 0; i < ${tests}; i++)
   })
 `
 
-/** Returns milliseconds of CPU time over all threads. The project finds its other packages in the checkout. */
-export function measureScenarioTests(tests: number): [cpuMs: number, peakMb: number] {
+/**
+ * Returns milliseconds of CPU time over all threads, for the last of `runs` runs. Only the first has no code cache. The
+ * project finds its other packages in the checkout.
+ */
+export function measureScenarioTests(tests: number, runs = 1): [cpuMs: number, peakMb: number] {
   const installed = join(PROJECT, 'node_modules/kube-orrery')
   mkdirSync(installed, { recursive: true })
   try {
@@ -30,7 +33,9 @@ export function measureScenarioTests(tests: number): [cpuMs: number, peakMb: num
     writeFileSync(join(PROJECT, 'vitest.config.js'), "export default { test: { pool: 'threads' } }")
     writeFileSync(join(PROJECT, 'web.test.js'), createTestFile(tests))
     const args = ['--import', PRINT_USAGE, resolve('node_modules/vitest/vitest.mjs'), 'run']
-    const { status, stdout, stderr } = spawnSync(process.execPath, args, { cwd: PROJECT, encoding: 'utf8' })
+    const runVitest = () => spawnSync(process.execPath, args, { cwd: PROJECT, encoding: 'utf8' })
+    for (let run = 1; run < runs; run++) runVitest()
+    const { status, stdout, stderr } = runVitest()
     if (status !== 0) throw new Error(`vitest exited with ${status}:\n${stdout}${stderr}`)
     const usage = JSON.parse(stderr.trim().split('\n').at(-1) ?? '') as NodeJS.ResourceUsage
     return [(usage.userCPUTime + usage.systemCPUTime) / 1_000, usage.maxRSS / 1_024]

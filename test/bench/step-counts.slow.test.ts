@@ -67,7 +67,7 @@ const SMALL_WORKLOADS: Readonly<Record<string, () => unknown>> = {
     checkManifests(application.replace(':1.0', ':1.1'), { base: application, experiments: ['upgrade'] }),
 }
 /** The first depends on real time, and the others are other sizes or inputs of a row above. */
-const UNCOUNTED = ['operator-go', 'check-50-services-base', 'check-repository-50']
+const UNCOUNTED = ['operator-go', 'check-50-services-base', 'check-repository-50', 'scenario-tests-1']
 
 test('every row of the benchmark is counted', () => {
   const rows = [...WORKLOADS.keys()].filter((name) => !UNCOUNTED.includes(name))

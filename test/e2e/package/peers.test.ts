@@ -136,7 +136,7 @@ describe('with unsupported peers', () => {
     const files = readdirSync(dist, { recursive: true, encoding: 'utf8' })
     const code = files.filter((file) => file.endsWith('.js'))
     // The bundler starts the code of each module with a comment that names its file.
-    const unchecked = /^import .*"(xstate|@xstate|rxjs)\b|^\/\/ \S*node_modules\//m
+    const unchecked = /^import .*"(xstate|@xstate|rxjs)\b|^\/\/ \S*node_modules\/(xstate|@xstate|rxjs)\//m
     expect(code.filter((file) => unchecked.test(readFileSync(join(dist, file), 'utf8')))).toEqual([])
   })
 
