@@ -14,7 +14,7 @@ type LifecycleEvent =
   /** The run is over. */
   | { readonly type: 'finish' }
 
-/** The states of an operator's process. `OperatorSession` provides the actions and the clock. */
+/** The states of an operator's process. `OperatorProcess` provides the actions and the clock. */
 export const operatorProcessMachine = setup({
   types: { events: {} as LifecycleEvent },
   actions: {

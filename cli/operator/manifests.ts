@@ -111,7 +111,7 @@ export function listLifecycleScenarios(initialManifests: ManifestInput = { manif
 function settle({ clock }: Cluster): void {
   if (!(clock.peer instanceof OperatorSession)) return
   clock.checkedWaits++
-  clock.peer.settle()
+  clock.peer.settler.settle()
 }
 
 function deleteAndWait(cluster: Cluster, { resource, object }: LocatedManifest): void {

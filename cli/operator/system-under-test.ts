@@ -141,18 +141,18 @@ class OperatorRunner {
         options.beforeScript?.(run)
       },
       after(run) {
-        session?.settle()
+        session?.settler.settle()
         options.after?.(run)
       },
     })
     // Without faults, the operator's log is added to each failure here. With faults, the search calls `formatLog`
     // later, when it knows which API write caused the failure.
-    const formatLog = (writeAtMs?: number) => session?.formatLog(writeAtMs) ?? []
+    const formatLog = (writeAtMs?: number) => session?.process.formatLog(writeAtMs) ?? []
     const withLog = (failure: Diagnostic) => ({
       ...failure,
       details: [
         ...failure.details,
-        ...(session?.hasRestarted ? [] : formatRequeueHint(failure, pacing)),
+        ...(session?.process.hasRestarted ? [] : formatRequeueHint(failure, pacing)),
         ...(options.faults?.length ? [] : formatLog()),
       ],
     })

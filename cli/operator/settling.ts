@@ -1,0 +1,97 @@
+/** Decides how long to wait for an operator that may still have work, and when to restart it instead. */
+import { awaitQuiet } from '#cluster/quiet'
+import { listWorkloads } from '#cluster/readiness'
+import type { TestRun } from '#testing/engine/run'
+import { IdleDetector } from './idleness.ts'
+import { type Pacing, TIMER_WAIT_FACTOR } from './pacing.ts'
+import type { OperatorProcess } from './process.ts'
+import { ForcedRestarts } from './wake-up.ts'
+
+const QUIET_PERIOD_MS = 10_000
+const SETTLE_TIMEOUT_MS = 300_000
+/** The real time to wait for the timers of a restarted operator, unless it is known to pause for longer. */
+const WAIT_AFTER_RESTART_MS = 500
+const MAX_AWAITED_REQUEUES = 30
+
+/** What settling needs from `OperatorSession`. */
+interface SettlingOperator {
+  readonly process: OperatorProcess
+  readonly idleness: IdleDetector
+  readonly wakeUpRestarts: ForcedRestarts
+  readonly isAwake: boolean
+  lastActivityAtMs: number
+  awaitTimers(deadline: number): boolean
+}
+
+export class Settler {
+  private readonly run: TestRun
+  private readonly operator: SettlingOperator
+  private readonly pacing: Pacing
+  /** The real time of each change that was followed by timer-driven work, such as a requeue. */
+  private readonly wakeups = new Set<number>()
+
+  constructor(run: TestRun, operator: SettlingOperator, pacing: Pacing) {
+    this.run = run
+    this.operator = operator
+    this.pacing = pacing
+  }
+
+  /** Advances virtual time until the workloads have started, and the operator has had nothing to do for a while. */
+  settle(): void {
+    const { sleepMs, restarts } = this.pacing
+    let deadlineMs: number | undefined
+    do {
+      // The deadline for unready workloads is renewed only if the operator is awake (restarting or about to react).
+      // Otherwise, each poll or lease renewal would repeat the whole wait for a workload that never becomes ready.
+      if (deadlineMs === undefined || this.operator.isAwake) deadlineMs = this.run.cluster.now + SETTLE_TIMEOUT_MS
+      this.awaitQuietCluster(deadlineMs)
+    } while (this.wakeUp(sleepMs, restarts === 'always'))
+  }
+
+  /** @param deadlineMs The virtual time after which unready workloads are no longer waited for. */
+  private awaitQuietCluster(deadlineMs: number): void {
+    const { cluster } = this.run
+    const isStarting = (): boolean => listWorkloads(cluster).some(({ problem }) => problem !== undefined)
+    do {
+      this.operator.lastActivityAtMs = cluster.now
+      awaitQuiet(cluster.clock, {
+        quietMs: QUIET_PERIOD_MS,
+        withinMs: SETTLE_TIMEOUT_MS,
+        findLastActivityMs: () => this.operator.lastActivityAtMs,
+        isBusy: () => this.operator.isAwake,
+      })
+    } while (cluster.now < deadlineMs && isStarting())
+  }
+
+  awaitLateWork(): boolean {
+    const { beforeFailureMs, restarts } = this.pacing
+    const mayRestart = restarts === 'after-failed-write' ? this.operator.idleness.hasFailedWrite : restarts === 'always'
+    return this.wakeUp(beforeFailureMs, mayRestart)
+  }
+
+  /**
+   * Waits for the operator's timers, and may then restart it to force a reconcile. Returns whether it has more work.
+   */
+  private wakeUp(sleepMs: number, mayRestart: boolean): boolean {
+    const { idleness, wakeUpRestarts } = this.operator
+    if (this.wakeups.size >= MAX_AWAITED_REQUEUES) {
+      const message = `the operator's timers kept triggering work, so the test stopped waiting for them after ${MAX_AWAITED_REQUEUES} changes`
+      this.run.diagnostics.require(
+        message,
+        { kind: 'coverage', property: 'the operator comes to rest', message },
+        'warning',
+      )
+      return false
+    }
+    const afterRestartMs = Math.max(WAIT_AFTER_RESTART_MS, idleness.longestSleepMs * TIMER_WAIT_FACTOR)
+    const waitMs = wakeUpRestarts.isPending ? Math.min(sleepMs, afterRestartMs) : sleepMs
+    const { lastChangeAt } = idleness
+    if (this.operator.awaitTimers(lastChangeAt + Math.max(waitMs, idleness.expectsRetry ? this.pacing.retryMs : 0))) {
+      if (this.operator.isAwake) this.wakeups.add(lastChangeAt)
+      return true
+    }
+    if (!mayRestart || !wakeUpRestarts.beginRestart()) return false
+    this.operator.process.kill('restarted in place of waiting for its timers')
+    return true
+  }
+}
