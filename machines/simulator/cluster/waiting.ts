@@ -115,6 +115,7 @@ export class StatusFreshness {
   private readonly clock: ClusterClock
   private readonly system: ActorSystem
   private readonly acceptsWrites: () => boolean
+  private readonly hasControllerManager: boolean
   private lastWriteMs = -Infinity
   private lastChange = { atMs: -Infinity, changeCount: -1, revision: 0 }
   /** Whether every heartbeat has been seen recently, and since the last change. */
@@ -128,6 +129,7 @@ export class StatusFreshness {
     this.clock = clock
     this.system = system
     this.acceptsWrites = () => acceptsWrites(system, options)
+    this.hasControllerManager = !options.apiOnly
   }
 
   /**
@@ -176,12 +178,12 @@ export class StatusFreshness {
     const findSample = (ageMs: number) => this.samples.findLast(({ atMs }) => atMs <= simulatedMs - ageMs)
     const recentRevision = Math.max(this.lastChange.revision, findSample(MAX_WRITE_GAP_MS)?.revision ?? 0)
     const overdue = this.findLapsedLeases(recentRevision)
-    this.areLeasesRenewed = overdue.node === undefined && !overdue.hasControllerManager
+    this.areLeasesRenewed = overdue.node === undefined && !overdue.includesControllerManager
     const earlier = findSample(SILENT_NODE_MS)
     if (earlier === undefined) return
     this.samples = this.samples.slice(this.samples.indexOf(earlier))
     const silent = this.findLapsedLeases(earlier.revision)
-    this.isControllerManagerSilent = silent.hasControllerManager
+    this.isControllerManagerSilent = silent.includesControllerManager
     this.silentNode = silent.node
     if (this.silentNode !== undefined) this.nodeLossPendingUntilMs = nowMs + NODE_CHECK_INTERVAL_MS + STATUS_LAG_MS
   }
@@ -189,11 +191,13 @@ export class StatusFreshness {
   /** Finds out whether the controller manager, or a Ready node, has not renewed its Lease after `revision`. */
   private findLapsedLeases(revision: number) {
     const { reader } = this
-    const hasLapsed = (lease: ApiObject | undefined): boolean => Number(lease?.metadata.resourceVersion) <= revision
+    const hasLapsed = (lease: ApiObject | undefined): boolean =>
+      lease === undefined || Number(lease.metadata.resourceVersion) <= revision
     const isSilent = (lease: ApiObject): boolean =>
       hasLapsed(lease) && isReady(reader.find('nodes', lease.metadata.name))
     return {
-      hasControllerManager: hasLapsed(reader.find('leases', 'kube-controller-manager', 'kube-system')),
+      includesControllerManager:
+        this.hasControllerManager && hasLapsed(reader.find('leases', 'kube-controller-manager', 'kube-system')),
       node: reader.list('leases', 'kube-node-lease').find(isSilent)?.metadata.name,
     }
   }

@@ -29,7 +29,7 @@ test.each([
   ['clusterrole', 'system:heapster', 'default', false],
 ])('whether the API server creates the deleted %s %s in %s again is %s', (kind, name, namespace, isRestored) => {
   const cluster = base.fork()
-  cluster.kubectl.delete(`${kind}/${name}`, { namespace, wait: false })
+  cluster.kubectl.delete(`${kind}/${name}`, { namespace, within: '5s' })
   cluster.run('5s')
   expect(cluster.exists(kind, name, namespace)).toBe(isRestored)
 })
@@ -112,6 +112,20 @@ spec: {policyName: deny, validationActions: [Deny]}`
   const disruptions: [string, (cluster: Cluster) => void][] = [
     ['a paused kubelet', (c) => c.faults.pause('kubelet/node-1')],
     ['a stopped controller manager', (c) => c.faults.stop('kube-controller-manager/cp-1')],
+    [
+      'a paused kubelet whose Lease was deleted',
+      (c) => {
+        c.faults.pause('kubelet/node-1')
+        c.kubectl.delete('lease/node-1', { namespace: 'kube-node-lease' })
+      },
+    ],
+    [
+      'a stopped controller manager whose Lease was deleted',
+      (c) => {
+        c.faults.stop('kube-controller-manager/cp-1')
+        c.kubectl.delete('lease/kube-controller-manager', { namespace: 'kube-system' })
+      },
+    ],
     ['a policy that denies the renewals of nodes', (c) => c.apply(denyLeases('kube-node-lease'))],
     ['a policy that denies the renewals of leaders', (c) => c.apply(denyLeases('kube-system'))],
     [
