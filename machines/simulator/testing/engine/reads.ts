@@ -156,8 +156,10 @@ export class Reads extends ReadLog {
     const fields = this.fields.filter(({ isFromEarlierView }) => !isFromEarlierView)
     const counted = fields.filter(isCount)
     if (counted.some(({ target }) => target.isKnown)) return []
-    // The pods of a deleted workload are really counted, unlike its replicas.
-    const defaulted = counted.filter(({ field }) => field !== 'pods')
+    // A test may wait for the last pod of a deleted workload to go, but an invariant about no pods checks nothing.
+    const isEvidence = ({ value }: FieldRead): boolean =>
+      Array.isArray(value) && (value.length > 0 || this.kind !== 'always')
+    const defaulted = counted.filter((read) => !isEvidence(read))
     const getObject = ({ target }: FieldRead): NamedObject => this.resolve(target)
     const tested = fields.filter(({ field }) => field === 'object').map((read) => formatId(getObject(read)))
     return defaulted.map(getObject).filter((each) => ![...tested, ...this.testedForExistence].includes(formatId(each)))

@@ -171,10 +171,10 @@ describe('the counts of a removed object', () => {
     expect(verdict).toMatchObject(inconclusive('Deployment/default/web had been removed'))
   })
 
-  test('are noticed after a compaction', () => {
+  test('include its pods in an always, and are noticed after a compaction', () => {
     const verdict = runAfterRemoval((s) => {
       s.run('11m')
-      s.always('x', (c) => c.deployment('web').pods.length === c.deployment('web').desiredReplicas)
+      s.always('x', (c) => c.deployment('web').pods.every(({ status }) => status?.phase === 'Running'))
     })
     expect(verdict).toMatchObject(inconclusive('use cluster.exists'))
   })
