@@ -73,6 +73,7 @@ import {
   execInPod,
   type LogOptions,
   readPodLog,
+  retryPodCommand,
   selectPod,
 } from './pod-commands.ts'
 import { readLocatedManifests, readManifestsToApply } from './read-manifests.ts'
@@ -405,7 +406,7 @@ export class Cluster {
   exec(pod: string, command: string | readonly string[], options: ContainerOptions = {}): ExecResult {
     const attempt = (withinMs: number): ExecResult =>
       execInPod(this.kubectl, selectPod(this, pod, options.namespace), command, options, withinMs)
-    return this.kubectl.retrier.run(attempt, resolveLimit('exec', { within: options.within }))
+    return retryPodCommand(this, 'exec', attempt, options)
   }
 
   /**
@@ -417,7 +418,7 @@ export class Cluster {
   logs(pod: string, options: LogOptions = {}): string {
     const attempt = (withinMs: number): string =>
       readPodLog(this.kubectl, selectPod(this, pod, options.namespace), options, withinMs)
-    return this.kubectl.retrier.run(attempt, resolveLimit('logs', { within: options.within }))
+    return retryPodCommand(this, 'logs', attempt, options)
   }
 
   /**

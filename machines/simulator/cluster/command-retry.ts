@@ -100,7 +100,7 @@ export function awaitPrecondition<T>(cluster: ObservedControlPlane, call: () => 
       return call()
     } catch (error) {
       const last = listFiredRandomFaults(cluster).at(-1)
-      if (!(error instanceof PreconditionError) || last === undefined) throw error
+      if (!isUnmetPrecondition(error) || last === undefined) throw error
       const message = `${error.message}. Random faults had fired, the last being: ${describeFault(last.fault)}`
       const mayRecover = clock.now < deadlineMs && hasRecentRandomFault(cluster)
       if (!mayRecover) throw new DisruptedCallError(message, { cause: error })
@@ -108,6 +108,13 @@ export function awaitPrecondition<T>(cluster: ObservedControlPlane, call: () => 
     clock.run(RETRY_INTERVAL_MS)
   }
 }
+
+/** The answers to `exec` and `logs` while a container is down. They have no status code or reason of their own. */
+const CONTAINER_DOWN_PATTERN =
+  /no pod found for|does not have a host assigned|is waiting to start|container not found|container is in CONTAINER_/
+
+const isUnmetPrecondition = (error: unknown): error is Error =>
+  error instanceof PreconditionError || (error instanceof KubectlError && CONTAINER_DOWN_PATTERN.test(error.message))
 
 /** An eviction that a PodDisruptionBudget refuses has the code 429 too, but that is an answer. */
 const isOutage = (error: KubectlError): boolean =>

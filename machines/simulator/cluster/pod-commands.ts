@@ -2,9 +2,10 @@
 import { isReady } from '#cluster-core/queries/views'
 import { createPodView, createWorkloadView, type ViewSource } from '#cluster-core/queries/workload-views'
 import type { Pod } from '#protocol/objects'
+import { awaitPrecondition } from './command-retry.ts'
 import type { Kubectl } from './kubectl.ts'
 import { KubectlError, toFailedResult } from './kubectl-result.ts'
-import type { LimitOptions } from './waiting.ts'
+import { type LimitOptions, type ObservedControlPlane, resolveLimit } from './waiting.ts'
 
 /** Selects a container. */
 export interface ContainerOptions extends LimitOptions {
@@ -26,6 +27,18 @@ export interface ExecResult {
 const toTarget = ({ metadata: { name, namespace = 'default' } }: Pod) => ({ resource: 'pods', name, namespace })
 const getDefaultContainer = ({ metadata, spec }: Pod) =>
   metadata.annotations?.['kubectl.kubernetes.io/default-container'] ?? spec.containers[0]?.name
+
+/** Retries `attempt` while the API is unavailable, or while a random fault keeps the container down. */
+export function retryPodCommand<T>(
+  cluster: ObservedControlPlane & { readonly kubectl: Kubectl },
+  command: 'exec' | 'logs',
+  attempt: (withinMs: number) => T,
+  { within }: LimitOptions,
+): T {
+  const limit = resolveLimit(command, { within })
+  const run = (): T => cluster.kubectl.retrier.run(attempt, limit)
+  return awaitPrecondition(cluster, run, within === undefined ? undefined : limit.withinMs)
+}
 
 export function execInPod(
   kubectl: Kubectl,

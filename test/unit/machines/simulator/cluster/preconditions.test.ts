@@ -40,6 +40,22 @@ test.each<[string, (cluster: Cluster) => unknown]>([
   expect(() => call(forkWithOutage('script'))).toThrow(UsageError)
 })
 
+test.each<[string, (cluster: Cluster) => unknown]>([
+  ['exec', (c) => c.exec('deployment/web', 'true')],
+  ['logs', (c) => c.logs('deployment/web')],
+  ['request', (c) => c.request('http://web', { from: 'deployment/web' })],
+])('%s waits for a container that a random fault has crashed or kept from starting', (_, call) => {
+  const crashed = base.fork()
+  crashed.faults.inject({ kind: 'crash', pods: 'deployment/web' }, { owner: 'generated' })
+  crashed.run('100ms')
+  expect(() => call(crashed)).not.toThrow()
+  const unscheduled = base.fork()
+  unscheduled.faults.inject({ kind: 'pause', process: 'kube-scheduler/cp-1', duration: '8s' }, { owner: 'generated' })
+  for (const { metadata } of base.deployment('web').pods)
+    unscheduled.kubectl.delete(`pod/${metadata.name}`, { gracePeriodSeconds: 0 })
+  expect(() => call(unscheduled)).not.toThrow()
+})
+
 const runDuringOutage = (script: (run: TestRun) => void) =>
   runTest(forkWithOutage('generated'), script, { lookAhead: 0 }).result
 
