@@ -57,7 +57,7 @@ export function recordScript(run: TestRun): () => ScriptStep[] {
     calls.push(call)
     return call
   }
-  const observe = (target: object, kind: Call['kind'], names: readonly string[]): void =>
+  const observe = <T extends object>(target: T, kind: Call['kind'], names: readonly (keyof T & string)[]): void =>
     wrapMethods(target, names, (invoke, args) => {
       if (depth === 0) outer = begin(kind)
       // A scenario's command is retried inside a wait, which is therefore shown as a command.
@@ -76,10 +76,10 @@ export function recordScript(run: TestRun): () => ScriptStep[] {
   observe(
     cluster.faults,
     'fault',
-    faultMethods.filter((name) => name !== 'constructor' && name !== 'list'),
+    faultMethods.filter((name) => name !== 'constructor' && name !== 'list') as (keyof typeof cluster.faults)[],
   )
   observe(cluster.clock, 'wait', ['run', 'advance'])
-  observe(run, 'condition', ['always', 'eventually', 'sometimes'])
+  observe(run.conditions, 'condition', ['always', 'eventually', 'sometimes'])
   return () =>
     mergeCalls(calls).map(({ origin, beganAsWait, file, line, sendsSecret = false, ...call }) => ({
       ...call,

@@ -22,3 +22,12 @@ test('a source line omits the values of a Secret that was never stored', () => {
     'if (cluster.run(…',
   ])
 })
+
+test('conditions are listed with their source lines', () => {
+  const checked = scenario('checked', { nodes: 1 }, ({ eventually }) => {
+    eventually('ready', (c) => c.node('node-1').ready, { stableFor: 0 })
+  })
+  let listSteps = (): ScriptStep[] => []
+  executeScenario(checked, { before: (run) => (listSteps = recordScript(run)) })
+  expect(listSteps()).toMatchObject([{ kind: 'condition', source: expect.stringContaining("eventually('ready'") }])
+})
