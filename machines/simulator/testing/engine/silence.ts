@@ -5,11 +5,18 @@ const host = globalThis as { console?: object | undefined }
 let depth = 0
 let original: object | undefined
 
+/** The methods are ordinary properties, so that a test can still replace them, as `vi.spyOn` does. */
+function createSilentConsole(console: object | undefined): object {
+  const silent = Object.create(console ?? null)
+  for (const name in silent) if (typeof silent[name] === 'function') silent[name] = () => undefined
+  return silent
+}
+
 /** Discards all console output until `action` returns, or until its promise settles. */
 export function withoutConsoleOutput<T>(action: () => T): T {
   if (depth++ === 0) {
     original = host.console
-    host.console = new Proxy({}, { get: () => () => undefined })
+    host.console = createSilentConsole(original)
   }
   const restore = (): void => {
     if (--depth === 0) host.console = original
