@@ -51,7 +51,7 @@ const READY_TIMEOUT_MS = 300_000
 /** Extra start-up time per node, because large clusters create their nodes one after another. */
 const READY_TIMEOUT_PER_NODE_MS = 100
 
-/** The latest boots, by their options apart from the seed. Larger clusters are not kept, because they would hold too much memory. */
+/** The latest boots, by their options apart from the seed. Large clusters would hold too much memory to be kept. */
 export const bootedClusters = new MemoCache<string, Cluster | undefined>(8)
 const MAX_SHARED_NODES = 100
 

@@ -1,6 +1,7 @@
 /**
  * The bootstrap objects that a running API server creates again when they are deleted. Upstream has a controller for
- * each, which takes up to a minute. Roles, bindings and PriorityClasses return only when an API server starts.
+ * each, which takes up to a minute; here they return at once. Roles, bindings and PriorityClasses return only when an
+ * API server starts.
  */
 import type { EtcdWatchEvent } from '#protocol/etcd'
 import { ETCD_REGISTRY_PREFIX } from '../storage/etcd-keys.ts'

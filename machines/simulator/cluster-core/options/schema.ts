@@ -189,8 +189,8 @@ export const clusterOptionsSchema = closedObject({
    */
   etcd: v.optional(etcdSchema, 1),
   /**
-   * Determines every random choice: the same seed and operations give the same run. All seeds share one boot, unless
-   * `ready` is false. Default 42.
+   * Determines every random choice: the same seed and operations give the same run. All seeds share one boot, and so
+   * start with the same leaders, unless `ready` is false. Default 42.
    */
   seed: v.optional(wholeNumber(0), DEFAULT_SEED),
   /**
