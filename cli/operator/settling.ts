@@ -2,10 +2,10 @@
 import { awaitQuiet } from '#cluster/quiet'
 import { listWorkloads } from '#cluster/readiness'
 import type { TestRun } from '#testing/engine/run'
-import { IdleDetector } from './idleness.ts'
+import type { IdleDetector } from './idleness.ts'
 import { type Pacing, TIMER_WAIT_FACTOR } from './pacing.ts'
 import type { OperatorProcess } from './process.ts'
-import { ForcedRestarts } from './wake-up.ts'
+import type { ForcedRestarts } from './wake-up.ts'
 
 const QUIET_PERIOD_MS = 10_000
 const SETTLE_TIMEOUT_MS = 300_000

@@ -1,5 +1,5 @@
 /** Forwards the API server's webhook calls to an operator's process. */
-import { type EventObject } from 'xstate'
+import type { EventObject } from 'xstate'
 import { WEBHOOK_GATEWAY_ADDRESS, type WebhookHttpRequest } from '#protocol/webhook'
 import type { ActorSystem, EventQueueItem } from '#runtime/actor-system'
 
