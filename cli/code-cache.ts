@@ -6,7 +6,7 @@ import { createHash } from 'node:crypto'
 import { mkdirSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { Script } from 'node:vm'
+import { runInThisContext, Script } from 'node:vm'
 import { threadId } from 'node:worker_threads'
 
 /** How the build has divided an ES module: a line for each import, the body, and one `export` statement. */
@@ -30,12 +30,16 @@ export function evaluateChunk(url: URL, { importLines, imports, exports }: Chunk
   const bytes = readFileSync(url)
   const head = `(function (${Object.keys(imports)}) { 'use strict'\n`
   const tail = `\nreturn [${exports}] })`
+  const source = head + extractBody(bytes, importLines) + tail
+  // Jest and vitest's vm pools load modules in a context of their own. A script would run outside it, where the
+  // test's errors, promises and console are not recognized.
+  const isSandboxed = runInThisContext('Object') !== Object
+  if (isSandboxed) return new Function(`return ${source}\n//# sourceURL=${url.href}`)()(...Object.values(imports))
   const file = getCacheFile(fileURLToPath(url))
   // V8 compares only the length of the source, and may crash on damaged data, so the checksum covers both.
   const computeChecksum = (data: Buffer): Buffer =>
     createHash('sha256').update(head).update(bytes).update(tail).update(data).digest()
   const cachedData = file === undefined ? undefined : readCache(file, computeChecksum)
-  const source = head + extractBody(bytes, importLines) + tail
   const script = new Script(source, {
     filename: url.href,
     lineOffset: importLines - 1,
