@@ -13,6 +13,7 @@ import { extractExamples } from '#test/support/guides'
 import { installPackage, runCommand as run } from '#test/support/installed-package'
 import { findBrokenLinks } from '#test/support/links'
 import { skipWithoutTools } from '#test/support/prerequisites'
+import { IS_SOAK, sampleRows } from '#test/support/soak'
 
 const root = fileURLToPath(new URL('../../..', import.meta.url))
 const { project: folder, tarball, packageRoot: installed, executable } = await installPackage()
@@ -28,7 +29,7 @@ test('publint finds no problem in the tarball', (context) => {
   expect(run(join(TOOL_MODULES, '.bin/publint'), ['--strict', tarball], folder)).toContain('All good')
 })
 
-test('the types of every entry point resolve for ES modules and bundlers', (context) => {
+test.runIf(IS_SOAK)('the types of every entry point resolve for ES modules and bundlers', (context) => {
   skipWithoutTools(context)
   const args = [tarball, '--profile=esm-only', '--no-definitely-typed', '--format=ascii']
   expect(run(join(TOOL_MODULES, '.bin/attw'), args, folder)).toContain('kube-orrery/testing')
@@ -128,7 +129,7 @@ function checkReadmeScenario(project: string): string {
   return run(process.execPath, [join(installed, 'cli/orrery.js'), ...args, '--seeds', '1'], project)
 }
 
-test.for(['module', 'commonjs'])("the README's scenario passes in a project of type %s", (type) => {
+test.for(sampleRows(['commonjs', 'module'], 1))("the README's scenario passes in a project of type %s", (type) => {
   expect(checkReadmeScenario(createReadmeProject(type, { type }))).toMatch(/^PASS .*2 conditions, waits, [1-9]/m)
 })
 

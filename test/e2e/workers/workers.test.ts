@@ -12,7 +12,7 @@ import { checkCommand } from '#cli/commands/check'
 import { testCommand } from '#cli/commands/test'
 import { PACKAGE_ROOT } from '#cli/package-root'
 import { skipOnWindows, skipUnlessInstalled } from '#test/support/prerequisites'
-import { sampleRows } from '#test/support/soak'
+import { IS_SOAK, sampleRows } from '#test/support/soak'
 import { createTempDirectory, runCliCommand, WEB_DEPLOYMENT_YAML } from '#test/unit/cli/helpers'
 import { createNodeBuildConfig } from '../../../cli/tools/bundle.js'
 
@@ -24,7 +24,7 @@ const HEADLESS =
 const FILES = {
   'web.yaml': `${WEB_DEPLOYMENT_YAML}  strategy: { type: Recreate }\n---\n${HEADLESS}\n`,
   'custom.mjs': `export default { check: { customExperiments: [
-    { name: 'mine', disrupt: (run) => run.diagnostics.report({ object: run.affected[0], message: 'is mine' }) }] } }`,
+    { name: 'mine', disrupt: (run) => run.report({ object: run.affected[0], message: 'is mine' }) }] } }`,
   'quick.mjs': `export default { name: 'quick', options: { nodes: 0 }, body({ cluster, eventually }) {
     eventually('a pod exists', (c) => c.get('pods').length > 0 && cluster.system.seed !== 2, { within: '5s' }) } }`,
   'endless.mjs': `export default { name: 'endless', options: { nodes: 0 }, body({ cluster, always, run }) {
@@ -124,7 +124,7 @@ describe('on a queue', () => {
   })
   beforeEach((context) => skipUnlessInstalled(context, 'redis-server', hasRedis))
 
-  test.each(sampleRows([MANIFESTS, SEEDS, FAULTS], 2))('%s gives the result of the main thread', async (args) => {
+  test.each(sampleRows([MANIFESTS, SEEDS, FAULTS], 1))('%s gives the result of the main thread', async (args) => {
     expect(await enqueue(args).result).toMatchObject({ code: 1, out: (await checkInProcess(args)).out })
   })
 
@@ -163,7 +163,7 @@ describe('on a queue', () => {
     redis.disconnect()
   })
 
-  test('a check says that it has no worker, and ends when Redis does', async () => {
+  test.runIf(IS_SOAK)('a check says that it has no worker, and ends when Redis does', async () => {
     skipOnWindows('POSIX signals')
     worker.child.kill('SIGINT')
     expect(await worker.result).toMatchObject({ code: 0 })
