@@ -116,11 +116,8 @@ const createEntries = (component: string, sources: Readonly<Record<string, Machi
     source: `machines/${source}`,
   }))
 
-/**
- * The source files of controller machines, by id. Unlisted machines are instances of the generic controller supervisor.
- */
+/** The source files of the controller machines that have a statechart of their own, by id. */
 const CONTROLLER_SOURCES: Readonly<Record<string, string>> = {
-  'aggregated-clusterrole': 'shared/client/controller/reconciler.ts',
   'cloud-node': 'cloud/cloud-controller-manager/node/cloud-node.ts',
   'cloud-node-address-controller': 'cloud/cloud-controller-manager/node/address-controller.ts',
   'cloud-node-lifecycle-controller': 'cloud/cloud-controller-manager/node-lifecycle/controller.ts',
@@ -129,17 +126,11 @@ const CONTROLLER_SOURCES: Readonly<Record<string, string>> = {
   'service-load-balancer': 'cloud/cloud-controller-manager/service/service-load-balancer.ts',
   'attachdetach-controller': 'control-plane/kube-controller-manager/controllers/attach-detach/attach-detach.ts',
   'attach-detach-operation': 'control-plane/kube-controller-manager/controllers/attach-detach/operation.ts',
-  'expanding-claim': 'shared/client/controller/reconciler.ts',
   'csr-approval': 'control-plane/kube-controller-manager/controllers/certificates/approval.ts',
-  'csr-signing': 'shared/client/controller/reconciler.ts',
-  'csr-cleanup': 'shared/client/controller/reconciler.ts',
-  'cluster-info': 'shared/client/controller/reconciler.ts',
-  'bootstrap-token': 'shared/client/controller/reconciler.ts',
   cronjob: 'control-plane/kube-controller-manager/controllers/cronjob/cron-job.ts',
   daemonset: 'control-plane/kube-controller-manager/controllers/daemonset/daemon-set.ts',
   deployment: 'control-plane/kube-controller-manager/controllers/deployment/deployment.ts',
   'disruption-budget': 'control-plane/kube-controller-manager/controllers/disruption/disruption-budget.ts',
-  'pod-disruption': 'shared/client/controller/reconciler.ts',
   'service-endpoints': 'control-plane/kube-controller-manager/controllers/endpoints/service-endpoints.ts',
   'service-slices': 'control-plane/kube-controller-manager/controllers/endpointslice/service-slices.ts',
   'garbage-collector-controller':
@@ -154,35 +145,23 @@ const CONTROLLER_SOURCES: Readonly<Record<string, string>> = {
   'node-health': 'control-plane/kube-controller-manager/controllers/node-lifecycle/node-health.ts',
   'persistent-volume-claim': 'control-plane/kube-controller-manager/controllers/persistentvolume-binder/claim.ts',
   'persistent-volume': 'control-plane/kube-controller-manager/controllers/persistentvolume-binder/volume.ts',
-  'protected-volume': 'shared/client/controller/reconciler.ts',
   'protected-claim':
     'control-plane/kube-controller-manager/controllers/persistentvolumeclaim-protection/protected-claim.ts',
-  'ephemeral-volumes': 'shared/client/controller/reconciler.ts',
   'pod-garbage-collector-controller': 'control-plane/kube-controller-manager/controllers/pod-gc/pod-gc.ts',
   job: 'control-plane/kube-controller-manager/controllers/job/job.ts',
-  'orphaned-job-pod': 'shared/client/controller/reconciler.ts',
-  'finished-job': 'shared/client/controller/reconciler.ts',
   replicaset: 'control-plane/kube-controller-manager/controllers/replicaset/replica-set.ts',
   replicationcontroller: 'control-plane/kube-controller-manager/controllers/replicaset/replica-set.ts',
   statefulset: 'control-plane/kube-controller-manager/controllers/statefulset/stateful-set.ts',
   'taint-eviction-controller': 'control-plane/kube-controller-manager/controllers/taint-eviction/taint-eviction.ts',
   'pod-eviction': 'control-plane/kube-controller-manager/controllers/taint-eviction/pod-eviction.ts',
-  'node-ttl': 'shared/client/controller/reconciler.ts',
-  'default-service-account': 'shared/client/controller/reconciler.ts',
-  'pod-resource-claims': 'shared/client/controller/reconciler.ts',
   'resource-quota': 'control-plane/kube-controller-manager/controllers/resourcequota/resource-quota.ts',
-  'root-certificate': 'shared/client/controller/reconciler.ts',
-  'mirrored-endpoints': 'shared/client/controller/reconciler.ts',
   'token-secret': 'control-plane/kube-controller-manager/controllers/serviceaccount-token/token-secret.ts',
   'definition-naming-controller': 'control-plane/apiextensions/naming.ts',
   'definition-deletion': 'control-plane/apiextensions/crd-finalizer.ts',
-  'api-service-availability': 'shared/client/controller/reconciler.ts',
-  'definition-establishment': 'shared/client/controller/reconciler.ts',
   'csi-claim': 'addons/csi/sidecar.ts',
   'csi-volume': 'addons/csi/sidecar.ts',
   'csi-attachment': 'addons/csi/sidecar.ts',
   'csi-expansion': 'addons/csi/sidecar.ts',
-  'csi-node': 'shared/client/controller/reconciler.ts',
   'local-path-claim': 'addons/local-path-provisioner/provisioning.ts',
   'local-path-volume': 'addons/local-path-provisioner/deletion.ts',
 }
@@ -193,12 +172,12 @@ const createControllerEntries = (
 ): MachineCatalogEntry[] =>
   registrations.flatMap(({ descriptor, machines }) => {
     const { object, resource } = descriptor as Partial<ControllerDefinition>
-    return machines.map((machine) => ({
-      machine,
-      component,
-      source: `machines/${CONTROLLER_SOURCES[machine.id] ?? 'shared/client/controller/controller.ts'}`,
-      resource: machine.id === object ? resource : undefined,
-    }))
+    return machines.map((machine) => {
+      const isPerObject = machine.id === object
+      const genericSource = `shared/client/controller/${isPerObject ? 'reconciler' : 'controller'}.ts`
+      const source = `machines/${CONTROLLER_SOURCES[machine.id] ?? genericSource}`
+      return { machine, component, source, resource: isPerObject ? resource : undefined }
+    })
   })
 
 /** All built-in machines, grouped by component in the order in which the components handle a new pod. */

@@ -79,11 +79,7 @@ test.each(Object.entries(SMALL_WORKLOADS))('%s takes the committed number of ste
   const steps = await countComputedSteps(work)
   if (process.env.ORRERY_UPDATE_STEPS) {
     committed[name] = updateBaseline(committed[name], steps, process.env.ORRERY_STEPS_REASON)
-    writeFileSync(
-      COUNTS_FILE,
-      `${JSON.stringify(committed, undefined, 2)}
-`,
-    )
+    writeFileSync(COUNTS_FILE, `${JSON.stringify(committed, undefined, 2)}\n`)
   }
   const expected = committed[name]?.steps ?? 0
   expect(steps, 'the simulator does more work').toBeLessThan(expected * TOLERANCE)

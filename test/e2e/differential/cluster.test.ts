@@ -157,37 +157,33 @@ test.runIf(IS_SOAK)(
   120_000,
 )
 
-test.runIf(IS_SOAK)(
-  'API servers recover after etcd is killed or paused',
-  async (context) => {
-    skipOnWindows('POSIX signals')
-    skipUnlessInstalled(context, 'etcd', realEtcd !== undefined)
-    const etcd = realEtcd as RealEtcd
-    const here = await served(etcd.url)
-    const pods = '/api/v1/namespaces/default/pods'
-    const pod = (name: string) => ({ apiVersion: 'v1', kind: 'Pod', metadata: { name }, spec: WEB.spec.template.spec })
-    const ready = (name: string) => expect.poll(() => here.cluster.pod(name).ready, { timeout: 60_000 }).toBe(true)
-    // As upstream, a failed taint removal is retried only with the next status heartbeat, five minutes later.
-    const tainted = () => here.cluster.get<Node>('nodes').filter(({ spec }) => (spec?.taints ?? []).length > 0)
-    await expect.poll(() => tainted().map(({ metadata }) => metadata.name), { timeout: 60_000 }).toEqual([])
-    await etcd.kill()
-    await expect(postToControlApi(here.kubeconfig, pods, pod('refused'), 201)).rejects.toThrow('connection refused')
-    await etcd.restart()
-    await expect
-      .poll(() => postToControlApi(here.kubeconfig, pods, pod('after-death'), 201).then(() => 'made', String), {
-        timeout: 60_000,
-      })
-      .toMatch(/made|already exists/)
-    await ready('after-death')
-    etcd.pause()
-    const created = postToControlApi(here.kubeconfig, pods, pod('meanwhile'), 201)
-    setTimeout(() => etcd.resume(), 500)
-    await created
-    await ready('meanwhile')
-    here.close()
-  },
-  120_000,
-)
+test('API servers recover after etcd is killed or paused', async (context) => {
+  skipOnWindows('POSIX signals')
+  skipUnlessInstalled(context, 'etcd', realEtcd !== undefined)
+  const etcd = realEtcd as RealEtcd
+  const here = await served(etcd.url)
+  const pods = '/api/v1/namespaces/default/pods'
+  const pod = (name: string) => ({ apiVersion: 'v1', kind: 'Pod', metadata: { name }, spec: WEB.spec.template.spec })
+  const ready = (name: string) => expect.poll(() => here.cluster.pod(name).ready, { timeout: 60_000 }).toBe(true)
+  // As upstream, a failed taint removal is retried only with the next status heartbeat, five minutes later.
+  const tainted = () => here.cluster.get<Node>('nodes').filter(({ spec }) => (spec?.taints ?? []).length > 0)
+  await expect.poll(() => tainted().map(({ metadata }) => metadata.name), { timeout: 60_000 }).toEqual([])
+  await etcd.kill()
+  await expect(postToControlApi(here.kubeconfig, pods, pod('refused'), 201)).rejects.toThrow('connection refused')
+  await etcd.restart()
+  await expect
+    .poll(() => postToControlApi(here.kubeconfig, pods, pod('after-death'), 201).then(() => 'made', String), {
+      timeout: 60_000,
+    })
+    .toMatch(/made|already exists/)
+  await ready('after-death')
+  etcd.pause()
+  const created = postToControlApi(here.kubeconfig, pods, pod('meanwhile'), 201)
+  setTimeout(() => etcd.resume(), 500)
+  await created
+  await ready('meanwhile')
+  here.close()
+}, 120_000)
 
 test('an API server fails over from an unreachable etcd member', async (context) => {
   skipUnlessInstalled(context, 'etcd', realEtcd !== undefined)

@@ -94,7 +94,7 @@ describe('a search', { timeout: 600_000 }, () => {
     )
   })
 
-  test.runIf(IS_SOAK).each(['leader', 'configmap-leader'])(
+  test.each(sampleRows(['leader', 'configmap-leader'], 1))(
     'ignores renewals, and releases the lock of a killed %s',
     (behaviour) => {
       expectPass(search(provisioning, getCommand(behaviour), { faults: ['crash'] }, PATIENT), 3)
@@ -111,7 +111,7 @@ describe('a search', { timeout: 600_000 }, () => {
     )
   })
 
-  test.runIf(IS_SOAK)('serves a watch over WebSocket, and ends it with a fault', () => {
+  test('serves a watch over WebSocket, and ends it with a fault', () => {
     const command = getCommand('websocket', 'exit-after-watch')
     const verdict = search(provisioning, command, { faults: ['missed-event'], budget: 1 })
     expect(verdict.failures).toEqual([])
@@ -139,7 +139,7 @@ describe('a search', { timeout: 600_000 }, () => {
     expectPass(search({ ...defaulting, initialManifests: read(CRD, WEBHOOK, WIDGET) }, getCommand('webhook')), 3)
   })
 
-  test.runIf(IS_SOAK)('is inconclusive if the ServiceAccount lacks a permission', () => {
+  test('is inconclusive if the ServiceAccount lacks a permission', () => {
     const check = (...resources: string[]) =>
       search(
         { ...provisioning, initialManifests: read(...createAccount(resources)) },
@@ -165,7 +165,7 @@ describe('a search', { timeout: 600_000 }, () => {
     return search(executing, getCommand(), { faults: ['crash'], budget: 1 })
   }
 
-  test.runIf(IS_SOAK)('lets the operator run a command in a pod', () => {
+  test('lets the operator run a command in a pod', () => {
     const execs = ['web/exec?command=echo&command=hello', 'absent/exec?command=true']
     const verdict = searchWithExecs(execs, ['hello\n', expect.stringContaining('404')])
     expect(verdict.status, formatDiagnostics(verdict)).toBe('passed')
@@ -176,7 +176,7 @@ describe('a search', { timeout: 600_000 }, () => {
     expect(verdict.inconclusive).toMatchObject([{ message: expect.stringContaining('exec with input') }])
   })
 
-  test.runIf(IS_SOAK)('runs the paths of a model', () => {
+  test('runs the paths of a model', () => {
     const [path] = listPathScenarios({
       machine: createMachine({
         id: 'widget',
@@ -194,12 +194,12 @@ describe('a search', { timeout: 600_000 }, () => {
   })
 })
 
-describe.runIf(IS_SOAK)("an operator's timers and clock", { timeout: 600_000 }, () => {
+describe("an operator's timers and clock", { timeout: 600_000 }, () => {
   const RESTARTED = { message: expect.stringContaining('restarted in place of waiting') }
   const LOST_RESPONSE = { faults: ['lose-response'], budget: 1 } as const
   const DEFAULTS = { requeueTime: undefined }
 
-  test('restarts drive an operator with a long requeue, and a warning says so', () => {
+  test.runIf(IS_SOAK)('restarts drive an operator with a long requeue, and a warning says so', () => {
     const verdict = search(provisioning, getCommand('long-requeue'))
     expectPass(verdict, 4)
     expect(verdict.warnings).toMatchObject([RESTARTED])
@@ -216,22 +216,22 @@ describe.runIf(IS_SOAK)("an operator's timers and clock", { timeout: 600_000 }, 
     expect(failures[0]?.details.join()).not.toContain('--requeue-time')
   })
 
-  test('an operator that changes something at every restart has no final state', () => {
+  test.runIf(IS_SOAK)('an operator that changes something at every restart has no final state', () => {
     const verdict = search(provisioning, getCommand('start-harm'))
     expect(verdict.status).toBe('inconclusive')
     expect(formatDiagnostics(verdict)).toMatch(/restarted 5 times.*ConfigMap default\/started-/s)
   })
 
-  test('reads that change nothing are not work', () => {
+  test.runIf(IS_SOAK)('reads that change nothing are not work', () => {
     expect(search(provisioning, getCommand('poll', 'bug')).failures).toMatchObject([{ object: 'ConfigMap/default/a' }])
   })
 
-  test('a slow retry passes', () => {
+  test.runIf(IS_SOAK)('a slow retry passes', () => {
     const verdict = search(provisioning, getCommand('slow-retry'), LOST_RESPONSE, DEFAULTS)
     expect(verdict.status, formatDiagnostics(verdict)).toBe('passed')
   })
 
-  test('a retry that does not come is inconclusive, unless the user has said how late it may be', () => {
+  test.runIf(IS_SOAK)('a retry that does not come is inconclusive, unless the user has said how late it may be', () => {
     const { inconclusive } = search(provisioning, getCommand('no-retry'), LOST_RESPONSE, DEFAULTS)
     expect(inconclusive).toMatchObject([{ property: 'the operator retries a failed write' }])
     const { failures } = search(provisioning, getCommand('no-retry'), LOST_RESPONSE)

@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest'
 import { type CheckManifestsOptions, checkManifests } from '#check/check-manifests'
 import { createCluster } from '#cluster/create'
+import { IS_SOAK } from '#test/support/soak'
 
 const deployment = (name: string, { cpu = '100m', port = 80, container = '' } = {}) => `---
 apiVersion: apps/v1
@@ -46,7 +47,7 @@ test('only the input is tested and blamed', () => {
   expect(ok).toBe(true)
 })
 
-test('the other workloads take up room', () => {
+test.runIf(IS_SOAK)('the other workloads take up room', () => {
   const { allocatable } = live.get('nodes')[0]?.status ?? {}
   const cpu = `${Number.parseInt(String(allocatable?.['cpu']), 10) - 1}`
   expect(check(deployment('new', { cpu })).findings).toMatchObject([
@@ -54,7 +55,7 @@ test('the other workloads take up room', () => {
   ])
 })
 
-test('a Service of the dump is checked if the input changes its pods', () => {
+test.runIf(IS_SOAK)('a Service of the dump is checked if the input changes its pods', () => {
   const { findings } = check(deployment('web', { port: 81 }))
   expect(findings).toMatchObject([{ object: 'Service/default/web', severity: 'error' }])
 })

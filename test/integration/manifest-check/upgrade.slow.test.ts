@@ -4,6 +4,7 @@ import type { Manifest } from '#machines/index'
 import { type CheckManifestsOptions, checkManifests } from '#machines/testing'
 import { NOT_RENDERED_ANNOTATION } from '#manifests/applications'
 import { attachManifestSource } from '#manifests/source-position'
+import { IS_SOAK, sampleRows } from '#test/support/soak'
 import {
   autoscaler,
   budget,
@@ -24,7 +25,7 @@ const checkUpgrade = (base: Manifest[], manifests: Manifest[], options: CheckMan
 const listNew = ({ findings }: ReturnType<typeof checkManifests>) =>
   findings.filter(({ status }) => status === 'new').map((each) => `${each.severity} ${each.cause} ${each.object}`)
 
-test.for(UPGRADE_CASES)('the upgrade fails when %s', ([, finding, base, faulty, sound, options]) => {
+test.for(sampleRows(UPGRADE_CASES, 3))('the upgrade fails when %s', ([, finding, base, faulty, sound, options]) => {
   const report = checkUpgrade(base, faulty, options)
   expect(listNew(report)).toContain(finding)
   expect(new Set(report.findings.map(({ experiment }) => experiment))).toEqual(new Set(['upgrade']))
@@ -34,7 +35,7 @@ test.for(UPGRADE_CASES)('the upgrade fails when %s', ([, finding, base, faulty, 
   expect(passed.experiments.at(-1)).toMatchObject({ name: 'upgrade', passed: true })
 })
 
-test.each([
+test.runIf(IS_SOAK).each([
   ['selector-mismatch', service({ selector: { app: 'wbe' } })],
   ['port-not-served', service({ ports: [{ port: 80, targetPort: 'http' }] })],
 ])('the upgrade shares the finding %s with the deployment', (cause, broken) => {
@@ -42,13 +43,13 @@ test.each([
   expect(findings).toMatchObject([{ cause, severity: 'error', experiments: ['deploy', 'upgrade'] }])
 })
 
-test('a new policy may deny all but the clients in the input', () => {
+test.runIf(IS_SOAK)('a new policy may deny all but the clients in the input', () => {
   const base = [web(), service(), calling('http://web')]
   const policy = networkPolicy({ ingress: [{ from: [{ podSelector: { matchLabels: { app: 'client' } } }] }] })
   expect(listNew(checkUpgrade(base, [...base, policy]))).toEqual([])
 })
 
-test('pruning is no assumption for a chart', () => {
+test.runIf(IS_SOAK)('pruning is no assumption for a chart', () => {
   const source = { file: 'templates/web.yaml', line: 1, column: 1, renderedBy: 'helm' }
   const base = [
     attachManifestSource({
@@ -63,7 +64,7 @@ test('pruning is no assumption for a chart', () => {
   ])
 })
 
-test.each([
+test.runIf(IS_SOAK).each([
   [true, []],
   [false, ['error rejected Job/default/web']],
 ])('a Flux Kustomization with force: %s', (force, findings) => {
@@ -80,7 +81,7 @@ test.each([
   expect(listNew(checkUpgrade(createInput('true'), createInput('echo')))).toEqual(findings)
 })
 
-test('the advice for a hook that lacks a ConfigMap depends on whether the input has it', () => {
+test.runIf(IS_SOAK)('the advice for a hook that lacks a ConfigMap depends on whether the input has it', () => {
   const containers = [{ name: 'c', image: 'busybox', envFrom: [{ configMapRef: { name: 'web' } }] }]
   const createHook = (event: string) => ({
     ...hook(event, ''),
@@ -92,19 +93,19 @@ test('the advice for a hook that lacks a ConfigMap depends on whether the input 
   expect(getAdvice([createHook('pre-upgrade'), configMap()], 'upgrade')).toContain('Make that a pre-upgrade hook')
 })
 
-test('the upgrade applies what a chart renders for upgrades', () => {
+test.runIf(IS_SOAK)('the upgrade applies what a chart renders for upgrades', () => {
   const upgraded = [web(), hook('pre-upgrade', 'false')]
   const check = new ManifestCheck([web()], { ...SMALL, base: [web()] }, { upgraded })
   expect(check.run({ experiment: 'upgrade' }).violations).toMatchObject([{ cause: 'hook-failed' }])
 })
 
-test('an application that only the base can render makes the check inconclusive', () => {
+test.runIf(IS_SOAK)('an application that only the base can render makes the check inconclusive', () => {
   const unrendered = rename(release, 'db', { annotations: { [NOT_RENDERED_ANNOTATION]: 'its source is unknown' } })
   const check = (before: Manifest) => checkUpgrade([web(), before], [web(), unrendered], { experiments: ['deploy'] })
   expect([check(release).status, check(unrendered).status]).toEqual(['inconclusive', 'passed'])
 })
 
-test('an object that is exempt from pruning stays', () => {
+test.runIf(IS_SOAK)('an object that is exempt from pruning stays', () => {
   const kept = rename(configMap(), 'web', KEEP)
   expect(listNew(checkUpgrade([reading('web'), kept], [reading('next'), rename(configMap(), 'next')]))).toEqual([])
 })
@@ -125,23 +126,23 @@ describe('the findings of the base', () => {
     expect(report.failures.map(({ object }) => object)).toEqual(['Service/default/c'])
   })
 
-  test('are not fixed by removing their object', () => {
+  test.runIf(IS_SOAK)('are not fixed by removing their object', () => {
     expect(check([web(), broken('b')]).fixed).toEqual([])
   })
 
-  test('are new if they keep this upgrade from completing', () => {
+  test.runIf(IS_SOAK)('are new if they keep this upgrade from completing', () => {
     const quota = object('v1', 'ResourceQuota', { hard: { pods: '2' } })
     const options = { experiments: ['upgrade', 'rollout'] } as const
     const report = checkUpgrade([web(), quota], [web({}, {}, { image: 'nginx:2' }), quota], options)
     expect(listNew(report)).toEqual(['error quota Deployment/default/web'])
   })
 
-  test('fail the check only on request', () => {
+  test.runIf(IS_SOAK)('fail the check only on request', () => {
     expect(check([web(), broken('b')]).status).toBe('passed')
     expect(check([web(), broken('b')], { failOnExisting: true }).status).toBe('failed')
   })
 
-  test('are not fixed by a change that keeps the workload from starting', () => {
+  test.runIf(IS_SOAK)('are not fixed by a change that keeps the workload from starting', () => {
     const recreating = { strategy: { type: 'Recreate' } }
     const crashing = web(recreating, {}, { image: 'busybox', command: ['false'] })
     const options = { experiments: ['rollout'] } as const
@@ -150,7 +151,7 @@ describe('the findings of the base', () => {
   })
 })
 
-test.each([
+test.runIf(IS_SOAK).each([
   ['rejected', [web({ replicas: -1 })], /spec\.replicas/],
   ['invalid', [{ ...web(), kind: 'Deploymnet' }], /Deploymnet/],
   ['stopped by a hook', [web(), hook('pre-install', 'false')], /pre-install hook failed/],
@@ -183,7 +184,7 @@ describe('workloads are skipped', () => {
     expect(new Set(jobs.map(({ experiment }) => experiment))).toEqual(new Set(['deploy', 'upgrade']))
   })
 
-  test('unless they read the Secret that a changed custom resource creates', () => {
+  test.runIf(IS_SOAK)('unless they read the Secret that a changed custom resource creates', () => {
     const workloads = [web({}, {}, { envFrom: [{ secretRef: { name: 'token' } }] }), app('other')]
     const fetching = (secretKey: string) =>
       object('external-secrets.io/v1', 'ExternalSecret', { data: [{ secretKey }] }, { name: 'token' })
@@ -192,7 +193,7 @@ describe('workloads are skipped', () => {
     )
   })
 
-  test.each([
+  test.runIf(IS_SOAK).each([
     ['a ConfigMap, which also reaches the client', base.with(1, { ...settings, data: { a: 'c' } }), ['other']],
     ['a budget', [...base, budget({ selector: { matchLabels: { app: 'other' } } })], ['client', 'web']],
     ['an autoscaler', [...base, autoscaler('client')], ['other', 'web']],
@@ -206,16 +207,19 @@ describe('workloads are skipped', () => {
     expect(jobs.filter(({ target = '' }) => ids(...skipped).includes(target))).toEqual([])
   })
 
-  test('unless they shared a budget with a workload that is removed', () => {
+  test.runIf(IS_SOAK)('unless they shared a budget with a workload that is removed', () => {
     const { base: summary } = plan([web(), budget()], { base: [web(), rename(web(), 'canary'), budget()] })
     expect(summary?.skipped).toEqual([])
   })
 
-  test('and a named experiment that is left without a target does not make the check inconclusive', () => {
-    expect(checkUpgrade([web()], [web()], { experiments: ['rollout'] })).toMatchObject({
-      status: 'passed',
-      changes: [],
-      base: { skipped: ids('web') },
-    })
-  })
+  test.runIf(IS_SOAK)(
+    'and a named experiment that is left without a target does not make the check inconclusive',
+    () => {
+      expect(checkUpgrade([web()], [web()], { experiments: ['rollout'] })).toMatchObject({
+        status: 'passed',
+        changes: [],
+        base: { skipped: ids('web') },
+      })
+    },
+  )
 })

@@ -7,6 +7,7 @@ import { getExitCode } from '#cli/output/verdict'
 import { defineController } from '#machines/index'
 import { type CheckManifestsOptions, checkManifests } from '#machines/testing'
 import { MachineCrashedError } from '#runtime/actor-system'
+import { IS_SOAK } from '#test/support/soak'
 import { object, service, web } from './fixtures.ts'
 
 const OPTIONS: CheckManifestsOptions = { experiments: ['rollout'], timeout: '30s', cluster: { nodes: 1, zones: 1 } }
@@ -24,7 +25,7 @@ describe('a bug of the simulator', () => {
     expect(() => getCheck().run(job)).toThrow(new TypeError('bug'))
   })
 
-  test('is neither a finding, nor a skip reason, nor a patch that does not help', () => {
+  test.runIf(IS_SOAK)('is neither a finding, nor a skip reason, nor a patch that does not help', () => {
     const { disrupt } = rollout
     const spy = vi.spyOn(rollout, 'disrupt').mockImplementation(() => {
       throw new MachineCrashedError('bug', { machine: 'kubelet' })
@@ -59,7 +60,7 @@ test.each([
   expect(report.experiments.find(({ passed }) => passed === false)?.name).toBe(experiment)
 })
 
-test("a Service may select the cluster's own pods", () => {
+test.runIf(IS_SOAK)("a Service may select the cluster's own pods", () => {
   const spec = { selector: { 'k8s-app': 'kube-dns' }, ports: [{ port: 53 }] }
   const dns = object('v1', 'Service', spec, { namespace: 'kube-system' })
   expect(checkManifests([web(), dns], { ...OPTIONS, cluster: { nodes: 1, systemPods: true } })).toMatchObject({

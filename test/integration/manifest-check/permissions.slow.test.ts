@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { type Cluster, createCluster, type Manifest } from '#machines/index'
 import { type CheckManifestsOptions, checkManifests } from '#machines/testing'
+import { IS_SOAK } from '#test/support/soak'
 import { access, calling, pod, web } from './fixtures.ts'
 
 const ACCOUNT = '/var/run/secrets/kubernetes.io/serviceaccount'
@@ -23,7 +24,7 @@ describe('a container calls the API with its token', () => {
   }
   const run = (script: string, cluster = fork(), name = 'client') => cluster.exec(`pod/${name}`, ['sh', '-c', script])
 
-  test.each([
+  test.runIf(IS_SOAK).each([
     ['kubectl get pods', 0],
     ['kubectl get po client -o jsonpath={.items[0]}', 0],
     ['kubectl get pods -A', 1],
@@ -54,11 +55,11 @@ describe('a container calls the API with its token', () => {
     )
   })
 
-  test('kubectl fails without a token', () => {
+  test.runIf(IS_SOAK)('kubectl fails without a token', () => {
     expect(run('kubectl get pods', fork(), 'tokenless').stderr).toContain('localhost:8080')
   })
 
-  test('kubectl fails while the API server is down', () => {
+  test.runIf(IS_SOAK)('kubectl fails while the API server is down', () => {
     const cluster = fork()
     const script = 'sleep 20; kubectl get pods || echo down; sleep 99'
     cluster.apply(
@@ -73,27 +74,30 @@ describe('a container calls the API with its token', () => {
 
 const options: CheckManifestsOptions = { experiments: ['deploy'], timeout: '30s', cluster: { nodes: 1, zones: 1 } }
 
-test('a subject is not missing if it is a deleted hook, part of the platform, or in another installation', () => {
-  const [account, role, binding] = access('default')
-  const annotations = { 'helm.sh/hook': 'pre-install', 'helm.sh/hook-delete-policy': 'hook-succeeded' }
-  const subjects = [
-    { kind: 'ServiceAccount', name: 'web', namespace: 'default' },
-    { kind: 'ServiceAccount', name: 'web', namespace: 'staging' },
-    { kind: 'ServiceAccount', name: 'cloud-agent', namespace: 'kube-system' },
-  ]
-  const manifests = [
-    { ...account, metadata: { name: 'web', annotations } },
-    { ...role, metadata: { name: 'web', namespace: 'kube-system' } },
-    { ...binding, metadata: { name: 'web', namespace: 'kube-system' }, subjects },
-    web(),
-  ] as Manifest[]
-  const { findings, measurements } = checkManifests(manifests, options)
-  expect(findings).toEqual([])
-  expect(measurements.filter(({ object }) => object === 'RoleBinding/kube-system/web')).toHaveLength(2)
-})
+test.runIf(IS_SOAK)(
+  'a subject is not missing if it is a deleted hook, part of the platform, or in another installation',
+  () => {
+    const [account, role, binding] = access('default')
+    const annotations = { 'helm.sh/hook': 'pre-install', 'helm.sh/hook-delete-policy': 'hook-succeeded' }
+    const subjects = [
+      { kind: 'ServiceAccount', name: 'web', namespace: 'default' },
+      { kind: 'ServiceAccount', name: 'web', namespace: 'staging' },
+      { kind: 'ServiceAccount', name: 'cloud-agent', namespace: 'kube-system' },
+    ]
+    const manifests = [
+      { ...account, metadata: { name: 'web', annotations } },
+      { ...role, metadata: { name: 'web', namespace: 'kube-system' } },
+      { ...binding, metadata: { name: 'web', namespace: 'kube-system' }, subjects },
+      web(),
+    ] as Manifest[]
+    const { findings, measurements } = checkManifests(manifests, options)
+    expect(findings).toEqual([])
+    expect(measurements.filter(({ object }) => object === 'RoleBinding/kube-system/web')).toHaveLength(2)
+  },
+)
 
 describe('a denied call', () => {
-  test('is a warning if the ServiceAccount belongs to the platform, which may grant more', () => {
+  test.runIf(IS_SOAK)('is a warning if the ServiceAccount belongs to the platform, which may grant more', () => {
     const manifests = [...access('default').slice(1), calling('kubectl get secrets')]
     expect(checkManifests(manifests, { ...options, assumeMissing: true }).findings).toMatchObject([
       { cause: 'forbidden', severity: 'warning' },
@@ -106,7 +110,7 @@ describe('a denied call', () => {
     ])
   })
 
-  test('is a warning if the input leaves the permissions to somebody else', () => {
+  test.runIf(IS_SOAK)('is a warning if the input leaves the permissions to somebody else', () => {
     expect(checkManifests([calling('kubectl get pods', 'default')], options).findings).toMatchObject([
       {
         cause: 'forbidden',

@@ -3,38 +3,44 @@ import { createCluster } from '#cluster/create'
 import type { ExperimentName } from '#cluster/options/check-settings'
 import type { Manifest } from '#machines/index'
 import { type CheckManifestsOptions, checkManifests } from '#machines/testing'
+import { IS_SOAK, sampleRows } from '#test/support/soak'
 import { budget, cronJob, job, object, web } from './fixtures.ts'
 
 const check = (manifests: Manifest[], experiment: ExperimentName, options: CheckManifestsOptions = {}) =>
   checkManifests(manifests, { verify: false, cluster: { nodes: 1, zones: 1 }, experiments: [experiment], ...options })
 const saying = (text: string) => ({ message: expect.stringContaining(text) })
 
-test.for([
+const LONG_JOBS = [
   [1, '24h', [{ cause: 'crash', ...saying('BackoffLimitExceeded') }], []],
   [1, '10m', [{ cause: 'crash' }], []],
   [1, '1m', [], [saying('not checked: how its Job ends')]],
   [0, '24h', [], []],
-] as const)('a long Job that exits with %i is followed for up to %s', ([code, lookAhead, findings, measurements]) => {
-  const spec = { ...job(`sleep 420; exit ${code}`), backoffLimit: 2 }
-  const report = check([cronJob('', { jobTemplate: { spec } })], 'deploy', { lookAhead })
-  expect(report).toMatchObject({ findings, measurements })
-})
+] as const
 
-test('neither idle time nor scheduled runs keep a Job from being followed for 20 hours', () => {
+test.for(sampleRows(LONG_JOBS, 1))(
+  'a long Job that exits with %i is followed for up to %s',
+  ([code, lookAhead, findings, measurements]) => {
+    const spec = { ...job(`sleep 420; exit ${code}`), backoffLimit: 2 }
+    const report = check([cronJob('', { jobTemplate: { spec } })], 'deploy', { lookAhead })
+    expect(report).toMatchObject({ findings, measurements })
+  },
+)
+
+test.runIf(IS_SOAK)('neither idle time nor scheduled runs keep a Job from being followed for 20 hours', () => {
   const spec = { ...job('sleep 72000; exit 1'), backoffLimit: 0 }
   const frequent = { ...cronJob('true', { schedule: '* * * * *' }), metadata: { name: 'frequent' } }
   const { findings } = check([frequent, cronJob('', { jobTemplate: { spec } })], 'deploy')
   expect(findings).toMatchObject([{ cause: 'crash', ...saying('has not succeeded after 20h') }])
 })
 
-test('the check says that it does not disrupt Jobs', () => {
+test.runIf(IS_SOAK)('the check says that it does not disrupt Jobs', () => {
   expect(check([object('batch/v1', 'Job', job('true'))], 'drain')).toMatchObject({
     measurements: [{ object: 'Job/default/web', ...saying('no experiment targets running Jobs') }],
     inconclusive: [saying('other than a Job or CronJob')],
   })
 })
 
-test('the explanation of a failed Job does not date its Event to the present', () => {
+test.runIf(IS_SOAK)('the explanation of a failed Job does not date its Event to the present', () => {
   const cluster = createCluster({ nodes: 1 })
   cluster.apply(object('batch/v1', 'Job', { ...job('sleep 99'), activeDeadlineSeconds: 5 }))
   cluster.run('2m')

@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { ManifestCheck } from '#check/check-manifests'
 import type { Manifest } from '#machines/index'
 import { type CheckManifestsOptions, checkManifests, type ExperimentName } from '#machines/testing'
+import { IS_SOAK } from '#test/support/soak'
 import {
   annotatePods,
   autoscaler,
@@ -84,7 +85,7 @@ describe('the what-if', () => {
     expect(check(manifests, experiment, options)).toMatchObject({ ok: true, findings })
   })
 
-  test.each<[string, Manifest[]]>([
+  test.runIf(IS_SOAK).each<[string, Manifest[]]>([
     ['a probe', [web({}, {}, unknown), service()]],
     ['a known start-up time', [profiled(unprobed, 'readyAfter: 10ms'), service()]],
     ['no Service', [unprobed]],
@@ -103,7 +104,7 @@ describe('the what-if', () => {
   })
 
   const nginx = web({}, {}, { readinessProbe: undefined })
-  test.each([
+  test.runIf(IS_SOAK).each([
     ['a built-in profile', nginx, ['not checked: what happens if the program needs 10s to start']],
     ["the user's profile", profiled(nginx, 'readyAfter: 10ms'), []],
     ['a probe', web(), []],
@@ -111,31 +112,31 @@ describe('the what-if', () => {
     expect(check([workload, service()], 'rollout').assumptions.map(({ detail }) => detail)).toEqual(details)
   })
 
-  test('has a patch that is verified, although the what-if then no longer runs', () => {
+  test.runIf(IS_SOAK)('has a patch that is verified, although the what-if then no longer runs', () => {
     const { findings } = check([peers('--join=web-0.web:80'), headless()], 'deploy', { verify: true })
     expect(findings).toMatchObject([{ verified: true, patch: { patch: { spec: { publishNotReadyAddresses: true } } } }])
   })
 
-  test('is not needed for a script that is known not to listen', () => {
+  test.runIf(IS_SOAK)('is not needed for a script that is known not to listen', () => {
     expect(check([web(), service(), report(script('sleep 20'))]).findings).toMatchObject([
       { cause: 'broad-selector', severity: 'error' },
     ])
   })
 })
 
-test('a second node in the zone of a disk is no what-if', () => {
+test.runIf(IS_SOAK)('a second node in the zone of a disk is no what-if', () => {
   expect(check([mounting(), claim, service()], 'rollout', CLOUD).findings).toMatchObject([
     { cause: 'multi-attach', severity: 'error' },
   ])
 })
 
-test('a workload with a ReadWriteOnce claim is not told to add a replica', () => {
+test.runIf(IS_SOAK)('a workload with a ReadWriteOnce claim is not told to add a replica', () => {
   const { findings, measurements } = check([mounting(), claim, service()], 'pod-loss')
   expect(findings).toEqual([])
   expect(measurements[0]?.message).toContain('its claim allows only one replica')
 })
 
-test('pods that fail as they start and as they stop get a finding and a patch for each', () => {
+test.runIf(IS_SOAK)('pods that fail as they start and as they stop get a finding and a patch for each', () => {
   const careless = profiled(
     web({}, {}, { ...unknown, readinessProbe: undefined, lifecycle: undefined }),
     'readyAfter: 3s',
@@ -160,7 +161,7 @@ describe('a selector that needs one more label', () => {
       subjects: [{ kind: 'ServiceAccount', name: 'default' }],
     },
   ]
-  test.each<[string, Manifest[], string[]]>([
+  test.runIf(IS_SOAK).each<[string, Manifest[], string[]]>([
     ['may not patch pods', [web()], ['error']],
     ['may patch pods', [web(), ...mayPatch], ['warning']],
     ['sets it', [profiled(web(), 'labels: role=leader'), ...mayPatch], []],
@@ -170,14 +171,17 @@ describe('a selector that needs one more label', () => {
   })
 })
 
-test('a workload that is unready because of an assumption is a warning, and does not count as tested', () => {
-  expect(check([web({}, { nodeSelector: { pool: 'gpu' } })])).toMatchObject({
-    status: 'inconclusive',
-    findings: [{ severity: 'warning' }],
-  })
-})
+test.runIf(IS_SOAK)(
+  'a workload that is unready because of an assumption is a warning, and does not count as tested',
+  () => {
+    expect(check([web({}, { nodeSelector: { pool: 'gpu' } })])).toMatchObject({
+      status: 'inconclusive',
+      findings: [{ severity: 'warning' }],
+    })
+  },
+)
 
-test('a crash that follows from an unknown program in a script is a warning', () => {
+test.runIf(IS_SOAK)('a crash that follows from an unknown program in a script is a warning', () => {
   const unknownProgram = pod(
     'web',
     { restartPolicy: 'Never' },
@@ -188,7 +192,7 @@ test('a crash that follows from an unknown program in a script is a warning', ()
   ])
 })
 
-test.each([
+test.runIf(IS_SOAK).each([
   ['8080', []],
   ['9090', [{ cause: 'dependency', detail: 'web:80' }]],
 ])('an address without a port, beside the setting %s, has the findings %j', (port, findings) => {
@@ -205,7 +209,7 @@ test.each([
   expect(check([web(), service({ ports: [{ port: 8080, targetPort: 80 }] }), caller]).findings).toMatchObject(findings)
 })
 
-test('an autoscaler that allows one replica gets the patch, whatever the Deployment says', () => {
+test.runIf(IS_SOAK)('an autoscaler that allows one replica gets the patch, whatever the Deployment says', () => {
   const scaled = web({}, {}, { resources: { requests: { cpu: '100m' } } })
   const job = { experiment: 'pod-loss', variant: 'all', target: 'Deployment/default/web' } as const
   expect(new ManifestCheck([scaled, service(), autoscaler('web')], SMALL).run(job).violations).toMatchObject([
@@ -220,13 +224,13 @@ describe('a StatefulSet pod on a dead node', () => {
   const loseNode = (manifests: Manifest[], options: CheckManifestsOptions) =>
     new ManifestCheck(manifests, { ...SMALL, ...options }).run({ experiment: 'node-loss', target: 'node-1' })
 
-  test('is measured, with advice that was tried', () => {
+  test.runIf(IS_SOAK)('is measured, with advice that was tried', () => {
     const { violations, measurements } = loseNode([statefulSet(), service()], TWO_NODES)
     expect(violations).toEqual([])
     expect(measurements[0]?.message).toContain('out-of-service (tried: it recovers)')
   })
 
-  test('needs a spare node in the zone of its disk', () => {
+  test.runIf(IS_SOAK)('needs a spare node in the zone of its disk', () => {
     const stateful = statefulSet({ volumeClaimTemplates: [{ metadata: { name: 'v' }, spec: storage }] })
     expect(loseNode([stateful], CLOUD).violations).toMatchObject([{ cause: 'volume-topology', recoversWithFix: true }])
   })

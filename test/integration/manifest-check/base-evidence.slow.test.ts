@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import type { Manifest } from '#machines/index'
 import { type CheckManifestsOptions, checkManifests } from '#machines/testing'
+import { IS_SOAK } from '#test/support/soak'
 import { abrupt, configMap, crowded, object, script, service, web } from './fixtures.ts'
 import { hook, rename } from './upgrade-cases.ts'
 
@@ -57,13 +58,13 @@ describe('a host for which pods wait', () => {
   }
   const known = ['nc -z broker.queues.svc.cluster.local 5672', 'nslookup db', 'wget -qO- http://nas.home.lan']
 
-  test('responds in both versions if the base needs it, and is listed', () => {
+  test.runIf(IS_SOAK)('responds in both versions if the base needs it, and is listed', () => {
     const report = check([waitingFor('nginx:1', ...known)], [waitingFor('nginx:2', ...known)])
     expect([report.status, listFindings(report)]).toEqual(['passed', []])
     expect(JSON.stringify(report.assumptions.filter(({ feature }) => feature === 'external-host'))).toContain('broker')
   })
 
-  test('does not respond if only the change needs it', () => {
+  test.runIf(IS_SOAK)('does not respond if only the change needs it', () => {
     const report = check([waitingFor('nginx', 'nc -z db 1')], [waitingFor('nginx', 'nc -z db 1', 'nc -z cache 1')])
     expect(report.ok).toBe(false)
     expect(report.findings[0]?.evidence.join()).toContain('to cache:1')
@@ -75,7 +76,7 @@ describe('a reference for which the base is no evidence', () => {
   const withNewKey = reading(fromSecret('db'), fromSecret('db', 'b'))
   const [MISSING, NEW] = ['new error missing-configuration', 'new warning new-reference']
 
-  test.for<[string, Manifest[], Manifest[], boolean, string]>([
+  test.runIf(IS_SOAK).for<[string, Manifest[], Manifest[], boolean, string]>([
     ['is not supplied beside one that is', [db], [reading(fromSecret('db'), fromSecret('api'))], false, MISSING],
     ['is supplied on request', [web()], [web({}, mounting('data'))], true, NEW],
     ['is supplied if it replaces an unknown name', [reading(fromSecret('bd'))], [db], false, NEW],
@@ -111,7 +112,7 @@ describe('a reference for which the base is no evidence', () => {
   })
 })
 
-test('a change may add what the base lacks, with other immutable fields than a placeholder has', () => {
+test.runIf(IS_SOAK)('a change may add what the base lacks, with other immutable fields than a placeholder has', () => {
   const app = web({}, { priorityClassName: 'high' }, { env: [fromSecret('db')] })
   const priority = { apiVersion: 'scheduling.k8s.io/v1', kind: 'PriorityClass', metadata: { name: 'high' }, value: 5 }
   const added = [secret('db', { ...DATA, type: 'example.com/token' }), priority]
@@ -119,40 +120,40 @@ test('a change may add what the base lacks, with other immutable fields than a p
   expect([report.status, listFindings(report)]).toEqual(['passed', []])
 })
 
-test('a pod that needs a supplied hostname can have a volume of the default class', () => {
+test.runIf(IS_SOAK)('a pod that needs a supplied hostname can have a volume of the default class', () => {
   const spec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } }
   const pod = { ...mounting('web'), nodeSelector: { 'kubernetes.io/hostname': 'nas' } }
   const manifests = [web({ replicas: 1 }, pod), object('v1', 'PersistentVolumeClaim', spec)]
   expect(check(manifests, manifests).coverage.workloads).toBe(1)
 })
 
-test('a node that joins has the supplied labels', () => {
+test.runIf(IS_SOAK)('a node that joins has the supplied labels', () => {
   const manifests = crowded({ nodeSelector: { disk: 'ssd' } })
   const report = check(manifests, manifests, { experiments: ['new-node'], failOnExisting: true })
   expect(listFindings(report)).toEqual(['existing warning crowded-out'])
 })
 
-test('what a hook of the upgrade needs is supplied too', () => {
+test.runIf(IS_SOAK)('what a hook of the upgrade needs is supplied too', () => {
   const containers = [{ name: 'c', image: 'busybox', command: ['true'], env: [fromSecret('admin')] }]
   const migration = { ...hook('pre-upgrade', ''), spec: { template: { spec: { restartPolicy: 'Never', containers } } } }
   const report = check([web(), migration], [web({ replicas: 3 }), migration], { experiments: ['upgrade'] })
   expect([report.status, listFindings(report)]).toEqual(['passed', []])
 })
 
-test('a placeholder for a claim does not draw the replicas to one node', () => {
+test.runIf(IS_SOAK)('a placeholder for a claim does not draw the replicas to one node', () => {
   const options = { assumeMissing: true, cluster: { nodes: 2, zones: 2 }, experiments: ['drain'] } as const
   const report = checkManifests([web({}, mounting('data')), service()], { ...SMALL, ...options })
   expect([report.status, report.findings.filter(({ cause }) => cause === 'colocated-replicas')]).toEqual(['passed', []])
 })
 
 describe('a finding of the base is not fixed', () => {
-  test('if its workload no longer starts', () => {
+  test.runIf(IS_SOAK)('if its workload no longer starts', () => {
     const queue = { name: 'QUEUE', value: 'queue.messaging.svc.cluster.local:5672' }
     const createInput = (key: string) => [reading(queue, fromSecret('db', key)), secret('db', DATA)]
     expect(check(createInput('a'), createInput('b')).fixed).toEqual([])
   })
 
-  test('if its Service no longer gets requests', () => {
+  test.runIf(IS_SOAK)('if its Service no longer gets requests', () => {
     const manifests = [abrupt, service({ selector: { app: 'none' } })]
     expect(check([abrupt, service()], manifests, { experiments: ['rollout'] }).fixed).toEqual([])
   })
@@ -162,12 +163,12 @@ describe('the requests that old pods without a preStop hook drop in the upgrade'
   const checkHook = (experiments: CheckManifestsOptions['experiments']) =>
     check([abrupt, service()], [web({ replicas: 4 }), service()], { experiments })
 
-  test('are only fixed if the change adds the hook', () => {
+  test.runIf(IS_SOAK)('are only fixed if the change adds the hook', () => {
     const report = checkHook(['rollout', 'upgrade'])
     expect([listFindings(report), report.fixed.map(({ cause }) => cause)]).toEqual([[], ['dropped-requests']])
   })
 
-  test('are not new, although no rollout was asked for', () => {
+  test.runIf(IS_SOAK)('are not new, although no rollout was asked for', () => {
     expect(listFindings(checkHook(['upgrade']))).toEqual([expect.stringMatching(/^existing \w+ dropped-requests$/)])
   })
 })

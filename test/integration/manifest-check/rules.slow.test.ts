@@ -14,6 +14,7 @@ import {
   type ManifestCheckReport,
 } from '#machines/testing'
 import { deriveRandom } from '#runtime/contract'
+import { IS_SOAK } from '#test/support/soak'
 import { autoscaler, budget, script, service, slow, statefulSet, web } from './fixtures.ts'
 
 const SMALL: CheckManifestsOptions = { verify: false, timeout: '1m', cluster: { nodes: 1, zones: 1 } }
@@ -26,7 +27,7 @@ const listMeasurements = ({ measurements }: ManifestCheckReport) =>
 const TWO_NODES = { cluster: { nodes: 2, zones: 2 } }
 
 describe('the table of rules', () => {
-  test('gives the same result in any order', () => {
+  test.runIf(IS_SOAK)('gives the same result in any order', () => {
     const named = (name: string, workload: ReturnType<typeof web>) =>
       JSON.parse(JSON.stringify(workload).replaceAll('"web"', `"${name}"`)) as Manifest
     const manifests = [
@@ -75,19 +76,19 @@ describe('a Deployment that is a Helm hook', () => {
   }
   const hook = { 'helm.sh/hook': 'post-install,post-upgrade' }
 
-  test('fails the upgrade, although the base is a hook too', () => {
+  test.runIf(IS_SOAK)('fails the upgrade, although the base is a hook too', () => {
     const report = check(release('shop/web:2', hook), 'upgrade', { base: release('shop/web:1', hook) })
     expect(listCauses(report)).toEqual(['error recreated'])
     expect(report.findings[0]).toMatchObject({ harm: 'downtime', reference: `${FINDINGS_PAGE}#recreated` })
     expect(listCauses(check(release('shop/web:2', {}), 'upgrade', { base: release('shop/web:1', {}) }))).toEqual([])
   })
 
-  test('is not blamed on the placement of its pods', () => {
+  test.runIf(IS_SOAK)('is not blamed on the placement of its pods', () => {
     expect(listCauses(check(release('shop/web:1', hook), 'reapply'))).toEqual(['error recreated'])
   })
 })
 
-test('downtime in the upgrade is new, unless a restart of the base has it too', () => {
+test.runIf(IS_SOAK)('downtime in the upgrade is new, unless a restart of the base has it too', () => {
   const release = (image: string, spec = {}) => [web(spec, {}, { image }), service()]
   const recreate = { strategy: { type: 'Recreate' } }
   const upgrade = (base: Manifest[]) => check(release('shop/web:2', recreate), 'upgrade', { base })
@@ -99,7 +100,7 @@ test('downtime in the upgrade is new, unless a restart of the base has it too', 
   ])
 })
 
-test('an outage that is still going on at the end exceeds any limit', () => {
+test.runIf(IS_SOAK)('an outage that is still going on at the end exceeds any limit', () => {
   const manifests = [withVolume(statefulSet({ replicas: 1 })), service()]
   const { status, findings } = check(manifests, 'node-loss', { ...TWO_NODES, maxOutage: '1h' })
   expect(status).toBe('failed')
@@ -112,7 +113,7 @@ function withVolume(set: ReturnType<typeof statefulSet>) {
   return { ...set, spec: { ...set.spec, volumeClaimTemplates: [{ metadata: { name: 'data' }, spec }] } }
 }
 
-test.each([
+test.runIf(IS_SOAK).each([
   ['nothing more', [], {}, []],
   ['a budget', [budget()], {}, ['warning single-replica']],
   ['an autoscaler', [autoscaler('web')], {}, ['warning single-replica']],
@@ -125,12 +126,12 @@ test.each([
   expect(report.workloads[0]?.results['pod-loss']).toBe(causes.length === 0 ? 'down' : 'warning')
 })
 
-test('one replica that its rolling update deletes first is not told to scale', () => {
+test.runIf(IS_SOAK)('one replica that its rolling update deletes first is not told to scale', () => {
   const strategy = { rollingUpdate: { maxSurge: 1, maxUnavailable: 1 } }
   expect(listCauses(check([web({ replicas: 1, strategy }), service()], 'rollout'))).toEqual(['warning update-strategy'])
 })
 
-test('a missing key is reported with the nearest one', () => {
+test.runIf(IS_SOAK)('a missing key is reported with the nearest one', () => {
   const env = [{ name: 'A', valueFrom: { secretKeyRef: { name: 'db', key: 'password' } } }]
   const secret = {
     apiVersion: 'v1',
@@ -142,7 +143,7 @@ test('a missing key is reported with the nearest one', () => {
   expect(finding?.evidence[0]).toBe('There is no key password of Secret db; the nearest name is db-password')
 })
 
-test('changes to probes and to paths on the node are listed as not tested', () => {
+test.runIf(IS_SOAK)('changes to probes and to paths on the node are listed as not tested', () => {
   const release = (path: string, failureThreshold: number) => [
     web(
       {},
@@ -159,7 +160,7 @@ test('changes to probes and to paths on the node are listed as not tested', () =
   ])
 })
 
-test.each([
+test.runIf(IS_SOAK).each([
   ['OrderedReady', ['warning ordered-start']],
   ['Parallel', []],
 ])('members that find each other and keep data, with %s', (podManagementPolicy, causes) => {
@@ -198,13 +199,13 @@ test.each([
   expect(listMeasurements(report)).toContain(text)
 })
 
-test("lost capacity is a warning on the user's nodes", () => {
+test.runIf(IS_SOAK)("lost capacity is a warning on the user's nodes", () => {
   const large = web({}, {}, { resources: { requests: { cpu: '2500m' } } })
   const report = check([large], 'node-loss', { cluster: { nodes: 0, nodePools: [{ name: 'a', size: 2 }] } })
   expect(listCauses(report)).toEqual(['warning capacity'])
 })
 
-test('the advice names the lost zone to which a selector pins the replicas', () => {
+test.runIf(IS_SOAK)('the advice names the lost zone to which a selector pins the replicas', () => {
   const pinned = web({}, { nodeSelector: { 'topology.kubernetes.io/zone': 'zone-a' } })
   expect(check([pinned], 'zone-loss', TWO_NODES).findings).toMatchObject([
     { cause: 'node-selection', fix: expect.stringContaining('pins all replicas to zone-a') },

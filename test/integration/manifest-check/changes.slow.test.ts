@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest'
 import type { Manifest } from '#machines/index'
 import { type CheckManifestsOptions, checkManifests, type ManifestCheckReport } from '#machines/testing'
 import { NOT_RENDERED_ANNOTATION } from '#manifests/applications'
+import { IS_SOAK } from '#test/support/soak'
 import { budget, configMap, cronJob, object, release, script, service, web } from './fixtures.ts'
 import { app, hook, rename } from './upgrade-cases.ts'
 
@@ -52,7 +53,7 @@ describe('the coverage of a change', () => {
   ]
   const getReport = once(() => check(createInput(1), createInput(2), { experiments: ['upgrade'] }))
 
-  test.each([
+  test.runIf(IS_SOAK).each([
     ['Deployment/default/web', 'tested', 'its pods started'],
     ['ConfigMap/default/web', 'tested', 'no program read its content'],
     ['Service/default/web', 'tested', 'it got requests'],
@@ -84,13 +85,13 @@ describe('the coverage of a change', () => {
     expect(gaps).toHaveLength(Number(outcome === 'blocking'))
   })
 
-  test('does not depend on whether the upgrade can be rolled back', () => {
+  test.runIf(IS_SOAK)('does not depend on whether the upgrade can be rolled back', () => {
     const base = [configMap(), withSpec(app('removed'), { replicas: 0 })]
     const { status, findings } = check(base, [configMap({ immutable: true })], { experiments: ['upgrade'] })
     expect([status, findings.map(({ cause }) => cause)]).toEqual(['passed', ['failed-rollback']])
   })
 
-  test('accepts the nulls that a template leaves in a selector', () => {
+  test.runIf(IS_SOAK)('accepts the nulls that a template leaves in a selector', () => {
     const policy = object('networking.k8s.io/v1', 'NetworkPolicy', { podSelector: { matchLabels: null } })
     const idle = web({ replicas: 0 })
     expect(check([idle], [idle, policy, budget({ selector: { matchLabels: null } })]).changes).toHaveLength(2)
@@ -223,7 +224,7 @@ describe('what a container receives', () => {
     expect(listFindings(getReport(), 99)).toEqual(['empty-disk /data'])
   })
 
-  test('is reported without secrets', () => {
+  test.runIf(IS_SOAK)('is reported without secrets', () => {
     expect(JSON.stringify(getReport())).not.toMatch(/hush|\/ab\d|to ab\d/)
   })
 })
@@ -253,7 +254,7 @@ describe('debris of a template', () => {
     ),
   )
 
-  test.each(values)('is looked for in %s', (value) => {
+  test.runIf(IS_SOAK).each(values)('is looked for in %s', (value) => {
     expect(listFindings(getReport(), values.indexOf(value))).toEqual(SOUND.includes(value) ? [] : ['template-debris A'])
   })
 
