@@ -2,7 +2,7 @@
 import { Command, type CommandUnknownOpts } from '@commander-js/extra-typings'
 import type { EXIT_CODES } from './errors.ts'
 import { getHelpWidth, HELP_CONFIGURATION } from './help.ts'
-import { printErrorLine, reserveStdout } from './output/terminal.ts'
+import { bindStreams, printErrorLine, reserveStdout } from './output/terminal.ts'
 import { PACKAGE_VERSION } from './package-root.ts'
 
 /** The value is repeated here, because importing `errors.ts` would load the whole simulator. */
@@ -18,6 +18,7 @@ export function createProgram(commands: readonly CommandUnknownOpts[]): CommandU
     .configureOutput({ outputError: (text) => printErrorLine(text.trimEnd().replace(/^error: /, 'orrery: ')) })
     .hook('preAction', (_, command) => {
       if (command.getOptionValue('json') === true) reserveStdout()
+      else bindStreams()
     })
     .exitOverride((error) => {
       process.exit(error.exitCode === 0 ? 0 : INVALID_INPUT_EXIT_CODE)

@@ -103,14 +103,22 @@ export const listTableRows = (report: ReportedCheck): TableRow[] =>
     return { object, results: Object.fromEntries(cells) }
   })
 
-/** Counts the findings and runs. If timers were left, it also says how far the deployment was followed. */
+/** Counts the findings, warnings and runs. If timers were left, it also says how far the deployment was followed. */
 export function formatCounts(report: ManifestCheckReport): string {
-  const { findings, suppressed, fixed, base, experiments, coverage } = report
+  const { findings, suppressed, fixed, base, experiments, coverage, warnings } = report
   const added = findings.filter(({ status }) => status !== 'existing')
-  const counts = ['error', 'warning'].map((name) =>
-    pluralize(added.filter(({ severity }) => severity === name).length, base === undefined ? name : `new ${name}`),
-  )
-  if (base !== undefined) counts.push(`${findings.length - added.length} existing`, `${fixed.length} fixed`)
+  const count = (name: Finding['severity']): number => added.filter(({ severity }) => severity === name).length
+  const counts =
+    base === undefined
+      ? [pluralize(count('error'), 'error'), pluralize(count('warning') + warnings.length, 'warning')]
+      : [
+          pluralize(count('error'), 'new error'),
+          pluralize(count('warning'), 'new warning'),
+          `${findings.length - added.length} existing`,
+          `${fixed.length} fixed`,
+          // Only findings are compared with the base.
+          ...(warnings.length > 0 ? [pluralize(warnings.length, 'other warning')] : []),
+        ]
   if (suppressed.length > 0) counts.push(`${suppressed.length} suppressed`)
   const used = experiments.filter(({ runs }) => runs > 0)
   const total = used.reduce((sum, { runs }) => sum + runs, 0)

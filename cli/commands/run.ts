@@ -18,6 +18,7 @@ import { readRecording } from '../input/recording.ts'
 import type { ReadinessWaitFlags, RunRecording } from '../input/recording-setup.ts'
 import { createScenarioSetup, ScenarioRunner } from '../input/run-scenario.ts'
 import { encodeReplayToken } from '../input/token.ts'
+import type { ScriptStep } from '../inspector/protocol.ts'
 import { writeRequestedReport } from '../inspector/report.ts'
 import {
   createCommandWithInputFlags,
@@ -80,7 +81,8 @@ export const runCommand = () =>
         throw new InvalidInputError('nothing to run: pass manifests, a scenario, or a cluster dump with --from')
       const inputs = await loadInputFiles(paths, getConfiguredProfile(toConfiguredOptions(flags)), flags)
       const title = paths.length > 0 ? paths.join(' ') : 'cluster dump'
-      const outcome = inputs.scenarios.length > 0 ? runScenarios(inputs, flags) : runManifests(title, inputs, flags)
+      const { script, ...outcome } =
+        inputs.scenarios.length > 0 ? runScenarios(inputs, flags) : runManifests(title, inputs, flags)
       if (flags.json === true) printJson(outcome)
       process.exitCode = outcome.exitCode
       if (flags.report === undefined) return
@@ -88,7 +90,8 @@ export const runCommand = () =>
       const { test } = recording
       // The scenario file is trusted, because this process made the recording from a file that the user named.
       const file = test?.kind === 'scenario' ? test.file : undefined
-      await writeRequestedReport(flags, title, recording, file, outcome.ok && !outcome.checked ? undefined : outcome)
+      const verdict = outcome.ok && !outcome.checked ? undefined : outcome
+      await writeRequestedReport(flags, title, recording, file, verdict, script)
     })
 
 type RunFlags = ReadinessWaitFlags &
@@ -96,7 +99,7 @@ type RunFlags = ReadinessWaitFlags &
   ReporterFlags &
   Parameters<typeof toClusterOptions>[0] & { readonly log?: string; readonly quiet?: true }
 
-/** The output of `orrery run --json`. */
+/** The output of `orrery run --json`, apart from `script`. */
 interface RunReport extends Verdict {
   readonly exitCode: number
   /** False when the run had no workload or condition to check. */
@@ -107,6 +110,8 @@ interface RunReport extends Verdict {
   /** The contents of the log store, if the cluster has one. */
   readonly logs?: readonly LogEntry[]
   readonly token: string
+  /** The scenario's calls, with `--report`. */
+  readonly script?: readonly ScriptStep[] | undefined
 }
 interface RunWithVerdict extends Pick<RunReport, 'checked' | 'workloads'> {
   readonly cluster: Cluster
@@ -174,7 +179,8 @@ function runAndReportScenario(scenario: LoadedScenario, flags: RunFlags): { resu
       observer = observeRun(run.cluster, flags)
     },
   )
-  const { result, cluster } = runner.run()
+  const { result, cluster, script } =
+    flags.report === undefined ? { ...runner.run(), script: undefined } : runner.withScript(() => runner.run())
   observer?.stop()
   const verdict = judge([result], { isSample: true })
   const run = {
@@ -185,7 +191,7 @@ function runAndReportScenario(scenario: LoadedScenario, flags: RunFlags): { resu
     summary: `${scenario.name} (${formatChecks(verdict.coverage)})`,
     checked: verdict.status !== 'inconclusive',
   }
-  return { result, report: reportRun(run, flags) }
+  return { result, report: { ...reportRun(run, flags), script } }
 }
 
 /** Lists the final status of the workloads. A crash during this extra simulation must not change the verdict. */

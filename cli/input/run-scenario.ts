@@ -113,12 +113,12 @@ export class ScenarioRunner {
     )
   }
 
-  /** Like `run`, but also lists the scenario's calls with their source lines, for a report. */
-  runWithScript(job?: SearchJob): FinishedRun & { readonly script: readonly ScriptStep[] } {
+  /** Calls `action`, which must run the scenario once, and adds its calls with their source lines, for a report. */
+  withScript<T extends object>(action: () => T): T & { readonly script: readonly ScriptStep[] } {
     let listSteps = (): ScriptStep[] => []
     this.onScriptedRun = (run) => (listSteps = recordScript(run))
     try {
-      return { ...this.run(job), script: listSteps() }
+      return { ...action(), script: listSteps() }
     } finally {
       this.onScriptedRun = undefined
     }

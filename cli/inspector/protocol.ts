@@ -14,7 +14,7 @@ export interface InspectorPageConfig {
   readonly check?: CheckSummary | undefined
   readonly model?: ModelSummary | undefined
   readonly script?: readonly ScriptStep[] | undefined
-  /** Lines of text with the verdict's warnings and assumptions, and what was not checked. */
+  /** Lines of text with the verdict's look-ahead, warnings and assumptions, and what was not checked. */
   readonly caveats?: readonly string[] | undefined
   /** The titles of a playground's lessons. */
   readonly lessons?: readonly string[]

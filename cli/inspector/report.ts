@@ -7,13 +7,14 @@ import { formatSimulatorAssumptions } from '#cluster-core/queries/assumptions'
 import { usesExternalEtcd } from '#cluster-core/topology/topology'
 import { TraceRecorder } from '#inspection/recorder'
 import { withoutConsoleOutput } from '#testing/engine/silence'
-import type { Verdict, VerdictStatus } from '#testing/engine/verdict'
+import { formatLookAhead, type Verdict, type VerdictStatus } from '#testing/engine/verdict'
 import type { Scenario } from '#testing/scenario/scenario'
 import type { Config, ConfigFlag } from '../input/config.ts'
 import { replayRecording } from '../input/recording.ts'
 import { createClusterForReplay, findScenario, type RunRecording } from '../input/recording-setup.ts'
 import { ScenarioRunner } from '../input/run-scenario.ts'
 import { writeOutputFile } from '../output/files.ts'
+import { filterText } from '../output/filter.ts'
 import type { ReporterFlags } from '../output/reporters.ts'
 import { formatDiagnostic } from '../output/sections.ts'
 import { ProgressLine, printErrorLine, printLine } from '../output/terminal.ts'
@@ -86,13 +87,14 @@ export async function listScriptSteps(
 ): Promise<readonly ScriptStep[] | undefined> {
   if (test?.kind !== 'scenario' || scenarioFile === undefined || test.operatorCommand !== undefined) return undefined
   const runner = new ScenarioRunner({ ...(await findScenario(test, scenarioFile)), config }, test.setup)
-  const { cluster, script } = withoutConsoleOutput(() => runner.runWithScript(test.job))
+  const { cluster, script } = withoutConsoleOutput(() => runner.withScript(() => runner.run(test.job)))
   return isDeepStrictEqual(cluster.recording.end, end) ? script : undefined
 }
 
-type ReportedVerdict = Pick<Verdict, 'status' | 'inconclusive' | 'warnings' | 'assumptions'>
+type ReportedVerdict = Pick<Verdict, 'status' | 'coverage' | 'inconclusive' | 'warnings' | 'assumptions'>
 
-const listCaveats = ({ inconclusive, warnings, assumptions }: ReportedVerdict): string[] => [
+const listCaveats = ({ coverage, inconclusive, warnings, assumptions }: ReportedVerdict): string[] => [
+  ...formatLookAhead(coverage).map((text) => `Look-ahead: ${text}`),
   ...inconclusive.map((diagnostic) => `Not checked: ${formatDiagnostic(diagnostic)}`),
   ...warnings.map((diagnostic) => `Warning: ${formatDiagnostic(diagnostic)}`),
   ...(assumptions.length > 0 ? ['Assumptions:', ...formatSimulatorAssumptions(assumptions)] : []),
@@ -102,6 +104,7 @@ const listCaveats = ({ inconclusive, warnings, assumptions }: ReportedVerdict): 
  * Writes the report if `--report` was given.
  *
  * @param verdict Undefined if the run checked nothing.
+ * @param script The calls of the recorded run. Default: the scenario runs again to list them.
  */
 export async function writeRequestedReport(
   { report, json, loadedConfig }: ReporterFlags & ConfigFlag,
@@ -109,15 +112,18 @@ export async function writeRequestedReport(
   recording: RunRecording,
   scenarioFile: string | undefined,
   verdict: ReportedVerdict | undefined,
+  script?: readonly ScriptStep[],
 ): Promise<void> {
   if (report === undefined) return
   const name = recording.test?.kind === 'scenario' ? recording.test.name : title
   const outcome = verdict && { name, status: verdict.status }
   const trace = await replayRecordingToTrace(recording, scenarioFile, outcome, loadedConfig)
+  // The worker that listed the calls may not have known all the Secret values that the replay has shown.
+  const filtered = script?.map((step) => ({ ...step, source: filterText(step.source) }))
   await writeTraceReport(report, title, {
     ...trace,
     caveats: verdict && listCaveats(verdict),
-    script: await listScriptSteps(recording, scenarioFile, loadedConfig),
+    script: filtered ?? (await listScriptSteps(recording, scenarioFile, loadedConfig)),
   })
   if (!json) printLine(`  Inspect: ${report} (${title})`)
 }

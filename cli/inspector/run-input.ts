@@ -86,7 +86,9 @@ export async function recordInput(
   const scenario = selectFirstScenario(scenarios)
   if (scenario !== undefined) {
     const runner = new ScenarioRunner(scenario, createScenarioSetup(scenario, options, { kind: 'once' }))
-    const { result, cluster, script } = hasScript ? runner.runWithScript() : { ...runner.run(), script: undefined }
+    const { result, cluster, script } = hasScript
+      ? runner.withScript(() => runner.run())
+      : { ...runner.run(), script: undefined }
     if (warnsAboutFailure) warnAboutFailedScenario(scenario.name, result)
     const verdict = judge([result], { isSample: true })
     const { failures, inconclusive } = verdict

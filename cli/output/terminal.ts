@@ -18,10 +18,17 @@ const TEXT_PLACEHOLDER = '%'
 type Style = Parameters<typeof styleText>[0]
 
 let writeStdout = (text: string): unknown => process.stdout.write(text)
+let writeStderr = (text: string, onWritten?: () => void): unknown => process.stderr.write(text, onWritten)
+
+/** Keeps this module's output visible while a repeated run of a test silences stdout and stderr. */
+export function bindStreams(): void {
+  writeStdout = process.stdout.write.bind(process.stdout)
+  writeStderr = process.stderr.write.bind(process.stderr)
+}
 
 /** Keeps stdout for this module. What the user's code prints, in worker threads too, goes to stderr from now on. */
 export function reserveStdout(): void {
-  writeStdout = process.stdout.write.bind(process.stdout)
+  bindStreams()
   process.stdout.write = (...args: unknown[]) => {
     process.stderr.write(...(args as [string]))
     // This never signals backpressure, because a worker thread would then wait forever for stdout to drain.
@@ -43,7 +50,7 @@ export const printLine = (text: string): void => {
 
 /** @param onWritten Called once the line has left the process. */
 export const printErrorLine = (text: string, onWritten?: () => void): void => {
-  process.stderr.write(`${filterText(text)}\n`, onWritten)
+  writeStderr(`${filterText(text)}\n`, onWritten)
 }
 
 /** @param indent 0 prints one line. */
@@ -65,11 +72,11 @@ export class ProgressLine {
     const now = performance.now()
     if (!supportsColor(this.out) || now - this.shownAt < 60) return
     this.shownAt = now
-    this.out.write(`\r\u001b[2K${filterText(toSingleLine(text)).slice(0, (this.out.columns ?? 80) - 1)}`)
+    writeStderr(`\r\u001b[2K${filterText(toSingleLine(text)).slice(0, (this.out.columns ?? 80) - 1)}`)
   }
 
   done(): void {
-    if (supportsColor(this.out)) this.out.write('\r\u001b[2K')
+    if (supportsColor(this.out)) writeStderr('\r\u001b[2K')
   }
 }
 

@@ -15,6 +15,7 @@ import type { LoadedScenario } from '../input/load.ts'
 import { readRecording } from '../input/recording.ts'
 import type { RunRecording, ScenarioSetup } from '../input/recording-setup.ts'
 import { createScenarioSetup } from '../input/run-scenario.ts'
+import type { ScriptStep } from '../inspector/protocol.ts'
 import { writeRequestedReport } from '../inspector/report.ts'
 import { type JobRunner, type RunnerFlags, withJobRunner } from '../jobs/runner.ts'
 import { applyStrictMode, printSimulatorAssumptions, type StrictModeFlag } from '../output/assumptions.ts'
@@ -30,7 +31,7 @@ import {
   getExitCode,
 } from '../output/verdict.ts'
 import { formatModelTestCoverage, type SearchSetup, withOmissions, withTestOptions } from './declared-tests.ts'
-import type { SearchJobs } from './search-jobs.ts'
+import type { RecordedJobResult, SearchJobs } from './search-jobs.ts'
 import { parseBudget, SearchTimer } from './search-timer.ts'
 
 export type ScenarioCheckFlags = RunnerFlags &
@@ -46,6 +47,8 @@ interface ScenarioOutcome extends Verdict {
     Partial<ReturnType<SearchJobs['conclude']>['failures'][number]>)[]
   /** The replay token of the first failure, or else of an inconclusive run, or with `--report` of the first run. */
   readonly token?: string | undefined
+  /** The calls of that run, if it was the only one. They are for `--report`, and are left out of the JSON output. */
+  readonly script?: readonly ScriptStep[] | undefined
 }
 
 /** Checks each scenario, prints the results and sets the exit code. */
@@ -84,7 +87,7 @@ export async function checkScenarios(
       exitCodes.push(toExitCode(outcome, runner))
     }
   })
-  if (flags.json === true) printJson(outcomes)
+  if (flags.json === true) printJson(outcomes.map(({ script, ...outcome }) => outcome))
   const exitCode = combineExitCodes(exitCodes)
   process.exitCode = exitCode
   writeTestReports(
@@ -94,10 +97,10 @@ export async function checkScenarios(
   )
   const worst = exitCodes.indexOf(exitCode)
   const outcome = outcomes[worst] as ScenarioOutcome
-  const { scenario, token } = outcome
+  const { scenario, token, script } = outcome
   const model = scenarios[worst]?.model
   if (token !== undefined)
-    await writeRequestedReport(flags, scenario, readRecording(token), scenarios[worst]?.file, outcome)
+    await writeRequestedReport(flags, scenario, readRecording(token), scenarios[worst]?.file, outcome, script)
   else if (model !== undefined)
     await writeStatechartReport(flags, model.machine, formatOutcome(outcome, exitCode, [], flags))
   else if (flags.report !== undefined) printErrorLine(`${flags.report} was not written, because no run was recorded.`)
@@ -130,7 +133,7 @@ async function searchScenario(
 ): Promise<ScenarioOutcome> {
   const { name } = scenario
   const batch = runner.open('search', setup, scenario)
-  let results: readonly SearchJobResult<unknown, RunRecording>[] = []
+  let results: readonly RecordedJobResult[] = []
   const finished: SearchJobResult[] = []
   const pacer: SearchPacer = {
     notePlan: (jobs) => timer.notePlan(jobs),
@@ -158,7 +161,9 @@ async function searchScenario(
   const shown =
     results.find(({ result }) => result.inconclusive.length > 0) ?? (report === undefined ? undefined : results[0])
   const token = verdict.failures[0]?.token ?? (shown && (await batch.run('record', shown, `${name}: recording`)))
-  return { scenario: name, complete: true, ...verdict, token }
+  // If generated faults have fired, the token is that of a later run.
+  const script = results.find(({ result }) => result.faults.length === 0)?.script
+  return { scenario: name, complete: true, ...verdict, token, script }
 }
 
 /** Returns the verdict of a search that ended early. Each failure lists the faults of the first run that showed it. */

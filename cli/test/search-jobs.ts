@@ -12,9 +12,13 @@ import type { LoadedScenario } from '../input/load.ts'
 import type { RunRecording, ScenarioSetup } from '../input/recording-setup.ts'
 import { ScenarioRunner } from '../input/run-scenario.ts'
 import { encodeReplayToken } from '../input/token.ts'
+import type { ScriptStep } from '../inspector/protocol.ts'
 import type { ReportProgress } from '../jobs/types.ts'
 
-type RecordedJobResult = SearchJobResult<unknown, RunRecording>
+export interface RecordedJobResult extends SearchJobResult<unknown, RunRecording> {
+  /** The scenario's calls, if the search is one run. */
+  readonly script?: readonly ScriptStep[]
+}
 
 export function createSearchJobs(setup: ScenarioSetup, scenario: LoadedScenario) {
   const runner = new ScenarioRunner(scenario, setup)
@@ -25,7 +29,10 @@ export function createSearchJobs(setup: ScenarioSetup, scenario: LoadedScenario)
       runner.withStrategy((strategy) => planSearchJobs(strategy, results)),
     run(job: SearchJob) {
       const startMs = performance.now()
-      const jobResult = runner.withStrategy((strategy) => runSearchJob(strategy, job, keep))
+      const jobResult = runner.withStrategy((strategy) => {
+        const run = () => runSearchJob(strategy, job, keep)
+        return strategy.isSingleRun ? runner.withScript(run) : run()
+      })
       return { ...jobResult, durationMs: performance.now() - startMs }
     },
     /** Computes the verdict, and adds to each failure a token that replays its minimized run. */

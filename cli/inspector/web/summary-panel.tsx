@@ -46,7 +46,7 @@ export function VerdictBanner({
       {hasDetails && details.length > 0 && <pre tabIndex={0}>{details.join('\n')}</pre>}
       {hasDetails && caveats.length > 0 && (
         <details open={status !== 'FAIL'}>
-          <summary>Warnings and assumptions</summary>
+          <summary>Coverage, warnings and assumptions</summary>
           <pre tabIndex={0}>{caveats.join('\n')}</pre>
         </details>
       )}

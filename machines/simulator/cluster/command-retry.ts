@@ -5,6 +5,7 @@ import { PreconditionError } from '#cluster-core/precondition'
 import { listControlPlaneHosts } from '#cluster-core/topology/topology'
 import { describeFault, type Fault } from '#faults/kinds'
 import { type FaultState, listScheduledFaults } from '#faults/schedule'
+import { PodsNotRunningError } from '#faults/targets'
 import { ADMIN_USER } from '#protocol/kubectl'
 import { toMilliseconds } from '#runtime/options/duration'
 import { isEvaluatingCondition } from '#runtime/reads'
@@ -114,7 +115,9 @@ const CONTAINER_DOWN_PATTERN =
   /no pod found for|does not have a host assigned|is waiting to start|container not found|container is in CONTAINER_/
 
 const isUnmetPrecondition = (error: unknown): error is Error =>
-  error instanceof PreconditionError || (error instanceof KubectlError && CONTAINER_DOWN_PATTERN.test(error.message))
+  error instanceof PreconditionError ||
+  error instanceof PodsNotRunningError ||
+  (error instanceof KubectlError && CONTAINER_DOWN_PATTERN.test(error.message))
 
 /** An eviction that a PodDisruptionBudget refuses has the code 429 too, but that is an answer. */
 const isOutage = (error: KubectlError): boolean =>

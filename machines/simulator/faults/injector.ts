@@ -29,6 +29,10 @@ import {
 import { createFaultScheduler } from './scheduler.ts'
 import { isRunning, resolveResourceAlias, UnknownNameError } from './targets.ts'
 
+/** A wait for the target that has timed out wraps the error, to name the random fault. */
+const isMissingTarget = (error: unknown): error is Error =>
+  error instanceof UnknownNameError || (error instanceof Error && error.cause instanceof UnknownNameError)
+
 /** Judges the names in a script's faults over all runs of a test. */
 export interface FaultNameListener {
   /** @param problem Undefined if the cluster has everything that the fault names. */
@@ -328,12 +332,14 @@ export class FaultInjector {
   /** Returns whether the cluster has everything that the fault names. Outside a test, it throws instead of returning false. */
   private check(fault: Fault): boolean {
     const listener = this.getNameListener()
+    const requireTargets = (): void => checkFault(parseFault(fault), this.cluster)
     try {
-      checkFault(parseFault(fault), this.cluster)
+      if (fault.start === undefined) this.awaitPrecondition(requireTargets)
+      else requireTargets()
     } catch (error) {
       // The pods may be there by the start. If they are not, the fault has a `problem` then.
       if (error instanceof UnknownNameError && 'pods' in fault && fault.start !== undefined) return false
-      if (listener === undefined || !(error instanceof UnknownNameError)) throw error
+      if (listener === undefined || !isMissingTarget(error)) throw error
       listener.onFaultNames(fault, error.message)
       return false
     }

@@ -11,7 +11,7 @@ import type { ClusterHosts } from '#cluster-core/topology/node-membership'
 import type { Pod } from '#protocol/objects'
 import { deriveRandom } from '#runtime/contract'
 import { describedField, type FaultContext, type Input, nameSchema, wholeNumberSchema } from './definition.ts'
-import { createUnknownNameError, findResource, UnknownNameError } from './targets.ts'
+import { createUnknownNameError, findResource, PodsNotRunningError, UnknownNameError } from './targets.ts'
 
 const SELECTOR_MESSAGE = `must be "pod/NAME", a workload such as "deployment/web", or { labels: { app: 'web' } }`
 const selectorSchema = v.union(
@@ -133,9 +133,9 @@ export function requirePods(target: PodTarget, cluster: ClusterHosts, candidates
   if (candidates === undefined) return
   const description = describePods(target)
   if (candidates.length === 0)
-    throw new UnknownNameError(`${description}: no container is running; wait until one has started`)
+    throw new PodsNotRunningError(`${description}: no container is running; wait until one has started`)
   if (typeof target.count === 'number' && candidates.length < target.count)
-    throw new UnknownNameError(`${description}: only ${candidates.length} running; lower the count`)
+    throw new PodsNotRunningError(`${description}: only ${candidates.length} running; lower the count`)
 }
 
 const exists = (target: PodTarget, cluster: ClusterHosts): boolean =>

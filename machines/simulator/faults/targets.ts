@@ -22,6 +22,9 @@ export class UnknownNameError extends UsageError {
   override name = 'UnknownNameError'
 }
 
+/** The pods that a fault names exist, but too few of them are running now. */
+export class PodsNotRunningError extends UnknownNameError {}
+
 export function createUnknownNameError(
   what: string,
   name: string,

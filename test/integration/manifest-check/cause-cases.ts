@@ -300,7 +300,7 @@ export const CAUSE_CASES: readonly CauseCase[] = [
     'unfinished',
     'error',
     'deploy',
-    [object('batch/v1', 'Job', job('sleep 9999'))],
+    [object('batch/v1', 'Job', job('sleep infinity'))],
     [object('batch/v1', 'Job', job('sleep 9'))],
   ],
   ['selector-mismatch', 'error', 'deploy', [web(), service({ selector: { app: 'wbe' } })], backed()],

@@ -1,4 +1,4 @@
-/** Experiments on CronJobs. A schedule may not fire for days, so they create Jobs themselves or shorten it. */
+/** Experiments on CronJobs and long Jobs. A schedule may not fire for days, so they create Jobs or shorten it. */
 
 import { parseCron } from '#base/time/cron'
 import { parseOptionalTime } from '#base/time/time'
@@ -18,6 +18,7 @@ import { containerActor } from '#protocol/workload'
 import { formatVirtualTime } from '#runtime/options/duration'
 import { lookAhead } from '#testing/engine/look-ahead'
 import type { DeployedApplication } from '../deployed-application.ts'
+import type { Fact, StuckWorkload } from '../observation/facts.ts'
 import { observeSymptoms } from '../observation/symptoms.ts'
 import { countRestarts, formatRoundedSeconds, getId, getNamespace, toReference } from '../queries/objects.ts'
 import { PROGRAM_ASSUMPTIONS } from '../queries/programs.ts'
@@ -121,12 +122,18 @@ function suspendIfAllowed({ kubectl }: Cluster, cronJob: CronJob): void {
   }
 }
 
+/** Whether a fact is about a Job that has outlasted the timeout only because its programs are still working. */
+export const isLongJob = (cluster: Cluster, fact: Fact): fact is StuckWorkload =>
+  fact.type === 'stuck' &&
+  fact.workload.object.kind === 'Job' &&
+  findRemainingWorkMs(cluster, fact.workload) !== undefined
+
 /**
  * Follows a Job that outlasts the timeout to its end, on a fork.
  *
- * @param id The ID of its CronJob.
+ * @param id The ID under which it is reported: that of its CronJob, or else its own.
  */
-function followLongJob(run: ExperimentRun, id: string, job: Workload): void {
+export function followLongJob(run: ExperimentRun, id: string, job: Workload): void {
   const { deployed } = run
   const { name, namespace } = job.object.metadata
   const cluster = run.cluster.fork()
@@ -138,11 +145,12 @@ function followLongJob(run: ExperimentRun, id: string, job: Workload): void {
   const [current = job] = listWorkloads(cluster, job.id)
   const lookAheadMs = Math.round(cluster.now - deployed.cluster.now)
   const elapsed = formatVirtualTime(lookAheadMs)
+  const subject = id === job.id ? 'it' : 'its Job'
   if (hasFinished() || hasFailedAttempt(current)) {
-    const message = `its Job has not succeeded after ${elapsed}: ${current.problem}`
+    const message = `${subject} has not succeeded after ${elapsed}: ${current.problem}`
     const symptoms = observeSymptoms(cluster, current, deployed.cluster.revision)
     run.facts.push({ type: 'stuck', id, stage: 'look-ahead', message, lookAheadMs, ...symptoms })
-  } else run.measure(id, `not checked: how its Job ends, because the look-ahead ended after ${elapsed}`)
+  } else run.measure(id, `not checked: how ${subject} ends, because the look-ahead ended after ${elapsed}`)
 }
 
 export function runEachCronJobOnce(run: ExperimentRun): void {

@@ -10,7 +10,7 @@ import type { ApiObject } from '#protocol/objects'
 import type { DeployedApplication } from '../deployed-application.ts'
 import { listMountedFiles, readValue } from '../queries/dependencies.ts'
 import { getId, getNamespace, getResource, isTerminating, toReference } from '../queries/objects.ts'
-import { listCronJobs, runEachCronJobOnce } from './cron-jobs.ts'
+import { followLongJob, isLongJob, listCronJobs, runEachCronJobOnce } from './cron-jobs.ts'
 import { install } from './install.ts'
 import { CannotActError, type Experiment, type ExperimentRun } from './run.ts'
 import { runLookAhead } from './undisturbed.ts'
@@ -24,7 +24,9 @@ export const deploy: Experiment = {
   ],
   disrupt(run) {
     const { cluster, deployed } = run
-    run.facts.push(...deployed.facts)
+    const longJobs = deployed.facts.filter((fact) => isLongJob(cluster, fact))
+    run.facts.push(...deployed.facts.filter((fact) => !isLongJob(cluster, fact)))
+    for (const { id, workload } of longJobs) followLongJob(run, id, workload)
     run.measurements.push(...deployed.connectivity.measurements)
     run.skipUntestedPorts()
     for (const { object, reason } of listUnrenderedApplications(deployed.manifests)) run.skip(object, reason)

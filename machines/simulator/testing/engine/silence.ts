@@ -1,25 +1,49 @@
 /** Keeps the runs that shrink, explain or record a failure from printing the test's own output again. */
 
-const host = globalThis as { console?: object | undefined }
+interface Stream {
+  write(...args: unknown[]): boolean
+}
+
+/** A browser has no `process`. */
+const host = globalThis as { console?: object | undefined; process?: { stdout?: Stream; stderr?: Stream } }
 /** The number of actions in progress. Asynchronous ones may end in any order. */
 let depth = 0
-let original: object | undefined
+let restorers: readonly (() => void)[] = []
 
 /** The methods are ordinary properties, so that a test can still replace them, as `vi.spyOn` does. */
 function createSilentConsole(console: object | undefined): object {
   const silent = Object.create(console ?? null)
-  for (const name in silent) if (typeof silent[name] === 'function') silent[name] = () => undefined
+  for (const name in silent)
+    if (typeof silent[name] === 'function' && name !== 'Console') silent[name] = () => undefined
   return silent
 }
 
-/** Discards all console output until `action` returns, or until its promise settles. */
+function discardWrite(...args: unknown[]): boolean {
+  const onWritten = args.at(-1)
+  if (typeof onWritten === 'function') onWritten()
+  return true
+}
+
+/** Replaces a property, and returns a function that restores it. */
+function replace<T, K extends keyof T>(target: T, key: K, value: T[K]): () => void {
+  const original = target[key]
+  target[key] = value
+  return () => {
+    target[key] = original
+  }
+}
+
+/** Discards all output to the console, stdout and stderr until `action` returns, or until its promise settles. */
 export function withoutConsoleOutput<T>(action: () => T): T {
   if (depth++ === 0) {
-    original = host.console
-    host.console = createSilentConsole(original)
+    const streams = [host.process?.stdout, host.process?.stderr].filter((stream) => stream !== undefined)
+    restorers = [
+      replace(host, 'console', createSilentConsole(host.console)),
+      ...streams.map((stream) => replace(stream, 'write', discardWrite)),
+    ]
   }
   const restore = (): void => {
-    if (--depth === 0) host.console = original
+    if (--depth === 0) for (const undo of restorers) undo()
   }
   let result: T | undefined
   try {

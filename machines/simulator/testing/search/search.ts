@@ -42,7 +42,7 @@ export interface SearchJobResult<F = unknown, K = unknown> {
 export interface SearchStrategy<C extends Coverage = Coverage, F = unknown, R extends FinishedRun = FinishedRun> {
   /** Whether the jobs after a failed one are skipped. */
   readonly stopsAtFailure: boolean
-  /** Whether the search is one run without faults. That run is reported as it is, and never repeated. */
+  /** Whether the search is one run. Unless a generated fault fires in it, that run is reported as it is, and never repeated. */
   readonly isSingleRun?: boolean
   /** How often to repeat a failed run that depends on real time. A failure that never recurs is inconclusive. */
   readonly repeats?: number
@@ -158,6 +158,9 @@ export const planSearchJobs = <F>(strategy: SearchStrategy<Coverage, F>, results
   stopsAtFailure: strategy.stopsAtFailure,
 })
 
+const isOnlyRun = ({ isSingleRun }: Pick<SearchStrategy, 'isSingleRun'>, { faults }: RunResult): boolean =>
+  isSingleRun === true && faults.length === 0
+
 /** @param keep Returns what a report needs of a run. Only a run that ends the search is kept, to limit memory use. */
 export function runSearchJob<F, R extends FinishedRun, K>(
   strategy: SearchStrategy<Coverage, F, R>,
@@ -166,8 +169,9 @@ export function runSearchJob<F, R extends FinishedRun, K>(
 ): SearchJobResult<F, K> {
   const run = strategy.run(job)
   const { found } = run
-  const result = strategy.isSingleRun ? explainVerdict(run.cluster, run.result) : run.result
-  const endsSearch = strategy.isSingleRun || (strategy.stopsAtFailure && hasFailed(run))
+  const isFinal = isOnlyRun(strategy, run.result)
+  const result = isFinal ? explainVerdict(run.cluster, run.result) : run.result
+  const endsSearch = isFinal || (strategy.stopsAtFailure && hasFailed(run))
   return { job, result, ...(found !== undefined && { found }), ...(endsSearch && keep && { run: keep(run) }) }
 }
 
@@ -250,7 +254,7 @@ function shrinkFailure<F, R extends FinishedRun, K>(
 ): KeptCounterexample<K> {
   const { job, result, run } = group[0] as SearchJobResult<F, K>
   const found = result.failures[0] as Diagnostic
-  if (strategy.isSingleRun && run !== undefined) return toCounterexample(found, [], run)
+  if (isOnlyRun(strategy, result) && run !== undefined) return toCounterexample(found, [], run)
   let runCount = 0
   const runWith = (faults: readonly Fault[]): R =>
     rerun({ ...job, faults }, `seed ${job.seed} failed; shrinking, run ${++runCount}`)

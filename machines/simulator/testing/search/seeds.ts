@@ -89,9 +89,9 @@ export function createRandomFaultStrategy<R extends FinishedRun>(
   const selection = faults ?? profile.kinds ?? DEFAULT_RANDOM_FAULT_KINDS
   if (selection.length === 0) throw new UsageError(`faultProfile.kinds: ${EMPTY_FAULT_KINDS_MESSAGE}`)
   const hasFaults = selection !== 'none'
-  const isSingleRun = seeds === 1 && !hasFaults
+  const isSingleRun = seeds === 1
   // A single run without faults uses the same seed as `runScenario` and `orrery run`.
-  const firstSeed = chosenSeed ?? (isSingleRun ? DEFAULT_SEED : 1)
+  const firstSeed = chosenSeed ?? (isSingleRun && !hasFaults ? DEFAULT_SEED : 1)
   const untilMs = parseOptions(positiveMillisecondsSchema, until ?? profile.untilMs ?? '5m', 'until')
   const generateFaults = (cluster: Cluster, seed: number): readonly Fault[] =>
     hasFaults

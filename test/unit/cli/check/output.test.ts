@@ -235,3 +235,14 @@ test('Markdown lists the outages and notes that are no findings', () => {
   const report = createReport([], { measurements: measurements.map((each) => ({ ...each, experiment: 'rollout' })) })
   expect(formatMarkdown(report, 'k8s', [])).toMatch(/Measured outages.*was down.*Notes.*a note/s)
 })
+
+test('a warning that is not a finding is counted', () => {
+  const warnings = [createDiagnostic({ kind: 'coverage', property: 'late exit', message: 'it exits' })]
+  expect(formatCounts(createReport([createFinding('web')], { warnings }))).toContain('0 errors, 2 warnings')
+})
+
+test('JUnit says how far the check has looked ahead', () => {
+  const report = createReport([])
+  const coverage = { ...report.coverage, heldUntilMs: 60_000 }
+  expect(formatJunit({ ...report, coverage }, [])).toContain('held until 1m; no timer is left')
+})

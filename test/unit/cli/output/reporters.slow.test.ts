@@ -108,3 +108,33 @@ test('the HTML report has the assumptions of the verdict', async () => {
   await runCliCommand(runCommand(), scenario, '--kube-version=1.37', '--report', page)
   expect(/data-config="[^"]*"/.exec(read(page))?.[0]).toMatch(/caveats.*1\.37/)
 })
+
+test.each([
+  ['run', runCommand, []],
+  ['test', testCommand, ['--seeds=1', '--workers=1']],
+])('orrery %s runs a failing body once, and its HTML report lists the calls', async (name, create, flags) => {
+  const [log, page] = [join(directory, `${name}.log`), join(directory, `${name}.html`)]
+  const file = write(
+    `once-${name}.mjs`,
+    `import { appendFileSync } from 'node:fs'
+import { scenario } from 'kube-orrery'
+
+export default scenario('once', { nodes: 0 }, ({ run, assert }) => {
+  appendFileSync(${JSON.stringify(log)}, 'x')
+  run(123)
+  assert.equal(1, 2)
+})
+`,
+  )
+  const { code, out } = await runCliCommand(create(), file, ...flags, '--json', '--report', page)
+  expect([code, read(log)]).toEqual([1, 'x'])
+  expect(read(page)).toContain('run(123)')
+  expect(out).not.toContain('run(123)')
+})
+
+test('the HTML report says how far the test has looked ahead', async () => {
+  const page = join(directory, 'held.html')
+  const pod = '{apiVersion: v1, kind: Pod, metadata: {name: a}, spec: {containers: [{name: a, image: nginx}]}}'
+  await runCliCommand(runCommand(), write('pod.yaml', pod), '--nodes=1', '--report', page)
+  expect(read(page)).toMatch(/Look-ahead: held until \w+; no timer is left/)
+})

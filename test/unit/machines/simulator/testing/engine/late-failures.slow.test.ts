@@ -21,6 +21,8 @@ const script = (command: string) => ({ image: 'busybox', command: ['sh', '-c', c
 const cronJob = (command: string) => `{apiVersion: batch/v1, kind: CronJob, metadata: {name: report},
   spec: {schedule: '0 3 * * *', jobTemplate: {spec: {backoffLimit: 0, template: {spec: {restartPolicy: Never,
     containers: [${JSON.stringify({ name: 'a', ...script(command) })}]}}}}}}`
+const job = (command: string) => `{apiVersion: batch/v1, kind: Job, metadata: {name: late}, spec: {backoffLimit: 0,
+  template: {spec: {restartPolicy: Never, containers: [${JSON.stringify({ name: 'a', ...script(command) })}]}}}}`
 const CRASHING = pod('exitAfter: 120m; exitCode: 1')
 const nightly = (behaviour: string, memory: string, fields = '') => `{apiVersion: batch/v1, kind: CronJob,
   metadata: {name: report}, spec: {schedule: '0 3 * * *', jobTemplate: {spec: {template: {
@@ -95,10 +97,19 @@ describe('the deploy experiment', () => {
     ['evicted', 'Pod/default/db', FILLING],
     ['liveness-probe', 'Pod/default/db', pod('failsAfter: 2h', { livenessProbe: { httpGet: { port: 80 } } })],
     ['crash', 'CronJob/default/report', cronJob('sleep 7200; exit 1')],
+    ['crash', 'Job/default/late', job('sleep 7200; exit 1')],
   ])('finds a late %s of %s', (cause, object, manifest) => {
     const { status, findings } = check(manifest)
     expect([status, findings]).toMatchObject(['failed', [{ cause, object }]])
     expect(findings[0]?.lookAheadMs).toBeGreaterThan(HOUR)
+  })
+
+  test('follows a long Job that has no CronJob, but not one that never ends', () => {
+    expect(check(job('sleep 7200'))).toMatchObject({ status: 'passed', findings: [], measurements: [] })
+    expect(check(job('sleep 7200'), { lookAhead: '1h' }).measurements).toMatchObject([
+      { message: expect.stringContaining('not checked: how it ends') },
+    ])
+    expect(check(job('sleep infinity')).findings).toMatchObject([{ cause: 'unfinished' }])
   })
 
   test('warns about a late exit with 0, and still finds a crash after it', () => {

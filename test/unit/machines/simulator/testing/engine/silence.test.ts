@@ -12,3 +12,17 @@ test('a silenced test prints nothing, and can still spy on the console', () => {
   expect(outer.mock.calls).toEqual([['first']])
   outer.mockRestore()
 })
+
+test.each(['stdout', 'stderr'] as const)('a silenced test writes nothing to %s', (name) => {
+  const write = vi.spyOn(process[name], 'write').mockImplementation(() => true)
+  const onWritten = vi.fn()
+  withoutConsoleOutput(() => process[name].write('repeated', onWritten))
+  process[name].write('first')
+  expect(write.mock.calls).toEqual([['first']])
+  write.mockRestore()
+  expect(onWritten).toHaveBeenCalledOnce()
+})
+
+test('a silenced test can still create a console', () => {
+  expect(withoutConsoleOutput(() => console.Console)).toBe(console.Console)
+})

@@ -55,7 +55,6 @@ describe('a scenario with a late problem', () => {
 
 test.each([
   ['an unschedulable pod', applying(TOO_LARGE)],
-
   ['a pod that never becomes ready', applying(pod('', { readinessProbe: { exec: { command: ['false'] } } }))],
 ])('a correct scenario passes without a warning beside %s', (_, body) => expect(runBesideWeb(body)).toBe('passed'))
 

@@ -130,6 +130,12 @@ test.each<[string, ScenarioBody]>([
   expect(body).toHaveBeenCalledOnce()
 })
 
+test('one seed runs once if no fault has fired', () => {
+  const body = vi.fn<ScenarioBody>(({ assert }) => assert.equal(1, 2))
+  expect(check(body, { seeds: 1 }).status).toBe('failed')
+  expect(body).toHaveBeenCalledOnce()
+})
+
 test('a repeated run prints nothing', () => {
   const log = vi.spyOn(console, 'log').mockImplementation(() => undefined)
   const body = vi.fn<ScenarioBody>(({ assert }) => {
