@@ -9,7 +9,7 @@ import type { FinishedRun, TestRun } from '#testing/engine/run'
 import { parseRunOptions } from '#testing/engine/run-options'
 import type { Diagnostic } from '#testing/engine/verdict'
 import { executeScenario, type Scenario } from '#testing/scenario/scenario'
-import type { SearchJob, SearchStrategy } from '#testing/search/search'
+import type { SearchJob, SearchRun, SearchStrategy } from '#testing/search/search'
 import { createSeedStrategy } from '#testing/search/seeds'
 import { createSystematicStrategy, type ExploreFaultsOptions } from '#testing/search/systematic/explore-faults'
 import { InvalidInputError, JobError, trackRunForCrashReport } from '../errors.ts'
@@ -146,9 +146,9 @@ export class ScenarioRunner {
     return this.addFailure(recorded, diagnostic)
   }
 
-  /** Like `record`, for a run of a search. A replay injects the faults that have fired. */
-  recordSearchRun({ cluster, result }: FinishedRun, diagnostic?: Diagnostic): RunRecording {
-    return this.record(cluster.recording, { seed: result.seed, faults: result.faults }, diagnostic)
+  /** Like `record`, for a run of a search. */
+  recordSearchRun({ cluster, result, replayJob }: SearchRun, diagnostic?: Diagnostic): RunRecording {
+    return this.record(cluster.recording, replayJob ?? { seed: result.seed, faults: result.faults }, diagnostic)
   }
 
   addFailure(recording: RunRecording, diagnostic: Diagnostic | undefined): RunRecording {

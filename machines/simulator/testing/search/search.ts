@@ -38,6 +38,11 @@ export interface SearchJobResult<F = unknown, K = unknown> {
   readonly run?: K
 }
 
+export interface SearchRun extends FinishedRun {
+  /** The job that repeats the run exactly. Default: its seed, with the faults that have fired. */
+  readonly replayJob?: SearchJob
+}
+
 /** Chooses and executes the runs of a search. Each worker creates its own instance from the same arguments. */
 export interface SearchStrategy<C extends Coverage = Coverage, F = unknown, R extends FinishedRun = FinishedRun> {
   /** Whether the jobs after a failed one are skipped. */
@@ -48,7 +53,7 @@ export interface SearchStrategy<C extends Coverage = Coverage, F = unknown, R ex
   readonly repeats?: number
   /** Returns the next jobs, given all results so far in any order. An empty list ends the search. */
   planJobs(results: readonly SearchJobResult<F>[]): readonly SearchJob[]
-  run(job: SearchJob): R & Pick<SearchJobResult<F>, 'found'>
+  run(job: SearchJob): R & SearchRun & Pick<SearchJobResult<F>, 'found'>
   /** Groups the failed runs that probably have one cause. The first of each group is shrunk and reported. */
   groupFailures<J extends SearchJobResult<F>>(failed: readonly J[]): readonly (readonly J[])[]
   describeGroup?(group: readonly SearchJobResult<F>[]): Pick<Counterexample, 'exposedBy' | 'firstRun'>

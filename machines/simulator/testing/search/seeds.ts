@@ -119,7 +119,9 @@ export function createRandomFaultStrategy<R extends FinishedRun>(
       if (!hasFaults) return finished
       const result = requireTargetedActor(finished.cluster, finished.result)
       const spared = areCrashesRequested ? warnOfSparedActors(finished.cluster, 'random crash faults') : []
-      return { ...finished, result: { ...result, warnings: [...result.warnings, ...spared] } }
+      // The recording also has the generated faults that never fired, so a replay must generate them again.
+      const replay = given === undefined && { replayJob: { seed } }
+      return { ...finished, ...replay, result: { ...result, warnings: [...result.warnings, ...spared] } }
     },
     groupFailures: (failed) => failed.slice(0, 1).map((first) => [first]),
     summarize(results) {

@@ -132,6 +132,22 @@ export default scenario('once', { nodes: 0 }, ({ run, assert }) => {
   expect(out).not.toContain('run(123)')
 })
 
+test('a run in which no generated fault has fired is replayed exactly', async () => {
+  const file = write(
+    'unfired.mjs',
+    `import { scenario } from 'kube-orrery'
+
+export default scenario('unfired', { nodes: 0 }, ({ apply, assert }) => {
+  apply('{apiVersion: v1, kind: ConfigMap, metadata: {name: a}}')
+  assert.equal(1, 2)
+})
+`,
+  )
+  const [{ token }] = JSON.parse((await runCliCommand(testCommand(), file, '--seeds=1', '--workers=1', '--json')).out)
+  const replayed = JSON.parse((await runCliCommand(replayCommand(), token, file, '--json')).out)
+  expect(replayed).toMatchObject({ status: 'failed', warnings: [] })
+})
+
 test('the HTML report says how far the test has looked ahead', async () => {
   const page = join(directory, 'held.html')
   const pod = '{apiVersion: v1, kind: Pod, metadata: {name: a}, spec: {containers: [{name: a, image: nginx}]}}'

@@ -1,3 +1,4 @@
+import nodeConsole from 'node:console'
 import { expect, test, vi } from 'vitest'
 import { withoutConsoleOutput } from '#testing/engine/silence'
 
@@ -24,5 +25,8 @@ test.each(['stdout', 'stderr'] as const)('a silenced test writes nothing to %s',
 })
 
 test('a silenced test can still create a console', () => {
-  expect(withoutConsoleOutput(() => console.Console)).toBe(console.Console)
+  vi.stubGlobal('console', nodeConsole)
+  const { Console } = withoutConsoleOutput(() => console)
+  vi.unstubAllGlobals()
+  expect(Console).toBe(nodeConsole.Console)
 })
