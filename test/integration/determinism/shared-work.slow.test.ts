@@ -6,6 +6,7 @@ import { type Cluster, type ClusterOptionsInput, createCluster, defineController
 import { formatTraceRecord } from '#runtime/inspect/log'
 import { replayRecording } from '#runtime/record'
 import { sampleEvenly } from '#test/support/sample-evenly'
+import { IS_SOAK } from '#test/support/soak'
 import { countComputedSteps } from '#test/support/step-count'
 import { executeScenario, type RunScenarioOptions } from '#testing/scenario/scenario'
 import { runSearchJob } from '#testing/search/search'
@@ -121,7 +122,7 @@ test('a fault run that shares steps has the same log and result, with less work'
   const runAll = async (run: typeof systemUnderTest.run) => {
     const outcomes: unknown[] = []
     const steps = await countComputedSteps(() => {
-      for (const { faults } of [{ faults: [] }, ...sampleEvenly(jobs, 16)]) {
+      for (const { faults } of [{ faults: [] }, ...sampleEvenly(jobs, IS_SOAK ? 16 : 5)]) {
         let hex = (): string => ''
         const { result } = run({ faults, before: ({ cluster }) => void (hex = hashLog(cluster)) })
         outcomes.push([hex(), result])

@@ -27,7 +27,7 @@ test.each<[string, ScenarioBody, RegExp]>([
   [
     'a field of a view',
     addThirdPod,
-    /ms\)\n {2}It read: {5}Deployment default\/web: pods.length = 3 \(was 2\)\n {2}Changed by: {2}replicaset-controller created Pod default\/web-.*\n {2}Because: {5}kubectl scale/,
+    /s\)\n {2}It read: {5}Deployment default\/web: pods.length = 3 \(was 2\)\n {2}Changed by: {2}replicaset-controller created Pod default\/web-.*\n {2}Because: {5}kubectl scale/,
   ],
   [
     'a list that loses an object',

@@ -81,7 +81,8 @@ function advanceThroughTimers(cluster: Cluster, limitMs: number, options: LookAh
   const startSteps = system.internals.steps - spent.steps
   // A condition can also turn false without such a timer, if it reads the clock or an Event that expires.
   const runsToLimit = options.limit !== undefined && options.follows === undefined
-  let lastTimerSeenMs = startMs
+  // The script's last action may have effects too, but a wait for certain timers ends at once if there is none.
+  let lastTimerSeenMs = options.follows === undefined ? startMs : -Infinity
   let nextPollMs = startMs
   let wakeAtMs = runsToLimit ? Infinity : startMs
 

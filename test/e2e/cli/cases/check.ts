@@ -57,6 +57,7 @@ const RECREATED = { 'web.yaml': toYaml(createDeployment({ replicas: 2, strategy:
 const MANIFESTS: readonly Case[] = [
   {
     command: `${CHECK_WEB} --nodes=1 --experiment=rollout --fail-on=never`,
+    soak: true,
     files: RECREATED,
     flags: { '--fix': ({ workspace }) => expect(workspace.read('web.yaml')).toContain('RollingUpdate') },
   },
@@ -101,6 +102,7 @@ const MANIFESTS: readonly Case[] = [
   },
   {
     command: `${CHECK_WEB} --nodes=1 --experiment=rollout --no-verify --fail-on=never --json`,
+    soak: true,
     files: { 'web.yaml': toYaml(createDeployment({ replicas: 2 }), SERVICE) },
     flags: {
       '--max-failed-requests=100000': (invocation) =>
@@ -110,6 +112,7 @@ const MANIFESTS: readonly Case[] = [
   },
   {
     command: `${CHECK_WEB} --nodes=2 --experiment=node-loss --no-verify --fail-on=never --json`,
+    soak: true,
     files: WEB,
     flags: {
       '--max-outage=7s': (invocation) => expect(JSON.stringify(listFindings(invocation))).toMatch(/\b7(\.0)?s/),
@@ -123,11 +126,13 @@ const MANIFESTS: readonly Case[] = [
   },
   {
     command: `${CHECK_WEB} --nodes=1 --experiment=deploy --json`,
+    soak: true,
     files: CRASHING_LATE,
     flags: { '--look-ahead=1h': leavesExitPending },
   },
   {
     command: `${CHECK_WEB} --nodes=2 --experiment=drain --no-verify --fail-on=never`,
+    soak: true,
     files: { 'web.yaml': toYaml(createDeployment(), createDeployment({}, {}, 'api'), SERVICE, API_SERVICE, BUDGET) },
     flags: { '--verbose': ({ stdout }) => expect(stdout.match(/^ +Seen in:/gm)).toHaveLength(2) },
   },
@@ -221,7 +226,12 @@ const SCENARIOS: readonly Case[] = [
     files: { 'example.ts': createScenario("eventually('early', () => cluster.now < 30_000)", { nodes: 1 }) },
     flags: { '--stable-for=1s': passes },
   },
-  { command: `${ONE_RUN} web.yaml --json`, files: NEVER_RESTARTING, flags: { '--look-ahead=1h': leavesExitPending } },
+  {
+    command: `${ONE_RUN} web.yaml --json`,
+    files: NEVER_RESTARTING,
+    flags: { '--look-ahead=1h': leavesExitPending },
+    soak: true,
+  },
   {
     command: `${ONE_RUN} web.yaml`,
     files: { ...UNMODELLED, ...createLoggingScenario('') },
@@ -260,12 +270,13 @@ const SYSTEMATIC: readonly Case[] = [
   },
   {
     command: `${SYSTEMATIC_TEST} --systematic --controllers=kube-scheduler --faults=lose-response --budget=3`,
+    soak: true,
     files: DEPLOYING,
     flags: { '--depth=1': (invocation) => expect(Math.max(...countFaultsPerRun(invocation))).toBe(1) },
     control: ['--depth=1'],
   },
   { command: ONE_FAULT, files: DIVERGING, flags: { '--no-final-state': passes }, control: ['--no-final-state'] },
-  { command: ONE_FAULT, files: DIVERGING, flags: { '--ignore-fields labels annotations': passes } },
+  { command: ONE_FAULT, files: DIVERGING, flags: { '--ignore-fields labels annotations': passes }, soak: true },
   {
     command: ONE_FAULT,
     files: {

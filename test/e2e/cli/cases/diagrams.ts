@@ -71,6 +71,7 @@ const DRAW: readonly Case[] = [
   },
   {
     command: 'draw --all --out=all',
+    soak: true,
     flags: {
       '--pages': ({ workspace }) => expect(workspace.read('all/replicaset.md')).toMatch(/\]\(replicaset.*\.svg\)/),
     },
@@ -91,6 +92,7 @@ const DRAW: readonly Case[] = [
   },
   {
     command: 'draw web.yaml --nodes=1 --format=json --sequence',
+    soak: true,
     files: WEB,
     flags: {
       '--background': ({ stdout }) => expect(stdout).toContain('leases'),
@@ -100,16 +102,19 @@ const DRAW: readonly Case[] = [
   },
   {
     command: 'draw web.yaml --nodes=1 --format=json',
+    soak: true,
     files: WEB,
     flags: { '--timeline': ({ json }) => expect(json.sections[1].title).toBe('Deployment default/web') },
   },
   {
     command: 'draw web.yaml --nodes=1 --format=json --sequence',
+    soak: true,
     files: WEB,
     flags: { '--messages': ({ stdout }) => expect(stdout).toContain('create pods/binding') },
   },
   {
     command: 'draw web.yaml --nodes=1 --format=json --sequence',
+    soak: true,
     files: WEB,
     flags: {
       '--actors=kube-scheduler': ({ json }) => expect(json.lanes).toEqual(['kube-apiserver', 'kube-scheduler']),
@@ -157,6 +162,7 @@ const PATHS: readonly Case[] = [
   },
   {
     command: 'paths --max-states=1',
+    soak: true,
     flags: { '--all': prints(/^replicaset: .*^\d+ machines: \d+\/\d+ states/ms) },
   },
 ]

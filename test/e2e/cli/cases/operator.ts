@@ -81,6 +81,7 @@ export const OPERATOR_CASES: readonly Case[] = [
   },
   {
     command: `${TEST} --workers=0 --budget=1 --operator=$OPERATOR`,
+    soak: true,
     files: { 'widgets.yaml': toYaml(CRD, WEBHOOK, ...createAccount(['widgets', 'secrets']), WIDGET) },
     async prepare(workspace) {
       const port = String(await findFreePort())
@@ -95,6 +96,7 @@ export const OPERATOR_CASES: readonly Case[] = [
   },
   {
     command: `${TEST} --workers=0 --quiet-time=5s --operator=$OPERATOR`,
+    soak: true,
     files,
     prepare: withOperator('loop'),
     exitCode: 2,
@@ -134,6 +136,7 @@ export const OPERATOR_CASES: readonly Case[] = [
   { ...interruptsWith('SIGKILL', ({ output }) => expect(output).not.toContain('PASS')), soak: true },
   {
     command: 'tools worker --queue=$REDIS --workers=1',
+    soak: true,
     needs: ['redis-server'],
     files,
     async prepare(workspace) {

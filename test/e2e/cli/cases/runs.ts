@@ -66,7 +66,7 @@ const RUN: readonly Case[] = [
     files: WEB,
     flags: { '--stable-for=3m': ({ json }) => expect(toMinutes(json.virtualMs)).toBe(3) },
   },
-  { command: `${RUN_WEB} --json`, files: CRASHING_LATE, flags: { '--look-ahead=1h': leavesExitPending } },
+  { command: `${RUN_WEB} --json`, files: CRASHING_LATE, flags: { '--look-ahead=1h': leavesExitPending }, soak: true },
   {
     command: 'run example.ts web.yaml --json',
     files: NEVER_RESTARTING,
@@ -198,6 +198,7 @@ const OTHERS: readonly Case[] = [
   { command: 'tools completion bash', effect: prints(/draw:--theme\) words='auto light dark'/) },
   {
     command: 'init shop',
+    soak: true,
     async effect({ workspace }) {
       const { stdout } = await workspace.run('run shop/k8s --config=shop/orrery.config.yaml --stable-for=1s')
       expect(stdout).toContain('PASS  1 of 1 workload ready')
