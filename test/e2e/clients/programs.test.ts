@@ -38,15 +38,15 @@ const PROGRAMS: readonly ClientProgram[] = [
     probe: [process.execPath, '--version'],
     install: () => [process.execPath, `${SOURCE}/client-node.mjs`],
   },
+]
+
+const SOAK_PROGRAMS: readonly ClientProgram[] = [
   {
     name: 'client-go',
     probe: ['go', 'version'],
     lock: LEASE,
     install: (folder) => [buildGoProgram(`${SOURCE}/go`, folder)],
   },
-]
-
-const SOAK_PROGRAMS: readonly ClientProgram[] = [
   {
     name: 'Python',
     probe: ['python3', '-m', 'pip', '--version'],

@@ -18,6 +18,7 @@ import { createCluster } from '#cluster/create'
 import { recordTrace } from '#inspection/recorder'
 import { builtInMachines as machines } from '#machines/catalogue'
 import { createSimulation } from '#runtime/index'
+import { IS_SOAK, sampleRows } from '#test/support/soak'
 import { createTempDirectory, runCliCommand } from '#test/unit/cli/helpers'
 import { listNotes } from './notes.ts'
 import { click, closeBrowser, expectText, getRegion, listMapDefects, openPage, poll } from './pages.ts'
@@ -73,16 +74,19 @@ test('a report opens at the failure, and the map follows the timeline', async (c
   await expectText(page.locator('.map')).toContain('Running')
 })
 
-test("a report's Objects and Actor views open on a default selection, which does not replace the summary's question", async (context) => {
-  const page = await openPage(context, reportUrl)
-  const question = await getRegion(page, 'Why').getByRole('heading').textContent()
-  await click(page, 'Objects')
-  await expectText(page.locator('main .toolbar b')).toContain('default/web')
-  await click(page, 'Actor')
-  await page.locator('.canvas .active').first().waitFor()
-  await click(page, 'Summary')
-  await expectText(getRegion(page, 'Why').getByRole('heading')).toBe(question)
-})
+test.runIf(IS_SOAK)(
+  "a report's Objects and Actor views open on a default selection, which does not replace the summary's question",
+  async (context) => {
+    const page = await openPage(context, reportUrl)
+    const question = await getRegion(page, 'Why').getByRole('heading').textContent()
+    await click(page, 'Objects')
+    await expectText(page.locator('main .toolbar b')).toContain('default/web')
+    await click(page, 'Actor')
+    await page.locator('.canvas .active').first().waitFor()
+    await click(page, 'Summary')
+    await expectText(getRegion(page, 'Why').getByRole('heading')).toBe(question)
+  },
+)
 
 test('the actor panel highlights, steps, zooms and drills down, and survives a reload', async (context) => {
   const page = await openPage(context, `${reportUrl}#view=actor&by=message`, {
@@ -209,7 +213,7 @@ test('the playground runs its walkthroughs and lists every statechart, with no s
     /netfilter\/node-\d → Pod default\/web-/,
   ]
   const caption = getRegion(page, 'Map').locator('.caption')
-  for (const [i, { title, recording }] of lessons.entries()) {
+  for (const [i, { title, recording }] of sampleRows([...lessons.entries()], 2)) {
     // The walkthroughs take turns, so that each theme is seen at each width.
     await page.emulateMedia({ colorScheme: i % 2 === 0 ? 'light' : 'dark' })
     await page.setViewportSize({ width: i % 4 < 2 ? 1_024 : 1_440, height: 768 })

@@ -139,7 +139,7 @@ test('objects are listed under their owners, and an unknown one has a message', 
   await expectText(getRegion(page, 'Why')).toContain('node-2 lost power')
 })
 
-test('each view fits the window, in light and dark', async (context) => {
+test.runIf(IS_SOAK)('each view fits the window, in light and dark', async (context) => {
   const url = await createReport('node-loss', NODE_LOSS)
   const page = await openPage(context, `${url}#object=deployments.apps/default/web`)
   const readColor = (selector: string, property: string) =>

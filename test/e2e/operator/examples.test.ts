@@ -1,6 +1,7 @@
 /**
  * Searches the example operators with the installed executable, and with no hint about their bugs. CI looks for one bug
- * of each. The soak looks for all, and sets `ORRERY_OPERATOR_SEARCHES`, the number of searches of each fixed version.
+ * of the Node.js operator. The soak looks for every bug of both, and searches each fixed version
+ * `ORRERY_OPERATOR_SEARCHES` times.
  */
 
 import { execFile, spawnSync } from 'node:child_process'
@@ -11,7 +12,7 @@ import { beforeAll, beforeEach, describe, test } from 'vitest'
 import { buildGoOperator, GO_OPERATOR_SOURCE } from '#test/support/go-operator'
 import { type InstalledPackage, installPackage } from '#test/support/installed-package'
 import { skipUnlessInstalled } from '#test/support/prerequisites'
-import { sampleRows } from '#test/support/soak'
+import { IS_SOAK, sampleRows } from '#test/support/soak'
 import { formatDiagnostics } from '#testing/engine/verdict'
 import type { SearchVerdict } from '#testing/search/search'
 import type { FaultCoverage } from '#testing/search/systematic/coverage'
@@ -37,17 +38,7 @@ beforeAll(async () => {
   installed = await installPackage()
 }, TIMEOUT_MS)
 
-// A search mostly waits for its operator, so several run at once.
-describe.concurrent.each([
-  {
-    tool: 'go',
-    isInstalled: spawnSync('go', ['version']).error === undefined,
-    build: buildGoOperator,
-    source: GO_OPERATOR_SOURCE,
-    files: ['scenario.ts', 'crd.yaml'],
-    bugs: [...BUGS, 'concurrent-write'],
-    fixedFlag: '',
-  },
+const OPERATORS = [
   {
     tool: 'node',
     isInstalled: true,
@@ -57,38 +48,59 @@ describe.concurrent.each([
     bugs: BUGS,
     fixedFlag: '--fixed',
   },
-])('the $tool operator', { timeout: TIMEOUT_MS }, ({ tool, isInstalled, build, source, files, bugs, fixedFlag }) => {
-  let command = ''
-  beforeAll(() => {
-    for (const file of files) cpSync(join(source, file), join(installed.project, file))
-    if (isInstalled) command = build(installed.project)
-  }, TIMEOUT_MS)
-  beforeEach((context) => skipUnlessInstalled(context, tool, isInstalled))
+  {
+    tool: 'go',
+    isInstalled: spawnSync('go', ['version']).error === undefined,
+    build: buildGoOperator,
+    source: GO_OPERATOR_SOURCE,
+    files: ['scenario.ts', 'crd.yaml'],
+    bugs: [...BUGS, 'concurrent-write'],
+    fixedFlag: '',
+  },
+]
 
-  async function search(flag: string, signal: AbortSignal): Promise<SearchVerdict<FaultCoverage>> {
-    const args = ['test', ...files, `--operator=${command} ${flag}`, '--workers=1', '--json', ...LIMITS]
-    const output = await new Promise<string>((resolve, reject) => {
-      execFile(installed.executable, args, { cwd: installed.project, signal, maxBuffer: 2 ** 28 }, (error, stdout) => {
-        if (stdout === '') reject(error)
-        else resolve(stdout)
+// A search mostly waits for its operator, so several run at once.
+describe.concurrent.each(sampleRows(OPERATORS, 1))(
+  'the $tool operator',
+  { timeout: TIMEOUT_MS },
+  ({ tool, isInstalled, build, source, files, bugs, fixedFlag }) => {
+    let command = ''
+    beforeAll(() => {
+      for (const file of files) cpSync(join(source, file), join(installed.project, file))
+      if (isInstalled) command = build(installed.project)
+    }, TIMEOUT_MS)
+    beforeEach((context) => skipUnlessInstalled(context, tool, isInstalled))
+
+    async function search(flag: string, signal: AbortSignal): Promise<SearchVerdict<FaultCoverage>> {
+      const args = ['test', ...files, `--operator=${command} ${flag}`, '--workers=1', '--json', ...LIMITS]
+      const output = await new Promise<string>((resolve, reject) => {
+        execFile(
+          installed.executable,
+          args,
+          { cwd: installed.project, signal, maxBuffer: 2 ** 28 },
+          (error, stdout) => {
+            if (stdout === '') reject(error)
+            else resolve(stdout)
+          },
+        )
       })
+      return JSON.parse(output)[0]
+    }
+
+    test.for(sampleRows(bugs, 1))('has a bug that %s exposes', async (bug, { annotate, expect, signal }) => {
+      const verdict = await search(`--bug ${bug}`, signal)
+      const kinds = verdict.failures.flatMap(({ exposedBy = [] }) => exposedBy)
+      expect(kinds, formatDiagnostics(verdict)).toContain(bug)
+      const { failures, coverage } = verdict
+      const positions = failures.flatMap(({ exposedBy, firstRun = 0 }) => (exposedBy?.includes(bug) ? firstRun : []))
+      const summary = `${tool} ${bug}: found by run ${Math.min(...positions)} of ${coverage.singles.total}; findings: ${failures.length}`
+      await annotate(summary)
+      console.info(summary)
     })
-    return JSON.parse(output)[0]
-  }
 
-  test.for(sampleRows(bugs, 1))('has a bug that %s exposes', async (bug, { annotate, expect, signal }) => {
-    const verdict = await search(`--bug ${bug}`, signal)
-    const kinds = verdict.failures.flatMap(({ exposedBy = [] }) => exposedBy)
-    expect(kinds, formatDiagnostics(verdict)).toContain(bug)
-    const { failures, coverage } = verdict
-    const positions = failures.flatMap(({ exposedBy, firstRun = 0 }) => (exposedBy?.includes(bug) ? firstRun : []))
-    const summary = `${tool} ${bug}: found by run ${Math.min(...positions)} of ${coverage.singles.total}; findings: ${failures.length}`
-    await annotate(summary)
-    console.info(summary)
-  })
-
-  test.for(SEARCHES)('passes search %i when it is fixed', async (_, { expect, signal }) => {
-    const verdict = await search(fixedFlag, signal)
-    expect(verdict.status, formatDiagnostics(verdict)).toBe('passed')
-  })
-})
+    test.runIf(IS_SOAK).for(SEARCHES)('passes search %i when it is fixed', async (_, { expect, signal }) => {
+      const verdict = await search(fixedFlag, signal)
+      expect(verdict.status, formatDiagnostics(verdict)).toBe('passed')
+    })
+  },
+)

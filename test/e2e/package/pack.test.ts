@@ -91,20 +91,25 @@ test.each(['--help', '--version'])('orrery %s loads neither the simulator nor a 
   expect(ownBytes).toBeLessThan(100_000)
 })
 
-test.each([
-  'dist/machines/index.js',
-  'dist/cli/node-test.js',
-  'dist/cli/jobs/thread.js',
-  'cli/orrery.js draw --help',
-  'cli/orrery.js serve --help',
-])('node %s leaves the dependencies of other features until they are needed', (args) => {
+test.each(
+  sampleRows(
+    [
+      'dist/machines/index.js',
+      'dist/cli/node-test.js',
+      'dist/cli/jobs/thread.js',
+      'cli/orrery.js draw --help',
+      'cli/orrery.js serve --help',
+    ],
+    2,
+  ),
+)('node %s leaves the dependencies of other features until they are needed', (args) => {
   const onDemand = ['@peculiar/x509', 'bullmq', 'diff', 'elkjs', 'ioredis', 'jiti', 'lmdb', 'open', 'piscina', 'ws']
   const { packages } = measureImports(...args.split(' '))
   expect(packages).toContain('valibot')
   expect(packages.filter((name) => onDemand.includes(name))).toEqual([])
 })
 
-test('the installed CLI runs the bundled example', () => {
+test.runIf(IS_SOAK)('the installed CLI runs the bundled example', () => {
   const shop = join(installed, 'docs/examples/shop')
   const printed = run(executable, ['run', shop, '--json'], folder)
   expect(JSON.parse(printed)).toMatchObject({ ok: true })
@@ -133,7 +138,7 @@ test.for(sampleRows(['commonjs', 'module'], 1))("the README's scenario passes in
   expect(checkReadmeScenario(createReadmeProject(type, { type }))).toMatch(/^PASS .*2 conditions, waits, [1-9]/m)
 })
 
-test("the README's scenario detects a full outage", () => {
+test.runIf(IS_SOAK)("the README's scenario detects a full outage", () => {
   const project = createReadmeProject('outage')
   writeFileSync(join(project, 'k8s/web.yaml'), '  strategy: { type: Recreate }\n', { flag: 'a' })
   expect(() => checkReadmeScenario(project)).toThrow(/ended with 1:.*always: two replicas are available/s)
@@ -148,7 +153,7 @@ test('links in the installed documentation resolve', () => {
   expect(findBrokenLinks(installed)).toEqual([])
 })
 
-test('the demo prints one screen and writes a report of at most 10 MB', () => {
+test.runIf(IS_SOAK)('the demo prints one screen and writes a report of at most 10 MB', () => {
   const output = run(executable, ['demo'], folder)
   expect(output).toContain('the rollout is complete')
   expect(output.split('\n').length).toBeLessThan(40)

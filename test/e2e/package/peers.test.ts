@@ -8,7 +8,7 @@ import { beforeAll, describe, expect, test } from 'vitest'
 import { extractExamples, listGuides } from '#test/support/guides'
 import { type InstalledPackage, installPackage, runCommand as run } from '#test/support/installed-package'
 import { PEER_RANGES } from '#test/support/peers'
-import { sampleRows } from '#test/support/soak'
+import { IS_SOAK, sampleRows } from '#test/support/soak'
 import manifest from '../../../package.json' with { type: 'json' }
 
 const modules = fileURLToPath(new URL('../../../node_modules', import.meta.url))
@@ -67,7 +67,7 @@ describe.for(
     expect(run(process.execPath, ['program.js'], project).trim()).toBe('node-1 closed')
   })
 
-  test('the compiled engine produces the trace of the XState engine', () => {
+  test.runIf(IS_SOAK)('the compiled engine produces the trace of the XState engine', () => {
     const { compiled, xstate } = JSON.parse(run(process.execPath, ['--input-type=module', '-e', COMPARISON], project))
     expect(compiled.records).toBeGreaterThan(5_000)
     expect(compiled).toEqual(xstate)

@@ -86,7 +86,7 @@ test("a config file's experiment runs on threads, and its replay needs that file
   expect(await orrery(`replay ${recording}`).result).toMatchObject(inputError('needs the experiment "mine"'))
 })
 
-test('two threads give the result of the main thread', async () => {
+test.runIf(IS_SOAK)('two threads give the result of the main thread', async () => {
   expect(await orrery(`${MANIFESTS} --workers=2`).result).toEqual({
     ...(await checkInProcess(MANIFESTS)),
     code: 1,
@@ -149,7 +149,7 @@ describe('on a queue', () => {
     })
   })
 
-  test('an endless scenario times out', async () => {
+  test.runIf(IS_SOAK)('an endless scenario times out', async () => {
     for (const folder of [project, workerCheckout])
       writeFileSync(join(folder, 'loop.mjs'), "export default { name: 'loop', options: {}, body() { for (;;); } }")
     expect(await enqueue('test loop.mjs --job-timeout=1s').result).toMatchObject(

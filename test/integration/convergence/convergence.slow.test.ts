@@ -12,7 +12,7 @@ import { isKnownFailure, KNOWN_CONVERGENCE_FAILURES } from './known-failures.ts'
 const INJECTION_POINTS = 3
 const names = CONTROLLERS_UNDER_TEST.map(({ descriptor }) => descriptor.name)
 
-describe.each(sampleRows(names, 8))('%s', (name) => {
+describe.each(sampleRows(names, 3))('%s', (name) => {
   test('converges to the same state under every fault and sends no unnecessary writes', () => {
     const { failures, inconclusive, coverage } = checkConvergence(getConvergenceTest(name), {
       injectionPoints: INJECTION_POINTS,

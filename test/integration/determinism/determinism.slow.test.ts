@@ -4,6 +4,7 @@ import { decodeReplayToken, encodeReplayToken } from '#cli/input/token'
 import { type Cluster, type ClusterOptionsInput, createCluster } from '#machines/index'
 import { formatTraceRecord } from '#runtime/inspect/log'
 import { replayRecording } from '#runtime/record'
+import { IS_SOAK } from '#test/support/soak'
 import { createLogHasher, hashShopScenarioLog, SHOP_MANIFESTS, simulatorLibrary } from './digest.ts'
 import { runShopScenario, SHOP_CLUSTER_OPTIONS } from './shop-scenario.ts'
 
@@ -12,7 +13,7 @@ beforeAll(() => {
   baselineHash = hashShopScenarioLog()
 })
 
-test('two runs produce the same log', () => {
+test.runIf(IS_SOAK)('two runs produce the same log', () => {
   expect(hashShopScenarioLog()).toBe(baselineHash)
 })
 
@@ -24,7 +25,7 @@ test('the size of the time steps does not affect the log', () => {
   expect(hashShopScenarioLog({ timeSlices: 97 })).toBe(baselineHash)
 })
 
-test('the XState engine produces the same log', () => {
+test.runIf(IS_SOAK)('the XState engine produces the same log', () => {
   expect(hashShopScenarioLog({ options: { engine: 'xstate' } })).toBe(baselineHash)
 })
 

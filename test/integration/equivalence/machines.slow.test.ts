@@ -25,7 +25,7 @@ test('the scenarios exercise every machine except the listed ones', () => {
 describe('interpreted, compiled and createActor runs agree', () => {
   for (const machine of sampleRows(
     machines.filter(({ id }) => samples.has(id)),
-    20,
+    5,
   )) {
     test(machine.id, () => {
       const machineSamples = samples.get(machine.id) as MachineSamples

@@ -4,21 +4,21 @@ import { expect, test } from 'vitest'
 import { nodeLifecycleControllerMachine } from '#control-plane/kube-controller-manager/controllers/node-lifecycle/node-lifecycle'
 import { MAX_NODE_LEASE_INTERVAL_MS } from '#protocol/heartbeats'
 import { periodic } from '#runtime/contract'
-import { sampleRows } from '#test/support/soak'
+import { IS_SOAK, sampleRows } from '#test/support/soak'
 import { assertSkippingAgrees, compareWithPlainRuns } from './compare.ts'
 import { generateCase, type IdleCase } from './generate.ts'
 
 const NUMBERS = Array.from({ length: 20 }, (_, i) => 8 + i)
 
-test.each(sampleRows(NUMBERS, 3))('case %i agrees with and without skipping', (number) => {
+test.each(sampleRows(NUMBERS, 1))('case %i agrees with and without skipping', (number) => {
   expect(assertSkippingAgrees(number).skipping.milestones.size).toBeGreaterThan(0)
 })
 
-test('a generated case skips a good part of its time', () => {
+test.runIf(IS_SOAK)('a generated case skips a good part of its time', () => {
   expect(assertSkippingAgrees(7).skipping.skippedShare).toBeGreaterThan(0.2)
 })
 
-test('the comparison catches a watchdog that stays periodic when its heartbeats stop', () => {
+test.runIf(IS_SOAK)('the comparison catches a watchdog that stays periodic when its heartbeats stop', () => {
   const lostNode: IdleCase = {
     options: { nodes: 2 },
     workloads: generateCase(6).workloads.slice(0, 1),

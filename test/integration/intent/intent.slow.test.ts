@@ -38,7 +38,7 @@ const cases = [
 test.each(
   sampleRows(
     cases.map((each) => [each.name, each] as const),
-    30,
+    6,
   ),
 )('%s', async (_, each) => {
   expect(await isAsIntended(each)).toBe(!KNOWN_FALSE_PASSES.includes(each.name))

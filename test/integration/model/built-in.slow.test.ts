@@ -17,7 +17,7 @@ function getModel(id: string): MachineModel<AnyStateMachine> {
 
 describe('models of built-in machines', { timeout: 120_000 }, () => {
   // `npm run soak -- --only machine-models` checks all machines.
-  it.each(sampleRows(['api-request', 'scheduler', 'deployment', 'kubelet', 'pod-worker', 'kube-proxy', 'etcd'], 2))(
+  it.each(sampleRows(['etcd', 'api-request', 'scheduler', 'deployment', 'kubelet', 'pod-worker', 'kube-proxy'], 1))(
     '%s reaches four fifths of its states on paths that replay',
     (id) => {
       assertPathsReplay(getModel(id))
@@ -43,7 +43,7 @@ describe('models of built-in machines', { timeout: 120_000 }, () => {
     expect(getPathsFromEvents(logic, events, options)[0]?.state).toBe(paths.at(-1)?.state)
   })
 
-  it.each(['deployment', 'kubelet', 'etcd'])('%s has short, distinct test names', (id) => {
+  it.each(sampleRows(['etcd', 'deployment', 'kubelet'], 1))('%s has short, distinct test names', (id) => {
     const { logic, options } = getModel(id)
     const names = createTestModel(logic, options)
       .getShortestPaths()

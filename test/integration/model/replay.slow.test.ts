@@ -7,6 +7,7 @@ import { replayCommand } from '#cli/commands/replay'
 import { loadTestFile } from '#cli/input/test-file'
 import { runInputAndRecordTrace } from '#cli/inspector/run-input'
 import { testModel } from '#cli/testing'
+import { IS_SOAK } from '#test/support/soak'
 import { createTempDirectory, runCliCommand } from '#test/unit/cli/helpers'
 
 const file = join(createTempDirectory(), 'note.test.ts')
@@ -131,7 +132,7 @@ test('a random path under faults is shrunk, and replayed with its payloads and f
   expect(await replay()).toMatchObject({ code: 0 })
 })
 
-test('a written path from a later state is shrunk under faults, and replayed', async () => {
+test.runIf(IS_SOAK)('a written path from a later state is shrunk under faults, and replayed', async () => {
   writeRandomModel(false)
   const paths = `paths: [[1, 5, 0].map((size) => ({ type: 'write', size }))],
   fromState: createMachine({}).resolveState({ value: {}, context: { size: '0' } }),`

@@ -11,6 +11,7 @@ import {
   testModel,
 } from '#machines/testing'
 import { createActionHelpers } from '#runtime/contract'
+import { IS_SOAK } from '#test/support/soak'
 
 testModel({ test, ...createPodLifecycleModel() })
 testModel({ test, ...createRolloutModel() })
@@ -29,16 +30,16 @@ describe('planted bugs', { timeout: 60_000 }, () => {
     const verdict = await runModel(createPodLifecycleModel(plantBug('probe-worker', 'probe succeeded', true)))
     expect(getShortestFailure(verdict)).toEqual(['create', 'uncordon', 'failProbe'])
   })
-  test('a Deployment controller that ignores spec.paused', async () => {
+  test.runIf(IS_SOAK)('a Deployment controller that ignores spec.paused', async () => {
     const verdict = await runModel(createRolloutModel(plantBug('deployment', 'deployment is paused', false)))
     expect(getShortestFailure(verdict)).toEqual(['create', 'updateWhilePaused'])
     expect(verdict.failures[0]).toMatchObject({ kind: 'eventually', property: 'paused', seed: 42 })
   })
-  test('an eviction that ignores tolerationSeconds', async () => {
+  test.runIf(IS_SOAK)('an eviction that ignores tolerationSeconds', async () => {
     const verdict = await runModel(createNodeFailureModel(plantBug('pod-eviction', 'taint is not tolerated', true)))
     expect(getShortestFailure(verdict)).toEqual(['partition'])
   })
-  test('a candidate that takes a valid Lease', async () => {
+  test.runIf(IS_SOAK)('a candidate that takes a valid Lease', async () => {
     const verdict = await runModel(
       createLeaderElectionModel(plantBug('leader-elector', 'another candidate holds the lease', false)),
     )

@@ -6,6 +6,7 @@
  * case through every front end.
  */
 import { beforeAll, expect, test, vi } from 'vitest'
+import { IS_SOAK } from '#test/support/soak'
 import { createTempDirectory } from '#test/unit/cli/helpers'
 import { createDeployment, formatScenarioModule, type OracleCase } from './case.ts'
 import { isAccepted } from './expectations.ts'
@@ -13,7 +14,8 @@ import { BOOTING_FRONT_ENDS, type Comparison, compareRunScenario, loadCase } fro
 import { CYCLE_LENGTH, generateCase, THEME_COUNT } from './generate.ts'
 import { RULES } from './run-judge.ts'
 
-const SAMPLE = [0, 2 * THEME_COUNT - 1]
+/** CI runs each theme once. Reaching every rule takes two rounds. */
+const SAMPLE = [0, (IS_SOAK ? 2 : 1) * THEME_COUNT - 1]
 const [first = 0, last = first] = process.env['ORRERY_ORACLE_CASES']?.split('-').map(Number) ?? SAMPLE
 const indexes = Array.from({ length: last - first + 1 }, (_, offset) => first + offset)
 /** It has no common divisor with the number of themes, so each theme meets each front end. */

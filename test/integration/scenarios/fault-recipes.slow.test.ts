@@ -20,7 +20,7 @@ const REASONS: Readonly<Record<keyof typeof VARIANTS, RegExp>> = {
   lostConfigMap: /configmap "settings" not found.*fault: delete configmap\/settings/s,
 }
 
-describe.each(sampleRows(Object.keys(REASONS) as (keyof typeof VARIANTS)[], 3))('%s', (name) => {
+describe.each(sampleRows(Object.keys(REASONS) as (keyof typeof VARIANTS)[], 1))('%s', (name) => {
   test('passes with one setting', () => {
     const verdict = runScenario(VARIANTS[name].passing)
     expect([verdict.status, formatDiagnostics(verdict)]).toEqual(['passed', ''])

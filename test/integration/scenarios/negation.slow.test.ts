@@ -18,7 +18,7 @@ import { EXAMPLE_SCENARIOS } from './fixtures.ts'
 
 const STARTER = fileURLToPath(new URL('../../../docs/examples/starter/web.test.ts', import.meta.url))
 const starterScenarios = await loadScenarios(STARTER)
-const SCENARIOS = [...Object.values(EXAMPLE_SCENARIOS), fixedControllerScenario, ...starterScenarios]
+const SCENARIOS = [...starterScenarios, ...Object.values(EXAMPLE_SCENARIOS), fixedControllerScenario]
 /** Further names of one kind come from a loop, such as `note-1` to `note-40`. */
 const NAMES_PER_KIND = 3
 
@@ -67,7 +67,7 @@ function misspellQueries(cluster: Cluster, selects: Selector): void {
 
 test('the scenario of the starter project is found', () => expect(starterScenarios).toHaveLength(1))
 
-describe.each(sampleRows(SCENARIOS, 2))('$name', (scenario) => {
+describe.each(sampleRows(SCENARIOS, 1))('$name', (scenario) => {
   test('passes, but not with a negated condition or a misspelled name', () => {
     const booted = createCluster(scenario.options)
     const getStatus = (selects: Selector) =>

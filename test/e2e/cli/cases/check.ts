@@ -120,6 +120,7 @@ const MANIFESTS: readonly Case[] = [
   },
   {
     command: `${CHECK_WEB} --nodes=1 --experiment=deploy --no-verify --json`,
+    soak: true,
     files: { 'web.yaml': toYaml(createDeployment({}, UNSCHEDULABLE)) },
     exitCode: 1,
     flags: { '--timeout=47s': ({ json }) => expect(json.failures[0].atMs).toBeLessThan(120_000) },
@@ -146,6 +147,7 @@ const MANIFESTS: readonly Case[] = [
     files: UNMODELLED,
     exitCode: 2,
     flags: { '--strict': rejectsUnmodelled },
+    soak: true,
   },
   // The cases of `orrery test` show what these flags do. Here it is enough that they reach the same code.
   ...Object.entries({
@@ -160,6 +162,7 @@ const MANIFESTS: readonly Case[] = [
     files: WEB,
     exitCode: 2,
     flags: { [flag]: prints(message) },
+    soak: flag === '--fake-nodes=1',
   })),
 ]
 

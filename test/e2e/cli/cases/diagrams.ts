@@ -83,6 +83,7 @@ const DRAW: readonly Case[] = [
   },
   {
     command: 'draw web.yaml --nodes=1 --format=json --sequence',
+    soak: true,
     files: { 'web.yaml': toYaml(createConfigMap('settings'), createDeployment()) },
     flags: {
       '--object=configmap/settings': ({ stdout }) =>

@@ -65,10 +65,12 @@ export const OPERATOR_CASES: readonly Case[] = [
       const { length } = listPids(workspace)
       expect((await workspace.run(`replay ${recording}`, 2)).output).toContain('the test needs its operator')
       expect(listPids(workspace)).toHaveLength(length)
+      await workspace.run(`replay ${recording} --operator=$OPERATOR`, 1)
     },
   },
   {
     command: 'replay $RECORDING',
+    soak: true,
     files,
     async prepare(workspace) {
       withOperator('bug')(workspace)

@@ -55,6 +55,7 @@ const RUN: readonly Case[] = [
   },
   {
     command: 'run example.ts --nodes=1 --json',
+    soak: true,
     files: { 'example.ts': createScenario("eventually('early', () => cluster.now < 30_000)") },
     flags: {
       '--stable-for=1s': ({ json }) => expect(json.status).toBe('passed'),
@@ -63,12 +64,14 @@ const RUN: readonly Case[] = [
   },
   {
     command: `${RUN_WEB} --json --until=deployment/web=Progressing`,
+    soak: true,
     files: WEB,
     flags: { '--stable-for=3m': ({ json }) => expect(toMinutes(json.virtualMs)).toBe(3) },
   },
   { command: `${RUN_WEB} --json`, files: CRASHING_LATE, flags: { '--look-ahead=1h': leavesExitPending }, soak: true },
   {
     command: 'run example.ts web.yaml --json',
+    soak: true,
     files: NEVER_RESTARTING,
     flags: { '--look-ahead=1h': leavesExitPending },
   },

@@ -163,11 +163,11 @@ function toCase(form: Form, { flags, files, ...rest }: FlagSet): Case {
   return { ...form, ...rest, files: { ...SCENARIO, ...files }, flags: Object.fromEntries(assertions) }
 }
 
-/** CI tests every set on `orrery run`, and the first set of `check` and `serve`. */
+/** CI tests every set on `orrery run`, and the first set of `check`. */
 const toCases = (form: Form, ...sets: readonly FlagSet[]): Case[] =>
   sets.map((set, index) => ({
     ...toCase(form, set),
-    soak: form !== RUN && (index > 0 || (form !== CHECK && form !== SERVE)),
+    soak: form !== RUN && (index > 0 || form !== CHECK),
   }))
 
 /** The config file that would be found makes every command fail. */

@@ -11,7 +11,7 @@ import { type EtcdEventByType, when } from '#control-plane/etcd/states/events'
 import { hashString } from '#runtime/contract'
 import type { CompositionalModel } from '#test/support/model-checker/compositional-model'
 import { checkModel } from '#test/support/model-checker/model-checker'
-import { sampleRows } from '#test/support/soak'
+import { IS_SOAK, sampleRows } from '#test/support/soak'
 import { createBoundedEtcdModel, type EtcdModelBounds } from '#test/support/systems/bounded-etcd'
 import { enumerateEtcdStates } from '#test/support/systems/reference-etcd-search'
 import {
@@ -36,63 +36,69 @@ function collectStates(assembly: CompositionalModel): ReadonlyMap<string, boolea
   return states
 }
 
-describe('finds the same states and terminal states as a brute-force search, once each up to member renaming', () => {
-  test.each(
-    sampleRows<[string, EtcdModelBounds, number]>(
-      [
-        ['a write, heartbeats', { ...BASE_BOUNDS, room: 1, writes: 1, beats: 1 }, 1_712],
-        ['more messages in flight', { ...BASE_BOUNDS, elections: 1, writes: 1 }, 1_669],
+describe.runIf(IS_SOAK)(
+  'finds the same states and terminal states as a brute-force search, once each up to member renaming',
+  () => {
+    test.each(
+      sampleRows<[string, EtcdModelBounds, number]>(
         [
-          'a crash with delayed disk syncs',
-          { ...BASE_BOUNDS, room: 1, elections: 1, crashes: 1, disks: 'any time' },
-          1_677,
+          ['a write, heartbeats', { ...BASE_BOUNDS, room: 1, writes: 1, beats: 1 }, 1_712],
+          ['more messages in flight', { ...BASE_BOUNDS, elections: 1, writes: 1 }, 1_669],
+          [
+            'a crash with delayed disk syncs',
+            { ...BASE_BOUNDS, room: 1, elections: 1, crashes: 1, disks: 'any time' },
+            1_677,
+          ],
         ],
-      ],
-      1,
-    ),
-  )('%s', (_, bounds, states) => {
-    const { renameParts: __, ...named } = createBoundedEtcdModel(bounds)
-    const [ours, bruteForce] = [collectStates(named), enumerateEtcdStates(bounds)]
-    expect(ours.size).toBe(states)
-    expect(bruteForce.size).toBe(states)
-    expect([...bruteForce].filter(([state, isEnd]) => ours.get(state) !== isEnd)).toEqual([])
+        1,
+      ),
+    )('%s', (_, bounds, states) => {
+      const { renameParts: __, ...named } = createBoundedEtcdModel(bounds)
+      const [ours, bruteForce] = [collectStates(named), enumerateEtcdStates(bounds)]
+      expect(ours.size).toBe(states)
+      expect(bruteForce.size).toBe(states)
+      expect([...bruteForce].filter(([state, isEnd]) => ours.get(state) !== isEnd)).toEqual([])
 
-    const [reduced, reference] = [
-      canonicalizeStates(collectStates(createBoundedEtcdModel(bounds))),
-      canonicalizeStates(bruteForce),
-    ]
-    expect(checkModel(createBoundedEtcdModel(bounds)).states).toBe(reference.size)
-    expect(reference.size).toBeLessThan(states / 5)
-    expect([...reference].filter(([state, isEnd]) => reduced.get(state) !== isEnd)).toEqual([])
-  })
-})
+      const [reduced, reference] = [
+        canonicalizeStates(collectStates(createBoundedEtcdModel(bounds))),
+        canonicalizeStates(bruteForce),
+      ]
+      expect(checkModel(createBoundedEtcdModel(bounds)).states).toBe(reference.size)
+      expect(reference.size).toBeLessThan(states / 5)
+      expect([...reference].filter(([state, isEnd]) => reduced.get(state) !== isEnd)).toEqual([])
+    })
+  },
+)
 const canonicalizeStates = (states: ReadonlyMap<string, boolean>): ReadonlyMap<string, boolean> =>
   new Map([...states].map(([state, isEnd]) => [canonicalizeMemberNames(state), isEnd]))
 
-describe('pruning irrelevant in-flight messages preserves the member states and the number of terminal states', () => {
-  test.each(
-    sampleRows<[string, EtcdModelBounds]>(
-      [
-        ['one election', { ...BASE_BOUNDS, elections: 2, room: 30 }],
-        ['two elections', { ...BASE_BOUNDS, elections: 2, room: 30, terms: 3 }],
-      ],
-      1,
-    ),
-  )('%s, with capacity for all in-flight messages', (_, bounds) => {
-    const { actions, renameParts: ___, ...rest } = createBoundedEtcdModel(bounds)
-    // Removes `until` conditions, which would also wait for the irrelevant messages.
-    const unconditionalActs: CompositionalModel['actions'] = (world, address) =>
-      actions(world, address).map(({ until: _, ...act }) => act)
-    const { isIrrelevant: __, ...withoutPruning } = rest
-    const [pruned, unpruned] = [
-      collectMemberStates({ ...rest, actions: unconditionalActs }),
-      collectMemberStates({ ...withoutPruning, actions: unconditionalActs }),
-    ]
-    expect(pruned.states).toBeLessThan(unpruned.states / 2)
-    expect(pruned.ends).toBe(unpruned.ends)
-    expect([...pruned.met].toSorted()).toEqual([...unpruned.met].toSorted())
-  })
-})
+describe.runIf(IS_SOAK)(
+  'pruning irrelevant in-flight messages preserves the member states and the number of terminal states',
+  () => {
+    test.each(
+      sampleRows<[string, EtcdModelBounds]>(
+        [
+          ['one election', { ...BASE_BOUNDS, elections: 2, room: 30 }],
+          ['two elections', { ...BASE_BOUNDS, elections: 2, room: 30, terms: 3 }],
+        ],
+        1,
+      ),
+    )('%s, with capacity for all in-flight messages', (_, bounds) => {
+      const { actions, renameParts: ___, ...rest } = createBoundedEtcdModel(bounds)
+      // Removes `until` conditions, which would also wait for the irrelevant messages.
+      const unconditionalActs: CompositionalModel['actions'] = (world, address) =>
+        actions(world, address).map(({ until: _, ...act }) => act)
+      const { isIrrelevant: __, ...withoutPruning } = rest
+      const [pruned, unpruned] = [
+        collectMemberStates({ ...rest, actions: unconditionalActs }),
+        collectMemberStates({ ...withoutPruning, actions: unconditionalActs }),
+      ]
+      expect(pruned.states).toBeLessThan(unpruned.states / 2)
+      expect(pruned.ends).toBe(unpruned.ends)
+      expect([...pruned.met].toSorted()).toEqual([...unpruned.met].toSorted())
+    })
+  },
+)
 
 /** Returns the reachable combinations of member states, ignoring in-flight messages. */
 function collectMemberStates(assembly: CompositionalModel) {

@@ -9,6 +9,7 @@ import type { Change } from '#inspection/changes/types'
 import { explainChange, explainObject } from '#inspection/explanations/explain'
 import { recordTrace } from '#inspection/recorder'
 import { type Recording, replayRecording } from '#runtime/record'
+import { IS_SOAK, sampleRows } from '#test/support/soak'
 import { runScenario, scenario } from '#testing/scenario/scenario'
 import { checkScenario } from '#testing/search/seeds'
 
@@ -79,11 +80,16 @@ function explain(cluster: Cluster, reference: string, fault: Fault, duration: `$
 }
 
 describe('crash', () => {
-  test.each([
-    [{}, { exitCode: 137, reason: 'Error' }],
-    [{ exitCode: 2 }, { exitCode: 2, reason: 'Error' }],
-    [{ oom: true }, { exitCode: 137, reason: 'OOMKilled' }],
-  ])('with %j restarts the container once', (fields, exit) => {
+  test.each(
+    sampleRows(
+      [
+        [{}, { exitCode: 137, reason: 'Error' }],
+        [{ exitCode: 2 }, { exitCode: 2, reason: 'Error' }],
+        [{ oom: true }, { exitCode: 137, reason: 'OOMKilled' }],
+      ],
+      2,
+    ),
+  )('with %j restarts the container once', (fields, exit) => {
     const cluster = forkApp()
     const fault = cluster.faults.inject({ kind: 'crash', ...API, ...fields })
     cluster.run('30s')
@@ -98,10 +104,13 @@ describe('crash', () => {
     const { faults } = forkApp()
     expect([first, { kind: 'crash', ...API } as const].map((fault) => faults.inject(fault).injected)).toEqual([1, 0])
   })
-  test.each(['default/deployment/web', 'app=web', 'pods=app=web'])('accepts the selector %s', (selector) => {
-    const fault = runFaultCommand(forkApp(), { fault: 'crash', args: [selector] })
-    expect(fault?.pods).toEqual([expect.stringContaining('default/web-')])
-  })
+  test.each(sampleRows(['default/deployment/web', 'app=web', 'pods=app=web'], 1))(
+    'accepts the selector %s',
+    (selector) => {
+      const fault = runFaultCommand(forkApp(), { fault: 'crash', args: [selector] })
+      expect(fault?.pods).toEqual([expect.stringContaining('default/web-')])
+    },
+  )
   test('is named beside the failed requests of a test', () => {
     const crashing = scenario('crashing', { nodes: 1 }, ({ apply, waitForReady, traffic, faults, always, run }) => {
       apply(APP)
@@ -258,10 +267,15 @@ describe('requests', () => {
   })
 })
 
-test.each<Fault>([
-  { kind: 'fail-http', ...WEB, count: 'all' },
-  { kind: 'slow-http', ...WEB, count: 'all', latency: '1s' },
-])('$kind counts as injected only when a request has met it', (fields) => {
+test.each(
+  sampleRows<Fault>(
+    [
+      { kind: 'fail-http', ...WEB, count: 'all' },
+      { kind: 'slow-http', ...WEB, count: 'all', latency: '1s' },
+    ],
+    1,
+  ),
+)('$kind counts as injected only when a request has met it', (fields) => {
   const cluster = forkApp()
   const fault = cluster.faults.inject(fields)
   cluster.run('5s')
@@ -302,11 +316,16 @@ test('consume-cpu needs metrics, and is no random fault without them', () => {
   expect(faults.map(({ kind }) => kind)).not.toContain('consume-cpu')
 })
 
-test.each<Fault>([
-  { kind: 'power', host: 'node-1', duration: '5s' },
-  { kind: 'crash', process: 'containerd/node-1' },
-  { kind: 'crash', process: 'kubelet/node-1' },
-])('a fault in a pod outlasts %j, and can still be ended', (outage) => {
+test.each(
+  sampleRows<Fault>(
+    [
+      { kind: 'power', host: 'node-1', duration: '5s' },
+      { kind: 'crash', process: 'containerd/node-1' },
+      { kind: 'crash', process: 'kubelet/node-1' },
+    ],
+    1,
+  ),
+)('a fault in a pod outlasts %j, and can still be ended', (outage) => {
   const cluster = forkApp()
   const fault = cluster.faults.inject({ kind: 'fail-probe', ...API, probe: 'readiness' })
   cluster.faults.inject(outage)
@@ -336,19 +355,24 @@ test('a recording file replays the faults in and around pods', () => {
 })
 
 describe('why leads to the fault', () => {
-  test.each<[Fault, string]>([
-    [{ kind: 'crash', ...API }, 'exit'],
-    [{ kind: 'pause', ...API }, 'probe'],
-    [{ kind: 'fail-probe', ...API, probe: 'readiness' }, 'probe'],
-    [{ kind: 'fail-probe', ...API, probe: 'liveness' }, 'probe'],
-    [{ kind: 'consume-memory', ...API, quantity: '65Mi' }, 'OOM'],
-    [{ kind: 'consume-disk', ...API, quantity: '2Gi' }, 'began to stop'],
-  ])('%j', (fault, symptom) => {
+  test.each(
+    sampleRows<[Fault, string]>(
+      [
+        [{ kind: 'crash', ...API }, 'exit'],
+        [{ kind: 'pause', ...API }, 'probe'],
+        [{ kind: 'fail-probe', ...API, probe: 'readiness' }, 'probe'],
+        [{ kind: 'fail-probe', ...API, probe: 'liveness' }, 'probe'],
+        [{ kind: 'consume-memory', ...API, quantity: '65Mi' }, 'OOM'],
+        [{ kind: 'consume-disk', ...API, quantity: '2Gi' }, 'began to stop'],
+      ],
+      2,
+    ),
+  )('%j', (fault, symptom) => {
     const text = explain(forkApp(), 'pod/api', fault, '30s')
     expect(text.split('\n')[0]).toContain(describeFault(fault))
     expect(text).toContain(symptom)
   })
-  test('and not to one that has ended, when the history includes the start of the container', () => {
+  test.runIf(IS_SOAK)('and not to one that has ended, when the history includes the start of the container', () => {
     const cluster = forkApp()
     const metadata = { name: 'old', annotations: { 'orrery.dev/behaviour': 'failsAfter: 40s' } }
     cluster.apply({ ...toPod('old', { readinessProbe: HTTP }), metadata })
@@ -361,17 +385,22 @@ describe('why leads to the fault', () => {
     cluster.runUntil(() => !cluster.pod('old').ready)
     expect(ask().join()).not.toContain('fault')
   })
-  test.each<Fault>([
-    { kind: 'fail-http', ...WEB, count: 'all' },
-    { kind: 'slow-http', ...WEB, count: 'all', latency: '3s' },
-    { kind: 'pause', ...WEB, count: 'all' },
-  ])('$kind of a server that a probe calls', (fault) => {
+  test.each(
+    sampleRows<Fault>(
+      [
+        { kind: 'fail-http', ...WEB, count: 'all' },
+        { kind: 'slow-http', ...WEB, count: 'all', latency: '3s' },
+        { kind: 'pause', ...WEB, count: 'all' },
+      ],
+      1,
+    ),
+  )('$kind of a server that a probe calls', (fault) => {
     const readinessProbe = { exec: { command: ['wget', '-qO-', 'http://web'] }, periodSeconds: 2, failureThreshold: 1 }
     const cluster = forkApp(toPod('front', { image: 'busybox', command: ['sleep', '999'], readinessProbe }))
     const text = explain(cluster, 'pod/front', fault, '5s')
     expect(text).toContain(`fault: ${describeFault(fault).split(' of ')[0]}`)
   })
-  test('at its start, after it has killed several containers', () => {
+  test.runIf(IS_SOAK)('at its start, after it has killed several containers', () => {
     const text = explain(
       forkApp(),
       'pod/api',
@@ -393,7 +422,7 @@ describe('why leads to the fault', () => {
     for (const { lines } of [explainObject(trace, 'pod/front'), explainChange(trace, unready as Change)])
       expect(lines.map(({ text }) => text)).toContain('fault: delete service/web')
   })
-  test('that has deleted a ConfigMap, without a hint about objects that programs create', () => {
+  test.runIf(IS_SOAK)('that has deleted a ConfigMap, without a hint about objects that programs create', () => {
     const settings = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'settings' } }
     const cluster = forkApp(
       settings,
@@ -404,7 +433,7 @@ describe('why leads to the fault', () => {
     expect(text).toContain('fault: delete configmap/settings')
     expect(text).not.toContain('create no API objects')
   })
-  test('a restart that was too quick to change the readiness', () => {
+  test.runIf(IS_SOAK)('a restart that was too quick to change the readiness', () => {
     const livenessProbe = { exec: { command: ['wget', '-qO-', 'http://web'] }, periodSeconds: 2 }
     const cluster = forkApp(toPod('front', { livenessProbe }))
     cluster.faults.inject({ kind: 'slow-http', ...WEB, count: 'all', latency: '3s', duration: '8s' })
@@ -412,20 +441,20 @@ describe('why leads to the fault', () => {
     const lines = cluster.why('pod/front').lines.map(({ text }) => text)
     expect(lines.join()).toMatch(/Ready=True.*fault: slow HTTP.*liveness probe failed.*started container/)
   })
-  test('a failed request, which ends a script', () => {
+  test.runIf(IS_SOAK)('a failed request, which ends a script', () => {
     const command = ['sh', '-c', 'sleep 12; wget -qO- http://web']
     const cluster = forkApp(toPod('once', { image: 'busybox', command }, { restartPolicy: 'Never' }))
     const text = explain(cluster, 'pod/once', { kind: 'fail-http', ...WEB, count: 'all' }, '15s')
     expect(text).toContain('fault: fail HTTP requests to all pods of deployment/web')
   })
-  test('memory without a limit, which causes an eviction', () => {
+  test.runIf(IS_SOAK)('memory without a limit, which causes an eviction', () => {
     const cluster = forkApp(toPod('hog'))
     const quantity = cluster.node('node-1').object?.status?.capacity?.['memory'] ?? ''
     const text = explain(cluster, 'pod/hog', { kind: 'consume-memory', pods: 'pod/hog', quantity }, '30s')
     expect(text).toMatch(/^fault: consume .* of memory in pod\/hog/)
     expect(text).toContain('it was evicted')
   })
-  test('CPU up to the limit, which scales a Deployment', () => {
+  test.runIf(IS_SOAK)('CPU up to the limit, which scales a Deployment', () => {
     const scaleTargetRef = { apiVersion: 'apps/v1', kind: 'Deployment', name: 'web' }
     const spec = { scaleTargetRef, minReplicas: 2, maxReplicas: 3, targetCPUUtilizationPercentage: 80 }
     const cluster = forkApp({
@@ -487,7 +516,7 @@ describe('a fault that cannot act', () => {
   })
 })
 
-test('skipping idle time and sleeping probes change nothing', () => {
+test.runIf(IS_SOAK)('skipping idle time and sleeping probes change nothing', () => {
   const runWith = (skipIdle: boolean) => {
     const cluster = createCluster({
       nodes: 1,
@@ -540,7 +569,7 @@ describe('random faults', () => {
     const { inconclusive } = checkScenario(empty, { faults: 'pods', every: '5s', seeds: 1 })
     expect(inconclusive[0]?.message).toContain('need a running workload')
   })
-  test('are shrunk, and the report names the pod', () => {
+  test.runIf(IS_SOAK)('are shrunk, and the report names the pod', () => {
     const stable = scenario('stable', { nodes: 1 }, ({ apply, waitForReady, always, run }) => {
       apply(APP)
       waitForReady()

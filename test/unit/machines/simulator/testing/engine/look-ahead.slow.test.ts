@@ -4,6 +4,7 @@ import { showLookAheadProgress } from '#cli/output/look-ahead-progress'
 import { defineController } from '#cluster/controller-runtime/define-controller'
 import type { Traffic } from '#cluster/traffic'
 import type { ClusterOptionsInput } from '#cluster-core/options/options'
+import { IS_SOAK, sampleRows } from '#test/support/soak'
 import { setLookAheadListener } from '#testing/engine/progress'
 import { formatLookAhead, judge } from '#testing/engine/verdict'
 import {
@@ -210,7 +211,7 @@ describe('the budget of steps', () => {
     ])
   })
 
-  test('is smaller with generated faults, but still covers ten minutes', () => {
+  test.runIf(IS_SOAK)('is smaller with generated faults, but still covers ten minutes', () => {
     const faults = [{ kind: 'crash', process: 'kube-scheduler/cp-1', duration: '1s' }] as const
     const { coverage, warnings } = runBody(forEver, { faults })
     const startMs = runBody(forEver, { faults, lookAhead: 0 }).cluster.now
@@ -218,7 +219,7 @@ describe('the budget of steps', () => {
     expect(warnings).toMatchObject([{ property: 'look-ahead' }])
   })
 
-  test('is 100,000 steps in the first ten minutes', () => {
+  test.runIf(IS_SOAK)('is 100,000 steps in the first ten minutes', () => {
     const busy = uploading(Infinity, 2)
     const options = { stableFor: 0 }
     expect(countSteps(runBody(busy, options)) - countSteps(runBody(busy, { ...options, lookAhead: 0 }))).toBe(100_000)
@@ -282,7 +283,7 @@ describe('traffic', () => {
     expect(Math.abs(requests.succeeded - 2 * seconds)).toBeLessThan(2)
   })
 
-  test.each([1, 2, 3])('meets the one bad replica of five, with seed %i', (seed) => {
+  test.each(sampleRows([1, 2, 3], 1))('meets the one bad replica of five, with seed %i', (seed) => {
     const healthy = ['a', 'b', 'c', 'd'].map((name) => pod('').replace('"name":"db"', `"name":"${name}"`))
     const { failures } = runOn({ nodes: 1, seed }, ({ apply, waitForReady, traffic, always }) => {
       apply([...healthy, pod('failsAfter: 20m'), SERVICE].join('\n---\n'))

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { ApiError, type CustomObject, defineController, scenario } from '#machines/index'
 import { type ExploreFaultsOptions, exploreFaults, formatDiagnostics } from '#machines/testing'
+import { IS_SOAK } from '#test/support/soak'
 import type { Scenario } from '#testing/scenario/scenario'
 
 type Pool = CustomObject<{ size: number }, { seen: number }>
@@ -280,7 +281,7 @@ describe('a concurrent write', () => {
     expectPass(systemUnderTest, ['concurrent-write'])
   })
 
-  test('finds nothing in a rollout, a scale-down and a deletion', () => {
+  test.runIf(IS_SOAK)('finds nothing in a rollout, a scale-down and a deletion', () => {
     const labels = { app: 'web' }
     const template = { metadata: { labels }, spec: { containers: [{ name: 'web', image: 'nginx:1' }] } }
     const spec = { replicas: 2, selector: { matchLabels: labels }, template }
