@@ -1,5 +1,6 @@
-/** Runs each scenario in docs/examples/scenarios once without faults, and once with random faults. The soak tries 200 seeds. */
+/** Runs each scenario in docs/examples/scenarios without faults. The soak adds random faults, and tries 200 seeds. */
 import { describe, expect, test } from 'vitest'
+import { IS_SOAK } from '#test/support/soak'
 import { formatDiagnostics } from '#testing/engine/verdict'
 import { runScenario } from '#testing/scenario/scenario'
 import { checkScenario } from '#testing/search/seeds'
@@ -10,7 +11,7 @@ describe.each(Object.entries(EXAMPLE_SCENARIOS))('%s', (_, scenario) => {
     expect(formatDiagnostics(runScenario(scenario, { settles: true }))).toBe('')
   })
 
-  test('passes with random faults and violates no invariant', () => {
+  test.runIf(IS_SOAK)('passes with random faults and violates no invariant', () => {
     const verdict = checkScenario(scenario, { ...SOAK_OPTIONS, seeds: 1 })
     expect(verdict.status, formatDiagnostics(verdict)).toBe('passed')
   })
