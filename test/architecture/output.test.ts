@@ -29,6 +29,8 @@ test('only the modules for filtered and private files write output files', () =>
   expect(
     findUsers(/\b(writeFile|appendFile|write|copyFile|cp)Sync\b|\b(writeFile|appendFile|createWriteStream)\(/),
   ).toEqual([
+    // Bytecode of the package itself, with mode 0700.
+    'cli/code-cache.ts',
     // A temporary copy of the package.
     'cli/commands/init.ts',
     // Temporary input for Helm and kustomize, in folders of mode 0700.
@@ -42,6 +44,8 @@ test('only the modules for filtered and private files write output files', () =>
     'cli/output/files.ts',
     // It writes to a descriptor from `openPrivateFile`.
     'cli/output/log.ts',
+    // It writes only virtual times, to standard error.
+    'cli/output/look-ahead-progress.ts',
     'cli/output/private-file.ts',
     // The database has mode 0600.
     'cli/serve/data-directory/record-store.ts',
@@ -54,6 +58,8 @@ test('a module that changes the file system checks the links in its paths, unles
   )
   const checked = findUsers(/\b(resolveOutputPath|createOutputFolder)\(/)
   expect(writers.filter((file) => !checked.includes(file))).toEqual([
+    // It writes only below the `node_modules` that the package is installed in, and checks the folder's owner.
+    'cli/code-cache.ts',
     // These write only below a folder from `mkdtemp`.
     'cli/input/base.ts',
     'cli/input/helm-capabilities.ts',

@@ -2,7 +2,9 @@
 import { UsageError } from '#runtime/options/usage-error'
 
 /** A call is well-formed, but the present state of the cluster does not allow it. The call has changed nothing. */
-export class PreconditionError extends UsageError {}
+export class PreconditionError extends UsageError {
+  override name = 'PreconditionError'
+}
 
 /** Returns the result of `call`, which is repeated while a random fault may explain its `PreconditionError`. */
 export type AwaitPrecondition = <T>(call: () => T) => T

@@ -23,7 +23,9 @@ export class UnknownNameError extends UsageError {
 }
 
 /** The pods that a fault names exist, but too few of them are running now. */
-export class PodsNotRunningError extends UnknownNameError {}
+export class PodsNotRunningError extends UnknownNameError {
+  override name = 'PodsNotRunningError'
+}
 
 export function createUnknownNameError(
   what: string,

@@ -54,7 +54,14 @@ test('coverage adds up, and a repeated remark is listed once, with its first see
     run({ conditions: 3, checks: ['waits'], faults, warnings: [diagnostic('w', 'always', 1)] }),
     run({ checks: ['waits', 'assertions'], faults, warnings: [diagnostic('w', 'always', 2), diagnostic('v')] }),
   ])
-  expect(verdict.coverage).toEqual({ runs: 2, conditions: 3, checks: ['waits', 'assertions'], faults: 2, pending: [] })
+  expect(verdict.coverage).toEqual({
+    runs: 2,
+    conditions: 3,
+    checks: ['waits', 'assertions'],
+    faults: 2,
+    heldUntilMs: null,
+    pending: [],
+  })
   expect(verdict.warnings).toMatchObject([{ property: 'w', seed: 1 }, { property: 'v' }])
 })
 
