@@ -12,6 +12,14 @@ export const OUTSIDE_CLIENT_HOST = 'workstation'
 /** The cluster IP of the `kube-dns` Service. */
 export const CLUSTER_DNS_IP = '10.96.0.10'
 
+/** The headers and body of an HTTP request or response. */
+export interface HttpMessage {
+  /** The names are in lower case. A header that is repeated, such as `set-cookie`, has a list of values. */
+  readonly headers?: Readonly<Record<string, string | readonly string[]>> | undefined
+  /** UTF-8 text. */
+  readonly body?: string | undefined
+}
+
 /** What the client sends. `connect` only opens a connection, as `nc -z` does. */
 export type PacketPayload =
   | { readonly kind: 'connect' }

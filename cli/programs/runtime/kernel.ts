@@ -1,0 +1,62 @@
+/**
+ * The boundary between a program and the simulation. Everything in this folder is evaluated once for each instance, so
+ * the state of a module belongs to one process.
+ */
+import type { ProgramEffect, ProgramInput, ProgramSystem } from '#protocol/program'
+
+type InputOf<Type> = ProgramInput & { readonly type: Type }
+
+const handlers = new Map<string, (input: never) => void>()
+const referencedHandles = new Set<Handle>()
+let effects: ProgramEffect[] = []
+let system: ProgramSystem
+
+/** Something that keeps the event loop alive while it is open and referenced, as a libuv handle does. */
+export class Handle {
+  private isClosed = false
+
+  constructor() {
+    referencedHandles.add(this)
+  }
+
+  ref(): void {
+    if (!this.isClosed) referencedHandles.add(this)
+  }
+
+  unref(): void {
+    referencedHandles.delete(this)
+  }
+
+  hasRef(): boolean {
+    return referencedHandles.has(this)
+  }
+
+  close(): void {
+    this.isClosed = true
+    this.unref()
+  }
+}
+
+export const hasReferencedHandles = (): boolean => referencedHandles.size > 0
+
+/** Returns the clocks and files for the input that is being handled. */
+export const getSystem = (): ProgramSystem => system
+
+export function emit(effect: ProgramEffect): void {
+  effects.push(effect)
+}
+
+/** Sets the handler of one type of input. It runs in the poll phase of the event loop. */
+export function onInput<Type extends ProgramInput['type']>(type: Type, handler: (input: InputOf<Type>) => void): void {
+  handlers.set(type, handler)
+}
+
+export const dispatchInput = (input: ProgramInput): void => handlers.get(input.type)?.(input as never)
+
+/** Returns the effects that `run` emits. */
+export function collectEffects(current: ProgramSystem, run: () => void): readonly ProgramEffect[] {
+  system = current
+  effects = []
+  run()
+  return effects
+}

@@ -1,0 +1,177 @@
+/**
+ * The interface between the simulation and the user's own Node.js program. An instance of a program is a deterministic
+ * function from a sequence of inputs to a sequence of effects, so it can be rebuilt from the log of its inputs. See
+ * docs/decisions/0036-programs-run-in-the-simulation.md.
+ */
+import type { DnsRecord, DnsRecordType } from './network.ts'
+import type { HttpMessage } from './packet.ts'
+
+/** A Node.js program with its dependencies, as `loadProgram` returns it. It is plain data. */
+export interface Program {
+  /** The entry file, relative to the working directory of `loadProgram`. */
+  readonly name: string
+  /** The SHA-256 of `code`, in hexadecimal. */
+  readonly hash: string
+  /** A JavaScript expression whose value is a `ProgramFactory`. It includes the stand-ins for Node's own modules. */
+  readonly code: string
+  /** The source map of `code`, as JSON text. */
+  readonly sourceMap: string
+}
+
+/** What options, snapshots and recordings hold in place of a program. */
+export type ProgramReference = Pick<Program, 'name' | 'hash'>
+
+/** Creates an instance with its own globals and modules. No user code runs before the input `start`. */
+export type ProgramFactory = (sourceMap: string) => ProgramInstance
+
+export interface ProgramInstance {
+  /**
+   * Handles one input, and runs the event loop until nothing more is due. It never throws for an error of the program,
+   * and must not be called after the effect `exit`.
+   */
+  handle(input: ProgramInput, system: ProgramSystem): readonly ProgramEffect[]
+}
+
+/** What a program can read or change synchronously, while it handles one input. */
+export interface ProgramSystem {
+  /** The node's monotonic clock, in milliseconds. It does not advance during one input. */
+  readonly monotonicMs: number
+  /** The node's wall clock, in milliseconds since the Unix epoch. */
+  readonly wallClockMs: number
+  readonly files: ProgramFiles
+}
+
+/** The container's files and volumes. Paths are absolute and normalized. */
+export interface ProgramFiles {
+  /** `content` is text. The program's side encodes bytes that are not UTF-8 without loss. */
+  get(path: string): { readonly kind: 'file' | 'directory'; readonly content: string } | undefined
+  list(directory: string): readonly string[]
+  /** Writes an entry, or removes it. Returns Node's error code, such as `EROFS`, if that is not allowed. */
+  set(
+    path: string,
+    entry: { readonly kind: 'file' | 'directory'; readonly content: string } | undefined,
+  ): string | undefined
+}
+
+/** Bytes as text with one character for each, as in the encoding `latin1`. */
+export type Bytes = string
+
+/** The program numbers the connections that it opens from 1. The simulation numbers those that it accepts from -1. */
+export type SocketId = number
+
+/**
+ * What a connection carries. Two programs exchange `bytes`. Every other party, such as a probe, traffic, a profile, the
+ * ingress controller or the API server, knows only whole `http` messages, which the program's side turns into bytes
+ * and back. The program itself always sees an ordinary socket.
+ */
+export type SocketMode = 'bytes' | 'http'
+
+export interface SocketEndpoints {
+  readonly localIp: string
+  readonly localPort: number
+  readonly remoteIp: string
+  readonly remotePort: number
+}
+
+/** The messages on an open connection. Each arrives as an input, and leaves as an effect, in order. */
+export type SocketMessage = { readonly socket: SocketId } & (
+  | { readonly type: 'socket.data'; readonly bytes: Bytes }
+  /** The sender will write no more (FIN). */
+  | { readonly type: 'socket.end' }
+  /** The sender has aborted the connection (RST). */
+  | { readonly type: 'socket.reset' }
+  | ({ readonly type: 'http.request'; readonly method: string; readonly path: string } & HttpMessage)
+  /**
+   * `body` is undefined if the server has none to give, as a profile. With `isPartial`, as for a watch, `socket.data`
+   * continues the body, and `socket.end` ends it.
+   */
+  | ({ readonly type: 'http.response'; readonly status: number; readonly isPartial?: true } & HttpMessage)
+)
+
+export type ProgramInput =
+  | {
+      readonly type: 'start'
+      /** The arguments after the script's name. */
+      readonly args: readonly string[]
+      readonly env: Readonly<Record<string, string>>
+      readonly cwd: string
+      /** As PID 1, a program ignores a signal for which it has no handler. */
+      readonly pid: number
+      readonly uid: number
+      readonly hostname: string
+      readonly ip: string
+      readonly stdin: string
+      readonly seed: number
+    }
+  /** The time of the last effect `wake` has come. */
+  | { readonly type: 'timer' }
+  /** The name is such as `SIGTERM`. SIGKILL never arrives. */
+  | { readonly type: 'signal'; readonly name: string }
+  /** `error` is Node's code, such as `ENOTFOUND` or `EAI_AGAIN`. */
+  | {
+      readonly type: 'dns.answer'
+      readonly id: number
+      readonly records: readonly DnsRecord[]
+      readonly error?: string
+    }
+  | ({
+      readonly type: 'socket.accepted' | 'socket.connected'
+      readonly socket: SocketId
+      readonly mode: SocketMode
+    } & SocketEndpoints)
+  /** A connection could not be opened, or has broken. `code` is Node's, such as `ECONNREFUSED` or `ETIMEDOUT`. */
+  | { readonly type: 'socket.failed'; readonly socket: SocketId; readonly code: string }
+  | SocketMessage
+
+export type ProgramEffect =
+  | { readonly type: 'output'; readonly stream: 'stdout' | 'stderr'; readonly text: string }
+  /** Replaces the time, on the monotonic clock, of the next input `timer`. Undefined cancels it. */
+  | { readonly type: 'wake'; readonly atMs: number | undefined }
+  /** The last effect. The simulation closes the sockets that are still open, as the kernel would. */
+  | { readonly type: 'exit'; readonly code: number; readonly crash?: ProgramCrash }
+  /** Sends a signal to the container's process `pid`, which may be the program itself. */
+  | { readonly type: 'kill'; readonly pid: number; readonly name: string }
+  | { readonly type: 'listen'; readonly port: number; readonly isLoopbackOnly: boolean }
+  | { readonly type: 'unlisten'; readonly port: number }
+  | { readonly type: 'dns.query'; readonly id: number; readonly name: string; readonly record: DnsRecordType }
+  /** `host` is the name that `ip` was resolved from, if any. It is only shown to the user. */
+  | {
+      readonly type: 'socket.connect'
+      readonly socket: SocketId
+      readonly ip: string
+      readonly port: number
+      readonly host: string
+    }
+  /** The program has closed the socket, after `socket.end` or `socket.reset`. Data that still arrives is answered with a reset. */
+  | { readonly type: 'socket.close'; readonly socket: SocketId }
+  | SocketMessage
+  /** The program did something that is not simulated, which makes the test inconclusive even if it catches the error. */
+  | { readonly type: 'unsupported'; readonly call: string; readonly place: string }
+  /** The program relies on something that is assumed, which is reported and does not affect the verdict. */
+  | { readonly type: 'assumption'; readonly feature: 'tls' }
+  | ProgramActorChanged
+
+/** An uncaught error or an unhandled rejection. */
+export interface ProgramCrash {
+  /** Such as `TypeError: x is not a function`. */
+  readonly message: string
+  /** The topmost frame in the user's own source, such as `src/server.ts:12:5`. */
+  readonly place: string | undefined
+}
+
+/** An XState actor inside the program has taken a step. All of it is JSON data. */
+export interface ProgramActorChanged {
+  readonly type: 'actor'
+  /** Unique within the instance. */
+  readonly sessionId: string
+  /** The actor's own id, and that of its machine. */
+  readonly id: string
+  readonly machineId: string
+  /** The machine's configuration without functions. Only the first step of each machine has it. */
+  readonly config?: object
+  readonly event: { readonly type: string }
+  readonly value: unknown
+  readonly context: unknown
+  readonly status: 'active' | 'done' | 'error' | 'stopped'
+  readonly tags: readonly string[]
+}
