@@ -266,6 +266,16 @@ export const SIMULATION_GAPS = {
     assumed: 'An unknown program or script file works, and so does a script that depends on its output.',
     override: DESCRIBE_CONTAINER,
   },
+  'unsupported-call': {
+    category: 'unmodelled',
+    assumed: 'A Node.js program did something that is not simulated, so a test of it is inconclusive.',
+    override: 'Replace the module that makes the call with a stand-in: `loadProgram(file, { alias })`.',
+  },
+  tls: {
+    category: 'assumed',
+    assumed: 'The TLS handshakes of a Node.js program succeed: no certificate is checked.',
+    override: 'Test certificates on a real cluster.',
+  },
   'external-host': {
     category: 'assumed',
     assumed: 'Hosts outside the cluster respond with status 200. So does the API server, if RBAC allows the call.',
