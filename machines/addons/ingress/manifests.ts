@@ -1,7 +1,7 @@
 /** The objects that the `ingress` option installs. They use the names of ingress-nginx, which NetworkPolicies often select. */
 import { buildCreateRequest, toObjectRequestTarget } from '#client/requests'
 import type { ApiRequest, ApiServerAddress } from '#protocol/api'
-import type { ImageBehaviour } from '#protocol/workload'
+import type { AddonImageBehaviour } from '#protocol/workload'
 import { INGRESS_CLASS } from './routing.ts'
 
 export const INGRESS_NAMESPACE = 'ingress-nginx'
@@ -10,7 +10,7 @@ const IMAGE = 'orrery.dev/ingress-controller:1'
 const HEALTH_PORT = 10_254
 const RBAC = 'rbac.authorization.k8s.io'
 
-export const createIngressControllerImage = (apiserver: ApiServerAddress): ImageBehaviour => ({
+export const createIngressControllerImage = (apiserver: ApiServerAddress): AddonImageBehaviour => ({
   image: IMAGE,
   pullMs: 100,
   readyAfterMs: 500,

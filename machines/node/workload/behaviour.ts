@@ -2,7 +2,7 @@
 
 import { parseBehaviourAnnotation } from '#api/meta/behaviour-annotation'
 import { parseQuantityValue } from '#api/meta/quantity'
-import type { ContainerHealth, ImageBehaviour } from '#protocol/workload'
+import type { AddonImageBehaviour, ContainerHealth, ImageBehaviour } from '#protocol/workload'
 import { findBuiltInImageBehaviour } from './images.ts'
 import { matchesWildcard } from './wildcard.ts'
 
@@ -10,7 +10,7 @@ import { matchesWildcard } from './wildcard.ts'
 export type ResolvedImageBehaviour = Required<
   Pick<ImageBehaviour, 'pull' | 'readyAfterMs' | 'startMs' | 'onTerm' | 'requestMs'>
 > &
-  ImageBehaviour
+  AddonImageBehaviour
 
 const DEFAULT_BEHAVIOUR: ResolvedImageBehaviour = {
   image: '*',
@@ -22,26 +22,30 @@ const DEFAULT_BEHAVIOUR: ResolvedImageBehaviour = {
 }
 
 /**
- * Merges, from highest priority: the annotation, matching `behaviours` in order, the built-in profile, the defaults.
+ * Merges all sources of a container's profile. Each field comes from the first source that sets it.
  *
  * @param image The fully qualified image reference.
  * @param command The command and arguments joined by spaces; empty if the pod specifies none.
+ * @param inferred What the rest of the pod spec implies.
  */
 export function resolveImageBehaviour(
   behaviours: readonly ImageBehaviour[],
   image: string,
   command = '',
   annotation = '',
+  inferred: Partial<ImageBehaviour> = {},
 ): ResolvedImageBehaviour {
-  return {
-    ...DEFAULT_BEHAVIOUR,
-    ...findBuiltInImageBehaviour(image),
-    ...parseStressCommand(command),
-    ...resolveUserProfile(behaviours, image, command, annotation),
-  }
+  const sources = [
+    resolveUserProfile(behaviours, image, command, annotation),
+    inferred,
+    parseStressCommand(command),
+    findBuiltInImageBehaviour(image),
+    DEFAULT_BEHAVIOUR,
+  ]
+  return Object.assign({}, ...sources.reverse())
 }
 
-/** Returns only the fields that the user has set. */
+/** Returns only the fields that the user has set: in the annotation, or else in the first matching entry of `behaviours`. */
 export function resolveUserProfile(
   behaviours: readonly ImageBehaviour[],
   image: string,

@@ -1,4 +1,4 @@
-/** The actors that act for a container's program: the profile's own machine, and a client that writes its objects and labels. */
+/** The actors that act for a container's program: an add-on's machine, and a client that writes its objects and labels. */
 import { guessPlural } from '#api/meta/plural'
 import { findResourceByKind } from '#api/schema/schema'
 import { getNewestApiProfile } from '#api/versions/profile'
@@ -30,7 +30,7 @@ export function spawnProgramActors({ program, network, config }: ContainerContex
   return [...effects, spawn(addonInstallerActor.beside(self), 'addon-installer', { apiserver, requests, rejection })]
 }
 
-/** A profile can name any machine, so neither it nor its input is known here. */
+/** The machine belongs to another component, so neither it nor its input is known here. */
 const spawnProfileActor = (container: Address, machine: string, input: object) =>
   spawn(defineActor<{ machine: string; input: object }>(machine).beside(container), machine, input)
 

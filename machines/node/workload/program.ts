@@ -54,23 +54,40 @@ export function resolveContainerProgram(
     }
   const command = [...(config.command ?? []), ...(config.args ?? [])].join(' ')
   const profile = resolveUserProfile(behaviours, image, command, annotation)
-  const known = resolveImageBehaviour(behaviours, image, command, annotation)
-  const { command: entrypoint = getDefaultCommand(known, config.args), args = [] } = config
-  const argv = [...entrypoint, ...args]
+  const argv = resolveArguments(resolveImageBehaviour(behaviours, image, command, annotation), config)
   const builtIn = findBuiltInImageBehaviour(image) ?? {}
-  const behaviour = { ...known, ...inferFromPodSpec(builtIn, config, argv), ...profile }
+  const behaviour = resolveImageBehaviour(
+    behaviours,
+    image,
+    command,
+    annotation,
+    inferFromPodSpec(builtIn, config, argv),
+  )
   const program = { argv, behaviour, profile }
-  const isFromVolume = mayBeInVolume(argv, files, config.workingDir)
-  if (!replacesCommand(profile, annotation, config)) {
-    // As an argument of an unknown entry point, `test` is a subcommand and not test(1).
-    const isSubcommand = entrypoint.length === 0 && !behaviour.toolsOnly && args[0] === 'test'
-    if (!isSubcommand && runsInShell(argv, behaviour, files, config.workingDir)) return { ...program, runs: 'script' }
-    const isMissing = behaviour.toolsOnly && !isFromVolume
-    if (isMissing && annotation === '' && profile.serves === undefined) return { ...program, runs: 'nothing' }
-  }
-  const unknownProgram = findProgramAssumption(builtIn, config, argv, isFromVolume)
+  const runs = chooseRunner(program, config, files)
+  if (runs !== 'behaviour') return { ...program, runs }
+  const unknownProgram = findProgramAssumption(builtIn, config, argv, mayBeInVolume(argv, files, config.workingDir))
   const assumption = describesProgram(profile) ? undefined : (unknownProgram ?? findPasswordAssumption(config))
-  return { ...program, runs: 'behaviour', assumption, writesUnknownFiles: unknownProgram !== undefined }
+  return { ...program, runs, assumption, writesUnknownFiles: unknownProgram !== undefined }
+}
+
+/** Decides what stands for the main process of a container that is not a cluster component. The first rule that applies wins. */
+function chooseRunner(
+  { argv, behaviour, profile }: Pick<ContainerProgram, 'argv' | 'behaviour' | 'profile'>,
+  config: ContainerConfig,
+  files: ContainerFileSystem,
+): ContainerProgram['runs'] {
+  const annotation = getBehaviourAnnotation(config.annotations, config.metadata.name)
+  if (replacesCommand(profile, annotation, config)) return 'behaviour'
+  // As an argument of an unknown entry point, `test` is a subcommand and not test(1).
+  const isSubcommand = !behaviour.toolsOnly && argv[0] === 'test' && argv.length === config.args?.length
+  if (!isSubcommand && runsInShell(argv, behaviour, files, config.workingDir)) return 'script'
+  const isMissing = behaviour.toolsOnly && !mayBeInVolume(argv, files, config.workingDir)
+  return isMissing && annotation === '' && profile.serves === undefined ? 'nothing' : 'behaviour'
+}
+
+function resolveArguments(behaviour: ResolvedImageBehaviour, { command, args }: ContainerConfig): readonly string[] {
+  return [...(command ?? getDefaultCommand(behaviour, args)), ...(args ?? [])]
 }
 
 /** Whether the command is a path in a volume whose files are unknown, such as an image volume. */

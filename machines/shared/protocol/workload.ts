@@ -85,13 +85,6 @@ const createdObjectSchema = openObject<ApiObject & Readonly<Record<string, unkno
   metadata: openObject({ name: stringOf('a name'), namespace: v.optional(stringSchema) }),
 })
 
-const programActorSchema = closedObject({
-  /** The id of a machine in the `machines` option. */
-  machine: stringOf('the id of a machine'),
-  /** The machine's input. It also gets `network`, a `PodNetwork`. */
-  input: v.exactOptional(openObject<object>()),
-})
-
 const pullOutcomeSchema = oneOf([
   'available',
   'missing',
@@ -157,8 +150,6 @@ export const imageBehaviourSchema = closedObject({
   creates: v.exactOptional(listOf(createdObjectSchema)),
   /** Labels that the program sets on its own pod when it starts, such as `{ role: 'leader' }`. Every replica does. */
   labels: v.exactOptional(mapOf(v.pipe(stringSchema, v.regex(/^[\w.-]{0,63}$/, 'must be a label value')))),
-  /** A registered machine that runs as the container's program. */
-  actor: v.exactOptional(programActorSchema),
 })
 
 /**
@@ -174,6 +165,12 @@ export const imageBehaviourSchema = closedObject({
  * ```
  */
 export interface ImageBehaviour extends Readonly<v.InferOutput<typeof imageBehaviourSchema>> {}
+
+/** The profile of one of the simulator's own images, such as the ingress controller's. */
+export interface AddonImageBehaviour extends ImageBehaviour {
+  /** A built-in machine that runs as the container's program. Its input also gets `network`, a `PodNetwork`. */
+  readonly actor?: { readonly machine: string; readonly input: object }
+}
 
 /** How long an unknown program runs where the pod spec implies that it exits. */
 export const ASSUMED_RUN_MS = 2_000

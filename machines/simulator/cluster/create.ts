@@ -235,12 +235,6 @@ export function buildMachineRegistry(options: ClusterOptions): ReadonlyMap<strin
     throw new InvalidOptionsError(
       `controllers: there is already a controller named "${duplicate}"; give yours another name`,
     )
-  for (const [i, { actor }] of options.images.entries())
-    if (actor !== undefined && !allMachines.some(({ id }) => id === actor.machine))
-      throw InvalidOptionsError.at(
-        ['images', i, 'actor', 'machine'],
-        `there is no machine "${actor.machine}"; add it to the machines option`,
-      )
   return new Map(allMachines.map((machine) => [machine.id, getLogic(machine, options.engine)]))
 }
 

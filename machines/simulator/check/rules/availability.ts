@@ -20,7 +20,6 @@ import {
   spansNodes,
 } from '../queries/objects.ts'
 import { isUndeclaredPort } from '../queries/ports.ts'
-import { getUserProfile } from '../queries/programs.ts'
 import { hasDependents } from '../queries/selectors.ts'
 import { listExclusiveVolumes } from '../queries/volumes.ts'
 import {
@@ -186,9 +185,7 @@ const probeDependsOnOtherService = defineRule({
     findDowntimes(observation, 'unready').flatMap(({ harm, pod, target }) => {
       const { before, after } = observation
       // Only an exec probe, or a program that the user has modelled, can call another service.
-      const mayCallOut = listUnreadyContainers(pod).some(
-        (container) => container.readinessProbe?.exec ?? (pod && getUserProfile(after, pod, container).actor),
-      )
+      const mayCallOut = listUnreadyContainers(pod).some((container) => container.readinessProbe?.exec)
       const events = listWarningEvents(after, target, before.cluster.revision)
       return mayCallOut ? { harm, evidence: [...formatChanges(harm.history.log, 2), ...events] } : []
     }),

@@ -80,7 +80,6 @@ test.each([
   [pool({ name: 'default' }), 'nodePools[0].name: "default" is taken'],
   [pool({ spot: true }), 'nodePools[0].spot: requires the cloud option'],
   [{ nodes: 1, labels: { 'node-2': {} } }, 'labels: there is no node "node-2"; choose from node-1'],
-  [profile({ actor: { machine: 'app' } }), 'images[0].actor.machine: there is no machine "app"'],
 ])('rejects %j with an explanation', (options, message) => {
   const create = () => createCluster(options as never)
   expect(create).toThrow(InvalidOptionsError)

@@ -28,7 +28,6 @@ const PROFILE: Required<ImageBehaviour> = {
   requestMs: 1,
   creates: [{ apiVersion: 'v1', kind: 'Secret', metadata: { name: 'a' } }],
   labels: { role: 'leader' },
-  actor: { machine: 'a', input: {} },
 }
 
 const CONFIG: OrreryConfig = {
