@@ -39,6 +39,7 @@ import { apiCollectionDeletionMachine } from './control-plane/kube-apiserver/han
 import { disruptionClaimMachine } from './control-plane/kube-apiserver/handlers/disruption-claim.ts'
 import { apiHealthCheckMachine } from './control-plane/kube-apiserver/handlers/health-check.ts'
 import { apiReadMachine } from './control-plane/kube-apiserver/handlers/read.ts'
+import { inClusterRequestMachine } from './control-plane/kube-apiserver/in-cluster-request.ts'
 import { apiCommandRunnerMachine } from './control-plane/kube-apiserver/pod-subresources/exec-handler.ts'
 import { apiLogReaderMachine } from './control-plane/kube-apiserver/pod-subresources/log-handler.ts'
 import { apiPodRequestMachine } from './control-plane/kube-apiserver/pod-subresources/proxy-handler.ts'
@@ -204,6 +205,7 @@ export const machineCatalog: readonly MachineCatalogEntry[] = [
     'control-plane/kube-apiserver/handlers/collection-deletion.ts': apiCollectionDeletionMachine,
     'control-plane/kube-apiserver/bootstrap.ts': apiserverBootstrapMachine,
     'control-plane/kube-apiserver/handlers/health-check.ts': apiHealthCheckMachine,
+    'control-plane/kube-apiserver/in-cluster-request.ts': inClusterRequestMachine,
     'control-plane/kube-apiserver/storage/compactor.ts': etcdCompactorMachine,
     'control-plane/apiserver-load-balancer/load-balancer.ts': loadBalancerMachine,
   }),

@@ -50,6 +50,7 @@ import { apiCollectionDeletionMachine } from './control-plane/kube-apiserver/han
 import { disruptionClaimMachine } from './control-plane/kube-apiserver/handlers/disruption-claim.ts'
 import { apiHealthCheckMachine } from './control-plane/kube-apiserver/handlers/health-check.ts'
 import { apiReadMachine } from './control-plane/kube-apiserver/handlers/read.ts'
+import { inClusterRequestMachine } from './control-plane/kube-apiserver/in-cluster-request.ts'
 import { apiCommandRunnerMachine } from './control-plane/kube-apiserver/pod-subresources/exec-handler.ts'
 import { apiLogReaderMachine } from './control-plane/kube-apiserver/pod-subresources/log-handler.ts'
 import { apiPodRequestMachine } from './control-plane/kube-apiserver/pod-subresources/proxy-handler.ts'
@@ -344,6 +345,7 @@ export {
   hostMachine,
   imagePullerMachine,
   imagePullMachine,
+  inClusterRequestMachine,
   ingressControllerMachine,
   jobMachine,
   kubeApiserverMachine,
@@ -440,6 +442,7 @@ export type MachinesById = {
   readonly 'api-collection-deletion': typeof apiCollectionDeletionMachine
   readonly 'apiserver-bootstrap': typeof apiserverBootstrapMachine
   readonly 'api-health-check': typeof apiHealthCheckMachine
+  readonly 'in-cluster-request': typeof inClusterRequestMachine
   readonly 'etcd-compactor': typeof etcdCompactorMachine
   readonly 'load-balancer': typeof loadBalancerMachine
   readonly 'definition-naming-controller': typeof definitionNamingControllerMachine

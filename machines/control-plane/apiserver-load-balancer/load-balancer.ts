@@ -9,6 +9,8 @@ import type {
   ApiHealthResponse,
   ApiRequest,
   ApiResponse,
+  ApiRouteRequest,
+  ApiRouteResponse,
   ApiServerProtocol,
   WatchEvents,
   WatchFailed,
@@ -60,7 +62,7 @@ export const loadBalancerActor = defineActor<LoadBalancerProtocol>('load-balance
 /** A request or watch in flight. If its connection is refused, it is redispatched to another server once. */
 interface ProxiedRequest {
   readonly client: Address
-  readonly request: ApiRequest
+  readonly request: ApiRequest | ApiRouteRequest
   readonly backend: ApiBackendAddress
   readonly isRetry: boolean
 }
@@ -81,6 +83,7 @@ export interface AssignClients {
 type Events =
   | ProtocolEvent<LoadBalancerProtocol>
   | ApiResponse
+  | ApiRouteResponse
   | ApiHealthResponse
   | WatchEvents
   | WatchFailed
@@ -126,14 +129,14 @@ export const loadBalancerMachine = setup({
     'all probes completed': when(({ pendingProbes }) => pendingProbes.length === 0),
   },
   actions: {
-    'forward request': updateWithEffects('api.request', (context, request, { from, call: id }) =>
-      forwardRequest(context, from, String(id), request),
+    'forward request': updateWithEffects((context, request, { from, call: id }) =>
+      forwardRequest(context, from, String(id), request as ProxiedRequest['request']),
     ),
-    'forward response': updateWithEffects('api.response', ({ calls }, response, { channel }) => {
+    'forward response': updateWithEffects(({ calls }, response, { channel }) => {
       const proxied = calls.get(channel)
       return proxied === undefined
         ? [{}, []]
-        : [{ calls: calls.delete(channel) }, respond<ApiResponse>(proxied.client, Number(channel), response)]
+        : [{ calls: calls.delete(channel) }, respond(proxied.client, Number(channel), response)]
     }),
     'forward watch event': effect((_, event, { channel }) => pushToStream(Number(channel), event)),
     'reset client request': updateWithEffects('call.lost', ({ backends, calls }, { channel }) => {
@@ -167,7 +170,7 @@ export const loadBalancerMachine = setup({
       closeChannel(String(id)),
     ]),
     'move clients to server': updateWithEffects('clients.assign', (context, event) => assignClients(context, event)),
-    'reject client connection': effect('api.request', (_, __, { from, call: id }) => reset(from, id)),
+    'reject client connection': effect((_, __, { from, call: id }) => reset(from, id)),
     'probe every server': updateWithEffects(({ backends }) => [
       { pendingProbes: backends.servers.map(({ address }) => address) },
       backends.servers.map(({ address }) =>
@@ -200,6 +203,7 @@ export const loadBalancerMachine = setup({
   type: 'parallel',
   on: {
     'api.response': { actions: 'forward response' },
+    'api.routed': { actions: 'forward response' },
     'watch.events': { actions: 'forward watch event' },
     'watch.failed': { actions: 'forward watch event' },
     'stream.ended': [
@@ -230,11 +234,14 @@ export const loadBalancerMachine = setup({
       states: {
         balancing: {
           always: { guard: 'no server is up', target: 'withoutServer' },
-          on: { 'api.request': { actions: 'forward request' } },
+          on: { 'api.request': { actions: 'forward request' }, 'api.route': { actions: 'forward request' } },
         },
         withoutServer: {
           always: { guard: 'a server is up', target: 'balancing' },
-          on: { 'api.request': { actions: 'reject client connection' } },
+          on: {
+            'api.request': { actions: 'reject client connection' },
+            'api.route': { actions: 'reject client connection' },
+          },
         },
       },
     },
@@ -278,12 +285,12 @@ function forwardRequest(
   context: Context,
   client: Address,
   channel: string,
-  request: ApiRequest,
+  request: ProxiedRequest['request'],
   excluded?: Address,
 ): ForwardResult {
   const id = Number(channel)
   const [backends, backend, isNew] = selectBackend(context.backends, getAddressHost(client), excluded)
-  const isWatch = request.verb === 'watch'
+  const isWatch = request.type === 'api.request' && request.verb === 'watch'
   if (backend === undefined)
     return [{ calls: context.calls.delete(channel), watches: context.watches.delete(channel) }, reset(client, id)]
   const proxied: ProxiedRequest = { client, request, backend, isRetry: excluded !== undefined }

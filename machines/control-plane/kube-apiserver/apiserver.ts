@@ -37,6 +37,7 @@ export const kubeApiserverMachine = kubeApiserverSetup.createMachine({
     }),
   ),
   initial: 'starting',
+  on: { 'api.route': { actions: 'reset connection', description: 'Without a watch cache, no token can be verified.' } },
   states: {
     starting: {
       description: 'Until the watch cache is filled, /readyz fails and requests are rejected.',
@@ -107,6 +108,7 @@ export const kubeApiserverMachine = kubeApiserverSetup.createMachine({
           { guard: 'request is deletecollection', actions: 'spawn deletecollection handler' },
           { actions: 'spawn write handler' },
         ],
+        'api.route': { actions: 'route HTTP request' },
         'api.health': { actions: 'spawn etcd health check' },
         'cache.waitForRevision': [
           { guard: 'watch cache reached revision', actions: 'respond with cache snapshot' },

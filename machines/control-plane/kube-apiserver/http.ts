@@ -4,14 +4,15 @@
  * Upstream: apiserver/pkg/endpoints (request info, negotiation, handlers) and pkg/server/routes.
  */
 
+import { SIMULATION_SIGNING_KEY } from '#api/authentication/service-account-token'
 import { toRequestResourceFields } from '#api/conversion/index'
 import type { ApiProfile } from '#api/schema/schema'
 import { getOwnProperty } from '#base/collections/own-property'
-import type { ApiRequest, Status, Subresource, UserInfo } from '#protocol/api'
+import type { ApiRequest, ApiRouteRequest, ApiRouteResponse, Status, Subresource, UserInfo } from '#protocol/api'
 import { VERBS_BY_METHOD } from '#protocol/http-verbs'
 import { authorize, authorizeExternalRequest, authorizePodStream, newForbiddenPath } from './auth/authorization.ts'
 import type { TokenVerifier } from './auth/token-authenticator.ts'
-import { authenticateHttpRequest } from './http/authentication.ts'
+import { ANONYMOUS_USER, authenticateHttpRequest } from './http/authentication.ts'
 import { serveApiDiscovery } from './http/discovery.ts'
 import { routeHealthCheck } from './http/health.ts'
 import { resolveImpersonation } from './http/impersonation.ts'
@@ -84,6 +85,25 @@ export function routeHttpRequest(
   if (!authorize(cache, user, { verb: request.method.toLowerCase(), path }).allowed)
     return rejectWith(newForbiddenPath(user, request.method, path))
   return routeNonResourceRequest(profile, request, path, query, resourcePath === 'noSuchGroup')
+}
+
+export interface HttpRouted extends ApiRouteResponse {
+  readonly route: HttpRoutingResult
+}
+
+/** Routes a request from a pod, which has no client certificate and presents a token that the simulation has signed. */
+export function routeInClusterRequest(
+  server: Omit<HttpRoutingContext, 'tokenKey'>,
+  { method, path, headers = {}, body = '' }: ApiRouteRequest,
+): HttpRouted {
+  const request = {
+    method,
+    path,
+    headers: Object.fromEntries(Object.entries(headers).map(([name, value]) => [name, String(value)])),
+    body: new TextEncoder().encode(body),
+  }
+  const route = routeHttpRequest({ ...server, tokenKey: SIMULATION_SIGNING_KEY }, request, ANONYMOUS_USER)
+  return { type: 'api.routed', view: `${method} ${path}: ${route.actionType}`, route }
 }
 
 const respondWith = (response: HttpResponse): HttpRoutingResult => ({ actionType: 'respond', response })

@@ -13,6 +13,7 @@ import {
   getAddressHost,
   openStream,
   type ProtocolEvent,
+  reset,
   respond,
   type SpawnEffect,
   type StreamClosedEvent,
@@ -48,6 +49,7 @@ import {
   spawnWebhookHandler,
   spawnWriteHandler,
 } from './handlers/request-delegation.ts'
+import { routeInClusterRequest } from './http.ts'
 import type { LocalApiServerProtocol } from './messages.ts'
 import { addEstablishedCrds, findServedResource, getServedResources, type ServedApi } from './served-resources.ts'
 import { newServiceUnavailable, newStorageInitializingError } from './statuses.ts'
@@ -261,6 +263,14 @@ export const kubeApiserverSetup = setup({
     'reject request': effect('api.request', (context, request, { from, call: callId }) =>
       rejectInvalidRequest(context, request, from, callId),
     ),
+    'route HTTP request': effect('api.route', ({ cache, servedApi }, request, { from, call: callId, at: now }) =>
+      respond(
+        from,
+        callId,
+        routeInClusterRequest({ cache, now, profile: getServedResources(servedApi).profile }, request),
+      ),
+    ),
+    'reset connection': effect('api.route', (_, __, { from, call: callId }) => reset(from, callId)),
     'open watch': updateWithEffects(
       'api.request',
       ({ cache, watchers, servedApi }, request, { call: callId, seed }) => {

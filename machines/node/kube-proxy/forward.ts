@@ -2,6 +2,7 @@
 
 import { findNextHop, type RouteTable } from '#base/net/route-table'
 import { respondAsExternalHost } from '#protocol/external-hosts'
+import { API_SERVER_PORT } from '#protocol/in-cluster-request'
 import {
   addPacketHop,
   CLUSTER_DNS_IP,
@@ -24,7 +25,7 @@ export interface NodeNetwork extends NetfilterTables {
 /** Ends a routing loop, like the IP time to live. */
 const MAX_HOPS = 32
 /** The HTTPS ports of the API server and the kubelet, which are not on the data path. */
-const UNSIMULATED_HOST_PORTS = [6_443, 10_250]
+const UNSIMULATED_HOST_PORTS = [API_SERVER_PORT, 10_250]
 
 export function handlePacket(
   node: NodeNetwork,

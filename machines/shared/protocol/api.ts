@@ -7,6 +7,7 @@ import type { ActorAddress, Exchange } from '#runtime/contract'
 import type { SortedMap } from '#runtime/sorted-map'
 import type { HttpResponse } from './network.ts'
 import type { ApiObject, ResourceName } from './objects.ts'
+import type { HttpMessage } from './packet.ts'
 import type { LogLine } from './workload.ts'
 
 export type ApiVerb = 'get' | 'list' | 'watch' | 'create' | 'update' | 'patch' | 'delete' | 'deletecollection'
@@ -178,13 +179,27 @@ export interface ApiHealthResponse {
   readonly ok: boolean
 }
 
+/** A call that asks an API server to authenticate, authorize and decode an HTTP request from inside the cluster. */
+export interface ApiRouteRequest extends HttpMessage {
+  readonly type: 'api.route'
+  readonly method: string
+  readonly path: string
+}
+/** Only the API server's own machines read the result. */
+export interface ApiRouteResponse {
+  readonly type: 'api.routed'
+  /** A short label, which the log and the fingerprint record instead of the large result. */
+  readonly view: string
+}
+
 /** Serves requests, but no watches: an API server, or a rate-limited client in front of one. */
 export interface ApiClientProtocol {
   readonly calls: Exchange<ApiRequest, ApiResponse>
 }
 export type ApiClientAddress = ActorAddress<ApiClientProtocol>
 /** An API server, or the load balancer in front of several. */
-export interface ApiServerProtocol extends ApiClientProtocol {
+export interface ApiServerProtocol {
+  readonly calls: ApiClientProtocol['calls'] | Exchange<ApiRouteRequest, ApiRouteResponse>
   readonly streams: Exchange<ApiRequest, WatchEvents | WatchFailed>
 }
 export type ApiServerAddress = ActorAddress<ApiServerProtocol>

@@ -12,7 +12,9 @@ import { sampleRows } from '#test/support/soak'
 import { recordMachineSamples } from './record-samples.ts'
 
 /** The machines that the recorded scenarios never start, with the reason. */
-const UNEXERCISED_MACHINES: Readonly<Record<string, string>> = {}
+const UNEXERCISED_MACHINES: Readonly<Record<string, string>> = {
+  'in-cluster-request': 'It needs a program that calls the API.',
+}
 
 const { samples, getDelivery } = recordMachineSamples()
 const machines = machineCatalog.map(({ machine }) => machine)

@@ -5,6 +5,7 @@ import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 const user = { name: 'kubernetes-admin', groups: ['system:masters'] }
 const get = { type: 'api.request', user, verb: 'get', resource: 'nodes', name: 'node-1' }
 const watch = { type: 'api.request', user, verb: 'watch', resource: 'nodes' }
+const route = { type: 'api.route', method: 'GET', path: '/version' }
 const start = () =>
   startMachine(loadBalancerMachine, { backends: ['kube-apiserver/cp-1', 'kube-apiserver/cp-2'] }, 'load-balancer/lb')
 const kubelet = { from: 'kubelet/node-1', call: 7 }
@@ -20,6 +21,13 @@ test('forwards a request to a server and the response to the client', () => {
   expect(done.effects).toEqual([{ do: 'respond', to: 'kubelet/node-1', call: 7, event: response }])
   expect(done.context.calls.size).toBe(0)
   expect(done.on(response, { channel: '7' }).effects).toEqual([])
+})
+
+test("forwards a pod's HTTP request and its route", () => {
+  const forwarding = start().on(route, kubelet)
+  expect(forwarding.effects).toMatchObject([{ do: 'call', to: 'kube-apiserver/cp-1', event: route }])
+  const routed = { type: 'api.routed', view: '' }
+  expect(forwarding.on(routed, { channel: '7' }).effects).toMatchObject([{ do: 'respond', call: 7, event: routed }])
 })
 
 test('proxies watch events and closes the stream from either side', () => {
@@ -105,7 +113,8 @@ test('servers get no clients after three failed probes and return after two succ
         : actor.after('probe timeout')
   }
   expect(actor.state).toBe('proxying.withoutServer, probing.idle')
-  expect(actor.on(get, kubelet).effects).toEqual([{ do: 'reset', to: 'kubelet/node-1', call: 7 }])
+  for (const request of [get, route])
+    expect(actor.on(request, kubelet).effects).toEqual([{ do: 'reset', to: 'kubelet/node-1', call: 7 }])
   for (let i = 0; i < 2; i++) {
     actor = actor.after('probe interval')
     for (const server of servers)

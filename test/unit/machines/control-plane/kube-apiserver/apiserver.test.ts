@@ -94,6 +94,13 @@ describe('startup', () => {
       expect([actor.state, actor.effectsOfType('call')[0]?.to]).toEqual(['starting.dialling', 'etcd/cp-2'])
     }
   })
+  test("resets a pod's connection until it can verify tokens", () => {
+    const route = { type: 'api.route', method: 'GET', path: '/api', headers: { authorization: 'Bearer forged' } }
+    expect(startServer().on(route, fromKubelet(3)).effects).toMatchObject([{ do: 'reset', call: 3 }])
+    expect(getResponse(startReadyServer().on(route, fromKubelet(3)))).toMatchObject({
+      route: { response: { code: 401 } },
+    })
+  })
   test('rejects requests and fails health checks', () => {
     expect(getResponse(startServer().on(get, fromKubelet(3))).code).toBe(503)
     expect(startServer().on(watch, fromKubelet(3)).effects).toMatchObject([
