@@ -30,6 +30,7 @@ import {
   listKwokPodContainers,
   METRIC_RESOLUTION_MS,
   type MetricsScrape,
+  type RequestCpuInterval,
   recordNodeScrape,
 } from './scrapes.ts'
 import { type ResourceUsage, ZERO_USAGE } from './usage.ts'
@@ -40,6 +41,10 @@ interface Context extends MetricsServerInput {
   readonly shares: SortedMap<ResourceUsage>
   /** What faults add to the usage, by container ID. */
   readonly faults: SortedMap<ResourceUsage>
+  /** The CPU time of the requests since the start of the last scrape, by container ID. */
+  readonly requestCpuMs: SortedMap<number>
+  /** The same for the interval that ended at that start. */
+  readonly interval: RequestCpuInterval
   /** The scrape in progress, or else the most recent one. */
   readonly scrape: MetricsScrape
   /** The number of nodes that have not responded yet. */
@@ -72,7 +77,13 @@ function startScrape(context: Context, at: number): Partial<Context> {
     (scrape, [name, pods]) => recordNodeScrape(scrape, name, pods.flatMap(listKwokPodContainers), sources),
     createEmptyMetricsScrape(at),
   )
-  return { shares: sources.shares, scrape: round, pendingNodes: nodes.length - podsByKwokNode.size }
+  return {
+    shares: sources.shares,
+    requestCpuMs: SortedMap.of(),
+    interval: { startedAt: context.scrape.at, requestCpuMs: context.requestCpuMs },
+    scrape: round,
+    pendingNodes: nodes.length - podsByKwokNode.size,
+  }
 }
 
 /** An autoscaler asks for the cause of a pod's usage under a key such as `cpu default/web-0`. */
@@ -111,6 +122,9 @@ export const metricsServerMachine = setup({
     })),
     'store usage of fault': update('container.fault', ({ faults }, { id, name, value = 0 }) => ({
       faults: faults.update(id, (usage = ZERO_USAGE) => ({ ...usage, [name]: value })),
+    })),
+    'add CPU time of request': update('container.cpuUsed', ({ requestCpuMs }, { id, cpuMs }) => ({
+      requestCpuMs: requestCpuMs.update(id, (sumMs = 0) => sumMs + cpuMs),
     })),
     'start scrape': update((context, _, { at }) => startScrape(context, at)),
     'query all nodes': effect((context) =>
@@ -155,6 +169,8 @@ export const metricsServerMachine = setup({
     view: {} as InformerCaches,
     shares: SortedMap.of<ResourceUsage>(),
     faults: SortedMap.of<ResourceUsage>(),
+    requestCpuMs: SortedMap.of<number>(),
+    interval: { startedAt: at, requestCpuMs: SortedMap.of<number>() },
     scrape: createEmptyMetricsScrape(at),
     pendingNodes: 0,
     last: undefined,
@@ -165,6 +181,7 @@ export const metricsServerMachine = setup({
   on: {
     'cache.changed': { actions: 'store cache' },
     'container.fault': { actions: 'store usage of fault' },
+    'container.cpuUsed': { actions: 'add CPU time of request' },
     'api.request': [
       { guard: 'two scrapes completed', actions: 'respond with metrics' },
       { actions: 'respond with 503' },

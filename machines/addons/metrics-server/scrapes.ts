@@ -30,6 +30,13 @@ export const createEmptyMetricsScrape = (at: number): MetricsScrape => ({
   nodes: SortedMap.of(),
 })
 
+/** The time between the starts of two scrapes. */
+export interface RequestCpuInterval {
+  readonly startedAt: number
+  /** The CPU time that requests took, by container ID. */
+  readonly requestCpuMs: SortedMap<number>
+}
+
 /** The inputs from which a container's usage is derived. */
 export interface ContainerUsageSources {
   readonly images: readonly ImageBehaviour[]
@@ -37,6 +44,7 @@ export interface ContainerUsageSources {
   readonly shares: SortedMap<ResourceUsage>
   /** What faults add, by container ID. */
   readonly faults: SortedMap<ResourceUsage>
+  readonly interval: RequestCpuInterval
 }
 type RunningContainer = Pick<ContainerStatus, 'pod' | 'metadata' | 'startedAt'> & { readonly id?: string }
 
@@ -51,7 +59,10 @@ export function recordNodeScrape(
   let nodeTotal = ZERO_USAGE
   for (const { id = '', pod, metadata, startedAt } of running) {
     const key = toNamespacedKey(pod.namespace, pod.name)
-    const used = getContainerUsage(sources, key, metadata.name, sources.faults.get(id))
+    const windowMs = Math.max(1, scrape.at - Math.max(sources.interval.startedAt, startedAt))
+    const cpuMillis = Math.round(((sources.interval.requestCpuMs.get(id) ?? 0) * 1_000) / windowMs)
+    const added = addResourceUsage(sources.faults.get(id) ?? ZERO_USAGE, { cpuMillis, memoryBytes: 0 })
+    const used = getContainerUsage(sources, key, metadata.name, added)
     if (used === undefined) continue
     nodeTotal = addResourceUsage(nodeTotal, used)
     pods = pods.update(key, (others = []) => [...others, { container: metadata.name, startedAt, ...used }])
@@ -64,7 +75,7 @@ function getContainerUsage(
   { images, view, shares }: ContainerUsageSources,
   key: string,
   name: string,
-  added = ZERO_USAGE,
+  added: ResourceUsage,
 ): ResourceUsage | undefined {
   const pod = view.pods?.objects.get(key)
   const containers = [...(pod?.spec.containers ?? []), ...(pod?.spec.initContainers ?? [])]

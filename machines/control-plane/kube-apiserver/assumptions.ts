@@ -5,8 +5,10 @@
 
 import { detectAnnotationGaps } from '#api/assumptions/annotations'
 import { recordSimulatorAssumption } from '#api/assumptions/assumption'
+import { recordCpuAutoscaler } from '#api/assumptions/cpu-autoscalers'
 import { detectSimulationGaps, hasSimulationGapRules } from '#api/assumptions/detect'
 import { recordRemoval } from '#api/meta/removed-workloads'
+import type { ApiObject } from '#protocol/objects'
 import type { RecordDiagnosticNoteEffect } from '#runtime/contract'
 import type { WatchCache, WatchCacheEvent } from './watch-cache/watch-cache.ts'
 
@@ -18,10 +20,17 @@ export function recordSimulationGapsInWatchCache({ resources }: WatchCache): rea
     .flatMap(([resource, { objects }]) =>
       objects
         .values()
-        .flatMap((object) => [...detectSimulationGaps(resource, object), ...detectAnnotationGaps(object)]),
+        .flatMap((object) => [
+          ...recordFeatures(resource, object),
+          ...detectAnnotationGaps(object).map(recordSimulatorAssumption),
+        ]),
     )
-    .map(recordSimulatorAssumption)
 }
+
+const recordFeatures = (resource: string, object: ApiObject): readonly RecordDiagnosticNoteEffect[] => [
+  ...detectSimulationGaps(resource, object).map(recordSimulatorAssumption),
+  ...recordCpuAutoscaler(object),
+]
 
 /** Also records the outcome of workloads that the control plane removes. */
 export function recordSimulationGapsInWatchEvents(
@@ -37,8 +46,7 @@ export function recordSimulationGapsInWatchEvents(
       if (removal) notes.push(removal)
       if (!isDeleted)
         for (const use of detectAnnotationGaps(object, entry.previous)) notes.push(recordSimulatorAssumption(use))
-      if (mayAddFeatures(entry))
-        for (const use of detectSimulationGaps(resource, object)) notes.push(recordSimulatorAssumption(use))
+      if (mayAddFeatures(entry)) notes.push(...recordFeatures(resource, object))
     }
   }
   return notes

@@ -93,6 +93,8 @@ export interface ContainerContext extends Omit<ContainerInput, 'behaviours' | 'v
   /** The host's clock skew at the start. */
   readonly startSkewMs: number
   readonly graceMs: number
+  /** Whether the program has stopped listening after SIGTERM. */
+  readonly isListenerClosed?: boolean
   /** The usage last reported to the kubelet. Undefined if it has always been zero. */
   readonly usage: ContainerUsage | undefined
   /** The callers waiting for exec results, by PID. */
@@ -305,7 +307,7 @@ export function applyShellResult(
       respond(caller.from, caller.call, { type: 'cri.response', reply: execResult }),
     )
   }
-  for (const { pid, exitCode, stdout, stderr } of finished) reply(pid, { exitCode, stdout, stderr })
+  for (const { pid, ...execResult } of finished) reply(pid, execResult)
   // Responds to a client attached to the main process.
   if (shell.exitCode !== undefined) reply(1, { exitCode: shell.exitCode, stdout: '', stderr: '' })
   for (const { pid, stdout, stderr } of prompted) reply(pid, { exitCode: 0, stdout, stderr, waitingShellPid: pid })

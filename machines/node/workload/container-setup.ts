@@ -142,6 +142,9 @@ export const containerSetup = setup({
     'send SIGTERM': updateWithEffects((context, _, clock) =>
       context.program.profile.onTerm === undefined ? signalContainer(context, 'TERM', clock) : [{}, []],
     ),
+    'close listener if the profile says so': update(({ program: { profile } }) =>
+      profile.closesOnTerm && profile.onTerm !== undefined ? { isListenerClosed: true } : {},
+    ),
     'record exit after SIGTERM': update((context, _, clock) => {
       const { onTerm } = context.program.behaviour
       return { exit: createExitStatus(context, onTerm === 'ignored' ? 137 : onTerm.code, false, clock) }

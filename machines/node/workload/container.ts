@@ -148,7 +148,8 @@ export const containerMachine = containerSetup.createMachine({
       },
     },
     stopping: {
-      description: 'SIGTERM was sent. The program keeps serving requests until it exits.',
+      description:
+        'SIGTERM was sent. The program keeps serving requests until it exits, unless it closes its listener.',
       initial: 'checkingProgram',
       entry: 'send SIGTERM',
       always: { guard: 'main process exited', target: 'exited' },
@@ -194,7 +195,10 @@ export const containerMachine = containerSetup.createMachine({
         },
         scriptHandlingSigterm: { description: 'The script runs its TERM trap, or ignores the signal if it has none.' },
         ignoringSigterm: { description: 'The program ignores SIGTERM and runs until SIGKILL.' },
-        shuttingDown: { after: { 'shutdown time': { actions: 'record exit after SIGTERM' } } },
+        shuttingDown: {
+          entry: 'close listener if the profile says so',
+          after: { 'shutdown time': { actions: 'record exit after SIGTERM' } },
+        },
       },
     },
     exited: {

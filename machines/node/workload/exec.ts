@@ -34,12 +34,13 @@ export function execInContainer(
   seed: number,
 ): ActionResult<ContainerContext> {
   const { faults, program, config } = context
+  const isUserCommand = tty !== undefined
   if (probe !== undefined && faults[probe] === 'failing')
     return [{}, respond(caller.from, caller.call, FAILED_PROBE_RESPONSE)]
   // In a paused container, every command waits in the shell.
   if (!faults.isPaused && !runsInShell(command, program.behaviour, context.shell.files, config.workingDir)) {
     const [name = ''] = command
-    const reply = simulateUnknownCommand(context, command, clock, seed + caller.call)
+    const reply = simulateUnknownCommand(context, { name, isUserCommand }, clock, seed + caller.call)
     const assumptions = reply.type === 'cri.failed' ? [] : [{ feature: classifyUnsimulatedProgram(name), detail: name }]
     return [
       {},
@@ -52,7 +53,7 @@ export function execInContainer(
   const [shell, result, pid] = startExecProcess(current, getMonotonicTime(clock), {
     ...getProcessEnvironment(context),
     argv: command,
-    isUserCommand: tty !== undefined,
+    isUserCommand,
     assumedStatus: getAssumedExitCode(context, clock),
     stdin,
     terminal: tty === true,
@@ -133,17 +134,20 @@ export const createCriError = (code: string, error: string): CriErrorResponse =>
  */
 function simulateUnknownCommand(
   context: ContainerContext,
-  command: readonly string[],
+  { name, isUserCommand }: { readonly name: string; readonly isUserCommand: boolean },
   clock: HostClock,
   seed: number,
 ): CriResponse | CriErrorResponse {
   if (!context.shell.hasOtherPrograms) {
     const id = [1, 2, 3, 4, 5, 6, 7, 8].map((i) => deriveRandom(seed, 'exec', i).toString(16).padStart(8, '0')).join('')
-    const reason = `OCI runtime exec failed: exec failed: ${formatRuncExecError(command[0] ?? '')}`
+    const reason = `OCI runtime exec failed: exec failed: ${formatRuncExecError(name)}`
     return createCriError('Unknown', `failed to exec in container: failed to start exec "${id}": ${reason}`)
   }
   const exitCode = getAssumedExitCode(context, clock)
-  return { type: 'cri.response', reply: { exitCode, stdout: '', stderr: '' } }
+  return {
+    type: 'cri.response',
+    reply: { exitCode, stdout: '', stderr: '', ...(isUserCommand && { unsimulated: name }) },
+  }
 }
 
 const getAssumedExitCode = (context: ContainerContext, clock: HostClock): number =>

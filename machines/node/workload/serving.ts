@@ -51,6 +51,7 @@ import { createClusterResolverConfig, isLoopback } from './network/resolver.ts'
 import type { RequestFinished } from './network/types.ts'
 import { completeNetworkRequest, connectToShellPort } from './shell/shell.ts'
 import { isRunningUnsimulatedProgram } from './shell/unknown.ts'
+import { reportRequestCpu } from './usage.ts'
 
 /** The outcome of a connection. `no-response` means that it was accepted but no data was sent back. */
 type ConnectionOutcome =
@@ -239,7 +240,9 @@ export function handleContainerPacket(
   )
   const isUnanswered = response === 'no-response' && payload.kind === 'http'
   const held = isUnanswered ? holdIfPaused(context, { request: received }) : {}
-  return [{ ...change, ...held }, [...effects, ...respondToPacket(context, received, response)]]
+  const isServed = typeof response === 'object' && payload.kind === 'http'
+  const usage = isServed ? reportRequestCpu(context, context.program.behaviour) : []
+  return [{ ...change, ...held }, [...effects, ...usage, ...respondToPacket(context, received, response)]]
 }
 
 function respondToPacket(context: ContainerContext, received: Packet, response: ConnectionOutcome): readonly Effect[] {
@@ -272,9 +275,10 @@ function respondToPacket(context: ContainerContext, received: Packet, response: 
   if (response === 'no-response')
     return [accept(explain(`${name} accepted the connection but does not respond`, 'isPaused'))]
   const { httpStatus: status, requestMs: addedMs = 0 } = context.faults
+  const { requestCpuMs = 0 } = context.program.behaviour
   const outcome: PacketOutcome =
     status === undefined
-      ? { kind: 'response', status: response.status, body, server }
+      ? { kind: 'response', status: response.status, body, server, ...(requestCpuMs > 0 && { isStateful: true }) }
       : {
           kind: 'response',
           status,
@@ -349,6 +353,7 @@ function handleConnection(
   path: string,
   clock: HostClock,
 ): readonly [Partial<ContainerContext>, ConnectionOutcome, readonly Effect[]] {
+  if (context.isListenerClosed) return [{}, 'refused', []]
   if (context.faults.isPaused) {
     // The kernel accepts connections on the ports that the program listens on.
     const unpaused = {

@@ -1,8 +1,11 @@
-/** A container's memory and disk usage. Only declared usage and files that scripts write count, never an assumption. */
+/** A container's CPU, memory and disk usage. Only declared usage and files that scripts write count, never an assumption. */
+import { recordSimulatorAssumption } from '#api/assumptions/assumption'
 import { parseQuantityValue } from '#api/meta/quantity'
 import type { ContainerConfig } from '#protocol/cri'
+import { METRICS_SERVER_ADDRESS } from '#protocol/metrics'
 import type { ContainerUsage } from '#protocol/node-pressure'
-import type { ImageBehaviour } from '#protocol/workload'
+import type { ContainerInput, ImageBehaviour } from '#protocol/workload'
+import { type Effect, send } from '#runtime/contract'
 import type { SortedMap } from '#runtime/sorted-map'
 import type { ContainerFileSystem, FileEntry } from './files.ts'
 
@@ -50,3 +53,15 @@ export function measureContainerUsage(
 
 export const isUsageZero = ({ memoryBytes, diskBytes, volumeBytes }: ContainerUsage): boolean =>
   memoryBytes + diskBytes === 0 && Object.values(volumeBytes).every((bytes) => bytes === 0)
+
+/** Reports the CPU time of one request to metrics-server or, if the profile gives none, that none is assumed. */
+export function reportRequestCpu(
+  { id, config: { origin } }: Pick<ContainerInput, 'id' | 'config'>,
+  { requestCpuMs: cpuMs }: ImageBehaviour,
+): readonly Effect[] {
+  if (cpuMs !== undefined)
+    return cpuMs > 0 ? [send(METRICS_SERVER_ADDRESS, { type: 'container.cpuUsed', id, cpuMs })] : []
+  return origin
+    ? [recordSimulatorAssumption({ feature: 'request-cpu', object: origin.object, field: origin.field })]
+    : []
+}

@@ -107,6 +107,8 @@ export interface PodExecResult {
   readonly failure?: Status
   /** The PID of an interactive shell that is still running and waiting for input. */
   readonly waitingShellPid?: number
+  /** The program or shell construct that is not simulated, so that this result is only assumed. */
+  readonly unsimulated?: string
 }
 
 /** metav1.Status of a failure. */

@@ -26,10 +26,17 @@ export interface MetricsServerInput {
   readonly images: readonly ImageBehaviour[]
 }
 
+/** A container has spent CPU time on a request. This replaces the counter that cAdvisor reads from its cgroup. */
+export interface ContainerCpuUsed {
+  readonly type: 'container.cpuUsed'
+  readonly id: string
+  readonly cpuMs: number
+}
+
 export interface MetricsServerProtocol {
   readonly machine: 'metrics-server'
   readonly input: MetricsServerInput
-  readonly events: InformerCacheChanged | ContainerFaultChanged
+  readonly events: InformerCacheChanged | ContainerFaultChanged | ContainerCpuUsed
   readonly calls: Exchange<ApiRequest, ApiResponse>
 }
 export const metricsServerActor = defineActor<MetricsServerProtocol>('metrics-server')

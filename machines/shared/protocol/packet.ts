@@ -83,6 +83,8 @@ export type PacketOutcome =
       readonly body: string | undefined
       /** A pod's `namespace/name`, or the name of another server. */
       readonly server: string
+      /** The request has changed the server's state or its CPU usage, so a repetition cannot be skipped. */
+      readonly isStateful?: true
       /** Why a proxy, or a container with a fault, responded with an error status. */
       readonly cause?: FailureCause
     }

@@ -134,8 +134,13 @@ export const imageBehaviourSchema = closedObject({
   logs: v.exactOptional(listOf(logEntrySchema)),
   /** The only ports that the container listens on. */
   serves: v.exactOptional(listOf(servedPortSchema)),
-  /** The reaction to SIGTERM. The program serves until it exits. Default: code 0 after 10 ms. */
+  /** The reaction to SIGTERM. Default: code 0 after 10 ms. */
   onTerm: v.exactOptional(v.union([v.literal('ignored'), shutdownSchema], expecting('{ afterMs, code } or "ignored"'))),
+  /**
+   * Whether the program refuses new connections from SIGTERM until its exit, as after `server.close()` in Node.js.
+   * Requests in progress go on. It applies together with `onTerm`. Default: false, but true in the manifest check.
+   */
+  closesOnTerm: v.exactOptional(booleanSchema),
   /** Health changes by time since the container started. The last entry whose time has passed applies. */
   health: v.exactOptional(listOf(healthChangeSchema)),
   /** Memory usage while the container runs. Above the container's limit, it is OOM-killed. */
@@ -146,6 +151,8 @@ export const imageBehaviourSchema = closedObject({
   cpuMillis: v.exactOptional(amountOf('millicores')),
   /** How long one HTTP request takes, except for the kubelet's probes. Default 1. */
   requestMs: v.exactOptional(millisecondsSchema),
+  /** The CPU time of one HTTP request, except for the kubelet's probes. Metrics count it, and it delays nothing. */
+  requestCpuMs: v.exactOptional(millisecondsSchema),
   /** Objects that the program creates when it starts, unless they exist. The default namespace is the pod's. */
   creates: v.exactOptional(listOf(createdObjectSchema)),
   /** Labels that the program sets on its own pod when it starts, such as `{ role: 'leader' }`. Every replica does. */

@@ -37,7 +37,7 @@ import {
   type ShouldStopWaiting,
 } from './deployed-application.ts'
 import { actsOnlyOn, getExperiment, planExperiments, runExperiment } from './experiments/index.ts'
-import { BROKEN_IMAGE } from './experiments/releases.ts'
+import { BROKEN_IMAGE, FALLBACK_PROFILE } from './experiments/releases.ts'
 import { listSettledWhatIfs } from './experiments/what-ifs.ts'
 import type { ExplanationJob } from './explain.ts'
 import { isInformational, listFacts } from './observation/facts.ts'
@@ -108,7 +108,7 @@ export class ManifestCheck {
       metricsServer: has('HorizontalPodAutoscaler'),
       ...(has('NetworkPolicy') && { cni: 'calico' }),
       ...cluster,
-      images: [BROKEN_IMAGE, ...parser.options.images],
+      images: [BROKEN_IMAGE, ...parser.options.images, FALLBACK_PROFILE],
     }
     const plain = bootForCheck(options)
     const supplies =

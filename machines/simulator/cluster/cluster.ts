@@ -402,6 +402,7 @@ export class Cluster {
    * @param pod A pod's name, or a workload such as `deployment/web` for one of its pods.
    * @param command Arguments, or a script for `sh -c`.
    * @throws {KubectlError} When the container is not running or cannot be reached.
+   * @throws {UsageError} When the command uses a program or a shell construct that is not simulated.
    */
   exec(pod: string, command: string | readonly string[], options: ContainerOptions = {}): ExecResult {
     const attempt = (withinMs: number): ExecResult =>

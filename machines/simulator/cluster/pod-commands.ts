@@ -2,6 +2,7 @@
 import { isReady } from '#cluster-core/queries/views'
 import { createPodView, createWorkloadView, type ViewSource } from '#cluster-core/queries/workload-views'
 import type { Pod } from '#protocol/objects'
+import { UsageError } from '#runtime/options/usage-error'
 import { awaitPrecondition } from './command-retry.ts'
 import type { Kubectl } from './kubectl.ts'
 import { KubectlError, toFailedResult } from './kubectl-result.ts'
@@ -50,7 +51,11 @@ export function execInPod(
   const argv = typeof command === 'string' ? ['sh', '-c', command] : command
   const body = { container, command: argv, stdin: false, tty: false, isUpgrade: true }
   const { execResult } = kubectl.requestOnce({ ...toTarget(pod), verb: 'get', subresource: 'exec', body }, withinMs)
-  const { stdout = '', stderr = '', failure } = execResult ?? {}
+  const { stdout = '', stderr = '', failure, unsimulated } = execResult ?? {}
+  if (unsimulated !== undefined)
+    throw new UsageError(
+      `exec in pod ${pod.metadata.name} has no result, because this is not simulated: ${unsimulated}. Use the tools of the simulated shell, such as cat, curl and nc, or cluster.request.`,
+    )
   if (failure !== undefined && failure.reason !== 'NonZeroExitCode')
     throw new KubectlError(
       { command: 'exec' },

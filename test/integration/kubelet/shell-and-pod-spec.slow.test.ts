@@ -47,19 +47,30 @@ test.each<[string, string, string, string?]>([
   ['nginx', 'echo abcdef | dd of=/f; dd if=/f bs=2 count=2', 'abcd'],
   ['nginx', 'dd of=/f bs=2M; stat /f', '  File: /f\n  Size: 0\n'],
   ['nginx', 'dd if=/dev/zero of=/f bs=1k count=2; dd if=/f of=/g; stat /g', '  File: /g\n  Size: 2048\n'],
-  ['nginx', 'dd if=/dev/zero of=/f', 'sh: not simulated: dd without an end\n', 'shell-syntax: dd without an end'],
-  ['nginx', 'dd if=/etc/hosts skip=1', 'sh: not simulated: dd skip\n', 'shell-syntax: dd skip'],
-  ['unknown-user', 'whoami', 'sh: not simulated: the name of ID 1000\n', 'process-environment: the name of ID 1000'],
   ['nginx', 'kill -0 1 && ps | head -2', 'PID   USER     COMMAND\n    1 root     nginx\n'],
   ['nginx', 'kill -s HUP 1', '', 'program-signal: SIGHUP'],
   ['nginx', 'pkill nosuch; echo $?; killall ngin; echo $?', '1\n1\nkillall: ngin: no process killed\n'],
-  ['unknown', 'pkill app', '', 'unknown-program: pkill'],
-  ['shared', 'pkill envoy', '', 'unknown-program: pkill'],
   ['shared', 'kill -0 1', '', 'shared-processes: kill 1'],
 ])('in the pod %s, `%s` follows the spec', (pod, script, output, assumption) => {
   const cluster = fork()
   const assumptions = listNewAssumptions(cluster, () => expect(execScript(cluster, pod, script)).toBe(output))
   expect(assumptions).toEqual(assumption === undefined ? [] : [assumption])
+})
+
+test.each<[string, string | string[], string]>([
+  ['nginx', ['pg_isready', '-h', 'db'], 'unknown-program: pg_isready'],
+  ['nginx', 'pg_isready -h db', 'unknown-program: pg_isready'],
+  ['nginx', '(pg_isready); exit 3', 'unknown-program: pg_isready'],
+  ['root', 'printenv HOME', 'unknown-program: printenv'],
+  ['nginx', 'dd if=/dev/zero of=/f', 'shell-syntax: dd without an end'],
+  ['nginx', 'dd if=/etc/hosts skip=1', 'shell-syntax: dd skip'],
+  ['unknown-user', 'whoami', 'process-environment: the name of ID 1000'],
+  ['unknown', 'pkill app', 'unknown-program: pkill'],
+  ['shared', 'pkill envoy', 'unknown-program: pkill'],
+])('in the pod %s, an exec of `%s` throws instead of inventing a result', (pod, command, assumption) => {
+  const cluster = fork()
+  const exec = () => expect(() => cluster.exec(pod, command)).toThrow(`not simulated: ${assumption.split(': ')[1]}.`)
+  expect(listNewAssumptions(cluster, exec)).toEqual([assumption])
 })
 
 test('a script that reads a device with `dd` is reported as not simulated', () => {

@@ -25,19 +25,13 @@ describe('a container calls the API with its token', () => {
   const run = (script: string, cluster = fork(), name = 'client') => cluster.exec(`pod/${name}`, ['sh', '-c', script])
 
   test.runIf(IS_SOAK).each([
-    ['kubectl get pods', 0],
-    ['kubectl get po client -o jsonpath={.items[0]}', 0],
     ['kubectl get pods -A', 1],
     ['kubectl -n kube-system get pods', 1],
     ['kubectl get pods,secrets', 1],
-    ['kubectl get pods; kubectl delete pod/client', 1],
+    ['kubectl delete pod/client', 1],
     ['kubectl label pod client a=b', 1],
     ['kubectl logs client', 1],
     ['kubectl rollout restart deploy/web', 1],
-    ['kubectl get widgets', 0],
-    ['kubectl get pods -n ""', 0],
-    ['mkdir -p $HOME/.kube; echo x > $HOME/.kube/config; kubectl get secrets', 0],
-    ['kubectl --kubeconfig /admin.conf get secrets', 0],
     [`curl -fk -H ${BEARER} ${API}/pods`, 0],
     [`curl -fk -H ${BEARER} ${API}/secrets`, 22],
     [`curl -fk -H ${BEARER} -X DELETE ${API}/pods/client`, 22],
@@ -47,6 +41,19 @@ describe('a container calls the API with its token', () => {
     [`wget -qO- --header ${BEARER} https://$KUBERNETES_SERVICE_HOST/api/v1/nodes`, 1],
   ])('%s exits with %i', (script, exitCode) => {
     expect(run(script)).toMatchObject({ exitCode })
+  })
+
+  test
+    .runIf(IS_SOAK)
+    .each([
+      'kubectl get pods',
+      'kubectl get po client -o jsonpath={.items[0]}',
+      'kubectl get widgets',
+      'kubectl get pods -n ""',
+      'mkdir -p $HOME/.kube; echo x > $HOME/.kube/config; kubectl get secrets',
+      'kubectl --kubeconfig /admin.conf get secrets',
+    ])('%s is not denied, so its result is unknown', (script) => {
+    expect(() => run(script)).toThrow('not simulated: kubectl')
   })
 
   test('a denial has the message of the API server', () => {

@@ -235,3 +235,11 @@ describe('a StatefulSet pod on a dead node', () => {
     expect(loseNode([stateful], CLOUD).violations).toMatchObject([{ cause: 'volume-topology', recoversWithFix: true }])
   })
 })
+
+test.each([
+  ['termAfter: 5s', [{ cause: 'dropped-requests', assumption: expect.stringContaining('closesOnTerm: false') }]],
+  ['termAfter: 5s; closesOnTerm: false', []],
+])('the profile "%s" without a preStop hook drops requests unless it keeps listening', (profile, findings) => {
+  const workload = profiled(web({}, {}, { lifecycle: undefined }), profile)
+  expect(check([workload, service()], 'rollout').findings).toMatchObject(findings)
+})

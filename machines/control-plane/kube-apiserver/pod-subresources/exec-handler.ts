@@ -86,10 +86,9 @@ function formatDialError(
   return `error sending request: Post "${url}": dial tcp ${nodeIP}:10250: ${reason}`
 }
 
-function toExecResponse({ exitCode, stdout, stderr, waitingShellPid }: ExecResult): PodExecResult {
-  if (waitingShellPid !== undefined) return { stdout, stderr, waitingShellPid }
-  if (exitCode === 0) return { stdout, stderr }
+function toExecResponse({ exitCode, ...output }: ExecResult): PodExecResult {
+  if (output.waitingShellPid !== undefined || exitCode === 0) return output
   const causes = [{ reason: 'ExitCode', message: `${exitCode}` }]
   const message = `command terminated with non-zero exit code: exit status ${exitCode}`
-  return { stdout, stderr, failure: newFailureStatus(500, 'NonZeroExitCode', message, { causes }) }
+  return { ...output, failure: newFailureStatus(500, 'NonZeroExitCode', message, { causes }) }
 }

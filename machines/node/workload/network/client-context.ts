@@ -211,6 +211,7 @@ export function finishRequest(context: Context, _: unknown, delivery: EventDeliv
     id: current.id,
     source: current.source,
     result,
+    ...(response?.isStateful && { isStateful: true }),
   })
   if (current.request.keepAlive === true && response !== undefined)
     return [{ peer: from }, from === context.peer ? report : [report, monitor(from)]]

@@ -95,6 +95,8 @@ export interface TrafficContext {
   /** The number of sources that have failed in a row. */
   readonly failovers: number
   readonly isLookingAhead: boolean
+  /** Whether a request has changed its server, as it does a program or a profile with `requestCpuMs`. */
+  readonly isStateful?: true
 }
 type Events = ProtocolEvent<TrafficProtocol> | PeerLostEvent
 const { effect, update, updateWithEffects, when, delay } = createActionHelpers<
@@ -166,7 +168,10 @@ function releaseClient(
   return isOfPreviousSender ? [{}, closeClient(from)] : [{ idleClients: [...idleClients, from] }, []]
 }
 
-function countResult(context: TrafficContext, { id, result }: RequestFinished): ActionResult<TrafficContext> {
+function countResult(
+  context: TrafficContext,
+  { id, result, isStateful }: RequestFinished,
+): ActionResult<TrafficContext> {
   const { input, servers } = context
   const { failure, server = '' } = result
   if (failure !== undefined) {
@@ -183,6 +188,7 @@ function countResult(context: TrafficContext, { id, result }: RequestFinished): 
   return [
     {
       last: result,
+      ...(isStateful && { isStateful }),
       failovers: 0,
       succeeded: context.succeeded + 1,
       servers: { ...servers, [server]: (servers[server] ?? 0) + 1 },
@@ -213,7 +219,7 @@ function isSucceeding(context: TrafficContext): boolean {
 }
 
 const getIdleTimeMs = (context: TrafficContext): number =>
-  context.isLookingAhead && context.input.limit === 0 && isSucceeding(context) ? Infinity : 0
+  context.isLookingAhead && context.input.limit === 0 && !context.isStateful && isSucceeding(context) ? Infinity : 0
 
 export const trafficMachine = setup({
   types: { context: {} as TrafficContext, events: {} as Events, input: {} as TrafficInput },

@@ -90,6 +90,8 @@ export interface RequestFinished {
   readonly id: number
   readonly source: RequestSource
   readonly result: RequestResult
+  /** See `isStateful` in `PacketOutcome`. */
+  readonly isStateful?: true
 }
 
 /** A pod from which traffic is sent. */

@@ -130,7 +130,7 @@ export interface ShellProcess {
   readonly out: ShellOutputSink
   readonly err: ShellOutputSink
   /** The output captured for a command substitution, a pipe or an exec. */
-  readonly collected: { readonly stdout: string; readonly stderr: string }
+  readonly collected: Pick<FinishedExec, 'stdout' | 'stderr' | 'unsimulated'>
   /** The captured stdout of the foreground child that has just exited. */
   readonly childOutput: string | undefined
   /** Background jobs, with their exit codes once they have exited. */
@@ -209,6 +209,8 @@ export interface FinishedExec {
   readonly exitCode: number
   readonly stdout: string
   readonly stderr: string
+  /** See `ExecResult.unsimulated`. */
+  readonly unsimulated?: string
 }
 /** An interactive exec that is waiting for input, with its output since the previous prompt. */
 type ExecAwaitingInput = Omit<FinishedExec, 'exitCode'>

@@ -56,7 +56,7 @@ export function stubUnsimulatedProgram(
   const feature = classifyUnsimulatedProgram(name)
   if (isShellOutputCaptured(run, process)) throw new UnsupportedScriptError(`output of ${name}`, feature)
   if (isLoopOrBranchCondition(process)) throw new UnsupportedScriptError(`result of ${name}`, feature)
-  recordShellSimulationGap(run, feature, name)
+  recordAssumedResult(run, process, feature, name)
   const tool = stripBinDirectory(name)
   // These run until they are stopped, but listen on no port.
   if (!process.isExec && isEndlessMonitor(tool, argv)) return { on: 'forever' }
@@ -65,6 +65,19 @@ export function stubUnsimulatedProgram(
   if (!process.isUserCommand && (!isShortLived || FILE_WRITING_TOOLS.has(tool))) recordUnknownWrites(run)
   if (isShortLived) return 0
   return process.isExec || precedesExec(process) ? process.assumedStatus : waitForUnknownProgram(run)
+}
+
+/** Records the assumption that a command works. The caller of `kubectl exec` is told that its result rests on that. */
+export function recordAssumedResult(
+  run: ShellRunContext,
+  process: Mutable<ShellProcess>,
+  feature: SimulationGapId,
+  detail: string,
+): void {
+  recordShellSimulationGap(run, feature, detail)
+  if (!process.isUserCommand) return
+  const root = findScriptRoot(run, process)
+  root.collected = { unsimulated: detail, ...root.collected }
 }
 
 const isEndlessMonitor = (tool: string, argv: readonly string[]): boolean =>
@@ -104,7 +117,7 @@ export function abandonUnsupportedShellScript(
   process: Mutable<ShellProcess>,
   { feature, message }: UnsupportedScriptError,
 ): void {
-  recordShellSimulationGap(run, feature, message)
+  recordAssumedResult(run, process, feature, message)
   const root = findScriptRoot(run, process)
   removeDescendantProcesses(run, root.pid)
   const notice = `sh: not simulated: ${message.slice(0, 200)}\n`

@@ -108,6 +108,11 @@ export const SIMULATION_GAPS = {
     assumed: 'No metrics-server runs: a HorizontalPodAutoscaler cannot scale on CPU or memory usage.',
     override: 'Run it with the `metricsServer` option (`--metrics-server`).',
   },
+  'request-cpu': {
+    category: 'assumed',
+    assumed: 'Requests use no CPU, so an autoscaler that scales on CPU does not react to them.',
+    override: 'Give the CPU time of a request as `requestCpuMs` in a profile (0 for none), or set a `load`.',
+  },
   ingress: {
     category: 'unmodelled',
     assumed: 'No ingress controller runs: an Ingress gets no address and routes no traffic.',

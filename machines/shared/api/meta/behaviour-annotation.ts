@@ -22,6 +22,7 @@ const CREATED_OBJECT = /^(?:secret|configmap)\/[a-z0-9.-]+(?:\/[\w.-]+)?$/
 const isListOf = (item: RegExp) => (value: string) => value.split(/\s+/).every((each) => item.test(each))
 const DURATION: ValueFormat = ['5s', isDuration]
 const EXIT_CODE: ValueFormat = ['1', (value) => /^\d{1,3}$/.test(value)]
+const BOOLEAN: ValueFormat = ['true', (value) => value === 'true' || value === 'false']
 const isQuantity = (value: string): boolean => parseQuantity(value) !== undefined
 
 const FORMATS: ReadonlyMap<string, ValueFormat> = new Map(
@@ -33,13 +34,15 @@ const FORMATS: ReadonlyMap<string, ValueFormat> = new Map(
     oomAfter: DURATION,
     termAfter: DURATION,
     termCode: EXIT_CODE,
-    ignoresTerm: ['true', (value) => value === 'true' || value === 'false'],
+    ignoresTerm: BOOLEAN,
+    closesOnTerm: BOOLEAN,
     failsAfter: DURATION,
     hangsAfter: DURATION,
     refusesAfter: DURATION,
     recoversAfter: DURATION,
     serves: ['8080 9090/healthz=503', isListOf(SERVED_PORT)],
     requestTime: DURATION,
+    requestCpu: DURATION,
     cpu: ['200m', isQuantity],
     memory: ['64Mi', isQuantity],
     disk: ['2Gi', isQuantity],
@@ -85,6 +88,7 @@ function toProfile(values: ReadonlyMap<string, string>): Partial<ImageBehaviour>
     ...optionalField('startMs', ms('startAfter')),
     ...optionalField('readyAfterMs', ms('readyAfter')),
     ...optionalField('requestMs', ms('requestTime')),
+    ...optionalField('requestCpuMs', ms('requestCpu')),
     ...optionalField('cpuMillis', values.has('cpu') ? parseMilliValue(values.get('cpu')) : undefined),
     ...optionalField('memoryBytes', values.has('memory') ? parseQuantityValue(values.get('memory')) : undefined),
     ...optionalField('diskBytes', values.has('disk') ? parseQuantityValue(values.get('disk')) : undefined),
@@ -93,6 +97,7 @@ function toProfile(values: ReadonlyMap<string, string>): Partial<ImageBehaviour>
     ...optionalField('labels', parseLabels(values.get('labels'))),
     ...toExitBehaviour(values.get('exitAfter'), values.get('exitCode'), ms('oomAfter')),
     ...toSigtermBehaviour(ms('termAfter'), values.get('termCode'), values.get('ignoresTerm')),
+    ...optionalField('closesOnTerm', values.has('closesOnTerm') ? values.get('closesOnTerm') === 'true' : undefined),
     ...toHealthTimeline({
       failing: ms('failsAfter'),
       unresponsive: ms('hangsAfter'),

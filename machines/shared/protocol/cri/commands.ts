@@ -39,6 +39,8 @@ export interface ExecResult {
   readonly stderr: string
   /** The PID of an interactive shell that is still running and waiting for input. */
   readonly waitingShellPid?: number
+  /** For `kubectl exec`: the program or shell construct that is not simulated, so that this result is only assumed. */
+  readonly unsimulated?: string
 }
 
 /**

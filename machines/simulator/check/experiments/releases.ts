@@ -28,6 +28,12 @@ const BROKEN_TAG = 'orrery-broken-release'
 /** An image tag that cannot be pulled. Only the tag changes, because admission policies often restrict repositories. */
 export const BROKEN_IMAGE: ImageBehaviour = { image: `*:${BROKEN_TAG}`, pull: 'missing', preloaded: false }
 
+/**
+ * The check's last profile. A program with a declared shutdown time may stop listening at SIGTERM, unless its profile
+ * says otherwise. The check's own requests measure availability, and are no load.
+ */
+export const FALLBACK_PROFILE: ImageBehaviour = { image: '*', closesOnTerm: true, requestCpuMs: 0 }
+
 const patchSpec = ({ cluster, workload: { object } }: ExperimentRun, spec: object) =>
   cluster.kubectl.patch(toReference(object), { spec }, getNamespace(object))
 const getName = ({ object }: Workload): string => object.metadata.name

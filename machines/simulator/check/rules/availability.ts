@@ -14,12 +14,14 @@ import {
   getFewestReplicas,
   getId,
   getPodSpec,
+  getTemplatePod,
   getZone,
   listAutoscalers,
   listDisruptionBudgets,
   spansNodes,
 } from '../queries/objects.ts'
 import { isUndeclaredPort } from '../queries/ports.ts'
+import { getUserProfile } from '../queries/programs.ts'
 import { hasDependents } from '../queries/selectors.ts'
 import { listExclusiveVolumes } from '../queries/volumes.ts'
 import {
@@ -276,8 +278,20 @@ const missingReadinessProbe = defineRule({
   patches: ({ harm, target, isUndeclared }) => (isUndeclared ? [] : addReadinessProbe(target, harm.request.targetPort)),
 })
 
-function adviseOnDroppedRequests({ request, first }: Harm<'failed-requests'>, isStart: boolean) {
-  const assumption = LISTENING_ASSUMPTION
+/** Whether a container has a declared shutdown time, during which it does not listen. */
+function closesListenerEarly(cluster: ClusterView, { object }: Workload): boolean {
+  const pod = getTemplatePod(object)
+  return pod.spec.containers.some((container) => {
+    const { onTerm = 'ignored', closesOnTerm } = getUserProfile(cluster, pod, container)
+    return onTerm !== 'ignored' && closesOnTerm
+  })
+}
+
+const CLOSING_ASSUMPTION =
+  'The program stops listening at SIGTERM, unless its profile says `closesOnTerm: false`, and clients do not retry.'
+
+function adviseOnDroppedRequests({ request, first }: Harm<'failed-requests'>, isStart: boolean, closesEarly: boolean) {
+  const assumption = closesEarly && !isStart ? CLOSING_ASSUMPTION : LISTENING_ASSUMPTION
   if (isStart)
     return { assumption, fix: `Make the readinessProbe pass only once port ${request.targetPort} is served.` }
   if (first.error !== 'reset')
@@ -295,7 +309,7 @@ const droppedRequests = defineRule({
   detect: (observation) =>
     findStartOrStopFailures(observation).map((each) => ({
       ...each,
-      ...adviseOnDroppedRequests(each.harm, each.isStart),
+      ...adviseOnDroppedRequests(each.harm, each.isStart, closesListenerEarly(observation.after, each.target)),
     })),
   fix: 'Sleep in a preStop hook, so that the pod leaves the Service before it stops.',
   patches({ harm, target, isStart }) {

@@ -5,6 +5,7 @@ import {
   type SimulationGapOccurrence,
   type SimulatorAssumption,
 } from '#api/assumptions/assumption'
+import { CPU_AUTOSCALER_TOPIC } from '#api/assumptions/cpu-autoscalers'
 import { SIMULATION_GAPS } from '#api/assumptions/features'
 import { findGateSpec, isEnabledByDefault, resolveFeatures } from '#api/versions/features'
 import { getApiProfile } from '#api/versions/profile'
@@ -34,9 +35,11 @@ export class UnmodelledFeatureError extends UsageError {
 
 /** Lists the recorded assumptions in the order of the feature registry, then by object and field. */
 export const listSimulatorAssumptions = ({ notes }: Pick<ActorSystem, 'notes'>): readonly SimulatorAssumption[] =>
-  Object.entries(SIMULATION_GAPS).flatMap(([id, feature]) =>
-    (notes.get(id)?.values() ?? []).map((use) => ({ ...(use as SimulationGapOccurrence), ...feature })),
-  )
+  Object.entries(SIMULATION_GAPS)
+    .flatMap(([id, feature]) =>
+      (notes.get(id)?.values() ?? []).map((use) => ({ ...(use as SimulationGapOccurrence), ...feature })),
+    )
+    .filter(({ feature, object }) => feature !== 'request-cpu' || notes.get(CPU_AUTOSCALER_TOPIC)?.has(object))
 
 /** Lists the assumptions that follow from the cluster's options: the release, feature gates, a dump and static pods. */
 export const listOptionAssumptions = memoizeByIdentity((options: ClusterOptions): readonly SimulatorAssumption[] => {
@@ -85,6 +88,8 @@ export const isModelledWithOptions = (
 ): boolean =>
   (feature === 'operator' && hasControllerForCrd(controllers, object)) ||
   (feature === 'resource-metrics' && metricsServer) ||
+  // Without metrics-server, `resource-metrics` covers it.
+  (feature === 'request-cpu' && !metricsServer) ||
   (feature === 'ingress' && ingress) ||
   (feature === 'load-balancer' && getCloudProvider({ cloud })?.ensureLoadBalancer !== undefined) ||
   // Without a cloud, `load-balancer` covers these two. A user's provider reads its own annotations.

@@ -4,7 +4,7 @@ import { getNewestApiProfile } from '#api/versions/profile'
 import type { ApiVerb } from '#protocol/api'
 import { getFileEntry, UNKNOWN_CONTENT_KEY } from '../../files.ts'
 import { isShellExitStatusTested, recordShellSimulationGap, writeToShellOutputSink } from '../process.ts'
-import { isShellOutputCaptured, stubUnsimulatedProgram } from '../unknown.ts'
+import { isShellOutputCaptured, recordAssumedResult, stubUnsimulatedProgram } from '../unknown.ts'
 import { type ApiAccess, awaitAccessReview, awaitJob, readTokenUser, recordDenial } from './api-access.ts'
 import {
   readFileContent,
@@ -128,6 +128,6 @@ function runKubectl(invocation: ShellCommandInvocation): ShellCommandOutcome {
   const isOutcomeUsed =
     process.out.to === 'file' || isShellOutputCaptured(run, process) || isShellExitStatusTested(process)
   if (isOutcomeUsed || args.has('w', 'watch', 'follow')) return assumeSuccess()
-  recordShellSimulationGap(run, 'unknown-program', argv[0] as string)
+  recordAssumedResult(run, process, 'unknown-program', argv[0] as string)
   return 0
 }

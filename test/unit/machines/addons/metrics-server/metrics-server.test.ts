@@ -103,6 +103,16 @@ describe('a metrics-server', () => {
     expect(measure(cpu, { name: 'cpuMillis', value: undefined })).toEqual(['a 20m 64Mi'])
   })
 
+  test('spreads the CPU time of requests over the interval in which they arrived', () => {
+    const pods = [web('a')]
+    const request = { type: 'container.cpuUsed', id: 'a', cpuMs: 750 }
+    const busy = startScraping(pods).on(running(pods), { channel: 'node-1' }).on(request).on(request)
+    const second = nextScrape(busy).on(running(pods), { channel: 'node-1' })
+    expect(formatUsages(query(second, 'pods'))).toEqual(['a 120m 64Mi'])
+    const third = nextScrape(second).on(running(pods), { channel: 'node-1' })
+    expect(formatUsages(query(third, 'pods'))).toEqual(['a 20m 64Mi'])
+  })
+
   test('reads usage from pod annotations', () => {
     const withAnnotations = (annotations: object) => ({ annotations })
     const pods = [

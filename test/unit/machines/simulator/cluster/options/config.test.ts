@@ -26,6 +26,8 @@ const PROFILE: Required<ImageBehaviour> = {
   diskBytes: 1,
   cpuMillis: 1,
   requestMs: 1,
+  requestCpuMs: 1,
+  closesOnTerm: true,
   creates: [{ apiVersion: 'v1', kind: 'Secret', metadata: { name: 'a' } }],
   labels: { role: 'leader' },
 }
