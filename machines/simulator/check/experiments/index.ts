@@ -17,7 +17,16 @@ import { toExperiment } from './custom.ts'
 import { consecutiveDrains, controlPlaneOutage, drain, nodeLoss, zoneLoss } from './infrastructure.ts'
 import { configChange, deploy, reapply, teardown } from './lifecycle.ts'
 import { newNode } from './new-node.ts'
-import { BROKEN_IMAGE, badRelease, cordonedRollout, podDeletion, rollout, scale, totalPodLoss } from './releases.ts'
+import {
+  BROKEN_IMAGE,
+  badRelease,
+  cordonedRollout,
+  FALLBACK_PROFILE,
+  podDeletion,
+  rollout,
+  scale,
+  totalPodLoss,
+} from './releases.ts'
 import { dataLoss, expiredJob, reboot } from './restarts.ts'
 import { CannotActError, type Experiment, ExperimentRun } from './run.ts'
 import { runWithoutDisruption } from './undisturbed.ts'
@@ -118,8 +127,8 @@ export function runExperiment(input: DeployedApplication, job: ExperimentJob) {
   let observation: Observation | undefined
   const { result }: { result: RunResult } = runCheckScript(run.cluster, (test) => {
     if (deployed.error !== undefined) throw deployed.error
-    // Marks the check's own broken-image profile as used, so that the user gets no "unused profile" warning for it.
-    test.diagnostics.require(`profile ${BROKEN_IMAGE.image}`)
+    // Marks the check's own profiles as used, so that the user gets no "unused profile" warning for them.
+    for (const { image } of [BROKEN_IMAGE, FALLBACK_PROFILE]) test.diagnostics.require(`profile ${image}`)
     try {
       if (experiment === undefined || plan === undefined)
         throw new CannotActError('the target of the experiment is not running')
